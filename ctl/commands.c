@@ -42,15 +42,16 @@ static const struct command own_commands[] = {
 #define GROUPS                                                                                     \
 	add_os_commands, agent_commands, audit_commands, authority_commands, backup_commands,      \
 		backup_list_commands, boot_commands, cluster_commands, cluster_set_commands,       \
-		context_commands, dns_commands, doctor_commands, drain_commands, group_commands,   \
-		health_commands, host_commands, host_set_commands, image_add_commands,             \
-		image_commands, image_version_commands, import_commands, init_commands,            \
-		join_commands, key_commands, lease_commands, lease_import_commands,                \
-		loaders_commands, machine_commands, node_commands, object_commands, once_commands, \
-		option_commands, power_commands, profile_commands, profile_vars_commands,          \
-		pull_commands, push_commands, recover_commands, remove_commands, restore_commands, \
-		rollout_commands, secret_commands, serve_commands, site_commands, status_commands, \
-		system_commands, top_commands, upgrade_commands, webhook_commands
+		context_commands, create_commands, dns_commands, doctor_commands, drain_commands,  \
+		group_commands, health_commands, host_commands, host_set_commands,                 \
+		host_replace_commands, image_add_commands, image_commands, image_version_commands, \
+		import_commands, init_commands, join_commands, key_commands, lease_commands,       \
+		lease_import_commands, loaders_commands, machine_commands, node_commands,          \
+		object_commands, once_commands, option_commands, power_commands, profile_commands, \
+		profile_vars_commands, pull_commands, push_commands, recover_commands,             \
+		remove_commands, restore_commands, rollout_commands, secret_commands,              \
+		serve_commands, site_commands, status_commands, system_commands, top_commands,     \
+		upgrade_commands, webhook_commands
 typedef const struct command command_group[];
 extern command_group GROUPS;
 static const struct command *const groups[] = {own_commands, GROUPS};
@@ -67,7 +68,7 @@ static const struct {
 	{"watch", ""},
 	{"top", ""},
 	{"doctor", ""},
-	{"cluster", "init, adopt, token create, join, info, ca, set, upgrade, rotate-key, "
+	{"cluster", "create, init, adopt, token create, join, info, ca, set, upgrade, rotate-key, "
 		    "recover, known, serials-known"},
 	{"node", "list, remove, drain, undrain, set, step-down, promote, demote"},
 	{"subnet", OBJECT_VERBS},
@@ -131,6 +132,9 @@ static const struct command_section sections[] = {
 		"node, dir, socket, context, endpoint, key, server-key, timeout"},
 	{"serve", "network", "interface, range, gateway, dns, http-port"},
 	{"serve", "boot", "args, no-menu, unattended, var, var-file, mirror"},
+	{"cluster create", "cluster", "addresses, nodes, name, dhcp, gateway, dns"},
+	{"cluster create", "boot", "args, var, var-file, mirror"},
+	{"cluster create", "node", "interface, address, node-name, data, http-port"},
 	{"cluster init", "cluster", "name, dhcp, server-id, service"},
 	{"cluster init", "node",
 		"interface, address, node-name, name-node, data, http-port, tftp-port"},

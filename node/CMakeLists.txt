@@ -4,7 +4,7 @@ list(TRANSFORM dirs REPLACE "/.*" "")
 list(REMOVE_DUPLICATES dirs)
 list(FILTER dirs EXCLUDE REGEX "^(agent|compat|.*[.]c)$")
 pxe_library(pxe_node DIRS ${dirs}
-  LIBS pxe_replica pxe_blob pxe_wire pxe_msg pxe_cred pxe_value pxe_filter pxe_patch pxe_finding pxe_host pxe_download PkgConfig::MHD PkgConfig::SYSTEMD
+  LIBS pxe_replica pxe_plan pxe_blob pxe_wire pxe_msg pxe_cred pxe_value pxe_filter pxe_patch pxe_finding pxe_host pxe_download PkgConfig::MHD PkgConfig::SYSTEMD
   PkgConfig::MNL)
 
 # The web page, as bytes: "node/manage/web/page_bytes.h".

@@ -70,6 +70,9 @@ static int cmd_audit_list(struct ctl *ctl, const struct invocation *in)
 	if (who != NULL)
 		query.who = (char *)(uintptr_t)who; /* only read */
 	result = client_request(ctl, &query.base, PXE__ADMIN_REPLY__BODY_AUDIT_LIST, &reply);
+	if (result == CTL_OK && who != NULL && reply->audit_list->n_entries == 0)
+		ctl_hint(ctl, "the user '%s' is unknown to the audit log%s", who,
+			since != NULL ? " of that period" : "");
 	return result == CTL_OK ? print_list(ctl, reply->audit_list) : result;
 }
 

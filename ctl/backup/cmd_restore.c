@@ -12,10 +12,10 @@
 #include "ctl/backup/restore_files.h"
 #include "ctl/cli/command.h"
 #include "ctl/cli/show.h"
-#include "ctl/cluster/dhcp_ask.h"
 #include "ctl/cluster/node_setup.h"
 #include "ctl/cluster/offline.h"
 #include "ctl/cluster/others_ask.h"
+#include "ctl/object/dhcp_ask.h"
 #include "ctl/object/edit.h"
 
 #include "proto/base/array.h"

@@ -145,7 +145,7 @@ static bool needs_advice(const Pxe__BootHistory *all, size_t index)
 	const Pxe__Boot *boot = all->boots[index];
 
 	for (size_t i = 0; i < index && boot->advice[0] != '\0'; i++)
-		if (all->boots[i]->cause == boot->cause ||
+		if ((all->boots[i]->cause == boot->cause && all->boots[i]->advice[0] != '\0') ||
 			(all->boots[i]->mac.len == boot->mac.len &&
 				memcmp(all->boots[i]->mac.data, boot->mac.data, boot->mac.len) ==
 					0))
@@ -174,8 +174,6 @@ static int print_history(struct ctl *ctl, const Pxe__BootHistory *all, size_t li
 			boot->host[0] != '\0' ? boot->host : show_mac(&boot->mac, mac),
 			event_text_clean(boot->advice, clean, sizeof clean));
 	}
-	if (count == 0)
-		ctl_note(ctl, "no boot was seen");
 	return result;
 }
 
@@ -200,6 +198,10 @@ static int cmd_boot_history(struct ctl *ctl, const struct invocation *in)
 	if (result == CTL_OK)
 		result = ctl->format == CTL_JSON ? ctl_print_json(ctl, &history.all->base)
 						 : print_history(ctl, history.all, limit);
+	/* An unknown name is not an error, because a script may be waiting for a new host. */
+	if (result == CTL_OK && history.all->n_boots == 0 &&
+		!machine_word_warn_unknown(ctl, word) && ctl->format != CTL_JSON)
+		ctl_note(ctl, "no boot was seen");
 	pxe__boot_history__free_unpacked(history.all, NULL);
 	return result;
 }
@@ -480,6 +482,30 @@ static void explain_text(
 	}
 }
 
+/* A node before 0.7.0 knows only the subnet's address. */
+static int name_subnet(struct ctl *ctl, const char *name, Pxe__BootExplainQuery *query)
+{
+	const Pxe__ObjectList *list;
+	const int result = client_objects(ctl, PXE__OBJECT_KIND__OBJECT_SUBNET, "", &list);
+
+	if (result != CTL_OK)
+		return result;
+	for (size_t i = 0; i < list->n_subnets; i++) {
+		const Pxe__Subnet *subnet = list->subnets[i];
+
+		if (strcmp(subnet->name, name) != 0)
+			continue;
+		if (query->ip.len > subnet->network_ip.len)
+			return ctl_fail_field(ctl, "subnet", CTL_USAGE,
+				"subnet %s is IPv4; leave out --ipv6", name);
+		query->subnet = subnet->name;
+		query->ip = subnet->network_ip;
+		return CTL_OK;
+	}
+	return ctl_fail_field(ctl, "subnet", CTL_NOT_FOUND,
+		"there is no subnet '%s'; see: pxectl subnet list", name);
+}
+
 static int cmd_boot_explain(struct ctl *ctl, const struct invocation *in)
 {
 	Pxe__BootExplainQuery query = PXE__BOOT_EXPLAIN_QUERY__INIT;
@@ -487,6 +513,7 @@ static int cmd_boot_explain(struct ctl *ctl, const struct invocation *in)
 	uint8_t mac[16], uuid[16], any_ip6[IP_BYTES_MAX] = {0};
 	char arch[64], text[3][256], told[VALUE_TOLD_BYTES], buffer[MACHINE_WORD_BYTES];
 	const char *word = in->args[0];
+	size_t cards = 1;
 	int result;
 
 	query.mac.data = mac;
@@ -511,10 +538,16 @@ static int cmd_boot_explain(struct ctl *ctl, const struct invocation *in)
 	explain_text(in, "render", text[2], &query.render);
 	result = machine_word_resolve(ctl, &word, buffer);
 	if (result == CTL_OK)
-		result = machine_word_mac(ctl, word, mac, &query.mac.len);
+		result = machine_word_mac(ctl, word, mac, &query.mac.len, &cards);
+	if (result == CTL_OK && command_text(in, "subnet") != NULL)
+		result = name_subnet(ctl, command_text(in, "subnet"), &query);
 	if (result != CTL_OK)
 		return result;
+	query.any_card = cards > 1;
 	result = client_request(ctl, &query.base, PXE__ADMIN_REPLY__BODY_EXPLANATION, &reply);
+	if (result == CTL_OK && cards > 1 && reply->explanation->n_lines > 0)
+		ctl_hint(ctl, "host %s has %zu MAC addresses; using %s", word, cards,
+			reply->explanation->lines[0]->result);
 	return result == CTL_OK ? print_explanation(ctl, in, reply->explanation) : result;
 }
 
@@ -528,6 +561,8 @@ static const struct command_option explain_options[] = {
 		"print only this file, as the machine would receive it: a template of its "
 		"profile, boot.ipxe, grub.cfg, pxelinux.cfg or extlinux.conf"},
 	{"uuid", "UUID", false, "the machine's UUID"},
+	{"subnet", "NAME", false,
+		"assume that the machine is on the link of this subnet (default: where it was last seen)"},
 	{"ipv6", NULL, false, "assume that the machine boots over IPv6"},
 	{"script", NULL, false, "also show the iPXE script"},
 };

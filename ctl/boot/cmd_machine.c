@@ -263,7 +263,7 @@ static const struct command_option adopt_options[] = {
 	{"serial", "TEXT", false, "the inspected machine with this serial number"},
 	{"port", "SWITCH:PORT", false, "the inspected machine at this switch port"},
 	{"ip", "IP,IP", true,
-		"reserved address; auto: the machine's current address, or a free one"},
+		"reserved address; auto or auto:SUBNET: the machine's current address, or a free one"},
 	{"profile", "NAME", false, "profile that the host boots"},
 	{"group", "GROUP,GROUP", true, "groups that the host belongs to"},
 };

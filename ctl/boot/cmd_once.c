@@ -3,7 +3,6 @@
 #include "ctl/boot/machine_word.h"
 #include "ctl/boot/once_arm.h"
 #include "ctl/boot/once_wait.h"
-#include "ctl/boot/rollout_copy.h"
 #include "ctl/boot/rollout_start.h"
 #include "ctl/boot/rollout_together.h"
 #include "ctl/cli/show.h"
@@ -14,12 +13,12 @@
 #include "ctl/compat/boot/once_level4_replies.h"
 #include "ctl/object/hosts_change.h"
 
+#include "ctl/compat/client/old_next_boots.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
-#include "proto/codec/diagnostic.h"
 #include "proto/diag/codes/once.h"
 #include "proto/rule/field/rule.h"
-#include "proto/rule/warning/warning.h"
+#include "proto/rule/kind.h"
 #include "proto/wording/once_summary.h"
 #include "proto/wording/once_text.h"
 
@@ -128,39 +127,6 @@ static int read_level(struct ctl *ctl, uint32_t *ret_level)
 	return result;
 }
 
-/* Scripts may arm a host that will have no login, and get the node's warning afterwards. An operator is
- * asked first, as for a rollout. If the dry run fails, arming the hosts reports what matters. */
-static int confirm_missing_login(struct ctl *ctl, const struct select_names *names, char *profile)
-{
-	Pxe__RolloutOptions options = PXE__ROLLOUT_OPTIONS__INIT;
-	Pxe__RolloutStart request = PXE__ROLLOUT_START__INIT;
-	const Pxe__AdminReply *reply;
-	size_t found = 0;
-
-	options.profile = profile;
-	options.together = options.again = true;
-	request.hosts = names->name;
-	request.n_hosts = names->count;
-	request.options = &options;
-	request.dry_run = true;
-	if (client_try_request(ctl, &request.base, PXE__ADMIN_REPLY__BODY_ROLLOUT_PLAN, &reply) !=
-		CTL_OK)
-		return CTL_OK;
-	const Pxe__RolloutPlan *plan = reply->rollout_plan;
-
-	for (size_t i = 0; i < plan->n_warnings && i < plan->n_warning_kinds; i++) {
-		if (strcmp(plan->warning_kinds[i], warning_kind_name(WARNING_SSH_KEY_MISSING)) != 0)
-			continue;
-		const struct diag warning = diagnostic_of_plan(plan, i);
-
-		ctl_warn(ctl, plan->warning_kinds[i], DIAG_AS(&warning));
-		found++;
-	}
-	return found > 0 ? (int)ctl_confirm(
-				   ctl, "A disk will be erased for a system without a login.")
-			 : CTL_OK;
-}
-
 static int arm_together(
 	struct ctl *ctl, const struct select_names *names, const struct once_arm *order)
 {
@@ -170,10 +136,8 @@ static int arm_together(
 
 	if (has_steps || isatty(STDIN_FILENO))
 		result = once_arm_check_locks(ctl, names, order->profile, has_steps);
-	if (result == CTL_OK && names->count > 1 && !is_rollout && !order->options->again)
-		result = rollout_start_refuse_repeat(ctl, names, order->options);
-	if (result == CTL_OK && isatty(STDIN_FILENO) && !ctl->yes)
-		result = confirm_missing_login(ctl, names, order->profile);
+	if (result == CTL_OK)
+		result = rollout_start_check_together(ctl, names, order->options);
 	if (result == CTL_OK && order->switches_power)
 		result = once_arm_check_power(ctl, names, &order->power);
 	if (result == CTL_OK)
@@ -280,8 +244,14 @@ static void show_state(
 		once_first_boot_failed(once) || strcmp(once_text_word(once), summary->word) == 0;
 	char both[SHOW_BYTES];
 
+	if (summary->status == ONCE_STATUS(WAITING)) {
+		show_pair(ctl, "state", summary->word);
+		show_pair(ctl, "phase", summary->word);
+		return;
+	}
 	snprintf(both, sizeof both, "%s (%s)", once_text_word(once), summary->word);
 	show_pair(ctl, "state", is_plain ? summary->word : both);
+	show_pair(ctl, "phase", once_text_phase(once_phase(once)));
 }
 
 static void show_once(const struct ctl *ctl, const Pxe__Once *once, uint64_t now_ms)
@@ -295,10 +265,11 @@ static void show_once(const struct ctl *ctl, const Pxe__Once *once, uint64_t now
 	if (once->rollout != 0)
 		show_count(ctl, "rollout", once->rollout);
 	show_state(ctl, once, summary);
-	show_pair(ctl, "phase", once_text_phase(once_phase(once)));
 	if (!once_is_under_way(once) || summary->cause != PXE__BOOT_CAUSE__BOOT_CAUSE_NONE)
 		show_pair(ctl, "why", summary->reason);
 	show_pair(ctl, "next step", summary->advice);
+	if (summary->status == ONCE_STATUS(WAITING))
+		show_pair(ctl, "last boot", once_published(once).text);
 	if (once_phase(once) != ONCE_PHASE(SUCCEEDED))
 		show_pair(ctl, "progress", once->progress);
 	snprintf(text, sizeof text, "%" PRIu32 " of %" PRIu32, once->tries, once->tries_max);
@@ -326,59 +297,64 @@ static int fail_waiting(
 		"host %s is not armed yet: it is waiting in rollout %" PRIu64, host, number);
 }
 
+/* `next` may be NULL. A node of an earlier release leaves the phase or the wait out of its record. */
 static void print_once(
-	const struct ctl *ctl, const Pxe__Once *once, uint64_t number, uint64_t now_ms)
+	const struct ctl *ctl, const Pxe__Once *once, const Pxe__NextBoot *next, uint64_t now_ms)
 {
-	const Pxe__Once shown = once_published(once); /* the node may be of an earlier release */
+	const uint64_t number = next != NULL ? next->waits_in_rollout : 0;
+	Pxe__Once shown = once_published(once);
+	struct once_summary room;
 	char text[SHOW_BYTES];
 
+	if (next != NULL && next->status == ONCE_STATUS(WAITING) && !once_is_open(once))
+		shown.summary = once_summary_of_wait(next, &room);
 	if (ctl->format == CTL_JSON) {
 		snprintf(text, sizeof text, "%" PRIu64, number);
 		(void)ctl_print_json_with(
 			ctl, &shown.base, "waits_in_rollout", number != 0 ? text : NULL);
 		return;
 	}
-	show_once(ctl, once, now_ms);
+	show_once(ctl, &shown, now_ms);
 	snprintf(text, sizeof text, "in rollout %" PRIu64 ", which will arm another boot", number);
 	show_pair(ctl, "waiting", number != 0 ? text : NULL);
 }
 
 /* The result of an earlier boot must not pass for that of the boot which a rollout has yet to arm. */
 static int show_boots(struct ctl *ctl, const struct invocation *in, const Pxe__ObjectList *list,
-	const struct rollout_pending *pending)
+	const Pxe__ObjectList *hosts)
 {
 	if (command_flag(in, "wait") && list->n_once > 0) {
 		const Pxe__Once *once = list->once[0];
 		const struct select_names names = {&list->once[0]->host, 1};
-		const uint64_t number = rollout_pending_waits(pending, once->host);
+		const Pxe__NextBoot *next = client_list_next_boot(hosts, once->host);
 
-		if (number != 0 && !once_is_open(once))
-			return fail_waiting(ctl, CTL_NO, once->host, number);
+		if (next != NULL && next->waits_in_rollout != 0 && !once_is_open(once))
+			return fail_waiting(ctl, CTL_NO, once->host, next->waits_in_rollout);
 		return once_wait(ctl, &names, once->profile);
 	}
 	for (size_t i = 0; i < list->n_once; i++)
-		print_once(ctl, list->once[i], rollout_pending_waits(pending, list->once[i]->host),
+		print_once(ctl, list->once[i], client_list_next_boot(hosts, list->once[i]->host),
 			client_list_now_ms(list));
 	return CTL_OK;
 }
 
 static int show_host(struct ctl *ctl, const struct invocation *in, const char *host)
 {
-	struct rollout_pending pending;
-	const Pxe__ObjectList *list;
-	int result = rollout_pending_read(ctl, false, &pending);
-	const uint64_t number = rollout_pending_waits(&pending, host);
+	const Pxe__ObjectList *hosts, *boots;
+	int result = client_objects_with(ctl, KIND(HOST), host, CLIENT_STATUS, &hosts);
 
 	if (result == CTL_OK)
-		result = client_try_objects(ctl, PXE__OBJECT_KIND__OBJECT_ONCE, host, &list);
-	if (result == CTL_OK)
-		result = show_boots(ctl, in, list, &pending);
-	else if (result == CTL_NOT_FOUND && number != 0)
-		result = fail_waiting(ctl, CTL_NOT_FOUND, host, number);
-	else
-		result = client_report(ctl, result);
-	rollout_pending_fini(&pending);
-	return result;
+		result = old_next_boots_add(ctl, hosts);
+	if (result != CTL_OK)
+		return result;
+	const Pxe__NextBoot *next = client_list_next_boot(hosts, host);
+
+	if (hosts->n_hosts == 0)
+		ctl_note(ctl, "no host matches");
+	result = client_try_objects_with(ctl, KIND(ONCE), host, CLIENT_STATUS, &boots);
+	if (result == CTL_NOT_FOUND && next != NULL && next->waits_in_rollout != 0)
+		return fail_waiting(ctl, CTL_NOT_FOUND, host, next->waits_in_rollout);
+	return result == CTL_OK ? show_boots(ctl, in, boots, hosts) : client_report(ctl, result);
 }
 
 int cmd_boot_show(struct ctl *ctl, const struct invocation *in)

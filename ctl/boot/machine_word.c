@@ -6,6 +6,7 @@
 #include "ctl/object/objects.h"
 #include "proto/base/array.h"
 #include "proto/base/text.h"
+#include "proto/diag/codes/object.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/rule/field/rule.h"
 
@@ -182,6 +183,23 @@ int machine_word_check(struct ctl *ctl, const char *word)
 	return result;
 }
 
+bool machine_word_warn_unknown(struct ctl *ctl, const char *word)
+{
+	const Pxe__ObjectList *hosts;
+	uint8_t mac[16];
+	size_t mac_bytes;
+
+	if (word[0] == '\0' || edit_mac(word, mac, &mac_bytes) == 0)
+		return false;
+	const int result = client_try_objects(ctl, KIND(HOST), word, &hosts);
+
+	if (result == CTL_OK ? hosts->n_hosts > 0 : result != CTL_NOT_FOUND)
+		return false;
+	ctl_warn(ctl, NULL, CODE(object_not_found__host),
+		"'%s' is unknown: no host and no recorded boot matches it", word);
+	return true;
+}
+
 /* Of the machines that are bound to a host without a MAC address, the one that was seen last. */
 static int find_bound(
 	struct ctl *ctl, const Pxe__Host *host, uint8_t ret_mac[16], size_t *ret_mac_bytes)
@@ -207,13 +225,15 @@ static int find_bound(
 	return CTL_OK;
 }
 
-int machine_word_mac(struct ctl *ctl, const char *word, uint8_t ret_mac[16], size_t *ret_mac_bytes)
+int machine_word_mac(struct ctl *ctl, const char *word, uint8_t ret_mac[16], size_t *ret_mac_bytes,
+	size_t *ret_cards)
 {
 	const Pxe__ObjectList *hosts;
 	const Pxe__Host *host;
 	int result;
 
 	assert(word != NULL && ret_mac_bytes != NULL);
+	*ret_cards = 1;
 	if (edit_mac(word, ret_mac, ret_mac_bytes) == 0)
 		return CTL_OK;
 	result = find(ctl, word, &hosts);
@@ -228,10 +248,7 @@ int machine_word_mac(struct ctl *ctl, const char *word, uint8_t ret_mac[16], siz
 	} else {
 		memcpy(ret_mac, host->mac[0].data, host->mac[0].len);
 		*ret_mac_bytes = host->mac[0].len;
-		if (host->n_mac > 1) {
-			ctl_hint(ctl, "host %s has %zu MAC addresses; using %s", host->name,
-				host->n_mac, TEXT_HWADDR(ret_mac, *ret_mac_bytes));
-		}
+		*ret_cards = host->n_mac;
 	}
 	return result;
 }

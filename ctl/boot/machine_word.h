@@ -19,9 +19,12 @@ void machine_word_filter(const char *word, char ret_filter[MACHINE_WORD_BYTES]);
 /* Can the word mean anybody? CTL_OK for a hardware address, seen or not, for a host's name, and for
  * a pattern, of which a note tells if no host fits it yet. Else the exit code, told. */
 int machine_word_check(struct ctl *ctl, const char *word);
-/* The hardware address; of a host with several the first, as a note tells. CTL_OK, or the exit
- * code, told. */
-int machine_word_mac(struct ctl *ctl, const char *word, uint8_t ret_mac[16], size_t *ret_mac_bytes);
+/* Finds the first of the *ret_cards MAC addresses that the word stands for. Prints any error, and
+ * returns the exit code. */
+int machine_word_mac(struct ctl *ctl, const char *word, uint8_t ret_mac[16], size_t *ret_mac_bytes,
+	size_t *ret_cards);
+/* Warns and returns true if the word is a name or a pattern that no host has. */
+bool machine_word_warn_unknown(struct ctl *ctl, const char *word);
 /* Indexes hosts by their MAC addresses. The table borrows them; release it with hash_table_fini(). */
 struct hash_table machine_word_index(const Pxe__ObjectList *hosts);
 /* NULL: no host of the index has this MAC address. */

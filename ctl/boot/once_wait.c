@@ -1,11 +1,11 @@
 #include "ctl/boot/once_wait.h"
 
+#include "ctl/boot/wait_loop.h"
 #include "ctl/cli/ctl_report.h"
 #include "ctl/cli/show.h"
 #include "ctl/cli/table.h"
 #include "ctl/client/client.h"
 #include "proto/base/array.h"
-#include "proto/base/clock.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
 #include "proto/diag/codes/once.h"
@@ -36,8 +36,6 @@ struct once_wait {
 	struct watched *hosts;    /* in the order of the names */
 	struct watched **by_name; /* sorted */
 	size_t count, over, good;
-	uint64_t deadline_ms; /* 0: none */
-	bool is_cut_off;      /* the last request failed */
 };
 
 static int compare_hosts(const void *a, const void *b)
@@ -61,7 +59,7 @@ void once_wait_describe(const Pxe__Once *once, char ret_line[ONCE_WAIT_LINE_BYTE
 		summary->status == ONCE_STATUS(FAILED) && (is_installed || once_is_withdrawn(once));
 	char took[SHOW_BYTES];
 
-	strbuf_add(&line, is_given_up ? once_text_word(once) : summary->word);
+	strbuf_add(&line, is_given_up || is_installed ? once_text_word(once) : summary->word);
 	if (once_is_under_way(once))
 		strbuf_printf(&line, ", try %" PRIu32 " of %" PRIu32, once->tries, once->tries_max);
 	else if (is_installed && once->claimed_ms == 0)
@@ -75,6 +73,9 @@ void once_wait_describe(const Pxe__Once *once, char ret_line[ONCE_WAIT_LINE_BYTE
 		strbuf_add(&line, "; its rollout counts it as failed");
 	if (is_given_up && is_installed)
 		strbuf_printf(&line, " (%s)", summary->reason);
+	if (summary->waits_in_rollout != 0)
+		strbuf_printf(
+			&line, "; the host waits in rollout %" PRIu64, summary->waits_in_rollout);
 	event_text_clean(ret_line, ret_line, ONCE_WAIT_LINE_BYTES);
 }
 
@@ -202,24 +203,16 @@ static void follow_all(struct once_wait *wait, Pxe__Once *const *boots, size_t c
 	}
 }
 
-/* Returns an exit code only for errors that waiting does not cure. */
-static int poll_cluster(struct once_wait *wait)
+static int poll_cluster(void *ctx)
 {
+	struct once_wait *wait = ctx;
 	const Pxe__ObjectList *list;
 	size_t mark = client_mark(wait->ctl);
 	int result = client_try_objects(wait->ctl, PXE__OBJECT_KIND__OBJECT_ONCE,
 		wait->count == 1 ? wait->hosts[0].host : "", &list);
 
-	if (result == CTL_NOT_ALLOWED || result == CTL_USAGE)
-		return client_report(wait->ctl, result);
-	if (result != CTL_OK && result != CTL_NOT_FOUND) {
-		if (!wait->is_cut_off)
-			ctl_note(wait->ctl, "still waiting, but the cluster does not answer: %s",
-				client_error(wait->ctl));
-		wait->is_cut_off = true;
-		return CTL_OK;
-	}
-	wait->is_cut_off = false;
+	if (result != CTL_OK && result != CTL_NOT_FOUND)
+		return result;
 	follow_all(wait, list != NULL ? list->once : NULL, list != NULL ? list->n_once : 0);
 	client_release(wait->ctl, mark);
 	return CTL_OK;
@@ -257,29 +250,29 @@ static void start(struct once_wait *wait, const struct select_names *names)
 	qsort(wait->by_name, wait->count, sizeof(struct watched *), compare_hosts);
 }
 
-static bool is_expired(const struct once_wait *wait)
+static bool is_over(void *ctx)
 {
-	return wait->deadline_ms != 0 && clock_now_ms() >= wait->deadline_ms;
+	const struct once_wait *wait = ctx;
+
+	return wait->over == wait->count;
 }
 
 /* Fails only if the cluster refuses the query. */
 static int follow_until_over(struct once_wait *wait)
 {
 	struct ctl *ctl = wait->ctl;
-	const unsigned limit_ms = ctl->timeout_ms;
-	int result;
+	const struct wait_loop loop = {.poll = poll_cluster,
+		.is_over = is_over,
+		.ctx = wait,
+		.pause_ms = WAIT_PAUSE_MS,
+		.limit_ms = ctl->timeout_ms};
 
-	if (limit_ms != 0)
-		wait->deadline_ms = clock_now_ms() + limit_ms;
 	fflush(ctl->out);
-	/* A node that lags behind could show the result of an earlier boot. */
-	ctl->reads_newest = true;
 	ctl->timeout_ms = WAIT_REQUEST_MS;
-	while ((result = poll_cluster(wait)) == CTL_OK && wait->over < wait->count &&
-		!is_expired(wait) && !ctl_is_ending())
-		clock_sleep_ms(WAIT_PAUSE_MS);
-	ctl->timeout_ms = limit_ms;
-	return result;
+	const int result = wait_loop_run(ctl, &loop);
+
+	ctl->timeout_ms = loop.limit_ms;
+	return client_report(ctl, result);
 }
 
 static void print_results(const struct once_wait *wait)

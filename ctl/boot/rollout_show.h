@@ -5,7 +5,7 @@
 #ifndef CTL_BOOT_ROLLOUT_SHOW_H
 #define CTL_BOOT_ROLLOUT_SHOW_H
 
-#include "ctl/boot/rollout_copy.h"
+#include "ctl/client/rollout_copy.h"
 
 #define ROLLOUT_LINE_BYTES 1024
 

@@ -14,9 +14,9 @@ struct rollout_start {
 /* Blocks, and prints progress and errors. Returns the command's exit code. */
 int rollout_start_run(
 	struct ctl *ctl, const struct select_names *names, const struct rollout_start *start);
-/* For a command that arms all its hosts at once: refuses it, as a rollout would be refused, if it repeats
- * a rollout that is unfinished. */
-int rollout_start_refuse_repeat(
+/* Requests the plan of a command that arms all its hosts at once. Refuses the command if it repeats an
+ * unfinished rollout, and asks an operator before a disk is erased for a system without a login. */
+int rollout_start_check_together(
 	struct ctl *ctl, const struct select_names *names, const Pxe__RolloutOptions *options);
 /* Starts a rollout without a question. The client owns the plan, which has the rollout. */
 int rollout_start_send(struct ctl *ctl, const struct select_names *names,

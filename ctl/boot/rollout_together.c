@@ -1,11 +1,12 @@
 #include "ctl/boot/rollout_together.h"
 
-#include "ctl/boot/rollout_copy.h"
 #include "ctl/boot/rollout_start.h"
+#include "ctl/boot/wait_loop.h"
 #include "ctl/cli/ctl_report.h"
 #include "ctl/client/client.h"
 #include "ctl/client/each.h"
 #include "ctl/client/node_warning.h"
+#include "ctl/client/rollout_copy.h"
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
@@ -123,24 +124,23 @@ static size_t tell_results(struct together *together)
 	return open;
 }
 
-/* Outlasts the loss of a node, and a short loss of the quorum. */
-static int follow(struct together *together)
+static int poll_cluster(void *ctx)
 {
-	struct ctl *ctl = together->ctl;
-	uint64_t heard_ms = clock_now_ms();
+	struct together *together = ctx;
 
-	for (;; clock_sleep_ms(POLL_MS)) {
-		const int result = rollout_copy_update(ctl, &together->copy);
+	return rollout_copy_update(together->ctl, &together->copy);
+}
 
-		if (result == CTL_OK)
-			heard_ms = clock_now_ms();
-		if ((result == CTL_OK && tell_results(together) == 0) || ctl_is_ending())
-			return CTL_OK;
-		if (result == CTL_NOT_ALLOWED || result == CTL_NOT_FOUND ||
-			clock_now_ms() > heard_ms + ROLLOUT_RESULT_MS)
-			return client_report(ctl, result);
-		rollout_copy_keep(ctl, &together->copy);
-	}
+static bool is_over(void *ctx)
+{
+	return tell_results(ctx) == 0;
+}
+
+static void keep(void *ctx)
+{
+	struct together *together = ctx;
+
+	rollout_copy_keep(together->ctl, &together->copy);
 }
 
 /* Only a rollout that is known to have stopped will send no further reset. */
@@ -178,10 +178,16 @@ static int switch_all(struct together *together, const struct select_names *name
 {
 	struct ctl *ctl = together->ctl;
 	const unsigned timeout_ms = ctl->timeout_ms;
+	const struct wait_loop loop = {.poll = poll_cluster,
+		.is_over = is_over,
+		.keep = keep,
+		.ctx = together,
+		.pause_ms = POLL_MS,
+		.outage_ms = ROLLOUT_RESULT_MS};
 
 	together->run = power_run_new(ctl, names, &together->order->power);
 	ctl->timeout_ms = ROLLOUT_REQUEST_MS;
-	const int result = follow(together);
+	const int result = client_report(ctl, wait_loop_run(ctl, &loop));
 	give_up(together, names->count);
 	ctl->timeout_ms = timeout_ms;
 	rollout_copy_fini(&together->copy);

@@ -2,6 +2,7 @@
 
 #include "ctl/boot/once_wait.h"
 #include "ctl/boot/rollout_show.h"
+#include "ctl/boot/wait_loop.h"
 #include "ctl/cli/ctl_report.h"
 #include "ctl/client/client.h"
 #include "ctl/client/select.h"
@@ -21,7 +22,6 @@ struct waiter {
 	struct ctl *ctl;
 	enum rollout_wait_role role;
 	struct rollout_copy copy;
-	uint64_t deadline_ms; /* of --timeout; 0: none */
 	uint32_t noted_batches;
 	struct select_names
 		to_start; /* the machines that this poll has found waiting for a restart */
@@ -169,9 +169,20 @@ static void on_host(void *ctx, const Pxe__RolloutHost *old, const Pxe__RolloutHo
 
 /* ---- following */
 
-/* Returns an exit code only for errors that waiting does not cure. */
-static int poll_cluster(struct waiter *waiter)
+static void notice_resume(struct waiter *waiter)
 {
+	if (!waiter->keeps || waiter->copy.rollout->followed_until_ms != 0)
+		return;
+	waiter->keeps = false;
+	ctl_note(waiter->ctl,
+		"another command has resumed rollout %" PRIu64
+		", so it no longer depends on this one",
+		waiter->copy.number);
+}
+
+static int poll_cluster(void *ctx)
+{
+	struct waiter *waiter = ctx;
 	struct ctl *ctl = waiter->ctl;
 	const Pxe__Rollout *rollout = waiter->copy.rollout;
 	const uint64_t state_ms = rollout != NULL ? rollout->state_ms : 0;
@@ -179,16 +190,11 @@ static int poll_cluster(struct waiter *waiter)
 
 	rollout_show_start(ctl, waiter->to_start.name, waiter->to_start.count);
 	select_names_fini(&waiter->to_start);
-	if (result == CTL_NOT_ALLOWED || result == CTL_USAGE || result == CTL_NOT_FOUND ||
-		ctl->client == NULL)
-		return once_level4_report(ctl, result);
-	if (result != CTL_OK && !waiter->is_cut_off)
-		ctl_note(ctl, "still waiting, but the cluster does not answer: %s",
-			client_error(ctl));
 	waiter->is_cut_off = result != CTL_OK;
 	if (result != CTL_OK)
-		return CTL_OK;
+		return result;
 	waiter->was_read = true;
+	notice_resume(waiter);
 	rollout = waiter->copy.rollout;
 	if (rollout->state_ms == state_ms)
 		return CTL_OK;
@@ -199,14 +205,10 @@ static int poll_cluster(struct waiter *waiter)
 	return CTL_OK;
 }
 
-static bool is_expired(const struct waiter *waiter)
-{
-	return waiter->deadline_ms != 0 && clock_now_ms() >= waiter->deadline_ms;
-}
-
 /* A pause for the loss of this command ends with its next request to keep the rollout. */
-static bool is_over(const struct waiter *waiter)
+static bool is_over(void *ctx)
 {
+	const struct waiter *waiter = ctx;
 	const Pxe__Rollout *rollout = waiter->copy.rollout;
 
 	if (!waiter->was_read || waiter->is_cut_off || rollout->active > 0)
@@ -216,49 +218,32 @@ static bool is_over(const struct waiter *waiter)
 		       rollout->stop == ROLLOUT_STOP(CLIENT_LOST));
 }
 
-static void notice_resume(struct waiter *waiter)
+static void keep(void *ctx)
 {
-	if (!waiter->keeps || !waiter->was_read || waiter->copy.rollout->followed_until_ms != 0)
-		return;
-	waiter->keeps = false;
-	ctl_note(waiter->ctl,
-		"another command has resumed rollout %" PRIu64
-		", so it no longer depends on this one",
-		waiter->copy.number);
-}
+	struct waiter *waiter = ctx;
 
-static int follow(struct waiter *waiter)
-{
-	int result;
-
-	while ((result = poll_cluster(waiter)) == CTL_OK) {
-		notice_resume(waiter);
-		if (is_over(waiter) || ctl_is_ending() || is_expired(waiter))
-			break;
-		if (waiter->keeps)
-			rollout_copy_keep(waiter->ctl, &waiter->copy);
-		clock_sleep_ms(POLL_MS);
-	}
-	return result;
+	if (waiter->keeps)
+		rollout_copy_keep(waiter->ctl, &waiter->copy);
 }
 
 /* A rollout that seems to have lost its command would make the cluster refuse a repetition. */
-static int leave(struct waiter *waiter)
+static void leave(struct waiter *waiter)
 {
 	struct ctl *ctl = waiter->ctl;
 	const uint64_t number = waiter->copy.number;
+	const Pxe__RolloutAction stop =
+		ctl_is_ending() ? ROLLOUT_ACTION(INTERRUPT) : ROLLOUT_ACTION(TIMEOUT);
 
 	if (is_over(waiter)) {
 		if (waiter->copy.rollout->stop == ROLLOUT_STOP(CLIENT_LOST))
 			(void)rollout_change(ctl, number, ROLLOUT_ACTION(KEEP));
-		return CTL_OK;
+	} else if (rollout_change(ctl, number, stop) == CTL_OK) {
+		waiter->keeps = false;
+		(void)poll_cluster(waiter); /* the verdict reports a failure */
+	} else {
+		waiter->stop_error =
+			mem_strndup(client_error(ctl), strcspn(client_error(ctl), "\n"));
 	}
-	if (rollout_change(ctl, number,
-		    ctl_is_ending() ? ROLLOUT_ACTION(INTERRUPT) : ROLLOUT_ACTION(TIMEOUT)) ==
-		CTL_OK)
-		return poll_cluster(waiter);
-	waiter->stop_error = mem_strndup(client_error(ctl), strcspn(client_error(ctl), "\n"));
-	return CTL_OK;
 }
 
 /* ---- the end */
@@ -333,23 +318,26 @@ static void print_table(const struct waiter *waiter)
 
 int rollout_wait(struct ctl *ctl, uint64_t number, enum rollout_wait_role role)
 {
-	const unsigned limit_ms = ctl->timeout_ms;
 	struct waiter waiter = {.ctl = ctl,
 		.role = role,
 		.copy = {.number = number,
 			.on_host = on_host,
 			.ctx = &waiter,
 			.kept_ms = clock_now_ms()},
-		.deadline_ms = limit_ms != 0 ? clock_now_ms() + limit_ms : 0,
 		.keeps = role == ROLLOUT_WAIT_KEEP};
-	int result;
+	const struct wait_loop loop = {.poll = poll_cluster,
+		.is_over = is_over,
+		.keep = keep,
+		.ctx = &waiter,
+		.pause_ms = POLL_MS,
+		.limit_ms = ctl->timeout_ms};
 
-	ctl->reads_newest = true;
 	ctl->timeout_ms = ROLLOUT_REQUEST_MS;
-	result = follow(&waiter);
+	int result = once_level4_report(ctl, wait_loop_run(ctl, &loop));
+
 	if (result == CTL_OK && waiter.keeps)
-		result = leave(&waiter);
-	ctl->timeout_ms = limit_ms;
+		leave(&waiter);
+	ctl->timeout_ms = loop.limit_ms;
 	if (waiter.was_read)
 		print_table(&waiter);
 	if (result == CTL_OK)

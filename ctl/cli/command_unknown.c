@@ -35,6 +35,8 @@ static const struct {
 /* `noun` is NULL if the word was typed in its place. Returns NULL if the word is no job. */
 static const char *advice_for(const char *noun, const char *word)
 {
+	if (noun != NULL && strcmp(noun, "cluster") == 0 && strcmp(word, "update") == 0)
+		return "to change a setting, run pxectl cluster set; see: pxectl help cluster";
 	if (noun != NULL && strcmp(noun, "host") != 0 && strcmp(noun, "machine") != 0 &&
 		strcmp(noun, "boot") != 0)
 		return NULL;

@@ -75,6 +75,7 @@ enum client_detail {
 	CLIENT_READERS, /* image versions include the machines that read them; older nodes send none */
 	CLIENT_SERIALS, /* see ListQuery.serials */
 	CLIENT_LOCKS,   /* see ListQuery.locks */
+	CLIENT_STATUS,  /* as CLIENT_LOCKS, and see ListQuery.next_boots */
 	CLIENT_EFFECTS, /* as CLIENT_BRIEF, and see ListQuery.effects */
 };
 
@@ -95,6 +96,8 @@ int client_locks_for(
 const Pxe__HostLock *client_list_find_lock(const Pxe__ObjectList *hosts, const char *host);
 /* "host NAME" or "group NAME", from a list of hosts with CLIENT_LOCKS; NULL: it is not locked. */
 const char *client_list_lock(const Pxe__ObjectList *hosts, const char *host);
+/* From a list of hosts with their next boots; NULL: the host has none. */
+const Pxe__NextBoot *client_list_next_boot(const Pxe__ObjectList *hosts, const char *host);
 /* The cluster time at which a list was sent, even if its content is older. */
 uint64_t client_list_now_ms(const Pxe__ObjectList *list);
 

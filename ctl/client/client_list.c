@@ -84,6 +84,21 @@ const char *client_list_lock(const Pxe__ObjectList *hosts, const char *host)
 	return lock != NULL ? lock->by : NULL;
 }
 
+static int compare_next_boot(const void *name, const void *next)
+{
+	return strcmp(name, (*(Pxe__NextBoot *const *)next)->host);
+}
+
+const Pxe__NextBoot *client_list_next_boot(const Pxe__ObjectList *hosts, const char *host)
+{
+	if (hosts->n_next_boots == 0)
+		return NULL;
+	Pxe__NextBoot *const *found = bsearch(host, hosts->next_boots, hosts->n_next_boots,
+		sizeof(Pxe__NextBoot *), compare_next_boot);
+
+	return found != NULL ? *found : NULL;
+}
+
 int client_try_select(struct ctl *ctl, Pxe__ListQuery query, const Pxe__ObjectList **ret_list,
 	const Pxe__Selected **ret_selected)
 {
@@ -127,7 +142,8 @@ int client_try_objects_with(struct ctl *ctl, Pxe__ObjectKind kind, const char *n
 	query.brief = detail == CLIENT_BRIEF || detail == CLIENT_EFFECTS;
 	query.readers = detail == CLIENT_READERS;
 	query.serials = detail == CLIENT_SERIALS;
-	query.locks = detail == CLIENT_LOCKS;
+	query.locks = detail == CLIENT_LOCKS || detail == CLIENT_STATUS;
+	query.next_boots = detail == CLIENT_STATUS;
 	query.effects = detail == CLIENT_EFFECTS;
 	return try_query(ctl, query, name, ret_list);
 }

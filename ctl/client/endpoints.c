@@ -161,7 +161,7 @@ static int no_node(const struct ctl *ctl, int error, const char *text)
 	if (error == -ENOENT) {
 		return ctl_fail(ctl, CTL_UNREACHABLE,
 			"this host is not a node: %s/%s does not exist.\n"
-			"  To make it a node: pxectl cluster init, or pxectl cluster join TOKEN\n"
+			"  To make it a node: pxectl cluster create, or pxectl cluster join TOKEN\n"
 			"  To use a cluster from here: pxectl context add NAME -, with a token "
 			"that an admin creates with pxectl key add",
 			ctl->directory, NODE_CONF_FILE);

@@ -77,6 +77,7 @@ static void request_init(struct request *request, Pxe__ObjectKind kind, Pxe__Sel
 	request->query.select = &request->select;
 	request->query.kind = kind;
 	request->query.locks = kind == KIND(HOST) && use == USE(LIST);
+	request->query.next_boots = request->query.locks;
 }
 
 static int try_send(struct ctl *ctl, struct request *request)

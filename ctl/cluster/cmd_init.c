@@ -3,8 +3,8 @@
 #include "ctl/cli/ctl_report.h"
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
-#include "ctl/cluster/dhcp_ask.h"
 #include "ctl/cluster/node_setup.h"
+#include "ctl/object/dhcp_ask.h"
 #include "ctl/object/edit.h"
 #include "ctl/object/service_note.h"
 #include "proto/value/edit_message.h"
@@ -80,9 +80,9 @@ static void tell_silent(const struct ctl *ctl, const char *whom)
 {
 	ctl_note(ctl,
 		"  This node does not answer DHCP until you run\n"
-		"      pxectl cluster set dhcp=on          (or dhcp=proxy to leave addresses to "
-		"%s)",
-		whom);
+		"      pxectl cluster set dhcp=proxy       (to leave addresses to %s)\n"
+		"   or pxectl cluster set dhcp=on          (after you have stopped %s)",
+		whom, whom);
 }
 
 /* true: somebody else answers already, which was told. */
@@ -233,12 +233,15 @@ static bool add_loaders(struct ctl *ctl, const struct invocation *in)
 	return client_try_objects(ctl, PXE__OBJECT_KIND__OBJECT_IMAGE, "ipxe", &images) == CTL_OK;
 }
 
-static void print_next_steps(const struct ctl *ctl, bool has_ipxe)
+static void print_next_steps(const struct ctl *ctl, bool has_ipxe, bool has_service)
 {
 	ctl_note(ctl, "Next:");
 	if (!has_ipxe)
 		ctl_note(ctl,
 			"  pxectl image add-loaders ipxe             (requires the package ipxe)");
+	if (!has_service)
+		ctl_note(ctl,
+			"  pxectl cluster set service=IP,IP,IP       (unused addresses; without them, a boot fails with its node)");
 	ctl_note(ctl, "  pxectl subnet add NAME CIDR               (the machines' network)\n"
 		      "  pxectl cluster token create --for NAME    (for each further node)");
 }
@@ -289,7 +292,7 @@ static int cmd_cluster_init(struct ctl *ctl, const struct invocation *in)
 					msg_json_text(command_text(in, "name")), "node",
 					msg_json_text(conf.name), "started", started));
 		fflush(ctl->out);
-		print_next_steps(ctl, started && add_loaders(ctl, in));
+		print_next_steps(ctl, started && add_loaders(ctl, in), service_count > 0);
 	}
 	return result;
 }
@@ -317,12 +320,13 @@ static const struct command_option init_options[] = {
 };
 
 const struct command init_commands[] = {
-	{"cluster", "init", "", 0, 0, "create a cluster; this host becomes its first node",
+	{"cluster", "init", "", 0, 0, "create an empty cluster, with this host as its first node",
 		"Writes node.yaml and keys in --dir, starts pxed and adds the boot loaders that are "
 		"installed on this host. Run it as root. If another "
 		"DHCP server answers on the segment, the cluster does not answer DHCP until you "
-		"choose a DHCP mode.",
-		"  sudo pxectl cluster init --name lab --interface eth1", OPTIONS(init_options),
-		cmd_cluster_init},
+		"choose a DHCP mode. Without service addresses, a boot fails with its node. "
+		"pxectl cluster create also sets up those, the network and a boot menu.",
+		"  sudo pxectl cluster init --name lab --interface eth1 --service 10.20.0.5",
+		OPTIONS(init_options), cmd_cluster_init},
 	{0},
 };

@@ -8,6 +8,7 @@
  * answered the first. */
 #include "ctl/cli/command.h"
 #include "ctl/cli/ctl_report.h"
+#include "ctl/client/client.h"
 #include "ctl/client/link.h"
 #include "ctl/cluster/join_segment.h"
 #include "ctl/cluster/node_interface.h"
@@ -21,6 +22,7 @@
 #include "proto/base/text.h"
 #include "proto/cred/token.h"
 #include "proto/diag/codes/cluster.h"
+#include "proto/diag/codes/failover.h"
 #include "proto/rule/rule_level.h"
 
 #include <sodium.h>
@@ -28,8 +30,11 @@
 #include <time.h>
 #include <zmq.h>
 
-#define JOIN_RESEND_MS 3000u
-#define JOIN_TOTAL_MS  30000u
+#define JOIN_RESEND_MS  3000u
+#define JOIN_TOTAL_MS   30000u
+#define JOIN_SETTLE_MS  15000u
+#define JOIN_NAME_TRIES 15u /* as many servers may join at once */
+#define JOIN_POLL_MS    250u
 
 struct join {
 	struct ctl *ctl;
@@ -282,6 +287,25 @@ static int request_join(struct join *join, const struct invocation *in, Pxe__Joi
 	return result == CTL_OK ? request_once(join, false, ret_reply) : result;
 }
 
+/* The cluster chooses the same name for servers that join at the same moment, and accepts only one.
+ * Any other conflict gets the same refusal again. */
+static int request_free_name(struct join *join, Pxe__JoinReply **reply)
+{
+	int result = CTL_OK;
+	bool is_final = join->conf.name[0] != '\0';
+
+	for (unsigned i = 0;
+		i < JOIN_NAME_TRIES && !is_final && ctl_exit_of((*reply)->status) == CTL_CONFLICT;
+		i++) {
+		Pxe__JoinReply *refusal = *reply;
+
+		result = request_once(join, false, reply);
+		is_final = result != CTL_OK || strcmp((*reply)->message, refusal->message) == 0;
+		pxe__join_reply__free_unpacked(refusal, NULL);
+	}
+	return result;
+}
+
 static int check_reply(const struct join *join, const Pxe__JoinReply *reply)
 {
 	if (reply->status != PXE__ADMIN_STATUS__ADMIN_OK) {
@@ -321,8 +345,40 @@ static int write_files(struct join *join, const Pxe__JoinReply *reply)
 	return result;
 }
 
+/* Returns true if waiting for the new node cannot improve the finding. */
+static bool is_failover_settled(const Pxe__Status *status)
+{
+	const char *code = status->failover->code;
+
+	return strcmp(code, CODE_NAME(failover_full)) == 0 ||
+	       (strcmp(code, CODE_NAME(failover_partial)) == 0 && status->ready &&
+		       status->n_nodes == 2 && status->partner[0] != '\0') ||
+	       (status->n_service == 0 && status->ready);
+}
+
+/* A new voter needs a moment until it has the images and can own addresses. Returns false if the node
+ * has reported no finding. */
+static bool report_failover(struct ctl *ctl)
+{
+	const uint64_t end_ms = clock_now_ms() + JOIN_SETTLE_MS;
+	const Pxe__Status *status;
+
+	for (;; clock_sleep_ms(JOIN_POLL_MS)) {
+		if (client_try_status(ctl, NULL, JOIN_SETTLE_MS, &status) != CTL_OK ||
+			status->failover == NULL)
+			return false;
+		if (is_failover_settled(status) || clock_now_ms() >= end_ms)
+			break;
+	}
+	ctl_record(
+		ctl, json_pack("{s:o}", "failover", report_part_message(&status->failover->base)));
+	ctl_note(ctl, "FAILOVER %s", status->failover->text);
+	return true;
+}
+
 static int finish(struct join *join, const struct invocation *in, const Pxe__JoinReply *reply)
 {
+	bool started = false;
 	int result = check_reply(join, reply);
 
 	if (result == CTL_OK && reply->message[0] != '\0')
@@ -330,13 +386,20 @@ static int finish(struct join *join, const struct invocation *in, const Pxe__Joi
 	if (result == CTL_OK)
 		result = write_files(join, reply);
 	if (result == CTL_OK)
-		result = node_setup_start(join->ctl, in, join->conf.name, NULL);
+		result = node_setup_start(join->ctl, in, join->conf.name, &started);
 	if (result != CTL_OK)
 		return result;
 	fprintf(join->ctl->out, "joined '%s' as %s\n", reply->settings->cluster, join->conf.name);
 	ctl_record(join->ctl,
 		json_pack("{s:o, s:o}", "cluster", msg_json_text(reply->settings->cluster), "node",
 			msg_json_text(join->conf.name)));
+	fflush(join->ctl->out);
+	if (started && report_failover(join->ctl))
+		return CTL_OK;
+	if (reply->settings->n_service_ip == 0 && !command_flag(in, "other-segment"))
+		ctl_next(join->ctl,
+			"A boot fails with its node until you set unused addresses as service addresses: "
+			"pxectl cluster set service=ADDRESS,...");
 	if (reply->n_members == 2) {
 		ctl_hint(join->ctl,
 			"2 voters: losing one stops changes (leases already granted keep "
@@ -356,6 +419,8 @@ static int cmd_cluster_join(struct ctl *ctl, const struct invocation *in)
 	result = prepare(&join, in);
 	if (result == CTL_OK)
 		result = request_join(&join, in, &reply);
+	if (result == CTL_OK)
+		result = request_free_name(&join, &reply);
 	if (result == CTL_OK) {
 		result = finish(&join, in, reply);
 		sodium_memzero(reply->api_secret_key.data, reply->api_secret_key.len);

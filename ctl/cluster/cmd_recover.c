@@ -51,6 +51,9 @@ static void show(const struct ctl *ctl, const struct offline_info *info)
 		"node only: two recovered nodes\n"
 		"would give the same addresses to different machines. If another node can be "
 		"started instead, do that.\n");
+	if (info->rolled_back)
+		fprintf(ctl->err,
+			"This node or another one was rolled back, so other nodes have changes that this one lacks.\n");
 	if (info->lossless) {
 		fprintf(ctl->err,
 			"This node took part in every change of the pair, so none is lost unless its disk "
@@ -224,7 +227,7 @@ static int cmd_cluster_recover(struct ctl *ctl, const struct invocation *in)
 	result = offline_ask(ctl, "--offline-info", NULL, -1, &info);
 	if (result != CTL_OK)
 		return result;
-	if (info.member_count == 1 && info.member[0].id == info.self) {
+	if (info.member_count == 1 && info.member[0].id == info.self && !info.rolled_back) {
 		return ctl_fail(ctl, CTL_REFUSED,
 			"node %s is the only node of cluster %s: there is nothing to recover from; "
 			"start it:  systemctl start pxecluster",

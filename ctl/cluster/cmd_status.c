@@ -166,6 +166,8 @@ static int cmd_status(struct ctl *ctl, const struct invocation *in)
 		print_pools(ctl, status);
 		print_readers(ctl, status);
 		print_upgrade(ctl, status);
+		if (status->failover != NULL)
+			fprintf(ctl->out, "FAILOVER %s\n", status->failover->text);
 		for (size_t i = 0; i < status->n_warnings; i++)
 			fprintf(ctl->out, "!  %s\n", status->warnings[i]);
 		for (size_t i = 0; ctl->format == CTL_WIDE && i < status->n_counters; i++) {
@@ -188,6 +190,7 @@ static int cmd_node_list(struct ctl *ctl, const struct invocation *in)
 		Pxe__Status nodes = *status;
 		nodes.n_pools = nodes.n_warnings = nodes.n_counters = nodes.n_service = 0;
 		nodes.n_problems = nodes.n_segments6 = nodes.n_limits = 0;
+		nodes.failover = NULL;
 		result = ctl_print_json(ctl, &nodes.base);
 	} else if (ctl->format == CTL_NAME) {
 		for (size_t i = 0; i < status->n_nodes; i++)

@@ -63,8 +63,7 @@ static int set_path(
 	return CTL_OK;
 }
 
-/* Whether init and join end by starting the unit. */
-static bool will_start(const struct ctl *ctl, const struct invocation *in)
+bool node_setup_will_start(const struct ctl *ctl, const struct invocation *in)
 {
 	return !command_flag(in, "no-start") && unit_paths_has_unit("") &&
 	       access("/run/systemd/system", F_OK) == 0 &&
@@ -74,7 +73,7 @@ static bool will_start(const struct ctl *ctl, const struct invocation *in)
 /* Before anything is written or the cluster is asked. */
 static int check_user(const struct ctl *ctl, const struct invocation *in)
 {
-	if (geteuid() == 0 && will_start(ctl, in) && getpwnam(DAEMON_USER) == NULL) {
+	if (geteuid() == 0 && node_setup_will_start(ctl, in) && getpwnam(DAEMON_USER) == NULL) {
 		return ctl_fail(ctl, CTL_REFUSED,
 			"there is no user '%s' to run pxed as; create it with: systemd-sysusers",
 			DAEMON_USER);
@@ -91,7 +90,7 @@ static int read_options(const struct ctl *ctl, const struct invocation *in, stru
 		result = set_path(ctl, "--data", command_text(in, "data"), conf->data_dir,
 			sizeof conf->data_dir);
 	}
-	if (result == CTL_OK && will_start(ctl, in))
+	if (result == CTL_OK && node_setup_will_start(ctl, in))
 		result = unit_paths_check(ctl, conf->data_dir);
 	if (result == CTL_OK) {
 		result = set_path(
@@ -121,7 +120,7 @@ static int check_no_node(const struct ctl *ctl)
 		return ctl_fail(ctl, CTL_CONFLICT,
 			"this host is already a node: %s of cluster %s (%s/%s).\n"
 			"  To set it up again: pxectl node remove %s (unless it is the only node), "
-			"stop pxed, remove %s and %s",
+			"stop pxed, and move %s and %s away",
 			old.name, text_hex_format(old.cluster_id, 16, id, sizeof id),
 			ctl->directory, NODE_CONF_FILE, old.name, ctl->directory, old.data_dir);
 	}
@@ -172,6 +171,16 @@ int node_setup_prepare(const struct ctl *ctl, const struct invocation *in, ipadd
 		result = node_interface_find(ctl, command_text(in, "interface"),
 			command_text(in, "address"), towards, ret_conf);
 	}
+	if (result == CTL_OK)
+		result = read_options(ctl, in, ret_conf);
+	return result == CTL_OK ? check_free(ctl, ret_conf) : result;
+}
+
+int node_setup_check(const struct ctl *ctl, const struct invocation *in, struct node_conf *ret_conf)
+{
+	int result = check_installed(ctl, in);
+
+	node_conf_init(ctl->directory, ret_conf);
 	if (result == CTL_OK)
 		result = read_options(ctl, in, ret_conf);
 	return result == CTL_OK ? check_free(ctl, ret_conf) : result;
@@ -289,6 +298,11 @@ static int give_entry(const char *path, const struct stat *st, int kind, struct 
 	return 0;
 }
 
+void node_setup_give_state(const struct node_conf *conf)
+{
+	nftw(conf->data_dir, give_entry, OPEN_DIRECTORIES_MAX, FTW_PHYS);
+}
+
 static int copy_key(const struct ctl *ctl, const char *from, const char *to, const char *name,
 	struct keyfile *ret_key)
 {
@@ -344,7 +358,7 @@ int node_setup_adopt(const struct ctl *ctl, const struct invocation *in, const c
 	if (result == CTL_OK) {
 		/* First, because pxed opens the state as the owner of its directory. */
 		give_to_daemon(directory);
-		nftw(conf.data_dir, give_entry, OPEN_DIRECTORIES_MAX, FTW_PHYS);
+		node_setup_give_state(&conf);
 		result = check_state(ctl, directory, old);
 	}
 	if (result == CTL_OK)
@@ -413,7 +427,7 @@ static int wait_for_vote(struct ctl *ctl, const char *name)
 int node_setup_start(
 	struct ctl *ctl, const struct invocation *in, const char *name, bool *ret_started)
 {
-	bool starts = will_start(ctl, in);
+	bool starts = node_setup_will_start(ctl, in);
 
 	if (ret_started != NULL)
 		*ret_started = starts;

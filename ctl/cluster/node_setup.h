@@ -17,6 +17,13 @@
  * telling. */
 int node_setup_prepare(const struct ctl *ctl, const struct invocation *in, ipaddr towards,
 	struct node_conf *ret_conf);
+/* The same checks, paths and ports, for a caller that chooses the interface itself. */
+int node_setup_check(
+	const struct ctl *ctl, const struct invocation *in, struct node_conf *ret_conf);
+/* Returns true if node_setup_start() would start the systemd unit. */
+bool node_setup_will_start(const struct ctl *ctl, const struct invocation *in);
+/* Makes the daemon's user the owner of a state that pxed has written as root. */
+void node_setup_give_state(const struct node_conf *conf);
 /* Make the directories and read or make the node's key: keys/node.key. */
 int node_setup_key(const struct ctl *ctl, const struct node_conf *conf, struct keyfile *ret_key);
 /* Write the API key, start.yaml and node.yaml; files belong to the daemon's user if there is one.

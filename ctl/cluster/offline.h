@@ -26,8 +26,9 @@ struct offline_member {
 struct offline_info {
 	char cluster[OFFLINE_NAME_BYTES], node[OFFLINE_NAME_BYTES];
 	uint64_t self, epoch, applied, last, stamp_ms, leases, unknown_s;
-	uint64_t level;    /* 0: this pxed does not report it */
-	uint64_t lossless; /* 1: the node is one of a pair, and has every committed change */
+	uint64_t level;       /* 0: this pxed does not report it */
+	uint64_t lossless;    /* 1: the node is one of a pair, and has every committed change */
+	uint64_t rolled_back; /* 1: it may have had members that its state lacks */
 	struct offline_member member[OFFLINE_MEMBERS_MAX];
 	size_t member_count;
 };

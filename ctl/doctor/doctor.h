@@ -9,7 +9,7 @@
  *   doctor_network.c  the nodes' segments, and the interfaces that boot content is served on
  *   doctor_subnets.c  subnets that neither an interface nor a relay reaches
  *   doctor_pools.c    a device that answers ARP for a whole pool
- *   doctor_load.c     neighbour tables, and nodes without a service address
+ *   doctor_load.c     neighbour tables, kernels, and nodes without a service address
  *   doctor_fetch.c    boot loaders, from each node as a machine would load them
  *   doctor_profiles.c profiles with missing files, or with answer files of earlier versions
  *   doctor_armed.c    erasing boots that have been armed for a long time

@@ -7,6 +7,7 @@
 #include "proto/msg/msg_address.h"
 #include "proto/msg/msg_interface.h"
 #include "proto/msg/msg_ip.h"
+#include "proto/msg/peer.pb-c.h"
 #include "proto/rule/field/rule.h"
 #include "proto/rule/field/storm.h"
 
@@ -124,6 +125,48 @@ void doctor_load_neighbours(const struct doctor_load *load, struct findings *lis
 		finding_add(list, FINDING_OK, "neighbour table", CODE(ok),
 			"large enough for the pools on %zu node%s", checked,
 			checked == 1 ? "" : "s");
+}
+
+/* ---- kernels */
+
+static void check_takeover(const Pxe__NodeStatus *node, struct findings *list)
+{
+	if ((node->kernel_lacks & PXE__KERNEL_LACK__KERNEL_LACK_TCP_REPAIR) != 0)
+		finding_add(list, FINDING_WARN, "kernel",
+			ABOUT("node", node->name, CODE(kernel_no_tcp_repair)),
+			"the kernel of %s refuses TCP_REPAIR, so downloads are reset when a service address "
+			"moves to or from it. Give pxed CAP_NET_ADMIN, and run it outside any sandbox that "
+			"emulates the kernel",
+			node->name);
+	else if ((node->kernel_lacks & PXE__KERNEL_LACK__KERNEL_LACK_LOOPBACK_RESET) != 0)
+		finding_add(list, FINDING_WARN, "kernel",
+			ABOUT("node", node->name, CODE(kernel_keeps_sockets)),
+			"%s cannot remove the sockets of a crashed pxed, so downloads that return to it "
+			"after a crash are reset. Run modprobe tcp_diag there, let its firewall accept all "
+			"traffic on lo, and restart pxecluster",
+			node->name);
+	else if ((node->kernel_lacks & PXE__KERNEL_LACK__KERNEL_LACK_SOCK_DESTROY) != 0)
+		finding_add(list, FINDING_NOTE, "kernel",
+			ABOUT("node", node->name, CODE(kernel_keeps_sockets)),
+			"the kernel of %s cannot destroy the sockets of a crashed pxed, so pxed resets them "
+			"through the loopback interface. Its firewall must continue to accept traffic on lo",
+			node->name);
+}
+
+void doctor_load_kernels(const struct doctor_load *load, struct findings *list)
+{
+	for (size_t i = 0; i < load->status->n_nodes; i++) {
+		const Pxe__NodeStatus *node = load->status->nodes[i];
+
+		if (load->status->n_service > 0)
+			check_takeover(node, list);
+		if ((node->kernel_lacks & PXE__KERNEL_LACK__KERNEL_LACK_MSS_CLAMP) != 0)
+			finding_add(list, FINDING_WARN, "kernel",
+				ABOUT("node", node->name, CODE(kernel_no_mss_clamp)),
+				"%s cannot limit TCP to the MTU of a subnet, so HTTP Boot through a tunnel may "
+				"stall. Run modprobe nf_tables there, and give pxed CAP_NET_ADMIN",
+				node->name);
+	}
 }
 
 /* ---- service addresses */

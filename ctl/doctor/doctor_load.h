@@ -14,6 +14,8 @@ struct doctor_load {
 };
 
 void doctor_load_neighbours(const struct doctor_load *load, struct findings *list);
+/* What the nodes' kernels cannot do for downloads. */
+void doctor_load_kernels(const struct doctor_load *load, struct findings *list);
 void doctor_load_service(const struct doctor_load *load, struct findings *list);
 
 #endif

@@ -1,7 +1,7 @@
 #include "ctl/doctor/doctor.h"
 
 #include "ctl/client/client.h"
-#include "ctl/cluster/dhcp_ask.h"
+#include "ctl/object/dhcp_ask.h"
 #include "ctl/object/neighbour_ask.h"
 #include "ctl/object/service_note.h"
 #include "proto/base/net.h"

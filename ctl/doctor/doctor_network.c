@@ -98,6 +98,7 @@ static void check_load(struct doctor *doctor)
 	if (load.subnets == NULL || client_try_objects(doctor->ctl, PXE__OBJECT_KIND__OBJECT_MEMBER,
 					    "", &load.members) != CTL_OK)
 		return;
+	doctor_load_kernels(&load, &doctor->list);
 	doctor_load_neighbours(&load, &doctor->list);
 	doctor_load_service(&load, &doctor->list);
 }

@@ -13,6 +13,7 @@
 #include "ctl/object/image_ref.h"
 #include "ctl/object/objects.h"
 #include "proto/base/array.h"
+#include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/codec/manifest.h"
 #include "proto/diag/codes/object.h"
@@ -64,16 +65,14 @@ struct side {
 	struct image_files files;
 };
 
-/* A path of this machine, if there is one of that name, else a version of the cluster's. */
-static int read_side(
-	struct ctl *ctl, struct image_lists *lists, const char *text, struct side *side)
+static int read_side(struct ctl *ctl, struct image_lists *lists, const char *text, bool is_path,
+	struct side *side)
 {
 	const Pxe__ImageVersion *version;
 	struct image_source source;
-	struct stat st;
 	int result;
 
-	if (strchr(text, '/') == NULL && stat(text, &st) != 0) {
+	if (!is_path) {
 		result = image_list_find(ctl, lists, text, &version);
 		result = result == CTL_OK ? image_list_fill(ctl, lists->members, version) : result;
 		side->version = result == CTL_OK ? (Pxe__ImageVersion *)(uintptr_t)version : NULL;
@@ -125,27 +124,82 @@ static void record_diff(const struct ctl *ctl, const struct image_diff_line *lin
 	ctl_record(ctl, json_pack("{s:o}", "files", files));
 }
 
+/* Local paths can be compared without a cluster, so a failure is not reported. */
+static bool is_image_name(struct ctl *ctl, const char *word)
+{
+	const Pxe__ObjectList *images;
+	struct ctl silent = *ctl;
+	struct image_ref ref;
+	char error[400];
+
+	if (image_ref_parse(word, &ref, error, sizeof error) != 0)
+		return false;
+	silent.err = mem_check(fmemopen(error, sizeof error, "w"));
+	silent.report = NULL;
+	const int result =
+		client_try_objects(&silent, PXE__OBJECT_KIND__OBJECT_IMAGE, ref.name, &images);
+
+	ctl->client = silent.client;
+	(void)fclose(silent.err);
+	return result == CTL_OK;
+}
+
+/* A word without a slash is a path if that exists, unless the path would be compared with itself. */
+static void find_paths(const char *const words[2], bool ret_is_path[2])
+{
+	struct stat st[2];
+	bool exists[2];
+
+	for (size_t i = 0; i < 2; i++) {
+		exists[i] = stat(words[i], &st[i]) == 0;
+		ret_is_path[i] = exists[i] || strchr(words[i], '/') != NULL;
+	}
+	if (!exists[0] || !exists[1] || st[0].st_dev != st[1].st_dev ||
+		st[0].st_ino != st[1].st_ino)
+		return;
+	if (strchr(words[0], '/') == NULL)
+		ret_is_path[0] = false;
+	else if (strchr(words[1], '/') == NULL)
+		ret_is_path[1] = false;
+}
+
 static int cmd_image_diff(struct ctl *ctl, const struct invocation *in)
 {
 	struct image_lists lists = {NULL, NULL, NULL};
-	struct side before = {0}, after = {0};
-	struct image_diff_line *lines;
-	size_t count;
-	int result = read_side(ctl, &lists, in->args[0], &before);
+	struct side sides[2] = {0};
+	struct image_diff_line *lines = NULL;
+	size_t count = 0;
+	bool is_path[2];
+	int result = CTL_OK;
 
+	find_paths(in->args, is_path);
+	for (size_t i = 0; i < 2 && result == CTL_OK; i++)
+		result = read_side(ctl, &lists, in->args[i], is_path[i], &sides[i]);
 	if (result == CTL_OK)
-		result = read_side(ctl, &lists, in->args[1], &after);
+		lines = image_diff(sides[0].version, sides[1].version, &count);
+	/* If a word names both a path and an image, "no difference" must hold for both. */
+	for (size_t i = 0; i < 2 && result == CTL_OK && count == 0; i++) {
+		if (!is_path[i] || !is_image_name(ctl, in->args[i]))
+			continue;
+		result = read_side(ctl, &lists, in->args[i], false, &sides[i]);
+		free(lines);
+		lines = result == CTL_OK ? image_diff(sides[0].version, sides[1].version, &count)
+					 : NULL;
+		if (count > 0)
+			ctl_hint(ctl,
+				"%s is both an image and a path, and only the image differs. For the path, write ./%s",
+				in->args[i], in->args[i]);
+	}
 	if (result == CTL_OK) {
-		lines = image_diff(before.version, after.version, &count);
 		print_diff(ctl, lines, count);
 		record_diff(ctl, lines, count);
-		free(lines);
 		result = count == 0 ? CTL_OK : CTL_NO;
 	} else if (result == CTL_NO) {
 		result = CTL_REFUSED;
 	}
-	image_files_fini(&before.files);
-	image_files_fini(&after.files);
+	free(lines);
+	image_files_fini(&sides[0].files);
+	image_files_fini(&sides[1].files);
 	return result;
 }
 
@@ -467,7 +521,8 @@ const struct command image_version_commands[] = {
 		NO_OPTIONS, cmd_image_tag},
 	{"image", "diff", "A B", 2, 2, "show which files differ; exit code 1 if any do",
 		"A, B: NAME, NAME@prev, NAME@DIGEST, or a directory or archive (a path with "
-		"a '/', or one that exists).",
+		"a '/', or one that exists). If a word names both, the image is compared too "
+		"before no difference is reported.",
 		"  pxectl image diff debian12@prev debian12\n"
 		"  pxectl image diff debian12 ./images/debian12",
 		NO_OPTIONS, cmd_image_diff},

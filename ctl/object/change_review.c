@@ -147,7 +147,9 @@ int change_review_confirm_put(
 	const Pxe__Command command = client_command(&body.base), *commands[] = {&command};
 
 	kind_put_set(&body, object);
-	body.choose_ip = put.chooses_ip;
+	body.choose_ip = put.auto_subnet != NULL;
+	if (body.choose_ip)
+		body.choose_subnet = (char *)(uintptr_t)put.auto_subnet; /* only read */
 	return confirm(ctl, commands, 1, put.images);
 }
 

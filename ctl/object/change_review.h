@@ -14,7 +14,7 @@
 int change_review_confirm(struct ctl *ctl, const Pxe__Command *const *commands, size_t count);
 
 struct change_review_put {
-	bool chooses_ip;                      /* as in Put */
+	const char *auto_subnet;              /* as for objects_put() */
 	const struct command_profile *images; /* for old_review(); may be NULL */
 };
 /* For writing one object. */

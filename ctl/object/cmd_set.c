@@ -3,6 +3,7 @@
 
 #include "ctl/cli/command.h"
 #include "ctl/client/client.h"
+#include "ctl/object/dhcp_note.h"
 #include "ctl/object/edit.h"
 #include "ctl/object/objects.h"
 #include "ctl/object/service_note.h"
@@ -179,9 +180,10 @@ static int change_and_put(struct ctl *ctl, const struct invocation *in, const Px
 		result = change_review_confirm_put(
 			ctl, &settings->base, (struct change_review_put){0});
 	if (result == CTL_OK) {
+		dhcp_note_change(ctl, &list->settings->base, &settings->base);
 		probe_services(ctl, list->settings, settings);
-		result = objects_put(
-			ctl, &settings->base, false, list->revision, ret_done, ret_text);
+		result =
+			objects_put(ctl, &settings->base, NULL, list->revision, ret_done, ret_text);
 	}
 	if (result == CTL_OK) {
 		change_review_print(ctl);

@@ -7,10 +7,14 @@
 #include "ctl/object/change_review.h"
 #include "ctl/object/edit.h"
 #include "proto/base/mem.h"
+#include "proto/base/text.h"
 #include "proto/compat/features.h"
 #include "proto/diag/codes/once.h"
 #include "proto/msg/msg_copy.h"
+#include "proto/msg/msg_ip.h"
+#include "proto/rule/kind.h"
 #include "proto/rule/review/review_list.h"
+#include "proto/value/edit_message.h"
 
 #include <unistd.h>
 
@@ -258,6 +262,23 @@ static struct hosts_job *job_new(struct run *run)
 	return hosts_job_new(&change, &view, run);
 }
 
+/* The nodes choose automatic addresses in the commit, so only the stored hosts have them. */
+static void print_addresses(struct ctl *ctl, const Pxe__HostsPlan *plan)
+{
+	const Pxe__ObjectList *list;
+
+	if (plan == NULL || ctl->quiet || client_try_objects(ctl, KIND(HOST), "", &list) != CTL_OK)
+		return;
+	for (size_t i = 0; i < plan->n_hosts; i++) {
+		const Pxe__Host *host =
+			(const void *)kind_find(list, KIND(HOST), plan->hosts[i]->name);
+
+		if (host != NULL)
+			fprintf(ctl->out, "host %s reserves %s\n", host->name,
+				TEXT_IP(msg_ip_get(host->ip)));
+	}
+}
+
 int hosts_change_run(struct ctl *ctl, const struct invocation *in, Pxe__HostsAction action,
 	old_planner *for_old_nodes)
 {
@@ -275,6 +296,9 @@ int hosts_change_run(struct ctl *ctl, const struct invocation *in, Pxe__HostsAct
 			send_change(&run, body);
 	if (result == CTL_OK)
 		result = hosts_job_finish(run.job);
+	if (result == CTL_OK && action == HOSTS_ACTION(SET) &&
+		edit_auto_subnet(command_text(in, "ip")) != NULL)
+		print_addresses(ctl, hosts_job_plan(run.job));
 	hosts_job_free(run.job);
 	drop_old_plan(&run);
 	ctl_release_signals(ctl, &signals);

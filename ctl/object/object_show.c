@@ -1,9 +1,14 @@
 #include "ctl/object/object_show.h"
 
 #include "ctl/client/client.h"
+#include "ctl/compat/client/old_next_boots.h"
 #include "ctl/object/show_derived.h"
 #include "ctl/object/show_field.h"
+#include "proto/base/mem.h"
+#include "proto/base/strbuf.h"
+#include "proto/codec/report_part.h"
 #include "proto/msg/msg_ip.h"
+#include "proto/msg/once_status.h"
 #include "proto/rule/profile/initrd.h"
 
 #include <assert.h>
@@ -11,8 +16,9 @@
 #include <inttypes.h>
 #include <string.h>
 
-#define COLUMN_BYTES 24  /* of the name of what stands in a column */
-#define ROWS_AT_ONCE 256 /* that share the memory of their texts */
+#define NEXT_BOOT_BYTES 192
+#define COLUMN_BYTES    24  /* of the name of what stands in a column */
+#define ROWS_AT_ONCE    256 /* that share the memory of their texts */
 
 struct columns {
 	struct table_column heads[TABLE_COLUMNS_MAX];
@@ -137,6 +143,22 @@ static const char *lock_text(const Pxe__ObjectList *list, const ProtobufCMessage
 	return locked != NULL && *locked ? "yes" : by != NULL ? by : "";
 }
 
+/* For example "install (waiting in rollout 3, erases a disk)"; "" for NULL. */
+static const char *next_boot_text(const Pxe__NextBoot *next, char ret_text[NEXT_BOOT_BYTES])
+{
+	struct strbuf text = strbuf_over(ret_text, NEXT_BOOT_BYTES);
+
+	if (next == NULL)
+		return "";
+	strbuf_printf(&text, "%s (%s", next->profile, once_status_name(next->status));
+	if (next->waits_in_rollout != 0)
+		strbuf_printf(&text, "%s in rollout %" PRIu64,
+			next->status == ONCE_STATUS(WAITING) ? "" : ", also waiting",
+			next->waits_in_rollout);
+	strbuf_add(&text, next->erases ? ", erases a disk)" : ")");
+	return ret_text;
+}
+
 void object_show_table(struct ctl *ctl, const struct kind *kind, const Pxe__ObjectList *list)
 {
 	size_t count;
@@ -144,6 +166,7 @@ void object_show_table(struct ctl *ctl, const struct kind *kind, const Pxe__Obje
 	bool has_locks = false;
 	struct yaml_tree *tree = NULL;
 	struct columns columns;
+	char text[NEXT_BOOT_BYTES];
 	struct table *table;
 
 	parse_columns(kind, &columns);
@@ -152,11 +175,12 @@ void object_show_table(struct ctl *ctl, const struct kind *kind, const Pxe__Obje
 	const bool has_effects = count > 0 && list->n_effects == count;
 	const bool has_last = has_locks || has_effects;
 
-	assert(columns.count + has_last <= TABLE_COLUMNS_MAX);
+	assert(columns.count + has_last < TABLE_COLUMNS_MAX);
 	if (has_last)
 		columns.heads[columns.count] =
 			(struct table_column){.title = has_locks ? "LOCKED" : "ERASES"};
-	table = table_new(columns.heads, columns.count + has_last);
+	columns.heads[columns.count + has_last] = (struct table_column){.title = "NEXT-BOOT"};
+	table = table_new(columns.heads, columns.count + has_last + (list->n_next_boots > 0));
 	for (size_t i = 0; i < count; i++) {
 		if (i % ROWS_AT_ONCE == 0) {
 			yaml_tree_free(tree);
@@ -169,20 +193,13 @@ void object_show_table(struct ctl *ctl, const struct kind *kind, const Pxe__Obje
 			table_cell(table, lock_text(list, objects[i]));
 		else if (has_effects)
 			table_cell(table, erases_text(tree, list->effects[i]));
+		if (list->n_next_boots > 0)
+			table_cell(table, next_boot_text(client_list_next_boot(list,
+								 kind_object_name(objects[i])),
+						  text));
 	}
 	yaml_tree_free(tree);
 	show_table(ctl, table);
-}
-
-static void show_group_lock(struct ctl *ctl, const Pxe__Host *host)
-{
-	const Pxe__ObjectList *list;
-
-	if (!host->locked &&
-		client_try_objects_with(ctl, KIND(HOST), host->name, CLIENT_LOCKS, &list) ==
-			CTL_OK &&
-		list->n_locks > 0)
-		show_pair(ctl, "locked by", list->locks[0]->by);
 }
 
 /* A declaration is among the fields. Nodes before 0.5.0 send no effects. */
@@ -204,7 +221,7 @@ static void show_effect(struct ctl *ctl, const Pxe__Profile *profile)
 	yaml_tree_free(tree);
 }
 
-void object_show(struct ctl *ctl, const struct kind *kind, const ProtobufCMessage *object)
+static void show_settings(struct ctl *ctl, const struct kind *kind, const ProtobufCMessage *object)
 {
 	const char *owner = *(char **)field_at(object, "owner", NULL);
 	char line[SHOW_BYTES];
@@ -218,14 +235,58 @@ void object_show(struct ctl *ctl, const struct kind *kind, const ProtobufCMessag
 	snprintf(line, sizeof line, "%.200s (pxectl apply)", owner);
 	show_pair(ctl, "site file", owner[0] == '\0' ? "" : line);
 	show_fields(ctl, object);
-	if (kind->id == KIND(HOST)) {
-		show_group_lock(ctl, (const Pxe__Host *)(const void *)object);
-		show_derived_of_host(ctl, (const Pxe__Host *)(const void *)object);
-	} else if (kind->id == KIND(PROFILE)) {
+}
+
+/* The name appears only once, so a rename changes no other member. `next` may be NULL. */
+static int print_host_json(const struct ctl *ctl, const Pxe__Host *host, const Pxe__NextBoot *next)
+{
+	if (next == NULL)
+		return ctl_print_json(ctl, &host->base);
+	json_t *json = report_part_message(&next->base);
+
+	json_object_del(json, "host");
+	char *text = mem_check(json_dumps(json, 0));
+	const int result = ctl_print_json_with(ctl, &host->base, "next_boot", text);
+
+	free(text);
+	json_decref(json);
+	return result;
+}
+
+/* It fails if the status cannot be read, because the host would then look unarmed. */
+static int show_host(struct ctl *ctl, const struct kind *kind, const Pxe__Host *host)
+{
+	const Pxe__ObjectList *list;
+	char text[NEXT_BOOT_BYTES];
+	int result = client_objects_with(ctl, KIND(HOST), host->name, CLIENT_STATUS, &list);
+
+	if (result == CTL_OK)
+		result = old_next_boots_add(ctl, list);
+	if (result != CTL_OK)
+		return result;
+	const Pxe__NextBoot *next = client_list_next_boot(list, host->name);
+
+	if (ctl->format == CTL_JSON)
+		return print_host_json(ctl, host, next);
+	show_settings(ctl, kind, &host->base);
+	show_pair(ctl, "locked by", host->locked ? NULL : client_list_lock(list, host->name));
+	show_derived_of_host(ctl, host);
+	show_pair(ctl, "next boot", next_boot_text(next, text));
+	return CTL_OK;
+}
+
+int object_show(struct ctl *ctl, const struct kind *kind, const ProtobufCMessage *object)
+{
+	if (kind->id == KIND(HOST))
+		return show_host(ctl, kind, (const void *)object);
+	if (ctl->format == CTL_JSON)
+		return ctl_print_json(ctl, object);
+	show_settings(ctl, kind, object);
+	if (kind->id == KIND(PROFILE))
 		show_effect(ctl, (const Pxe__Profile *)(const void *)object);
-	} else if (kind->id == KIND(SUBNET)) {
+	else if (kind->id == KIND(SUBNET))
 		show_derived_of_subnet(ctl, (const Pxe__Subnet *)(const void *)object);
-	}
+	return CTL_OK;
 }
 
 int object_show_template(struct ctl *ctl, const Pxe__Profile *profile, const char *name)

@@ -8,7 +8,8 @@
 /* One row for each object, with the kind's columns, and LOCKED if one of them is. */
 void object_show_table(struct ctl *ctl, const struct kind *kind, const Pxe__ObjectList *list);
 /* One line for each field. */
-void object_show(struct ctl *ctl, const struct kind *kind, const ProtobufCMessage *object);
+/* Prints text or JSON, and returns an exit code. */
+int object_show(struct ctl *ctl, const struct kind *kind, const ProtobufCMessage *object);
 /* Prints one template as it is stored. */
 int object_show_template(struct ctl *ctl, const Pxe__Profile *profile, const char *name);
 

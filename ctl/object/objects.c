@@ -4,10 +4,12 @@
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
 #include "ctl/client/each.h"
+#include "ctl/compat/client/old_next_boots.h"
+#include "ctl/compat/object/free_ip.h"
 #include "ctl/compat/object/old_review.h"
 #include "ctl/object/change_review.h"
+#include "ctl/object/dhcp_note.h"
 #include "ctl/object/edit.h"
-#include "ctl/object/free_ip.h"
 #include "ctl/object/object_show.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
@@ -17,6 +19,7 @@
 #include "proto/codec/msg_json.h"
 #include "proto/compat/features.h"
 #include "proto/diag/codes/address.h"
+#include "proto/diag/codes/general.h"
 #include "proto/diag/codes/object.h"
 #include "proto/msg/msg_copy.h"
 #include "proto/value/edit_message.h"
@@ -37,12 +40,16 @@ int objects_print_json(const struct ctl *ctl, const Pxe__ObjectList *list, Pxe__
 
 	if (text == NULL)
 		return ctl_fail(ctl, CTL_REFUSED, "no memory");
-	fprintf(ctl->out,
-		"{\"%s\": %s,\n\"revision\": %" PRIu64 ", \"stale\": %s, \"as_of_ms\": %" PRIu64
-		"}\n",
-		kind_plural(kind_of(kind)), text, list->revision, list->stale ? "true" : "false",
-		list->as_of_ms);
+	fprintf(ctl->out, "{\"%s\": %s,\n", kind_plural(kind_of(kind)), text);
 	free(text);
+	if (kind == KIND(HOST)) {
+		text = mem_check(msg_json_list((const ProtobufCMessage *const *)list->next_boots,
+			list->n_next_boots, true));
+		fprintf(ctl->out, "\"next_boots\": %s,\n", text);
+		free(text);
+	}
+	fprintf(ctl->out, "\"revision\": %" PRIu64 ", \"stale\": %s, \"as_of_ms\": %" PRIu64 "}\n",
+		list->revision, list->stale ? "true" : "false", list->as_of_ms);
 	return CTL_OK;
 }
 
@@ -51,7 +58,10 @@ int objects_print_list(struct ctl *ctl, const struct invocation *in, const Pxe__
 	const struct kind *kind = kind_of_noun(in->command->noun);
 	size_t count;
 	ProtobufCMessage *const *objects = kind_objects(list, kind->id, &count);
+	const int result = ctl->format != CTL_NAME ? old_next_boots_add(ctl, list) : CTL_OK;
 
+	if (result != CTL_OK)
+		return result;
 	if (ctl->format == CTL_JSON)
 		return objects_print_json(ctl, list, kind->id);
 	if (ctl->format == CTL_NAME) {
@@ -72,12 +82,12 @@ int objects_print_list(struct ctl *ctl, const struct invocation *in, const Pxe__
 int objects_list(struct ctl *ctl, const struct invocation *in)
 {
 	const Pxe__ObjectKind kind = kind_of_noun(in->command->noun)->id;
-	const enum client_detail for_table = kind == KIND(HOST)      ? CLIENT_LOCKS
+	const enum client_detail for_table = kind == KIND(HOST)      ? CLIENT_STATUS
 					     : kind == KIND(PROFILE) ? CLIENT_EFFECTS
 								     : CLIENT_BRIEF;
 	const Pxe__ObjectList *list;
 	int result = client_objects_with(ctl, kind, in->arg_count > 0 ? in->args[0] : "",
-		ctl->format == CTL_JSON ? CLIENT_FULL : for_table, &list);
+		ctl->format == CTL_JSON && kind != KIND(HOST) ? CLIENT_FULL : for_table, &list);
 
 	return result != CTL_OK ? result : objects_print_list(ctl, in, list);
 }
@@ -118,10 +128,7 @@ int objects_show(struct ctl *ctl, const struct invocation *in)
 		return result;
 	if (template != NULL)
 		return object_show_template(ctl, (const Pxe__Profile *)object, template);
-	if (ctl->format == CTL_JSON)
-		return ctl_print_json(ctl, object);
-	object_show(ctl, kind, object);
-	return CTL_OK;
+	return object_show(ctl, kind, object);
 }
 
 int objects_print_done(const struct ctl *ctl, const char *what, const char *name, const char *done,
@@ -153,36 +160,8 @@ int objects_change(struct ctl *ctl, const ProtobufCMessage *op, const char *what
 
 /* ---- ip auto: the machine's lease if it has one, else a free address of a pool */
 
-/* Chooses from the cluster's current state; another client may take the address meanwhile. */
-static int choose_here(struct ctl *ctl, const Pxe__ObjectList *settings, Pxe__Host *host)
-{
-	static const Pxe__ObjectKind kinds[] = {
-		KIND(SUBNET), KIND(POOL), KIND(HOST), KIND(MEMBER), KIND(LEASE)};
-	struct free_ip_from from = {.settings = settings, .except = host->name};
-	const Pxe__ObjectList **lists[] = {
-		&from.subnets, &from.pools, &from.hosts, &from.members, &from.leases};
-	struct free_ip *free_ip;
-	ipaddr ip;
-
-	for (size_t i = 0; i < ARRAY_COUNT(kinds); i++) {
-		int result = client_objects(ctl, kinds[i], "", lists[i]);
-		if (result != CTL_OK)
-			return result;
-	}
-	if (settings->settings == NULL)
-		return ctl_fail(ctl, CTL_REFUSED, "the node has not received the settings yet");
-	free_ip = free_ip_open(&from);
-	ip = free_ip_next(free_ip, host);
-	free_ip_close(free_ip);
-	if (ip == 0)
-		return ctl_fail_as(ctl, CTL_CONFLICT, CODE(pool_full__auto),
-			"--ip auto: no pool has a free address");
-	edit_set_ip(&host->ip, ip);
-	return CTL_OK;
-}
-
 /* Afterwards the host has an address, or the cluster will choose one when it applies the change. */
-static int choose_ip(struct ctl *ctl, Pxe__Host *host)
+static int choose_ip(struct ctl *ctl, const char *subnet, Pxe__Host *host)
 {
 	const Pxe__ObjectList *settings;
 	size_t mark = client_mark(ctl);
@@ -190,23 +169,24 @@ static int choose_ip(struct ctl *ctl, Pxe__Host *host)
 
 	edit_set_bytes(&host->ip, NULL, 0);
 	edit_clear_bytes(&host->more_ip, &host->n_more_ip);
+	if (result == CTL_OK && subnet[0] != '\0' && settings->level < STATE_LEVEL_LINKS)
+		result = ctl_fail_as(
+			ctl, CTL_REFUSED, CODE_ONLY(level_too_low), OBJECTS_AUTO_NEEDS_UPGRADE);
 	if (result == CTL_OK && settings->level < STATE_LEVEL_CHOOSES)
-		result = choose_here(ctl, settings, host);
+		result = free_ip_choose(ctl, settings, host);
 	client_release(ctl, mark);
 	return result;
 }
 
-static bool wants_auto_ip(Pxe__ObjectKind kind, const struct invocation *in)
+static const char *auto_subnet_of(Pxe__ObjectKind kind, const struct invocation *in)
 {
-	const char *ip = command_text(in, "ip");
-
-	return kind == KIND(HOST) && ip != NULL && word_is(ip, "auto");
+	return kind == KIND(HOST) ? edit_auto_subnet(command_text(in, "ip")) : NULL;
 }
 
 /* ---- changes */
 
-int objects_put(struct ctl *ctl, ProtobufCMessage *object, bool choose_ip, uint64_t if_revision,
-	struct client_done *ret_done, char ret_error[OBJECTS_ERROR_BYTES])
+int objects_put(struct ctl *ctl, ProtobufCMessage *object, const char *auto_subnet,
+	uint64_t if_revision, struct client_done *ret_done, char ret_error[OBJECTS_ERROR_BYTES])
 {
 	Pxe__Command command = PXE__COMMAND__INIT;
 	Pxe__Put put = PXE__PUT__INIT;
@@ -214,7 +194,9 @@ int objects_put(struct ctl *ctl, ProtobufCMessage *object, bool choose_ip, uint6
 	put.precondition = if_revision == OBJECTS_CREATE ? PXE__PRECONDITION__PUT_CREATE
 							 : PXE__PRECONDITION__PUT_UPDATE;
 	put.if_revision = if_revision == OBJECTS_CREATE ? 0 : if_revision;
-	put.choose_ip = choose_ip && ((Pxe__Host *)(void *)object)->ip.len == 0;
+	put.choose_ip = auto_subnet != NULL && ((Pxe__Host *)(void *)object)->ip.len == 0;
+	if (put.choose_ip)
+		put.choose_subnet = (char *)(uintptr_t)auto_subnet; /* only read */
 	kind_put_set(&put, object);
 	command.op_case = PXE__COMMAND__OP_PUT;
 	command.put = &put;
@@ -264,7 +246,7 @@ static int print_put(struct ctl *ctl, const struct invocation *in, const Protobu
 	ProtobufCMessage *object, const struct client_done *outcome)
 {
 	const struct kind *kind = kind_of_noun(in->command->noun);
-	const bool chose_ip = wants_auto_ip(kind->id, in);
+	const bool chose_ip = auto_subnet_of(kind->id, in) != NULL;
 	char text[600];
 	int result;
 
@@ -283,21 +265,24 @@ static int print_put(struct ctl *ctl, const struct invocation *in, const Protobu
 /* Retries if another client took the chosen address meanwhile. */
 static int create(struct ctl *ctl, const struct invocation *in, ProtobufCMessage *object)
 {
-	bool is_auto = wants_auto_ip(kind_of_type(object->descriptor)->id, in);
+	const char *subnet = auto_subnet_of(kind_of_type(object->descriptor)->id, in);
 	char error[OBJECTS_ERROR_BYTES];
 	struct client_done done;
 
 	for (unsigned tries = 1;; tries++) {
-		int result = is_auto ? choose_ip(ctl, (Pxe__Host *)(void *)object) : CTL_OK;
+		int result = subnet != NULL ? choose_ip(ctl, subnet, (Pxe__Host *)(void *)object)
+					    : CTL_OK;
 		if (result == CTL_OK)
 			result = change_review_confirm_put(ctl, object,
-				(struct change_review_put){is_auto, in->command->profile});
+				(struct change_review_put){subnet, in->command->profile});
+		if (result == CTL_OK)
+			dhcp_note_change(ctl, NULL, object);
 		if (result != CTL_OK)
 			return result;
-		result = objects_put(ctl, object, is_auto, OBJECTS_CREATE, &done, error);
+		result = objects_put(ctl, object, subnet, OBJECTS_CREATE, &done, error);
 		if (result == CTL_OK)
 			return print_put(ctl, in, NULL, object, &done);
-		if (!is_auto || result != CTL_CONFLICT || tries == SET_TRIES)
+		if (subnet == NULL || result != CTL_CONFLICT || tries == SET_TRIES)
 			return client_report(ctl, result);
 	}
 }
@@ -345,7 +330,7 @@ int objects_add(struct ctl *ctl, const struct invocation *in)
 static int set_once(struct ctl *ctl, const struct kind *kind, const struct invocation *in,
 	bool last_try, bool *ret_moved)
 {
-	bool is_auto = wants_auto_ip(kind->id, in);
+	const char *subnet = auto_subnet_of(kind->id, in);
 	char error[OBJECTS_ERROR_BYTES] = "";
 	const Pxe__ObjectList *now;
 	ProtobufCMessage *object = NULL;
@@ -359,14 +344,16 @@ static int set_once(struct ctl *ctl, const struct kind *kind, const struct invoc
 	const ProtobufCMessage *before = object;
 	object = msg_copy(before);
 	result = edit_and_inspect(ctl, in, object);
-	if (result == CTL_OK && is_auto)
-		result = choose_ip(ctl, (Pxe__Host *)(void *)object);
+	if (result == CTL_OK && subnet != NULL)
+		result = choose_ip(ctl, subnet, (Pxe__Host *)(void *)object);
 	if (result == CTL_OK)
 		result = change_review_confirm_put(
-			ctl, object, (struct change_review_put){is_auto, in->command->profile});
+			ctl, object, (struct change_review_put){subnet, in->command->profile});
+	if (result == CTL_OK)
+		dhcp_note_change(ctl, before, object);
 	const bool is_sent = result == CTL_OK;
 	if (is_sent)
-		result = objects_put(ctl, object, is_auto, revision, &done, error);
+		result = objects_put(ctl, object, subnet, revision, &done, error);
 	if (result == CTL_OK)
 		(void)print_put(ctl, in, before, object, &done);
 	protobuf_c_message_free_unpacked(object, NULL);

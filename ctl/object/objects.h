@@ -31,12 +31,14 @@ int objects_print_list(struct ctl *ctl, const struct invocation *in, const Pxe__
 int objects_print_json(const struct ctl *ctl, const Pxe__ObjectList *list, Pxe__ObjectKind kind);
 #define OBJECTS_IP6_NEEDS_UPGRADE                                                                  \
 	"IPv6 needs feature level 3: upgrade all nodes, then run pxectl cluster upgrade"
+#define OBJECTS_AUTO_NEEDS_UPGRADE                                                                 \
+	"auto:SUBNET needs feature level 7: upgrade all nodes, then run pxectl cluster upgrade"
 #define OBJECTS_CREATE      UINT64_MAX
 #define OBJECTS_ERROR_BYTES 1024
-/* Replaces an object if the cluster is still at `if_revision`; with OBJECTS_CREATE, creates it. With
- * `choose_ip` the cluster gives a host without an address one. Prints nothing. */
-int objects_put(struct ctl *ctl, ProtobufCMessage *object, bool choose_ip, uint64_t if_revision,
-	struct client_done *ret_done, char ret_error[OBJECTS_ERROR_BYTES]);
+/* Replaces an object if the cluster is still at `if_revision`; with OBJECTS_CREATE, creates it. Unless
+ * `auto_subnet` is NULL, the cluster chooses a host's address (edit_auto_subnet()). Prints nothing. */
+int objects_put(struct ctl *ctl, ProtobufCMessage *object, const char *auto_subnet,
+	uint64_t if_revision, struct client_done *ret_done, char ret_error[OBJECTS_ERROR_BYTES]);
 /* Delete one object; asks first when something uses it, unless forced. */
 int objects_delete(
 	struct ctl *ctl, Pxe__ObjectKind kind, const char *noun, const char *name, bool force);

@@ -229,6 +229,7 @@ static int cmd_serve(struct ctl *ctl, const struct invocation *in)
 	int result = check_usage(ctl, in);
 
 	ctl->omits_remedies = true;
+	ctl->has_probed_dhcp = true;
 	if (result == CTL_OK)
 		result = data != NULL ? directory_make(ctl, data, 0755, 0755)
 				      : temp_tree_open(ctl, &tree);
@@ -260,7 +261,9 @@ static int cmd_cluster_adopt(struct ctl *ctl, const struct invocation *in)
 			node.conf.data_dir);
 		ctl_record(ctl, json_pack("{s:o, s:o}", "node", msg_json_text(node.conf.name),
 					"data_dir", msg_json_text(node.conf.data_dir)));
-		ctl_note(ctl, "To add a node:  pxectl cluster token create --for pxe2");
+		ctl_note(ctl,
+			"To add a node:  pxectl cluster token create --for pxe2\n"
+			"For failover, also set unused addresses:  pxectl cluster set service=ADDRESS,...");
 	}
 	return result;
 }

@@ -9,7 +9,7 @@
 
 #include <string.h>
 
-#define TIMEOUT_SETTING "menu-timeout=30s"
+#define TIMEOUT_SETTING ("menu-timeout=" SERVE_MENU_TIMEOUT)
 
 int serve_menu_prepare(struct ctl *ctl, const struct invocation *in)
 {

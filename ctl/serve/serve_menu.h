@@ -6,6 +6,8 @@
 #include "ctl/cli/command.h"
 #include "proto/base/strbuf.h"
 
+#define SERVE_MENU_TIMEOUT "30s"
+
 /* Makes the menu the default profile, and converts a node that an earlier release has kept. The menu
  * gets a timeout, because other machines on a shared network may try the network first, and must
  * still start. */

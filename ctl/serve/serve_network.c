@@ -1,8 +1,8 @@
 #include "ctl/serve/serve_network.h"
 
 #include "ctl/client/client.h"
-#include "ctl/cluster/dhcp_ask.h"
 #include "ctl/cluster/node_interface.h"
+#include "ctl/object/dhcp_ask.h"
 #include "ctl/serve/serve_step.h"
 #include "proto/base/net.h"
 #include "proto/base/strbuf.h"
@@ -26,7 +26,8 @@
 struct wanted {
 	const char *interface;
 	ipaddr ip, first, last;
-	bool is_kept; /* `interface` is that of an earlier run */
+	const char *option; /* that has given `first` and `last` */
+	bool is_kept;       /* `interface` is that of an earlier run */
 };
 
 static int read_range(const struct ctl *ctl, const struct invocation *in, struct wanted *wanted)
@@ -82,9 +83,12 @@ static int refuse_no_match(const struct ctl *ctl, const struct wanted *wanted, c
 	strbuf_add(&out, "there is no Ethernet interface");
 	if (wanted->interface != NULL)
 		strbuf_printf(&out, " '%s'", wanted->interface);
-	strbuf_add(&out, " with an IPv4 address");
+	if (wanted->ip != 0)
+		strbuf_printf(&out, " with the address %s", TEXT_IP(wanted->ip));
+	else
+		strbuf_add(&out, " with an IPv4 address");
 	if (wanted->first != 0)
-		strbuf_add(&out, " whose network contains --range");
+		strbuf_printf(&out, " whose network contains %s", wanted->option);
 	if (wanted->is_kept)
 		strbuf_add(&out, "; the node in --data used it. To use another, give --interface");
 	return ctl_fail(ctl, CTL_USAGE,
@@ -109,20 +113,16 @@ static void prefer_kept(
 		wanted->interface = kept->interface;
 }
 
-int serve_network_choose(const struct ctl *ctl, const struct invocation *in,
-	const struct node_conf *kept, struct serve_network *ret_network)
+static int choose_wanted(const struct ctl *ctl, struct wanted wanted, const struct node_conf *kept,
+	struct serve_network *ret_network)
 {
-	struct wanted wanted = {.interface = command_text(in, "interface")};
 	struct serve_network chosen = {.ip = 0}, disabled = {.ip = 0}, network;
 	ipaddr routed_ip = node_interface_towards(REMOTE_IP);
 	char text[512];
 	struct strbuf known = strbuf_over(text, sizeof text);
 	bool has_several = false;
 	struct ifaddrs *all;
-	int result = read_range(ctl, in, &wanted);
 
-	if (result != CTL_OK)
-		return result;
 	if (getifaddrs(&all) != 0)
 		return ctl_fail(ctl, CTL_REFUSED, "cannot list the network interfaces: %s",
 			strerror(errno));
@@ -156,10 +156,40 @@ int serve_network_choose(const struct ctl *ctl, const struct invocation *in,
 	if (has_several && chosen.ip != routed_ip)
 		return ctl_fail(ctl, CTL_USAGE,
 			"choose the machines' network with --interface. This host has: %s", text);
-	chosen.has_range = wanted.first != 0;
 	*ret_network = chosen;
 	ret_network->kept_ip = kept != NULL ? kept->serve_ip : 0;
 	return CTL_OK;
+}
+
+int serve_network_choose(const struct ctl *ctl, const struct invocation *in,
+	const struct node_conf *kept, struct serve_network *ret_network)
+{
+	struct wanted wanted = {.interface = command_text(in, "interface"), .option = "--range"};
+	int result = read_range(ctl, in, &wanted);
+
+	if (result == CTL_OK)
+		result = choose_wanted(ctl, wanted, kept, ret_network);
+	if (result == CTL_OK)
+		ret_network->has_range = wanted.first != 0;
+	return result;
+}
+
+int serve_network_choose_for_block(const struct ctl *ctl, const struct invocation *in,
+	const struct node_conf *node, ipaddr first, ipaddr last, struct serve_network *ret_network)
+{
+	struct wanted wanted = {.interface = command_text(in, "interface"),
+		.first = first,
+		.last = last,
+		.option = "--addresses"};
+	const char *address = command_text(in, "address");
+
+	if (address != NULL && text_ip_parse(address, &wanted.ip) != 0)
+		return ctl_fail_field(ctl, "address", CTL_USAGE,
+			"--address '%s': write one address of this host; the block is --addresses",
+			address);
+	if (node != NULL)
+		wanted.ip = node->serve_ip;
+	return choose_wanted(ctl, wanted, NULL, ret_network);
 }
 
 /* ---- other DHCP servers */
@@ -178,8 +208,11 @@ static int find_other_server(const struct ctl *ctl, struct serve_network *networ
 			count == -EPERM ? " (requires CAP_NET_RAW)" : "");
 	}
 	for (int i = 0; i < count && network->offered_ip == 0; i++) {
-		if (answers[i].offered_ip == 0)
+		if (answers[i].offered_ip == 0 ||
+			(network->own_server_ip != 0 &&
+				answers[i].server_ip == network->own_server_ip))
 			continue;
+		network->other_ip = answers[i].source_ip;
 		network->offered_ip = answers[i].offered_ip;
 		if (answers[i].server_ip == network->ip && network->port_holder[0] != '\0')
 			snprintf(network->other_server, sizeof network->other_server,

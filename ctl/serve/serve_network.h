@@ -19,12 +19,18 @@ struct serve_network {
 	bool has_range;         /* --range names addresses */
 	char other_server[160]; /* the DHCP server that the probe found; "": none */
 	ipaddr offered_ip;      /* by that server */
+	ipaddr other_ip;        /* from which that offer came */
+	ipaddr own_server_ip;   /* the probe ignores offers with this server identifier; 0: none */
 	char port_holder[128];  /* the process that has the DHCP port on this interface; "": none */
 };
 
 /* Chooses the interface by the options. `kept` is the configuration of a kept node, or NULL. */
 int serve_network_choose(const struct ctl *ctl, const struct invocation *in,
 	const struct node_conf *kept, struct serve_network *ret_network);
+/* The same for `cluster create`: the interface whose network contains a block of addresses. `node` is
+ * NULL, or an existing node, which must keep its address. */
+int serve_network_choose_for_block(const struct ctl *ctl, const struct invocation *in,
+	const struct node_conf *node, ipaddr first, ipaddr last, struct serve_network *ret_network);
 /* Looks for other DHCP servers, for up to 5 s. A range beside one needs a confirmation. */
 int serve_network_probe(const struct ctl *ctl, struct serve_network *network);
 /* Stores the subnet and the pool. */

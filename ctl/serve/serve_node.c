@@ -1,6 +1,7 @@
 #include "ctl/serve/serve_node.h"
 
 #include "ctl/cli/directory.h"
+#include "ctl/client/client.h"
 #include "ctl/cluster/offline.h"
 #include "ctl/serve/serve_step.h"
 #include "proto/base/clock.h"
@@ -15,11 +16,13 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #define POLL_MS         100u
+#define LEADER_WAIT_MS  120000u
 #define LOG_TAIL_BYTES  1000
 #define SPARE_HTTP_PORT 8080u
 
@@ -243,6 +246,50 @@ int serve_node_run(
 		exit(work(ctx));
 	result = supervise(ctl, &pxed, &worker, log_fd);
 	stop(worker, SIGKILL);
+	stop(pxed, SIGTERM);
+	close(log_fd);
+	return result;
+}
+
+static int wait_for_leader(struct ctl *ctl, pid_t *pxed, int log_fd)
+{
+	const Pxe__Status *status;
+
+	for (uint64_t end_ms = clock_now_ms() + LEADER_WAIT_MS; clock_now_ms() < end_ms;) {
+		clock_sleep_ms(POLL_MS);
+		if (has_ended(pxed, NULL))
+			return report_daemon_end(ctl, log_fd);
+		client_close(ctl->client);
+		ctl->client = NULL;
+		if (access(ctl->socket, F_OK) == 0 &&
+			client_try_status(ctl, NULL, 10 * POLL_MS, &status) == CTL_OK &&
+			status->leader[0] != '\0')
+			return CTL_OK;
+	}
+	return ctl_fail(ctl, CTL_UNREACHABLE,
+		"pxed did not become ready within %u s; to see its log, run: pxed --dir %s",
+		LEADER_WAIT_MS / 1000, ctl->directory);
+}
+
+int serve_node_run_briefly(struct ctl *ctl, int (*work)(void *ctx), void *ctx)
+{
+	const int log_fd = memfd_create("pxed.log", MFD_CLOEXEC);
+
+	if (log_fd < 0)
+		return ctl_fail(
+			ctl, CTL_REFUSED, "cannot create a log for pxed: %s", strerror(errno));
+	client_close(ctl->client); /* its threads must not run during the fork */
+	ctl->client = NULL;
+	pid_t pxed = fork_dependent(NULL);
+
+	if (pxed == 0)
+		exec_daemon(ctl->directory, log_fd);
+	int result = pxed > 0 ? wait_for_leader(ctl, &pxed, log_fd)
+			      : ctl_fail(ctl, CTL_REFUSED, "cannot start a process: %s",
+					strerror(errno));
+
+	if (result == CTL_OK)
+		result = work(ctx);
 	stop(pxed, SIGTERM);
 	close(log_fd);
 	return result;

@@ -29,6 +29,9 @@ int serve_node_write(struct ctl *ctl, const struct invocation *in,
  * ended when this returns, and they also end if this process is killed. Ctrl-C is CTL_OK. */
 int serve_node_run(
 	const struct ctl *ctl, struct serve_node *node, int (*work)(void *ctx), void *ctx);
+/* Runs the pxed of ctl->directory without DHCP, calls work() in this process once it leads, and stops
+ * it. pxed also ends if this process is killed. */
+int serve_node_run_briefly(struct ctl *ctl, int (*work)(void *ctx), void *ctx);
 /* For work(), once pxed has answered a request. Until then pxed ignores DHCP, because the range and the
  * profile of an earlier run may no longer be wanted. */
 int serve_node_release_dhcp(const struct ctl *ctl, const struct serve_node *node);

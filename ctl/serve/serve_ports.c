@@ -53,6 +53,6 @@ int serve_ports_claim(const struct ctl *ctl, const struct serve_network *network
 			"a boot server is already running on %s: %s. If it is the service, stop it: systemctl stop pxecluster",
 			interface, holder.text);
 	return ctl_fail(ctl, CTL_REFUSED,
-		"%s holds a port that serve needs on %s (UDP %d for TFTP, or TCP %d). Stop it, or choose another --interface",
+		"%s holds a port that pxed needs on %s (UDP %d for TFTP, or TCP %d). Stop it, or choose another --interface",
 		holder.text, interface, TFTP_PORT, NODE_CONF_PEER_PORT);
 }

@@ -2,9 +2,11 @@
 #include "ctl/cli/command.h"
 #include "ctl/cli/ctl_report.h"
 #include "ctl/compat/object/old_review.h"
+#include "ctl/object/dhcp_note.h"
 #include "ctl/site/apply/site_apply.h"
 #include "ctl/site/apply/site_armed.h"
 #include "ctl/site/apply/site_confirm.h"
+#include "ctl/site/apply/site_kept.h"
 #include "ctl/site/apply/site_partial.h"
 #include "ctl/site/apply/site_plan_json.h"
 #include "ctl/site/check/site_check.h"
@@ -21,12 +23,15 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "ctl/client/client.h"
+#include "ctl/client/select.h"
 #include "ctl/site/apply/site_named.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/diag/codes/object.h"
 #include "proto/diag/codes/once.h"
 #include "proto/diag/codes/site.h"
+#include "proto/msg/msg_ip.h"
 
 #define APPLY_TRIES 5
 #define SHOWN_STEPS 100 /* of a large site only removals and the sum are told */
@@ -118,12 +123,33 @@ static int cmd_validate(struct ctl *ctl, const struct invocation *in)
 
 /* ---- export */
 
+static int export_csv(struct ctl *ctl, const struct invocation *in)
+{
+	const Pxe__ObjectList *hosts;
+
+	if (ctl->format == CTL_JSON)
+		return ctl_fail(ctl, CTL_USAGE, "give either --csv or -o json");
+	const int result = in->arg_count > 0
+				   ? select_list(ctl, KIND(HOST), in->args, in->arg_count, &hosts)
+				   : client_objects(ctl, KIND(HOST), "", &hosts);
+
+	if (result == CTL_OK && hosts->n_hosts == 0 && in->arg_count > 0)
+		ctl_note(ctl, "no host matches");
+	return result == CTL_OK ? site_write_csv(ctl, hosts) : result;
+}
+
 static int cmd_export(struct ctl *ctl, const struct invocation *in)
 {
 	struct site_have have;
+
+	if (command_flag(in, "csv"))
+		return export_csv(ctl, in);
+	if (in->arg_count > 0)
+		return ctl_fail(ctl, CTL_USAGE,
+			"unexpected argument '%s': only --csv can select hosts. To write a file: pxectl export > FILE",
+			in->args[0]);
 	int result = site_plan_fetch(ctl, NULL, &have);
 
-	(void)in;
 	if (result != CTL_OK)
 		return result;
 	if (ctl->format == CTL_JSON)
@@ -175,11 +201,10 @@ static void run_close(struct run *run)
 	json_decref(run->images.changes);
 }
 
-/* Errors are left: is the cluster itself so? Judged as a file that holds all of it, and beside one
- * that holds nothing. */
+/* Errors are left: is the cluster itself so? Judged as a file that holds all of it. */
 static void excuse(struct run *run, const struct site_rest *rest)
 {
-	struct site *clusters[2];
+	struct site_rest beside;
 	size_t bytes;
 	char *text = NULL;
 	FILE *out = mem_check(open_memstream(&text, &bytes));
@@ -187,18 +212,14 @@ static void excuse(struct run *run, const struct site_rest *rest)
 	(void)site_write(run->have.list, out);
 	if (fclose(out) != 0)
 		abort();
-	clusters[0] = site_open("cluster", text, true);
-	clusters[1] = site_open("nothing", "version: 1\n", true);
+	struct site *cluster = site_open("cluster", text, true);
+
 	free(text);
-	for (size_t i = 0; i < 2; i++) {
-		struct site_rest beside;
-		site_plan_rest(clusters[i], &run->have, false, &beside);
-		site_check_known(clusters[i], &beside);
-		site_plan_rest_fini(&beside);
-	}
-	site_excuse(run->site, rest, (const struct site *const *)clusters, 2);
-	site_close(clusters[0]);
-	site_close(clusters[1]);
+	site_plan_rest(cluster, &run->have, false, &beside);
+	site_check_known(cluster, &beside);
+	site_plan_rest_fini(&beside);
+	site_excuse(run->site, rest, cluster);
+	site_close(cluster);
 }
 
 /* Ask the cluster, judge, plan. */
@@ -245,6 +266,8 @@ static int run_plan(struct run *run, bool is_first)
 			site_check_files(run->ctl, run->site);
 		result = is_first || site_errors(run->site) > 0 ? report(run) : CTL_OK;
 	}
+	if (result == CTL_OK && is_first && run->prune)
+		site_kept_note_unpruned(run->ctl, run->site, &run->have);
 	return result;
 }
 
@@ -408,31 +431,8 @@ static int plan_after_push(struct run *run)
 
 static void tell_cause(const struct run *run, int result)
 {
-	const struct site_outcome *outcome = &run->outcome;
-	const struct site_step *step = outcome->refused;
-	const struct yaml_node *node =
-		step != NULL && step->object != NULL ? step->object->node : NULL;
-	Pxe__Refusal *refusal =
-		pxe__refusal__unpack(NULL, outcome->refusal_bytes, outcome->refusal);
-	struct report_remark remark = {.kind = ctl_exit_name((enum ctl_exit)result),
-		.text = outcome->text,
-		.refusal = refusal};
-
-	if (node != NULL) {
-		remark.file = node->file;
-		remark.line = node->line;
-		remark.column = node->column;
-		fprintf(run->ctl->err, "%s:%u:%u: error: %s %s: %s\n", node->file, node->line,
-			node->column, kind_noun(step->kind), step->name, outcome->text);
-	} else if (step != NULL) {
-		fprintf(run->ctl->err, "%s %s: %s\n", kind_noun(step->kind), step->name,
-			outcome->text);
-	} else {
-		fprintf(run->ctl->err, "%s\n", outcome->text);
-	}
-	ctl_record_remark(run->ctl, "errors", &remark);
-	pxe__refusal__free_unpacked(refusal, NULL);
-	record_plan(run, outcome);
+	site_review_print_failure(&run->review, run->ctl, &run->plan, &run->outcome, result);
+	record_plan(run, &run->outcome);
 }
 
 static int tell_refusal(const struct run *run, int result)
@@ -587,11 +587,40 @@ static void note_settings(const struct run *run)
 	}
 }
 
+/* The nodes choose automatic addresses in the commit, so only the stored hosts have them. */
+static void report_addresses(const struct run *run)
+{
+	struct site_have stored = {0};
+	size_t count = 0;
+
+	for (size_t i = 0; i < run->plan.count; i++) {
+		struct site_step *step = &run->plan.steps[i];
+
+		if (!site_step_chooses_ip(step))
+			continue;
+		if (count++ == 0 && client_try_objects(run->ctl, KIND(HOST), "",
+					    &stored.list[KIND(HOST)]) != CTL_OK)
+			return;
+		const Pxe__Host *host =
+			(const void *)site_plan_find(&stored, KIND(HOST), step->name);
+
+		step->chosen_ip = host != NULL ? msg_ip_get(host->ip) : 0;
+		if (step->chosen_ip != 0 && run->plan.count <= SHOWN_STEPS)
+			fprintf(run->ctl->out, "host %s reserves %s\n", step->name,
+				TEXT_IP(step->chosen_ip));
+	}
+	if (count > 0)
+		record_plan(run, NULL);
+	if (count > 0 && run->plan.count > SHOWN_STEPS)
+		ctl_next(run->ctl, "for the automatic addresses, see: pxectl host list");
+}
+
 static void tell_success(const struct run *run)
 {
 	const uint64_t revision =
 		run->outcome.revision != 0 ? run->outcome.revision : run->have.revision;
 
+	report_addresses(run);
 	record_applied(run, revision);
 	note_serials(run);
 	site_serials_confirm(run->ctl, run->site, &run->have, run->merge);
@@ -678,7 +707,8 @@ static int apply(struct run *run, bool dry_run)
 			site_serials_confirm(run->ctl, run->site, &run->have, run->merge);
 			record_applied(run, run->have.revision);
 		}
-		fputs("0 changes: the cluster matches the file", out);
+		fputs("0 changes: ", out);
+		site_kept_print(run->site, &run->have, out);
 		print_not_armed(run, out);
 		fprintf(out, " (revision %" PRIu64 ")\n", run->have.revision);
 		return CTL_OK;
@@ -697,6 +727,10 @@ static int apply(struct run *run, bool dry_run)
 		return result;
 	}
 	result = confirm(run);
+	for (size_t i = 0; i < run->plan.count && result == CTL_OK; i++)
+		if (run->plan.steps[i].step != SITE_MAKE_WAY)
+			dhcp_note_change(
+				run->ctl, run->plan.steps[i].before, run->plan.steps[i].after);
 	if (result == CTL_OK)
 		result = push_images(run);
 	if (result != CTL_OK)
@@ -769,6 +803,10 @@ static const struct command_option apply_options[] = {
 		"apply only if the cluster is still at revision N, which diff prints"},
 };
 
+static const struct command_option export_options[] = {
+	{"csv", NULL, false, "print only the hosts, as a table that apply reads back unchanged"},
+};
+
 const struct command site_commands[] = {
 	{"validate", NULL, "[FILE]", 0, 1, "check a site file, without contacting the cluster",
 		"Errors are reported with file, line and column. Included files, scripts and "
@@ -786,8 +824,12 @@ const struct command site_commands[] = {
 		"  pxectl apply -f rack7.csv --merge\n"
 		"  pxectl apply -f site.yaml --if-revision 18342",
 		OPTIONS(apply_options), cmd_apply},
-	{"export", NULL, "", 0, 0, "print the cluster's configuration as a site file",
-		"Exports everything except nodes, keys, leases and image files.",
-		"  pxectl export > site.yaml", NO_OPTIONS, cmd_export},
+	{"export", NULL, "[HOST ...]", 0, COMMAND_ARGS_MAX,
+		"print the cluster's configuration as a site file",
+		"Exports everything except nodes, keys, leases and image files. With --csv, "
+		"hosts can be selected as for host list.",
+		"  pxectl export > site.yaml\n"
+		"  pxectl export --csv @rack7 > rack7.csv",
+		OPTIONS(export_options), cmd_export},
 	{0},
 };

@@ -1,14 +1,17 @@
 #include "ctl/site/site_review.h"
 
+#include "ctl/cli/ctl_report.h"
 #include "ctl/client/review_print.h"
 #include "ctl/site/check/site_warnings.h"
 #include "proto/base/array.h"
+#include "proto/msg/msg_ip.h"
+#include "proto/rule/profile/erases.h"
 
 #include <stdlib.h>
 
 void site_review_fini(struct site_review *review)
 {
-	pxe__review__free_unpacked(review->trial.review, NULL);
+	site_trial_fini(&review->trial);
 	free(review->effects.items);
 	*review = (struct site_review){.trial.is_preview = review->trial.is_preview};
 }
@@ -33,8 +36,37 @@ static struct review_item item_of(
 	return item;
 }
 
+/* A node also knows the machines and the files of images. But it judges one of several commits without
+ * the later ones, and a refused plan only in part. Then it can only add an erasure. */
+static void take_erasures(const struct site_trial *trial, struct site_plan *plan)
+{
+	const bool is_final = plan->together && trial->result == CTL_OK;
+
+	for (size_t i = 0; i < trial->step_count; i++) {
+		struct site_step *step = &plan->steps[i];
+		const Pxe__PlanStep *tried = trial->steps[i];
+
+		if (step->step != SITE_ARM || tried->action != PXE__PLAN_ACTION__PLAN_ARM ||
+			(!is_final && tried->erases != ERASES(YES)))
+			continue;
+		plan->recorded -= step->only_records;
+		plan->erasing -= step->erases == ERASES(YES);
+		step->only_records = false;
+		step->erases = tried->erases;
+		plan->erasing += step->erases == ERASES(YES);
+	}
+}
+
+/* The plan explains a serial that arms nothing, in terms of the file. But another operator may have used
+ * the serial since the lists were read, which changes no revision. */
+static bool is_explained(const struct site_plan *plan, const Pxe__Diagnostic *warning)
+{
+	return review_kind_of(warning) == WARNING_SERIAL &&
+	       (warning->change >= plan->count || plan->steps[warning->change].only_records);
+}
+
 void site_review_make(struct site_review *review, struct ctl *ctl, struct site *site,
-	const struct site_have *have, const struct site_plan *plan)
+	const struct site_have *have, struct site_plan *plan)
 {
 	struct site_trial *trial = &review->trial;
 	const bool is_first = trial->review == NULL;
@@ -42,14 +74,17 @@ void site_review_make(struct site_review *review, struct ctl *ctl, struct site *
 	site_review_fini(review);
 	if (site_errors(site) == 0 && plan->count > 0)
 		site_send_review(ctl, plan, have->revision, trial);
+	take_erasures(trial, plan);
+	/* Only a preview probes the addresses, as the commit will. */
+	for (size_t i = 0; trial->is_preview && i < trial->step_count; i++)
+		plan->steps[i].chosen_ip = msg_ip_get(trial->steps[i]->chosen_ip);
 	review_memory_of(ctl)->is_local = trial->review == NULL;
 	if (trial->review == NULL)
 		trial->review = site_warnings_of_plan(have, plan);
 	for (size_t i = 0; i < trial->review->n_warnings; i++) {
 		const struct review_item item = item_of(site, plan, trial->review->warnings[i]);
 
-		/* The plan explains a serial that arms nothing, in terms of the file. */
-		if (review_kind_of(item.warning) == WARNING_SERIAL)
+		if (is_explained(plan, item.warning))
 			continue;
 		if (item.style != REVIEW_RULE)
 			ARRAY_PUSH(review->effects.items, review->effects.count, item);
@@ -60,4 +95,48 @@ void site_review_make(struct site_review *review, struct ctl *ctl, struct site *
 		site_warnings_add_local(site, have, plan);
 		site_warnings_count_omitted(site, trial->review);
 	}
+}
+
+/* ---- refusals */
+
+/* `step` may be NULL. */
+static void print_refusal(
+	const struct ctl *ctl, const struct site_step *step, struct report_remark remark)
+{
+	if (step != NULL && step->object != NULL) {
+		remark.file = step->object->node->file;
+		remark.line = step->object->node->line;
+		remark.column = step->object->node->column;
+		fprintf(ctl->err, "%s:%u:%u: error: ", remark.file, remark.line, remark.column);
+	}
+	if (step != NULL)
+		fprintf(ctl->err, "%s %s: ", kind_noun(step->kind), step->name);
+	fprintf(ctl->err, "%s\n", remark.text);
+	ctl_record_remark(ctl, "errors", &remark);
+}
+
+void site_review_print_failure(const struct site_review *review, const struct ctl *ctl,
+	const struct site_plan *plan, const struct site_outcome *outcome, int result)
+{
+	const struct site_trial *trial = &review->trial;
+	Pxe__Refusal *first = pxe__refusal__unpack(NULL, outcome->refusal_bytes, outcome->refusal);
+	struct report_remark remark = {.kind = ctl_exit_name((enum ctl_exit)result),
+		.text = outcome->text,
+		.refusal = first};
+
+	print_refusal(ctl, outcome->refused, remark);
+	pxe__refusal__free_unpacked(first, NULL);
+	if (outcome->refused == NULL || outcome->refused != trial->outcome.refused)
+		return;
+	for (size_t i = 0; i < trial->step_count; i++) {
+		for (size_t k = &plan->steps[i] == outcome->refused;
+			k < trial->steps[i]->n_refusals; k++) {
+			remark.refusal = trial->steps[i]->refusals[k];
+			remark.text = remark.refusal->text;
+			print_refusal(ctl, &plan->steps[i], remark);
+		}
+	}
+	if (trial->is_cut || (trial->step_count > 0 && trial->step_count < plan->count))
+		ctl_note(ctl,
+			"the cluster has not tried the remaining changes, and may refuse more of them");
 }

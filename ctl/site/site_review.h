@@ -12,9 +12,13 @@ struct site_review {
 };
 
 /* Replaces the review by that of a new plan. The warnings about values become remarks of the site, but
- * only those of the first plan. */
+ * only those of the first plan. The plan gets the node's answer to which of its steps erase a disk. */
 void site_review_make(struct site_review *review, struct ctl *ctl, struct site *site,
-	const struct site_have *have, const struct site_plan *plan);
+	const struct site_have *have, struct site_plan *plan);
+/* Prints and records why a trial or a commit has failed with the exit code `result`, followed by the
+ * further refusals that the trial has found. */
+void site_review_print_failure(const struct site_review *review, const struct ctl *ctl,
+	const struct site_plan *plan, const struct site_outcome *outcome, int result);
 void site_review_fini(struct site_review *review);
 
 #endif

@@ -2,6 +2,7 @@
 
 #include "ctl/cli/show.h"
 #include "proto/base/strbuf.h"
+#include "proto/diag/codes/failover.h"
 #include "proto/finding/finding.h"
 #include "proto/finding/health.h"
 #include "proto/finding/node_state.h"
@@ -95,6 +96,17 @@ static void draw_facts(const Pxe__Status *status, unsigned row, struct canvas *c
 			address->taken && address->problem[0] == '\0' ? LOOK_SOFT : LOOK_WARN,
 			piece);
 	}
+}
+
+/* Returns the number of rows that it has used. */
+static unsigned draw_failover(const Pxe__Diagnostic *failover, unsigned row, struct canvas *canvas)
+{
+	char text[HEAD_TEXT_BYTES];
+
+	snprintf(text, sizeof text, "FAILOVER %s", failover->text);
+	return canvas_wrap(canvas, row, 2, canvas->cols - 2, canvas->rows < 20 ? 1 : 3,
+		strcmp(failover->code, CODE_NAME(failover_full)) == 0 ? LOOK_SOFT : LOOK_WARN,
+		text);
 }
 
 /* ---- what stands in the way */
@@ -192,6 +204,8 @@ unsigned draw_head(const struct known *known, uint64_t now_ms, struct canvas *ca
 	row = canvas_wrap(canvas, 0, 2, canvas->cols > right + 20 ? canvas->cols - right - 2 : 20,
 		canvas->rows >= 30 ? 3 : 2, look == LOOK_GOOD ? LOOK_BOLD : look, text);
 	draw_facts(status, row++, canvas);
+	if (status->failover != NULL && known->lost_ms == 0)
+		row += draw_failover(status->failover, row, canvas);
 	return draw_notes(
 		known, now_ms, row, row + (canvas->rows < 20 ? 1 : canvas->rows / 6), canvas);
 }

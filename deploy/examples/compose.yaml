@@ -1,5 +1,5 @@
-# One node; see containers.md in the manual. Before the first start:
-#   docker compose run --rm node pxectl cluster init --name lab --interface eth1
+# One node; see containers.md in the manual. Before the first start, with an unused service address for each node:
+#   docker compose run --rm node pxectl cluster init --name lab --interface eth1 --service 10.20.0.5,10.20.0.6,10.20.0.7
 name: pxecluster
 services:
   node:

@@ -6,6 +6,7 @@ set -eu
 network=10.20.0.0/22
 gateway=10.20.0.1
 dns=10.20.0.2
+service=10.20.0.5,10.20.0.6,10.20.0.7    # unused addresses, one for each node; without them, a boot fails with its node
 range=10.20.2.0-10.20.3.199    # for machines without a reservation; keep your servers' addresses out of it
 image=${1:?usage: first-site.sh DIRECTORY    (with the files vmlinuz and initrd.img)}
 
@@ -18,6 +19,7 @@ once() {
 
 once pxectl subnet add lab "$network" --gateway "$gateway" --dns "$dns" --lease 1h
 once pxectl pool add lab --subnet lab --range "$range"
+pxectl status | grep -q '^SERVICE ' || pxectl cluster set service="$service"
 
 # The boot loaders from Debian's package `ipxe`, then the system to boot. A push uploads only new files.
 pxectl image add-loaders ipxe

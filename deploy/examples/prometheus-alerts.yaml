@@ -125,6 +125,15 @@ groups:
       - record: pxecluster:boots_begun:increase30m
         expr: max by (cluster, profile) (increase(pxecluster_boots_begun_total{profile!~"memtest.*"}[30m]))
 
+      - alert: PxeBootsBlocked
+        expr: max by (cluster, subnet, step) (pxecluster_blocked_machines) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.cluster }}: boots in subnet {{ $labels.subnet }} stop at the step {{ $labels.step }}"
+          description: >-
+            {{ $value }} machines keep trying, and none passes that step. `pxectl health` names one of them, and what to check.
+
       - alert: PxeBootsFail
         expr: >-
           pxecluster:boots_failed:increase30m > 9.5

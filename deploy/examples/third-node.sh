@@ -12,4 +12,4 @@ for name in "$@"; do
 	pxectl cluster token create --for "$name" --valid 10m |
 		ssh "root@$name" "read -r token && pxectl cluster join \"\$token\" --interface $interface"
 done
-pxectl status
+pxectl status    # its FAILOVER line says whether service addresses are still missing

@@ -167,8 +167,13 @@ static char *sample_metrics(void)
 	Pxe__PoolStatus pool = PXE__POOL_STATUS__INIT;
 	Pxe__Limit limit = PXE__LIMIT__INIT;
 	Pxe__ServiceAddress service = PXE__SERVICE_ADDRESS__INIT;
+	Pxe__Problem problem = PXE__PROBLEM__INIT;
+	Pxe__Outage outage = PXE__OUTAGE__INIT;
 
 	status.n_nodes = status.n_pools = status.n_service = status.n_limits = 1;
+	problem.outage = &outage;
+	status.n_problems = 1;
+	status.problems = (Pxe__Problem *[]){&problem};
 	status.limits = (Pxe__Limit *[]){&limit};
 	status.nodes = (Pxe__NodeStatus *[]){&node};
 	status.pools = (Pxe__PoolStatus *[]){&pool};

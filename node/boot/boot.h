@@ -66,6 +66,8 @@ struct boot_source {
 	bool (*is_ip6_only)(void *ctx);
 	/* Optional: the next boot of a host, once; NULL: none. */
 	const Pxe__Once *(*once)(void *ctx, const char *host);
+	/* Optional, only for explanations, and takes `records_ctx`: see model_next_boot(). */
+	Pxe__NextBoot (*next_boot)(void *ctx, const char *host);
 	/* Optional: what a rollout has pinned, which may be no profile; NULL: it cannot be read. */
 	const Pxe__RolloutProfile *(*rollout_profile)(void *ctx, uint64_t number);
 	/* Takes `ctx`. A source without these records returns NULL; see boot_client.machine. */
@@ -157,6 +159,7 @@ struct boot_client {
 	const char *groups; /* that it belongs to, for boot_explain() alone; NULL or "": none */
 	bool ignored;       /* its host or a group says: never answer; for boot_explain() alone */
 	const char *arch_from; /* who says so; for boot_explain() alone; NULL: who asks */
+	const char *ip_from;   /* for boot_explain(); NULL: the cluster assigns `ip` */
 	/* Options 61 and 82.1, where nobody gives the levels; borrowed; empty: not known. */
 	ProtobufCBinaryData client_id, circuit_id;
 	ipaddr ip; /* its address (chosen or known), host order; 0 unknown */

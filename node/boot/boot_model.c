@@ -91,6 +91,11 @@ static const Pxe__Once *model_source_once(void *ctx, const char *host)
 	return model_once(ctx, host);
 }
 
+static Pxe__NextBoot model_source_next_boot(void *ctx, const char *host)
+{
+	return model_next_boot(ctx, host);
+}
+
 static const Pxe__RolloutProfile *model_source_rollout_profile(void *ctx, uint64_t number)
 {
 	return model_rollout_pin(ctx, number);
@@ -200,6 +205,7 @@ void boot_source_of_model(const struct model *model, struct boot_source *ret_sou
 		.version = model_source_version,
 		.pinned = model_source_pinned,
 		.once = model_source_once,
+		.next_boot = model_source_next_boot,
 		.rollout_profile = model_source_rollout_profile,
 		.machine = model_source_machine,
 		.place = model_source_place,

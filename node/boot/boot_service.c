@@ -191,3 +191,23 @@ uint64_t boot_service_owner(const struct boot_source *source, ipaddr ip)
 	}
 	return 0;
 }
+
+ipaddr boot_service_at_node(const struct boot_source *source, ipaddr usual, ipaddr node_ip)
+{
+	const Pxe__Settings *settings =
+		source->place != NULL ? source->settings(source->ctx) : NULL;
+	const char *interface = boot_interface_of(source, usual);
+	ipaddr found = 0;
+
+	for (size_t i = 0; settings != NULL && i < settings->n_service_ip && found != usual; i++) {
+		const ipaddr ip = msg_ip_get(settings->service_ip[i]);
+		const Pxe__Member *owner =
+			source->member(source->ctx, boot_service_owner(source, ip));
+
+		if (owner != NULL && ip_is6(ip) == ip_is6(usual) &&
+			strcmp(boot_interface_of(source, ip), interface) == 0 &&
+			msg_member_ip_on(owner, interface, ip_is6(node_ip)) == node_ip)
+			found = ip;
+	}
+	return found != 0 ? found : usual;
+}

@@ -41,6 +41,10 @@ ipaddr boot_service_any(const struct boot_source *source, const struct boot_clie
 ipaddr boot_service_root(const struct boot_source *source, const struct boot_client *client,
 	const Pxe__Settings *settings, bool is6);
 
+/* Returns a service address of the node with the address `node_ip`, in the family and on the interface
+ * of the service address `usual`. Returns `usual` if that node owns it, or owns no such address. */
+ipaddr boot_service_at_node(const struct boot_source *source, ipaddr usual, ipaddr node_ip);
+
 /* Does the URL name a service address? `settings` may be NULL. */
 bool boot_service_is_url(const Pxe__Settings *settings, const char *url);
 /* The member that owns the address or is about to; 0: none, or it is not a service address. */

@@ -8,7 +8,6 @@
 #include "node/log/log.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
-#include "proto/base/version.h"
 #include "proto/host/last_words.h"
 
 #include <errno.h>
@@ -17,7 +16,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
-#include <systemd/sd-daemon.h>
 #include <zmq.h>
 
 /* ---- opening */
@@ -46,7 +44,7 @@ static int load_conf(
 	if (rc == -ENOENT)
 		return error_set(rc, ret_error, error_bytes,
 			"%s/%s does not exist: this host is not a node yet. Run 'pxectl cluster "
-			"init' for a new cluster, or 'pxectl cluster join TOKEN'",
+			"create' for a new cluster, or 'pxectl cluster join TOKEN'",
 			directory, NODE_CONF_FILE);
 	if (rc == 0)
 		rc = node_start_load(directory, &daemon->start, ret_error, error_bytes);
@@ -161,15 +159,13 @@ int daemon_open(
 
 int daemon_run(struct daemon *daemon)
 {
-	if (daemon_is_witness(daemon)) {
-		log_info("pxed %s is running as a witness (%s) and serves no clients; cluster "
-			 "traffic on %s",
-			PXE_VERSION, daemon->conf.name, daemon->conf.peer_address);
-	} else {
-		log_info("pxed %s is serving on %s (%s), cluster traffic on %s", PXE_VERSION,
-			daemon->conf.interface, daemon->conf.name, daemon->conf.peer_address);
-	}
-	sd_notify(0, "READY=1");
+	struct replica_view view;
+
+	replica_get_view(daemon->replica, &view);
+	daemon_status_update_content(daemon, &view);
+	admin_set_paused(daemon->admin, true);
+	daemon->is_start_unannounced = true;
+	daemon_news_announce_start(daemon, &view);
 	log_start_thread();
 	uv_run(&daemon->loop, UV_RUN_DEFAULT);
 	log_info("stopped");

@@ -148,6 +148,7 @@ void daemon_counters(void *ctx, admin_count_cb *count, void *into)
 	count(into, "peer_received", peers.received);
 	count(into, "peer_dropped_full", peers.dropped_full);
 	count(into, "peer_dropped_invalid", peers.dropped_invalid);
+	count(into, "database_checks", replica_scan_count(daemon->replica));
 	count(into, "keys_refused", zap_refused(daemon->zap));
 	if (daemon->machines != NULL) {
 		count(into, "machines_left_out", machines_left_out(daemon->machines));

@@ -8,17 +8,21 @@
 #include "store/transport/transport_flush.h"
 
 #include <pthread.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <unistd.h>
 
 /* The longest wait for the message to the other nodes. The loop or ZeroMQ's thread may hang, too. */
-#define END_LIMIT_MS 3000
+#define END_LIMIT_MS  3000
+#define END_BACKUP_MS 7000 /* more, for the backup of a large state */
 
 static _Noreturn void tell_and_exit(struct daemon *daemon)
 {
 	if (daemon->replica != NULL && daemon->transport != NULL) {
 		replica_tell_end(daemon->replica, daemon->end_text);
 		transport_flush(daemon->transport, END_LIMIT_MS);
+		if (atomic_load(&daemon->is_damaged))
+			daemon_damage_save_state(daemon);
 	}
 	_exit(EXIT_FAILURE);
 }
@@ -28,26 +32,44 @@ static void on_end(uv_async_t *async)
 	tell_and_exit(async->data);
 }
 
+static struct daemon *end_daemon; /* a signal handler has no argument for it */
+
+/* LMDB reads through a mapping, so a truncated file or an unreadable sector raises SIGBUS in the reading
+ * thread. That thread holds no lock of the C library then, and the handler never returns. */
+static void on_bus_error(int number)
+{
+	(void)number;
+	atomic_store(&end_daemon->is_damaged, true);
+	daemon_end(end_daemon,
+		"cannot read a file that is mapped into memory, such as the database: it is corrupt, "
+		"or its disk is failing",
+		"stopping immediately; the next start checks the database");
+}
+
 void daemon_end_init(struct daemon *daemon)
 {
+	end_daemon = daemon;
+	(void)sigaction(SIGBUS, &(struct sigaction){.sa_handler = on_bus_error}, NULL);
 	daemon->loop_thread = pthread_self();
 	uv_async_init(&daemon->loop, &daemon->end, on_end);
 	uv_unref((uv_handle_t *)&daemon->end);
 	daemon->end.data = daemon;
 }
 
-/* The writer's thread and the loop may both be at the end: who is second waits for the first. */
+/* Several threads may get here, the event loop's among them. The first one's text counts. */
 void daemon_end(struct daemon *daemon, const char *text, const char *and_now)
 {
-	if (atomic_exchange(&daemon->ending, true))
-		for (;;)
-			pause();
-	log_error("%s; %s", text, and_now);
-	last_words_put(daemon->conf.socket_path, text);
-	snprintf(daemon->end_text, sizeof daemon->end_text, "%s", text);
+	if (!atomic_exchange(&daemon->ending, true)) {
+		log_error("%s; %s", text, and_now);
+		last_words_put(daemon->conf.socket_path, text);
+		snprintf(daemon->end_text, sizeof daemon->end_text, "%s", text);
+		atomic_store(&daemon->has_end_text, true);
+	}
+	while (!atomic_load(&daemon->has_end_text))
+		uv_sleep(1);
 	if (pthread_equal(daemon->loop_thread, pthread_self()))
 		tell_and_exit(daemon);
 	uv_async_send(&daemon->end);
-	uv_sleep(END_LIMIT_MS);
+	uv_sleep(END_LIMIT_MS + (atomic_load(&daemon->is_damaged) ? END_BACKUP_MS : 0));
 	_exit(EXIT_FAILURE);
 }

@@ -7,6 +7,7 @@
 #include "proto/base/mem.h"
 #include "proto/rule/field/https.h"
 #include "store/model/state/record.h"
+#include "store/transport/timer_grid.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -269,6 +270,7 @@ static void look(struct daemon_https *https)
 
 static void on_timer(uv_timer_t *timer)
 {
+	timer_grid_align(timer, on_timer);
 	look(timer->data);
 }
 

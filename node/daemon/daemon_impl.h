@@ -22,6 +22,7 @@
  *   daemon_advert.c     router advertisements
  *   daemon_stop.c       an orderly end
  *   daemon_end.c        an end at once, and why
+ *   daemon_damage.c     the backups of a node whose database is damaged
  *   daemon_offline.h    recover, restore: no daemon runs
  */
 #ifndef NODE_DAEMON_DAEMON_IMPL_H
@@ -50,6 +51,7 @@
 #include "node/keys/vault/cluster_key.h"
 #include "node/keys/vault/vault.h"
 #include "node/link/confine/confine.h"
+#include "node/link/mtu/mtu.h"
 #include "node/manage/admin/server/admin.h"
 #include "node/manage/api/api.h"
 #include "node/outbound/dns/dns_service.h"
@@ -58,6 +60,7 @@
 #include "node/tracking/machines/machines.h"
 #include "node/tracking/syslog/syslog_server.h"
 #include "node/tracking/timeline/timeline_service.h"
+#include "proto/base/strbuf.h"
 #include "proto/cred/keyfile.h"
 #include "store/blob/blob.h"
 #include "store/kv/kv.h"
@@ -107,10 +110,12 @@ struct daemon {
 	uint64_t stop_since_ms; /* loop time */
 	uint64_t stop_blocks;   /* of TFTP, sent by the last look */
 	uint64_t stop_progress_ms;
-	const char *stop_waits; /* for what, as last logged */
-	uv_async_t end;         /* daemon_end() on another thread */
+	uint64_t stop_resets_ms; /* it waits until then for clients to be reset; 0: not yet */
+	const char *stop_waits;  /* for what, as last logged */
+	uv_async_t end;          /* daemon_end() on another thread */
 	pthread_t loop_thread;
-	atomic_bool ending;
+	atomic_bool ending, has_end_text;
+	atomic_bool is_damaged; /* the state in memory is saved before the end */
 	char end_text[1024];
 	char error[NODE_CONF_ERROR_BYTES];  /* why daemon_parts_open() failed */
 	char remedy[NODE_CONF_ERROR_BYTES]; /* of a lost or damaged state */
@@ -120,6 +125,7 @@ struct daemon {
 	struct zap *zap;
 	struct transport *transport;
 	struct replica *replica;
+	struct clone_watch *clones;
 	struct events *events;
 	struct daemon_events exchange; /* of events with the other nodes */
 	struct blob_store *blobs;
@@ -157,7 +163,9 @@ struct daemon {
 	uv_timer_t interfaces_timer;
 	struct daemon_interface_counts closed; /* of the interfaces that are no longer served */
 	struct address_tickle *tickle;         /* NULL on a witness */
+	uv_async_t first_connection;           /* wakes it; outlives the file servers */
 	struct takeover *takeover;             /* likewise */
+	struct mtu_clamp *clamp;               /* likewise */
 	struct confine *confine;               /* likewise */
 	ipaddr advert_filter;                  /* the source address that nftables drops; 0: none */
 	uint64_t advert_table;                 /* its nft_table_handle(); 0: none */
@@ -168,6 +176,7 @@ struct daemon {
 
 	struct replica_view seen; /* as last told in events */
 	bool seen_valid;
+	bool is_start_unannounced;
 	bool had_quorum, quorum_lost_told;
 	struct dhcp_isolation alone; /* as last told in events */
 	bool was_alone;              /* and what it did is not merged yet */
@@ -226,6 +235,10 @@ void daemon_stop_watch_reads(void);
  * becomes of this node. */
 void daemon_end_init(struct daemon *daemon);
 _Noreturn void daemon_end(struct daemon *daemon, const char *text, const char *and_now);
+/* Writes the state in memory to a backup in the data directory, unless it is known to be wrong. */
+void daemon_damage_save_state(const struct daemon *daemon);
+/* Appends a sentence that names the newest backup on this host, if there is one. */
+void daemon_damage_name_backup(const struct daemon *daemon, struct strbuf *text);
 void daemon_tick_on_timer(uv_timer_t *timer);
 
 /* What this node may do without quorum. Here and below, `ctx` is the daemon. */
@@ -249,6 +262,8 @@ void daemon_readers_on_told(void *ctx, const Pxe__Readers *readers);
 /* admin_config.readers */
 size_t daemon_readers_get(void *ctx, struct nfs_reader ret_list[NFS_READERS_MAX]);
 
+/* When the node has started: takes commands, and reports that to the log and to systemd. */
+void daemon_news_announce_start(struct daemon *daemon, const struct replica_view *now);
 /* replica_config.on_view */
 void daemon_news_on_view(void *ctx);
 /* Once a second: what is news only when it lasts. */

@@ -29,6 +29,13 @@ static bool prepare_address(void *ctx, ipaddr ip)
 	return takeover_prepare(daemon->takeover, ip);
 }
 
+static bool is_muted(void *ctx, ipaddr ip)
+{
+	const struct daemon *daemon = ctx;
+
+	return address_tickle_is_muted(daemon->tickle, ip);
+}
+
 /* This node has acquired a service address. */
 static void on_held(void *ctx, ipaddr ip)
 {
@@ -48,9 +55,9 @@ static void on_left(void *ctx, ipaddr ip, bool moved)
 
 	tftp_server_on_left(daemon->tftp, ip);
 	takeover_on_left(daemon->takeover, ip, moved);
+	address_tickle_on_left(daemon->tickle, ip);
 	if (!moved)
 		return;
-	address_tickle_on_left(daemon->tickle, ip);
 	if (daemon->http != NULL)
 		http_server_leave(daemon->http, ip);
 	if (daemon->nfs != NULL)
@@ -71,6 +78,7 @@ void daemon_interface_open_addresses(struct daemon_interface *interface)
 		.prepare = prepare_address,
 		.on_held = on_held,
 		.on_left = on_left,
+		.is_muted = is_muted,
 		.on_change = daemon_status_send_now};
 
 	interface->addresses = address_open(&config);

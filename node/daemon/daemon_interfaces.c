@@ -6,6 +6,7 @@
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
+#include "store/transport/timer_grid.h"
 
 #include <net/if.h>
 #include <stdlib.h>
@@ -145,6 +146,7 @@ static bool step(struct daemon *daemon)
 
 static void on_timer(uv_timer_t *timer)
 {
+	timer_grid_align(timer, on_timer);
 	if (!step(timer->data))
 		return;
 	daemon_status_send_now(timer->data);

@@ -41,15 +41,27 @@ static size_t connections(void *ctx, struct tcp_connection *ret_list, size_t max
 	return count;
 }
 
+static void wake_tickle(uv_async_t *async)
+{
+	const struct daemon *daemon = async->data;
+
+	address_tickle_wake(daemon->tickle);
+}
+
 int daemon_network_open_addresses(struct daemon *daemon)
 {
 	struct address_tickle_config tickle = {.loop = &daemon->loop,
 		.replica = daemon->replica,
+		.data_dir = daemon->conf.data_dir,
+		.self = daemon->conf.id,
 		.ctx = daemon,
 		.changes = connection_changes,
 		.connections = connections};
 
 	daemon->tickle = address_tickle_new(&tickle);
+	uv_async_init(&daemon->loop, &daemon->first_connection, wake_tickle);
+	uv_unref((uv_handle_t *)&daemon->first_connection);
+	daemon->first_connection.data = daemon;
 	daemon_interface_init(&daemon->boot, daemon, "");
 	daemon_interface_open_addresses(&daemon->boot);
 	return 0;
@@ -59,6 +71,7 @@ int daemon_network_open_segment(struct daemon *daemon)
 {
 	daemon->confine = confine_new(daemon->conf.interface);
 	confine_follow(daemon->confine, replica_model(daemon->replica));
+	daemon->clamp = mtu_clamp_open(&daemon->loop, daemon->replica, daemon->conf.http_port);
 	return daemon_interface_open_segment(&daemon->boot);
 }
 
@@ -116,12 +129,16 @@ void daemon_network_on_record(struct daemon *daemon, const uint8_t *key, size_t 
 		confine_follow(daemon->confine, replica_model(daemon->replica));
 	if (daemon->nfs != NULL && (is_all || key[0] == RECORD_SETTINGS))
 		nfs_server_follow(daemon->nfs, daemon_network_wants_nfs(daemon));
-	if (is_all || key[0] == RECORD_SETTINGS || key[0] == RECORD_SUBNET)
+	if (is_all || key[0] == RECORD_SETTINGS || key[0] == RECORD_SUBNET) {
 		daemon_network_follow_ip6(daemon);
+		mtu_clamp_follow(daemon->clamp);
+	}
 	if (daemon->takeover != NULL && (is_all || key[0] == RECORD_SETTINGS))
 		takeover_follow_settings(daemon->takeover);
 	if (daemon->syslog != NULL && (is_all || key[0] == RECORD_SETTINGS))
 		syslog_server_follow_settings(daemon->syslog);
+	if (is_all || key[0] == RECORD_PLACE)
+		address_tickle_wake(daemon->tickle);
 	for (const struct daemon_interface *one = &daemon->boot; one != NULL; one = one->next) {
 		if (is_all || key[0] == RECORD_PLACE)
 			segment_watch_refresh(one->segment);

@@ -4,9 +4,12 @@
 #include "node/log/log.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
+#include "proto/base/version.h"
 #include "proto/diag/codes/cluster.h"
+#include "proto/finding/finding.h"
 
 #include <stdio.h>
+#include <systemd/sd-daemon.h>
 #include <time.h>
 
 /* A member's name; before the state has arrived, the one that the join reply gave. */
@@ -59,6 +62,27 @@ static void tell_members(struct daemon *daemon, const struct replica_view *now)
 	}
 }
 
+void daemon_news_announce_start(struct daemon *daemon, const struct replica_view *now)
+{
+	if (!daemon->is_start_unannounced || now->starting || daemon->stopping)
+		return;
+	daemon->is_start_unannounced = false;
+	admin_set_paused(daemon->admin, false);
+	if (daemon_is_witness(daemon)) {
+		log_info("pxed %s is running as a witness (%s) and serves no clients; cluster "
+			 "traffic on %s",
+			PXE_VERSION, daemon->conf.name, daemon->conf.peer_address);
+	} else if (now->healing) {
+		log_info("pxed %s has started (%s) and serves no clients until it has healed; "
+			 "cluster traffic on %s",
+			PXE_VERSION, daemon->conf.name, daemon->conf.peer_address);
+	} else {
+		log_info("pxed %s is serving on %s (%s), cluster traffic on %s", PXE_VERSION,
+			daemon->conf.interface, daemon->conf.name, daemon->conf.peer_address);
+	}
+	sd_notify(0, "READY=1");
+}
+
 void daemon_news_on_view(void *ctx)
 {
 	struct daemon *daemon = ctx;
@@ -89,6 +113,7 @@ void daemon_news_on_view(void *ctx)
 		daemon->seen.diverged != now.diverged)
 		daemon_status_send(daemon, &now);
 	daemon_status_update_content(daemon, &now);
+	daemon_news_announce_start(daemon, &now);
 	tell_members(daemon, &now);
 	/* Also when the quorum is back: what is to be merged is still there. */
 	daemon_news_on_isolation(daemon, &now);
@@ -120,14 +145,13 @@ void daemon_news_on_tick(struct daemon *daemon, const struct replica_view *now)
 		if (one->addresses != NULL)
 			address_set_removed(one->addresses, removed);
 	if (removed && !daemon->removed) {
-		events_alarm(daemon->events, CODE_NAME(node_removed), 0,
-			"%.63s was removed from the cluster and no longer serves DHCP. Stop its "
-			"pxed. To add it again, remove %.48s and %.48s and join with a token",
-			daemon->conf.name, daemon->directory, daemon->conf.data_dir);
+		events_alarm(daemon->events, CODE_NAME(node_removed), 0, "%.63s " FINDING_REMOVED,
+			daemon->conf.name);
 	}
 	daemon->removed = removed;
 	if (removed || now->left_behind || now->withdrawn || now->has_quorum ||
-		now->no_quorum_ms < DAEMON_NO_QUORUM_MS || daemon->quorum_lost_told)
+		now->member[0].status.is_fenced_copy || now->no_quorum_ms < DAEMON_NO_QUORUM_MS ||
+		daemon->quorum_lost_told)
 		return;
 	events_printf(daemon->events, PXE__EVENT_KIND__EVENT_QUORUM_LOST, 0,
 		"%s has no quorum: changes are blocked until a majority of the voters is "

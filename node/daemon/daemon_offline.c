@@ -238,6 +238,7 @@ int daemon_offline_info(
 	if (result == 0) {
 		print_info(&offline, unknown, out);
 		fprintf(out, "lossless %d\n", lossless);
+		fprintf(out, "rolled_back %d\n", offline.info.rolled_back);
 	}
 	close_disk(&offline);
 	return result;

@@ -36,6 +36,13 @@ static void post_event(void *ctx, const struct event *event)
 	events_post(daemon->events, event);
 }
 
+static void on_first_connection(void *ctx)
+{
+	struct daemon *daemon = ctx;
+
+	(void)uv_async_send(&daemon->first_connection);
+}
+
 /* ---- opening */
 
 static int open_events(struct daemon *daemon)
@@ -99,6 +106,7 @@ static int open_images(struct daemon *daemon)
 	daemon->requests = request_context_new(&requests);
 	/* Requests may arrive before the first tick. */
 	request_context_set_current(daemon->requests, false);
+	request_context_set_fenced(daemon->requests, true);
 	return 0;
 }
 
@@ -155,6 +163,13 @@ static void on_adopted(void *ctx, int fd, struct takeover_download *download)
 	http_server_adopt(daemon->http, fd, download);
 }
 
+static void on_lost(void *ctx, const struct tcp_connection *ends)
+{
+	const struct daemon *daemon = ctx;
+
+	address_tickle_on_lost(daemon->tickle, ends);
+}
+
 static int open_takeover(struct daemon *daemon)
 {
 	daemon->takeover = takeover_open(&(struct takeover_config){.loop = &daemon->loop,
@@ -162,7 +177,8 @@ static int open_takeover(struct daemon *daemon)
 		.events = daemon->events,
 		.self = daemon->conf.id,
 		.ctx = daemon,
-		.on_adopted = on_adopted});
+		.on_adopted = on_adopted,
+		.on_lost = on_lost});
 	return 0;
 }
 
@@ -174,6 +190,7 @@ static int open_http(struct daemon *daemon)
 		.confine = daemon->confine,
 		.ctx = daemon,
 		.on_event = post_event,
+		.on_first_connection = on_first_connection,
 		.claim_ctx = daemon->machines,
 		.claim = machines_claim};
 
@@ -207,8 +224,11 @@ static int open_https(struct daemon *daemon)
 
 static int open_nfs(struct daemon *daemon)
 {
-	const struct nfs_server_config nfs = {
-		.content = daemon->content, .readers = daemon->readers, .confine = daemon->confine};
+	const struct nfs_server_config nfs = {.content = daemon->content,
+		.readers = daemon->readers,
+		.confine = daemon->confine,
+		.ctx = daemon,
+		.on_first_connection = on_first_connection};
 
 	return nfs_server_open(&nfs, &daemon->nfs);
 }
@@ -350,6 +370,7 @@ DEFINE_CLOSE(nfs, nfs_server_close)
 DEFINE_CLOSE(https, daemon_https_close)
 DEFINE_CLOSE(http, http_server_close)
 DEFINE_CLOSE(confine, confine_free)
+DEFINE_CLOSE(clamp, mtu_clamp_close)
 DEFINE_CLOSE(neighbours, segment_neighbours_close)
 DEFINE_CLOSE(syslog, syslog_server_close)
 DEFINE_CLOSE(timelines, timeline_service_close)
@@ -415,7 +436,8 @@ static const struct part {
 	{NULL, FULL_NODES, open_transfers, 8, {close_transfers}},
 	{NULL, FULL_NODES, open_takeover, 11, {close_takeover}},
 	{NULL, FULL_NODES, daemon_network_open_addresses, 1, {close_addresses, close_tickle}},
-	{NULL, FULL_NODES, daemon_network_open_segment, 11, {close_segment, close_confine}},
+	{NULL, FULL_NODES, daemon_network_open_segment, 11,
+		{close_segment, close_confine, close_clamp}},
 	{NULL, FULL_NODES, open_neighbours, 11, {close_neighbours}},
 	{"the syslog server", FULL_NODES, open_syslog, 10, {close_syslog}},
 	{NULL, FULL_NODES, open_http, 10, {close_http}},

@@ -19,6 +19,15 @@ static bool may_have_left(const struct model *model, const Pxe__Member *self)
 	return self->removing && (self->forced || model_sole_image(model, self->id, &all) == NULL);
 }
 
+/* A member sends only to the nodes that it knows. */
+static bool is_known_to_all(const struct replica_view *view)
+{
+	for (unsigned i = 0; i < view->member_count; i++)
+		if (!view->member[i].live)
+			return false;
+	return view->member_count > 1;
+}
+
 enum daemon_removal daemon_removal_look(const struct replica_view *view, const struct model *model,
 	uint64_t dials_refused, uint64_t *refused_before)
 {
@@ -27,6 +36,8 @@ enum daemon_removal daemon_removal_look(const struct replica_view *view, const s
 		*refused_before = dials_refused;
 		return DAEMON_REMOVAL_NONE;
 	}
+	if (is_known_to_all(view))
+		*refused_before = dials_refused; /* the member that refused had been rolled back */
 	const Pxe__Member *self = model_member(model, view->self);
 	bool is_refused = dials_refused > *refused_before;
 	bool is_told = self != NULL ? may_have_left(model, self) : model_settings(model) != NULL;

@@ -3,7 +3,7 @@
  * Pure. A removed node may have heard of it: its record says so, or is gone. Or it was away: then
  * the others refuse its key, as they do that of a new member which not all know yet. From the first
  * refusal on it answers nobody while it has no quorum: its own addresses may be others' by now
- * [R7].
+ * [R7]. A node that was rolled back also refuses keys, so no result justifies the advice to wipe.
  */
 #ifndef NODE_DAEMON_DAEMON_REMOVAL_H
 #define NODE_DAEMON_DAEMON_REMOVAL_H

@@ -1,5 +1,7 @@
 #include "node/daemon/daemon_impl.h"
 #include "node/daemon/daemon_level.h"
+#include "node/failover/clone/clone_watch.h"
+#include "node/log/log.h"
 #include "proto/base/strbuf.h"
 #include "store/model/state/record.h"
 
@@ -23,6 +25,14 @@ static void on_fatal(void *ctx, const char *text)
 	daemon_end(ctx, text,
 		"stopping immediately; all acknowledged changes are stored on a majority of the "
 		"nodes");
+}
+
+static void on_damage(void *ctx, const char *text)
+{
+	struct daemon *daemon = ctx;
+
+	atomic_store(&daemon->is_damaged, true);
+	daemon_end(daemon, text, "stopping immediately");
 }
 
 /* As above: what was applied is on its way to the disk, and comes again when it was not. */
@@ -141,24 +151,51 @@ static void make_remedy(struct daemon *daemon)
 		name, daemon->directory, daemon->conf.data_dir, name, name);
 }
 
-static int open_disk(struct daemon *daemon, char *ret_error, size_t error_bytes)
+static int open_database(struct daemon *daemon, bool rescues, char *ret_error, size_t error_bytes)
 {
 	char path[NODE_CONF_PATH_BYTES + 32], socket_path[NODE_CONF_PATH_BYTES];
 	struct kv_config config = {.loop = &daemon->loop,
 		.directory = path,
 		.remedy = daemon->remedy,
+		.rescues = rescues,
 		.ctx = daemon,
 		.on_durable = on_durable,
-		.on_fatal = on_fatal};
-	int rc;
+		.on_fatal = on_fatal,
+		.on_damage = on_damage};
 
-	make_remedy(daemon);
 	snprintf(path, sizeof path, "%s/state.mdb", daemon->conf.data_dir);
 	snprintf(socket_path, sizeof socket_path, "%s", daemon->conf.socket_path);
 	config.run_directory = dirname(socket_path);
-	rc = kv_open(&config, &daemon->kv, ret_error, error_bytes);
-	if (rc < 0)
-		return rc;
+	return kv_open(&config, &daemon->kv, ret_error, error_bytes);
+}
+
+/* A damaged database is replaced by an empty one if other nodes can fill it [P12]. */
+static int replace_database(struct daemon *daemon, char *ret_error, size_t error_bytes)
+{
+	char damage[NODE_CONF_ERROR_BYTES];
+
+	snprintf(damage, sizeof damage, "%s", ret_error);
+	const int rc = open_database(daemon, true, ret_error, error_bytes);
+
+	if (rc == -ENOENT) {
+		struct strbuf text = strbuf_over(ret_error, error_bytes);
+
+		strbuf_add(&text, damage);
+		daemon_damage_name_backup(daemon, &text);
+		return -EBADMSG;
+	}
+	log_error("%s", damage);
+	if (rc == 0)
+		log_warn("starting with an empty database; the damaged one is kept as "
+			 "%s/state.mdb/data.mdb" KV_DAMAGED_SUFFIX,
+			daemon->conf.data_dir);
+	return rc;
+}
+
+static int open_blobs(struct daemon *daemon, char *ret_error, size_t error_bytes)
+{
+	char path[NODE_CONF_PATH_BYTES + 32];
+
 	snprintf(path, sizeof path, "%s/blobs", daemon->conf.data_dir);
 	return blob_store_open(path, &daemon->blobs, ret_error, error_bytes);
 }
@@ -169,6 +206,7 @@ static int open_replica(struct daemon *daemon, char *ret_error, size_t error_byt
 		.kv = daemon->kv,
 		.self = daemon->conf.id,
 		.address = daemon->conf.peer_address,
+		.secret_key = daemon->node_key.secret_key,
 		.ctx = daemon,
 		.on_record = on_record,
 		.on_view = daemon_news_on_view,
@@ -199,17 +237,35 @@ static int open_replica(struct daemon *daemon, char *ret_error, size_t error_byt
 		char what[256];
 
 		snprintf(what, sizeof what, "%s", ret_error);
-		snprintf(ret_error, error_bytes, "%s/state.mdb: %s: %s", daemon->conf.data_dir,
-			what, daemon->remedy);
+		kv_damage_text(daemon->kv, "cannot use", what, ret_error, error_bytes);
 	}
 	if (rc == -ENOENT) {
-		snprintf(ret_error, error_bytes,
+		struct strbuf text = strbuf_over(ret_error, error_bytes);
+
+		strbuf_printf(&text,
 			"%s contains no state of cluster node '%s'. If its disk is not mounted, "
 			"mount it and start pxecluster. If the disk was lost or wiped, %s (pxed "
 			"never creates a new cluster automatically)",
 			daemon->conf.data_dir, daemon->conf.name, daemon->remedy);
+		daemon_damage_name_backup(daemon, &text);
 	}
 	return rc;
+}
+
+static int open_state(struct daemon *daemon, char *ret_error, size_t error_bytes)
+{
+	make_remedy(daemon);
+	int rc = open_database(daemon, false, ret_error, error_bytes);
+
+	if (rc == 0)
+		rc = open_replica(daemon, ret_error, error_bytes);
+	if (rc != -EBADMSG)
+		return rc;
+	if (daemon->kv != NULL)
+		kv_close(daemon->kv);
+	daemon->kv = NULL;
+	rc = replace_database(daemon, ret_error, error_bytes);
+	return rc != 0 ? rc : open_replica(daemon, ret_error, error_bytes);
 }
 
 static int open_peers(struct daemon *daemon, char *ret_error, size_t error_bytes)
@@ -240,9 +296,9 @@ int daemon_state_open(struct daemon *daemon, char *ret_error, size_t error_bytes
 	int rc = load_keys(daemon, ret_error, error_bytes);
 
 	if (rc == 0)
-		rc = open_disk(daemon, ret_error, error_bytes);
+		rc = open_state(daemon, ret_error, error_bytes);
 	if (rc == 0)
-		rc = open_replica(daemon, ret_error, error_bytes);
+		rc = open_blobs(daemon, ret_error, error_bytes);
 	if (rc != 0)
 		return rc;
 	daemon_vault_open(daemon);
@@ -250,11 +306,18 @@ int daemon_state_open(struct daemon *daemon, char *ret_error, size_t error_bytes
 	if (rc < 0)
 		return error_set(rc, ret_error, error_bytes,
 			"cannot set up ZeroMQ authentication: %s", strerror(-rc));
+	rc = clone_watch_open(&daemon->loop, daemon->replica, &daemon->conf,
+		daemon->node_key.secret_key, &daemon->clones);
+	if (rc < 0)
+		return error_set(rc, ret_error, error_bytes, "cannot watch interface %s: %s",
+			daemon->conf.interface, strerror(-rc));
 	return open_peers(daemon, ret_error, error_bytes);
 }
 
 void daemon_state_close(struct daemon *daemon)
 {
+	clone_watch_close(daemon->clones);
+	daemon->clones = NULL;
 	if (daemon->replica != NULL) {
 		replica_close(daemon->replica);
 		daemon->replica = NULL;

@@ -4,13 +4,14 @@
 #include "node/files/admission/admission.h"
 #include "proto/base/version.h"
 #include "proto/msg/msg_ip.h"
+#include "store/replica/replica_self.h"
 
 #include <stdio.h>
 
-/* By the state, or (none yet) by what the join reply said. */
+/* A node that has never had a state goes by the join reply. */
 bool daemon_is_witness(const struct daemon *daemon)
 {
-	const Pxe__Member *self = model_member(replica_model(daemon->replica), daemon->conf.id);
+	const Pxe__Member *self = replica_self(daemon->replica);
 
 	self = self != NULL ? self : daemon->start.self;
 	return self != NULL && self->role == PXE__MEMBER_ROLE__MEMBER_WITNESS;
@@ -117,6 +118,10 @@ void daemon_status_send(struct daemon *daemon, const struct replica_view *view)
 		status.neighbours_max = segment_neighbours_get(daemon->neighbours, false).max;
 		status.neighbours6_max = segment_neighbours_get(daemon->neighbours, true).max;
 	}
+	if (daemon->takeover != NULL)
+		status.kernel_lacks = takeover_get_stats(daemon->takeover).kernel_lacks;
+	if (daemon->clamp != NULL && mtu_clamp_is_refused(daemon->clamp))
+		status.kernel_lacks |= PXE__KERNEL_LACK__KERNEL_LACK_MSS_CLAMP;
 	status.boots =
 		atomic_load(&daemon->scripts) - daemon->scripts_at[daemon->ticks % DAEMON_BOOTS_S];
 	status.free_bytes = daemon->watch.space.free_bytes;
@@ -164,6 +169,8 @@ void daemon_status_update_content(struct daemon *daemon, const struct replica_vi
 	daemon_https_get_tls(daemon->https, view, &daemon->tls);
 	if (daemon->content == NULL)
 		return;
+	request_context_set_fenced(
+		daemon->requests, view->starting || view->state_is_wrong || daemon->removed);
 	nodes.tls = daemon->tls;
 	if (daemon->dhcp != NULL)
 		dhcp_service_get_isolation_briefly(dhcp_server_service(daemon->dhcp), &isolation);

@@ -6,6 +6,7 @@
 #include "node/daemon/daemon_impl.h"
 #include "node/log/log.h"
 #include "proto/base/clock.h"
+#include "proto/msg/msg_ip.h"
 #include "store/blob/blob_watch.h"
 
 #include <pthread.h>
@@ -18,6 +19,7 @@
 #define STOP_FINISH_MS  10000 /* for transfers that get on */
 #define STOP_PROGRESS_S 1     /* a transfer that does not get on for so long is not waited for */
 #define STOP_CLOSE_MS   2000  /* for the parts that close ahead of a read that hangs */
+#define STOP_RESET_MS   1000  /* for clients that have missed their first reset */
 #define STOP_LOOK_MS    50
 
 static uint64_t waited_ms(const struct daemon *daemon)
@@ -80,11 +82,36 @@ static const char *waits_for(struct daemon *daemon)
 		       : NULL;
 }
 
+/* Without an heir, the downloads are reset while this node still has their addresses. Returns true if
+ * there are any. */
+static bool reset_downloads(struct daemon *daemon)
+{
+	const Pxe__Place *places[MODEL_SERVICE_MAX];
+	size_t count = model_places(replica_model(daemon->replica), places);
+	struct http_stats http = {0};
+	struct replica_view view;
+
+	replica_get_view(daemon->replica, &view);
+	if (daemon->http != NULL)
+		http_server_get_stats(daemon->http, &http);
+	if (http.active_service == 0 || has_heir(daemon, &view))
+		return false;
+	for (size_t i = 0; i < count; i++) {
+		address_tickle_on_closing(daemon->tickle, msg_ip_get(places[i]->ip));
+		http_server_leave(daemon->http, msg_ip_get(places[i]->ip));
+	}
+	return true;
+}
+
 static void on_look(uv_timer_t *timer)
 {
 	struct daemon *daemon = timer->data;
 	const char *text = waits_for(daemon);
 
+	if (text == NULL && daemon->stop_resets_ms == 0 && reset_downloads(daemon))
+		daemon->stop_resets_ms = waited_ms(daemon) + STOP_RESET_MS;
+	if (waited_ms(daemon) < daemon->stop_resets_ms)
+		text = "the clients of unfinished downloads to be reset";
 	if (text == NULL)
 		uv_stop(&daemon->loop);
 	else if (text != daemon->stop_waits)

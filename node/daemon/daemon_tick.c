@@ -3,6 +3,7 @@
 #include "node/log/log.h"
 #include "proto/base/clock.h"
 #include "store/model/state/record.h"
+#include "store/transport/timer_grid.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -38,9 +39,10 @@ static void tell_service_manager(const struct replica_view *view)
 				   : "no quorum",
 		(unsigned long long)view->applied,
 		view->left_behind ? ", LEFT BEHIND by a recovery: fenced, not serving"
-		: view->withdrawn ? ", STALLED: not serving"
-		: view->diverged  ? ", STATE DIFFERS: not serving"
-				  : "");
+		: view->member[0].status.is_fenced_copy ? ", CLONE: fenced, not serving"
+		: view->withdrawn                       ? ", STALLED: not serving"
+		: view->diverged                        ? ", STATE DIFFERS: not serving"
+							: "");
 	sd_notify(0, text);
 }
 
@@ -63,6 +65,7 @@ void daemon_tick_on_timer(uv_timer_t *timer)
 	struct daemon *daemon = timer->data;
 	struct replica_view view;
 
+	timer_grid_align(timer, daemon_tick_on_timer);
 	replica_get_view(daemon->replica, &view);
 	daemon->scripts_at[daemon->ticks++ % DAEMON_BOOTS_S] = atomic_load(&daemon->scripts);
 	finish_start(daemon);

@@ -3,6 +3,7 @@
 #include "node/daemon/daemon_heard.h"
 #include "node/files/tftp/tftp_peers.h" /* for its limits */
 #include "proto/base/mem.h"
+#include "store/replica/replica_idle.h"
 #include "store/transport/timer_grid.h"
 
 #include <assert.h>
@@ -154,8 +155,11 @@ static void look(struct daemon_transfers *transfers)
 
 static void on_look(uv_timer_t *timer)
 {
-	timer_grid_align(timer, on_look);
-	look(timer->data);
+	struct daemon_transfers *transfers = timer->data;
+
+	timer_grid_start(timer, on_look,
+		replica_is_idle(transfers->replica) ? REPLICA_IDLE_TICK_MS : LOOK_MS);
+	look(transfers);
 }
 
 static void send_all(struct daemon_transfers *transfers)

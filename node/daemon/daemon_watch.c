@@ -6,6 +6,7 @@
 #include "node/manage/admin/status/admin_node_state.h"
 #include "proto/diag/codes/cluster.h"
 #include "store/blob/blob_watch.h"
+#include "store/transport/timer_grid.h"
 
 #include <fcntl.h>
 #include <limits.h>
@@ -136,6 +137,7 @@ static void on_timer(uv_timer_t *timer)
 		.has_read_errors = watch->read_error != 0,
 		.lacks_descriptors = lacks_descriptors()};
 
+	timer_grid_align(timer, on_timer);
 	keep_spares(watch, signs.lacks_descriptors ? 0 : DAEMON_SPARE_DESCRIPTORS);
 	if (watch->checks++ % PROBE_CHECKS == 0 && !watch->probe.is_running)
 		start_probe(daemon);

@@ -4,6 +4,7 @@
 #include "proto/base/array.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #define EVENTS_PER_ARENA 64
 
@@ -29,15 +30,35 @@ static size_t get_varint(const uint8_t *data, size_t bytes, size_t *ret_value)
 	return 0;
 }
 
+/* Packing into a bounded buffer saves the pass over all fields that would compute the size. */
+struct packed_event {
+	ProtobufCBuffer base;
+	size_t bytes; /* exceeds the capacity if the event is too large */
+	uint8_t data[EVENT_BYTES_MAX];
+};
+
+static void append_packed(ProtobufCBuffer *buffer, size_t bytes, const uint8_t *data)
+{
+	struct packed_event *packed = (struct packed_event *)buffer;
+
+	if (bytes > 0 && packed->bytes + bytes <= sizeof packed->data)
+		memcpy(packed->data + packed->bytes, data, bytes);
+	packed->bytes += bytes;
+}
+
 bool event_bytes_add(struct event_bytes *bytes, const Pxe__Event *event)
 {
-	size_t size = pxe__event__get_packed_size(event);
+	struct packed_event packed;
 
-	if (size == 0 || size > EVENT_BYTES_MAX)
+	packed.base.append = append_packed;
+	packed.bytes = 0;
+	pxe__event__pack_to_buffer(event, &packed.base);
+	if (packed.bytes == 0 || packed.bytes > EVENT_BYTES_MAX)
 		return false;
-	bytes->data = array_reserve(bytes->data, bytes->bytes + size + 4, 1);
-	bytes->bytes += put_varint(bytes->data + bytes->bytes, size);
-	bytes->bytes += pxe__event__pack(event, bytes->data + bytes->bytes);
+	bytes->data = array_reserve(bytes->data, bytes->bytes + packed.bytes + 4, 1);
+	bytes->bytes += put_varint(bytes->data + bytes->bytes, packed.bytes);
+	memcpy(bytes->data + bytes->bytes, packed.data, packed.bytes);
+	bytes->bytes += packed.bytes;
 	return true;
 }
 

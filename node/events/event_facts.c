@@ -2,6 +2,7 @@
 
 #include "node/events/events.h"
 #include "proto/base/text_copy.h"
+#include "proto/msg/msg_ip.h"
 
 #include <assert.h>
 #include <stdarg.h>
@@ -47,5 +48,8 @@ Pxe__EventFacts *event_facts_of(struct event *event, struct event_facts *room)
 		facts->detail = event->text + strnlen(event->text, event->detail_at);
 	facts->by_ipxe = event->is_ipxe;
 	facts->taken_over = event->taken_over;
+	facts->to_other_server = event->to_other_server;
+	if (event->link_ip != 0)
+		facts->link_ip = msg_ip_field(event->link_ip, room->link_ip);
 	return facts;
 }

@@ -2,6 +2,7 @@
 #ifndef NODE_EVENTS_EVENT_FACTS_H
 #define NODE_EVENTS_EVENT_FACTS_H
 
+#include "proto/base/ip.h"
 #include "proto/msg/event.pb-c.h"
 
 struct event;
@@ -10,6 +11,7 @@ struct event;
 struct event_facts {
 	Pxe__EventFacts message;
 	char file[UINT8_MAX + 1];
+	uint8_t link_ip[IP_BYTES_MAX];
 };
 
 /* Makes `path` the event's file and its text. */

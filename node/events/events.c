@@ -24,6 +24,7 @@
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/wording/event_text.h"
+#include "store/transport/timer_grid.h"
 
 #include <assert.h>
 #include <pthread.h>
@@ -355,6 +356,7 @@ static void on_period(uv_timer_t *timer)
 {
 	struct events *events = timer->data;
 
+	timer_grid_align(timer, on_period);
 	pthread_mutex_lock(&events->lock);
 	events_downloads_end_period(&events->downloads);
 	unlock_and_wake(events);

@@ -3,6 +3,7 @@
 #include "node/events/event_bytes.h"
 #include "proto/base/mem.h"
 #include "store/model/model.h"
+#include "store/transport/timer_grid.h"
 
 #include <stdlib.h>
 
@@ -46,7 +47,7 @@ static void send_batch(struct events_peers *peers)
 		peers->paced_ms = now_ms;
 	if (peers->paced_ms <= now_ms + BURST_MS)
 		peers->paced_ms += EVENTS_PEERS_PACE_MS;
-	uv_timer_start(&peers->timer, on_timer, ANNOUNCE_MS, 0);
+	timer_grid_start(&peers->timer, on_timer, ANNOUNCE_MS);
 }
 
 static void on_timer(uv_timer_t *timer)

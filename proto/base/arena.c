@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define ARENA_FIRST_BYTES 8192 /* most arenas stay small, and a whole chunk is zeroed */
 #define ARENA_CHUNK_BYTES 65536
 
 struct arena_chunk {
@@ -22,7 +23,8 @@ void *arena_alloc(struct arena *arena, size_t bytes)
 
 	assert(need >= bytes);
 	if (chunk == NULL || chunk->bytes - chunk->used < need) {
-		size_t size = need > ARENA_CHUNK_BYTES ? need : ARENA_CHUNK_BYTES;
+		size_t least = chunk == NULL ? ARENA_FIRST_BYTES : ARENA_CHUNK_BYTES;
+		size_t size = need > least ? need : least;
 
 		chunk = mem_calloc(1, sizeof *chunk + size);
 		chunk->bytes = size;

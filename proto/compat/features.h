@@ -200,10 +200,20 @@ enum state_level {
 	STATE_LEVEL_FALLBACK_CHOSEN = 6,
 	/* In a pair, leases end by agreement. */
 	STATE_LEVEL_PAIRS = 7,
+	/* The database has checksums, and a node replaces a damaged one from its peers [P12]. */
+	STATE_LEVEL_HEALING = 7,
+	/* The refusal of a cancel says if no host has the name. */
+	STATE_LEVEL_UNKNOWN_CANCEL = 7,
+	/* pxectl knows ONCE_STATUS_WAITING. */
+	STATE_LEVEL_WAITING_STATUS = 7,
 	/* An image is published once every running server has it. */
 	STATE_LEVEL_COPIED_IMAGES = 7,
 	/* The refusal of a service address in a fallback pool names the pool's node. */
 	STATE_LEVEL_NAMED_OWNERS = 7,
+	/* A follower must prove with a receipt that another node was rolled back. */
+	STATE_LEVEL_RECEIPTS = 7,
+	/* A machine's record has its link, and an automatic address is one that the host can use. */
+	STATE_LEVEL_LINKS = 7,
 };
 
 #endif

@@ -71,9 +71,18 @@ char *check_age(uint64_t ms, char ret_text[TEXT_DURATION_BYTES])
 	return text_duration_short(ms < 1000 ? 1000 : ms, ret_text);
 }
 
+const Pxe__Problem *finding_fenced_copy(const Pxe__Status *status)
+{
+	for (size_t i = 0; i < status->n_problems; i++)
+		if (strcmp(status->problems[i]->kind, FINDING_FENCED_COPY) == 0)
+			return status->problems[i];
+	return NULL;
+}
+
 bool finding_is_out(const Pxe__Status *status)
 {
-	return status->left_behind || strcmp(status->health, "removed") == 0;
+	return status->left_behind || strcmp(status->health, "removed") == 0 ||
+	       finding_fenced_copy(status) != NULL;
 }
 
 char *finding_node_state(const Pxe__NodeStatus *node, char *ret_text, size_t bytes)

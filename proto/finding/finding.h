@@ -21,11 +21,14 @@
 
 /* These follow "this node" or a node's name. */
 #define FINDING_REMOVED                                                                            \
-	"was removed from the cluster; stop its pxed. To use it again, wipe it (remove its "       \
-	"configuration and data) and join it with a token"
+	"was removed from the cluster, or the other nodes have forgotten it. If you removed it, "  \
+	"stop its pxed. If not, keep its data: their disks may have been rolled back"
 #define FINDING_FENCED                                                                                    \
 	"was fenced because it was declared dead, and serves nothing; the cluster continues without it. " \
-	"Stop its pxed, wipe it (remove its configuration and data) and join it with a token"
+	"If that is healthy, stop this pxed, wipe it (remove its configuration and data) and join it with a token"
+
+/* Problem.kind: the responding node is the fenced one of two copies. */
+#define FINDING_FENCED_COPY "fenced_copy"
 
 /* A note is not a risk: something is not set up, or could not be checked. */
 enum finding_level { FINDING_OK, FINDING_NOTE, FINDING_WARN, FINDING_BAD };
@@ -67,6 +70,8 @@ void finding_clear(struct findings *list);
 
 /* Is the responding node removed or fenced? Then what it knows about the others is out of date. */
 bool finding_is_out(const Pxe__Status *status);
+/* The problem of that kind, or NULL. */
+const Pxe__Problem *finding_fenced_copy(const Pxe__Status *status);
 /* "ok", "down for 4m". Both functions return ret_text. */
 char *finding_node_state(const Pxe__NodeStatus *node, char *ret_text, size_t bytes);
 /* "on pxe1 for 2h", "moving from pxe1 to pxe2". */

@@ -99,7 +99,7 @@ static void check_divergence(struct check *check, const Pxe__NodeStatus *node)
 	check_age(now_ms > node->repaired_ms ? now_ms - node->repaired_ms : 0, age);
 	if (node->differs && is_recent)
 		check_add(check, reports, FINDING_BAD, CODE(state_differs, node->name),
-			"the state of %s differs again, %s after it was repaired, so the node serves "
+			"the state of %s differs again or is damaged, %s after it was repaired, so the node serves "
 			"nothing. Its memory or disk may be faulty",
 			node->name, age);
 	else if (node->differs)
@@ -108,7 +108,7 @@ static void check_divergence(struct check *check, const Pxe__NodeStatus *node)
 			check_remedy(check, "; it serves nothing until it has copied theirs"));
 	else if (is_recent)
 		check_add(check, FOR_STATUS, FINDING_WARN, CODE(state_repaired),
-			"the state of %s differed from the other nodes' %s ago and was repaired; if this "
+			"the state of %s differed from the other nodes' or was damaged %s ago and was repaired; if this "
 			"happens again, check its memory and disk",
 			node->name, age);
 }
@@ -152,7 +152,7 @@ static void check_serving(struct check *check, const Pxe__NodeStatus *node, cons
 	if (node->off_segment)
 		check_add(check, FOR_DOCTOR, FINDING_BAD, CODE(node_off_segment),
 			"%s, but on another segment, where machines cannot reach it", state);
-	if (is(node, "not serving") && !node->rolled_back)
+	if (is(node, "not serving") && !node->rolled_back && !node->healing)
 		check_add(check, FOR_HEALTH | FOR_DOCTOR, FINDING_BAD, CODE(node_not_serving),
 			"node %s is not serving%s", node->name,
 			check_remedy(check, "; see its log: journalctl -u pxecluster"));

@@ -20,8 +20,10 @@ static const char *ip_text(ProtobufCBinaryData ip, char ret_text[TEXT_IP_BYTES])
 /* A witness cannot be recovered. */
 static const char *quorum_remedy(const Pxe__Status *status, char ret_text[REMEDY_BYTES])
 {
+	if (status->n_nodes == 0)
+		return ". This node does not have the cluster's state; see: pxectl health";
 	for (size_t i = 0; i < status->n_nodes; i++)
-		if (status->nodes[i]->rolled_back)
+		if (status->nodes[i]->rolled_back || status->nodes[i]->healing)
 			return ""; /* the problem of the kind "rollback" has it */
 	if (status->partner[0] != '\0' && status->n_nodes == 2) {
 		snprintf(ret_text, REMEDY_BYTES,
@@ -55,6 +57,11 @@ static void check_quorum(struct check *check)
 	char remedy[REMEDY_BYTES];
 
 	check_about(check, "quorum", "");
+	if (finding_fenced_copy(status) != NULL) {
+		check_add(check, FOR_DOCTOR, FINDING_BAD, CODE(node_cloned), "%s",
+			finding_fenced_copy(status)->text);
+		return;
+	}
 	if (finding_is_out(status))
 		check_add(check, status->left_behind ? FOR_HEALTH | FOR_DOCTOR : FOR_DOCTOR,
 			FINDING_BAD, status->left_behind ? CODE(node_fenced) : CODE(node_removed),

@@ -23,14 +23,28 @@ static void add_reason(struct findings *reasons, struct diag reason)
 	finding_add(reasons, FINDING_BAD, "", DIAG_AS(&reason));
 }
 
+static void add_warnings(const Pxe__Status *status, const char *code, enum finding_level level,
+	struct findings *list)
+{
+	for (size_t i = 0; i < status->n_warnings; i++) {
+		const struct diag warning = diagnostic_of_status(status, i);
+
+		if (strcmp(warning.code, code) == 0)
+			finding_add(list, level, "", DIAG_AS(&warning));
+	}
+}
+
 bool health_of(const Pxe__Status *status, struct findings *reasons)
 {
 	const bool has_sole_copy = sole_copy_warning(status) != NULL;
 
 	if (strcmp(status->health, "healthy") == 0)
 		return status->ready || !has_sole_copy; /* nodes before 0.3.0 do not set `ready` */
-	finding_list(status, FOR_HEALTH, NULL, reasons);
-	if (reasons->count == 0 && !status->ready && !(has_sole_copy && status->n_problems > 0)) {
+	add_warnings(status, CODE_NAME(node_healing), FINDING_BAD, reasons);
+	if (reasons->count == 0) /* a node without a state knows nothing of the others */
+		finding_list(status, FOR_HEALTH, NULL, reasons);
+	if (reasons->count == 0 && !status->ready && finding_fenced_copy(status) == NULL &&
+		!(has_sole_copy && status->n_problems > 0)) {
 		/* The cause is among the node's warnings, which include the problems. */
 		for (size_t i = 0; i < status->n_warnings; i++)
 			add_reason(reasons, diagnostic_of_status(status, i));
@@ -50,6 +64,8 @@ void health_warnings(const Pxe__Status *status, struct findings *warnings)
 
 	if (sole_copy != NULL)
 		finding_add(warnings, FINDING_WARN, "images", CODE(sole_copy), "%s", sole_copy);
+	/* A repair takes seconds, so monitoring would otherwise never hear of a failing disk. */
+	add_warnings(status, CODE_NAME(state_repaired), FINDING_WARN, warnings);
 	for (size_t i = 0; i < status->n_limits && !finding_is_out(status); i++)
 		if (status->limits[i]->warning[0] != '\0')
 			finding_add(warnings, FINDING_WARN, "limit", CODE(limit_near), "%s",

@@ -29,6 +29,8 @@ bool tcp_list_add(struct tcp_list *list, struct tcp_list_entry *entry)
 	entry->at = list->count;
 	list->entry[list->count++] = entry;
 	atomic_fetch_add(&list->changes, 1);
+	if (list->count == 1 && list->on_first != NULL)
+		list->on_first(list->ctx);
 	return true;
 }
 
@@ -66,4 +68,14 @@ size_t tcp_list_get(struct tcp_list *list, struct tcp_connection *ret_ends, size
 		ret_ends[i] = list->entry[i]->ends;
 	pthread_mutex_unlock(&list->lock);
 	return count;
+}
+
+void tcp_list_set_numbers(
+	struct tcp_list *list, struct tcp_list_entry *entry, struct tcp_numbers numbers)
+{
+	pthread_mutex_lock(&list->lock);
+	if (entry->ends.numbers.window == 0 && numbers.window != 0)
+		atomic_fetch_add(&list->changes, 1);
+	entry->ends.numbers = numbers;
+	pthread_mutex_unlock(&list->lock);
 }

@@ -29,7 +29,11 @@ struct tcp_list {
 	pthread_mutex_t lock; /* of the next three */
 	struct tcp_list_entry **entry;
 	size_t count, capacity;
-	_Atomic uint64_t changes; /* grows with each connection that opens or closes */
+	_Atomic uint64_t
+		changes; /* grows with each connection that opens, closes or begins to send */
+	/* Called under the lock when the list is no longer empty; may be NULL. */
+	void (*on_first)(void *ctx);
+	void *ctx;
 };
 
 void tcp_list_init(struct tcp_list *list);
@@ -40,8 +44,10 @@ bool tcp_list_add(struct tcp_list *list, struct tcp_list_entry *entry);
 void tcp_list_remove(struct tcp_list *list, const struct tcp_list_entry *entry);
 size_t tcp_list_count_of_client(const struct tcp_list *list, ipaddr client_ip);
 
-/* These two take the lock. tcp_list_get() copies at most `max` and returns how many. */
+/* These three take the lock. tcp_list_get() copies at most `max` and returns how many. */
 size_t tcp_list_count(struct tcp_list *list);
 size_t tcp_list_get(struct tcp_list *list, struct tcp_connection *ret_ends, size_t max);
+void tcp_list_set_numbers(
+	struct tcp_list *list, struct tcp_list_entry *entry, struct tcp_numbers numbers);
 
 #endif

@@ -104,4 +104,13 @@ static inline ProtobufCBinaryData msg_server_identifier(
 	return settings->server_ip;
 }
 
+/* Does the host reserve an address in the subnet? */
+static inline bool msg_host_is_in(const Pxe__Host *host, const Pxe__Subnet *subnet)
+{
+	for (size_t i = 0; msg_host_ip(host, i) != 0; i++)
+		if (msg_subnet_has(subnet, msg_host_ip(host, i)))
+			return true;
+	return false;
+}
+
 #endif

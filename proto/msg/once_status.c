@@ -37,10 +37,29 @@ Pxe__OnceStatus once_status(const Pxe__Once *once)
 	return ONCE_STATUS(SUCCEEDED);
 }
 
+Pxe__NextBoot once_status_next_boot(
+	const char *host, const Pxe__Once *once, const Pxe__Rollout *rollout)
+{
+	Pxe__NextBoot next = PXE__NEXT_BOOT__INIT;
+
+	next.host = (char *)(uintptr_t)host; /* only read */
+	next.waits_in_rollout = rollout != NULL ? rollout->number : 0;
+	if (once != NULL && once_is_open(once)) {
+		next.status = once_status(once);
+		next.profile = once->profile;
+		next.erases = once->erases == PXE__ERASES__ERASES_YES;
+	} else if (rollout != NULL) {
+		next.status = ONCE_STATUS(WAITING);
+		next.profile = rollout->options->profile;
+		next.erases = rollout->erases;
+	}
+	return next;
+}
+
 const char *once_status_name(Pxe__OnceStatus status)
 {
 	static const char *const names[ONCE_STATUSES] = {"none", "armed", "running", "stalled",
-		"restarting", "succeeded", "failed", "withdrawn"};
+		"restarting", "succeeded", "failed", "withdrawn", "waiting"};
 
 	return (unsigned)status < ONCE_STATUSES ? names[status] : "unknown";
 }

@@ -2,7 +2,6 @@
 
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
-#include "proto/base/word.h"
 #include "proto/msg/msg_cards.h"
 #include "proto/msg/msg_host.h"
 #include "proto/rule/field/rule.h"
@@ -82,13 +81,6 @@ static bool patch_groups(const struct patch *patch, Pxe__Host *host)
 
 /* ---- the whole host */
 
-bool patch_host_chooses_ip(const struct patch *patch)
-{
-	const char *ip = patch_text(patch, "ip");
-
-	return ip != NULL && word_is(ip, "auto");
-}
-
 static bool is_known(const char *option)
 {
 	const struct field *field = field_by_option(OF(HOST), option);
@@ -104,7 +96,7 @@ static bool names_one_machine(const struct patch_item *item)
 		"mac", "uuid", "client-id", "circuit", "ip", "hostname", "bmc"};
 
 	if (edit_is_none(item->value) ||
-		(strcmp(item->option, "ip") == 0 && word_is(item->value, "auto")))
+		(strcmp(item->option, "ip") == 0 && edit_auto_subnet(item->value) != NULL))
 		return false;
 	for (size_t i = 0; i < ARRAY_COUNT(own); i++)
 		if (strcmp(item->option, own[i]) == 0)

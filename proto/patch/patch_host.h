@@ -12,8 +12,6 @@
 bool patch_host_check(const struct patch *patch, size_t host_count);
 /* As patch_fields(). It also adds and removes groups, and requires that the host keeps an identity. */
 bool patch_host(const struct patch *patch, Pxe__Host *host);
-/* Returns true for `--ip auto`. */
-bool patch_host_chooses_ip(const struct patch *patch);
 /* The groups of PATCH_ADD_GROUP or PATCH_REMOVE_GROUP. The caller releases the set. */
 struct text_set patch_host_groups(const struct patch *patch, const char *option);
 

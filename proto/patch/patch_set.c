@@ -54,8 +54,11 @@ bool patch_set_add(struct patch_set *set, const Pxe__Host *host)
 
 	if (!patch_host(set->patch, put->host))
 		return false;
-	put->choose_ip = patch_host_chooses_ip(set->patch);
-	if (put->choose_ip) {
+	const char *subnet = edit_auto_subnet(patch_text(set->patch, "ip"));
+
+	if (subnet != NULL) {
+		put->choose_ip = true;
+		edit_set_text(&put->choose_subnet, subnet);
 		edit_set_bytes(&put->host->ip, NULL, 0);
 		edit_clear_bytes(&put->host->more_ip, &put->host->n_more_ip);
 	}

@@ -3,7 +3,9 @@
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
+#include "proto/base/word.h"
 #include "proto/msg/msg_ip.h"
+#include "proto/rule/field/rule.h"
 
 #include <errno.h>
 #include <netinet/in.h>
@@ -172,4 +174,15 @@ int edit_range(const char *text, ipaddr *ret_first, ipaddr *ret_last)
 	*ret_first = first;
 	*ret_last = last;
 	return 0;
+}
+
+const char *edit_auto_subnet(const char *text)
+{
+	static const char prefix[] = "auto:";
+
+	if (text == NULL)
+		return NULL;
+	if (strncasecmp(text, prefix, strlen(prefix)) == 0 && rule_is_name(text + strlen(prefix)))
+		return text + strlen(prefix);
+	return word_is(text, "auto") ? "" : NULL;
 }

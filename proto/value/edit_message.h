@@ -22,6 +22,8 @@ void edit_append_message(void *list, size_t *count, void *message);
 /* An empty message of the type, to be freed with the object that it goes into. */
 void *edit_new(const ProtobufCMessageDescriptor *type);
 
+/* Returns the subnet in "auto:SUBNET", "" for "auto", and NULL for any other text or for NULL. */
+const char *edit_auto_subnet(const char *text);
 /* "" or "none". */
 bool edit_is_none(const char *text);
 /* Take the next address of "10.20.0.2,10.20.0.3" or "none": 1; 0 at its end; -EINVAL: *text begins

@@ -20,8 +20,9 @@ struct value_in {
 	/* A command changes an object: entries of maps that are not named stay, and "none" or
 	 * "default" takes a value back. A site file says all. */
 	bool edits;
-	bool ip_auto; /* out: the host's address is to be chosen */
-	size_t flaws; /* out: told so far */
+	const char
+		*ip_auto; /* out: edit_auto_subnet() of the host's address; it lives in the tree */
+	size_t flaws;     /* out: told so far */
 	/* A flaw at a node; `is_value`: of its text. */
 	void (*tell)(
 		struct value_in *in, const struct yaml_node *node, bool is_value, const char *text);

@@ -303,13 +303,13 @@ static bool get_host_ip(struct value_in *in, const struct yaml_node *item, ipadd
 static void add_reserved(struct value_in *in, const struct yaml_node *item)
 {
 	Pxe__Host *host = (Pxe__Host *)(void *)in->message;
-	bool is_auto = item->kind == YAML_TEXT && word_is(item->text, "auto");
+	const char *subnet = item->kind == YAML_TEXT ? edit_auto_subnet(item->text) : NULL;
 	ipaddr ip;
 
-	if (in->ip_auto || (is_auto && host->ip.len > 0))
+	if (in->ip_auto != NULL || (subnet != NULL && host->ip.len > 0))
 		value_bad(in, item, "auto cannot be combined with addresses");
-	else if (is_auto)
-		in->ip_auto = true;
+	else if (subnet != NULL)
+		in->ip_auto = subnet;
 	else if (get_host_ip(in, item, &ip))
 		edit_reserve_ip(host, ip);
 }

@@ -3,6 +3,9 @@
 #include "proto/base/strbuf.h"
 #include "proto/wording/once_text.h"
 
+#include <inttypes.h>
+#include <stdio.h>
+
 #define CAUSE(name) PXE__BOOT_CAUSE__BOOT_CAUSE_##name
 
 static Pxe__BootCause explain_open(const Pxe__Once *once, struct strbuf *reason)
@@ -65,6 +68,20 @@ Pxe__OnceSummary *once_summary_of(const Pxe__Once *once, struct once_summary *ro
 		strbuf_add(&reason, "waiting for the installed system to start");
 	else
 		strbuf_add(&reason, once_text_reason(once));
+	return summary;
+}
+
+Pxe__OnceSummary *once_summary_of_wait(const Pxe__NextBoot *next, struct once_summary *room)
+{
+	Pxe__OnceSummary *summary = &room->message;
+
+	snprintf(room->reason, sizeof room->reason, "rollout %" PRIu64 " has yet to arm it with %s",
+		next->waits_in_rollout, next->profile);
+	pxe__once_summary__init(summary);
+	summary->status = next->status;
+	summary->word = (char *)(uintptr_t)once_status_name(next->status); /* only read */
+	summary->reason = room->reason;
+	summary->waits_in_rollout = next->waits_in_rollout;
 	return summary;
 }
 

@@ -15,6 +15,8 @@ struct once_summary {
 /* Returns the summary that the node has sent with the boot. For a stored record, and for the reply of a
  * node before 0.6.0, it derives one without advice in `room`. */
 Pxe__OnceSummary *once_summary_of(const Pxe__Once *once, struct once_summary *room);
+/* Returns the summary of a host whose next boot has the status WAITING. */
+Pxe__OnceSummary *once_summary_of_wait(const Pxe__NextBoot *next, struct once_summary *room);
 /* Whether this cause means that the machine has not begun a boot since its arming. */
 bool once_summary_is_unstarted(Pxe__BootCause cause);
 

@@ -178,14 +178,30 @@ static bool each_in(struct blob_store *store, const char *folder,
 	return more;
 }
 
+static void find_folders(const struct blob_store *store, bool ret_exists[256])
+{
+	DIR *dir = blob_open_directory(store, ".");
+	const struct dirent *entry;
+
+	if (dir == NULL)
+		return;
+	while ((entry = readdir(dir)) != NULL)
+		if (strspn(entry->d_name, "0123456789abcdef") == 2 && entry->d_name[2] == '\0')
+			ret_exists[strtoul(entry->d_name, NULL, 16)] = true;
+	closedir(dir);
+}
+
 int blob_each(struct blob_store *store,
 	bool (*visit)(void *ctx, const uint8_t sha256[32], uint64_t bytes), void *ctx)
 {
-	bool more = true;
+	bool more = true, exists[256] = {false};
 
 	assert(store != NULL && visit != NULL);
+	find_folders(store, exists);
 	for (unsigned i = 0; more && i < 256; i++) {
 		char folder[9];
+		if (!exists[i])
+			continue;
 		snprintf(folder, sizeof folder, "%02x", i);
 		more = each_in(store, folder, visit, ctx);
 	}

@@ -26,6 +26,7 @@ struct blob_store {
 	atomic_uint owners;
 	_Atomic uint64_t test_due_ms; /* of blob_writable_test(); 0: it is not running */
 	atomic_int test_errno;
+	uint64_t test_create_ms;       /* when that test next creates a file */
 	pthread_mutex_t suspects_lock; /* of the next two */
 	struct blob_suspect suspect[BLOB_SUSPECTS_MAX];
 	size_t suspect_count;

@@ -8,9 +8,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#define TEST_FILE     "incoming/.test"
-#define TEST_WRITE_MS 8000
-#define TEST_SYNC_MS  30000 /* it may wait behind a large image on a slow disk */
+#define TEST_FILE      "incoming/.test"
+#define TEST_CREATE_MS 600000
+#define TEST_WRITE_MS  8000
+#define TEST_SYNC_MS   30000 /* it may wait behind a large image on a slow disk */
 
 bool blob_writable_is_fault(int result)
 {
@@ -27,10 +28,18 @@ bool blob_writable_is_fault(int result)
 	}
 }
 
+/* Changes nothing on the disk. The removal of a missing file still waits for a frozen file system. */
+static int check_access(const struct blob_store *store)
+{
+	if (faccessat(store->fd, ".", W_OK, 0) !=
+			0 || /* a new blob may need a new directory there */
+		faccessat(store->fd, "incoming", W_OK, 0) != 0)
+		return -errno;
+	return unlinkat(store->fd, TEST_FILE, 0) == 0 || errno == ENOENT ? 0 : -errno;
+}
+
 static int write_file(struct blob_store *store, bool syncs)
 {
-	if (faccessat(store->fd, ".", W_OK, 0) != 0) /* a new blob may need a new directory there */
-		return -errno;
 	int fd = openat(store->fd, TEST_FILE, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0640);
 
 	if (fd < 0)
@@ -48,8 +57,12 @@ static int write_file(struct blob_store *store, bool syncs)
 void blob_writable_test(struct blob_store *store, bool syncs)
 {
 	atomic_store(&store->test_due_ms, clock_now_ms() + TEST_WRITE_MS);
-	int result = write_file(store, syncs);
+	int result = check_access(store);
 
+	if (result == 0 && (syncs || clock_now_ms() >= store->test_create_ms)) {
+		store->test_create_ms = clock_now_ms() + TEST_CREATE_MS;
+		result = write_file(store, syncs);
+	}
 	atomic_store(&store->test_errno, blob_writable_is_fault(result) ? -result : 0);
 	atomic_store(&store->test_due_ms, 0);
 }

@@ -5,7 +5,8 @@
 #include "store/blob/blob.h"
 
 /* Writes a small file and removes it. Blocks on the disk; only one call may run at a time. Without
- * `syncs`, it misses a device that hangs while the page cache still accepts writes. */
+ * `syncs`, it misses a device that hangs while the page cache still accepts writes. It then also
+ * creates the file only every ten minutes, and otherwise checks that it could. */
 void blob_writable_test(struct blob_store *store, bool syncs);
 /* The positive errno of the last test, or ETIMEDOUT while a test hangs. 0 if the store is sound or
  * merely full. Never blocks. */

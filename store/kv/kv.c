@@ -5,6 +5,7 @@
  * none.
  */
 #include "store/kv/kv.h"
+#include "proto/base/little_endian.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
 #include "store/kv/kv_internal.h"
@@ -25,32 +26,46 @@ static int say(
 	return kv_errno(mdb_error);
 }
 
+static int say_damaged(const struct kv *kv, const char *why, char *ret_error, size_t error_bytes)
+{
+	kv_damage_text(kv, "cannot use", why, ret_error, error_bytes);
+	return -EBADMSG;
+}
+
 /* New environment: write the format. Existing one: it must be a format that we know. */
 static int check_format(struct kv *kv, MDB_txn *txn, char *ret_error, size_t error_bytes)
 {
-	uint8_t format[4] = {KV_FORMAT_1, 0, 0, 0};
-	MDB_val key = {sizeof KV_FORMAT_NAME - 1, (void *)(uintptr_t)KV_FORMAT_NAME};
-	MDB_val value = {sizeof format, format};
-	uint32_t found;
-	int error = mdb_put(txn, kv->meta, &key, &value, MDB_NOOVERWRITE);
+	uint8_t first[4] = {KV_FORMAT_1, 0, 0, 0};
+	MDB_val key = kv_name(KV_FORMAT_NAME), value = {sizeof first, first};
+	uint32_t copy = 0;
+	int error = mdb_put(txn, kv->table[KV_META], &key, &value, MDB_NOOVERWRITE);
 
-	kv->format = KV_FORMAT_1;
-	if (!error)
-		return 0;
-	if (error != MDB_KEYEXIST)
+	if (error && error != MDB_KEYEXIST)
 		return say(kv, "cannot write", error, ret_error, error_bytes);
-	if (value.mv_size != sizeof format)
-		return say(kv, "cannot open", MDB_CORRUPTED, ret_error, error_bytes);
-	memcpy(format, value.mv_data, sizeof format);
-	found = format[0] | (uint32_t)format[1] << 8 | (uint32_t)format[2] << 16 |
-		(uint32_t)format[3] << 24;
-	kv->format = found;
-	if (found >= KV_FORMAT_1 && found <= KV_FORMAT_2)
-		return 0;
-	return error_set(-EPROTONOSUPPORT, ret_error, error_bytes,
-		"%s has format %u, but this program supports formats up to %u: "
-		"install the version that wrote it, or a newer one",
-		kv->file, found, KV_FORMAT_2);
+	kv->format = value.mv_size == sizeof first ? little_endian_32(value.mv_data) : 0;
+	error = kv_sums_get(kv, txn, &copy, &kv->sums);
+	if (kv->format == 0 || (error == 0 && copy != kv->format))
+		return say_damaged(kv, "its format is invalid", ret_error, error_bytes);
+	if (kv->format > KV_FORMAT_3)
+		return error_set(-EPROTONOSUPPORT, ret_error, error_bytes,
+			"%s has format %u, but this program supports formats up to %u: "
+			"install the version that wrote it, or a newer one",
+			kv->file, kv->format, KV_FORMAT_3);
+	if (kv->format == KV_FORMAT_3)
+		kv->checksums_from = 0;
+	return 0;
+}
+
+static int check_records(struct kv *kv, MDB_txn *txn, char *ret_error, size_t error_bytes)
+{
+	char why[KV_WHY_BYTES];
+
+	/* The rescue file is written only once the database has checksums. */
+	if (kv->has_rescue && !kv->config.rescues && kv->format != KV_FORMAT_3)
+		return say_damaged(kv, "it was emptied or replaced", ret_error, error_bytes);
+	return kv_verify_tables(kv, txn, NULL, why) == 0
+		       ? 0
+		       : say_damaged(kv, why, ret_error, error_bytes);
 }
 
 static int open_databases(struct kv *kv, char *ret_error, size_t error_bytes)
@@ -60,18 +75,15 @@ static int open_databases(struct kv *kv, char *ret_error, size_t error_bytes)
 
 	if (error)
 		return say(kv, "cannot open", error, ret_error, error_bytes);
-	error = mdb_dbi_open(txn, "log", MDB_CREATE | MDB_INTEGERKEY, &kv->log);
-	if (!error)
-		error = mdb_dbi_open(txn, "state", MDB_CREATE, &kv->state);
-	if (!error)
-		error = mdb_dbi_open(txn, "meta", MDB_CREATE, &kv->meta);
-	if (!error) /* a file of an earlier version gets it here */
-		error = mdb_dbi_open(txn, "journal", MDB_CREATE, &kv->journal);
-	if (error) {
-		mdb_txn_abort(txn);
-		return say(kv, "cannot open", error, ret_error, error_bytes);
-	}
-	refused = check_format(kv, txn, ret_error, error_bytes);
+	error = mdb_dbi_open(txn, NULL, 0, &kv->main);
+	/* A file of an earlier version gets its journal here. */
+	for (enum kv_table table = KV_LOG; table < KV_TABLES && !error; table++)
+		error = mdb_dbi_open(txn, kv_table_name(table),
+			MDB_CREATE | (table == KV_LOG ? MDB_INTEGERKEY : 0), &kv->table[table]);
+	refused = error ? say(kv, "cannot open", error, ret_error, error_bytes)
+			: check_format(kv, txn, ret_error, error_bytes);
+	if (!refused)
+		refused = check_records(kv, txn, ret_error, error_bytes);
 	if (refused) {
 		mdb_txn_abort(txn);
 		return refused;
@@ -91,7 +103,7 @@ static int open_environment(struct kv *kv, char *ret_error, size_t error_bytes)
 	(void)mdb_env_set_assert(kv->env, kv_on_assert);
 	error = mdb_env_set_mapsize(kv->env, map_bytes);
 	if (!error)
-		error = mdb_env_set_maxdbs(kv->env, KV_DATABASES);
+		error = mdb_env_set_maxdbs(kv->env, KV_TABLES);
 	if (!error)
 		error = mdb_env_set_maxreaders(kv->env, KV_READERS_MAX);
 	if (!error)
@@ -108,6 +120,48 @@ static int open_environment(struct kv *kv, char *ret_error, size_t error_bytes)
 	return error ? error : kv_disk_sync_directory(kv, ret_error, error_bytes);
 }
 
+static int fill_from_rescue(
+	struct kv *kv, const struct kv_records *rescue, char *ret_error, size_t error_bytes)
+{
+	struct kv_ops ops = {0};
+	struct kv_record record;
+	size_t cursor = 0;
+
+	kv->format = KV_FORMAT_3;
+	kv_ops_push(&ops, &(struct kv_op){.kind = KV_OP_FORMAT, .type = kv->format});
+	while (kv_records_next(rescue, &cursor, &record))
+		kv_ops_push(&ops, &(struct kv_op){.kind = KV_OP_META_PUT,
+					  .key = record.key,
+					  .key_bytes = record.key_bytes,
+					  .value = record.value,
+					  .value_bytes = record.value_bytes});
+	const int error = kv_writer_commit(kv, &ops);
+
+	kv_ops_fini(&ops);
+	return error ? say(kv, "cannot write", error, ret_error, error_bytes) : 0;
+}
+
+static int open_file(struct kv *kv, char *ret_error, size_t error_bytes)
+{
+	struct kv_records rescue = {0};
+	int error;
+
+	kv->has_rescue = kv_rescue_read(kv, &rescue);
+	if (!kv->config.rescues)
+		error = kv_check_file(kv, ret_error, error_bytes);
+	else if (kv->has_rescue)
+		error = kv_rescue_set_aside(kv, ret_error, error_bytes);
+	else
+		error = error_set(
+			-ENOENT, ret_error, error_bytes, "%s has no rescue file", kv->directory);
+	if (!error)
+		error = open_environment(kv, ret_error, error_bytes);
+	if (!error && kv->config.rescues)
+		error = fill_from_rescue(kv, &rescue, ret_error, error_bytes);
+	kv_records_fini(&rescue);
+	return error;
+}
+
 /* Everything but the uv handle. */
 static void release(struct kv *kv)
 {
@@ -121,6 +175,8 @@ static void release(struct kv *kv)
 	uv_cond_destroy(&kv->wanted);
 	uv_mutex_destroy(&kv->lock);
 	uv_mutex_destroy(&kv->readers_lock);
+	uv_mutex_destroy(&kv->commit_lock);
+	free(kv->rescue);
 	free(kv->file);
 	free(kv->directory);
 	kv->env = NULL;
@@ -172,13 +228,14 @@ static struct kv *kv_new(const struct kv_config *config)
 
 	kv->config = *config;
 	kv->lock_fd = -1;
+	kv->checksums_from = UINT64_MAX;
 	kv->reserve_bytes = config->reserve_bytes ? config->reserve_bytes : RESERVE_BYTES;
 	if (!kv->config.linger_ms)
 		kv->config.linger_ms = LINGER_MS;
 	kv->config.directory = kv->directory = mem_strdup(config->directory);
 	kv->file = mem_printf("%s/data.mdb", kv->directory);
 	if (uv_mutex_init(&kv->lock) || uv_mutex_init(&kv->readers_lock) ||
-		uv_cond_init(&kv->wanted))
+		uv_mutex_init(&kv->commit_lock) || uv_cond_init(&kv->wanted))
 		abort(); /* only without memory or by a bug; nothing is open yet */
 	return kv;
 }
@@ -192,9 +249,7 @@ int kv_open(const struct kv_config *config, struct kv **ret_kv, char *ret_error,
 	kv = kv_new(config);
 	error = kv_disk_prepare(kv, ret_error, error_bytes);
 	if (!error)
-		error = kv_check_file(kv, ret_error, error_bytes);
-	if (!error)
-		error = open_environment(kv, ret_error, error_bytes);
+		error = open_file(kv, ret_error, error_bytes);
 	if (!error) {
 		kv_log_range(kv, &kv->log_first, &kv->log_last);
 		error = start_writer(kv, ret_error, error_bytes);
@@ -347,18 +402,19 @@ void kv_meta_put(struct kv *kv, const char *name, const uint8_t *value, size_t b
 
 void kv_set_format(struct kv *kv, uint32_t format)
 {
-	uint8_t bytes[4] = {(uint8_t)format, 0, 0, 0};
-	struct kv_op op = {.kind = KV_OP_META_PUT,
-		.key = KV_FORMAT_NAME,
-		.key_bytes = strlen(KV_FORMAT_NAME),
-		.value = bytes,
-		.value_bytes = sizeof bytes};
-
-	assert(format >= KV_FORMAT_1 && format <= KV_FORMAT_2);
-	if (format == kv->format)
+	assert(format >= KV_FORMAT_1 && format <= KV_FORMAT_3);
+	if (format == kv->format || kv->format == KV_FORMAT_3)
 		return;
 	kv->format = format;
-	queue(kv, &op);
+	queue(kv, &(struct kv_op){.kind = KV_OP_FORMAT, .type = format});
+}
+
+void kv_set_rescue(struct kv *kv, const struct kv_records *records)
+{
+	assert(records->used_bytes == 0 || kv->format == KV_FORMAT_3);
+	queue(kv, &(struct kv_op){.kind = KV_OP_RESCUE,
+			  .value = records->block,
+			  .value_bytes = records->used_bytes});
 }
 
 void kv_journal_put(struct kv *kv, const uint8_t *key, size_t key_bytes, const uint8_t *value,

@@ -8,17 +8,20 @@
  * "journal" (key -> value).
  * Any error of the disk (EIO, ENOSPC, map full) is fatal: on_fatal is called once, on the thread
  * that met it, with a line for a person, and must not return; nothing that was not durable has
- * been reported as such.
+ * been reported as such. Damage that a read finds is fatal too, so it never reads as "absent".
  */
 #ifndef STORE_KV_KV_H
 #define STORE_KV_KV_H
 
+#include "store/kv/kv_checksum.h"
 #include "store/kv/kv_records.h"
 
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <uv.h>
+
+#define KV_DAMAGED_SUFFIX ".damaged" /* of the last data.mdb that was replaced */
 
 struct kv;
 
@@ -32,14 +35,19 @@ struct kv_config {
 	/* Disk allocated ahead of the data; an eighth of it must be there to open; 0: 32 MiB. */
 	uint64_t reserve_bytes;
 	unsigned linger_ms; /* how long unhurried writes may wait for company; 0: 50 */
-	/* What to do when the file is damaged, as the end of a message; borrowed. NULL: how to move it
-	 * away. */
+	/* What to do when the file is damaged and there is no rescue file, as the end of a message;
+	 * borrowed. NULL: how to move it away. */
 	const char *remedy;
+	/* Sets the database aside, and begins a new one with the records of kv_set_rescue(). If there
+	 * are none, kv_open() changes nothing and returns -ENOENT. */
+	bool rescues;
 	void *ctx;
 	/* Loop thread: everything queued up to this ticket is on stable storage. Tickets come in
 	 * order, several may be covered by one call. */
 	void (*on_durable)(void *ctx, uint64_t ticket);
 	void (*on_fatal)(void *ctx, const char *text);
+	/* Replaces on_fatal if the file is damaged. Several threads may call it. May be NULL. */
+	void (*on_damage)(void *ctx, const char *text);
 };
 
 /* One log entry, copied out; free with kv_entry_fini(). */
@@ -51,7 +59,7 @@ struct kv_entry {
 };
 
 /* 0, or negative errno with a line in ret_error: directory not writable, locked by another process
- * (-EBUSY), damaged, of a newer version. */
+ * (-EBUSY), damaged (-EBADMSG), of a newer version. */
 int kv_open(
 	const struct kv_config *config, struct kv **ret_kv, char *ret_error, size_t error_bytes);
 /* Writes what is queued (also what no ticket seals yet), joins the writer, closes. Loop thread; no
@@ -79,14 +87,18 @@ void kv_meta_put(struct kv *kv, const char *name, const uint8_t *value, size_t b
  * open it. Costs nothing when it is that already. */
 #define KV_FORMAT_1 1u
 #define KV_FORMAT_2 2u /* a state above level 1, which the first release would read wrongly */
+#define KV_FORMAT_3 3u /* with checksums; all values are converted at once, and never back */
 void kv_set_format(struct kv *kv, uint32_t format);
+/* Stores the "meta" records for kv_config.rescues in a file outside LMDB. An empty block removes that
+ * file. A write that fails is not fatal, and is retried. */
+void kv_set_rescue(struct kv *kv, const struct kv_records *records);
 /* The node's own journal [R2]: not part of the state, kept by kv_state_clear(). value_bytes 0:
  * remove. */
 void kv_journal_put(struct kv *kv, const uint8_t *key, size_t key_bytes, const uint8_t *value,
 	size_t value_bytes);
 /* Seal what was queued since the last ticket; it becomes durable as one unit with all before it.
  * urgent: wake the writer now; else it rides along with the next urgent one, or after linger_ms.
- * Returns the ticket (growing, never 0). */
+ * An empty unit tests the disk. Returns the ticket (growing, never 0). */
 uint64_t kv_submit(struct kv *kv, bool urgent);
 /* The last ticket that is durable: while it stays the same, so does what can be read, but for what
  * is being written right now. Any thread. */
@@ -103,7 +115,7 @@ uint64_t kv_room_bytes(const struct kv *kv);
  * new work, while there is room to finish what was begun and to take away. Any thread. */
 bool kv_is_short(const struct kv *kv);
 
-/* ---- reading what is durable (-EIO, -EBADMSG, -EAGAIN, -ENOMEM besides what is said) */
+/* ---- reading what is durable (a read that fails ends the process) */
 /* 0, -ENOENT. Loop thread. */
 int kv_log_get(struct kv *kv, uint64_t index, struct kv_entry *ret_entry);
 void kv_entry_fini(struct kv_entry *entry);
@@ -136,12 +148,18 @@ int kv_state_each_kind(struct kv *kv, const uint8_t *kinds, size_t count,
 	bool (*visit)(void *ctx, const uint8_t *key, size_t key_bytes, const uint8_t *value,
 		size_t value_bytes),
 	void *ctx);
-/* meta value `name` and all state records from one read transaction (consistent with each other).
- * Any thread. */
-int kv_snapshot_each(struct kv *kv, const char *name, uint8_t *ret_meta, size_t meta_max,
-	size_t *ret_meta_bytes,
-	bool (*visit)(void *ctx, const uint8_t *key, size_t key_bytes, const uint8_t *value,
-		size_t value_bytes),
-	void *ctx);
+
+struct kv_visitor {
+	void (*visit)(void *ctx, enum kv_table table, const struct kv_record *record);
+	void *ctx;
+};
+/* Checks the whole database as of one transaction: its pages, also on the disk itself, the checksums and
+ * their sums. Meanwhile it visits every record, table after table. Any thread; waits for the disk. */
+void kv_scan(struct kv *kv, const struct kv_visitor *visitor);
+/* "WHAT FILE: the file is corrupt (WHY): " and the remedy. */
+void kv_damage_text(
+	const struct kv *kv, const char *what, const char *why, char *ret_text, size_t text_bytes);
+/* Ends the process through on_damage, because the caller has found that the records are wrong. */
+void kv_report_damage(struct kv *kv, const char *why);
 
 #endif

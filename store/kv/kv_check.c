@@ -3,17 +3,18 @@
  * LMDB trusts its file: a page that the disk changed makes it read outside of its map, or write
  * over pages in use. So each start walks all of the trees once, as the newest head page has them,
  * with every number checked: pages in range and used once, free ones not used at all, keys in
- * order, as many as there should be. What values mean is not its business (the state has a digest
- * for that).
+ * order, as many as there should be. kv_scan() repeats that while the node runs. The values have
+ * checksums of their own.
  *
  * Format: LMDB 0.9, data version 1, 64 bit, native byte order (lmdb's mdb.c: MDB_page, MDB_node,
- * MDB_db, MDB_meta). Another version is left to LMDB to refuse.
+ * MDB_db, MDB_meta). Another version counts as damage.
  */
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "store/kv/kv_internal.h"
 #include <errno.h>
 #include <fcntl.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -23,7 +24,7 @@
 #define DATA_VERSION   1
 #define NO_PAGE        UINT64_MAX
 #define META_PAGES     2
-#define META_BYTES     152 /* of a head page: up to the end of the transaction id */
+#define DIRECT_BYTES   ((size_t)256 << 10) /* of one read that bypasses the page cache */
 #define PAGE_HEAD      16
 #define NODE_HEAD      8
 #define DB_BYTES       48
@@ -34,7 +35,8 @@
 #define PAGE_BRANCH    0x01
 #define PAGE_LEAF      0x02
 #define PAGE_OVERFLOW  0x04
-#define PAGE_KINDS     0x6f /* all that say what a page is */
+#define PAGE_META      0x08
+#define TREE_FLAGS     0x7e /* those that change how LMDB reads a tree */
 #define NODE_BIG       0x01 /* the value stands in pages of its own */
 #define NODE_SUB       0x02 /* the value is a tree */
 
@@ -58,7 +60,9 @@ struct check {
 	int fd;
 	uint64_t file_bytes, last_page;
 	size_t page_bytes;
-	uint8_t *seen; /* a bit for each page that is used, or free */
+	uint8_t *seen;       /* a bit for each page that is used, or free */
+	uint8_t *unused;     /* likewise, if it is free */
+	uint64_t last_freed; /* the highest key of the free list: the transaction that wrote it */
 	struct level level[DEPTH_MAX];
 	struct tree sub[8]; /* trees named in the main tree */
 	unsigned sub_count;
@@ -133,14 +137,13 @@ static bool check_overflow(struct check *check, uint64_t page, size_t bytes, uin
 	uint64_t offset = page * check->page_bytes;
 	uint8_t head[PAGE_HEAD];
 
-	for (uint64_t i = 0; i < count; i++)
+	if (!take(check, page) || !read_at(check, offset, head, sizeof head))
+		return false;
+	if (u64_at(head) != page || u16_at(head + 10) != PAGE_OVERFLOW || u32_at(head + 12) < count)
+		return wrong(check, "a page is invalid");
+	for (uint64_t i = 1; i < u32_at(head + 12); i++)
 		if (!take(check, page + i))
 			return false;
-	if (!read_at(check, offset, head, sizeof head))
-		return false;
-	if (u64_at(head) != page || !(u16_at(head + 10) & PAGE_OVERFLOW) ||
-		u32_at(head + 12) < count)
-		return wrong(check, "a page is invalid");
 	if (ret_value)
 		return read_at(check, offset + PAGE_HEAD, ret_value, bytes);
 	return offset + PAGE_HEAD + bytes <= check->file_bytes ||
@@ -161,6 +164,7 @@ static bool check_free(struct check *check, const uint8_t *value, size_t bytes)
 			return wrong(check, "the list of free pages is invalid");
 		if (!take(check, page))
 			return false;
+		check->unused[page / 8] |= (uint8_t)(1u << page % 8);
 		above = page;
 	}
 	return true;
@@ -192,8 +196,8 @@ static bool check_value(struct check *check, enum purpose purpose, const uint8_t
 		return wrong(check, "a record extends beyond its page");
 	if (bytes > check->file_bytes)
 		return wrong(check, "a record is larger than the file");
-	if (purpose == PURPOSE_FREE && !(copy = malloc(bytes)))
-		return wrong(check, "there is not enough memory to check it");
+	if (purpose == PURPOSE_FREE)
+		copy = mem_alloc(bytes);
 	sound = check_overflow(check, u64_at(value), bytes, copy) &&
 		(!copy || check_free(check, copy, bytes));
 	free(copy);
@@ -277,13 +281,22 @@ static bool enter(struct check *check, const struct tree *tree, unsigned depth, 
 		return false;
 	lower = u16_at(level->page + 12);
 	upper = u16_at(level->page + 14);
-	if (u64_at(level->page) != page || (u16_at(level->page + 10) & PAGE_KINDS) != kind ||
-		lower <= PAGE_HEAD || lower % 2 || upper < lower || upper > check->page_bytes)
+	if (u64_at(level->page) != page || u16_at(level->page + 10) != kind || lower <= PAGE_HEAD ||
+		lower % 2 || upper < lower || upper > check->page_bytes)
 		return wrong(check, "a page is invalid");
 	level->next = 0;
 	level->count = (lower - PAGE_HEAD) / 2;
 	return tiles(check, level, upper, kind == PAGE_LEAF) ||
 	       wrong(check, "the records of a page are inconsistent");
+}
+
+static unsigned flags_of_table(const struct key *name)
+{
+	const char *log = kv_table_name(KV_LOG);
+
+	return name->bytes == strlen(log) && memcmp(name->byte, log, name->bytes) == 0
+		       ? MDB_INTEGERKEY
+		       : 0;
 }
 
 static bool check_leaf(struct check *check, const struct tree *tree, enum purpose purpose,
@@ -299,6 +312,10 @@ static bool check_leaf(struct check *check, const struct tree *tree, enum purpos
 			!check_value(check, purpose, value, u32_at(node), u16_at(node + 4),
 				(size_t)(level->page + check->page_bytes - value)))
 			return false;
+		if (purpose == PURPOSE_FREE)
+			check->last_freed = u64_at(last->byte);
+		if ((u16_at(node + 4) & NODE_SUB) && tree_at(value).flags != flags_of_table(last))
+			return wrong(check, "the list of databases is invalid");
 		*below = false;
 		(*count)++;
 	}
@@ -313,7 +330,8 @@ static bool check_tree(struct check *check, const struct tree *tree, enum purpos
 	bool below = false; /* a branch's key went before: the next leaf's is not below it */
 
 	if (tree->root == NO_PAGE)
-		return tree->entries == 0 || wrong(check, "a tree is missing");
+		return (tree->entries == 0 && tree->depth == 0) ||
+		       wrong(check, "a tree is missing");
 	if (tree->depth == 0 || tree->depth > DEPTH_MAX)
 		return wrong(check, "a tree is invalid");
 	if (!enter(check, tree, 0, tree->root))
@@ -348,68 +366,163 @@ static bool check_tree(struct check *check, const struct tree *tree, enum purpos
 
 /* ---- the file */
 
-/* False: not a file that this code knows; LMDB says why. */
-static bool read_heads(struct check *check, uint8_t ret_head[META_BYTES])
+static uint64_t transaction_of(const uint8_t *head)
 {
-	uint8_t first[META_BYTES], second[META_BYTES];
-	uint32_t page_bytes;
+	return u64_at(head + 144);
+}
 
-	if (pread(check->fd, first, sizeof first, 0) != (ssize_t)sizeof first ||
-		u32_at(first + 16) != MAGIC || u32_at(first + 20) != DATA_VERSION)
-		return false;
-	page_bytes = u32_at(first + 40);
+static bool read_head(int fd, uint64_t offset, uint8_t ret_head[KV_META_BYTES])
+{
+	return pread(fd, ret_head, KV_META_BYTES, (off_t)offset) == KV_META_BYTES &&
+	       u16_at(ret_head + 10) == PAGE_META && u32_at(ret_head + 16) == MAGIC &&
+	       u32_at(ret_head + 20) == DATA_VERSION;
+}
+
+const char *kv_check_heads(int fd, struct kv_heads *ret_heads)
+{
+	uint8_t head[META_PAGES][KV_META_BYTES];
+
+	if (!read_head(fd, 0, head[0]))
+		return "a meta page is invalid";
+	const uint32_t page_bytes = u32_at(head[0] + 40);
+
 	if (page_bytes < PAGE_MIN_BYTES || page_bytes > PAGE_MAX_BYTES / 2 ||
 		(page_bytes & (page_bytes - 1)))
-		return wrong(check, "its page size is invalid");
-	if (pread(check->fd, second, sizeof second, (off_t)page_bytes) != (ssize_t)sizeof second ||
-		u32_at(second + 16) != MAGIC || u32_at(second + 20) != DATA_VERSION)
-		return false;
-	check->page_bytes = page_bytes;
-	if (u32_at(second + 40) != page_bytes)
-		return wrong(check, "its meta pages differ in page size");
-	memcpy(ret_head, u64_at(first + 144) < u64_at(second + 144) ? second : first, META_BYTES);
-	check->last_page = u64_at(ret_head + 136);
-	if (check->last_page < META_PAGES - 1 || check->last_page > PAGES_MAX)
+		return "its page size is invalid";
+	if (!read_head(fd, page_bytes, head[1]))
+		return "a meta page is invalid";
+	if (u32_at(head[1] + 40) != page_bytes)
+		return "its meta pages differ in page size";
+	const unsigned newer = transaction_of(head[0]) < transaction_of(head[1]);
+
+	memcpy(ret_heads->newer, head[newer], KV_META_BYTES);
+	memcpy(ret_heads->older, head[1 - newer], KV_META_BYTES);
+	const uint64_t transaction = transaction_of(ret_heads->newer);
+
+	/* The two pages take turns. */
+	if (transaction != 0 &&
+		(transaction % 2 != newer || transaction_of(ret_heads->older) != transaction - 1))
+		return "a meta page is outdated";
+	return NULL;
+}
+
+/* Begins the check of the trees that this meta page names, with the list of free pages. */
+static bool check_begin(struct check *check, int fd, const uint8_t *head)
+{
+	const struct tree free_pages = tree_at(head + 40);
+	struct stat file;
+
+	*check = (struct check){
+		.fd = fd, .page_bytes = u32_at(head + 40), .last_page = u64_at(head + 136)};
+	if (fstat(fd, &file) != 0)
+		return wrong(check, "its size cannot be read");
+	check->file_bytes = (uint64_t)file.st_size;
+	if (check->last_page < META_PAGES - 1 || check->last_page > PAGES_MAX ||
+		check->last_page > u64_at(head + 32) / check->page_bytes)
 		return wrong(check, "its number of pages is invalid");
+	if ((free_pages.flags & TREE_FLAGS) != MDB_INTEGERKEY || tree_at(head + 88).flags != 0)
+		return wrong(check, "a meta page is invalid");
+	check->seen = mem_calloc(1, check->last_page / 8 + 1);
+	check->unused = mem_calloc(1, check->last_page / 8 + 1);
+	return check_tree(check, &free_pages, PURPOSE_FREE);
+}
+
+static void check_end(struct check *check)
+{
+	for (unsigned i = 0; i < DEPTH_MAX; i++)
+		free(check->level[i].page);
+	free(check->seen);
+	free(check->unused);
+}
+
+/* LMDB uses the meta page with the higher transaction id, so a flipped bit there would silently undo the
+ * last commit. Each transaction also leaves its id in the list of free pages. */
+static bool check_transaction(struct check *check, const struct kv_heads *heads)
+{
+	const uint64_t transaction = transaction_of(heads->newer);
+	struct check older;
+	const bool is_superseded =
+		check_begin(&older, check->fd, heads->older) && older.last_freed > transaction;
+
+	check_end(&older);
+	if (is_superseded || (check->last_freed != 0 && check->last_freed != transaction))
+		return wrong(check, "a meta page is outdated");
 	return true;
 }
 
-static void check_all(struct check *check)
+static bool is_in_use(const struct check *check, uint64_t page)
 {
-	uint8_t head[META_BYTES];
-	struct tree free_pages, names;
+	return page <= check->last_page && (page + 1) * check->page_bytes <= check->file_bytes &&
+	       ((check->seen[page / 8] & ~check->unused[page / 8]) >> page % 8 & 1) != 0;
+}
 
-	if (!read_heads(check, head))
-		return;
-	check->seen = mem_calloc(1, check->last_page / 8 + 1);
-	free_pages = tree_at(head + 40);
-	names = tree_at(head + 88);
-	free_pages.flags |= MDB_INTEGERKEY;
-	if (!check_tree(check, &free_pages, PURPOSE_FREE) ||
-		!check_tree(check, &names, PURPOSE_MAIN))
-		return;
-	for (unsigned i = 0; i < check->sub_count; i++)
-		if (!check_tree(check, &check->sub[i], PURPOSE_DATA))
-			return;
+/* Returns false if the comparison cannot or need not continue. */
+static bool compare_with_disk(struct check *check, int direct_fd, uint64_t first, uint8_t *buffer)
+{
+	const off_t offset = (off_t)(first * check->page_bytes);
+	const ssize_t stored = pread(direct_fd, buffer, DIRECT_BYTES, offset);
+
+	if (stored < 0)
+		return errno == EIO ? wrong(check, "a page cannot be read") : false;
+	const ssize_t cached = pread(check->fd, buffer + DIRECT_BYTES, (size_t)stored, offset);
+
+	for (size_t at = 0; (ssize_t)(at + check->page_bytes) <= cached; at += check->page_bytes)
+		if (is_in_use(check, first + at / check->page_bytes) &&
+			memcmp(buffer + at, buffer + DIRECT_BYTES + at, check->page_bytes) != 0)
+			return wrong(check, "a page on the disk differs from its copy in memory");
+	return true;
+}
+
+/* All other reads come from the page cache, which would hide damage on the disk until the next reboot.
+ * A file system without direct I/O is not compared. */
+static void check_disk(struct check *check)
+{
+	char path[32];
+
+	snprintf(path, sizeof path, "/proc/self/fd/%d", check->fd);
+	const int fd = open(path, O_RDONLY | O_CLOEXEC | O_DIRECT);
+	uint8_t *buffer = fd >= 0 ? aligned_alloc(PAGE_MAX_BYTES, 2 * DIRECT_BYTES) : NULL;
+
+	for (uint64_t page = 0; buffer != NULL && page <= check->last_page; page++) {
+		if (!is_in_use(check, page))
+			continue;
+		if (!compare_with_disk(check, fd, page, buffer))
+			break;
+		page += DIRECT_BYTES / check->page_bytes - 1;
+	}
+	free(buffer);
+	if (fd >= 0)
+		close(fd);
+}
+
+const char *kv_check_pages(int fd, const struct kv_heads *heads)
+{
+	const struct tree names = tree_at(heads->newer + 88);
+	struct check check;
+	bool is_sound = check_begin(&check, fd, heads->newer) && check_transaction(&check, heads) &&
+			check_tree(&check, &names, PURPOSE_MAIN);
+
+	for (unsigned i = 0; is_sound && i < check.sub_count; i++)
+		is_sound = check_tree(&check, &check.sub[i], PURPOSE_DATA);
+	if (is_sound)
+		check_disk(&check);
+	check_end(&check);
+	return check.wrong;
 }
 
 int kv_check_file(const struct kv *kv, char *ret_error, size_t error_bytes)
 {
-	struct check check = {.fd = open(kv->file, O_RDONLY | O_CLOEXEC)};
-	struct stat file;
+	const int fd = open(kv->file, O_RDONLY | O_CLOEXEC);
+	const char *why = NULL;
+	struct kv_heads heads;
 
-	if (check.fd < 0)
+	if (fd < 0)
 		return 0; /* new, or LMDB says why it cannot be opened */
-	if (fstat(check.fd, &file) == 0) {
-		check.file_bytes = (uint64_t)file.st_size;
-		check_all(&check);
-	}
-	for (unsigned i = 0; i < DEPTH_MAX; i++)
-		free(check.level[i].page);
-	free(check.seen);
-	close(check.fd);
-	if (!check.wrong)
+	if (lseek(fd, 0, SEEK_END) > 0 && (why = kv_check_heads(fd, &heads)) == NULL)
+		why = kv_check_pages(fd, &heads);
+	close(fd);
+	if (why == NULL)
 		return 0;
-	kv_damage_text(kv, "cannot use", check.wrong, ret_error, error_bytes);
+	kv_damage_text(kv, "cannot use", why, ret_error, error_bytes);
 	return -EBADMSG;
 }

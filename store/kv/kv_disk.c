@@ -18,7 +18,8 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-#define LOCK_NAME "pxed.lock"
+#define LOCK_NAME    "pxed.lock"
+#define SECTOR_BYTES 512
 
 static int say_in_use(struct kv *kv, int fd, char *ret_error, size_t error_bytes)
 {
@@ -43,6 +44,23 @@ static bool write_pid(int fd)
 	return ftruncate(fd, 0) == 0 && pwrite(fd, pid, (size_t)bytes, 0) == bytes;
 }
 
+/* A commit writes at least four pages. This rewrites one sector of the lock file, or one page where
+ * direct I/O of that size is refused. */
+void kv_disk_probe(struct kv *kv)
+{
+	_Alignas(SECTOR_BYTES) char sector[SECTOR_BYTES] = "";
+
+	snprintf(sector, sizeof sector, "%ld\n", (long)getpid());
+	(void)fcntl(kv->lock_fd, F_SETFL, O_DIRECT);
+	ssize_t written = pwrite(kv->lock_fd, sector, sizeof sector, 0);
+
+	if (written < 0 && errno == EINVAL && fcntl(kv->lock_fd, F_SETFL, 0) == 0)
+		written = pwrite(kv->lock_fd, sector, sizeof sector, 0);
+	/* On a full disk, the database continues in the space that it has reserved. */
+	if ((written < 0 || fdatasync(kv->lock_fd) != 0) && errno != ENOSPC && errno != EDQUOT)
+		kv_fatal(kv, "cannot write", errno);
+}
+
 static int lock_directory(struct kv *kv, char *ret_error, size_t error_bytes)
 {
 	char path[4096];
@@ -65,7 +83,9 @@ static int lock_directory(struct kv *kv, char *ret_error, size_t error_bytes)
 		close(fd);
 		return error;
 	}
-	(void)write_pid(fd);
+	/* A direct write that ends at the end of a file is padded to a whole block. */
+	if (write_pid(fd))
+		(void)!ftruncate(fd, 2 * SECTOR_BYTES);
 	kv->lock_fd = fd;
 	return 0;
 }

@@ -19,6 +19,14 @@ int kv_errno(int mdb_error)
 	case MDB_VERSION_MISMATCH:
 	case MDB_INVALID:
 	case MDB_CORRUPTED:
+	case MDB_INCOMPATIBLE:
+	case MDB_BAD_DBI:
+	case MDB_CURSOR_FULL:
+	case MDB_PAGE_FULL:
+	case MDB_BAD_TXN:     /* LMDB has met an invalid page earlier in the transaction */
+	case MDB_BAD_VALSIZE: /* sizes are checked before they are queued */
+	case MDB_MAP_RESIZED: /* no other process writes the file */
+	case MDB_KEYEXIST:    /* the log ends with an index that was never appended */
 	case MDB_PAGE_NOTFOUND: return -EBADMSG;
 	default: return mdb_error > 0 ? -mdb_error : -EIO;
 	}
@@ -38,7 +46,12 @@ static bool disk_is_full(const struct kv *kv, int mdb_error)
 void kv_damage_text(
 	const struct kv *kv, const char *what, const char *why, char *ret_text, size_t text_bytes)
 {
-	if (kv->config.remedy != NULL) {
+	if (atomic_load(&kv->has_rescue)) {
+		snprintf(ret_text, text_bytes,
+			"%s %s: the file is corrupt (%s): pxed replaces it with the other nodes' data "
+			"when it starts",
+			what, kv->file, why);
+	} else if (kv->config.remedy != NULL) {
 		snprintf(ret_text, text_bytes, "%s %s: the file is corrupt (%s): %s", what,
 			kv->file, why, kv->config.remedy);
 	} else {
@@ -83,9 +96,11 @@ void kv_error_text(
 	}
 }
 
-_Noreturn static void end_process(struct kv *kv, const char *text)
+_Noreturn static void end_process(struct kv *kv, bool is_damage, const char *text)
 {
-	if (!atomic_exchange(&kv->failed, true) && kv->config.on_fatal)
+	if (is_damage && kv->config.on_damage != NULL)
+		kv->config.on_damage(kv->config.ctx, text);
+	else if (!atomic_exchange(&kv->failed, true) && kv->config.on_fatal)
 		kv->config.on_fatal(kv->config.ctx, text);
 	else
 		for (;;)
@@ -98,14 +113,18 @@ _Noreturn void kv_fatal(struct kv *kv, const char *what, int mdb_error)
 	char text[TEXT_BYTES];
 
 	kv_error_text(kv, what, mdb_error, text, sizeof text);
-	end_process(kv, text);
+	end_process(kv, kv_errno(mdb_error) == -EBADMSG, text);
+}
+
+void kv_report_damage(struct kv *kv, const char *why)
+{
+	char text[TEXT_BYTES];
+
+	kv_damage_text(kv, "cannot use", why, text, sizeof text);
+	end_process(kv, true, text);
 }
 
 void kv_on_assert(MDB_env *env, const char *text)
 {
-	struct kv *kv = mdb_env_get_userctx(env);
-	char line[TEXT_BYTES];
-
-	kv_damage_text(kv, "cannot use", text, line, sizeof line);
-	end_process(kv, line);
+	kv_report_damage(mdb_env_get_userctx(env), text);
 }

@@ -12,15 +12,18 @@
 #include "store/kv/kv_ops.h"
 #include <lmdb.h>
 #include <stdatomic.h>
+#include <string.h>
 #include <uv.h>
 
-#define KV_DATABASES     4
 #define KV_FORMAT_NAME   "kv.format" /* name in "meta" */
 #define KV_KEY_MAX_BYTES 511         /* LMDB's limit */
 #define KV_READERS_KEPT  32
 #define KV_READERS_MAX   510
 /* Of a log value: term (8, little endian), type (4, little endian), payload. */
 #define KV_HEAD_BYTES 12
+#define KV_META_BYTES 152 /* of one of LMDB's two meta pages: up to the end of the transaction id */
+#define KV_WHY_BYTES  96
+#define KV_WHY_RECORD "a record of the table '%s' is invalid"
 
 /* Integer keys of LMDB are a size_t. */
 _Static_assert(sizeof(size_t) == sizeof(uint64_t), "log indexes are LMDB integer keys");
@@ -32,7 +35,7 @@ struct kv {
 	char *file; /* DIRECTORY/data.mdb, for messages */
 	uint64_t reserve_bytes;
 	MDB_env *env;
-	MDB_dbi log, state, meta, journal;
+	MDB_dbi main, table[KV_TABLES];
 	int lock_fd;
 	uint32_t format; /* as queued: loop thread */
 	uv_thread_t writer;
@@ -47,6 +50,13 @@ struct kv {
 		log_last; /* as they will be when all that is queued is written; both 0: empty */
 	bool closing;
 
+	/* the opening thread, then the writer */
+	struct kv_sums sums;
+	uint8_t *rescue; /* what that file should contain; NULL: not known yet */
+	size_t rescue_bytes;
+
+	uv_mutex_t commit_lock; /* the meta pages do not change while it is held */
+
 	/* under lock */
 	uv_mutex_t lock;
 	uv_cond_t wanted; /* the writer has a reason to look */
@@ -60,6 +70,8 @@ struct kv {
 	_Atomic uint64_t clears;        /* of the state; told before durable_ticket */
 	_Atomic uint64_t written_bytes; /* ever */
 	_Atomic uint64_t room_bytes;
+	_Atomic uint64_t checksums_from;       /* transactions from this id on have checksums */
+	atomic_bool has_rescue, is_rescue_due; /* kv_scan() sets these too */
 	atomic_bool is_short;
 	atomic_bool failed;
 
@@ -68,6 +80,12 @@ struct kv {
 	MDB_txn *reader[KV_READERS_KEPT];
 	unsigned reader_count;
 };
+
+/* LMDB's interface has no const, although it only reads keys. */
+static inline MDB_val kv_name(const char *name)
+{
+	return (MDB_val){strlen(name), (void *)(uintptr_t)name};
+}
 
 /* kv_disk.c: the directory and the room in it. All errors are negative errno with a line in
  * ret_error. */
@@ -82,6 +100,8 @@ void kv_disk_mend_length(struct kv *kv);
 /* Keep reserve_bytes of the disk allocated ahead of the data, and measure what is left. Opening
  * thread, then writer. */
 void kv_disk_reserve(struct kv *kv);
+/* Writer: the smallest write that reaches the device. It stands in for the commit of an empty unit. */
+void kv_disk_probe(struct kv *kv);
 /* 0 when what is left lets a node start, else -ENOSPC with a line. After kv_disk_reserve(). */
 int kv_disk_check_room(const struct kv *kv, char *ret_error, size_t error_bytes);
 
@@ -92,7 +112,36 @@ int kv_map_open(struct kv *kv);
  * directory's lock. */
 int kv_check_file(const struct kv *kv, char *ret_error, size_t error_bytes);
 
+/* The same in two steps for an open file, which return NULL or what is wrong. The caller holds a read
+ * transaction throughout, and lets nothing commit between its start and the end of the first step. */
+struct kv_heads {
+	uint8_t newer[KV_META_BYTES], older[KV_META_BYTES];
+};
+const char *kv_check_heads(int fd, struct kv_heads *ret_heads);
+const char *kv_check_pages(int fd, const struct kv_heads *heads);
+
+/* kv_verify.c */
+int kv_sums_put(const struct kv *kv, MDB_txn *txn); /* these two return LMDB's error codes */
+int kv_sums_get(const struct kv *kv, MDB_txn *txn, uint32_t *ret_format, struct kv_sums *ret_sums);
+bool kv_is_format(enum kv_table table, const MDB_val *key); /* the record KV_FORMAT_NAME */
+bool kv_has_checksums(const struct kv *kv, MDB_txn *txn);
+/* Returns false if the record is damaged. Otherwise *ret_record borrows it, without its checksum. */
+bool kv_verify_record(const struct kv *kv, MDB_txn *txn, enum kv_table table, const MDB_val *key,
+	const MDB_val *value, struct kv_record *ret_record);
+/* Returns 0, or -EBADMSG with the reason. `visitor` may be NULL. */
+int kv_verify_tables(const struct kv *kv, MDB_txn *txn, const struct kv_visitor *visitor,
+	char ret_why[KV_WHY_BYTES]);
+
+/* kv_rescue.c */
+/* Returns false if the file is missing or damaged. */
+bool kv_rescue_read(const struct kv *kv, struct kv_records *ret_records);
+void kv_rescue_take(struct kv *kv, const void *block, size_t bytes); /* for kv_rescue_write() */
+void kv_rescue_write(struct kv *kv); /* after a failure, the next call retries */
+void kv_rescue_check(struct kv *kv); /* any thread; the writer then replaces a damaged file */
+int kv_rescue_set_aside(const struct kv *kv, char *ret_error, size_t error_bytes);
+
 /* kv_writer.c */
+int kv_writer_commit(struct kv *kv, const struct kv_ops *work); /* returns LMDB's error code */
 void kv_writer_run(void *kv);
 
 /* kv_read.c */
@@ -102,10 +151,7 @@ void kv_read_close_all(struct kv *kv);
 int kv_errno(int mdb_error); /* 0 or negative errno */
 void kv_error_text(
 	const struct kv *kv, const char *what, int mdb_error, char *ret_text, size_t text_bytes);
-/* "cannot use FILE: the file is damaged (WHY): " and the remedy. */
-void kv_damage_text(
-	const struct kv *kv, const char *what, const char *why, char *ret_text, size_t text_bytes);
-/* Tell on_fatal, once; the process ends here. */
+/* Calls on_damage or on_fatal; the process ends here. */
 _Noreturn void kv_fatal(struct kv *kv, const char *what, int mdb_error);
 void kv_on_assert(MDB_env *env, const char *text); /* MDB_assert_func */
 

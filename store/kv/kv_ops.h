@@ -21,6 +21,8 @@ enum kv_op_kind {
 	KV_OP_META_PUT,
 	KV_OP_JOURNAL_PUT,
 	KV_OP_JOURNAL_REMOVE,
+	KV_OP_FORMAT, /* type: the format */
+	KV_OP_RESCUE, /* value: the block of a struct kv_records */
 };
 
 /* One write. key and value are borrowed: from the caller of kv_ops_push(), or from the queue's

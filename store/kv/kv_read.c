@@ -3,37 +3,42 @@
  * MDB_NOTLS: a read transaction belongs to whoever holds it, not to a thread. Those not in use are
  * kept, reset, in a small pool: to renew one costs neither a lock of LMDB's nor a slot in its
  * reader table.
+ *
+ * A damaged key misleads the search for other keys too. A key therefore counts as absent only if the
+ * records on both sides of the gap are intact.
  */
+#include "proto/base/little_endian.h"
+#include "proto/base/mem.h"
 #include "store/kv/kv_internal.h"
 #include <assert.h>
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 typedef bool kv_visit_cb(
 	void *ctx, const uint8_t *key, size_t key_bytes, const uint8_t *value, size_t value_bytes);
 
-static int read_begin(struct kv *kv, MDB_txn **ret_txn)
+/* Returns false for MDB_NOTFOUND. Any other error ends the process. */
+static bool read_found(struct kv *kv, int mdb_error)
+{
+	if (mdb_error != 0 && mdb_error != MDB_NOTFOUND)
+		kv_fatal(kv, "cannot read", mdb_error);
+	return mdb_error == 0;
+}
+
+static MDB_txn *read_begin(struct kv *kv)
 {
 	MDB_txn *txn = NULL;
-	int error, dead;
 
 	uv_mutex_lock(&kv->readers_lock);
 	if (kv->reader_count)
 		txn = kv->reader[--kv->reader_count];
 	uv_mutex_unlock(&kv->readers_lock);
-	if (txn) {
-		error = mdb_txn_renew(txn);
-		if (error)
-			mdb_txn_abort(txn);
-		else
-			*ret_txn = txn;
-		return error;
-	}
-	error = mdb_txn_begin(kv->env, NULL, MDB_RDONLY, ret_txn);
-	if (error == MDB_READERS_FULL && mdb_reader_check(kv->env, &dead) == 0)
-		error = mdb_txn_begin(kv->env, NULL, MDB_RDONLY, ret_txn);
-	return error;
+	(void)read_found(
+		kv, txn ? mdb_txn_renew(txn) : mdb_txn_begin(kv->env, NULL, MDB_RDONLY, &txn));
+	return txn;
 }
 
 static void read_end(struct kv *kv, MDB_txn *txn)
@@ -57,48 +62,137 @@ void kv_read_close_all(struct kv *kv)
 	uv_mutex_unlock(&kv->readers_lock);
 }
 
-static uint64_t get_le(const uint8_t *from, size_t bytes)
-{
-	uint64_t value = 0;
+/* ---- a cursor that verifies each record that it passes */
 
-	for (size_t i = 0; i < bytes; i++)
-		value |= (uint64_t)from[i] << (8 * i);
-	return value;
+struct reader {
+	struct kv *kv;
+	MDB_txn *txn;
+	enum kv_table table;
+	MDB_cursor *cursor;
+	MDB_val key;
+	struct kv_record record; /* at the cursor */
+};
+
+static struct reader reader_open(struct kv *kv, enum kv_table table)
+{
+	struct reader reader = {.kv = kv, .txn = read_begin(kv), .table = table};
+
+	(void)read_found(kv, mdb_cursor_open(reader.txn, kv->table[table], &reader.cursor));
+	return reader;
 }
 
-static int copy_entry(const MDB_val *value, struct kv_entry *ret_entry)
+static void reader_close(struct reader *reader)
 {
-	const uint8_t *bytes = value->mv_data;
-
-	if (value->mv_size < KV_HEAD_BYTES)
-		return MDB_CORRUPTED;
-	ret_entry->payload_bytes = value->mv_size - KV_HEAD_BYTES;
-	ret_entry->payload = malloc(ret_entry->payload_bytes + 1); /* never of size 0 */
-	if (!ret_entry->payload)
-		return ENOMEM;
-	memcpy(ret_entry->payload, bytes + KV_HEAD_BYTES, ret_entry->payload_bytes);
-	ret_entry->term = get_le(bytes, 8);
-	ret_entry->type = (uint32_t)get_le(bytes + 8, 4);
-	return 0;
+	mdb_cursor_close(reader->cursor);
+	read_end(reader->kv, reader->txn);
 }
+
+static void reader_require(const struct reader *reader, bool is_intact)
+{
+	char why[KV_WHY_BYTES];
+
+	if (is_intact)
+		return;
+	snprintf(why, sizeof why, KV_WHY_RECORD, kv_table_name(reader->table));
+	kv_report_damage(reader->kv, why);
+}
+
+static bool reader_move(struct reader *reader, MDB_cursor_op step)
+{
+	MDB_val value;
+
+	if (!read_found(reader->kv, mdb_cursor_get(reader->cursor, &reader->key, &value, step)))
+		return false;
+	reader_require(reader, kv_verify_record(reader->kv, reader->txn, reader->table,
+				       &reader->key, &value, &reader->record));
+	return true;
+}
+
+static int reader_compare(const struct reader *reader, const MDB_val *key)
+{
+	return mdb_cmp(reader->txn, reader->kv->table[reader->table], &reader->key, key);
+}
+
+/* Moves to MDB_FIRST or MDB_LAST. LMDB reports a table whose name is damaged as empty. */
+static bool reader_move_to_end(struct reader *reader, MDB_cursor_op end)
+{
+	struct kv_sums sums;
+	uint32_t format;
+
+	if (reader_move(reader, end))
+		return true;
+	reader_require(reader, !kv_has_checksums(reader->kv, reader->txn) ||
+				       (kv_sums_get(reader->kv, reader->txn, &format, &sums) == 0 &&
+					       sums.of[reader->table] == 0));
+	return false;
+}
+
+/* Moves to the first record that is not below the key. Returns false if there is none. */
+static bool reader_seek(struct reader *reader, const MDB_val *key)
+{
+	reader->key = *key;
+	if (!reader_move(reader, MDB_SET_RANGE)) {
+		reader_require(reader,
+			!reader_move_to_end(reader, MDB_LAST) || reader_compare(reader, key) < 0);
+		return false;
+	}
+	const int order = reader_compare(reader, key);
+
+	if (order == 0)
+		return true;
+	const bool has_previous = reader_move(reader, MDB_PREV);
+
+	reader_require(reader, order > 0 && (!has_previous || reader_compare(reader, key) < 0));
+	return reader_move(reader, has_previous ? MDB_NEXT : MDB_FIRST);
+}
+
+static bool reader_find(struct reader *reader, MDB_val key)
+{
+	return reader_seek(reader, &key) && reader_compare(reader, &key) == 0;
+}
+
+static void reader_visit(struct reader *reader, const uint8_t *prefix, size_t prefix_bytes,
+	kv_visit_cb *visit, void *ctx)
+{
+	const struct kv_record *record = &reader->record;
+	MDB_val key = {prefix_bytes, (void *)(uintptr_t)prefix};
+	bool found =
+		prefix_bytes ? reader_seek(reader, &key) : reader_move_to_end(reader, MDB_FIRST);
+
+	while (found && record->key_bytes >= prefix_bytes &&
+		(!prefix_bytes || memcmp(record->key, prefix, prefix_bytes) == 0) &&
+		visit(ctx, record->key, record->key_bytes, record->value, record->value_bytes)) {
+		key = reader->key;
+		found = reader_move(reader, MDB_NEXT);
+		reader_require(reader, !found || reader_compare(reader, &key) > 0);
+	}
+}
+
+/* The copy is never of size 0. */
+static uint8_t *copy_value(const uint8_t *value, size_t bytes)
+{
+	return memcpy(mem_alloc(bytes + 1), value, bytes);
+}
+
+/* ---- the tables */
 
 int kv_log_get(struct kv *kv, uint64_t index, struct kv_entry *ret_entry)
 {
-	size_t integer = index;
-	MDB_val key = {sizeof integer, &integer}, value;
-	struct kv_entry entry = {.index = index};
-	MDB_txn *txn;
-	int error = read_begin(kv, &txn);
+	struct reader reader = reader_open(kv, KV_LOG);
+	const bool found = reader_find(&reader, (MDB_val){sizeof index, &index});
 
-	if (error)
-		return kv_errno(error);
-	error = mdb_get(txn, kv->log, &key, &value);
-	if (!error)
-		error = copy_entry(&value, &entry);
-	read_end(kv, txn);
-	if (!error)
-		*ret_entry = entry;
-	return kv_errno(error);
+	if (found) {
+		const uint8_t *value = reader.record.value;
+
+		reader_require(&reader, reader.record.value_bytes >= KV_HEAD_BYTES);
+		*ret_entry = (struct kv_entry){.index = index,
+			.term = little_endian_64(value),
+			.type = little_endian_32(value + 8),
+			.payload_bytes = reader.record.value_bytes - KV_HEAD_BYTES};
+		ret_entry->payload = copy_value(value + KV_HEAD_BYTES, ret_entry->payload_bytes);
+	}
+	reader_close(&reader);
+	return found ? 0 : -ENOENT;
 }
 
 void kv_entry_fini(struct kv_entry *entry)
@@ -108,149 +202,76 @@ void kv_entry_fini(struct kv_entry *entry)
 	entry->payload_bytes = 0;
 }
 
-static int log_end(MDB_cursor *cursor, MDB_cursor_op end, uint64_t *ret_index)
+static uint64_t log_end(struct reader *reader, MDB_cursor_op end)
 {
-	MDB_val key, value;
-	size_t index = 0;
-	int error = mdb_cursor_get(cursor, &key, &value, end);
+	uint64_t index = 0;
 
-	if (!error)
-		memcpy(&index, key.mv_data, sizeof index);
-	*ret_index = index;
-	return error == MDB_NOTFOUND ? 0 : error;
+	if (reader_move_to_end(reader, end))
+		memcpy(&index, reader->record.key, sizeof index);
+	return index;
 }
 
 void kv_log_range(struct kv *kv, uint64_t *ret_first, uint64_t *ret_last)
 {
-	MDB_cursor *cursor;
-	MDB_txn *txn;
-	int error = read_begin(kv, &txn);
+	struct reader reader = reader_open(kv, KV_LOG);
 
-	if (error)
-		kv_fatal(kv, "cannot read", error);
-	error = mdb_cursor_open(txn, kv->log, &cursor);
-	if (!error) {
-		error = log_end(cursor, MDB_FIRST, ret_first);
-		if (!error)
-			error = log_end(cursor, MDB_LAST, ret_last);
-		mdb_cursor_close(cursor);
-	}
-	read_end(kv, txn);
-	if (error)
-		kv_fatal(kv, "cannot read", error);
-}
-
-static int meta_get(struct kv *kv, MDB_txn *txn, const char *name, uint8_t *ret_value, size_t max,
-	size_t *ret_bytes)
-{
-	MDB_val key = {strlen(name), (void *)(uintptr_t)name}, value;
-	int error = mdb_get(txn, kv->meta, &key, &value);
-
-	if (error)
-		return kv_errno(error);
-	if (value.mv_size > max)
-		return -EMSGSIZE;
-	if (value.mv_size)
-		memcpy(ret_value, value.mv_data, value.mv_size);
-	*ret_bytes = value.mv_size;
-	return 0;
+	*ret_first = log_end(&reader, MDB_FIRST);
+	*ret_last = log_end(&reader, MDB_LAST);
+	reader_close(&reader);
 }
 
 int kv_meta_get(struct kv *kv, const char *name, uint8_t *ret_value, size_t max, size_t *ret_bytes)
 {
-	MDB_txn *txn;
-	int error = read_begin(kv, &txn);
-
 	assert(*name);
-	if (error)
-		return kv_errno(error);
-	error = meta_get(kv, txn, name, ret_value, max, ret_bytes);
-	read_end(kv, txn);
+	struct reader reader = reader_open(kv, KV_META);
+	int error = reader_find(&reader, kv_name(name)) ? 0 : -ENOENT;
+
+	if (!error && reader.record.value_bytes > max)
+		error = -EMSGSIZE;
+	if (!error) {
+		if (reader.record.value_bytes)
+			memcpy(ret_value, reader.record.value, reader.record.value_bytes);
+		*ret_bytes = reader.record.value_bytes;
+	}
+	reader_close(&reader);
 	return error;
 }
 
-int kv_state_get(struct kv *kv, const uint8_t *key_bytes_at, size_t key_bytes, uint8_t **ret_value,
-	size_t *ret_bytes)
+int kv_state_get(
+	struct kv *kv, const uint8_t *key, size_t key_bytes, uint8_t **ret_value, size_t *ret_bytes)
 {
-	MDB_val key = {key_bytes, (void *)(uintptr_t)key_bytes_at}, value;
-	uint8_t *copy = NULL;
-	size_t bytes = 0;
-	MDB_txn *txn;
-	int error;
-
 	assert(key_bytes && key_bytes <= KV_KEY_MAX_BYTES);
-	error = read_begin(kv, &txn);
-	if (error)
-		return kv_errno(error);
-	error = mdb_get(txn, kv->state, &key, &value);
-	if (!error) {
-		bytes = value.mv_size;
-		copy = malloc(bytes + 1); /* never of size 0 */
-		if (copy)
-			memcpy(copy, value.mv_data, bytes);
-		else
-			error = ENOMEM;
-	}
-	read_end(kv, txn);
-	if (!error) {
-		*ret_value = copy;
-		*ret_bytes = bytes;
-	}
-	return kv_errno(error);
-}
+	struct reader reader = reader_open(kv, KV_STATE);
+	const bool found = reader_find(&reader, (MDB_val){key_bytes, (void *)(uintptr_t)key});
 
-static bool has_prefix(const MDB_val *key, const uint8_t *prefix, size_t prefix_bytes)
-{
-	return key->mv_size >= prefix_bytes &&
-	       (!prefix_bytes || memcmp(key->mv_data, prefix, prefix_bytes) == 0);
-}
-
-static int visit_all(MDB_txn *txn, MDB_dbi dbi, const uint8_t *prefix, size_t prefix_bytes,
-	kv_visit_cb *visit, void *ctx)
-{
-	MDB_val key = {prefix_bytes, (void *)(uintptr_t)prefix}, value;
-	MDB_cursor *cursor;
-	int error = mdb_cursor_open(txn, dbi, &cursor);
-
-	if (error)
-		return kv_errno(error);
-	error = mdb_cursor_get(cursor, &key, &value, prefix_bytes ? MDB_SET_RANGE : MDB_FIRST);
-	while (!error && has_prefix(&key, prefix, prefix_bytes)) {
-		if (!visit(ctx, key.mv_data, key.mv_size, value.mv_data, value.mv_size))
-			break;
-		error = mdb_cursor_get(cursor, &key, &value, MDB_NEXT);
+	if (found) {
+		*ret_value = copy_value(reader.record.value, reader.record.value_bytes);
+		*ret_bytes = reader.record.value_bytes;
 	}
-	mdb_cursor_close(cursor);
-	return error == MDB_NOTFOUND ? 0 : kv_errno(error);
+	reader_close(&reader);
+	return found ? 0 : -ENOENT;
 }
 
 int kv_state_each_prefix(
 	struct kv *kv, const uint8_t *prefix, size_t prefix_bytes, kv_visit_cb *visit, void *ctx)
 {
-	MDB_txn *txn;
-	int error;
-
 	assert(prefix_bytes <= KV_KEY_MAX_BYTES);
-	error = read_begin(kv, &txn);
-	if (error)
-		return kv_errno(error);
-	error = visit_all(txn, kv->state, prefix, prefix_bytes, visit, ctx);
-	read_end(kv, txn);
-	return error;
+	struct reader reader = reader_open(kv, KV_STATE);
+
+	reader_visit(&reader, prefix, prefix_bytes, visit, ctx);
+	reader_close(&reader);
+	return 0;
 }
 
 int kv_state_each_kind(
 	struct kv *kv, const uint8_t *kinds, size_t count, kv_visit_cb *visit, void *ctx)
 {
-	MDB_txn *txn;
-	int error = read_begin(kv, &txn);
+	struct reader reader = reader_open(kv, KV_STATE);
 
-	if (error)
-		return kv_errno(error);
-	for (size_t i = 0; i < count && !error; i++)
-		error = visit_all(txn, kv->state, &kinds[i], 1, visit, ctx);
-	read_end(kv, txn);
-	return error;
+	for (size_t i = 0; i < count; i++)
+		reader_visit(&reader, &kinds[i], 1, visit, ctx);
+	reader_close(&reader);
+	return 0;
 }
 
 int kv_state_each(struct kv *kv, kv_visit_cb *visit, void *ctx)
@@ -260,27 +281,43 @@ int kv_state_each(struct kv *kv, kv_visit_cb *visit, void *ctx)
 
 int kv_journal_each(struct kv *kv, kv_visit_cb *visit, void *ctx)
 {
-	MDB_txn *txn;
-	int error = read_begin(kv, &txn);
+	struct reader reader = reader_open(kv, KV_JOURNAL);
 
-	if (error)
-		return kv_errno(error);
-	error = visit_all(txn, kv->journal, NULL, 0, visit, ctx);
-	read_end(kv, txn);
-	return error;
+	reader_visit(&reader, NULL, 0, visit, ctx);
+	reader_close(&reader);
+	return 0;
 }
 
-int kv_snapshot_each(struct kv *kv, const char *name, uint8_t *ret_meta, size_t meta_max,
-	size_t *ret_meta_bytes, kv_visit_cb *visit, void *ctx)
+/* Writes to a deleted file succeed, and are lost when the process ends. */
+static bool scan_is_unlinked(const struct kv *kv, int fd)
 {
-	MDB_txn *txn;
-	int error = read_begin(kv, &txn);
+	struct stat named, opened;
 
-	if (error)
-		return kv_errno(error);
-	error = meta_get(kv, txn, name, ret_meta, meta_max, ret_meta_bytes);
-	if (!error)
-		error = visit_all(txn, kv->state, NULL, 0, visit, ctx);
+	if (stat(kv->file, &named) != 0)
+		return errno == ENOENT;
+	return fstat(fd, &opened) == 0 && opened.st_ino != named.st_ino;
+}
+
+void kv_scan(struct kv *kv, const struct kv_visitor *visitor)
+{
+	char why[KV_WHY_BYTES];
+	struct kv_heads heads;
+	int fd = -1;
+
+	(void)mdb_env_get_fd(kv->env, &fd);
+	kv_rescue_check(kv);
+	if (scan_is_unlinked(kv, fd))
+		kv_report_damage(kv, "it was deleted or replaced");
+	uv_mutex_lock(&kv->commit_lock);
+	const char *wrong = kv_check_heads(fd, &heads);
+	MDB_txn *txn = wrong == NULL ? read_begin(kv) : NULL;
+
+	uv_mutex_unlock(&kv->commit_lock);
+	if (wrong == NULL)
+		wrong = kv_check_pages(fd, &heads);
+	if (wrong == NULL && kv_verify_tables(kv, txn, visitor, why) != 0)
+		wrong = why;
+	if (wrong != NULL)
+		kv_report_damage(kv, wrong);
 	read_end(kv, txn);
-	return error;
 }

@@ -44,6 +44,7 @@ bool duty_room_adds(const struct model *model, const Pxe__Command *command)
 	case PXE__COMMAND__OP_SETTLE:
 	case PXE__COMMAND__OP_AGREE:
 	case PXE__COMMAND__OP_TAKE_OVER:
+	case PXE__COMMAND__OP_JOURNAL_LOST:
 	case PXE__COMMAND__OP_PLACE_MOVE: /* of a record that is there */
 	case PXE__COMMAND__OP_PLACE_TAKEN:
 	case PXE__COMMAND__OP_LEVEL_RAISE:

@@ -124,6 +124,7 @@ struct model_refusal {
 	const char *field; /* a literal; NULL: none is known */
 	const char *code;  /* likewise; NULL: a general one applies */
 	size_t fact_bytes; /* of the text, which continues with the remedy; 0: it is all fact */
+	uint32_t index;    /* the item of the field, if that is a list */
 };
 
 struct model_result {

@@ -16,8 +16,8 @@
  *  - Every effect is drained before the next call (asserted); raft_propose() has none.
  *  - Writes become durable in the order of their effects: after a crash a prefix of them is there,
  *    so no entry is found whose term is above the saved one.
- *  - After a crash a node that lost its durable state must come back under another id. One whose
- *    state is an older one may go on, if the host finds out and says so: raft_owe().
+ *  - A node whose durable state is an older one may go on, if the host finds out and says so:
+ *    raft_owe(). One that has lost it gets no message before raft_owe() and raft_assume_vote().
  *
  * Terms follow Ongaro's thesis: pre-vote (9.6), leader stickiness (4.2.3), single-server changes
  * (4.1) with learners (4.2.1), leadership transfer (3.10), no-op at election (6.4), and no counting
@@ -245,6 +245,8 @@ void raft_snapshot_done(struct raft *raft, uint64_t to, bool ok);
  * it has them again: it may have acknowledged them, and given votes that it does not remember. The
  * exception is a vote for the other node of a pair. Any time after raft_restore(). */
 void raft_owe(struct raft *raft, uint64_t index);
+/* A node that has lost its votes enters a higher term as if it had voted for `vote` in it. */
+void raft_assume_vote(struct raft *raft, uint64_t term, uint64_t vote);
 bool raft_is_owing(const struct raft *raft);
 /* Leader: such a peer holds entries up to `stored` now. */
 void raft_peer_sank(struct raft *raft, uint64_t id, uint64_t stored);

@@ -147,6 +147,12 @@ void raft_owe(struct raft *raft, uint64_t index)
 		raft_role_step_down(raft, raft->term, 0);
 }
 
+void raft_assume_vote(struct raft *raft, uint64_t term, uint64_t vote)
+{
+	assert(raft != NULL && raft->effect_count == 0 && raft->role == RAFT_FOLLOWER && vote != 0);
+	raft_role_set_term(raft, term, vote);
+}
+
 void raft_elect_tick(struct raft *raft)
 {
 	uint64_t longest_ms = 2 * raft_role_vote_span_ms(raft);

@@ -1,4 +1,5 @@
 /* store/replica/replica.c: opening and closing a replica. */
+#include "store/replica/replica_idle.h"
 #include "store/replica/replica_impl.h"
 
 #include <assert.h>
@@ -6,6 +7,7 @@
 
 void replica_unmake(struct replica *r)
 {
+	replica_scan_fini(r);
 	replica_snapshot_abort(r);
 	replica_install_fini(r);
 	replica_pending_fini(r);
@@ -56,12 +58,18 @@ struct replica *replica_make(const struct replica_config *config)
 
 static void replica_on_tick(void *ctx)
 {
-	replica_tick(ctx);
+	if (replica_is_idle(ctx))
+		replica_idle_tick(ctx);
+	else
+		replica_tick(ctx);
 }
 
 static void replica_on_turn_end(void *ctx)
 {
-	replica_turn_end(ctx);
+	struct replica *r = ctx;
+
+	replica_turn_end(r);
+	replica_loop_pace(r->loop, replica_is_idle(r) ? REPLICA_IDLE_TICK_MS : REPLICA_TICK_MS);
 }
 
 int replica_open(const struct replica_config *config, const struct replica_bootstrap *bootstrap,

@@ -70,9 +70,11 @@ struct replica_config {
 	uv_loop_t *loop; /* NULL: the caller drives replica_tick() and replica_turn_end() itself */
 	const struct replica_env *env; /* NULL: replica_env_system() */
 	struct kv *kv;
-	uint64_t self;        /* member id */
-	const char *address;  /* where it hears members, "IP:PORT"; copied. NULL: as they know it */
-	unsigned election_ms; /* 0: 300 */
+	uint64_t self;       /* member id */
+	const char *address; /* where it hears members, "IP:PORT"; copied. NULL: as they know it */
+	/* The node's CURVE key, 32 bytes; borrowed. NULL: it neither issues nor awaits receipts. */
+	const uint8_t *secret_key;
+	unsigned election_ms;  /* 0: 300 */
 	unsigned heartbeat_ms; /* 0: 60 */
 	/* Highest level of the state that is applied; 0: state_level_max(). */
 	uint32_t level_max;
@@ -170,12 +172,15 @@ struct replica_view {
 	uint64_t fresh_age_ms;
 	/* It serves nothing: its state is not that of the others, or one of the next two is true. */
 	bool diverged;
-	bool withdrawn;     /* it has a fault, and another node can serve [P11] */
-	bool left_behind;   /* for a recovery went on without this node */
-	bool cannot_commit; /* no quorum: its disk, or its followers' disks, store nothing */
-	bool writes_stall;  /* this node's own disk confirms writes late or never */
-	bool refusing;      /* the leader refuses what adds to the state: disks are nearly full */
-	uint64_t dropped;   /* messages of members that made no sense, since start */
+	bool withdrawn;      /* it has a fault, and another node can serve [P11] */
+	bool left_behind;    /* for a recovery went on without this node */
+	bool starting;       /* for about a second, it waits to hear whether it was rolled back */
+	bool state_is_wrong; /* `diverged` for another reason than `withdrawn` */
+	bool cannot_commit;  /* no quorum: its disk, or its followers' disks, store nothing */
+	bool writes_stall;   /* this node's own disk confirms writes late or never */
+	bool refusing;       /* the leader refuses what adds to the state: disks are nearly full */
+	bool healing;        /* it has replaced its damaged database, and is copying the state */
+	uint64_t dropped;    /* messages of members that made no sense, since start */
 	unsigned member_count;
 	struct replica_member_view member[MODEL_MEMBERS_MAX];
 };
@@ -258,6 +263,9 @@ const Pxe__Member *replica_partner(struct replica *replica);
 bool replica_take_over(struct replica *replica);
 /* Has the host rebooted since the node with this disk was last up to date? */
 bool replica_has_rebooted(struct kv *kv, const struct replica_env *env);
+
+/* How often this process has checked its whole database in the background. */
+uint64_t replica_scan_count(const struct replica *replica);
 
 /* The level of the state, and what it waits for. */
 void replica_get_level(const struct replica *replica, struct duty_level *ret_level);

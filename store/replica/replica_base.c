@@ -2,6 +2,7 @@
  * others are, sending to them.
  */
 #include "store/replica/replica_impl.h"
+#include "store/replica/replica_self.h"
 
 #include <assert.h>
 #include <stdarg.h>
@@ -34,10 +35,21 @@ void replica_alarm(struct replica *r, const char *code, const char *format, ...)
 
 /* ---- ourselves */
 
+const Pxe__Member *replica_self(const struct replica *r)
+{
+	if (r->heal.stage == REPLICA_HEAL_SOUND || model_settings(r->model) != NULL)
+		return model_member(r->model, r->config.self);
+	for (unsigned i = 0; i < r->seed_count; i++)
+		if (r->seed[i]->id == r->config.self)
+			return r->seed[i];
+	return NULL;
+}
+
 uint64_t replica_epoch(const struct replica *r)
 {
 	assert(r != NULL);
-	return r->applied.index > 0 ? model_epoch(r->model) : r->seed_epoch;
+	const uint64_t epoch = r->applied.index > 0 ? model_epoch(r->model) : r->seed_epoch;
+	return epoch > r->receipts.epoch ? epoch : r->receipts.epoch;
 }
 
 bool replica_leads(const struct replica *r)
@@ -71,10 +83,47 @@ struct replica_member *replica_find_member(const struct replica *r, uint64_t id)
 	return NULL;
 }
 
+/* A learner with a longer log could have been promoted without this node's knowledge. */
+static bool base_votes_only_with(
+	const struct replica *r, const struct raft_conf *conf, const struct replica_member *partner)
+{
+	for (unsigned i = 0; i < conf->count; i++) {
+		const struct replica_member *other = replica_find_member(r, conf->member[i].id);
+		if (conf->member[i].id == r->config.self || other == partner)
+			continue;
+		if (conf->member[i].voter || other == NULL || !other->live ||
+			other->status_ms <= partner->empty_since_ms || other->status.owed != 0 ||
+			other->status.stored > r->raft.last)
+			return false;
+	}
+	return raft_conf_is_voter(conf, r->config.self);
+}
+
+bool replica_is_sole_partner(const struct replica *r, const struct replica_member *member)
+{
+	const Pxe__Member *self = model_member(r->model, r->config.self);
+	uint64_t index;
+	const struct raft_conf *conf = raft_conf_in_force(&r->raft, &index);
+	/* The partner commits this node's removal or demotion alone, and everything after it. */
+	if (self == NULL || self->removing || self->standby || raft_is_owing(&r->raft) ||
+		r->sunk.torn)
+		return false;
+	return raft_conf_is_voter(conf, member->id) && base_votes_only_with(r, conf, member) &&
+	       (index <= r->raft.commit || base_votes_only_with(r, &r->raft.conf[0].conf, member));
+}
+
 bool replica_is_live(const struct replica *r, uint64_t id)
 {
 	const struct replica_member *member = replica_find_member(r, id);
 	return id == r->config.self || (member != NULL && member->live);
+}
+
+ProtobufCBinaryData replica_held_receipt(const struct replica_member *member)
+{
+	if (member == NULL || !member->receipt.exists)
+		return (ProtobufCBinaryData){0};
+	return (ProtobufCBinaryData){
+		sizeof member->receipt.newest, (uint8_t *)&member->receipt.newest};
 }
 
 bool replica_is_mute(const struct replica *r)
@@ -84,8 +133,9 @@ bool replica_is_mute(const struct replica *r)
 
 bool replica_is_withheld(const struct replica *r, const Pxe__Envelope *envelope)
 {
-	return r->progress.is_withdrawn &&
-	       r->progress.fault == PXE__NODE_FAULT__NODE_FAULT_WRITES &&
+	const bool cannot_write =
+		r->progress.is_withdrawn && r->progress.fault == PXE__NODE_FAULT__NODE_FAULT_WRITES;
+	return (cannot_write || r->sunk.torn || r->heal.stage == REPLICA_HEAL_EMPTY) &&
 	       (envelope->body_case == PXE__ENVELOPE__BODY_RAFT ||
 		       envelope->body_case == PXE__ENVELOPE__BODY_SNAPSHOT_CHUNK);
 }

@@ -6,6 +6,7 @@
  * leader says what is committed. A new cluster's state stands at index 1, which is in no log:
  * whoever joins gets it as a snapshot.
  */
+#include "store/model/lookup/lookup_request.h"
 #include "store/replica/replica_impl.h"
 
 #include "proto/base/strbuf.h"
@@ -139,7 +140,7 @@ static bool boot_load_record(
 	return true;
 }
 
-/* LMDB has no checksums: a page that the disk changed is found here. True without a stored digest,
+/* Below KV_FORMAT_3, only this finds a value that the disk changed. True without a stored digest,
  * which a state of an earlier version has not. */
 static bool boot_digest_fits(struct replica *r)
 {
@@ -242,6 +243,7 @@ static int boot_restore_log(struct replica *r, char *ret_error, size_t error_byt
 			"the state (index %llu) does not match the Raft log (%llu to %llu)",
 			(unsigned long long)r->applied.index, (unsigned long long)base,
 			(unsigned long long)r->raft.last);
+	r->tickets.unchecked = replica_disk_get_u64(r->kv, "unchecked");
 	r->tickets.applied = r->tickets.state_index = r->applied.index;
 	r->tickets.stamp_ms = r->tickets.state_stamp_ms = r->applied.stamp_ms;
 	return 0;
@@ -263,6 +265,8 @@ static void boot_incarnation(struct replica *r)
 	const struct replica_env *env = r->config.env;
 	uint64_t next = replica_disk_get_u64(r->kv, "incarnation") + 1,
 		 wall_ms = env->now_wall_ms(env->ctx);
+	if (next <= model_incarnation(r->model, r->config.self)) /* that of a clone */
+		next = model_incarnation(r->model, r->config.self) + 1;
 	r->proposals.incarnation = next > wall_ms ? next : wall_ms;
 	boot_put_u64(r, "incarnation", r->proposals.incarnation);
 	r->proposals.incarnation_ticket = replica_disk_submit(r, true);
@@ -303,9 +307,11 @@ int replica_boot(struct replica *r, const struct replica_bootstrap *bootstrap, c
 		if (status != 0)
 			return status;
 	}
+	replica_receipt_boot(r, self != 0);
 	replica_clock_boot(r);
 	replica_repair_boot(r);
 	replica_former_boot(r);
+	replica_heal_boot(r);
 	replica_rollback_boot(r);
 	boot_incarnation(r);
 	return 0;

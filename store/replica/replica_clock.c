@@ -32,8 +32,9 @@
 #include "store/replica/replica_date.h"
 #include <assert.h>
 
-#define CLOCK_DRIFT_PART 1000 /* the error grows by one part in so many */
-#define CLOCK_STEP_MS    500  /* more than it drifts in REPLICA_CLOCK_MS */
+#define CLOCK_DRIFT_PART 1000   /* the error grows by one part in so many */
+#define CLOCK_IDLE_MS    600000 /* between two facts while the state does not change */
+#define CLOCK_STEP_MS    500    /* more than it drifts in REPLICA_CLOCK_MS */
 
 static struct replica_clock_fact clock_get_fact(struct kv *kv, const char *name)
 {
@@ -209,6 +210,17 @@ static bool clock_is_right_known(const struct replica *r)
 	return !r->clock.right.synchronised && clock_right_ms(r, true) != 0;
 }
 
+/* An older fact adds a thousandth of its age to an estimate's error, and lets cluster time resume
+ * earlier after a reboot. Both only keep leases longer, so an idle node spares its disk. */
+static bool clock_fact_is_due(const struct replica *r)
+{
+	const struct replica_clock *clock = &r->clock;
+	return r->now_ms >= clock->due_ms &&
+	       (r->behind.since_ms >= clock->written_boot_ms ||
+		       r->status.wall_synchronised != clock->fact.synchronised ||
+		       r->now_ms - clock->written_boot_ms >= CLOCK_IDLE_MS);
+}
+
 static void clock_estimate(struct replica *r)
 {
 	struct replica_clock *clock = &r->clock;
@@ -282,7 +294,7 @@ void replica_clock_tick(struct replica *r)
 		(r->clock.estimate_ms == 0 || r->clock.jumped.cluster_ms != 0))
 		clock_estimate(r);
 	if (r->clock.heard_ms != 0 && replica_is_fresh(r) &&
-		(r->now_ms >= r->clock.due_ms || clock_stepped(r) || clock_is_right_known(r)))
+		(clock_fact_is_due(r) || clock_stepped(r) || clock_is_right_known(r)))
 		clock_write_fact(r);
 }
 

@@ -167,8 +167,8 @@ void replica_former_on_status(
 	if (!was_left && replica_former_is_left(r))
 		replica_alarm(r, CODE_NAME(node_fenced),
 			"node %s reports that the cluster is in epoch %llu, this node is in %llu: "
-			"both were declared dead, are fenced and have stopped serving; "
-			"wipe them and join them again",
+			"both were declared dead, are fenced and have stopped serving. "
+			"Keep their data until another node reports a healthy cluster",
 			teller == NULL ? "(unknown)" : teller->name,
 			(unsigned long long)status->left_epoch,
 			(unsigned long long)replica_epoch(r));

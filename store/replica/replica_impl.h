@@ -21,6 +21,7 @@
  *   replica_move.c         members that have moved while there is no quorum to record it
  *   replica_former.c       members that a recovery took for lost
  *   replica_transfers.c    word of TFTP transfers and HTTP connections, from member to member
+ *   replica_scan.c         the whole database, read and checked on a worker
  *   replica_snapshot.c     leader: the state, read for a node that the log no longer reaches
  *   replica_fresh.c        how new our state is, who follows whom
  *   replica_clock.c        cluster time without a leader: how far it may be trusted
@@ -33,9 +34,11 @@
  *
  *   replica_raft.c         core's effects -> disk and peers
  *   replica_rollback.c     disks that go back in time, and clones
+ *   replica_receipt.c      the proof that a disk went back in time
  *   replica_room.c         disks that are nearly full: refusing, handing over
  *   replica_apply.c        committed entries -> model -> records, outcomes, digests
  *   replica_propose.c      commands -> batches, or the leader
+ *   replica_heal.c         a node that has replaced its damaged database
  *   replica_stream.c       leader: a state, in chunks, to another node
  *   replica_install.c      follower: such a state
  *   replica_receive.c      peers' messages -> core
@@ -68,6 +71,7 @@
 #include "store/replica/cluster_time.h"
 #include "store/replica/replica.h"
 #include "store/replica/replica_log.h"
+#include "store/transport/receipt.h"
 
 #define REPLICA_ELECTION_MS  300
 #define REPLICA_HEARTBEAT_MS 60
@@ -127,7 +131,7 @@
 	1500 /* no disk that is fit for service takes so long again and again */
 
 struct replica_loop;
-struct replica_stream_job;
+struct replica_scan_job;
 
 /* What one ticket of the disk covers. */
 struct replica_ticket {
@@ -152,6 +156,7 @@ struct replica_tickets {
 	uint64_t writing_ms;   /* since when the disk has worked on the oldest one */
 	uint64_t prompt_ms;    /* when a write ended last that was not late */
 	uint64_t took_ms[2];   /* of the last two writes */
+	uint64_t unchecked;    /* log entries up to this one were first stored without a checksum */
 };
 
 /* Records of the state that are not queued for the disk yet. */
@@ -166,6 +171,7 @@ struct replica_write_behind {
 struct replica_journal {
 	uint64_t number, durable, told; /* of writes: queued, on disk, told to on_journal */
 	bool known;                     /* replica_journal_state() was called */
+	bool is_lost; /* entries are missing, and the cluster has not committed that yet */
 	unsigned count;
 	uint64_t oldest_ms;
 };
@@ -333,6 +339,20 @@ struct replica_progress {
 	struct replica_ids unheard, lossy;
 };
 
+struct replica_held_receipt {
+	struct receipt newest;
+	bool exists, is_unsaved;
+	uint64_t save_due_ms;
+};
+
+struct replica_receipts {
+	struct receipt_issuer issuer;
+	uint64_t sole_incarnation; /* as in struct receipt_facts */
+	uint64_t epoch;            /* of the last introduction; the state may not be there yet */
+	bool is_awaited;           /* replica_view.starting */
+	uint64_t await_until_ms, due_ms;
+};
+
 struct replica_member {
 	uint64_t id; /* 0: free */
 	bool heard, live, has_status;
@@ -350,7 +370,9 @@ struct replica_member {
 	unsigned told_count;
 	uint64_t repair_ms; /* leader: when it began to send it the state, or was done */
 	uint64_t give_ms;   /* leader: when it looked at its reserve last */
-	uint64_t had;       /* committed entries up to this one were on its disk */
+	uint64_t empty_nonce,
+		empty_since_ms; /* its last such number, and when that first arrived */
+	uint64_t had;           /* committed entries up to this one were on its disk */
 	uint64_t had_due_ms;
 	bool had_is_new;                   /* and our disk does not know it yet */
 	uint64_t incarnation;              /* of its newest process... */
@@ -361,7 +383,9 @@ struct replica_member {
 	uint64_t registered_ms; /* when it was last heard from its registered address; 0: never */
 	bool is_redirected;     /* it is dialled at the address of `move` */
 	uint64_t served_sent;   /* PeerStatus.served in our last reply to its `awaited` */
-	struct replica_ids unheard, lossy; /* of its status */
+	struct replica_ids unheard, lossy;   /* of its status */
+	struct replica_held_receipt receipt; /* made by this member */
+	struct receipt issued;               /* the last one that we made for it */
 	struct replica_link link;
 	struct replica_lag lag;
 };
@@ -385,7 +409,7 @@ enum replica_stream_state {
 struct replica_stream {
 	enum replica_stream_state state;
 	uint64_t to, id;
-	struct replica_stream_job *job;
+	uint8_t digest[DIGEST_BYTES];
 	Pxe__SnapshotChunk *head; /* index, term, configuration: the "applied" fact */
 	struct kv_records records;
 	uint32_t chunk_count, next, acked; /* acked: chunks the peer has */
@@ -398,6 +422,8 @@ struct replica_install {
 	uint64_t from, stream, term;
 	uint64_t index, index_term;
 	struct replica_conf_at conf;
+	bool has_digest;
+	uint8_t digest[DIGEST_BYTES];
 	uint32_t next;
 	struct kv_records records; /* until the disk takes them */
 	struct model *model;       /* NULL until the last chunk is here */
@@ -419,6 +445,26 @@ struct replica_repair {
 	uint64_t index;                    /* where it was seen */
 	uint64_t last_ms;                  /* cluster time of the last repair; 0: never */
 	uint64_t lead_ms; /* leads since then, while nobody's state is right; 0: no */
+};
+
+/* The numbers are stored. */
+enum replica_heal_stage { REPLICA_HEAL_SOUND = 0, REPLICA_HEAL_EMPTY, REPLICA_HEAL_OWING };
+
+/* The rescue file is written whenever one of these changes. */
+struct replica_rescue_version {
+	uint64_t conf_index, members_index, incarnation, repair_ms, left_epoch;
+};
+
+struct replica_heal {
+	enum replica_heal_stage stage;
+	bool is_reporting; /* JournalLost is proposed */
+	struct replica_rescue_version rescue;
+};
+
+struct replica_scan {
+	struct replica_scan_job *jobs; /* a list of those that have not ended */
+	uint64_t due_ms;               /* of the next regular one */
+	uint64_t count;                /* of the regular ones that have ended */
 };
 
 struct replica_former {
@@ -485,9 +531,12 @@ struct replica {
 	struct replica_install install;
 	/* Replaced by an installed one, or given up: it is freed by and by. NULL: none. */
 	struct model *spent;
+	struct replica_heal heal;
+	struct replica_scan scan;
 	struct replica_repair repair;
 	struct replica_former former;
 	struct replica_rollback sunk;
+	struct replica_receipts receipts;
 	struct replica_read_index word;
 	struct replica_served served;
 	struct replica_journal journal;
@@ -536,7 +585,7 @@ struct replica {
 	struct {
 		uint64_t leader, term;
 		uint32_t live;
-		bool is_leader, quorum, diverged;
+		bool is_leader, quorum, diverged, starting;
 	} seen; /* what on_view was last told of */
 	char alarm[REPLICA_ALARMS_MAX][256];
 	const char *alarm_code[REPLICA_ALARMS_MAX];
@@ -570,6 +619,7 @@ struct replica_turn {
 };
 struct replica_loop *replica_loop_open(uv_loop_t *uv, const struct replica_turn *turn, void *ctx);
 void replica_loop_start(struct replica_loop *loop);
+void replica_loop_pace(struct replica_loop *loop, unsigned tick_ms);
 void replica_loop_wake(struct replica_loop *loop);
 void replica_loop_soon(struct replica_loop *loop); /* one more turn in a millisecond */
 void replica_loop_close(struct replica_loop *loop);
@@ -587,8 +637,12 @@ bool replica_leads(const struct replica *r); /* with an entry of its own term co
 const struct replica_digest *replica_newest_digest(const struct replica *r); /* or NULL */
 const struct replica_digest *replica_digest_at(const struct replica *r, uint64_t index);
 struct replica_member *replica_find_member(const struct replica *r, uint64_t id);
+/* For Envelope.returned_receipt; it borrows from the member, which may be NULL. */
+ProtobufCBinaryData replica_held_receipt(const struct replica_member *member);
 /* Is this message kept from or for the Raft core, because this node has left the quorum? */
 bool replica_is_withheld(const struct replica *r, const Pxe__Envelope *envelope);
+/* Are this node and that member the only voters, and does this node have every committed entry? */
+bool replica_is_sole_partner(const struct replica *r, const struct replica_member *member);
 bool replica_is_mute(const struct replica *r); /* no member hears anything of us */
 /* Send to one member; what cannot be sent is lost, as on any network. */
 void replica_send(struct replica *r, uint64_t to, Pxe__Envelope *envelope);
@@ -677,6 +731,8 @@ void replica_pending_applied(
 /* A snapshot replaced the state: outcomes are unknown, and what is to last for ever is proposed
  * again. closing: that too is told. */
 void replica_pending_abandon(struct replica *r, bool closing);
+/* The same, and all further proposals bear this incarnation. */
+void replica_pending_renew(struct replica *r, uint64_t incarnation);
 
 /* replica_propose.c */
 void replica_propose_on_forwarded(struct replica *r, uint64_t from, const Pxe__Propose *propose);
@@ -693,6 +749,29 @@ void replica_apply_conf(struct replica *r, uint64_t index, const struct raft_con
 /* The state as of `to` is about to replace ours: take the configurations up to there. */
 void replica_apply_skip(struct replica *r, uint64_t to);
 void replica_apply_rest(struct replica *r);
+
+/* replica_scan.c */
+struct replica_scan_result {
+	uint64_t stream;           /* as given to replica_scan_start() */
+	int status;                /* 0, or -ENOMEM if the copy is incomplete */
+	struct kv_records records; /* of the state; the callback may take them */
+	uint8_t digest[DIGEST_BYTES], fact[REPLICA_APPLIED_BYTES_MAX]; /* the "applied" fact */
+	size_t fact_bytes;
+	uint64_t read_bytes;
+};
+typedef void replica_scan_cb(struct replica *r, struct replica_scan_result *result);
+/* Copies the state unless `stream` is 0. Without an event loop, `done` is called at once. */
+void replica_scan_start(struct replica *r, uint64_t stream, replica_scan_cb *done);
+void replica_scan_tick(struct replica *r);
+void replica_scan_fini(struct replica *r); /* waits for the workers that are reading */
+
+/* replica_heal.c */
+void replica_heal_boot(struct replica *r);
+void replica_heal_on_status(struct replica *r, struct replica_member *member);
+/* Fills in the fields that are only for this member. */
+void replica_heal_fill(
+	const struct replica *r, const struct replica_member *member, Pxe__PeerStatus *status);
+void replica_heal_tick(struct replica *r);
 
 /* replica_snapshot.c */
 void replica_snapshot_start(struct replica *r, uint64_t to);
@@ -794,6 +873,8 @@ bool replica_repair_waits(const struct replica *r);     /* for the leader's: not
 /* In the unit that writes another state in place of ours. */
 void replica_repair_note(struct replica *r, bool is_repair);
 void replica_repair_done(struct replica *r); /* and when it has replaced ours */
+/* A replaced database counts as a repair, so the second one within an hour fences the node. */
+void replica_repair_on_healed(struct replica *r);
 
 /* replica_read_index.c */
 uint64_t replica_read_index_ms(const struct replica *r);
@@ -811,7 +892,10 @@ void replica_rollback_connect(struct replica *r); /* before any peer is known to
 void replica_rollback_forget(
 	struct kv *kv); /* offline: a recovery makes this state the right one */
 void replica_rollback_recall(struct replica *r, struct replica_member *member);
-void replica_rollback_on_had(struct replica *r, uint64_t index); /* somebody says that we had it */
+void replica_rollback_on_had(struct replica *r, uint64_t index); /* it is proven that we had it */
+/* A member whose log ends at `last` says so without a receipt. */
+void replica_rollback_on_claim(struct replica *r, uint64_t from, uint64_t index, uint64_t last);
+void replica_rollback_on_fork(struct replica *r); /* we have continued alone from an old state */
 /* Is this the word of a machine whose disk was copied to a newer one? Then it does not count. */
 bool replica_rollback_is_twin(
 	struct replica *r, struct replica_member *member, uint64_t incarnation);
@@ -824,6 +908,19 @@ void replica_rollback_fill(
 uint64_t replica_rollback_owed(const struct replica *r);
 bool replica_rollback_is_silent(const struct replica *r); /* no client is answered */
 void replica_rollback_tick(struct replica *r);
+
+/* replica_receipt.c */
+void replica_receipt_boot(struct replica *r, bool is_restart);
+uint64_t replica_receipt_first_guest(const struct replica *r); /* the next member's id */
+void replica_receipt_recall(struct replica *r, struct replica_member *member);
+/* For Envelope.receipt; it may be empty, and borrows from the replica. */
+ProtobufCBinaryData replica_receipt_issue(struct replica *r, uint64_t holder);
+void replica_receipt_hold(struct replica_member *member, const Pxe__Envelope *envelope);
+/* For every message, before anything else looks at it. `from` need not be a known member. */
+void replica_receipt_on_returned(struct replica *r, uint64_t from, const Pxe__Envelope *envelope);
+/* At the start of each tick. Returns true while a sole voter must not lead yet. */
+bool replica_receipt_delays_election(struct replica *r);
+void replica_receipt_tick(struct replica *r);
 
 /* replica_transfers.c: what makes no sense is counted and dropped */
 void replica_transfers_on_transfers(
@@ -850,6 +947,8 @@ void replica_move_list(struct replica *r, struct replica_move_list *ret_list);
 /* replica_roster.c */
 void replica_roster_changed(struct replica *r); /* our members did */
 void replica_roster_on_message(struct replica *r, const Pxe__Roster *roster);
+/* Connects to these members, at least until `index` is applied. */
+void replica_roster_adopt(struct replica *r, const Pxe__Roster *roster, uint64_t index);
 void replica_roster_tick(struct replica *r);
 void replica_roster_fini(struct replica *r);
 

@@ -14,7 +14,10 @@
 #include "proto/diag/codes/cluster.h"
 #include "store/model/lookup/usage.h"
 #include "store/model/state/record.h"
+#include "store/model/state_level.h"
 #include "store/replica/replica_impl.h"
+
+#include <string.h>
 
 static void install_ack(
 	struct replica *r, uint64_t to, uint64_t stream, uint32_t number, bool refused)
@@ -201,10 +204,22 @@ static bool install_load_some(struct replica_install *install, unsigned max)
 	return true;
 }
 
+/* Returns false if all records are loaded, and are not those that the sender has checked [P12]. */
+static bool install_may_match(const struct replica_install *install)
+{
+	uint8_t digest[DIGEST_BYTES];
+	if (install->loaded_bytes < install->records.used_bytes)
+		return true;
+	if (!install->has_digest)
+		return !state_level_is(install->model, STATE_LEVEL_HEALING);
+	model_digest(install->model, digest);
+	return memcmp(digest, install->digest, sizeof digest) == 0;
+}
+
 static void install_load(struct replica *r)
 {
 	struct replica_install *install = &r->install;
-	if (!install_load_some(install, r->config.load_records)) {
+	if (!install_load_some(install, r->config.load_records) || !install_may_match(install)) {
 		replica_alarm(r, CODE_NAME(state_unreadable),
 			"node %llu sent a snapshot that cannot be read",
 			(unsigned long long)install->from);
@@ -245,6 +260,9 @@ static bool install_open(struct replica *r, uint64_t from, const Pxe__SnapshotCh
 	r->install.index = chunk->index;
 	r->install.index_term = chunk->index_term;
 	r->install.repair = chunk->repair;
+	r->install.has_digest = chunk->digest.len == DIGEST_BYTES;
+	if (r->install.has_digest)
+		memcpy(r->install.digest, chunk->digest.data, DIGEST_BYTES);
 	r->install.conf = (struct replica_conf_at){.index = chunk->conf_index, .conf = conf};
 	return true;
 }

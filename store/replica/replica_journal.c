@@ -76,7 +76,7 @@ uint64_t replica_journal_settled_ms(const struct replica *r)
 	uint64_t stamp_ms = r->tickets.stamp_ms;
 	if (self != NULL && self->role == PXE__MEMBER_ROLE__MEMBER_WITNESS)
 		return stamp_ms; /* it serves nothing: it has no journal */
-	if (!r->journal.known)
+	if (!r->journal.known || r->journal.is_lost)
 		return 0;
 	return r->journal.oldest_ms < stamp_ms ? r->journal.oldest_ms : stamp_ms;
 }

@@ -70,6 +70,14 @@ void replica_loop_start(struct replica_loop *loop)
 	replica_loop_wake(loop);
 }
 
+void replica_loop_pace(struct replica_loop *loop, unsigned tick_ms)
+{
+	if (tick_ms < uv_timer_get_repeat(&loop->timer))
+		timer_grid_start(&loop->timer, loop_on_timer, tick_ms);
+	else /* the next tick is never postponed */
+		uv_timer_set_repeat(&loop->timer, tick_ms);
+}
+
 void replica_loop_wake(struct replica_loop *loop)
 {
 	if (loop != NULL && uv_is_active((uv_handle_t *)&loop->prepare) &&

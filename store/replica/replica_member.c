@@ -29,6 +29,7 @@ static void member_connect_one(struct replica *r, const Pxe__Member *member)
 	if (slot->id == 0) {
 		*slot = (struct replica_member){.id = member->id};
 		replica_rollback_recall(r, slot);
+		replica_receipt_recall(r, slot);
 	}
 	slot->gone_ms = 0;
 	if (r->transport == NULL)
@@ -74,6 +75,8 @@ void replica_member_connect(struct replica *r)
 			transport_remove_peer(r->transport, slot->id);
 		*slot = (struct replica_member){0};
 	}
+	if (r->transport != NULL)
+		transport_set_guests(r->transport, replica_receipt_first_guest(r));
 	replica_former_connect(r);
 }
 
@@ -100,7 +103,7 @@ static void member_keep_ids(struct replica_ids *copy, uint64_t **list, size_t *c
 bool replica_member_on_status(
 	struct replica *r, struct replica_member *member, const Pxe__PeerStatus *status)
 {
-	bool digest = status->digest_sha256.len == sizeof member->digest;
+	bool digest = status->digest_sha256.len == sizeof member->digest && !r->sunk.torn;
 	if (replica_rollback_is_twin(r, member, status->incarnation))
 		return false;
 	/* An earlier status can arrive on the second connection after the last one of its process. */
@@ -133,6 +136,7 @@ bool replica_member_on_status(
 	member->has_status = true;
 	member->status_ms = r->now_ms;
 	member->stamp_ms = status->stamp_ms;
+	replica_heal_on_status(r, member);
 	replica_repair_compare(r, member);
 	replica_rollback_on_status(r, member);
 	return true;
@@ -222,6 +226,7 @@ void replica_set_status(struct replica *r, const Pxe__PeerStatus *status)
 	r->status.dhcp6_relayed = status->dhcp6_relayed;
 	r->status.ip6_disabled = status->ip6_disabled;
 	r->status.unrouted_subnet = status->unrouted_subnet;
+	r->status.kernel_lacks = status->kernel_lacks;
 	r->status.neighbours_max = status->neighbours_max;
 	r->status.neighbours6_max = status->neighbours6_max;
 	r->status.https_port = status->https_port;
@@ -258,6 +263,9 @@ void replica_member_own_status(const struct replica *r, Pxe__PeerStatus *status)
 	status->wants_state = replica_repair_waits(r);
 	status->repaired_ms = r->repair.last_ms;
 	status->owed = replica_rollback_owed(r);
+	status->healing = r->heal.stage != REPLICA_HEAL_SOUND;
+	status->empty_nonce = r->heal.stage == REPLICA_HEAL_EMPTY ? r->stamp_base : 0;
+	status->holds_results = status->holds_results || r->journal.is_lost;
 	status->fault = r->progress.fault;
 	status->write_ms = r->progress.write_ms;
 	status->unheard = (uint64_t *)r->progress.unheard.id;
@@ -283,7 +291,7 @@ static void member_fill_status(struct replica *r, Pxe__PeerStatus *status)
 	status->life_ms = replica_clock_life_ms(r);
 	status->stamp_ms = replica_fresh_stamp_ms(r);
 	status->refusing = r->refusing;
-	if (digest != NULL) {
+	if (digest != NULL && !r->sunk.torn) {
 		status->digest_index = digest->index;
 		status->digest_sha256.data = (uint8_t *)digest->digest;
 		status->digest_sha256.len = sizeof digest->digest;
@@ -296,9 +304,12 @@ static void member_tell(
 {
 	Pxe__Envelope envelope = PXE__ENVELOPE__INIT;
 	struct replica_move_list moves;
+	replica_heal_fill(r, member, status);
 	replica_rollback_fill(r, member, status);
 	replica_move_list(r, &moves);
 	status->unregistered = member->is_redirected;
+	envelope.receipt = replica_receipt_issue(r, member->id);
+	envelope.returned_receipt = replica_held_receipt(member);
 	envelope.moves = moves.pointer;
 	envelope.n_moves = moves.count;
 	envelope.body_case = PXE__ENVELOPE__BODY_STATUS;

@@ -53,6 +53,11 @@ static int offline_load(
 			"the data directory contains no state: create a cluster or join one first");
 	struct replica *r = replica_make(&config);
 	int status = replica_boot_load(r, ret_error, error_bytes);
+	replica_heal_boot(r);
+	if (status == 0 && r->applied.index == 0 && r->heal.stage != REPLICA_HEAL_SOUND)
+		status = error_set(-ENOENT, ret_error, error_bytes,
+			"this node's database was damaged, and it has not received the cluster state "
+			"yet: use another node, or restore a backup");
 	if (status == 0 && r->applied.index == 0)
 		status = error_set(-ENOENT, ret_error, error_bytes,
 			"this node has joined but has not received the cluster state yet: "
@@ -100,6 +105,7 @@ int replica_offline_info(
 		.lease_count = model_lease_count(r->model),
 		.alone = offline_other_voters(r) == 0,
 		.lossless = replica_partner(r) != NULL,
+		.rolled_back = replica_rollback_owed(r) != 0,
 	};
 	snprintf(
 		info.cluster, sizeof info.cluster, "%s", settings == NULL ? "" : settings->cluster);
@@ -284,6 +290,7 @@ static void offline_write_recovery(
 	replica_disk_put_u64(kv, "incarnation", recovery->command.incarnation);
 	replica_disk_put_u64(kv, "odd", 0); /* its state is the only one now */
 	replica_rollback_forget(kv);
+	kv_set_rescue(kv, &(struct kv_records){0}); /* no other node can heal it now */
 	replica_former_put(kv, r->config.self);
 	replica_disk_put_facts(kv, index, term, &conf, model_state_level(r->model), digest);
 	replica_clock_begin(kv, recovery->batch.stamp_ms, wall_ms);
@@ -330,7 +337,7 @@ int replica_offline_recover(struct kv *kv, const struct replica_env *env, uint64
 	int status = offline_load(kv, &r, ret_error, error_bytes);
 	if (status != 0)
 		return status;
-	if (offline_other_voters(r) == 0)
+	if (offline_other_voters(r) == 0 && replica_rollback_owed(r) == 0)
 		status = error_set(-EALREADY, ret_error, error_bytes,
 			"no recovery is needed: this node is the only voter; start it");
 	/* The stored state is of committed entries alone; of those after it nobody can tell. */

@@ -34,6 +34,7 @@ struct replica_offline_info {
 	size_t lease_count;
 	bool alone;    /* it is the only voter: it needs nobody */
 	bool lossless; /* it is one of a pair, and has every committed entry: see replica_partner() */
+	bool rolled_back; /* it knows that other nodes have changes that it lacks */
 	unsigned member_count;
 	struct replica_offline_member member[MODEL_MEMBERS_MAX]; /* ascending id */
 };
@@ -50,7 +51,7 @@ int replica_offline_info(
  * clock had it not been set since if that is earlier, or from the newest stamp if that is later.
  * unknown_s: leases that this node never heard of may run for so long. If the recovery is lossless,
  * TakeOver is applied instead, and nothing is unknown. Durable at return: it waits,
- * without the loop, until kv_backlog_bytes() is 0. 0; -EALREADY: it is the only voter already;
+ * without the loop, until kv_backlog_bytes() is 0. 0; -EALREADY: it is the only voter, and was not rolled back;
  * -ENOENT, -EBADMSG as above; -EINVAL: it was removed from the cluster, or the model refused;
  * -EPROTONOSUPPORT: its log is of a newer version; with a line in ret_error and nothing written. */
 int replica_offline_recover(struct kv *kv, const struct replica_env *env, uint64_t wall_ms,

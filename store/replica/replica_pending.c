@@ -86,6 +86,25 @@ void replica_pending_abandon(struct replica *r, bool closing)
 	}
 }
 
+void replica_pending_renew(struct replica *r, uint64_t incarnation)
+{
+	replica_pending_abandon(r, false);
+	r->proposals.incarnation = incarnation;
+	for (uint64_t seq = r->proposals.oldest_seq; seq < r->proposals.next_seq; seq++) {
+		struct replica_pending *pending = replica_pending_slot(r, seq);
+		if (pending->state == REPLICA_PENDING_FREE)
+			continue;
+		Pxe__Command *command =
+			mem_check(pxe__command__unpack(NULL, pending->byte_count, pending->bytes));
+		command->incarnation = incarnation;
+		const ProtobufCBinaryData packed = msg_pack(&command->base);
+		pxe__command__free_unpacked(command, NULL);
+		free(pending->bytes);
+		pending->bytes = packed.data;
+		pending->byte_count = packed.len;
+	}
+}
+
 void replica_pending_fini(struct replica *r)
 {
 	replica_pending_abandon(r, true);

@@ -105,8 +105,7 @@ static void progress_probe(struct replica *r)
 	if (r->tickets.count > 0 || r->tickets.queued || may_elect ||
 		r->now_ms - r->tickets.submitted_ms < PROGRESS_PROBE_MS)
 		return;
-	replica_disk_put_u64(r->kv, "probe", r->now_ms);
-	r->tickets.queued = r->tickets.urgent = true;
+	r->tickets.queued = r->tickets.urgent = true; /* an empty unit tests the disk */
 }
 
 /* ---- consequences */

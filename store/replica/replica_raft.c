@@ -69,7 +69,10 @@ static void raft_send(struct replica *r, const struct raft_message *message)
 		if (message->kind == RAFT_VOTE) {
 			const struct replica_member *member = replica_find_member(r, message->to);
 			out.had = member == NULL ? 0 : member->had;
+			envelope.returned_receipt = replica_held_receipt(member);
 			out.of_pair = message->of_pair && !raft_may_be_removed(r);
+			if (member != NULL && member->status.healing)
+				out.of_pair = replica_is_sole_partner(r, member);
 		}
 		envelope.body_case = PXE__ENVELOPE__BODY_RAFT;
 		envelope.raft = &out;

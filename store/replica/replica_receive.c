@@ -50,7 +50,7 @@ void replica_receive(struct replica *r, uint64_t from, const Pxe__RaftMessage *i
 		.ok = in->ok,
 	};
 	if (in->kind == RAFT_VOTE) {
-		replica_rollback_on_had(r, in->had);
+		replica_rollback_on_claim(r, from, in->had, in->index);
 		if (in->index < replica_find_member(r, from)->had)
 			return; /* it asks with less than it had: it does not know that yet */
 	}

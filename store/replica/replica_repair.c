@@ -301,6 +301,19 @@ void replica_repair_boot(struct replica *r)
 	r->repair.since_ms = r->now_ms;
 }
 
+void replica_repair_on_healed(struct replica *r)
+{
+	if (!repair_was_lately(r, cluster_time_now(&r->time, r->now_ms))) {
+		replica_repair_note(r, true);
+		return;
+	}
+	replica_alarm(r, CODE_NAME(state_differs),
+		"this node's database was damaged within an hour of a repair, so the node votes but "
+		"does not serve. Its memory or disk may be faulty: remove the node, check them, "
+		"and join it again");
+	repair_enter(r, REPLICA_REPAIR_OFF);
+}
+
 void replica_repair_note(struct replica *r, bool is_repair)
 {
 	/* Not later: the next life would take itself for odd again, and stay off. */

@@ -4,8 +4,10 @@
  * Such a node has acknowledged entries that it no longer has, and given votes that it does not
  * remember: with one that was down meanwhile it would be a majority that knows none of the leases
  * since [P1, P2]. It cannot know by itself. But every other one remembers how far it has applied,
- * which is never more than what its disk holds, also over restarts; and tells it, with each status
- * and each request for a vote. Who hears of more than it has *owes* that: it neither votes nor
+ * which is never more than what its disk holds, also over restarts; and proves that to it with each
+ * status and each request for a vote (replica_receipt.c).
+ *
+ * Who hears of more than it has *owes* that: it neither votes nor
  * leads, and answers no client, until a leader has given it what is missing. In a pair it does vote
  * for the other node, which has everything (store/raft/raft_elect.c).
  *
@@ -13,7 +15,7 @@
  *
  * If those who know are all down, nobody can tell. A node that finds itself on the other side of
  * that, with committed entries that the majority has lost, is TORN: it serves nothing more, and
- * joins anew.
+ * takes no part in Raft. The operator chooses which state to keep.
  *
  * Two machines with one disk (a clone) are one member to all others. If the copy was given an
  * address of its own, nobody calls it there: it is ASTRAY, and silent, as is a machine that was
@@ -23,6 +25,7 @@
 #include "store/replica/replica_impl.h"
 
 #include "proto/diag/codes/cluster.h"
+#include "store/replica/replica_self.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -80,21 +83,53 @@ void replica_rollback_on_had(struct replica *r, uint64_t index)
 	raft_owe(&r->raft, index);
 	replica_raft_drain(r);
 	replica_disk_put_u64(r->kv, "owed", index);
+	/* It may also have forgotten leases that it granted in isolation (replica_heal.c). */
+	if (state_level_is(r->model, STATE_LEVEL_HEALING)) {
+		r->journal.is_lost = true;
+		replica_disk_put_u64(r->kv, "journal_lost", 1);
+	}
 	r->tickets.queued = r->tickets.urgent = r->status_due = true;
 	replica_wake(r);
+}
+
+/* The leader also knows of the entries that this node acknowledged after its last receipt. No claim
+ * counts beyond the sender's own log, so even a wrong one ends when this node has caught up. */
+void replica_rollback_on_claim(struct replica *r, uint64_t from, uint64_t index, uint64_t last)
+{
+	if (index <= last &&
+		(from == r->raft.leader || !state_level_is(r->model, STATE_LEVEL_RECEIPTS)))
+		replica_rollback_on_had(r, index);
+}
+
+static void rollback_fence(struct replica *r, uint64_t index)
+{
+	r->sunk.torn = true;
+	replica_disk_put_u64(r->kv, "torn", index);
+	r->tickets.queued = r->tickets.urgent = r->status_due = true;
+}
+
+void replica_rollback_on_fork(struct replica *r)
+{
+	if (r->sunk.torn)
+		return;
+	rollback_fence(r, r->raft.last);
+	raft_owe(&r->raft, RAFT_NUMBER_MAX); /* it never leads again */
+	replica_raft_drain(r);
+	replica_disk_put_u64(r->kv, "owed", RAFT_NUMBER_MAX);
+	replica_alarm(r, CODE_NAME(node_ahead),
+		"this node was rolled back, and has since run without the other nodes, so its state "
+		"and theirs have diverged. It has stopped serving. For the remedy: pxectl health");
 }
 
 static void rollback_on_torn(struct replica *r)
 {
 	if (r->raft.torn == 0 || r->sunk.torn)
 		return;
-	r->sunk.torn = true;
-	replica_disk_put_u64(r->kv, "torn", r->raft.torn);
-	r->tickets.queued = r->tickets.urgent = r->status_due = true;
+	rollback_fence(r, r->raft.torn);
 	replica_alarm(r, CODE_NAME(node_ahead),
 		"the other nodes have lost change %llu, which this node knows was committed: "
-		"one of their disks was rolled back. This node has stopped serving; "
-		"wipe it and join it again",
+		"one of their disks was rolled back. This node has stopped serving. "
+		"For the remedy: pxectl health",
 		(unsigned long long)r->raft.torn);
 }
 
@@ -132,7 +167,8 @@ static void rollback_hush(const struct replica *r)
 
 static void rollback_on_newer(struct replica *r, uint64_t incarnation)
 {
-	if (incarnation <= r->proposals.incarnation || r->sunk.is_replaced)
+	if (incarnation <= r->proposals.incarnation || r->sunk.is_replaced ||
+		r->status.fenced_copy_mac != 0)
 		return;
 	r->sunk.is_replaced = true;
 	rollback_hush(r);
@@ -144,12 +180,12 @@ static void rollback_on_newer(struct replica *r, uint64_t incarnation)
 /* Is it said of our address, and is there anybody who could call? */
 static bool rollback_is_sought_elsewhere(const struct replica *r)
 {
-	const Pxe__Member *self = model_member(r->model, r->config.self);
+	const Pxe__Member *self = replica_self(r);
 	const Pxe__Member *member[MODEL_MEMBERS_MAX];
 	bool is_any = strncmp(r->sunk.address, "0.0.0.0:", 8) == 0 ||
 		      strncmp(r->sunk.address, "[::]:", 5) == 0;
 	return r->sunk.address[0] != '\0' && !is_any && self != NULL &&
-	       model_members(r->model, member, MODEL_MEMBERS_MAX) > 1 &&
+	       model_members(r->model, member, MODEL_MEMBERS_MAX) != 1 &&
 	       strcmp(self->peer_address, r->sunk.address) != 0;
 }
 
@@ -165,8 +201,8 @@ static void rollback_look_astray(struct replica *r)
 			"this node is at %s but is registered at %s, so it does not serve. "
 			"If it moved, run: pxectl node set %s --address %s. "
 			"If it is a clone, wipe and rejoin it",
-			r->sunk.address, model_member(r->model, r->config.self)->peer_address,
-			model_member(r->model, r->config.self)->name, r->sunk.address);
+			r->sunk.address, replica_self(r)->peer_address, replica_self(r)->name,
+			r->sunk.address);
 }
 
 /* ---- in, out */
@@ -180,7 +216,7 @@ void replica_rollback_on_status(struct replica *r, struct replica_member *member
 		rollback_remember(
 			member, peer->match < r->raft.commit ? peer->match : r->raft.commit);
 	rollback_remember(member, status->applied);
-	replica_rollback_on_had(r, status->had);
+	replica_rollback_on_claim(r, member->id, status->had, status->stored);
 	rollback_on_newer(r, status->newer);
 	if (status->owed != 0) {
 		raft_peer_sank(&r->raft, member->id, status->stored);
@@ -201,6 +237,8 @@ uint64_t replica_rollback_owed(const struct replica *r)
 	bool is_waiting = r->sunk.is_owing && r->now_ms - r->sunk.told_ms < ROLLBACK_ALL_MS;
 	if (r->sunk.torn)
 		return UINT64_MAX;
+	if (r->journal.is_lost)
+		return r->raft.owed > 0 ? r->raft.owed : 1;
 	return r->applied.index < r->raft.owed || is_waiting ? r->raft.owed : 0;
 }
 
@@ -226,8 +264,8 @@ void replica_rollback_tick(struct replica *r)
 	if (r->sunk.is_owing && replica_rollback_owed(r) == 0) {
 		replica_disk_put_u64(r->kv, "owed", 0);
 		r->tickets.queued = r->status_due = true;
-		replica_alarm(r, CODE_NAME(node_caught_up),
-			"this node has all changes again and is serving");
+		replica_alarm(r, CODE_NAME(node_caught_up), "this node has all changes again%s",
+			replica_repair_is_odd(r) ? "" : " and is serving");
 	}
 	r->sunk.is_owing = replica_rollback_owed(r) != 0;
 }

@@ -26,12 +26,13 @@ void replica_roster_changed(struct replica *r)
 		replica_roster_fini(r); /* our own state has them */
 }
 
-void replica_roster_on_message(struct replica *r, const Pxe__Roster *roster)
+void replica_roster_adopt(struct replica *r, const Pxe__Roster *roster, uint64_t index)
 {
-	if (roster->applied <= r->applied.index || roster->applied < r->roster.told_index)
+	index = roster->applied > index ? roster->applied : index;
+	if (index < r->roster.told_index)
 		return;
 	replica_roster_fini(r);
-	r->roster.told_index = roster->applied;
+	r->roster.told_index = index;
 	for (size_t i = 0; i < roster->n_member && i < MODEL_MEMBERS_MAX; i++) {
 		const Pxe__Member *member = roster->member[i];
 		if (member->id == 0 || member->id == r->config.self ||
@@ -41,6 +42,12 @@ void replica_roster_on_message(struct replica *r, const Pxe__Roster *roster)
 	}
 	if (r->roster.count > 0)
 		r->members_due = true;
+}
+
+void replica_roster_on_message(struct replica *r, const Pxe__Roster *roster)
+{
+	if (roster->applied > r->applied.index)
+		replica_roster_adopt(r, roster, roster->applied);
 }
 
 static void roster_send(struct replica *r, uint64_t to)
@@ -61,7 +68,7 @@ static void roster_send(struct replica *r, uint64_t to)
 
 void replica_roster_tick(struct replica *r)
 {
-	if (r->now_ms < r->roster.due_ms || r->transport == NULL)
+	if (r->now_ms < r->roster.due_ms || r->transport == NULL || r->sunk.torn)
 		return;
 	r->roster.due_ms = r->now_ms + ROSTER_MS;
 	for (unsigned i = 0; i < REPLICA_MEMBERS; i++) {

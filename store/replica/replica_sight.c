@@ -8,6 +8,7 @@ void replica_sight(const struct replica *r, struct duty_view *ret_view, Pxe__Pee
 	*ret_own = r->status;
 	ret_own->settled_ms = replica_journal_settled_ms(r);
 	ret_own->journal = r->journal.count;
+	ret_own->holds_results = ret_own->holds_results || r->journal.is_lost;
 	ret_own->life_ms = replica_clock_life_ms(r);
 	ret_own->short_of_room = kv_is_short(r->kv);
 	*ret_view = (struct duty_view){

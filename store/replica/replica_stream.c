@@ -28,6 +28,7 @@ static void stream_send_chunk(struct replica *r, struct replica_stream *stream, 
 	chunk.last = number + 1 == stream->chunk_count;
 	chunk.level = model_state_level(r->model);
 	chunk.repair = stream->repair;
+	chunk.digest = (ProtobufCBinaryData){sizeof stream->digest, stream->digest};
 	if (left > 0) {
 		chunk.records.data = stream->records.block + first;
 		chunk.records.len = left < REPLICA_CHUNK_BYTES ? left : REPLICA_CHUNK_BYTES;

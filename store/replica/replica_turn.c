@@ -11,11 +11,14 @@ void replica_on_message(void *replica, uint64_t from, const Pxe__Envelope *envel
 	struct replica *r = replica;
 	assert(r != NULL && envelope != NULL);
 	struct replica_member *member = replica_find_member(r, from);
+	replica_see_time(r);
+	replica_receipt_on_returned(r, from, envelope);
+	if (envelope->body_case == PXE__ENVELOPE__BODY_INTRODUCTION)
+		return;
 	if (replica_former_on_message(r, from, envelope) || member == NULL) {
 		r->dropped++;
 		return;
 	}
-	replica_see_time(r);
 	member->heard = true;
 	member->heard_ms = r->now_ms;
 	if (replica_is_withheld(r, envelope))
@@ -39,6 +42,7 @@ void replica_on_message(void *replica, uint64_t from, const Pxe__Envelope *envel
 		replica_move_on_status(r, member, envelope);
 		if (!replica_member_on_status(r, member, envelope->status))
 			break;
+		replica_receipt_hold(member, envelope);
 		replica_interfaces_set(
 			&member->interfaces, envelope->interfaces, envelope->n_interfaces);
 		replica_read_index_on_status(r, member);
@@ -64,6 +68,7 @@ void replica_on_message(void *replica, uint64_t from, const Pxe__Envelope *envel
 		break;
 	case PXE__ENVELOPE__BODY_READERS: replica_transfers_on_readers(r, envelope->readers); break;
 	case PXE__ENVELOPE__BODY_HOOKS: replica_transfers_on_hooks(r, from, envelope->hooks); break;
+	case PXE__ENVELOPE__BODY_INTRODUCTION:
 	case PXE__ENVELOPE__BODY__NOT_SET:
 	case _PXE__ENVELOPE__BODY__CASE_IS_INT_SIZE: r->dropped++; break;
 	}
@@ -88,7 +93,8 @@ void replica_on_durable(struct replica *r, uint64_t ticket)
 void replica_tick(struct replica *r)
 {
 	replica_see_time(r);
-	raft_tick(&r->raft, r->now_ms);
+	if (!replica_receipt_delays_election(r))
+		raft_tick(&r->raft, r->now_ms);
 	replica_raft_drain(r);
 	replica_pending_tick(r);
 	replica_stream_tick(r);
@@ -99,8 +105,11 @@ void replica_tick(struct replica *r)
 	replica_duty_tick(r);
 	replica_room_tick(r);
 	replica_member_tick(r);
+	replica_scan_tick(r);
+	replica_heal_tick(r);
 	replica_repair_tick(r);
 	replica_rollback_tick(r);
+	replica_receipt_tick(r);
 	replica_former_tick(r);
 	replica_view_tick(r);
 	replica_clock_tick(r);

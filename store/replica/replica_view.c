@@ -19,6 +19,7 @@ static void view_fill_self(
 	const struct replica *r, uint64_t real_ms, struct replica_member_view *view)
 {
 	const struct replica_digest *digest = replica_newest_digest(r);
+	memset(view, 0, sizeof *view);
 	view->id = r->config.self;
 	view->live = view->is_steady = true;
 	view->lag_ms = replica_lag_ms(r, &r->progress.lag, r->applied.index);
@@ -39,6 +40,7 @@ static void view_fill_member(const struct replica *r, const struct replica_membe
 {
 	const struct raft_peer *peer = raft_peer(&r->raft, member->id);
 	uint64_t age_ms;
+	memset(view, 0, sizeof *view);
 	view->id = member->id;
 	if (replica_clock_is_told(r, member, &age_ms) &&
 		member->status.wall_ms <= CLUSTER_TIME_MAX_MS)
@@ -60,36 +62,44 @@ static void view_fill_member(const struct replica *r, const struct replica_membe
 	memcpy(view->digest, member->digest, sizeof view->digest);
 }
 
+static bool view_state_is_wrong(const struct replica *r)
+{
+	return replica_repair_is_silent(r) || replica_former_is_left(r) ||
+	       replica_rollback_is_silent(r);
+}
+
 static bool view_is_silent(const struct replica *r)
 {
-	return r->progress.is_withdrawn || replica_repair_is_silent(r) ||
-	       replica_former_is_left(r) || replica_rollback_is_silent(r);
+	return r->progress.is_withdrawn || view_state_is_wrong(r);
 }
 
 void replica_get_view(const struct replica *r, struct replica_view *ret_view)
 {
 	assert(r != NULL && ret_view != NULL);
 	uint64_t now_ms = r->config.env->now_boot_ms(r->config.env->ctx);
-	*ret_view = (struct replica_view){
-		.self = r->config.self,
-		.leader = r->raft.leader,
-		.term = r->raft.term,
-		.commit = r->raft.commit,
-		.applied = r->applied.index,
-		.last = r->raft.last,
-		.is_leader = replica_leads(r),
-		.has_quorum = replica_fresh_has_quorum(r),
-		.fresh = replica_is_fresh(r),
-		.fresh_age_ms = replica_fresh_age_ms(r),
-		.word_ms = replica_read_index_ms(r),
-		.diverged = view_is_silent(r),
-		.withdrawn = r->progress.is_withdrawn,
-		.cannot_commit = replica_fresh_cannot_commit(r),
-		.writes_stall = r->progress.writes.is_fault,
-		.left_behind = replica_former_is_left(r),
-		.refusing = replica_room_is_refused(r),
-		.dropped = r->dropped,
-	};
+	/* This runs for each packet, and most of the array of members stays unused. */
+	memset(ret_view, 0, offsetof(struct replica_view, member));
+	ret_view->self = r->config.self;
+	ret_view->leader = r->raft.leader;
+	ret_view->term = r->raft.term;
+	ret_view->commit = r->raft.commit;
+	ret_view->applied = r->applied.index;
+	ret_view->last = r->raft.last;
+	ret_view->is_leader = replica_leads(r);
+	ret_view->has_quorum = replica_fresh_has_quorum(r);
+	ret_view->fresh = replica_is_fresh(r);
+	ret_view->fresh_age_ms = replica_fresh_age_ms(r);
+	ret_view->word_ms = replica_read_index_ms(r);
+	ret_view->diverged = view_is_silent(r);
+	ret_view->withdrawn = r->progress.is_withdrawn;
+	ret_view->starting = r->receipts.is_awaited;
+	ret_view->state_is_wrong = view_state_is_wrong(r);
+	ret_view->cannot_commit = replica_fresh_cannot_commit(r);
+	ret_view->writes_stall = r->progress.writes.is_fault;
+	ret_view->left_behind = replica_former_is_left(r);
+	ret_view->refusing = replica_room_is_refused(r);
+	ret_view->healing = r->heal.stage != REPLICA_HEAL_SOUND;
+	ret_view->dropped = r->dropped;
 	ret_view->time_known = replica_clock_known(r, &ret_view->time_error_ms);
 	/* The tick notes when it was lost; a process that was stopped may not have ticked yet. */
 	if (!ret_view->has_quorum)
@@ -124,13 +134,14 @@ bool replica_view_changed(struct replica *r)
 	bool changed = r->seen.leader != r->raft.leader || r->seen.term != r->raft.term ||
 		       r->seen.live != live || r->seen.is_leader != is_leader ||
 		       r->seen.quorum != quorum || r->seen.diverged != silent ||
-		       r->applied.members_changed;
+		       r->seen.starting != r->receipts.is_awaited || r->applied.members_changed;
 	r->seen.leader = r->raft.leader;
 	r->seen.term = r->raft.term;
 	r->seen.live = live;
 	r->seen.is_leader = is_leader;
 	r->seen.quorum = quorum;
 	r->seen.diverged = silent;
+	r->seen.starting = r->receipts.is_awaited;
 	return changed;
 }
 

@@ -51,7 +51,7 @@ static bool allow(void *ctx, const uint8_t key[32], char ret_user_id[64])
 			return true;
 		}
 	}
-	return false;
+	return transport_guest_allow(&t->guests, key, ret_user_id);
 }
 
 static bool is_valid(struct transport *t, const Pxe__Envelope *envelope, const char *user_id)
@@ -64,6 +64,8 @@ static bool is_valid(struct transport *t, const Pxe__Envelope *envelope, const c
 		envelope->protocol != TRANSPORT_PROTOCOL ||
 		envelope->body_case == PXE__ENVELOPE__BODY__NOT_SET)
 		return false;
+	if (transport_guest_id(user_id) != 0)
+		return true;
 	slot = find_slot(t, envelope->from);
 	/* "" if no ZAP handler was asked: no peer is called that. */
 	return slot && strcmp((*slot)->user_id, user_id) == 0;
@@ -89,13 +91,18 @@ static bool is_of_our_epoch(struct transport *t, const Pxe__Envelope *envelope)
 static void on_frames(void *ctx, const zmq_msg_t *frame, size_t count, const char *user_id)
 {
 	struct transport *t = ctx;
+	const uint64_t guest = transport_guest_id(user_id);
 	Pxe__Envelope *envelope = NULL;
 
 	/* The name of the dialer, then one envelope. */
-	if (count == 2)
+	if (count == 2 && guest != 0)
+		envelope = transport_guest_unpack(&t->guests, guest, uv_now(t->config.loop),
+			zmq_uv_data(&frame[1]), zmq_msg_size(&frame[1]));
+	else if (count == 2)
 		envelope = pxe__envelope__unpack(
 			NULL, zmq_msg_size(&frame[1]), zmq_uv_data(&frame[1]));
-	if (!envelope || !is_valid(t, envelope, user_id) || !is_of_our_epoch(t, envelope)) {
+	if (!envelope || !is_valid(t, envelope, user_id) ||
+		(guest == 0 && !is_of_our_epoch(t, envelope))) {
 		t->stats.dropped_invalid++;
 	} else {
 		t->stats.received++;
@@ -169,6 +176,7 @@ int transport_open(const struct transport_config *config, struct transport **ret
 			config->bind_address);
 	t = mem_calloc(1, sizeof *t);
 	t->config = *config;
+	t->guests.issuer = receipt_issuer_of(config->secret_key, config->self);
 	error = zap_set_domain(config->zap, DOMAIN, allow, t);
 	if (error)
 		snprintf(ret_error, error_bytes, "cannot check keys: %s", strerror(-error));
@@ -270,6 +278,35 @@ static int send_to(struct transport_peer *peer, const Pxe__Envelope *envelope, s
 	return error;
 }
 
+static void fill_header(struct transport *t, Pxe__Envelope *envelope)
+{
+	envelope->cluster_id.data = t->config.cluster_id;
+	envelope->cluster_id.len = sizeof t->config.cluster_id;
+	envelope->protocol = TRANSPORT_PROTOCOL;
+	envelope->from = t->config.self;
+	envelope->epoch = t->config.epoch;
+}
+
+void transport_set_guests(struct transport *t, uint64_t first_id)
+{
+	t->guests.first_id = first_id;
+}
+
+void transport_introduce(struct transport *t, uint64_t to, Pxe__Envelope *envelope)
+{
+	struct transport_peer **slot = find_slot(t, to);
+	const struct receipt *receipt =
+		receipt_from_bytes(envelope->returned_receipt.data, envelope->returned_receipt.len);
+
+	assert(receipt != NULL);
+	void *socket = slot ? transport_peer_dial_as_guest(*slot, receipt->guest_key) : NULL;
+
+	if (socket == NULL)
+		return;
+	fill_header(t, envelope);
+	(void)pack_and_send(socket, envelope, pxe__envelope__get_packed_size(envelope));
+}
+
 int transport_send(struct transport *t, uint64_t to, Pxe__Envelope *envelope)
 {
 	struct transport_peer **slot = find_slot(t, to);
@@ -279,11 +316,7 @@ int transport_send(struct transport *t, uint64_t to, Pxe__Envelope *envelope)
 	assert(envelope->body_case != PXE__ENVELOPE__BODY__NOT_SET);
 	if (!slot)
 		return -ENOENT;
-	envelope->cluster_id.data = t->config.cluster_id;
-	envelope->cluster_id.len = sizeof t->config.cluster_id;
-	envelope->protocol = TRANSPORT_PROTOCOL;
-	envelope->from = t->config.self;
-	envelope->epoch = t->config.epoch;
+	fill_header(t, envelope);
 	bytes = pxe__envelope__get_packed_size(envelope);
 	assert(bytes <= MESSAGE_MAX_BYTES); /* the receiver would hang up */
 	if (transport_spare_copy(*slot, envelope, &copy))

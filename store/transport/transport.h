@@ -30,7 +30,8 @@ struct transport_config {
 	uint8_t public_key[32], secret_key[32];
 	const char *bind_address; /* "10.20.0.11:7440" */
 	void *ctx;
-	/* A valid message from member `from`; borrowed for the call. */
+	/* A valid message from member `from`; borrowed for the call. An introduction may also come
+	 * from a guest, and from any epoch. */
 	void (*on_message)(void *ctx, uint64_t from, const Pxe__Envelope *envelope);
 	/* A member's message of another epoch (its key and cluster id are right) was dropped: once
 	 * for each sender and epoch. May be NULL. */
@@ -70,6 +71,11 @@ void transport_dial_anew(struct transport *t, uint64_t id);
 /* Fills cluster_id, protocol, from and epoch, packs, sends. 0, -ENOENT (unknown peer), -EAGAIN
  * (dropped). At most 16 MiB packed (asserted). */
 int transport_send(struct transport *t, uint64_t to, Pxe__Envelope *envelope);
+/* Admits the guest keys of the next member ids, beginning with this one (transport_guest.h). */
+void transport_set_guests(struct transport *t, uint64_t first_id);
+/* Sends an introduction with the guest key of its returned_receipt, at most twice a second. Does nothing
+ * unless the peer refuses our own key. */
+void transport_introduce(struct transport *t, uint64_t to, Pxe__Envelope *envelope);
 /* All zero for an unknown peer. Segments are counted up to the last call for each connection. */
 struct transport_link transport_get_link(struct transport *t, uint64_t id);
 void transport_get_stats(const struct transport *t, struct transport_stats *ret_stats);

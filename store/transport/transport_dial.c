@@ -14,6 +14,7 @@
 #include <inttypes.h>
 #include <netinet/ip.h>
 #include <netinet/tcp.h>
+#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -25,6 +26,7 @@
 #define UNACKNOWLEDGED_MS  1000 /* a host that died leaves no RST: TCP would go on for minutes */
 #define REST_MIN_MS        100
 #define REST_DOUBLINGS_MAX 4
+#define GUEST_MS           500 /* the lifetime of a connection as a guest */
 #define TICK_MS            50
 #define OPTION_RTO_MIN_US  45    /* TCP_RTO_MIN_US, which older headers lack */
 #define RTO_MIN_US         60000 /* more than the 40 ms by which TCP delays an acknowledgement */
@@ -111,6 +113,35 @@ static void rest(struct transport_peer *peer)
 		uv_timer_start(&t->redial, transport_on_redial, TICK_MS, TICK_MS);
 }
 
+static void drop_guest(struct transport_peer *peer)
+{
+	if (peer->guest_dealer != NULL)
+		zmq_close(peer->guest_dealer);
+	peer->guest_dealer = NULL;
+}
+
+void *transport_peer_dial_as_guest(struct transport_peer *peer, const uint8_t secret_key[32])
+{
+	const struct transport_config *config = &peer->transport->config;
+	char endpoint[TRANSPORT_ADDRESS_BYTES + 8];
+	uint8_t public_key[32];
+
+	if (peer->refusals == 0 || uv_now(config->loop) < peer->guest_due_ms)
+		return NULL;
+	peer->guest_due_ms = uv_now(config->loop) + GUEST_MS;
+	drop_guest(peer);
+	snprintf(endpoint, sizeof endpoint, "tcp://%s", peer->address);
+	void *socket = peer->guest_dealer = zmq_socket(config->zmq_context, ZMQ_DEALER);
+
+	if (socket == NULL || set_dealer_options(peer, socket) ||
+		crypto_scalarmult_base(public_key, secret_key) ||
+		zmq_setsockopt(socket, ZMQ_CURVE_PUBLICKEY, public_key, 32) ||
+		zmq_setsockopt(socket, ZMQ_CURVE_SECRETKEY, secret_key, 32) ||
+		zmq_connect(socket, endpoint))
+		drop_guest(peer);
+	return peer->guest_dealer;
+}
+
 void transport_set_silent(struct transport *t, bool off)
 {
 	if (off == t->is_silent)
@@ -182,6 +213,7 @@ static void on_monitor(void *ctx, const zmq_msg_t *frame, size_t count, const ch
 		peer->fd = -1;
 	} else if (event == ZMQ_EVENT_HANDSHAKE_SUCCEEDED) {
 		peer->refusals = 0;
+		drop_guest(peer);
 	} else if (!peer->redial_at_ms) {
 		rest(peer);
 	}
@@ -252,6 +284,7 @@ static void free_connection(struct transport_peer *peer)
 		zmq_uv_close(peer->monitor);
 	if (peer->dealer)
 		zmq_close(peer->dealer);
+	drop_guest(peer);
 	free(peer);
 }
 

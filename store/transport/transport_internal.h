@@ -5,6 +5,7 @@
 
 #include "store/transport/tcp_counts.h"
 #include "store/transport/transport.h"
+#include "store/transport/transport_guest.h"
 #include "store/transport/zmq_uv.h"
 #include <stdbool.h>
 
@@ -42,6 +43,8 @@ struct transport_peer {
 	struct tcp_counts seen;       /* the part of `link` that is of this connection */
 	struct transport_peer *spare; /* a second connection; NULL: none */
 	struct transport_cover cover;
+	void *guest_dealer; /* carries one introduction; NULL: none */
+	uint64_t guest_due_ms;
 };
 
 struct transport {
@@ -51,6 +54,7 @@ struct transport {
 	struct transport_peer *peer[TRANSPORT_PEERS_MAX]; /* NULL: free */
 	uint64_t dials;                                   /* numbers the monitors' names */
 	struct transport_stats stats;
+	struct transport_guests guests;
 	bool closing;
 	bool is_silent; /* all rest */
 };
@@ -60,6 +64,8 @@ struct transport_peer *transport_peer_new(
 	struct transport *t, uint64_t id, const char *address, const uint8_t public_key[32]);
 void transport_peer_free(struct transport_peer *peer);
 void transport_peer_drop_spare(struct transport_peer *peer);
+/* A new DEALER with this secret key, which the peer owns. NULL if none is needed or due. */
+void *transport_peer_dial_as_guest(struct transport_peer *peer, const uint8_t secret_key[32]);
 /* Dial again whoever has rested long enough; stops the timer when nobody rests. */
 void transport_on_redial(uv_timer_t *timer);
 /* CURVE keys and what all our sockets have in common: 0 or -1 with errno. */

@@ -163,6 +163,19 @@ void *zmq_uv_socket(struct zmq_uv *z)
 	return z->socket;
 }
 
+void zmq_uv_set_paused(struct zmq_uv *z, bool is_paused)
+{
+	if (is_paused) {
+		uv_poll_stop(&z->poll);
+		uv_prepare_stop(&z->prepare);
+		uv_idle_stop(&z->idle);
+	} else {
+		uv_poll_start(&z->poll, UV_READABLE, on_readable);
+		uv_prepare_start(&z->prepare, on_prepare);
+		uv_idle_start(&z->idle, on_idle);
+	}
+}
+
 static int send_frames(void *socket, const void *id, size_t id_bytes, zmq_msg_t *body)
 {
 	if (id_bytes && zmq_send(socket, id, id_bytes, ZMQ_DONTWAIT | ZMQ_SNDMORE) < 0)

@@ -7,6 +7,7 @@
 #ifndef STORE_TRANSPORT_ZMQ_UV_H
 #define STORE_TRANSPORT_ZMQ_UV_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <uv.h>
@@ -23,6 +24,8 @@ typedef void zmq_uv_message_cb(
 int zmq_uv_open(uv_loop_t *loop, void *socket, zmq_uv_message_cb *on_message, void *ctx,
 	struct zmq_uv **ret);
 void *zmq_uv_socket(struct zmq_uv *z);
+/* While it is paused, messages stay in the socket's queue. Not to be called from on_message. */
+void zmq_uv_set_paused(struct zmq_uv *z, bool is_paused);
 /* Send without blocking: 0, -EAGAIN (queue full: dropped), -EHOSTUNREACH. Empty id: no identity
  * frame. On success libzmq owns the body; else the caller still does. */
 int zmq_uv_send_message(struct zmq_uv *z, const void *id, size_t id_bytes, zmq_msg_t *body);

@@ -43,6 +43,21 @@ tests:
                 The other nodes have taken over. Start the node; it catches up automatically. `pxectl status` shows whether the quorum survives
                 another failure. If the node is permanently lost, run `pxectl node remove pxe1 --force` and join a replacement.
 
+  # A router drops TFTP for ten minutes.
+  - interval: 1m
+    input_series:
+      - {series: 'pxecluster_blocked_machines{cluster="lab",instance="pxe1",subnet="far",step="loader"}', values: "6x10 stale"}
+      - {series: 'pxecluster_blocked_machines{cluster="lab",instance="pxe2",subnet="far",step="loader"}', values: "6x10 stale"}
+    alert_rule_test:
+      - {eval_time: 12m, alertname: PxeBootsBlocked}
+      - eval_time: 5m
+        alertname: PxeBootsBlocked
+        exp_alerts:
+          - exp_labels: {severity: critical, cluster: lab, subnet: far, step: loader}
+            exp_annotations:
+              summary: "lab: boots in subnet far stop at the step loader"
+              description: 6 machines keep trying, and none passes that step. `pxectl health` names one of them, and what to check.
+
   # One node's disk hangs, and a link of another is broken.
   - interval: 1m
     input_series:

@@ -14,18 +14,18 @@ from pathlib import Path, PurePath
 
 ROOT = Path(__file__).resolve().parents[2]
 # The parts of the product. The agent is a program of its own, so it is not a layer of node/.
-MAY_INCLUDE = {"node/agent": ["proto"], "proto": [], "store": ["proto"], "node": ["proto", "store"], "ctl": ["proto"]}
+MAY_INCLUDE = {"node/agent": ["proto"], "proto": [], "store": ["proto"], "node": ["proto", "store"], "ctl": ["proto", "store/model", "store/plan"]}
 # The subdirectories of a directory, from the lowest layer up. Those of one layer are independent of each other; "." is the directory's own files.
 LAYERS = {
     "proto": [". base", "wire yaml template download diag", "msg host", "wording", "codec", "cred rule", "value finding filter", "patch"],
     "proto/diag": [".", "codes"],
     "proto/wire": [".", "packet", "dhcp", "service disk"],
     "proto/rule": ["field", "machine profile", "variable", "validate", ".", "erasing warning", "review"],
-    "store": ["raft model kv transport blob", "leader", "replica"],
+    "store": ["raft model kv transport blob", "leader plan", "replica"],
     "store/model": [".", "state", "once", "lookup", "update upgrade", "lease", "host", "rollout", "apply"],
     "node": ["log boot background", "link events keys", "failover", "files lease outbound", "tracking", "manage", "daemon", "."],
     "node/boot": ["installed predict steer", ".", "vars", "script", "check", "explain"],
-    "node/link": ["packet confine observed netlink"],
+    "node/link": ["packet confine observed netlink", "mtu"],
     "node/keys": ["cert vault"],
     "node/files": ["images admission", "content", "request", "http tftp nfs"],
     "node/files/images": [".", "fetch intake", "relay", "puller"],
@@ -34,7 +34,7 @@ LAYERS = {
     "node/lease": ["reserve advert", "dhcp", "dhcp4 dhcp6"],
     "node/lease/dhcp": ["protocol", "tables", "engine", "."],
     "node/outbound": ["http_client dns", "power webhook"],
-    "node/failover": ["service_ip segment reach", "takeover"],
+    "node/failover": ["reset", "service_ip segment reach clone", "takeover"],
     "node/tracking": ["machines", "timeline", "syslog"],
     "node/manage": ["key_proxy web task rollout select", "admin", "api"],
     "node/manage/admin": ["server", "cluster", "review", "requests", "status", "."],
@@ -74,7 +74,7 @@ def has_layer(path: PurePath) -> bool:
 
 def may_include(source: PurePath, header: PurePath) -> bool:
     if part_of(source) != part_of(header):
-        return part_of(header) in MAY_INCLUDE[part_of(source)]
+        return any(map(header.is_relative_to, MAY_INCLUDE[part_of(source)]))
     shared = next(directory for directory in source.parents if header.is_relative_to(directory))
     lower, upper = layer_in(shared, header), layer_in(shared, source)
     return source.parent == header.parent or (lower is not None and upper is not None and lower < upper)

@@ -15,8 +15,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		if (kind->columns == NULL)
 			continue;
 		ProtobufCMessage *object = edit_new(kind->type);
-		bool chooses_ip;
-		json_t *flaws = api_form_read(form, object, &chooses_ip);
+		struct api_auto_ip auto_ip;
+		json_t *flaws = api_form_read(form, object, &auto_ip);
 
 		if (json_array_size(flaws) == 0)
 			free(api_form_text(object));

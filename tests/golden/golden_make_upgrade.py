@@ -1,6 +1,7 @@
 """Records the log of an old cluster: the previous release's golden nodes are upgraded, used at the new feature level, and recovered.
 
-The file holds the first node's database before and after, for golden_replay. It has the commands that a new cluster never applies.
+The file holds the first node's database just after the upgrade and at the end, for golden_replay. It has the commands that a new
+cluster never applies.
 """
 
 import shutil
@@ -20,10 +21,20 @@ def raise_level(lab: Lab) -> None:
     for node in lab.nodes:
         node.start(wait=False)
     lab.wait_serving()
-    one.pxectl("node", "remove", "pxe3", "--force", "--yes")
+    if "pxe3" in one.pxectl("node", "list").stdout:  # the first two releases recorded a pair
+        one.pxectl("node", "remove", "pxe3", "--force", "--yes")
     level = one.json("status")["level"]
     wait_for("the upgrade to be accepted", lambda: one.pxectl("cluster", "upgrade", "--yes", check=False).returncode == 0)
     wait_for("the new feature level", lambda: all(node.json("--node", node.name, "status", check=False)["level"] > level for node in lab.nodes))
+
+
+def copy_first(lab: Lab) -> None:
+    """An earlier copy would not do, because a node drops the log that it had before level 7."""
+    lab.wait_equal()
+    lab.nodes[0].kill(signal.SIGTERM)
+    shutil.copy(lab.dir / DATABASE, lab.dir / "first.mdb")
+    lab.nodes[0].start()
+    lab.wait_serving()
 
 
 def change_old_records(site: Site) -> None:
@@ -66,9 +77,9 @@ def make_upgrade(previous: Path, file: Path) -> None:
     with Lab(lab_name(), nodes=3, build=BUILD, in_memory=True, settles=True) as lab:
         third = lab.nodes.pop()
         unpack(lab, previous)
-        shutil.copy(lab.dir / DATABASE, lab.dir / "first.mdb")
         site = Site(lab)
         raise_level(lab)
+        copy_first(lab)
         change_old_records(site)
         change_members(lab, third)
         recover(lab)

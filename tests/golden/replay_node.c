@@ -1,6 +1,7 @@
 /* tests/golden/replay_node.c: the log on the disk of the node that made its cluster, from the
  * cluster's first state on, or from an earlier copy of that disk. */
 #include "proto/cred/node_conf.h"
+#include "store/kv/kv.h"
 #include "store/raft/raft.h"
 #include "tests/golden/replay.h"
 
@@ -77,6 +78,7 @@ struct node_disk {
 	MDB_env *env;
 	MDB_txn *txn;
 	MDB_dbi log, state, meta;
+	size_t checksum_bytes; /* at the end of each value */
 };
 
 static void disk_check(int status)
@@ -87,7 +89,8 @@ static void disk_check(int status)
 
 static void disk_open(int fd, struct node_disk *disk)
 {
-	char path[40];
+	char path[40], name[] = "kv.format";
+	MDB_val key = {.mv_data = name, .mv_size = strlen(name)}, format;
 
 	snprintf(path, sizeof path, "/proc/self/fd/%d", fd);
 	disk_check(mdb_env_create(&disk->env));
@@ -98,6 +101,18 @@ static void disk_open(int fd, struct node_disk *disk)
 	disk_check(mdb_dbi_open(disk->txn, "log", MDB_INTEGERKEY, &disk->log));
 	disk_check(mdb_dbi_open(disk->txn, "state", 0, &disk->state));
 	disk_check(mdb_dbi_open(disk->txn, "meta", 0, &disk->meta));
+	disk_check(mdb_get(disk->txn, disk->meta, &key, &format));
+	disk->checksum_bytes =
+		replay_number(format.mv_data, 4) >= KV_FORMAT_3 ? KV_CHECKSUM_BYTES : 0;
+}
+
+static int disk_get(const struct node_disk *disk, MDB_dbi table, MDB_val *key, MDB_val *ret_value)
+{
+	const int status = mdb_get(disk->txn, table, key, ret_value);
+
+	if (status == 0)
+		ret_value->mv_size -= disk->checksum_bytes;
+	return status;
 }
 
 static void disk_close(struct node_disk *disk)
@@ -112,7 +127,7 @@ static const uint8_t *disk_digest(const struct node_disk *disk, uint64_t *ret_in
 	char name[] = "digest";
 	MDB_val key = {.mv_data = name, .mv_size = strlen(name)}, value;
 
-	disk_check(mdb_get(disk->txn, disk->meta, &key, &value));
+	disk_check(disk_get(disk, disk->meta, &key, &value));
 	if (value.mv_size != DIGEST_HEAD + 32)
 		replay_unreadable("%s: the stored digest has another form", STATE_PATH);
 	*ret_index = replay_number(value.mv_data, DIGEST_HEAD);
@@ -125,7 +140,7 @@ static uint64_t disk_first_ms(const struct node_disk *disk)
 	uint8_t first[] = {'m', 0, 0, 0, 0, 0, 0, 0, 1};
 	MDB_val key = {.mv_data = first, .mv_size = sizeof first}, value;
 
-	disk_check(mdb_get(disk->txn, disk->state, &key, &value));
+	disk_check(disk_get(disk, disk->state, &key, &value));
 	Pxe__Member *member = pxe__member__unpack(NULL, value.mv_size, value.mv_data);
 	if (member == NULL)
 		replay_unreadable("%s: the first member cannot be read", STATE_PATH);
@@ -140,7 +155,7 @@ static uint32_t disk_level(const struct node_disk *disk)
 	uint8_t clock = 'c';
 	MDB_val key = {.mv_data = &clock, .mv_size = 1}, value;
 
-	disk_check(mdb_get(disk->txn, disk->state, &key, &value));
+	disk_check(disk_get(disk, disk->state, &key, &value));
 	Pxe__Clock *message = pxe__clock__unpack(NULL, value.mv_size, value.mv_data);
 	if (message == NULL)
 		replay_unreadable("%s: the clock cannot be read", STATE_PATH);
@@ -161,7 +176,7 @@ static void load_first(struct replay *replay, int fd)
 	disk_check(mdb_cursor_open(first.txn, first.state, &cursor));
 	while (mdb_cursor_get(cursor, &key, &value, MDB_NEXT) == 0)
 		if (model_load(replay->model, key.mv_data, key.mv_size, value.mv_data,
-			    value.mv_size) != 0)
+			    value.mv_size - first.checksum_bytes) != 0)
 			replay_unreadable("%s: a record cannot be read", FIRST_PATH);
 	mdb_cursor_close(cursor);
 	disk_close(&first);
@@ -172,7 +187,7 @@ static void apply_entry(struct replay *replay, const struct node_disk *disk, uin
 {
 	MDB_val key = {.mv_data = &index, .mv_size = sizeof index}, value;
 
-	disk_check(mdb_get(disk->txn, disk->log, &key, &value));
+	disk_check(disk_get(disk, disk->log, &key, &value));
 	const uint8_t *entry = value.mv_data;
 	if (value.mv_size < ENTRY_HEAD)
 		replay_unreadable("%s: a log entry is too short", STATE_PATH);
@@ -203,7 +218,7 @@ static void compare_record(
 {
 	struct difference *difference = ctx;
 	MDB_val at = {.mv_data = (void *)key, .mv_size = key_bytes}, stored = {0};
-	int status = mdb_get(difference->disk->txn, difference->disk->state, &at, &stored);
+	int status = disk_get(difference->disk, difference->disk->state, &at, &stored);
 
 	difference->records++;
 	if (status == 0 && stored.mv_size == value_bytes &&

@@ -9,9 +9,9 @@ from conftest import ROOT
 from lab import run
 
 
-def package(suite, name):
+def package(suite, name, *pattern):
     """The root of the unpacked package. Tests share it, so they must not change it."""
-    return Path(run(ROOT / "tests" / "debian-package", suite, name, timeout=600).stdout.strip())
+    return Path(run(ROOT / "tests" / "debian-package", suite, name, *pattern, timeout=600).stdout.strip())
 
 
 def ovmf(suite):

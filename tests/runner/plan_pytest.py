@@ -14,7 +14,8 @@ INSTALLATIONS_TEST = "test_install_debian_whole"
 LONGEST = ["test_scripts", "test_matrix_failover", "test_matrix", "test_upgrade", "test_nodes", "test_durable", "test_chaos", "test_service",
            "test_imported_site", "test_takeover", "test_clients", "test_hostile", "test_webhook", INSTALLATIONS_TEST, "test_install",
            "test_boot_storm", "test_loaders", "test_ipxe_releases", "test_retry", "test_root_boot", "test_faults_node", "test_faults_outcome"]
-LONG = {"PXE_STORM": "500", "PXE_RETRIES": "3", "PXE_DURABLE_ROUNDS": "50", "PXE_UPGRADES": "30", "PXE_INSTALLS": "all", "PXE_ROOTS": "all",
+LONG = {"PXE_DAMAGE_FLIPS": "1000",
+        "PXE_STORM": "500", "PXE_RETRIES": "3", "PXE_DURABLE_ROUNDS": "50", "PXE_UPGRADES": "30", "PXE_INSTALLS": "all", "PXE_ROOTS": "all",
         "PXE_LARGE": "all", "PXE_CUTS": "200", "PXE_SLOW_DISK_SECONDS": "3600"}
 # The virtual machines that --full adds: one for each firmware, loader and transport, and the jobs that write to a disk. The other tests
 # with the marks "vm" and "full" are left to --release.
@@ -42,6 +43,7 @@ FULL_MACHINES = [
     "test_serve_boot.test_grubs_rescue_iso_starts_on_a_bios",
     "test_serve_boot.test_grubs_rescue_iso_is_not_offered_to_uefi",
     "test_serve_boot.test_a_machine_without_an_operator_starts_its_disk",
+    *(f"test_create.test_a_machine_boots_although_the_node_of_its_menu_is_lost[{case}]" for case in ("three-uefi", "pair-bios", "router-bios")),
     "test_readme.test_a_machine_boots_after_the_commands_of_the_readme",
     "test_install.test_a_machine_installs_once_and_then_boots_its_disk[on]",
     *(f"test_identity_boot.test_a_host_by_circuit_installs_once_and_not_when_locked[{firmware}]" for firmware in ("bios", "uefi")),

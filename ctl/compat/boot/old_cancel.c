@@ -1,7 +1,7 @@
 #include "ctl/compat/boot/old_cancel.h"
 
-#include "ctl/boot/rollout_copy.h"
 #include "ctl/client/client.h"
+#include "ctl/client/rollout_copy.h"
 #include "ctl/client/select.h"
 #include "proto/base/text_set.h"
 #include "proto/msg/once_phase.h"

@@ -1,13 +1,14 @@
 #include "ctl/site/apply/site_armed.h"
 
-#include "ctl/boot/rollout_copy.h"
 #include "ctl/client/client.h"
+#include "ctl/client/rollout_copy.h"
 #include "ctl/site/read/site_impl.h"
 #include "proto/base/array.h"
 #include "proto/diag/codes/general.h"
 #include "proto/diag/codes/once.h"
 #include "proto/msg/once_phase.h"
 #include "proto/rule/profile/erases.h"
+#include "store/model/model.h"
 
 #include <stdlib.h>
 
@@ -23,7 +24,8 @@ static const char *const danger_words[DANGERS] = {
 
 struct survey {
 	const Pxe__ObjectList *boots;
-	const struct site_machines *machines; /* NULL: `boots` is from after the plan */
+	const struct model
+		*planned; /* the state after the plan; NULL: `boots` is from after the plan */
 	struct rollout_pending pending;
 };
 
@@ -31,13 +33,9 @@ struct survey {
 static const Pxe__Once *find_open_boot(const struct survey *survey, const Pxe__Host *host)
 {
 	const Pxe__Once *own = (const void *)kind_find(survey->boots, KIND(ONCE), host->name);
-	const struct site_machine *machine;
-	size_t cursor = 0;
 
-	while (own == NULL && survey->machines != NULL &&
-		(machine = site_machines_next(survey->machines, host, &cursor)) != NULL)
-		if (machine->host != NULL && once_is_open(machine->once))
-			return machine->once;
+	if (own == NULL && survey->planned != NULL)
+		own = model_once(survey->planned, host->name);
 	return once_is_open(own) ? own : NULL;
 }
 
@@ -63,6 +61,25 @@ static void flush(const struct ctl *ctl, enum danger danger, struct strbuf *name
 	*names = (struct strbuf){0};
 }
 
+/* A node of 0.6.0 returns no plan, so an erasure that only it can see shows after the arming. */
+static bool is_announced(const struct survey *survey, const struct site_step *step)
+{
+	if (step->step != SITE_ARM || step->only_records)
+		return false;
+	const Pxe__Once *once = (const void *)kind_find(survey->boots, KIND(ONCE), step->name);
+
+	return survey->planned != NULL || step->erases == ERASES(YES) || once == NULL ||
+	       once->erases != ERASES(YES);
+}
+
+static bool arms_unknown(const struct site_plan *plan)
+{
+	for (size_t i = 0; i < plan->count; i++)
+		if (plan->steps[i].step == SITE_ARM && plan->steps[i].erases == ERASES(UNKNOWN))
+			return true;
+	return false;
+}
+
 static void warn_of_hosts(const struct ctl *ctl, const struct site *site,
 	const struct site_plan *plan, const struct survey *survey)
 {
@@ -71,7 +88,7 @@ static void warn_of_hosts(const struct ctl *ctl, const struct site *site,
 	size_t count = 0;
 
 	for (size_t i = 0; i < plan->count; i++)
-		if (plan->steps[i].step == SITE_ARM && !plan->steps[i].only_records)
+		if (is_announced(survey, &plan->steps[i]))
 			ARRAY_PUSH(armed, count, plan->steps[i].name);
 	ARRAY_SORT(armed, count, site_compare_texts);
 	for (size_t i = 0; i < site_count(site); i++) {
@@ -106,7 +123,7 @@ static bool has_open_boot(const Pxe__ObjectList *boots)
 void site_armed_warn(struct ctl *ctl, const struct site *site, const struct site_have *have,
 	const struct site_plan *plan, bool is_applied)
 {
-	struct survey survey = {.boots = have->once, .machines = &plan->machines};
+	struct survey survey = {.boots = have->once, .planned = plan->state};
 	const Pxe__ObjectList *after;
 
 	if (have->once == NULL)
@@ -117,10 +134,10 @@ void site_armed_warn(struct ctl *ctl, const struct site *site, const struct site
 			"the rollouts could not be read, so hosts of the file may be waiting in one: %s",
 			client_error(ctl));
 	/* The changes may have disarmed some hosts. */
-	if (is_applied && has_open_boot(have->once) &&
+	if (is_applied && (has_open_boot(have->once) || arms_unknown(plan)) &&
 		client_try_objects(ctl, KIND(ONCE), "", &after) == CTL_OK) {
 		survey.boots = after;
-		survey.machines = NULL;
+		survey.planned = NULL;
 	}
 	warn_of_hosts(ctl, site, plan, &survey);
 	rollout_pending_fini(&survey.pending);

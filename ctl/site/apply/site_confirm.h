@@ -1,5 +1,5 @@
 /* ctl/site/apply/site_confirm.h: the questions before a plan loses something: removed objects, settings that
- * a table has no column for, locks, and disks (site_erases.h, ctl/client/review_print.h). */
+ * a table has no column for, locks, and disks (site_step.erases, ctl/client/review_print.h). */
 #ifndef CTL_SITE_SITE_CONFIRM_H
 #define CTL_SITE_SITE_CONFIRM_H
 

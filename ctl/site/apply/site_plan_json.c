@@ -1,6 +1,7 @@
 #include "ctl/site/apply/site_plan_json.h"
 
 #include "ctl/cli/ctl_report.h"
+#include "proto/base/text.h"
 #include "proto/rule/profile/erases.h"
 #include "proto/value/value_diff.h"
 
@@ -25,14 +26,15 @@ static json_t *step_json(const struct site_step *step)
 	json_t *fields = json_array();
 	json_t *json = json_pack("{s:s, s:s, s:o, s:o}", "action", actions[step->step], "kind",
 		kind_noun(step->kind), "name", msg_json_text(step->name), "fields", fields);
-	struct site_command command;
 
 	if (step->step == SITE_ADD || step->step == SITE_CHANGE) {
 		value_diff(step->step == SITE_ADD ? NULL : step->before, step->after, add_field,
 			fields);
-		site_plan_command(step, &command);
-		if (command.put.choose_ip)
+		if (site_step_chooses_ip(step))
 			add_field(fields, "ip", "", "auto");
+		if (step->chosen_ip != 0)
+			json_object_set_new(
+				json, "chosen_ip", json_string(TEXT_IP(step->chosen_ip)));
 	} else if (step->step == SITE_ARM) {
 		json_object_set_new(json, "profile", msg_json_text(step->object->once_profile));
 		json_object_set_new(json, "serial", json_integer(step->object->once_serial));

@@ -2,6 +2,7 @@
 
 #include "ctl/client/client.h"
 #include "ctl/site/plan/site_commit.h"
+#include "proto/base/array.h"
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
 #include "proto/compat/features.h"
@@ -25,8 +26,9 @@ struct commit {
 	uint8_t (*ids)[16];
 	size_t done, refused; /* as in ChangesDone */
 	uint64_t revision;
-	Pxe__Review **review; /* where to put a complete review; NULL: none is expected */
-	bool has_more;        /* the review is not complete yet */
+	Pxe__Review **review;     /* where to put a complete review; NULL: none is expected */
+	bool has_more;            /* the review is not complete yet */
+	struct site_trial *trial; /* gets the steps; NULL: none are expected */
 };
 
 static void commit_init(struct commit *commit, const struct site_plan *plan, size_t first)
@@ -56,6 +58,31 @@ static void commit_fini(struct commit *commit)
 	free(commit->ids);
 }
 
+static void drop_steps(struct site_trial *trial, size_t kept)
+{
+	while (trial->step_count > kept)
+		pxe__plan_step__free_unpacked(trial->steps[--trial->step_count], NULL);
+}
+
+void site_trial_fini(struct site_trial *trial)
+{
+	drop_steps(trial, 0);
+	free(trial->steps);
+	pxe__review__free_unpacked(trial->review, NULL);
+}
+
+static void take_steps(const struct commit *commit, const Pxe__Plan *plan)
+{
+	struct site_trial *trial = commit->trial;
+
+	drop_steps(trial, commit->first); /* the trial may have begun again */
+	if (trial->step_count != commit->first || plan->n_steps != commit->end - commit->first)
+		return;
+	for (size_t i = 0; i < plan->n_steps; i++)
+		ARRAY_PUSH(trial->steps, trial->step_count, msg_copy(&plan->steps[i]->base));
+	trial->is_cut = plan->is_cut;
+}
+
 static void on_refused(void *ctx, const Pxe__AdminReply *reply)
 {
 	struct commit *commit = ctx;
@@ -67,6 +94,8 @@ static void on_refused(void *ctx, const Pxe__AdminReply *reply)
 	if (done->review != NULL && !commit->has_more && commit->review != NULL &&
 		*commit->review == NULL)
 		*commit->review = msg_copy(&done->review->base);
+	if (commit->trial != NULL && done->plan != NULL)
+		take_steps(commit, done->plan);
 	commit->done = done->n_done;
 	commit->refused = done->refused <= commit->end - commit->first ? done->refused : 0;
 	for (size_t i = 0; i < done->n_done; i++)
@@ -122,6 +151,7 @@ static int try_commits(struct ctl *ctl, const struct site_plan *plan, Pxe__Trial
 
 	while (commit.end < plan->count && result == CTL_OK) {
 		commit_init(&commit, plan, commit.end);
+		commit.trial = trial;
 		query.changes = &commit.changes;
 		result = ask(ctl, &query.base, true, &commit);
 		note_failure(ctl, plan, &commit, outcome);
@@ -194,6 +224,7 @@ void site_send_review(
 	commit_init(&commit, plan, 0);
 	commit.changes.if_revision = revision;
 	commit.review = &trial->review;
+	commit.trial = trial;
 	query.changes = &commit.changes;
 	query.is_preview = trial->is_preview;
 	trial->result = ask(ctl, &query.base, false, &commit);

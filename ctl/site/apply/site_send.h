@@ -27,8 +27,14 @@ struct site_trial {
 	bool is_tried; /* false: the node is older than 0.4.0, and `result` is CTL_OK */
 	int result;
 	struct site_outcome outcome;
-	Pxe__Review *review; /* NULL: the node has sent none. The caller frees it */
+	Pxe__Review *review; /* NULL: the node has sent none */
+	/* What the node's planner says of the plan's first steps. Nodes up to 0.6.0 send none. */
+	Pxe__PlanStep **steps;
+	size_t step_count;
+	bool is_cut; /* as in Plan */
 };
+
+void site_trial_fini(struct site_trial *trial);
 
 /* Requests the warnings of a plan. If the node gives its verdict too, the trial is done. */
 void site_send_review(

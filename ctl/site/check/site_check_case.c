@@ -17,14 +17,13 @@
 #include <string.h>
 #include <strings.h>
 
-#define WHAT_BYTES (2 * RULE_NAME_MAX)
-
-static const char *folded(const char *noun, const char *name, char ret_what[WHAT_BYTES])
+static uint32_t folded_hash(const char *name)
 {
-	snprintf(ret_what, WHAT_BYTES, "%s %s", noun, name);
-	for (char *at = ret_what; *at != '\0'; at++)
-		*at = (char)tolower((unsigned char)*at);
-	return ret_what;
+	char folded[RULE_NAME_MAX + 1] = "";
+
+	for (size_t i = 0; i < RULE_NAME_MAX && name[i] != '\0'; i++)
+		folded[i] = (char)tolower((unsigned char)name[i]);
+	return hash_string(folded);
 }
 
 static void report(struct site_view *view, const struct yaml_node *node, const char *const names[3],
@@ -42,19 +41,23 @@ static void report(struct site_view *view, const struct yaml_node *node, const c
 		site_warn(view->site, node, CODE_ONLY(letter_case), "%s", text);
 }
 
-static void check_name(struct site_view *view, const struct site_object *object)
+/* `hosts` has the first host of each name. */
+static void check_name(
+	struct site_view *view, struct hash_table *hosts, const struct site_object *object)
 {
-	const char *noun = kind_noun(object->kind);
-	char what[WHAT_BYTES];
-	const struct site_seen *other = site_seen(view, folded(noun, object->name, what));
+	const uint32_t hash = folded_hash(object->name);
+	const struct site_object *other;
+	size_t cursor = 0;
 
+	do
+		other = hash_table_next(hosts, hash, &cursor);
+	while (other != NULL && strcasecmp(other->name, object->name) != 0);
 	if (other == NULL)
-		site_see(view, object, NULL, what);
+		hash_table_put(hosts, hash, (void *)(uintptr_t)object);
 	else if (object->node != NULL)
 		report(view, site_key_node(object, "name"),
-			(const char *const[]){noun, other->object->name, object->name},
-			object->table != NULL || other->object->table != NULL ||
-				other->object->node == NULL);
+			(const char *const[]){"host", other->name, object->name},
+			object->table != NULL || other->table != NULL || other->node == NULL);
 }
 
 /* The first of the object's variables that has this name in any letter case. */
@@ -95,12 +98,15 @@ static void check_variables(struct site_view *view, const struct site_object *ob
 
 void site_check_case(struct site_view *view)
 {
+	struct hash_table hosts = {0};
+
 	if (view->cluster != NULL)
 		check_variables(view, view->cluster);
 	for (size_t i = 0; i < view->count; i++) {
 		if (view->objects[i]->kind == KIND(HOST))
-			check_name(view, view->objects[i]);
+			check_name(view, &hosts, view->objects[i]);
 		if (view->objects[i]->kind != KIND(SETTINGS))
 			check_variables(view, view->objects[i]);
 	}
+	hash_table_fini(&hosts);
 }

@@ -25,21 +25,13 @@ void site_check_known(struct site *cluster, const struct site_rest *rest)
 	qsort(cluster->told, cluster->told_count, sizeof *cluster->told, site_compare_texts);
 }
 
-void site_excuse(struct site *site, const struct site_rest *rest,
-	const struct site *const *clusters, size_t count)
+void site_excuse(struct site *site, const struct site_rest *rest, const struct site *cluster)
 {
-	size_t known = 0;
-
-	assert(site->before.broken != NULL);
-	for (size_t i = 0; i < count; i++) {
-		assert(clusters[i]->told != NULL);
-		known += clusters[i]->told_count;
-	}
-	if (known == 0)
+	assert(site->before.broken != NULL && cluster->told != NULL);
+	if (cluster->told_count == 0)
 		return;
 	forget(site);
-	site->excused = clusters;
-	site->excused_count = count;
+	site->excused = cluster;
 	site_check(site, rest);
-	site->excused_count = 0;
+	site->excused = NULL;
 }

@@ -1,6 +1,7 @@
-/* The file and the cluster as the checks see them: objects, their places, and unique values. */
+/* The file and the cluster as the checks see them: objects and their places. */
 #include "ctl/site/check/site_check.h"
 
+#include "proto/base/suggest.h"
 #include "proto/diag/codes/object.h"
 #include "proto/wire/dhcp/dhcp4_value.h"
 
@@ -8,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* ---- the file and the cluster */
+#define NAMES_MAX 4096
 
 static int by_kind_and_name(const void *a, const void *b)
 {
@@ -106,35 +107,26 @@ void site_miss(struct site_view *view, const struct yaml_node *node, const char 
 			"%s in this file: the cluster must provide it", text);
 }
 
-/* ---- what may stand once only */
-
-const struct site_seen *site_seen(const struct site_view *view, const char *what)
+void site_need(struct site_view *view, const struct yaml_node *node, Pxe__ObjectKind kind,
+	const char *name)
 {
-	const uint32_t hash = hash_string(what);
-	const struct site_seen *seen;
-	size_t cursor = 0;
+	const char *names[NAMES_MAX], *nearest;
+	size_t count = 0;
 
-	while ((seen = hash_table_next(&view->seen, hash, &cursor)) != NULL)
-		if (strcmp(seen->what, what) == 0)
-			return seen;
-	return NULL;
-}
-
-void site_see(struct site_view *view, const struct site_object *object,
-	const struct yaml_node *node, const char *what)
-{
-	const struct site_seen *other = site_seen(view, what);
-	struct site_seen *seen;
-	char place[SITE_PLACE_BYTES];
-
-	if (other == NULL) {
-		seen = yaml_tree_alloc(view->site->tree, sizeof *seen);
-		*seen = (struct site_seen){
-			yaml_tree_copy(view->site->tree, what, strlen(what)), node, object};
-		hash_table_put(&view->seen, hash_string(what), seen);
-	} else if (node != NULL && other->object != object) {
-		site_error(view->site, node, "%s is used twice: %s %s also has it%s", what,
-			kind_noun(other->object->kind), other->object->name,
-			site_place(other->node, place));
+	if (name[0] == '\0' || site_view_find(view, kind, name) != NULL)
+		return;
+	for (size_t i = view->non_host_count; i > 0 && count < NAMES_MAX; i--)
+		if (view->non_hosts[i - 1]->kind == kind)
+			names[count++] = view->non_hosts[i - 1]->name;
+	nearest = suggest_nearest(name, names, count);
+	if (nearest != NULL && view->rest != NULL) {
+		site_error(view->site, node, "there is no %s '%.80s'; did you mean '%s'?",
+			kind_noun(kind), name, nearest);
+	} else if (nearest != NULL) {
+		site_warn(view->site, node, CODE_ONLY(reference_missing),
+			"there is no %s '%.80s' in this file; did you mean '%s'?", kind_noun(kind),
+			name, nearest);
+	} else {
+		site_miss(view, node, "there is no %s '%.80s'", kind_noun(kind), name);
 	}
 }

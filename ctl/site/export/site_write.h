@@ -8,5 +8,8 @@
 int site_write(const Pxe__ObjectList *const lists[KIND_MAX], FILE *out);
 /* The same with site_json_print(). */
 int site_write_json(const struct ctl *ctl, const Pxe__ObjectList *const lists[KIND_MAX]);
+/* Prints the hosts as a CSV table, unless reading it would not give the same hosts. Returns an exit code,
+ * after printing any error. */
+int site_write_csv(const struct ctl *ctl, const Pxe__ObjectList *hosts);
 
 #endif

@@ -7,6 +7,7 @@
 #include "proto/msg/msg_cards.h"
 #include "proto/msg/msg_copy.h"
 #include "proto/rule/field/field.h"
+#include "store/model/model.h"
 
 #include <string.h>
 
@@ -75,21 +76,17 @@ static size_t find_taker(const struct site_plan *plan, const Pxe__Host *owner)
 	return 0;
 }
 
-static void add_yield(
-	struct site_plan *plan, const struct hash_table *takers, const Pxe__Host *owner)
+static void add_yield(struct site_plan *plan, const Pxe__Host *owner)
 {
-	Pxe__Host *rest = msg_copy(&owner->base);
+	const Pxe__Host *rest = model_host(plan->state, owner->name);
 
-	yield(takers, rest);
-	if (rest->n_mac == owner->n_mac) {
-		pxe__host__free_unpacked(rest, NULL);
+	if (rest == NULL || rest->n_mac == owner->n_mac)
 		return;
-	}
 	const struct site_step step = {.step = SITE_CHANGE,
 		.kind = KIND(HOST),
 		.name = owner->name,
 		.before = &owner->base,
-		.after = &rest->base};
+		.after = msg_copy(&rest->base)};
 
 	ARRAY_PUSH(plan->yields, plan->yield_count,
 		(struct site_yield){step, find_taker(plan, owner)});
@@ -107,19 +104,15 @@ static int by_taker(const void *a, const void *b)
 void site_cards_add_yields(const struct site_have *have, struct site_plan *plan)
 {
 	const Pxe__ObjectList *hosts = have->list[KIND(HOST)];
-	struct hash_table takers = {0};
 	struct text_set planned = {0};
 
-	for (size_t i = 0; i < plan->count; i++) {
-		index_host(&takers, site_step_host(&plan->steps[i]));
+	for (size_t i = 0; i < plan->count; i++)
 		if (plan->steps[i].kind == KIND(HOST) && plan->steps[i].before != NULL)
 			text_set_add(&planned, plan->steps[i].name);
-	}
 	for (size_t i = 0; i < hosts->n_hosts; i++)
 		if (hosts->hosts[i]->n_inventory_mac > 0 &&
 			!text_set_has(&planned, hosts->hosts[i]->name))
-			add_yield(plan, &takers, hosts->hosts[i]);
+			add_yield(plan, hosts->hosts[i]);
 	ARRAY_SORT(plan->yields, plan->yield_count, by_taker);
 	text_set_fini(&planned);
-	hash_table_fini(&takers);
 }

@@ -2,20 +2,19 @@
 
 #include "proto/compat/features.h"
 #include "proto/rule/field/rule.h"
+#include "store/model/model.h"
 
 /* What the nodes accept in one commit (store/model/apply/apply_set.c). */
-#define COMMIT_CHANGES_MAX 2048
-#define COMMIT_BYTES_MAX   (900u << 10)
-#define COMMIT_PART_BYTES  24 /* the overhead of each change */
-#define COMMIT_WIDE_MAX    64
+#define COMMIT_BYTES_MAX  (900u << 10)
+#define COMMIT_PART_BYTES 24 /* the overhead of each change */
 /* A node checks a changed subnet against all subnets and pools. This many pairs take about 15 ms. */
-#define COMMIT_PAIRS_MAX ((size_t)COMMIT_WIDE_MAX * (RULE_SUBNETS_MAX + RULE_POOLS_MAX))
+#define COMMIT_PAIRS_MAX ((size_t)MODEL_SET_WIDE_MAX * (RULE_SUBNETS_MAX + RULE_POOLS_MAX))
 /* One of several commits. */
 #define SMALL_CHANGES_MAX 64
 #define SMALL_RANGE_COST  4 /* a subnet or pool counts as so many changes */
 #define SMALL_BYTES_MAX   (256u << 10)
 
-_Static_assert(SMALL_CHANGES_MAX <= COMMIT_WIDE_MAX, "any level accepts a small commit");
+_Static_assert(SMALL_CHANGES_MAX <= MODEL_SET_WIDE_MAX, "any level accepts a small commit");
 
 static size_t bytes_of(const struct site_step *step)
 {
@@ -37,7 +36,7 @@ bool site_commit_fits(const struct site_have *have, const struct site_plan *plan
 	size_t bytes = 0, wide = 0, subnets = 0;
 	size_t ranges = have->list[KIND(SUBNET)]->n_subnets + have->list[KIND(POOL)]->n_pools;
 
-	if (have->level < STATE_LEVEL_SETS || plan->count > COMMIT_CHANGES_MAX)
+	if (have->level < STATE_LEVEL_SETS || plan->count > MODEL_SET_MAX)
 		return false;
 	for (size_t i = 0; i < plan->count; i++) {
 		const struct site_step *step = &plan->steps[i];
@@ -48,7 +47,7 @@ bool site_commit_fits(const struct site_have *have, const struct site_plan *plan
 		ranges += step->kind == KIND(SUBNET) && step->step == SITE_ADD;
 	}
 	return bytes <= COMMIT_BYTES_MAX && subnets * ranges <= COMMIT_PAIRS_MAX &&
-	       (have->level >= STATE_LEVEL_WIDE_SETS || wide <= COMMIT_WIDE_MAX);
+	       (have->level >= STATE_LEVEL_WIDE_SETS || wide <= MODEL_SET_WIDE_MAX);
 }
 
 static size_t cost_of(const struct site_step *step)

@@ -1,15 +1,15 @@
 #include "ctl/site/plan/site_lock.h"
 
 #include "ctl/client/client.h"
-#include "proto/base/mem.h"
 #include "proto/base/text_set.h"
 #include "proto/msg/msg_cards.h"
 #include "proto/msg/msg_copy.h"
 #include "proto/msg/msg_host.h"
 #include "proto/rule/field/field.h"
 #include "proto/rule/profile/erases.h"
+#include "store/plan/plan_state.h"
 
-#include <stdlib.h>
+#include <string.h>
 
 static bool is_locked(const ProtobufCMessage *object)
 {
@@ -18,12 +18,11 @@ static bool is_locked(const ProtobufCMessage *object)
 	return locked != NULL && *locked;
 }
 
-void site_lock_keep(const struct site_object *object, const struct site_machines *machines,
+void site_lock_keep(const struct site_object *object, const struct model *state,
 	const ProtobufCMessage *before, ProtobufCMessage *after)
 {
 	protobuf_c_boolean *locked = field_at(after, "locked", NULL);
-	const struct site_machine *machine;
-	size_t cursor = 0;
+	struct plan_former former = {0};
 
 	if (object->kind == KIND(PROFILE) && before != NULL &&
 		yaml_tree_get(object->node, "erases") == NULL)
@@ -33,8 +32,8 @@ void site_lock_keep(const struct site_object *object, const struct site_machines
 		return;
 	*locked = is_locked(before);
 	while (object->kind == KIND(HOST) &&
-		(machine = site_machines_next(machines, (const void *)after, &cursor)) != NULL)
-		*locked = *locked || (machine->host != NULL && machine->host->locked);
+		plan_state_next_former(state, (const void *)after, &former))
+		*locked = *locked || (former.host != NULL && former.host->locked);
 }
 
 /* ---- warnings */
@@ -66,9 +65,9 @@ static bool warn_of_host(const struct site_have *have, const Pxe__Host *old, con
 }
 
 /* The cluster lets a host that the plan leaves alone give up a card only if its lock still covers it. */
-static bool stays_with_host(const struct text_set *changed, const struct site_machine *machine)
+static bool stays_with_host(const struct text_set *changed, const struct plan_former *machine)
 {
-	return machine->host != NULL && msg_cards_is_from_inventory(machine->host, machine->id) &&
+	return msg_cards_is_from_inventory(machine->host, machine->id) &&
 	       !text_set_has(changed, machine->host->name);
 }
 
@@ -99,16 +98,12 @@ static void warn_of_group(const Pxe__Group *old, const Pxe__Group *next, struct 
 			old->name);
 }
 
-static bool is_taken_over(
-	const struct site_machines *machines, const bool *is_taken, const Pxe__Host *old)
+/* A host that takes only a further card of another host does not take its machine over. */
+static bool is_first_id(const struct plan_former *former)
 {
-	Pxe__Host nameless = *old;
-	size_t cursor = 0;
+	const ProtobufCBinaryData first = msg_host_id(former->host, 0);
 
-	nameless.name = (char *)(uintptr_t) ""; /* so that its own machine is found */
-	const struct site_machine *machine = site_machines_next(machines, &nameless, &cursor);
-
-	return machine != NULL && is_taken[machine - machines->list];
+	return first.len == former->id.len && memcmp(first.data, former->id.data, first.len) == 0;
 }
 
 /* Only the node knows the groups that select a host by their rules. */
@@ -144,25 +139,22 @@ static void check_group_removal(
 
 void site_lock_check(struct site *site, const struct site_have *have, struct site_plan *plan)
 {
-	const struct site_machines *machines = &plan->machines;
-	bool *is_taken = mem_calloc(machines->count + 1, sizeof *is_taken);
-	struct text_set changed = list_changed_hosts(plan);
-	const struct site_machine *machine;
+	struct text_set changed = list_changed_hosts(plan), taken_over = {0};
 
 	for (size_t i = 0; i < plan->count; i++) {
 		const struct site_step *step = &plan->steps[i];
 		const Pxe__Host *next = site_step_host(step);
 		bool has_warned = next != NULL && warn_of_host(have, (const void *)step->before,
 							  next, &plan->unlocks);
-		size_t cursor = 0;
+		struct plan_former former = {0};
 
-		while (next != NULL &&
-			(machine = site_machines_next(machines, next, &cursor)) != NULL) {
-			if (stays_with_host(&changed, machine))
+		while (next != NULL && plan_state_next_former(plan->state, next, &former)) {
+			if (former.host == NULL || stays_with_host(&changed, &former))
 				continue;
-			is_taken[machine - machines->list] = true;
-			has_warned = has_warned ||
-				     warn_of_host(have, machine->host, next, &plan->unlocks);
+			if (is_first_id(&former))
+				text_set_add(&taken_over, former.host->name);
+			has_warned =
+				has_warned || warn_of_host(have, former.host, next, &plan->unlocks);
 		}
 		if (step->kind == KIND(GROUP) && step->step == SITE_REMOVE)
 			check_group_removal(site, plan, (const void *)step->before);
@@ -172,8 +164,8 @@ void site_lock_check(struct site *site, const struct site_have *have, struct sit
 	}
 	for (size_t i = 0; i < plan->count; i++)
 		if (plan->steps[i].kind == KIND(HOST) && plan->steps[i].step == SITE_REMOVE &&
-			!is_taken_over(machines, is_taken, (const void *)plan->steps[i].before))
+			!text_set_has(&taken_over, plan->steps[i].name))
 			check_removal(site, have, (const void *)plan->steps[i].before);
 	text_set_fini(&changed);
-	free(is_taken);
+	text_set_fini(&taken_over);
 }

@@ -4,12 +4,11 @@
 #ifndef CTL_SITE_SITE_LOCK_H
 #define CTL_SITE_SITE_LOCK_H
 
-#include "ctl/site/plan/site_machine.h"
 #include "ctl/site/plan/site_plan.h"
 
 /* Unless the file sets `locked` for the object, `after` keeps the lock of `before` (NULL: it is new),
  * and a host gets that of the host that had its machine. A profile keeps its declaration likewise. */
-void site_lock_keep(const struct site_object *object, const struct site_machines *machines,
+void site_lock_keep(const struct site_object *object, const struct model *state,
 	const ProtobufCMessage *before, ProtobufCMessage *after);
 /* Adds a line to plan->unlocks for each lock that the plan removes or narrows. The removal of a locked
  * host is a site_error(), unless another host of the file takes its machine over. The same holds for a

@@ -149,6 +149,26 @@ static bool has_column(const struct site_table *table, const struct field *field
 	return false;
 }
 
+/* Does the row decide the setting, by a column or by a member of its SITE_COLUMN_MORE? */
+static bool is_set_by(const struct site_object *row, const struct field *field, const void *entry)
+{
+	const struct yaml_node *value =
+		yaml_tree_get(row->node, field->type == FIELD_ARCHS ? "boot" : field->key);
+
+	if (has_column(row->table, field, entry))
+		return true;
+	if (value == NULL)
+		return false;
+	for (const struct yaml_node *item = value->first; entry != NULL && item != NULL;
+		item = item->next)
+		if (is_entry(&(struct site_column){.field = field, .entry = *item->key}, entry))
+			return true;
+	return field->type == FIELD_TEXT || field->type == FIELD_ARGS ||
+	       (field->type == FIELD_IDENTITIES && value->kind == YAML_LIST) ||
+	       (field->type == FIELD_ARCHS && value->kind == YAML_MAP) ||
+	       (field->type == FIELD_BOOT && yaml_tree_get(value, "default") != NULL);
+}
+
 static void swap_bytes(void *a, void *b, size_t bytes)
 {
 	uint8_t held[sizeof(ProtobufCBinaryData)];
@@ -172,7 +192,7 @@ static void swap_field(ProtobufCMessage *a, ProtobufCMessage *b, const char *jso
 }
 
 /* The row keeps the entries that have a column, and takes the others from `old`. */
-static void merge_entries(const struct site_table *table, const struct field *field,
+static void merge_entries(const struct site_object *object, const struct field *field,
 	ProtobufCMessage *row, ProtobufCMessage *old)
 {
 	size_t *count, *old_count, kept = 0;
@@ -180,14 +200,14 @@ static void merge_entries(const struct site_table *table, const struct field *fi
 	ProtobufCMessage **old_list = *(ProtobufCMessage ***)field_at(old, field->json, &old_count);
 
 	for (size_t i = 0; i < *count; i++)
-		if (has_column(table, field, (*list)[i]))
+		if (is_set_by(object, field, (*list)[i]))
 			(*list)[kept++] = (*list)[i];
 		else
 			protobuf_c_message_free_unpacked((*list)[i], NULL);
 	*count = kept;
 	kept = 0;
 	for (size_t i = 0; i < *old_count; i++)
-		if (has_column(table, field, old_list[i]))
+		if (is_set_by(object, field, old_list[i]))
 			old_list[kept++] = old_list[i];
 		else
 			ARRAY_PUSH(*list, *count, old_list[i]);
@@ -237,8 +257,9 @@ static void merge_reserved(const struct site_table *table, const struct field *f
 
 /* `before` NULL: the host is new. */
 static void merge_host(
-	const struct site_table *table, ProtobufCMessage *row, const ProtobufCMessage *before)
+	const struct site_object *object, ProtobufCMessage *row, const ProtobufCMessage *before)
 {
+	const struct site_table *table = object->table;
 	ProtobufCMessage *old = before != NULL ? msg_copy(before) : edit_new(row->descriptor);
 	const struct field *field = NULL;
 
@@ -249,10 +270,10 @@ static void merge_host(
 			merge_reserved(
 				table, field, (Pxe__Host *)(void *)row, (Pxe__Host *)(void *)old);
 		if (field->type == FIELD_RESERVED || field->type == FIELD_ELSEWHERE ||
-			has_column(table, field, NULL))
+			is_set_by(object, field, NULL))
 			continue;
 		if (field->type == FIELD_VARS || field->type == FIELD_OPTIONS)
-			merge_entries(table, field, row, old);
+			merge_entries(object, field, row, old);
 		else if (field->type == FIELD_RECORD)
 			merge_quirks(
 				table, field, (Pxe__Host *)(void *)row, (Pxe__Host *)(void *)old);
@@ -267,7 +288,7 @@ void site_merge(struct site *site, const struct site_have *have)
 	for (size_t i = 0; i < site->object_count; i++) {
 		struct site_object *object = site->objects[i];
 		if (object->table != NULL)
-			merge_host(object->table, object->message,
+			merge_host(object, object->message,
 				site_plan_find(have, KIND(HOST), object->name));
 	}
 }
@@ -327,7 +348,7 @@ void site_erasure_init(struct site_erasure *erasure, const struct site_plan *pla
 		if (tally.step->step != SITE_CHANGE || tally.step->object->table == NULL)
 			continue;
 		ProtobufCMessage *merged = msg_copy(tally.step->after);
-		merge_host(tally.step->object->table, merged, tally.step->before);
+		merge_host(tally.step->object, merged, tally.step->before);
 		/* The plan keeps a lock that has no column (site_lock.h). */
 		((Pxe__Host *)(void *)merged)->locked = site_step_host(tally.step)->locked;
 		(void)value_diff(merged, tally.step->after, count_erased, &tally);

@@ -2,18 +2,19 @@
 #include "ctl/site/plan/site_plan.h"
 
 #include "ctl/client/client.h"
+#include "ctl/compat/site/plan/site_auto.h"
 #include "ctl/object/objects.h"
-#include "ctl/site/plan/site_auto.h"
 #include "ctl/site/plan/site_cards.h"
 #include "ctl/site/plan/site_commit.h"
-#include "ctl/site/plan/site_erases.h"
 #include "ctl/site/plan/site_lock.h"
 #include "ctl/site/plan/site_serial.h"
+#include "ctl/site/plan/site_state.h"
 #include "ctl/site/plan/site_way.h"
 #include "ctl/site/read/site_impl.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
+#include "proto/diag/codes/address.h"
 #include "proto/msg/msg_copy.h"
 #include "proto/msg/msg_settings.h"
 #include "proto/rule/field/field.h"
@@ -25,7 +26,6 @@
 #include <string.h>
 
 #define FETCH_TRIES 5
-#define NOTED_MAX   100 /* serials that arm nothing */
 
 /* ---- what the cluster has */
 
@@ -163,7 +163,6 @@ static struct site_step *add_step(
 	plan->added += step == SITE_ADD;
 	plan->changed += step == SITE_CHANGE;
 	plan->removed += step == SITE_REMOVE;
-	plan->armed += step == SITE_ARM;
 	return &plan->steps[plan->count - 1];
 }
 
@@ -198,6 +197,41 @@ bool site_plan_differs(const ProtobufCMessage *before, const ProtobufCMessage *a
 	return !msg_equal(before, after) && value_diff(before, after, ignore, NULL) > 0;
 }
 
+/* A host with `auto` is unchanged if it has an address, in the named subnet if there is one. */
+static void keep_addresses(struct site *site, const struct site_have *have,
+	const struct site_object *object, const Pxe__Host *before, Pxe__Host *after)
+{
+	const bool names_subnet = object->ip_subnet[0] != '\0';
+	const Pxe__Subnet *subnet =
+		(const void *)site_plan_find(have, KIND(SUBNET), object->ip_subnet);
+
+	if (names_subnet && have->level < STATE_LEVEL_LINKS)
+		site_error(site, site_key_node(object, "ip"), OBJECTS_AUTO_NEEDS_UPGRADE);
+	if (before == NULL || (names_subnet && (subnet == NULL || !msg_host_is_in(before, subnet))))
+		return;
+	edit_set_bytes(&after->ip, before->ip.data, before->ip.len);
+	edit_clear_bytes(&after->more_ip, &after->n_more_ip);
+	for (size_t i = 0; i < before->n_more_ip; i++)
+		edit_append_ip(&after->more_ip, &after->n_more_ip, msg_ip_get(before->more_ip[i]));
+}
+
+/* The node chooses an address when its commit arrives, so the file's other addresses must precede it.
+ * The first `count` steps include all hosts and the settings. */
+static void choose_last(struct site_plan *plan, size_t count)
+{
+	struct site_step *choosing = mem_calloc(count + 1, sizeof *choosing);
+	size_t kept = 0, moved = 0;
+
+	for (size_t i = 0; i < count; i++)
+		if (site_step_chooses_ip(&plan->steps[i]))
+			choosing[moved++] = plan->steps[i];
+		else
+			plan->steps[kept++] = plan->steps[i];
+	for (size_t i = 0; i < moved; i++)
+		plan->steps[kept + i] = choosing[i];
+	free(choosing);
+}
+
 static void plan_object(struct site *site, const struct site_have *have,
 	const struct site_object *object, struct site_plan *plan)
 {
@@ -206,9 +240,9 @@ static void plan_object(struct site *site, const struct site_have *have,
 	struct site_step *step;
 
 	set_owner(after, before != NULL ? owner_of(before) : site_owner(site));
-	site_lock_keep(object, &plan->machines, before, after);
-	if (object->ip_auto && before != NULL)
-		site_auto_keep((const Pxe__Host *)(const void *)before, (Pxe__Host *)(void *)after);
+	site_lock_keep(object, plan->state, before, after);
+	if (object->ip_auto)
+		keep_addresses(site, have, object, (const void *)before, (void *)after);
 	if (before != NULL && !site_plan_differs(before, after) &&
 		!(object->ip_auto && ((const Pxe__Host *)(const void *)before)->ip.len == 0)) {
 		protobuf_c_message_free_unpacked(after, NULL);
@@ -409,11 +443,9 @@ void site_plan_rest_fini(struct site_rest *rest)
 /* Below that level, the cluster cannot record a serial without arming it. Nodes of 0.3.0 do not say
  * when they were restored. */
 static void check_old_level(
-	struct site *site, const struct site_serials *serials, struct site_plan *plan)
+	struct site *site, const struct site_have *have, bool arms_all, struct site_plan *plan)
 {
-	const struct site_have *have = serials->have;
-
-	if (plan->armed == 0 || have->level >= STATE_LEVEL_PERMITS || serials->arms_all)
+	if (plan->armed == 0 || have->level >= STATE_LEVEL_PERMITS || arms_all)
 		return;
 	if (have->once != NULL && have->once->serials_lost_ms != 0)
 		site_error(site, NULL,
@@ -426,29 +458,67 @@ static void check_old_level(
 			"the time that it has lost are armed again. To prevent that, upgrade it first\n");
 }
 
-static void plan_once(const struct site_serials *serials, struct site_plan *plan)
-{
-	const struct site_have *have = serials->have;
+/* ---- the trial on pxectl's own model */
 
-	for (size_t i = 0; i < site_count(serials->site); i++) {
-		const struct site_object *object = site_at(serials->site, i);
-		const enum site_serial_effect effect =
-			object->once_profile != NULL
-				? site_serials_judge(serials, object,
-					  plan->unused < NOTED_MAX ? &plan->notes : NULL)
-				: SITE_SERIAL_NOTHING;
-		plan->unused += effect == SITE_SERIAL_UNUSED;
-		if (effect == SITE_SERIAL_NOTHING || effect == SITE_SERIAL_UNUSED)
-			continue;
-		struct site_step *step = add_step(plan, SITE_ARM, KIND(HOST), object->name);
-		step->object = object;
-		step->only_records = effect == SITE_SERIAL_RECORDS;
-		step->serial_is_new = !step->only_records && have->level >= STATE_LEVEL_PERMITS;
-		plan->recorded += step->only_records;
-	}
-	if (plan->unused > NOTED_MAX)
-		strbuf_printf(&plan->notes, "%zu more once serials arm nothing\n",
-			plan->unused - NOTED_MAX);
+struct leased_subnet {
+	struct site_step step;
+	struct model_result refusal;
+};
+
+struct local_trial {
+	const struct site_have *have;
+	const struct site_plan *plan;
+	struct leased_subnet *leased;
+	size_t leased_count;
+};
+
+/* site_check() has reported the errors of the file, and the node will report the other refusals. */
+static void note_leased_subnet(void *ctx, size_t index, const struct model_result *result)
+{
+	struct local_trial *trial = ctx;
+
+	if (result->refusal.code != NULL &&
+		strcmp(result->refusal.code, CODE_NAME(subnet_has_leases)) == 0)
+		ARRAY_PUSH(trial->leased, trial->leased_count,
+			(struct leased_subnet){trial->plan->steps[index], *result});
+}
+
+/* Only a node can read the answer files in images. It has listed the result for each stored profile. */
+static bool erases_as_stored(
+	void *ctx, const struct model *model, const Pxe__Host *host, const Pxe__Profile *profile)
+{
+	const struct site_have *have = ((const struct local_trial *)ctx)->have;
+	const ProtobufCMessage *stored = site_plan_find(have, KIND(PROFILE), profile->name);
+
+	(void)model;
+	(void)host;
+	for (size_t i = 0; stored != NULL && have->effects != NULL && i < have->effects->n_effects;
+		i++)
+		if (have->effects->effects[i]->erases == PXE__ERASES__ERASES_YES &&
+			strcmp(have->effects->effects[i]->profile, profile->name) == 0)
+			return msg_equal(stored, &profile->base);
+	return false;
+}
+
+/* Afterwards the plan has its final steps, apart from those that make way. */
+static void try_locally(struct site *site, const struct site_have *have, struct site_plan *plan)
+{
+	struct local_trial trial = {.have = have, .plan = plan};
+	const struct plan_options options = {
+		.ctx = &trial, .on_refusal = note_leased_subnet, .erases = erases_as_stored};
+
+	if (have->leases != NULL && moves_subnet(site, have))
+		plan_state_add(plan->state, have->leases, KIND(LEASE));
+	Pxe__Plan *tried = plan->count > 0
+				   ? site_state_try(plan->state, plan->steps, plan->count, options)
+				   : NULL;
+
+	site_serials_settle(have, tried, plan);
+	plan->together = site_commit_fits(have, plan);
+	for (size_t i = 0; i < trial.leased_count; i++)
+		site_way_report_leases(site, plan, &trial.leased[i].step, &trial.leased[i].refusal);
+	pxe__plan__free_unpacked(tried, NULL);
+	free(trial.leased);
 }
 
 /* ---- the whole */
@@ -457,13 +527,13 @@ void site_plan_make(
 	struct site *site, const struct site_have *have, unsigned flags, struct site_plan *ret_plan)
 {
 	const bool prune = (flags & SITE_PRUNES) != 0;
-	struct site_serials serials;
+	const bool arms_all = (flags & SITE_ARMS_AFTER_RESTORE) != 0;
 	const struct kind *kinds[KIND_MAX]; /* that are put, in the order of the table */
 	size_t count = 0;
 
 	memset(ret_plan, 0, sizeof *ret_plan);
-	site_machines_init(
-		&ret_plan->machines, have->list[KIND(HOST)], have->list[KIND(SUBNET)], have->once);
+	ret_plan->state = site_state_new(site, have, have->level);
+	plan_state_add(ret_plan->state, have->once, KIND(ONCE));
 	for (size_t i = 0; i < site_count(site); i++)
 		if (site_at(site, i)->kind == KIND(IMAGE))
 			check_image(site, have, site_at(site, i));
@@ -481,23 +551,24 @@ void site_plan_make(
 			plan_menus(site, have, ret_plan);
 	}
 	plan_settings(site, have, ret_plan);
-	site_serials_init(
-		&serials, site, have, &ret_plan->machines, (flags & SITE_ARMS_AFTER_RESTORE) != 0);
-	plan_once(&serials, ret_plan);
-	site_erases_mark(site, have, ret_plan);
-	check_old_level(site, &serials, ret_plan);
+	const size_t written = ret_plan->count;
+
+	site_serials_add(site, have, arms_all, ret_plan);
 	while (prune && count-- > 0)
 		if (kinds[count]->id != KIND(HOST) && kinds[count]->id != KIND(POOL))
 			plan_removals(site, have, kinds[count]->id, ret_plan);
 	if ((flags & SITE_ALLOWS_EMPTY) == 0 && ret_plan->removed > 0)
 		ret_plan->empty_file = find_empty_file(site);
 	site_lock_check(site, have, ret_plan);
-	site_way_check_replaced(site, have, ret_plan);
+	try_locally(site, have, ret_plan);
+	check_old_level(site, have, arms_all, ret_plan);
 	check_level(site, have);
 	ret_plan->level = have->level;
-	ret_plan->together = site_commit_fits(have, ret_plan);
 	if (!ret_plan->together) {
-		site_auto_choose(site, have, ret_plan);
+		if (have->level < STATE_LEVEL_LINKS)
+			site_auto_choose(site, have, ret_plan);
+		else
+			choose_last(ret_plan, written);
 		site_way_check(site, have, ret_plan);
 		site_way_make(ret_plan);
 	}
@@ -515,6 +586,6 @@ void site_plan_fini(struct site_plan *plan)
 	free(plan->notes.text);
 	free(plan->risks.text);
 	free(plan->unlocks.text);
-	site_machines_fini(&plan->machines);
+	model_free(plan->state);
 	memset(plan, 0, sizeof *plan);
 }

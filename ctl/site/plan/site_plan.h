@@ -8,8 +8,8 @@
 #ifndef CTL_SITE_SITE_PLAN_H
 #define CTL_SITE_SITE_PLAN_H
 
-#include "ctl/site/plan/site_machine.h"
 #include "ctl/site/read/site.h"
+#include "proto/base/ip.h"
 #include "proto/base/strbuf.h"
 #include "proto/compat/features.h"
 
@@ -42,7 +42,8 @@ struct site_step {
 	ProtobufCMessage *after;          /* ours; NULL: removed, or armed */
 	bool only_records;                /* ARM: the serial may have run before a restore */
 	bool serial_is_new;               /* ARM: as in BootOnce */
-	Pxe__Erases erases;               /* ARM: see site_erases.h */
+	Pxe__Erases erases;               /* ARM: as in PlanStep */
+	ipaddr chosen_ip;                 /* for `auto`, by a preview or the commit; or 0 */
 };
 
 /* A host that the plan has no step for, but that loses a card of its inventory (site_cards.h). The
@@ -64,9 +65,9 @@ struct site_plan {
 	struct strbuf notes;   /* lines about serials that arm nothing */
 	struct strbuf risks;   /* lines of warnings that a person at a terminal must confirm */
 	struct strbuf unlocks; /* lines about locks, which a script must confirm too */
-	struct site_machines machines; /* of the cluster */
-	uint32_t level;                /* of the cluster's state */
-	bool together; /* one change of the cluster: all of it is made, or nothing */
+	struct model *state;   /* the cluster (site_state.h); in the end, as the plan leaves it */
+	uint32_t level;        /* of the cluster's state */
+	bool together;         /* one change of the cluster: all of it is made, or nothing */
 	/* A file without objects, because of which the removals must not be applied; NULL: none. */
 	const char *empty_file;
 };
@@ -116,5 +117,7 @@ struct site_command {
 	Pxe__BootOnce once;
 };
 void site_plan_command(const struct site_step *step, struct site_command *ret_command);
+/* Does the node choose the address of this step's host? */
+bool site_step_chooses_ip(const struct site_step *step);
 
 #endif

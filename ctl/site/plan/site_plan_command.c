@@ -1,6 +1,13 @@
 /* A change of a plan as a command for the cluster. */
 #include "ctl/site/plan/site_plan.h"
 
+bool site_step_chooses_ip(const struct site_step *step)
+{
+	const Pxe__Host *host = site_step_host(step);
+
+	return host != NULL && step->object != NULL && step->object->ip_auto && host->ip.len == 0;
+}
+
 void site_plan_command(const struct site_step *step, struct site_command *ret_command)
 {
 	pxe__command__init(&ret_command->command);
@@ -21,9 +28,9 @@ void site_plan_command(const struct site_step *step, struct site_command *ret_co
 		ret_command->command.remove = &ret_command->remove;
 	} else {
 		kind_put_set(&ret_command->put, step->after);
-		ret_command->put.choose_ip =
-			step->kind == KIND(HOST) && step->object != NULL && step->object->ip_auto &&
-			((const Pxe__Host *)(const void *)step->after)->ip.len == 0;
+		ret_command->put.choose_ip = site_step_chooses_ip(step);
+		if (ret_command->put.choose_ip)
+			ret_command->put.choose_subnet = (char *)(uintptr_t)step->object->ip_subnet;
 		ret_command->command.op_case = PXE__COMMAND__OP_PUT;
 		ret_command->command.put = &ret_command->put;
 	}

@@ -1,12 +1,14 @@
 /* A plan as diff and apply print it. */
 #include "ctl/site/plan/site_plan.h"
 
+#include "proto/base/text.h"
 #include "proto/rule/profile/erases.h"
 #include "proto/value/value_diff.h"
 
 #include <string.h>
 
-#define SHOWN_BYTES 70
+#define SHOWN_BYTES     70
+#define AUTO_TEXT_BYTES (TEXT_IP_BYTES + 16)
 
 struct shown {
 	const struct site_step *step;
@@ -78,19 +80,17 @@ static void print_field(void *ctx, const char *key, const char *before, const ch
 	print_value(shown->out, after);
 }
 
-/* The cluster chooses the address when the change is made. */
-static bool chooses_ip(const struct site_step *step)
+/* Another change may take the address before this plan is applied. */
+static const char *auto_text(const struct site_step *step, char ret_text[AUTO_TEXT_BYTES])
 {
-	struct site_command command;
-
-	site_plan_command(step, &command);
-	return command.put.choose_ip;
+	snprintf(ret_text, AUTO_TEXT_BYTES, "auto (now %s)", TEXT_IP(step->chosen_ip));
+	return step->chosen_ip != 0 ? ret_text : "auto";
 }
 
 static void print_auto(struct shown *shown)
 {
-	if (chooses_ip(shown->step))
-		print_field(shown, "ip", "", "auto");
+	if (site_step_chooses_ip(shown->step))
+		print_field(shown, "ip", "", auto_text(shown->step, (char[AUTO_TEXT_BYTES]){0}));
 }
 
 static const char *erasure_of(const struct site_step *step)
@@ -113,8 +113,8 @@ static void show_step(const struct site_step *step, FILE *out)
 		break;
 	case SITE_CHANGE:
 		value_diff(step->before, step->after, print_change, &shown);
-		if (chooses_ip(step))
-			print_change(&shown, "ip", "", "auto");
+		if (site_step_chooses_ip(step))
+			print_change(&shown, "ip", "", auto_text(step, (char[AUTO_TEXT_BYTES]){0}));
 		break;
 	case SITE_REMOVE:
 		print_name(&shown, '-');

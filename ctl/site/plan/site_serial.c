@@ -1,15 +1,26 @@
 #include "ctl/site/plan/site_serial.h"
 
 #include "ctl/client/client.h"
+#include "ctl/site/plan/site_state.h"
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/diag/codes/once.h"
 #include "proto/msg/once_phase.h"
+#include "proto/rule/profile/erases.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
 #define CONFIRMED_AT_ONCE 1024 /* hosts in one command */
+#define NOTED_MAX         100  /* serials that arm nothing */
+
+struct site_serials {
+	const struct site *site;
+	const struct site_have *have;
+	const struct model *state;
+	bool is_applied; /* the file has been applied since the restore */
+};
 
 /* ---- the doubt after a restore */
 
@@ -45,64 +56,39 @@ static bool has_known_serial(const struct site_serials *serials, const char *hos
 
 static bool proves_file(const struct site_serials *serials, const Pxe__Host *host)
 {
-	const struct site_machine *machine;
-	size_t cursor = 0;
+	struct plan_former former = {0};
 
-	while ((machine = site_machines_next(serials->machines, host, &cursor)) != NULL)
-		if (machine->host != NULL && was_in_file(serials, machine->host->name))
+	while (plan_state_next_former(serials->state, host, &former))
+		if (former.host != NULL && was_in_file(serials, former.host->name))
 			return true;
 	return was_in_file(serials, host->name);
-}
-
-void site_serials_init(struct site_serials *serials, const struct site *site,
-	const struct site_have *have, const struct site_machines *machines, bool arms_all)
-{
-	*serials = (struct site_serials){site, have, machines, arms_all, false};
-	for (size_t i = 0; site_have_doubts(have) && !serials->is_applied && i < site_count(site);
-		i++)
-		serials->is_applied = site_at(site, i)->kind == KIND(HOST) &&
-				      proves_file(serials, (const void *)site_at(site, i)->message);
 }
 
 /* A host that came from the backup stays in doubt until a file has named it. */
 static bool is_in_doubt(const struct site_serials *serials, const Pxe__Host *host)
 {
-	const struct site_machine *machine;
-	size_t cursor = 0;
+	struct plan_former former = {0};
 
 	if (!site_have_doubts(serials->have) || has_known_serial(serials, host->name))
 		return false;
-	while ((machine = site_machines_next(serials->machines, host, &cursor)) != NULL)
-		if (machine->host != NULL && !was_in_file(serials, machine->host->name) &&
-			!has_known_serial(serials, machine->host->name))
+	while (plan_state_next_former(serials->state, host, &former))
+		if (former.host != NULL && !was_in_file(serials, former.host->name) &&
+			!has_known_serial(serials, former.host->name))
 			return true;
 	return kind_find(serials->have->list[KIND(HOST)], KIND(HOST), host->name) != NULL
 		       ? !was_in_file(serials, host->name)
 		       : !serials->is_applied;
 }
 
-/* ---- one serial */
+/* ---- serials that arm nothing */
 
-/* The record with the highest serial that the host's machine brings along; NULL: none. */
-static const Pxe__Once *find_brought(const struct site_serials *serials, const Pxe__Host *host)
+static void note_unused(struct site_plan *plan, const struct site_object *host,
+	const Pxe__Once *record, bool is_brought)
 {
-	const struct site_machine *machine;
-	const Pxe__Once *highest = NULL;
-	size_t cursor = 0;
+	struct strbuf *notes = &plan->notes;
 
-	while (serials->have->level >= STATE_LEVEL_PERMITS &&
-		(machine = site_machines_next(serials->machines, host, &cursor)) != NULL)
-		if (machine->once != NULL &&
-			(highest == NULL || machine->once->serial > highest->serial))
-			highest = machine->once;
-	return highest;
-}
-
-static enum site_serial_effect unused(const struct site_object *host, const Pxe__Once *record,
-	bool is_brought, struct strbuf *notes)
-{
-	if (notes == NULL)
-		return SITE_SERIAL_UNUSED;
+	if (plan->unused++ >= NOTED_MAX)
+		return;
 	strbuf_printf(notes, "host %s: once serial %" PRIu32 " arms nothing, because ", host->name,
 		host->once_serial);
 	if (is_brought)
@@ -117,25 +103,20 @@ static enum site_serial_effect unused(const struct site_object *host, const Pxe_
 		strbuf_printf(notes, ". The host is still armed with %s", record->profile);
 	strbuf_printf(notes, ". To boot %s again, use serial %" PRIu64 "\n", host->once_profile,
 		(uint64_t)record->serial + 1);
-	return SITE_SERIAL_UNUSED;
 }
 
-/* The record that a removed host leaves behind keeps its phase. */
-static bool is_still_armed(const struct site_serials *serials, const Pxe__Once *record)
+static void note_former(
+	struct site_plan *plan, const struct site_object *host, const struct plan_former *former)
 {
-	return once_is_open(record) &&
-	       kind_find(serials->have->list[KIND(HOST)], KIND(HOST), record->host) != NULL;
-}
-
-static enum site_serial_effect maybe_renamed(
-	const struct site_object *host, const Pxe__Once *record, struct strbuf *notes)
-{
-	if (notes != NULL)
-		strbuf_printf(notes,
+	/* The record that a removed host leaves behind keeps its phase. */
+	if (former->host == NULL || !once_is_open(former->once) ||
+		model_once(plan->state, host->name) != NULL)
+		note_unused(plan, host, former->once, true);
+	else if (plan->unused++ < NOTED_MAX)
+		strbuf_printf(&plan->notes,
 			"host %s: once serial %" PRIu32
 			" arms nothing new, but its machine is still armed as host %s, and a renamed host stays armed. To check it: pxectl boot show %s\n",
-			host->name, host->once_serial, record->host, host->name);
-	return SITE_SERIAL_UNUSED;
+			host->name, host->once_serial, former->host->name, host->name);
 }
 
 /* A cancelled boot of another profile was armed later by an operator, and has only kept the serial. */
@@ -145,27 +126,98 @@ static bool was_withdrawn(const Pxe__Once *own, const struct site_object *host)
 	       (once_is_withdrawn(own) && strcmp(own->profile, host->once_profile) == 0);
 }
 
-enum site_serial_effect site_serials_judge(
-	const struct site_serials *serials, const struct site_object *host, struct strbuf *notes)
-{
-	const Pxe__Host *message = (const void *)host->message;
-	const Pxe__Once *own = (const void *)kind_find(serials->have->once, KIND(ONCE), host->name);
-	const Pxe__Once *brought = find_brought(serials, message);
-	const uint32_t own_serial = own != NULL ? own->serial : 0;
+/* ---- steps */
 
-	if (brought != NULL && brought->serial >= host->once_serial &&
-		brought->serial >= own_serial)
-		return own == NULL && is_still_armed(serials, brought)
-			       ? maybe_renamed(host, brought, notes)
-			       : unused(host, brought, true, notes);
-	if (own_serial < host->once_serial)
-		return serials->arms_all || !is_in_doubt(serials, message) ? SITE_SERIAL_ARMS
-									   : SITE_SERIAL_RECORDS;
-	if (own_serial == host->once_serial && serials->arms_all && once_has_only_serial(own))
-		return SITE_SERIAL_ARMS;
-	if (own == NULL || (own_serial == host->once_serial && !was_withdrawn(own, host)))
-		return SITE_SERIAL_NOTHING;
-	return unused(host, own, false, notes);
+/* Of the host's machines under other names, the one with the highest serial, if that is at least `serial`. */
+static struct plan_former find_former(
+	const struct model *state, const Pxe__Host *host, uint32_t serial)
+{
+	struct plan_former former = {0}, highest = {0};
+
+	while (state_level_is(state, STATE_LEVEL_PERMITS) &&
+		plan_state_next_former(state, host, &former))
+		if (former.once != NULL && former.once->serial >= serial) {
+			highest = former;
+			serial = former.once->serial;
+		}
+	return highest;
+}
+
+/* The cluster trusts serial_is_new, so a serial that the machine has had under another name is never sent. */
+static void add_serial(const struct site_serials *serials, const struct site_object *object,
+	bool arms_all, struct site_plan *plan)
+{
+	const Pxe__Host *host = (const void *)object->message;
+	const Pxe__Once *own = model_once(plan->state, object->name);
+	const bool is_raised = own == NULL || own->serial < object->once_serial;
+	const struct plan_former former =
+		find_former(plan->state, host, is_raised ? object->once_serial : own->serial);
+	const bool is_new = arms_all || (is_raised && !is_in_doubt(serials, host));
+
+	if (former.once != NULL)
+		note_former(plan, object, &former);
+	else
+		ARRAY_PUSH(plan->steps, plan->count,
+			(struct site_step){.step = SITE_ARM,
+				.kind = KIND(HOST),
+				.name = object->name,
+				.object = object,
+				.serial_is_new =
+					is_new && serials->have->level >= STATE_LEVEL_PERMITS});
+}
+
+void site_serials_add(const struct site *site, const struct site_have *have, bool arms_all,
+	struct site_plan *plan)
+{
+	struct site_serials serials = {site, have, plan->state, false};
+
+	for (size_t i = 0; site_have_doubts(have) && !serials.is_applied && i < site_count(site);
+		i++)
+		serials.is_applied = site_at(site, i)->kind == KIND(HOST) &&
+				     proves_file(&serials, (const void *)site_at(site, i)->message);
+	/* To the cluster, serial 0 is an operator's command, which always arms. */
+	for (size_t i = 0; i < site_count(site); i++)
+		if (site_at(site, i)->once_profile != NULL && site_at(site, i)->once_serial != 0)
+			add_serial(&serials, site_at(site, i), arms_all, plan);
+}
+
+/* A serial that has simply had its boot needs no note. */
+static void note_spent(
+	const struct site_have *have, const struct site_object *host, struct site_plan *plan)
+{
+	const Pxe__Once *own = (const void *)kind_find(have->once, KIND(ONCE), host->name);
+
+	if (own == NULL || own->serial < host->once_serial)
+		note_unused(plan, host, model_once(plan->state, host->name), false);
+	else if (own->serial > host->once_serial || was_withdrawn(own, host))
+		note_unused(plan, host, own, false);
+}
+
+void site_serials_settle(
+	const struct site_have *have, const Pxe__Plan *tried, struct site_plan *plan)
+{
+	size_t kept = 0;
+
+	for (size_t i = 0; i < plan->count; i++) {
+		struct site_step step = plan->steps[i];
+
+		if (tried->steps[i]->action == PLAN_ACTION(NOTHING)) {
+			note_spent(have, step.object, plan);
+			continue;
+		}
+		if (step.step == SITE_ARM) {
+			step.only_records = tried->steps[i]->action == PLAN_ACTION(RECORD_SERIAL);
+			step.erases = tried->steps[i]->erases;
+			plan->armed++;
+			plan->recorded += step.only_records;
+			plan->erasing += step.erases == ERASES(YES);
+		}
+		plan->steps[kept++] = step;
+	}
+	plan->count = kept;
+	if (plan->unused > NOTED_MAX)
+		strbuf_printf(&plan->notes, "%zu more once serials arm nothing\n",
+			plan->unused - NOTED_MAX);
 }
 
 /* ---- ending the doubt */

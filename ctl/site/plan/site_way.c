@@ -1,11 +1,9 @@
 #include "ctl/site/plan/site_way.h"
 
-#include "ctl/client/client.h"
 #include "ctl/object/objects.h"
 #include "ctl/site/read/site_impl.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
-#include "proto/base/text.h"
 #include "proto/msg/msg_copy.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/value/edit_message.h"
@@ -258,27 +256,6 @@ void site_way_make(struct site_plan *plan)
 
 /* ---- what cannot be made way for */
 
-static void check_leases(struct site *site, const struct site_have *have,
-	const struct site_step *step, const struct moved *moved)
-{
-	uint64_t now_ms = client_list_now_ms(have->leases);
-	const Pxe__Lease *first = NULL;
-	size_t count = 0;
-
-	for (size_t i = 0; i < have->leases->n_leases; i++) {
-		const Pxe__Lease *lease = have->leases->leases[i];
-		if (is_left_behind(moved, &lease->ip) && lease->promised_ms > now_ms)
-			first = count++ == 0 ? lease : first;
-	}
-	if (count > 0) {
-		site_error(site, site_key_node(step->object, "cidr"),
-			"%zu leases of subnet %s would lie outside it (such as %s): first remove "
-			"their addresses from its pools and wait until they expire, or release "
-			"them",
-			count, step->name, TEXT_IP(msg_ip_get(first->ip)));
-	}
-}
-
 static bool overlap(const Pxe__Subnet *one, const Pxe__Subnet *other)
 {
 	return msg_subnet_has(one, msg_ip_get(other->network_ip)) ||
@@ -296,35 +273,20 @@ const struct site_object *site_way_find_overlap(const struct site *site, const P
 	return NULL;
 }
 
-static size_t count_leases(const Pxe__ObjectList *leases, const char *subnet)
+void site_way_report_leases(struct site *site, const struct site_plan *plan,
+	const struct site_step *step, const struct model_result *refusal)
 {
-	const uint64_t now_ms = client_list_now_ms(leases);
-	size_t count = 0;
+	const struct site_object *next =
+		step->step == SITE_REMOVE ? site_way_find_overlap(site, (const void *)step->before)
+					  : NULL;
 
-	for (size_t i = 0; i < leases->n_leases; i++)
-		count += leases->leases[i]->promised_ms > now_ms &&
-			 strcmp(leases->leases[i]->subnet, subnet) == 0;
-	return count;
-}
-
-void site_way_check_replaced(
-	struct site *site, const struct site_have *have, const struct site_plan *plan)
-{
-	for (size_t i = 0; have->leases != NULL && i < plan->count; i++) {
-		const struct site_step *step = &plan->steps[i];
-		const struct site_object *next =
-			step->kind == KIND(SUBNET) && step->step == SITE_REMOVE
-				? site_way_find_overlap(site, (const void *)step->before)
-				: NULL;
-		const size_t count = next != NULL ? count_leases(have->leases, step->name) : 0;
-
-		if (count > 0)
-			site_error(site, site_key_node(next, "cidr"),
-				"subnet %s would replace subnet %s, which has %zu lease%s. To lose no lease, "
-				"keep the name %s; or first run: pxectl subnet remove %s --force",
-				next->name, step->name, count, count == 1 ? "" : "s", step->name,
-				step->name);
-	}
+	if (next != NULL)
+		site_error(site, site_key_node(next, "cidr"),
+			"subnet %s would replace subnet %s, which has leases. To lose no lease, "
+			"keep the name %s; or first run: pxectl subnet remove %s --force",
+			next->name, step->name, step->name, step->name);
+	else if (step->step == SITE_CHANGE && !plan->together)
+		site_error(site, site_key_node(step->object, "cidr"), "%s", refusal->detail);
 }
 
 /* The cluster judges each change on its own, and subnets cannot give way. */
@@ -355,7 +317,5 @@ void site_way_check(struct site *site, const struct site_have *have, const struc
 			check_others(
 				site, have, step, (const Pxe__Subnet *)(const void *)step->after);
 		}
-		if (moved_by(step, &moved) != NULL && have->leases != NULL)
-			check_leases(site, have, step, &moved);
 	}
 }

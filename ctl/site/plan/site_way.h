@@ -4,16 +4,17 @@
 #define CTL_SITE_SITE_WAY_H
 
 #include "ctl/site/plan/site_plan.h"
+#include "store/model/model.h"
 
 /* Where a host or pool has what another one of the plan gets, or is outside of its subnet when that
  * has changed, a step before all others has it given up. */
 void site_way_make(struct site_plan *plan);
-/* Subnets that cannot change so, told as site_error(). have->leases may be NULL. */
+/* Subnets that cannot change so, told as site_error(). */
 void site_way_check(struct site *site, const struct site_have *have, const struct site_plan *plan);
 /* Returns a subnet of the file that overlaps `subnet`, or NULL. */
 const struct site_object *site_way_find_overlap(const struct site *site, const Pxe__Subnet *subnet);
-/* Reports a subnet that cannot replace a pruned one, because that one still has leases. */
-void site_way_check_replaced(
-	struct site *site, const struct site_have *have, const struct site_plan *plan);
+/* Explains the planner's refusal of a subnet that has leases, where the file offers a remedy. */
+void site_way_report_leases(struct site *site, const struct site_plan *plan,
+	const struct site_step *step, const struct model_result *refusal);
 
 #endif

@@ -23,16 +23,13 @@ int site_compare_texts(const void *a, const void *b)
 	return strcmp(*(const char *const *)a, *(const char *const *)b);
 }
 
-/* The cluster, as a site, that has the same error (site_excuse.c); NULL: none has. */
-static const struct site *cluster_with_error(const struct site *site, const char *text)
+/* Does the cluster, as a site, have the same error (site_excuse.c)? */
+static bool is_excused(const struct site *site, const char *text)
 {
-	for (size_t i = 0; i < site->excused_count; i++) {
-		const struct site *cluster = site->excused[i];
-		if (bsearch(&text, cluster->told, cluster->told_count, sizeof *cluster->told,
-			    site_compare_texts) != NULL)
-			return cluster;
-	}
-	return NULL;
+	const struct site *cluster = site->excused;
+
+	return cluster != NULL && bsearch(&text, cluster->told, cluster->told_count,
+					  sizeof *cluster->told, site_compare_texts) != NULL;
 }
 
 /* What is wrong with the name of a column is found again in each line of the table. */
@@ -68,15 +65,9 @@ __attribute__((format(printf, 4, 0))) static void add_remark(struct site *site,
 		return;
 	}
 	if (!remark.is_warning) {
-		const struct site *cluster = cluster_with_error(site, remark.text);
-		/* An error that even an empty file gets is not about this file. */
-		if (cluster != NULL && cluster->object_count == 0) {
-			free(remark.text);
-			return;
-		}
 		if (site->told != NULL && site->told_count < SITE_KNOWN_ERRORS_MAX)
 			site->told[site->told_count++] = yaml_format(site->tree, "%s", remark.text);
-		remark.is_warning = cluster != NULL;
+		remark.is_warning = is_excused(site, remark.text);
 	}
 	count = remark.is_warning ? &site->warning_count : &site->error_count;
 	if (++*count > SITE_ERRORS_MAX) {

@@ -33,6 +33,7 @@ struct site_object {
 	ProtobufCMessage *message;    /* Pxe__Subnet, Pxe__Pool ...; as protobuf-c unpacks it */
 	bool broken;              /* an error was told: what is missing in it is not told, too */
 	bool ip_auto;             /* host: an address is to be chosen */
+	const char *ip_subnet;    /* ... in this subnet; "": on its link */
 	const char *once_profile; /* host: next boot; NULL: none */
 	uint32_t once_serial;
 	const struct site_table *table; /* host: it is a row of this table; NULL: it is YAML */
@@ -93,10 +94,9 @@ void site_check(struct site *site, const struct site_rest *rest);
 
 /* Judge what the cluster has, as site_check(), to excuse what is wrong there already. */
 void site_check_known(struct site *cluster, const struct site_rest *rest);
-/* After site_check() with errors: judge again. What was said of one of the clusters, too, is a
+/* After site_check() with errors: judge again. What was said of the cluster, too, is a
  * warning now: the file only repeats it. */
-void site_excuse(struct site *site, const struct site_rest *rest,
-	const struct site *const *clusters, size_t count);
+void site_excuse(struct site *site, const struct site_rest *rest, const struct site *cluster);
 
 /* An error or warning at a place; counted, the first SITE_ERRORS_MAX are kept. node NULL: the first
  * file as a whole. */

@@ -14,10 +14,12 @@
 #include "proto/value/value.h"
 #include "proto/yaml/yaml_make.h"
 
+#include <jansson.h>
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
 
+#define GIVEN_TWICE     "also has a value in its own column; keep one of the two"
 #define TITLE_LINES_MAX 100
 
 struct reader {
@@ -287,10 +289,82 @@ static bool read_cell(struct reader *reader, size_t index, const struct csv_cell
 	return true;
 }
 
+/* Returns what is wrong with the list, or NULL. */
+static const char *put_identifiers(struct reader *reader, const char *key, const json_t *list)
+{
+	size_t count = 0;
+
+	if (yaml_child(reader->row, key) != NULL)
+		return GIVEN_TWICE;
+	for (const char *text; (text = json_string_value(json_array_get(list, count))) != NULL;
+		count++)
+		yaml_add(reader->site->tree, reader->row, key, text);
+	return count > 0 && count == json_array_size(list) ? NULL : "must have a list of texts";
+}
+
+/* Returns what is wrong with a member of SITE_COLUMN_MORE, or NULL. Values are only texts, so that a
+ * table cannot name a file. */
+static const char *put_member(struct reader *reader, const char *title, const json_t *value)
+{
+	const char *text = json_string_value(value);
+	struct yaml_tree *tree = reader->site->tree;
+	const char *dot = strchrnul(title, '.');
+	const struct field *field =
+		field_by_key(OF(HOST), yaml_tree_copy(tree, title, (size_t)(dot - title)));
+
+	if (field != NULL && field->type == FIELD_IDENTITIES && *dot == '\0')
+		return put_identifiers(reader, field->key, value);
+	if (field == NULL ||
+		(*dot == '.' ? field->type != FIELD_VARS && field->type != FIELD_OPTIONS &&
+					field->type != FIELD_BOOT
+			     : field->type != FIELD_TEXT && field->type != FIELD_ARGS))
+		return "is unknown; write vars.NAME, options.NAME, boot.ARCH, args+, bmc, "
+		       "client_id, circuit_id or remote_id";
+	if (text == NULL)
+		return "must have a text in double quotes";
+	const char *usual = field->type == FIELD_BOOT ? yaml_get(reader->row, field->key) : NULL;
+	struct yaml_node *map = *dot == '.' ? yaml_map(tree, reader->row, field->key) : reader->row;
+	const char *key = *dot == '.' ? dot + 1 : field->key;
+
+	if (usual != NULL)
+		yaml_set(tree, map, "default", usual);
+	if (yaml_child(map, key) != NULL)
+		return GIVEN_TWICE;
+	yaml_set(tree, map, key, text);
+	return NULL;
+}
+
+/* It follows the other cells of its row. Returns false after reporting an error. */
+static bool read_more(struct reader *reader, const struct csv_cell *cell)
+{
+	const struct yaml_node at = site_table_place(reader->table->file, cell);
+	const size_t errors = site_errors(reader->site);
+	char *text = yaml_tree_alloc(reader->site->tree, cell->bytes + 1);
+	json_t *value, *more = json_loads(
+			       csv_text(cell, text, cell->bytes + 1), JSON_REJECT_DUPLICATES, NULL);
+	const char *title;
+
+	if (reader->row == NULL)
+		reader->row = yaml_tree_add(reader->site->tree, reader->list, YAML_MAP);
+	if (!json_is_object(more))
+		site_error(reader->site, &at,
+			"this cell must be a JSON object, such as {\"boot.bios\": \"local\"}");
+	json_object_foreach(more, title, value)
+	{
+		const char *problem = put_member(reader, title, value);
+
+		if (problem != NULL)
+			site_error(reader->site, &at, "'%.80s' %s", title, problem);
+	}
+	json_decref(more);
+	return site_errors(reader->site) == errors;
+}
+
 /* A row with a bad cell is read no further, so that one cause gives one error. */
 static void read_row(struct reader *reader)
 {
 	bool more = true, is_good = true;
+	struct csv_cell last = {.bytes = 0};
 
 	reader->row = NULL;
 	reader->list->line = reader->csv.line; /* the row's map takes its place from the list */
@@ -299,7 +373,10 @@ static void read_row(struct reader *reader)
 
 		more = csv_next(&reader->csv, &cell);
 		is_good = is_good && read_cell(reader, i, &cell);
+		if (is_good && cell.bytes > 0 && reader->table->columns[i].is_more)
+			last = cell;
 	}
+	is_good = is_good && (last.bytes == 0 || read_more(reader, &last));
 	if (reader->row != NULL)
 		reader->row->mark = !is_good;
 }

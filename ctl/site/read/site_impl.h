@@ -55,8 +55,7 @@ struct site {
 	struct site_before before;
 	const char **told; /* texts of all errors; NULL: they are not kept */
 	size_t told_count;
-	const struct site *const *excused; /* whose errors are warnings here */
-	size_t excused_count;
+	const struct site *excused; /* whose errors are warnings here; may be NULL */
 	const char *owner;
 	uint32_t group_order;
 };

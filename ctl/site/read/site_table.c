@@ -145,6 +145,16 @@ static const struct field *prefixed_field(const char *title)
 	return field != NULL && field->level > STATE_LEVEL_PLAIN_COLUMNS ? field : NULL;
 }
 
+/* Compares the title with one of the form PREFIX.NAME, whatever its letter case and word separators. */
+static bool is_title(const char *title, const char *wanted)
+{
+	const size_t bytes = strcspn(wanted, ".") + 1;
+	char word[WORD_BYTES];
+
+	return strncasecmp(title, wanted, bytes) == 0 &&
+	       matches(word_of(title + bytes, word), wanted + bytes, false);
+}
+
 /* The setting whose tentative column has this title, or NULL. */
 static const struct field *tentative_field(const char *title)
 {
@@ -235,7 +245,8 @@ static void set_field(struct site *site, struct site_column *column, bool is_nam
 /* Variables that differ in letter case keep it: site_check_case() reports them. */
 static void check_pair(struct site *site, struct site_column *first, struct site_column *second)
 {
-	if (first->field != second->field || first->field == NULL ||
+	if (first->field != second->field ||
+		(first->field == NULL && !(first->is_more && second->is_more)) ||
 		(first->family == SITE_IP6) != (second->family == SITE_IP6))
 		return;
 	if (first->entry.text != NULL && second->entry.text != NULL) {
@@ -384,6 +395,24 @@ static void read_titles(struct site *site, struct site_table *table, struct csv 
 	}
 }
 
+/* The page of 0.6.0 did not mark its report, so that one is recognised by its default columns. */
+static void refuse_report(struct site *site, const struct site_table *table)
+{
+	const bool is_old = table->count > 2 && strcasecmp(table->columns[1].title, "phase") == 0;
+
+	for (size_t i = 0; i < table->count; i++) {
+		const struct site_column *column = &table->columns[i];
+
+		if (is_title(column->title, SITE_COLUMN_REPORT) ||
+			(is_old && i + 1 == table->count &&
+				strcasecmp(column->title, "last_seen") == 0))
+			site_error(site, &column->key,
+				"this is the web page's report of machines. It has leases, inherited "
+				"values and only one MAC address per host, so importing it would change "
+				"the hosts. For a table of their settings, run: pxectl export --csv");
+	}
+}
+
 struct site_table *site_table_read(struct site *site, const char *file, struct csv *csv)
 {
 	struct site_table *table = yaml_tree_alloc(site->tree, sizeof *table);
@@ -392,11 +421,13 @@ struct site_table *site_table_read(struct site *site, const char *file, struct c
 
 	table->file = file;
 	read_titles(site, table, csv);
+	refuse_report(site, table);
 	if (site_errors(site) > errors)
 		return NULL;
 	for (size_t i = 0; i < table->count; i++)
 		name = name_rank(columns[i].title) < name_rank(columns[name].title) ? i : name;
 	for (size_t i = 0; i < table->count; i++) {
+		columns[i].is_more = is_title(columns[i].title, SITE_COLUMN_MORE);
 		set_field(site, &columns[i],
 			name_rank(columns[i].title) == name_rank(columns[name].title));
 		for (size_t j = 0; j < i; j++)
@@ -406,7 +437,7 @@ struct site_table *site_table_read(struct site *site, const char *file, struct c
 		if (tentative_field(columns[i].title) != NULL)
 			set_tentative(site, table, &columns[i]);
 		else if (columns[i].field == NULL && columns[i].title[0] != '\0' &&
-			 columns[i].title[0] != '#')
+			 columns[i].title[0] != '#' && !columns[i].is_more)
 			report_unknown(site, table, &columns[i]);
 	return site_errors(site) > errors ? NULL : table;
 }

@@ -19,6 +19,10 @@
 
 #define SITE_COLUMNS_MAX   256
 #define SITE_COLUMN_PREFIX "host."
+/* Its cells are JSON objects of titles and texts, for the settings that an ordinary cell cannot hold. */
+#define SITE_COLUMN_MORE SITE_COLUMN_PREFIX "more_settings"
+/* It marks the web page's report. Earlier releases refuse this title too. */
+#define SITE_COLUMN_REPORT "name.not_for_import"
 
 enum site_family { SITE_ANY_FAMILY, SITE_IP4, SITE_IP6 };
 
@@ -32,6 +36,7 @@ struct site_column {
 	const char *recased;
 	enum site_family family; /* of the addresses in a column such as "IPv6 Address" */
 	bool is_tentative;
+	bool is_more;                /* it is SITE_COLUMN_MORE */
 	const struct field *dropped; /* of a tentative column that is left out; else NULL */
 	struct yaml_node cause;      /* the cell or title because of which it is left out */
 };

@@ -159,7 +159,8 @@ void site_read_values(struct site *site, struct site_object *object, const struc
 
 	site_var_file_expand(site, map);
 	value_read_keys(&in, map);
-	object->ip_auto = in.ip_auto;
+	object->ip_auto = in.ip_auto != NULL;
+	object->ip_subnet = in.ip_auto;
 }
 
 static void tell_nothing(

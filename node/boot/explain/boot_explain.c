@@ -19,6 +19,7 @@
 #include "proto/diag/codes/image.h"
 #include "proto/diag/codes/security.h"
 #include "proto/diag/codes/variable.h"
+#include "proto/msg/msg_address.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/rule/machine/derived_ip.h"
 #include "proto/rule/profile/args.h"
@@ -28,22 +29,12 @@
 #include "proto/wording/once_text.h"
 
 #include <assert.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #define EXPLAIN_INITRD_MAX 16
-
-/* Of the host's reservations in the client's family, the one that it has, else the first; 0: none. */
-static ipaddr reserved_ip(const Pxe__Host *host, const struct boot_client *client)
-{
-	const struct boot_client without_address = {.ip = 0};
-
-	for (size_t i = 0; host != NULL && i < host->n_more_ip; i++)
-		if (msg_ip_get(host->more_ip[i]) == client->ip)
-			return client->ip;
-	return boot_vars_ip(&without_address, host, boot_client_is6(client));
-}
 
 static bool is_derived(const struct boot_client *client)
 {
@@ -60,17 +51,17 @@ static const char *host_from(enum model_host_by by)
 					  : "client identifier or circuit ID";
 }
 
-/* A reservation under a VLAN tag is for the installed system, unless the machine boots there. */
-static bool is_for_system(
-	const struct boot_source *source, const struct boot_choice *choice, ipaddr ip)
+static const char *address_from(const struct boot_client *client, const Pxe__Host *host)
 {
-	const Pxe__Subnet *subnet = boot_levels_subnet_of(source, &(struct boot_client){.ip = ip});
-
-	return subnet != NULL && subnet->vlan != 0 && subnet != choice->subnet;
+	if (client->ip_from != NULL)
+		return client->ip_from;
+	if (host != NULL && msg_host_has_ip(host, client->ip))
+		return "reservation";
+	return is_derived(client) ? "derived" : "lease";
 }
 
-static void explain_who(Pxe__BootExplanation *explanation, const struct boot_source *source,
-	const struct boot_client *client, const struct boot_choice *choice)
+static void explain_who(Pxe__BootExplanation *explanation, const struct boot_client *client,
+	const struct boot_choice *choice)
 {
 	if (client->mac_bytes > 0) {
 		boot_explain_line(explanation, "machine", "request", "%s",
@@ -95,14 +86,26 @@ static void explain_who(Pxe__BootExplanation *explanation, const struct boot_sou
 			"one of the machine's groups is set to be ignored: pxectl group set NAME "
 			"--ignore no");
 	}
-	ipaddr reserved = reserved_ip(choice->host, client);
-	if (reserved != 0 && !is_for_system(source, choice, reserved))
-		boot_explain_line(explanation, "address", "reservation", "%s", TEXT_IP(reserved));
-	else if (client->ip != 0)
-		boot_explain_line(explanation, "address", is_derived(client) ? "derived" : "lease",
-			"%s", TEXT_IP(client->ip));
+	if (client->ip != 0)
+		boot_explain_line(explanation, "address", address_from(client, choice->host), "%s",
+			TEXT_IP(client->ip));
 	if (choice->subnet != NULL)
 		boot_explain_line(explanation, "subnet", "address", "%s", choice->subnet->name);
+}
+
+/* Returns true if the host waits in a rollout, so that its last one-time boot no longer counts. */
+static bool explain_rollout_wait(
+	Pxe__BootExplanation *explanation, const struct boot_source *source, const Pxe__Host *host)
+{
+	if (host == NULL || source->next_boot == NULL)
+		return false;
+	const Pxe__NextBoot next = source->next_boot(source->records_ctx, host->name);
+
+	if (next.status == ONCE_STATUS(WAITING))
+		boot_explain_line(explanation, "next boot", "rollout",
+			"%s: waiting in rollout %" PRIu64 ", not armed yet", next.profile,
+			next.waits_in_rollout);
+	return next.status == ONCE_STATUS(WAITING);
 }
 
 /* The boot that was armed, and how far it is. */
@@ -461,9 +464,10 @@ Pxe__BootExplanation *boot_explain(const struct boot_source *source,
 	assert(source != NULL && client != NULL);
 	pxe__boot_explanation__init(explanation);
 	boot_choose(source, client, &choice);
-	explain_who(explanation, source, client, &choice);
+	explain_who(explanation, client, &choice);
 	explain_network(explanation, source, client, &choice);
-	explain_once(explanation, &choice);
+	if (!explain_rollout_wait(explanation, source, choice.host))
+		explain_once(explanation, &choice);
 	explain_profile(explanation, source, client, &choice);
 	if (choice.problem.text[0] != '\0') {
 		boot_explain_problem(explanation, "", DIAG_AS(&choice.problem));

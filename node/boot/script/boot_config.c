@@ -1,7 +1,6 @@
 #include "node/boot/script/boot_config.h"
 
 #include "node/boot/boot_erases.h"
-#include "node/boot/boot_service.h"
 #include "node/boot/script/boot_wimboot.h"
 #include "node/boot/vars/boot_accept.h"
 #include "proto/base/array.h"
@@ -148,19 +147,12 @@ struct boot_initrds *boot_config_kernel(
 int boot_config_args(
 	const struct boot_script_work *work, size_t node, char **ret_args, struct diag *ret_error)
 {
-	const char *urls[MODEL_MEMBERS_MAX + 2];
 	struct boot_vars *vars = mem_alloc(sizeof *vars);
-	size_t count = work->base_url_count;
 	int err;
 
-	assert(count <= ARRAY_COUNT(urls) && node < count);
-	/* A service address is for as long as the system runs, whichever node the kernel came from.
-	 */
-	if (boot_service_is_url(work->choice.settings, work->base_urls[0]))
-		node = 0;
-	for (size_t i = 0; i < count; i++)
-		urls[i] = work->base_urls[(node + i) % count];
-	boot_vars_init(vars, work->source, work->client, &work->choice, urls, count);
+	boot_vars_init(vars, work->source, work->client, &work->choice, work->base_urls,
+		work->base_url_count);
+	boot_vars_fall_back(vars, work->base_urls, work->base_url_count, node);
 	*ret_args = NULL;
 	err = boot_vars_render_args(vars, ret_args, ret_error);
 	free(vars);

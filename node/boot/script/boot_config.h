@@ -41,7 +41,7 @@ enum boot_config_kind boot_config_kind_of(struct boot_script_work *work, boot_co
  * (free()). NULL, with a line in ret_error, if the kernel cannot be started. */
 struct boot_initrds *boot_config_kernel(
 	const struct boot_script_work *work, struct boot_image *ret_image, struct diag *ret_error);
-/* The kernel's arguments if the node of that index serves; a service address is named in any case.
+/* The kernel's arguments if the node of that index serves.
  * 0, and *ret_args is heap: one line, control bytes as blanks; or -EINVAL. */
 int boot_config_args(
 	const struct boot_script_work *work, size_t node, char **ret_args, struct diag *ret_error);

@@ -12,7 +12,6 @@
 #include "node/boot/boot_inspector.h"
 #include "node/boot/boot_iso.h"
 #include "node/boot/boot_memory.h"
-#include "node/boot/boot_service.h"
 #include "node/boot/script/boot_config.h"
 #include "node/boot/script/boot_detour.h"
 #include "node/boot/script/boot_wimboot.h"
@@ -34,21 +33,19 @@
 /* Spanning tree blocks a switch port for 30 to 50 s after its link has come up. */
 #define SCRIPT_LINK_WAIT_S 60
 
-/* What a system is told stands for as long as it runs: the service address if there is one, else
- * the node that the kernel came from. */
-static bool args_follow_node(const struct boot_script_work *script)
+/* The arguments name the address from which the kernel came, which is known to work. A machine that
+ * was admitted at the second address has not failed at the first one, which fails over. */
+static bool args_expand(const struct boot_script_work *script, size_t index, char **ret_args,
+	struct diag *ret_error)
 {
-	return !boot_service_is_url(script->choice.settings, script->vars.base_url);
-}
-
-static bool args_expand(
-	const struct boot_script_work *script, char **ret_args, struct diag *ret_error)
-{
+	const bool names_first = script->client->skips_first_node && index == 1;
 	struct boot_vars *vars = mem_alloc(sizeof *vars);
 	int err;
 
 	*vars = script->vars;
-	boot_vars_for_ipxe(vars, args_follow_node(script));
+	boot_vars_fall_back(
+		vars, script->base_urls, script->base_url_count, names_first ? 0 : index);
+	boot_vars_for_ipxe(vars, !names_first);
 	err = boot_vars_check_args(vars, ret_error);
 	if (err == 0)
 		err = boot_vars_render_args(vars, ret_args, ret_error);
@@ -110,9 +107,14 @@ static void put_uki_name(struct strbuf *out)
 }
 
 static void put_kernel_try(const struct boot_script_work *script, size_t index,
-	const struct boot_image *image, const struct boot_initrds *initrds, const char *args,
+	const struct boot_image *image, const struct boot_initrds *initrds, char *const *all_args,
 	struct strbuf *out)
 {
+	const char *args = all_args[index];
+	const bool names_node =
+		strstr(args, "${base}") != NULL ||
+		(index + 1 < script->base_url_count && strcmp(args, all_args[index + 1]) != 0);
+
 	boot_script_try(script, index,
 		script->choice.profile->uki ? "kernel --name ${uki}" : "kernel", out);
 	strbuf_add_char(out, '/');
@@ -125,7 +127,7 @@ static void put_kernel_try(const struct boot_script_work *script, size_t index,
 	boot_script_next(script, index, out);
 	put_shim(script, index, image, out);
 	for (size_t i = 0; i < initrds->count; i++)
-		put_initrd_try(script, index, initrds, i, strstr(args, "${base}") != NULL, out);
+		put_initrd_try(script, index, initrds, i, names_node, out);
 	/* A UEFI program such as memtest returns when it has finished. */
 	strbuf_add(out, "boot || goto refused\n" BOOT_SCRIPT_EXIT "\n");
 }
@@ -214,7 +216,7 @@ static bool kernel_is_script(const struct boot_script_work *script, const struct
 static void put_kernel(const struct boot_script_work *script, struct strbuf *out)
 {
 	bool is_bios = script->client->arch == DHCP4_ARCH_BIOS;
-	char *args = NULL;
+	char *args[SCRIPT_NODES_MAX] = {NULL};
 	struct diag error;
 	struct boot_initrds *initrds;
 	struct boot_image image;
@@ -223,7 +225,11 @@ static void put_kernel(const struct boot_script_work *script, struct strbuf *out
 		return;
 	initrds = boot_initrds_new(
 		script, &image, is_bios ? BOOT_INITRD_IPXE_BIOS : BOOT_INITRD_IPXE, &error);
-	if (initrds == NULL || !args_expand(script, &args, &error)) {
+	bool is_sound = initrds != NULL;
+
+	for (size_t i = 0; is_sound && i < script->base_url_count; i++)
+		is_sound = args_expand(script, i, &args[i], &error);
+	if (!is_sound) {
 		boot_script_problem(out, boot_script_fatal(script, &error));
 	} else {
 		if (kernel_is_script(script, &image))
@@ -240,7 +246,8 @@ static void put_kernel(const struct boot_script_work *script, struct strbuf *out
 		put_refused(script, cause.text, out);
 		boot_script_rounds_end_with(script, cause.text, out);
 	}
-	free(args);
+	for (size_t i = 0; i < SCRIPT_NODES_MAX; i++)
+		free(args[i]);
 	free(initrds);
 }
 

@@ -8,6 +8,7 @@
 #define FAILURE_MS 3600000u /* for which a machine avoids a node; a server restarts slowly */
 #define RESCUED_MS 600000u  /* the same, from its success at another node */
 #define TRIAL_MS   60000u   /* between two DHCP exchanges of one boot */
+#define BOOT_MS    3600000u /* from a kernel to the last template that its installer requests */
 /* A download of this size that takes so long shows a full port. */
 #define CROWDED_BYTES (1u << 20)
 #define CROWDED_MS    5000u
@@ -216,6 +217,13 @@ static uint64_t penalty_of(const struct steer *steer, const struct steer_machine
 	return is_trial && !has_come_back ? PENALTY_NONE : PENALTY_FINDING;
 }
 
+static bool is_of_current_boot(
+	const struct steer_machine *machine, enum steer_step step, uint64_t now_ms)
+{
+	return steer_machine_has_loaded(machine, step) &&
+	       now_ms < machine->loaded_ms[step] + BOOT_MS;
+}
+
 struct steer_advice steer_advise(struct steer *steer, const uint8_t *mac, size_t mac_bytes,
 	ipaddr network_ip, uint64_t now_ms)
 {
@@ -237,6 +245,12 @@ struct steer_advice steer_advise(struct steer *steer, const uint8_t *mac, size_t
 			.serves = node->serves,
 			.hears_subnet = subnet != NULL && subnet->path[i].is_heard};
 		advice.avoids_any = advice.avoids_any || penalty != PENALTY_NONE;
+	}
+	if (machine != NULL) {
+		if (is_of_current_boot(machine, STEER_SCRIPT, now_ms))
+			advice.script_node = machine->kernel_node;
+		if (is_of_current_boot(machine, STEER_KERNEL, now_ms))
+			advice.kernel_node = machine->kernel_sender;
 	}
 	pthread_mutex_unlock(&steer->lock);
 	return advice;

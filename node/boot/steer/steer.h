@@ -70,6 +70,7 @@ struct steer_advice {
 	} node[MODEL_MEMBERS_MAX];
 	size_t count;
 	bool avoids_any;
+	uint64_t script_node, kernel_node; /* have served its current boot; 0: none has */
 };
 
 struct steer_advice steer_advise(struct steer *steer, const uint8_t *mac, size_t mac_bytes,

@@ -25,7 +25,8 @@ struct steer_try {
 struct steer_failure {
 	struct steer_try try; /* with STEER_STEPS, a later download has broken off */
 	uint64_t found_ms;
-	uint64_t rescued_ms; /* when the machine loaded that step from another node; 0: not yet */
+	uint64_t rescued_ms;  /* when the machine loaded that step from another node; 0: not yet */
+	bool has_fallen_back; /* its script went on to the next node, so it was not reset */
 };
 
 struct steer_machine {
@@ -35,17 +36,21 @@ struct steer_machine {
 	struct steer_try try;
 	struct steer_try offer; /* in proxy mode, until the machine has an address */
 	uint64_t loaded_ms[STEER_STEPS];
-	uint64_t kernel_node;  /* has sent it a script that loads a kernel; 0: none has */
-	uint64_t mount_node;   /* as in steer_context */
-	uint64_t sending_node; /* has begun the last download of this try, and not finished it */
-	uint64_t trial_node;   /* this boot tests a node that the subnet avoids */
+	uint64_t kernel_node;   /* has sent it a script that loads a kernel; 0: none has */
+	uint64_t kernel_sender; /* has sent it its last kernel */
+	uint64_t mount_node;    /* as in steer_context */
+	uint64_t sending_node;  /* has begun the last download of this try, and not finished it */
+	uint64_t trial_node;    /* this boot tests a node that the subnet avoids */
 	struct steer_failure failure[STEER_FAILURES]; /* the newest first */
 };
 
 /* How one step goes at one node, for the machines of one subnet. */
 struct steer_record {
 	uint64_t loaded_ms, failed_ms;
-	uint64_t machine[STEER_MACHINES_NEEDED]; /* those that have failed since the last load */
+	struct steer_evidence {
+		uint64_t machine;
+		uint64_t from_ms, to_ms;   /* a reset in this time would explain its failure */
+	} evidence[STEER_MACHINES_NEEDED]; /* independent failures since the last load */
 	unsigned count;
 };
 
@@ -104,7 +109,7 @@ struct steer_subnet *steer_subnet_touch(struct steer *steer, ipaddr network_ip, 
 void steer_subnet_on_load(struct steer_path *path, enum steer_step step, uint64_t now_ms);
 /* The machine has failed in this try, and has now succeeded elsewhere. */
 void steer_subnet_on_failure(
-	struct steer_path *path, const struct steer_try *try, uint64_t machine, uint64_t now_ms);
+	struct steer_path *path, const struct steer_failure *failure, uint64_t machine);
 /* The step because of which the subnet avoids the member; STEER_STEPS: it does not. */
 enum steer_step steer_subnet_verdict(
 	const struct steer_subnet *subnet, size_t member, uint64_t now_ms);
@@ -114,6 +119,8 @@ bool steer_subnet_is_trial_due(const struct steer_path *path, uint64_t now_ms);
 
 /* NULL if nothing is known about it. */
 struct steer_machine *steer_machine_find(struct steer *steer, const uint8_t *mac, size_t mac_bytes);
+/* Has it loaded this step or a later one since it last started? */
+bool steer_machine_has_loaded(const struct steer_machine *machine, enum steer_step step);
 /* `machine` may be NULL. */
 void steer_machine_on_start(struct steer_machine *machine, bool is6, uint64_t at_ms);
 /* `subnet` is that of the event, or NULL. Its node must be a known member. */

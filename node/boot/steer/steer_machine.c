@@ -11,7 +11,7 @@
 #define RESTART_MS     1000u /* an earlier DISCOVER is a late copy, and no new start */
 #define SKEW_MS        100u  /* by which a download's event may precede that of its DHCP reply */
 #define COPY_MS        10000u
-#define FALLBACK_MS    5000u /* a script that goes on to the next node so late has had no response */
+#define FALLBACK_MS    3900u /* a script waits 4 s for a node that does not respond */
 #define MOUNT_EARLY_MS 2000u /* see steer_on_mount() */
 #define MOUNT_NEWS_MS  3000u /* until all nodes know of a mount */
 
@@ -78,6 +78,11 @@ static bool has_loaded(const struct steer_machine *machine, unsigned step)
 		if (machine->loaded_ms[step] + SKEW_MS >= machine->try.sent_ms)
 			return true;
 	return false;
+}
+
+bool steer_machine_has_loaded(const struct steer_machine *machine, enum steer_step step)
+{
+	return machine->try.node != 0 && has_loaded(machine, step);
 }
 
 static void add_failure(
@@ -214,7 +219,7 @@ static void blame(struct steer *steer, const struct steer_machine *machine,
 		try->sent_ms <= steer->member[index].excused_ms)
 		return;
 	steer->member[index].blames++;
-	steer_subnet_on_failure(&subnet->path[index], try, machine->key, failure->rescued_ms);
+	steer_subnet_on_failure(&subnet->path[index], failure, machine->key);
 }
 
 /* Has the machine failed at the node that serves it now, or wherever it is known to have been? */
@@ -298,8 +303,14 @@ void steer_machine_on_load(struct steer *steer, const Pxe__Event *event,
 		machine->sending_node = 0;
 	if (step == STEER_STEPS)
 		return;
-	if (step == STEER_KERNEL && has_fallen_back(steer, machine, event))
+	if (step == STEER_KERNEL && has_fallen_back(steer, machine, event)) {
 		add_failure(machine, machine->kernel_node, STEER_KERNEL, event->at_ms);
+		machine->failure[0].has_fallen_back = true;
+		if (context->node != machine->kernel_node)
+			machine->mount_node = 0; /* the arguments may name another one now */
+	}
+	if (step == STEER_KERNEL)
+		machine->kernel_sender = context->node;
 	if (step == STEER_SCRIPT) {
 		machine->mount_node = context->mount_node;
 		machine->kernel_node =

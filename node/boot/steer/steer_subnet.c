@@ -3,8 +3,11 @@
 
 #include "proto/base/mem.h"
 
+#include <sys/param.h>
+
 #define EVIDENCE_MS     86400000u /* between two failures that add up */
 #define FINDING_MS      600000u   /* after the last failure */
+#define STEP_MS         60000u    /* a later reset does not explain a missing download */
 #define TRIAL_PAUSE_MS  30000u
 #define TRIAL_DOUBLINGS 4u
 
@@ -66,9 +69,28 @@ void steer_subnet_on_load(struct steer_path *path, enum steer_step step, uint64_
 	path->step[step].count = 0;
 }
 
-void steer_subnet_on_failure(
-	struct steer_path *path, const struct steer_try *try, uint64_t machine, uint64_t now_ms)
+static struct steer_evidence evidence_of(const struct steer_failure *failure, uint64_t machine)
 {
+	const uint64_t from_ms = failure->try.sent_ms;
+
+	if (failure->has_fallen_back)
+		return (struct steer_evidence){.machine = machine};
+	return (struct steer_evidence){machine, from_ms, MIN(failure->found_ms, from_ms + STEP_MS)};
+}
+
+/* Machines that were silent at the same moment may have been reset together. */
+static bool are_independent(const struct steer_evidence *one, const struct steer_evidence *other)
+{
+	return one->machine != other->machine &&
+	       (one->to_ms <= other->from_ms || other->to_ms <= one->from_ms);
+}
+
+void steer_subnet_on_failure(
+	struct steer_path *path, const struct steer_failure *failure, uint64_t machine)
+{
+	const struct steer_try *try = &failure->try;
+	const struct steer_evidence evidence = evidence_of(failure, machine);
+	const uint64_t now_ms = failure->rescued_ms;
 	struct steer_record *record = &path->step[try->step];
 
 	if (record->loaded_ms >= try->sent_ms)
@@ -77,10 +99,10 @@ void steer_subnet_on_failure(
 		record->count = 0;
 	record->failed_ms = path->trial_ms = now_ms;
 	for (unsigned i = 0; i < record->count; i++)
-		if (record->machine[i] == machine)
+		if (!are_independent(&record->evidence[i], &evidence))
 			return;
 	if (record->count < STEER_MACHINES_NEEDED)
-		record->machine[record->count++] = machine;
+		record->evidence[record->count++] = evidence;
 }
 
 static bool has_failed_lately(const struct steer_record *record, uint64_t now_ms)

@@ -312,15 +312,18 @@ static void fill_urls(struct boot_vars *vars)
 }
 
 /* Machines are spread over the service addresses; one has the same in each boot, from every node,
- * unless it avoids the owner. */
-static void fill_root_server(
-	struct boot_vars *vars, const struct boot_source *source, const struct boot_client *client)
+ * unless it avoids the owner, or its script has fallen back to `fallback_ip`. */
+static void fill_root_server(struct boot_vars *vars, ipaddr fallback_ip)
 {
+	const struct boot_source *source = vars->source;
+	const struct boot_client *client = vars->client;
 	const Pxe__Settings *settings = vars->choice->settings;
 	ipaddr ip = vars->lacks_ip4 ? 0 : boot_service_root(source, client, settings, false);
 
 	if (ip == 0 && (vars->lacks_ip4 || boot_client_is6(client)))
 		ip = boot_service_root(source, client, settings, true);
+	if (ip != 0 && fallback_ip != 0)
+		ip = boot_service_at_node(source, ip, fallback_ip);
 	if (ip != 0)
 		text_ip_host_format(ip, vars->root_server);
 }
@@ -366,7 +369,7 @@ void boot_vars_init(struct boot_vars *vars, const struct boot_source *source,
 			    source->is_ip6_only(source->ctx);
 	fill_network(vars, source, client);
 	fill_nodes(vars, source, base_urls, base_url_count);
-	fill_root_server(vars, source, client);
+	fill_root_server(vars, 0);
 	boot_image_refer(source, choice->image, vars->image, sizeof vars->image);
 	if (choice->profile != NULL && boot_is_set(choice->profile->disk_image))
 		boot_image_refer(source, choice->profile->disk_image, vars->disk_image,
@@ -375,6 +378,21 @@ void boot_vars_init(struct boot_vars *vars, const struct boot_source *source,
 		snprintf(vars->once, sizeof vars->once, "%" PRIu64, choice->once->armed_ms);
 	vars->permit_names_arming = is_of_once(source, client, choice);
 	fill_hardware(vars, source, client);
+	fill_urls(vars);
+}
+
+void boot_vars_fall_back(
+	struct boot_vars *vars, const char *const *base_urls, size_t base_url_count, size_t index)
+{
+	const char *urls[MODEL_MEMBERS_MAX + 2];
+
+	assert(base_url_count <= ARRAY_COUNT(urls) && index < base_url_count);
+	if (index == 0)
+		return;
+	for (size_t i = 0; i < base_url_count; i++)
+		urls[i] = base_urls[(index + i) % base_url_count];
+	fill_nodes(vars, vars->source, urls, base_url_count);
+	fill_root_server(vars, boot_url_ip(base_urls[index]));
 	fill_urls(vars);
 }
 

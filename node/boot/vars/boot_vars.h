@@ -75,6 +75,11 @@ void boot_vars_init(struct boot_vars *vars, const struct boot_source *source,
 	const struct boot_client *client, const struct boot_choice *choice,
 	const char *const *base_urls, size_t base_url_count);
 
+/* Makes the values name base_urls[index], because the nodes before it have failed. {{root_server}}
+ * remains a service address, so that a mount can fail over. */
+void boot_vars_fall_back(
+	struct boot_vars *vars, const char *const *base_urls, size_t base_url_count, size_t index);
+
 /* For an iPXE script: what is not known is what iPXE knows (${mac}, ${ip}, ${uuid}), and if
  * `rounds`, {{base_url}} is ${base}, the node that the script is trying. */
 void boot_vars_for_ipxe(struct boot_vars *vars, bool rounds);

@@ -17,6 +17,7 @@
 #include "proto/wording/reach_text.h"
 #include "store/model/lookup/lookup_interface.h"
 #include "store/model/state_level.h"
+#include "store/transport/timer_grid.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -242,6 +243,7 @@ static void on_timer(uv_timer_t *timer)
 	struct reach_watch *watch = timer->data;
 	struct replica_view view;
 
+	timer_grid_align(timer, on_timer);
 	replica_get_view(watch->config.replica, &view);
 	const struct round round = begin_round(watch, &view);
 	const bool stood_aside = watch->stands_aside;

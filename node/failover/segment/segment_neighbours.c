@@ -2,6 +2,7 @@
 
 #include "node/link/netlink/address_netlink.h"
 #include "proto/base/mem.h"
+#include "store/transport/timer_grid.h"
 
 #include <libmnl/libmnl.h>
 #include <linux/neighbour.h>
@@ -98,6 +99,7 @@ static void on_timer(uv_timer_t *timer)
 {
 	struct segment_neighbours *neighbours = timer->data;
 
+	timer_grid_align(timer, on_timer);
 	if (!neighbours->is_reading)
 		neighbours->is_reading =
 			uv_queue_work(timer->loop, &neighbours->work, read_tables, on_read) == 0;

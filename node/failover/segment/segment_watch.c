@@ -184,6 +184,9 @@ static void add_members(const struct segment_watch *watch, struct segment_round 
 
 	replica_get_view(watch->config.replica, &view);
 	round->input.self = view.self;
+	/* The probes of a fenced copy would draw the node's traffic to it. */
+	if (view.member[0].status.is_fenced_copy)
+		return;
 	for (size_t i = 0; i < count; i++) {
 		const struct replica_member_view unseen = {.live = false}, *seen = &unseen;
 		for (unsigned j = 0; j < view.member_count; j++)

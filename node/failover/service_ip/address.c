@@ -4,6 +4,8 @@
 #include "node/failover/service_ip/hold_input.h"
 #include "proto/base/mem.h"
 #include "store/model/state/record.h"
+#include "store/replica/replica_idle.h"
+#include "store/transport/timer_grid.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -88,7 +90,8 @@ static void on_timer(uv_timer_t *timer);
 
 static void set_timer(struct address_service *service)
 {
-	uint64_t next_ms = ADDRESS_TICK_MS;
+	uint64_t next_ms =
+		replica_is_idle(service->config.replica) ? REPLICA_IDLE_TICK_MS : ADDRESS_TICK_MS;
 	for (unsigned i = 0; i < HOLD_SLOTS_MAX; i++) {
 		enum hold_state state = service->hold.slot[i].state;
 		if (state == HOLD_WAITING || state == HOLD_PROBING)
@@ -97,7 +100,7 @@ static void set_timer(struct address_service *service)
 	if (service->closing || (service->listed_count == 0 && address_held_slots(service) == 0))
 		uv_timer_stop(&service->timer);
 	else
-		uv_timer_start(&service->timer, on_timer, next_ms, next_ms);
+		timer_grid_start(&service->timer, on_timer, next_ms);
 }
 
 static void look(struct address_service *service)
@@ -256,7 +259,7 @@ void address_close(struct address_service *service)
 	uv_timer_stop(&service->timer);
 	if (service->link.index == 0 &&
 		service->listed_count > 0) /* no client is left to protect */
-		(void)address_filter_set(service->table, NULL, 0, 0, 0);
+		(void)address_filter_set(service->table, NULL, 0, 0, 0, 0);
 	address_macs_free(service->macs);
 	address_traffic_fini(&service->traffic);
 	address_neighbour_close(service->neighbour);

@@ -35,6 +35,8 @@ struct address_config {
 	void (*on_held)(void *ctx, ipaddr ip);
 	/* moved: to another node, or to none; else it may be back in a moment. */
 	void (*on_left)(void *ctx, ipaddr ip, bool moved);
+	/* True while the kernel must not reset unknown connections at the address. May be NULL. */
+	bool (*is_muted)(void *ctx, ipaddr ip);
 	/* What the others are to be told at once has changed, or follows a newer placement. */
 	void (*on_change)(void *ctx);
 };

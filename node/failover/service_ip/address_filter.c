@@ -143,8 +143,23 @@ static void add_mark_rule(
 	nft_rule_end(batch);
 }
 
-int address_filter_set(
-	const char *table, const ipaddr *ips, size_t count, uint16_t http_port, uint16_t https_port)
+/* Resets that the daemon sends, or causes by closing a socket, have ACK and still leave. */
+static void add_mute_rule(struct nft_batch *batch, ipaddr address)
+{
+	const struct family *family = &families[ip_is6(address) ? 1 : 0];
+	uint8_t ip[IP_BYTES_MAX];
+	struct nlmsghdr *message = add_rule(batch, family, IPPROTO_TCP);
+	nft_load_payload(message, NFT_PAYLOAD_NETWORK_HEADER, family->source_at, family->ip_bytes);
+	nft_demand(message, ip, ip_write(address, ip));
+	nft_load_payload(message, NFT_PAYLOAD_TRANSPORT_HEADER, TCP_FLAGS_AT, 1);
+	nft_demand_byte(message, TCP_SEGMENT_RST);
+	nft_count(message);
+	nft_drop(message);
+	nft_rule_end(batch);
+}
+
+int address_filter_set(const char *table, const ipaddr *ips, size_t count, uint32_t muted,
+	uint16_t http_port, uint16_t https_port)
 {
 	assert(count <= HOLD_SLOTS_MAX && (ips != NULL || count == 0));
 	struct nft_batch batch;
@@ -167,9 +182,12 @@ int address_filter_set(
 		add_mark_rule(&batch, family, http_port, TCP_SEGMENT_FIN);
 		add_mark_rule(&batch, family, http_port, TCP_SEGMENT_RST);
 	}
-	for (size_t i = 0; i < count; i++)
+	for (size_t i = 0; i < count; i++) {
 		if (ip_is6(ips[i]))
 			add_icmp6_rule(&batch, ips[i]);
+		if ((muted >> i & 1) != 0)
+			add_mute_rule(&batch, ips[i]);
+	}
 	return nft_commit(&batch);
 }
 

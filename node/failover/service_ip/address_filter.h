@@ -21,10 +21,11 @@
 
 /* The table for these addresses, in place of any that is there, whichever version made it; no
  * addresses: it is removed. Host order; at most HOLD_SLOTS_MAX. https_port 0: none.
+ * muted: a bit for each index of `ips` at which the kernel must not reset unknown connections.
  * Edge; some milliseconds. 0, or
  * negative errno: the table is as it was. */
-int address_filter_set(const char *table, const ipaddr *ips, size_t count, uint16_t http_port,
-	uint16_t https_port);
+int address_filter_set(const char *table, const ipaddr *ips, size_t count, uint32_t muted,
+	uint16_t http_port, uint16_t https_port);
 /* As nft_table_handle(). */
 uint64_t address_filter_handle(const char *table);
 

@@ -46,6 +46,7 @@ struct address_service {
 	ipaddr listed[HOLD_SLOTS_MAX]; /* the addresses that filter and sockets know */
 	size_t listed_count;
 	uint16_t https_port; /* that the filter knows; 0: none */
+	uint32_t muted;      /* as passed to address_filter_set() */
 	uint64_t opened_ms, searched_ms;
 	uint64_t missed_ms;       /* there was no interface by the name, then; 0: there is one */
 	uint64_t broken_until_ms; /* the kernel refused an address */

@@ -117,7 +117,7 @@ void address_link_set_filter(struct address_service *service)
 	if (service->lack[0] != '\0')
 		return;
 	int result = address_filter_set(service->table, service->listed, service->listed_count,
-		service->config.http_port, service->https_port);
+		service->muted, service->config.http_port, service->https_port);
 	if (result < 0 && !service->unfiltered)
 		log_warn("cannot create the nftables table %s (%s): if pxed crashes, the "
 			 "kernel rejects clients for a second, and some of them give up. Check "
@@ -142,6 +142,15 @@ static void see_to_filter(struct address_service *service)
 	address_link_set_filter(service);
 }
 
+static uint32_t get_muted(const struct address_config *config, const ipaddr *ips, size_t count)
+{
+	uint32_t muted = 0;
+	for (size_t i = 0; i < count && config->is_muted != NULL; i++)
+		if (config->is_muted(config->ctx, ips[i]))
+			muted |= 1u << i;
+	return muted;
+}
+
 /* Filter and packet sockets follow the list. */
 void address_link_follow_list(struct address_service *service)
 {
@@ -156,7 +165,8 @@ void address_link_follow_list(struct address_service *service)
 			service->slot[i] = (struct address_slot){.ip = ip};
 	}
 	uint16_t https_port = https_port_of(model_settings(replica_model(service->config.replica)));
-	bool is_same = count == service->listed_count &&
+	uint32_t muted = get_muted(&service->config, ips, count);
+	bool is_same = count == service->listed_count && muted == service->muted &&
 		       (count == 0 || https_port == service->https_port) &&
 		       memcmp(ips, service->listed, count * sizeof *ips) == 0;
 	if (is_same && (count == 0 || address_now_ms() - service->searched_ms < ADDRESS_SEARCH_MS))
@@ -169,6 +179,7 @@ void address_link_follow_list(struct address_service *service)
 	memcpy(service->listed, ips, count * sizeof *ips);
 	service->listed_count = count;
 	service->https_port = https_port;
+	service->muted = muted;
 	address_link_set_filter(service);
 	if (service->neighbour != NULL &&
 		address_neighbour_watch(service->neighbour, ips, count) < 0)

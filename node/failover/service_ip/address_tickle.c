@@ -1,24 +1,22 @@
 #include "node/failover/service_ip/address_tickle.h"
 
+#include "node/failover/reset/reset.h"
 #include "node/failover/service_ip/address_told.h"
+#include "node/failover/service_ip/address_told_file.h"
 #include "node/log/log.h"
 #include "proto/base/mem.h"
-#include "proto/base/net.h"
 #include "proto/base/text.h"
 #include "store/transport/timer_grid.h"
 
-#include <errno.h>
+#include <sodium.h>
 #include <stdlib.h>
-#include <string.h>
-#include <sys/socket.h>
-#include <unistd.h>
 
 #define TICKLE_OPEN_MAX 8192u /* connections of HTTP and NFS, on any address */
 #define TICKLE_AGAIN_MS 2000u /* all are told again, for who has not heard */
-#define TICKLE_SLICE    256u  /* packets for one address in one iteration of the event loop */
-#define TICKLE_TIMES    3u
-static const unsigned tickle_at_ms[TICKLE_TIMES] = {0, 250, 1000};
-#define RELAY_TIMES 3u /* behind a placement; who is placed waits for longer than that */
+#define TICKLE_RENEW_MS 1000u /* the same while there are any, because their numbers advance */
+#define TICKLE_SAVE_MS  1000u
+#define TICKLE_IDLE_MS  100u
+#define RELAY_TIMES     3u /* behind a placement; who is placed waits for longer than that */
 static const unsigned relay_at_ms[RELAY_TIMES] = {0, 500, 1500};
 
 _Static_assert(ADDRESS_TOLD_BYTES == REPLICA_CONNECTION_BYTES &&
@@ -26,41 +24,64 @@ _Static_assert(ADDRESS_TOLD_BYTES == REPLICA_CONNECTION_BYTES &&
 		       ADDRESS_TOLD_MAX <= REPLICA_CONNECTIONS_MAX,
 	"members drop what is longer, or of another length");
 
-/* An address that has moved to or from this node, and whose clients are to speak. */
-struct taken {
-	ipaddr ip;
-	uint64_t since_ms;
-	unsigned times;
-	size_t done;                  /* connections of the present round */
-	struct address_told_list own; /* the connections that this node had when it lost it */
-};
-
 struct address_tickle {
 	struct address_tickle_config config;
 	uv_timer_t timer;
-	int fd, fd6; /* raw; negative: none. fd6 is opened when it is needed */
-	uint64_t changes, told_ms;
-	size_t told_count;
+	struct reset *reset;
+	struct address_told_file *file;
+	uint64_t process, changes, told_ms, saved_ms;
+	size_t open_count, told_count;
 	struct address_told told;
 	uint64_t place_serial, placed_ms;
 	unsigned relayed; /* times since */
-	struct taken taken[MODEL_SERVICE_MAX];
-	size_t taken_count;
-	struct tcp_connection scratch[TICKLE_OPEN_MAX];
-	uint8_t packed[ADDRESS_TOLD_MAX * ADDRESS_TOLD6_BYTES];
+	struct tcp_connection scratch[RESET_MAX];
+	uint8_t packed[ADDRESS_TOLD_MAX * ADDRESS_TOLD_STORAGE_BYTES];
 };
 
 /* ---- telling */
 
+/* Puts this node's connections on service addresses into `scratch`, and returns their number. */
+static size_t list_own(struct address_tickle *tickle)
+{
+	tickle->open_count =
+		tickle->config.connections(tickle->config.ctx, tickle->scratch, TICKLE_OPEN_MAX);
+	return address_told_choose(
+		replica_model(tickle->config.replica), tickle->scratch, tickle->open_count);
+}
+
 static void tell(struct address_tickle *tickle)
 {
 	Pxe__Connections message = PXE__CONNECTIONS__INIT;
-	size_t count =
-		tickle->config.connections(tickle->config.ctx, tickle->scratch, TICKLE_OPEN_MAX);
-	count = address_told_choose(replica_model(tickle->config.replica), tickle->scratch, count);
-	address_told_pack(tickle->scratch, count, tickle->packed, &message);
-	tickle->told_count = count;
+	tickle->told_count = list_own(tickle);
+	message.process = tickle->process;
+	address_told_pack(tickle->scratch, tickle->told_count, tickle->packed, &message);
 	replica_broadcast_connections(tickle->config.replica, &message);
+}
+
+/* Only the owner of an address can reset its connections, and it may not know these. */
+static void send_lost(struct address_tickle *tickle)
+{
+	Pxe__Connections message = PXE__CONNECTIONS__INIT;
+	size_t count = reset_list(tickle->reset, false, tickle->scratch, ADDRESS_TOLD_MAX);
+	if (count == 0)
+		return;
+	message.of = tickle->config.self;
+	address_told_pack(tickle->scratch, count, tickle->packed, &message);
+	replica_broadcast_connections(tickle->config.replica, &message);
+}
+
+/* Any node may be the only one that returns after all have stopped. */
+static void save(struct address_tickle *tickle)
+{
+	size_t count = list_own(tickle);
+	for (unsigned i = 0; i < MODEL_MEMBERS_MAX; i++) {
+		const struct address_told_list *own = &tickle->told.member[i].own;
+		for (size_t k = 0; k < own->count && count < RESET_MAX; k++)
+			tickle->scratch[count++] = own->list[k];
+	}
+	count += reset_list(tickle->reset, true, tickle->scratch + count, RESET_MAX - count);
+	count += reset_list(tickle->reset, false, tickle->scratch + count, RESET_MAX - count);
+	address_told_file_save(tickle->file, tickle->scratch, count);
 }
 
 /* What the members told us of theirs: who takes an address over may have missed it. */
@@ -92,103 +113,91 @@ static void relay_if_placed(struct address_tickle *tickle, uint64_t now_ms)
 	}
 }
 
+/* ---- connections that may have lost their server */
+
+/* A member's new list replaces its last one. A connection that is missing from it has ended in order
+ * only if the same process still has the address. */
+static void keep_lost(
+	struct address_tickle *tickle, const struct address_told_member *member, uint64_t process)
+{
+	const struct model *model = replica_model(tickle->config.replica);
+	for (size_t i = 0; i < member->own.count; i++) {
+		const struct tcp_connection *ends = &member->own.list[i];
+		uint8_t ip[IP_BYTES_MAX];
+		const Pxe__Place *place = model_place(model, ip, ip_write(ends->local_ip, ip));
+		if (process != member->process)
+			reset_restart(tickle->reset, ends);
+		else if (place != NULL && place->holder != member->id)
+			reset_add(tickle->reset, ends);
+	}
+}
+
 void address_tickle_on_connections(
 	struct address_tickle *tickle, uint64_t from, const Pxe__Connections *connections)
 {
 	const struct model *model = replica_model(tickle->config.replica);
+	size_t count = address_told_unpack(connections, tickle->scratch, ADDRESS_TOLD_MAX);
+	for (size_t i = 0; i < count && connections->of != tickle->config.self; i++)
+		if (reset_is_held(tickle->reset, tickle->scratch[i].local_ip))
+			reset_add(tickle->reset, &tickle->scratch[i]);
+	for (unsigned i = 0; i < MODEL_MEMBERS_MAX && connections->of == 0; i++)
+		if (tickle->told.member[i].id == from)
+			keep_lost(tickle, &tickle->told.member[i], connections->process);
 	if (connections->of == 0)
 		address_told_put(&tickle->told, model, from, connections);
 	else if (model_member(model, connections->of) != NULL)
 		address_told_relay(&tickle->told, model, connections->of, connections);
 }
 
-/* ---- making them speak */
-
-static int open_raw(int family)
+/* Returns how many of the list are at the address. */
+static size_t reset_at(struct address_tickle *tickle, struct address_told_list told, ipaddr ip)
 {
-	return socket(family, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC, IPPROTO_RAW);
-}
-
-static int socket_for(struct address_tickle *tickle, ipaddr ip)
-{
-	if (ip_is6(ip) && tickle->fd6 < 0)
-		tickle->fd6 = open_raw(AF_INET6);
-	return ip_is6(ip) ? tickle->fd6 : tickle->fd;
-}
-
-/* *number counts the address's connections across the lists. Returns those of this list. */
-static size_t speak(struct address_tickle *tickle, const struct address_told_list *told,
-	const struct taken *taken, size_t *number)
-{
-	const size_t before = *number;
-	for (size_t i = 0; i < told->count; i++) {
-		uint8_t packet[TCP_ACK_BYTES_MAX];
-		if (told->list[i].local_ip != taken->ip)
+	size_t count = 0;
+	for (size_t i = 0; i < told.count; i++) {
+		if (told.list[i].local_ip != ip)
 			continue;
-		++*number;
-		if (*number <= taken->done || *number > taken->done + TICKLE_SLICE)
-			continue;
-		union net_address client = net_address(told->list[i].client_ip, 0);
-		size_t bytes = tcp_ack_encode(&told->list[i], packet);
-		(void)sendto(socket_for(tickle, taken->ip), packet, bytes, MSG_DONTWAIT,
-			&client.any, net_address_bytes(&client));
+		reset_restart(tickle->reset, &told.list[i]);
+		count++;
 	}
-	return *number - before;
-}
-
-static void speak_slice(struct address_tickle *tickle, struct taken *taken)
-{
-	size_t sent = 0, number = 0;
-	(void)speak(tickle, &taken->own, taken, &number);
-	for (size_t i = 0; taken->own.list == NULL && tickle->fd >= 0 && i < MODEL_MEMBERS_MAX;
-		i++) {
-		const struct address_told_member *member = &tickle->told.member[i];
-		size_t own = speak(tickle, &member->own, taken, &number);
-		size_t relayed = speak(tickle, &member->relayed, taken, &number);
-		sent += own > relayed ? own : relayed;
-	}
-	taken->done += TICKLE_SLICE;
-	if (taken->done < number)
-		return;
-	taken->done = 0;
-	taken->times++;
-	if (sent > 0 && taken->times == 1)
-		log_info("%s: the previous owner had %zu connections; resetting those that "
-			 "cannot be continued",
-			TEXT_IP(taken->ip), sent);
-}
-
-/* Takes over own.list. */
-static void begin(struct address_tickle *tickle, ipaddr ip, struct address_told_list own)
-{
-	struct taken *taken = NULL;
-	for (size_t i = 0; i < tickle->taken_count; i++)
-		if (tickle->taken[i].ip == ip)
-			taken = &tickle->taken[i];
-	if (taken == NULL && tickle->taken_count < MODEL_SERVICE_MAX)
-		taken = &tickle->taken[tickle->taken_count++];
-	if (taken == NULL) {
-		free(own.list);
-		return;
-	}
-	free(taken->own.list);
-	*taken = (struct taken){.ip = ip, .since_ms = uv_now(tickle->config.loop), .own = own};
-	speak_slice(tickle, taken);
+	return count;
 }
 
 void address_tickle_on_held(struct address_tickle *tickle, ipaddr ip)
 {
-	begin(tickle, ip, (struct address_told_list){0});
+	size_t count = 0;
+	reset_set_held(tickle->reset, ip, true);
+	for (size_t i = 0; i < MODEL_MEMBERS_MAX; i++)
+		(void)reset_at(tickle, tickle->told.member[i].relayed, ip);
+	for (size_t i = 0; i < MODEL_MEMBERS_MAX; i++) /* these have newer numbers */
+		count += reset_at(tickle, tickle->told.member[i].own, ip);
+	if (count > 0)
+		log_info("%s: the previous owner had %zu connections; resetting those that "
+			 "cannot be continued",
+			TEXT_IP(ip), count);
+}
+
+void address_tickle_on_closing(struct address_tickle *tickle, ipaddr ip)
+{
+	(void)reset_at(tickle, (struct address_told_list){tickle->scratch, list_own(tickle)}, ip);
 }
 
 void address_tickle_on_left(struct address_tickle *tickle, ipaddr ip)
 {
-	size_t count =
-		tickle->config.connections(tickle->config.ctx, tickle->scratch, TICKLE_OPEN_MAX);
-	if (count == 0 || tickle->fd < 0)
-		return;
-	struct tcp_connection *list = mem_dup(tickle->scratch, count * sizeof *list);
-	begin(tickle, ip, (struct address_told_list){.list = list, .count = count});
+	reset_set_held(tickle->reset, ip, false);
+	address_tickle_on_closing(tickle, ip);
+	tell(tickle);
+	send_lost(tickle);
+}
+
+void address_tickle_on_lost(struct address_tickle *tickle, const struct tcp_connection *ends)
+{
+	if (tickle != NULL)
+		reset_restart(tickle->reset, ends);
+}
+
+bool address_tickle_is_muted(const struct address_tickle *tickle, ipaddr ip)
+{
+	return tickle != NULL && reset_is_muted(tickle->reset, ip);
 }
 
 static void on_timer(uv_timer_t *timer)
@@ -196,29 +205,32 @@ static void on_timer(uv_timer_t *timer)
 	struct address_tickle *tickle = timer->data;
 	const Pxe__Place *places[MODEL_SERVICE_MAX];
 	uint64_t now_ms = uv_now(tickle->config.loop);
-	timer_grid_align(timer, on_timer);
+	timer_grid_start(timer, on_timer, TICKLE_IDLE_MS);
 	if (model_places(replica_model(tickle->config.replica), places) == 0)
 		return;
-	for (size_t i = 0; i < tickle->taken_count; i++) {
-		struct taken *taken = &tickle->taken[i];
-		if (taken->times >= TICKLE_TIMES) {
-			free(taken->own.list);
-			*taken = tickle->taken[--tickle->taken_count];
-			tickle->taken[tickle->taken_count].own.list = NULL;
-			i--;
-		} else if (now_ms - taken->since_ms >= tickle_at_ms[taken->times]) {
-			speak_slice(tickle, taken);
-		}
-	}
 	relay_if_placed(tickle, now_ms);
 	uint64_t changes = tickle->config.changes(tickle->config.ctx);
 	uint64_t pause_ms = tickle->told_count > ADDRESS_TICKLE_FEW ? ADDRESS_TICKLE_MANY_MS : 0;
 	if ((changes != tickle->changes && now_ms - tickle->told_ms >= pause_ms) ||
-		now_ms - tickle->told_ms >= TICKLE_AGAIN_MS) {
+		now_ms - tickle->told_ms >=
+			(tickle->told_count > 0 ? TICKLE_RENEW_MS : TICKLE_AGAIN_MS)) {
 		tickle->changes = changes;
 		tickle->told_ms = now_ms;
 		tell(tickle);
 	}
+	if (now_ms - tickle->saved_ms >= TICKLE_SAVE_MS) {
+		tickle->saved_ms = now_ms;
+		send_lost(tickle);
+		save(tickle);
+	}
+	if (tickle->open_count > 0)
+		address_tickle_wake(tickle);
+}
+
+void address_tickle_wake(struct address_tickle *tickle)
+{
+	if (tickle != NULL && uv_timer_get_repeat(&tickle->timer) != ADDRESS_TICKLE_MS)
+		timer_grid_start(&tickle->timer, on_timer, ADDRESS_TICKLE_MS);
 }
 
 /* ---- */
@@ -227,12 +239,15 @@ struct address_tickle *address_tickle_new(const struct address_tickle_config *co
 {
 	struct address_tickle *tickle = mem_calloc(1, sizeof *tickle);
 	tickle->config = *config;
-	tickle->fd = open_raw(AF_INET);
-	tickle->fd6 = -1;
-	if (tickle->fd < 0)
-		log_warn("cannot open a raw socket (%s): connections will not be reset immediately "
-			 "when this node takes over a service address",
-			strerror(errno));
+	randombytes_buf(&tickle->process, sizeof tickle->process);
+	tickle->reset = reset_open(&(struct reset_config){.loop = config->loop,
+		.replica = config->replica,
+		.ctx = config->ctx,
+		.connections = config->connections});
+	tickle->file = address_told_file_open(config->loop, config->data_dir);
+	size_t count = address_told_file_load(tickle->file, tickle->scratch, RESET_MAX);
+	for (size_t i = 0; i < count; i++)
+		reset_add(tickle->reset, &tickle->scratch[i]);
 	uv_timer_init(config->loop, &tickle->timer);
 	tickle->timer.data = tickle;
 	uv_timer_start(&tickle->timer, on_timer, ADDRESS_TICKLE_MS, ADDRESS_TICKLE_MS);
@@ -248,12 +263,9 @@ void address_tickle_close(struct address_tickle *tickle)
 {
 	if (tickle == NULL)
 		return;
+	save(tickle);
+	address_told_file_close(tickle->file);
+	reset_close(tickle->reset);
 	address_told_fini(&tickle->told);
-	for (size_t i = 0; i < tickle->taken_count; i++)
-		free(tickle->taken[i].own.list);
-	if (tickle->fd >= 0)
-		close(tickle->fd);
-	if (tickle->fd6 >= 0)
-		close(tickle->fd6);
 	uv_close((uv_handle_t *)&tickle->timer, on_closed);
 }

@@ -2,8 +2,8 @@
  *
  * A client that downloads sends nothing of its own: if its server is gone without a word, it waits
  * for ever, or as long as it cares to. So each node tells the others which connections it has on
- * service addresses (node/failover/service_ip/address_told.h), and who takes an address over makes those
- * clients speak (proto/wire/packet/tcp_ack.h): the kernel, which knows no such connection, resets it, and the
+ * service addresses (node/failover/service_ip/address_told.h), and saves all that it knows. Those
+ * that may have lost their server are passed to node/failover/reset, so that the
  * client tries again. A machine that has its root file system by NFS waits as well: its server has
  * acknowledged the call, so its TCP has nothing to repeat.
  *
@@ -29,6 +29,8 @@ struct address_tickle;
 struct address_tickle_config {
 	uv_loop_t *loop; /* borrowed until closed, as replica */
 	struct replica *replica;
+	const char *data_dir;
+	uint64_t self;
 	void *ctx; /* of the servers whose connections are told */
 	uint64_t (*changes)(void *ctx);
 	/* Where there are too many on service addresses, the first are told. */
@@ -38,14 +40,22 @@ struct address_tickle_config {
 /* Without the right to raw sockets it tells its own connections, and resets none.
  */
 struct address_tickle *address_tickle_new(const struct address_tickle_config *config);
+/* Without connections it polls rarely. Call this when one has opened or an address was placed. NULL is
+ * allowed. */
+void address_tickle_wake(struct address_tickle *tickle);
 /* replica_config.on_connections */
 void address_tickle_on_connections(
 	struct address_tickle *tickle, uint64_t from, const Pxe__Connections *connections);
 /* The address is ours now; host order. */
 void address_tickle_on_held(struct address_tickle *tickle, ipaddr ip);
-/* The address has moved to another node, which does not know this node's connections if the two
- * were partitioned. Call it before they are closed. */
+/* The address has left this node. Call it before its connections are closed. */
 void address_tickle_on_left(struct address_tickle *tickle, ipaddr ip);
+/* This node is about to close its connections at the address. */
+void address_tickle_on_closing(struct address_tickle *tickle, ipaddr ip);
+/* No node will continue this connection. NULL is allowed. */
+void address_tickle_on_lost(struct address_tickle *tickle, const struct tcp_connection *ends);
+/* See reset_is_muted(). NULL is allowed. */
+bool address_tickle_is_muted(const struct address_tickle *tickle, ipaddr ip);
 /* Memory goes when the loop has run once more. NULL is allowed. */
 void address_tickle_close(struct address_tickle *tickle);
 

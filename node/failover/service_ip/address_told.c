@@ -60,6 +60,7 @@ void address_told_put(struct address_told *told, const struct model *model, uint
 	struct address_told_member *member = find(told, model, id);
 	if (member == NULL)
 		return;
+	member->process = message->process;
 	list_set(&member->own, message);
 	list_clear(&member->relayed);
 }
@@ -85,8 +86,8 @@ size_t address_told_choose(const struct model *model, struct tcp_connection *lis
 
 /* ---- messages */
 
-static ProtobufCBinaryData pack_family(
-	const struct tcp_connection *list, size_t count, bool is6, uint8_t *storage)
+static ProtobufCBinaryData pack_family(const struct tcp_connection *list, size_t count, bool is6,
+	uint8_t *storage, struct cursor_writer *numbers)
 {
 	struct cursor_writer writer;
 	uint8_t ip[IP_BYTES_MAX];
@@ -98,6 +99,9 @@ static ProtobufCBinaryData pack_family(
 		cursor_put_bytes(&writer, ip, ip_write(list[i].client_ip, ip));
 		cursor_put_u16(&writer, list[i].local_port);
 		cursor_put_u16(&writer, list[i].client_port);
+		cursor_put_u32(numbers, list[i].numbers.sequence);
+		cursor_put_u32(numbers, list[i].numbers.client_sequence);
+		cursor_put_u32(numbers, list[i].numbers.window);
 	}
 	return (ProtobufCBinaryData){writer.size, storage};
 }
@@ -105,12 +109,16 @@ static ProtobufCBinaryData pack_family(
 void address_told_pack(const struct tcp_connection *list, size_t count, uint8_t *storage,
 	Pxe__Connections *message)
 {
-	message->ip4 = pack_family(list, count, false, storage);
-	message->ip6 = pack_family(list, count, true, storage + message->ip4.len);
+	struct cursor_writer numbers;
+	message->numbers = (ProtobufCBinaryData){count * ADDRESS_TOLD_NUMBERS_BYTES, storage};
+	cursor_writer_init(&numbers, storage, message->numbers.len);
+	storage += message->numbers.len;
+	message->ip4 = pack_family(list, count, false, storage, &numbers);
+	message->ip6 = pack_family(list, count, true, storage + message->ip4.len, &numbers);
 }
 
-static size_t unpack_family(
-	ProtobufCBinaryData packed, size_t ip_bytes, struct tcp_connection *ret_list, size_t max)
+static size_t unpack_family(ProtobufCBinaryData packed, size_t ip_bytes,
+	struct cursor_reader *numbers, struct tcp_connection *ret_list, size_t max)
 {
 	size_t count = 0, bytes = 2 * ip_bytes + 2 * sizeof(uint16_t);
 	for (size_t at = 0; at + bytes <= packed.len && count < max; at += bytes) {
@@ -121,6 +129,9 @@ static size_t unpack_family(
 		cursor_reader_init(&ports, packed.data + at + 2 * ip_bytes, 2 * sizeof(uint16_t));
 		connection->local_port = cursor_u16(&ports);
 		connection->client_port = cursor_u16(&ports);
+		connection->numbers.sequence = cursor_u32(numbers);
+		connection->numbers.client_sequence = cursor_u32(numbers);
+		connection->numbers.window = cursor_u32(numbers);
 		count += ip_same_family(connection->local_ip, connection->client_ip);
 	}
 	return count;
@@ -129,6 +140,9 @@ static size_t unpack_family(
 size_t address_told_unpack(
 	const Pxe__Connections *message, struct tcp_connection *ret_list, size_t max)
 {
-	size_t count = unpack_family(message->ip4, sizeof(uint32_t), ret_list, max);
-	return count + unpack_family(message->ip6, IP_BYTES_MAX, ret_list + count, max - count);
+	struct cursor_reader numbers; /* yields zeros if the sender has none */
+	cursor_reader_init(&numbers, message->numbers.data, message->numbers.len);
+	size_t count = unpack_family(message->ip4, sizeof(uint32_t), &numbers, ret_list, max);
+	return count +
+	       unpack_family(message->ip6, IP_BYTES_MAX, &numbers, ret_list + count, max - count);
 }

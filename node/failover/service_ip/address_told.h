@@ -16,9 +16,11 @@
 
 /* Bytes of a connection in a message, in network order: local address, client's address, local
  * port, client's port. */
-#define ADDRESS_TOLD_BYTES  12
-#define ADDRESS_TOLD6_BYTES 36
-#define ADDRESS_TOLD_MAX    4096u /* connections of one node */
+#define ADDRESS_TOLD_BYTES         12
+#define ADDRESS_TOLD6_BYTES        36
+#define ADDRESS_TOLD_MAX           4096u /* connections of one node */
+#define ADDRESS_TOLD_NUMBERS_BYTES 12
+#define ADDRESS_TOLD_STORAGE_BYTES (ADDRESS_TOLD6_BYTES + ADDRESS_TOLD_NUMBERS_BYTES)
 
 struct address_told_list {
 	struct tcp_connection *list; /* on the heap; NULL: none */
@@ -26,7 +28,8 @@ struct address_told_list {
 };
 
 struct address_told_member {
-	uint64_t id; /* 0: unused */
+	uint64_t id;      /* 0: unused */
+	uint64_t process; /* that sent `own` */
 	struct address_told_list own, relayed;
 };
 
@@ -48,8 +51,8 @@ void address_told_relay(struct address_told *told, const struct model *model, ui
  * ADDRESS_TOLD_MAX. They move to the front of the list; returns how many. */
 size_t address_told_choose(const struct model *model, struct tcp_connection *list, size_t count);
 
-/* Sets ip4 and ip6 of the message. They borrow `storage`, which has ADDRESS_TOLD6_BYTES for each
- * connection. */
+/* Sets ip4, ip6 and numbers of the message. They borrow `storage`, which has
+ * ADDRESS_TOLD_STORAGE_BYTES for each connection. */
 void address_told_pack(const struct tcp_connection *list, size_t count, uint8_t *storage,
 	Pxe__Connections *message);
 /* And back. Returns how many. Left out are those past `max`, a last one that is cut short, and IPv6

@@ -59,9 +59,8 @@ static void on_tick(uv_timer_t *timer)
 	struct takeover *takeover = timer->data;
 	int64_t now_ms = takeover_now_ms();
 
-	timer_grid_align(timer, on_tick);
 	pthread_mutex_lock(&takeover->lock);
-	if (now_ms - takeover->swept_ms >= SWEEP_MS) {
+	if (now_ms - takeover->swept_ms >= SWEEP_MS || uv_timer_get_repeat(timer) == SWEEP_MS) {
 		takeover->swept_ms = now_ms;
 		takeover_follow_settings(takeover);
 		if (is_known_to_all(takeover))
@@ -83,7 +82,17 @@ static void on_tick(uv_timer_t *timer)
 	}
 	takeover_orphans_step(takeover, now_ms);
 	takeover_peers_send_changes(takeover);
+	timer_grid_start(timer, on_tick,
+		LIST_EMPTY(&takeover->all) && takeover->orphans == NULL ? SWEEP_MS : TICK_MS);
 	pthread_mutex_unlock(&takeover->lock);
+}
+
+static void on_wake(uv_async_t *wake)
+{
+	uv_timer_t *timer = &((struct takeover *)wake->data)->timer;
+
+	if (uv_is_active((uv_handle_t *)timer) && uv_timer_get_repeat(timer) != TICK_MS)
+		timer_grid_start(timer, on_tick, TICK_MS);
 }
 
 void takeover_on_message(
@@ -103,6 +112,7 @@ static struct takeover_address *add_address(struct takeover *takeover, ipaddr ip
 
 	if (address == NULL)
 		return NULL;
+	takeover->has_had_address = true;
 	*address =
 		(struct takeover_address){.ip = ip, .prepared_ms = takeover_now_ms(), .probe = -1};
 	LIST_FOREACH(entry, &takeover->all, all)
@@ -149,8 +159,11 @@ void takeover_on_left(struct takeover *takeover, ipaddr ip, bool moved)
 	if (address != NULL)
 		takeover_adopt_abandon(address);
 	LIST_FOREACH(entry, &takeover->all, all)
-	if (moved && entry->record.ends.local_ip == ip)
-		takeover_table_release(entry);
+	if (entry->sender != NULL && entry->record.ends.local_ip == ip) {
+		takeover_download_hand_over(takeover, entry);
+		if (moved)
+			takeover_table_release(entry);
+	}
 	takeover_peers_send_changes(takeover);
 	pthread_mutex_unlock(&takeover->lock);
 }
@@ -177,12 +190,15 @@ struct takeover *takeover_open(const struct takeover_config *config)
 	if (error != 0)
 		log_info("this node cannot continue the downloads of other nodes: TCP_REPAIR: %s",
 			strerror(-error));
+	takeover->stats.kernel_lacks = takeover_stale_test(&takeover->stale) |
+				       (error != 0 ? PXE__KERNEL_LACK__KERNEL_LACK_TCP_REPAIR : 0u);
 	grow_descriptor_table(config->loop);
 	takeover_orphans_open(takeover);
 	randombytes_buf(&takeover->process, sizeof takeover->process);
 	pthread_mutex_init(&takeover->lock, NULL);
 	uv_timer_init(config->loop, &takeover->timer);
-	takeover->timer.data = takeover;
+	uv_async_init(config->loop, &takeover->wake, on_wake);
+	takeover->timer.data = takeover->wake.data = takeover;
 	uv_timer_start(&takeover->timer, on_tick, 0, TICK_MS);
 	return takeover;
 }
@@ -213,7 +229,10 @@ void takeover_stop(struct takeover *takeover)
 
 static void on_closed(uv_handle_t *handle)
 {
-	free(handle->data);
+	struct takeover *takeover = handle->data;
+
+	if (++takeover->closed_handles == 2)
+		free(takeover);
 }
 
 void takeover_close(struct takeover *takeover)
@@ -228,5 +247,6 @@ void takeover_close(struct takeover *takeover)
 	takeover_orphans_close(takeover);
 	takeover_stale_fini(&takeover->stale);
 	pthread_mutex_destroy(&takeover->lock);
+	uv_close((uv_handle_t *)&takeover->wake, on_closed);
 	uv_close((uv_handle_t *)&takeover->timer, on_closed);
 }

@@ -7,6 +7,7 @@
 #define NODE_FAILOVER_TAKEOVER_TAKEOVER_H
 
 #include "node/events/events.h"
+#include "proto/wire/packet/tcp_segment.h"
 #include "store/replica/replica.h"
 
 #include <uv.h>
@@ -22,9 +23,14 @@ struct takeover_config {
 	void *ctx;
 	/* Receives a rebuilt socket and its download. It must not call this module. */
 	void (*on_adopted)(void *ctx, int fd, struct takeover_download *download);
+	/* Receives a connection whose client must be reset. The same rule applies. */
+	void (*on_lost)(void *ctx, const struct tcp_connection *ends);
 };
 
 struct takeover_stats {
+	/* Bits of KernelLack, as tested at the start. */
+	uint32_t kernel_lacks;
+
 	uint64_t covered; /* own downloads that every running node could continue now */
 	uint64_t reset;   /* downloads of other nodes that this node could not continue */
 };

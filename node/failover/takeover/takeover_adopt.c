@@ -2,20 +2,21 @@
 #include "node/failover/takeover/takeover_impl.h"
 
 #include "node/events/event_facts.h"
-#include "node/failover/takeover/takeover_probe.h"
+#include "node/failover/reset/tcp_probe.h"
 #include "node/failover/takeover/takeover_socket.h"
+#include "proto/msg/msg_ip.h"
 
 #include <errno.h>
 #include <string.h>
 #include <sys/param.h>
 #include <unistd.h>
 
-#define RESERVE_MS   500 /* for a thread of this process to close its old socket */
-#define PROBE_MS     130 /* Linux answers one probe in 500 ms, so the fifth comes just in time */
-#define GIVE_UP_MS   TAKEOVER_TRUST_MS
-#define REPLIES_MAX  4096u /* in one step */
-#define PROBE_BEHIND 4096u /* more than the head of a response, which the client may lack */
-#define PROBE_WINDOW 512u
+#define RESERVE_MS  500 /* for a thread of this process to close its old socket */
+#define GIVE_UP_MS  TAKEOVER_TRUST_MS
+#define REPLIES_MAX 4096u /* in one step */
+#define PACKETS_MAX 1024u /* likewise */
+/* An earlier owner has reported the silent client of an older record. */
+#define REPORT_MS 60000
 /* The client discards segments whose timestamp is older than any of the previous owner. */
 #define CLOCK_AHEAD_MS 1000
 
@@ -25,8 +26,9 @@ static void reserve(struct takeover *takeover, struct takeover_entry *entry, int
 	int fd = takeover_socket_reserve(record);
 
 	if (fd == -EADDRNOTAVAIL) {
-		enum takeover_orphan orphan = takeover_stale_remove_orphan(
-			&takeover->stale, &record->ends, record->owner == takeover->config.self);
+		enum takeover_orphan orphan =
+			takeover_stale_remove_orphan(&takeover->stale, &record->ends,
+				record->owner == takeover->config.self, &record->client_sequence);
 		if (orphan == TAKEOVER_ORPHAN_FINISHES) {
 			takeover_table_end_adoption(entry);
 			return;
@@ -42,24 +44,52 @@ static void reserve(struct takeover *takeover, struct takeover_entry *entry, int
 	entry->phase = TAKEOVER_PROBING;
 }
 
-/* A segment before the window is answered with an acknowledgement (RFC 9293 §3.10.7.4). It carries no
- * data, because the ports may belong to another connection by now. */
-static void probe(
-	const struct takeover_address *address, struct takeover_entry *entry, int64_t now_ms)
+static void report_failure(struct takeover *takeover, struct takeover_entry *entry, const char *why)
+{
+	struct event event = entry->event;
+
+	if (entry->record.is_ended || entry->is_reported)
+		return;
+	entry->is_reported = true;
+	takeover->stats.reset++;
+	if (event.kind == PXE__EVENT_KIND__EVENT_NONE)
+		return;
+	event.kind = PXE__EVENT_KIND__EVENT_HTTP_FAILED;
+	event.bytes = entry->record.position - entry->record.first;
+	event.taken_over = true; /* another node began it */
+	event_facts_add_remark(&event, 160, " (not taken over: %s)", why);
+	events_post(takeover->config.events, &event);
+}
+
+/* A node that took the address without a quorum may only be cut off, while the owner serves the client. */
+static bool is_assigned_here(const struct takeover *takeover, ipaddr ip)
+{
+	const Pxe__Place *places[MODEL_SERVICE_MAX];
+	const size_t count = model_places(replica_model(takeover->config.replica), places);
+
+	for (size_t i = 0; i < count; i++)
+		if (msg_ip_get(places[i]->ip) == ip)
+			return places[i]->holder == takeover->config.self;
+	return false;
+}
+
+/* Returns the number of packets. */
+static size_t probe(struct takeover *takeover, const struct takeover_address *address,
+	struct takeover_entry *entry, int64_t now_ms)
 {
 	const struct takeover_record *record = &entry->record;
-	const struct tcp_segment segment = {.ends = record->ends,
-		.sequence = takeover_record_sequence(record, record->position) - PROBE_BEHIND,
-		.acknowledged = record->client_sequence,
-		.flags = TCP_SEGMENT_ACK,
-		.window = PROBE_WINDOW};
+	struct tcp_connection ends = takeover_record_ends(record);
+	uint32_t reach = (uint32_t)MIN(record->end - record->position, TAKEOVER_LEAD_BYTES);
 
-	if (now_ms - entry->since_ms >= GIVE_UP_MS) {
-		takeover_table_end_adoption(entry);
-	} else if (address->probe >= 0 && now_ms - entry->probed_ms >= PROBE_MS) {
-		entry->probed_ms = now_ms;
-		takeover_probe_send(address->probe, &segment);
-	}
+	if (now_ms - entry->since_ms < GIVE_UP_MS)
+		return tcp_probe_search(address->probe, &entry->search, &ends, reach, now_ms);
+	if (now_ms - entry->updated_ms < REPORT_MS && is_assigned_here(takeover, address->ip))
+		report_failure(takeover, entry, "the client did not reply");
+	/* The record stays, because its owner may still serve the client beyond a partition. */
+	takeover_table_end_adoption(entry);
+	ends.numbers.window = 0; /* further sweeps would fail too */
+	takeover->config.on_lost(takeover->config.ctx, &ends);
+	return 0;
 }
 
 /* ---- the client has replied */
@@ -92,20 +122,6 @@ static int resume_download(struct takeover *takeover, struct takeover_entry *ent
 	return 0;
 }
 
-static void report_reset(
-	struct takeover *takeover, const struct takeover_entry *entry, const char *why)
-{
-	struct event event = entry->event;
-
-	takeover->stats.reset++;
-	if (event.kind == PXE__EVENT_KIND__EVENT_NONE)
-		return;
-	event.kind = PXE__EVENT_KIND__EVENT_HTTP_FAILED;
-	event.bytes = entry->record.position - entry->record.first;
-	event_facts_add_remark(&event, 160, " (not taken over: %s)", why);
-	events_post(takeover->config.events, &event);
-}
-
 /* Returns NULL, or the reason why the download is not continued. */
 static const char *try_resume(struct takeover *takeover, struct takeover_entry *entry,
 	const struct takeover_resume *resume, int64_t now_ms)
@@ -121,14 +137,21 @@ static const char *try_resume(struct takeover *takeover, struct takeover_entry *
 	return error < 0 ? strerror(-error) : NULL;
 }
 
+static void reset_client(const struct takeover *takeover, const struct takeover_address *address,
+	const struct tcp_segment *reply)
+{
+	struct tcp_connection ends = reply->ends;
+
+	tcp_probe_reset(address->probe, reply);
+	ends.numbers = (struct tcp_numbers){
+		.sequence = reply->acknowledged, .client_sequence = reply->sequence};
+	takeover->config.on_lost(takeover->config.ctx, &ends); /* in case that segment is lost */
+}
+
 static void settle(struct takeover *takeover, const struct takeover_address *address,
 	struct takeover_entry *entry, int64_t now_ms)
 {
 	const struct takeover_record *record = &entry->record;
-	const struct tcp_segment reset = {.ends = record->ends,
-		.sequence = entry->reply.acknowledged,
-		.acknowledged = entry->reply.sequence,
-		.flags = TCP_SEGMENT_RST | TCP_SEGMENT_ACK};
 	struct takeover_resume resume;
 	enum takeover_verdict verdict =
 		takeover_record_decide(record, &entry->reply, now_ms, &resume);
@@ -141,9 +164,11 @@ static void settle(struct takeover *takeover, const struct takeover_address *add
 		return;
 	/* Without a placeholder, the other connection may be one that this node serves. */
 	if (is_same || (verdict == TAKEOVER_OTHER && entry->placeholder >= 0))
-		takeover_probe_send(address->probe, &reset);
-	if (is_same && !record->is_ended)
-		report_reset(takeover, entry, why);
+		reset_client(takeover, address, &entry->reply);
+	if (is_same)
+		report_failure(takeover, entry, why);
+	else if (verdict == TAKEOVER_OTHER && takeover_record_is_unfinished(record, &entry->reply))
+		report_failure(takeover, entry, "the client has given up or sent another request");
 	takeover_table_end(takeover, entry);
 }
 
@@ -151,17 +176,17 @@ static void settle(struct takeover *takeover, const struct takeover_address *add
 
 static void select_ports(struct takeover_address *address)
 {
-	uint16_t ports[TAKEOVER_PROBE_PORTS_MAX + 1] = {0};
+	uint16_t ports[TCP_PROBE_PORTS_MAX + 1] = {0};
 	const struct takeover_entry *entry;
 	size_t count = 0;
 
 	LIST_FOREACH(entry, &address->adopting, adopting)
-	if (entry->phase != TAKEOVER_FOUND && count <= TAKEOVER_PROBE_PORTS_MAX)
+	if (entry->phase != TAKEOVER_FOUND && count <= TCP_PROBE_PORTS_MAX)
 		ports[count++] = entry->record.ends.client_port;
 	uint64_t selection = hash_mixed(ports, sizeof ports, 0);
 
 	if (selection != address->selection)
-		takeover_probe_select(address->probe, address->ip, ports, count);
+		tcp_probe_select(address->probe, address->ip, ports, count);
 	address->selection = selection;
 }
 
@@ -170,7 +195,7 @@ static void receive_replies(struct takeover *takeover, const struct takeover_add
 	struct tcp_segment reply;
 
 	for (unsigned i = 0; i < REPLIES_MAX; i++) {
-		int result = takeover_probe_receive(address->probe, address->ip, &reply);
+		int result = tcp_probe_receive(address->probe, address->ip, &reply);
 		if (result < 0 && result != -EBADMSG)
 			return;
 		struct takeover_entry *entry =
@@ -199,23 +224,25 @@ bool takeover_adopt_step(
 	if (entry == NULL)
 		close_probe(address);
 	else if (address->is_held && address->probe < 0)
-		address->probe = takeover_probe_open(address->ip);
+		address->probe = tcp_probe_open(address->ip);
 	if (address->probe >= 0) {
 		receive_replies(takeover, address);
 		select_ports(address);
 	}
 	int64_t until_ms = takeover_now_ms() + budget_ms;
+	size_t packets = 0;
 
 	/* Repeated probes of silent clients must not use up the time of those behind them. */
 	for (size_t i = 0; i < address->visited && entry != NULL; i++)
 		entry = LIST_NEXT(entry, adopting);
-	for (int64_t now_ms; entry != NULL && (now_ms = takeover_now_ms()) < until_ms;
+	for (int64_t now_ms;
+		entry != NULL && packets < PACKETS_MAX && (now_ms = takeover_now_ms()) < until_ms;
 		entry = next) {
 		next = LIST_NEXT(entry, adopting);
 		if (entry->phase == TAKEOVER_RESERVING)
 			reserve(takeover, entry, now_ms);
 		else if (entry->phase == TAKEOVER_PROBING)
-			probe(address, entry, now_ms);
+			packets += probe(takeover, address, entry, now_ms);
 		else
 			settle(takeover, address, entry, now_ms);
 		address->visited += entry->phase != TAKEOVER_IDLE;

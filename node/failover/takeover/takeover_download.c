@@ -16,8 +16,8 @@
 #define CATCH_UP_MAX_BYTES  (32u << 20)
 
 struct takeover_download {
+	struct takeover_sender sender; /* first: the entry points to it */
 	struct takeover *takeover;
-	struct takeover_sender sender;
 	struct takeover_record record;
 	struct event event;
 	int fd;
@@ -35,7 +35,13 @@ struct takeover_download {
 	uint64_t edge;       /* the end of its window: it may hold segments up to here */
 	uint64_t catch_up;   /* the bytes up to here are to count as sent; 0: none */
 	int64_t rejected_ms; /* the kernel last began to reject its acknowledgements then */
+	bool is_lost;        /* it has rejected them for too long */
 };
+
+bool takeover_download_may_move(const struct takeover *takeover)
+{
+	return takeover != NULL && takeover->has_had_address;
+}
 
 static struct takeover_download *attach(
 	struct takeover *takeover, struct takeover_entry *entry, int fd, bool is_inherited)
@@ -66,6 +72,7 @@ struct takeover_download *takeover_download_begin(struct takeover *takeover, int
 	record.position = record.first;
 	record.seen_ms = takeover_now_ms();
 	record.timestamp = progress.timestamp;
+	record.window = progress.window;
 
 	pthread_mutex_lock(&takeover->lock);
 	struct takeover_entry *entry = takeover_table_find(takeover, &record.ends);
@@ -77,10 +84,10 @@ struct takeover_download *takeover_download_begin(struct takeover *takeover, int
 	entry->record = record;
 	entry->event = *event;
 	struct takeover_download *download = attach(takeover, entry, fd, false);
-	pthread_mutex_unlock(&takeover->lock);
 
 	download->origin = (int64_t)record.first - (int64_t)(head_bytes + progress.acked_bytes);
 	download->received_bytes = progress.received_bytes;
+	pthread_mutex_unlock(&takeover->lock);
 	return download;
 }
 
@@ -151,7 +158,8 @@ static void renew(struct takeover_download *download)
 	struct takeover_entry *entry = entry_of(download);
 
 	if (entry != NULL) {
-		entry->record.position = download->record.position;
+		entry->record.position = MAX(entry->record.position, download->record.position);
+		entry->record.window = download->record.window;
 		entry->record.closes = download->record.closes;
 		entry->record.seen_ms = download->record.seen_ms;
 		entry->record.timestamp = download->record.timestamp;
@@ -159,6 +167,22 @@ static void renew(struct takeover_download *download)
 		takeover_table_publish(takeover, entry);
 	}
 	pthread_mutex_unlock(&takeover->lock);
+}
+
+/* This runs on the event loop. The lock keeps the socket open, and `origin` never changes. */
+void takeover_download_hand_over(struct takeover *takeover, struct takeover_entry *entry)
+{
+	const struct takeover_download *download = (const void *)entry->sender;
+	struct takeover_record *record = &entry->record;
+	struct takeover_progress progress;
+
+	if (!takeover_socket_progress(download->fd, &progress))
+		return;
+	int64_t acked = download->origin + (int64_t)progress.acked_bytes;
+
+	record->position = MIN((uint64_t)MAX(acked, (int64_t)record->position), record->end);
+	record->window = MAX(record->window, progress.window);
+	takeover_table_publish(takeover, entry);
 }
 
 static bool is_renewal_due(const struct takeover_download *download, int64_t now_ms)
@@ -172,7 +196,8 @@ static enum takeover_poll on_rejected(struct takeover_download *download, int64_
 {
 	if (download->rejected_ms < accepted_ms)
 		download->rejected_ms = download->observed_ms;
-	if (download->observed_ms - download->rejected_ms >= REJECTED_MS)
+	download->is_lost = download->observed_ms - download->rejected_ms >= REJECTED_MS;
+	if (download->is_lost)
 		return TAKEOVER_POLL_CLOSE;
 	begin_catch_up(download, MIN(download->queued + CATCH_UP_STEP_BYTES, download->edge));
 	if (download->catch_up <= download->queued)
@@ -203,6 +228,7 @@ static enum takeover_poll observe(struct takeover_download *download, int64_t no
 	record->seen_ms = takeover_record_may_wrap(record) ? seen_ms : now_ms;
 	record->closes = record->closes || progress.received_bytes > download->received_bytes;
 	record->timestamp = progress.timestamp - (uint32_t)(now_ms - record->seen_ms);
+	record->window = MAX(record->window, progress.window);
 	download->segments = progress.segments;
 	download->observed_ms = now_ms;
 	if (is_renewal_due(download, now_ms))
@@ -278,6 +304,7 @@ static bool withdraw(struct takeover_download *download, bool resets)
 	if (is_own) {
 		entry->sender = NULL;
 		entry->record.is_ended = true;
+		takeover->stats.reset += resets;
 		if (resets)
 			takeover_table_begin_adoption(takeover, entry);
 		if (entry->is_shared || resets)
@@ -301,7 +328,8 @@ bool takeover_download_close(struct takeover_download *download)
 	struct takeover_progress progress;
 	/* A rebuilt socket may be behind its client, which would then ignore its FIN or RST. */
 	bool resets = download->resumed != 0 && takeover_socket_progress(download->fd, &progress) &&
-		      download->origin + (int64_t)progress.acked_bytes < (int64_t)download->edge;
+		      (download->is_lost || download->origin + (int64_t)progress.acked_bytes <
+						    (int64_t)download->edge);
 	bool is_released = !withdraw(download, resets);
 	bool is_left = is_released && download->sender.has_heir;
 

@@ -12,6 +12,9 @@
 struct takeover;
 struct takeover_download;
 
+/* False if no connection of this node can be on a service address. */
+bool takeover_download_may_move(const struct takeover *takeover);
+
 /* Call it before the head is written. `body` has the ends, the file, the range and `closes`. The kind
  * of the event is EVENT_NONE if there is none. Returns NULL if the response cannot be continued. */
 struct takeover_download *takeover_download_begin(struct takeover *takeover, int fd,

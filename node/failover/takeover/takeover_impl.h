@@ -2,6 +2,7 @@
 #ifndef NODE_FAILOVER_TAKEOVER_TAKEOVER_IMPL_H
 #define NODE_FAILOVER_TAKEOVER_TAKEOVER_IMPL_H
 
+#include "node/failover/reset/tcp_search.h"
 #include "node/failover/takeover/takeover.h"
 #include "node/failover/takeover/takeover_record.h"
 #include "node/failover/takeover/takeover_stale.h"
@@ -55,7 +56,9 @@ struct takeover_entry {
 	enum takeover_phase phase;
 	LIST_ENTRY(takeover_entry) adopting;
 	int placeholder; /* of takeover_socket_reserve(); negative: none */
-	int64_t since_ms, probed_ms;
+	int64_t since_ms;
+	struct tcp_search search;
+	bool is_reported; /* as not taken over */
 	struct tcp_segment reply;
 };
 
@@ -66,7 +69,7 @@ struct takeover_peer {
 	uint64_t id; /* 0: unused */
 	uint64_t process, stamp_ms;
 	int64_t connected_until_ms; /* messages pass in both directions; 0: they never did */
-	bool is_running, is_able;
+	bool is_running, is_stopping, is_able;
 	uint32_t held_slots;                /* as it last reported them */
 	int64_t took_ms[MODEL_SERVICE_MAX]; /* it was last seen to acquire that slot's address */
 	int64_t unobserved_ms;              /* it may have acquired any address until then */
@@ -77,7 +80,7 @@ struct takeover_address {
 	ipaddr ip; /* 0: unused */
 	bool is_held;
 	int64_t prepared_ms;
-	int probe;          /* of takeover_probe_open(); negative: none */
+	int probe;          /* of tcp_probe_open(); negative: none */
 	uint64_t selection; /* a hash of the ports from which it receives */
 	struct takeover_list adopting;
 	size_t visited; /* entries at the head of that list that have had their turn */
@@ -88,9 +91,12 @@ struct takeover_address {
 struct takeover {
 	struct takeover_config config;
 	uv_timer_t timer;
+	uv_async_t wake; /* the table is no longer empty */
+	unsigned closed_handles;
 	uint64_t process;
 	bool can_repair;
 	atomic_bool is_able; /* also by the setting and the feature level */
+	atomic_bool has_had_address;
 	int64_t swept_ms;
 	size_t turn;                      /* selects the address that is served next */
 	struct takeover_orphans *orphans; /* NULL: none */
@@ -155,6 +161,8 @@ void takeover_table_end_adoption(struct takeover_entry *entry);
 /* The download of a socket that was rebuilt from the entry's record. */
 struct takeover_download *takeover_download_adopt(struct takeover *takeover,
 	struct takeover_entry *entry, int fd, const struct takeover_resume *resume);
+/* Publishes the present position of a download that this node sends. */
+void takeover_download_hand_over(struct takeover *takeover, struct takeover_entry *entry);
 
 /* ---- takeover_peers.c */
 /* Follows the members and their addresses, and sends each a sign of life. */

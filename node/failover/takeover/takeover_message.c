@@ -54,6 +54,7 @@ void takeover_message_encode(const struct takeover_record *record, const struct 
 	message->sequence = record->sequence;
 	message->client_sequence = record->client_sequence;
 	message->timestamp = record->timestamp;
+	message->window = record->window;
 	message->mss = record->mss;
 	message->has_timestamps = record->has_timestamps;
 	message->has_sack = record->has_sack;
@@ -107,6 +108,7 @@ bool takeover_message_decode(
 		.sequence = message->sequence,
 		.client_sequence = message->client_sequence,
 		.timestamp = message->timestamp,
+		.window = message->window,
 		.mss = (uint16_t)message->mss,
 		.client_scale = (uint8_t)message->client_scale,
 		.local_scale = (uint8_t)message->local_scale,

@@ -153,6 +153,7 @@ void takeover_peers_greet(struct takeover *takeover)
 			continue;
 		peer->id = member->id;
 		peer->is_running = member->live;
+		peer->is_stopping = member->status.stopping;
 		/* A node that has withdrawn is not live, but its last records are needed. */
 		if (member->live || takeover_now_ms() < peer->connected_until_ms)
 			greet(takeover, peer);
@@ -187,6 +188,7 @@ static struct takeover_entry *store(struct takeover *takeover, const struct take
 		return entry;
 	takeover_table_release(entry);
 	entry->knows_end = 0;
+	entry->is_reported = false;
 	entry->updated_ms = takeover_now_ms();
 	takeover_table_trace(entry, entry->updated_ms);
 	if (is_new || message->event != NULL)

@@ -13,6 +13,26 @@ uint32_t takeover_record_sequence(const struct takeover_record *record, uint64_t
 	return record->sequence + (uint32_t)(position - record->first);
 }
 
+struct tcp_connection takeover_record_ends(const struct takeover_record *record)
+{
+	struct tcp_connection ends = record->ends;
+
+	ends.numbers =
+		(struct tcp_numbers){.sequence = takeover_record_sequence(record, record->position),
+			.client_sequence = record->client_sequence,
+			.window = record->window != 0 ? record->window : UINT16_MAX};
+	return ends;
+}
+
+bool takeover_record_is_unfinished(
+	const struct takeover_record *record, const struct tcp_segment *reply)
+{
+	uint32_t lead = reply->acknowledged - takeover_record_sequence(record, record->position);
+
+	return reply->sequence - record->client_sequence <= UINT16_MAX &&
+	       lead < record->end - record->position;
+}
+
 bool takeover_record_may_wrap(const struct takeover_record *record)
 {
 	return record->end - record->position > TAKEOVER_LEAD_BYTES;

@@ -39,6 +39,7 @@ struct takeover_record {
 	uint32_t sequence;        /* of the byte `first` */
 	uint32_t client_sequence; /* follows the request */
 	uint32_t timestamp;       /* TCP's clock when the client was seen */
+	uint32_t window;          /* the largest that the client was seen to offer; 0: unknown */
 	uint16_t mss;
 	uint8_t client_scale, local_scale;
 	bool has_timestamps, has_sack;
@@ -71,6 +72,11 @@ enum takeover_verdict takeover_record_decide(const struct takeover_record *recor
 	const struct tcp_segment *reply, int64_t now_ms, struct takeover_resume *ret_resume);
 
 uint32_t takeover_record_sequence(const struct takeover_record *record, uint64_t position);
+/* The connection, with its numbers at the record's position. */
+struct tcp_connection takeover_record_ends(const struct takeover_record *record);
+/* Does the segment come from a client that lacks a part of the body? It may have sent more requests. */
+bool takeover_record_is_unfinished(
+	const struct takeover_record *record, const struct tcp_segment *reply);
 /* Is the rest so long that a sequence number could name two of its bytes? */
 bool takeover_record_may_wrap(const struct takeover_record *record);
 

@@ -27,6 +27,9 @@ enum { OPTION_MSS = 2, OPTION_SCALE = 3, OPTION_SACK = 4, OPTION_TIMESTAMPS = 8 
 #define RTO_SHORT_MS 1000u /* the least that the kernel accepts */
 #define RTO_USUAL_MS 120000u
 
+#define GUARD_S      2u
+#define GUARD_PROBES 60u
+
 static bool put(int fd, int level, int option, uint32_t value)
 {
 	return setsockopt(fd, level, option, &value, sizeof value) == 0;
@@ -101,6 +104,7 @@ static bool get_progress(
 		.received_bytes = info->tcpi_bytes_received,
 		.segments = info->tcpi_segs_in,
 		.silent_ms = info->tcpi_last_ack_recv,
+		.window = info->tcpi_snd_wnd,
 		.timestamp = timestamp};
 	return true;
 }
@@ -132,6 +136,24 @@ bool takeover_socket_client_sequence(int fd, uint32_t *ret_sequence)
 	bool is_read = get_sequence(fd, TCP_RECV_QUEUE, ret_sequence);
 
 	return leave_repair(fd, TCP_REPAIR_OFF_NO_WP) && is_read;
+}
+
+bool takeover_socket_first_numbers(int fd, struct tcp_numbers *ret_numbers)
+{
+	struct tcp_numbers numbers = {0};
+	struct tcp_info info = {0};
+
+	if (!enter_repair(fd))
+		return false;
+	bool is_read = get_sequence(fd, TCP_SEND_QUEUE, &numbers.sequence) &&
+		       get_sequence(fd, TCP_RECV_QUEUE, &numbers.client_sequence);
+
+	if (!leave_repair(fd, TCP_REPAIR_OFF_NO_WP) || !is_read || !get_info(fd, &info))
+		return false;
+	numbers.client_sequence -= (uint32_t)info.tcpi_bytes_received;
+	numbers.window = info.tcpi_snd_wnd;
+	*ret_numbers = numbers;
+	return true;
 }
 
 /* The result is valid if nothing is unacknowledged, and no data has arrived since `info` was read. */
@@ -284,4 +306,15 @@ void takeover_socket_mark(int fd, bool is_marked)
 void takeover_socket_silence(int fd)
 {
 	(void)enter_repair(fd);
+}
+
+void takeover_socket_guard(int fd, bool is_guarded)
+{
+	if (is_guarded) {
+		(void)put_tcp(fd, TCP_KEEPIDLE, GUARD_S);
+		(void)put_tcp(fd, TCP_KEEPINTVL, GUARD_S);
+		(void)put_tcp(fd, TCP_KEEPCNT, GUARD_PROBES);
+	}
+	(void)put(fd, SOL_SOCKET, SO_KEEPALIVE, is_guarded);
+	(void)put(fd, IPPROTO_IP, IP_TRANSPARENT, is_guarded);
 }

@@ -13,6 +13,7 @@ struct takeover_progress {
 	uint32_t segments;  /* received, including those that the kernel has rejected */
 	uint32_t silent_ms; /* since the last acknowledgement that it has accepted */
 	uint32_t timestamp; /* TCP's clock */
+	uint32_t window;    /* the client's, in bytes; 0 before Linux 5.4 */
 };
 
 /* Does the kernel allow the repair mode? 0 or negative errno. */
@@ -23,6 +24,13 @@ bool takeover_socket_progress(int fd, struct takeover_progress *ret_progress);
  * Returns false if the kernel refuses, or if the socket holds bytes of another exchange. */
 bool takeover_socket_capture(int fd, struct takeover_origin *origin, size_t head_bytes,
 	struct takeover_record *record, struct takeover_progress *ret_progress);
+/* The numbers at which the counts of a socket began, which must not have been given data yet. The
+ * client's may be a little too low. Returns false if the kernel refuses. */
+bool takeover_socket_first_numbers(int fd, struct tcp_numbers *ret_numbers);
+/* The kernel of a stalled daemon still accepts connections, of which no other node learns. Those of a
+ * guarded listener send keepalive probes even after their address has moved, so that its next owner
+ * resets them. Remove the guard from each accepted socket. */
+void takeover_socket_guard(int fd, bool is_guarded);
 /* The number of the next byte that the client will send. Returns false if the kernel refuses. */
 bool takeover_socket_client_sequence(int fd, uint32_t *ret_sequence);
 

@@ -1,16 +1,23 @@
 #include "node/failover/takeover/takeover_stale.h"
 
 #include "node/failover/service_ip/address_filter.h"
+#include "node/failover/takeover/takeover_socket.h"
 #include "node/link/netlink/address_netlink.h"
 #include "proto/base/net.h"
+#include "proto/host/tcp_ends.h"
+#include "proto/msg/peer.pb-c.h"
 
 #include <libmnl/libmnl.h>
+#include <linux/filter.h>
 #include <linux/inet_diag.h>
 #include <linux/netfilter/nfnetlink.h>
 #include <linux/netfilter/nfnetlink_conntrack.h>
 #include <linux/sock_diag.h>
 #include <netinet/tcp.h>
+#include <poll.h>
 #include <unistd.h>
+
+#define LOOPBACK_MS 100 /* a busy kernel may defer the delivery of a packet */
 
 struct buffer {
 	_Alignas(struct nlmsghdr) uint8_t data[2048];
@@ -68,29 +75,157 @@ static bool is_orphan(const struct inet_diag_msg *socket)
 	return socket->idiag_inode == 0 && (closed >> socket->idiag_state & 1) != 0;
 }
 
-enum takeover_orphan takeover_stale_remove_orphan(
-	struct takeover_stale *stale, const struct tcp_connection *ends, bool is_current)
+/* Returns the kernel's description of the connection's socket, or NULL unless that is an orphan. */
+static const struct nlmsghdr *find_orphan(
+	struct takeover_stale *stale, const struct tcp_connection *ends, struct buffer *buffer)
 {
 	struct inet_diag_req_v2 request = {.sdiag_family = (uint8_t)net_family(ends->local_ip),
 		.sdiag_protocol = IPPROTO_TCP,
 		.id = {.idiag_sport = htons(ends->local_port),
 			.idiag_dport = htons(ends->client_port),
 			.idiag_cookie = {INET_DIAG_NOCOOKIE, INET_DIAG_NOCOOKIE}}};
-	struct buffer buffer;
-	struct nlmsghdr *message = begin(&buffer, SOCK_DIAG_BY_FAMILY, 0);
-	const struct inet_diag_msg *found = mnl_nlmsg_get_payload(message);
+	struct nlmsghdr *message = begin(buffer, SOCK_DIAG_BY_FAMILY, 0);
 
 	ip_write(ends->local_ip, (uint8_t *)request.id.idiag_src);
 	ip_write(ends->client_ip, (uint8_t *)request.id.idiag_dst);
-	if (!ask_diag(stale, message, &request) || !is_orphan(found))
-		return TAKEOVER_ORPHAN_STAYS;
-	if (is_current && !is_marked(message))
-		return TAKEOVER_ORPHAN_FINISHES;
-	request.id = found->id; /* its cookie names this socket and no other */
-	return ask_diag(stale, begin(&buffer, SOCK_DESTROY, NLM_F_ACK), &request)
-		       ? TAKEOVER_ORPHAN_REMOVED
-		       : TAKEOVER_ORPHAN_STAYS;
+	return ask_diag(stale, message, &request) && is_orphan(mnl_nlmsg_get_payload(message))
+		       ? message
+		       : NULL;
 }
+
+/* Before August 2024, Linux reported success but only stopped the timers of an orphan, which then stayed
+ * for ever. The cookie in the id names this socket and no other. */
+static void destroy_orphan(struct takeover_stale *stale, const struct nlmsghdr *orphan)
+{
+	const struct inet_diag_msg *found = mnl_nlmsg_get_payload(orphan);
+	const struct inet_diag_req_v2 request = {.sdiag_family = found->idiag_family,
+		.sdiag_protocol = IPPROTO_TCP,
+		.id = found->id};
+	struct buffer buffer;
+
+	(void)ask_diag(stale, begin(&buffer, SOCK_DESTROY, NLM_F_ACK), &request);
+}
+
+/* Delivers the reset that the client would send. It is routed to the loopback address, so it never leaves
+ * this host, and arrives even if the service address is elsewhere. Linux also accepts this sequence
+ * number after the client's FIN. */
+static void reset_orphan(const struct tcp_connection *ends, uint32_t client_sequence)
+{
+	const struct tcp_segment reset = {.ends = {.local_ip = ends->client_ip,
+						  .client_ip = ends->local_ip,
+						  .local_port = ends->client_port,
+						  .client_port = ends->local_port},
+		.sequence = client_sequence,
+		.flags = TCP_SEGMENT_RST};
+	const union net_address loopback =
+		net_address(ip_is6(ends->local_ip) ? IP6_LOOPBACK : INADDR_LOOPBACK, 0);
+	const int fd = socket(net_family(ends->local_ip), SOCK_RAW | SOCK_CLOEXEC, IPPROTO_RAW);
+	uint8_t packet[TCP_ACK_BYTES_MAX];
+	const size_t bytes = tcp_ack_encode(&reset, packet);
+
+	if (fd < 0)
+		return;
+	(void)sendto(fd, packet, bytes, MSG_DONTWAIT, &loopback.any, net_address_bytes(&loopback));
+	close(fd);
+}
+
+enum takeover_orphan takeover_stale_remove_orphan(struct takeover_stale *stale,
+	const struct tcp_connection *ends, bool is_current, const uint32_t *client_sequence)
+{
+	struct buffer buffer;
+	const struct nlmsghdr *orphan = find_orphan(stale, ends, &buffer);
+
+	if (orphan == NULL)
+		return TAKEOVER_ORPHAN_STAYS;
+	if (is_current && !is_marked(orphan))
+		return TAKEOVER_ORPHAN_FINISHES;
+	if (stale->can_destroy)
+		destroy_orphan(stale, orphan);
+	else if (client_sequence != NULL)
+		reset_orphan(ends, *client_sequence);
+	return find_orphan(stale, ends, &buffer) == NULL ? TAKEOVER_ORPHAN_REMOVED
+							 : TAKEOVER_ORPHAN_STAYS;
+}
+
+/* ---- the test of the kernel */
+
+/* Returns the other end of the new connection of `client`, or -1. */
+static int connect_loopback(int client)
+{
+	uint16_t port = 0;
+	struct pollfd listener = {
+		.fd = net_listen_tcp(INADDR_LOOPBACK, &port, 0, 1), .events = POLLIN};
+	const union net_address address = net_address(INADDR_LOOPBACK, port);
+
+	if (listener.fd < 0)
+		return -1;
+	(void)connect(client, &address.any, net_address_bytes(&address));
+	const int server = poll(&listener, 1, LOOPBACK_MS) == 1
+				   ? accept4(listener.fd, NULL, NULL, SOCK_CLOEXEC)
+				   : -1;
+
+	close(listener.fd);
+	return server;
+}
+
+/* The client receives nothing, so the closed end waits in FIN-WAIT-1. Closing the client resets that end,
+ * if the test has failed to remove it. */
+static bool make_orphan(int client, struct tcp_connection *ret_ends, uint32_t *ret_sequence)
+{
+	struct sock_filter drop = BPF_STMT(BPF_RET, 0);
+	const struct sock_fprog filter = {.len = 1, .filter = &drop};
+	const struct linger reset = {.l_onoff = 1};
+	const int server = connect_loopback(client);
+
+	if (server < 0)
+		return false;
+	const bool is_made =
+		tcp_ends_get(server, ret_ends) &&
+		setsockopt(client, SOL_SOCKET, SO_LINGER, &reset, sizeof reset) == 0 &&
+		setsockopt(client, SOL_SOCKET, SO_ATTACH_FILTER, &filter, sizeof filter) == 0;
+
+	(void)takeover_socket_client_sequence(server, ret_sequence);
+	close(server);
+	return is_made;
+}
+
+static uint32_t try_removal(struct takeover_stale *stale, int client)
+{
+	const uint32_t both = PXE__KERNEL_LACK__KERNEL_LACK_SOCK_DESTROY |
+			      PXE__KERNEL_LACK__KERNEL_LACK_LOOPBACK_RESET;
+	struct tcp_connection ends;
+	struct buffer buffer;
+	uint32_t sequence = 0;
+	const struct nlmsghdr *orphan = client >= 0 && make_orphan(client, &ends, &sequence)
+						? find_orphan(stale, &ends, &buffer)
+						: NULL;
+
+	if (orphan == NULL)
+		return both;
+	destroy_orphan(stale, orphan);
+	if (find_orphan(stale, &ends, &buffer) == NULL)
+		return 0;
+	reset_orphan(&ends, sequence);
+	for (unsigned ms = 0; ms < LOOPBACK_MS; ms++) {
+		if (find_orphan(stale, &ends, &buffer) == NULL)
+			return PXE__KERNEL_LACK__KERNEL_LACK_SOCK_DESTROY;
+		usleep(1000);
+	}
+	return both;
+}
+
+uint32_t takeover_stale_test(struct takeover_stale *stale)
+{
+	const int client = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+	const uint32_t lacks = try_removal(stale, client);
+
+	if (client >= 0)
+		close(client);
+	stale->can_destroy = lacks == 0;
+	return lacks;
+}
+
+/* ---- listing the orphans */
 
 struct listing {
 	struct tcp_connection *list;
@@ -103,7 +238,7 @@ static int on_socket(const struct nlmsghdr *message, void *ctx)
 	size_t bytes = found->idiag_family == AF_INET6 ? IP_BYTES_MAX : sizeof(uint32_t);
 	struct listing *listing = ctx;
 
-	if (listing->count < listing->max && is_orphan(found) && is_marked(message))
+	if (listing->count < listing->max && is_orphan(found))
 		listing->list[listing->count++] = (struct tcp_connection){
 			.local_ip = ip_read((const uint8_t *)found->id.idiag_src, bytes),
 			.client_ip = ip_read((const uint8_t *)found->id.idiag_dst, bytes),

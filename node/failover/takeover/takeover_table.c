@@ -12,9 +12,7 @@
 
 static uint32_t hash_of(const struct takeover *takeover, const struct tcp_connection *ends)
 {
-	const ipaddr key[] = {ends->client_ip, ends->local_ip ^ ends->client_port};
-
-	return (uint32_t)hash_mixed(key, sizeof key, takeover->process);
+	return tcp_connection_hash(ends, takeover->process);
 }
 
 bool takeover_table_may_have(const struct takeover *takeover, const struct tcp_connection *ends)
@@ -29,12 +27,9 @@ struct takeover_entry *takeover_table_find(
 	struct takeover_entry *entry;
 	size_t cursor = 0;
 
-	while ((entry = hash_table_next(&takeover->table, hash, &cursor)) != NULL) {
-		const struct tcp_connection *its = &entry->record.ends;
-		if (its->client_ip == ends->client_ip && its->client_port == ends->client_port &&
-			its->local_ip == ends->local_ip && its->local_port == ends->local_port)
+	while ((entry = hash_table_next(&takeover->table, hash, &cursor)) != NULL)
+		if (tcp_connection_is_same(&entry->record.ends, ends))
 			break;
-	}
 	return entry;
 }
 
@@ -47,6 +42,8 @@ struct takeover_entry *takeover_table_add(
 	entry->placeholder = -1;
 	takeover->bucket[hash_of(takeover, &record->ends) % TAKEOVER_BUCKETS]++;
 	hash_table_put(&takeover->table, hash_of(takeover, &record->ends), entry);
+	if (LIST_EMPTY(&takeover->all))
+		(void)uv_async_send(&takeover->wake);
 	LIST_INSERT_HEAD(&takeover->all, entry, all);
 	return entry;
 }
@@ -123,6 +120,8 @@ void takeover_table_review(
 		bool is_heir = trusts && peer->is_able && (entry->confirmed >> i & 1) != 0;
 		if (trusts || now_ms < entry->inherited_until_ms)
 			limit = MIN(limit, entry->limit[i]);
+		if (peer->is_stopping)
+			continue;
 		has_heir = has_heir || is_heir;
 		has_gap = has_gap ||
 			  (peer->is_running && !(is_heir && now_ms < peer->connected_until_ms));
@@ -144,6 +143,7 @@ void takeover_table_attach(struct takeover *takeover, struct takeover_entry *ent
 	takeover_table_release(entry);
 	takeover_table_end_adoption(entry);
 	entry->sender = sender;
+	entry->is_reported = false;
 	entry->confirmed = entry->knows_end = 0;
 	entry->attached_ms = now_ms;
 	entry->inherited_until_ms = is_inherited ? now_ms + TAKEOVER_PROMISE_MS : 0;
@@ -179,7 +179,7 @@ void takeover_table_begin_adoption(struct takeover *takeover, struct takeover_en
 		return;
 	entry->phase = TAKEOVER_RESERVING;
 	entry->since_ms = takeover_now_ms();
-	entry->probed_ms = 0;
+	entry->search = (struct tcp_search){.rounds = 0};
 	takeover_table_trace(entry, entry->since_ms); /* others may have had later renewals */
 	LIST_INSERT_HEAD(&address->adopting, entry, adopting);
 }

@@ -8,6 +8,7 @@
 
 #include <pthread.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #define SMALL_BYTES    (512u << 10) /* a smaller boot waits only behind long downloads */
 #define SLOW_BONUS_MAX 64u
@@ -19,6 +20,13 @@
 #define STARVED_MS     10000
 #define SUFFERS_MS     3000
 
+#define LIGHT_BYTES_PER_S 625000u /* 5 Mbit/s for each download of a light load */
+#define SAMPLE_MS         250u
+/* The delays that queues add to a round trip. */
+#define NO_QUEUE_US   2000u
+#define LONG_QUEUE_US 20000u
+#define BYPASSES_MIN  3u /* of a shorter queue, which a single request may find empty */
+
 struct admission {
 	pthread_mutex_t lock;
 	struct admission_slots slots;
@@ -29,6 +37,7 @@ struct admission {
 	struct admission_cluster cluster;
 	/* What was sent to each peer so recently that its backlog may not include it. */
 	uint64_t moved_bytes[ADMISSION_PEERS_MAX];
+	uint64_t best_bytes_per_s; /* since the start */
 	uint64_t moved, tick_ms;
 	uint64_t started_ms; /* when a machine was last admitted */
 };
@@ -74,7 +83,7 @@ static uint32_t count_unasked(const struct admission *admission)
 	const struct admission_slots *slots = &admission->slots;
 
 	if (admission->cluster.fixed_slots != 0)
-		return slots->unasked + slots->slow;
+		return slots->unasked + slots->slow - slots->silent;
 	if (admission->limit.is_congested &&
 		admission->tick_ms < admission->started_ms + STARVED_MS)
 		return smaller(slots->unasked / 2, admission->limit.slots);
@@ -84,7 +93,8 @@ static uint32_t count_unasked(const struct admission *admission)
 static uint32_t count_used(const struct admission *admission)
 {
 	return admission->slots.admitted + (uint32_t)admission->slots.reservation_count +
-	       admission->queue.in_state[ADMISSION_CALLED] + count_unasked(admission);
+	       admission->queue.in_state[ADMISSION_CALLED] + count_unasked(admission) -
+	       admission->slots.overtaking;
 }
 
 static uint32_t count_free(const struct admission *admission)
@@ -94,20 +104,93 @@ static uint32_t count_free(const struct admission *admission)
 	return slots > used ? slots - used : 0;
 }
 
+/* Downloads beyond the limit rest on the guess that the port has room. Losses of replication refute it. */
+static bool may_exceed_limit(const struct admission *admission)
+{
+	return admission->cluster.fixed_slots == 0 && admission->slots.pace_bytes_per_s == 0 &&
+	       admission->tick_ms >= admission->suffers_until_ms;
+}
+
+/* The machines that may start now, in a free slot or on trial. */
+static uint32_t count_turns(const struct admission *admission)
+{
+	const uint32_t called = admission->queue.in_state[ADMISSION_CALLED];
+	const uint32_t offered = admission->limit.trial.offered, slots = count_free(admission);
+
+	return slots == 0 && may_exceed_limit(admission) && offered > called ? offered - called
+									     : slots;
+}
+
 /* Any change may have freed a slot. */
 static void unlock(struct admission *admission)
 {
-	admission_queue_call(&admission->queue, count_free(admission));
+	admission_queue_call(&admission->queue, count_turns(admission));
 	pthread_mutex_unlock(&admission->lock);
 }
 
-/* The bottleneck may be the uplink of another subnet, which this machine does not use. */
-static bool may_overtake(const struct admission *admission, const struct admission_request *request)
+/* Returns true if the downloads pass a queue of at least this delay, and the request has not. */
+static bool has_bypassed(const struct admission_slots *slots,
+	const struct admission_request *request, uint32_t queue_us)
 {
-	return admission->cluster.fixed_slots == 0 && request->network_ip != 0 &&
-	       count_used(admission) < 2 * admission->limit.slots &&
-	       !admission_slots_serve_subnet(
-		       &admission->slots, request->network_ip, request->prefix_len);
+	const uint64_t delayed_us = UINT64_C(4) * request->round_trip_us + queue_us;
+
+	return request->round_trip_us != 0 &&
+	       slots->round_trips_us > delayed_us * (slots->admitted + slots->unasked);
+}
+
+/* The bottleneck may be a link that this machine does not use. That is likely if no download goes to its
+ * subnet, or if its packets have not passed the queue that delays the downloads. */
+static bool may_overtake(const struct admission *admission, const struct admission_request *request,
+	const struct admission_waiter *waiter)
+{
+	const struct admission_slots *slots = &admission->slots;
+
+	if (admission->cluster.fixed_slots != 0 || slots->overtaking >= admission->limit.slots)
+		return false;
+	if (slots->overtaking < ADMISSION_LIMIT_FIRST && may_exceed_limit(admission) &&
+		(waiter->bypasses >= BYPASSES_MIN || has_bypassed(slots, request, LONG_QUEUE_US)))
+		return true;
+	return request->network_ip != 0 &&
+	       !admission_slots_serve_subnet(slots, request->network_ip, request->prefix_len);
+}
+
+static bool has_peers(const struct admission *admission)
+{
+	for (size_t i = 0; i < ADMISSION_PEERS_MAX; i++)
+		if (admission->cluster.peers[i].id != 0)
+			return true;
+	return false;
+}
+
+/* Machines that arrive together meet no queue even at a very slow port. There they would finish long after
+ * those at other nodes, and disturb replication. So a node with peers must have shown its speed. */
+static uint32_t count_light(const struct admission *admission)
+{
+	const struct admission_limit *limit = &admission->limit;
+	const uint32_t most = MAX(
+		ADMISSION_LIGHT_LOAD, limit->is_saturated ? 0 : limit->slots + limit->slots / 4);
+	const uint64_t rate = limit->capacity_bytes_per_s != 0 ? limit->capacity_bytes_per_s
+							       : admission->best_bytes_per_s;
+
+	return has_peers(admission)
+		       ? smaller(MAX(rate / LIGHT_BYTES_PER_S, ADMISSION_LIGHT_FIRST), most)
+		       : most;
+}
+
+/* The limit needs seconds to grow, and the rate of a few machines is often steady by chance. So few need
+ * not wait, unless the request has been delayed as it would be at a full port. */
+static bool is_load_light(
+	const struct admission *admission, const struct admission_request *request)
+{
+	const struct admission_slots *slots = &admission->slots;
+
+	if (!may_exceed_limit(admission) || admission->queue.count > ADMISSION_LIMIT_FIRST ||
+		slots->admitted + slots->unasked + slots->reservation_count >=
+			count_light(admission))
+		return false;
+	return request->round_trip_us != 0 &&
+	       request->round_trip_us <
+		       (uint64_t)admission_slots_least_round_trip_us(slots) + NO_QUEUE_US;
 }
 
 /* ---- the choice of the node */
@@ -188,11 +271,24 @@ static unsigned choose_pause(const struct admission *admission,
 	return most_s < 2 ? 2 : most_s - (unsigned)(chance % (most_s / 3 + 1));
 }
 
+static void start(struct admission *admission, const struct admission_request *request,
+	bool overtakes, uint64_t now_ms)
+{
+	if (!overtakes)
+		admission_limit_on_start(&admission->limit, count_free(admission) > 0);
+	admission_slots_reserve(&admission->slots, request, overtakes, now_ms);
+	admission->started_ms = now_ms;
+}
+
 static struct admission_answer decide(struct admission *admission,
 	const struct admission_request *request, struct admission_waiter *waiter, uint64_t now_ms)
 {
-	const bool has_slot = waiter->state == ADMISSION_CALLED || count_free(admission) > 0 ||
-			      may_overtake(admission, request);
+	waiter->bypasses =
+		has_bypassed(&admission->slots, request, NO_QUEUE_US) ? waiter->bypasses + 1 : 0;
+	const bool has_turn = waiter->state == ADMISSION_CALLED || count_turns(admission) > 0;
+	const bool is_light = !has_turn && is_load_light(admission, request);
+	const bool overtakes = !has_turn && !is_light && may_overtake(admission, request, waiter);
+	const bool has_slot = has_turn || overtakes;
 	const uint64_t ahead_bytes =
 		has_slot ? 0 : admission_queue_bytes_ahead(&admission->queue, waiter);
 	/* A machine that was sent here may have failed to reach the better node. */
@@ -202,13 +298,11 @@ static struct admission_answer decide(struct admission *admission,
 	struct admission_answer answer = {.verdict = ADMISSION_WAIT,
 		.peer = may_move ? move_to_peer(admission, request, ahead_bytes) : 0};
 
-	if (answer.peer != 0 || has_slot) {
+	if (answer.peer != 0 || has_slot || is_light) {
 		answer.verdict = answer.peer != 0 ? ADMISSION_MOVE : ADMISSION_START;
 		admission_queue_leave(&admission->queue, waiter);
-		if (answer.verdict == ADMISSION_START) {
-			admission_slots_reserve(&admission->slots, request, now_ms);
-			admission->started_ms = now_ms;
-		}
+		if (answer.verdict == ADMISSION_START)
+			start(admission, request, overtakes, now_ms);
 		return answer;
 	}
 	answer.ahead = (size_t)(waiter - admission->queue.waiters);
@@ -332,6 +426,8 @@ void admission_tick(
 	sample.bytes = admission->slots.sent_bytes;
 	sample.retransmitted_bytes = admission->slots.retransmitted_bytes;
 	admission->slots.sent_bytes = admission->slots.retransmitted_bytes = 0;
+	admission->best_bytes_per_s = MAX(admission->best_bytes_per_s,
+		sample.bytes * 1000 / MAX(sample.elapsed_ms, SAMPLE_MS));
 	sample.used = count_used(admission);
 	sample.pressing = admission->slots.admitted + admission->slots.unasked;
 	sample.has_waiting = admission->queue.count > 0;
@@ -341,7 +437,7 @@ void admission_tick(
 	if (cluster->fixed_slots != 0) /* only the capacity is measured then */
 		admission->limit.slots = cluster->fixed_slots;
 	admission_limit_step(&admission->limit, &sample);
-	admission_queue_call(&admission->queue, count_free(admission));
+	admission_queue_call(&admission->queue, count_turns(admission));
 	admission_queue_tick(&admission->queue, now_ms);
 	unlock(admission);
 }

@@ -12,9 +12,11 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define ADMISSION_PEERS_MAX  16
-#define ADMISSION_HOST_BYTES 64
-#define ADMISSION_FLOW_BYTES (64u << 10) /* a smaller response is not a download */
+#define ADMISSION_PEERS_MAX   16
+#define ADMISSION_HOST_BYTES  64
+#define ADMISSION_FLOW_BYTES  (64u << 10) /* a smaller response is not a download */
+#define ADMISSION_LIGHT_LOAD  24u /* downloads that start at once, unless the port looks full */
+#define ADMISSION_LIGHT_FIRST 6u  /* the same, while the port may be far slower than a peer's */
 
 struct admission;
 struct admission_flow;
@@ -29,12 +31,13 @@ struct admission_request {
 	uint64_t key; /* identifies the machine; not 0 */
 	ipaddr ip;    /* from which it will download */
 	uint64_t bytes;
-	uint64_t waited_ms; /* at any node, as the machine says; it decides only the order */
-	bool has_begun;     /* it continues a job, and goes before those that would begin one */
-	bool was_moved;     /* another node has just sent it here */
-	bool was_held;      /* this request was woken after admission_hold() */
-	const char *host;   /* its name, or "" */
-	ipaddr network_ip;  /* of its subnet; 0: not known */
+	uint64_t waited_ms;     /* at any node, as the machine says; it decides only the order */
+	uint32_t round_trip_us; /* of its connection; 0: not known */
+	bool has_begun;         /* it continues a job, and goes before those that would begin one */
+	bool was_moved;         /* another node has just sent it here */
+	bool was_held;          /* this request was woken after admission_hold() */
+	const char *host;       /* its name, or "" */
+	ipaddr network_ip;      /* of its subnet; 0: not known */
 	unsigned prefix_len;
 	uint64_t peers[ADMISSION_PEERS_MAX]; /* the members to which it can be sent; 0: unused */
 };
@@ -53,6 +56,8 @@ struct admission_answer {
 	uint64_t peer;
 };
 
+/* Returns 0 unless `fd` is a TCP socket. */
+uint32_t admission_round_trip_us(int fd);
 struct admission_answer admission_ask(
 	struct admission *admission, const struct admission_request *request, uint64_t now_ms);
 /* Calls `wake` once, when the machine's turn has come or after about two seconds. That may happen

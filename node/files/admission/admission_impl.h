@@ -15,20 +15,25 @@ struct admission_slots {
 	size_t reservation_count;
 	/* Each flow that is not between two files of its machine is in one of these. */
 	uint32_t admitted, unasked, slow;
-	uint32_t lasting;    /* flows of the first two kinds that have run for a second */
-	uint64_t left_bytes; /* of flows of the first two kinds */
+	uint32_t silent;         /* slow flows that acknowledge nothing */
+	uint32_t overtaking;     /* admitted flows and reservations that have passed the queue */
+	uint32_t lasting;        /* flows of the first two kinds that have run for a second */
+	uint64_t left_bytes;     /* of flows of the first two kinds */
+	uint64_t round_trips_us; /* their sum, likewise */
 	uint64_t reserved_bytes;
 	uint64_t begun, ticks;                    /* flows and ticks so far */
 	uint64_t pace_bytes_per_s;                /* of each flow; 0: no limit */
 	uint64_t sent_bytes, retransmitted_bytes; /* they grow until the caller clears them */
 };
 
-void admission_slots_reserve(
-	struct admission_slots *slots, const struct admission_request *request, uint64_t now_ms);
+void admission_slots_reserve(struct admission_slots *slots, const struct admission_request *request,
+	bool overtakes, uint64_t now_ms);
 bool admission_slots_is_reserved(
 	const struct admission_slots *slots, const struct admission_request *request);
 bool admission_slots_serve_subnet(
 	const struct admission_slots *slots, ipaddr network_ip, unsigned prefix_len);
+/* The shortest round trip that any flow has had; UINT32_MAX if there is none. */
+uint32_t admission_slots_least_round_trip_us(const struct admission_slots *slots);
 void admission_slots_begin(struct admission_slots *slots, struct admission_flow **kept, int fd,
 	ipaddr client_ip, uint64_t bytes);
 void admission_slots_sent(
@@ -53,6 +58,7 @@ struct admission_waiter {
 	enum admission_state state;
 	uint64_t until_ms; /* of that state */
 	uint64_t news_due_ms;
+	uint32_t bypasses; /* consecutive requests that the downloads' queue has not delayed */
 	void (*wake)(void *ctx);
 	void *ctx;
 	struct admission_host host;

@@ -19,6 +19,7 @@
 struct admission_reservation {
 	uint64_t key, bytes, until_ms;
 	ipaddr ip;
+	bool overtakes;
 };
 
 struct admission_flow {
@@ -29,11 +30,13 @@ struct admission_flow {
 	bool is_listed;
 	bool is_sending;                  /* the kernel does not have the whole response yet */
 	bool is_admitted;                 /* it has taken a reservation */
+	bool overtakes;                   /* as that reservation did */
 	bool has_passed_on;               /* its slot is reserved for the machine's next file */
 	bool is_slow;                     /* the client limits its rate */
 	uint64_t left_bytes, later_bytes; /* of this response, and of the machine's further files */
 	uint64_t delivered_bytes, retransmitted_bytes,
 		window_limited_us; /* the kernel's counters */
+	uint32_t round_trip_us, least_round_trip_us;
 	uint64_t age_ms, silent_ms;
 	uint64_t unmeasured_ms; /* 0: the last tick has measured it */
 	uint64_t pace_bytes_per_s;
@@ -50,25 +53,26 @@ static struct admission_reservation *find_reservation(
 	return NULL;
 }
 
-static void add_reservation(
-	struct admission_slots *slots, uint64_t key, ipaddr ip, uint64_t bytes, uint64_t now_ms)
+static void add_reservation(struct admission_slots *slots, struct admission_reservation reservation)
 {
-	ARRAY_PUSH(slots->reservations, slots->reservation_count,
-		(struct admission_reservation){key, bytes, now_ms + RESERVATION_MS, ip});
-	slots->reserved_bytes += bytes;
+	ARRAY_PUSH(slots->reservations, slots->reservation_count, reservation);
+	slots->reserved_bytes += reservation.bytes;
+	slots->overtaking += reservation.overtakes;
 }
 
 static void remove_reservation(
 	struct admission_slots *slots, struct admission_reservation *reservation)
 {
 	slots->reserved_bytes -= reservation->bytes;
+	slots->overtaking -= reservation->overtakes;
 	*reservation = slots->reservations[--slots->reservation_count];
 }
 
-void admission_slots_reserve(
-	struct admission_slots *slots, const struct admission_request *request, uint64_t now_ms)
+void admission_slots_reserve(struct admission_slots *slots, const struct admission_request *request,
+	bool overtakes, uint64_t now_ms)
 {
-	add_reservation(slots, request->key, request->ip, request->bytes, now_ms);
+	add_reservation(slots, (struct admission_reservation){request->key, request->bytes,
+				       now_ms + RESERVATION_MS, request->ip, overtakes});
 }
 
 static bool is_downloading(const struct admission_slots *slots, ipaddr ip)
@@ -106,6 +110,25 @@ bool admission_slots_serve_subnet(
 
 /* ---- flows */
 
+uint32_t admission_round_trip_us(int fd)
+{
+	struct tcp_info info = {.tcpi_rtt = 0};
+
+	(void)getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &(socklen_t){sizeof info});
+	return info.tcpi_rtt;
+}
+
+uint32_t admission_slots_least_round_trip_us(const struct admission_slots *slots)
+{
+	uint32_t least = UINT32_MAX;
+
+	for (const struct admission_flow *flow = LIST_FIRST(&slots->flows); flow != NULL;
+		flow = LIST_NEXT(flow, link))
+		if (flow->least_round_trip_us < least)
+			least = flow->least_round_trip_us;
+	return least;
+}
+
 /* A flow is taken out of the sums before each change (-1), and added again afterwards (1). */
 static void account(struct admission_slots *slots, const struct admission_flow *flow, int sign)
 {
@@ -113,9 +136,12 @@ static void account(struct admission_slots *slots, const struct admission_flow *
 		return;
 	if (flow->is_slow) {
 		slots->slow += (uint32_t)sign;
+		slots->silent += flow->silent_ms >= SILENT_MS ? (uint32_t)sign : 0;
 		return;
 	}
 	*(flow->is_admitted ? &slots->admitted : &slots->unasked) += (uint32_t)sign;
+	slots->overtaking += flow->overtakes ? (uint32_t)sign : 0;
+	slots->round_trips_us += (uint64_t)sign * flow->round_trip_us;
 	slots->lasting += flow->age_ms >= LASTING_MS ? (uint32_t)sign : 0;
 	slots->left_bytes += (uint64_t)sign * (flow->left_bytes + flow->later_bytes);
 }
@@ -144,6 +170,8 @@ static struct progress measure(struct admission_flow *flow)
 	flow->delivered_bytes += progress.bytes;
 	flow->retransmitted_bytes = info.tcpi_bytes_retrans;
 	flow->window_limited_us = info.tcpi_rwnd_limited;
+	flow->round_trip_us = info.tcpi_rtt;
+	flow->least_round_trip_us = info.tcpi_min_rtt;
 	return progress;
 }
 
@@ -192,6 +220,7 @@ void admission_slots_begin(struct admission_slots *slots, struct admission_flow 
 	flow->is_sending = true;
 	flow->has_passed_on = false;
 	flow->is_admitted = reservation != NULL;
+	flow->overtakes = reservation != NULL && reservation->overtakes;
 	flow->age_ms = 0;
 	flow->left_bytes = bytes;
 	flow->later_bytes =
@@ -207,7 +236,8 @@ void admission_slots_sent(
 	if (flow->is_sending && flow->later_bytes >= REST_BYTES) {
 		account(slots, flow, -1);
 		flow->has_passed_on = true;
-		add_reservation(slots, 0, flow->ip, flow->later_bytes, now_ms);
+		add_reservation(slots, (struct admission_reservation){0, flow->later_bytes,
+					       now_ms + RESERVATION_MS, flow->ip, flow->overtakes});
 	}
 	flow->is_sending = false;
 }
@@ -225,11 +255,12 @@ void admission_slots_close(struct admission_slots *slots, struct admission_flow 
 static void follow(struct admission_slots *slots, struct admission_flow *flow, uint64_t now_ms)
 {
 	const uint64_t elapsed_ms = flow->unmeasured_ms;
-	const struct progress progress = measure(flow);
 	struct admission_reservation *next =
 		flow->has_passed_on ? find_reservation(slots, flow->ip) : NULL;
 
 	account(slots, flow, -1);
+	const struct progress progress = measure(flow);
+
 	add_progress(slots, progress);
 	flow->left_bytes -= progress.bytes < flow->left_bytes ? progress.bytes : flow->left_bytes;
 	flow->unmeasured_ms = 0;

@@ -1,6 +1,7 @@
 /* Opens and closes the server, and tells others about it. */
 #include "node/files/http/http_impl.h"
 
+#include "node/failover/takeover/takeover_socket.h"
 #include "node/log/log.h"
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
@@ -57,8 +58,11 @@ static int listen_on(ipaddr ip, uint16_t *port)
 	/* A service address may be assigned to this node later. */
 	unsigned options = NET_REUSE_ADDRESS | NET_NO_DELAY |
 			   (ip != INADDR_ANY && !ip_is6(ip) ? NET_FREE_BIND : 0);
+	int fd = net_listen_tcp(ip, port, options, HTTP_BACKLOG);
 
-	return net_listen_tcp(ip, port, options, HTTP_BACKLOG);
+	if (fd >= 0)
+		takeover_socket_guard(fd, true);
+	return fd;
 }
 
 static int listen_on_all(struct http_server *server, const ipaddr *addresses, size_t count,
@@ -179,6 +183,8 @@ int http_server_open(const struct http_config *config, struct http_server **ret_
 	http_tls_context_init(&server->tls);
 	http_connections_init(
 		&server->connections, config->places > 0 ? config->places : HTTP_PLACES);
+	server->connections.list.on_first = config->on_first_connection;
+	server->connections.list.ctx = config->ctx;
 	server->connections.most = server->connections.places + HTTP_SPARE;
 	server->connections.per_client = HTTP_PER_CLIENT;
 	server->requests = config->requests;

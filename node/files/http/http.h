@@ -41,6 +41,7 @@ struct http_config {
 	void *ctx;
 	/* From the server's threads; may be NULL. */
 	void (*on_event)(void *ctx, const struct event *event);
+	void (*on_first_connection)(void *ctx); /* likewise; the server had none */
 	/* One-shot boots are claimed by it while the request waits; NULL: none can be. */
 	void *claim_ctx;
 	content_claim_cb *claim;

@@ -4,11 +4,13 @@
 
 #include "node/failover/takeover/takeover_download.h"
 #include "node/failover/takeover/takeover_reuse.h"
+#include "node/failover/takeover/takeover_socket.h"
 #include "node/files/admission/admission.h"
 #include "proto/base/text.h"
 
 #include <errno.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/socket.h>
 
 /* A smaller body has usually arrived before its record could reach another node. */
@@ -24,10 +26,44 @@ static void end_download(struct http_conn *conn)
 	conn->download = NULL;
 }
 
-int http_continue_admit(struct http_conn *conn, uint64_t now_ms)
+static void reset_on_close(const struct http_conn *conn)
 {
 	const struct linger reset = {.l_onoff = 1};
 
+	(void)setsockopt(conn->fd, SOL_SOCKET, SO_LINGER, &reset, sizeof reset);
+}
+
+void http_continue_open(struct http_conn *conn)
+{
+	takeover_socket_guard(conn->fd, false);
+	if (!takeover_download_may_move(conn->server->takeover) ||
+		!takeover_socket_first_numbers(conn->fd, &conn->first))
+		return;
+	if (conn->first.window == 0)
+		conn->first.window = UINT16_MAX;
+	tcp_list_set_numbers(&conn->server->connections.list, &conn->listed->entry, conn->first);
+}
+
+void http_continue_locate(struct http_conn *conn)
+{
+	struct takeover_progress progress;
+
+	if (conn->first.window == 0 || !takeover_socket_progress(conn->fd, &progress))
+		return;
+	bool is_sending = conn->state == HTTP_CONN_ANSWER || conn->state == HTTP_CONN_SEND ||
+			  http_connections_has_unsent(conn->fd);
+
+	conn->first.window = MAX(conn->first.window, progress.window);
+	const struct tcp_numbers numbers = {
+		.sequence = conn->first.sequence + (uint32_t)progress.acked_bytes,
+		.client_sequence = conn->first.client_sequence + (uint32_t)progress.received_bytes,
+		.window = is_sending ? conn->first.window : 0};
+
+	tcp_list_set_numbers(&conn->server->connections.list, &conn->listed->entry, numbers);
+}
+
+int http_continue_admit(struct http_conn *conn, uint64_t now_ms)
+{
 	if (!conn->reuses_port)
 		return 0;
 	end_download(conn);
@@ -38,7 +74,7 @@ int http_continue_admit(struct http_conn *conn, uint64_t now_ms)
 	conn->worker->has_downloads = true;
 	if (now_ms < conn->request.started_ms + WITHHELD_MS)
 		return -EAGAIN;
-	(void)setsockopt(conn->fd, SOL_SOCKET, SO_LINGER, &reset, sizeof reset);
+	reset_on_close(conn);
 	return -ETIMEDOUT;
 }
 
@@ -48,6 +84,8 @@ void http_continue_begin(struct http_conn *conn, const struct content *content)
 	const struct http_reply *reply = &conn->reply;
 	bool is_pipelined = conn->in_bytes > conn->head_bytes;
 
+	if (conn->listed->entry.ends.numbers.window == 0)
+		http_continue_locate(conn);
 	if (reply->end - reply->at < LARGE_BYTES || conn->server->takeover == NULL ||
 		!content->service || conn->tls != NULL || is_pipelined)
 		return;
@@ -151,6 +189,10 @@ void http_continue_poll(struct http_conn *conn)
 
 void http_continue_close(struct http_conn *conn)
 {
+	/* A FIN would wait behind data that can no longer be delivered. */
+	if (conn->state == HTTP_CONN_SEND && conn->request.on_service &&
+		http_connections_is_leaving(conn->listed))
+		reset_on_close(conn);
 	if (conn->download != NULL && takeover_download_close(conn->download)) {
 		/* It has not failed: the next owner reports its end. */
 		conn->request.watch = HTTP_WATCH_NONE;

@@ -135,7 +135,8 @@ struct http_conn {
 	struct http_reply reply;
 	struct takeover_download *download; /* until the client has all of it; NULL: none */
 	struct takeover_origin origin;
-	bool reuses_port; /* of a recent download */
+	struct tcp_numbers first; /* where it began, and the largest window; 0 if that is unknown */
+	bool reuses_port;         /* of a recent download */
 	bool is_withheld; /* its answer waits until the records of that download have ended */
 	uint64_t acked,
 		acked_ms; /* of a download that cannot be continued, and when that changed */
@@ -223,6 +224,10 @@ void http_watch_text(struct http_server *server, const struct content *content,
 	const struct content_request *asked);
 
 /* ---- http_continue.c */
+/* Call it for each new connection, before anything is sent. */
+void http_continue_open(struct http_conn *conn);
+/* Updates the numbers with which another node could reset the connection. Call it every second. */
+void http_continue_locate(struct http_conn *conn);
 /* Call it before a request is answered. 0, -EAGAIN if the answer must wait, or -ETIMEDOUT if the
  * connection must be closed, because another node could mistake it for an earlier one. */
 int http_continue_admit(struct http_conn *conn, uint64_t now_ms);

@@ -395,6 +395,7 @@ static void answer_path(struct http_conn *conn, const char *uri)
 		.local_ip = ends->local_ip,
 		.local_port = conn->tls == NULL ? ends->local_port : 0,
 		.by_https = conn->tls != NULL,
+		.tcp_fd = conn->fd,
 		.takes_bytes = true};
 	char path[HTTP_URI_MAX];
 	size_t path_bytes = strcspn(uri, "?#");

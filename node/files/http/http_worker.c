@@ -86,6 +86,7 @@ static void begin_conn(struct http_worker *worker, int fd, bool is_tls,
 		conn->server->takeover != NULL &&
 		takeover_reuse_is_found(conn->server->takeover, &conn->listed->entry.ends);
 	conn->moved_ms = now_ms;
+	http_continue_open(conn);
 	LIST_INSERT_HEAD(&worker->all, conn, all);
 	event.data.ptr = conn;
 	if (is_tls) {
@@ -251,6 +252,7 @@ static void end_overdue(struct http_worker *worker, uint64_t now_ms)
 	for (struct http_conn *conn = LIST_FIRST(&worker->all), *next; conn != NULL; conn = next) {
 		next = LIST_NEXT(conn, all);
 		http_watch_progress(conn, now_ms);
+		http_continue_locate(conn);
 		if (http_conn_is_overdue(conn, now_ms))
 			close_conn(conn);
 		else if (conn->state == HTTP_CONN_BODY)
@@ -324,6 +326,9 @@ static void *run(void *ctx)
 		}
 	}
 	begin_adoptions(worker, clock_now_ms());
+	for (struct http_conn *conn = LIST_FIRST(&worker->all); conn != NULL;
+		conn = LIST_NEXT(conn, all))
+		http_connections_enter(conn->listed, HTTP_LEAVING, 0);
 	while (!LIST_EMPTY(&worker->all))
 		close_conn(LIST_FIRST(&worker->all));
 	return NULL;

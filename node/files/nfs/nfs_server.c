@@ -170,6 +170,8 @@ int nfs_server_open(const struct nfs_server_config *config, struct nfs_server **
 	server->ports.confine = config->confine;
 	nfs_connections_init(&server->connections,
 		config->places != 0 ? config->places : NFS_SERVER_PLACES, SERVER_PER_CLIENT);
+	server->connections.list.on_first = config->on_first_connection;
+	server->connections.list.ctx = config->ctx;
 	server->trees = nfs_trees_new(config->content);
 	server->stop_watch = (struct nfs_watch){NFS_WATCH_STOP, server->stop};
 	struct epoll_event event = {.events = EPOLLIN, .data.ptr = &server->stop_watch};

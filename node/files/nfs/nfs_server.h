@@ -34,6 +34,8 @@ struct nfs_server_config {
 	/* 0: 2049 and 111. */
 	uint16_t port, portmap_port;
 	size_t places; /* for connections; 0: 4096 */
+	void *ctx;
+	void (*on_first_connection)(void *ctx); /* as in http_config */
 };
 
 struct nfs_server_stats {

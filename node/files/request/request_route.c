@@ -1,9 +1,10 @@
 #include "node/files/request/request_route.h"
 
 #include "node/files/request/boot/content_made.h"
+#include "node/files/request/common/request_context_impl.h"
 #include "node/files/request/report/content_report.h"
+#include "node/link/mtu/mtu.h"
 #include "proto/msg/msg_settings.h"
-#include "proto/wire/dhcp/dhcp4.h"
 #include "proto/wire/service/tftp.h"
 
 #include <assert.h>
@@ -74,28 +75,28 @@ static int dispatch(struct request_context *context, struct content_kv *state,
 			       : content_lookup(context, state, &request, name, &path, content);
 }
 
-/* The MTU that DHCP gives the subnet's machines; 0: none. */
-static uint32_t mtu_of(const Pxe__Subnet *subnet)
-{
-	for (size_t i = 0; subnet != NULL && i < subnet->n_options; i++) {
-		const Pxe__Option *option = subnet->options[i];
-		if (option->space == PXE__OPTION_SPACE__OPTION_DHCP &&
-			option->code == DHCP4_INTERFACE_MTU && option->data.len == 2)
-			return (uint32_t)option->data.data[0] << 8 | option->data.data[1];
-	}
-	return subnet != NULL ? subnet->mtu : 0;
-}
-
 /* The node's route does not show a tunnel further on, and firmware may ignore fragments (FIELD 49). */
 static uint32_t blksize_max_for(const struct model *model, ipaddr client_ip)
 {
 	const Pxe__Settings *settings = model_settings(model);
-	uint32_t mtu = mtu_of(model_subnet_of(model, client_ip));
+	uint32_t mtu = mtu_of_subnet(model_subnet_of(model, client_ip));
 	uint32_t max = tftp_blksize_for_mtu(mtu > 0 ? mtu : UINT16_MAX, ip_is6(client_ip));
 
 	if (settings != NULL && settings->tftp_blksize != 0 && settings->tftp_blksize < max)
 		return settings->tftp_blksize;
 	return max;
+}
+
+/* Is the answer the same in every state that has one? */
+static bool is_immutable(const char *received)
+{
+	struct content_path path;
+	char name[CONTENT_PATH_MAX];
+
+	return content_path_normalise(received, name) == 0 && name[0] != '\0' &&
+	       content_path_parse(name, &path) == 0 &&
+	       (path.kind == CONTENT_NAME_BLOB ||
+		       (path.kind == CONTENT_NAME_FILE && path.pin[0] != '\0'));
 }
 
 int request_route(struct request_context *context, const struct content_request *request,
@@ -106,6 +107,8 @@ int request_route(struct request_context *context, const struct content_request 
 
 	assert(context != NULL && request != NULL && request->path != NULL && ret_content != NULL);
 	*ret_content = (struct content){.file.fd = -1};
+	if (atomic_load(&context->is_fenced) && !is_immutable(request->path))
+		return -EAGAIN;
 	err = content_source_read(context->config.content, &state);
 	if (err != 0)
 		return err;

@@ -44,8 +44,8 @@
 #include "node/files/request/common/request_context.h"
 
 /* 0; -ENOENT: no such thing; -EINVAL: a path that tries to leave the tree or is malformed; -EIO:
- * published, but nobody that we know of can give it now. Any thread. On failure there is nothing to
- * fini. */
+ * published, but nobody that we know of can give it now; -EAGAIN: this node is fenced. Any thread. On
+ * failure there is nothing to fini. */
 int request_route(struct request_context *context, const struct content_request *request,
 	struct content *ret_content);
 

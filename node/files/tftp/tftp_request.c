@@ -243,7 +243,9 @@ static void on_read_request(struct tftp_server *server, const struct tftp_arriva
 		reply_error(arrival, TFTP_EACCESS, NULL);
 	} else {
 		count(server, TFTP_COUNT_FAILED);
-		reply_error(arrival, TFTP_EUNDEF, "the server cannot read the file");
+		/* Firmware gives up after an error, but retransmits until the node has caught up. */
+		if (status != -EAGAIN)
+			reply_error(arrival, TFTP_EUNDEF, "the server cannot read the file");
 	}
 }
 

@@ -7,6 +7,7 @@
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "store/model/lookup/lookup_ip6.h"
+#include "store/replica/replica_idle.h"
 #include "store/transport/timer_grid.h"
 #include <assert.h>
 #include <inttypes.h>
@@ -17,6 +18,7 @@
 
 #define LOG_EVERY_MS    10000
 #define FOLLOW_EVERY_MS 1000
+#define BUSY_TICKS      100 /* after a request; it may wait for some seconds */
 
 /* A condition that is logged at most once in LOG_EVERY_MS. */
 struct complaint {
@@ -43,6 +45,7 @@ struct dhcp_server {
 	struct dhcp_probe_counts probes[DHCP_FAMILIES];
 	uint64_t failed_before[DHCP_FAMILIES]; /* replies lost by listeners that are closed */
 	uv_timer_t timer;
+	unsigned busy_ticks; /* until the timer may slow down */
 	uv_idle_t turn_end;
 	unsigned handles_open;
 	uint64_t rate_since_ms, rate_base;
@@ -105,12 +108,22 @@ void dhcp_link_set_muted(struct dhcp_link *link, bool is_muted)
 	link->is_muted = is_muted;
 }
 
+static void stay_busy(struct dhcp_server *server)
+{
+	server->busy_ticks = BUSY_TICKS;
+	if (uv_timer_get_repeat(&server->timer) <= DHCP_SERVICE_TICK_MS)
+		return;
+	uv_timer_set_repeat(&server->timer, DHCP_SERVICE_TICK_MS);
+	(void)uv_timer_again(&server->timer);
+}
+
 void dhcp_link_on_packets(struct dhcp_link *link, struct dhcp_input *input, size_t count)
 {
 	if (link->is_muted)
 		return;
 	for (size_t i = 0; i < count; i++)
 		memcpy(input[i].interface, link->interface, sizeof link->interface);
+	stay_busy(link->server);
 	dhcp_service_on_packets(link->server->service, input, count);
 	want_turn_end(link->server);
 }
@@ -261,7 +274,9 @@ static void on_tick(uv_timer_t *handle)
 {
 	struct dhcp_server *server = handle->data;
 	uint64_t now_ms = boot_ms();
-	timer_grid_align(handle, on_tick);
+	bool is_idle = server->busy_ticks == 0 && replica_is_idle(server->config.replica);
+	server->busy_ticks -= server->busy_ticks > 0;
+	timer_grid_start(handle, on_tick, is_idle ? REPLICA_IDLE_TICK_MS : DHCP_SERVICE_TICK_MS);
 	measure_rate(server, now_ms);
 	log_complaints(server, now_ms);
 	for (struct dhcp_link *link = server->links; link != NULL; link = link->next)

@@ -100,9 +100,10 @@ void dhcp_service_get_isolation_briefly(
 	const struct dhcp_service *service, struct dhcp_isolation *ret_isolation);
 /* The journal's leases that still run. It visits each entry. */
 uint32_t dhcp_service_count_leases(const struct dhcp_service *service);
-/* See reserve_count_free(). */
+/* See reserve_count_free() and reserve_count_returned(). */
 void dhcp_service_count_fallback(const struct dhcp_service *service,
-	void (*count)(void *ctx, ipaddr ip, int addresses), void *ctx);
+	void (*count)(void *ctx, ipaddr ip, int addresses),
+	void (*count_returned)(void *ctx, ipaddr ip), void *ctx);
 uint64_t dhcp_service_counter(const struct dhcp_service *service, bool is6, enum dhcp_count count);
 
 #endif

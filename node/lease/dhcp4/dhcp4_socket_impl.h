@@ -35,6 +35,9 @@ struct dhcp4_socket {
 	size_t queued;
 	struct dhcp_reply queue[DHCP4_SOCKET_QUEUE];
 	struct dhcp4_receive receive[DHCP4_SOCKET_BATCH];
+	struct mmsghdr headers[DHCP4_SOCKET_BATCH]; /* of `receive` */
+	struct iovec header_parts[DHCP4_SOCKET_BATCH];
+	int unused_headers; /* at the end of the array; they are still prepared */
 };
 
 static inline uint16_t dhcp4_socket_port(enum dhcp4_door door)

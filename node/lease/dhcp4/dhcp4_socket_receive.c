@@ -47,9 +47,9 @@ static void read_control(struct msghdr *message, uint32_t own_ip, const struct t
 static int receive_udp(struct dhcp4_socket *sock, enum dhcp4_door door, uint64_t boot_ms,
 	struct dhcp_input ret_inputs[DHCP4_SOCKET_BATCH])
 {
-	struct mmsghdr message[DHCP4_SOCKET_BATCH];
-	struct iovec part[DHCP4_SOCKET_BATCH];
-	for (size_t i = 0; i < DHCP4_SOCKET_BATCH; i++) {
+	struct mmsghdr *message = sock->headers;
+	struct iovec *part = sock->header_parts;
+	for (int i = 0; i < DHCP4_SOCKET_BATCH - sock->unused_headers; i++) {
 		struct dhcp4_receive *receive = &sock->receive[i];
 		part[i] = (struct iovec){receive->packet, sizeof receive->packet};
 		message[i] = (struct mmsghdr){.msg_hdr = {
@@ -62,6 +62,7 @@ static int receive_udp(struct dhcp4_socket *sock, enum dhcp4_door door, uint64_t
 					      }};
 	}
 	int count = recvmmsg(sock->udp[door], message, DHCP4_SOCKET_BATCH, MSG_DONTWAIT, NULL);
+	sock->unused_headers = DHCP4_SOCKET_BATCH - (count > 0 ? count : 0);
 	if (count < 0)
 		return errno == EAGAIN || errno == EINTR ? 0 : -errno;
 	struct timespec now;

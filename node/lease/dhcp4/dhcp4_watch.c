@@ -13,6 +13,7 @@
 #include "proto/wire/dhcp/dhcp4.h"
 #include "store/model/lookup/lookup_interface.h"
 #include "store/model/state/levels.h"
+#include "store/transport/timer_grid.h"
 #include <assert.h>
 #include <errno.h>
 #include <net/ethernet.h>
@@ -214,6 +215,7 @@ static void on_look(uv_timer_t *timer)
 	uint8_t body[WATCH_BODY_MAX];
 	struct packet_frame frame;
 	bool more = true;
+	timer_grid_align(timer, on_look);
 	for (unsigned i = 0; i < WATCH_TURN_MAX && more; i++) {
 		struct udp4_datagram datagram;
 		struct dhcp4_foreign heard;

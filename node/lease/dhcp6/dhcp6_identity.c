@@ -141,6 +141,7 @@ static void identify(const struct model *model, const Pxe__Subnet *subnet,
 	struct lease lease;
 	request->evidence = find_mac(input, request, mac);
 	bool has_mac = request->evidence == DHCP6_BY_FRAME || request->evidence == DHCP6_BY_EUI64;
+	common->peer_ip = has_mac ? 0 : request->sender_ip;
 	/* The DUID's address still finds a declared host. */
 	if (has_mac || dhcp6_duid_mac(request->message.client_id, mac)) {
 		memcpy(common->mac, mac, sizeof mac);

@@ -152,5 +152,8 @@ void reserve_usage(const struct reserve *reserve, const struct reserve_view *vie
 /* The free addresses again, in parts: `addresses`, which may be negative, count for the pool of `ip`. */
 void reserve_count_free(const struct reserve *reserve, const struct reserve_view *view,
 	void (*count)(void *ctx, ipaddr ip, int addresses), void *ctx);
+/* The addresses that this node has given up, and that the state still assigns to its fallback pool. */
+void reserve_count_returned(const struct reserve *reserve, const struct reserve_view *view,
+	void (*count)(void *ctx, ipaddr ip), void *ctx);
 
 #endif

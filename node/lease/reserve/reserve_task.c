@@ -91,6 +91,9 @@ static bool give_back_of_block(void *ctx, const Pxe__Block *block)
 		too_many->subnet != NULL && strcmp(block->subnet, too_many->subnet->name) == 0;
 	if (!is_its && (!too_many->homeless || model_subnet(view->model, block->subnet) != NULL))
 		return true;
+	/* The journal may lack leases from such a block, so only its time limit frees it [P12]. */
+	if (block->free_at_ms != 0)
+		return true;
 	ipaddr base = msg_ip_get(block->first_ip);
 	uint64_t leased, misplaced = ~model_block_usable(view->model, block, &leased);
 	for (unsigned i = MODEL_BLOCK_IPS; i-- > 0;) {

@@ -107,3 +107,13 @@ void reserve_count_free(const struct reserve *reserve, const struct reserve_view
 	model_each_block(view->model, view->self, add_block, &usage);
 	take_off_own(&usage);
 }
+
+void reserve_count_returned(const struct reserve *reserve, const struct reserve_view *view,
+	void (*count)(void *ctx, ipaddr ip), void *ctx)
+{
+	const struct reserve_entry *entry = TAILQ_FIRST(&reserve->table.entries);
+	for (; entry != NULL && entry->serial != 0; entry = TAILQ_NEXT(entry, link))
+		if (entry->kind == PXE__JOURNAL_KIND__JOURNAL_RETURNED &&
+			reserve_rule_block(view, entry->ip) != NULL)
+			count(ctx, entry->ip);
+}

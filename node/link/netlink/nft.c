@@ -59,11 +59,17 @@ void nft_add_set(struct nft_batch *batch, const char *name, uint32_t key_type, u
 	nft_put_u32(message, NFTA_SET_ID, ++batch->sets);
 }
 
-static void add_chain(struct nft_batch *batch, const char *name, uint32_t hook_number,
-	const char *interface, int32_t priority)
+struct nlmsghdr *nft_add_regular_chain(struct nft_batch *batch, const char *name)
 {
 	struct nlmsghdr *message = nft_add(batch, NFT_MSG_NEWCHAIN, NLM_F_CREATE, NFTA_CHAIN_TABLE);
 	mnl_attr_put_strz(message, NFTA_CHAIN_NAME, name);
+	return message;
+}
+
+static void add_chain(struct nft_batch *batch, const char *name, uint32_t hook_number,
+	const char *interface, int32_t priority)
+{
+	struct nlmsghdr *message = nft_add_regular_chain(batch, name);
 	mnl_attr_put_strz(message, NFTA_CHAIN_TYPE, "filter");
 	nft_put_u32(message, NFTA_CHAIN_POLICY, NF_ACCEPT);
 	struct nlattr *hook = mnl_attr_nest_start(message, NFTA_CHAIN_HOOK);
@@ -197,16 +203,28 @@ void nft_count(struct nlmsghdr *message)
 	nft_step_end(message, nft_step_begin(message, "counter"));
 }
 
-void nft_drop(struct nlmsghdr *message)
+static void put_verdict(struct nlmsghdr *message, int32_t code, const char *chain)
 {
 	struct nft_step step = nft_step_begin(message, "immediate");
 	nft_put_u32(message, NFTA_IMMEDIATE_DREG, NFT_REG_VERDICT);
 	struct nlattr *data = mnl_attr_nest_start(message, NFTA_IMMEDIATE_DATA);
 	struct nlattr *verdict = mnl_attr_nest_start(message, NFTA_DATA_VERDICT);
-	nft_put_u32(message, NFTA_VERDICT_CODE, NF_DROP);
+	nft_put_u32(message, NFTA_VERDICT_CODE, (uint32_t)code);
+	if (chain != NULL)
+		mnl_attr_put_strz(message, NFTA_VERDICT_CHAIN, chain);
 	mnl_attr_nest_end(message, verdict);
 	mnl_attr_nest_end(message, data);
 	nft_step_end(message, step);
+}
+
+void nft_drop(struct nlmsghdr *message)
+{
+	put_verdict(message, NF_DROP, NULL);
+}
+
+void nft_jump(struct nlmsghdr *message, const char *chain)
+{
+	put_verdict(message, NFT_JUMP, chain);
 }
 
 /* ---- to the kernel and back */
@@ -259,10 +277,15 @@ static int ask(const struct nft_batch *batch, uint32_t sequence, uint64_t *ret_h
 	return result;
 }
 
-void nft_begin(struct nft_batch *batch, uint8_t family, const char *table, bool is_empty)
+static void begin_batch(struct nft_batch *batch, uint8_t family, const char *table)
 {
 	*batch = (struct nft_batch){.sequence = 1, .family = family, .table = table};
 	add(batch, NFNL_MSG_BATCH_BEGIN, 0, AF_UNSPEC, NFNL_SUBSYS_NFTABLES);
+}
+
+void nft_begin(struct nft_batch *batch, uint8_t family, const char *table, bool is_empty)
+{
+	begin_batch(batch, family, table);
 	/* Deleting what is not there is an error, adding what is there is none. */
 	(void)nft_add(batch, NFT_MSG_NEWTABLE, NLM_F_CREATE, NFTA_TABLE_NAME);
 	(void)nft_add(batch, NFT_MSG_DELTABLE, 0, NFTA_TABLE_NAME);
@@ -276,6 +299,15 @@ int nft_commit(struct nft_batch *batch)
 	uint32_t sequence = batch->last->nlmsg_seq;
 	add(batch, NFNL_MSG_BATCH_END, 0, AF_UNSPEC, NFNL_SUBSYS_NFTABLES);
 	return ask(batch, sequence, NULL);
+}
+
+int nft_commit_if_full(struct nft_batch *batch)
+{
+	if (batch->bytes + 4096 < sizeof batch->data)
+		return 0;
+	int result = nft_commit(batch);
+	begin_batch(batch, batch->family, batch->table);
+	return result;
 }
 
 uint64_t nft_table_handle(uint8_t family, const char *table)

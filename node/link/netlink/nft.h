@@ -42,6 +42,9 @@ struct nft_batch {
 void nft_begin(struct nft_batch *batch, uint8_t family, const char *table, bool is_empty);
 /* 0, or negative errno: all is as it was. Edge; some milliseconds. */
 int nft_commit(struct nft_batch *batch);
+/* For a table that may exceed one batch: afterwards there is space for two more rules. 0, or negative
+ * errno. Such a table is not replaced atomically. */
+int nft_commit_if_full(struct nft_batch *batch);
 /* The number by which the kernel distinguishes this table from earlier ones of its name; 0: there is
  * no table. A firewall reload may replace a table by a saved, outdated copy. Edge. */
 uint64_t nft_table_handle(uint8_t family, const char *table);
@@ -59,6 +62,8 @@ void nft_add_chain(
 	struct nft_batch *batch, const char *name, uint32_t hook_number, const char *interface);
 /* The same, ahead of the chains of any firewall. */
 void nft_add_first_chain(struct nft_batch *batch, const char *name, uint32_t hook_number);
+/* A chain without a hook, for nft_jump(). */
+struct nlmsghdr *nft_add_regular_chain(struct nft_batch *batch, const char *name);
 
 /* ---- rules */
 
@@ -79,6 +84,7 @@ void nft_write_payload(struct nlmsghdr *message, uint32_t base, uint32_t offset,
 	uint32_t checksum_at);
 void nft_count(struct nlmsghdr *message);
 void nft_drop(struct nlmsghdr *message);
+void nft_jump(struct nlmsghdr *message, const char *chain);
 
 /* For steps that are not here: a step, and what it is told. */
 struct nft_step {

@@ -4,12 +4,14 @@
 #include "node/manage/admin/requests/admin_rollout.h"
 #include "node/manage/admin/requests/admin_trial.h"
 #include "node/manage/admin/requests/admin_uncovered.h"
+#include "node/manage/admin/review/admin_probe.h"
 #include "node/manage/admin/status/admin_limits.h"
 #include "proto/base/mem.h"
 #include "proto/base/net.h"
 #include "proto/base/strbuf.h"
 #include "proto/cred/keyfile.h"
 #include "store/model/state/record.h"
+#include "store/transport/timer_grid.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -195,6 +197,7 @@ static void on_tick(uv_timer_t *timer)
 	struct admin *admin = timer->data;
 	uint64_t now_ms = uv_now(admin->config.loop);
 
+	timer_grid_align(timer, on_tick);
 	if (admin->keys_waits == 0)
 		admin_keys_tick(admin);
 	admin_push_tick(admin, now_ms);
@@ -205,6 +208,7 @@ static void on_tick(uv_timer_t *timer)
 	admin_power_tick(admin);
 	admin_rollout_tick(admin);
 	admin_trial_tick(admin, now_ms);
+	admin_probe_tick(admin, now_ms);
 	admin_unread_sweep(&admin->unread);
 	admin_limits_sample(admin->limits, &admin->config, admin_model(admin), now_ms);
 	replica_set_overload(admin->config.replica, admin_limits_overload(admin->limits));
@@ -331,6 +335,13 @@ static void on_timer_closed(uv_handle_t *handle)
 	free(admin);
 }
 
+void admin_set_paused(struct admin *admin, bool is_paused)
+{
+	for (size_t i = 0; i < ADMIN_DOORS; i++)
+		if (admin->doors[i].socket != NULL)
+			zmq_uv_set_paused(admin->doors[i].socket, is_paused);
+}
+
 void admin_close(struct admin *admin)
 {
 	struct admin_pending *pending, *next;
@@ -360,6 +371,7 @@ void admin_close(struct admin *admin)
 			admin_long_drop(pending);
 		else if (pending->kind == ADMIN_PENDING_COMMIT ||
 			 pending->kind == ADMIN_PENDING_LIST ||
+			 pending->kind == ADMIN_PENDING_PROBE ||
 			 pending->kind == ADMIN_PENDING_STATUS ||
 			 pending->kind == ADMIN_PENDING_HOOK ||
 			 pending->kind == ADMIN_PENDING_POWER_RETRY ||
@@ -369,6 +381,7 @@ void admin_close(struct admin *admin)
 			pending->admin = NULL;
 	}
 	admin_trial_close(admin);
+	admin_probe_close(admin);
 	admin_uncovered_cache_fini(&admin->uncovered_cache);
 	uv_close((uv_handle_t *)&admin->timer, on_timer_closed);
 	uv_close((uv_handle_t *)&admin->newest, on_timer_closed);

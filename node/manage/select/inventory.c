@@ -8,6 +8,7 @@
 #include "proto/base/strbuf.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/rule/variable/private_key.h"
+#include "store/model/lookup/lookup_rollout.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -170,6 +171,7 @@ struct shown {
 	uint8_t ip[IP_BYTES_MAX], ip6[IP_BYTES_MAX];
 	struct model_lock by;
 	Pxe__HostLock lock;
+	Pxe__NextBoot next_boot;
 	Pxe__Machine machine;
 	ProtobufCMessage *host; /* on the heap; NULL: the stored one has nothing to hide */
 };
@@ -188,6 +190,8 @@ static void show_details(struct shown *shown, struct row *row)
 	out->profile_scope = borrow(scopes->profile_scope);
 	out->profile_from = borrow(scopes->profile_from);
 	out->phase = borrow(row_phase(row));
+	shown->next_boot = model_next_boot(row->model, out->name);
+	out->next_boot = shown->next_boot.status != ONCE_STATUS(NONE) ? &shown->next_boot : NULL;
 	out->last_ms = row->last_ms;
 	out->hardware = borrow(row->hardware);
 	shown->host = row->host != NULL ? private_key_hide(&row->host->base) : NULL;

@@ -10,6 +10,7 @@
 #include "store/model/lookup/lookup_binding.h"
 #include "store/model/lookup/lookup_facts.h"
 #include "store/model/lookup/lookup_resolve.h"
+#include "store/model/lookup/lookup_rollout.h"
 
 #include <string.h>
 
@@ -229,9 +230,12 @@ bool row_find_lock(struct row *row, struct model_lock *ret_lock)
 
 const char *row_phase(const struct row *row)
 {
-	const Pxe__OnceStatus status =
-		once_status(row->host != NULL ? model_once(row->model, row->host->name) : NULL);
+	if (row->host == NULL)
+		return "";
+	Pxe__OnceStatus status = model_next_boot(row->model, row->host->name).status;
 
+	if (status == ONCE_STATUS(NONE))
+		status = once_status(model_once(row->model, row->host->name));
 	return status != ONCE_STATUS(NONE) ? once_status_name(status) : "";
 }
 

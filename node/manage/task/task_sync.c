@@ -1,6 +1,7 @@
 #include "node/manage/task/task_sync.h"
 
 #include "proto/base/mem.h"
+#include "store/transport/timer_grid.h"
 
 #include <stdlib.h>
 
@@ -23,7 +24,7 @@ static void on_timer(uv_timer_t *timer)
 
 	if (has_changed)
 		config->on_change(config->ctx);
-	uv_timer_start(timer, on_timer, is_waiting ? WAITING_MS : IDLE_MS, 0);
+	timer_grid_start(timer, on_timer, is_waiting ? WAITING_MS : IDLE_MS);
 }
 
 static void on_wake(uv_async_t *wake)

@@ -134,6 +134,13 @@ function notes(status) {
 	return found;
 }
 
+/** What the failure of one node would cost.
+ * @param {Api.Diagnostic} finding */
+function drawFailover({code, fact, remedy}) {
+	return h("div.failover", {key: "failover"}, h(code === "failover_full" ? "b.good" : "b.warn", {key: code}, "Failover"), ` ${fact}.`,
+		remedy !== "" && h("details", {}, h("summary", {}, "On the command line"), h("span", {}, remedy)));
+}
+
 /** @param {Api.Status} status */
 function drawVerdict(status) {
 	const verdict = talk.lostAt ? {level: "bad", text: `No node has responded since ${clock(talk.lostAt)}. The data shown is from then.`} : judge(status);
@@ -141,6 +148,7 @@ function drawVerdict(status) {
 	return h(`div.verdict`, {}, h(`div.lamp.${verdict.level}`, {key: verdict.level, "aria-hidden": "true"}), h("h1", {}, verdict.text),
 		h("p.facts", {}, status.leader ? ["leader ", h("b", {}, status.leader)] : h("b.bad", {}, "no leader"), serviceWords(status),
 			` · DHCP ${status.dhcp || "off"} · ${count(status.leases, "lease")}`),
+		!talk.lostAt && status.failover && drawFailover(status.failover),
 		found.length > 0 && h("ul.notes", {}, found.map((note) => h(`li.${note.level}`, {key: note.level + note.text}, h("span", {}, note.text,
 			(note.links || []).slice(0, 8).map((boot, i) => [i > 0 && ", ", h("a.link", {key: boot.mac, href: linkTo(boot.mac)}, bootName(boot))]), note.links && note.links.length > 8 && " …"),
 			note.remedy && h("div.links", {}, note.remedy), note.advice && h("details", {}, h("summary", {}, "On the command line"), h("span", {}, note.advice))))));

@@ -9,6 +9,7 @@
 #include "store/model/state/real_time.h"
 #include "store/model/state/secret_map.h"
 #include "store/replica/replica_date.h"
+#include "store/transport/timer_grid.h"
 
 #include <errno.h>
 #include <sodium.h>
@@ -396,6 +397,7 @@ static void on_tick(uv_timer_t *timer)
 {
 	struct hook_service *service = timer->data;
 
+	timer_grid_align(timer, on_tick);
 	follow_vault(service);
 	follow_leader(service);
 	if (service->leads) {

@@ -6,6 +6,7 @@
 #include "node/tracking/machines/machines_results.h"
 #include "node/tracking/machines/machines_who.h"
 #include "proto/base/mem.h"
+#include "proto/base/text_copy.h"
 #include "proto/msg/msg_ip.h"
 #include "store/model/lookup/lookup_binding.h"
 #include "store/model/state_level.h"
@@ -29,6 +30,7 @@ struct machines {
 	Pxe__Machine message[MACHINES_BATCH];
 	Pxe__Machine *messages[MACHINES_BATCH];
 	uint8_t ip[MACHINES_BATCH][IP_BYTES_MAX], ip6[MACHINES_BATCH][IP_BYTES_MAX];
+	uint8_t link_ip[MACHINES_BATCH][2][IP_BYTES_MAX];
 	size_t batch_count;        /* of the last proposal */
 	struct proposal *proposal; /* NULL: none is in progress */
 	bool seen_waits;           /* an urgent change or a whole batch waits for its outcome */
@@ -79,6 +81,10 @@ static void fill(struct machines *machines, size_t i, char *node)
 		machine->ip = msg_ip_field(entry->ip, machines->ip[i]);
 	if (entry->ip6 != 0)
 		machine->ip6 = msg_ip_field(entry->ip6, machines->ip6[i]);
+	if (entry->link_ip[0] != 0)
+		machine->link_ip = msg_ip_field(entry->link_ip[0], machines->link_ip[i][0]);
+	if (entry->link_ip[1] != 0)
+		machine->link_ip6 = msg_ip_field(entry->link_ip[1], machines->link_ip[i][1]);
 	machine->last_ms = entry->seen_ms;
 	machine->boot_ms = entry->boot_ms;
 	if (entry->boot_ms != 0) {
@@ -198,6 +204,23 @@ static const char *stored_host(
 		       : "";
 }
 
+/* Several nodes and relays serve one link, so the stored address stays while its subnet does. */
+static ipaddr stored_link_ip(
+	const struct model *model, const Pxe__Machine *machine, const struct event *event)
+{
+	const ipaddr ip = event->arrival_ip;
+	const Pxe__Subnet *link = ip != 0 ? model_subnet_of(model, ip) : NULL;
+
+	if (!state_level_is(model, STATE_LEVEL_LINKS) ||
+		(link != NULL && link->vlan != 0 && event->stage == PXE__BOOT_STAGE__STAGE_SYSTEM))
+		return 0;
+	if (machine == NULL || ip == 0)
+		return ip;
+	const ipaddr old_ip = msg_ip_get(ip_is6(ip) ? machine->link_ip6 : machine->link_ip);
+
+	return link != NULL && link == model_subnet_of(model, old_ip) ? old_ip : ip;
+}
+
 /* Updates the inventory from an event that has a MAC address. Returns false if the machine is left out. */
 static bool note_event(struct machines *machines, const struct event *event, const Pxe__Host *host)
 {
@@ -207,7 +230,8 @@ static bool note_event(struct machines *machines, const struct event *event, con
 	const Pxe__Machine *machine = model_machine_reported(model, event->mac, event->mac_bytes);
 	struct event stored = *event;
 
-	snprintf(stored.host, sizeof stored.host, "%s", stored_host(model, machine, host));
+	text_copy(stored.host, sizeof stored.host, stored_host(model, machine, host));
+	stored.arrival_ip = stored_link_ip(model, machine, event);
 	/* Earlier feature levels take every stored vendor class for that of the firmware. */
 	if (!state_level_is(model, STATE_LEVEL_RESOLVED) &&
 		(event->arch == 0 || event->stage == PXE__BOOT_STAGE__STAGE_SYSTEM))

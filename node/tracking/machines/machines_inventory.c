@@ -48,6 +48,13 @@ static bool is_dhcp(Pxe__EventKind kind)
 	       kind == PXE__EVENT_KIND__EVENT_DHCP_OBSERVED;
 }
 
+/* A machine that gets no reply gets no record either, but an existing one follows it to that link. */
+static bool is_ignored_on_link(const struct event *event, const Pxe__Machine *known)
+{
+	return event->kind == PXE__EVENT_KIND__EVENT_DHCP_IGNORED && known != NULL &&
+	       event->arrival_ip != 0;
+}
+
 static bool tells_address(const struct event *event)
 {
 	return event->ip != 0 && event->ip != IP6_ANY &&
@@ -102,6 +109,9 @@ static struct machines_entry news_of(
 		text_copy(news.profile, sizeof news.profile, event->profile);
 		return news;
 	}
+	news.link_ip[ip_is6(event->arrival_ip)] = event->arrival_ip;
+	if (event->kind == PXE__EVENT_KIND__EVENT_DHCP_IGNORED)
+		return news;
 	if (tells_arch(event, known)) {
 		news.has_arch = true;
 		news.arch = (uint16_t)(event->arch - 1);
@@ -133,6 +143,8 @@ static bool text_differs(const char *news, const char *known)
 static bool differs(const struct machines_entry *news, const Pxe__Machine *known)
 {
 	return known == NULL || news->boot_ms != 0 ||
+	       (news->link_ip[0] != 0 && msg_ip_get(known->link_ip) != news->link_ip[0]) ||
+	       (news->link_ip[1] != 0 && msg_ip_get(known->link_ip6) != news->link_ip[1]) ||
 	       known->last_ms + MACHINES_REFRESH_MS <= news->seen_ms ||
 	       (news->has_arch && (!known->has_arch || known->arch != news->arch)) ||
 	       (news->has_uuid &&
@@ -166,6 +178,8 @@ static void merge(struct machines_entry *entry, const struct machines_entry *new
 	}
 	entry->ip = news->ip != 0 ? news->ip : entry->ip;
 	entry->ip6 = news->ip6 != 0 ? news->ip6 : entry->ip6;
+	for (size_t i = 0; i < 2; i++)
+		entry->link_ip[i] = news->link_ip[i] != 0 ? news->link_ip[i] : entry->link_ip[i];
 	entry->boot_ms = news->boot_ms != 0 ? news->boot_ms : entry->boot_ms;
 	if (news->has_arch || !entry->has_arch)
 		take_text(entry->vendor_class, news->vendor_class);
@@ -210,7 +224,7 @@ enum machines_news machines_inventory_step(struct machines_inventory *inventory,
 
 	assert(inventory != NULL && event != NULL && subnet != NULL);
 	if (event->mac_bytes == 0 || event->mac_bytes > sizeof event->mac ||
-		(!is_dhcp(event->kind) && !is_boot(event)))
+		(!is_dhcp(event->kind) && !is_boot(event) && !is_ignored_on_link(event, known)))
 		return MACHINES_NOTHING;
 	if (known == NULL && event->stage != PXE__BOOT_STAGE__STAGE_SYSTEM)
 		inventory->booting_ms = now_ms;

@@ -35,6 +35,7 @@ struct machines_entry {
 	char vendor_class[64], hostname[64], subnet[64], profile[64];
 	char host[64];             /* as Machine.host in the state */
 	ipaddr ip, ip6;            /* `ip` is IPv4 */
+	ipaddr link_ip[2];         /* IPv4, IPv6 */
 	uint64_t seen_ms, boot_ms; /* cluster time */
 };
 

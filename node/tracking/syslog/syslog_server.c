@@ -8,6 +8,7 @@
 #include "proto/base/net.h"
 #include "proto/host/port_holder.h"
 #include "store/model/lookup/lookup_binding.h"
+#include "store/transport/timer_grid.h"
 
 #include <arpa/inet.h>
 #include <assert.h>
@@ -293,6 +294,7 @@ void syslog_server_follow_settings(struct syslog_server *server)
 
 static void on_tick(uv_timer_t *timer)
 {
+	timer_grid_align(timer, on_tick);
 	tell_left_out(timer->data);
 	syslog_server_follow_settings(timer->data);
 }

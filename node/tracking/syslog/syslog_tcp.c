@@ -4,6 +4,7 @@
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/net.h"
+#include "store/transport/timer_grid.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -181,6 +182,7 @@ void syslog_tcp_poll(struct syslog_tcp *tcp)
 
 static void on_timer(uv_timer_t *timer)
 {
+	timer_grid_align(timer, on_timer);
 	syslog_tcp_poll(timer->data);
 }
 

@@ -445,7 +445,7 @@ static bool begins(const struct timeline *timeline, const struct timeline_boot *
 	if (boot != NULL)
 		return begins_without_discover(boot, event, traits);
 	if (timeline_event_is_dhcp(event->kind))
-		return event->kind != EVENT_KIND(DHCP_OBSERVED);
+		return event->kind != EVENT_KIND(DHCP_OBSERVED) && !event->facts->to_other_server;
 	/* A template may be a custom script, or the answers of an installer. */
 	if (timeline_event_is_download(event))
 		return event->stage == EVENT_STAGE(TEMPLATE);
@@ -514,6 +514,11 @@ void timeline_set_gaps(struct timeline *timeline, uint64_t gaps)
 	timeline->gaps = gaps;
 }
 
+uint64_t timeline_gaps(const struct timeline *timeline)
+{
+	return timeline->gaps;
+}
+
 static bool has_gap(const struct timeline *timeline, const struct timeline_boot *boot)
 {
 	return boot->gaps != timeline->gaps;
@@ -564,6 +569,8 @@ static void follow(struct timeline *timeline, struct timeline_boot *boot, const 
 	}
 	if (event->arch != 0 && (boot->arch == 0 || !event->facts->by_ipxe))
 		boot->arch = event->arch;
+	if (event->kind == EVENT_KIND(DHCP_REQUEST) && event->code[0] != '\0')
+		event_text_clean(event->text, boot->obstacle, sizeof boot->obstacle);
 	/* What a DISCOVER or REQUEST asks for is a wish. */
 	if (timeline_event_is_reply(event->kind) || event->kind == EVENT_KIND(DHCP_OBSERVED) ||
 		!timeline_event_is_dhcp(event->kind))
@@ -681,16 +688,22 @@ const struct timeline_boot *timeline_step(
 		if (boot == NULL || is_over(boot))
 			return NULL;
 		follow(timeline, boot, &current, traits);
+		timeline_tries_take(&boot->tries, &current, traits, timeline->gaps);
 		return boot;
 	}
 	if (current.mac.len > 0 && begins(timeline, boot, &current, traits)) {
+		const struct timeline_tries tries =
+			boot != NULL ? boot->tries : (struct timeline_tries){0};
+
 		if (boot != NULL)
 			end(timeline, boot);
 		boot = begin(timeline, &current);
+		boot->tries = tries;
 	}
 	if (boot == NULL || is_known(timeline, boot, &current))
 		return NULL;
 	take(timeline, boot, &current, traits);
+	timeline_tries_take(&boot->tries, &current, traits, timeline->gaps);
 	return boot;
 }
 

@@ -14,6 +14,7 @@
 #ifndef NODE_TRACKING_TIMELINE_TIMELINE_H
 #define NODE_TRACKING_TIMELINE_TIMELINE_H
 
+#include "node/tracking/timeline/timeline_tries.h"
 #include "node/tracking/timeline/timeline_verdict.h"
 #include "proto/base/ip.h"
 #include "proto/msg/admin.pb-c.h"
@@ -56,6 +57,7 @@ struct timeline_boot {
 	uint64_t answered_ms; /* the last DHCP answer before any file */
 	uint64_t reported_ms; /* the last report of a system, or of a failed first boot */
 	struct timeline_verdict verdict;
+	char obstacle[TIMELINE_DETAIL_BYTES]; /* to the host's reserved address, with its remedy */
 	char profile[64];
 	uint32_t nodes;         /* bit i: node i took part */
 	unsigned rank;          /* enum timeline_rank, in the address family that it tried last */
@@ -68,6 +70,7 @@ struct timeline_boot {
 	unsigned step_count;
 	uint64_t gaps;                 /* timeline_set_gaps() when it began */
 	uint32_t mac_next, ip_next[2]; /* 1 + index: older boots of the same hash */
+	struct timeline_tries tries;
 };
 
 /* What is told of a boot, each at most once: BEGUN when its profile is known, or with the next one;
@@ -92,6 +95,7 @@ const struct timeline_boot *timeline_step(
 /* The number of occasions on which events were lost so far. Silence proves nothing about a boot that
  * was in progress on such an occasion: it neither stalls, nor fails when the machine begins again. */
 void timeline_set_gaps(struct timeline *timeline, uint64_t gaps);
+uint64_t timeline_gaps(const struct timeline *timeline);
 /* Boots that were dropped for lack of room while they were in progress. */
 uint64_t timeline_forgotten(const struct timeline *timeline);
 

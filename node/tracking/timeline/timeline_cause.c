@@ -33,7 +33,7 @@ static const struct timeline_cause causes[] = {
 		"add a subnet and a pool for that network; see: pxectl subnet list"),
 	ROW(NO_ADDRESS, FAILED, EARLY,
 		"the cluster had no address for the machine: %s",
-		"add or enlarge a pool that admits the machine, or reserve an address; see: pxectl pool list"),
+		"give it a free address in a pool that admits it, or a usable reservation; " EXPLAIN),
 	ROW(DHCP_REFUSED, FAILED, EARLY,
 		"the cluster refused the DHCP request: %s",
 		"see: pxectl status"),

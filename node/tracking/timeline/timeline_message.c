@@ -99,6 +99,8 @@ void timeline_message_fill(struct timeline_message *message, const struct timeli
 	timeline_verdict_why(&boot->verdict, &why);
 	timeline_verdict_advice(&boot->verdict,
 		host[0] != '\0' ? host : TEXT_HWADDR(boot->mac, boot->mac_bytes), &advice);
+	if (boot->obstacle[0] != '\0')
+		strbuf_item(&advice, "; also, ", "%s", boot->obstacle);
 	to->why = message->why;
 	to->advice = message->advice;
 	to->text = text_of(message, &boot->verdict, timeline_last(timeline, boot));

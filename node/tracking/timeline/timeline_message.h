@@ -12,7 +12,7 @@ struct timeline_message {
 	struct boot_stages stages;
 	char *nodes[TIMELINE_NODES];
 	uint8_t ip[IP_BYTES_MAX], ip6[IP_BYTES_MAX];
-	char progress[160], why[2 * TIMELINE_DETAIL_BYTES], advice[256];
+	char progress[160], why[2 * TIMELINE_DETAIL_BYTES], advice[2 * TIMELINE_DETAIL_BYTES];
 };
 
 /* `host` is the name that the machine has now, or ""; it is borrowed too. */

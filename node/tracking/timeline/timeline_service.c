@@ -11,6 +11,7 @@
 #include "proto/msg/msg_ip.h"
 #include "proto/rule/field/rule.h"
 #include "store/model/once/once.h"
+#include "store/transport/timer_grid.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -419,6 +420,7 @@ static void on_tick(uv_timer_t *timer)
 	struct timeline_service *service = timer->data;
 	const struct timeline_ticker ticker = {on_changed, on_stopped, service};
 
+	timer_grid_align(timer, on_tick);
 	(void)update_gaps(service);
 	timeline_tick(service->timeline, replica_now_ms(service->config.replica), &ticker);
 	timeline_propose(service->timeline, service->config.replica, &service->propose_cursor);

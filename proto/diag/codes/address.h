@@ -24,6 +24,9 @@ DIAG_CODE(subnet_needs_ip4, "A node with only an IPv6 address cannot serve an IP
 	"");
 DIAG_VARIANT(subnet_needs_ip4, node, "; to move it: pxectl node set");
 DIAG_CODE(subnet_unreachable, "Machines of the subnet cannot load files from a node.", "", "");
+DIAG_CODE(boots_blocked,
+	"Several machines of the subnet keep trying, and none passes a step of the boot.",
+	"; see: pxectl boot log %s", "");
 DIAG_CODE(interface_has_subnet, "The interface already has an IPv4 subnet.",
 	": enlarge that subnet, or serve both through a relay", "");
 DIAG_CODE(pool_outside, "The pool is not inside its subnet.", ": change the pool first", "");
@@ -33,6 +36,10 @@ DIAG_VARIANT(
 	pool_too_large, ip6, ": use a smaller range, or no pool in a /64 to get derived addresses");
 DIAG_CODE(pool_missing, "There is no pool for unknown machines.",
 	"; to add one: pxectl subnet add, pxectl pool add", "Add a pool under Subnets.");
+DIAG_CODE(pool_restricted, "No pool admits the machine.",
+	"; reserve an address for it, or check ONLY and EXCEPT in: pxectl pool list",
+	"Reserve an address for it, or change the groups of a pool under Subnets.");
+DIAG_VARIANT(pool_restricted, auto, ": give an address or auto:SUBNET, or see pxectl pool list");
 DIAG_CODE(pool_full, "A pool has no free address.",
 	"; shorten the lease time, or add a pool: pxectl pool add", PAGE_POOL);
 DIAG_VARIANT(pool_full, add, "; to add a pool: pxectl pool add");
@@ -58,6 +65,21 @@ DIAG_CODE(address_special, "The address is that of a node, a service, a gateway 
 	": choose another", "");
 DIAG_CODE(address_leased, "Another client has a lease of the address.",
 	". Reserve another address, or wait until that lease ends: pxectl lease show %s", "");
+DIAG_VARIANT(address_leased, release,
+	". If that card is removed or switched off, run: pxectl lease release %s");
+DIAG_CODE(address_pending, "A reserved address is free once all servers have confirmed a change.",
+	". That takes a few seconds, unless a server is down; see: pxectl status", "");
+DIAG_CODE(address_off_link, "The host has no reservation on the link of its machine.",
+	". Move the machine, or run: pxectl host set %s --ip auto:%s",
+	"Move the machine, or change the host's address.");
+DIAG_VARIANT(address_off_link, several,
+	". Move the machine, or add an address to the list: pxectl host set %s --ip IP,IP");
+DIAG_CODE(address_not_assigned, "Another DHCP server has given the host a different address.",
+	". Reserve the address on that server too", "");
+DIAG_CODE(address_unprobed, "The node could not check whether a device uses an automatic address.",
+	"; exclude devices with static addresses from the pool", "");
+DIAG_CODE(subnet_assumed, "An automatic address was chosen for a machine whose link is not known.",
+	"; to choose another subnet, write auto:SUBNET", "");
 DIAG_CODE(
 	address_waits, "A lost or removed node may still have leased a reserved address.", "", "");
 DIAG_CODE(address_in_fallback_pool, "The address is in a node's fallback pool.", "", "");
@@ -78,6 +100,10 @@ DIAG_CODE(address_dropped, "The change drops the address of the other IP family.
 	"; to keep it, list it too", "");
 DIAG_VARIANT(address_dropped, service, "; to keep %s, list it too");
 DIAG_CODE(address_conflict, "Another device uses the address.", "", "");
+DIAG_VARIANT(
+	address_conflict, quarantine, ". Remove that device, then run: pxectl lease release %s");
+DIAG_VARIANT(
+	address_conflict, running, ". Switch it off or disconnect it, then repeat the command");
 DIAG_CODE(prefix_differs, "The prefix length of an address is not that of its subnet.", "", "");
 DIAG_CODE(gateway_outside, "The gateway is outside the subnet.",
 	"; correct it unless this is intended", "");
@@ -87,6 +113,9 @@ DIAG_CODE(lease_refused, "A client gets no lease for another reason.", "", "");
 DIAG_CODE(leases_unknown, "Leases from before a restore or recovery may be unknown.",
 	"; if all machines are off: %spxectl cluster known", "");
 DIAG_CODE(leased_twice, "Addresses were leased twice during a partition.", "", "");
+DIAG_CODE(declines_limited,
+	"A client has declined so many addresses that it must wait for another.",
+	"; to end a quarantine: pxectl lease release IP", "");
 DIAG_CODE(unknown_clients_limited, "Too many unknown clients arrive per second.",
 	", or run: pxectl cluster set unknown_per_s=N", "");
 DIAG_CODE(server_id, "The DHCP server identifier has changed, or is no node's address.", "", "");

@@ -48,13 +48,15 @@ DIAG_CODE(leases_ending, "An isolated node cannot extend leases for much longer,
 DIAG_CODE(node_merging, "Leases that a node granted in isolation are being merged.", "", "");
 DIAG_CODE(node_out_of_memory, "The node is out of memory.", "", "");
 DIAG_CODE(node_rolled_back, "Disks that went back in time prevent a quorum.", "", "");
-DIAG_CODE(node_ahead, "A node has changes that the others have lost.",
-	"; run pxectl node remove %s --force (without a quorum: pxectl cluster recover, on "
-	"another node), wipe it and join it again",
+DIAG_CODE(node_ahead, "After a rollback, a node has changes that the others lack.",
+	". To keep the others' state, stop it and run pxectl node remove %s --force. To keep its "
+	"state, stop all nodes and run pxectl cluster recover on it",
 	"");
 DIAG_CODE(state_differs, "The state of a node differs from that of the others.",
 	": run pxectl node remove %s --force, check the hardware and join the node again", "");
-DIAG_CODE(state_repaired, "The state of a node differed, and was repaired.", "", "");
+DIAG_CODE(state_repaired, "The state of a node was damaged or differed, and was repaired.", "", "");
+DIAG_CODE(node_healing, "The database of a node was damaged, and the node is copying the state.",
+	"", "");
 DIAG_CODE(disk_full, "The disk of a node is full.", "", "");
 DIAG_CODE(disk_low, "A node is low on disk space.", "", "");
 DIAG_CODE(clock_differs, "The clock of a node differs from the cluster's time.", "", "");

@@ -23,6 +23,9 @@ DIAG_CODE(clock_unsynchronised, "The clock is not known to be synchronised.", ""
 DIAG_CODE(conntrack_full, "The firewall's connection table is nearly full.", "", "");
 DIAG_CODE(
 	neighbour_table_small, "The kernel's neighbour table is too small for the pools.", "", "");
+DIAG_CODE(kernel_no_tcp_repair, "The kernel does not let pxed continue downloads.", "", "");
+DIAG_CODE(kernel_keeps_sockets, "The kernel cannot destroy the sockets of a crashed pxed.", "", "");
+DIAG_CODE(kernel_no_mss_clamp, "The kernel does not limit TCP to a subnet's MTU.", "", "");
 DIAG_CODE(ruleset_saved, "A saved firewall ruleset has a copy of pxed's table.", "", "");
 DIAG_CODE(content_unconfined, "Boot files are served on every interface.", "", "");
 DIAG_CODE(tftp_failed, "A boot file could not be fetched by TFTP.", "", "");

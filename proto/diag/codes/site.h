@@ -8,6 +8,8 @@ DIAG_CODE(file_invalid, "A site file, table or imported file has an error.", "",
 DIAG_CODE(file_encoding, "The table is not UTF-8.", "", "");
 DIAG_CODE(empty_file, "The file has no object, so nothing is pruned.",
 	". If it is meant to be empty, add --allow-empty", "");
+DIAG_CODE(not_pruned, "Objects that the file omits stay, because it has not created them.",
+	". To remove one, use a command such as pxectl host remove", "");
 DIAG_CODE(include_unmatched, "No file matches an include pattern.", "", "");
 DIAG_CODE(row_doubtful, "A row of the table may not be read as intended.", "", "");
 DIAG_CODE(column_ignored, "A column of the table is left out.", "", "");

@@ -253,7 +253,7 @@ static const struct field fields[] = {
 			"; or none"),
 		.example = "leaf7"},
 	{OF(HOST), "ip", "ip", "ip", FIELD_RESERVED, .max = RULE_IPS_MAX, .usual = "from the pool",
-		HELP("reserved address, one in each subnet; auto: its current lease, or a free one",
+		HELP("reserved address, one in each subnet; auto or auto:SUBNET: its current lease, or a free one",
 			"; or none"),
 		.example = "10.20.0.101"},
 	{OF(HOST), "hostname", "hostname", "hostname", FIELD_NAME,

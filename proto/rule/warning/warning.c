@@ -65,6 +65,7 @@ static const struct {
 	[WARNING_VARIABLE_UNDECLARED] = {"variable_undeclared", WARNING},
 	[WARNING_CLUSTER] = {"cluster", WARNING},
 	[WARNING_CARD_TAKEN] = {"card_taken", WARNING},
+	[WARNING_SUBNET_ASSUMED] = {"subnet_assumed", WARNING},
 };
 
 const char *warning_kind_name(enum warning_kind kind)

@@ -202,7 +202,7 @@ static void check_reservation(
 	if (is_leased &&
 		!msg_host_has_mac(host, &(ProtobufCBinaryData){lease.mac_bytes, lease.mac}))
 		warning_add(check, WARNING_ADDRESS_LEASED, HOST_IP_FIELD(index),
-			CODE_ONLY(address_leased),
+			CODE(address_leased__release, TEXT_IP(ip)),
 			"%s is still leased to %s; %s gets it when that lease ends, %s%s at the latest",
 			TEXT_IP(ip), TEXT_HWADDR(lease.mac, lease.mac_bytes), host->name,
 			lease.left_ms >= 1000 ? "in " : "now",

@@ -1,13 +1,11 @@
 #include "proto/wire/packet/node_frame.h"
 
-#include "proto/wire/cursor.h"
-
 #include <assert.h>
 #include <string.h>
 
 #define MAGIC 0x70786563u
 
-static struct cursor_writer begin(enum node_frame_kind kind, uint8_t body[NODE_FRAME_BYTES])
+struct cursor_writer node_frame_begin(enum node_frame_kind kind, uint8_t body[NODE_FRAME_BYTES])
 {
 	struct cursor_writer writer;
 
@@ -18,7 +16,7 @@ static struct cursor_writer begin(enum node_frame_kind kind, uint8_t body[NODE_F
 	return writer;
 }
 
-static bool is_kind(enum node_frame_kind kind, const uint8_t *body, size_t bytes,
+bool node_frame_is_kind(enum node_frame_kind kind, const uint8_t *body, size_t bytes,
 	struct cursor_reader *ret_rest)
 {
 	cursor_reader_init(ret_rest, body, bytes);
@@ -27,7 +25,7 @@ static bool is_kind(enum node_frame_kind kind, const uint8_t *body, size_t bytes
 
 void node_probe_encode(const struct node_probe *probe, uint8_t ret_body[NODE_FRAME_BYTES])
 {
-	struct cursor_writer writer = begin(NODE_FRAME_PROBE, ret_body);
+	struct cursor_writer writer = node_frame_begin(NODE_FRAME_PROBE, ret_body);
 	uint8_t ip[IP_BYTES_MAX];
 	size_t ip_bytes = ip_write(probe->ip, ip);
 
@@ -42,7 +40,7 @@ bool node_probe_decode(const uint8_t *body, size_t bytes, struct node_probe *ret
 	struct cursor_reader reader;
 	struct node_probe probe;
 
-	if (!is_kind(NODE_FRAME_PROBE, body, bytes, &reader))
+	if (!node_frame_is_kind(NODE_FRAME_PROBE, body, bytes, &reader))
 		return false;
 	cursor_copy(&reader, probe.tag, sizeof probe.tag);
 	size_t ip_bytes = cursor_u8(&reader);
@@ -56,7 +54,7 @@ bool node_probe_decode(const uint8_t *body, size_t bytes, struct node_probe *ret
 
 void node_beacon_encode(const struct node_beacon *beacon, uint8_t ret_body[NODE_FRAME_BYTES])
 {
-	struct cursor_writer writer = begin(NODE_FRAME_BEACON, ret_body);
+	struct cursor_writer writer = node_frame_begin(NODE_FRAME_BEACON, ret_body);
 
 	cursor_put_u64(&writer, beacon->cluster);
 	cursor_put_u64(&writer, beacon->from);
@@ -77,7 +75,7 @@ bool node_beacon_decode(const uint8_t *body, size_t bytes, struct node_beacon *r
 	struct cursor_reader reader;
 	struct node_beacon beacon;
 
-	if (!is_kind(NODE_FRAME_BEACON, body, bytes, &reader))
+	if (!node_frame_is_kind(NODE_FRAME_BEACON, body, bytes, &reader))
 		return false;
 	beacon.cluster = cursor_u64(&reader);
 	beacon.from = cursor_u64(&reader);

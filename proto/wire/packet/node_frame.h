@@ -8,6 +8,7 @@
 #define PROTO_WIRE_NODE_FRAME_H
 
 #include "proto/base/ip.h"
+#include "proto/wire/cursor.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -18,7 +19,7 @@
 #define NODE_FRAME_BYTES     64 /* of any body without padding */
 #define NODE_FRAME_TAG_BYTES 6
 
-enum node_frame_kind { NODE_FRAME_PROBE = 1, NODE_FRAME_BEACON = 2 };
+enum node_frame_kind { NODE_FRAME_PROBE = 1, NODE_FRAME_BEACON = 2, NODE_FRAME_CLONE = 3 };
 
 /* A copy of a node's probe for a service address (neighbour.h). */
 struct node_probe {
@@ -40,6 +41,11 @@ struct node_beacon {
 	uint16_t sent_bytes[NODE_SIZES]; /* in this round; 0: none */
 	uint8_t missed[NODE_SIZES];      /* rounds since the sender received one from `to` */
 };
+
+/* These write and read the start of a body. The cursor is then at the first field. */
+struct cursor_writer node_frame_begin(enum node_frame_kind kind, uint8_t body[NODE_FRAME_BYTES]);
+bool node_frame_is_kind(enum node_frame_kind kind, const uint8_t *body, size_t bytes,
+	struct cursor_reader *ret_rest);
 
 void node_probe_encode(const struct node_probe *probe, uint8_t ret_body[NODE_FRAME_BYTES]);
 void node_beacon_encode(const struct node_beacon *beacon, uint8_t ret_body[NODE_FRAME_BYTES]);

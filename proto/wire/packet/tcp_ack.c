@@ -27,9 +27,9 @@ static void put_ip_fields(struct cursor_writer *writer, bool is6)
 	cursor_put_u16(writer, 0); /* checksum */
 }
 
-size_t tcp_ack_encode(
-	const struct tcp_connection *connection, uint8_t ret_packet[TCP_ACK_BYTES_MAX])
+size_t tcp_ack_encode(const struct tcp_segment *segment, uint8_t ret_packet[TCP_ACK_BYTES_MAX])
 {
+	const struct tcp_connection *connection = &segment->ends;
 	struct cursor_writer writer;
 	uint8_t ips[2 * IP_BYTES_MAX];
 	size_t ips_bytes = ip_write(connection->local_ip, ips);
@@ -43,7 +43,6 @@ size_t tcp_ack_encode(
 	if (!is6)
 		ip_sum_put(ret_packet + 10,
 			(uint16_t)~ip_sum_fold(ip_sum(0, ret_packet, IP4_HEADER_BYTES)));
-	tcp_segment_encode(&(struct tcp_segment){.ends = *connection, .flags = TCP_SEGMENT_ACK},
-		ret_packet + writer.size);
+	tcp_segment_encode(segment, ret_packet + writer.size);
 	return writer.size + TCP_SEGMENT_BYTES;
 }

@@ -16,8 +16,7 @@
 
 #define TCP_ACK_BYTES_MAX 60 /* at most: 40 of IPv6, 20 of TCP */
 
-/* Sequence and acknowledgement number are 0. Checksums included; TTL 64. Returns the size. */
-size_t tcp_ack_encode(
-	const struct tcp_connection *connection, uint8_t ret_packet[TCP_ACK_BYTES_MAX]);
+/* Checksums included; TTL 64. Returns the size. */
+size_t tcp_ack_encode(const struct tcp_segment *segment, uint8_t ret_packet[TCP_ACK_BYTES_MAX]);
 
 #endif

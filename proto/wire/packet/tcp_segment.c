@@ -1,5 +1,6 @@
 #include "proto/wire/packet/tcp_segment.h"
 
+#include "proto/base/hash.h"
 #include "proto/wire/cursor.h"
 #include "proto/wire/packet/ip_sum.h"
 
@@ -7,6 +8,19 @@
 #define CHECKSUM_AT     16
 
 enum { OPTION_END = 0, OPTION_PAD = 1, OPTION_SACK = 5, OPTION_TIMESTAMPS = 8 };
+
+bool tcp_connection_is_same(const struct tcp_connection *a, const struct tcp_connection *b)
+{
+	return a->client_ip == b->client_ip && a->client_port == b->client_port &&
+	       a->local_ip == b->local_ip && a->local_port == b->local_port;
+}
+
+uint32_t tcp_connection_hash(const struct tcp_connection *ends, uint64_t seed)
+{
+	const ipaddr key[] = {ends->client_ip, ends->local_ip ^ ends->client_port};
+
+	return (uint32_t)hash_mixed(key, sizeof key, seed);
+}
 
 void tcp_segment_encode(const struct tcp_segment *segment, uint8_t ret_header[TCP_SEGMENT_BYTES])
 {

@@ -11,10 +11,18 @@
 #define TCP_SEGMENT_RST 0x04u
 #define TCP_SEGMENT_ACK 0x10u
 
+/* Where a connection was last seen. All zero if that is unknown. */
+struct tcp_numbers {
+	uint32_t sequence;        /* the client has acknowledged everything before it */
+	uint32_t client_sequence; /* the client has sent everything before it */
+	uint32_t window;          /* the client's largest, in bytes; 0: nothing was being sent */
+};
+
 /* From the server to its client; host order. */
 struct tcp_connection {
 	ipaddr local_ip, client_ip; /* of one family */
 	uint16_t local_port, client_port;
+	struct tcp_numbers numbers; /* no part of its identity */
 };
 
 struct tcp_segment {
@@ -27,6 +35,9 @@ struct tcp_segment {
 	uint32_t echo;         /* TSecr (RFC 7323 §3.2) */
 	uint32_t sacked_bytes; /* from `acknowledged` to the end of the highest SACK block */
 };
+
+bool tcp_connection_is_same(const struct tcp_connection *a, const struct tcp_connection *b);
+uint32_t tcp_connection_hash(const struct tcp_connection *ends, uint64_t seed);
 
 /* A segment from the server to its client, with its checksum. */
 void tcp_segment_encode(const struct tcp_segment *segment, uint8_t ret_header[TCP_SEGMENT_BYTES]);

@@ -284,18 +284,25 @@ static bool member_is_last_serving(const struct model *model, const Pxe__Member 
 	return member->role == PXE__MEMBER_ROLE__MEMBER_FULL;
 }
 
-/* An operator asserts it: what it may have leased without our knowledge is over after MCLT, and
- * what it may have extended, when that was promised [R7]. */
-static void member_is_off(struct apply *a, uint64_t id)
+/* What the member may have leased without our knowledge is over after MCLT, and what it may have
+ * extended, when that was promised [R7]. Returns the first of these times. */
+static uint64_t member_await_leases(struct apply *a, uint64_t id)
 {
 	struct model *model = a->model;
 	uint64_t off_at_ms = internal_off_at_ms(model, a->now_ms);
 	apply_reserve_orphan(a, id, off_at_ms);
-	agreement_on_off(&model->agreement, id, off_at_ms);
 	if (model->settle_after_ms < off_at_ms)
 		model->settle_after_ms = off_at_ms;
 	/* A RELEASE that it did not see when it acknowledged the lease may still come in. */
 	model->kept_ms = internal_after(a->now_ms, MODEL_LIFE_MS);
+	return off_at_ms;
+}
+
+/* An operator asserts it. */
+static void member_is_off(struct apply *a, uint64_t id)
+{
+	const uint64_t off_at_ms = member_await_leases(a, id);
+	agreement_on_off(&a->model->agreement, id, off_at_ms);
 }
 
 static void member_begin_removal(struct apply *a, const Pxe__Member *old, bool is_forced)
@@ -435,6 +442,23 @@ Pxe__Verdict apply_member_set(struct apply *a, const Pxe__MemberSet *set)
 	member->draining = draining;
 	mutate_put(a, RECORD_MEMBER, &member->base);
 	mutate_next_revision(a);
+	return OK;
+}
+
+/* ---- a member without its journal ---- */
+
+/* Whatever the member granted in isolation is waited for as after a forced removal, but the member stays
+ * and gets a new fallback pool [P12]. Only one of two voters acknowledges a result by itself [P10]. */
+Pxe__Verdict apply_journal_lost(struct apply *a)
+{
+	const Pxe__Member *member = model_member(a->model, a->command->origin);
+	if (member == NULL || member->role != PXE__MEMBER_ROLE__MEMBER_FULL)
+		return OK;
+	agreement_on_journal_lost(
+		&a->model->agreement, member->id, member_await_leases(a, member->id));
+	if (a->model->agreement.count > 0 || member_voters_but(a->model, NULL) <= 2)
+		apply_boot_on_take_over(a, false);
+	mutate_put_clock(a);
 	return OK;
 }
 

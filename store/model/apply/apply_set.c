@@ -9,13 +9,15 @@
  *      still;
  *   5. what step 2 or 3 did not look at is looked at: what lies in subnets that changed, and profiles.
  *
- * The first refusal takes all of it back (undo.h). Each object stands in a set once.
+ * The first refusal takes all of it back (undo.h), except in a trial (trial.h). Each object
+ * stands in a set once.
  */
 #include "proto/base/mem.h"
 #include "proto/diag/codes/object.h"
 #include "proto/msg/msg_field.h"
 #include "store/model/apply/object.h"
 #include "store/model/host/put_circuit.h"
+#include "store/model/trial.h"
 #include "store/model/update/put.h"
 #include "store/model/update/undo.h"
 #include <stdint.h>
@@ -42,6 +44,7 @@ struct set_part {
 	Pxe__Put put;             /* with `whole` in place of its object */
 	ProtobufCMessage *whole;  /* ours; NULL: the object is as its writer says */
 	ProtobufCMessage *before; /* ours: a subnet that is off its shelf for now */
+	bool is_skipped;          /* a trial has refused it */
 };
 
 struct set {
@@ -150,10 +153,29 @@ static const struct set_part *set_twin(const struct set *set, const struct set_p
 	return set_is_removal(part) ? set_find_put(set, part->kind, part->name) : NULL;
 }
 
-static Pxe__Verdict set_refuse(struct apply *a, const struct set_part *part, Pxe__Verdict verdict)
+static bool set_is_whole_site(const struct apply *a)
 {
+	return a->trial != NULL && a->trial->is_whole_site;
+}
+
+/* Returns false if the part is to be left out. */
+static bool set_begin_part(struct apply *a, const struct set_part *part)
+{
+	if (a->trial == NULL)
+		return true;
+	a->trial->part = part->index;
+	a->trial->is_skipped = false;
+	return !part->is_skipped && !a->trial->has_ended;
+}
+
+/* Returns OK if the set continues. */
+static Pxe__Verdict set_end_part(struct apply *a, struct set_part *part, Pxe__Verdict verdict)
+{
+	if (verdict == OK)
+		return OK;
 	a->result->id = part->index + 1;
-	return verdict;
+	part->is_skipped = true;
+	return check_is_skipped(a) ? OK : check_unique(a, NULL, 0, verdict);
 }
 
 /* What is asked of an object as it was before the set. */
@@ -177,47 +199,46 @@ static Pxe__Verdict set_admit(struct apply *a, struct set_part *part)
 	return OK;
 }
 
+/* `wide` counts the parts for which earlier versions examine all hosts and leases. */
+static Pxe__Verdict set_check_part(
+	struct apply *a, const struct set *set, struct set_part *part, size_t *wide)
+{
+	const set_change *change = set->command->parts[part->index];
+	if (part->turn == SET_NO_TURN)
+		return internal_refuse(a, INVALID,
+			"change %zu cannot be applied together with others", part->index + 1);
+	/* It becomes a key before the rules of its kind are asked. */
+	if (!set_is(part, SET_PUT, RECORD_SETTINGS) && !rule_is_name(part->name))
+		return internal_refuse(
+			a, INVALID, "change %zu has an invalid object name", part->index + 1);
+	if (set_is(part, SET_REMOVE_LAST, RECORD_SUBNET) && change->remove->even_if_used)
+		return internal_refuse_as(a, INVALID, CODE_ONLY(object_in_use),
+			"a subnet that is in use must be removed in a separate command");
+	const struct set_part *twin = set_twin(set, part);
+	if (twin != NULL)
+		return internal_refuse(a, INVALID,
+			"change %zu affects the same object as change %zu: combine them",
+			part->index + 1, twin->index + 1);
+	*wide += set_is(part, SET_PUT, RECORD_SUBNET) || part->turn == SET_REMOVE_LAST;
+	if (*wide > MODEL_SET_WIDE_MAX && !state_level_is(a->model, STATE_LEVEL_WIDE_SETS) &&
+		!set_is_whole_site(a))
+		return internal_refuse(a, PXE__VERDICT__VERDICT_LIMIT,
+			"more than %d changes of subnets and removals of groups "
+			"and profiles: apply them in several steps",
+			MODEL_SET_WIDE_MAX);
+	return set_admit(a, part);
+}
+
 static Pxe__Verdict set_check(struct apply *a, struct set *set)
 {
+	Pxe__Verdict verdict = OK;
 	size_t wide = 0;
-	for (size_t i = 0; i < set->count; i++) {
+	for (size_t i = 0; verdict == OK && i < set->count; i++) {
 		struct set_part *part = &set->parts[i];
-		const set_change *change = set->command->parts[part->index];
-		if (part->turn == SET_NO_TURN)
-			return set_refuse(a, part,
-				internal_refuse(a, INVALID,
-					"change %zu cannot be applied together with others",
-					part->index + 1));
-		/* It becomes a key before the rules of its kind are asked. */
-		if (!set_is(part, SET_PUT, RECORD_SETTINGS) && !rule_is_name(part->name))
-			return set_refuse(a, part,
-				internal_refuse(a, INVALID, "change %zu has an invalid object name",
-					part->index + 1));
-		if (set_is(part, SET_REMOVE_LAST, RECORD_SUBNET) && change->remove->even_if_used)
-			return set_refuse(a, part,
-				internal_refuse_as(a, INVALID, CODE_ONLY(object_in_use),
-					"a subnet that is in use must be removed in a separate "
-					"command"));
-		const struct set_part *twin = set_twin(set, part);
-		if (twin != NULL)
-			return set_refuse(a, part,
-				internal_refuse(a, INVALID,
-					"change %zu affects the same object as change %zu: "
-					"combine them",
-					part->index + 1, twin->index + 1));
-		/* For these, earlier versions examine all hosts and leases. */
-		wide += set_is(part, SET_PUT, RECORD_SUBNET) || part->turn == SET_REMOVE_LAST;
-		if (wide > MODEL_SET_WIDE_MAX && !state_level_is(a->model, STATE_LEVEL_WIDE_SETS))
-			return set_refuse(a, part,
-				internal_refuse(a, PXE__VERDICT__VERDICT_LIMIT,
-					"more than %d changes of subnets and removals of groups "
-					"and profiles: apply them in several steps",
-					MODEL_SET_WIDE_MAX));
-		Pxe__Verdict verdict = set_admit(a, part);
-		if (verdict != OK)
-			return set_refuse(a, part, verdict);
+		if (set_begin_part(a, part))
+			verdict = set_end_part(a, part, set_check_part(a, set, part, &wide));
 	}
-	return OK;
+	return verdict;
 }
 
 /* ---- making way */
@@ -293,6 +314,8 @@ static void set_make_way(struct apply *a, const struct set *set)
 {
 	for (size_t i = 0; i < set->count; i++) {
 		struct set_part *part = &set->parts[i];
+		if (part->is_skipped)
+			continue;
 		if (set_is(part, SET_PUT, RECORD_POOL))
 			mutate_remove(a, RECORD_POOL, part->name, strlen(part->name));
 		if (set_is(part, SET_PUT, RECORD_SUBNET) && part->put.subnet->gateway_ip.len == 4)
@@ -317,6 +340,8 @@ static Pxe__Verdict set_make(struct apply *a, const struct set *set, const struc
 	const set_change *change = set->command->parts[part->index];
 	if (part->put.object_case != PXE__PUT__OBJECT__NOT_SET)
 		return object_put(a, &part->put);
+	if (part->turn == SET_BOOT_ONCE && a->trial != NULL)
+		a->trial->on_arming(a->trial->ctx, part->index);
 	if (part->turn == SET_BOOT_ONCE)
 		return apply_boot_once(a, change->boot_once);
 	return part->before != NULL ? OK : object_delete(a, change->remove);
@@ -334,29 +359,49 @@ static Pxe__Verdict set_check_after(struct apply *a, const struct set_part *part
 	return now == NULL ? delete_check_subnet(a, before) : put_subnet_stays(a, before, now);
 }
 
+/* Of two objects that clash, a person expects the error at the later one. */
+static int set_compare_given(const void *a, const void *b)
+{
+	struct set_part one = *(const struct set_part *)a, other = *(const struct set_part *)b;
+	one.name = other.name = "";
+	return set_compare(&one, &other);
+}
+
+static Pxe__Verdict set_make_range(struct apply *a, const struct set *set, size_t first, size_t end)
+{
+	Pxe__Verdict verdict = OK;
+	for (size_t i = first; verdict == OK && i < end; i++)
+		if (set_begin_part(a, &set->parts[i]))
+			verdict = set_end_part(a, &set->parts[i], set_make(a, set, &set->parts[i]));
+	return verdict;
+}
+
 static Pxe__Verdict set_make_all(struct apply *a, const struct set *set)
 {
-	bool has_made_way = false, has_looked = false;
-	for (size_t i = 0; i < set->count; i++) {
-		const struct set_part *part = &set->parts[i];
-		if (part->turn >= SET_PUT && !has_made_way) {
-			set_make_way(a, set);
-			has_made_way = true;
-		}
-		Pxe__Verdict verdict = set_make(a, set, part);
-		if (verdict != OK)
-			return set_refuse(a, part, verdict);
-	}
-	for (size_t i = 0; i < set->count; i++) {
-		Pxe__Verdict verdict = set_check_after(a, &set->parts[i]);
-		if (verdict == OK && set->parts[i].before != NULL && !has_looked) {
+	bool has_looked = false;
+	size_t removals = 0;
+	while (removals < set->count && set->parts[removals].turn == SET_REMOVE_FIRST)
+		removals++;
+	a->in_set = true;
+	Pxe__Verdict verdict = set_make_range(a, set, 0, removals);
+	if (verdict != OK || (a->trial != NULL && a->trial->has_ended))
+		return verdict;
+	set_make_way(a, set);
+	if (set_is_whole_site(a)) /* set_find() is no longer needed */
+		qsort(set->parts, set->count, sizeof *set->parts, set_compare_given);
+	verdict = set_make_range(a, set, removals, set->count);
+	for (size_t i = 0; verdict == OK && i < set->count; i++) {
+		struct set_part *part = &set->parts[i];
+		if (!set_begin_part(a, part))
+			continue;
+		verdict = set_check_after(a, part);
+		if (verdict == OK && part->before != NULL && !has_looked) {
 			verdict = put_hosts_have_one(a);
 			has_looked = true;
 		}
-		if (verdict != OK)
-			return set_refuse(a, &set->parts[i], verdict);
+		verdict = set_end_part(a, part, verdict);
 	}
-	return OK;
+	return verdict;
 }
 
 static void set_fini(struct set *set)
@@ -376,7 +421,7 @@ Pxe__Verdict apply_set(struct apply *a, const Pxe__ChangeSet *command)
 	struct undo undo;
 	if (!check_revision(a, command->if_revision))
 		return CONFLICT;
-	if (set.count == 0 || set.count > MODEL_SET_MAX)
+	if (set.count == 0 || (set.count > MODEL_SET_MAX && !set_is_whole_site(a)))
 		return internal_refuse(
 			a, INVALID, "a set has 1 to %d changes, not %zu", MODEL_SET_MAX, set.count);
 	set.parts = mem_calloc(set.count, sizeof *set.parts);
@@ -386,10 +431,12 @@ Pxe__Verdict apply_set(struct apply *a, const Pxe__ChangeSet *command)
 	}
 	qsort(set.parts, set.count, sizeof *set.parts, set_compare);
 	Pxe__Verdict verdict = set_check(a, &set);
-	if (verdict == OK) {
+	if (a->trial != NULL) {
+		verdict = set_make_all(a, &set);
+		mutate_next_revision(a);
+	} else if (verdict == OK) {
 		const struct model_sink *sink = a->sink;
 		undo_open(&undo, a->model);
-		a->in_set = true;
 		a->sink = NULL;
 		verdict = set_make_all(a, &set);
 		a->sink = sink;

@@ -4,6 +4,7 @@
 #include "proto/diag/codes/general.h"
 #include "store/compat/model/update/state_level_fields.h"
 #include "store/model/apply/task_record.h"
+#include "store/model/trial.h"
 #include "store/model/update/mutate.h"
 #include "store/model/update/once.h"
 #include "store/model/update/rollout.h"
@@ -155,6 +156,7 @@ static bool model_has_op(const struct model *model, const Pxe__Command *command)
 	case PXE__COMMAND__OP_TIME_CORRECT: return state_level_is(model, STATE_LEVEL_REAL_TIME);
 	case PXE__COMMAND__OP_AGREE:
 	case PXE__COMMAND__OP_TAKE_OVER: return state_level_is(model, STATE_LEVEL_PAIRS);
+	case PXE__COMMAND__OP_JOURNAL_LOST: return state_level_is(model, STATE_LEVEL_HEALING);
 	case PXE__COMMAND__OP_ROLLOUT_ADD:
 	case PXE__COMMAND__OP_ROLLOUT_CHANGE:
 	case PXE__COMMAND__OP_ROLLOUT_STEP:
@@ -211,6 +213,7 @@ static Pxe__Verdict model_apply_op(struct apply *a)
 	case PXE__COMMAND__OP_SETTLE: return apply_settle(a, command->settle);
 	case PXE__COMMAND__OP_AGREE: return apply_agree(a, command->agree);
 	case PXE__COMMAND__OP_TAKE_OVER: return apply_take_over(a, command->take_over);
+	case PXE__COMMAND__OP_JOURNAL_LOST: return apply_journal_lost(a);
 	case PXE__COMMAND__OP_LEASE_IMPORT: return apply_lease_import(a, command->lease_import);
 	case PXE__COMMAND__OP_BOOT_ONCE: return apply_boot_once(a, command->boot_once);
 	case PXE__COMMAND__OP_BOOT_CANCEL: return apply_boot_cancel(a, command->boot_cancel);
@@ -248,6 +251,15 @@ static Pxe__Verdict model_apply_op(struct apply *a)
 		"this version of pxed does not know the command: upgrade all nodes first");
 }
 
+/* Applies the consequences of a command to boots and rollouts. `revision` is the one before it. */
+static void model_follow(struct apply *a, uint64_t revision)
+{
+	if (a->model->revision != revision)
+		once_machine_on_scopes(a);
+	rollout_follow(a, a->model->revision != revision);
+	a->result->revision = a->model->revision;
+}
+
 void model_apply(struct model *model, const Pxe__Command *command, const struct model_sink *sink,
 	struct model_result *ret_result)
 {
@@ -271,12 +283,31 @@ void model_apply(struct model *model, const Pxe__Command *command, const struct 
 			"request id has %zu bytes: give 16 or none", command->request_id.len);
 	else
 		ret_result->verdict = model_apply_op(&a);
-	if (model->revision != revision)
-		once_machine_on_scopes(&a);
-	rollout_follow(&a, model->revision != revision);
+	model_follow(&a, revision);
 	free(a.choice);
-	ret_result->revision = model->revision;
 	dedup_remember(&a);
+}
+
+void model_try(struct model *model, const Pxe__Command *set, struct model_trial *trial,
+	struct model_result *ret_result)
+{
+	assert(set->op_case == PXE__COMMAND__OP_CHANGE_SET && set->request_id.len == 0);
+	struct apply a = {.model = model,
+		.command = set,
+		.result = ret_result,
+		.now_ms = model->stamp_ms,
+		.trial = trial};
+	const uint64_t revision = model->revision;
+
+	*ret_result = (struct model_result){.revision = revision};
+	ret_result->verdict =
+		trial->is_whole_site ? apply_set(&a, set->change_set) : model_apply_op(&a);
+	a.trial = NULL;
+	if (trial->has_refusal)
+		free(a.changed_boots);
+	else
+		model_follow(&a, revision);
+	free(a.choice);
 }
 
 uint64_t model_stamp_ms(const struct model *model)

@@ -36,9 +36,8 @@ static bool object_check_menu(struct apply *a, const Pxe__Profile *profile)
 	for (size_t i = 0; profile->menu != NULL && i < profile->menu->n_items; i++) {
 		const char *name = profile->menu->items[i]->profile;
 		if (strcmp(name, profile->name) != 0 &&
-			(!check_profile_ref(a, "profile of a menu item", name) ||
-				!check_secret_absent(a, name)))
-			return check_field(a, "menu.items", INVALID) == OK;
+			!check_usual_ref(a, "profile of a menu item", name, "menu.items", i))
+			return false;
 	}
 	return true;
 }
@@ -146,7 +145,7 @@ Pxe__Verdict object_put(struct apply *a, const Pxe__Put *put)
 	if (kind == NULL || kind->put == NULL)
 		return internal_refuse_as(a, INVALID, CODE(unsupported),
 			"the change names no object, or one of a newer version");
-	Pxe__Verdict verdict = put_check_case(a, put);
+	Pxe__Verdict verdict = check_item(a, NULL, 0, put_check_case(a, put));
 	return verdict != OK ? verdict : kind->put(a, put);
 }
 

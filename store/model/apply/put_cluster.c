@@ -89,9 +89,10 @@ static Pxe__Verdict put_check_service_ip(struct apply *a, ProtobufCBinaryData by
 static Pxe__Verdict put_check_addresses(
 	struct apply *a, const Pxe__Settings *settings, const Pxe__Settings *old)
 {
-	Pxe__Verdict verdict = put_check_server_ip(a, settings, old);
+	Pxe__Verdict verdict = check_item(a, "server_ip", 0, put_check_server_ip(a, settings, old));
 	for (size_t i = 0; i < settings->n_service_ip && verdict == OK; i++)
-		verdict = put_check_service_ip(a, settings->service_ip[i]);
+		verdict = check_item(
+			a, "service_ip", i, put_check_service_ip(a, settings->service_ip[i]));
 	return verdict;
 }
 
@@ -128,7 +129,7 @@ static bool put_check_menu_default(struct apply *a, const char *name, const char
 		"profile %s %s, so it cannot be the default of the built-in menu: choose another "
 		"profile, or local",
 		name, profile->menu != NULL ? "is a menu" : "erases a disk");
-	return false;
+	return check_item(a, "menu_default", 0, INVALID) == OK;
 }
 
 Pxe__Verdict put_settings(struct apply *a, const Pxe__Put *put)
@@ -149,7 +150,7 @@ Pxe__Verdict put_settings(struct apply *a, const Pxe__Put *put)
 		!check_boot_refs(a, "default profile", settings->profile, settings->profiles,
 			settings->n_profiles) ||
 		!put_check_menu_default(a, settings->menu_default, old->menu_default) ||
-		!check_secret_settings(a, settings))
+		(!check_secret_settings(a, settings) && check_item(a, NULL, 0, INVALID) != OK))
 		return INVALID;
 	if (!put_is_fixed(settings->cluster_id, old->cluster_id))
 		return internal_refuse(a, INVALID, "the cluster id cannot be changed");

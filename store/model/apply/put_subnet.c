@@ -147,7 +147,7 @@ static Pxe__Verdict put_check_service(
 		if (ip != first && (ip != last || ip_is6(ip)) &&
 			!internal_is_gateway(a->model, subnet, ip))
 			continue;
-		return internal_refuse_as(a, CONFLICT,
+		internal_refuse_as(a, CONFLICT,
 			ABOUT("subnet", subnet->name, CODE(service_in_subnet__special)),
 			"%s is a service address, and would be the %s address of subnet %s",
 			TEXT_IP(ip),
@@ -155,6 +155,8 @@ static Pxe__Verdict put_check_service(
 			: ip == last ? "broadcast"
 				     : "gateway",
 			subnet->name);
+		return check_item(
+			a, ip == first || ip == last ? "network_ip" : "gateway_ip", 0, CONFLICT);
 	}
 	return OK;
 }
@@ -228,7 +230,8 @@ Pxe__Verdict put_subnet(struct apply *a, const Pxe__Put *put)
 	if (verdict == OK)
 		verdict = put_check_service(a, subnet, first, last);
 	if (verdict == OK && subnet->interface[0] != '\0')
-		verdict = check_field(a, "interface", put_check_interface(a, subnet, first, last));
+		verdict =
+			check_item(a, "interface", 0, put_check_interface(a, subnet, first, last));
 	if (verdict != OK)
 		return verdict;
 	const Pxe__Host *host = model_host_of_ip(a->model, msg_ip_get(subnet->gateway_ip));
@@ -324,10 +327,9 @@ Pxe__Verdict put_pool(struct apply *a, const Pxe__Put *put)
 	if (verdict != OK)
 		return check_field(a, "first_ip", verdict);
 	snprintf(what, sizeof(what), "pool %s", pool->name);
-	if (!check_group_refs(a, what, pool->only, pool->n_only))
-		return check_field(a, "only", INVALID);
-	if (!check_group_refs(a, what, pool->except, pool->n_except))
-		return check_field(a, "except", INVALID);
+	if (!check_group_refs(a, "only", what, pool->only, pool->n_only) ||
+		!check_group_refs(a, "except", what, pool->except, pool->n_except))
+		return INVALID;
 	mutate_put(a, RECORD_POOL, msg_copy(&pool->base));
 	return OK;
 }

@@ -250,6 +250,11 @@ Pxe__Verdict apply_boot_cancel(struct apply *a, const Pxe__BootCancel *cancel)
 			a, cancel->host, ROLLOUT_CAUSE(CANCELLED), "was cancelled before its turn");
 	if (once_stop(a, model_once(a->model, cancel->host), ONCE_STOP(CANCEL), NULL) || is_held)
 		return OK;
+	if (state_level_is(a->model, STATE_LEVEL_UNKNOWN_CANCEL) &&
+		model_host(a->model, cancel->host) == NULL)
+		return internal_refuse_as(a, NOT_FOUND,
+			ABOUT("host", cancel->host, CODE(not_armed)),
+			"there is no host %s: see pxectl host list", cancel->host);
 	return internal_refuse_as(a, NOT_FOUND, ABOUT("host", cancel->host, CODE(not_armed)),
 		"host %s has no armed one-time boot: see pxectl boot show %s", cancel->host,
 		cancel->host);

@@ -10,6 +10,7 @@
 #include "store/model/lookup/lookup_binding.h"
 #include "store/model/lookup/lookup_load.h"
 #include "store/model/lookup/lookup_once.h"
+#include "store/model/lookup/lookup_resolve.h"
 #include "store/model/lookup/lookup_secret.h"
 #include "store/model/update/check.h"
 #include <string.h>
@@ -141,6 +142,19 @@ static bool boot_claim_is_late(
 	return claim->requested_ms < newest_ms;
 }
 
+/* The machine's record may not have its subnet yet, but the script gets that subnet's variables. */
+static bool boot_erases_at_address(const struct model *model, const Pxe__Host *host,
+	const Pxe__Profile *profile, const Pxe__BootClaim *claim)
+{
+	struct erases_context context = model_erases_context(model);
+	struct model_levels levels;
+	if (profile == NULL || !state_level_is(model, STATE_LEVEL_LINKS))
+		return false;
+	(void)model_resolve_request(model, host, claim->mac, claim->ip, &levels);
+	model_erases_set_machine(&context, &levels);
+	return erases_of(profile, &context).erases == ERASES(YES);
+}
+
 static Pxe__Verdict boot_claim(struct apply *a, const Pxe__Once *once, const Pxe__BootClaim *claim)
 {
 	const Pxe__Host *host = model_host(a->model, once->host);
@@ -162,6 +176,9 @@ static Pxe__Verdict boot_claim(struct apply *a, const Pxe__Once *once, const Pxe
 	event.claim = claim;
 	event.load = model_once_load(
 		a->model, host, item != NULL ? item->name : once->profile, profile, &by);
+	if (event.load.erases == ERASES(UNKNOWN) &&
+		boot_erases_at_address(a->model, host, profile, claim))
+		event.load.erases = ERASES(YES);
 	event.node = a->command->origin;
 	/* A host without MAC addresses may match several machines. */
 	event.pins_mac = once_has_permits(a) && once->n_mac == 0 && host->n_mac == 0 &&

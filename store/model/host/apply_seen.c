@@ -113,6 +113,10 @@ static void seen_merge(struct apply *a, Pxe__Machine *machine, const Pxe__Machin
 		message_set_data(&machine->ip, news->ip.data, 4);
 	if (ip_is6(internal_ip(a->model, news->ip6)))
 		message_set_data(&machine->ip6, news->ip6.data, news->ip6.len);
+	if (state_level_is(a->model, STATE_LEVEL_LINKS) && news->link_ip.len == 4)
+		message_set_data(&machine->link_ip, news->link_ip.data, 4);
+	if (state_level_is(a->model, STATE_LEVEL_LINKS) && ip_is6(msg_ip_get(news->link_ip6)))
+		message_set_data(&machine->link_ip6, news->link_ip6.data, news->link_ip6.len);
 	/* Each IPv4 address comes with the host that DHCP has recognised, or with none. */
 	if (state_level_is(a->model, STATE_LEVEL_ROOM_FOR_HOSTS) &&
 		(news->ip.len == 4 || news->host[0] != '\0') &&

@@ -29,14 +29,12 @@ static void put_stopped(struct apply *a, const Pxe__Once *once, const char *text
 	mutate_put(a, RECORD_ONCE, &once_after(a, once, &event)->base);
 }
 
-/* msg_host_id(), with the scope of a circuit. */
-static ProtobufCBinaryData id_of(const struct apply *a, const Pxe__Host *host, size_t index,
+ProtobufCBinaryData once_machine_id(const struct model *model, const Pxe__Host *host, size_t index,
 	uint8_t room[MSG_CIRCUIT_KEY_MAX])
 {
-	if (!state_level_is(a->model, STATE_LEVEL_BINDINGS))
+	if (!state_level_is(model, STATE_LEVEL_BINDINGS))
 		return msg_host_id(host, index);
-	return msg_circuit_host_id(
-		host, index, model_subnet_of(a->model, msg_ip_get(host->ip)), room);
+	return msg_circuit_host_id(host, index, model_subnet_of(model, msg_ip_get(host->ip)), room);
 }
 
 /* ---- leaving */
@@ -130,7 +128,7 @@ void once_machine_leave(struct apply *a, const Pxe__Host *old, const Pxe__Host *
 		if (next == NULL || !internal_has_bytes(next->mac, next->n_mac, old->mac[i]))
 			detach(a, once, old->mac[i], ONCE_ON_DETACH);
 	for (size_t i = 0; old->n_mac == 0 && is_lost && i < msg_host_id_count(old); i++)
-		detach(a, once, id_of(a, old, i, room), ONCE_ON_DETACH);
+		detach(a, once, once_machine_id(a->model, old, i, room), ONCE_ON_DETACH);
 	if (next != NULL && is_lost)
 		lose_machine(a, once);
 	else if (next != NULL && old->n_mac > 0 && once_is_open(once))
@@ -232,7 +230,7 @@ void once_machine_join(struct apply *a, const Pxe__Host *host, bool is_new)
 	if (!once_has_permits(a))
 		return;
 	for (size_t i = 0; i < msg_host_id_count(host); i++) {
-		ProtobufCBinaryData scoped = id_of(a, host, i, room);
+		ProtobufCBinaryData scoped = once_machine_id(a->model, host, i, room);
 
 		/* A circuit without a scope may have been at any switch. */
 		adopt(a, host, msg_host_id(host, i), is_new);

@@ -5,6 +5,7 @@
 #include "proto/msg/msg_cards.h"
 #include "store/model/lookup/lookup_bar.h"
 #include "store/model/lookup/lookup_once.h"
+#include "store/model/update/check.h"
 
 #include <string.h>
 
@@ -52,15 +53,20 @@ static Pxe__Verdict check_card(
 	const ProtobufCBinaryData mac = host->mac[index];
 
 	if (!state_level_is(a->model, STATE_LEVEL_INVENTORY_CARDS) ||
-		!msg_cards_is_from_inventory(owner, mac) || msg_cards_is_from_inventory(host, mac))
-		return internal_refuse_as(a, CONFLICT,
-			ABOUT("host", owner->name, CODE(mac_in_use, owner->name)),
+		!msg_cards_is_from_inventory(owner, mac) ||
+		msg_cards_is_from_inventory(host, mac)) {
+		internal_refuse_as(a, CONFLICT, CODE(mac_in_use, owner->name),
 			"mac %s belongs to host %s", TEXT_HWADDR(mac.data, mac.len), owner->name);
-	if (escapes_lock(a, owner, host, index))
-		return internal_refuse_as(a, CONFLICT, ABOUT("host", owner->name, CODE(mac_locked)),
-			"mac %s belongs to the locked host %s, whose lock would no longer cover the whole machine",
-			TEXT_HWADDR(mac.data, mac.len), owner->name);
-	return OK;
+		return check_unique(a, "mac", index,
+			check_cause(a, REFUSAL(CLASH), KIND(HOST), owner->name, CONFLICT));
+	}
+	if (!escapes_lock(a, owner, host, index))
+		return OK;
+	internal_refuse_as(a, CONFLICT, CODE(mac_locked),
+		"mac %s belongs to the locked host %s, whose lock would no longer cover the whole machine",
+		TEXT_HWADDR(mac.data, mac.len), owner->name);
+	return check_item(
+		a, "mac", index, check_cause(a, REFUSAL(CLASH), KIND(HOST), owner->name, CONFLICT));
 }
 
 Pxe__Verdict put_cards_check(struct apply *a, const Pxe__Host *host)
@@ -70,8 +76,7 @@ Pxe__Verdict put_cards_check(struct apply *a, const Pxe__Host *host)
 		const Pxe__Verdict verdict = owner != NULL ? check_card(a, owner, host, i) : OK;
 
 		if (verdict != OK)
-			return check_field(a, "mac",
-				check_cause(a, REFUSAL(CLASH), KIND(HOST), owner->name, verdict));
+			return verdict;
 	}
 	return OK;
 }

@@ -1,39 +1,162 @@
-/* store/model/host/put_choose.c: the address that a host reserves when nobody says which. Pure. */
-#include "store/model/update/put.h"
+#include "store/model/host/put_choose.h"
 
 #include "proto/base/mem.h"
 #include "proto/diag/codes/address.h"
+#include "proto/msg/msg_address.h"
 #include "proto/rule/machine/derived_ip.h"
 #include "store/model/lookup/lookup_ip6.h"
+#include "store/model/lookup/lookup_link.h"
+#include "store/model/lookup/lookup_resolve.h"
+#include "store/model/update/put.h"
 #include <stdlib.h>
 #include <string.h>
 
 #define CHOOSE_HTYPE_ETHERNET 1
 
+/* What all hosts of one command share. */
 struct put_choice {
-	/* Where the search in the nodes' reserves goes on: the pool by its place on the shelf. */
-	size_t pool;
-	ipaddr ip; /* 0: at its end */
+	/* For each pool, how many addresses at its end the search in the fallback pools has passed. */
+	uint32_t passed[MODEL_POOLS_MAX];
+	size_t used_count;
+	ipaddr used[]; /* sorted */
 };
 
-static bool choose_may_have(const struct model *model, ipaddr ip)
+/* Where the address of one host may lie. */
+struct choose_scope {
+	const struct model *model;
+	const Pxe__Host *host;
+	Pxe__ClientInfo who;
+	bool is6, ignores_groups;
+	const Pxe__Subnet *subnet, *link; /* NULL: any */
+};
+
+static int choose_compare_ips(const void *a, const void *b)
 {
-	const Pxe__Subnet *subnet = model_subnet_of(model, ip);
-	return subnet != NULL && internal_reservation(model, ip) == NULL &&
-	       !internal_never_leased(model, subnet, ip);
+	const ipaddr x = *(const ipaddr *)a, y = *(const ipaddr *)b;
+	return (x > y) - (x < y);
 }
 
-/* ---- what the machine has */
+/* One Put of a set has the used addresses for all. */
+static struct put_choice *choose_begin(const Pxe__Command *command, const Pxe__Put *put)
+{
+	const Pxe__ChangeSet *set =
+		command->op_case == PXE__COMMAND__OP_CHANGE_SET ? command->change_set : NULL;
+	for (size_t i = 0; set != NULL && i < set->n_parts && put->n_used_ip == 0; i++)
+		if (set->parts[i]->change_case == PXE__CHANGE_SET__PART__CHANGE_PUT)
+			put = set->parts[i]->put;
+	struct put_choice *choice = mem_calloc(1, sizeof *choice + put->n_used_ip * sizeof(ipaddr));
+	for (size_t i = 0; i < put->n_used_ip; i++)
+		choice->used[choice->used_count++] = msg_ip_get(put->used_ip[i]);
+	qsort(choice->used, choice->used_count, sizeof(ipaddr), choose_compare_ips);
+	return choice;
+}
+
+static bool choose_is_used(const struct put_choice *choice, ipaddr ip)
+{
+	return bsearch(&ip, choice->used, choice->used_count, sizeof ip, choose_compare_ips) !=
+	       NULL;
+}
+
+static bool choose_may_have(const struct apply *a, ipaddr ip)
+{
+	const Pxe__Subnet *subnet = model_subnet_of(a->model, ip);
+	return subnet != NULL && internal_reservation(a->model, ip) == NULL &&
+	       !internal_never_leased(a->model, subnet, ip) && !choose_is_used(a->choice, ip);
+}
+
+/* ---- the scope */
+
+/* `subnet` is the one that the operator has named, or NULL. */
+static struct choose_scope choose_scope_of(
+	const struct model *model, const Pxe__Host *host, const Pxe__Subnet *subnet, bool is6)
+{
+	struct choose_scope scope = {.model = model,
+		.host = host,
+		.is6 = is6,
+		.ignores_groups = !state_level_is(model, STATE_LEVEL_LINKS),
+		.subnet = subnet};
+	if (scope.ignores_groups)
+		return scope;
+	scope.who = model_resolve(model, &(struct resolve_query){.host = host}, NULL).who;
+	ipaddr seen = model_seen_link_ip(model, scope.who.mac, is6);
+	for (size_t i = 0; seen == 0 && i < host->n_mac; i++)
+		seen = model_seen_link_ip(model, host->mac[i], is6);
+	scope.link = subnet == NULL && seen != 0 ? model_subnet_of(model, seen) : NULL;
+	return scope;
+}
+
+/* `pool` is the one that has the address, or NULL. */
+static bool choose_admits(const struct choose_scope *scope, ipaddr ip, const Pxe__Pool *pool)
+{
+	const Pxe__Subnet *subnet = model_subnet_of(scope->model, ip);
+	return ip_is6(ip) == scope->is6 && (scope->subnet == NULL || subnet == scope->subnet) &&
+	       (scope->link == NULL || model_is_same_link(scope->link, subnet)) &&
+	       (pool == NULL || scope->ignores_groups ||
+		       internal_pool_admits_host(
+			       scope->model, subnet, &scope->who, scope->host, pool));
+}
+
+/* Returns the first pool of the scope at or after *index, in the order of their names, or NULL. */
+static const struct pool_span *choose_next_pool(const struct choose_scope *scope, size_t *index)
+{
+	const Pxe__Pool *pool;
+	for (; (pool = internal_at(scope->model, RECORD_POOL, *index)) != NULL; ++*index) {
+		const struct pool_span *span =
+			pool_map_span_of(&scope->model->pools, msg_ip_get(pool->first_ip));
+		if (span != NULL && choose_admits(scope, span->first, pool))
+			return span;
+	}
+	return NULL;
+}
+
+/* A site may have pools only for unknown machines, and reserve an address for each host. */
+static struct choose_scope choose_widen(struct choose_scope scope)
+{
+	size_t index = 0;
+	scope.ignores_groups = scope.ignores_groups || choose_next_pool(&scope, &index) == NULL;
+	return scope;
+}
+
+const Pxe__Pool *put_choose_excluding_pool(const struct model *model, const Pxe__Host *host)
+{
+	const ipaddr ip = msg_ip_get(host->ip);
+	const Pxe__Pool *pool = model_pool_of(model, ip);
+	const struct choose_scope scope =
+		choose_scope_of(model, host, model_subnet_of(model, ip), ip_is6(ip));
+	return choose_admits(&scope, ip, pool) ? NULL : pool;
+}
+
+const Pxe__Subnet *put_choose_other_subnet(const struct model *model, const Pxe__Host *host)
+{
+	const ipaddr ip = msg_ip_get(host->ip);
+	const struct choose_scope scope =
+		choose_widen(choose_scope_of(model, host, NULL, ip_is6(ip)));
+	const Pxe__Subnet *own = model_subnet_of(model, ip), *other;
+	const struct pool_span *span;
+	if (scope.link != NULL || !state_level_is(model, STATE_LEVEL_LINKS))
+		return NULL;
+	for (size_t i = 0; (span = choose_next_pool(&scope, &i)) != NULL; i++)
+		if (!model_is_same_link(own, model_subnet_of(model, span->first)))
+			return model_subnet_of(model, span->first);
+	for (size_t i = 0; scope.is6 && (other = internal_at(model, RECORD_SUBNET, i)) != NULL; i++)
+		if (model_subnet_derives(model, other) && !model_is_same_link(own, other))
+			return other;
+	return NULL;
+}
+
+/* ---- the machine's lease */
 
 /* The newest running lease; of equal ones, that of the lowest address. 0: none. */
-static ipaddr choose_lease_of(const struct apply *a, ProtobufCBinaryData mac, bool is6)
+static ipaddr choose_lease_of(
+	const struct apply *a, const struct choose_scope *scope, ProtobufCBinaryData mac)
 {
 	const struct lease_record *lease, *best = NULL;
 	size_t cursor = 0;
 	while ((lease = lease_table_next_of_mac(&a->model->leases, mac, &cursor)) != NULL) {
 		if (internal_lease_has_ended(a->model, lease, a->now_ms) ||
 			lease->state == PXE__LEASE_STATE__LEASE_DECLINED ||
-			ip_is6(lease->ip) != is6 || !choose_may_have(a->model, lease->ip))
+			!choose_may_have(a, lease->ip) ||
+			!choose_admits(scope, lease->ip, model_pool_of(a->model, lease->ip)))
 			continue;
 		if (best == NULL || lease->started_ms > best->started_ms ||
 			(lease->started_ms == best->started_ms && lease->ip < best->ip))
@@ -42,58 +165,51 @@ static ipaddr choose_lease_of(const struct apply *a, ProtobufCBinaryData mac, bo
 	return best != NULL ? best->ip : 0;
 }
 
-static ipaddr choose_lease(const struct apply *a, const Pxe__Host *host, bool is6)
+static ipaddr choose_lease(const struct apply *a, const struct choose_scope *scope)
 {
 	ipaddr ip = 0;
-	for (size_t i = 0; ip == 0 && i < host->n_mac; i++)
-		ip = choose_lease_of(a, host->mac[i], is6);
-	return ip;
+	for (size_t i = 0; ip == 0 && i < scope->host->n_mac; i++)
+		ip = choose_lease_of(a, scope, scope->host->mac[i]);
+	/* A host without MAC addresses has the card of its binding. */
+	return ip == 0 && scope->who.mac.len > 0 ? choose_lease_of(a, scope, scope->who.mac) : ip;
 }
 
-/* ---- what nobody has */
+/* ---- a new address */
 
 /* From the ends of the pools, in the order of their names: clients without a reservation are spread
  * over all of a pool, and people look for reserved addresses in one place. */
-static ipaddr choose_free(const struct model *model, bool is6)
+static ipaddr choose_free(const struct apply *a, const struct choose_scope *scope)
 {
-	const struct shelf *pools = &model->shelf[RECORD_POOL];
-	ipaddr ip = 0;
-	for (size_t i = 0; ip == 0 && i < pools->count; i++) {
-		const Pxe__Pool *pool = (const Pxe__Pool *)pools->records[i]->message;
-		const struct pool_span *span =
-			pool_map_span_of(&model->pools, msg_ip_get(pool->first_ip));
-		ip = span == NULL || ip_is6(span->first) != is6 ? 0 : pool_map_last_free(span);
-	}
-	return ip;
+	const struct pool_span *span;
+	for (size_t i = 0; (span = choose_next_pool(scope, &i)) != NULL; i++)
+		for (ipaddr ip = span->last; (ip = pool_map_previous(span, POOL_FREE, ip)) != 0;
+			ip--)
+			if (!choose_is_used(a->choice, ip))
+				return ip;
+	return 0;
 }
 
-static bool choose_is_nobodys(const struct model *model, const Pxe__Pool *pool, ipaddr ip)
+/* The node returns the address from its fallback pool, as it does for any new reservation. */
+static ipaddr choose_fallback(const struct apply *a, const struct choose_scope *scope)
 {
-	return !internal_pool_excludes(pool, ip) && lease_table_find(&model->leases, ip) == NULL &&
-	       !reserve_map_has_hold(&model->reserves, ip) && choose_may_have(model, ip);
-}
-
-/* One that a node has in reserve: it gives that back, as when somebody names such an address. */
-static ipaddr choose_in_reserve(const struct model *model, struct put_choice *choice, bool is6)
-{
-	const struct shelf *pools = &model->shelf[RECORD_POOL];
-	for (; choice->pool < pools->count; choice->pool++, choice->ip = 0) {
-		const Pxe__Pool *pool = (const Pxe__Pool *)pools->records[choice->pool]->message;
-		ipaddr first = msg_ip_get(pool->first_ip);
-		if (ip_is6(first) != is6)
-			continue;
-		if (choice->ip == 0)
-			choice->ip = msg_ip_get(pool->last_ip);
-		for (; choice->ip >= first; choice->ip--)
-			if (choose_is_nobodys(model, pool, choice->ip))
-				return choice->ip--;
-	}
+	const struct pool_span *span;
+	for (size_t i = 0; (span = choose_next_pool(scope, &i)) != NULL && i < MODEL_POOLS_MAX; i++)
+		while (a->choice->passed[i] < pool_span_size(span)) {
+			const ipaddr ip = span->last - a->choice->passed[i]++;
+			if (!internal_pool_excludes(span->pool, ip) &&
+				lease_table_find(&a->model->leases, ip) == NULL &&
+				!reserve_map_has_hold(&a->model->reserves, ip) &&
+				choose_may_have(a, ip))
+				return ip;
+		}
 	return 0;
 }
 
 /* In the first subnet that derives addresses. */
-static ipaddr choose_derived(const struct model *model, const Pxe__Host *host)
+static ipaddr choose_derived(const struct apply *a, const struct choose_scope *scope)
 {
+	const struct model *model = a->model;
+	const Pxe__Host *host = scope->host;
 	uint8_t client[1 + 6] = {CHOOSE_HTYPE_ETHERNET};
 	const Pxe__Subnet *subnet;
 	if (host->n_mac == 0 || host->mac[0].len != sizeof client - 1)
@@ -104,34 +220,67 @@ static ipaddr choose_derived(const struct model *model, const Pxe__Host *host)
 			n++) {
 			ipaddr ip = derived_ip(
 				msg_ip_get(subnet->network_ip), client, sizeof client, n);
-			if (choose_may_have(model, ip) &&
+			if (choose_admits(scope, ip, NULL) && choose_may_have(a, ip) &&
 				lease_table_find(&model->leases, ip) == NULL)
 				return ip;
 		}
 	return 0;
 }
 
-/* An IPv6 address only if the machine has no IPv4 lease, and the cluster no IPv4 pool. */
-static ipaddr choose_address(struct apply *a, const Pxe__Host *host)
+/* The subnet of the first pool is preferred even if that pool is for other machines, so that the
+ * groups of a pool do not move new hosts to another link. */
+static ipaddr choose_new(const struct apply *a, const struct choose_scope *scope)
 {
-	const struct pool_map *pools = &a->model->pools;
-	if (a->choice == NULL)
-		a->choice = mem_calloc(1, sizeof *a->choice);
-	bool is6 = pools->span_count == 0 || ip_is6(pools->spans[0].first);
-	ipaddr ip = choose_lease(a, host, false);
-	if (ip == 0 && is6)
-		ip = choose_lease(a, host, true);
-	ip = ip != 0 ? ip : choose_free(a->model, is6);
-	ip = ip != 0 ? ip : choose_in_reserve(a->model, a->choice, is6);
-	return ip == 0 && is6 ? choose_derived(a->model, host) : ip;
+	struct choose_scope any = *scope, first = *scope;
+	any.ignores_groups = true;
+	first.subnet = model_subnet_of(a->model, choose_free(a, &any));
+	ipaddr ip = first.subnet != NULL ? choose_free(a, &first) : 0;
+	ip = ip != 0 ? ip : choose_free(a, scope);
+	ip = ip != 0 ? ip : choose_fallback(a, scope);
+	return ip == 0 && scope->is6 ? choose_derived(a, scope) : ip;
 }
 
-/* What the host has, if it has any. */
-static bool choose_as_it_is(const struct apply *a, Pxe__Host *host)
+static Pxe__Verdict choose_refuse(struct apply *a, const struct choose_scope *scope)
+{
+	const Pxe__Subnet *where = scope->subnet != NULL ? scope->subnet : scope->link;
+	const char *name = scope->host->name;
+	if (where != NULL)
+		return internal_refuse_as(a, PXE__VERDICT__VERDICT_POOL_FULL,
+			ABOUT("host", name, CODE(pool_full__status)),
+			"no pool has a free address for host %s in subnet %s", name, where->name);
+	return internal_refuse_as(a, PXE__VERDICT__VERDICT_POOL_FULL,
+		ABOUT("host", name, CODE(pool_full__status)),
+		"no pool has a free address for host %s", name);
+}
+
+/* Unless a subnet is named, the address is IPv6 only if the machine has no IPv4 lease, and the cluster
+ * no IPv4 pool. */
+static Pxe__Verdict choose_address(struct apply *a, const Pxe__Subnet *subnet, Pxe__Host *host)
+{
+	const struct pool_map *pools = &a->model->pools;
+	const bool is6 = subnet != NULL ? msg_subnet_is6(subnet)
+					: pools->span_count == 0 || ip_is6(pools->spans[0].first);
+	struct choose_scope scope = choose_widen(choose_scope_of(a->model, host, subnet, false));
+	uint8_t bytes[IP_BYTES_MAX];
+	ipaddr ip = choose_lease(a, &scope);
+	if (ip == 0 && is6) {
+		scope = choose_widen(choose_scope_of(a->model, host, subnet, true));
+		ip = choose_lease(a, &scope);
+	}
+	ip = ip != 0 ? ip : choose_new(a, &scope);
+	if (ip == 0)
+		return check_field(a, "ip", choose_refuse(a, &scope));
+	message_set_data(&host->ip, bytes, ip_write(ip, bytes));
+	return OK;
+}
+
+/* A host keeps its addresses, unless none of them is in the named subnet. */
+static bool choose_as_it_is(const struct apply *a, const Pxe__Subnet *subnet, Pxe__Host *host)
 {
 	const Pxe__Host *old = model_host(a->model, host->name);
 	if (old == NULL || old->ip.len == 0 ||
-		model_subnet_of(a->model, msg_ip_get(old->ip)) == NULL)
+		model_subnet_of(a->model, msg_ip_get(old->ip)) == NULL ||
+		(subnet != NULL && !msg_host_is_in(old, subnet)))
 		return false;
 	message_set_data(&host->ip, old->ip.data, old->ip.len);
 	host->more_ip = mem_calloc(old->n_more_ip + 1, sizeof *host->more_ip);
@@ -144,27 +293,29 @@ static bool choose_as_it_is(const struct apply *a, Pxe__Host *host)
 Pxe__Verdict put_host_choose(struct apply *a, const Pxe__Put *put)
 {
 	struct rule rule = check_rule(a);
-	uint8_t bytes[IP_BYTES_MAX];
 	if (!put->choose_ip || !state_level_is(a->model, STATE_LEVEL_CHOOSES) ||
 		put->host->ip.len != 0 || put->host->n_more_ip != 0)
 		return put_host(a, put);
 	if (!rule_host(&rule, put->host)) /* before any of it is believed */
 		return INVALID;
-	Pxe__Host *host = msg_copy(&put->host->base);
-	Pxe__Verdict verdict = OK;
-	if (!choose_as_it_is(a, host)) {
-		ipaddr ip = choose_address(a, host);
-		message_set_data(&host->ip, bytes, ip_write(ip, bytes));
-		if (ip == 0)
-			verdict = check_field(a, "ip",
-				internal_refuse_as(a, PXE__VERDICT__VERDICT_POOL_FULL,
-					ABOUT("host", host->name, CODE(pool_full__status)),
-					"no pool has a free address for host %s", host->name));
-	}
+	const Pxe__Subnet *subnet = model_subnet(a->model, put->choose_subnet);
+	if (subnet == NULL && put->choose_subnet[0] != '\0')
+		return check_field(a, "ip",
+			check_cause(a, REFUSAL(MISSING), KIND(SUBNET), put->choose_subnet,
+				internal_refuse_as(a, INVALID, CODE(subnet_missing),
+					"there is no subnet %.63s for the address of host %s",
+					rule_is_name(put->choose_subnet) ? put->choose_subnet
+									 : "of that name",
+					put->host->name)));
+	if (a->choice == NULL)
+		a->choice = choose_begin(a->command, put);
 	Pxe__Put chosen = *put;
-	chosen.host = host;
+	chosen.host = msg_copy(&put->host->base);
+	Pxe__Verdict verdict = choose_as_it_is(a, subnet, chosen.host)
+				       ? OK
+				       : choose_address(a, subnet, chosen.host);
 	if (verdict == OK)
 		verdict = put_host(a, &chosen);
-	pxe__host__free_unpacked(host, NULL);
+	pxe__host__free_unpacked(chosen.host, NULL);
 	return verdict;
 }

@@ -82,15 +82,6 @@ const Pxe__Host *put_circuit_rival_at(
 				 host->circuit_id[index % host->n_circuit_id], host->name);
 }
 
-const Pxe__Host *put_circuit_rival(const struct model *model, const Pxe__Host *host)
-{
-	const Pxe__Host *rival = NULL;
-
-	for (size_t i = 0; rival == NULL && i < put_circuit_key_count(model, host); i++)
-		rival = put_circuit_rival_at(model, host, i);
-	return rival;
-}
-
 void put_circuit_index(struct apply *a, const Pxe__Host *host)
 {
 	uint8_t room[MSG_CIRCUIT_KEY_MAX];

@@ -12,8 +12,7 @@ size_t put_circuit_key_count(const struct model *model, const Pxe__Host *host);
 /* Another host that matches where this key of `host` would; NULL: none. */
 const Pxe__Host *put_circuit_rival_at(
 	const struct model *model, const Pxe__Host *host, size_t index);
-/* The same for the first of its new keys that has one. */
-const Pxe__Host *put_circuit_rival(const struct model *model, const Pxe__Host *host);
+
 /* Does `next` have every key of `host`? */
 bool put_circuit_has_same_keys(
 	const struct model *model, const Pxe__Host *host, const Pxe__Host *next);

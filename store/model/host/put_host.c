@@ -19,22 +19,26 @@
 static Pxe__Verdict put_check_ids(struct apply *a, const Pxe__Host *host)
 {
 	const Pxe__Host *other = NULL;
+	size_t index = 0;
 	for (size_t i = 0; other == NULL && i < host->n_client_id; i++) {
 		other = internal_host_by(a->model, RECORD_HOST_CLIENT_ID, host->client_id[i]);
 		other = other != NULL && strcmp(other->name, host->name) != 0 ? other : NULL;
+		index = i;
 	}
 	bool is_circuit = other == NULL;
-	if (is_circuit)
-		other = put_circuit_rival(a->model, host);
+	for (size_t i = 0; other == NULL && i < put_circuit_key_count(a->model, host); i++) {
+		other = put_circuit_rival_at(a->model, host, i);
+		index = i % host->n_circuit_id;
+	}
 	if (other == NULL)
 		return OK;
 	if (is_circuit && state_level_is(a->model, STATE_LEVEL_BINDINGS))
-		return check_field(a, "circuit_id",
+		return check_unique(a, "circuit_id", index,
 			check_cause(a, REFUSAL(CLASH), KIND(HOST), other->name,
 				internal_refuse_as(a, CONFLICT, CODE(circuit_in_use),
 					"a circuit of host %s belongs to host %s", host->name,
 					other->name)));
-	return check_field(a, is_circuit ? "circuit_id" : "client_id",
+	return check_unique(a, is_circuit ? "circuit_id" : "client_id", index,
 		check_cause(a, REFUSAL(CLASH), KIND(HOST), other->name,
 			internal_refuse_as(a, CONFLICT, CODE(identifier_in_use, other->name),
 				"a %s of host %s belongs to host %s",
@@ -51,7 +55,7 @@ static Pxe__Verdict put_check_identity(struct apply *a, const Pxe__Host *host)
 		return verdict;
 	const Pxe__Host *other = internal_host_by(a->model, RECORD_HOST_UUID, host->uuid);
 	if (other != NULL && strcmp(other->name, host->name) != 0)
-		return check_field(a, "uuid",
+		return check_unique(a, "uuid", 0,
 			check_cause(a, REFUSAL(CLASH), KIND(HOST), other->name,
 				internal_refuse_as(a, CONFLICT, CODE(uuid_in_use, other->name),
 					"uuid %s belongs to host %s",
@@ -135,9 +139,14 @@ static Pxe__Verdict put_check_reserved_ip(struct apply *a, const Pxe__Host *host
 static Pxe__Verdict put_check_reservation(struct apply *a, const Pxe__Host *host)
 {
 	Pxe__Verdict verdict = OK;
-	for (size_t i = 0; verdict == OK && i < internal_host_ips(host); i++)
-		verdict = check_field(
-			a, i == 0 ? "ip" : "more_ip", put_check_reserved_ip(a, host, i));
+	for (size_t i = 0; verdict == OK && i < internal_host_ips(host); i++) {
+		const char *field = i == 0 ? "ip" : "more_ip";
+		const size_t index = i == 0 ? 0 : i - 1;
+		verdict = put_check_reserved_ip(a, host, i);
+		verdict = a->result->refusal.cause == REFUSAL(CLASH)
+				  ? check_unique(a, field, index, verdict)
+				  : check_item(a, field, index, verdict);
+	}
 	return verdict;
 }
 
@@ -341,11 +350,13 @@ Pxe__Verdict put_host(struct apply *a, const Pxe__Put *put)
 	if (verdict != OK)
 		return verdict;
 	snprintf(what, sizeof(what), "host %s", host->name);
-	if (!check_group_refs(a, what, host->groups, host->n_groups))
-		return check_field(a, "groups", INVALID);
+	if (!check_group_refs(a, "groups", what, host->groups, host->n_groups))
+		return INVALID;
 	if (!check_boot_refs(
 		    a, "profile of the host", host->profile, host->profiles, host->n_profiles))
 		return INVALID;
+	if (check_is_skipped(a))
+		return CONFLICT;
 	take_cards(a, host);
 	put_hold_unknown(a, old, host);
 	put_hold_derived(a, old, host);

@@ -90,6 +90,18 @@ static ipaddr choose_derived(const struct apply *a, const struct lease_asker *as
 	return 0;
 }
 
+/* Returns an address that choose_reclaim() would free for the client, or 0. */
+static ipaddr choose_reclaimable(const struct apply *a, const struct lease_asker *asker)
+{
+	for (size_t i = 0; i < a->model->leases.count; i++) {
+		const struct lease_record *record = lease_table_at(&a->model->leases, i);
+		if (internal_lease_has_ended(a->model, record, a->now_ms) &&
+			choose_is_available(a, asker, record->ip))
+			return record->ip;
+	}
+	return 0;
+}
+
 /* An address from the pools; 0: none. */
 static ipaddr choose_dynamic(struct apply *a, const struct lease_asker *asker, ipaddr wanted)
 {
@@ -101,6 +113,8 @@ static ipaddr choose_dynamic(struct apply *a, const struct lease_asker *asker, i
 	struct pool_guard guard = {&guarded, choose_guard_admits, choose_guard_skips};
 	uint64_t hash = hash_mixed(asker->who->client.data, asker->who->client.len, 0);
 	ipaddr ip = pool_map_pick(&a->model->pools, asker->first, asker->last, hash, &guard);
+	if (ip == 0 && a->is_preview)
+		return choose_reclaimable(a, asker);
 	while (ip == 0 && choose_reclaim(a, asker))
 		ip = pool_map_pick(&a->model->pools, asker->first, asker->last, hash, &guard);
 	return ip;

@@ -120,7 +120,8 @@ static bool lease_room_below(struct apply *a, size_t limit)
 		return true;
 	if (!internal_lease_has_ended(a->model, first, a->now_ms))
 		return false;
-	mutate_remove_lease(a, first);
+	if (!a->is_preview)
+		mutate_remove_lease(a, first);
 	return true;
 }
 
@@ -226,6 +227,10 @@ Pxe__Verdict apply_lease_offer(struct apply *a, const Pxe__Offer *offer)
 	if (lease_table_find(&a->model->leases, ip) == NULL &&
 		lease_make_room_for(a, &asker, ip) != OK)
 		return PXE__VERDICT__VERDICT_LIMIT;
+	if (a->is_preview) {
+		a->result->lease.ip = ip;
+		return OK;
+	}
 	const struct lease_record *held = lease_hold(a, &asker, ip);
 	internal_lease_copy(held, &a->result->lease);
 	lease_withdraw_others(a, &asker, ip);

@@ -53,3 +53,107 @@ bool model_link_has_node(const struct model *model, const Pxe__Subnet *subnet)
 	}
 	return false;
 }
+
+struct model_link_room model_link_room(
+	const struct model *model, const Pxe__Subnet *link, const Pxe__ClientInfo *who)
+{
+	const Pxe__Subnet *subnets[MODEL_LINK_SUBNETS_MAX];
+	const size_t count = model_link_subnets(model, link, subnets);
+	struct model_link_room room = {false, 0};
+
+	for (size_t i = 0; i < count; i++) {
+		ipaddr first, last;
+		size_t at;
+
+		if (!model_subnet_assigns(model, subnets[i], who))
+			continue;
+		internal_subnet_range(subnets[i], &first, &last);
+		for (size_t end = pool_map_spans_in(&model->pools, first, last, &at); at < end;
+			at++) {
+			const struct pool_span *span = &model->pools.spans[at];
+
+			if (!internal_pool_admits(model, subnets[i], who, span->pool))
+				continue;
+			room.has_pool = true;
+			room.free += span->count[POOL_FREE] + span->count[POOL_KEPT];
+		}
+	}
+	return room;
+}
+
+const Pxe__Pool *model_next_usable_pool(const struct model *model, const Pxe__Subnet *subnet,
+	const Pxe__ClientInfo *who, const Pxe__Pool *previous)
+{
+	ipaddr first, last;
+	size_t at;
+
+	internal_subnet_range(subnet, &first, &last);
+	const size_t end = pool_map_spans_in(&model->pools, first, last, &at);
+
+	if (previous != NULL)
+		at = pool_map_span_from(&model->pools, msg_ip_get(previous->first_ip)) + 1;
+	for (; at < end; at++) {
+		const struct pool_span *span = &model->pools.spans[at];
+
+		if (span->count[POOL_FREE] > 0 &&
+			internal_pool_admits(model, subnet, who, span->pool))
+			return span->pool;
+	}
+	return NULL;
+}
+
+ipaddr model_link_reserved_ip(
+	const struct model *model, const Pxe__Subnet *link, const Pxe__ClientInfo *who)
+{
+	const Pxe__Subnet *subnets[MODEL_LINK_SUBNETS_MAX];
+	const size_t count = model_link_subnets(model, link, subnets);
+	ipaddr ip = 0;
+
+	for (size_t i = 0; ip == 0 && i < count; i++)
+		ip = model_reserved_ip(model, subnets[i], who);
+	return ip;
+}
+
+ipaddr model_newest_ip_of_mac(const struct model *model, ProtobufCBinaryData mac, bool is6)
+{
+	const struct lease_record *lease, *newest = NULL;
+	size_t cursor = 0;
+
+	while (mac.len > 0 &&
+		(lease = lease_table_next_of_mac(&model->leases, mac, &cursor)) != NULL)
+		if (ip_is6(lease->ip) == is6 &&
+			(newest == NULL || lease->started_ms > newest->started_ms ||
+				(lease->started_ms == newest->started_ms &&
+					lease->ip < newest->ip)))
+			newest = lease;
+	return newest != NULL ? newest->ip : 0;
+}
+
+static bool link_is_untagged(const struct model *model, ipaddr ip)
+{
+	const Pxe__Subnet *subnet = ip != 0 ? model_subnet_of(model, ip) : NULL;
+
+	return subnet != NULL && subnet->vlan == 0;
+}
+
+/* Nodes update a machine's record every few seconds, but commit a lease before they reply. */
+ipaddr model_seen_link_ip(const struct model *model, ProtobufCBinaryData mac, bool is6)
+{
+	const Pxe__Machine *machine =
+		mac.len > 0 ? model_machine_seen(model, mac.data, mac.len) : NULL;
+	const ipaddr leased = model_newest_ip_of_mac(model, mac, is6);
+	const bool has_lease = link_is_untagged(model, leased);
+
+	if (machine == NULL)
+		return has_lease ? leased : 0;
+	const ipaddr link_ip = msg_ip_get(is6 ? machine->link_ip6 : machine->link_ip);
+	const ipaddr own_ip = msg_ip_get(is6 ? machine->ip6 : machine->ip);
+	const ipaddr seen = link_ip == 0 && link_is_untagged(model, own_ip) ? own_ip : link_ip;
+
+	if (!has_lease ||
+		model_is_same_link(model_subnet_of(model, leased), model_subnet_of(model, seen)))
+		return seen;
+	return seen == 0 || lease_table_find(&model->leases, leased)->started_ms >= machine->last_ms
+		       ? leased
+		       : seen;
+}

@@ -20,4 +20,24 @@ bool model_link_derives(const struct model *model, const Pxe__Subnet *subnet);
 /* Is a node on the link of this IPv6 subnet, so that its clients need no relay? */
 bool model_link_has_node(const struct model *model, const Pxe__Subnet *subnet);
 
+/* What the pools of a link, in either family, have for one client. */
+struct model_link_room {
+	bool has_pool; /* one of them admits the client */
+	uint64_t free; /* addresses of those pools, including the nodes' fallback pools */
+};
+struct model_link_room model_link_room(
+	const struct model *model, const Pxe__Subnet *link, const Pxe__ClientInfo *who);
+/* The subnet's next pool that admits the client and has a free address. NULL begins and ends. */
+const Pxe__Pool *model_next_usable_pool(const struct model *model, const Pxe__Subnet *subnet,
+	const Pxe__ClientInfo *who, const Pxe__Pool *previous);
+
+/* The client's first reservation in a subnet of the link; 0: none. */
+ipaddr model_link_reserved_ip(
+	const struct model *model, const Pxe__Subnet *link, const Pxe__ClientInfo *who);
+/* The address of the card's newest lease or offer in this family; 0: none. */
+ipaddr model_newest_ip_of_mac(const struct model *model, ProtobufCBinaryData mac, bool is6);
+/* An address of the link on which the card was last seen in this family; 0: not known. It need not be
+ * in any subnet. A VLAN that only the installed system uses does not count. */
+ipaddr model_seen_link_ip(const struct model *model, ProtobufCBinaryData mac, bool is6);
+
 #endif

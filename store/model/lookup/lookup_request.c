@@ -26,3 +26,13 @@ bool model_request_result(
 	text_copy(ret_result->detail, sizeof ret_result->detail, detail);
 	return true;
 }
+
+uint64_t model_incarnation(const struct model *model, uint64_t member)
+{
+	uint8_t key[RECORD_KEY_MAX];
+	const size_t key_bytes = record_key_u64(RECORD_WINDOW, member, key);
+	const Pxe__ProposerWindow *window =
+		internal_find(model, RECORD_WINDOW, key + 1, key_bytes - 1);
+
+	return window != NULL ? window->incarnation : 0;
+}

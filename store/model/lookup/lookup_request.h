@@ -9,4 +9,7 @@
 bool model_request_result(
 	const struct model *model, const uint8_t request_id[16], struct model_result *ret_result);
 
+/* The latest incarnation of a member that has had a command applied; 0: none. */
+uint64_t model_incarnation(const struct model *model, uint64_t member);
+
 #endif

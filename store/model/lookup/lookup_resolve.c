@@ -26,14 +26,6 @@ static const Pxe__Machine *booted_card(const struct model *model, const Pxe__Hos
 	return booted;
 }
 
-static bool has_reservation_in(const Pxe__Host *host, const Pxe__Subnet *subnet)
-{
-	for (size_t i = 0; msg_host_ip(host, i) != 0; i++)
-		if (msg_subnet_has(subnet, msg_host_ip(host, i)))
-			return true;
-	return false;
-}
-
 /* A machine's record keeps its newest address after that has gone to another machine. */
 bool model_is_leased_to(const struct model *model, ProtobufCBinaryData ip, const Pxe__Host *host,
 	const Pxe__Machine *machine, uint64_t now_ms)
@@ -58,7 +50,7 @@ static const Pxe__Subnet *boot_subnet_of(
 
 	if (host == NULL)
 		return seen;
-	const bool is_reserved = seen != NULL && has_reservation_in(host, seen);
+	const bool is_reserved = seen != NULL && msg_host_is_in(host, seen);
 	const Pxe__Subnet *leased = machine != NULL && model_is_leased_to(model, machine->ip, host,
 							       machine, model->stamp_ms)
 					    ? model_subnet_of(model, msg_ip_get(machine->ip))

@@ -168,6 +168,28 @@ const Pxe__Rollout *model_rollout_holding(const struct model *model, const char 
 	return find_arming(model, host, state_level_is(model, STATE_LEVEL_TAKEN_OUT));
 }
 
+/* Lists call this for every host, so it visits only the few rollouts in which a host waits. */
+Pxe__NextBoot model_next_boot(const struct model *model, const char *host)
+{
+	const Pxe__Rollout *oldest = NULL;
+	const struct tally_entry *entry;
+
+	for (size_t at = 0; (entry = tally_next(&model->census.waiting_rollouts, &at)) != NULL;) {
+		const Pxe__RolloutHost *member;
+		uint64_t number;
+
+		memcpy(&number, entry->key, sizeof number);
+		const Pxe__Rollout *rollout = model_rollout(model, number);
+		struct model_rollout_hosts hosts = model_rollout_hosts(model, number, host);
+
+		while ((member = model_rollout_next(&hosts)) != NULL)
+			if (model_rollout_state_of(rollout, member) == ROLLOUT_HOST(WAITING) &&
+				(oldest == NULL || number < oldest->number))
+				oldest = rollout;
+	}
+	return once_status_next_boot(host, model_once(model, host), oldest);
+}
+
 bool model_rollout_outlasts(
 	const struct model *model, const Pxe__Rollout *rollout, Pxe__Erases erases)
 {

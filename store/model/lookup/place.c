@@ -31,28 +31,44 @@ static bool keeps(const struct place_member *member, size_t count, uint64_t id, 
 	return false;
 }
 
-static size_t count_of(const uint64_t *holder, size_t count, uint64_t id)
+/* The addresses of one member. */
+struct place_load {
+	size_t family; /* in the family of the address that is being placed */
+	size_t total;
+};
+
+static struct place_load load_of(const struct place_address *address, const uint64_t *holder,
+	size_t count, uint64_t id, ipaddr ip)
 {
-	size_t has = 0;
-	for (size_t i = 0; i < count; i++)
-		has += holder[i] == id;
-	return has;
+	struct place_load load = {0, 0};
+	for (size_t i = 0; i < count; i++) {
+		load.total += holder[i] == id;
+		load.family += holder[i] == id && ip_is6(address[i].ip) == ip_is6(ip);
+	}
+	return load;
 }
 
-/* For address[index]: the member with the fewest addresses, the first by hash of several; 0: nobody
+static bool is_lighter(struct place_load load, struct place_load than)
+{
+	return load.family != than.family ? load.family < than.family : load.total < than.total;
+}
+
+/* For address[index]: the member with the lightest load, the first by hash of several; 0: nobody
  * can. */
 static uint64_t least_loaded(const struct place_member *member, size_t member_count,
-	const uint64_t *holder, size_t address_count, size_t index, ipaddr ip)
+	const struct place_address *address, const uint64_t *holder, size_t address_count,
+	size_t index)
 {
+	const ipaddr ip = address[index].ip;
 	uint64_t best = 0;
-	size_t best_has = 0;
+	struct place_load best_has = {0, 0};
 	for (size_t i = 0; i < member_count; i++) {
 		uint64_t id = member[i].id;
 		if (ability_for(&member[i], index) != PLACE_CAN)
 			continue;
-		size_t has = count_of(holder, address_count, id);
-		if (best == 0 || has < best_has ||
-			(has == best_has && rank(id, ip) > rank(best, ip))) {
+		struct place_load has = load_of(address, holder, address_count, id, ip);
+		if (best == 0 || is_lighter(has, best_has) ||
+			(!is_lighter(best_has, has) && rank(id, ip) > rank(best, ip))) {
 			best = id;
 			best_has = has;
 		}
@@ -94,25 +110,35 @@ static bool gives(const struct place_member *member, size_t count, uint64_t id)
 	return false;
 }
 
-/* One address of who has most to who has fewest, if they are two or more apart. */
+/* Makes the one move that closes the widest gap between two members. A move must even out its
+ * family, or else the totals without harm to the family, so the moves come to an end. */
 static void balance_one(const struct place_member *member, size_t member_count,
 	const struct place_address *address, size_t address_count, uint64_t *holder)
 {
-	size_t most = 0, from = address_count;
+	struct place_load widest = {1, 1}; /* a move would only reverse this gap */
+	size_t moved = address_count;
+	uint64_t taker = 0;
 	for (size_t i = 0; i < address_count; i++) {
-		size_t has = holder[i] == 0 ? 0 : count_of(holder, address_count, holder[i]);
-		if (address[i].moves < MOVES_RESTLESS && gives(member, member_count, holder[i]) &&
-			has > most) {
-			most = has;
-			from = i;
+		const bool may_move =
+			address[i].moves < MOVES_RESTLESS && gives(member, member_count, holder[i]);
+		if (!may_move)
+			continue;
+		const uint64_t id =
+			least_loaded(member, member_count, address, holder, address_count, i);
+		const struct place_load from =
+			load_of(address, holder, address_count, holder[i], address[i].ip);
+		const struct place_load to =
+			load_of(address, holder, address_count, id, address[i].ip);
+		const struct place_load gap = {
+			from.family - to.family, from.total > to.total ? from.total - to.total : 0};
+		if (is_lighter(widest, gap)) {
+			widest = gap;
+			moved = i;
+			taker = id;
 		}
 	}
-	if (from == address_count)
-		return;
-	uint64_t to =
-		least_loaded(member, member_count, holder, address_count, from, address[from].ip);
-	if (count_of(holder, address_count, to) + 2 <= most)
-		holder[from] = to;
+	if (moved < address_count)
+		holder[moved] = taker;
 }
 
 void place_choose(const struct place_member *member, size_t member_count,
@@ -132,7 +158,7 @@ void place_choose(const struct place_member *member, size_t member_count,
 			ret_holder[i] = steadiest(member, member_count, i, address[i].moves);
 		else
 			ret_holder[i] = least_loaded(
-				member, member_count, ret_holder, address_count, i, address[i].ip);
+				member, member_count, address, ret_holder, address_count, i);
 		if (ret_holder[i] == 0)
 			ret_holder[i] = last_resort(member, member_count, address[i].holder, i);
 		moved = moved || ret_holder[i] != address[i].holder;

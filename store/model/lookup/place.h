@@ -7,6 +7,9 @@
  * loses none by that, since a download by HTTP does not survive the move. A member never gets or
  * keeps an address that it is barred from.
  *
+ * A machine uses the addresses of one family, so those of the same family are counted first, and
+ * the totals only break ties.
+ *
  * EVPN switches suppress an address that moves five times within PLACE_WINDOW_MS. An address that
  * has moved twice in that time is therefore not balanced. If it must move a third time, it goes to
  * the member that started last, which a rolling restart has passed. If it must move again, that
@@ -40,7 +43,7 @@ struct place_member {
 };
 
 struct place_address {
-	ipaddr ip;       /* host order; of IPv6 a digest: only to spread */
+	ipaddr ip;       /* host order */
 	uint64_t holder; /* member; 0: none */
 	unsigned moves;  /* within PLACE_WINDOW_MS */
 };

@@ -83,6 +83,14 @@ void agreement_on_off(struct agreement *agreement, uint64_t id, uint64_t off_at_
 		agreement->member[at].until_ms = off_at_ms;
 }
 
+void agreement_on_journal_lost(struct agreement *agreement, uint64_t id, uint64_t off_at_ms)
+{
+	if (index_of(agreement, id) == agreement->count)
+		return;
+	add_paired(agreement, 0, off_at_ms);
+	agreement_on_off(agreement, 0, off_at_ms);
+}
+
 void agreement_store(const struct agreement *agreement, Pxe__Clock *clock)
 {
 	if (agreement->count == 0)

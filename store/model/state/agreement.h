@@ -57,6 +57,9 @@ bool agreement_is_frozen(const struct agreement *agreement, uint64_t now_ms);
 void agreement_step(struct agreement *agreement, const Pxe__Agree *agree, uint64_t now_ms);
 /* The member was removed by force, and its last extension ends at off_at_ms. */
 void agreement_on_off(struct agreement *agreement, uint64_t id, uint64_t off_at_ms);
+/* The same for the extensions in a member's lost journal. They are listed under the id 0, because the
+ * member itself stays paired. */
+void agreement_on_journal_lost(struct agreement *agreement, uint64_t id, uint64_t off_at_ms);
 
 /* The clock record owns what agreement_store() adds to it. */
 void agreement_store(const struct agreement *agreement, Pxe__Clock *clock);

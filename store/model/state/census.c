@@ -31,6 +31,7 @@ void census_fini(struct census *census)
 	tally_fini(&census->erasing_profiles);
 	tally_fini(&census->suspect_profiles);
 	tally_fini(&census->stalled_boots);
+	tally_fini(&census->waiting_rollouts);
 	tally_fini(&census->failed_first_boots);
 	*census = (struct census){0};
 }
@@ -142,24 +143,35 @@ static void census_note_rollout_host(
 		census_note_number(&census->failed_first_boots, host->number, is_added);
 }
 
+static void census_note_rollout(struct census *census, const Pxe__Rollout *rollout, bool is_added)
+{
+	if (rollout_is_open(rollout) && rollout->waiting > 0)
+		census_note_number(&census->waiting_rollouts, rollout->number, is_added);
+}
+
+void census_count_boot(struct census_boots *boots, const Pxe__Once *once, bool is_added)
+{
+	const Pxe__OncePhase phase = once_phase(once);
+	const Pxe__OnceState state =
+		once_state_of_phase(once_first_boot_failed(once) ? ONCE_PHASE(FAILED) : phase);
+	const uint64_t change = is_added ? 1 : UINT64_MAX;
+
+	if ((unsigned)phase < ONCE_PHASES)
+		boots->phases[phase] += change;
+	if (once_is_installation(once) && phase != ONCE_PHASE(NOT_ARMED) &&
+		!(phase == ONCE_PHASE(CANCELLED) && once_stop_cause(once) == ONCE_STOP(CANCEL)))
+		boots->installations[state] += change;
+}
+
 static void census_note_once(struct census *census, const Pxe__Once *once, bool is_added)
 {
 	if (once_is_open(once)) {
 		tally_note(&census->open_profiles, once->profile, is_added);
 		tally_note(&census->open_images, once->image, is_added);
 	}
-	const Pxe__OncePhase phase = once_phase(once);
-	const Pxe__OnceState state =
-		once_state_of_phase(once_first_boot_failed(once) ? ONCE_PHASE(FAILED) : phase);
-	const uint64_t change = is_added ? 1 : UINT64_MAX;
-
 	if (once_is_under_way(once) && strcmp(once_last_try(once).profile, once->profile) != 0)
 		tally_note(&census->open_profiles, once_last_try(once).profile, is_added);
-	if ((unsigned)phase < ONCE_PHASES)
-		census->phases[phase] += change;
-	if (once_is_installation(once) && phase != ONCE_PHASE(NOT_ARMED) &&
-		!(phase == ONCE_PHASE(CANCELLED) && once_stop_cause(once) == ONCE_STOP(CANCEL)))
-		census->installations[state] += change;
+	census_count_boot(&census->boots, once, is_added);
 	if (once_status(once) == ONCE_STATUS(STALLED))
 		census_note_number(&census->stalled_boots, once->rollout, is_added);
 }
@@ -216,6 +228,8 @@ static void census_note(
 		census_note_machine(census, record, is_added);
 	else if (kind == RECORD_ONCE)
 		census_note_once(census, record, is_added);
+	else if (kind == RECORD_ROLLOUT)
+		census_note_rollout(census, record, is_added);
 	else if (kind == RECORD_ROLLOUT_HOST)
 		census_note_rollout_host(census, record, is_added);
 	else if (kind == RECORD_PROFILE)

@@ -12,6 +12,11 @@
 #include "store/model/state/shelf.h"
 #include "store/model/state/tally.h"
 
+struct census_boots {
+	uint64_t installations[PXE__ONCE_STATE__ONCE_FAILED + 1]; /* by state */
+	uint64_t phases[ONCE_PHASES];                             /* all one-time boots */
+};
+
 /* All zero is the census of an empty state. */
 struct census {
 	struct tally host_profiles; /* for any architecture */
@@ -31,14 +36,16 @@ struct census {
 	size_t private_keys;           /* objects; see private_key_find() */
 	/* Machines whose firmware is known, by the protocol with which it loads its boot file. */
 	size_t tftp_machines, http_machines;
-	uint64_t installations[PXE__ONCE_STATE__ONCE_FAILED + 1]; /* by state */
-	uint64_t phases[ONCE_PHASES];                             /* all one-time boots */
+	struct census_boots boots;
+	struct tally waiting_rollouts; /* the numbers of the open rollouts in which hosts wait */
 	/* By the number of a rollout: its stalled boots, and its done hosts whose first boot has failed. */
 	struct tally stalled_boots, failed_first_boots;
 	struct shelf disarmed; /* see disarm_index.h */
 };
 
 void census_fini(struct census *census);
+/* Adds a one-time boot to the counts, or subtracts it. */
+void census_count_boot(struct census_boots *boots, const Pxe__Once *once, bool is_added);
 /* A record has changed from `old` to `now`; either may be NULL. */
 void census_on_record(struct census *census, enum record_kind kind, const ProtobufCMessage *old,
 	const ProtobufCMessage *now);

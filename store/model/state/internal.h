@@ -87,7 +87,9 @@ struct apply {
 	struct model_result *result;
 	uint64_t now_ms;
 	bool in_set;               /* of a ChangeSet: what else it brings is looked at afterwards */
+	bool is_preview;           /* of an Offer, which must not change the model */
 	struct put_choice *choice; /* of addresses for hosts; NULL until there is one */
+	struct model_trial *trial; /* NULL in a commit */
 	/* Those that the command has replaced or removed, for rollout_follow(). */
 	struct changed_boot *changed_boots;
 	size_t changed_boot_count;
@@ -214,6 +216,9 @@ ipaddr internal_host_ip_in(const Pxe__Host *host, ipaddr first, ipaddr last);
 /* levels.c. May a machine lease from the pool, as far as its groups go? */
 bool internal_pool_admits(const struct model *model, const Pxe__Subnet *subnet,
 	const Pxe__ClientInfo *who, const Pxe__Pool *pool);
+/* The same for a given host, which need not be stored yet. */
+bool internal_pool_admits_host(const struct model *model, const Pxe__Subnet *subnet,
+	const Pxe__ClientInfo *who, const Pxe__Host *host, const Pxe__Pool *pool);
 /* What a lease records of its client. Borrows from the record. */
 Pxe__ClientInfo internal_client_of_lease(const struct lease_record *record);
 /* The host that the machine of a lease is declared as; NULL: none. */
@@ -309,6 +314,7 @@ Pxe__Verdict apply_member_remove(struct apply *a, const Pxe__MemberRemove *remov
 Pxe__Verdict apply_member_gone(struct apply *a, const Pxe__MemberGone *gone);
 Pxe__Verdict apply_member_set(struct apply *a, const Pxe__MemberSet *set);
 Pxe__Verdict apply_take_over(struct apply *a, const Pxe__TakeOver *take_over);
+Pxe__Verdict apply_journal_lost(struct apply *a);
 Pxe__Verdict apply_recover(struct apply *a, const Pxe__Recover *recover);
 /* apply_vault.c */
 Pxe__Verdict apply_vault_key(struct apply *a, const Pxe__VaultKey *key);

@@ -315,15 +315,20 @@ static bool levels_any_group(const struct model *model, const Pxe__Subnet *subne
 	return false;
 }
 
-bool internal_pool_admits(const struct model *model, const Pxe__Subnet *subnet,
-	const Pxe__ClientInfo *who, const Pxe__Pool *pool)
+bool internal_pool_admits_host(const struct model *model, const Pxe__Subnet *subnet,
+	const Pxe__ClientInfo *who, const Pxe__Host *host, const Pxe__Pool *pool)
 {
-	if (pool->n_only == 0 && pool->n_except == 0)
-		return true;
-	const Pxe__Host *host = model_host_of(model, subnet, who, NULL);
 	return (pool->n_only == 0 ||
 		       levels_any_group(model, subnet, who, host, pool->only, pool->n_only)) &&
 	       !levels_any_group(model, subnet, who, host, pool->except, pool->n_except);
+}
+
+bool internal_pool_admits(const struct model *model, const Pxe__Subnet *subnet,
+	const Pxe__ClientInfo *who, const Pxe__Pool *pool)
+{
+	return (pool->n_only == 0 && pool->n_except == 0) ||
+	       internal_pool_admits_host(
+		       model, subnet, who, model_host_of(model, subnet, who, NULL), pool);
 }
 
 bool internal_pool_excludes(const Pxe__Pool *pool, ipaddr ip)

@@ -77,13 +77,17 @@ bool pool_map_is_free(const struct pool_map *map, ipaddr ip)
 	return span != NULL && pool_map_is(span, ip, POOL_FREE);
 }
 
-ipaddr pool_map_last_free(const struct pool_span *span)
+ipaddr pool_map_previous(const struct pool_span *span, enum pool_use use, ipaddr from)
 {
-	for (size_t word = (pool_span_size(span) + 63) / 64; word > 0 && span->count[POOL_FREE] > 0;
-		word--) {
-		uint64_t bits = span->bits[POOL_FREE][word - 1];
+	assert(from <= span->last);
+	if (from < span->first || span->count[use] == 0)
+		return 0;
+	const size_t top = (size_t)(from - span->first);
+	uint64_t mask = UINT64_MAX >> (63 - top % 64);
+	for (size_t word = top / 64 + 1; word-- > 0; mask = UINT64_MAX) {
+		uint64_t bits = span->bits[use][word] & mask;
 		if (bits != 0)
-			return span->first + (uint32_t)((word - 1) * 64) + 63 -
+			return span->first + (uint32_t)(word * 64) + 63 -
 			       (uint32_t)__builtin_clzll(bits);
 	}
 	return 0;

@@ -92,8 +92,8 @@ uint64_t pool_map_window_of(
 bool pool_map_is_free(const struct pool_map *map, ipaddr ip);
 /* The lowest free address of a span at or after `from`; 0: none. */
 ipaddr pool_map_next_free(const struct pool_span *span, ipaddr from);
-/* The highest free address of a span; 0: none. */
-ipaddr pool_map_last_free(const struct pool_span *span);
+/* The highest address of a span with this use, at or below `from`; 0: none. */
+ipaddr pool_map_previous(const struct pool_span *span, enum pool_use use, ipaddr from);
 /* A free address of the pools between first and last, the first one at or after the place that
  * `hash` points to, in pools that the guard admits (NULL: all); 0: all taken. Costs a scan of the
  * bits, word by word; pools that are full are skipped. */

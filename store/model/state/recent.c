@@ -51,15 +51,15 @@ void recent_on_host(struct recent *recent, const Pxe__Host *old, const Pxe__Host
 		recent->oldest_machine_version = recent->version;
 }
 
-void recent_on_host_mac(struct model *model, const uint8_t *mac, size_t mac_bytes)
+void recent_touch(struct model *model, enum record_kind kind, const void *name, size_t name_bytes)
 {
-	struct shelf *machines = &model->shelf[RECORD_MACHINE];
+	struct shelf *shelf = &model->shelf[kind];
 	uint8_t key[RECORD_KEY_MAX];
-	struct shelf_record *machine =
-		shelf_find(machines, key, record_key(RECORD_MACHINE, mac, mac_bytes, key));
+	struct shelf_record *record =
+		shelf_find(shelf, key, record_key(kind, name, name_bytes, key));
 
-	if (machine != NULL)
-		machine->version = machines->version = ++model->recent.version;
+	if (record != NULL)
+		record->version = shelf->version = ++model->recent.version;
 }
 
 uint64_t model_version(const struct model *model)

@@ -25,8 +25,8 @@ void recent_reset(struct recent *recent, uint64_t version);
 void recent_on_removal(struct recent *recent, const uint8_t *key, size_t key_bytes);
 /* A list of machines names the host of each (model_host_of_seen()), so changes of hosts count too. */
 void recent_on_host(struct recent *recent, const Pxe__Host *old, const Pxe__Host *now);
-/* A host has gained or lost this MAC address. */
-void recent_on_host_mac(struct model *model, const uint8_t *mac, size_t mac_bytes);
+/* Counts a record as changed, if it exists, because lists now show it differently. */
+void recent_touch(struct model *model, enum record_kind kind, const void *name, size_t name_bytes);
 
 /* Are changes tracked for this kind: objects that have a name, and machines? */
 bool recent_covers(enum record_kind kind);

@@ -4,6 +4,7 @@
 #include "proto/diag/codes/object.h"
 #include "store/compat/model/state/legacy_text.h"
 #include "store/model/state/levels.h"
+#include "store/model/trial.h"
 #include "store/model/update/check_secret.h"
 #include <stdio.h>
 #include <string.h>
@@ -29,6 +30,37 @@ Pxe__Verdict check_field(struct apply *a, const char *field, Pxe__Verdict verdic
 	if (verdict != OK)
 		a->result->refusal.field = field;
 	return verdict;
+}
+
+Pxe__Verdict check_item(struct apply *a, const char *field, size_t index, Pxe__Verdict verdict)
+{
+	struct model_trial *trial = a->trial;
+
+	if (verdict == OK)
+		return OK;
+	if (field != NULL) {
+		a->result->refusal.field = field;
+		a->result->refusal.index = (uint32_t)index;
+	}
+	if (trial == NULL)
+		return verdict;
+	a->result->verdict = verdict;
+	trial->has_refusal = true;
+	if (!trial->on_refusal(trial->ctx, trial->part, a->result, trial->is_skipped))
+		trial->has_ended = true;
+	return OK;
+}
+
+Pxe__Verdict check_unique(struct apply *a, const char *field, size_t index, Pxe__Verdict verdict)
+{
+	if (verdict != OK && a->trial != NULL)
+		a->trial->is_skipped = true;
+	return check_item(a, field, index, verdict);
+}
+
+bool check_is_skipped(const struct apply *a)
+{
+	return a->trial != NULL && a->trial->is_skipped;
 }
 
 Pxe__Verdict check_cause(struct apply *a, Pxe__RefusalCause cause, Pxe__ObjectKind kind,
@@ -97,19 +129,27 @@ bool check_profile_ref(struct apply *a, const char *what, const char *profile)
 	return false;
 }
 
+bool check_usual_ref(
+	struct apply *a, const char *what, const char *profile, const char *field, size_t index)
+{
+	return (check_profile_ref(a, what, profile) && check_secret_absent(a, profile)) ||
+	       check_item(a, field, index, INVALID) == OK;
+}
+
 bool check_boot_refs(struct apply *a, const char *what, const char *profile,
 	Pxe__ArchProfile *const *profiles, size_t count)
 {
-	if (!check_profile_ref(a, what, profile) || !check_secret_absent(a, profile))
-		return check_field(a, "profile", INVALID) == OK;
+	if (!check_usual_ref(a, what, profile, "profile", 0))
+		return false;
 	for (size_t i = 0; i < count; i++)
-		if (!check_profile_ref(a, "profile by architecture", profiles[i]->profile) ||
-			!check_secret_absent(a, profiles[i]->profile))
-			return check_field(a, "profiles", INVALID) == OK;
+		if (!check_usual_ref(
+			    a, "profile by architecture", profiles[i]->profile, "profiles", i))
+			return false;
 	return true;
 }
 
-bool check_group_refs(struct apply *a, const char *what, char *const *names, size_t count)
+bool check_group_refs(
+	struct apply *a, const char *field, const char *what, char *const *names, size_t count)
 {
 	for (size_t i = 0; i < count; i++) {
 		if (model_group(a->model, names[i]) != NULL || rule_is_builtin_group(names[i]))
@@ -117,7 +157,8 @@ bool check_group_refs(struct apply *a, const char *what, char *const *names, siz
 		check_cause(a, REFUSAL(MISSING), KIND(GROUP), names[i],
 			internal_refuse_as(a, INVALID, CODE(reference_missing__group),
 				"group %s, named by %s, does not exist", names[i], what));
-		return false;
+		if (check_item(a, field, i, INVALID) != OK)
+			return false;
 	}
 	return true;
 }

@@ -28,13 +28,26 @@ bool check_endpoint(struct apply *a, const char *what, const char *endpoint);
 bool check_public_key(struct apply *a, const char *what, ProtobufCBinaryData key);
 /* Empty, a built-in profile, or one that exists. */
 bool check_profile_ref(struct apply *a, const char *what, const char *profile);
-/* The same of all that a level boots, none of which may use secrets. */
+/* The same for a profile that is booted other than once, and so may not use secrets. */
+bool check_usual_ref(
+	struct apply *a, const char *what, const char *profile, const char *field, size_t index);
+/* The same for all that a scope boots. */
 bool check_boot_refs(struct apply *a, const char *what, const char *profile,
 	Pxe__ArchProfile *const *profiles, size_t count);
 /* Names of groups that exist, or are built in. */
-bool check_group_refs(struct apply *a, const char *what, char *const *names, size_t count);
+bool check_group_refs(
+	struct apply *a, const char *field, const char *what, char *const *names, size_t count);
 
 /* If the verdict is a refusal, records the field of the object that caused it. Returns the verdict. */
 Pxe__Verdict check_field(struct apply *a, const char *field, Pxe__Verdict verdict);
+
+/* ---- checks after which a trial continues (store/model/trial.h). In a commit, these two are like
+ * check_field(). In a trial, they report the refusal and return OK, so that the next check runs. */
+
+/* For a fault with which the object can be stored. `field` NULL: the refusal has it already. */
+Pxe__Verdict check_item(struct apply *a, const char *field, size_t index, Pxe__Verdict verdict);
+/* For a fault with which it cannot. The caller must test check_is_skipped() before it stores. */
+Pxe__Verdict check_unique(struct apply *a, const char *field, size_t index, Pxe__Verdict verdict);
+bool check_is_skipped(const struct apply *a);
 
 #endif

@@ -4,6 +4,7 @@
 #include "proto/base/mem.h"
 #include "proto/msg/rollout_names.h"
 #include "store/model/lookup/lookup_bmc.h"
+#include "store/model/lookup/lookup_rollout.h"
 #include "store/model/lookup/waiting_hosts.h"
 #include "store/model/state/secret_map.h"
 #include "store/model/update/pool_fill.h"
@@ -88,6 +89,25 @@ static void mutate_on_request(
 		model->request_next = now->number + 1;
 }
 
+/* A list of one-time boots shows whether their hosts wait in a rollout. */
+static void mutate_on_rollout_host(struct model *model, const Pxe__RolloutHost *host)
+{
+	if (host != NULL &&
+		(host->state == ROLLOUT_HOST(WAITING) || host->state == ROLLOUT_HOST(FAILED)))
+		recent_touch(model, RECORD_ONCE, host->host, strnlen(host->host, MODEL_NAME_MAX));
+}
+
+static void mutate_on_rollout(struct model *model, const Pxe__Rollout *old, const Pxe__Rollout *now)
+{
+	if (old == NULL || now == NULL ||
+		(rollout_is_open(old) == rollout_is_open(now) && old->retry_run == now->retry_run))
+		return;
+	struct model_rollout_hosts hosts = model_rollout_hosts(model, now->number, NULL);
+
+	for (const Pxe__RolloutHost *host; (host = model_rollout_next(&hosts)) != NULL;)
+		mutate_on_rollout_host(model, host);
+}
+
 /* The record changed from one message to another; NULL: was not, or is no more. */
 static void mutate_reindex(struct model *model, enum record_kind kind, const ProtobufCMessage *old,
 	const ProtobufCMessage *now)
@@ -120,6 +140,11 @@ static void mutate_reindex(struct model *model, enum record_kind kind, const Pro
 			model, msg_ip_get(((const Pxe__Hold *)(now != NULL ? now : old))->ip));
 	} else if (kind == RECORD_MACHINE) {
 		machine_map_on_machine(model, (const Pxe__Machine *)old, (const Pxe__Machine *)now);
+	} else if (kind == RECORD_ROLLOUT) {
+		mutate_on_rollout(model, (const Pxe__Rollout *)old, (const Pxe__Rollout *)now);
+	} else if (kind == RECORD_ROLLOUT_HOST) {
+		mutate_on_rollout_host(model, (const Pxe__RolloutHost *)old);
+		mutate_on_rollout_host(model, (const Pxe__RolloutHost *)now);
 	} else if (kind == RECORD_SECRET) {
 		secret_map_on_secret(model, (const Pxe__Secret *)old, (const Pxe__Secret *)now);
 	} else if (kind == RECORD_REQUEST) {
@@ -135,7 +160,7 @@ static void mutate_reindex_key(struct model *model, const uint8_t *key, size_t k
 	else
 		machine_map_on_identity(model, key, key_bytes);
 	if (key[0] == RECORD_HOST_MAC)
-		recent_on_host_mac(model, key + 1, key_bytes - 1);
+		recent_touch(model, RECORD_MACHINE, key + 1, key_bytes - 1);
 }
 
 /* ---- changes ---- */

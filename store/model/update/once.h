@@ -2,6 +2,7 @@
 #ifndef STORE_MODEL_UPDATE_ONCE_H
 #define STORE_MODEL_UPDATE_ONCE_H
 
+#include "proto/msg/msg_circuit.h"
 #include "store/model/lookup/lookup_once.h"
 #include "store/model/update/mutate.h"
 
@@ -51,6 +52,9 @@ void once_machine_leave(struct apply *a, const Pxe__Host *old, const Pxe__Host *
 void once_machine_note_claim(struct apply *a, const char *host);
 /* After `host` was stored: it takes over what its machine has from an earlier host. */
 void once_machine_join(struct apply *a, const Pxe__Host *host, bool is_new);
+/* As msg_host_id(), but with the scope of a circuit. */
+ProtobufCBinaryData once_machine_id(const struct model *model, const Pxe__Host *host, size_t index,
+	uint8_t room[MSG_CIRCUIT_KEY_MAX]);
 /* Tells the open boots that their profile has changed; NULL: all of them. Does nothing below STATE_LEVEL_PHASES. */
 void once_machine_on_profile(struct apply *a, const char *profile);
 /* Stops the erasing boots of locked hosts: that of `host`, or of all if it is NULL. */

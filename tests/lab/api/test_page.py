@@ -45,7 +45,7 @@ def boot(lab, number, report=""):
     """As a UEFI machine with iPXE does it, with curl; what it says of itself is HTML."""
     machine = lab.client(f"b{number}", f"52:54:00:7b:00:{number:02x}")
     bound = machine.udhcpc("-V", f"PXEClient:{MARKUP}", "-x", "0x5d:0007")
-    server, dashed = bound["serverid"], machine.mac.replace(":", "-")
+    server, dashed = bound["siaddr"], machine.mac.replace(":", "-")
     script = machine.run("curl", "-sf", f"http://{server}/boot/arch=7/{dashed}.ipxe").stdout
     version = next(word for word in script.split() if "/tiny@" in word).split("/")[1]
     for file in ("vmlinuz", "initrd.img"):

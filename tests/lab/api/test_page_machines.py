@@ -84,7 +84,7 @@ def offered(user):
     return set(user.browser.js(f"[...{user.control('profile')}.options].map((one) => one.value)")) - {""}
 
 
-def test_the_list_is_filtered_sorted_and_saved_and_its_url_keeps_the_view(user, tmp_path):
+def test_the_list_is_filtered_sorted_and_saved_and_its_url_keeps_the_view(user, node, tmp_path):  # noqa: F811
     user.sees("from group", "PowerEdge R640", "1024 GiB", "2 × 960 GB ssd")
     user.picture("list-200")
     user.click("declared 200")
@@ -132,6 +132,7 @@ def test_the_list_is_filtered_sorted_and_saved_and_its_url_keeps_the_view(user, 
     assert [row["name"] for row in rows] == NAMES and "mac" not in rows[0]
     assert [row["serial"] for row in rows[:6]] == ["'0012", "'1E5", "'+1+1", "'MAR-1", "CZ1", "'@SUM(1)"]
     assert [rows[3][key] for key in ("model", "memory_gib", "disks", "profile")] == [ODD_MODEL, "8", "2 × 960 GB ssd", "local"]
+    assert "export --csv" in node.pxectl("validate", *tmp_path.glob("*.csv"), check=False).stderr
 
 
 def test_the_node_counts_for_every_menu_and_sorts_by_every_column(user):

@@ -29,7 +29,7 @@ def lab(tmp_path, monkeypatch):
     with servers("pxw") as made:
         reader = Reader(made)
         for prompt, command, shown in steps("tutorial.md"):
-            if " subnet add " in command:
+            if command.endswith(" status"):
                 break
             reader.follow(prompt, command, shown)
         yield made
@@ -60,10 +60,7 @@ def submit(user, button, values, confirmation, notice):
 def test_the_tutorial_on_the_page_leads_to_an_ssh_login(lab, user):
     node, cloud = lab.nodes[1], Path(run(ROOT / "tests" / "cloud-image", timeout=BOOT_S).stdout.strip())
     user.click("#subnets")
-    submit(user, "Add a subnet", {"name": "lab", "cidr": "10.20.0.0/22", "gateway": "10.20.0.1"}, "Add", "Added subnet")
-    submit(user, "Add a pool", {"name": "lab", "subnet": "lab", "range": "10.20.2.0-10.20.3.199"}, "Add", "Added pool")
-    submit(user, "Set service addresses…", {"service": "10.20.0.5\n10.20.0.6\n10.20.0.7"}, "Save", "Set the service addresses")
-    user.sees("10.20.0.0/22", "10.20.2.0-10.20.3.199", "10.20.0.7 on pxe")
+    user.sees("10.20.0.0/22", "10.20.2.4-10.20.3.199", "10.20.2.3 on pxe")
     user.picture("tutorial-subnets")
 
     user.click("#images")

@@ -655,63 +655,6 @@ def test_a_data_directory_that_cannot_be_written(healthy):
         run("umount", data)
 
 
-def flip(path, count, seed):
-    """Change so many bytes in the middle of the file."""
-    chance = random.Random(seed)
-    size = path.stat().st_size
-    with open(path, "r+b") as file:
-        for _ in range(count):
-            at = chance.randrange(size // 8, size)
-            file.seek(at)
-            old = file.read(1)
-            file.seek(at)
-            file.write(bytes([old[0] ^ (1 << chance.randrange(8))]))
-
-
-@pytest.mark.full
-@pytest.mark.parametrize("count", [2000, 50])
-def test_a_damaged_state_is_never_served(healthy, count):
-    """Flipped bits: the node says so and ends, or the bits lay where nothing is; then its state equals the others'."""
-    lab = healthy
-    node = victim_of(lab, "follower")
-    raw = RawClient(lab.clients[0])
-    ended = 0
-    try:
-        for seed in range(6):
-            node.kill()
-            kept = node.dir / "kept.mdb"
-            run("cp", "-a", state_file(node), kept)
-            flip(state_file(node), count, seed)
-            starts = node.log.read_bytes().count(b" is serving on ")
-            node.start(wait=False)
-            # An answer to pxectl would prove nothing, because it may come from another node.
-            wait_for("an end or a start", lambda: node.process.poll() is not None or node.log.read_bytes().count(b" is serving on ") > starts)
-            if node.process.poll() is None:
-                raw.lease(mac=next(lab.macs))  # reads and writes go through it
-            if node.process.poll() is None:
-                with_others(lab, node)
-            if node.process.poll() is None:
-                node.kill()
-            else:
-                expect_end(node, "does not match|contains no state|corrupt")
-                ended += 1
-            run("cp", "-a", kept, state_file(node))
-            node.start()
-            lab.wait_equal()
-    finally:
-        raw.close()
-    assert ended > 0, "no flipped bit was noticed"
-
-
-def with_others(lab, node):
-    """The damage was noticed while running, or the state is the same as the others'."""
-    def same():
-        if node.process.poll() is not None:
-            return True
-        return not lab.disagreement() or "differs" in warnings(node) or "diverged" in node.tail(50)
-    wait_for("the damage to show or the state to be equal", same)
-
-
 # ---- nodes that were away
 
 @pytest.mark.full

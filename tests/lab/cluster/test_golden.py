@@ -1,19 +1,24 @@
 """What each release stored is opened by this tree, shown as it was, and goes on to work."""
 
 import re
+import signal
 import sys
 
 import pytest
-from conftest import ROOT
+from conftest import BUILD, ROOT
+from lmdb_file import Database
+
+from lab import Lab
 
 GOLDEN = ROOT / "tests" / "golden"
 sys.path.insert(0, str(GOLDEN))
 
 import commands  # noqa: E402
-from golden_check import check  # noqa: E402
+from golden_check import check, unpack  # noqa: E402
 from golden_make import make  # noqa: E402
 from golden_make_logs import make_logs  # noqa: E402
-from golden_make_upgrade import make_upgrade  # noqa: E402
+from golden_make_upgrade import make_upgrade, raise_level  # noqa: E402
+from golden_shown import lab_name  # noqa: E402
 from kinds import without_sample  # noqa: E402
 
 *OLDER, LATEST = sorted(GOLDEN.glob("*.tar.gz"))
@@ -24,6 +29,24 @@ from kinds import without_sample  # noqa: E402
 def test_what_a_release_stored_opens_whole(file):
     wrong = check(file)
     assert not wrong, "\n".join(wrong)
+
+
+@pytest.mark.full
+@pytest.mark.parametrize("file", [*OLDER, LATEST], ids=lambda file: file.name.removesuffix(".tar.gz"))
+def test_the_database_of_a_release_gets_checksums_and_stays_whole(file):
+    """A start verifies the checksums, and compares all records with the digest of the state that was in memory."""
+    with Lab(lab_name(), nodes=2, build=BUILD, in_memory=True, settles=True) as lab:
+        unpack(lab, file)
+        assert all(Database(node).format() < 3 for node in lab.nodes)
+        raise_level(lab)
+        hosts = [host["name"] for host in lab.nodes[0].json("host", "list")["hosts"]]
+        for node in lab.nodes:
+            node.kill(signal.SIGTERM)
+            assert Database(node).format() == 3
+            node.start()
+        lab.wait_equal()
+        assert hosts and hosts == [host["name"] for host in lab.nodes[0].json("host", "list")["hosts"]]
+        assert not any("corrupt" in node.logged() for node in lab.nodes)
 
 
 @pytest.mark.full

@@ -33,8 +33,9 @@ def lab(request):
 
 
 def corrupt(node):
-    """Returns the advice of doctor."""
+    """Returns the advice of doctor. Without its rescue file, the node cannot heal itself."""
     node.kill(signal.SIGTERM)
+    (node.dir / "data/state.mdb/rescue").unlink(missing_ok=True)
     with open(node.dir / "data/state.mdb/data.mdb", "r+b") as database:
         size = database.seek(0, os.SEEK_END)
         database.seek(8192)

@@ -61,7 +61,7 @@ def stopped(lab):
 
 
 def test_missing_configuration_says_how_to_begin(lab):
-    one_line(pxed(lab.nodes[1]), "node.yaml", "cluster init|cluster join")
+    one_line(pxed(lab.nodes[1]), "node.yaml", "cluster create|cluster join")
 
 
 def test_a_state_elsewhere_gets_the_drop_in_that_the_unit_needs(lab):

@@ -29,6 +29,7 @@ TOUR = [
     ("top", REFUSED, 2),
     ("serve {dir}/missing.iso", "", 6),
     ("cluster adopt {dir}/missing --no-start", REPORT, 6),
+    ("cluster create {dir}/missing.iso", REPORT, 6),
     (f"cluster init --name lab --node-name pxe1 {NODE} --no-start", f"{REPORT} cluster node started"),
     lambda lab: lab.nodes[0].start(),
     ("cluster token create --for pxe2", f"{REPORT} token"),
@@ -81,6 +82,7 @@ TOUR = [
     ("host add n1 --mac 52:54:00:0a:00:01 --bmc {bmc}", CHANGE),
     ("host adopt n0 --mac 52:54:00:0a:00:02", CHANGE),
     ("host rename n0 n2", CHANGE),
+    ("host replace n2 --mac 52:54:00:0a:00:02", CHANGE),
     ("host set n1 n2 --group rack", f"{CHANGE} results"),
     ("host list", "hosts"),
     ("host show n1", "name"),
@@ -281,7 +283,9 @@ def test_a_plan_has_its_changes_warnings_and_revision(healthy, tmp_path, files):
     node.pxectl("host", "add", "p1", "--mac", "52:54:00:0b:00:01", "--var", "disk=sda")
     table.write_text("name,mac,ip,boot\np1,52:54:00:0b:00:01,,install\np2,52:54:00:0b:00:02,auto,\n")
     diff = run(node, "diff", "-f", table, code=1)
-    assert diff == {**run(node, "apply", "--dry-run", "-f", table), "code": 1}
+    dry_run = run(node, "apply", "--dry-run", "-f", table)
+    # A node may take the chosen address into its fallback pool between two commands.
+    assert diff["changes"][1].pop("chosen_ip") and dry_run["changes"][1].pop("chosen_ip") and diff == {**dry_run, "code": 1}
     revision = diff["plan"]["revision"]
     assert diff["plan"] == {"revision": revision, "added": 1, "changed": 1, "removed": 0, "armed": 0, "recorded": 0, "images": 0, "total": 2,
                             "applied": False, "erasing": 0, "not_armed": 0}
@@ -291,6 +295,7 @@ def test_a_plan_has_its_changes_warnings_and_revision(healthy, tmp_path, files):
                        "p2": ("add", {"mac": ("", "52:54:00:0b:00:02"), "ip": ("", "auto")})}
     assert [warning["kind"] for warning in diff["warnings"]] == ["erases_settings", "erasing_profile"]
     applied = run(node, "-q", "apply", "-f", table, "--if-revision", revision)
+    assert applied["changes"][1].pop("chosen_ip") == node.json("host", "show", "p2")["ip"]
     assert applied["plan"]["applied"] and applied["changes"] == diff["changes"] and applied["warnings"] == diff["warnings"]
     assert applied["revision"] == node.json("host", "list")["revision"] > revision
     assert run(node, "apply", "-f", table, "--if-revision", revision, code=7)["errors"][0]["kind"] == "conflict"

@@ -114,7 +114,8 @@ def test_diff_reports_the_refusal_that_apply_would_meet(node, tmp_path):
     assert "apply with" not in node.pxectl("diff", "-f", site, "--prune", check=False).stdout
     node.pxectl("host", "remove", "stays", "--yes")
     before, shown = revision(node), node.pxectl("diff", "-f", site, "--prune", "--allow-empty", check=False)
-    assert (shown.returncode, shown.stderr) == (1, "") and "apply with" in shown.stdout and revision(node) == before
+    assert shown.returncode == 1 and "apply with" in shown.stdout and revision(node) == before
+    assert all(line.startswith("note: ") for line in shown.stderr.splitlines())
 
 
 def apply_and_disturb(node, site, disturb, *options):

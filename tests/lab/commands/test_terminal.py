@@ -56,7 +56,7 @@ def is_shown(word, screen):
 
 def table_lines(screen):
     for paragraph in screen.split("\n\n"):
-        lines = [line for line in paragraph.splitlines() if not line.startswith("!")]  # the notes of `status` follow its table
+        lines = [line for line in paragraph.splitlines() if not line.startswith(("!", "FAILOVER"))]  # the notes of `status` follow its table
         yield from next((lines[number:] for number, line in enumerate(lines) if HEADER.fullmatch(line)), [])
 
 

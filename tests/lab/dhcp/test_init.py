@@ -43,9 +43,11 @@ def test_a_dnsmasq_that_pings_before_its_offer_is_found(fresh, tmp_path):
 
 
 def test_a_node_alone_on_its_segment_answers(fresh):
-    assert "another DHCP server" not in init(fresh.nodes[0])
+    said = init(fresh.nodes[0])
+    assert "another DHCP server" not in said and "cluster set service=" in said
     fresh.nodes[0].start()
     assert fresh.nodes[0].json("status")["dhcp"] == "on"
+    assert "\nFAILOVER none: " in fresh.nodes[0].pxectl("status").stdout
 
 
 def test_a_cluster_may_begin_with_service_addresses(fresh):

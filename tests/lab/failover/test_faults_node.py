@@ -6,7 +6,9 @@ import contextlib
 import itertools
 import re
 import signal
+import socket
 import time
+from pathlib import Path
 from typing import NamedTuple
 
 import half_alive
@@ -14,12 +16,14 @@ import pytest
 from conftest import GUEST, faults
 from half_alive import OUT_OF_SERVICE_S, REPORTED_S, frozen_disk, health
 from matrix import jobs
+from matrix.leases import open_socket
 from rawclient import RawClient
 from test_service import spread
 
-from lab import wait_for
+from lab import wait_for, wait_without
 
-IDLE_S = 6
+IDLE_S = 12
+IDLE_WAKEUPS_PER_S = 90  # a single timer of 10 ms exceeds this
 STAGGER_S = 1  # between the returns of two disks; a node ends its fault 3 s after its disk has returned
 
 
@@ -243,22 +247,43 @@ def test_drain_counts_only_nodes_that_can_commit(clusters):
 
 
 @pytest.mark.full
-def test_an_idle_node_writes_at_most_once_a_second(clusters):
-    def commits(node):
-        """LMDB's transaction number, from the newer of its two meta pages."""
+def test_an_idle_node_commits_nothing_and_rarely_wakes(clusters):
+    def counts(node):
+        """LMDB's transaction number, the last change of the image store, and the wake-ups of the event loop."""
         with open(node.dir / "data" / "state.mdb" / "data.mdb", "rb") as file:
             pages = file.read(8192)
-        return max(int.from_bytes(pages[at + 144:at + 152], "little") for at in (0, 4096))
+        status = Path(f"/proc/{node.process.pid}/status").read_text()
+        return (max(int.from_bytes(pages[at + 144:at + 152], "little") for at in (0, 4096)),
+                (node.dir / "data" / "blobs" / "incoming").stat().st_mtime_ns, int(status.split("\nvoluntary_ctxt_switches:")[1].split()[0]))
 
-    def idle_commits():
-        """None if the cluster had work to do meanwhile."""
-        applied, began, before = site.workplace.status()["applied"], time.monotonic(), list(map(commits, site.lab.nodes))
+    def activity():
+        before = list(map(counts, site.lab.nodes))
         time.sleep(IDLE_S)
-        rates = [(commits(node) - then) / (time.monotonic() - began) for node, then in zip(site.lab.nodes, before)]
-        return rates if site.workplace.status()["applied"] == applied else None
+        return [f"from {then} to {now}" for then, now in zip(before, map(counts, site.lab.nodes))
+                if now[:2] != then[:2] or now[2] - then[2] > IDLE_WAKEUPS_PER_S * IDLE_S]
+    clusters.site = None  # the downloads of earlier tests would keep the nodes awake
     with clusters.of(3) as site:
-        rates = wait_for("an idle period", idle_commits)
-        assert all(0 < rate <= 1 for rate in rates), rates
+        wait_without("the nodes to become idle", activity)
+
+
+@pytest.mark.full
+def test_a_node_without_descriptors_does_not_spin(clusters):
+    """A connection waits at each of its listeners."""
+    with clusters.of(1) as site, contextlib.ExitStack() as stack:
+        node = site.lab.nodes[0]
+        node.pxectl("cluster", "set", "api=yes")
+
+        def ports():
+            return {int(line.split()[3].rpartition(":")[2]) for line in node.exec("ss", "-Hltn", "not src 127.0.0.1").stdout.splitlines()}
+        wait_for("the listeners", lambda: {80, 2049, 7440, 7443} <= ports())
+        node.limit("--nofile=3:")
+        for port in ports():
+            stack.enter_context(open_socket(node.ns, socket.AF_INET, socket.SOCK_STREAM)[0]).connect((node.ip, port))
+        before, began = node.cpu_seconds(), time.monotonic()
+        assert node.pxectl("--timeout", "5s", "status", check=False).returncode != 0
+        share = (node.cpu_seconds() - before) / (time.monotonic() - began)
+        node.limit("--nofile=1024:")
+        assert share < 0.25
 
 
 @pytest.mark.vm

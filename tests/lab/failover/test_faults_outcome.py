@@ -29,8 +29,12 @@ MACHINES_NEEDED, MACHINES_MAX = 3, 60
 
 def is_balanced(lab, addresses):
     """A node that has just restarted gets its addresses one by one."""
-    counts = [len(addresses_of(node) & set(addresses)) for node in lab.nodes]
-    return sum(counts) == len(addresses) and max(counts) - min(counts) <= 1
+    owned, ip6 = [addresses_of(node) for node in lab.nodes], {ip for ip in addresses if ":" in ip}
+
+    def is_even(group):
+        counts = [len(ips & group) for ips in owned]
+        return sum(counts) == len(group) and max(counts) - min(counts) <= 1
+    return all(map(is_even, (set(addresses), ip6, set(addresses) - ip6)))
 
 
 class Clusters(contextlib.ExitStack):
@@ -173,6 +177,7 @@ def boot_until_avoided(rack, odd, subnet):
             break
     for node in rack.lab.nodes:
         wait_reason(node, f"machines of subnet {subnet} cannot load their .* from {odd.name},")
+        assert node.json("status")["failover"]["code"] == "failover_none"
     for _ in range(4):
         assert rack.boots(rack.new_mac()) and not rack.was_blocked
 

@@ -225,6 +225,19 @@ def test_the_survivor_takes_a_third_of_the_free_addresses_and_reports_the_machin
 
 
 @pytest.mark.full
+def test_addresses_that_the_survivor_was_returning_do_not_count_as_used(pair, lab):
+    """New leases shrink the fallback pools, and the partner dies before the survivor has returned its excess."""
+    pair.form(["lab", "far"])
+    pair.wait_prepared()
+    survivor = lab.leader()
+    [partner] = [node for node in lab.nodes if node is not survivor]
+    pair.lease_new("far", 5)
+    pair.power_off(partner)
+    pair.wait_isolated(survivor)
+    assert pair.pool(survivor, "far")["used"] == 5
+
+
+@pytest.mark.full
 def test_the_survivor_reuses_ended_and_declined_fallback_addresses(pair, lab):
     pair.form(["lab", "far"])
     survivor = pair.lose(pair.second)

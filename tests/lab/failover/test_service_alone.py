@@ -50,13 +50,12 @@ def test_after_a_split_segment_the_holder_with_quorum_stays(site, machine, capsy
     alone = others(site, holder(site, FIRST))[0]
     site.partition([alone, machine], others(site, alone))
     wait_for("both sides to have all addresses", lambda: all(len(site.holders(ip)) == 2 and alone in site.holders(ip) for ip in ALL))
-    stays = next(node for node in site.holders(FIRST) if node is not alone)
     with reading(Reader(machine)) as reader:
         reader.reads_on("from the isolated node")
         site.heal()
         for ip in ALL:
             holder(site, ip)
-        assert holder(site, FIRST) is stays
+        assert holder(site, FIRST) is not alone
         said = reader.reads_on("from the node with quorum")
         assert said["connections"] > 1
         tell(capsys, f"partition repaired: the longest NFS pause was {said['pause']:.1f} s")

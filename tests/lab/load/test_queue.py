@@ -9,7 +9,7 @@ import pytest
 from conftest import GUEST
 from disk_images import MIB, get, load_seed, make_image, outcome, push_placeholder_agent, script, start_agent
 
-from lab import PATIENCE, spawn, wait_for
+from lab import PATIENCE, run, spawn, wait_for
 
 POLLS = int(os.environ.get("PXE_FULL_POLLS", "22"))  # more than the script has rounds, and than the agent accepts refusals
 SERVICE = "10.77.0.5"
@@ -22,6 +22,8 @@ def prepare_readers(lab):
     first.pxectl("image", "push", "big", lab.dir / "big")
     lab.add_numbered_host("reader", 2)
     lab.limit_rate("reader", "300kbit")
+    # Small windows lose no packets. A reader that is silent for some seconds would lose its slot.
+    run("ip", "netns", "exec", f"{lab.name}-reader", "sysctl", "-q", "net.ipv4.tcp_rmem=4096 8192 8192")
 
 
 @pytest.fixture(scope="module")
@@ -84,7 +86,7 @@ def test_a_node_without_a_service_address_helps_and_the_arguments_keep_one(lab, 
     with full(lab, [owner]):
         text = follow(client, script(client, owner, client.mac))
     assert "&& goto try1" in text and f"set node1 http://{owner.ip}" not in text
-    assert set(re.findall(r"from=(\S+)", text)) == {f"http://{SERVICE}:80"}
+    assert re.search(r"from=(\S+)", text.partition("\n:try1\n")[2])[1] == f"http://{SERVICE}:80"
 
 
 @pytest.mark.full

@@ -103,7 +103,7 @@ def test_serve_offers_the_isos_of_a_directory(lab, client, tmp_path):
 def form_cluster(first, *others):
     *setup, create_token = commands("pxe1")
     for command in setup:
-        typed(first, command)
+        typed(first, command.replace("10.20.0.", f"{PREFIX}."))
     for host in others:
         token = typed(first, create_token.replace("pxe2", host.name)).stdout.split()[0]
         for command in commands("pxe2"):

@@ -8,6 +8,7 @@ import shutil
 
 import pytest
 from conftest import GUEST, ROOT, finish, make_lab
+from serving import press, shows, with_keyboard
 
 from lab import remove, run, wait_for, wait_without
 
@@ -17,7 +18,7 @@ pytestmark = pytest.mark.full
 SUDO = '#!/bin/sh\nexec "$@"\n'
 APT = "#!/bin/sh\n"
 PXECTL = """#!/bin/sh
-case "$1 $2" in "cluster init" | "cluster join") set -- "$@" --data {dir}/data --socket {dir}/run/api.sock --no-start ;; esac
+case "$1 $2" in "cluster create" | "cluster join") set -- "$@" --data {dir}/data --socket {dir}/run/api.sock --no-start ;; esac
 exec {bin}/ctl/pxectl --dir {dir}/etc "$@"
 """
 
@@ -64,31 +65,27 @@ def typed(node, command, folder, **kwargs):
 
 def follow_the_readme(lab, tmp_path):
     nodes = {node.name: node for node in lab.nodes}
-    token = None
+    shutil.copytree(GUEST, tmp_path / "debian12", ignore=shutil.ignore_patterns(".*"))
+    tokens = []
     for name, command in commands("README.md"):
-        node = nodes[name]
         if " join " in command:
-            command, count = re.subn(r"pxe1\.\w+\.\.\.", token, command)
-            assert count == 1, command
-        done = typed(node, command, tmp_path)
-        if " token create " in command:
-            token = done.stdout.split()[0]
-        if " init " in command or " join " in command:
-            node.start()
-        if " init " in command:  # --no-start leaves this to the operator; test_package.py covers it under systemd
-            wait_for("a leader", lambda n=node: n.json("status")["leader"])
-            node.pxectl("image", "add-loaders", "ipxe")
+            command = re.sub(r"pxe1\.\w+\.\.\.", tokens.pop(0), command)
+        # A directory replaces the download. The names are those that the manual's other pages use.
+        done = typed(nodes[name], command.replace("debian:13", "./debian12 --args console=ttyS0 --name lab --yes"), tmp_path)
+        tokens += re.findall(r"cluster join (\S+)", done.stdout)
+        nodes[name].start()
+        lab.wait_voters(nodes["pxe1"], [nodes[name]])
+    wait_for("failover", lambda: nodes["pxe3"].json("status")["failover"]["code"] == "failover_full")
     assert {node["name"] for node in nodes["pxe3"].json("status")["nodes"]} == set(nodes)
     return nodes
 
 
-def test_the_cluster_of_the_readme_has_no_warnings(lab, files, tmp_path):
+def test_the_cluster_of_the_readme_has_no_warnings(lab, tmp_path):
     """Apart from the clock and the disk, which belong to the machine that runs this test."""
     def warnings(node):
         findings = node.json("doctor", check=False)["findings"]
         return [*node.json("status").get("warnings", []),
                 *(str(each) for each in findings if each["level"] not in ("ok", "note") and each["what"] not in ("clock", "disk"))]
-    files.rename(tmp_path / "netboot")
     follow_the_readme(lab, tmp_path)
     for node in lab.nodes:
         wait_without(f"{node.name} to have no warnings", lambda n=node: warnings(n))
@@ -96,15 +93,16 @@ def test_the_cluster_of_the_readme_has_no_warnings(lab, files, tmp_path):
 
 @pytest.mark.vm
 def test_a_machine_boots_after_the_commands_of_the_readme(lab, tmp_path):
-    shutil.copytree(GUEST, tmp_path / "netboot", ignore=shutil.ignore_patterns(".*"))
     nodes = follow_the_readme(lab, tmp_path)
-    machine = lab.machine("m1", "52:54:00:7d:00:01", "bios")
+    machine = with_keyboard(lab, "m1", "52:54:00:7d:00:01", "bios")
     machine.start()
     try:
+        wait_for("the menu", lambda: shows(machine, "Local disk"), 600)
+        press(machine, "down", "ret")
         marker, _ = machine.wait()
     finally:
         machine.stop()
-    assert marker["payload"] == "ok" and marker["ip"].startswith(("10.20.2.", "10.20.3.")), marker
+    assert marker["payload"] == "ok" and marker["ip"].startswith("10.20.0.2"), marker
     (tmp_path / "deploy").symlink_to(ROOT / "deploy")
     (tmp_path / "updater.iso").write_bytes(b"iso")
     (tmp_path / "bootfs").mkdir()

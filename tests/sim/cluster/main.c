@@ -189,6 +189,8 @@ static void print_sums(const struct sums *sums, double wall, double cpu)
 		printf("%" PRIu64 " renewals at isolated nodes of pairs, %" PRIu64
 		       " partners declared dead\n",
 			c->pair_renewals, c->take_overs);
+	if (c->damages > 0)
+		printf("%" PRIu64 " databases were damaged\n", c->damages);
 	if (c->erasures > 0)
 		printf("%" PRIu64 " disks were erased\n", c->erasures);
 	if (c->rollouts > 0)

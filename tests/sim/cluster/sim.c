@@ -340,7 +340,7 @@ const char *sim_failure_name(enum sim_failure failure)
 		"states differ", "merge conflict [R6]", "no answer [P3]", "stuck", "applied twice",
 		"alarm", "contract", "two holders", "service address not on one node",
 		"secret misdelivered [P9]", "unwanted erasure [P10]", "rule [P10]",
-		"half alive [P11]", "unexpected"};
+		"half alive [P11]", "damage [P12]", "unexpected"};
 
 	return failure < SIM_FAILURES ? name[failure] : "?";
 }

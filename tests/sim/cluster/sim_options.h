@@ -38,6 +38,7 @@ struct sim_chaos {
 	unsigned partition, oneway, segment, heal;    /* of links; segment: of the clients' side */
 	unsigned flap;         /* links heal, and one node is cut off again while it settles */
 	unsigned recover;      /* all but one node are destroyed, and that one goes on alone */
+	unsigned damage;       /* of a database; see sim_damage.h */
 	unsigned differ;       /* a node's state is not what the log makes of it */
 	unsigned save, revert; /* a disk is copied; and goes back to that */
 	unsigned sleep;        /* a machine stands still, and its own clock with it */

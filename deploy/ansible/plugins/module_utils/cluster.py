@@ -189,7 +189,7 @@ def changes(old: Object, wanted: Object) -> Object:
     different = {}
     for name, value in wanted.items():
         there = sorted(old["vars"], key=lambda var: var["name"]) if name == "vars" else old.get(name)
-        is_chosen = name == "ip" and value == "auto" and there
+        is_chosen = name == "ip" and str(value).split(":")[0] == "auto" and there
         if merged(there, value) != there and not is_chosen:
             different[name] = value
     return different

@@ -8,7 +8,7 @@ HOST_FIELDS = {
     "client_id": {"key": "client_id", "member": "client_id", "shape": "list", "help": "Client identifier (option 61), for a machine that is not identified by its MAC address; or none."},
     "circuit_id": {"key": "circuit_id", "member": "circuit_id", "shape": "list", "help": "Match any machine on this relay port (option 82), but only in the subnets of the host's reserved addresses, if it has any; or none."},
     "remote_id": {"key": "remote_id", "member": "remote_id", "shape": "list", "help": "The switch that has this circuit, by its remote ID (option 82); the circuit then matches in any subnet; or none."},
-    "ip": {"key": "ip", "member": "ip", "shape": "list", "help": "Reserved address, one in each subnet; auto: its current lease, or a free one; or none."},
+    "ip": {"key": "ip", "member": "ip", "shape": "list", "help": "Reserved address, one in each subnet; auto or auto:SUBNET: its current lease, or a free one; or none."},
     "hostname": {"key": "hostname", "member": "hostname", "shape": "text", "help": "Host name sent to the machine (default: the host's name)."},
     "groups": {"key": "groups", "member": "groups", "shape": "list", "help": "Groups that it belongs to besides those that match it; or none."},
     "bmc": {"key": "bmc", "member": "bmc", "shape": "text", "help": "BMC that powers it on and off: redfish://ADDRESS or ipmi://ADDRESS; or none."},

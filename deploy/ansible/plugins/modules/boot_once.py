@@ -208,6 +208,9 @@ def change(cluster: Cluster, values: Object, check: bool) -> Object:
         return {**result(before, cancel(cluster, before, check)), "armed": False}
     after, is_declined = arm(cluster, before, values, check)
     outcome = {**result(before, after), "armed": is_armed(after, values)}
+    rollout = after.get("summary", {}).get("waits_in_rollout")
+    if rollout:
+        cluster.warnings.append(f"host {values['host']} waits in rollout {rollout}, which will arm it again")
     if values["wait_until"] and not check and not is_declined:
         after, problem = wait(cluster, after, values)
         outcome.update(object=result(None, after)["object"], armed=is_armed(after, values))

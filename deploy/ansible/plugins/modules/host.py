@@ -18,7 +18,7 @@ options:
     type: list
     elements: str
   ip:
-    description: Reserved address; a prefix length is ignored. C(auto) chooses a free address once. An empty string removes the reservation.
+    description: Reserved address; a prefix length is ignored. C(auto) or C(auto:SUBNET) chooses one if the host has none. An empty string removes it.
     type: str
   more_ip:
     description: Further reserved addresses, one in each subnet. IPv4 addresses come first, so a dual-stack host has its IPv6 address here.

@@ -9,6 +9,7 @@
 #include "proto/base/mem.h"
 #include "proto/codec/manifest.h"
 #include "proto/msg/msg_copy.h"
+#include "store/transport/timer_grid.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -162,6 +163,7 @@ static void on_sweep(uv_timer_t *timer)
 	struct image_intake *intake = timer->data;
 	uint64_t now_ms = clock_now_ms();
 
+	timer_grid_align(timer, on_sweep);
 	for (struct intake_blob *blob = LIST_FIRST(&intake->blobs), *next; blob != NULL;
 		blob = next) {
 		next = LIST_NEXT(blob, link);

@@ -4,6 +4,7 @@
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
 #include "store/model/state/record.h"
+#include "store/transport/timer_grid.h"
 
 #include <assert.h>
 
@@ -19,7 +20,7 @@ static void on_tick(uv_timer_t *timer)
 	puller_collect_step(puller);
 	puller_check_step(puller);
 	puller_test_step(puller);
-	uv_timer_start(timer, on_tick, PULLER_TICK_MS, 0);
+	timer_grid_start(timer, on_tick, PULLER_TICK_MS);
 }
 
 int image_puller_open(const struct image_puller_config *config, struct image_puller **ret_puller)

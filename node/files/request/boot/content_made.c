@@ -341,6 +341,29 @@ static void name_nodes_alike(
 		source->self = boot->choice.once->node;
 }
 
+/* A boot stays with the node that has worked, so a template names the address at which it was
+ * requested. A seed does so only if the script has fallen back to this node's own address: see
+ * name_nodes_alike() and start_here(). */
+static void stay_here(const struct content_boot *boot, bool is_seed, struct base_list *list)
+{
+	const struct model *model = boot->state->model;
+	const Pxe__Member *self = model_member(model, boot->owner->self);
+	const struct steer_advice advice = boot_service_advice(&boot->source, &boot->client);
+	const ipaddr ip = boot->request->local_ip;
+
+	if (self == NULL || advice.script_node == 0 || ip_is6(ip) != list->is6)
+		return;
+	if (is_seed ? advice.script_node == self->id || msg_is_service_ip(model_settings(model), ip)
+		    : advice.kernel_node != self->id)
+		return;
+	const struct base_list usual = *list;
+
+	list->count = 0;
+	base_add(list, ip, self->http_port);
+	for (size_t i = 0; i < usual.count; i++)
+		base_add_url(list, usual.url[i]);
+}
+
 int content_render(const struct content_boot *boot, const Pxe__Template *template,
 	const struct template_values *secrets, char **ret_text, struct diag *ret_error)
 {
@@ -349,6 +372,7 @@ int content_render(const struct content_boot *boot, const Pxe__Template *templat
 	struct boot_vars vars;
 
 	base_urls(boot->owner, boot, &bases);
+	stay_here(boot, secrets != NULL, &bases);
 	if (secrets != NULL)
 		name_nodes_alike(boot, &bases, &source);
 	boot_vars_init(&vars, &source, &boot->client, &boot->choice, bases.pointers, bases.count);

@@ -36,6 +36,10 @@ static struct admission_request describe(
 	return (struct admission_request){
 		.key = hash_mixed(&request->client_ip, sizeof request->client_ip, seed) | 1,
 		.ip = request->client_ip,
+		/* The round trip of a request that has slept is out of date. */
+		.round_trip_us = request->tcp_fd != 0 && !request->was_held
+					 ? admission_round_trip_us(request->tcp_fd)
+					 : 0,
 		.was_moved = read_number(query, DOWNLOAD_QUEUE_MOVED, &number),
 		.was_held = request->was_held,
 		.host = content->host};

@@ -22,6 +22,7 @@ struct content_request {
 	const struct content_outcome *outcome; /* of that claim; NULL: there is none */
 	bool list_awaited;                     /* the same of a CONTENT_AWAITED */
 	bool was_held;                         /* it has slept for its turn to download */
+	int tcp_fd;                            /* its connection; 0: none */
 	bool by_tftp;                          /* boot programs ask so, and hardly any system */
 	bool by_https;                         /* over TLS; local_port is 0 then */
 	bool takes_bytes;                      /* a small file may come as bytes */

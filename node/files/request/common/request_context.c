@@ -47,6 +47,11 @@ void request_context_set_current(struct request_context *context, bool is_curren
 	atomic_store(&context->is_replica, true);
 }
 
+void request_context_set_fenced(struct request_context *context, bool is_fenced)
+{
+	atomic_store(&context->is_fenced, is_fenced);
+}
+
 void request_context_set_ticket_key(struct request_context *context, const uint8_t *key)
 {
 	pthread_mutex_lock(&context->ticket_lock);

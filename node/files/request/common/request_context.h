@@ -26,6 +26,9 @@ struct admission *request_context_admission(const struct request_context *contex
 /* The loop reports, about once a second, whether this node has applied all that is committed. */
 void request_context_set_current(struct request_context *context, bool is_current);
 
+/* While the node's state may be wrong, it serves only files that are named by a hash or a version. */
+void request_context_set_fenced(struct request_context *context, bool is_fenced);
+
 /* The loop sets the key for tickets, BOOT_TICKET_KEY_BYTES; NULL: there is none. Any thread. */
 void request_context_set_ticket_key(struct request_context *context, const uint8_t *key);
 

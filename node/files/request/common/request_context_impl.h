@@ -20,6 +20,7 @@ struct request_context {
 	pthread_mutex_t ticket_lock; /* of the next two */
 	uint8_t ticket_key[BOOT_TICKET_KEY_BYTES];
 	bool has_ticket_key;
+	atomic_bool is_fenced;
 	atomic_bool is_replica; /* request_context_set_current() was called, so the state can lag */
 	atomic_uint_least64_t current_until_ms;   /* the cluster time from which it may lag */
 	atomic_uint_least64_t report_due_ms;      /* of content_identify_report() */

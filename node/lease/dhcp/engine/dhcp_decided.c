@@ -1,7 +1,7 @@
 /* The log's verdict on what was proposed, and what the client hears of it. */
 #include "node/lease/dhcp/engine/dhcp_step.h"
 
-#include "proto/diag/codes/address.h"
+#include "node/lease/dhcp/protocol/dhcp_obstacle.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -84,33 +84,6 @@ static void accept_decision(struct dhcp_step *step, enum dhcp_purpose purpose, i
 		offer_decided(step, &lease);
 }
 
-static const char *verdict_text(Pxe__Verdict verdict)
-{
-	switch ((unsigned)verdict) {
-	case PXE__VERDICT__VERDICT_IN_USE: return "address in use";
-	case PXE__VERDICT__VERDICT_NOT_AVAILABLE: return "address not available";
-	case PXE__VERDICT__VERDICT_IGNORED: return "the host is set to be ignored";
-	default: return "refused";
-	}
-}
-
-static void explain_refusal(
-	const struct dhcp_step *step, const struct model_result *result, struct diag *ret_why)
-{
-	if (result->detail[0] != '\0')
-		diag_set(ret_why,
-			result->refusal.code != NULL ? diag_recode(result->refusal.code, NO_CODE)
-						     : CODE(lease_refused),
-			"%s", result->detail);
-	else if (result->verdict == PXE__VERDICT__VERDICT_POOL_FULL)
-		diag_set(ret_why, CODE(pool_full__add), "no free address in subnet %s",
-			step->subnet->name);
-	else if (result->verdict == PXE__VERDICT__VERDICT_NO_SUBNET)
-		diag_set(ret_why, CODE(subnet_missing__add), "no subnet for this link");
-	else
-		diag_set(ret_why, CODE(lease_refused), "%s", verdict_text(result->verdict));
-}
-
 static bool has_no_address(const struct model_result *result)
 {
 	return result->verdict == PXE__VERDICT__VERDICT_POOL_FULL ||
@@ -172,7 +145,7 @@ static void refuse_decision(struct dhcp_step *step, enum dhcp_purpose purpose, i
 {
 	struct diag why;
 
-	explain_refusal(step, result, &why);
+	dhcp_obstacle_of_refusal(step->view->model, step->subnet, &step->who, result, &why);
 	if (purpose == DHCP_PURPOSE_BIND && calls_for_nak(step, wanted_ip, result)) {
 		dhcp_send_nak(step, wanted_ip, why.text);
 		return;

@@ -1,6 +1,7 @@
 /* What each state of a client gets (RFC 2131 §4.3): an answer, a proposal, or silence. */
 #include "node/lease/dhcp/engine/dhcp_step.h"
 
+#include "node/lease/dhcp/protocol/dhcp_obstacle.h"
 #include "proto/base/text.h"
 #include "proto/diag/codes/address.h"
 #include "proto/diag/codes/general.h"
@@ -16,7 +17,7 @@
 bool dhcp_lease_is_still_given(const struct dhcp_step *step, ipaddr ip)
 {
 	const struct model *model = step->view->model;
-	ipaddr reserved = model_reserved_ip(model, step->subnet, &step->who);
+	ipaddr reserved = model_link_reserved_ip(model, step->subnet, &step->who);
 	if (reserved != 0)
 		return reserved == ip;
 	if (model_host_of_ip(model, ip) != NULL || model_is_relay_address(&step->who, ip))
@@ -498,12 +499,8 @@ static void refuse_no_subnet(struct dhcp_step *step)
 static void refuse_relay_address(struct dhcp_step *step)
 {
 	const ipaddr ip = step->request->relay_ip;
-	const char *host = step->host != NULL ? step->host->name : "NAME";
 	struct diag diag;
-	diag_set(&diag, CODE_ONLY(address_special),
-		"host %.63s reserves %s, the address of its relay, which is not leased. "
-		"Change the host's --ip",
-		host, TEXT_IP(ip));
+	dhcp_obstacle_of_relay(step->host, ip, &diag);
 	dhcp_step_drop(step, DHCP_COUNT_DROP_TAKEN);
 	dhcp_step_refused(step, PXE__VERDICT__VERDICT_IN_USE, &diag);
 	if (dhcp_relay_take_alarm(step))
@@ -519,6 +516,8 @@ void dhcp_lease_answer(struct dhcp_step *step)
 		step->input->protocol->answer_leaseless(step);
 		return;
 	}
+	if (dhcp_declined_refuse(step))
+		return;
 	enum dhcp_stage stage = step->request->stage;
 	if (stage == DHCP_STAGE_RELEASE || stage == DHCP_STAGE_DECLINE)
 		answer_giving_up(step);

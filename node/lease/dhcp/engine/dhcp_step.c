@@ -5,12 +5,15 @@
 #include "node/boot/boot_choice.h"
 #include "node/events/event_facts.h"
 #include "node/lease/dhcp/protocol/dhcp_boot.h"
+#include "node/lease/dhcp/protocol/dhcp_obstacle.h"
 #include "proto/base/text_copy.h"
 #include "proto/diag/codes/boot.h"
 #include "proto/diag/codes/erasure.h"
 #include "proto/diag/codes/network.h"
+#include "proto/msg/msg_address.h"
 #include "proto/msg/msg_ip.h"
 #include "store/model/lookup/lookup_ip6.h"
+#include "store/model/lookup/lookup_link.h"
 #include <assert.h>
 #include <string.h>
 
@@ -222,6 +225,54 @@ static bool is_left_out(const struct dhcp_step *step, Pxe__EventKind kind)
 						  kind == PXE__EVENT_KIND__EVENT_DHCP_INFORM);
 }
 
+/* Does the configuration provide an address for the client, whether or not one is free? */
+static bool is_entitled(const struct dhcp_step *step)
+{
+	const struct model *model = step->view->model;
+
+	return step->subnet != NULL &&
+	       (model_link_room(model, step->subnet, &step->who).has_pool ||
+		       model_link_derives(model, step->subnet) ||
+		       model_reserved_ip(model, step->subnet, &step->who) != 0);
+}
+
+/* Returns EventFacts.link_ip. */
+static ipaddr link_of_boot(const struct dhcp_step *step, Pxe__EventKind kind)
+{
+	const struct dhcp_request *request = step->request;
+
+	if ((!request->is_pxe && !request->is_http) ||
+		(kind == PXE__EVENT_KIND__EVENT_DHCP_DISCOVER
+				? !step->is_leaseless && !is_entitled(step)
+				: kind != PXE__EVENT_KIND__EVENT_DHCP_OFFER))
+		return 0;
+	if (request->network_ip != 0)
+		return request->network_ip;
+	return request->is_relayed ? request->link_ip : model_server_ip(step->view->model);
+}
+
+/* A request that begins a lease cannot have been routed from another link. */
+static bool begins_lease(const struct dhcp_request *request)
+{
+	return (request->is_relayed || !request->unicast) &&
+	       (request->stage == DHCP_STAGE_DISCOVER || request->stage == DHCP_STAGE_SELECTING ||
+		       request->stage == DHCP_STAGE_INIT_REBOOT ||
+		       request->stage == DHCP_STAGE_BOOTP);
+}
+
+/* The event of a request records why its host does not get its reserved address. */
+static void describe_obstacle(const struct dhcp_step *step, struct event *event)
+{
+	struct diag obstacle;
+
+	if (event->kind == PXE__EVENT_KIND__EVENT_DHCP_REQUEST && event->text[0] == '\0' &&
+		step->host != NULL && step->subnet != NULL && !step->is_leaseless &&
+		begins_lease(step->request) && !msg_host_has_ip(step->host, event->ip) &&
+		dhcp_obstacle_of_reservation(
+			step->view->model, step->subnet, &step->who, step->view->now_ms, &obstacle))
+		event_set_diag(event, &obstacle);
+}
+
 void dhcp_step_event(struct dhcp_step *step, Pxe__EventKind kind, ipaddr ip, const char *text)
 {
 	struct dhcp_effects *effects = step->effects;
@@ -254,7 +305,12 @@ void dhcp_step_event(struct dhcp_step *step, Pxe__EventKind kind, ipaddr ip, con
 	event->code = NULL;
 	event->tail_bytes = event->file_bytes = event->detail_at = 0;
 	event->taken_over = false;
+	event->to_other_server = step->is_for_other;
+	event->link_ip = link_of_boot(step, kind);
+	event->arrival_ip =
+		begins_lease(request) && request->link_ip != IP6_ANY ? request->link_ip : 0;
 	describe(request, event);
+	describe_obstacle(step, event);
 }
 
 static Pxe__BootCause cause_of_decision(const struct boot_decision *boot)
@@ -393,6 +449,9 @@ void dhcp_step_report_ignored(struct dhcp_step *step, enum dhcp_count count)
 	const struct dhcp_request *request = step->request;
 	const bool is_off =
 		count == DHCP_COUNT_DROP_OFF && dhcp_step_gate(step->view) == DHCP_COUNT_NONE;
+	if (count == DHCP_COUNT_DROP_OTHER_SERVER && request->stage == DHCP_STAGE_SELECTING &&
+		(request->is_pxe || request->is_http))
+		dhcp_step_event(step, PXE__EVENT_KIND__EVENT_DHCP_REQUEST, 0, "to another server");
 	if (request->stage != DHCP_STAGE_DISCOVER || (!request->is_pxe && !request->is_http) ||
 		(!is_off && count != DHCP_COUNT_DROP_IGNORED) ||
 		!is_news(step, PXE__VERDICT__VERDICT_IGNORED))

@@ -60,9 +60,16 @@ struct dhcp_probed {
 struct dhcp_declined {
 	ipaddr ip;       /* 0: empty */
 	uint64_t client; /* hash */
+	uint64_t sender; /* hash of its network card and link */
 	uint64_t at_ms;  /* cluster time */
 };
 #define DHCP_DECLINED_SLOTS 1024
+
+/* A summary for all senders of one hash, which spares most requests a search. In cluster time. */
+struct dhcp_decliners {
+	uint64_t until_ms;            /* the end of their last quarantine */
+	uint64_t refused, refused_ms; /* the sender that was last found over its limit, and when */
+};
 
 /* First offers that machines nobody declared may have: a token bucket. */
 struct dhcp_strangers {
@@ -106,6 +113,8 @@ struct dhcp_engine {
 	struct dhcp_hold delayed; /* until they are to be answered (FIELD 26) */
 	struct dhcp_probed probed[DHCP_PROBED_SLOTS];
 	struct dhcp_declined declined[DHCP_DECLINED_SLOTS];
+	struct dhcp_decliners decliners[DHCP_DECLINED_SLOTS];
+	uint64_t declined_until_ms; /* the latest of their until_ms */
 	uint64_t sweep_ticket; /* tick: the deferred request to look at next; 0: from the oldest */
 	struct dhcp_repeats repeats;
 	struct dhcp_copies copies;
@@ -238,6 +247,8 @@ void dhcp_step_report_ignored(struct dhcp_step *step, enum dhcp_count count);
  * it got its lease? */
 void dhcp_declined_note(struct dhcp_step *step);
 bool dhcp_declined_is(const struct dhcp_step *step, ipaddr ip);
+/* Returns true if it has refused the request, because its sender has declined too many addresses. */
+bool dhcp_declined_refuse(struct dhcp_step *step);
 
 /* ---- dhcp_send.c */
 /* Decides engine->boot for a reply, by engine->levels. `ip`: the client's address; 0: unknown. */

@@ -70,6 +70,7 @@ enum dhcp_count {
 	DHCP_COUNT_DROP_REPLY_LONG,    /* the answer did not fit the client's limit */
 	DHCP_COUNT_DROP_SEND,          /* the kernel did not take the answer */
 	DHCP_COUNT_DROP_UNKNOWN_RATE,  /* too many machines at once that nobody declared */
+	DHCP_COUNT_DROP_DECLINING,     /* the client has declined too many addresses */
 	DHCP_COUNT_DROP_NOT_PXE,       /* proxy mode, port 4011: no machine that boots */
 	DHCP_COUNT_DROP_NO_BOOT,       /* proxy mode, port 4011: nothing to boot for it */
 	DHCP_COUNT_DROP_UNASKED,     /* since a restored backup: nobody can be asked whose it is */

@@ -41,8 +41,9 @@ struct dhcp_request {
 	ipaddr link_ip;                    /* an address of the client's link: selects the subnet */
 	ipaddr network_ip;                 /* of that subnet; 0: there is none */
 	ipaddr relay_ip;                   /* the relay's own address on that link; 0: none */
-	uint32_t asked_s;                  /* lease time; 0: none */
-	bool unicast;                      /* the other nodes may not have received it */
+	ipaddr peer_ip;   /* DHCPv6: its source, if only its DUID has a MAC; or 0 */
+	uint32_t asked_s; /* lease time; 0: none */
+	bool unicast;     /* the other nodes may not have received it */
 	bool is_relayed;
 	bool rapid_commit; /* the client accepts a lease in reply to its first message */
 	bool is_system;    /* an operating system: neither firmware nor a boot loader */

@@ -5,7 +5,7 @@
 
 #include <stdio.h>
 
-static struct model_keepers keepers_of(const struct replica_view *view)
+struct model_keepers admin_copies_keepers(const struct replica_view *view)
 {
 	struct model_keepers keepers = {.count = 0};
 
@@ -18,7 +18,7 @@ static struct model_keepers keepers_of(const struct replica_view *view)
 char *admin_copies_sole(const struct model *model, const struct replica_view *view,
 	const Pxe__Member *member, char ret_text[ADMIN_SOLE_COPY_BYTES])
 {
-	const struct model_keepers keepers = keepers_of(view);
+	const struct model_keepers keepers = admin_copies_keepers(view);
 	const Pxe__ImageVersion *version = model_sole_image(model, member->id, &keepers);
 
 	ret_text[0] = '\0';
@@ -35,7 +35,7 @@ const char *admin_copies_refuse_removal(const struct model *model, const struct 
 	const Pxe__MemberRemove *removal, char ret_text[ADMIN_COPIES_BYTES])
 {
 	const Pxe__Member *member = model_member_named(model, removal->name);
-	const struct model_keepers keepers = keepers_of(view);
+	const struct model_keepers keepers = admin_copies_keepers(view);
 
 	if (removal->force || !view->has_quorum || member == NULL || member->removing ||
 		!model_has_other_store(model, member->id))

@@ -3,6 +3,7 @@
 #ifndef NODE_MANAGE_ADMIN_CLUSTER_ADMIN_COPIES_H
 #define NODE_MANAGE_ADMIN_CLUSTER_ADMIN_COPIES_H
 
+#include "store/model/lookup/lookup_copies.h"
 #include "store/replica/replica.h"
 
 #define ADMIN_SOLE_COPY_BYTES (MODEL_NAME_MAX + 16)
@@ -17,5 +18,7 @@ const char *admin_copies_refuse_removal(const struct model *model, const struct 
 /* Why a running member gets no copies of images, apart from a full disk, and the remedy; or NULL. */
 const char *admin_copies_fault(const struct model *model, const struct replica_member_view *seen,
 	char ret_text[ADMIN_COPIES_BYTES]);
+/* The members whose copies count: those that run without a fault. */
+struct model_keepers admin_copies_keepers(const struct replica_view *view);
 
 #endif

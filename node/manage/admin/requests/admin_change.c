@@ -9,6 +9,7 @@
 #include "node/manage/admin/requests/admin_rollout.h"
 #include "node/manage/admin/requests/admin_var_secret.h"
 #include "node/manage/admin/review/admin_arming.h"
+#include "node/manage/admin/review/admin_probe.h"
 #include "node/manage/admin/review/admin_review.h"
 #include "node/manage/admin/server/admin_right.h"
 #include "node/manage/admin/server/admin_rollout_warn.h"
@@ -266,7 +267,8 @@ void admin_on_change(
 			admin_level_refuse(admin, command, text, sizeof text)) ||
 		admin_refuse_as(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
 			CODE(serial_in_doubt),
-			admin_refuse_doubted_serial(admin, client, request, command)))
+			admin_refuse_doubted_serial(admin, client, request, command)) ||
+		admin_probe_defers_change(client, request, admin_on_change))
 		return;
 	if (command->op_case == PXE__COMMAND__OP_BOOT_ONCE && refuse_arming(admin, client, command))
 		return;

@@ -17,14 +17,15 @@
 #include "node/log/log.h"
 #include "node/manage/admin/requests/admin_uncovered.h"
 #include "node/manage/admin/requests/admin_var_secret.h"
+#include "node/manage/admin/review/admin_probe.h"
 #include "node/manage/admin/server/admin_rollout_warn.h"
-#include "node/manage/admin/server/admin_set.h"
 #include "proto/base/mem.h"
 #include "proto/diag/codes/general.h"
 #include "proto/diag/codes/object.h"
 #include "proto/diag/codes/once.h"
 #include "proto/msg/once_phase.h"
 #include "store/model/lookup/lookup_request.h"
+#include "store/plan/plan_set.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -44,7 +45,7 @@ struct change {
 struct admin_changes {
 	struct admin_pending *pending; /* ours */
 	Pxe__Changes *request;         /* ours */
-	struct admin_set *set;         /* ours; NULL: they are not made together */
+	struct plan_set *set;          /* ours; NULL: they are not made together */
 	Pxe__Command **commands;       /* to propose: the request's, or one of all of them */
 	size_t count;
 	struct change *change; /* one for each command */
@@ -58,7 +59,7 @@ struct admin_changes {
 static void free_changes(struct admin_changes *all)
 {
 	admin_pending_free(all->pending);
-	admin_set_free(all->set);
+	plan_set_free(all->set);
 	pxe__changes__free_unpacked(all->request, NULL);
 	free(all->change);
 	free(all);
@@ -450,6 +451,8 @@ void admin_on_changes(
 		admin_changes_reply_outdated(admin, client, changes->if_revision);
 		return;
 	}
+	if (admin_probe_defers(client, request, admin_on_changes, admin_model(admin), changes))
+		return;
 	all = calloc(1, sizeof *all);
 	if (all == NULL)
 		return; /* unanswered: it is asked again */
@@ -467,7 +470,7 @@ void admin_on_changes(
 	}
 	for (size_t i = 0; i < changes->n_commands; i++)
 		all->change[i].all = all;
-	all->set = changes->together ? admin_set_new(all->request) : NULL;
+	all->set = changes->together ? plan_set_new(all->request) : NULL;
 	all->commands = all->set != NULL ? all->set->commands : all->request->commands;
 	all->count = all->set != NULL ? 1 : all->request->n_commands;
 	snprintf(all->pending->text, sizeof all->pending->text, "%zu changes", changes->n_commands);

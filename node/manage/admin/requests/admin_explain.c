@@ -5,21 +5,23 @@
 #include "node/boot/boot_service.h"
 #include "node/boot/boot_url.h"
 #include "node/boot/explain/boot_explain.h"
-#include "node/boot/vars/boot_network.h"
 #include "node/lease/dhcp/protocol/dhcp_explain.h"
+#include "node/lease/dhcp/protocol/dhcp_forecast.h"
 #include "node/lease/dhcp4/dhcp4_preview.h"
 #include "node/lease/dhcp4/dhcp4_protocol.h"
 #include "node/lease/dhcp6/dhcp6_protocol.h"
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/diag/codes/address.h"
+#include "proto/diag/codes/object.h"
 #include "proto/msg/msg_settings.h"
+#include "proto/rule/machine/match.h"
 #include "proto/wire/dhcp/dhcp4_names.h"
-#include "store/model/lookup/lookup_binding.h"
 #include "store/model/lookup/lookup_interface.h"
-#include "store/model/lookup/lookup_ip6.h"
 #include "store/model/lookup/lookup_link.h"
+#include "store/model/lookup/lookup_resolve.h"
 #include "store/model/state/levels.h"
 
 #include <stdio.h>
@@ -27,117 +29,6 @@
 #include <string.h>
 
 #define EXPLAIN_GROUPS_BYTES 512 /* of more names, the rest is cut off */
-#define HTYPE_ETHERNET       1
-
-static const Pxe__Host *host_of(const struct model *model, const struct boot_client *who)
-{
-	const Pxe__Host *host = model_bound_host_of_mac(model, who->mac, who->mac_bytes);
-
-	return host == NULL && who->has_uuid ? model_host_of_uuid(model, who->uuid) : host;
-}
-
-/* The address that the machine has, or would get without asking: reservation, else lease. IPv4 if
- * it has both. */
-static ipaddr known_ip(const struct model *model, const struct boot_client *who)
-{
-	const Pxe__Host *host = host_of(model, who);
-	ipaddr reserved = host != NULL ? msg_ip_get(host->ip) : 0;
-
-	if (reserved != 0 && !ip_is6(reserved))
-		return reserved;
-	ipaddr leased = model_ip_of_mac(model, who->mac, who->mac_bytes);
-	return reserved == 0 || (leased != 0 && !ip_is6(leased)) ? leased : reserved;
-}
-
-/* The address that is reserved for it in the network of another one; 0: none. */
-static ipaddr reserved_beside(
-	const struct model *model, const struct boot_client *who, ipaddr beside)
-{
-	const Pxe__Subnet *subnet = model_subnet_of(model, beside);
-	const Pxe__ClientInfo client = boot_client_info(who);
-
-	return subnet == NULL ? 0 : model_reserved_ip(model, subnet, &client);
-}
-
-/* The IPv6 subnet of its reservation, else where it was last seen, else the node's own. */
-static const Pxe__Subnet *likely_subnet6(
-	const struct model *model, const Pxe__Member *self, const struct boot_client *who)
-{
-	const Pxe__Host *host = host_of(model, who);
-	const Pxe__Machine *machine = model_machine_seen(model, who->mac, who->mac_bytes);
-	ipaddr ip = host != NULL ? msg_ip_get(host->ip) : 0;
-
-	for (size_t i = 0; host != NULL && i < host->n_more_ip && !ip_is6(ip); i++)
-		ip = msg_ip_get(host->more_ip[i]);
-	if (!ip_is6(ip))
-		ip = machine != NULL ? msg_ip_get(machine->ip6) : 0;
-	const Pxe__Subnet *subnet = ip != 0 ? model_subnet_of(model, ip) : NULL;
-	return subnet != NULL ? subnet
-			      : model_own_subnet6(model, self,
-					model_interface_of(model, known_ip(model, who)));
-}
-
-/* `beside` is an address of the subnet, or 0. Returns a refusal, or NULL. */
-static const char *place_in_ip6(
-	const struct model *model, const Pxe__Member *self, ipaddr beside, struct boot_client *who)
-{
-	const Pxe__Subnet *subnet = model_link_subnet6(model,
-		beside != 0 ? model_subnet_of(model, beside) : likely_subnet6(model, self, who));
-	Pxe__ClientInfo client = boot_client_info(who);
-	uint8_t identity[1 + sizeof who->mac] = {HTYPE_ETHERNET};
-
-	if (subnet == NULL) {
-		who->ip = 0;
-		who->subnet_ip = beside != 0 ? beside : msg_member_ip(self, true);
-		if (who->subnet_ip != 0)
-			return NULL;
-		if (model_has_ip6(model))
-			return "no IPv6 subnet is known to be on the nodes' segment; add a "
-			       "service address in it (pxectl cluster set service=...), or, for "
-			       "a machine behind a relay, reserve an address in its subnet";
-		return "the nodes' segment has no IPv6 subnet; add one (pxectl subnet add), and a "
-		       "service address in it (pxectl cluster set service=...)";
-	}
-	memcpy(identity + 1, who->mac, who->mac_bytes);
-	client.client = (ProtobufCBinaryData){1u + who->mac_bytes, identity};
-	who->ip = model_address_without_offer(model, subnet, &client, who->now_ms);
-	who->subnet_ip = who->ip != 0 ? who->ip : msg_ip_get(subnet->network_ip);
-	return NULL;
-}
-
-/* Firmware boots untagged, unless the nodes' own segment or an additional interface has the tag. Returns
- * the address with which the machine boots instead of `ip`; 0: one on the nodes' segment. */
-static ipaddr untagged_ip(const struct model *model, const Pxe__Member *self,
-	const struct boot_client *who, ipaddr ip)
-{
-	const Pxe__Subnet *subnet = model_subnet_of(model, ip);
-	const Pxe__Subnet *own = model_subnet_of(model, msg_ip_get(self->serve_ip));
-	struct boot_source source;
-
-	if (subnet == NULL || subnet->vlan == 0)
-		return ip;
-	boot_source_of_model(model, &source);
-	const ipaddr reserved = boot_network_untagged_ip(&source, host_of(model, who));
-
-	return reserved != 0 || (own != NULL && own->vlan == 0 && subnet->interface[0] == '\0')
-		       ? reserved
-		       : ip;
-}
-
-/* Sets its address and subnet. The query's address may be "::", for any IPv6 subnet. Returns a
- * refusal, or NULL. */
-static const char *place(const struct model *model, const Pxe__Member *self,
-	const Pxe__BootExplainQuery *query, struct boot_client *who)
-{
-	ipaddr beside = msg_ip_get(query->ip);
-
-	if (query->ip.len == IP_BYTES_MAX)
-		return place_in_ip6(model, self, beside, who);
-	who->ip = beside != 0 ? reserved_beside(model, who, beside)
-			      : untagged_ip(model, self, who, known_ip(model, who));
-	who->subnet_ip = beside != 0 ? beside : who->ip != 0 ? who->ip : msg_ip_get(self->serve_ip);
-	return ip_is6(who->subnet_ip) ? place_in_ip6(model, self, who->ip, who) : NULL;
-}
 
 static const char *read_client(const Pxe__BootExplainQuery *query, struct boot_client *ret_who)
 {
@@ -231,7 +122,8 @@ static void explain_as_seen(
 	}
 	/* A query that describes another request does not go by the stored binding. */
 	if (query->uuid.len + query->client_id.len + query->circuit_id.len + query->ip.len == 0 ||
-		(query->ip.len == IP_BYTES_MAX && query->uuid.len == 0))
+		((query->ip.len == IP_BYTES_MAX || query->subnet[0] != '\0') &&
+			query->uuid.len == 0))
 		who->machine = machine;
 	if (machine != NULL && vendor_class[0] == '\0')
 		vendor_class = machine->vendor_class;
@@ -255,15 +147,133 @@ static void explain_groups(
 	free(levels);
 }
 
-static void explain_waits(
-	const struct admin *admin, const struct boot_client *who, Pxe__BootExplanation *explanation)
-{
-	const struct admin_waits waits = admin_waits(admin);
-	const Pxe__Host *host = model_host_of_ip(waits.model, who->ip);
-	struct diag wait;
+struct unrecorded {
+	const struct model *model;
+	const Pxe__Host *host;
+	struct resolved card;
+	Pxe__BootExplanation *explanation;
+};
 
-	if (host != NULL && admin_wait_of_reservation(&waits, host, who->ip, &wait))
-		boot_explain_problem(explanation, "reservation", DIAG_AS(&wait));
+/* Adds a note if only facts that the node does not have keep the machine out of the group. */
+static bool note_possible_group(void *ctx, const void *object)
+{
+	const struct unrecorded *facts = ctx;
+	const struct resolved *card = &facts->card;
+	const Pxe__Group *group = object;
+	char text[200];
+	struct strbuf missing = strbuf_over(text, sizeof text);
+
+	if (group->match == NULL ||
+		model_in_group(facts->model, card->subnet, &card->who, facts->host, group->name))
+		return true;
+	Pxe__Match rest = *group->match;
+	const struct {
+		size_t *count;
+		bool is_known;
+		const char *name;
+	} conditions[] = {
+		{&rest.n_user_class, card->who.n_user_class > 0, "user class (try --user-class)"},
+		{&rest.n_vendor_class, card->who.vendor_class.len > 0,
+			"vendor class (try --class)"},
+		{&rest.n_client_id, card->who.client_id.len > 0, "client identifier"},
+	};
+
+	for (size_t i = 0; i < ARRAY_COUNT(conditions); i++) {
+		if (conditions[i].is_known || *conditions[i].count == 0)
+			continue;
+		strbuf_item(&missing, " and ", "%s", conditions[i].name);
+		*conditions[i].count = 0;
+	}
+	if (match_holds(&rest, card->subnet != NULL ? card->subnet->name : NULL, &card->who,
+		    card->machine, facts->host != NULL))
+		boot_explain_line(facts->explanation, "note", "not recorded",
+			"group %s%s%s is not counted, but may match the machine's %s", group->name,
+			group->profile[0] != '\0' ? " with profile " : "", group->profile, text);
+	return true;
+}
+
+/* A machine's record has no user class, and only a client identifier that a host had declared before. */
+static void explain_unrecorded(
+	const struct model *model, const struct boot_client *who, Pxe__BootExplanation *explanation)
+{
+	struct model_levels *levels = mem_alloc(sizeof *levels);
+	Pxe__ClientInfo sent = boot_client_info(who);
+	ProtobufCBinaryData user_class = {
+		strlen(who->user_class), (uint8_t *)(uintptr_t)who->user_class};
+	const struct resolve_query query = {.subnet = model_subnet_of(model, who->subnet_ip),
+		.sent = &sent,
+		.machine = who->machine,
+		.is6 = boot_client_is6(who)};
+	const Pxe__Host *leased =
+		model_host_of_lease(model, model_newest_ip_of_mac(model, sent.mac, query.is6));
+	struct unrecorded facts = {.model = model, .explanation = explanation};
+
+	sent.user_class = &user_class;
+	sent.n_user_class = user_class.len > 0;
+	facts.card = model_resolve(model, &query, levels);
+	facts.host = levels->host;
+	free(levels);
+	model_each(model, PXE__OBJECT_KIND__OBJECT_GROUP, note_possible_group, &facts);
+	if (facts.host == NULL && leased != NULL)
+		boot_explain_line(explanation, "note", "not recorded",
+			"the machine's lease has an identifier of host %s. If its firmware sends that, it gets the address and profile of that host",
+			leased->name);
+}
+
+static void choose_card(const struct model *model, struct boot_client *who)
+{
+	const struct resolve_query query = {
+		.host = model_host_of_mac(model, who->mac, who->mac_bytes)};
+	const Pxe__Machine *card = model_resolve(model, &query, NULL).machine;
+
+	if (card == NULL)
+		return;
+	memcpy(who->mac, card->mac.data, card->mac.len);
+	who->mac_bytes = (uint8_t)card->mac.len;
+}
+
+/* Finds the machine's link and address. Returns false if it has refused the query. */
+static bool locate(struct admin *admin, const struct admin_client *client,
+	const Pxe__BootExplainQuery *query, struct dhcp_forecast *forecast,
+	struct boot_client *ret_who)
+{
+	const Pxe__Subnet *named = model_subnet(forecast->model, query->subnet);
+	const char *refusal = read_client(query, ret_who);
+
+	if (refusal == NULL && forecast->self == NULL)
+		refusal = "this node is not (or no longer) a member of the cluster";
+	if (admin_refuse(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID, refusal))
+		return false;
+	if (named == NULL && query->subnet[0] != '\0') {
+		admin_reply_as(admin, client, PXE__ADMIN_STATUS__ADMIN_NOT_FOUND,
+			CODE_ONLY(object_not_found), "there is no subnet '%.63s'", query->subnet);
+		return false;
+	}
+	ret_who->now_ms = replica_now_ms(admin->config.replica);
+	if (query->any_card)
+		choose_card(forecast->model, ret_who);
+	explain_as_seen(forecast->model, query, ret_who);
+	forecast->named_ip = msg_ip_get(named != NULL ? named->network_ip : query->ip);
+	forecast->as_if_on = named == NULL && query->ip.len == 4 && forecast->named_ip != 0;
+	if (forecast->named_ip == 0 && query->ip.len == IP_BYTES_MAX)
+		forecast->named_ip = IP6_ANY;
+	return !admin_refuse(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
+		dhcp_forecast_run(forecast, ret_who));
+}
+
+/* A wait for a server comes first, because releasing a lease does not end it. */
+static void explain_dhcp(const struct admin_waits *waits, struct dhcp_forecast *forecast,
+	struct boot_client who, Pxe__BootExplanation *explanation)
+{
+	const Pxe__Host *host = model_host_of_ip(waits->model, forecast->reserved_ip);
+
+	if (host != NULL && who.ip != forecast->reserved_ip)
+		(void)admin_wait_of_reservation(
+			waits, host, forecast->reserved_ip, &forecast->obstacle);
+	dhcp_forecast_explain(forecast, explanation);
+	who.ip = who.ip != 0 ? who.ip : forecast->pool_ip;
+	dhcp_explain(boot_client_is6(&who) ? &dhcp6_protocol : &dhcp4_protocol, waits->model, &who,
+		forecast->as_if_on, explanation);
 }
 
 static void reply_previews(
@@ -294,22 +304,20 @@ static void reply_explanation(
 	struct boot_client who;
 	struct boot_source source;
 	char groups[EXPLAIN_GROUPS_BYTES] = "", *rendered = NULL;
-	const char *refusal = read_client(query, &who);
+	const struct admin_waits waits = admin_waits(admin);
+	struct dhcp_forecast forecast = {.model = waits.model,
+		.self = self,
+		.down = waits.down,
+		.down_count = waits.down_count};
 	size_t url_count;
 
-	if (refusal == NULL && self == NULL)
-		refusal = "this node is not (or no longer) a member of the cluster";
-	who.now_ms = model_stamp_ms(admin_model(admin));
-	if (refusal == NULL)
-		refusal = place(admin_model(admin), self, query, &who);
-	if (admin_refuse(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID, refusal))
+	if (!locate(admin, client, query, &forecast, &who))
 		return;
 	bool is6 = boot_client_is6(&who);
 	boot_source_of_model(admin_model(admin), &source);
 	source.self = admin->config.self;
 	source.tls = admin->config.tls;
 	source.lists = admin->config.lists;
-	explain_as_seen(admin_model(admin), query, &who);
 	explain_groups(admin, &who, groups);
 	const char *interface = boot_client_interface(&source, &who);
 	server = (struct boot_service){
@@ -333,9 +341,8 @@ static void reply_explanation(
 		}
 	}
 	explanation = boot_explain(&source, &who, server.ip, server.http_port, url_list, url_count);
-	dhcp_explain(is6 ? &dhcp6_protocol : &dhcp4_protocol, admin_model(admin), &who,
-		!is6 && msg_ip_get(query->ip) != 0, explanation);
-	explain_waits(admin, &who, explanation);
+	explain_dhcp(&waits, &forecast, who, explanation);
+	explain_unrecorded(waits.model, &who, explanation);
 	if (rendered != NULL)
 		explanation->rendered = rendered;
 	explain_isolation(admin, explanation);

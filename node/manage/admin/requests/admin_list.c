@@ -134,6 +134,7 @@ static void list_init(struct list *list, struct admin *admin, const struct admin
 	replica_get_view(admin->config.replica, &view);
 	tail->revision = model_revision(admin_model(admin));
 	tail->level = model_state_level(admin_model(admin));
+	tail->knows_next_boots = query->next_boots;
 	tail->stale = !view.has_quorum || view.left_behind;
 	tail->now_ms = replica_now_ms(admin->config.replica);
 	tail->as_of_ms = tail->stale ? model_stamp_ms(admin_model(admin)) : tail->now_ms;
@@ -156,6 +157,15 @@ static bool is_prefix_filter(const struct list *list)
 	       (list->kind == KIND(LEASE) || list->kind == KIND(MACHINE));
 }
 
+/* Distinguishes a mistyped name from a host that only lacks such a record. */
+static bool is_unknown_host(const struct list *list)
+{
+	return (list->kind == KIND(LEASE) || list->kind == KIND(MACHINE) ||
+		       list->kind == KIND(ONCE)) &&
+	       list->network == 0 && list->mac_bytes == 0 && rule_is_name(list->pattern) &&
+	       model_host(admin_model(list->admin), list->pattern) == NULL;
+}
+
 /* The last reply. */
 static void finish(struct list *list)
 {
@@ -163,9 +173,10 @@ static void finish(struct list *list)
 		strpbrk(list->pattern, "*?[") == NULL && !is_prefix_filter(list) &&
 		!has_page(list->query) && !has_filter(list->query)) {
 		admin_reply_as(list->admin, list->client, PXE__ADMIN_STATUS__ADMIN_NOT_FOUND,
-			CODE_ONLY(object_not_found), "there is no %s%s '%s'",
+			CODE_ONLY(object_not_found), "there is no %s%s '%s'%s",
 			kind_noun(list->kind == KIND(IMAGE_VERSION) ? KIND(IMAGE) : list->kind),
-			list->kind == KIND(ONCE) ? " of host" : "", list->pattern);
+			list->kind == KIND(ONCE) ? " of host" : "", list->pattern,
+			is_unknown_host(list) ? ", and no host has that name" : "");
 		return;
 	}
 	admin_pack_send_last(list);
@@ -288,6 +299,10 @@ static bool refuse_page(
 		 (has_page(query) || query->name[0] != '\0' || query->serials || query->locks))
 		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
 			"a cursor is for a whole list: remove name, group, after, limit, serials and locks");
+	else if (query->next_boots && query->kind == KIND(HOST) &&
+		 (query->cursor[0] != '\0' || admin_pack_is_resolved(query)))
+		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
+			"next_boots requires the plain list of hosts, without a cursor");
 	else if (has_group && model_group(admin_model(admin), query->group) == NULL)
 		admin_reply_as(admin, client, PXE__ADMIN_STATUS__ADMIN_NOT_FOUND,
 			ABOUT("group", query->group, CODE_ONLY(object_not_found)),

@@ -151,9 +151,27 @@ void admin_on_word(struct admin *admin)
 		answer_next(admin);
 }
 
+/* An empty list would be a false success. With this status, the client tries another node. */
+static bool refuse_while_healing(struct admin *admin, const struct admin_client *client)
+{
+	struct replica_view view;
+
+	if (model_settings(admin_model(admin)) != NULL)
+		return false;
+	replica_get_view(admin->config.replica, &view);
+	if (view.healing)
+		admin_reply_as(admin, client, PXE__ADMIN_STATUS__ADMIN_NO_QUORUM,
+			CODE(node_healing),
+			"this node's database was damaged, and it has not received the cluster state yet; "
+			"use another node");
+	return view.healing;
+}
+
 void admin_on_list(
 	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request)
 {
+	if (refuse_while_healing(admin, client))
+		return;
 	if (request->list->consistent)
 		give_newest(admin, client, request->list, NULL);
 	else
@@ -163,6 +181,8 @@ void admin_on_list(
 void admin_on_rollouts(
 	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request)
 {
+	if (refuse_while_healing(admin, client))
+		return;
 	if (request->rollouts->consistent)
 		give_newest(admin, client, NULL, request->rollouts);
 	else

@@ -14,6 +14,7 @@
 #include "store/model/lookup/lookup_binding.h"
 #include "store/model/lookup/lookup_facts.h"
 #include "store/model/lookup/lookup_once.h"
+#include "store/model/lookup/lookup_rollout.h"
 #include "store/model/state/levels.h"
 
 #include <fnmatch.h>
@@ -219,8 +220,26 @@ static void append_brief(struct list *list, const Pxe__Profile *profile)
 static void append_once(struct list *list, const Pxe__Once *stored)
 {
 	struct timeline_once_shown shown;
+	Pxe__Once *once = timeline_once_show(stored, &shown);
+	const Pxe__NextBoot next = model_next_boot(admin_model(list->admin), stored->host);
 
-	append_object(list, &timeline_once_show(stored, &shown)->base);
+	if (next.status == ONCE_STATUS(WAITING) &&
+		(list->query->next_boots || once_status(once) == ONCE_STATUS(SUCCEEDED)))
+		once->summary = once_summary_of_wait(&next, &shown.summary);
+	/* An earlier pxectl would print the new status as a number. */
+	if (once->summary->status == ONCE_STATUS(WAITING) &&
+		list->client->level < STATE_LEVEL_WAITING_STATUS)
+		once->summary->status = ONCE_STATUS(NONE);
+	once->summary->waits_in_rollout = next.waits_in_rollout;
+	append_object(list, &once->base);
+}
+
+static void append_next_boot(struct list *list, const Pxe__Host *host)
+{
+	const Pxe__NextBoot next = model_next_boot(admin_model(list->admin), host->name);
+
+	if (next.status != ONCE_STATUS(NONE))
+		admin_pack_field(list, NEXT_BOOTS_FIELD, &next.base);
 }
 
 static void append_detached(struct list *list, const Pxe__DetachedOnce *stored)
@@ -318,6 +337,8 @@ bool admin_pack_object(void *ctx, const void *object)
 			append_object(list, object);
 		if (list->query->locks && list->kind == KIND(HOST))
 			append_lock(list, object);
+		if (list->query->next_boots && list->kind == KIND(HOST))
+			append_next_boot(list, object);
 		if (list->query->effects && list->kind == KIND(PROFILE))
 			append_effect(list, object);
 	}

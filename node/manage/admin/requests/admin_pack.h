@@ -8,13 +8,14 @@
 #include "node/manage/select/selection.h"
 
 #define PART_BYTES         (256 * 1024)
-#define READERS_FIELD      20 /* ObjectList.readers */
-#define OLD_API_KEYS_FIELD 22 /* ObjectList.old_api_keys */
-#define DETACHED_FIELD     23 /* ObjectList.detached */
-#define KNOWN_HOSTS_FIELD  24 /* ObjectList.known_hosts */
-#define LOCKS_FIELD        26 /* ObjectList.locks */
-#define EFFECTS_FIELD      30 /* ObjectList.effects */
-#define RESOLVED_FIELD     31 /* ObjectList.resolved_hosts */
+#define READERS_FIELD      20  /* ObjectList.readers */
+#define OLD_API_KEYS_FIELD 22  /* ObjectList.old_api_keys */
+#define DETACHED_FIELD     23  /* ObjectList.detached */
+#define KNOWN_HOSTS_FIELD  24  /* ObjectList.known_hosts */
+#define LOCKS_FIELD        26  /* ObjectList.locks */
+#define EFFECTS_FIELD      30  /* ObjectList.effects */
+#define RESOLVED_FIELD     31  /* ObjectList.resolved_hosts */
+#define NEXT_BOOTS_FIELD   470 /* ObjectList.next_boots */
 
 struct list {
 	struct admin *admin;

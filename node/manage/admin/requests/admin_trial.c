@@ -1,12 +1,10 @@
 #include "node/manage/admin/requests/admin_trial.h"
 
-#include "node/boot/check/boot_ready.h"
 #include "node/manage/admin/requests/admin_changes.h"
+#include "node/manage/admin/review/admin_probe.h"
 #include "node/manage/admin/review/admin_review.h"
-#include "node/manage/admin/server/admin_set.h"
 #include "proto/base/mem.h"
 #include "proto/diag/codes/general.h"
-#include "proto/msg/once_phase.h"
 #include "store/model/apply/tentative.h"
 #include "store/model/lookup/still.h"
 #include "store/model/lookup/usage.h"
@@ -88,7 +86,8 @@ void admin_trial_close(struct admin *admin)
 
 struct verdict {
 	struct model_result result;
-	struct diag unbootable; /* replaces the result's detail, which is too short for it */
+	Pxe__Plan *plan;  /* NULL: the request has no changes */
+	const char *text; /* replaces the result's detail, which is too short for it; may be NULL */
 };
 
 /* `review` may be NULL. */
@@ -96,19 +95,20 @@ static void answer(struct admin *admin, const struct admin_client *client,
 	const struct verdict *verdict, Pxe__Review *review)
 {
 	const struct model_result *result = &verdict->result;
-	const char *text = verdict->unbootable.text;
+	const char *text = verdict->text;
 	Pxe__AdminReply reply = PXE__ADMIN_REPLY__INIT;
 	Pxe__ChangesDone body = PXE__CHANGES_DONE__INIT;
 
 	reply.status = admin_status_of_verdict(result->verdict);
 	if (reply.status != PXE__ADMIN_STATUS__ADMIN_OK) {
 		reply.message =
-			(char *)(uintptr_t)(text[0] != '\0' ? text
-							    : admin_verdict_text(result->verdict,
-								      result->detail));
+			(char *)(uintptr_t)(text != NULL ? text
+							 : admin_verdict_text(result->verdict,
+								   result->detail));
 		body.refused = (uint32_t)result->id;
 	}
 	body.review = review;
+	body.plan = verdict->plan;
 	reply.body_case = PXE__ADMIN_REPLY__BODY_CHANGES_DONE;
 	reply.changes_done = &body;
 	admin_reply_refusal(admin, client, reply, &result->refusal);
@@ -214,29 +214,21 @@ static void begin(
 
 /* ---- the changes */
 
-/* The values of a host are known only when the other changes are made. */
-static void refuse_unbootable(const struct admin *admin, const struct model *model,
-	const Pxe__Changes *changes, struct verdict *verdict)
+/* A commit arms a host that cannot boot its profile, so only the plan has that refusal. */
+static void refuse_unbootable(struct verdict *verdict)
 {
-	struct diag error, *refusal = &verdict->unbootable;
-
 	if (admin_status_of_verdict(verdict->result.verdict) != PXE__ADMIN_STATUS__ADMIN_OK)
 		return;
-	for (size_t i = 0; i < changes->n_commands; i++) {
-		if (changes->commands[i]->op_case != PXE__COMMAND__OP_BOOT_ONCE)
+	for (size_t i = 0; i < verdict->plan->n_steps; i++) {
+		if (verdict->plan->steps[i]->n_refusals == 0)
 			continue;
-		const Pxe__BootOnce *once = changes->commands[i]->boot_once;
-		const Pxe__Once *armed = model_once(model, once->host);
+		const Pxe__Refusal *refusal = verdict->plan->steps[i]->refusals[0];
 
-		if (!once_is_open(armed) || strcmp(armed->profile, once->profile) != 0 ||
-			boot_ready_values(
-				model, admin->config.lists, once->host, once->profile, &error))
-			continue;
-		diag_set(refusal, ADVICE_OF(&error), "it cannot boot profile %.63s: %.*s",
-			once->profile, DIAG_FACT(&error));
+		verdict->text = refusal->text;
 		verdict->result = (struct model_result){.verdict = PXE__VERDICT__VERDICT_INVALID,
 			.id = i + 1,
-			.refusal = {.code = refusal->code, .fact_bytes = refusal->fact_bytes}};
+			.refusal = {.code = refusal->code[0] != '\0' ? refusal->code : NULL,
+				.fact_bytes = strlen(refusal->fact)}};
 		return;
 	}
 }
@@ -268,17 +260,21 @@ static void try_in_place(
 		admin_changes_reply_outdated(admin, client, set.if_revision);
 		return;
 	}
+	if (query->is_preview &&
+		admin_probe_defers(client, request, try_in_place, admin_model(admin), &set))
+		return;
 	struct model *model = tentative_begin(&tentative, admin_model(admin));
 	struct admin_review *review = admin_review_new(admin, model, scope_of(query->is_preview));
 
 	set.together = true;
-	(void)admin_review_apply(review, &set, &verdict.result);
-	refuse_unbootable(admin, model, &set, &verdict);
+	verdict.plan = admin_review_apply(review, &set, &verdict.result);
+	refuse_unbootable(&verdict);
 	Pxe__Review *warnings = admin_review_continue(review, UINT64_MAX);
 
 	admin_review_free(review);
 	tentative_revert(&tentative);
 	answer(admin, client, &verdict, is_fully_reviewed(&set, &verdict.result) ? warnings : NULL);
+	pxe__plan__free_unpacked(verdict.plan, NULL);
 	pxe__review__free_unpacked(warnings, NULL);
 }
 
@@ -287,16 +283,18 @@ static void try_step(
 {
 	struct verdict verdict = {0};
 
-	if (trial->review == NULL) {
-		model_begin(trial->copy, replica_now_ms(trial->admin->config.replica), NULL);
-		admin_set_apply(trial->copy, changes, &verdict.result);
-	} else if (!admin_review_apply(trial->review, changes, &verdict.result)) {
+	verdict.plan =
+		trial->review != NULL
+			? admin_review_apply(trial->review, changes, &verdict.result)
+			: admin_review_plan(trial->admin, trial->copy, changes, &verdict.result);
+	if (verdict.plan == NULL) {
 		admin_reply_text(trial->admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
 			"the trial takes no further changes");
 		return;
 	}
-	refuse_unbootable(trial->admin, trial->copy, changes, &verdict);
+	refuse_unbootable(&verdict);
 	answer(trial->admin, client, &verdict, NULL);
+	pxe__plan__free_unpacked(verdict.plan, NULL);
 }
 
 /* The warnings come only once, so a repeated request must not look like a plan without any. */
@@ -329,7 +327,9 @@ static void continue_trial(
 	}
 	(*link)->used_ms = uv_now(admin->config.loop);
 	if (query->changes != NULL) {
-		if (!admin_changes_refuse(admin, client, request, query->changes))
+		if (!admin_changes_refuse(admin, client, request, query->changes) &&
+			!((*link)->is_preview && admin_probe_defers(client, request, continue_trial,
+							 (*link)->copy, query->changes)))
 			try_step(*link, client, query->changes);
 	} else if (query->reviews && (*link)->review != NULL) {
 		continue_review(link, client);

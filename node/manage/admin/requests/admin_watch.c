@@ -76,6 +76,8 @@ void admin_watch_start(struct admin *admin, const struct admin_client *client, c
 	}
 	memset(watcher, 0, sizeof *watcher);
 	watcher->used = true;
+	if (watcher == &admin->watchers[admin->watchers_end])
+		admin->watchers_end++;
 	watcher->client = *client;
 	snprintf(watcher->filter, sizeof watcher->filter, "%s", filter);
 	if (text_hwaddr_parse(watcher->filter, watcher->mac, &watcher->mac_bytes) != 0)
@@ -115,7 +117,7 @@ void admin_watch_event(void *ctx, const Pxe__Event *event)
 {
 	struct admin *admin = ctx;
 
-	for (size_t i = 0; i < ADMIN_WATCHERS_MAX; i++)
+	for (size_t i = 0; i < admin->watchers_end; i++)
 		if (admin->watchers[i].used && wants(admin, &admin->watchers[i], event))
 			tell(admin, &admin->watchers[i], event);
 }

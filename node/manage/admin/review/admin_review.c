@@ -1,17 +1,21 @@
 #include "node/manage/admin/review/admin_review.h"
 
+#include "node/boot/boot_erases.h"
+#include "node/boot/check/boot_ready.h"
 #include "node/boot/check/boot_review.h"
 #include "node/manage/admin/review/admin_arming.h"
 #include "node/manage/admin/review/admin_effect.h"
+#include "node/manage/admin/review/admin_probe.h"
 #include "node/manage/admin/review/admin_source.h"
 #include "node/manage/admin/server/admin_rollout_warn.h"
-#include "node/manage/admin/server/admin_set.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
+#include "proto/msg/msg_address.h"
 #include "proto/msg/msg_cards.h"
 #include "proto/msg/msg_copy.h"
 #include "proto/rule/kind.h"
 #include "store/model/apply/tentative.h"
+#include "store/plan/plan.h"
 
 #include <stdlib.h>
 
@@ -29,7 +33,7 @@ struct entry {
 	struct review_change change;
 	ProtobufCMessage *before; /* a copy */
 	ProtobufCMessage *wanted; /* a copy from the command, if the model has refused it */
-	bool is_refused, is_forced;
+	bool is_refused, is_forced, names_subnet;
 	struct admin_lock lock;
 	struct taken_card *cards;
 	size_t card_count;
@@ -151,6 +155,8 @@ static void note_commands(struct admin_review *review, const Pxe__Changes *chang
 			note_cards(review->model, entry, (const void *)change.after);
 		entry->change.subject.index = review->command_count + i;
 		entry->change.chooses_ip = change.chooses_ip;
+		entry->names_subnet =
+			change.chooses_ip && changes->commands[i]->put->choose_subnet[0] != '\0';
 		entry->is_forced =
 			change.after == NULL && changes->commands[i]->remove->even_if_used;
 		entry->is_refused = is_refused && review_accepts(change.after);
@@ -181,7 +187,7 @@ static void check_armings(struct admin_review *review, const Pxe__Changes *chang
 			ARRAY_PUSH(earlier.commands, earlier.n_commands, changes->commands[i]);
 	(void)tentative_begin(&tentative, review->model);
 	if (earlier.n_commands > 0)
-		admin_set_apply(review->model, &earlier, &result);
+		pxe__plan__free_unpacked(plan_make(review->model, &earlier, NULL, &result), NULL);
 	for (size_t i = 0; i < changes->n_commands; i++) {
 		if (changes->commands[i]->op_case != PXE__COMMAND__OP_BOOT_ONCE)
 			continue;
@@ -204,20 +210,53 @@ static bool has_arming(const Pxe__Changes *changes)
 	return false;
 }
 
-bool admin_review_apply(
+static bool erases_by_files(
+	void *ctx, const struct model *model, const Pxe__Host *host, const Pxe__Profile *profile)
+{
+	const struct boot_lists *lists = ctx;
+
+	return boot_erases_on_host(model, *lists, host, profile).erases == ERASES(YES);
+}
+
+static bool can_boot(
+	void *ctx, const struct model *model, const Pxe__BootOnce *once, struct diag *ret_refusal)
+{
+	const struct boot_lists *lists = ctx;
+	struct diag error;
+
+	if (boot_ready_values(model, *lists, once->host, once->profile, &error))
+		return true;
+	diag_set(ret_refusal, ADVICE_OF(&error), "it cannot boot profile %.63s: %.*s",
+		once->profile, DIAG_FACT(&error));
+	return false;
+}
+
+Pxe__Plan *admin_review_plan(const struct admin *admin, struct model *model,
+	const Pxe__Changes *changes, struct model_result *ret_result)
+{
+	struct boot_lists lists = admin->config.lists;
+	const struct plan_options options = {
+		.ctx = &lists, .erases = erases_by_files, .can_boot = can_boot};
+
+	model_begin(model, replica_now_ms(admin->config.replica), NULL);
+	return plan_make(model, changes, &options, ret_result);
+}
+
+Pxe__Plan *admin_review_apply(
 	struct admin_review *review, const Pxe__Changes *changes, struct model_result *ret_result)
 {
 	if (review->rules != NULL || review->command_count > COMMANDS_MAX)
-		return false;
+		return NULL;
 	model_begin(review->model, replica_now_ms(review->admin->config.replica), NULL);
 	note_commands(review, changes, false);
 	if (has_arming(changes))
 		check_armings(review, changes);
-	admin_set_apply(review->model, changes, ret_result);
+	Pxe__Plan *plan = admin_review_plan(review->admin, review->model, changes, ret_result);
+
 	if (admin_status_of_verdict(ret_result->verdict) != PXE__ADMIN_STATUS__ADMIN_OK)
 		note_commands(review, changes, true);
 	review->command_count += changes->n_commands;
-	return true;
+	return plan;
 }
 
 /* ---- after the changes */
@@ -268,6 +307,9 @@ static void check_entry(
 
 	if (kind == KIND(HOST) && before != NULL)
 		admin_effect_check_host(review->model, &entry->lock, before, after, &check);
+	if (kind == KIND(HOST) && after != NULL && entry->change.chooses_ip &&
+		(before == NULL || !msg_host_has_ip(before, msg_host_ip(after, 0))))
+		admin_probe_warn(review->admin, review->model, after, entry->names_subnet, &check);
 	if (kind == KIND(GROUP) && before != NULL)
 		admin_effect_check_group(before, after, &check);
 	if (kind == KIND(SUBNET) && entry->is_forced)
@@ -319,7 +361,7 @@ static Pxe__Review *try_set(const struct admin *admin, Pxe__Changes set,
 		admin_review_new(admin, tentative_begin(&tentative, admin_model(admin)), scope);
 
 	set.together = true;
-	(void)admin_review_apply(review, &set, ret_result);
+	pxe__plan__free_unpacked(admin_review_apply(review, &set, ret_result), NULL);
 	Pxe__Review *warnings = admin_review_continue(review, UINT64_MAX);
 
 	admin_review_free(review);

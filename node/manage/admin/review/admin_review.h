@@ -33,13 +33,17 @@ Pxe__Review *admin_review_command(
 
 /* ---- in steps, on a copy or a tentative model that nothing else changes meanwhile */
 
+/* plan_make() at the present time, with the files of this node's images. It needs no review. */
+Pxe__Plan *admin_review_plan(const struct admin *admin, struct model *model,
+	const Pxe__Changes *changes, struct model_result *ret_result);
+
 struct admin_review *admin_review_new(
 	const struct admin *admin, struct model *model, enum admin_review_scope scope);
 /* It does not read the model, so any thread may call it. NULL is allowed. */
 void admin_review_free(struct admin_review *review);
-/* Applies the changes to the model. After a refusal, ret_result->id is as ChangesDone.refused. Returns
- * false, and does nothing, if the review has begun to compare or is larger than any plan. */
-bool admin_review_apply(
+/* As admin_review_plan(), on the review's model. Returns NULL, and does nothing, if the review has begun
+ * to compare or is larger than any plan. */
+Pxe__Plan *admin_review_apply(
 	struct admin_review *review, const Pxe__Changes *changes, struct model_result *ret_result);
 /* Compares objects until uv_hrtime() reaches `end_ns`. Returns the warnings after the last object, and
  * NULL until then. */

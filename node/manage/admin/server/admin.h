@@ -129,5 +129,7 @@ char *admin_metrics(struct admin *admin);
 /* Open changes are dropped unanswered (their client asks again elsewhere). Call before
  * replica_close(). */
 void admin_close(struct admin *admin);
+/* While it is paused, requests wait in the sockets. */
+void admin_set_paused(struct admin *admin, bool is_paused);
 
 #endif

@@ -62,6 +62,8 @@ struct admin_client {
 	char address[MODEL_ASKER_MAX + 1]; /* that it comes from; "" on the unix socket */
 	char login[MODEL_ASKER_MAX + 1];   /* as its pxectl says, "" it does not */
 	bool is_task;                      /* see admin_web */
+	unsigned probe_rounds;             /* for which its request has waited: see admin_probe.h */
+	uint64_t probe_since_ms;           /* when the first one began */
 };
 
 typedef void admin_handler(
@@ -85,6 +87,7 @@ enum admin_pending_kind {
 	ADMIN_PENDING_HOOK,   /* waits for who receives a webhook's test */
 	ADMIN_PENDING_LIST,   /* waits until this node's state is the newest */
 	ADMIN_PENDING_STATUS, /* waits until the profiles of revision `number` are checked */
+	ADMIN_PENDING_PROBE,  /* its `request` waits until `number` probes have ended */
 	ADMIN_PENDING_KEYS,   /* new API keys wait for the replies that are held */
 	ADMIN_PENDING_LONG,   /* waits for its turn, or is made piece by piece */
 	ADMIN_PENDING_POWER, /* waits for the log, then for a management controller; or the other way */
@@ -222,6 +225,7 @@ struct admin {
 	struct admin_unread *unread;
 	struct admin_limits *limits;
 	struct admin_watcher watchers[ADMIN_WATCHERS_MAX];
+	size_t watchers_end; /* no slot from this index on has ever been used */
 	uint64_t watch_handle;
 	admin_web_cb *on_web;         /* NULL: nobody asks by HTTP */
 	admin_pause_cb *should_pause; /* may be NULL */
@@ -232,7 +236,8 @@ struct admin {
 	struct admin_uncovered_cache uncovered_cache;
 	struct model_promises promises; /* of the state at the log index promises_index */
 	uint64_t promises_index;
-	struct admin_trial *trial; /* the list of those that have a copy of the state */
+	struct admin_trial *trial;   /* the list of those that have a copy of the state */
+	struct admin_probes *probes; /* NULL until the first one */
 	struct rollout_power *rollout_power;
 	uint64_t
 		rollouts_posted_ms; /* changes of rollouts up to this stamp have had their events */

@@ -190,12 +190,14 @@ void admin_reply_no_quorum(struct admin *admin, const struct admin_client *clien
 			      : admin_is_left_behind(admin) ? ADMIN_LEFT_BEHIND
 							    : NULL;
 	struct dhcp_isolation own;
+	struct replica_view view;
 	char text[ADMIN_TEXT_BYTES], isolated[100] = "";
 
 	if (admin_refuse(admin, client, PXE__ADMIN_STATUS__ADMIN_NO_QUORUM, why_out))
 		return;
 	admin_isolation(admin, &own);
-	if (own.isolated)
+	replica_get_view(admin->config.replica, &view);
+	if (own.isolated && !view.diverged)
 		snprintf(isolated, sizeof isolated,
 			"\n  This node serves in isolation, with %" PRIu32
 			" fallback addresses left for new machines",

@@ -2,6 +2,7 @@
 
 struct voters {
 	unsigned all, rolled_back, down;
+	unsigned damaged; /* of those that count as rolled back */
 };
 
 static bool is_down(const struct replica_member_view *member)
@@ -18,6 +19,7 @@ static struct voters count_voters(const struct replica_view *view)
 			continue;
 		voters.all++;
 		voters.rolled_back += admin_is_rolled_back(&view->member[i]);
+		voters.damaged += view->member[i].live && view->member[i].status.healing;
 		voters.down += is_down(&view->member[i]);
 	}
 	return voters;
@@ -59,7 +61,8 @@ static const Pxe__Member *find_survivor(const struct replica_view *view, const s
 		const uint64_t applied =
 			seen->id == view->self ? view->applied : seen->status.applied;
 
-		if (!seen->live || member == NULL || member->role != PXE__MEMBER_ROLE__MEMBER_FULL)
+		if (!seen->live || applied == 0 || member == NULL ||
+			member->role != PXE__MEMBER_ROLE__MEMBER_FULL)
 			continue;
 		if (best == NULL || applied > newest ||
 			(applied == newest && member->id < best->id)) {
@@ -70,6 +73,16 @@ static const Pxe__Member *find_survivor(const struct replica_view *view, const s
 	return best;
 }
 
+/* This node cannot name a member that joined after its snapshot, and must not recommend its own state. */
+static bool hears_unknown_member(const struct replica_view *view, const struct model *model)
+{
+	for (unsigned i = 0; i < view->member_count; i++)
+		if (view->member[i].live && view->member[i].status.applied > view->applied &&
+			model_member(model, view->member[i].id) == NULL)
+			return true;
+	return false;
+}
+
 void admin_rollback_advise(
 	const struct replica_view *view, const struct model *model, struct strbuf *text)
 {
@@ -78,7 +91,16 @@ void admin_rollback_advise(
 
 	strbuf_add(text, voters.rolled_back == 1 ? "the disk of " : "the disks of ");
 	add_names(text, view, model, admin_is_rolled_back);
-	strbuf_add(text, voters.rolled_back == 1 ? " was rolled back" : " were rolled back");
+	strbuf_add(text, voters.rolled_back == 1 ? " was " : " were ");
+	if (voters.damaged == voters.rolled_back)
+		strbuf_add(text, "damaged");
+	else
+		strbuf_add(text, voters.damaged > 0 ? "damaged or rolled back" : "rolled back");
+	if (hears_unknown_member(view, model)) {
+		strbuf_add(text,
+			". A node that joined later has a newer state; if this lasts, run there: pxectl health");
+		return;
+	}
 	if (voters.down > 0) { /* they restore the quorum, or may have the newest state */
 		strbuf_add(text, ". Bring back ");
 		add_names(text, view, model, is_down);

@@ -271,6 +271,8 @@ static void on_counter(void *into, const char *name, uint64_t value)
 {
 	struct sample *sample = into;
 
+	if (value == 0) /* most are, and the sample begins with zeros */
+		return;
 	for (size_t i = 0; i < ARRAY_COUNT(rows); i++)
 		if (is_named(rows[i].gauge, name))
 			sample->used[i] = value;

@@ -8,6 +8,7 @@
 #include "proto/msg/msg_ip.h"
 #include "proto/wording/once_text.h"
 #include "store/model/lookup/lookup_ip6.h"
+#include "store/model/lookup/lookup_rollout.h"
 #include "store/model/state/census.h"
 #include "store/model/state/real_time.h"
 
@@ -245,6 +246,20 @@ static void put_boots(FILE *out, const struct timeline_counts *boots)
 				boots->row[i].failed[rank]);
 }
 
+static void put_outages(FILE *out, const Pxe__Status *status)
+{
+	put_head(out, "blocked_machines", "gauge",
+		"Machines that keep trying a step which none in their subnet passes; do not sum over nodes.");
+	for (size_t i = 0; i < status->n_problems; i++) {
+		const Pxe__Outage *outage = status->problems[i]->outage;
+
+		if (outage != NULL)
+			put_sample(out, "blocked_machines",
+				LABELS("subnet", outage->subnet, "step", outage->step),
+				outage->machines);
+	}
+}
+
 static void put_installations(FILE *out, const struct admin_installations *installations)
 {
 	put_head(out, "installations", "gauge",
@@ -252,14 +267,54 @@ static void put_installations(FILE *out, const struct admin_installations *insta
 	for (unsigned state = PXE__ONCE_STATE__ONCE_ARMED; state <= PXE__ONCE_STATE__ONCE_FAILED;
 		state++) {
 		fprintf(out, "pxecluster_installations{state=\"%s\"} %" PRIu64 "\n",
-			once_text_state((Pxe__OnceState)state, true), installations->count[state]);
+			once_text_state((Pxe__OnceState)state, true),
+			installations->boots.installations[state]);
 	}
+	put_sample(out, "installations", LABELS("state", "waiting"),
+		installations->waiting_to_install);
 	put_head(out, "one_time_boots", "gauge",
 		"Hosts by the phase of their newest one-time boot; do not sum over nodes.");
 	for (unsigned phase = ONCE_PHASE(ARMED); phase < ONCE_PHASES; phase++)
 		put_sample(out, "one_time_boots",
 			LABELS("phase", once_text_phase((Pxe__OncePhase)phase)),
-			installations->phases[phase]);
+			installations->boots.phases[phase]);
+	put_sample(out, "one_time_boots", LABELS("phase", "waiting"), installations->waiting);
+}
+
+/* A host that waits in a rollout no longer counts by the result of its last boot. */
+static void count_waiting(
+	const struct model *model, const Pxe__Rollout *rollout, struct admin_installations *counts)
+{
+	const Pxe__Profile *profile = model_rollout_profile(model, rollout->number);
+	struct model_rollout_hosts hosts = model_rollout_hosts(model, rollout->number, NULL);
+
+	if (profile == NULL)
+		profile = model_profile(model, rollout->options->profile);
+	for (const Pxe__RolloutHost *host; (host = model_rollout_next(&hosts)) != NULL;) {
+		if (model_rollout_state_of(rollout, host) != ROLLOUT_HOST(WAITING))
+			continue;
+		const Pxe__NextBoot next = model_next_boot(model, host->host);
+		const Pxe__Once *last = model_once(model, host->host);
+
+		if (next.status != ONCE_STATUS(WAITING) || next.waits_in_rollout != rollout->number)
+			continue;
+		if (last != NULL)
+			census_count_boot(&counts->boots, last, false);
+		counts->waiting++;
+		counts->waiting_to_install +=
+			profile != NULL && profile->ends == PXE__ENDS__ENDS_REPORT;
+	}
+}
+
+static struct admin_installations count_installations(const struct model *model)
+{
+	struct admin_installations counts = {.boots = model_census(model)->boots};
+	const Pxe__Rollout *rollout;
+
+	for (size_t i = 0; (rollout = model_rollout_at(model, i)) != NULL; i++)
+		if (rollout_is_open(rollout) && rollout->waiting > 0)
+			count_waiting(model, rollout, &counts);
+	return counts;
 }
 
 /* ---- counters */
@@ -309,6 +364,7 @@ char *admin_metrics_format(const Pxe__Status *status, uint64_t ip6_leases,
 	put_pools(out, status);
 	put_limits(out, status);
 	put_service(out, status);
+	put_outages(out, status);
 	if (boots != NULL)
 		put_boots(out, boots);
 	if (installations != NULL)
@@ -328,13 +384,9 @@ char *admin_metrics(struct admin *admin)
 	const struct timeline_counts *boots =
 		admin->config.timelines == NULL ? NULL
 						: timeline_service_counts(admin->config.timelines);
-	struct admin_installations installations = {0};
+	const struct admin_installations installations = count_installations(admin_model(admin));
 	char *text;
 
-	memcpy(installations.count, model_census(admin_model(admin))->installations,
-		sizeof installations.count);
-	memcpy(installations.phases, model_census(admin_model(admin))->phases,
-		sizeof installations.phases);
 	if (status != NULL)
 		status->cluster_ms =
 			real_time_of(model_real_time(admin_model(admin)), status->cluster_ms);

@@ -8,10 +8,11 @@
 #include "node/tracking/timeline/timeline_count.h"
 #include "proto/msg/admin.pb-c.h"
 #include "proto/msg/once_phase.h"
+#include "store/model/state/census.h"
 
 struct admin_installations {
-	uint64_t count[PXE__ONCE_STATE__ONCE_FAILED + 1]; /* hosts with an installation, by state */
-	uint64_t phases[ONCE_PHASES]; /* hosts with any one-time boot, by phase */
+	struct census_boots boots; /* of the hosts that do not wait in a rollout */
+	uint64_t waiting, waiting_to_install;
 };
 
 /* Exposition format 0.0.4. ip6_leases: how many of status->leases are IPv6. boots, installations:

@@ -203,12 +203,20 @@ static enum node_state state_of(struct subject *subject, const Pxe__Member *memb
 	}
 	if (status->stopping)
 		return NODE_STOPPING;
+	if (subject->node->healing) {
+		strbuf_item(&subject->cause, ", ", "its database was damaged");
+		set_remedy(subject,
+			"It copies the state as soon as enough other nodes run. Check its disk");
+		return NODE_NOT_SERVING;
+	}
 	if (subject->node->rolled_back) {
 		strbuf_item(&subject->cause, ", ", "its disk was rolled back to an older state");
 		set_remedy(subject, "It catches up as soon as the cluster has a leader");
 		return NODE_NOT_SERVING;
 	}
-	if (subject->node->isolated)
+	if (status->is_fenced_copy)
+		return NODE_NOT_SERVING;
+	if (subject->node->isolated && status->owed == 0)
 		return NODE_ISOLATED;
 	if (subject->node->n_bad_links > 0)
 		return NODE_HALF_CONNECTED;
@@ -255,7 +263,8 @@ void admin_node_state_fill(const struct model *model, const struct replica_view 
 	node->raft_role = (char *)(uintptr_t)role_of(&subject, member);
 	node->cause = texts->cause;
 	node->bad_links = texts->bad_links;
-	node->rolled_back = admin_is_rolled_back(seen);
+	node->healing = seen->live && seen->status.healing;
+	node->rolled_back = admin_is_rolled_back(seen) && !node->healing;
 	node->lag_ms = seen->lag_ms;
 	node->state = (char *)(uintptr_t)node_state_name(state_of(&subject, member, is_removed));
 }

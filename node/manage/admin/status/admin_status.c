@@ -18,6 +18,7 @@
 #include "store/model/state/levels.h"
 #include "store/model/state/real_time.h"
 #include "store/replica/replica_risk.h"
+#include "store/replica/replica_self.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -215,6 +216,7 @@ static void add_held(struct status *status, const struct replica_member_view *vi
 	node->can_hold = view->status.can_hold;
 	node->off_segment = admin_segment_is_off(admin_model(status->admin), &view->status);
 	node->neighbours_max = view->status.neighbours_max;
+	node->kernel_lacks = view->status.kernel_lacks;
 	node->neighbours6_max = view->status.neighbours6_max;
 	node->busy = view->status.busy;
 	node->unfiltered = view->status.unfiltered;
@@ -337,6 +339,11 @@ static void add_level(struct status *status)
 	struct admin_level *level = &status->level;
 
 	admin_level_get(status->admin, level);
+	/* The node has no current state yet, but it heals only from this level on. */
+	if (status->view.healing && level->state.now < STATE_LEVEL_HEALING) {
+		status->message.level = STATE_LEVEL_HEALING;
+		return;
+	}
 	status->message.level = level->state.now;
 	if (finding_is_out(&status->message))
 		return;
@@ -382,7 +389,7 @@ static void fill_head(struct status *status)
 {
 	const struct model *model = admin_model(status->admin);
 	const Pxe__Settings *settings = model_settings(model);
-	const Pxe__Member *self = model_member(model, status->view.self);
+	const Pxe__Member *self = replica_self(status->admin->config.replica);
 	const Pxe__Member *leader = model_member(model, status->view.leader);
 	const Pxe__Member *partner = admin_partner(model, status->view.self);
 	static char on[] = "on", off[] = "off", proxy[] = "proxy";
@@ -481,6 +488,7 @@ static void fill(struct status *status)
 	status->message.service = status->service.list;
 	status->message.n_service = status->service.count;
 	status->message.health = health_of_nodes(status);
+	admin_status_find_clones(status);
 	add_level(status);
 	add_foreign(status);
 	admin_readers_fill(status->admin, &status->message);
@@ -501,6 +509,7 @@ static void fill(struct status *status)
 	warn_of_images(status);
 	admin_status_warn_of_nodes(status);
 	admin_status_note_omitted(status);
+	status->message.failover = admin_status_failover(status);
 	status->message.ready = status->message.health == healthy && !awaits_copy;
 	if (status->message.health == healthy && status->message.n_problems > 0)
 		status->message.health = degraded;
@@ -521,6 +530,8 @@ void admin_status_free(Pxe__Status *status)
 {
 	for (size_t i = 0; status != NULL && i < status->n_diagnostics; i++)
 		pxe__diagnostic__free_unpacked(status->diagnostics[i], NULL);
+	if (status != NULL)
+		pxe__diagnostic__free_unpacked(status->failover, NULL);
 	free(status);
 }
 

@@ -37,6 +37,10 @@ struct status {
 	char *warning_list[STATUS_LINES_MAX];
 	char *warning_kinds[STATUS_LINES_MAX], *warning_remedies[STATUS_LINES_MAX];
 	Pxe__Problem problems[STATUS_PROBLEMS_MAX], *problem_list[STATUS_PROBLEMS_MAX];
+	struct status_outage {
+		Pxe__Outage message;
+		char subnet[MODEL_NAME_MAX + 1];
+	} outages[STATUS_PROBLEMS_MAX]; /* parallel to `problems` */
 	size_t omitted_warnings, omitted_problems;
 	struct admin_limit limits[ADMIN_LIMITS_MAX];
 	Pxe__Limit *limit_list[ADMIN_LIMITS_MAX];
@@ -74,6 +78,8 @@ void admin_status_fill_segments6(struct status *status);
 void admin_status_check_segments6(struct status *status);
 /* Call it after the nodes and pools are filled in. */
 void admin_status_find_problems(struct status *status);
+/* Call it before anything that depends on finding_is_out(). */
+void admin_status_find_clones(struct status *status);
 /* Call it when the message is complete apart from its warnings and problems. */
 void admin_status_add_findings(struct status *status);
 void admin_status_warn_of_settings(struct status *status, const Pxe__Settings *settings);
@@ -81,6 +87,8 @@ void admin_status_warn_of_https(struct status *status, const Pxe__Settings *sett
 void admin_status_warn_of_nodes(struct status *status);
 void admin_status_warn_of_upgrade(struct status *status);
 void admin_status_warn_of_waits(struct status *status);
+/* Call it after the nodes, service addresses and problems are filled in. The caller frees the result. */
+Pxe__Diagnostic *admin_status_failover(const struct status *status);
 
 /* ---- admin_status_pool.c */
 /* NULL if this node has no DHCP service. */

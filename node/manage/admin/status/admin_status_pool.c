@@ -96,11 +96,22 @@ static bool use_own_block(void *ctx, const Pxe__Block *block)
 	return true;
 }
 
+/* An address whose return could not be committed is blocked, and no machine uses it. */
+static void release_returned(void *ctx, ipaddr ip)
+{
+	Pxe__PoolStatus *pool = find_pool(ctx, ip);
+
+	if (pool != NULL && pool->used > 0) {
+		pool->used--;
+		pool->reserve++;
+	}
+}
+
 /* The state does not have the leases that this node has granted in isolation. */
 static void count_in_isolation(struct status *status, const struct dhcp_service *dhcp)
 {
 	model_each_block(admin_model(status->admin), status->view.self, use_own_block, status);
-	dhcp_service_count_fallback(dhcp, add_available, status);
+	dhcp_service_count_fallback(dhcp, add_available, release_returned, status);
 	for (size_t i = 0; i < status->message.n_pools; i++) {
 		Pxe__PoolStatus *pool = &status->pools[i];
 

@@ -3,6 +3,8 @@
 #include "node/manage/admin/status/admin_status_impl.h"
 
 #include "node/boot/steer/steer.h"
+#include "node/tracking/timeline/timeline_outage.h"
+#include "node/tracking/timeline/timeline_service.h"
 #include "proto/base/array.h"
 #include "proto/base/hash_table.h"
 #include "proto/diag/codes/address.h"
@@ -83,6 +85,42 @@ static void find_in_keys(struct status *status)
 		name, owner, others, name);
 }
 
+/* ---- clones */
+
+static void format_mac_number(uint64_t number, char ret_text[TEXT_MAC_BYTES])
+{
+	uint8_t mac[6];
+
+	for (size_t i = 0; i < sizeof mac; i++)
+		mac[i] = (uint8_t)(number >> 8 * (sizeof mac - 1 - i));
+	text_mac_format(mac, ret_text);
+}
+
+void admin_status_find_clones(struct status *status)
+{
+	for (unsigned i = 0; i < status->view.member_count; i++) {
+		const struct replica_member_view *node = &status->view.member[i];
+		const Pxe__Member *member = model_member(admin_model(status->admin), node->id);
+		const char *name = member != NULL ? member->name : "a joining node";
+		char serving[TEXT_MAC_BYTES], fenced[TEXT_MAC_BYTES];
+
+		format_mac_number(node->status.serving_copy_mac, serving);
+		format_mac_number(node->status.fenced_copy_mac, fenced);
+		if (node->id == status->view.self && node->status.is_fenced_copy)
+			admin_status_problem(status, FINDING_FENCED_COPY, CODE(node_cloned),
+				"this server (%s) is fenced and serves nothing, because another copy of %s "
+				"(%s) was running with the same address. Shut this server down. To use it "
+				"instead, shut the other one down, delete the file `clone` in this server's "
+				"data directory, and restart pxed",
+				fenced, name, serving);
+		else if (node->live && node->status.fenced_copy_mac != 0)
+			admin_status_problem(status, "clone", CODE(node_cloned),
+				"two servers run as %s, with the same address: the one with MAC address %s "
+				"serves, and the copy with %s is fenced. Shut the copy down from its console",
+				name, serving, fenced);
+	}
+}
+
 /* ---- disks */
 
 /* A node on a full disk continues in the space that its database allocated in advance. Only when
@@ -160,6 +198,62 @@ static void find_in_boots(struct status *status)
 				subnet->name, found[i].subnet_count > 1 ? " and of others" : "",
 				file_noun(found[i].stage), node->name);
 	}
+}
+
+/* ---- steps that no machine of a subnet passes */
+
+static const struct {
+	const char *name, *symptom, *suspects;
+} outage_steps[TRIES_STEPS] = {
+	[TRIES_OFFER] = {"offer", "gets a DHCP offer", "the subnet's pools and reservations"},
+	[TRIES_REQUEST] = {"request", "completes DHCP after the offer",
+		"the relay, the route to it, and DHCP snooping on the switches"},
+	[TRIES_LOADER] = {"loader", "loads its boot loader",
+		"the gateway, the MTU, and filters for TFTP and HTTP"},
+	[TRIES_SCRIPT] = {"script", "loads its boot script",
+		"the MTU, and filters for TFTP and HTTP"},
+	[TRIES_KERNEL] = {"kernel", "loads its kernel",
+		"filters for HTTP, the MTU, and the profile"},
+};
+
+static void add_outage(void *ctx, const struct timeline_outage *found)
+{
+	struct status *status = ctx;
+	const struct model *model = admin_model(status->admin);
+	const Pxe__Subnet *subnet = model_subnet_of(model, found->link_ip);
+	const Pxe__DhcpMode mode = model_dhcp_mode(model, subnet);
+	const char *name = subnet != NULL ? subnet->name : TEXT_IP(found->link_ip);
+	const char *mac = TEXT_HWADDR(found->example->mac, found->example->mac_bytes);
+
+	/* The operator may have taken the link out of service since. */
+	if (subnet != NULL ? mode == PXE__DHCP_MODE__DHCP_OFF : mode != PXE__DHCP_MODE__DHCP_PROXY)
+		return;
+	Pxe__Problem *problem = admin_status_problem(status, "subnet",
+		ABOUT(subnet != NULL ? "subnet" : NULL, name, CODE(boots_blocked, mac)),
+		"boots in %s %s stop at the step '%s': %u machines keep trying, and none %s. Check %s",
+		subnet != NULL ? "subnet" : "the network of", name, outage_steps[found->step].name,
+		found->machines, outage_steps[found->step].symptom,
+		outage_steps[found->step].suspects);
+
+	if (problem == NULL)
+		return;
+	struct status_outage *outage = &status->outages[problem - status->problems];
+
+	pxe__outage__init(&outage->message);
+	snprintf(outage->subnet, sizeof outage->subnet, "%s", name);
+	outage->message.subnet = outage->subnet;
+	outage->message.step = (char *)(uintptr_t)outage_steps[found->step].name;
+	outage->message.machines = found->machines;
+	problem->outage = &outage->message;
+}
+
+static void find_outages(struct status *status)
+{
+	const struct timeline_service *timelines = status->admin->config.timelines;
+
+	if (timelines != NULL)
+		timeline_outage_each(timeline_service_timeline(timelines),
+			status->message.cluster_ms, add_outage, status);
 }
 
 /* ---- address families */
@@ -363,6 +457,7 @@ void admin_status_find_problems(struct status *status)
 	find_in_limits(status);
 	find_in_profiles(status);
 	find_in_keys(status);
+	find_outages(status); /* last, so that symptoms do not displace their causes */
 }
 
 /* ---- proto/finding */

@@ -116,8 +116,8 @@ static void warn_of_disks(struct status *status)
 		const Pxe__Member *known = model_member(admin_model(status->admin), node->id);
 
 		if (known != NULL && node->live && node->status.owed == UINT64_MAX)
-			admin_status_warn(status, CODE(node_ahead, known->name),
-				"%s has changes that the other nodes lost with a disk, so it has stopped serving",
+			admin_status_problem(status, "rollback", CODE(node_ahead, known->name),
+				"%s has changes that the other nodes lack, and has stopped serving: a disk was rolled back",
 				known->name);
 	}
 }
@@ -239,6 +239,11 @@ void admin_status_warn_of_settings(struct status *status, const Pxe__Settings *s
 		admin_status_warn(status, CODE(node_removed), "%s", ADMIN_REMOVED);
 	} else if (status->view.left_behind) {
 		admin_status_warn(status, CODE(node_fenced), "%s", ADMIN_LEFT_BEHIND);
+	} else if (settings == NULL && status->view.healing) {
+		admin_status_warn(status, CODE(node_healing),
+			"this node's database was damaged, and it is waiting for the other nodes to send the state. "
+			"Start those that are down, and run pxectl health there. Only if none of them has the state, "
+			"restore a backup, such as before-damage.pxb in a node's data directory");
 	} else if (settings == NULL) {
 		admin_status_warn(status, CODE(node_without_state),
 			"this node has no state yet: it is waiting for the other nodes to send it");

@@ -137,9 +137,12 @@ static json_t *objects_schema(const struct kind *kind, json_t *schemas)
 	if (kind->id == KIND(PROFILE))
 		json_object_set_new(fields, "effects",
 			list_schema(schema_of(&pxe__profile_effect__descriptor, schemas)));
-	if (kind->id == KIND(HOST))
+	if (kind->id == KIND(HOST)) {
 		json_object_set_new(fields, "locks",
 			list_schema(schema_of(&pxe__host_lock__descriptor, schemas)));
+		json_object_set_new(fields, "next_boots",
+			list_schema(schema_of(&pxe__next_boot__descriptor, schemas)));
+	}
 	if (!recent_covers(record_kind_of_object(kind->id)))
 		return schema;
 	json_object_set_new(fields, "cursor",

@@ -179,6 +179,7 @@ static json_t *change(void)
 		{"kind", "string", "such as host", NULL},
 		{"name", "string", "of the object", NULL},
 		{"fields", "array", "those that differ", field},
+		{"chosen_ip", "string", "of a host whose address is auto", NULL},
 		{"profile", "string", "of a one-time boot", NULL},
 		{"serial", "integer", "of a one-time boot", NULL},
 		{"erases", "string", "of a boot that is armed: yes, no or unknown", NULL},

@@ -6,6 +6,7 @@
 #include "proto/codec/msg_json_read.h"
 #include "proto/msg/msg_field.h"
 #include "proto/rule/rule_level.h"
+#include "proto/value/edit_message.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -82,6 +83,9 @@ bool api_build_body(ProtobufCMessage *message, json_t *body, struct api_answer *
 
 	json_object_foreach(body, name, value)
 	{
+		/* The JSON of `host show` can be sent back, although this member is not a setting. */
+		if (message->descriptor == &pxe__host__descriptor && strcmp(name, "next_boot") == 0)
+			continue;
 		json_t *member = json_pack("{s:O}", name, value);
 		int err = msg_json_read(mem_check(member), message, error, sizeof error);
 
@@ -157,7 +161,7 @@ Pxe__AdminRequest *api_build_list(Pxe__ObjectKind kind, const char *name)
 }
 
 Pxe__AdminRequest *api_build_put(ProtobufCMessage *object, Pxe__Precondition precondition,
-	uint64_t if_revision, bool choose_ip)
+	uint64_t if_revision, const char *auto_subnet)
 {
 	ProtobufCMessage *inner;
 	Pxe__AdminRequest *request =
@@ -167,7 +171,9 @@ Pxe__AdminRequest *api_build_put(ProtobufCMessage *object, Pxe__Precondition pre
 	put->precondition = precondition;
 	put->if_revision = if_revision;
 	put->level = rule_level_max();
-	put->choose_ip = choose_ip;
+	put->choose_ip = auto_subnet != NULL;
+	if (put->choose_ip)
+		edit_set_text(&put->choose_subnet, auto_subnet);
 	kind_put_set(put, object);
 	return request;
 }

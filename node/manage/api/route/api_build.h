@@ -22,7 +22,7 @@ bool api_build_param(ProtobufCMessage *message, const char *name, const char *te
 
 /* Put the object, which becomes the request's. */
 Pxe__AdminRequest *api_build_put(ProtobufCMessage *object, Pxe__Precondition precondition,
-	uint64_t if_revision, bool choose_ip);
+	uint64_t if_revision, const char *auto_subnet);
 /* Judge an object by itself, as the nodes will: what is wrong is told all at once, by field. */
 bool api_build_judge(const ProtobufCMessage *object, struct api_answer *answer);
 /* Reads the JSON object `body` into the message. If that fails, the answer names the member. */

@@ -13,6 +13,7 @@
 #include "proto/msg/msg_copy.h"
 #include "proto/rule/field/field.h"
 #include "proto/rule/profile/erases.h"
+#include "proto/value/edit_message.h"
 #include "store/model/state_level.h"
 
 #include <sodium.h>
@@ -36,8 +37,8 @@ struct api_call {
 	const struct kind *kind;
 	char name[API_NAME_BYTES];
 	json_t *params, *body; /* body NULL: there is none */
-	bool choose_ip;        /* the body said "ip": "auto" */
-	bool is_form;          /* view=form */
+	struct api_auto_ip auto_ip;
+	bool is_form; /* view=form */
 	struct api_list list;
 	char if_match[API_NAME_BYTES], if_none_match[API_NAME_BYTES];
 	uint8_t seed[32];    /* of the ids of its changes */
@@ -153,10 +154,11 @@ static enum api_next ask_targets(struct api_call *call)
 /* Once, for the body of an object. "ip": "auto" of a host is for the cluster to choose. */
 static bool prepare_body(struct api_call *call)
 {
-	const char *ip = json_string_value(json_object_get(call->body, "ip"));
+	const char *subnet = edit_auto_subnet(json_string_value(json_object_get(call->body, "ip")));
 
-	if (call->route->kind == KIND(HOST) && ip != NULL && word_is(ip, "auto")) {
-		call->choose_ip = true;
+	if (call->route->kind == KIND(HOST) && subnet != NULL) {
+		call->auto_ip.is_wanted = true;
+		snprintf(call->auto_ip.subnet, sizeof call->auto_ip.subnet, "%s", subnet);
 		json_object_set_new(call->body, "ip", json_null());
 		json_object_set_new(call->body, "more_ip", json_null());
 	}
@@ -165,7 +167,7 @@ static bool prepare_body(struct api_call *call)
 
 static bool take_form(struct api_call *call, ProtobufCMessage *object)
 {
-	json_t *flaws = api_form_read(call->body, object, &call->choose_ip);
+	json_t *flaws = api_form_read(call->body, object, &call->auto_ip);
 	bool good = json_array_size(flaws) == 0;
 
 	if (!good)
@@ -227,8 +229,8 @@ static enum api_next put(struct api_call *call, ProtobufCMessage *object,
 		protobuf_c_message_free_unpacked(object, NULL);
 		return API_NEXT_ANSWER;
 	}
-	Pxe__AdminRequest *request =
-		api_build_put(object, precondition, if_revision, call->choose_ip);
+	Pxe__AdminRequest *request = api_build_put(object, precondition, if_revision,
+		call->auto_ip.is_wanted ? call->auto_ip.subnet : NULL);
 	/* A body without `locked` counts as that of an older writer, so the cluster keeps the lock. */
 	if (call->route->what == API_REPLACE && field_at(object, "locked", NULL) != NULL &&
 		json_object_get(call->body, "locked") == NULL)
@@ -303,6 +305,7 @@ static enum api_next explain(struct api_call *call, const Pxe__Host *host)
 					 "/machines/MAC/explain");
 	}
 	query->mac = copy_bytes(host->mac[0]);
+	query->any_card = true;
 	return ask(call, request, CALL_ASKED);
 }
 
@@ -450,7 +453,7 @@ enum api_next api_call_go_on(struct api_call *call, const struct api_replies *re
 			 (call->stage == CALL_READ ||
 				 (call->stage == CALL_CHANGE && call->tried_revision != 0));
 	api_answer_read(&call->answer, call->route, replies);
-	if (call->choose_ip && last.status == PXE__ADMIN_STATUS__ADMIN_OK)
+	if (call->auto_ip.is_wanted && last.status == PXE__ADMIN_STATUS__ADMIN_OK)
 		return read_chosen(call);
 	if (!may_have_moved || call->id_number == UINT8_MAX ||
 		(call->stage == CALL_CHANGE && ++call->tries == CALL_TRIES))

@@ -228,7 +228,7 @@ static void read_member(struct value_in *in, struct yaml_node *root, const char 
 		edit_set_text(field_at(in->message, "name", NULL), json_string_value(json));
 }
 
-json_t *api_form_read(json_t *form, ProtobufCMessage *object, bool *ret_choose_ip)
+json_t *api_form_read(json_t *form, ProtobufCMessage *object, struct api_auto_ip *ret_auto)
 {
 	struct reading reading = {.flaws = json_array()};
 	struct value_in in = {.message = object,
@@ -249,7 +249,9 @@ json_t *api_form_read(json_t *form, ProtobufCMessage *object, bool *ret_choose_i
 	{
 		read_member(&in, root, name, value);
 	}
-	*ret_choose_ip = in.ip_auto;
+	ret_auto->is_wanted = in.ip_auto != NULL;
+	snprintf(ret_auto->subnet, sizeof ret_auto->subnet, "%s",
+		in.ip_auto != NULL ? in.ip_auto : "");
 	yaml_tree_free(in.tree);
 	return reading.flaws;
 }

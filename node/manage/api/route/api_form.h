@@ -10,12 +10,18 @@
 #include <protobuf-c/protobuf-c.h>
 #include <stdbool.h>
 
+/* A host's address is "auto" or "auto:SUBNET". */
+struct api_auto_ip {
+	bool is_wanted;
+	char subnet[64];
+};
+
 /* {"kinds": [{"noun", "plural", "fields": [...]}]}, from the field table. */
 json_t *api_form_fields(void);
 /* The object as JSON text, on the heap. */
 char *api_form_text(const ProtobufCMessage *object);
 /* Replaces the fields that `form` has; null clears one. Returns the errors (api_flaws.h), which the
- * caller frees. *ret_choose_ip: a host's address is "auto". */
-json_t *api_form_read(json_t *form, ProtobufCMessage *object, bool *ret_choose_ip);
+ * caller frees. */
+json_t *api_form_read(json_t *form, ProtobufCMessage *object, struct api_auto_ip *ret_auto);
 
 #endif

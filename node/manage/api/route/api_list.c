@@ -15,6 +15,7 @@ bool api_list_is_route(const struct api_route *route)
 void api_list_fini(struct api_list *list)
 {
 	free(list->derived.text);
+	free(list->next_boots.text);
 }
 
 static void put_item(struct api_list *list, FILE *out, const ProtobufCMessage *item)
@@ -32,17 +33,17 @@ static void put_item(struct api_list *list, FILE *out, const ProtobufCMessage *i
 	}
 }
 
-static void add_derived(struct api_list *list, const ProtobufCMessage *message)
+static void add_derived(struct strbuf *items, const ProtobufCMessage *message)
 {
 	char *text = mem_check(msg_json(message, false));
 
-	strbuf_item(&list->derived, ", ", "%s", text);
+	strbuf_item(items, ", ", "%s", text);
 	free(text);
 }
 
-static void put_derived(const struct api_list *list, FILE *out, const char *name)
+static void put_derived(const struct strbuf *items, FILE *out, const char *name)
 {
-	fprintf(out, ", \"%s\": [%s]", name, list->derived.text != NULL ? list->derived.text : "");
+	fprintf(out, ", \"%s\": [%s]", name, items->text != NULL ? items->text : "");
 }
 
 static void put_revision(FILE *out, uint64_t revision, bool is_stale)
@@ -77,9 +78,11 @@ static void put_end(const struct api_list *list, FILE *out, const Pxe__ObjectLis
 	if (last->cursor[0] != '\0')
 		put_changes(out, last);
 	if (list->route->kind == KIND(PROFILE))
-		put_derived(list, out, "effects");
+		put_derived(&list->derived, out, "effects");
 	else if (list->derived.text != NULL)
-		put_derived(list, out, "locks");
+		put_derived(&list->derived, out, "locks");
+	if (list->route->kind == KIND(HOST) && last->knows_next_boots)
+		put_derived(&list->next_boots, out, "next_boots");
 	fputc('}', out);
 }
 
@@ -97,9 +100,11 @@ static bool put_objects(struct api_list *list, FILE *out, const struct api_part 
 	for (size_t i = 0; i < objects->n_resolved_hosts; i++)
 		put_item(list, out, &objects->resolved_hosts[i]->base);
 	for (size_t i = 0; i < objects->n_effects; i++)
-		add_derived(list, &objects->effects[i]->base);
+		add_derived(&list->derived, &objects->effects[i]->base);
 	for (size_t i = 0; i < objects->n_locks; i++)
-		add_derived(list, &objects->locks[i]->base);
+		add_derived(&list->derived, &objects->locks[i]->base);
+	for (size_t i = 0; i < objects->n_next_boots; i++)
+		add_derived(&list->next_boots, &objects->next_boots[i]->base);
 	if (!part->more)
 		put_end(list, out, objects);
 	pxe__object_list__free_unpacked(objects, NULL);
@@ -115,10 +120,10 @@ static bool put_inventory(struct api_list *list, FILE *out, const struct api_par
 	for (size_t i = 0; i < inventory->n_rows; i++)
 		put_item(list, out, &inventory->rows[i]->base);
 	for (size_t i = 0; i < inventory->n_counts; i++)
-		add_derived(list, &inventory->counts[i]->base);
+		add_derived(&list->derived, &inventory->counts[i]->base);
 	if (!part->more) {
 		put_revision(out, inventory->revision, inventory->stale);
-		put_derived(list, out, "counts");
+		put_derived(&list->derived, out, "counts");
 		fprintf(out, ", \"total\": %" PRIu32 "}", inventory->total);
 	}
 	pxe__inventory__free_unpacked(inventory, NULL);

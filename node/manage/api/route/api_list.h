@@ -18,6 +18,7 @@ struct api_list {
 	bool has_begun;
 	size_t count;
 	struct strbuf derived; /* the items of a second array: locks, effects or counts */
+	struct strbuf next_boots;
 };
 
 bool api_list_is_route(const struct api_route *route);

@@ -28,7 +28,7 @@ enum api_what {
 	API_REMOVE,
 	API_COMMAND,  /* another change */
 	API_RELEASE,  /* of the lease as it is now */
-	API_EXPLAIN,  /* of a host, by its first hardware address */
+	API_EXPLAIN,  /* of a host, by the card that booted last */
 	API_RESOLVED, /* hosts with what their scopes give them (api_hosts.h) */
 	API_TARGETS,  /* the same hosts for Prometheus */
 	API_INVENTORY,

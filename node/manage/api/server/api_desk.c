@@ -1,6 +1,7 @@
 #include "node/manage/api/server/api_desk.h"
 
 #include "proto/base/mem.h"
+#include "store/transport/timer_grid.h"
 
 #include <assert.h>
 #include <sodium.h>
@@ -230,6 +231,7 @@ static void on_tick(uv_timer_t *timer)
 	uint64_t now_ms = uv_now(desk->loop);
 	struct api_ask **at = &desk->open;
 
+	timer_grid_align(timer, on_tick);
 	while (*at != NULL)
 		if (now_ms - (*at)->since_ms >= ((*at)->time_ms != 0 ? (*at)->time_ms : API_ASK_MS))
 			finish(desk, at, API_END_LATE);

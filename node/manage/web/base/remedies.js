@@ -3,6 +3,7 @@
 /* clang-format off */
 /** @type {Record<string, string>} */
 export const REMEDIES = {
+	address_off_link: "Move the machine, or change the host's address.",
 	bmc_login_missing: "Select the host under Machines, and set its BMC with BMC login.",
 	bmc_login_rejected: "Select the host under Machines, and set its BMC with BMC login.",
 	bmc_missing: "Select the host under Machines, and set its BMC with BMC login.",
@@ -28,6 +29,7 @@ export const REMEDIES = {
 	pool_full: "Under Subnets, shorten the lease time or choose Add a pool.",
 	pool_missing: "Add a pool under Subnets.",
 	pool_nearly_full: "Under Subnets, shorten the lease time or choose Add a pool.",
+	pool_restricted: "Reserve an address for it, or change the groups of a pool under Subnets.",
 	power_unknown: "Check the state of the machine before you switch it again.",
 	rollout_continues: "Rollouts are paused, resumed and cancelled under Installations.",
 	rollout_erases_again: "Rollouts are paused, resumed and cancelled under Installations.",

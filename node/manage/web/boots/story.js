@@ -7,7 +7,7 @@ import {editQuestion, kindOf} from "../forms/objects.js";
 import {act, lacks, whyNot} from "../forms/question.js";
 import {adoptQuestion, drainQuestion, releaseQuestion, syslogQuestion, undrainQuestion} from "../hosts/act.js";
 import {hostActions, targetOf} from "../hosts/bulk.js";
-import {drawFirstBootOutput, firstBootWords, isPending, onceOf, withStall} from "../hosts/installations.js";
+import {drawFirstBootOutput, firstBootWords, isPending, isWaiting, onceOf, withStall} from "../hosts/installations.js";
 import {drawHardware} from "../hosts/machines.js";
 import {drawRolloutPanel} from "../hosts/rollouts.js";
 import {drawImagePanel} from "../images/versions.js";
@@ -110,7 +110,8 @@ function drawMachineStory(name) {
 		return [head(name), story.of === name ? h("p.bad", {role: "alert"}, story.error) : h("p.soft", {}, ASKING)];
 	const lastMs = lastSeen(machine);
 	const data = story.data;
-	const newest = onceOf(machine.name), once = isPending(newest) && newest, lastBoot = data?.boots[0];
+	const next = machine.next_boot, wait = next?.status === "ONCE_STATUS_WAITING" && `${next.profile}, waiting in rollout ${next.waits_in_rollout}`;
+	const last = onceOf(machine.name), newest = wait || isWaiting(last) ? undefined : last, once = isPending(newest) && newest, lastBoot = data?.boots[0];
 	const isHost = Boolean(machine.host), leases = data ? data.leases : [];
 	const lease = leases.find((one) => !isIp6(one.ip)), lease6 = leases.find((one) => isIp6(one.ip));
 	return [
@@ -118,9 +119,9 @@ function drawMachineStory(name) {
 		["BOOT_FAILED", "BOOT_STALLED", "BOOT_NOTHING"].includes(lastBoot?.state) && h("p.caution", {key: "cause"}, `The last boot did not finish: ${lastBoot.text}`),
 		lastBoot?.advice && h("p", {key: "advice"}, `Next step: ${lastBoot.advice}`),
 		pairs([["host", isHost ? "" : "not declared"], ["MAC address", machine.mac], ["address", lease ? lease.ip : machine.ip], ["IPv6 address", lease6 ? lease6.ip : machine.ip6],
-			["next boot", once && `${once.profile}, once`], [newest?.ends === "ENDS_REPORT" ? "installation" : "one-time boot", newest && installationWords(newest)],
+			["next boot", once ? `${once.profile}, once` : wait], [newest?.ends === "ENDS_REPORT" ? "installation" : "one-time boot", newest && installationWords(newest)],
 			["next step", newest?.summary.advice !== lastBoot?.advice && newest?.summary.advice], ["first boot", firstBootWords(newest)],
-			["erased", newest && [...newest.earlier_erasures ?? [], ...newest.erasures ?? []].map(erasureWords).join("; ")], ["locked", lockOf(machine)],
+			["erased", last && [...last.earlier_erasures ?? [], ...last.erasures ?? []].map(erasureWords).join("; ")], ["locked", lockOf(machine)],
 			["firmware", archOf(machine)], ["vendor class", machine.machine?.vendor_class], ["last seen", lastMs > 0 && ago(nowMs() - lastMs)]]),
 		drawFirstBootOutput(newest),
 		h("div.acts", {}, !isHost && act("operator", "Declare as a host…", () => adoptQuestion({mac: machine.mac, name: machine.machine?.hostname ?? ""})),

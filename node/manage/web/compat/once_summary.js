@@ -32,5 +32,6 @@ export function addSummary(once) {
 		cause: "BOOT_CAUSE_NONE",
 		reason: hasFailed ? `first boot failed: ${once.first_boot.text}` : once.text || once.progress,
 		advice: "",
+		waits_in_rollout: 0,
 	};
 }

@@ -20,8 +20,8 @@ export const adoptQuestion = (machine) => ({
 	body: (draft) => [drawFields(question.fields, draft), drawUsualWarning(draft.profile)],
 	values: {name: /^[a-z0-9-]{1,63}$/i.test(machine.name) ? machine.name : "", fixed: "true"},
 	run: async ({name, profile, fixed}) => {
-		await ask("/hosts", {method: "POST", body: {name, mac: [machine.mac], ...(profile && {profile}), ...(fixed && {ip: "auto"})}});
-		return `${name} is declared.`;
+		const {ip} = await ask("/hosts", {method: "POST", body: {name, mac: [machine.mac], ...(profile && {profile}), ...(fixed && {ip: "auto"})}});
+		return `${name} is declared${ip ? ` with the address ${ip}` : ""}.`;
 	},
 });
 

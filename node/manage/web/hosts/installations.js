@@ -13,6 +13,7 @@ const STATUSES = {
 	ONCE_STATUS_RUNNING: {level: "busy", share: "running", isPending: true},
 	ONCE_STATUS_RESTARTING: {level: "busy", share: "restarting"},
 	ONCE_STATUS_ARMED: {level: "busy", share: "armed", isPending: true},
+	ONCE_STATUS_WAITING: {level: "soft", share: "waiting"},
 	ONCE_STATUS_SUCCEEDED: {level: "good", share: "succeeded"},
 	ONCE_STATUS_WITHDRAWN: {level: "warn", share: "withdrawn"},
 };
@@ -33,9 +34,14 @@ export function onceOf(host) {
  * @param {Api.Once | undefined} once */
 export const isPending = (once) => Boolean(once && lookOf(once)?.isPending);
 
+/** Has a rollout yet to arm its host? The rest of the record is then that of an earlier boot.
+ * @param {Api.Once | undefined} once */
+export const isWaiting = (once) => once?.summary.status === "ONCE_STATUS_WAITING";
+
 /** May its state change without an event?
  * @param {Api.Once} once */
-export const isAwaited = (once) => isPending(once) || once.summary.status === "ONCE_STATUS_RESTARTING";
+export const isAwaited = (once) =>
+	isPending(once) || isWaiting(once) || once.summary.status === "ONCE_STATUS_RESTARTING";
 
 /** @param {Api.Once | undefined} once */
 export const needsAttention =
@@ -75,11 +81,11 @@ function reasonOf(once) {
 	return [once.summary.reason, firstBoot && `first boot ${firstBoot}`].filter(Boolean).join("; ");
 }
 
-/** The boots that the tab lists and the overview counts. */
+/** The boots that the tab lists and the overview counts. Waiting hosts are listed under their rollout. */
 function recentBoots() {
 	const order = Object.values(STATUSES);
 	/** @param {Api.Once} once */
-	const isRecent = (once) => isPending(once) || nowMs() - sinceOf(once) < SHOWN_MS;
+	const isRecent = (once) => isPending(once) || (!isWaiting(once) && nowMs() - sinceOf(once) < SHOWN_MS);
 	return memo("recent", [seen.once],
 		() => seen.once.filter(lookOf).filter(isRecent).sort(
 			(a, b) => order.indexOf(lookOf(a)) - order.indexOf(lookOf(b))));

@@ -67,7 +67,10 @@ function drawName(row) {
 /** @param {MachineRow} row */
 function drawPhase(row) {
 	const once = onceOf(row.name);
-	return once && drawOnceState(once);
+	if (once && (!row.phase || once.summary.status === `ONCE_STATUS_${row.phase.toUpperCase()}`))
+		return drawOnceState(once);
+	/* A waiting host may have no boot yet, and the two lists are not read at the same moment. */
+	return row.phase && h("span.pill.soft", {key: row.phase}, row.phase);
 }
 
 /** @param {MachineRow} row */

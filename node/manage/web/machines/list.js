@@ -21,6 +21,9 @@ import {drawPageBox, drawRowBox, drawSelection} from "./selection.js";
 /** @typedef {import("./columns.js").MachineColumn} MachineColumn */
 
 const DOWNLOAD_MS = 60000;
+/** The report has effective values, not settings. This empty column makes every release refuse to import it. */
+const REPORT_COLUMN = "name.not_for_import";
+const REPORT_HINT = "A report of the shown columns. For a table that can be imported, run: pxectl export --csv";
 const NO_MACHINES = "No machine has been seen yet. Switch one on, add a host, or import a table.";
 
 /** @param {ListView} view @param {Work} work */
@@ -32,10 +35,11 @@ async function saveCsv(view, work) {
 	};
 	const rows = await readAllRows(queryOf(view), onProgress);
 	const columns = columnsOf(view.columns, rows);
-	const lines = rows.map((row) => columns.map((column) => savedValue(column, row)));
-	const href =
-		URL.createObjectURL(new Blob([csvOf([columns.map(({key}) => key), ...lines])], {type: "text/csv"}));
-	Object.assign(document.createElement("a"), {href, download: `${seen.status.cluster}-machines.csv`}).click();
+	const header = [...columns.map(({key}) => key), REPORT_COLUMN];
+	const lines = rows.map((row) => [...columns.map((column) => savedValue(column, row)), ""]);
+	const href = URL.createObjectURL(new Blob([csvOf([header, ...lines])], {type: "text/csv"}));
+	Object.assign(document.createElement("a"), {href, download: `${seen.status.cluster}-report-machines.csv`})
+		.click();
 	setTimeout(() => URL.revokeObjectURL(href), DOWNLOAD_MS);
 }
 
@@ -143,7 +147,12 @@ export function drawMachines() {
 		drawSearch(),
 		h("span.soft.extent", {role: "status"}, extentWords()),
 		drawMenu("Columns", drawColumnChoices),
-		h("button", {key: "save", disabled: total === 0 || Boolean(listing.error), onclick: save},
+		h("button", {
+			key: "save",
+			title: REPORT_HINT,
+			disabled: total === 0 || Boolean(listing.error),
+			onclick: save
+		},
 			"Save as CSV"),
 	]);
 	const pager = total > PAGE_SIZES[0] && drawPager(total);

@@ -93,9 +93,12 @@ async function readBootNames() {
 	draw();
 }
 
+const NEXT_BOOTS_LEVEL = 7; /* from which every node knows that parameter */
+
 async function readOnce() {
 	const before = seen.once;
-	seen.once = await readList("/boot-once", "once", "host");
+	seen.once = await readList(
+		seen.status?.level >= NEXT_BOOTS_LEVEL ? "/boot-once?next_boots=true" : "/boot-once", "once", "host");
 	if (seen.once !== before)
 		soon.machines();
 	seen.once.forEach(addSummary);

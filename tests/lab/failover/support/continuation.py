@@ -6,7 +6,11 @@ import os
 import re
 import signal
 import socket
+import ssl
+import struct
 import subprocess
+import threading
+import time
 
 import ipv6
 from loss import Loss
@@ -18,6 +22,7 @@ LIBC = ctypes.CDLL(None)
 TCP_REPAIR, TCP_REPAIR_QUEUE, TCP_QUEUE_SEQ, TCP_SEND_QUEUE = 19, 20, 21, 2
 SERVICE = f"{PREFIX}.50"
 FILES = {name: os.urandom(24 << 20) for name in ("first", "second")}
+PROMISED_S = 20  # after that, TCP's own retransmissions or a returning node could hide a hang
 # None of them retries.
 PROGRAMS = {"curl": "curl -sS --noproxy * -o", "wget": "wget -q --no-proxy --tries=1 -O", "busybox": "busybox wget -q -Y off -O"}
 
@@ -137,11 +142,11 @@ class Program:
         self.file.unlink()
 
 
-def socket_in(ns):
+def socket_in(ns, family=socket.AF_INET):
     with open("/proc/thread-self/ns/net") as own, open(f"/run/netns/{ns}") as other:
         assert LIBC.setns(other.fileno(), 0) == 0
         try:
-            return socket.socket()
+            return socket.socket(family)
         finally:
             assert LIBC.setns(own.fileno(), 0) == 0
 
@@ -149,15 +154,20 @@ def socket_in(ns):
 class Connection(contextlib.AbstractContextManager):
     """A client that reads only when the test says so."""
 
-    def __init__(self, machine, port=0, buffer=1 << 17, sequence=None):
-        self.socket = socket_in(machine.ns)
+    def __init__(self, machine, port=0, buffer=1 << 17, sequence=None, address=SERVICE, https=False):
+        self.socket = socket_in(machine.ns, socket.AF_INET6 if ":" in address else socket.AF_INET)
         if sequence:  # like firmware without a source of randomness
             for option, value in ((TCP_REPAIR, 1), (TCP_REPAIR_QUEUE, TCP_SEND_QUEUE), (TCP_QUEUE_SEQ, sequence), (TCP_REPAIR, 0)):
                 self.socket.setsockopt(socket.IPPROTO_TCP, option, value)
         self.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, buffer)
         self.socket.settimeout(PATIENCE)
         self.socket.bind(("", port))
-        self.socket.connect((SERVICE, 80))
+        self.socket.connect((address, 443 if https else 80))
+        self.ports = struct.pack("!HH", self.socket.getpeername()[1], self.socket.getsockname()[1])
+        if https:
+            context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+            context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
+            self.socket = context.wrap_socket(self.socket)
 
     def __exit__(self, *_):
         self.socket.close()
@@ -184,3 +194,58 @@ class Connection(contextlib.AbstractContextManager):
             assert is_right, f"{len(part)} wrong bytes at {at}"
             at += len(part)
         return True
+
+
+def saved(nodes, connections):
+    """Waits until each of the nodes has these connections on its disk."""
+    def has_all(node):
+        with contextlib.suppress(FileNotFoundError):
+            content = (node.dir / "data" / "connections").read_bytes()
+            return all(connection.ports in content for connection in connections)
+    wait_for("the nodes to know the connections", lambda: all(map(has_all, nodes)))
+
+
+class Reader(threading.Thread):
+    """A client without a timeout. It pipelines its requests, each a (file, first, end), and then only reads."""
+
+    def __init__(self, machine, parts, **how):
+        super().__init__(daemon=True)
+        self.connection, self.parts = Connection(machine, **how), parts
+        self.ports, self.name = self.connection.ports, f"port {self.connection.socket.getsockname()[1]}, {how}, {parts}"
+        self.outcome, self.advanced = "hangs", 0
+        self.connection.socket.settimeout(None)
+        self.connection.socket.sendall("".join(f"GET /os/{name} HTTP/1.1\r\nHost: pxe\r\nRange: bytes={first}-{end - 1}\r\n\r\n"
+                                               for name, first, end in parts).encode())
+        self.start()
+
+    def read(self, stream):
+        for name, at, end in self.parts:
+            if not b"HTTP/1.1 206".startswith(stream.readline()[:12]):
+                return "wrong head"
+            while stream.readline().strip():
+                pass
+            while at < end:
+                part = stream.read1(min(end - at, 1 << 20))
+                if not part:
+                    return "reset"
+                if not FILES[name].startswith(part, at):
+                    return f"wrong bytes at {at}"
+                at, self.advanced = at + len(part), time.monotonic()
+        return "whole"
+
+    def run(self):
+        with self.connection, self.connection.socket.makefile("rb") as stream:
+            try:
+                self.outcome = self.read(stream)
+            except (ConnectionError, ssl.SSLEOFError):
+                self.outcome = "reset"
+
+
+def outcomes(readers, served=None):
+    """Returns "whole" or "reset" for each. A node has had their addresses since `served`, or since now."""
+    served = served or time.monotonic()
+    wait_for("the downloads to end", lambda: not any(
+        reader.is_alive() and time.monotonic() < max(served, reader.advanced) + PROMISED_S for reader in readers))
+    failures = [f"{reader.outcome}: {reader.name}" for reader in readers if reader.outcome not in ("whole", "reset")]
+    assert not failures, "\n".join(failures)
+    return [reader.outcome for reader in readers]

@@ -130,11 +130,15 @@ class Reader:
 
     def __init__(self, lab):
         self.lab, self.nodes, self.output = lab, {node.name: node for node in lab.nodes}, ""
+        self.tokens = []
 
     def follow(self, prompt, command, shown):
         if " join " in command:
-            command = re.sub(r"pxe1\.\w+\.\.\.", self.output.split()[0], command)
+            command = re.sub(r"pxe1\.\w+\.\.\.", self.tokens.pop(0), command)
+        if " cluster create " in command:  # test_create.py answers the question on a terminal
+            command, shown = f"{command} --yes", re.sub(r".*\n.*\[y/N\] y\n", "", shown)
         if "debian:13" in command:
             command += f" --mirror {publish(self.lab.dir / 'mirror')}"
         for node in self.lab.nodes if prompt == "each" else [self.nodes[prompt]]:
             self.output = follow(node, command, shown)
+            self.tokens += re.findall(r"cluster join (pxe1\.\w+)", self.output)

@@ -4,6 +4,7 @@
  * their requests; and what was told about it last, by the ACKs that left a node.
  */
 #include "tests/sim/cluster/check/sim_check.h"
+#include "tests/sim/cluster/fault/sim_damage.h"
 #include "tests/sim/cluster/fault/sim_fault.h"
 #include "tests/sim/cluster/node/sim_net.h"
 #include "tests/sim/cluster/sim.h"
@@ -525,7 +526,7 @@ static bool is_untold(const struct sim *sim, const struct sim_told *told)
 	const struct sim_node *node = &sim->node[told->node];
 
 	if (!told->quorum)
-		return node->gone || node->former;
+		return node->gone || node->former || told->at_us < node->emptied_us;
 	return node->former && told->at_us >= node->returned_us;
 }
 
@@ -716,6 +717,7 @@ void sim_check_now(struct sim *sim)
 			check_told_at(sim, node, has_merged(node) ? UINT32_C(1) << i : 0);
 	}
 	sim_takeover_check(sim);
+	sim_damage_check(sim);
 	if (sim->options.check_answers) {
 		note_answerable(sim);
 		check_answers(sim);

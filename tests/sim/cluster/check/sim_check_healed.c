@@ -1,5 +1,6 @@
 /* After the faults have ended, the nodes must agree and all clients must be served in time. */
 #include "tests/sim/cluster/check/sim_check.h"
+#include "tests/sim/cluster/fault/sim_damage.h"
 #include "tests/sim/cluster/fault/sim_fault.h"
 #include "tests/sim/cluster/sim.h"
 #include "tests/sim/cluster/sim_trace.h"
@@ -16,6 +17,8 @@ static const char *missing(struct sim *sim, char *text, size_t text_bytes)
 
 	if (leader == NULL)
 		return "there is no leader";
+	if (sim_damage_victim(sim) != NULL)
+		return "a damaged node has not healed";
 	replica_get_view(leader->replica, &first);
 	model_digest(replica_model(leader->replica), digest);
 	if (first.applied != first.last)

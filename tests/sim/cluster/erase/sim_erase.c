@@ -35,7 +35,7 @@ static void draw_faults(struct sim *sim)
 {
 	struct sim_chaos *chaos = &sim->chaos;
 
-	if (chaos->clocks_wrong > 0)
+	if (chaos->clocks_wrong > 0 || chaos->damage > 0)
 		return;
 	switch (sim_random(sim, 6)) {
 	case 0: chaos->recover = chaos->take_over = 4; break;

@@ -115,6 +115,9 @@ static void check_permit(struct sim *sim, const struct sim_span *arming,
 	/* A lock lets an installation finish whose permit was committed, though its reply was lost. */
 	if (arming->is_ended_by_lock)
 		time.from_us = start->first_permit_us;
+	/* The survivor of a pair lets a try finish that has begun. */
+	if (arming->time.until_us == sim->took_over_us)
+		time = start->script;
 	require(sim, covers(arming, start->machine, time), start,
 		"got a permit after it was disarmed");
 	require(sim, !follows_result(tally, start->permit), start,

@@ -259,6 +259,7 @@ void sim_disaster_take_over(struct sim *sim)
 	} else if (replica_take_over(node->replica)) {
 		sim_trace(sim, SIM_TRACE_PHASE, (int)node->at, -1, 0, 0, "takes over");
 		sim->counts.take_overs++;
+		sim->took_over_us = sim->now_us;
 		if (replica_has_rebooted(node->kv, &node->env))
 			sim_erase_on_disaster(sim);
 		sim->joins_due = 1;

@@ -2,6 +2,7 @@
  * sim_chaos; and its end. */
 #include "tests/sim/cluster/fault/sim_fault.h"
 #include "tests/sim/cluster/check/sim_check.h"
+#include "tests/sim/cluster/fault/sim_damage.h"
 #include "tests/sim/cluster/mode/sim_mode.h"
 #include "tests/sim/cluster/node/sim_net.h"
 #include "tests/sim/cluster/sim.h"
@@ -196,7 +197,8 @@ bool sim_fault_may_lose_one(struct sim *sim)
 	struct replica_view view;
 	unsigned voters = 0, serving = 0;
 
-	if (leader == NULL || sim->node_count + 1 >= SIM_NODES_MAX)
+	if (leader == NULL || sim->node_count + 1 >= SIM_NODES_MAX ||
+		sim_damage_victim(sim) != NULL)
 		return false;
 	replica_get_view(leader->replica, &view);
 	for (unsigned i = 0; i < view.member_count; i++) {
@@ -401,6 +403,7 @@ static const struct kind kinds[] = {FAULT(crash), FAULT(power), FAULT(blackout),
 	{offsetof(struct sim_chaos, clocks_wrong), sim_time_set_wrong, true},
 	{offsetof(struct sim_chaos, clocks_right), sim_time_set_right, true},
 	{offsetof(struct sim_chaos, clocks_restart), sim_time_restart_wrong, false},
+	{offsetof(struct sim_chaos, damage), sim_damage_draw, false},
 	{offsetof(struct sim_chaos, restore), sim_disaster_restore, false},
 	{offsetof(struct sim_chaos, left), sim_disaster_left, false},
 	{offsetof(struct sim_chaos, removed), sim_disaster_removed, false},

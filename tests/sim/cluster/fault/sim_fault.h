@@ -55,6 +55,8 @@ void sim_revert_save(struct sim_node *node);
 void sim_clone(struct sim *sim, const struct sim_node *node);
 void sim_revert(struct sim *sim, struct sim_node *node);
 bool sim_revert_waits(struct sim *sim); /* until then no node fails */
+void sim_revert_options(struct sim *sim, struct sim_options *options); /* the mode `snapshots` */
+void sim_revert_run(struct sim *sim);
 
 /* ---- sim_differ.c */
 /* The node's state differs from now on, if the others can outvote it; once in its life. */

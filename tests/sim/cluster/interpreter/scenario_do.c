@@ -2,6 +2,7 @@
  * what operators do. */
 #include "store/replica/replica_offline.h"
 #include "tests/sim/cluster/check/sim_check.h"
+#include "tests/sim/cluster/fault/sim_damage.h"
 #include "tests/sim/cluster/interpreter/scenario.h"
 #include "tests/sim/cluster/node/sim_net.h"
 #include "tests/sim/cluster/sim_event.h"
@@ -341,6 +342,7 @@ static void do_node(
 	struct scenario *scenario, const struct scenario_line *line, struct sim_node *node)
 {
 	switch ((unsigned)line->verb) {
+	case SCENARIO_DAMAGE: sim_damage_make_unreadable(node); break;
 	case SCENARIO_DESTROY: sim_node_destroy(node); break;
 	case SCENARIO_PAUSE: sim_node_pause(node, (uint64_t)line->amount_ms * SIM_MS); break;
 	case SCENARIO_CLOCK:
@@ -357,6 +359,7 @@ static void do_node(
 		if (node->up)
 			scenario_fail(scenario, line, "%s must be down first", node->name);
 		sim_disk_copy(&node->disk, &node->saved);
+		node->emptied_us = scenario->sim->now_us;
 		break;
 	case SCENARIO_BUSY:
 		node->busy_until_us = scenario->sim->now_us + (uint64_t)line->amount_ms * SIM_MS;
@@ -583,6 +586,7 @@ void scenario_do(struct scenario *scenario, const struct scenario_line *line)
 	case SCENARIO_JOIN: do_join(scenario, line); break;
 	case SCENARIO_RECOVER: do_recover(scenario, line); break;
 	case SCENARIO_MARK_LOG: do_mark_log(scenario, line); break;
+	case SCENARIO_DAMAGE:
 	case SCENARIO_DESTROY:
 	case SCENARIO_PAUSE:
 	case SCENARIO_FREEZE:

@@ -571,6 +571,7 @@ static const struct verb_word verb_words[] = {
 	{"power", SCENARIO_POWER},
 	{"stop", SCENARIO_STOP},
 	{"start", SCENARIO_START},
+	{"damage", SCENARIO_DAMAGE},
 	{"destroy", SCENARIO_DESTROY},
 	{"pause", SCENARIO_PAUSE},
 	{"clock", SCENARIO_CLOCK},

@@ -378,11 +378,50 @@ static const struct mode modes[] = {
 			CLIENTS,
 			LINKS,
 			.is_slow = true}},
+	{"snapshots", 1, 5, 0, 6, 24, 2500, 5000, false, {.gap_ms = 500, CLIENTS, LINKS}},
+	{"damage", 1, 5, 0, 4, 30, 800, 4000, false,
+		{.gap_ms = 600,
+			.damage = 14,
+			.crash = 4,
+			.power = 2,
+			.blackout = 1,
+			.pause = 3,
+			.partition = 8,
+			.oneway = 1,
+			.heal = 6,
+			.step_down = 1,
+			.wipe = 1,
+			.remove = 1,
+			.host = 2,
+			CLIENTS,
+			LINKS}},
+	{"damageapart", 2, 3, 0, 6, 24, 700, 1500, false,
+		{.gap_ms = 2500,
+			.damage = 6,
+			.partition = 12,
+			.heal = 4,
+			.flap = 2,
+			.crash = 2,
+			.host = 3,
+			CLIENTS,
+			LINKS,
+			.is_slow = true}},
+	{"damageerase", 2, 3, 0, 4, 6, 0, 0, false, {ERASE, .damage = 12}},
+	{"damageupgrade", 1, 3, 1, 4, 20, 1500, 4000, false,
+		{.gap_ms = 500,
+			.damage = 8,
+			.version = 20,
+			.raise = 12,
+			.crash = 2,
+			.partition = 2,
+			.heal = 4,
+			CLIENTS,
+			LINKS}},
 };
 /* A mode's number is part of its seed, so the modes from `secrets` on are numbered after all others,
  * each followed by its twin. The last ones have no twin. */
 #define LATER_MODES 8
-#define LAST_MODES  12
+#define LAST_MODES  17
 #define MODES       (sizeof modes / sizeof modes[0] - LATER_MODES - LAST_MODES)
 #define SECRETS     (2 * MODES - 1)
 #define IDENTITY    (SECRETS + 2 * (size_t)LATER_MODES)
@@ -394,6 +433,8 @@ static void run_rollout(struct sim *sim);
 static void run_identity(struct sim *sim);
 static void run_stops(struct sim *sim);
 static void run_pair(struct sim *sim);
+static void damage_options(struct sim *sim, struct sim_options *options);
+static void run_damage(struct sim *sim);
 
 /* Modes that follow a script of their own instead of drawing faults. */
 static const struct script {
@@ -422,6 +463,9 @@ static const struct script {
 	{"plans", sim_fleet_options, run_stops},
 	{"rolloutparallel", sim_rollout_options, run_rollout},
 	{"pair", sim_pair_options, run_pair},
+	{"snapshots", sim_revert_options, sim_revert_run},
+	{"damage", damage_options, run_damage},
+	{"damageerase", sim_erase_options, run_erase},
 };
 
 /* The IPv4 modes are followed by one with IPv6 for each of them, except `upgrade`: its feature level
@@ -524,7 +568,8 @@ void sim_mode_options(
 		.seed = seed,
 		.mode = mode,
 		.nodes = nodes,
-		.heal_us = HEAL_US,
+		/* Damage may wait for the next scan, and then blocks addresses for an MCLT. */
+		.heal_us = m->chaos.damage > 0 ? 3 * HEAL_US : HEAL_US,
 		.check_answers = m->check_answers,
 		.has_first_boot = strstr(m->name, "booted") != NULL,
 		.has_plans = strcmp(m->name, "plans") == 0,
@@ -612,6 +657,24 @@ static void run_pair(struct sim *sim)
 {
 	sim_pair_setup(sim);
 	run_chaos(sim, sim_pair_act);
+}
+
+static void damage_options(struct sim *sim, struct sim_options *options)
+{
+	options->witnesses = options->nodes > 1 && sim_chance(sim, 150);
+	options->ipv6 = sim_chance(sim, 200);
+}
+
+/* A node that joins gets a snapshot, perhaps from the damaged one. */
+static void join_sometimes(struct sim *sim)
+{
+	if (sim->node_count + sim->joins_due < 5 && sim_chance(sim, 10))
+		sim->joins_due++;
+}
+
+static void run_damage(struct sim *sim)
+{
+	run_chaos(sim, join_sometimes);
 }
 
 static void run_secrets(struct sim *sim)

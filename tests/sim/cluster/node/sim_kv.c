@@ -8,6 +8,8 @@
  * kv_config.ctx is the struct sim_node; on_durable gets it. A disk that fails ends the process
  * between two events: on_fatal, which must not return, is not called.
  */
+#include "proto/base/strbuf.h"
+#include "tests/sim/cluster/fault/sim_damage.h"
 #include "tests/sim/cluster/sim.h"
 #include "tests/sim/cluster/sim_event.h"
 
@@ -31,6 +33,8 @@ enum op_kind {
 	OP_STATE_CLEAR,
 	OP_META_PUT,
 	OP_JOURNAL_PUT,
+	OP_CHECKSUMS,
+	OP_RESCUE,
 	OP_NOTHING, /* a ticket for what was queued before */
 };
 
@@ -58,23 +62,6 @@ struct kv {
 	size_t backlog;
 	uint64_t durable, clears;
 };
-
-int kv_open(const struct kv_config *config, struct kv **ret_kv, char *ret_error, size_t error_bytes)
-{
-	struct kv *kv = calloc(1, sizeof *kv);
-
-	(void)ret_error;
-	(void)error_bytes;
-	if (kv == NULL)
-		abort();
-	kv->node = config->ctx;
-	kv->by_hand = !kv->node->up;
-	kv->disk = &kv->node->disk;
-	kv->on_durable = config->on_durable;
-	kv_log_range(kv, &kv->log_first, &kv->log_last);
-	*ret_kv = kv;
-	return 0;
-}
 
 /* ---- what is durable */
 
@@ -129,6 +116,7 @@ void sim_disk_clear(struct sim_disk *disk)
 	sim_map_clear(&disk->state);
 	sim_map_clear(&disk->meta);
 	sim_map_clear(&disk->journal);
+	sim_map_clear(&disk->rescue);
 	*disk = (struct sim_disk){.log = NULL};
 }
 
@@ -158,6 +146,8 @@ void sim_disk_copy(struct sim_disk *to, const struct sim_disk *from)
 	copy_map(&to->state, &from->state);
 	copy_map(&to->meta, &from->meta);
 	copy_map(&to->journal, &from->journal);
+	copy_map(&to->rescue, &from->rescue);
+	to->has_checksums = from->has_checksums;
 	to->log = calloc(from->log_count + 1, sizeof *to->log);
 	if (to->log == NULL)
 		abort();
@@ -169,9 +159,67 @@ void sim_disk_copy(struct sim_disk *to, const struct sim_disk *from)
 	}
 }
 
+struct sim_map *sim_disk_table(struct sim_disk *disk, enum kv_table table)
+{
+	assert(table != KV_LOG);
+	if (table == KV_STATE)
+		return &disk->state;
+	return table == KV_META ? &disk->meta : &disk->journal;
+}
+
+static void begin_from_rescue(struct sim_node *node)
+{
+	struct sim_disk empty = {.has_checksums = true};
+
+	copy_map(&empty.meta, &node->disk.rescue);
+	copy_map(&empty.rescue, &node->disk.rescue);
+	sim_disk_clear(&node->disk);
+	sim_damage_forget(node);
+	node->disk = empty;
+	node->emptied_us = node->sim->now_us;
+	for (unsigned i = 0; i < node->sim->client_count; i++)
+		node->sim->client[i].known_by &= ~(UINT32_C(1) << node->at);
+}
+
+int kv_open(const struct kv_config *config, struct kv **ret_kv, char *ret_error, size_t error_bytes)
+{
+	struct sim_node *node = config->ctx;
+
+	if (config->rescues && node->disk.rescue.count == 0)
+		return -ENOENT;
+	if (config->rescues)
+		begin_from_rescue(node);
+	if (sim_damage_is_visible(node))
+		return error_set(-EBADMSG, ret_error, error_bytes, "the file is corrupt");
+	struct kv *kv = calloc(1, sizeof *kv);
+
+	if (kv == NULL)
+		abort();
+	node->has_found_damage = false;
+	kv->node = node;
+	kv->by_hand = !node->up;
+	kv->disk = &node->disk;
+	kv->on_durable = config->on_durable;
+	kv_log_range(kv, &kv->log_first, &kv->log_last);
+	*ret_kv = kv;
+	return 0;
+}
+
 static void put(struct sim_map *map, const struct op *op)
 {
 	sim_map_put(map, op->bytes, op->key_bytes, op->bytes + op->key_bytes, op->value_bytes);
+}
+
+static void put_rescue(struct sim_disk *disk, const struct op *op)
+{
+	const struct kv_records records = {.block = op->bytes, .used_bytes = op->value_bytes};
+	struct kv_record record;
+	size_t cursor = 0;
+
+	sim_map_clear(&disk->rescue);
+	while (kv_records_next(&records, &cursor, &record))
+		sim_map_put(&disk->rescue, record.key, record.key_bytes, record.value,
+			record.value_bytes);
 }
 
 static void op_do(struct sim_disk *disk, struct op *op)
@@ -191,8 +239,32 @@ static void op_do(struct sim_disk *disk, struct op *op)
 		else
 			sim_map_remove(&disk->journal, op->bytes, op->key_bytes);
 		break;
+	case OP_CHECKSUMS: disk->has_checksums = true; break;
+	case OP_RESCUE: put_rescue(disk, op); break;
 	case OP_NOTHING: break;
 	}
+}
+
+/* Notifies the damage of the records that the operation is about to replace. */
+static void op_meet_damage(struct sim_node *node, const struct op *op)
+{
+	for (size_t i = 0; i < node->disk.log_count; i++) {
+		const uint64_t index = node->disk.log[i].index;
+
+		if (op->kind != OP_TRUNCATE && op->kind != OP_COMPACT)
+			break;
+		if (op->kind == OP_TRUNCATE ? index >= op->index : index <= op->index)
+			sim_damage_on_write(node, KV_LOG, &index, sizeof index);
+	}
+	if (op->kind == OP_LOG_CLEAR || op->kind == OP_STATE_CLEAR)
+		sim_damage_on_write(node, op->kind == OP_LOG_CLEAR ? KV_LOG : KV_STATE, NULL, 0);
+	else if (op->kind == OP_STATE_PUT || op->kind == OP_STATE_REMOVE)
+		sim_damage_on_write(node, KV_STATE, op->bytes, op->key_bytes);
+	else if (op->kind == OP_META_PUT || op->kind == OP_JOURNAL_PUT)
+		sim_damage_on_write(node, op->kind == OP_META_PUT ? KV_META : KV_JOURNAL, op->bytes,
+			op->key_bytes);
+	else if (op->kind == OP_CHECKSUMS && !node->disk.has_checksums)
+		sim_damage_on_conversion(node);
 }
 
 static void ops_do(struct kv *kv, size_t count)
@@ -200,6 +272,8 @@ static void ops_do(struct kv *kv, size_t count)
 	for (size_t i = 0; i < count; i++) {
 		kv->backlog -= kv->op[i].key_bytes + kv->op[i].value_bytes;
 		kv->clears += kv->op[i].kind == OP_STATE_CLEAR;
+		if (kv->node->damage != NULL)
+			op_meet_damage(kv->node, &kv->op[i]);
 		op_do(kv->disk, &kv->op[i]);
 		free(kv->op[i].bytes);
 	}
@@ -390,11 +464,15 @@ void kv_meta_put(struct kv *kv, const char *name, const uint8_t *value, size_t b
 	op_add(kv, OP_META_PUT, name, strlen(name), value, bytes);
 }
 
-/* A disk in memory is read by the program that wrote it. */
 void kv_set_format(struct kv *kv, uint32_t format)
 {
-	(void)kv;
-	(void)format;
+	if (format == KV_FORMAT_3 && !kv->disk->has_checksums)
+		op_add(kv, OP_CHECKSUMS, NULL, 0, NULL, 0);
+}
+
+void kv_set_rescue(struct kv *kv, const struct kv_records *records)
+{
+	op_add(kv, OP_RESCUE, NULL, 0, records->block, records->used_bytes);
 }
 
 void kv_journal_put(struct kv *kv, const uint8_t *key, size_t key_bytes, const uint8_t *value,
@@ -469,7 +547,10 @@ int kv_log_get(struct kv *kv, uint64_t index, struct kv_entry *ret_entry)
 		.type = entry->type,
 		.payload = copy_payload(entry),
 		.payload_bytes = entry->payload_bytes};
-	return 0;
+	if (sim_damage_read_entry(kv->node, ret_entry))
+		return 0;
+	kv_entry_fini(ret_entry);
+	return -ENOENT;
 }
 
 void kv_entry_fini(struct kv_entry *entry)
@@ -487,81 +568,113 @@ void kv_log_range(struct kv *kv, uint64_t *ret_first, uint64_t *ret_last)
 	*ret_last = disk->log_count == 0 ? 0 : disk->log[disk->log_count - 1].index;
 }
 
+static bool read_record(struct kv *kv, enum kv_table table, const struct sim_record *stored,
+	struct kv_record *ret_record)
+{
+	*ret_record = (struct kv_record){stored->byte, stored->byte + stored->key_bytes,
+		stored->key_bytes, stored->value_bytes};
+	return sim_damage_read(kv->node, table, ret_record);
+}
+
+static bool find_record(struct kv *kv, enum kv_table table, const void *key, size_t key_bytes,
+	struct kv_record *ret_record)
+{
+	const struct sim_record *stored =
+		sim_map_get(sim_disk_table(kv->disk, table), key, key_bytes);
+
+	return stored != NULL && read_record(kv, table, stored, ret_record) &&
+	       memcmp(ret_record->key, key, key_bytes) == 0;
+}
+
 int kv_meta_get(struct kv *kv, const char *name, uint8_t *ret_value, size_t max, size_t *ret_bytes)
 {
-	const struct sim_record *record =
-		sim_map_get(&kv->disk->meta, (const uint8_t *)name, strlen(name));
+	struct kv_record record;
 
-	if (record == NULL)
+	if (!find_record(kv, KV_META, name, strlen(name), &record))
 		return -ENOENT;
-	if (record->value_bytes > max)
+	if (record.value_bytes > max)
 		return -EMSGSIZE;
-	memcpy(ret_value, record->byte + record->key_bytes, record->value_bytes);
-	*ret_bytes = record->value_bytes;
+	memcpy(ret_value, record.value, record.value_bytes);
+	*ret_bytes = record.value_bytes;
 	return 0;
 }
 
 typedef bool visit_cb(
 	void *ctx, const uint8_t *key, size_t key_bytes, const uint8_t *value, size_t value_bytes);
 
-static int map_each(const struct sim_map *map, const uint8_t *prefix, size_t prefix_bytes,
+static int map_each(struct kv *kv, enum kv_table table, const uint8_t *prefix, size_t prefix_bytes,
 	visit_cb *visit, void *ctx)
 {
-	for (size_t i = sim_map_find(map, prefix, prefix_bytes); i < map->count; i++) {
-		const struct sim_record *record = map->record[i];
+	const struct sim_map *map = sim_disk_table(kv->disk, table);
+	struct kv_record record;
 
-		if (record->key_bytes < prefix_bytes ||
-			memcmp(record->byte, prefix, prefix_bytes) != 0 ||
-			!visit(ctx, record->byte, record->key_bytes,
-				record->byte + record->key_bytes, record->value_bytes))
+	for (size_t i = sim_map_find(map, prefix, prefix_bytes); i < map->count; i++)
+		if (read_record(kv, table, map->record[i], &record) &&
+			(record.key_bytes < prefix_bytes ||
+				memcmp(record.key, prefix, prefix_bytes) != 0 ||
+				!visit(ctx, record.key, record.key_bytes, record.value,
+					record.value_bytes)))
 			break;
-	}
 	return 0;
 }
 
 int kv_state_each(struct kv *kv, visit_cb *visit, void *ctx)
 {
-	return map_each(&kv->disk->state, (const uint8_t *)"", 0, visit, ctx);
+	return map_each(kv, KV_STATE, (const uint8_t *)"", 0, visit, ctx);
 }
 
 int kv_journal_each(struct kv *kv, visit_cb *visit, void *ctx)
 {
-	return map_each(&kv->disk->journal, (const uint8_t *)"", 0, visit, ctx);
+	return map_each(kv, KV_JOURNAL, (const uint8_t *)"", 0, visit, ctx);
 }
 
 int kv_state_each_prefix(
 	struct kv *kv, const uint8_t *prefix, size_t prefix_bytes, visit_cb *visit, void *ctx)
 {
-	return map_each(&kv->disk->state, prefix, prefix_bytes, visit, ctx);
+	return map_each(kv, KV_STATE, prefix, prefix_bytes, visit, ctx);
 }
 
 int kv_state_each_kind(
 	struct kv *kv, const uint8_t *kinds, size_t count, visit_cb *visit, void *ctx)
 {
 	for (size_t i = 0; i < count; i++)
-		(void)map_each(&kv->disk->state, &kinds[i], 1, visit, ctx);
+		(void)map_each(kv, KV_STATE, &kinds[i], 1, visit, ctx);
 	return 0;
 }
 
 int kv_state_get(
 	struct kv *kv, const uint8_t *key, size_t key_bytes, uint8_t **ret_value, size_t *ret_bytes)
 {
-	const struct sim_record *record = sim_map_get(&kv->disk->state, key, key_bytes);
+	struct kv_record record;
 
-	if (record == NULL)
+	if (!find_record(kv, KV_STATE, key, key_bytes, &record))
 		return -ENOENT;
-	*ret_value = malloc(record->value_bytes + 1);
+	*ret_value = malloc(record.value_bytes + 1);
 	if (*ret_value == NULL)
 		abort();
-	memcpy(*ret_value, record->byte + record->key_bytes, record->value_bytes);
-	*ret_bytes = record->value_bytes;
+	memcpy(*ret_value, record.value, record.value_bytes);
+	*ret_bytes = record.value_bytes;
 	return 0;
 }
 
-int kv_snapshot_each(struct kv *kv, const char *name, uint8_t *ret_meta, size_t meta_max,
-	size_t *ret_meta_bytes, visit_cb *visit, void *ctx)
+/* The log is not visited, because the replica only counts its bytes. */
+void kv_scan(struct kv *kv, const struct kv_visitor *visitor)
 {
-	int status = kv_meta_get(kv, name, ret_meta, meta_max, ret_meta_bytes);
+	kv->node->has_found_damage |= sim_damage_is_visible(kv->node);
+	for (enum kv_table table = KV_STATE; table < KV_TABLES; table++) {
+		const struct sim_map *map = sim_disk_table(kv->disk, table);
+		struct kv_record record;
 
-	return status != 0 ? status : kv_state_each(kv, visit, ctx);
+		for (size_t i = 0; i < map->count; i++)
+			if (read_record(kv, table, map->record[i], &record))
+				visitor->visit(visitor->ctx, table, &record);
+	}
+}
+
+void kv_report_damage(struct kv *kv, const char *why)
+{
+	if (kv->node->damage == NULL)
+		sim_fail(kv->node->sim, SIM_DAMAGE, "node %u blames its sound disk: %s",
+			kv->node->at + 1, why);
+	kv->node->has_found_damage = true;
 }

@@ -11,6 +11,8 @@
 #include "tests/sim/cluster/sim_event.h"
 #include "tests/sim/cluster/sim_trace.h"
 
+#include "store/transport/transport_guest.h"
+
 #include <assert.h>
 #include <errno.h>
 #include <stdio.h>
@@ -37,6 +39,7 @@ struct transport {
 	size_t peer_count;
 	uint64_t other_epoch[SIM_NODES_MAX]; /* told, by the sender's position; 0: none */
 	struct transport_stats stats;
+	struct transport_guests guests;
 	struct transport_link link[SIM_NODES_MAX]; /* by the peer's position */
 };
 
@@ -53,6 +56,7 @@ int transport_open(const struct transport_config *config, struct transport **ret
 	t->on_message = config->on_message;
 	t->on_other_epoch = config->on_other_epoch;
 	t->epoch = config->epoch;
+	t->guests.issuer = receipt_issuer_of(t->node->key, t->node->id);
 	memcpy(t->cluster_id, config->cluster_id, sizeof t->cluster_id);
 	*ret = t;
 	return 0;
@@ -253,6 +257,19 @@ int transport_send(struct transport *t, uint64_t to, Pxe__Envelope *envelope)
 	return 0;
 }
 
+void transport_set_guests(struct transport *t, uint64_t first_id)
+{
+	t->guests.first_id = first_id;
+}
+
+void transport_introduce(struct transport *t, uint64_t to, Pxe__Envelope *envelope)
+{
+	const struct sim_node *peer = sim_net_peer(t->node, to);
+
+	if (peer != NULL && t->node->dial[peer->at].refusals > 0)
+		(void)transport_send(t, to, envelope);
+}
+
 static void *arena_alloc(void *ctx, size_t bytes)
 {
 	struct sim *sim = ctx;
@@ -302,22 +319,37 @@ static bool is_of_epoch(struct transport *t, const struct sim_node *from, uint64
 	return false;
 }
 
+static void on_guest(struct transport *t, uint64_t id, const struct sim_bytes *bytes)
+{
+	Pxe__Envelope *envelope = transport_guest_unpack(
+		&t->guests, id, t->node->sim->now_us / SIM_MS, bytes->byte, bytes->count);
+
+	if (envelope == NULL)
+		return;
+	t->on_message(t->node, id, envelope);
+	pxe__envelope__free_unpacked(envelope, NULL);
+}
+
 void sim_net_on_message(struct sim *sim, struct sim_node *node, const struct sim_bytes *bytes)
 {
 	struct transport *t = node->transport;
 	struct sim_node *from = &sim->node[bytes->from];
 	bool heap;
 
-	if (t == NULL || !sim_net_knows(node, from) || sim->cut[from->at][node->at])
+	if (t == NULL || sim->cut[from->at][node->at])
 		return;
 	Pxe__Envelope *envelope = unpack(sim, bytes, &heap);
 	if (envelope == NULL)
 		sim_fail(
 			sim, SIM_CONTRACT, "a message of node %u cannot be unpacked", from->at + 1);
-	sim->counts.messages++;
-	t->stats.received++;
-	if (is_of_epoch(t, from, envelope->epoch))
-		t->on_message(node, from->id, envelope);
+	if (envelope->body_case == PXE__ENVELOPE__BODY_INTRODUCTION) {
+		on_guest(t, from->id, bytes);
+	} else if (sim_net_knows(node, from)) {
+		sim->counts.messages++;
+		t->stats.received++;
+		if (is_of_epoch(t, from, envelope->epoch))
+			t->on_message(node, from->id, envelope);
+	}
 	if (heap)
 		pxe__envelope__free_unpacked(envelope, NULL);
 }

@@ -5,6 +5,7 @@
  * several things may happen in one turn.
  */
 #include "tests/sim/cluster/check/sim_check.h"
+#include "tests/sim/cluster/fault/sim_damage.h"
 #include "tests/sim/cluster/fault/sim_fault.h"
 #include "tests/sim/cluster/mode/sim_mode.h"
 #include "tests/sim/cluster/node/sim_http.h"
@@ -16,6 +17,7 @@
 
 #include "node/tracking/machines/machines.h"
 #include "proto/msg/msg_ip.h"
+#include "store/replica/replica_idle.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -25,6 +27,7 @@
 
 #define TICK_US        (20 * SIM_MS)
 #define TURN_US        200
+#define ERROR_BYTES    200
 #define STATUS_TICKS   5
 #define PROGRESS_TICKS (REPLICA_CHECK_MS * SIM_MS / TICK_US)
 #define STOP_MOVE_US   (12 * (uint64_t)SIM_S) /* STOP_MOVE_MS of node/daemon/daemon_stop.c */
@@ -271,11 +274,13 @@ static void post(struct sim_node *node, enum sim_event_kind kind, uint64_t after
 		&(struct sim_event){.kind = kind, .node = (uint16_t)node->at, .life = node->life});
 }
 
-static void open_replica(struct sim_node *node, const struct replica_bootstrap *bootstrap)
+static int try_replica(struct sim_node *node, const struct replica_bootstrap *bootstrap,
+	bool rescues, char error[ERROR_BYTES])
 {
-	struct kv_config kv = {.ctx = node, .on_durable = on_durable};
+	struct kv_config kv = {.ctx = node, .on_durable = on_durable, .rescues = rescues};
 	struct replica_config config = {.env = &node->env,
 		.self = node->id,
+		.secret_key = node->key,
 		.ctx = node,
 		.on_view = on_view,
 		.on_journal = on_journal,
@@ -284,18 +289,41 @@ static void open_replica(struct sim_node *node, const struct replica_bootstrap *
 		.load_records = 32, /* states are small here, and much is to happen meanwhile */
 		.on_unfit = on_unfit,
 		.on_alarm = on_alarm};
-	char error[200] = "";
+	int status = kv_open(&kv, &node->kv, error, ERROR_BYTES);
 
-	if (kv_open(&kv, &node->kv, error, sizeof error) != 0)
-		abort();
+	if (status != 0)
+		return status;
 	config.kv = node->kv;
-	int status = replica_open(&config, bootstrap, &node->replica, error, sizeof error);
+	status = replica_open(&config, bootstrap, &node->replica, error, ERROR_BYTES);
 	if (status == -EPROTONOSUPPORT && node->level_max < state_level_max()) {
 		/* An old program was put back just after the level was raised: it says so, and the
 		 * operator installs the newer one. */
 		node->level_max = config.level_max = state_level_max();
 		node->sim->counts.unfit++;
-		status = replica_open(&config, bootstrap, &node->replica, error, sizeof error);
+		status = replica_open(&config, bootstrap, &node->replica, error, ERROR_BYTES);
+	}
+	if (status != 0) {
+		kv_close(node->kv);
+		node->kv = NULL;
+	}
+	return status;
+}
+
+/* As node/daemon/daemon_state.c. */
+static void open_replica(struct sim_node *node, const struct replica_bootstrap *bootstrap)
+{
+	char error[ERROR_BYTES] = "";
+	int status = try_replica(node, bootstrap, false, error);
+
+	if (status == -EBADMSG && node->damage != NULL)
+		status = try_replica(node, bootstrap, true, error);
+	/* A node that cannot heal refuses to start, and its operator puts a sound copy back. Without
+	 * checksums, a damaged feature level looks like a newer one. */
+	if (node->damage != NULL &&
+		(status == -ENOENT || (status == -EPROTONOSUPPORT && !node->disk.has_checksums))) {
+		sim_trace(node->sim, SIM_TRACE_ALARM, (int)node->at, -1, 0, 0, error);
+		sim_damage_forget(node);
+		status = try_replica(node, bootstrap, false, error);
 	}
 	if (status != 0)
 		sim_fail(node->sim, SIM_CONTRACT, "node %u cannot start: %s", node->at + 1, error);
@@ -532,6 +560,8 @@ void sim_node_forget(struct sim_node *node)
 	}
 	sim_disk_clear(&node->disk);
 	sim_disk_clear(&node->saved);
+	sim_disk_clear(&node->older);
+	sim_damage_forget(node);
 	free_seeds(node);
 }
 
@@ -604,7 +634,10 @@ static void on_tick(struct sim_node *node)
 	}
 	if (node->sim->options.checks_progress && node->ticks % PROGRESS_TICKS == 0)
 		sim_progress_check(node);
-	replica_tick(node->replica);
+	if (!node->sim->options.checks_progress || !replica_is_idle(node->replica))
+		replica_tick(node->replica);
+	else if (node->ticks % (REPLICA_IDLE_TICK_MS * SIM_MS / TICK_US) == 0)
+		replica_idle_tick(node->replica);
 	post(node, SIM_EVENT_TICK, TICK_US);
 }
 
@@ -684,6 +717,10 @@ void sim_node_on_event(struct sim_node *node, const struct sim_event *event)
 	}
 	if (!node->up || (!for_anyone && event->life != node->life))
 		return;
+	if (node->has_found_damage) {
+		sim_node_crash(node, false, 500 * SIM_MS, "it has found damage");
+		return;
+	}
 	if (event->kind == SIM_EVENT_TURN) {
 		on_turn(node);
 		return;

@@ -16,7 +16,8 @@ struct transport;
 
 /* What survives. */
 struct sim_disk {
-	struct sim_map state, meta, journal;
+	struct sim_map state, meta, journal, rescue;
+	bool has_checksums;
 	struct sim_log_entry {
 		uint64_t index, term;
 		uint32_t type;
@@ -51,17 +52,21 @@ struct sim_node {
 	int64_t drift_ppm;
 	int64_t wall_offset_ms;
 	bool wall_synchronised;
-	uint64_t down_us;       /* when it crashed last */
-	unsigned disk_us;       /* typical time of a sync */
-	bool disk_short;        /* nearly full */
-	bool disk_fail;         /* the next write ends the process */
-	bool disk_stalled;      /* no write ends */
-	uint64_t read_hangs_us; /* since then a read of a file has not returned; 0: none */
-	unsigned loss_permille; /* on its links to other nodes, besides that of sim_chaos */
-	uint32_t level_max;     /* that its program knows */
-	bool unfit;             /* which is not enough */
-	bool struck;            /* its state has differed */
-	uint64_t odd_ms;        /* since then, and still; 0: no */
+	uint64_t down_us;          /* when it crashed last */
+	unsigned disk_us;          /* typical time of a sync */
+	bool disk_short;           /* nearly full */
+	bool disk_fail;            /* the next write ends the process */
+	bool disk_stalled;         /* no write ends */
+	uint64_t read_hangs_us;    /* since then a read of a file has not returned; 0: none */
+	unsigned loss_permille;    /* on its links to other nodes, besides that of sim_chaos */
+	uint32_t level_max;        /* that its program knows */
+	bool unfit;                /* which is not enough */
+	bool struck;               /* its state has differed */
+	uint64_t odd_ms;           /* since then, and still; 0: no */
+	struct sim_damage *damage; /* on its disk; NULL: none */
+	struct sim_disk older;     /* a copy from which damage takes older values */
+	bool was_damaged, has_found_damage;
+	uint64_t emptied_us; /* when its database was replaced; 0: never */
 	uint64_t up_since_us;
 	uint64_t answerable_us; /* since when it could answer any client; 0: not */
 	struct sim_disk disk;
@@ -105,8 +110,9 @@ struct sim_node {
 /* ---- sim_kv.c */
 void sim_disk_clear(struct sim_disk *disk);
 void sim_disk_copy(struct sim_disk *to, const struct sim_disk *from);
-void sim_kv_on_sync(struct kv *kv);   /* SIM_EVENT_DISK */
-void sim_kv_on_linger(struct kv *kv); /* SIM_EVENT_LINGER */
+struct sim_map *sim_disk_table(struct sim_disk *disk, enum kv_table table); /* not KV_LOG */
+void sim_kv_on_sync(struct kv *kv);                                         /* SIM_EVENT_DISK */
+void sim_kv_on_linger(struct kv *kv);                                       /* SIM_EVENT_LINGER */
 /* The process dies: what was in flight is there wholly or not at all, and nothing comes after it.
  */
 void sim_kv_crash(struct kv *kv);

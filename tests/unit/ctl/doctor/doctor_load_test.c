@@ -1,6 +1,8 @@
 /* What doctor says about neighbour tables and about the number of service addresses. */
 #include "ctl/doctor/doctor_load.h"
 
+#include "proto/msg/peer.pb-c.h"
+
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>
@@ -126,6 +128,24 @@ static void ipv6_has_its_own_table(void **state)
 	expect(site, doctor_load_neighbours, FINDING_NOTE, "pxe3 can send to at most 1024 IPv6");
 }
 
+static void a_kernel_is_named_for_what_it_cannot_do(void **state)
+{
+	struct site *site = *state;
+	uint32_t *lacks = &site->node[1].kernel_lacks;
+
+	site->status.n_service = 1;
+	expect(site, doctor_load_kernels, FINDING_OK, NULL);
+	*lacks = PXE__KERNEL_LACK__KERNEL_LACK_SOCK_DESTROY;
+	expect(site, doctor_load_kernels, FINDING_NOTE, "pxe2 cannot destroy");
+	*lacks |= PXE__KERNEL_LACK__KERNEL_LACK_LOOPBACK_RESET;
+	expect(site, doctor_load_kernels, FINDING_WARN, "tcp_diag");
+	*lacks |= PXE__KERNEL_LACK__KERNEL_LACK_TCP_REPAIR;
+	expect(site, doctor_load_kernels, FINDING_WARN, "TCP_REPAIR");
+	site->status.n_service = 0; /* no download moves */
+	*lacks |= PXE__KERNEL_LACK__KERNEL_LACK_MSS_CLAMP;
+	expect(site, doctor_load_kernels, FINDING_WARN, "MTU");
+}
+
 static void each_node_needs_as_many_service_addresses_as_the_others(void **state)
 {
 	static const char *const texts[] = {"has no service address", "2 nodes stay idle",
@@ -163,6 +183,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(only_pools_on_the_nodes_segments_need_entries),
 		TEST(ipv6_has_its_own_table),
+		TEST(a_kernel_is_named_for_what_it_cannot_do),
 		TEST(each_node_needs_as_many_service_addresses_as_the_others),
 		TEST(two_nodes_on_a_vlan_need_its_gateway),
 	};

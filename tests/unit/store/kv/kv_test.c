@@ -406,19 +406,18 @@ struct reader {
 };
 
 struct same {
-	uint64_t unit, differ;
+	uint64_t unit, count, differ;
 };
 
-static bool is_same(
-	void *ctx, const uint8_t *key, size_t key_bytes, const uint8_t *value, size_t value_bytes)
+static void count_other_units(void *ctx, enum kv_table table, const struct kv_record *record)
 {
 	struct same *same = ctx;
 	uint64_t unit;
 
-	(void)key, (void)key_bytes, (void)value_bytes;
-	memcpy(&unit, value, sizeof unit);
-	same->differ += unit != same->unit;
-	return true;
+	(void)table;
+	memcpy(&unit, record->value, sizeof unit);
+	same->differ += same->count++ > 0 && unit != same->unit;
+	same->unit = unit;
 }
 
 static void read_until_told(void *arg)
@@ -427,11 +426,8 @@ static void read_until_told(void *arg)
 
 	do {
 		struct same same = {0};
-		size_t bytes;
 
-		if (kv_snapshot_each(r->kv, "unit", (uint8_t *)&same.unit, sizeof same.unit, &bytes,
-			    is_same, &same))
-			r->torn++;
+		kv_scan(r->kv, &(struct kv_visitor){count_other_units, &same});
 		r->torn += same.differ != 0;
 		r->rounds++;
 	} while (!atomic_load(r->stop));

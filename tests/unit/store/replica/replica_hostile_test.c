@@ -284,6 +284,14 @@ static void test_a_damaged_snapshot_changes_nothing(void **state)
 	chunk.index = 0;
 	give_chunk(node, leader, &chunk);
 	assert_int_equal(dropped(node), before + 6);
+	/* A record that can be read, with the digest of another state. */
+	chunk.index = view.last + 1000;
+	chunk.stream++;
+	chunk.digest = (ProtobufCBinaryData){sizeof digest_before, digest_before};
+	chunk.records =
+		(ProtobufCBinaryData){8, (uint8_t[]){5, RECORD_HOST_IP, 10, 0, 0, 1, 1, 'h'}};
+	give_chunk(node, leader, &chunk);
+	assert_int_equal(dropped(node), before + 7);
 	model_digest(replica_model(node->replica), digest_after);
 	assert_memory_equal(digest_before, digest_after, sizeof digest_before);
 	expect_sane(&cluster, 1);

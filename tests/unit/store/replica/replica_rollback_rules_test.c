@@ -2,6 +2,7 @@
  * clones. The functions that it calls are replaced by stubs, so the test sets every time exactly.
  * replica_rollback_test.c has the same subject in a real cluster. */
 #include "store/replica/replica_impl.h"
+#include "store/replica/replica_self.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -16,8 +17,8 @@
 #define PEER     2
 #define HOME     "10.0.0.1:7440"
 
-static const char *const fact_names[] = {"owed", "torn", "had2"};
-enum { OWED, TORN, HAD, FACTS };
+static const char *const fact_names[] = {"owed", "torn", "had2", "journal_lost"};
+enum { OWED, TORN, HAD, JOURNAL_LOST, FACTS };
 
 static struct {
 	uint64_t fact[FACTS]; /* the disk */
@@ -27,6 +28,7 @@ static struct {
 	struct raft_peer peer;
 	Pxe__Member self;
 	size_t member_count;
+	uint32_t level;
 } stub;
 
 static uint64_t *fact(const char *name)
@@ -71,9 +73,20 @@ void replica_raft_drain(struct replica *r)
 	stub.drains++;
 }
 
+const Pxe__Member *replica_self(const struct replica *r)
+{
+	return model_member(r->model, r->config.self);
+}
+
 bool replica_is_mute(const struct replica *r)
 {
 	return r->sunk.is_replaced || r->sunk.is_astray;
+}
+
+bool replica_repair_is_odd(const struct replica *r)
+{
+	(void)r;
+	return false;
 }
 
 bool replica_move_is_reached(const struct replica *r)
@@ -125,6 +138,12 @@ size_t model_members(const struct model *model, const Pxe__Member **ret_members,
 	(void)ret_members;
 	(void)max;
 	return stub.member_count;
+}
+
+uint32_t model_state_level(const struct model *model)
+{
+	(void)model;
+	return stub.level;
 }
 
 /* A new process on the same disk. */
@@ -262,7 +281,7 @@ static void an_index_that_is_stored_or_absurd_or_being_installed_is_no_loss(void
 static void a_loss_is_written_at_once_and_reported_once(void **state)
 {
 	struct replica *r = *state;
-	r->member[0].status.had = STORED + 1;
+	r->member[0].status.had = r->member[0].status.stored = STORED + 1;
 	hear_applied(r, 0);
 	assert_int_equal(replica_rollback_owed(r), STORED + 1);
 	assert_true(r->tickets.queued && r->tickets.urgent && r->status_due);
@@ -272,6 +291,19 @@ static void a_loss_is_written_at_once_and_reported_once(void **state)
 	assert_int_equal(stub.fact[OWED], STORED + 2);
 	assert_int_equal(stub.writes, 2);
 	assert_int_equal(stub.alarms, 1);
+}
+
+static void a_claim_without_a_receipt_counts_only_from_the_leader_and_within_its_log(void **state)
+{
+	struct replica *r = *state;
+	replica_rollback_on_claim(r, PEER, STORED + 2, STORED + 1);
+	stub.level = STATE_LEVEL_RECEIPTS;
+	replica_rollback_on_claim(r, PEER, STORED + 1, STORED + 1);
+	r->raft.leader = PEER;
+	replica_rollback_on_claim(r, PEER, STORED + 2, STORED + 1);
+	assert_false(replica_rollback_is_silent(r));
+	replica_rollback_on_claim(r, PEER, STORED + 1, STORED + 1);
+	assert_true(replica_rollback_is_silent(r));
 }
 
 /* The peers that know of the loss may be down by then. */
@@ -382,6 +414,15 @@ static void late_statuses_of_a_restarted_node_are_no_clone(void **state)
 	assert_int_equal(status_for_peer(r).newer, 0);
 }
 
+static void the_older_process_continues_if_the_newer_is_fenced(void **state)
+{
+	struct replica *r = *state;
+	r->status.fenced_copy_mac = 1;
+	r->member[0].status.newer = r->proposals.incarnation + 1;
+	hear_applied(r, 0);
+	assert_false(replica_rollback_is_silent(r));
+}
+
 static void only_the_older_of_two_processes_falls_silent(void **state)
 {
 	struct replica *r = *state;
@@ -440,11 +481,13 @@ int main(void)
 		TEST(an_index_that_is_stored_or_absurd_or_being_installed_is_no_loss),
 		TEST(a_loss_is_written_at_once_and_reported_once),
 		TEST(a_loss_is_remembered_across_a_restart),
+		TEST(a_claim_without_a_receipt_counts_only_from_the_leader_and_within_its_log),
 		TEST(a_node_that_caught_up_stays_silent_for_a_second_after_the_report),
 		TEST(a_torn_node_is_silent_until_it_is_recovered),
 		TEST(an_older_process_counts_only_after_a_second_without_the_newer),
 		TEST(two_processes_that_overlap_for_a_second_are_reported_for_a_second),
 		TEST(late_statuses_of_a_restarted_node_are_no_clone),
+		TEST(the_older_process_continues_if_the_newer_is_fenced),
 		TEST(only_the_older_of_two_processes_falls_silent),
 		TEST(a_node_at_another_address_is_silent_until_a_peer_reaches_it),
 		TEST(an_address_that_cannot_be_compared_silences_nobody),

@@ -116,7 +116,7 @@ static void addresses_are_judged_by_their_subnets_and_pools(void **state)
 		     "- {name: b, mac: \"52:54:00:00:00:02\", ip: 10.0.0.1}\n"
 		     "- {name: c, mac: \"52:54:00:00:00:03\", ip: 10.0.0.255}\n"
 		     "- {name: d, mac: \"52:54:00:00:00:04\", ip: 10.0.0.11}\n",
-		"x.yaml:2:49: error: pool s-2 overlaps pool s (x.yaml:2)\n"
+		"x.yaml:2:49: error: pool s-2 overlaps pool s (10.0.0.10-10.0.0.20) of subnet s (x.yaml:2)\n"
 		"      pools: [{range: 10.0.0.10-10.0.0.20}, {range: 10.0.0.20-10.0.0.30}]}]\n"
 		"                                                    ^~~~~~~~~~~~~~~~~~~\n"
 		"x.yaml:4:43: warning: address 10.0.1.1 is in no subnet in this file: the cluster must provide it\n"
@@ -126,7 +126,7 @@ static void addresses_are_judged_by_their_subnets_and_pools(void **state)
 		"for the router itself\n"
 		"    - {name: b, mac: \"52:54:00:00:00:02\", ip: 10.0.0.1}\n"
 		"                                              ^~~~~~~~\n"
-		"x.yaml:6:43: error: address 10.0.0.255 is the broadcast address of subnet s\n"
+		"x.yaml:6:43: error: address 10.0.0.255 of host c is the broadcast address of its subnet: choose another\n"
 		"    - {name: c, mac: \"52:54:00:00:00:03\", ip: 10.0.0.255}\n"
 		"                                              ^~~~~~~~~~\n"
 		"x.yaml:7:43: warning: address 10.0.0.11 lies in pool s: it works, but the pool "
@@ -251,8 +251,8 @@ static void addresses_of_the_cluster_are_no_hosts(void **state)
 	static const char *const expected[] = {
 		"x.yaml:1:37: error: '10.0.0.6/22' does not match subnet s, which is 10.0.0.0/24",
 		"x.yaml:1:50: warning: no subnet contains 10.9.0.1/24 in this file: the cluster must provide it",
-		"x.yaml:1:63: error: service address 10.0.0.255 is the broadcast address",
-		"x.yaml:2:49: error: address 10.0.0.1 of subnet s is a service address",
+		"x.yaml:1:63: error: service address 10.0.0.255 is the network, broadcast or gateway address",
+		"x.yaml:1:75: error: service address 10.0.0.1 is the network, broadcast or gateway address of subnet s",
 		"x.yaml:4:43: error: address 10.0.0.5 of host a is a service address",
 		"x.yaml:5:43: error: address 10.0.0.7 of host b is the cluster's server address"};
 	struct site *site = site_open("x.yaml",
@@ -328,12 +328,30 @@ static void an_option_that_is_refused_is_pointed_at(void **state)
 	site_close(site);
 }
 
+static void what_the_cluster_must_provide_hides_no_duplicate(void **state)
+{
+	static const char *const expected[] = {"f:2:62: warning: there is no group 'g'",
+		"f:3:40: error: mac 52:54:00:00:00:01 is used twice: host z also has it (f:2)",
+		"f:3:64: error: address 10.0.0.9 is used twice: host z also has it (f:2)"};
+	struct site *site = site_open("f",
+		"hosts:\n"
+		"- {name: z, mac: '52:54:00:00:00:01', ip: 10.0.0.9, groups: [g]}\n"
+		"- {name: a, mac: ['52:54:00:00:00:02','52:54:00:00:00:01'],ip: 10.0.0.9}\n",
+		true);
+
+	(void)state;
+	site_check(site, NULL);
+	site_kit_check_remarks(site, expected, sizeof expected / sizeof expected[0]);
+	site_close(site);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(syntax_is_told_with_its_place),
 		cmocka_unit_test(unknown_keys_and_names_get_a_suggestion),
 		cmocka_unit_test(values_are_judged),
+		cmocka_unit_test(what_the_cluster_must_provide_hides_no_duplicate),
 		cmocka_unit_test(what_stands_twice_names_the_other_place),
 		cmocka_unit_test(addresses_are_judged_by_their_subnets_and_pools),
 		cmocka_unit_test(two_addresses_in_one_shared_network_get_a_warning),

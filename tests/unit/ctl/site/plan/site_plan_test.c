@@ -1,6 +1,6 @@
 /* A site file beside what the cluster has: what is missing or in the way, what would change, and
  * which addresses are chosen. */
-#include "ctl/object/free_ip.h"
+#include "ctl/compat/object/free_ip.h"
 #include "ctl/site/check/site_warnings.h"
 #include "ctl/site/plan/site_columns.h"
 #include "ctl/site/plan/site_commit.h"
@@ -158,7 +158,7 @@ static void what_is_wrong_in_the_cluster_already_refuses_nobody(void **state)
 	site_check(site, &rest);
 	assert_int_equal(site_errors(site), 2);
 	site_check_known(cluster, &nothing);
-	site_excuse(site, &rest, (const struct site *const *)&cluster, 1);
+	site_excuse(site, &rest, cluster);
 	assert_int_equal(site_errors(site), 1);
 	site_kit_check_remarks(site, expected, 2);
 	site_plan_rest_fini(&rest);
@@ -174,10 +174,10 @@ static void what_others_in_the_cluster_have_is_told_before_anything_is_sent(void
 		"x.yaml:2:19: error: mac 52:54:00:00:00:09 is used twice: host old also has it (in the cluster)",
 		"x.yaml:3:43: error: address 10.0.0.9 is used twice: host old also has it (in the cluster)",
 		"x.yaml:4:43: error: address 10.0.0.5 of host c is a service address",
-		"x.yaml:5:43: error: address 10.0.0.11 of host d is the address of node pxe1",
-		"x.yaml:6:29: error: subnet new overlaps subnet lab (in the cluster)"};
+		"x.yaml:5:43: error: address 10.0.0.11 of host d is the address of a node",
+		"x.yaml:6:29: error: subnet new (10.0.0.128/25) overlaps subnet lab (10.0.0.0/24) (in the cluster)"};
 	static const char *const moved[] = {
-		"x.yaml:1:29: error: the range of pool lab is not inside subnet lab"};
+		"x.yaml:1:29: error: pool lab would lie outside of subnet lab"};
 	static const char text[] = "hosts:\n"
 				   "- {name: a, mac: \"52:54:00:00:00:09\"}\n"
 				   "- {name: b, mac: \"52:54:00:00:00:02\", ip: 10.0.0.9}\n"
@@ -496,7 +496,7 @@ static void ipv6_addresses_are_checked_where_they_stand(void **state)
 		"x.yaml:3:44: error: address 2001:db8:9::1 is in no subnet",
 		"x.yaml:4:43: error: address 2001:db8::7 ",
 		"x.yaml:5:43: warning: address 2001:db8::5254:0:9 is the derived address of MAC address 52:54:00:00:00:09",
-		"x.yaml:6:43: error: address 2001:db8:: is the network address"};
+		"x.yaml:6:43: error: address 2001:db8:: of host d is the network address"};
 	struct cluster cluster;
 
 	(void)state;
@@ -556,6 +556,43 @@ static void an_ipv6_address_is_chosen_only_without_an_ipv4_pool(void **state)
 	}
 }
 
+static void a_subnet_with_leases_is_neither_renamed_nor_moved(void **state)
+{
+	static const char *const cases[][2] = {
+		{"subnets: [{name: new, cidr: 10.0.0.0/24}]\n",
+			"x.yaml:1:29: error: subnet new would replace subnet lab, which has leases"},
+		{"subnets: [{name: lab, cidr: 10.0.0.0/25}]\n",
+			"x.yaml:1:29: error: 1 leases of subnet lab would lie outside of it (10.0.0.200 is one)"}};
+	Pxe__ObjectList leases = PXE__OBJECT_LIST__INIT;
+	Pxe__Lease lease = PXE__LEASE__INIT, *only = &lease;
+	struct cluster cluster;
+
+	(void)state;
+	cluster_open(&cluster, "subnets: [{name: lab, cidr: 10.0.0.0/24}]\n");
+	edit_set_text(&cluster.list.subnets[0]->owner, "x");
+	lease.ip = (ProtobufCBinaryData){4, (uint8_t[]){10, 0, 0, 200}};
+	lease.subnet = cluster.list.subnets[0]->name;
+	lease.state = PXE__LEASE_STATE__LEASE_GRACE;
+	lease.promised_ms = 60000;
+	leases.leases = &only;
+	leases.n_leases = 1;
+	cluster.have.leases = &leases;
+	for (size_t i = 0; i < 4; i++) {
+		const bool has_ended = i >= 2;
+		struct site *site = site_open("x.yaml", cases[i % 2][0], true);
+		struct site_plan plan;
+
+		leases.now_ms = has_ended ? 90000 : 30000;
+		/* For one commit, the node reports a subnet that moves. */
+		cluster.have.level = i % 2 == 0 ? STATE_LEVEL_SETS : STATE_LEVEL_FIRST;
+		site_plan_make(site, &cluster.have, SITE_PRUNES, &plan);
+		site_kit_check_remarks(site, &cases[i % 2][1], !has_ended);
+		site_plan_fini(&plan);
+		site_close(site);
+	}
+	cluster_close(&cluster);
+}
+
 static size_t count_commits(uint32_t level, unsigned subnets)
 {
 	struct strbuf text = {0};
@@ -592,6 +629,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(an_ipv6_address_is_chosen_only_without_an_ipv4_pool),
 		cmocka_unit_test(an_ipv6_subnet_waits_for_the_upgrade),
+		cmocka_unit_test(a_subnet_with_leases_is_neither_renamed_nor_moved),
 		cmocka_unit_test(ipv6_addresses_are_checked_where_they_stand),
 		cmocka_unit_test(merging_keeps_the_family_that_has_no_column),
 		cmocka_unit_test(spelling_and_order_of_families_are_no_change),

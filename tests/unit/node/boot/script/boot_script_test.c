@@ -77,9 +77,8 @@ static void test_script_tries_every_node(void **state)
 		"exit 1\n");
 }
 
-/* The kernel's arguments name the service address, whichever node gives the files: what is there
- * already is not fetched again. */
-static void test_with_a_service_address_an_initrd_that_fails_is_fetched_alone(void **state)
+/* The kernel's arguments must not name the address that has failed. */
+static void test_with_a_service_address_an_initrd_that_fails_takes_the_kernel_along(void **state)
 {
 	static uint8_t ip[4] = {10, 0, 0, 1};
 	ProtobufCBinaryData service = {4, ip};
@@ -88,11 +87,11 @@ static void test_with_a_service_address_an_initrd_that_fails_is_fetched_alone(vo
 	settings.service_ip = &service;
 	settings.n_service_ip = 1;
 	expect_script_part("01 bios ipxe",
-		"console=ttyS0 url=http://10.0.0.1:8080/t/52:54:00:aa:00:01 || goto try1\n"
+		"console=ttyS0 url=${base}/t/52:54:00:aa:00:01 || goto try1\n"
 		":try0i0\n"
 		"set base ${node0}\n"
 		"initrd --timeout 4000 --name initrd.img "
-		"${base}/debian12@9f86d081884c7d65/boot/initrd.img || goto try1i0\n"
+		"${base}/debian12@9f86d081884c7d65/boot/initrd.img || goto try1\n"
 		"boot || goto refused\n"
 		"exit 1\n"
 		":try1\n"
@@ -299,7 +298,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(test_script_tries_every_node, site_make),
 		cmocka_unit_test_setup(
-			test_with_a_service_address_an_initrd_that_fails_is_fetched_alone,
+			test_with_a_service_address_an_initrd_that_fails_takes_the_kernel_along,
 			site_make),
 		cmocka_unit_test_setup(test_script_carries_nothing_hostile, site_make),
 		cmocka_unit_test_setup(test_texts_of_a_menu_end_no_script, site_make),

@@ -232,6 +232,30 @@ static void machines_that_mount_only_elsewhere_accuse_the_node(void **state)
 	assert_int_equal(accused(site), 1);
 }
 
+static void machines_that_are_reset_together_accuse_no_node(void **state)
+{
+	struct site *site = *state;
+	for (uint8_t machine = 1; machine < 10; machine++)
+		post(site, machine, EVENT(DHCP_ACK), discover(site, machine), STAGE(LOADER));
+	site->now_ms += 300000;
+	for (uint8_t machine = 1; machine < 10; machine++)
+		assert_int_equal(boot(site, machine), 2);
+	assert_int_equal(accused(site), 0);
+}
+
+static void scripts_that_fall_back_together_accuse_the_node(void **state)
+{
+	struct site *site = *state;
+	site->blocked[1] = STAGE(KERNEL);
+	site->node[0].owns_address = true;
+	for (uint8_t machine = 1; machine <= STEER_MACHINES_NEEDED; machine++)
+		assert_int_equal(boot(site, machine), 0);
+	site->now_ms += 4000; /* the script's timeout */
+	for (uint8_t machine = 1; machine <= STEER_MACHINES_NEEDED; machine++)
+		post(site, machine, EVENT(HTTP_DONE), 2, STAGE(KERNEL));
+	assert_int_equal(accused(site), 1);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -241,6 +265,8 @@ int main(void)
 		TEST(the_second_try_may_come_a_day_later),
 		TEST(a_download_that_breaks_off_after_the_kernel_moves_only_its_machine),
 		TEST(machines_that_mount_only_elsewhere_accuse_the_node),
+		TEST(machines_that_are_reset_together_accuse_no_node),
+		TEST(scripts_that_fall_back_together_accuse_the_node),
 		TEST(one_machine_cannot_condemn_a_node),
 		TEST(machines_that_fail_everywhere_try_all_nodes_and_accuse_none),
 		TEST(an_excused_node_is_avoided_but_not_accused),

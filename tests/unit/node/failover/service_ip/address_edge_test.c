@@ -150,7 +150,7 @@ static void without_descriptors_the_filter_fails(void **state)
 		const struct rlimit none = {0, 0};
 		if (setrlimit(RLIMIT_NOFILE, &none) < 0)
 			_exit(4);
-		_exit(address_filter_set("pxecluster", &ip, 1, 80, 0) == -EMFILE &&
+		_exit(address_filter_set("pxecluster", &ip, 1, 0, 80, 0) == -EMFILE &&
 					address_filter_handle("pxecluster") == 0
 				? 0
 				: 5);

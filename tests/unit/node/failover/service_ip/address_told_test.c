@@ -15,15 +15,16 @@ static void connections_come_back_from_their_message(void **state)
 {
 	(void)state;
 	static const struct tcp_connection list[3] = {
-		{IP6(0x20010db800200000, 5), IP6(0x20010db800200000, 0x100), 2049, 700},
-		{0x0a000032, 0x0a000064, 80, 65535}, {0xc0a80001, 0x01020304, 8080, 1}};
+		{IP6(0x20010db800200000, 5), IP6(0x20010db800200000, 0x100), 2049, 700, {1, 2, 3}},
+		{0x0a000032, 0x0a000064, 80, 65535, {UINT32_MAX, 5, 6}},
+		{0xc0a80001, 0x01020304, 8080, 1, {7, 8, 0}}};
 	static const uint8_t expected[24] = {10, 0, 0, 50, 10, 0, 0, 100, 0, 80, 255, 255, 192, 168,
 		0, 1, 1, 2, 3, 4, 0x1f, 0x90, 0, 1};
 	static const uint8_t expected6[36] = {0x20, 1, 0xd, 0xb8, 0, 0x20, [15] = 5, 0x20, 1, 0xd,
 		0xb8, 0, 0x20, [30] = 1, 0, 8, 1, 2, 0xbc};
 	Pxe__Connections message = PXE__CONNECTIONS__INIT;
 	struct tcp_connection again[3];
-	uint8_t bytes[3 * ADDRESS_TOLD6_BYTES];
+	uint8_t bytes[3 * ADDRESS_TOLD_STORAGE_BYTES];
 	address_told_pack(list, 3, bytes, &message);
 	assert_int_equal(message.ip4.len, sizeof expected);
 	assert_memory_equal(message.ip4.data, expected, sizeof expected);
@@ -36,7 +37,11 @@ static void connections_come_back_from_their_message(void **state)
 		assert_true(again[i].client_ip == sent->client_ip);
 		assert_int_equal(again[i].local_port, sent->local_port);
 		assert_int_equal(again[i].client_port, sent->client_port);
+		assert_memory_equal(&again[i].numbers, &sent->numbers, sizeof sent->numbers);
 	}
+	message.numbers = (ProtobufCBinaryData){0, NULL};
+	assert_int_equal(address_told_unpack(&message, again, 3), 3);
+	assert_int_equal(again[0].numbers.sequence | again[2].numbers.window, 0);
 }
 
 static size_t unpacked(size_t bytes4, size_t bytes6)

@@ -21,7 +21,7 @@ static uint64_t below(uint64_t *seed, uint64_t bound)
 
 static struct takeover_record record_of(uint64_t first, uint64_t bytes, uint32_t sequence)
 {
-	return (struct takeover_record){.ends = {0x0a000005, 0x0a000064, 80, 50000},
+	return (struct takeover_record){.ends = {0x0a000005, 0x0a000064, 80, 50000, {0}},
 		.id = 7,
 		.file_bytes = first + bytes,
 		.first = first,

@@ -15,6 +15,7 @@ struct port {
 	struct admission_limit limit;
 	double port_mbit, machine_mbit, file_mb;
 	unsigned loss_percent;
+	bool is_closed; /* the machines that wait do not return */
 	uint32_t running, most_running, chance;
 	double unfinished_bytes;
 };
@@ -26,8 +27,10 @@ static unsigned run(struct port *port, unsigned seconds)
 
 	port->most_running = 0;
 	for (unsigned ms = 0; ms < seconds * 1000; ms += TICK_MS) {
-		if (port->running < port->limit.slots)
-			port->running = port->limit.slots;
+		for (; !port->is_closed &&
+			(port->running < port->limit.slots || port->limit.trial.offered > 0);
+			port->running++)
+			admission_limit_on_start(&port->limit, port->running < port->limit.slots);
 		if (port->most_running < port->running)
 			port->most_running = port->running;
 		const double wanted = port->running * port->machine_mbit;
@@ -71,9 +74,12 @@ static void any_port_is_filled_by_few_more_machines_than_it_needs(void **state)
 		struct port port = port_of(ports[i % 4], machines[i / 4 % 3], files[i / 12]);
 		const double needed =
 			port.port_mbit / (port.machine_mbit < 100 ? port.machine_mbit : 100);
+		/* Trials add downloads only where these end seconds apart. */
+		const double apart_s = 8 * port.file_mb / port.port_mbit;
+		const unsigned trials = apart_s < 2 ? 0 : apart_s < 10 ? 8 : 24;
 
 		assert_in_range(run(&port, 600), 93, 100);
-		assert_in_range(port.most_running, 1, (unsigned)(3 * needed) + 9);
+		assert_in_range(port.most_running, 1, (unsigned)(3 * needed) + 9 + trials);
 		assert_true(port.limit.is_saturated);
 	}
 }
@@ -97,6 +103,29 @@ static void loss_elsewhere_does_not_leave_the_port_idle(void **state)
 	(void)state;
 	port.loss_percent = 5;
 	assert_in_range(run(&port, 600), 85, 100);
+}
+
+static void a_steady_rate_of_slow_machines_keeps_no_machine_waiting(void **state)
+{
+	(void)state;
+	for (unsigned i = 0; i < 12; i++) {
+		struct port port = port_of(10000, 2, 3000);
+		const uint32_t before = 4u << i / 2;
+
+		port.loss_percent = i % 2 * 5;
+		port.running = before;
+		port.is_closed = true;
+		for (unsigned s = 0; s < 30; s++) {
+			port.limit.slots = before - 1;
+			(void)run(&port, 1);
+		}
+		assert_true(port.limit.is_saturated);
+		port.is_closed = false;
+		(void)run(&port, 1);
+		assert_true(port.running > before);
+		(void)run(&port, 10);
+		assert_true(port.running > 2 * before);
+	}
 }
 
 static void a_port_that_passes_nothing_or_is_idle_is_not_saturated(void **state)
@@ -150,6 +179,7 @@ int main(void)
 		cmocka_unit_test(any_port_is_filled_by_few_more_machines_than_it_needs),
 		cmocka_unit_test(the_limit_follows_slower_machines_and_a_faster_port),
 		cmocka_unit_test(loss_elsewhere_does_not_leave_the_port_idle),
+		cmocka_unit_test(a_steady_rate_of_slow_machines_keeps_no_machine_waiting),
 		cmocka_unit_test(a_crowd_is_paced_to_the_port_only_if_replication_suffers),
 		cmocka_unit_test(a_port_that_passes_nothing_or_is_idle_is_not_saturated),
 	};

@@ -120,6 +120,46 @@ static void a_full_node_shares_its_queue_with_an_idle_one(void **state)
 	admission_free(admission);
 }
 
+static void light_load_starts_at_once_unless_its_requests_are_delayed(void **state)
+{
+	(void)state;
+	for (unsigned is_delayed = 0; is_delayed < 2; is_delayed++) {
+		struct admission *admission =
+			node_with((struct admission_cluster){.fixed_slots = 0});
+		struct admission_flow *flow = NULL;
+		unsigned started = 1;
+
+		admission_flow_begin(admission, &flow, -1, machine(200).ip, BYTES);
+		for (unsigned i = 1; i <= 50; i++) {
+			struct admission_request request = machine(i);
+
+			request.round_trip_us = is_delayed ? 10000 : 200;
+			started += ask(admission, request) == ADMISSION_START;
+		}
+		assert_int_equal(
+			started, is_delayed ? ADMISSION_LIMIT_FIRST : ADMISSION_LIGHT_LOAD);
+		admission_flow_close(admission, flow);
+		admission_free(admission);
+	}
+}
+
+static void a_burst_does_not_crowd_a_port_that_may_be_the_slowest(void **state)
+{
+	struct admission *admission =
+		node_with((struct admission_cluster){.peers = {{.id = PEER}}});
+	unsigned started = 0;
+
+	(void)state;
+	for (unsigned i = 1; i <= 50; i++) {
+		struct admission_request request = machine(i);
+
+		request.round_trip_us = 200;
+		started += ask(admission, request) == ADMISSION_START;
+	}
+	assert_int_equal(started, ADMISSION_LIGHT_FIRST);
+	admission_free(admission);
+}
+
 static void another_subnet_does_not_wait_behind_a_slow_one(void **state)
 {
 	struct admission *admission = node_with((struct admission_cluster){.fixed_slots = 0});
@@ -194,6 +234,8 @@ int main(void)
 		cmocka_unit_test(a_slot_lasts_for_all_files_and_then_passes_on_in_order),
 		cmocka_unit_test(machines_that_vanish_leave_nothing_behind),
 		cmocka_unit_test(a_full_node_shares_its_queue_with_an_idle_one),
+		cmocka_unit_test(light_load_starts_at_once_unless_its_requests_are_delayed),
+		cmocka_unit_test(a_burst_does_not_crowd_a_port_that_may_be_the_slowest),
 		cmocka_unit_test(another_subnet_does_not_wait_behind_a_slow_one),
 		cmocka_unit_test(clients_that_cannot_wait_starve_no_machine),
 		cmocka_unit_test(

@@ -219,7 +219,7 @@ static void test_who_has_the_address_is_known_at_once(void **state)
 }
 
 /* An installer runs for minutes: the node that gave it its kernel may not. */
-static void test_what_a_system_is_told_is_the_service_address(void **state)
+static void test_a_system_gets_the_service_address_unless_that_has_failed(void **state)
 {
 	struct fixture *f = *state;
 	struct content content;
@@ -229,23 +229,18 @@ static void test_what_a_system_is_told_is_the_service_address(void **state)
 		"10.0.0.20 http://10.0.0.20:80 http://10.0.0.3:80 http://10.0.0.1:8080 "
 		"log=10.0.0.20");
 	open_at(f, SERVICE, SCRIPT, &content);
-	assert_null(strstr(content.text, "url=${base}"));
-	for (const char *at = content.text; (at = strstr(at, "kernel --timeout")) != NULL; at++) {
-		const char *url = strstr(at, " url="), *end = strchr(at, '\n');
-		assert_true(url != NULL && url < end);
-		assert_int_equal(strncmp(url,
-					 " url=http://10.0.0.20:80/x "
-					 "phone=http://10.0.0.20:80/phone-home/52-54-00-aa-00-02",
-					 strlen(" url=http://10.0.0.20:80/x "
-						"phone=http://10.0.0.20:80/phone-home/"
-						"52-54-00-aa-00-02")),
-			0);
-	}
+	assert_non_null(strstr(content.text, "set node0 http://10.0.0.20:80\n"));
+	assert_non_null(strstr(content.text, " url=${base}/x phone=${base}/phone-home/"));
+	assert_null(strstr(content.text, "url=http:"));
 	content_fini(&content);
 	open_at(f, SERVICE, "grub.cfg-01-52-54-00-aa-00-02", &content);
-	assert_non_null(strstr(content.text, "elif linux \"$node1\"/img@"));
-	assert_null(strstr(content.text, "url=http://10.0.0.3"));
-	assert_null(strstr(content.text, "url=http://10.0.0.1"));
+	const char *fallback = strstr(content.text, "elif linux \"$node1\"/img@");
+
+	assert_non_null(fallback);
+	assert_ptr_equal(
+		strstr(content.text, "url="), strstr(content.text, "url=http://10.0.0.20"));
+	assert_non_null(strstr(fallback, "url=http://10.0.0.3"));
+	assert_null(strstr(fallback, "url=http://10.0.0.20"));
 	content_fini(&content);
 }
 
@@ -423,7 +418,8 @@ int main(void)
 		cmocka_unit_test_setup_teardown(
 			test_who_has_the_address_is_known_at_once, setup, teardown),
 		cmocka_unit_test_setup_teardown(
-			test_what_a_system_is_told_is_the_service_address, setup, teardown),
+			test_a_system_gets_the_service_address_unless_that_has_failed, setup,
+			teardown),
 		cmocka_unit_test_setup_teardown(
 			test_a_query_may_stand_in_the_path, setup, teardown),
 		cmocka_unit_test_setup_teardown(

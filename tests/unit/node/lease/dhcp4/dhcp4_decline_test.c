@@ -200,11 +200,63 @@ static void one_that_came_after_all_that_was_told_ends_the_lease(void **state)
 	assert_int_equal(state_of(site), PXE__LEASE_STATE__LEASE_FREE);
 }
 
+/* Client 2 declines whatever it gets, with a new identifier each time. Returns how often. */
+static unsigned decline_all(struct rig *rig)
+{
+	for (unsigned count = 0;; count++) {
+		struct ask ask = {
+			.type = DHCP4_DISCOVER, .client = 2, .xid = (uint32_t)rig->view.now_ms};
+
+		ask_option(&ask, 61, &ask.xid, sizeof ask.xid);
+		if (!rig_ask(rig, &ask))
+			return count;
+		ask.type = DHCP4_REQUEST;
+		ask.requested = rig->reply.header.yiaddr;
+		ask.server = RIG_SERVER_IP;
+		assert_true(rig_ask(rig, &ask));
+		rig_pass(rig, 1000);
+		ask.type = DHCP4_DECLINE;
+		rig_send(rig, &ask);
+		assert_int_equal(rig_commit(rig), PXE__VERDICT__VERDICT_OK);
+	}
+}
+
+static void a_client_that_declines_everything_is_slowed_down(void **state)
+{
+	struct rig *rig = &((struct site *)*state)->node;
+	Pxe__Subnet subnet = *model_subnet(rig->model, "lab");
+	Pxe__Put put = PXE__PUT__INIT;
+
+	subnet.identify = PXE__SUBNET_IDENTIFY__SUBNET_IDENTIFY_CLIENT_ID;
+	put.object_case = PXE__PUT__OBJECT_SUBNET;
+	put.subnet = &subnet;
+	rig_put(rig, &put);
+	assert_int_equal(decline_all(rig), 8);
+	assert_int_equal(rig_count(rig, DHCP_COUNT_DROP_DECLINING), 1);
+	assert_true(rig_event(rig, PXE__EVENT_KIND__EVENT_DHCP_REFUSED, NULL));
+	assert_int_not_equal(rig_lease(rig, 3), 0);
+	rig_pass(rig, 60000);
+	assert_int_equal(decline_all(rig), 1);
+	rig_pass(rig, model_quarantine_ms(rig->model));
+	assert_int_equal(decline_all(rig), 8);
+}
+
+static void a_client_over_its_limit_gets_its_reservation(void **state)
+{
+	struct rig *rig = &((struct site *)*state)->node;
+
+	assert_int_equal(decline_all(rig), 8);
+	rig_host(rig, "db", 2, IP(10, 0, 0, 50), false);
+	assert_int_equal(rig_lease(rig, 2), IP(10, 0, 0, 50));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		TEST(a_client_that_declines_everything_is_slowed_down),
+		TEST(a_client_over_its_limit_gets_its_reservation),
 		TEST(one_that_lay_in_a_log_leaves_the_newer_lease),
 		TEST(one_that_the_next_lease_overtook_means_the_last_one),
 		TEST(one_that_was_held_up_means_nothing),

@@ -201,6 +201,27 @@ static void a_release_changes_nothing_and_a_decline_is_kept(void **state)
 	assert_int_equal(lease.state, PXE__LEASE_STATE__LEASE_DECLINED);
 }
 
+static void a_declining_client_leaves_half_of_the_fallback_pool(void **state)
+{
+	struct node *node = *state;
+	node_give(node, 1, 6);
+	isolate(node);
+	for (uint32_t xid = 1; xid <= 3; xid++) {
+		struct ask ask = {.client = 1, .xid = xid};
+		uint32_t ip = discover(node, &ask);
+		take(node, &ask, ip);
+		rig_send(&node->rig, &(struct ask){.type = DHCP4_DECLINE,
+					     .client = 1,
+					     .requested = ip,
+					     .unicast = true});
+		assert_int_equal(keep_journal(node), 0);
+	}
+	rig_send(&node->rig,
+		&(struct ask){.type = DHCP4_DISCOVER, .client = 1, .xid = 9, .unicast = true});
+	assert_int_equal(rig_count(&node->rig, DHCP_COUNT_DROP_DECLINING), 1);
+	assert_true(node_offer(node, 2, 0));
+}
+
 static void after_a_restart_the_journal_is_honoured(void **state) /* [R2] */
 {
 	struct node *node = *state;
@@ -655,6 +676,7 @@ int main(void)
 		TEST(repeats_and_unicast_do_not_wait_a_turn),
 		TEST(who_hears_a_node_with_the_quorum_leaves_clients_to_it),
 		TEST(a_release_changes_nothing_and_a_decline_is_kept),
+		TEST(a_declining_client_leaves_half_of_the_fallback_pool),
 		TEST(after_a_restart_the_journal_is_honoured),
 		TEST(requests_wait_for_the_quorum_and_need_not_be_repeated),
 		TEST(what_waits_is_answered_as_soon_as_the_node_is_isolated),

@@ -440,6 +440,32 @@ static void an_isolated_node_takes_no_address_away(void **state) /* [P4] */
 	assert_ip_equal(ip, DERIVED(1));
 }
 
+/* The relay does not pass on the MAC address, and each DUID names another one. */
+static void a_declining_client_leaves_half_of_a_pool(void **state)
+{
+	struct rig *rig = rig_of(state);
+	struct ask6 ask = {.type = DHCP6_DECLINE,
+		.relays = 1,
+		.link = FAR6(1),
+		.peer = IP6(0xfe80000000000000, 7)};
+	rig_subnet6(rig, "far6", FAR6(0), "");
+	rig_pool6(rig, "far6", FAR6(0x1000), FAR6(0x1005));
+	for (ask.client = 1; ask.client <= 3; ask.client++) {
+		ask.ip[0] = rig_lease6(rig, ask);
+		pass(*state, 1000);
+		rig_send6(rig, &ask);
+		assert_int_equal(rig_commit(rig), PXE__VERDICT__VERDICT_OK);
+		ask.ip[0] = 0;
+	}
+	for (unsigned i = 1; i <= 2; i++) {
+		ask.type = i == 1 ? DHCP6_SOLICIT : DHCP6_REQUEST;
+		rig_send6(rig, &ask);
+		assert_int_equal(rig_count6(rig, DHCP_COUNT_DROP_DECLINING), i);
+	}
+	ask.peer++;
+	assert_true(rig_lease6(rig, ask) != 0);
+}
+
 static void a_listed_pool_commits_and_probes_each_first_offer(void **state)
 {
 	struct rig *rig = rig_of(state);
@@ -645,6 +671,7 @@ int main(void)
 		TEST(an_isolated_node_leases_derived_addresses),
 		TEST(an_isolated_node_replaces_a_declined_address),
 		TEST(an_isolated_node_takes_no_address_away),
+		TEST(a_declining_client_leaves_half_of_a_pool),
 		TEST(a_listed_pool_commits_and_probes_each_first_offer),
 		TEST(an_address_of_a_fallback_pool_is_left_to_its_node),
 		TEST(derived_addresses_are_leased_after_a_restore),

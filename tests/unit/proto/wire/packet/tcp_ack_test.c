@@ -30,7 +30,8 @@ static void the_packet_is_as_on_the_wire(void **state)
 		10, 77, 0, 100, 0, 80, 0xc3, 0x50, 0, 0, 0, 0, 0, 0, 0, 0, 0x50, 0x10, 0, 0, 0, 0,
 		0, 0};
 	uint8_t packet[TCP_ACK_BYTES_MAX], without[TCP_ACK_BYTES_MAX];
-	assert_int_equal(tcp_ack_encode(&connection, packet), sizeof expected);
+	const struct tcp_segment segment = {.ends = connection, .flags = TCP_SEGMENT_ACK};
+	assert_int_equal(tcp_ack_encode(&segment, packet), sizeof expected);
 	memcpy(without, packet, sizeof expected);
 	memset(without + 10, 0, 2);
 	memset(without + 36, 0, 2);
@@ -50,7 +51,8 @@ static void the_ipv6_packet_is_as_on_the_wire(void **state)
 		0x20, 0, 0, 0, 0, 0, 0, 0, 0, 0, 5, 0x20, 1, 0xd, 0xb8, 0, 0x20, 0, 0, 0, 0, 0x52,
 		0x54, 0, 0xaa, 0, 2, 0, 80, 0xc3, 0x50, 0, 0, 0, 0, 0, 0, 0, 0, 0x50, 0x10, 0, 0};
 	uint8_t packet[TCP_ACK_BYTES_MAX];
-	assert_int_equal(tcp_ack_encode(&connection, packet), 60);
+	const struct tcp_segment segment = {.ends = connection, .flags = TCP_SEGMENT_ACK};
+	assert_int_equal(tcp_ack_encode(&segment, packet), 60);
 	assert_memory_equal(packet, expected, sizeof expected);
 	assert_int_equal(sum(packet + 40, 20, sum(packet + 8, 32, 6 + 20)), 0xffff);
 }

@@ -343,6 +343,20 @@ static void test_no_try_follows_one_that_began_before_a_take_over(void **state)
 	kit_expect(kit, claim(kit, "n2", "b4"), V(OK), "");
 }
 
+static void test_no_try_follows_one_whose_result_may_be_in_a_lost_journal(void **state)
+{
+	struct kit *kit = *state;
+	Pxe__JournalLost lost = PXE__JOURNAL_LOST__INIT;
+	Pxe__Command command = PXE__COMMAND__INIT;
+	command.origin = kit_join(kit, 2, PXE__MEMBER_ROLE__MEMBER_FULL);
+	command.op_case = PXE__COMMAND__OP_JOURNAL_LOST;
+	command.journal_lost = &lost;
+	kit_expect(kit, arm(kit, "n1", "install", 3, 0), V(OK), "");
+	kit_expect(kit, claim(kit, "n1", "b1"), V(OK), "");
+	kit_expect(kit, kit_apply(kit, &command), V(OK), "");
+	assert_int_equal(claim(kit, "n1", "b2"), V(CONFLICT));
+}
+
 static void test_a_host_that_is_armed_in_an_old_copy_does_not_boot(void **state)
 {
 	struct kit *kit = *state;
@@ -556,6 +570,7 @@ int main(void)
 		BOTH(test_no_two_boots_hold_one_claim_whatever_happens),
 		BOTH(test_what_was_armed_does_not_boot_after_a_recovery),
 		TEST(test_no_try_follows_one_that_began_before_a_take_over),
+		TEST(test_no_try_follows_one_whose_result_may_be_in_a_lost_journal),
 		TEST(test_a_host_that_is_armed_in_an_old_copy_does_not_boot),
 		BOTH(test_each_try_of_an_installation_has_its_own_time_limit),
 		LEVEL4(test_a_result_that_arrived_in_time_overrides_the_time_limit),

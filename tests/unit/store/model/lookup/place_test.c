@@ -245,12 +245,44 @@ static void a_member_neither_keeps_nor_gets_an_address_that_it_is_barred_from(vo
 	assert_memory_equal(holder, ((uint64_t[]){1, 1}), 2 * sizeof *holder);
 }
 
+/* From every placement of three addresses of each family on three members. */
+static void each_family_is_balanced_with_the_fewest_moves(void **state)
+{
+	const struct place_member member[] = {{.id = 1, .ability = PLACE_CAN},
+		{.id = 2, .ability = PLACE_CAN}, {.id = 3, .ability = PLACE_CAN}};
+
+	(void)state;
+	for (unsigned start = 0; start < 3 * 3 * 3 * 3 * 3 * 3; start++) {
+		struct place_address address[6];
+		uint64_t holder[6];
+		unsigned before = 0, after = 0, moves = 0; /* a bit for each member and family */
+
+		for (unsigned i = 0, rest = start; i < 6; i++, rest /= 3) {
+			address[i] = (struct place_address){
+				i < 3 ? 5 + i : IP6(0x20010db800000000, i), 1 + rest % 3, 0};
+			before |= 1u << (i / 3 * 3 + address[i].holder);
+		}
+		for (unsigned round = 0; round < 10; round++) {
+			place_choose(member, 3, address, 6, true, holder);
+			for (unsigned i = 0; i < 6; i++) {
+				moves += address[i].holder != holder[i];
+				address[i].holder = holder[i];
+			}
+		}
+		for (unsigned i = 0; i < 6; i++)
+			after |= 1u << (i / 3 * 3 + holder[i]);
+		assert_int_equal(__builtin_popcount(after), 6);
+		assert_int_equal(moves, 6 - __builtin_popcount(before));
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_member_neither_keeps_nor_gets_an_address_that_it_is_barred_from),
 		cmocka_unit_test(addresses_go_where_the_rows_say),
 		cmocka_unit_test(only_those_who_can_get_one_and_nothing_moves_needlessly),
+		cmocka_unit_test(each_family_is_balanced_with_the_fewest_moves),
 		cmocka_unit_test(balancing_ends_with_equal_shares),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -178,6 +178,7 @@ void node_start(
 		.kv = node->kv,
 		.self = node->id,
 		.address = node->address,
+		.secret_key = node->secret_key,
 		.election_ms = 300 * node->slowness,
 		.heartbeat_ms = 60 * node->slowness,
 		.ctx = node,

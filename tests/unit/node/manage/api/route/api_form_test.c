@@ -18,9 +18,9 @@ static void check_value(const struct kind *kind, const char *name, json_t *value
 {
 	ProtobufCMessage *object = edit_new(kind->type);
 	struct api_answer answer = {0};
-	bool chooses_ip;
+	struct api_auto_ip auto_ip;
 	json_t *form = json_pack("{s:s, s:O}", "name", "a", name, value);
-	json_t *flaws = api_form_read(form, object, &chooses_ip);
+	json_t *flaws = api_form_read(form, object, &auto_ip);
 
 	if (json_is_null(value) || json_is_number(value))
 		assert_int_equal(json_array_size(flaws), json_is_number(value));

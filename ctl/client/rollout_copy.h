@@ -1,0 +1,67 @@
+/* ctl/client/rollout_copy.h: pxectl's copy of a rollout and its hosts, and the requests that read and
+ * change rollouts.
+ *
+ * Functions block on the cluster and return an exit code. They print no error: see client_error().
+ * Reads follow ctl->reads_newest.
+ */
+#ifndef CTL_CLIENT_ROLLOUT_COPY_H
+#define CTL_CLIENT_ROLLOUT_COPY_H
+
+#include "ctl/cli/ctl.h"
+#include "proto/msg/rollout_names.h"
+
+#define ROLLOUT_REQUEST_MS 4000 /* an update and a keep take less than ROLLOUT_CLIENT_MS */
+
+struct rollout_copy {
+	uint64_t number;
+	/* Called for each host of a reply, when all of them are stored. `old` is NULL the first time.
+	 * May be NULL. */
+	void (*on_host)(void *ctx, const Pxe__RolloutHost *old, const Pxe__RolloutHost *host);
+	void *ctx;
+
+	uint64_t kept_ms; /* when the command started the rollout, or last kept it running */
+
+	Pxe__Rollout *rollout;    /* NULL until it was read */
+	Pxe__RolloutHost **hosts; /* rollout->total, by position; NULL: not read yet */
+	uint64_t since_ms, now_ms;
+	bool profile_changed;
+};
+
+/* Reads what has changed since the last successful call. */
+int rollout_copy_update(struct ctl *ctl, struct rollout_copy *copy);
+/* Keeps a followed rollout running, if that is due. A failure shows in the next update. */
+void rollout_copy_keep(struct ctl *ctl, struct rollout_copy *copy);
+void rollout_copy_fini(struct rollout_copy *copy);
+/* Only after a successful update. The message borrows from the copy. */
+Pxe__RolloutList rollout_copy_message(const struct rollout_copy *copy);
+
+/* All rollouts, without their hosts. The client owns the list. */
+int rollout_list(struct ctl *ctl, const Pxe__RolloutList **ret_list);
+int rollout_change(struct ctl *ctl, uint64_t number, Pxe__RolloutAction action);
+int rollout_change_send(struct ctl *ctl, Pxe__RolloutChange *change);
+/* The planned disks that a retry would change; NULL if the cluster cannot plan again. The client owns them. */
+int rollout_read_replan(struct ctl *ctl, uint64_t number, Pxe__RolloutReplan **ret_replan);
+
+/* The hosts that a rollout could still arm, if only in a retry, and the active hosts of such a rollout. */
+struct rollout_pending {
+	struct rollout_pending_host {
+		char *name;
+		uint64_t number; /* of the rollout */
+		Pxe__RolloutHostState state;
+		bool erases;
+		const Pxe__Rollout *rollout; /* the client owns it */
+	} * hosts;
+	size_t count;
+};
+
+/* Finds none in a cluster without rollouts. Only `with_retries` reads the rollouts in which no host
+ * waits. The result is to be released also after a failure. */
+int rollout_pending_read(struct ctl *ctl, bool with_retries, struct rollout_pending *ret_pending);
+/* A rollout in which the host is waiting comes first. NULL: it is in none. */
+const struct rollout_pending_host *rollout_pending_find(
+	const struct rollout_pending *pending, const char *host);
+/* The number of a rollout in which the host is waiting; 0: none. */
+uint64_t rollout_pending_waits(const struct rollout_pending *pending, const char *host);
+void rollout_pending_fini(struct rollout_pending *pending);
+
+#endif

@@ -1,0 +1,301 @@
+/* Status.failover: what the failure of one more node would cost, and what to do about it.
+ *
+ * Each check returns NULL if it finds nothing. They run from the highest cost to the lowest, and the
+ * first result is the finding. It is not a warning, and does not change the cluster's health. */
+#include "node/manage/admin/status/admin_status_impl.h"
+
+#include "proto/base/array.h"
+#include "proto/base/strbuf.h"
+#include "proto/codec/diagnostic.h"
+#include "proto/diag/codes/address.h"
+#include "proto/diag/codes/failover.h"
+#include "proto/msg/msg_address.h"
+#include "proto/msg/msg_ip.h"
+#include "store/leader/duty_place.h"
+#include "store/model/lookup/lookup_copies.h"
+#include "store/model/lookup/lookup_interface.h"
+#include "store/model/state/levels.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define FAILOVER_SEE_CAUSE "pxectl doctor"
+
+struct failover {
+	const struct model *model;
+	const Pxe__Status *status;
+	const struct replica_view *view;
+	const Pxe__NodeStatus *servers[MODEL_MEMBERS_MAX]; /* those that take new machines */
+	size_t server_count;
+	const Pxe__Subnet *uncovered; /* the first one without a working service address */
+	bool has_leases;
+};
+
+struct failover_remedy {
+	char action[160], command[160];
+};
+
+static bool failover_is(const Pxe__NodeStatus *node, enum node_state state)
+{
+	return strcmp(node->state, node_state_name(state)) == 0;
+}
+
+static bool failover_is_server(const Pxe__NodeStatus *node)
+{
+	return !node->witness && node_class_of(node).serves && !node->draining &&
+	       !node->off_segment && !failover_is(node, NODE_JOINING) &&
+	       !failover_is(node, NODE_REMOVING) && !failover_is(node, NODE_STOPPING);
+}
+
+/* Says how a member that is missing as a server, or else as a voter, can become one. */
+static struct failover_remedy failover_restore(const Pxe__NodeStatus *node, bool as_server)
+{
+	struct failover_remedy remedy = {.command = FAILOVER_SEE_CAUSE};
+	const char *state = node->state, *action = "bring it back";
+
+	if (as_server && failover_is(node, NODE_DRAINING)) {
+		snprintf(remedy.command, sizeof remedy.command, "pxectl node undrain %s",
+			node->name);
+	} else if (as_server && node->off_segment) {
+		state = "out of the machines' reach";
+	} else if (node->standby && node_class_of(node).is_healthy) {
+		state = "a standby";
+		action = "let it vote";
+		snprintf(remedy.command, sizeof remedy.command, "pxectl node promote %s",
+			node->name);
+	} else if (node_class_of(node).is_healthy) {
+		state = "catching up";
+		action = "wait for it";
+		snprintf(remedy.command, sizeof remedy.command, "pxectl status");
+	}
+	snprintf(remedy.action, sizeof remedy.action, "%s is %s, so %s", node->name, state, action);
+	return remedy;
+}
+
+static Pxe__Diagnostic *failover_check_servers(const struct failover *all)
+{
+	struct failover_remedy remedy = {"add a server", "pxectl cluster token create"};
+	char scope[96] = "";
+
+	if (all->server_count > 1 && all->view->has_quorum)
+		return NULL;
+	for (size_t i = all->status->n_nodes; i-- > 0;) {
+		const Pxe__NodeStatus *node = all->status->nodes[i];
+
+		if (!node->witness && !failover_is_server(node) &&
+			!failover_is(node, NODE_REMOVING))
+			remedy = failover_restore(node, true);
+	}
+	/* An isolated node sends machines to its own address. */
+	if (all->server_count > 1)
+		return diagnostic_new(CODE(failover_none, FAILOVER_SEE_CAUSE),
+			"none: %s has no quorum, so a boot fails with its node; restore the quorum",
+			all->status->node);
+	if (!all->view->has_quorum)
+		snprintf(scope, sizeof scope, ", as far as %s can see", all->status->node);
+	return diagnostic_new(CODE(failover_none, remedy.command),
+		"none: %s %s is in service%s; %s", all->server_count == 0 ? "no" : "only",
+		all->server_count == 0 ? "node" : all->servers[0]->name, scope, remedy.action);
+}
+
+/* ---- service addresses */
+
+/* A machine is sent only to a service address of its own interface and family that a node owns. */
+static bool failover_has_address(const struct failover *all, const char *interface, bool is6)
+{
+	for (size_t i = 0; i < all->status->n_service; i++) {
+		const ipaddr ip = msg_ip_get(all->status->service[i]->ip);
+
+		if (ip_is6(ip) == is6 && all->status->service[i]->n_held_by > 0 &&
+			model_ip_is_on(all->model, ip, interface))
+			return true;
+	}
+	return false;
+}
+
+static bool failover_visit_subnet(void *ctx, const void *object)
+{
+	struct failover *all = ctx;
+	const Pxe__Subnet *subnet = object;
+	const Pxe__DhcpMode mode = model_dhcp_mode(all->model, subnet);
+	const bool boots = subnet->interface[0] != '\0' ||
+			   (mode != PXE__DHCP_MODE__DHCP_OFF && !msg_subnet_needs_no_node(subnet));
+
+	all->has_leases = all->has_leases || mode == PXE__DHCP_MODE__DHCP_ON;
+	if (boots && all->uncovered == NULL &&
+		!failover_has_address(all, subnet->interface, msg_subnet_is6(subnet)))
+		all->uncovered = subnet;
+	return true;
+}
+
+static Pxe__Diagnostic *failover_lacks_address(
+	const struct failover *all, const char *interface, bool is6)
+{
+	const ipaddr unowned = model_service_ip_on(all->model, interface, is6);
+	char text[DIAG_TEXT_BYTES / 2], boot[64];
+	struct strbuf present = strbuf_over(text, sizeof text);
+	char command[DIAG_TEXT_BYTES];
+
+	snprintf(boot, sizeof boot, "an IPv%d boot%s%s", is6 ? 6 : 4,
+		interface[0] != '\0' ? " on " : "", interface);
+	if (unowned != 0)
+		return diagnostic_new(CODE(failover_none, FAILOVER_SEE_CAUSE),
+			"none: %s fails with its node, because no node owns %s; if that lasts, find the cause",
+			boot, TEXT_IP(unowned));
+	/* The setting replaces the list, so the command must repeat it. */
+	for (size_t i = 0; i < all->status->n_service; i++)
+		strbuf_printf(&present, "%s,", TEXT_IP(msg_ip_get(all->status->service[i]->ip)));
+	snprintf(command, sizeof command, "pxectl cluster set service=%sADDRESS,...",
+		present.overflowed ? "PRESENT_ADDRESSES," : text);
+	if (all->status->n_service == 0)
+		return diagnostic_new(CODE(failover_none, command),
+			"none: a boot fails with its node; set unused addresses as service addresses");
+	return diagnostic_new(CODE(failover_none, command),
+		"none: %s fails with its node; add an unused IPv%d address of %s as a service address",
+		boot, is6 ? 6 : 4, interface[0] != '\0' ? "that segment" : "the nodes' segment");
+}
+
+static Pxe__Diagnostic *failover_check_coverage(const struct failover *all)
+{
+	const bool is6 =
+		ip_is6(msg_ip_get(model_member(all->model, all->servers[0]->id)->serve_ip));
+
+	if (all->uncovered != NULL)
+		return failover_lacks_address(
+			all, all->uncovered->interface, msg_subnet_is6(all->uncovered));
+	/* Machines that get their addresses from another server need no subnet. */
+	bool is_needed = model_dhcp_mode(all->model, NULL) == PXE__DHCP_MODE__DHCP_PROXY;
+	size_t owned = 0;
+
+	for (size_t i = 0; i < all->status->n_service; i++)
+		owned += all->status->service[i]->n_held_by > 0;
+	return (is_needed || owned == 0) && !failover_has_address(all, "", is6)
+		       ? failover_lacks_address(all, "", is6)
+		       : NULL;
+}
+
+static Pxe__Diagnostic *failover_check_successors(const struct failover *all)
+{
+	for (size_t i = 0; i < all->status->n_service; i++) {
+		const Pxe__ServiceAddress *address = all->status->service[i];
+		const Pxe__Place *place =
+			model_place(all->model, address->ip.data, address->ip.len);
+		size_t able = 0;
+
+		for (size_t k = 0; k < all->server_count; k++) {
+			const uint64_t id = all->servers[k]->id;
+
+			able += !duty_place_is_barred(all->model, model_member(all->model, id),
+				&admin_view_of(all->view, id)->status, place);
+		}
+		if (address->n_held_by > 0 && able < 2)
+			return diagnostic_new(CODE(failover_none, FAILOVER_SEE_CAUSE),
+				"none: no other node can take over %s from %s; find the cause",
+				TEXT_IP(msg_ip_get(address->ip)), address->held_by[0]);
+	}
+	return NULL;
+}
+
+/* A machine's URLs have the port of the node that owned the address when the boot began. */
+static Pxe__Diagnostic *failover_check_ports(const struct failover *all)
+{
+	const Pxe__Member *first = model_member(all->model, all->servers[0]->id);
+
+	for (size_t i = 1; i < all->server_count; i++) {
+		const Pxe__Member *other = model_member(all->model, all->servers[i]->id);
+
+		if (other->http_port != first->http_port)
+			return diagnostic_new(CODE_ONLY(failover_none),
+				"none: a download fails with its node, because %s has HTTP port %u and %s has %u; "
+				"give all nodes the same port",
+				first->name, first->http_port, other->name, other->http_port);
+	}
+	return NULL;
+}
+
+/* A node that some machines cannot reach may still take over their address. */
+static Pxe__Diagnostic *failover_check_reach(const struct failover *all)
+{
+	for (size_t i = 0; i < all->status->n_problems; i++)
+		if (strcmp(all->status->problems[i]->code, CODE_NAME(subnet_unreachable)) == 0)
+			return diagnostic_new(CODE(failover_none, FAILOVER_SEE_CAUSE),
+				"none: some machines cannot load from a node that may take over their boot; find the cause");
+	return NULL;
+}
+
+/* ---- files and the quorum */
+
+static Pxe__Diagnostic *failover_check_copies(const struct failover *all)
+{
+	const struct model_keepers keepers = admin_copies_keepers(all->view);
+
+	for (size_t i = 0; i < keepers.count; i++) {
+		const Pxe__Member *member = model_member(all->model, keepers.id[i]);
+
+		if (member == NULL)
+			continue;
+		const Pxe__ImageVersion *version =
+			model_sole_image(all->model, member->id, &keepers);
+		const bool is_image = version != NULL && version->published;
+
+		if (is_image || model_has_sole_key(all->model, member, &keepers))
+			return diagnostic_new(CODE(failover_none, "pxectl health --wait"),
+				"none: only %s has %s%s; keep it running until another node has a copy",
+				member->name, is_image ? "image " : "the key of the secrets",
+				is_image ? version->image : "");
+	}
+	return NULL;
+}
+
+static Pxe__Diagnostic *failover_check_quorum(const struct failover *all)
+{
+	struct failover_remedy remedy = {
+		"add a third server, or a witness", "pxectl cluster token create --witness"};
+	const bool is_pair = all->status->partner[0] != '\0';
+	bool survives = true, has_faulty = false;
+
+	for (size_t i = 0; i < all->status->n_nodes; i++) {
+		const Pxe__NodeStatus *node = all->status->nodes[i];
+
+		survives = survives && node_others_commit(all->status, node->name);
+		if (has_faulty || node_commits_without(node, "") ||
+			failover_is(node, NODE_REMOVING))
+			continue;
+		remedy = failover_restore(node, false);
+		has_faulty = !node->standby && !node_class_of(node).serves;
+	}
+	if (survives)
+		return NULL;
+	return diagnostic_new(CODE(failover_partial, remedy.command),
+		"%s survive one node, but changes stop%s; %s",
+		all->has_leases && is_pair ? "leases and boots" : "boots",
+
+		all->has_leases && !is_pair ? " and leases last only for a limited time" : "",
+		remedy.action);
+}
+
+Pxe__Diagnostic *admin_status_failover(const struct status *status)
+{
+	static Pxe__Diagnostic *(*const checks[])(const struct failover *) = {
+		failover_check_servers, failover_check_coverage, failover_check_successors,
+		failover_check_ports, failover_check_reach, failover_check_copies,
+		failover_check_quorum};
+	struct failover all = {.model = admin_model(status->admin),
+		.status = &status->message,
+		.view = &status->view};
+
+	if (finding_is_out(all.status) || all.status->node[0] == '\0')
+		return diagnostic_new(CODE(failover_unknown),
+			"unknown: this node does not have the cluster's state; ask another node");
+	for (size_t i = 0; i < all.status->n_nodes; i++)
+		if (failover_is_server(all.status->nodes[i]))
+			all.servers[all.server_count++] = all.status->nodes[i];
+	model_each(all.model, PXE__OBJECT_KIND__OBJECT_SUBNET, failover_visit_subnet, &all);
+	for (size_t i = 0; i < ARRAY_COUNT(checks); i++) {
+		Pxe__Diagnostic *finding = checks[i](&all);
+
+		if (finding != NULL)
+			return finding;
+	}
+	return diagnostic_new(CODE(failover_full), "any one node may fail");
+}

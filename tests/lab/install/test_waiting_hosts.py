@@ -1,0 +1,151 @@
+"""A host that is armed, or waits in a rollout, has that status in every view, whatever its last boot was."""
+
+import re
+from pathlib import Path
+
+import pytest
+from conftest import BUILD
+from page_user import User
+from rollout_api import Rollouts
+from test_causes import LOCAL, Scripted, add_profiles
+from test_page import browser  # noqa: F401 (fixture)
+from test_upgrade import built, cluster_of
+from test_views import install
+
+from lab import PREFIX, wait_for
+
+pytestmark = pytest.mark.full
+WAITING = ["broken", "new", "old"]
+
+
+def selected(node, status):
+    return node.pxectl("-o", "name", "host", "list", f"phase={status}").stdout.split()
+
+
+def install_rack(lab):
+    """Only the host `new` has never been installed."""
+    add_profiles(lab)
+    machines = {name: Scripted(lab, name, number, LOCAL) for number, name in enumerate(["canary", "spared", *WAITING])}
+    for name in ("canary", "spared", "old", "broken"):
+        lab.nodes[0].pxectl("boot", "once", name, "patient", "--tries", "1")
+        install(machines[name]).report("status=failed" if name == "broken" else "status=ok")
+
+
+def start_rollout(node):
+    number = int(node.pxectl("-o", "name", "boot", "once", "canary", *WAITING, "patient", "--canary", "1", "--detach", "--yes").stdout)
+    wait_for("the canary", lambda: selected(node, "armed") == ["canary"])
+    return number
+
+
+@pytest.fixture(scope="module")
+def api(lab):
+    rollouts = Rollouts(lab)
+    install_rack(lab)
+    return rollouts
+
+
+@pytest.fixture
+def number(api):
+    number = start_rollout(api.node)
+    yield number
+    api.node.pxectl("rollout", "cancel", number, "--yes")
+
+
+def statuses(reply):
+    return {once["host"]: once["summary"]["status"].removeprefix("ONCE_STATUS_") for once in reply["once"]}
+
+
+def check_commands(node, number):
+    listed = {row["host"]: row for row in node.json("host", "list")["next_boots"]}
+    assert {host: (row["status"], row["waits_in_rollout"], row["erases"]) for host, row in listed.items()} == {
+        "canary": ("ONCE_STATUS_ARMED", 0, True), **dict.fromkeys(WAITING, ("ONCE_STATUS_WAITING", number, True))}
+    table = node.pxectl("host", "list", "old", "spared", "new", "canary", "broken").stdout
+    for host, row in listed.items():
+        text = r"patient \(armed" if host == "canary" else rf"patient \(waiting in rollout {number}"
+        assert re.search(rf"(?m)^{host} .*{text}", table) and re.search(text, node.pxectl("host", "show", host).stdout)
+        assert {"host": host, **node.json("host", "show", host)["next_boot"]} == row
+    assert "next_boot" not in node.json("host", "show", "spared") and "NEXT" not in node.pxectl("host", "list", "spared").stdout
+    for host in ("old", "broken"):
+        shown = node.json("boot", "show", host)
+        assert (shown["summary"]["status"], shown["waits_in_rollout"]) == ("ONCE_STATUS_WAITING", number)
+        assert not re.search("installed|succeeded", node.pxectl("boot", "show", host).stdout)
+    assert [node.pxectl("boot", "show", host, "--wait", check=False).returncode for host in (*WAITING, "spared")] == [1, 6, 1, 0]
+
+
+def test_commands_filters_the_api_and_metrics_agree(api, number):
+    node = api.node
+    check_commands(node, number)
+    assert [selected(node, status) for status in ("waiting", "succeeded", "failed", "none")] == [WAITING, ["spared"], [], []]
+    for host in WAITING:
+        assert re.search("next boot +patient: waiting", node.pxectl("boot", "explain", host).stdout)
+    assert api.call("/../hosts?next_boots=true")["next_boots"] == node.json("host", "list")["next_boots"]
+    assert [row["name"] for row in api.call("/../inventory")["rows"] if row["phase"] == "waiting"] == WAITING
+    expected = {"canary": "ARMED", "spared": "SUCCEEDED", "old": "WAITING", "broken": "WAITING"}
+    assert statuses(api.call("/../boot-once?next_boots=true")) == expected
+    # The Ansible module of 0.6.0 takes every status for a success, except these two: failed and withdrawn.
+    assert statuses(api.call("/../boot-once")) == {**expected, "broken": "FAILED"}
+    wanted = {"armed": "1", "installed": "1", "succeeded": "1", "waiting": "3"}
+    wait_for("the metrics", lambda: wanted == dict(re.findall(r'_(?:installations|one_time_boots){\w+="(\w+)"} ([1-9]\d*)',
+                                                              node.exec("curl", "-s", "--noproxy", "*", f"http://{node.ip}/metrics").stdout)))
+
+
+def test_the_json_of_an_armed_host_can_be_sent_back(api, number):
+    shown = api.node.pxectl("-o", "json", "host", "show", "canary").stdout
+    assert "error" not in api.call("/../hosts/canary", "-X", "PUT", "-d", shown)
+    assert api.node.pxectl("-o", "json", "host", "show", "canary").stdout == shown
+
+
+def test_a_list_of_changes_follows_the_wait(api):
+    known, cursor = {}, "0"
+
+    def update():
+        nonlocal cursor
+        reply = api.call(f"/../boot-once?next_boots=true&cursor={cursor}")
+        assert reply["changes_only"] == (cursor != "0")
+        cursor = reply["cursor"]
+        known.update(statuses(reply))
+        return [known.get(host) for host in ("old", "broken")]
+
+    assert update() == ["SUCCEEDED", "FAILED"]
+    number = start_rollout(api.node)
+    assert update() == ["WAITING", "WAITING"]
+    api.node.pxectl("rollout", "pause", number)
+    api.node.pxectl("boot", "cancel", "broken")
+    assert update() == ["WAITING", "FAILED"]
+    api.node.pxectl("rollout", "cancel", number, "--yes")
+    assert update() == ["SUCCEEDED", "FAILED"] and selected(api.node, "waiting") == []
+
+
+def test_the_page_agrees(api, number, client, browser):  # noqa: F811
+    assert client.udhcpc()
+    user = User(browser)
+    user.sign_in(api.node, api.token)
+    user.click("#installations")
+    user.sees("spared", "1 succeeded")
+    assert browser.js("[...document.querySelectorAll('.grid .row a')].map((link) => link.textContent)") == ["canary", "spared"]
+    user.click("#machines")
+    user.listed()
+    pills = browser.js("[...document.querySelectorAll('tr .pill')].map((pill) => pill.textContent)")
+    assert pills == ["waiting", "armed", "waiting", "waiting", "installed"]
+    user.click("old")
+    user.sees(f"patient, waiting in rollout {number}")
+
+
+@pytest.mark.needs("build/0.6.0")
+def test_an_old_client_sees_no_success(api, number, monkeypatch):
+    monkeypatch.setattr(api.node, "bin", built("0.6.0"))
+    shown = api.node.json("boot", "show", "old")
+    assert (shown["summary"]["status"], shown["summary"]["word"], shown["waits_in_rollout"]) == ("ONCE_STATUS_NONE", "waiting", number)
+    assert api.node.pxectl("boot", "show", "old", "--wait", check=False).returncode == 1
+    assert selected(api.node, "succeeded") == ["spared"]
+
+
+@pytest.mark.needs("build/0.6.0")
+def test_the_commands_show_the_wait_with_an_old_node():
+    with cluster_of("0.6.0") as lab:
+        node = lab.nodes[0]
+        node.bin = Path(BUILD)
+        node.pxectl("subnet", "add", "lab", f"{PREFIX}.0/24")
+        node.pxectl("pool", "add", "lab", "--subnet", "lab", "--range", f"{PREFIX}.100-{PREFIX}.199")
+        install_rack(lab)
+        check_commands(node, start_rollout(node))

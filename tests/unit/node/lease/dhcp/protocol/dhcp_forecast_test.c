@@ -1,0 +1,362 @@
+/* The forecast of `boot explain` is compared with the engine's reply to a real packet, and automatic
+ * addresses with the pools' rules, in generated sites of both address families. */
+#include "node/lease/dhcp/protocol/dhcp_forecast.h"
+
+#include "proto/base/array.h"
+#include "proto/msg/msg_address.h"
+#include "store/model/lookup/lookup_link.h"
+#include "store/model/state/host_of.h"
+#include "tests/unit/node/lease/dhcp6/dhcp6_rig.h"
+
+#define SITES   120
+#define STEPS   80
+#define SUBNETS 3 /* the nodes are in the first one, and one more link has no subnet */
+#define CLIENTS 8
+#define HOSTS   4
+
+static char subnet_names[SUBNETS][4] = {"lab", "b", "c"};
+static const char *const outcomes[] = {"reservation", "own", "pool", "address_leased",
+	"address_pending", "address_off_link", "pool_restricted", "pool_full", "subnet_missing",
+	"last link", "auto", "auto refused"};
+
+struct site {
+	struct rig rig;
+	unsigned seed;
+	uint64_t random;
+	bool is6;
+	unsigned shared;  /* subnets in the shared network */
+	unsigned *counts; /* of each outcome */
+};
+
+static unsigned draw(struct site *site, unsigned bound)
+{
+	site->random = site->random * 6364136223846793005u + 1442695040888963407u;
+	return (unsigned)(site->random >> 33) % bound;
+}
+
+static void count_outcome(const struct site *site, const char *outcome)
+{
+	for (size_t i = 0; outcome != NULL && i < ARRAY_COUNT(outcomes); i++)
+		site->counts[i] += strcmp(outcomes[i], outcome) == 0;
+}
+
+static ipaddr address_in(const struct site *site, unsigned subnet, unsigned low)
+{
+	return site->is6 ? IP6(0x20010db800200000u + subnet, low) : IP(10, 0, subnet, low);
+}
+
+static bool try_put(struct site *site, Pxe__Put *put)
+{
+	Pxe__Command command = PXE__COMMAND__INIT;
+	struct model_result result;
+
+	command.op_case = PXE__COMMAND__OP_PUT;
+	command.put = put;
+	return rig_apply(&site->rig, &command, &result) == PXE__VERDICT__VERDICT_OK;
+}
+
+static void put_some_pool(struct site *site, unsigned subnet, unsigned number)
+{
+	static char known[] = "known", unknown[] = "unknown";
+	char name[16], *group = draw(site, 2) == 0 ? known : unknown;
+	const unsigned rule = draw(site, 4);
+	uint8_t bytes[2][IP_BYTES_MAX];
+	Pxe__Pool pool = PXE__POOL__INIT;
+	Pxe__Put put = PXE__PUT__INIT;
+
+	snprintf(name, sizeof name, "p%u%u", number, subnet);
+	pool.name = name;
+	pool.subnet = subnet_names[subnet];
+	pool.first_ip = msg_ip_field(address_in(site, subnet, 100 + 3 * number), bytes[0]);
+	pool.last_ip =
+		msg_ip_field(address_in(site, subnet, 100 + 3 * number + draw(site, 3)), bytes[1]);
+	pool.only = pool.except = &group;
+	pool.n_only = rule == 0;
+	pool.n_except = rule == 1;
+	put.object_case = PXE__PUT__OBJECT_POOL;
+	put.pool = &pool;
+	(void)try_put(site, &put);
+}
+
+static void remove_lab(struct site *site, Pxe__ObjectKind kind)
+{
+	Pxe__Command command = PXE__COMMAND__INIT;
+	Pxe__Delete removal = PXE__DELETE__INIT;
+	struct model_result result;
+
+	removal.kind = kind;
+	removal.name = subnet_names[0];
+	command.op_case = PXE__COMMAND__OP_REMOVE;
+	command.remove = &removal;
+	assert_int_equal(rig_apply(&site->rig, &command, &result), PXE__VERDICT__VERDICT_OK);
+}
+
+static void generate_site(struct site *site)
+{
+	static char office[] = "office";
+
+	rig_init(&site->rig);
+	site->shared = 0;
+	remove_lab(site, PXE__OBJECT_KIND__OBJECT_POOL);
+	remove_lab(site, PXE__OBJECT_KIND__OBJECT_SUBNET);
+	for (unsigned i = 0; i < SUBNETS; i++) {
+		uint8_t bytes[IP_BYTES_MAX];
+		Pxe__Subnet subnet;
+
+		rig_subnet6_fill(&subnet, subnet_names[i], address_in(site, i, 0), bytes);
+		subnet.prefix_len = site->is6 ? 64 : 24;
+		if (draw(site, 2) == 0)
+			subnet.shared_network = office;
+		site->shared += subnet.shared_network == office;
+		rig_put_subnet(&site->rig, &subnet);
+		for (unsigned number = draw(site, 3); number-- > 0;)
+			put_some_pool(site, i, number);
+	}
+	if (site->is6)
+		rig_node_ip6(&site->rig, RIG_NODE6);
+}
+
+static bool admits_hosts(const Pxe__Pool *pool)
+{
+	return (pool->n_only == 0 || strcmp(pool->only[0], "known") == 0) &&
+	       (pool->n_except == 0 || strcmp(pool->except[0], "unknown") == 0);
+}
+
+static bool assert_no_better_pool(void *subnet_name, const void *object)
+{
+	const Pxe__Pool *pool = object;
+
+	assert_false(strcmp(pool->subnet, subnet_name) == 0 && admits_hosts(pool));
+	return true;
+}
+
+static void check_automatic(struct site *site, const Pxe__Put *put, ipaddr link_ip)
+{
+	const struct model *model = site->rig.model;
+	const ipaddr ip = msg_ip_get(model_host(model, put->host->name)->ip);
+	const Pxe__Pool *pool = model_pool_of(model, ip);
+	const Pxe__Subnet *subnet = model_subnet_of(model, ip),
+			  *link = model_subnet_of(model, link_ip);
+	struct lease lease;
+
+	assert_true(ip != msg_ip_get(put->used_ip[0]));
+	if (model_lease_of_ip(model, ip, &lease))
+		assert_memory_equal(lease.mac, put->host->mac[0].data, 6);
+	if (pool != NULL && !admits_hosts(pool))
+		model_each(
+			model, PXE__OBJECT_KIND__OBJECT_POOL, assert_no_better_pool, pool->subnet);
+	if (put->choose_subnet[0] != '\0')
+		assert_string_equal(subnet->name, put->choose_subnet);
+	else
+		assert_true(link == NULL || model_is_same_link(link, subnet));
+	count_outcome(site, "auto");
+}
+
+static void put_some_host(struct site *site)
+{
+	char name[8];
+	uint8_t mac[6], bytes[IP_BYTES_MAX];
+	const unsigned subnet = draw(site, SUBNETS), kind = draw(site, 4);
+	ProtobufCBinaryData card = {sizeof mac, mac};
+	ProtobufCBinaryData ip = msg_ip_field(address_in(site, subnet, 98 + draw(site, 6)), bytes);
+	Pxe__Host host = PXE__HOST__INIT;
+	Pxe__Put put = PXE__PUT__INIT;
+
+	snprintf(name, sizeof name, "h%u", draw(site, HOSTS));
+	rig_mac(1 + draw(site, CLIENTS), mac);
+	const Pxe__Host *old = model_host(site->rig.model, name);
+
+	host.name = name;
+	host.mac = &card;
+	host.n_mac = 1;
+	host.ignore = draw(site, 16) == 0;
+	if (kind < 2)
+		host.ip =
+			kind == 0 && old != NULL ? old->ip : ip; /* the former replaces its card */
+	put.object_case = PXE__PUT__OBJECT_HOST;
+	put.host = &host;
+	put.choose_ip = kind == 2 && (old == NULL || old->ip.len == 0);
+	put.used_ip = &ip;
+	put.n_used_ip = put.choose_ip ? 1 : 0;
+	if (put.choose_ip && draw(site, 2) == 0)
+		put.choose_subnet = subnet_names[subnet];
+	const bool is_done = try_put(site, &put);
+
+	if (put.choose_ip && is_done)
+		check_automatic(site, &put, model_seen_link_ip(site->rig.model, card, site->is6));
+	else if (put.choose_ip)
+		count_outcome(site, "auto refused");
+}
+
+/* Sends a DISCOVER or SOLICIT, or else the request for `ip`. Returns the reply's address, or 0. */
+static ipaddr exchange(
+	struct site *site, unsigned client, unsigned link, ipaddr ip, const char **ret_code)
+{
+	struct rig *rig = &site->rig;
+	const ipaddr relay = link == 0 ? 0 : address_in(site, link, 1);
+	const uint32_t xid = 1 + draw(site, 1000000);
+
+	if (site->is6)
+		rig_send6(rig, &(struct ask6){.type = ip == 0 ? DHCP6_SOLICIT : DHCP6_REQUEST,
+				       .client = client,
+				       .xid = xid,
+				       .ip = {ip},
+				       .relays = link != 0,
+				       .link = relay});
+	else
+		rig_send(rig, &(struct ask){.type = ip == 0 ? DHCP4_DISCOVER : DHCP4_REQUEST,
+				      .client = client,
+				      .xid = xid,
+				      .giaddr = ip_v4(relay),
+				      .requested = ip_v4(ip),
+				      .server = ip == 0 ? 0 : RIG_SERVER_IP});
+	*ret_code = "";
+	for (;; rig_commit(rig)) {
+		for (size_t i = 0; i < rig->effects.event_count; i++)
+			if (rig->effects.event[i].code != NULL)
+				*ret_code = rig->effects.event[i].code;
+		if (rig->command_bytes == 0 || rig->effects.has_reply)
+			break;
+	}
+	for (size_t i = 0; i < rig->effects.event_count; i++)
+		if (rig->effects.event[i].kind == (ip == 0 ? PXE__EVENT_KIND__EVENT_DHCP_OFFER
+							   : PXE__EVENT_KIND__EVENT_DHCP_ACK))
+			return site->is6 ? rig_address6(
+						   rig, ip == 0 ? DHCP6_ADVERTISE : DHCP6_REPLY, 0)
+						   .ip
+					 : rig->reply.header.yiaddr;
+	return 0;
+}
+
+static struct boot_client run_forecast(
+	struct site *site, unsigned number, ipaddr named_ip, struct dhcp_forecast *ret_forecast)
+{
+	const struct model *model = site->rig.model;
+	struct boot_client client = {
+		.mac_bytes = 6, .arch = UINT16_MAX, .now_ms = site->rig.view.now_ms};
+	uint8_t before[32], after[32];
+
+	rig_mac(number, client.mac);
+	*ret_forecast = (struct dhcp_forecast){
+		.model = model, .self = model_member(model, 1), .named_ip = named_ip};
+	model_digest(model, before);
+	assert_null(dhcp_forecast_run(ret_forecast, &client));
+	model_digest(model, after);
+	assert_memory_equal(before, after, sizeof before);
+	return client;
+}
+
+static void compare_boot(struct site *site)
+{
+	const struct model *model = site->rig.model;
+	const unsigned number = 1 + draw(site, CLIENTS);
+	const unsigned link = draw(site, 4) == 0 ? draw(site, SUBNETS + 1) : number % 2;
+	struct dhcp_forecast forecast;
+	const struct boot_client client =
+		run_forecast(site, number, address_in(site, link, 1), &forecast);
+	const char *expected =
+		forecast.obstacle.code != NULL ? forecast.obstacle.code : forecast.refusal.code;
+	const char *code;
+	const ipaddr ip = exchange(site, number, link, 0, &code);
+	const Pxe__Pool *pool = model_pool_of(model, ip);
+	struct lease lease;
+
+	if (forecast.pool_ip != 0 ? pool == NULL || strstr(forecast.pools, pool->name) == NULL
+				  : ip != client.ip)
+		fail_msg("site %u: client %u on link %u gets %s, not %s or pool '%s'", site->seed,
+			number, link, TEXT_IP(ip), TEXT_IP(client.ip), forecast.pools);
+	if (ip != 0) {
+		assert_ptr_equal(
+			model_subnet_of(model, ip), model_subnet_of(model, client.subnet_ip));
+		assert_ip_equal(exchange(site, number, link, ip, &code), ip);
+		count_outcome(site, ip == forecast.reserved_ip ? "reservation"
+				    : ip == client.ip          ? "own"
+							       : "pool");
+	}
+	const Pxe__Host *host = model_host_of_mac(model, client.mac, 6);
+
+	if (host != NULL && host->ignore)
+		return;
+	assert_int_equal(forecast.refusal.code != NULL, ip == 0);
+	assert_int_equal(forecast.obstacle.code != NULL,
+		link < SUBNETS && host != NULL && host->ip.len > 0 && !msg_host_has_ip(host, ip));
+	if (strcmp(code, expected != NULL ? expected : "") != 0)
+		fail_msg("site %u: the event has '%s' instead of '%s'", site->seed, code,
+			expected != NULL ? expected : "");
+	count_outcome(site, expected);
+	/* Without the machine's record, which this rig does not keep, only a new lease shows its link. */
+	if (model_lease_of_ip(model, ip, &lease) && lease.started_ms == site->rig.view.now_ms) {
+		assert_ip_equal(run_forecast(site, number, 0, &forecast).ip, ip);
+		count_outcome(site, "last link");
+	}
+}
+
+/* As the leader does. In the moment before that, an offer in one subnet of a shared network also frees the
+ * expired leases of the others, which the forecast does not foresee. */
+static void sweep_leases(struct site *site)
+{
+	Pxe__Command command = PXE__COMMAND__INIT;
+	Pxe__Sweep sweep = PXE__SWEEP__INIT;
+	struct model_result result;
+
+	command.op_case = PXE__COMMAND__OP_SWEEP;
+	command.sweep = &sweep;
+	assert_int_equal(rig_apply(&site->rig, &command, &result), PXE__VERDICT__VERDICT_OK);
+}
+
+static void run_sites(bool is6)
+{
+	unsigned counts[ARRAY_COUNT(outcomes)] = {0};
+	struct site *site = calloc(1, sizeof *site);
+
+	assert_non_null(site);
+	site->is6 = is6;
+	site->counts = counts;
+	for (site->seed = 1; site->seed <= SITES; site->seed++) {
+		site->random = site->seed;
+		generate_site(site);
+		for (unsigned step = 0; step < STEPS; step++) {
+			const unsigned action = draw(site, 16);
+
+			rig_pass(&site->rig,
+				action == 0 ? UINT64_C(2000000) : DHCP_REFUSED_MS + 1000);
+			if (site->shared > 1)
+				sweep_leases(site);
+			if (action == 1)
+				rig_settle(&site->rig);
+			else if (action == 2)
+				put_some_pool(site, draw(site, SUBNETS), step % 2);
+			else if (action < 6)
+				put_some_host(site);
+			else
+				compare_boot(site);
+		}
+		rig_fini(&site->rig);
+	}
+	free(site);
+	for (size_t i = 0; i < ARRAY_COUNT(outcomes); i++)
+		if (counts[i] == 0)
+			fail_msg("no site had the outcome '%s'", outcomes[i]);
+}
+
+static void the_forecast_equals_the_dhcpv4_reply(void **state)
+{
+	(void)state;
+	run_sites(false);
+}
+
+static void the_forecast_equals_the_dhcpv6_reply(void **state)
+{
+	(void)state;
+	run_sites(true);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(the_forecast_equals_the_dhcpv4_reply),
+		cmocka_unit_test(the_forecast_equals_the_dhcpv6_reply),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

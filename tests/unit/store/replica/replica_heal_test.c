@@ -1,0 +1,140 @@
+/* The rules of healing whose violation shows only for milliseconds, which random runs rarely hit. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "store/replica/replica_impl.h"
+#include "tests/unit/store/replica/support/cluster.h"
+#include <cmocka.h>
+
+static void fail_on_fatal(void *ctx, const char *text)
+{
+	(void)ctx;
+	fail_msg("%s", text);
+}
+
+/* Both nodes of a new pair are stopped, and the second one starts with an empty database. */
+static struct replica *start_empty(struct cluster *cluster)
+{
+	struct cluster_node *node = &cluster->node[1];
+	const struct kv_config config = {.loop = &cluster->loop,
+		.directory = node->directory,
+		.rescues = true,
+		.on_fatal = fail_on_fatal};
+	char error[256];
+	struct kv *kv;
+
+	cluster_open(cluster);
+	cluster_grow(cluster, 2);
+	replica_tick(node->replica);
+	node_stop(node);
+	node_stop(&cluster->node[0]);
+	assert_int_equal(kv_open(&config, &kv, error, sizeof error), 0);
+	kv_close(kv);
+	node_start(node, &cluster->loop, NULL);
+	return node->replica;
+}
+
+static void state_debt(struct replica *r, uint64_t echo)
+{
+	Pxe__Envelope envelope = PXE__ENVELOPE__INIT;
+	Pxe__PeerStatus status = PXE__PEER_STATUS__INIT;
+
+	status.owed_echo = echo;
+	status.owed_term = 5;
+	status.owed_index = 40;
+	envelope.body_case = PXE__ENVELOPE__BODY_STATUS;
+	envelope.status = &status;
+	replica_on_message(r, 1, &envelope);
+}
+
+static void only_a_reply_to_this_start_ends_the_silence(void **state)
+{
+	struct cluster cluster;
+	struct replica *r = start_empty(&cluster);
+	Pxe__PeerStatus own;
+
+	(void)state;
+	replica_member_own_status(r, &own);
+	state_debt(r, own.empty_nonce + 1);
+	assert_int_equal(r->heal.stage, REPLICA_HEAL_EMPTY);
+	state_debt(r, own.empty_nonce);
+	assert_int_equal(r->raft.term, 5);
+	assert_int_equal(r->raft.vote, 1);
+	assert_int_equal(r->raft.owed, 40);
+	cluster_close(&cluster);
+}
+
+static bool has_healed_in_silence(struct cluster *cluster, void *ctx)
+{
+	struct replica_view view;
+
+	(void)cluster;
+	replica_get_view(ctx, &view);
+	if (!view.member[0].status.healing)
+		return true;
+	assert_true(view.diverged);
+	assert_true(view.member[0].status.holds_results);
+	assert_int_equal(view.member[0].status.settled_ms, 0);
+	return false;
+}
+
+static void a_node_confirms_nothing_until_the_loss_of_its_journal_is_committed(void **state)
+{
+	struct cluster cluster;
+	struct replica *r = start_empty(&cluster);
+
+	(void)state;
+	replica_journal_state(r, 0, UINT64_MAX);
+	assert_false(has_healed_in_silence(&cluster, r));
+	node_start(&cluster.node[0], &cluster.loop, NULL);
+	cluster_wait(&cluster, has_healed_in_silence, r, "the node to heal");
+	assert_true(model_settle_after_ms(r->model) > model_stamp_ms(r->model));
+	cluster_close(&cluster);
+}
+
+static bool has_stored_state(struct cluster *cluster, void *ctx)
+{
+	const struct replica *r = ctx;
+
+	(void)cluster;
+	return r->tickets.applied == r->raft.last;
+}
+
+static void entries_from_before_the_checksums_are_dropped(void **state)
+{
+	struct cluster cluster;
+	struct cluster_node *node = &cluster.node[0];
+	Pxe__LevelRaise raise = PXE__LEVEL_RAISE__INIT;
+	Pxe__Command command = PXE__COMMAND__INIT;
+
+	(void)state;
+	cluster_level_max = STATE_LEVEL_HEALING - 1;
+	cluster_open(&cluster);
+	cluster_level_max = node->level_max = 0;
+	const uint64_t unchecked = node->replica->raft.last;
+
+	node_stop(node);
+	cluster_restart(&cluster, 0);
+	raise.level = STATE_LEVEL_HEALING;
+	command.op_case = PXE__COMMAND__OP_LEVEL_RAISE;
+	command.level_raise = &raise;
+	cluster_must(&cluster, node, &command);
+	cluster_wait(&cluster, has_stored_state, node->replica, "the state to be stored");
+	replica_turn_end(node->replica);
+	assert_true(node->replica->raft.base > unchecked);
+	cluster_close(&cluster);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(only_a_reply_to_this_start_ends_the_silence),
+		cmocka_unit_test(
+			a_node_confirms_nothing_until_the_loss_of_its_journal_is_committed),
+		cmocka_unit_test(entries_from_before_the_checksums_are_dropped),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
