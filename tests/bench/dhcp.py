@@ -1,9 +1,11 @@
 """DHCP beside Kea: three pxed nodes and Kea's HA pair on two segments of one kind, measured in turns by the same clients.
 
 usage: sudo /usr/bin/python3 tests/bench/dhcp.py [--rounds 5] [--seconds 3] [--only ours,kea,limit] [--what new-50,...] [--ipv6] [--build DIR]
+                                                 [--beside DIR]
 
-Clients are tests/storm/load.c: so many under way at once, and when one has its lease the next one begins. They, all servers and the kernel
-share this machine's cores. Kea acknowledges from memory (its lease file is written, not synced); ours are on the disks of a majority. What is
+Clients are tests/storm/load.c: so many under way at once, and when one has its lease the next one begins. With four cores or more, each
+server has one of its own, and the clients have the rest; otherwise all share them.
+Kea acknowledges from memory (its lease file is written, not synced); ours are on the disks of a majority. What is
 measured, each time with clients that nobody has seen:
 
   new-50, new-250        50 and 250 in flight; without ARP probes and the limit on unknown clients (Kea has neither)
@@ -20,7 +22,10 @@ is on the disks of two of three, by the means that nodes have (LMDB, and ZeroMQ 
 two ARP probes for each lease.
 
 It prints medians of all rounds, some with ranges: leases a second, what a client waited (median and 99th percentile), how many had to ask again
-or got none, and what 1 000 leases cost each server in seconds of a processor.
+or got none, and the processor time that a lease costs the busiest server and each server. The busiest one limits the rate where each server
+has its own host.
+
+--beside DIR: also measures the pxed and pxectl of that build, such as an earlier release, in turns with the others.
 Build with -DCMAKE_BUILD_TYPE=Release and name the folder by --build.
 """
 
@@ -39,13 +44,15 @@ from typing import Any
 ROOT = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "deploy" / "lab"))
 
-from lab import PREFIX6, Lab, LabError, cpu_seconds, remove, wait_for  # noqa: E402
+from lab import PREFIX6, Lab, LabError, cpu_seconds, remove, run, wait_for  # noqa: E402
 from spread import spread  # noqa: E402
 
 HOOKS = "/usr/lib/x86_64-linux-gnu/kea/hooks"
 RENEW_LEASE_S = 24  # a renewal within the first quarter needs no log
 RENEW_CLIENTS = 4000
 STORM_CLIENTS = 2000
+SERVERS_MAX = 3
+CORES = sorted(os.sched_getaffinity(0))
 POOL = "10.64.0.1-10.71.255.254"
 SUBNET6 = f"{PREFIX6}/64"
 KEA_POOL6 = f"{PREFIX6}1:0:0-{PREFIX6}1:ffff:ffff"
@@ -69,9 +76,10 @@ class Servers:
     """A segment with its servers and a place for clients."""
 
     title = ""
+    in_memory = False
 
     def __init__(self, name: str, nodes: int, build: str | None, ipv6: bool = False) -> None:
-        self.lab = Lab(name, nodes=nodes, build=build)
+        self.lab = Lab(name, nodes=nodes, build=build, in_memory=self.in_memory)
         self.lab.up()
         for node in self.lab.nodes:
             node.exec("ip", "-4", "addr", "flush", "dev", "eth0")
@@ -107,9 +115,11 @@ class Servers:
             if lost:
                 raise LabError(f"{self.title}: {node.name} lacks {len(lost)} of {acked} leases, such as that of {lost[0]}")
 
-    def spent(self) -> list[float]:
-        """Seconds of a processor that each server has used."""
-        return [cpu_seconds(pid) for pid in self.pids()]
+    def pin(self) -> None:
+        """Gives each server a core of its own, and the clients the rest."""
+        for core, pid in zip(CORES, self.pids()):
+            run("taskset", "--all-tasks", "--cpu-list", "--pid", core, pid)
+        os.sched_setaffinity(0, CORES[SERVERS_MAX:])
 
     def measure(self, what: str, seconds: int) -> dict[str, Any]:
         arguments, settings = WHAT[what]
@@ -117,13 +127,13 @@ class Servers:
         file = self.client.dir / "leases"
         if self.ipv6:
             arguments = [*arguments, "--ipv6", "--leases", str(file)]
-        before = self.spent()
+        before = {pid: cpu_seconds(pid) for pid in self.pids()}
         done = self.client.run(self.lab.bin / "tests" / "storm" / "pxe_load", "--interface", "eth0", "--seconds", str(seconds),
                                "--first", str(self.next_client), *arguments, timeout=seconds + 120)
         row = json.loads(done.stdout)
         self.next_client += 1000000
         count = max(row["acked"], 1) * (2 if what.startswith("renew") else 1)
-        row["cpu"] = [(now - then) * 1000 / count for then, now in zip(before, self.spent())]
+        row["cpu_us"] = [(cpu_seconds(pid) - then) * 1e6 / count for pid, then in before.items()]
         if self.ipv6 and not what.startswith("renew"):
             self.check(file, row["acked"])
         return row
@@ -132,8 +142,14 @@ class Servers:
 class Ours(Servers):
     title = "pxecluster, 3 nodes"
 
-    def __init__(self, build: str | None, name: str = "pxbench", pool: str = POOL, ipv6: bool = False, nodes: int = 3) -> None:
+    def __init__(self, build: str | None, name: str = "pxbench", pool: str = POOL, ipv6: bool = False, nodes: int = 3,
+                 programs: Path | None = None) -> None:
+        """programs: the nodes run this build instead."""
         super().__init__(name, nodes, build, ipv6)
+        if programs:
+            self.title = f"pxecluster {programs.name}"
+            for node in self.lab.nodes:
+                node.bin = programs
         self.lab.form()
         first = self.lab.nodes[0]
         first.pxectl("subnet", "add", "big", SUBNET6 if ipv6 else "10.64.0.0/12", "--lease", "1h")
@@ -251,18 +267,21 @@ def median(rows: list[dict[str, Any]], key: str) -> float:
 
 
 def show(found: dict[tuple[str, str], list[dict[str, Any]]], whats: list[str]) -> None:
-    print(f"\n{'':<14}{'':<22}{'leases/s':>24}{'p50 ms':>8}{'p99 ms':>20}{'worst':>8}{'again':>7}{'none':>6}   s of a processor / 1 000")
+    print(f"\n{'':<14}{'':<22}{'leases/s':>24}{'p50 ms':>8}{'p99 ms':>20}{'worst':>8}{'again':>7}{'none':>6}"
+          f"{'µs a lease: busiest':>24}   each server")
     for what in whats:
         kinds = [kind for measured, kind in found if measured == what]
         for kind in kinds:
             rows = found[what, kind]
-            cpu = " ".join(f"{statistics.median(each):.2f}" for each in zip(*(row["cpu"] for row in rows)))
+            cpu = " ".join(f"{statistics.median(each):.0f}" for each in zip(*(row["cpu_us"] for row in rows)))
             print(f"{what:<14}{kind:<22}{spread(row['per_s'] for row in rows):>24}{median(rows, 'p50_ms'):>8.1f}"
                   f"{spread(row['p99_ms'] for row in rows):>20}"
-                  f"{median(rows, 'worst_ms'):>8.0f}{median(rows, 'repeated'):>7.0f}{median(rows, 'failed'):>6.0f}   {cpu}")
+                  f"{median(rows, 'worst_ms'):>8.0f}{median(rows, 'repeated'):>7.0f}{median(rows, 'failed'):>6.0f}"
+                  f"{spread(max(row['cpu_us']) for row in rows):>24}   {cpu}")
         for kind in kinds[1:]:
             times = median(found[what, kinds[0]], "per_s") / max(median(found[what, kind], "per_s"), 1)
             print(f"{'':<14}{times:.2f} times {kind}")
+    print("Each server had its own core." if len(CORES) > SERVERS_MAX else f"Servers and clients shared {len(CORES)} cores.")
     sys.stdout.flush()
 
 
@@ -270,6 +289,8 @@ def open_servers(options: argparse.Namespace) -> list[Servers]:
     servers: list[Servers] = []
     if "ours" in options.only:
         servers.append(Ours(options.build, ipv6=options.ipv6))
+    if options.beside:
+        servers.append(Ours(options.build, "pxbother", ipv6=options.ipv6, programs=options.beside.resolve()))
     if "kea" in options.only:
         servers.append(Kea(options.build, ipv6=options.ipv6))
     if "limit" in options.only:
@@ -280,7 +301,7 @@ def open_servers(options: argparse.Namespace) -> list[Servers]:
 
 
 def close_servers() -> None:
-    for name in ("pxbench", "pxbkea", "pxbmem", "pxbdsk", "pxbarp"):
+    for name in ("pxbench", "pxbother", "pxbkea", "pxbmem", "pxbdsk", "pxbarp"):
         remove(name)
 
 
@@ -289,6 +310,8 @@ def bench(options: argparse.Namespace) -> None:
     found: dict[tuple[str, str], list[dict[str, Any]]] = {}
     for number in range(options.rounds):
         servers = open_servers(options)  # new ones: a round makes 100 000 leases
+        for each in servers if len(CORES) > SERVERS_MAX else ():
+            each.pin()
         for what in whats:
             for each in (each for each in servers if each.takes(what)):
                 row = each.measure(what, options.seconds)
@@ -296,6 +319,7 @@ def bench(options: argparse.Namespace) -> None:
                 print(f"round {number + 1} {what:<12} {each.title:<20} {row}", file=sys.stderr, flush=True)
                 time.sleep(0.5)
         close_servers()
+        os.sched_setaffinity(0, CORES)
     show(found, whats)
 
 
@@ -307,6 +331,7 @@ def main() -> int:
     parser.add_argument("--only", default="ours,kea", help="of ours, kea, limit")
     parser.add_argument("--ipv6", action="store_true", help="measure DHCPv6")
     parser.add_argument("--build", help="folder with pxed, pxectl and the tests' programs (default build/dev)")
+    parser.add_argument("--beside", type=Path, help="folder with another pxed and pxectl")
     options = parser.parse_args()
     if options.ipv6 and "limit" in options.only:
         parser.error("--only limit is for IPv4")

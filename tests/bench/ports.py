@@ -25,6 +25,7 @@ The exit code is 1 if a machine has failed.
 """
 
 import argparse
+import os
 import signal
 import statistics
 import subprocess
@@ -135,7 +136,7 @@ def main() -> int:
     is_sound = True
     for name in options.only.split(","):
         situation = SITUATIONS[name]
-        with Lab(f"pxbports{list(SITUATIONS).index(name)}", nodes=len(situation.speeds), build=options.build, in_memory=True) as lab:
+        with Lab(f"pxb{os.getpid()}", nodes=len(situation.speeds), build=options.build, in_memory=True) as lab:
             crowd = build_site(lab, situation.addresses, sizes_of(situation, options.kb * 1000, options.loader_kb * 1000))
             for node, speed in zip(lab.nodes, situation.speeds):
                 limit_port(lab, node, speed * options.mbit, situation.honours_priority)
