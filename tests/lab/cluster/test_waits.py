@@ -212,8 +212,8 @@ def test_a_moved_reservation_names_the_server_that_it_waits_for():
 
         dead.start()
         wait_for("the wait to end", lambda: not findings(survivor, "waits_for_node"))
-        site.lab.wait_equal()
-        assert explained(survivor, "db1") == []
+        # The finding ends when the node is back, but the address is pending until that node has confirmed the change.
+        wait_for("the obstacle to go", lambda: explained(survivor, "db1") == [])
         wait_for("the reserved address", lambda: new.client.udhcpc()["ip"] == RESERVED)
 
 
