@@ -1,5 +1,5 @@
-/* deploy/pages/reference.c: prints deploy/docs/reference.md from the product's own tables: settings,
- * node.yaml, commands, template variables and metrics. tests/checks/docs.py checks that the page is current.
+/* deploy/pages/reference.c: prints the manual's reference pages from the product's own tables: settings,
+ * node.yaml, commands, template values and metrics. tests/checks/docs.py checks that the pages are current.
  * With the argument "fields", it prints the field table as GET /fields does. */
 #include "ctl/commands.h"
 #include "node/manage/admin/status/admin_metrics.h"
@@ -12,6 +12,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+/* A form feed and a line with the file's name precede each page. */
+static void begin_page(const char *name, const char *title)
+{
+	printf("\f%s.md\n# %s\n\n"
+	       "<!-- tests/checks/docs.py --write generates this page with deploy/pages/reference.c. -->\n",
+		name, title);
+}
 
 /* Text of a table's cell: '|' would end it, "<" begin HTML. */
 static void put_cell(const char *text)
@@ -75,12 +83,12 @@ static void put_field(const struct field *field, const char *before)
 
 static void put_settings(void)
 {
-	puts("## Settings\n\n"
-	     "The settings that `add`, `set` and `cluster set` accept, with their keys in a "
-	     "[site file](site-file.md).");
+	begin_page("settings", "Settings");
+	puts("\nThe settings that `add`, `set` and `cluster set` accept, with their keys in a "
+	     "[site file](site-file.md).\n`pxectl option list` shows the DHCP options.");
 	for (size_t i = 0; i < OBJECTS; i++) {
 		const struct field *field = NULL;
-		printf("\n### %s\n\nIn a site file: %s.\n\n| %s | site file | default | description |\n"
+		printf("\n## %s\n\nIn a site file: %s.\n\n| %s | site file | default | description |\n"
 		       "|---|---|---|---|\n",
 			objects[i].title, objects[i].place, objects[i].given);
 		while ((field = field_next(objects[i].of, field)) != NULL)
@@ -209,8 +217,8 @@ static void put_metrics(void)
 	char *text = sample_metrics();
 	char name[128], help[512], type[16], sample[512];
 
-	puts("\n## Metrics\n\n"
-	     "Each node exports these at `http://NODE/metrics`; see "
+	begin_page("metrics", "Metrics");
+	puts("\nEach node exports these at `http://NODE/metrics`; see "
 	     "[Monitoring](monitoring.md#metrics).\n\n"
 	     "| metric | type | labels | description |\n|---|---|---|---|");
 	for (const char *at = text; (at = strstr(at, "# HELP ")) != NULL; at++) {
@@ -240,7 +248,8 @@ static void put_fields_of(const struct command *command)
 		snprintf(anchor, sizeof anchor, "%s", objects[i].title);
 		for (char *c = anchor; *c != '\0'; c++)
 			*c = *c == ' ' ? '-' : (char)(*c >= 'A' && *c <= 'Z' ? *c + 32 : *c);
-		printf("%s[%s](#%s)", any ? ", " : "\nSettings: ", objects[i].title, anchor);
+		printf("%s[%s](settings.md#%s)", any ? ", " : "\nSettings: ", objects[i].title,
+			anchor);
 		any = true;
 	}
 	if (any)
@@ -256,7 +265,7 @@ static void put_sentence(const char *text)
 
 static void put_command(const struct command *command)
 {
-	printf("\n### %s%s%s\n\n`pxectl %s%s%s%s%s`\n\n", command->noun,
+	printf("\n## %s%s%s\n\n`pxectl %s%s%s%s%s`\n\n", command->noun,
 		command->verb == NULL ? "" : " ", command->verb == NULL ? "" : command->verb,
 		command->noun, command->verb == NULL ? "" : " ",
 		command->verb == NULL ? "" : command->verb, command->args[0] == '\0' ? "" : " ",
@@ -280,19 +289,28 @@ static void put_command(const struct command *command)
 	}
 }
 
-static void put_commands(void)
+/* Returns true for the first command of each noun that has verbs. */
+static bool begins_noun(const struct command *command)
 {
-	puts("\n## Commands");
-	for (size_t i = 0; i < commands_table()->count; i++)
-		put_command(&commands_table()->commands[i]);
-	puts("\n## Global options\n\n| option | description |\n|---|---|");
-	for (size_t i = 0; i < command_global_count; i++)
-		put_option(&command_globals[i]);
-	puts("\nOn a terminal, tables wrap long cells, and columns that do not fit go below their "
-	     "row. In a pipe or with `-o wide`, each row is one line.");
+	for (const struct command *other = commands_table()->commands; other < command; other++)
+		if (other->verb != NULL && strcmp(other->noun, command->noun) == 0)
+			return false;
+	return command->verb != NULL;
 }
 
-/* ---- the rest */
+static void put_noun(const char *noun)
+{
+	char name[64], title[64];
+
+	snprintf(name, sizeof name, "pxectl-%s", noun);
+	snprintf(title, sizeof title, "pxectl %s", noun);
+	begin_page(name, title);
+	puts("\nSee also the [global options](pxectl.md#global-options) and the "
+	     "[exit codes](pxectl.md#exit-codes).");
+	for (size_t i = 0; i < commands_table()->count; i++)
+		if (strcmp(commands_table()->commands[i].noun, noun) == 0)
+			put_command(&commands_table()->commands[i]);
+}
 
 static const struct {
 	enum ctl_exit code;
@@ -312,15 +330,46 @@ static const struct {
 	{CTL_REFUSED, "the request was refused, or an error occurred on this host"},
 };
 
-static void put_rest(void)
+static void put_conventions(void)
 {
-	const struct template_name *name;
-
+	puts("\n## Global options\n\n| option | description |\n|---|---|");
+	for (size_t i = 0; i < command_global_count; i++)
+		put_option(&command_globals[i]);
+	puts("\nOn a terminal, tables wrap long cells, and columns that do not fit go below their "
+	     "row. In a pipe or with `-o wide`, each row is one line.");
 	puts("\n## Exit codes\n\n| code | meaning |\n|---|---|");
 	for (size_t i = 0; i < sizeof exits / sizeof exits[0]; i++)
 		printf("| %d | %s |\n", exits[i].code, exits[i].means);
-	puts("\n## Template variables\n\n"
-	     "These are available in kernel arguments, scripts and templates. Your own variables are "
+}
+
+static void put_commands(void)
+{
+	const struct command *commands = commands_table()->commands;
+	size_t count = commands_table()->count;
+
+	begin_page("pxectl", "Commands");
+	puts("\nThis page has the commands of one word, such as `pxectl status`, and what all "
+	     "commands share. Each noun has its own page.\n\n## Further pages\n");
+	for (size_t i = 0; i < count; i++)
+		if (begins_noun(&commands[i]))
+			printf("- [pxectl %s](pxectl-%s.md)\n", commands[i].noun, commands[i].noun);
+	put_conventions();
+	for (size_t i = 0; i < count; i++)
+		if (commands[i].verb == NULL)
+			put_command(&commands[i]);
+	for (size_t i = 0; i < count; i++)
+		if (begins_noun(&commands[i]))
+			put_noun(commands[i].noun);
+}
+
+/* ---- templates */
+
+static void put_template_values(void)
+{
+	const struct template_name *name;
+
+	begin_page("template-values", "Template values");
+	puts("\nThese are available in kernel arguments, scripts and templates. Your own variables are "
 	     "`{{vars.NAME}}`.\n\n| name | value |\n|---|---|");
 	for (size_t i = 0; (name = template_name_at(i)) != NULL; i++) {
 		printf("| `{{%s}}` | ", name->name);
@@ -333,16 +382,10 @@ int main(int argc, char **argv)
 {
 	if (argc == 2 && strcmp(argv[1], "fields") == 0)
 		return json_dumpf(api_form_fields(), stdout, 0) == 0 && fflush(stdout) == 0 ? 0 : 1;
-	puts("# Reference\n\n"
-	     "This page is generated from the program's tables by `deploy/pages/reference.c`. "
-	     "`pxectl option list` shows the DHCP options.\n\n"
-	     "[Settings](#settings), [node.yaml](#nodeyaml), [Commands](#commands), "
-	     "[Global options](#global-options), [Exit codes](#exit-codes),\n"
-	     "[Template variables](#template-variables), [Metrics](#metrics)\n");
 	put_settings();
 	put_node_conf();
 	put_commands();
-	put_rest();
+	put_template_values();
 	put_metrics();
 	return fflush(stdout) == 0 ? 0 : 1;
 }

@@ -4,8 +4,8 @@ generated pages are current, no page of the manual is longer than WORDS_MAX, and
 phrases in DIALECT.
 
     tests/checks/docs.py build/dev              prints a line for each problem, and exits with 1 if there is any
-    tests/checks/docs.py build/dev --write      first regenerates deploy/docs/reference.md, the tables of systems.md, support.md and modes.md,
-                                         the diagram of installation-life.md, and the options of Ansible's host module
+    tests/checks/docs.py build/dev --write      first regenerates the reference pages, the tables of systems.md, support.md and modes.md,
+                                         the diagram of disk-protection.md, and the options of Ansible's host module
 """
 
 import contextlib
@@ -22,13 +22,12 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
 MANUAL = ROOT / "deploy" / "docs"
-REFERENCE = MANUAL / "reference.md"
 SYSTEMS = MANUAL / "systems.md"
 SUPPORT = MANUAL / "support.md"
 MODES = MANUAL / "modes.md"
-LIFE = MANUAL / "installation-life.md"
+LIFE = MANUAL / "disk-protection.md"
 WORDS_MAX = 1800  # of one page without its diagrams, as wc -w counts them
-LOOKUP_PAGES = ("changelog.md", "codes.md", "figures.md", "reference.md", "upgrade.md")  # these may be longer
+LOOKUP_PAGES = ("changelog.md", "codes.md", "figures.md", "metrics.md", "pxectl*.md", "settings.md", "support.md", "upgrade.md")  # these may be longer
 PRODUCT = ("proto", "store", "node", "ctl", "deploy/pages")
 SOURCE_DIRECTORIES = ("proto/", "store/", "node/", "ctl/", "deploy/", "tests/")
 SOURCE_SUFFIXES = (".c", ".h", ".js", ".proto", ".py")
@@ -148,14 +147,14 @@ def wrong_wording() -> Iterator[str]:
 def unlisted_pages() -> Iterator[str]:
     index = MANUAL / "index.md"
     for page in sorted(MANUAL.glob("*.md")):
-        if page != index and f"]({page.name})" not in index.read_text():
+        if page != index and f"]({page.name})" not in index.read_text() + (MANUAL / "pxectl.md").read_text():
             yield f"{index.relative_to(ROOT)} does not list {page.name}"
 
 
 def excess_words() -> Iterator[str]:
     for page in sorted(MANUAL.glob("*.md")):
         words = len(re.sub(r"(?s)```mermaid.*?```", "", page.read_text()).split())
-        if words > WORDS_MAX and page.name not in LOOKUP_PAGES:
+        if words > WORDS_MAX and not any(map(page.match, LOOKUP_PAGES)):
             yield f"{page.relative_to(ROOT)} has {words} words, and may have {WORDS_MAX}: split it into pages with one subject each"
 
 
@@ -221,16 +220,20 @@ def life_page(build: Path) -> str:
     return before + start + diagram + rest[rest.index("```"):]
 
 
+def reference_pages(build: Path) -> list[tuple[Path, str]]:
+    output = subprocess.run([build / "deploy" / "reference"], text=True, capture_output=True, check=True).stdout
+    return [(MANUAL / name, text) for name, text in re.findall(r"\f(.*)\n([^\f]*)", output)]
+
+
 def main() -> int:
     build = Path(sys.argv[1]).resolve()
-    reference = subprocess.run([build / "deploy" / "reference"], text=True, capture_output=True, check=True).stdout
     wrong = []
     recipes = shipped_recipes(build / "ctl" / "pxectl")
-    for page, text in ((REFERENCE, reference), (SYSTEMS, systems_page(recipes)), (SUPPORT, support_page(recipes)), (MODES, modes_page()),
+    for page, text in (*reference_pages(build), (SYSTEMS, systems_page(recipes)), (SUPPORT, support_page(recipes)), (MODES, modes_page()),
                        (LIFE, life_page(build)), ansible_page(build)):
         if "--write" in sys.argv:
             page.write_text(text)
-        if page.read_text() != text:
+        if not page.exists() or page.read_text() != text:
             wrong.append(f"{page.relative_to(ROOT)} is not what the program prints: tests/checks/docs.py {sys.argv[1]} --write")
     wrong += [*wrong_wording(), *unlisted_pages(), *excess_words()]
     paths = source_paths()

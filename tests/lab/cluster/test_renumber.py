@@ -1,4 +1,4 @@
-"""Nodes that change their addresses without a quorum, by the steps of deploy/docs/lost-nodes.md."""
+"""Nodes that change their addresses without a quorum, by the steps of deploy/docs/node-failures.md."""
 
 import os
 import shutil

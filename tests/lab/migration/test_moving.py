@@ -1,4 +1,4 @@
-"""A site moves from dnsmasq as deploy/docs/moving.md says: the old server goes on until the last steps, its machines keep their addresses,
+"""A site moves from dnsmasq as deploy/docs/migration.md says: the old server goes on until the last steps, its machines keep their addresses,
 and one that comes later gets another."""
 
 import contextlib

@@ -108,6 +108,6 @@ def test_a_machine_boots_after_the_commands_of_the_readme(lab, tmp_path):
     (tmp_path / "bootfs").mkdir()
     for name in ("config.txt", "kernel8.img"):
         (tmp_path / "bootfs" / name).write_text(name)
-    for _, command in [each for page in ("machines", "booting", "one-time-boots", "templates") for each in commands(f"deploy/docs/{page}.md")]:
+    for _, command in [each for page in ("machines", "profiles", "one-time-boots", "templates") for each in commands(f"deploy/docs/{page}.md")]:
         done = typed(nodes["pxe2"], command, tmp_path, check=False)
         assert done.returncode == 0 or done.returncode == 7 and "exist" in done.stderr, (command, done.returncode, done.stderr)

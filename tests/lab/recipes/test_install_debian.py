@@ -1,4 +1,4 @@
-"""Debian's real installer, started by the commands of deploy/docs/installing.md. It runs until it needs a mirror."""
+"""Debian's real installer, started by the commands of deploy/docs/install-machine.md. It runs until it needs a mirror."""
 
 import hashlib
 import os

@@ -1,4 +1,4 @@
-"""A site with one TFTP tree, which dnsmasq serves first, and the cluster after the steps of deploy/docs/moving.md."""
+"""A site with one TFTP tree, which dnsmasq serves first, and the cluster after the steps of deploy/docs/migration.md."""
 
 import contextlib
 import threading
