@@ -49,7 +49,7 @@ install(CODE "
   fill(${CMAKE_INSTALL_DATADIR}/fish/vendor_completions.d/pxectl.fish @BASH@ \"\${CMAKE_INSTALL_PREFIX}/\${bash}\")
 ")
 
-# The manual's reference pages and the diagram of deploy/docs/disk-protection.md, for tests/checks/docs.py.
+# The manual's reference pages and the diagram of deploy/docs/boot-status.md, for tests/checks/docs.py.
 if(PXE_TESTS)
   add_executable(reference pages/reference.c)
   target_link_libraries(reference PRIVATE pxe_flags pxe_ctl pxe_node)

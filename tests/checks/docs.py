@@ -1,11 +1,11 @@
 #!/usr/bin/env python3
 """Checks the README and the manual against the product: every `pxectl` command and option exists, every link and source path resolves, the
 generated pages are current, no page of the manual is longer than WORDS_MAX, and neither the pages nor the product's messages use the
-phrases in DIALECT.
+phrases in DIALECT. Every page is at most two links from the index, only HISTORY_PAGES mention earlier releases, and PUBLISHED_LINKS resolve.
 
     tests/checks/docs.py build/dev              prints a line for each problem, and exits with 1 if there is any
     tests/checks/docs.py build/dev --write      first regenerates the reference pages, the tables of systems.md, support.md and modes.md,
-                                         the diagram of disk-protection.md, and the options of Ansible's host module
+                                         the diagram of boot-status.md, and the options of Ansible's host module
 """
 
 import contextlib
@@ -25,7 +25,7 @@ MANUAL = ROOT / "deploy" / "docs"
 SYSTEMS = MANUAL / "systems.md"
 SUPPORT = MANUAL / "support.md"
 MODES = MANUAL / "modes.md"
-LIFE = MANUAL / "disk-protection.md"
+PHASES = MANUAL / "boot-status.md"
 WORDS_MAX = 1800  # of one page without its diagrams, as wc -w counts them
 LOOKUP_PAGES = ("changelog.md", "codes.md", "figures.md", "metrics.md", "pxectl*.md", "settings.md", "support.md", "upgrade.md")  # these may be longer
 PRODUCT = ("proto", "store", "node", "ctl", "deploy/pages")
@@ -33,6 +33,13 @@ SOURCE_DIRECTORIES = ("proto/", "store/", "node/", "ctl/", "deploy/", "tests/")
 SOURCE_SUFFIXES = (".c", ".h", ".js", ".proto", ".py")
 FROZEN = ROOT / "store" / "compat" / "model" / "state" / "legacy_text.c"  # texts that older releases stored, which must not change
 STATUS = {"whole": "tested", "start": "simulated", "answers": "simulated", "not": "untested"}  # by the key `tried` of a recipe
+
+HISTORY_PAGES = ("changelog.md", "upgrade.md")
+
+# The pages and anchors that a message or a packaged file names. Never remove one that was released: its copies stay in use.
+PUBLISHED_LINKS = ("ansible.md", "changelog.md", "containers.md", "index.md", "names.md", "names.md#adding-a-name", "recipe-format.md",
+                   "recipe-unattended.md", "recipes.md", "systems.md")
+PACKAGED = ("deploy/ansible/*", "deploy/debian/*", "deploy/examples/*", "deploy/pages/pxed.8", "deploy/systemd/*", "deploy/systems/*")
 
 # Phrases that are not standard technical English, and what to write instead.
 DIALECT = {
@@ -105,6 +112,10 @@ def anchors(text: str) -> set[str]:
     return {re.sub(r"[^\w -]", "", title.lower()).replace(" ", "-") for title in titles}
 
 
+def resolves(file: Path, anchor: str) -> bool:
+    return file.exists() and (not anchor or anchor in anchors(file.read_text()))
+
+
 def wrong_links(page: Path) -> Iterator[str]:
     text = page.read_text()
     for target in re.findall(r"\]\(([^)\s]+)\)", text):
@@ -112,7 +123,7 @@ def wrong_links(page: Path) -> Iterator[str]:
             continue
         path, _, anchor = target.partition("#")
         file = (page.parent / path).resolve() if path else page
-        if not file.exists() or anchor and anchor not in anchors(file.read_text()):
+        if not resolves(file, anchor):
             yield f"{page.relative_to(ROOT)}: nothing is at {target}"
         elif page.parent == MANUAL and file.parent != MANUAL:
             yield f"{page.relative_to(ROOT)}: {target} is not part of the installed manual"
@@ -133,22 +144,58 @@ def dialect(text: str, first_line: int = 1) -> Iterator[tuple[int, str]]:
             yield first_line + text.count("\n", 0, found.start()), f'"{" ".join(found[0].split())}": write {better}'
 
 
+@functools.cache
+def messages() -> list[tuple[Path, int, str]]:
+    """The file, line and text of each string literal of the product."""
+    sources = {path for top in PRODUCT for path in (ROOT / top).rglob("*") if path.suffix in (".c", ".h", ".js")}
+    return [(path, *each) for path in sorted(sources - {FROZEN}) for each in literals(path.read_text(), "js" if path.suffix == ".js" else "c")]
+
+
 def wrong_wording() -> Iterator[str]:
     for page in [ROOT / "README.md", *sorted(MANUAL.glob("*.md"))]:
         for line, problem in dialect(page.read_text()):
             yield f"{page.relative_to(ROOT)}:{line}: {problem}"
-    sources = {path for top in PRODUCT for path in (ROOT / top).rglob("*") if path.suffix in (".c", ".h", ".js")}
-    for path in sorted(sources - {FROZEN}):
-        for start, text in literals(path.read_text(), "js" if path.suffix == ".js" else "c"):
-            for line, problem in dialect(text, start):
-                yield f"{path.relative_to(ROOT)}:{line}: {problem}"
+    for path, start, text in messages():
+        for line, problem in dialect(text, start):
+            yield f"{path.relative_to(ROOT)}:{line}: {problem}"
+
+
+def history(text: str, releases: list[str]) -> Iterator[tuple[int, str]]:
+    """The line and the words of each mention of one of these releases, or of a particular feature level."""
+    pattern = (rf"(?<![\d.])(?:{'|'.join(map(re.escape, releases))})(?!\.?\d)|feature\s+level(?:\]\(\S+\))?\s+\d"
+               r"|\b(?:earlier|older|previous)\s+releases?\b|\bolder\s+nodes?\b")
+    for found in re.finditer(pattern, text, re.IGNORECASE):
+        yield text.count("\n", 0, found.start()) + 1, found[0]
+
+
+def misplaced_history() -> Iterator[str]:
+    project = (ROOT / "CMakeLists.txt").read_text()
+    earlier = [each for each in re.findall(r"(?m)^[\d.]+", (ROOT / "deploy" / "releases").read_text()) if f"pxecluster VERSION {each} " not in project]
+    for page in [ROOT / "README.md", *sorted(MANUAL.glob("*.md"))]:
+        if page.name not in HISTORY_PAGES:
+            for line, words in history(page.read_text(), earlier):
+                yield f'{page.relative_to(ROOT)}:{line}: "{words}": describe the present version, and move the rest to upgrade.md'
+
+
+def wrong_published_links() -> Iterator[str]:
+    for link in PUBLISHED_LINKS:
+        name, _, anchor = link.partition("#")
+        if not resolves(MANUAL / name, anchor):
+            yield f"nothing is at deploy/docs/{link}, which messages or packages name"
+    texts = [(path, text) for path, _, text in messages() if path.name != "reference.c"]  # its texts are pages of the manual
+    texts += [(path, path.read_text(errors="replace")) for pattern in PACKAGED for path in files(pattern)]
+    for path, text in texts:
+        for link in re.findall(r"(?:^|\s|\.\./docs/|manual/)([a-z][a-z0-9-]*\.md\b(?:#[\w-]+)?)", text):
+            if link not in PUBLISHED_LINKS:
+                yield f"{path.relative_to(ROOT)} names {link}: add it to PUBLISHED_LINKS in tests/checks/docs.py"
 
 
 def unlisted_pages() -> Iterator[str]:
-    index = MANUAL / "index.md"
+    parts = runpy.run_path(str(ROOT / "deploy" / "manual" / "hooks.py"))["outline"](MANUAL)
+    listed = ["index.md", *(page for entries in parts.values() for pages in entries.values() for page in pages)]
     for page in sorted(MANUAL.glob("*.md")):
-        if page != index and f"]({page.name})" not in index.read_text() + (MANUAL / "pxectl.md").read_text():
-            yield f"{index.relative_to(ROOT)} does not list {page.name}"
+        if listed.count(page.name) != 1:
+            yield f'{page.relative_to(ROOT)} must begin exactly one list item, in index.md or under an entry\'s "Further pages"'
 
 
 def excess_words() -> Iterator[str]:
@@ -213,10 +260,10 @@ def ansible_page(build: Path) -> tuple[Path, str]:
     return fields["FILE"], fields["text"](build)
 
 
-def life_page(build: Path) -> str:
+def phases_page(build: Path) -> str:
     """The page with the diagram of the state machine's table."""
     diagram = subprocess.run([build / "deploy" / "once_diagram"], text=True, capture_output=True, check=True).stdout
-    before, start, rest = LIFE.read_text().partition("```mermaid\n")
+    before, start, rest = PHASES.read_text().partition("```mermaid\n")
     return before + start + diagram + rest[rest.index("```"):]
 
 
@@ -230,12 +277,12 @@ def main() -> int:
     wrong = []
     recipes = shipped_recipes(build / "ctl" / "pxectl")
     for page, text in (*reference_pages(build), (SYSTEMS, systems_page(recipes)), (SUPPORT, support_page(recipes)), (MODES, modes_page()),
-                       (LIFE, life_page(build)), ansible_page(build)):
+                       (PHASES, phases_page(build)), ansible_page(build)):
         if "--write" in sys.argv:
             page.write_text(text)
         if not page.exists() or page.read_text() != text:
             wrong.append(f"{page.relative_to(ROOT)} is not what the program prints: tests/checks/docs.py {sys.argv[1]} --write")
-    wrong += [*wrong_wording(), *unlisted_pages(), *excess_words()]
+    wrong += [*wrong_wording(), *wrong_published_links(), *unlisted_pages(), *excess_words()]
     paths = source_paths()
     for page in files("*.md"):
         wrong += wrong_links(page)

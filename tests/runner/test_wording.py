@@ -40,3 +40,9 @@ def test_stale_source_paths_are_reported() -> None:
     right = "`real_time.h`, `state/real_*.h`, `store/model/`, `store/NAME.c`, `pxelinux.cfg/default`"
     wrong = "`model/real_time.h`, `time.h`, `store/gone/`"
     assert list(DOCS["wrong_paths"](f"{right}, {wrong}", paths)) == ["model/real_time.h", "time.h", "store/gone/"]
+
+
+@pytest.mark.parametrize("text,count", [("since 0.2.0.", 1), ("below [feature level](upgrade.md#feature-level) 5", 1), ("An earlier\nrelease", 1),
+                                        ("10.20.2.0 and 0.2.0.1", 0), ("version 0.7.0", 0), ("a higher feature level", 0)])
+def test_earlier_releases_are_found_but_not_addresses(text: str, count: int) -> None:
+    assert len(list(DOCS["history"](text, ["0.2.0"]))) == count

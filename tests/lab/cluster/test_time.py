@@ -1,4 +1,4 @@
-"""Wrong clocks, as deploy/docs/node-failures.md describes them."""
+"""Wrong clocks, as deploy/docs/stalled-nodes.md describes them."""
 
 import json
 import os

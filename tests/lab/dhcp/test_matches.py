@@ -1,4 +1,4 @@
-"""Every kind of match reaches every part of the cluster that uses a machine's groups (deploy/docs/machines.md)."""
+"""Every kind of match reaches every part of the cluster that uses a machine's groups (deploy/docs/groups.md)."""
 
 import contextlib
 import json

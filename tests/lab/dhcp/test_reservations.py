@@ -1,4 +1,4 @@
-"""Automatic addresses, replaced cards, and what `boot explain` and the history say about an address (deploy/docs/machines.md and replacing.md)."""
+"""Automatic addresses, replaced cards, and what `boot explain` and the history say about an address (deploy/docs/addresses.md and replacing.md)."""
 
 import contextlib
 import ipaddress

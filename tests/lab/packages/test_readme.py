@@ -104,10 +104,9 @@ def test_a_machine_boots_after_the_commands_of_the_readme(lab, tmp_path):
         machine.stop()
     assert marker["payload"] == "ok" and marker["ip"].startswith("10.20.0.2"), marker
     (tmp_path / "deploy").symlink_to(ROOT / "deploy")
-    (tmp_path / "updater.iso").write_bytes(b"iso")
-    (tmp_path / "bootfs").mkdir()
-    for name in ("config.txt", "kernel8.img"):
-        (tmp_path / "bootfs" / name).write_text(name)
-    for _, command in [each for page in ("machines", "profiles", "one-time-boots", "templates") for each in commands(f"deploy/docs/{page}.md")]:
+    for host in ("db1 --mac d4:be:d9:00:10:01", "n07 --mac 52:54:00:aa:00:07"):
+        typed(nodes["pxe2"], f"pxectl host add {host} --ip auto", tmp_path)
+    pages = ("networks", "groups", "profiles", "one-time-boots", "templates")
+    for _, command in [each for page in pages for each in commands(f"deploy/docs/{page}.md")]:
         done = typed(nodes["pxe2"], command, tmp_path, check=False)
         assert done.returncode == 0 or done.returncode == 7 and "exist" in done.stderr, (command, done.returncode, done.stderr)

@@ -15,7 +15,7 @@
 #define LONG_PAUSE_MS  40000
 #define LINKS_MS       8000
 /* A node whose wall clock stopped too cannot detect the pause. It waits 2.5 s for its peers, and
- * promises nothing if they stay away for longer (deploy/docs/node-failures.md). */
+ * promises nothing if they stay away for longer (deploy/docs/stalled-nodes.md). */
 #define UNSEEN_LINKS_MS 2500
 
 void sim_suspend_options(struct sim *sim, struct sim_options *options)
