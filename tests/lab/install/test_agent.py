@@ -8,11 +8,11 @@ from pathlib import Path
 
 import pytest
 import yaml
-from disk_images import MIB, get, load_seed, make_image, outcome, push_placeholder_agent, script, start_agent
+from disk_images import MIB, add_agent, get, load_seed, make_image, outcome, push_placeholder_agent, script, start_agent
 from installer_shell import ENTER, InstallerShell
 from ssh_keys import KEY, OTHER_KEY
 
-from lab import PATIENCE, run, wait_for
+from lab import PATIENCE, LabError, run, wait_for
 
 pytestmark = pytest.mark.sanitized
 
@@ -381,3 +381,18 @@ def test_reports_are_bounded_and_adoption_needs_one_match(lab, node, client):
     node.pxectl("host", "adopt", "t", "--serial", "twin")
     assert node.json("host", "show", "t")["mac"] == [client.mac]
     assert "FACT=PATTERN" in node.pxectl("group", "add", "g", "--match", "hardware=colour=red", check=False).stderr
+
+
+@pytest.mark.full
+def test_an_agent_that_lacks_a_library_is_not_published(node, tmp_path):
+    package = tmp_path / "package"
+    (package / "DEBIAN").mkdir(parents=True, mode=0o755)
+    (package / "DEBIAN/control").write_text("Package: pxectl\nVersion: 1\nArchitecture: all\n")
+    (package / "usr/lib/pxecluster").mkdir(parents=True)
+    program = (node.bin / "lib/pxecluster/pxe-agent").read_bytes()
+    (package / "usr/lib/pxecluster/pxe-agent").write_bytes(program.replace(b"libzstd.so.1", b"libzstd.so.9"))
+    run("dpkg-deb", "-Znone", "--build", package)
+    before = node.json("image", "show", "agent")["image_versions"][0]["digest"]
+    with pytest.raises(LabError, match=r"lack .*libzstd\.so\.9"):
+        add_agent(node, "--package", tmp_path / "package.deb", timeout=1200)
+    assert node.json("image", "show", "agent")["image_versions"][0]["digest"] == before
