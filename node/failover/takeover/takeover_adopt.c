@@ -64,13 +64,11 @@ static void report_failure(struct takeover *takeover, struct takeover_entry *ent
 /* A node that took the address without a quorum may only be cut off, while the owner serves the client. */
 static bool is_assigned_here(const struct takeover *takeover, ipaddr ip)
 {
-	const Pxe__Place *places[MODEL_SERVICE_MAX];
-	const size_t count = model_places(replica_model(takeover->config.replica), places);
+	uint8_t bytes[IP_BYTES_MAX];
+	const Pxe__Place *place =
+		model_place(replica_model(takeover->config.replica), bytes, ip_write(ip, bytes));
 
-	for (size_t i = 0; i < count; i++)
-		if (msg_ip_get(places[i]->ip) == ip)
-			return places[i]->holder == takeover->config.self;
-	return false;
+	return place != NULL && place->holder == takeover->config.self;
 }
 
 /* Returns the number of packets. */

@@ -104,11 +104,19 @@ static uint32_t count_free(const struct admission *admission)
 	return slots > used ? slots - used : 0;
 }
 
+static enum admission_replication replication_of(const struct admission *admission)
+{
+	if (admission->tick_ms >= admission->suffers_until_ms)
+		return ADMISSION_REPLICATION_SOUND;
+	return admission->cluster.has_lagging_follower ? ADMISSION_REPLICATION_LAGS
+						       : ADMISSION_REPLICATION_LOSES;
+}
+
 /* Downloads beyond the limit rest on the guess that the port has room. Losses of replication refute it. */
 static bool may_exceed_limit(const struct admission *admission)
 {
 	return admission->cluster.fixed_slots == 0 && admission->slots.pace_bytes_per_s == 0 &&
-	       admission->tick_ms >= admission->suffers_until_ms;
+	       replication_of(admission) == ADMISSION_REPLICATION_SOUND;
 }
 
 /* The machines that may start now, in a free slot or on trial. */
@@ -400,14 +408,6 @@ void admission_flow_close(struct admission *admission, struct admission_flow *fl
 }
 
 /* ---- the node */
-
-static enum admission_replication replication_of(const struct admission *admission)
-{
-	if (admission->tick_ms >= admission->suffers_until_ms)
-		return ADMISSION_REPLICATION_SOUND;
-	return admission->cluster.has_lagging_follower ? ADMISSION_REPLICATION_LAGS
-						       : ADMISSION_REPLICATION_LOSES;
-}
 
 void admission_tick(
 	struct admission *admission, const struct admission_cluster *cluster, uint64_t now_ms)
