@@ -396,16 +396,27 @@ static void read_titles(struct site *site, struct site_table *table, struct csv 
 }
 
 /* The page of 0.6.0 did not mark its report, so that one is recognised by its default columns. */
+static bool is_old_report(const struct site_table *table)
+{
+	static const char *const titles[] = {"name", "phase", "mac", "ip", "group", "profile",
+		"model", "memory_gib", "disks", "last_seen"};
+	size_t found = 0;
+
+	for (size_t i = 0; i < table->count; i++)
+		if (found < ARRAY_COUNT(titles) &&
+			strcmp(table->columns[i].title, titles[found]) == 0)
+			found++;
+		else if (strcmp(table->columns[i].title, "ip6") != 0)
+			return false;
+	return found == ARRAY_COUNT(titles);
+}
+
 static void refuse_report(struct site *site, const struct site_table *table)
 {
-	const bool is_old = table->count > 2 && strcasecmp(table->columns[1].title, "phase") == 0;
-
 	for (size_t i = 0; i < table->count; i++) {
 		const struct site_column *column = &table->columns[i];
 
-		if (is_title(column->title, SITE_COLUMN_REPORT) ||
-			(is_old && i + 1 == table->count &&
-				strcasecmp(column->title, "last_seen") == 0))
+		if (is_title(column->title, SITE_COLUMN_REPORT) || (i == 0 && is_old_report(table)))
 			site_error(site, &column->key,
 				"this is the web page's report of machines. It has leases, inherited "
 				"values and only one MAC address per host, so importing it would change "
