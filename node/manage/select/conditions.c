@@ -3,6 +3,7 @@
 #include "node/manage/select/row_values.h"
 #include "proto/base/array.h"
 #include "proto/msg/msg_host.h"
+#include "proto/msg/once_status.h"
 #include "proto/rule/kind.h"
 #include "proto/wire/dhcp/dhcp4_names.h"
 #include "store/model/lookup/lookup_next.h"
@@ -148,7 +149,9 @@ static bool holds(
 			     compare_leases(&test, row);
 
 	row->work += count * (test.end - test.begin - 1);
-	if (count > 0)
+	/* A host that waits for its first one-time boot also has the phase none. */
+	if (test.is_found || (count > 0 && (condition->key != FILTER_PHASE ||
+						   row_last_status(row) != ONCE_STATUS(NONE))))
 		return test.is_found != condition->is_negated;
 	for (size_t i = test.begin; i < test.end; i++)
 		if (conditions->filter->values[i].is_none)

@@ -228,6 +228,11 @@ bool row_find_lock(struct row *row, struct model_lock *ret_lock)
 		row->host != NULL ? (ProtobufCBinaryData){0, NULL} : row->mac, ret_lock);
 }
 
+Pxe__OnceStatus row_last_status(const struct row *row)
+{
+	return once_status(row->host != NULL ? model_once(row->model, row->host->name) : NULL);
+}
+
 const char *row_phase(const struct row *row)
 {
 	if (row->host == NULL)
@@ -235,7 +240,7 @@ const char *row_phase(const struct row *row)
 	Pxe__OnceStatus status = model_next_boot(row->model, row->host->name).status;
 
 	if (status == ONCE_STATUS(NONE))
-		status = once_status(model_once(row->model, row->host->name));
+		status = row_last_status(row);
 	return status != ONCE_STATUS(NONE) ? once_status_name(status) : "";
 }
 

@@ -51,6 +51,8 @@ const struct row_scopes *row_scopes(struct row *row);
 /* Does any of its cards satisfy the rules of a group? */
 bool row_matches(struct row *row, const Pxe__Match *match);
 bool row_find_lock(struct row *row, struct model_lock *ret_lock);
+/* The status of its newest one-time boot, whether or not it waits in a rollout. */
+Pxe__OnceStatus row_last_status(const struct row *row);
 /* The status of its next one-time boot, or else of its last one; "" if it has neither. */
 const char *row_phase(const struct row *row);
 /* The newest address of a card, which may be NULL; 0 if there is none, or another machine has it now. */

@@ -4,6 +4,7 @@
 #include "proto/base/hash_table.h"
 #include "proto/msg/msg_address.h"
 #include "proto/msg/msg_ip.h"
+#include "proto/msg/once_status.h"
 #include "proto/rule/machine/bmc.h"
 #include "proto/rule/machine/hardware.h"
 #include "proto/wire/dhcp/dhcp4_names.h"
@@ -187,6 +188,18 @@ static void put_hardware(struct sink *sink, const Pxe__Hardware *hardware, enum 
 		put(sink, hardware->disks[i]->type);
 }
 
+/* A wait in a rollout hides only a success, so that a search for failed hosts misses none. */
+static void put_phases(struct sink *sink, const struct row *row)
+{
+	const Pxe__OnceStatus last = row_last_status(row);
+	const char *phase = row_phase(row);
+
+	put(sink, phase);
+	if (last != ONCE_STATUS(NONE) && last != ONCE_STATUS(SUCCEEDED) &&
+		strcmp(phase, once_status_name(last)) != 0)
+		put(sink, once_status_name(last));
+}
+
 static void put_values(struct sink *sink, enum filter_key key)
 {
 	struct row *row = sink->row;
@@ -203,7 +216,7 @@ static void put_values(struct sink *sink, enum filter_key key)
 	case FILTER_BMC: put_bmc(sink, row); break;
 	case FILTER_GROUP: put_groups(sink, row_scopes(row)); break;
 	case FILTER_PROFILE: put_profile(sink, row_scopes(row)->profile); break;
-	case FILTER_PHASE: put(sink, row_phase(row)); break;
+	case FILTER_PHASE: put_phases(sink, row); break;
 	case FILTER_LOCKED: put(sink, row_find_lock(row, &lock) ? "yes" : "no"); break;
 	case FILTER_BOOTED: put(sink, machine != NULL ? machine->profile : NULL); break;
 	case FILTER_SUBNET:

@@ -281,7 +281,7 @@ static void put_installations(FILE *out, const struct admin_installations *insta
 	put_sample(out, "one_time_boots", LABELS("phase", "waiting"), installations->waiting);
 }
 
-/* A host that waits in a rollout no longer counts by the result of its last boot. */
+/* A host that waits in a rollout no longer counts as succeeded. It still counts as failed, as in filters. */
 static void count_waiting(
 	const struct model *model, const Pxe__Rollout *rollout, struct admin_installations *counts)
 {
@@ -298,7 +298,7 @@ static void count_waiting(
 
 		if (next.status != ONCE_STATUS(WAITING) || next.waits_in_rollout != rollout->number)
 			continue;
-		if (last != NULL)
+		if (once_status(last) == ONCE_STATUS(SUCCEEDED))
 			census_count_boot(&counts->boots, last, false);
 		counts->waiting++;
 		counts->waiting_to_install +=
