@@ -281,3 +281,15 @@ def test_each_module_documents_all_that_it_takes(ansible):
         told = json.loads(ansible.run("ansible-doc", "--json", f"pxecluster.pxe.{module}").stdout)
         options = told[f"pxecluster.pxe.{module}"]["doc"]["options"]
         assert {"name", "state", "vars", "profile" if module != "profile" else "kernel", "more", "api_url", "token"} <= set(options), options
+
+
+def test_an_automatic_address_follows_the_named_subnet(lab, ansible):
+    node = lab.nodes[0]
+    node.pxectl("subnet", "add", "annex", "10.204.0.0/24")
+    node.pxectl("pool", "add", "annex", "--subnet", "annex", "--range", "10.204.0.20-10.204.0.29")
+    tasks = [{"pxecluster.pxe.host": {"name": "moved", "mac": ["52:54:00:5d:07:01"], "ip": ip}}
+             for ip in ("auto", "auto:annex", "auto:lab", "auto:typo")]
+    *results, mistyped = ansible.play(json.dumps([{"hosts": "localhost", "gather_facts": False, "tasks": tasks}]))
+    assert changed(results) == [True, False, True] and mistyped["failed"]
+    assert [result["object"]["ip"].split(".")[1] for result in results] == ["204", "204", "77"]
+    assert any("auto:SUBNET" in warning for warning in results[0]["warnings"])

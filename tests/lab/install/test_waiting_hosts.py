@@ -1,5 +1,6 @@
 """A host that is armed, or waits in a rollout, has that status in every view, whatever its last boot was."""
 
+import json
 import re
 from pathlib import Path
 
@@ -7,6 +8,7 @@ import pytest
 from conftest import BUILD
 from page_user import User
 from rollout_api import Rollouts
+from test_ansible import ansible, changed  # noqa: F401 (fixture)
 from test_causes import LOCAL, Scripted, add_profiles
 from test_page import browser  # noqa: F401 (fixture)
 from test_upgrade import built, cluster_of
@@ -75,7 +77,8 @@ def check_commands(node, number):
 def test_commands_filters_the_api_and_metrics_agree(api, number):
     node = api.node
     check_commands(node, number)
-    assert [selected(node, status) for status in ("waiting", "succeeded", "failed", "none")] == [WAITING, ["spared"], [], []]
+    assert [selected(node, status) for status in ("waiting", "succeeded", "failed", "none")] == [WAITING, ["spared"], ["broken"], ["new"]]
+    assert node.pxectl("-o", "name", "host", "list", "phase!=failed,none").stdout.split() == ["canary", "old", "spared"]
     for host in WAITING:
         assert re.search("next boot +patient: waiting", node.pxectl("boot", "explain", host).stdout)
     assert api.call("/../hosts?next_boots=true")["next_boots"] == node.json("host", "list")["next_boots"]
@@ -84,7 +87,7 @@ def test_commands_filters_the_api_and_metrics_agree(api, number):
     assert statuses(api.call("/../boot-once?next_boots=true")) == expected
     # The Ansible module of 0.6.0 takes every status for a success, except these two: failed and withdrawn.
     assert statuses(api.call("/../boot-once")) == {**expected, "broken": "FAILED"}
-    wanted = {"armed": "1", "installed": "1", "succeeded": "1", "waiting": "3"}
+    wanted = {"armed": "1", "installed": "1", "succeeded": "1", "failed": "1", "waiting": "3"}
     wait_for("the metrics", lambda: wanted == dict(re.findall(r'_(?:installations|one_time_boots){\w+="(\w+)"} ([1-9]\d*)',
                                                               node.exec("curl", "-s", "--noproxy", "*", f"http://{node.ip}/metrics").stdout)))
 
@@ -129,6 +132,16 @@ def test_the_page_agrees(api, number, client, browser):  # noqa: F811
     assert pills == ["waiting", "armed", "waiting", "waiting", "installed"]
     user.click("old")
     user.sees(f"patient, waiting in rollout {number}")
+
+
+def test_ansible_takes_a_waiting_host_out_of_its_rollout(api, number, ansible):  # noqa: F811
+    def cancel(host, **more):
+        return {"pxecluster.pxe.boot_once": {"host": host, "state": "absent"}, **more}
+
+    tasks = [cancel("broken", check_mode=True), cancel("new"), cancel("old"), cancel("new")]
+    results = ansible.play(json.dumps([{"hosts": "localhost", "gather_facts": False, "tasks": tasks}]))
+    assert changed(results) == [True, True, True, False] and selected(api.node, "waiting") == ["broken"]
+    assert [results[2]["diff"][side]["summary"]["status"] for side in ("before", "after")] == ["ONCE_STATUS_WAITING", "ONCE_STATUS_SUCCEEDED"]
 
 
 @pytest.mark.needs("build/0.6.0")

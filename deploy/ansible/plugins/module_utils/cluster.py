@@ -9,7 +9,7 @@ import ssl
 import time
 import uuid
 from http.client import HTTPException
-from ipaddress import ip_interface
+from ipaddress import ip_address, ip_interface, ip_network
 from typing import Any
 from urllib.error import HTTPError, URLError
 from urllib.parse import quote
@@ -184,12 +184,24 @@ def merged(old: Any, new: Any) -> Any:
     return new
 
 
-def changes(old: Object, wanted: Object) -> Object:
+def has_automatic_ip(cluster: Cluster, host: Object, value: str) -> bool:
+    """Is `value` auto or auto:SUBNET, and does the host have such an address already?"""
+    word, _, name = value.partition(":")
+    if word != "auto" or not host.get("ip"):
+        return False
+    if not name:
+        return True
+    subnet = cluster.find("/subnets", "name", name)
+    return subnet is not None and any(
+        ip_address(ip) in ip_network((subnet["network_ip"], subnet["prefix_len"])) for ip in [host["ip"], *host["more_ip"]])
+
+
+def changes(cluster: Cluster, old: Object, wanted: Object) -> Object:
     """Fields that are not as they are to be."""
     different = {}
     for name, value in wanted.items():
         there = sorted(old["vars"], key=lambda var: var["name"]) if name == "vars" else old.get(name)
-        is_chosen = name == "ip" and str(value).split(":")[0] == "auto" and there
+        is_chosen = name == "ip" and has_automatic_ip(cluster, old, str(value))
         if merged(there, value) != there and not is_chosen:
             different[name] = value
     return different
@@ -226,7 +238,7 @@ class Kind:
             if before is not None and not check:
                 self.cluster.ask("DELETE", there, etag=etag)
             return result(before, None)
-        different = wanted if before is None else changes(before, wanted)
+        different = wanted if before is None else changes(self.cluster, before, wanted)
         if before is not None and not different:
             return result(before, before)
         if check:

@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import time
 from contextlib import suppress
+from urllib.parse import quote
 
 from ansible_collections.pxecluster.pxe.plugins.module_utils.cluster import (  # type: ignore
-    CONNECTION, STATE, Cluster, Object, Unreached, result, run)
+    CONNECTION, STATE, Cluster, Object, Refused, Unreached, result, run)
 from ansible_collections.pxecluster.pxe.plugins.module_utils.compat import convert_once  # type: ignore
 from ansible_collections.pxecluster.pxe.plugins.module_utils.values import load  # type: ignore
 
@@ -56,7 +57,7 @@ options:
     default: 7200
     version_added: 0.5.0
   state:
-    description: C(absent) cancels a boot that has not finished.
+    description: C(absent) cancels a boot that has not finished, and takes the host out of a rollout in which it waits.
     type: str
     choices: [present, absent]
     default: present
@@ -135,13 +136,27 @@ def refusal(once: Object, values: Object) -> str:
             "To leave the machine as it is, set serial_is_new: false")
 
 
-def cancel(cluster: Cluster, before: Object, check: bool) -> Object:
-    if before.get("phase") not in OPEN:
-        return before
-    if check:
-        return {**before, "state": "ONCE_FAILED", "phase": "PHASE_CANCELLED", "summary": None} if before["serial"] or before["tries"] else {}
-    cluster.ask("POST", "/boot-cancel", {"host": before["host"]})
-    return read(cluster, before["host"])
+def is_waiting(cluster: Cluster, host: str) -> bool:
+    """A host that waits for its first one-time boot has no record of one, so this reads the host."""
+    try:
+        answer, _ = cluster.ask("GET", f"/hosts?consistent=true&next_boots=true&name={quote(host, safe='')}")
+    except Refused as error:
+        if error.status in (400, 404):  # a node before 0.7.0, or no such host
+            return False
+        raise
+    return any(boot["host"] == host and boot["waits_in_rollout"] for boot in answer.get("next_boots", []))
+
+
+def cancel(cluster: Cluster, host: str, before: Object, check: bool) -> Object:
+    """Returns the task's result."""
+    is_open, after = before.get("phase") in OPEN, before
+    is_needed = is_open or is_waiting(cluster, host)
+    if is_needed and not check:
+        cluster.ask("POST", "/boot-cancel", {"host": host})
+        after = read(cluster, host)
+    elif is_open:
+        after = {**before, "state": "ONCE_FAILED", "phase": "PHASE_CANCELLED", "summary": None} if before["serial"] or before["tries"] else {}
+    return {**result(before, after), "changed": is_needed, "armed": False}
 
 
 def arm(cluster: Cluster, before: Object, values: Object, check: bool) -> tuple[Object, bool]:
@@ -205,7 +220,7 @@ def wait(cluster: Cluster, once: Object, values: Object) -> tuple[Object, str]:
 def change(cluster: Cluster, values: Object, check: bool) -> Object:
     before = read(cluster, values["host"])
     if values["state"] == "absent":
-        return {**result(before, cancel(cluster, before, check)), "armed": False}
+        return cancel(cluster, values["host"], before, check)
     after, is_declined = arm(cluster, before, values, check)
     outcome = {**result(before, after), "armed": is_armed(after, values)}
     rollout = after.get("summary", {}).get("waits_in_rollout")

@@ -18,7 +18,8 @@ options:
     type: list
     elements: str
   ip:
-    description: Reserved address; a prefix length is ignored. C(auto) or C(auto:SUBNET) chooses one if the host has none. An empty string removes it.
+    description: Reserved address; a prefix length is ignored. C(auto) chooses one if the host has none, C(auto:SUBNET) if it has none there.
+      An empty string removes it.
     type: str
   more_ip:
     description: Further reserved addresses, one in each subnet. IPv4 addresses come first, so a dual-stack host has its IPv6 address here.
