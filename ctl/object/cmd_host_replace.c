@@ -142,34 +142,27 @@ static void drop_old_identifiers(const struct invocation *in, const struct repla
 }
 
 /* Returns CTL_OK if only the host's cards answer for the address, and CTL_NO if the node cannot probe it.
- * A node before 0.7.0 takes the request for an outdated release, and refuses it. */
+ * A node before 0.7.0 refuses the request as unknown, or as not allowed for any role but admin. */
 static int probe_address(struct ctl *ctl, const Pxe__Host *host, ipaddr ip)
 {
-	Pxe__Release release = PXE__RELEASE__INIT;
-	Pxe__Command command = client_command(&release.base);
-	Pxe__Change request = PXE__CHANGE__INIT;
+	Pxe__ProbeQuery query = PXE__PROBE_QUERY__INIT;
 	const Pxe__AdminReply *reply;
-	uint8_t bytes[IP_BYTES_MAX], cards[6 * RULE_MACS_MAX];
+	uint8_t bytes[IP_BYTES_MAX];
 
-	release.ip = msg_ip_field(ip, bytes);
-	release.client.data = cards;
-	for (size_t i = 0; i < host->n_mac && i < RULE_MACS_MAX; i++)
-		if (host->mac[i].len == 6) {
-			memcpy(cards + release.client.len, host->mac[i].data, 6);
-			release.client.len += 6;
-		}
-	release.as_of_ms = 1;
-	request.command = &command;
-	request.if_unused = true;
-	const int result = client_try_request(ctl, &request.base, CLIENT_ANY_REPLY, &reply);
-	const Pxe__Refusal *refusal = client_refusal(ctl);
+	query.ip = msg_ip_field(ip, bytes);
+	const int result =
+		client_try_request(ctl, &query.base, PXE__ADMIN_REPLY__BODY_PROBE, &reply);
 
-	if (result == CTL_NOT_FOUND ||
-		(result == CTL_CONFLICT &&
-			(refusal == NULL ||
-				strcmp(refusal->code, CODE_NAME(address_conflict)) != 0)))
+	if (result == CTL_USAGE || result == CTL_NOT_ALLOWED)
 		return CTL_NO;
-	return client_report(ctl, result);
+	if (result != CTL_OK)
+		return client_report(ctl, result);
+	const ProtobufCBinaryData mac = reply->probe->mac;
+
+	if (mac.len > 0 && !msg_host_has_mac(host, &mac))
+		return ctl_fail_as(ctl, CTL_CONFLICT, CODE(address_conflict__running),
+			"%s is still using %s", TEXT_HWADDR(mac.data, mac.len), TEXT_IP(ip));
+	return reply->probe->is_probed ? CTL_OK : CTL_NO;
 }
 
 /* An installed system may use its address without a lease, so this precedes any change. */
@@ -282,9 +275,6 @@ static int release_lease(struct ctl *ctl, const Pxe__Lease *lease)
 	request.if_unused = true;
 	const int result = client_try_request(ctl, &request.base, CLIENT_ANY_REPLY, &reply);
 
-	if (result == CTL_OK)
-		ctl_note(ctl, "released the lease of %s to %s", TEXT_IP(msg_ip_get(lease->ip)),
-			TEXT_HWADDR(lease->mac.data, lease->mac.len));
 	return result == CTL_NOT_FOUND ? CTL_OK : client_report(ctl, result);
 }
 
@@ -406,8 +396,15 @@ static int commit_replacement(struct ctl *ctl, const struct replacement *change)
 		return result;
 	note_removed(ctl, change);
 	change_review_print_if(ctl, is_not_about_lease);
-	for (size_t i = 0; result == CTL_OK && i < change->lease_count; i++)
-		result = release_lease(ctl, change->leases[i]);
+	for (size_t i = 0; result == CTL_OK && i < change->lease_count; i++) {
+		const Pxe__Lease *lease = change->leases[i];
+
+		result = release_lease(ctl, lease);
+		if (result == CTL_OK)
+			ctl_note(ctl, "released the lease of %s to %s",
+				TEXT_IP(msg_ip_get(lease->ip)),
+				TEXT_HWADDR(lease->mac.data, lease->mac.len));
+	}
 	for (size_t i = 0; result == CTL_OK && msg_host_ip(host, i) != 0; i++) {
 		result = await_address(ctl, change, subnets, msg_host_ip(host, i));
 		strbuf_item(&addresses, ", ", "%s", TEXT_IP(msg_host_ip(host, i)));

@@ -10,8 +10,8 @@
 #include "proto/base/text.h"
 #include "proto/compat/features.h"
 #include "proto/diag/codes/once.h"
+#include "proto/msg/msg_address.h"
 #include "proto/msg/msg_copy.h"
-#include "proto/msg/msg_ip.h"
 #include "proto/rule/kind.h"
 #include "proto/rule/review/review_list.h"
 #include "proto/value/edit_message.h"
@@ -273,9 +273,9 @@ static void print_addresses(struct ctl *ctl, const Pxe__HostsPlan *plan)
 		const Pxe__Host *host =
 			(const void *)kind_find(list, KIND(HOST), plan->hosts[i]->name);
 
-		if (host != NULL)
+		for (size_t k = 0; host != NULL && msg_host_ip(host, k) != 0; k++)
 			fprintf(ctl->out, "host %s reserves %s\n", host->name,
-				TEXT_IP(msg_ip_get(host->ip)));
+				TEXT_IP(msg_host_ip(host, k)));
 	}
 }
 

@@ -226,8 +226,11 @@ static void fetch_ip(struct ctl *ctl, Pxe__Host *host)
 {
 	const Pxe__ObjectList *list;
 
-	if (client_objects(ctl, KIND(HOST), host->name, &list) == CTL_OK && list->n_hosts == 1)
-		edit_set_bytes(&host->ip, list->hosts[0]->ip.data, list->hosts[0]->ip.len);
+	if (host->ip.len > 0 || client_objects(ctl, KIND(HOST), host->name, &list) != CTL_OK ||
+		list->n_hosts != 1)
+		return;
+	for (size_t i = 0; msg_host_ip(list->hosts[0], i) != 0; i++)
+		edit_reserve_ip(host, msg_host_ip(list->hosts[0], i));
 }
 
 static void note_dropped(const struct ctl *ctl, const struct invocation *in,

@@ -18,6 +18,7 @@
 #include "ctl/site/plan/site_serial.h"
 #include "ctl/site/site_review.h"
 #include "proto/host/task_child.h"
+#include "proto/msg/msg_address.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -598,13 +599,17 @@ static void report_addresses(const struct run *run)
 
 		if (!site_step_chooses_ip(step))
 			continue;
-		if (count++ == 0 && client_try_objects(run->ctl, KIND(HOST), "",
-					    &stored.list[KIND(HOST)]) != CTL_OK)
+		if (count++ == 0 && (client_try_objects(run->ctl, KIND(HOST), "",
+					     &stored.list[KIND(HOST)]) != CTL_OK ||
+					    client_try_objects(run->ctl, KIND(SUBNET), "",
+						    &stored.list[KIND(SUBNET)]) != CTL_OK))
 			return;
 		const Pxe__Host *host =
 			(const void *)site_plan_find(&stored, KIND(HOST), step->name);
+		const Pxe__Subnet *subnet = (const void *)site_plan_find(
+			&stored, KIND(SUBNET), step->object->ip_subnet);
 
-		step->chosen_ip = host != NULL ? msg_ip_get(host->ip) : 0;
+		step->chosen_ip = host != NULL ? msg_host_auto_ip(host, subnet) : 0;
 		if (step->chosen_ip != 0 && run->plan.count <= SHOWN_STEPS)
 			fprintf(run->ctl->out, "host %s reserves %s\n", step->name,
 				TEXT_IP(step->chosen_ip));

@@ -113,4 +113,15 @@ static inline bool msg_host_is_in(const Pxe__Host *host, const Pxe__Subnet *subn
 	return false;
 }
 
+/* The address that `auto` stands for: the host's in `subnet`, or its first one if that is NULL. 0: none. */
+static inline ipaddr msg_host_auto_ip(const Pxe__Host *host, const Pxe__Subnet *subnet)
+{
+	size_t i = 0;
+
+	while (subnet != NULL && msg_host_ip(host, i) != 0 &&
+		!msg_subnet_has(subnet, msg_host_ip(host, i)))
+		i++;
+	return msg_host_ip(host, i);
+}
+
 #endif

@@ -3,6 +3,7 @@
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/text_set.h"
+#include "proto/msg/msg_address.h"
 #include "proto/msg/once_phase.h"
 #include "proto/rule/field/field.h"
 #include "proto/rule/kind.h"
@@ -189,8 +190,9 @@ static void read_host(const struct planner *planner, const Pxe__Put *put, Pxe__P
 	if (host == NULL || text_set_has(&planner->skipped[KIND(HOST)], step->name))
 		return;
 	if (put->choose_ip && host->ip.len > 0)
-		step->chosen_ip =
-			(ProtobufCBinaryData){host->ip.len, mem_dup(host->ip.data, host->ip.len)};
+		step->chosen_ip = msg_ip_field(
+			msg_host_auto_ip(host, model_subnet(planner->model, put->choose_subnet)),
+			mem_alloc(IP_BYTES_MAX));
 	if (once_is_open(armed) && armed->erases == ERASES(YES))
 		step->erases = ERASES(YES);
 }

@@ -3,7 +3,6 @@
 #include "ctl/cli/ctl_report.h"
 #include "proto/base/text.h"
 #include "proto/rule/profile/erases.h"
-#include "proto/value/value_diff.h"
 
 static void add_field(void *fields, const char *key, const char *before, const char *after)
 {
@@ -28,8 +27,7 @@ static json_t *step_json(const struct site_step *step)
 		kind_noun(step->kind), "name", msg_json_text(step->name), "fields", fields);
 
 	if (step->step == SITE_ADD || step->step == SITE_CHANGE) {
-		value_diff(step->step == SITE_ADD ? NULL : step->before, step->after, add_field,
-			fields);
+		site_step_diff(step, add_field, fields);
 		if (site_step_chooses_ip(step))
 			add_field(fields, "ip", "", "auto");
 		if (step->chosen_ip != 0)

@@ -119,5 +119,9 @@ struct site_command {
 void site_plan_command(const struct site_step *step, struct site_command *ret_command);
 /* Does the node choose the address of this step's host? */
 bool site_step_chooses_ip(const struct site_step *step);
+/* Visits the fields that a SITE_ADD or SITE_CHANGE sets, apart from the automatic address. */
+void site_step_diff(const struct site_step *step,
+	void (*visit)(void *ctx, const char *key, const char *before, const char *after),
+	void *ctx);
 
 #endif

@@ -2,7 +2,10 @@
 #include "ctl/site/plan/site_plan.h"
 
 #include "proto/base/text.h"
+#include "proto/msg/msg_address.h"
+#include "proto/msg/msg_copy.h"
 #include "proto/rule/profile/erases.h"
+#include "proto/value/edit_message.h"
 #include "proto/value/value_diff.h"
 
 #include <string.h>
@@ -80,6 +83,25 @@ static void print_field(void *ctx, const char *key, const char *before, const ch
 	print_value(shown->out, after);
 }
 
+void site_step_diff(const struct site_step *step,
+	void (*visit)(void *ctx, const char *key, const char *before, const char *after), void *ctx)
+{
+	const Pxe__Host *before = (const void *)step->before;
+	ipaddr ip;
+
+	if (step->step == SITE_ADD || step->chosen_ip == 0) {
+		value_diff(step->step == SITE_ADD ? NULL : step->before, step->after, visit, ctx);
+		return;
+	}
+	Pxe__Host *after = msg_copy(step->after);
+
+	for (size_t i = 0; (ip = msg_host_ip(before, i)) != 0; i++)
+		if (ip_is6(ip) != ip_is6(step->chosen_ip))
+			edit_reserve_ip(after, ip);
+	value_diff(step->before, &after->base, visit, ctx);
+	pxe__host__free_unpacked(after, NULL);
+}
+
 /* Another change may take the address before this plan is applied. */
 static const char *auto_text(const struct site_step *step, char ret_text[AUTO_TEXT_BYTES])
 {
@@ -107,12 +129,12 @@ static void show_step(const struct site_step *step, FILE *out)
 	switch (step->step) {
 	case SITE_ADD:
 		print_name(&shown, '+');
-		value_diff(NULL, step->after, print_field, &shown);
+		site_step_diff(step, print_field, &shown);
 		print_auto(&shown);
 		fputc('\n', out);
 		break;
 	case SITE_CHANGE:
-		value_diff(step->before, step->after, print_change, &shown);
+		site_step_diff(step, print_change, &shown);
 		if (site_step_chooses_ip(step))
 			print_change(&shown, "ip", "", auto_text(step, (char[AUTO_TEXT_BYTES]){0}));
 		break;

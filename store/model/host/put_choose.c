@@ -1,5 +1,6 @@
 #include "store/model/host/put_choose.h"
 
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/diag/codes/address.h"
 #include "proto/msg/msg_address.h"
@@ -117,13 +118,20 @@ static struct choose_scope choose_widen(struct choose_scope scope)
 	return scope;
 }
 
-const Pxe__Pool *put_choose_excluding_pool(const struct model *model, const Pxe__Host *host)
+const Pxe__Pool *put_choose_excluding_pool(
+	const struct model *model, const Pxe__Host *host, ipaddr ip)
 {
-	const ipaddr ip = msg_ip_get(host->ip);
 	const Pxe__Pool *pool = model_pool_of(model, ip);
 	const struct choose_scope scope =
 		choose_scope_of(model, host, model_subnet_of(model, ip), ip_is6(ip));
 	return choose_admits(&scope, ip, pool) ? NULL : pool;
+}
+
+const Pxe__Subnet *put_choose_missed_link(const struct model *model, const Pxe__Host *host)
+{
+	const ipaddr ip = msg_ip_get(host->ip);
+	const struct choose_scope scope = choose_scope_of(model, host, NULL, ip_is6(ip));
+	return choose_admits(&scope, ip, NULL) ? NULL : scope.link;
 }
 
 const Pxe__Subnet *put_choose_other_subnet(const struct model *model, const Pxe__Host *host)
@@ -240,9 +248,46 @@ static ipaddr choose_new(const struct apply *a, const struct choose_scope *scope
 	return ip == 0 && scope->is6 ? choose_derived(a, scope) : ip;
 }
 
+/* Scripts rely on plain `auto` to succeed while any pool has a free address. The pools for other machines
+ * on the link come first, because their addresses work there. The review warns of either choice. */
+static ipaddr choose_elsewhere(const struct apply *a, const struct choose_scope *scope)
+{
+	struct choose_scope wider[] = {*scope, *scope, *scope};
+	ipaddr ip = 0;
+	wider[0].ignores_groups = wider[2].ignores_groups = true;
+	wider[1].ignores_groups = false;
+	wider[1].link = wider[2].link = NULL;
+	for (size_t i = 0; ip == 0 && i < ARRAY_COUNT(wider); i++) {
+		ip = choose_lease(a, &wider[i]);
+		ip = ip != 0 ? ip : choose_new(a, &wider[i]);
+	}
+	return ip;
+}
+
+static void choose_append(Pxe__Host *host, ipaddr ip)
+{
+	uint8_t bytes[IP_BYTES_MAX];
+	if (host->ip.len == 0) {
+		message_set_data(&host->ip, bytes, ip_write(ip, bytes));
+		return;
+	}
+	host->more_ip = mem_realloc(host->more_ip, host->n_more_ip + 1, sizeof *host->more_ip);
+	host->more_ip[host->n_more_ip++] = message_data(bytes, ip_write(ip, bytes));
+}
+
+/* Appends the stored host's addresses of this family, unless the same change removes their subnets. */
+static void choose_keep_family(const struct model *model, Pxe__Host *host, bool is6)
+{
+	const Pxe__Host *old = model_host(model, host->name);
+	ipaddr ip;
+	for (size_t i = 0; old != NULL && (ip = msg_host_ip(old, i)) != 0; i++)
+		if (ip_is6(ip) == is6 && model_subnet_of(model, ip) != NULL)
+			choose_append(host, ip);
+}
+
 static Pxe__Verdict choose_refuse(struct apply *a, const struct choose_scope *scope)
 {
-	const Pxe__Subnet *where = scope->subnet != NULL ? scope->subnet : scope->link;
+	const Pxe__Subnet *where = scope->subnet;
 	const char *name = scope->host->name;
 	if (where != NULL)
 		return internal_refuse_as(a, PXE__VERDICT__VERDICT_POOL_FULL,
@@ -261,16 +306,22 @@ static Pxe__Verdict choose_address(struct apply *a, const Pxe__Subnet *subnet, P
 	const bool is6 = subnet != NULL ? msg_subnet_is6(subnet)
 					: pools->span_count == 0 || ip_is6(pools->spans[0].first);
 	struct choose_scope scope = choose_widen(choose_scope_of(a->model, host, subnet, false));
-	uint8_t bytes[IP_BYTES_MAX];
 	ipaddr ip = choose_lease(a, &scope);
 	if (ip == 0 && is6) {
 		scope = choose_widen(choose_scope_of(a->model, host, subnet, true));
 		ip = choose_lease(a, &scope);
 	}
 	ip = ip != 0 ? ip : choose_new(a, &scope);
+	if (ip == 0 && subnet == NULL && state_level_is(a->model, STATE_LEVEL_LINKS))
+		ip = choose_elsewhere(a, &scope);
 	if (ip == 0)
 		return check_field(a, "ip", choose_refuse(a, &scope));
-	message_set_data(&host->ip, bytes, ip_write(ip, bytes));
+	/* A host lists its IPv4 addresses first. */
+	if (subnet != NULL && is6)
+		choose_keep_family(a->model, host, false);
+	choose_append(host, ip);
+	if (subnet != NULL && !is6)
+		choose_keep_family(a->model, host, true);
 	return OK;
 }
 

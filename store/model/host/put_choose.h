@@ -12,8 +12,10 @@
 /* For a host that has just got its address without naming a subnet. If its link is not known, this
  * returns a subnet on another link that could have been chosen too. Otherwise it returns NULL. */
 const Pxe__Subnet *put_choose_other_subnet(const struct model *model, const Pxe__Host *host);
-/* Returns the pool of the host's address if it does not admit the host, and otherwise NULL. Such a pool
- * is chosen only if no pool on the link admits the host. */
-const Pxe__Pool *put_choose_excluding_pool(const struct model *model, const Pxe__Host *host);
+/* For the same host: the subnet in which it was last seen, if its address is on another link; or NULL. */
+const Pxe__Subnet *put_choose_missed_link(const struct model *model, const Pxe__Host *host);
+/* Returns the pool of the address if it does not admit the host, and otherwise NULL. */
+const Pxe__Pool *put_choose_excluding_pool(
+	const struct model *model, const Pxe__Host *host, ipaddr ip);
 
 #endif

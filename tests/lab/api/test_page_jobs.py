@@ -58,6 +58,20 @@ def test_a_failed_boot_shows_the_missing_file_first(healthy, node, user):
     node.pxectl("profile", "remove", "typo", "--yes")
 
 
+def test_an_automatic_address_of_the_other_family_is_named(node, user):
+    node.pxectl("subnet", "add", "six", "fd77:203::/64")
+    node.pxectl("pool", "add", "six", "--subnet", "six", "--range", "fd77:203::30-fd77:203::60")
+    node.pxectl("host", "add", "dual", "--mac", "52:54:00:7c:09:01", "--ip", "10.77.0.39")
+    user.click("#machines")
+    user.click("dual")
+    user.click("Settings…")
+    user.fill({"ip": "auto:six"})
+    user.click("Save")
+    user.sees("10.77.0.39 and fd77:203::", "was not probed")
+    for noun, name in ("host", "dual"), ("pool", "six"), ("subnet", "six"):
+        node.pxectl(noun, "remove", name, "--yes")
+
+
 def test_a_host_is_added_and_edited_while_someone_else_edits_it(node, user):
     user.click("#machines")
     user.click("Add a host")

@@ -433,20 +433,24 @@ bool admin_probe_defers(const struct admin_client *client, const Pxe__AdminReque
 }
 
 void admin_probe_warn(const struct admin *admin, const struct model *model, const Pxe__Host *host,
-	bool names_subnet, const struct warning_check *check)
+	ipaddr ip, bool names_subnet, const struct warning_check *check)
 {
-	const ipaddr ip = msg_ip_get(host->ip);
 	const Pxe__Subnet *subnet = model_subnet_of(model, ip);
 
 	if (subnet == NULL)
 		return;
 	const Pxe__Subnet *other = names_subnet ? NULL : put_choose_other_subnet(model, host);
-	const Pxe__Pool *excluding = put_choose_excluding_pool(model, host);
+	const Pxe__Pool *excluding = put_choose_excluding_pool(model, host, ip);
+	const Pxe__Subnet *link = names_subnet ? NULL : put_choose_missed_link(model, host);
 
 	if (excluding != NULL)
 		warning_add(check, WARNING_ADDRESS_IN_POOL, "ip", 0, CODE(pool_restricted__auto),
-			"no pool admits host %s, so it has an address of pool %s, which is for other machines",
+			"no pool that admits host %s has a free address, so it has one of pool %s, which is for other machines",
 			host->name, excluding->name);
+	if (link != NULL)
+		warning_add(check, WARNING_SUBNET_ASSUMED, "ip", 0, CODE_ONLY(address_off_link),
+			"host %s was last seen in subnet %s, where no pool has a free address. It gets %s only after you move it to subnet %s",
+			host->name, link->name, TEXT_IP(ip), subnet->name);
 	if (other != NULL)
 		warning_add(check, WARNING_SUBNET_ASSUMED, "ip", 0, CODE(subnet_assumed),
 			"the link of host %s is not known: its address is in subnet %s, and would not work in subnet %s",
@@ -457,44 +461,49 @@ void admin_probe_warn(const struct admin *admin, const struct model *model, cons
 			subnet->name);
 }
 
-/* ---- the release of a replaced card's lease [P1] */
+/* ---- the address of a replaced card [P1] */
 
-/* Without Release.by_operator, the request only probes. Release.client then has the MAC addresses that
- * may answer, one after another. */
+/* Returns true if the request waits, or was refused. Otherwise *ret_result borrows from the probes. */
+static bool defers_address(const struct admin_client *client, const Pxe__AdminRequest *request,
+	admin_handler *handler, ipaddr ip, Pxe__ProbeResult *ret_result)
+{
+	struct probe_round round = begin_round(client, 0);
+	struct probe_result *result =
+		find_result(round.admin->probes, ip, round.client.probe_since_ms);
+
+	pxe__probe_result__init(ret_result);
+	ret_result->is_probed = result != NULL;
+	if (result != NULL && result->is_used)
+		ret_result->mac = (ProtobufCBinaryData){sizeof result->mac, result->mac};
+	add_target(&round, admin_model(round.admin), ip);
+	return end_round(&round, request, handler);
+}
+
+void admin_on_probe(
+	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request)
+{
+	Pxe__ProbeResult result;
+
+	if (!defers_address(
+		    client, request, admin_on_probe, msg_ip_get(request->probe->ip), &result))
+		admin_reply_body(admin, client, &result.base);
+}
+
 static bool defers_release(
 	const struct admin_client *client, const Pxe__AdminRequest *request, admin_handler *handler)
 {
-	struct probe_round round = begin_round(client, 0);
-	const struct model *model = admin_model(round.admin);
-	const Pxe__Release *release = request->change->command->release;
-	const ipaddr ip = msg_ip_get(release->ip);
-	const Pxe__Host *host = model_host_of_ip(model, ip);
-	struct probe_result *result =
-		find_result(round.admin->probes, ip, round.client.probe_since_ms);
-	const Pxe__ChangeDone done = PXE__CHANGE_DONE__INIT;
+	struct admin *admin = client->door->admin;
+	const ipaddr ip = msg_ip_get(request->change->command->release->ip);
+	const Pxe__Host *host = model_host_of_ip(admin_model(admin), ip);
+	Pxe__ProbeResult result;
 
-	if (result == NULL) {
-		add_target(&round, model, ip);
-		return end_round(&round, request, handler) ||
-		       (!release->by_operator && admin_refuse_as(round.admin, client,
-							 PXE__ADMIN_STATUS__ADMIN_CONFLICT,
-							 CODE_ONLY(address_unprobed),
-							 "this node cannot probe the address"));
-	}
-	const ProtobufCBinaryData mac = {sizeof result->mac, result->mac};
-	bool is_own = release->by_operator && host != NULL && msg_host_has_mac(host, &mac);
-
-	for (size_t at = 0; !release->by_operator && at + mac.len <= release->client.len;
-		at += mac.len)
-		is_own = is_own || memcmp(release->client.data + at, mac.data, mac.len) == 0;
-	if (result->is_used && !is_own)
-		admin_reply_as(round.admin, client, PXE__ADMIN_STATUS__ADMIN_CONFLICT,
-			CODE(address_conflict__running), "%s is still using %s",
-			TEXT_MAC(result->mac), TEXT_IP(ip));
-	else if (!release->by_operator)
-		admin_reply_body(round.admin, client, &done.base);
-	else
+	if (defers_address(client, request, handler, ip, &result))
+		return true;
+	if (result.mac.len == 0 || (host != NULL && msg_host_has_mac(host, &result.mac)))
 		return false;
+	admin_reply_as(admin, client, PXE__ADMIN_STATUS__ADMIN_CONFLICT,
+		CODE(address_conflict__running), "%s is still using %s", TEXT_MAC(result.mac.data),
+		TEXT_IP(ip));
 	return true;
 }
 

@@ -21,7 +21,7 @@ bool admin_probe_defers_change(const struct admin_client *client, const Pxe__Adm
 	admin_handler *handler);
 /* Warns if the choice of the host's new address rests on an assumption. */
 void admin_probe_warn(const struct admin *admin, const struct model *model, const Pxe__Host *host,
-	bool names_subnet, const struct warning_check *check);
+	ipaddr ip, bool names_subnet, const struct warning_check *check);
 /* Closes the sockets when they have been idle for a while. */
 void admin_probe_tick(struct admin *admin, uint64_t now_ms);
 /* No handler is called afterwards. */

@@ -307,9 +307,12 @@ static void check_entry(
 
 	if (kind == KIND(HOST) && before != NULL)
 		admin_effect_check_host(review->model, &entry->lock, before, after, &check);
-	if (kind == KIND(HOST) && after != NULL && entry->change.chooses_ip &&
-		(before == NULL || !msg_host_has_ip(before, msg_host_ip(after, 0))))
-		admin_probe_warn(review->admin, review->model, after, entry->names_subnet, &check);
+	for (size_t i = 0; kind == KIND(HOST) && after != NULL && entry->change.chooses_ip &&
+			   msg_host_ip(after, i) != 0;
+		i++)
+		if (before == NULL || !msg_host_has_ip(before, msg_host_ip(after, i)))
+			admin_probe_warn(review->admin, review->model, after, msg_host_ip(after, i),
+				entry->names_subnet, &check);
 	if (kind == KIND(GROUP) && before != NULL)
 		admin_effect_check_group(before, after, &check);
 	if (kind == KIND(SUBNET) && entry->is_forced)

@@ -38,6 +38,7 @@
 	ROW(CHANGES,        admin_on_changes,        OPERATOR, QUORUM, SERVED) \
 	ROW(HOSTS_CHANGE,   admin_on_hosts_change,   OPERATOR, QUORUM, SERVED) \
 	ROW(TRIAL,          admin_on_trial,          OPERATOR, QUORUM, AT_ONCE) \
+	ROW(PROBE,          admin_on_probe,          OPERATOR, QUORUM, AT_ONCE) \
 	ROW(PUSH_BEGIN,     admin_on_push_begin,     OPERATOR, QUORUM, AT_ONCE) \
 	ROW(PUSH_DATA,      admin_on_push_data,      OPERATOR, LOCAL,  AT_ONCE) \
 	ROW(PUSH_FILES,     admin_on_push_files,     OPERATOR, LOCAL,  AT_ONCE) \

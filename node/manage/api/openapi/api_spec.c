@@ -226,7 +226,10 @@ static json_t *done_schema(json_t *schemas)
 		json_object_get(json_object_get(schemas, type->short_name), "properties");
 
 	json_object_set_new(properties, "ip",
-		text_schema("the address that \"ip\": \"auto\" chose for a host"));
+		text_schema(
+			"the address that \"ip\": \"auto\" chose for a host, or else its first one"));
+	json_object_set_new(properties, "more_ip",
+		list_schema(text_schema("with \"ip\": a further address of the host")));
 	json_object_set_new(properties, "warnings",
 		list_schema(text_schema(
 			"a probable mistake or a dangerous effect; the change was applied")));

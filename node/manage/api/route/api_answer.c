@@ -13,6 +13,7 @@
 #include "proto/msg/msg_copy.h"
 #include "proto/msg/msg_field.h"
 #include "proto/msg/msg_ip.h"
+#include "proto/rule/field/rule.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -183,8 +184,14 @@ void api_answer_add_host_ip(struct api_answer *answer, const struct api_replies 
 	char *body = answer->body;
 
 	if (body != NULL && list != NULL && list->n_hosts == 1 && list->hosts[0]->ip.len > 0) {
-		answer->body = mem_printf("%.*s, \"ip\": \"%s\"}", (int)strlen(body) - 1, body,
-			TEXT_IP(msg_ip_get(list->hosts[0]->ip)));
+		const Pxe__Host *host = list->hosts[0];
+		char text[RULE_IPS_MAX * (TEXT_IP_BYTES + 4)];
+		struct strbuf more = strbuf_over(text, sizeof text);
+
+		for (size_t i = 0; i < host->n_more_ip; i++)
+			strbuf_item(&more, ", ", "\"%s\"", TEXT_IP(msg_ip_get(host->more_ip[i])));
+		answer->body = mem_printf("%.*s, \"ip\": \"%s\", \"more_ip\": [%s]}",
+			(int)strlen(body) - 1, body, TEXT_IP(msg_ip_get(host->ip)), text);
 		free(body);
 	}
 	pxe__object_list__free_unpacked(list, NULL);

@@ -42,7 +42,7 @@ void api_answer_refused(struct api_answer *answer, const struct api_part *part);
 /* All that the node told, as the route gives it. For lists, see api_list.h. */
 void api_answer_read(struct api_answer *answer, const struct api_route *route,
 	const struct api_replies *replies);
-/* Adds "ip" to the body, if the replies list exactly one host and it has a reservation. */
+/* Adds "ip" and "more_ip" to the body, if the replies list exactly one host and it has a reservation. */
 void api_answer_add_host_ip(struct api_answer *answer, const struct api_replies *replies);
 /* One object, with its ETag. */
 void api_answer_object(struct api_answer *answer, const ProtobufCMessage *object);

@@ -112,8 +112,8 @@ export async function editQuestion(kind, name) {
 		if (Object.keys(body).length === 0)
 			return "Nothing was changed.";
 		try {
-			const {ip} = await ask(`${path}?view=form`, {method: "PATCH", body, headers: {"If-Match": version.etag}, subject: path, remedy: () => editOffer(kind.plural, name)});
-			return `Saved ${kind.noun} ${name}${ip ? ` with the address ${ip}` : ""}.`;
+			const {ip, more_ip: more = []} = await ask(`${path}?view=form`, {method: "PATCH", body, headers: {"If-Match": version.etag}, subject: path, remedy: () => editOffer(kind.plural, name)});
+			return `Saved ${kind.noun} ${name}${ip ? ` with the address ${[ip, ...more].join(" and ")}` : ""}.`;
 		} catch (error) {
 			if (error.status !== 412)
 				throw error;
