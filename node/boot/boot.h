@@ -126,7 +126,11 @@ struct boot_client {
 	/* Its script starts at the second base URL, because that node has admitted it. */
 	bool skips_first_node;
 	/* What groups match by, besides; "": not known. */
-	char vendor_class[256], user_class[256];
+	char vendor_class[256];
+	ProtobufCBinaryData *user_class; /* borrowed */
+	size_t user_class_count;
+	/* For boot_explain(): the request that has loaded this iPXE; NULL: it had the same values. */
+	const struct boot_client *firmware;
 	/* The levels of the machine, if somebody knows them better than the source can, which has
 	 * only what stands here; borrowed. */
 	const struct model_levels *levels;

@@ -150,6 +150,8 @@ Pxe__ClientInfo boot_client_info(const struct boot_client *client)
 	if (client->has_uuid)
 		who.uuid = borrow(client->uuid, sizeof client->uuid);
 	who.client_id = client->client_id;
+	who.user_class = client->user_class;
+	who.n_user_class = client->user_class_count;
 	who.circuit_id = client->circuit_id;
 	who.has_arch = client->arch != UINT16_MAX;
 	who.arch = who.has_arch ? client->arch : 0;
@@ -162,15 +164,12 @@ void boot_levels_of_model(const struct model *model, const struct boot_client *c
 {
 	ipaddr ip = client->subnet_ip != 0 ? client->subnet_ip : client->ip;
 	Pxe__ClientInfo who = boot_client_info(client);
-	ProtobufCBinaryData user_class = borrow(client->user_class, strlen(client->user_class));
 	const struct resolve_query query = {.subnet = ip != 0 ? model_subnet_of(model, ip) : NULL,
 		.ip = client->ip,
 		.sent = &who,
 		.machine = client->machine,
 		.is6 = ip_is6(ip)};
 
-	who.user_class = &user_class;
-	who.n_user_class = user_class.len > 0;
 	(void)model_resolve(model, &query, ret_levels);
 }
 

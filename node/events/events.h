@@ -11,6 +11,7 @@
 #include "proto/base/text_copy.h"
 #include "proto/diag/diag.h"
 #include "proto/msg/event.pb-c.h"
+#include "proto/rule/machine/traits.h"
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -50,7 +51,8 @@ struct event {
 	bool taken_over;
 	bool to_other_server; /* this and the next: as in EventFacts */
 	ipaddr link_ip;
-	ipaddr arrival_ip; /* for Machine.link_ip; 0: the request does not show its link */
+	ipaddr arrival_ip;    /* for Machine.link_ip; 0: the request does not show its link */
+	struct traits traits; /* for Machine.traits */
 	/* The boot whose ticket the request presented. With `failed`, the event ends that boot. Not sent
 	 * to other nodes. */
 	struct boot_ticket ticket;

@@ -23,7 +23,7 @@ static void explain_servers(
 void boot_explain_plain(const struct boot_source *source, Pxe__BootExplanation *explanation,
 	const struct boot_client *client, ipaddr server_ip)
 {
-	struct boot_client plain = *client;
+	struct boot_client plain = client->firmware != NULL ? *client->firmware : *client;
 	struct boot_decision decision;
 	char from[96];
 
@@ -106,7 +106,8 @@ void boot_explain_programs(const struct boot_source *source, Pxe__BootExplanatio
 	const struct boot_client *client, const struct boot_choice *choice, ipaddr server_ip,
 	uint16_t http_port)
 {
-	struct boot_client stage = *client;
+	struct boot_client stage = client->firmware != NULL ? *client->firmware : *client;
+	struct boot_choice first;
 	struct boot_decision decision;
 	struct boot_loader loader;
 	char buffer[32], from[96];
@@ -137,7 +138,8 @@ void boot_explain_programs(const struct boot_source *source, Pxe__BootExplanatio
 		boot_explain_line(explanation, "program", choice->profile_from, "the local disk");
 	} else if (decision.kind != BOOT_NONE) {
 		/* Of a menu with nothing to choose the first item is booted. */
-		if (!boot_loader_find(source, choice, client->arch, &loader, &problem))
+		boot_choose(source, &stage, &first);
+		if (!boot_loader_find(source, &first, client->arch, &loader, &problem))
 			snprintf(
 				loader.from, sizeof loader.from, "profile %.63s", decision.profile);
 		boot_explain_line(explanation, "program", loader.from, "%s", decision.file);
@@ -150,7 +152,8 @@ void boot_explain_programs(const struct boot_source *source, Pxe__BootExplanatio
 	snprintf(from, sizeof from, "profile %.63s", decision.profile);
 	explain_servers(explanation, from, &decision);
 	explain_url6(explanation, "for firmware", &decision);
-	stage.is_ipxe = true;
+	stage = *client;
+	stage.is_pxe = stage.is_ipxe = true;
 	boot_decide(source, &stage, server_ip, http_port, &decision);
 	explain_ipxe(explanation, choice, &decision);
 	explain_https(source, explanation, client, choice, &decision);

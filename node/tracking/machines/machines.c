@@ -31,6 +31,7 @@ struct machines {
 	Pxe__Machine *messages[MACHINES_BATCH];
 	uint8_t ip[MACHINES_BATCH][IP_BYTES_MAX], ip6[MACHINES_BATCH][IP_BYTES_MAX];
 	uint8_t link_ip[MACHINES_BATCH][2][IP_BYTES_MAX];
+	ProtobufCBinaryData traits[MACHINES_BATCH][2];
 	size_t batch_count;        /* of the last proposal */
 	struct proposal *proposal; /* NULL: none is in progress */
 	bool seen_waits;           /* an urgent change or a whole batch waits for its outcome */
@@ -85,6 +86,11 @@ static void fill(struct machines *machines, size_t i, char *node)
 		machine->link_ip = msg_ip_field(entry->link_ip[0], machines->link_ip[i][0]);
 	if (entry->link_ip[1] != 0)
 		machine->link_ip6 = msg_ip_field(entry->link_ip[1], machines->link_ip[i][1]);
+	machine->traits = machines->traits[i];
+	for (size_t k = 0; k < 2; k++)
+		if (entry->traits[k].bytes > 0)
+			machine->traits[machine->n_traits++] = (ProtobufCBinaryData){
+				entry->traits[k].bytes, entry->traits[k].data};
 	machine->last_ms = entry->seen_ms;
 	machine->boot_ms = entry->boot_ms;
 	if (entry->boot_ms != 0) {
@@ -232,6 +238,8 @@ static bool note_event(struct machines *machines, const struct event *event, con
 
 	text_copy(stored.host, sizeof stored.host, stored_host(model, machine, host));
 	stored.arrival_ip = stored_link_ip(model, machine, event);
+	if (!state_level_is(model, STATE_LEVEL_LINKS))
+		stored.traits.bytes = 0;
 	/* Earlier feature levels take every stored vendor class for that of the firmware. */
 	if (!state_level_is(model, STATE_LEVEL_RESOLVED) &&
 		(event->arch == 0 || event->stage == PXE__BOOT_STAGE__STAGE_SYSTEM))

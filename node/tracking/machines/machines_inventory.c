@@ -110,6 +110,9 @@ static struct machines_entry news_of(
 		return news;
 	}
 	news.link_ip[ip_is6(event->arrival_ip)] = event->arrival_ip;
+	if (firmware || tells_class(event, known))
+		news.traits[event->traits.bytes > 0 && (event->traits.data[0] & TRAITS_IPXE) != 0] =
+			event->traits;
 	if (event->kind == PXE__EVENT_KIND__EVENT_DHCP_IGNORED)
 		return news;
 	if (tells_arch(event, known)) {
@@ -140,9 +143,26 @@ static bool text_differs(const char *news, const char *known)
 	return news[0] != '\0' && strcmp(news, known) != 0;
 }
 
+static bool is_of_boot(const struct traits *traits)
+{
+	return traits->bytes > 0 && (traits->data[0] & TRAITS_SYSTEM) == 0;
+}
+
+/* A system may run several DHCP clients in each start, so its traits wait for another change. */
+static bool traits_differ(const struct traits *news, const Pxe__Machine *known)
+{
+	if (!is_of_boot(news))
+		return false;
+	const size_t at = traits_find(known, news->data[0]);
+
+	return at == known->n_traits || known->traits[at].len != news->bytes ||
+	       memcmp(known->traits[at].data, news->data, news->bytes) != 0;
+}
+
 static bool differs(const struct machines_entry *news, const Pxe__Machine *known)
 {
-	return known == NULL || news->boot_ms != 0 ||
+	return known == NULL || news->boot_ms != 0 || traits_differ(&news->traits[0], known) ||
+	       traits_differ(&news->traits[1], known) ||
 	       (news->link_ip[0] != 0 && msg_ip_get(known->link_ip) != news->link_ip[0]) ||
 	       (news->link_ip[1] != 0 && msg_ip_get(known->link_ip6) != news->link_ip[1]) ||
 	       known->last_ms + MACHINES_REFRESH_MS <= news->seen_ms ||
@@ -180,6 +200,9 @@ static void merge(struct machines_entry *entry, const struct machines_entry *new
 	entry->ip6 = news->ip6 != 0 ? news->ip6 : entry->ip6;
 	for (size_t i = 0; i < 2; i++)
 		entry->link_ip[i] = news->link_ip[i] != 0 ? news->link_ip[i] : entry->link_ip[i];
+	for (size_t i = 0; i < 2; i++)
+		if (is_of_boot(&news->traits[i]) || entry->traits[i].bytes == 0)
+			entry->traits[i] = news->traits[i];
 	entry->boot_ms = news->boot_ms != 0 ? news->boot_ms : entry->boot_ms;
 	if (news->has_arch || !entry->has_arch)
 		take_text(entry->vendor_class, news->vendor_class);

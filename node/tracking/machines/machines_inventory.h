@@ -36,6 +36,7 @@ struct machines_entry {
 	char host[64];             /* as Machine.host in the state */
 	ipaddr ip, ip6;            /* `ip` is IPv4 */
 	ipaddr link_ip[2];         /* IPv4, IPv6 */
+	struct traits traits[2];   /* of the firmware or the system, and of iPXE */
 	uint64_t seen_ms, boot_ms; /* cluster time */
 };
 

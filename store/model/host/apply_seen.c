@@ -3,8 +3,10 @@
  * Any client can invent machines, so the number of unknown ones is bounded: those that were not seen
  * for longest are forgotten. */
 #include "proto/base/array.h"
+#include "proto/base/mem.h"
 #include "proto/diag/codes/general.h"
 #include "proto/rule/machine/hardware.h"
+#include "proto/rule/machine/traits.h"
 #include "store/model/host/apply_finding.h"
 #include "store/model/host/apply_waiting.h"
 #include "store/model/lookup/lookup_bar.h"
@@ -105,6 +107,19 @@ static void seen_merge_identity(
 	seen_merge_text(&machine->hostname, news->hostname, rule_is_name(news->hostname));
 }
 
+static void seen_merge_traits(Pxe__Machine *machine, ProtobufCBinaryData news)
+{
+	if (news.len == 0 || news.len > TRAITS_BYTES_MAX || news.data[0] >= TRAITS_SLOTS)
+		return;
+	const size_t at = traits_find(machine, news.data[0]);
+
+	if (at == machine->n_traits) {
+		machine->traits = mem_realloc(machine->traits, ++machine->n_traits, sizeof news);
+		machine->traits[at] = (ProtobufCBinaryData){0, NULL};
+	}
+	message_set_data(&machine->traits[at], news.data, news.len);
+}
+
 static void seen_merge(struct apply *a, Pxe__Machine *machine, const Pxe__Machine *news)
 {
 	uint64_t last_ms = internal_min(news->last_ms, a->now_ms);
@@ -117,6 +132,8 @@ static void seen_merge(struct apply *a, Pxe__Machine *machine, const Pxe__Machin
 		message_set_data(&machine->link_ip, news->link_ip.data, 4);
 	if (state_level_is(a->model, STATE_LEVEL_LINKS) && ip_is6(msg_ip_get(news->link_ip6)))
 		message_set_data(&machine->link_ip6, news->link_ip6.data, news->link_ip6.len);
+	for (size_t i = 0; state_level_is(a->model, STATE_LEVEL_LINKS) && i < news->n_traits; i++)
+		seen_merge_traits(machine, news->traits[i]);
 	/* Each IPv4 address comes with the host that DHCP has recognised, or with none. */
 	if (state_level_is(a->model, STATE_LEVEL_ROOM_FOR_HOSTS) &&
 		(news->ip.len == 4 || news->host[0] != '\0') &&

@@ -10,6 +10,7 @@ import pytest
 from matrix.cells import sites  # noqa: F401 (a fixture)
 from matrix.modes import LAST_RELEASE
 from rawclient import RawClient
+from rollout_api import Rollouts
 from test_identity import room, start  # noqa: F401 (a fixture)
 
 from lab import PREFIX, wait_for
@@ -83,6 +84,83 @@ def test_auto_works_where_every_pool_is_for_unknown_machines(room):  # noqa: F81
         assert reserved(node, "found") == "10.201.0.29"
         node.pxectl("host", "remove", "found", "--yes")
     node.pxectl("subnet", "remove", "discovery", "--yes")
+
+
+@modes("default")
+def test_plain_auto_warns_when_it_must_use_another_pool(room):  # noqa: F811
+    node, switch = room.node, room.switch()
+    machines = [room.machine(switch) for _ in range(3)]
+    first = ipaddress.ip_address(node.json("pool", "show", switch.name)["first_ip"])
+    node.pxectl("pool", "remove", switch.name, "--yes")
+    for machine in machines:
+        with contextlib.closing(RawClient(machine.client)) as raw:
+            assert room.lab.unanswered(lambda: raw.discover(1, broadcast=True))
+        wait_for("the machine's link", lambda: explained(node, machine.mac)["link"] == switch.name)
+    own, guest, elsewhere = (("host", "add", machine.name, "--mac", machine.mac, "--ip") for machine in machines)
+    with pool(node, "x", switch.name, first, first, "--only", "unknown"), pool(node, "y", switch.name, first + 1, first + 1, "--only", "known"):
+        assert codes(node.json(*own, "auto")) == ["address_unprobed"]
+        assert node.pxectl(*guest, f"auto:{switch.name}", check=False).returncode == 7
+        assert "pool_restricted" in codes(node.json(*guest, "auto"))
+        assert "address_off_link" in codes(node.json(*elsewhere, "auto"))
+        assert [reserved(node, machine.name) for machine in machines[:2]] == [str(first + 1), str(first)]
+
+
+@modes("one")
+def test_auto_in_a_subnet_keeps_the_other_family(room):  # noqa: F811
+    node, ip4, ip6, api = room.node, "10.202.0.29", "fd77:202::29", Rollouts(room.lab)
+    table = room.lab.dir / "dual.csv"
+
+    def by_command(value):
+        done = node.pxectl("host", "set", "dual", "--ip", value)
+        assert "no longer" not in done.stderr
+        return done.stdout
+
+    def by_table(value):
+        table.write_text(f"name,ip\ndual,{value}\n")
+        plan, done = (node.json("apply", "-f", table, "--merge", *options)["changes"] for options in (["--dry-run"], []))
+        assert plan == done and [field["after"] for field in done[0]["fields"]] == ["auto"]
+        return done[0]["chosen_ip"]
+
+    def by_api(value):
+        reply = api.call("/../hosts/dual", "-X", "PATCH", "-d", json.dumps({"ip": value}))
+        return [reply["ip"], *reply["more_ip"]]
+
+    node.pxectl("subnet", "add", "four", "10.202.0.0/24")
+    node.pxectl("subnet", "add", "six", "fd77:202::/64")
+    node.pxectl("host", "add", "dual", "--mac", "52:54:00:7f:06:01")
+    with pool(node, "four", "four", "10.202.0.30", "10.202.0.60"), pool(node, "six", "six", "fd77:202::30", "fd77:202::60"):
+        for change in by_command, by_table, by_api:
+            for kept, subnet in (ip4, "six"), (ip6, "four"):
+                node.pxectl("host", "set", "dual", "--ip", kept)
+                shown, host = change(f"auto:{subnet}"), node.json("host", "show", "dual")
+                (chosen,) = {host["ip"], *host["more_ip"]} - {kept}
+                assert chosen in shown and [host["ip"], *host["more_ip"]] == sorted([kept, chosen])
+        node.pxectl("host", "remove", "dual", "--yes")
+    for name in "four", "six":
+        node.pxectl("subnet", "remove", name, "--yes")
+
+
+@full
+def test_explain_shows_the_script_of_the_last_stage(bootable, client):
+    node = bootable.nodes[0]
+    node.pxectl("profile", "add", "second", "--image", "tiny", "--kernel", "vmlinuz", "--args", "word={{vars.word}}", "--var", "word=own")
+    node.pxectl("group", "add", "rom", "--match", "client-id=00:72:*", "--profile", "tiny")
+    node.pxectl("group", "add", "loaded", "--match", "user-class=rack7", "--profile", "second", "--var", "word=unused")
+    options = {"60": b"PXEClient".hex(), "93": "0000"}
+    with contextlib.closing(RawClient(client)) as raw:
+        loader = raw.lease(options={**options, "61": "00726f6d"})["file"]
+        url = raw.lease(options={**options, "77": b"\4iPXE\5rack7".hex()})["file"]
+    assert client.udhcpc() and "word=own" in client.run("curl", "-sS", url).stdout
+    wait_for("both stages", lambda: explained(node, client.mac)["profile"] == "second")
+    lines = explained(node, client.mac)
+    assert (lines["program"], lines["{{vars.word}}"], lines.get("note"), lines["codes"]) == (loader, "own", None, [])
+
+    node.pxectl("cluster", "set", "profile=tiny")
+    for given, booted, text in ("local", "local", "Booting from the local disk"), ("wait", "tiny", "initrd.img"):
+        node.pxectl("group", "set", "loaded", "--profile", given)
+        with contextlib.closing(RawClient(client)) as raw:
+            url = raw.lease(options={**options, "77": b"\4iPXE\5rack7".hex()})["file"]
+        assert explained(node, client.mac)["profile"] == booted and text in client.run("curl", "-sS", url).stdout
 
 
 @modes("one")
@@ -183,7 +261,8 @@ def test_a_replaced_machine_boots_with_the_reserved_address(room):  # noqa: F811
     unconfirmed = node.pxectl(*command, check=False)
     assert unconfirmed.returncode == 2 and old.mac in unconfirmed.stderr and node.json("host", "show", "web")["mac"] == [old.mac]
     assert ("cannot check" in unconfirmed.stderr) == (room.site.mode == "relay")
-    assert ip in node.pxectl(*command, "--yes").stdout
+    done = node.pxectl(*command, "--yes")
+    assert ip in done.stdout and (done.stdout + done.stderr).count("released the lease") == 1
     assert (leased(new), start(new)) == (ip, "live as web") and not node.json("host", "show", "web")["uuid"]
 
 
@@ -233,5 +312,7 @@ def test_either_release_of_pxectl_works_with_either_node(room):  # noqa: F811
     running = room.host("mac")
     assert leased(running) == running.reservation
     room.lab.wait_equal()
+    assert current.pxectl("--node", released.name, "host", "replace", running.name, "--mac", "52:54:00:7f:03:03", check=False).returncode == 2
+    assert released.json("lease", "show", running.reservation)["state"] == "LEASE_BOUND"
     result = current.pxectl("--node", released.name, "host", "replace", running.name, "--mac", "52:54:00:7f:03:03", "--yes", check=False)
     assert result.returncode == 8

@@ -215,6 +215,25 @@ static void describe(const struct dhcp_request *request, struct event *event)
 	event->failed = false;
 }
 
+/* Only the first message of an exchange counts, because a client may omit options later. A limited ROM
+ * counts as firmware, because it loads another iPXE. UEFI's IP driver takes no part in the boot. */
+static void describe_traits(const struct dhcp_request *request, struct traits *ret_traits)
+{
+	const bool is_ipxe = request->is_ipxe && (!request->is_limited || request->is_chainloaded);
+	const unsigned sender = request->is_system ? TRAITS_SYSTEM
+				: is_ipxe          ? TRAITS_IPXE
+						   : TRAITS_FIRMWARE;
+	Pxe__ClientInfo sent;
+
+	ret_traits->bytes = 0;
+	if (request->stage != DHCP_STAGE_DISCOVER ||
+		(sender == TRAITS_FIRMWARE && !request->is_pxe && request->arch == UINT16_MAX))
+		return;
+	dhcp_request_client_info(request, &sent);
+	dhcp_request_attributes(request, &sent);
+	traits_encode(sender | (request->is6 ? TRAITS_IP6 : 0), &sent, ret_traits);
+}
+
 /* The steps of an exchange that is no part of a boot would show as one. Problems are reported. */
 static bool is_left_out(const struct dhcp_step *step, Pxe__EventKind kind)
 {
@@ -310,6 +329,7 @@ void dhcp_step_event(struct dhcp_step *step, Pxe__EventKind kind, ipaddr ip, con
 	event->arrival_ip =
 		begins_lease(request) && request->link_ip != IP6_ANY ? request->link_ip : 0;
 	describe(request, event);
+	describe_traits(request, &event->traits);
 	describe_obstacle(step, event);
 }
 

@@ -1,5 +1,6 @@
 #include "node/lease/dhcp/protocol/dhcp_forecast.h"
 
+#include "node/boot/boot_choice.h"
 #include "node/boot/vars/boot_network.h"
 #include "node/lease/dhcp/protocol/dhcp_obstacle.h"
 #include "node/lease/dhcp/protocol/dhcp_request.h"
@@ -127,7 +128,7 @@ static void find_link(struct dhcp_forecast *forecast, struct boot_client *client
 struct assumed_request {
 	Pxe__ClientInfo who;
 	struct lease identity; /* only its `client` counts */
-	ProtobufCBinaryData user_class, relay_ip;
+	ProtobufCBinaryData relay_ip;
 };
 
 /* The newest lease shows whether the machine has another hardware type, or sends a client identifier. */
@@ -160,10 +161,6 @@ static void assume_request(const struct dhcp_forecast *forecast, const struct bo
 	assume_identity(forecast, sent.mac, &ret_request->identity);
 	who->client =
 		dhcp_request_borrow(ret_request->identity.client, ret_request->identity.client_len);
-	ret_request->user_class = dhcp_request_borrow(
-		(const uint8_t *)client->user_class, strlen(client->user_class));
-	who->user_class = &ret_request->user_class;
-	who->n_user_class = ret_request->user_class.len > 0;
 	if (client->machine == NULL)
 		return;
 	ret_request->relay_ip = query.is6 ? client->machine->link_ip6 : client->machine->link_ip;
@@ -278,28 +275,22 @@ static void choose_address(
 	}
 }
 
-const char *dhcp_forecast_run(struct dhcp_forecast *forecast, struct boot_client *client)
+static void forecast_request(struct dhcp_forecast *forecast, struct boot_client *client)
 {
 	const struct model *model = forecast->model;
 	struct assumed_request request;
-
-	find_link(forecast, client);
-	if (forecast->link_ip == 0 && forecast->named_ip == IP6_ANY && model_has_ip6(model))
-		return "no IPv6 subnet is known to be on the nodes' segment; add a "
-		       "service address in it (pxectl cluster set service=...), or, for "
-		       "a machine behind a relay, name its subnet";
-	if (forecast->link_ip == 0 && forecast->named_ip == IP6_ANY)
-		return "the nodes' segment has no IPv6 subnet; add one (pxectl subnet add), and a "
-		       "service address in it (pxectl cluster set service=...)";
 	const bool is_on = forecast->as_if_on ||
 			   model_dhcp_mode(model, forecast->link) == PXE__DHCP_MODE__DHCP_ON;
 
+	client->ip = forecast->pool_ip = 0;
+	forecast->pools[0] = '\0';
+	forecast->obstacle.code = NULL;
 	client->subnet_ip = forecast->link_ip;
 	if (forecast->link == NULL) {
 		if (is_on)
 			diag_set(&forecast->refusal, CODE(subnet_missing__link), "no subnet for %s",
 				TEXT_IP(forecast->link_ip));
-		return NULL;
+		return;
 	}
 	assume_request(forecast, client, &request);
 	forecast->reserved_ip = model_link_reserved_ip(model, forecast->link, &request.who);
@@ -310,6 +301,80 @@ const char *dhcp_forecast_run(struct dhcp_forecast *forecast, struct boot_client
 	client->subnet_ip = client->ip != 0          ? client->ip
 			    : forecast->pool_ip != 0 ? forecast->pool_ip
 						     : msg_ip_get(forecast->link->network_ip);
+}
+
+/* ---- the stages of a boot */
+
+static void forecast_stage(
+	struct dhcp_forecast *forecast, struct traits_values *traits, struct boot_client *client)
+{
+	client->client_id = traits->client_id;
+	client->user_class = traits->user_class;
+	client->user_class_count = traits->user_class_count;
+	forecast_request(forecast, client);
+}
+
+static bool loads_ipxe(const struct dhcp_forecast *forecast, const struct boot_client *client)
+{
+	struct model_levels levels;
+	struct boot_choice choice;
+	struct boot_decision decision;
+
+	boot_levels_of_model(forecast->model, client, &levels);
+	boot_choose(forecast->source, client, &choice);
+	boot_decide(forecast->source, client, forecast->link_ip, 0, &decision);
+	return forecast->refusal.code == NULL && !levels.ignore &&
+	       (decision.kind == BOOT_LOADER || decision.kind == BOOT_HTTP) &&
+	       (boot_choice_has_script(&choice, client->arch) || boot_is_ipxe_file(decision.file));
+}
+
+/* Groups match each request separately, so the profile for iPXE replaces the one that has loaded it. */
+static void forecast_boot(struct dhcp_forecast *forecast, struct boot_client *client)
+{
+	const Pxe__Machine *machine =
+		model_machine_seen(forecast->model, client->mac, client->mac_bytes);
+	const unsigned family = ip_is6(forecast->link_ip) ? TRAITS_IP6 : 0;
+	struct traits_values *ipxe = &forecast->ipxe;
+
+	*ipxe = traits_decode(machine, family | TRAITS_IPXE);
+	const bool is_rom_ipxe = ipxe->is_known && traits_find(machine, family | TRAITS_FIRMWARE) ==
+							   machine->n_traits;
+
+	forecast->first = is_rom_ipxe ? *ipxe : traits_decode(machine, family | TRAITS_FIRMWARE);
+	forecast->knows_traits = forecast->first.is_known;
+	if (machine != NULL && !machine->has_arch && !forecast->knows_traits)
+		forecast->first = traits_decode(machine, family | TRAITS_SYSTEM);
+	forecast_stage(forecast, &forecast->first, client);
+	/* Only a device that has never booted from the network has the traits of a system. */
+	if (is_rom_ipxe || (forecast->first.is_known && !forecast->knows_traits) ||
+		!loads_ipxe(forecast, client))
+		return;
+	forecast->firmware = *client;
+	client->firmware = &forecast->firmware;
+	forecast->knows_traits = forecast->knows_traits && ipxe->is_known;
+	if (!ipxe->is_known)
+		ipxe->user_class[ipxe->user_class_count++] =
+			dhcp_request_borrow((const uint8_t *)"iPXE", 4);
+	forecast_stage(forecast, ipxe, client);
+}
+
+const char *dhcp_forecast_run(struct dhcp_forecast *forecast, struct boot_client *client)
+{
+	const struct model *model = forecast->model;
+
+	find_link(forecast, client);
+	if (forecast->link_ip == 0 && forecast->named_ip == IP6_ANY && model_has_ip6(model))
+		return "no IPv6 subnet is known to be on the nodes' segment; add a "
+		       "service address in it (pxectl cluster set service=...), or, for "
+		       "a machine behind a relay, name its subnet";
+	if (forecast->link_ip == 0 && forecast->named_ip == IP6_ANY)
+		return "the nodes' segment has no IPv6 subnet; add one (pxectl subnet add), and a "
+		       "service address in it (pxectl cluster set service=...)";
+	if (forecast->as_if_on || forecast->link_ip == 0 ||
+		client->user_class_count + client->client_id.len > 0)
+		forecast_request(forecast, client);
+	else
+		forecast_boot(forecast, client);
 	return NULL;
 }
 

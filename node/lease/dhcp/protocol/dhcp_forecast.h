@@ -5,11 +5,13 @@
 
 #include "node/boot/boot.h"
 #include "proto/diag/diag.h"
+#include "proto/rule/machine/traits.h"
 #include "store/model/model.h"
 
 /* The caller sets the members up to `down_count`, and the others to zero. All pointers are borrowed. */
 struct dhcp_forecast {
 	const struct model *model;
+	const struct boot_source *source;
 	const Pxe__Member *self;
 	ipaddr named_ip; /* on the link to assume; 0: where it was last seen; IP6_ANY: that, in IPv6 */
 	bool as_if_on;                  /* assume that the cluster's DHCP is on */
@@ -24,10 +26,16 @@ struct dhcp_forecast {
 	char pools[160];      /* from which that address may come */
 	struct diag obstacle; /* why it does not get its reserved address */
 	struct diag refusal;  /* why it gets no address */
+	struct traits_values first,
+		ipxe; /* of the boot's first request, and of the iPXE that it loads */
+	struct boot_client firmware;
+	bool knows_traits; /* the machine has sent them in each stage of a network boot */
 };
 
 /* Fills in the forecast, and the client's `ip`, `ip_from` and `subnet_ip`. Its `ip` stays 0 for a new
- * pool address, which is chosen only with the offer. Returns NULL, or why there is no link to assume. */
+ * pool address, which is chosen only with the offer. Returns NULL, or why there is no link to assume.
+ * A client without a user class or a client identifier gets those of the boot's last stage, and then
+ * borrows from the forecast. */
 const char *dhcp_forecast_run(struct dhcp_forecast *forecast, struct boot_client *client);
 /* Adds lines for the link, the pools and the problems. */
 void dhcp_forecast_explain(const struct dhcp_forecast *forecast, Pxe__BootExplanation *explanation);

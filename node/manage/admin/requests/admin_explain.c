@@ -2,6 +2,7 @@
 #include "node/manage/admin/server/admin_impl.h"
 
 #include "node/boot/boot.h"
+#include "node/boot/boot_choice.h"
 #include "node/boot/boot_service.h"
 #include "node/boot/boot_url.h"
 #include "node/boot/explain/boot_explain.h"
@@ -18,6 +19,7 @@
 #include "proto/diag/codes/object.h"
 #include "proto/msg/msg_settings.h"
 #include "proto/rule/machine/match.h"
+#include "proto/rule/machine/match_facts.h"
 #include "proto/wire/dhcp/dhcp4_names.h"
 #include "store/model/lookup/lookup_interface.h"
 #include "store/model/lookup/lookup_link.h"
@@ -30,12 +32,11 @@
 
 #define EXPLAIN_GROUPS_BYTES 512 /* of more names, the rest is cut off */
 
-static const char *read_client(const Pxe__BootExplainQuery *query, struct boot_client *ret_who)
+static const char *read_client(const Pxe__BootExplainQuery *query, struct boot_client *who)
 {
 	int32_t arch = query->arch[0] == '\0' ? DHCP4_ARCH_UEFI_X64 : dhcp4_arch_parse(query->arch);
 
-	memset(ret_who, 0, sizeof *ret_who);
-	if (query->mac.len == 0 || query->mac.len > sizeof ret_who->mac)
+	if (query->mac.len == 0 || query->mac.len > sizeof who->mac)
 		return "a MAC address is required";
 	if (arch < 0) {
 		return "unknown architecture; use bios, uefi-x64, uefi-arm64 ... or "
@@ -43,17 +44,17 @@ static const char *read_client(const Pxe__BootExplainQuery *query, struct boot_c
 	}
 	if (query->uuid.len != 0 && query->uuid.len != 16)
 		return "a UUID must have 16 bytes";
-	memcpy(ret_who->mac, query->mac.data, query->mac.len);
-	ret_who->client_id = query->client_id;
-	ret_who->circuit_id = query->circuit_id;
-	ret_who->mac_bytes = (uint8_t)query->mac.len;
-	ret_who->arch = (uint16_t)arch;
-	ret_who->arch_from = query->arch[0] == '\0' ? "assumed; override with --arch" : NULL;
-	ret_who->is_http = dhcp4_arch_is_http((uint16_t)arch);
-	ret_who->is_pxe = !ret_who->is_http;
+	memcpy(who->mac, query->mac.data, query->mac.len);
+	who->client_id = query->client_id;
+	who->circuit_id = query->circuit_id;
+	who->mac_bytes = (uint8_t)query->mac.len;
+	who->arch = (uint16_t)arch;
+	who->arch_from = query->arch[0] == '\0' ? "assumed; override with --arch" : NULL;
+	who->is_http = dhcp4_arch_is_http((uint16_t)arch);
+	who->is_pxe = !who->is_http;
 	if (query->uuid.len == 16) {
-		ret_who->has_uuid = true;
-		memcpy(ret_who->uuid, query->uuid.data, 16);
+		who->has_uuid = true;
+		memcpy(who->uuid, query->uuid.data, 16);
 	}
 	return NULL;
 }
@@ -128,29 +129,75 @@ static void explain_as_seen(
 	if (machine != NULL && vendor_class[0] == '\0')
 		vendor_class = machine->vendor_class;
 	snprintf(who->vendor_class, sizeof who->vendor_class, "%s", vendor_class);
-	snprintf(who->user_class, sizeof who->user_class, "%s", query->user_class);
 }
 
 /* The names of the machine's groups go to ret_names, and who points there. */
-static void explain_groups(
-	const struct admin *admin, struct boot_client *who, char ret_names[EXPLAIN_GROUPS_BYTES])
+static void explain_groups(const struct model_levels *levels, struct boot_client *who,
+	char ret_names[EXPLAIN_GROUPS_BYTES])
 {
-	struct model_levels *levels = mem_alloc(sizeof *levels);
 	struct strbuf names = strbuf_over(ret_names, EXPLAIN_GROUPS_BYTES);
 
-	boot_levels_of_model(admin_model(admin), who, levels);
 	for (size_t i = 0; i < levels->count; i++)
 		if (strcmp(levels->level[i].kind, "group") == 0)
 			strbuf_item(&names, ", ", "%s", levels->level[i].name);
 	who->groups = ret_names;
 	who->ignored = levels->ignore;
-	free(levels);
+}
+
+/* The URL of an iPXE script names DHCP's profile, unless that is the built-in menu or wait. GRUB and
+ * PXELINUX request their configurations without one. */
+static bool loses_profile(const struct boot_source *source, const struct boot_client *who)
+{
+	struct boot_choice choice;
+
+	boot_choose(source, who, &choice);
+	return choice.builtin == BOOT_BUILTIN_MENU || choice.builtin == BOOT_BUILTIN_WAIT ||
+	       (choice.profile != NULL && choice.profile->chain != PXE__CHAIN__CHAIN_DEFAULT &&
+		       !boot_choice_has_script(&choice, who->arch));
+}
+
+/* Scripts and templates are made without the groups that only DHCP can match. If there are any, `who`
+ * borrows the changed levels. */
+static void drop_unused_settings(
+	struct dhcp_forecast *forecast, struct boot_client *who, struct model_levels *levels)
+{
+	const struct model *model = forecast->model;
+	const bool drops_profiles = loses_profile(forecast->source, who);
+	Pxe__ClientInfo stored = boot_client_info(who);
+
+	stored.n_user_class = 0;
+	if (model_host_of_client_id(model, stored.client_id) == NULL)
+		stored.client_id.len = 0;
+	match_facts_complete(&stored, who->machine, boot_client_is6(who));
+	for (size_t i = 0; i < levels->count; i++) {
+		struct model_level *level = &levels->level[i];
+		const Pxe__Group *group =
+			strcmp(level->kind, "group") == 0 ? model_group(model, level->name) : NULL;
+
+		if (group == NULL || match_facts_are_stored(group->match) ||
+			model_in_group(model, model_subnet_of(model, who->subnet_ip), &stored,
+				levels->host, group->name))
+			continue;
+		if (who->firmware == NULL) {
+			forecast->firmware = *who;
+			who->firmware = &forecast->firmware;
+		}
+		if (drops_profiles) {
+			level->profile = "";
+			level->profile_count = 0;
+		}
+		level->var_count = 0;
+		level->more_args = NULL;
+		level->bond = 0;
+		who->levels = levels;
+	}
 }
 
 struct unrecorded {
 	const struct model *model;
 	const Pxe__Host *host;
 	struct resolved card;
+	bool has_user_class; /* the query names one */
 	Pxe__BootExplanation *explanation;
 };
 
@@ -172,7 +219,7 @@ static bool note_possible_group(void *ctx, const void *object)
 		bool is_known;
 		const char *name;
 	} conditions[] = {
-		{&rest.n_user_class, card->who.n_user_class > 0, "user class (try --user-class)"},
+		{&rest.n_user_class, facts->has_user_class, "user class (try --user-class)"},
 		{&rest.n_vendor_class, card->who.vendor_class.len > 0,
 			"vendor class (try --class)"},
 		{&rest.n_client_id, card->who.client_id.len > 0, "client identifier"},
@@ -192,24 +239,21 @@ static bool note_possible_group(void *ctx, const void *object)
 	return true;
 }
 
-/* A machine's record has no user class, and only a client identifier that a host had declared before. */
-static void explain_unrecorded(
-	const struct model *model, const struct boot_client *who, Pxe__BootExplanation *explanation)
+/* For a machine whose firmware or iPXE has not been seen yet. */
+static void explain_unrecorded(const struct model *model, const struct boot_client *who,
+	bool has_user_class, Pxe__BootExplanation *explanation)
 {
 	struct model_levels *levels = mem_alloc(sizeof *levels);
 	Pxe__ClientInfo sent = boot_client_info(who);
-	ProtobufCBinaryData user_class = {
-		strlen(who->user_class), (uint8_t *)(uintptr_t)who->user_class};
 	const struct resolve_query query = {.subnet = model_subnet_of(model, who->subnet_ip),
 		.sent = &sent,
 		.machine = who->machine,
 		.is6 = boot_client_is6(who)};
 	const Pxe__Host *leased =
 		model_host_of_lease(model, model_newest_ip_of_mac(model, sent.mac, query.is6));
-	struct unrecorded facts = {.model = model, .explanation = explanation};
+	struct unrecorded facts = {
+		.model = model, .has_user_class = has_user_class, .explanation = explanation};
 
-	sent.user_class = &user_class;
-	sent.n_user_class = user_class.len > 0;
 	facts.card = model_resolve(model, &query, levels);
 	facts.host = levels->host;
 	free(levels);
@@ -234,11 +278,10 @@ static void choose_card(const struct model *model, struct boot_client *who)
 
 /* Finds the machine's link and address. Returns false if it has refused the query. */
 static bool locate(struct admin *admin, const struct admin_client *client,
-	const Pxe__BootExplainQuery *query, struct dhcp_forecast *forecast,
-	struct boot_client *ret_who)
+	const Pxe__BootExplainQuery *query, struct dhcp_forecast *forecast, struct boot_client *who)
 {
 	const Pxe__Subnet *named = model_subnet(forecast->model, query->subnet);
-	const char *refusal = read_client(query, ret_who);
+	const char *refusal = read_client(query, who);
 
 	if (refusal == NULL && forecast->self == NULL)
 		refusal = "this node is not (or no longer) a member of the cluster";
@@ -249,16 +292,16 @@ static bool locate(struct admin *admin, const struct admin_client *client,
 			CODE_ONLY(object_not_found), "there is no subnet '%.63s'", query->subnet);
 		return false;
 	}
-	ret_who->now_ms = replica_now_ms(admin->config.replica);
+	who->now_ms = replica_now_ms(admin->config.replica);
 	if (query->any_card)
-		choose_card(forecast->model, ret_who);
-	explain_as_seen(forecast->model, query, ret_who);
+		choose_card(forecast->model, who);
+	explain_as_seen(forecast->model, query, who);
 	forecast->named_ip = msg_ip_get(named != NULL ? named->network_ip : query->ip);
 	forecast->as_if_on = named == NULL && query->ip.len == 4 && forecast->named_ip != 0;
 	if (forecast->named_ip == 0 && query->ip.len == IP_BYTES_MAX)
 		forecast->named_ip = IP6_ANY;
-	return !admin_refuse(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
-		dhcp_forecast_run(forecast, ret_who));
+	return !admin_refuse(
+		admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID, dhcp_forecast_run(forecast, who));
 }
 
 /* A wait for a server comes first, because releasing a lease does not end it. */
@@ -301,24 +344,30 @@ static void reply_explanation(
 	char urls[BASE_URLS_MAX][BOOT_URL_BASE_BYTES];
 	const char *url_list[BASE_URLS_MAX];
 	struct boot_service service = {0, 0}, server;
-	struct boot_client who;
+	ProtobufCBinaryData user_class = {strlen(query->user_class), (uint8_t *)query->user_class};
+	struct boot_client who = {
+		.user_class = &user_class, .user_class_count = user_class.len > 0};
+	struct model_levels levels;
 	struct boot_source source;
 	char groups[EXPLAIN_GROUPS_BYTES] = "", *rendered = NULL;
 	const struct admin_waits waits = admin_waits(admin);
 	struct dhcp_forecast forecast = {.model = waits.model,
+		.source = &source,
 		.self = self,
 		.down = waits.down,
 		.down_count = waits.down_count};
 	size_t url_count;
 
-	if (!locate(admin, client, query, &forecast, &who))
-		return;
-	bool is6 = boot_client_is6(&who);
 	boot_source_of_model(admin_model(admin), &source);
 	source.self = admin->config.self;
 	source.tls = admin->config.tls;
 	source.lists = admin->config.lists;
-	explain_groups(admin, &who, groups);
+	if (!locate(admin, client, query, &forecast, &who))
+		return;
+	bool is6 = boot_client_is6(&who);
+	boot_levels_of_model(waits.model, &who, &levels);
+	explain_groups(&levels, &who, groups);
+	drop_unused_settings(&forecast, &who, &levels);
 	const char *interface = boot_client_interface(&source, &who);
 	server = (struct boot_service){
 		msg_member_ip_on(self, interface, is6), (uint16_t)self->http_port};
@@ -342,7 +391,8 @@ static void reply_explanation(
 	}
 	explanation = boot_explain(&source, &who, server.ip, server.http_port, url_list, url_count);
 	explain_dhcp(&waits, &forecast, who, explanation);
-	explain_unrecorded(waits.model, &who, explanation);
+	if (!forecast.knows_traits)
+		explain_unrecorded(waits.model, &who, user_class.len > 0, explanation);
 	if (rendered != NULL)
 		explanation->rendered = rendered;
 	explain_isolation(admin, explanation);

@@ -143,6 +143,7 @@ static const struct state_level_item items[] = {
 	{&pxe__machine__descriptor, "usual_claim", 6, false, NULL},
 	{&pxe__machine__descriptor, "link_ip", 7, false, NULL},
 	{&pxe__machine__descriptor, "link_ip6", 7, false, NULL},
+	{&pxe__machine__descriptor, "traits", 7, false, NULL},
 	{&pxe__put__descriptor, "choose_subnet", 7, false, "auto:SUBNET"},
 	{&pxe__put__descriptor, "used_ip", 7, false, NULL},
 	{&pxe__seen__descriptor, "boots", 6, false, NULL},

@@ -2,6 +2,8 @@
  * addresses with the pools' rules, in generated sites of both address families. */
 #include "node/lease/dhcp/protocol/dhcp_forecast.h"
 
+#include "node/boot/boot_choice.h"
+#include "node/tracking/machines/machines_inventory.h"
 #include "proto/base/array.h"
 #include "proto/msg/msg_address.h"
 #include "store/model/lookup/lookup_link.h"
@@ -21,6 +23,7 @@ static const char *const outcomes[] = {"reservation", "own", "pool", "address_le
 
 struct site {
 	struct rig rig;
+	struct boot_source source;
 	unsigned seed;
 	uint64_t random;
 	bool is6;
@@ -96,6 +99,7 @@ static void generate_site(struct site *site)
 	static char office[] = "office";
 
 	rig_init(&site->rig);
+	boot_source_of_model(site->rig.model, &site->source);
 	site->shared = 0;
 	remove_lab(site, PXE__OBJECT_KIND__OBJECT_POOL);
 	remove_lab(site, PXE__OBJECT_KIND__OBJECT_SUBNET);
@@ -122,33 +126,34 @@ static bool admits_hosts(const Pxe__Pool *pool)
 	       (pool->n_except == 0 || strcmp(pool->except[0], "unknown") == 0);
 }
 
-static bool assert_no_better_pool(void *subnet_name, const void *object)
-{
-	const Pxe__Pool *pool = object;
-
-	assert_false(strcmp(pool->subnet, subnet_name) == 0 && admits_hosts(pool));
-	return true;
-}
-
-static void check_automatic(struct site *site, const Pxe__Put *put, ipaddr link_ip)
+static void check_automatic(struct site *site, const Pxe__Put *put, const Pxe__Subnet *link)
 {
 	const struct model *model = site->rig.model;
 	const ipaddr ip = msg_ip_get(model_host(model, put->host->name)->ip);
 	const Pxe__Pool *pool = model_pool_of(model, ip);
-	const Pxe__Subnet *subnet = model_subnet_of(model, ip),
-			  *link = model_subnet_of(model, link_ip);
+	const Pxe__Subnet *subnet = model_subnet_of(model, ip);
+	Pxe__ClientInfo who = PXE__CLIENT_INFO__INIT;
 	struct lease lease;
 
 	assert_true(ip != msg_ip_get(put->used_ip[0]));
 	if (model_lease_of_ip(model, ip, &lease))
 		assert_memory_equal(lease.mac, put->host->mac[0].data, 6);
-	if (pool != NULL && !admits_hosts(pool))
-		model_each(
-			model, PXE__OBJECT_KIND__OBJECT_POOL, assert_no_better_pool, pool->subnet);
 	if (put->choose_subnet[0] != '\0')
 		assert_string_equal(subnet->name, put->choose_subnet);
-	else
-		assert_true(link == NULL || model_is_same_link(link, subnet));
+	/* A worse pool is chosen only if a better one has no free address but the device's. */
+	who.mac = put->host->mac[0];
+	const ipaddr used_ip = msg_ip_get(put->used_ip[0]);
+	const Pxe__Subnet *better =
+		put->choose_subnet[0] == '\0' && link != NULL && !model_is_same_link(link, subnet)
+			? link
+		: pool != NULL && !admits_hosts(pool) ? subnet
+						      : NULL;
+
+	for (pool = NULL; better != NULL &&
+			  (pool = model_next_usable_pool(model, better, &who, pool)) != NULL;)
+		for (ipaddr other = msg_ip_get(pool->first_ip); other <= msg_ip_get(pool->last_ip);
+			other++)
+			assert_true(other == used_ip || !model_is_free(model, other));
 	count_outcome(site, "auto");
 }
 
@@ -183,7 +188,9 @@ static void put_some_host(struct site *site)
 	const bool is_done = try_put(site, &put);
 
 	if (put.choose_ip && is_done)
-		check_automatic(site, &put, model_seen_link_ip(site->rig.model, card, site->is6));
+		check_automatic(site, &put,
+			model_subnet_of(site->rig.model,
+				model_seen_link_ip(site->rig.model, card, site->is6)));
 	else if (put.choose_ip)
 		count_outcome(site, "auto refused");
 }
@@ -237,8 +244,10 @@ static struct boot_client run_forecast(
 	uint8_t before[32], after[32];
 
 	rig_mac(number, client.mac);
-	*ret_forecast = (struct dhcp_forecast){
-		.model = model, .self = model_member(model, 1), .named_ip = named_ip};
+	*ret_forecast = (struct dhcp_forecast){.model = model,
+		.source = &site->source,
+		.self = model_member(model, 1),
+		.named_ip = named_ip};
 	model_digest(model, before);
 	assert_null(dhcp_forecast_run(ret_forecast, &client));
 	model_digest(model, after);
@@ -351,11 +360,143 @@ static void the_forecast_equals_the_dhcpv6_reply(void **state)
 	run_sites(true);
 }
 
+/* ---- profiles that depend on the user class or the client identifier */
+
+static void put_some_group(struct site *site, unsigned number)
+{
+	static char patterns[][8] = {"iPXE", "red", "tan", "00:72:*", "00:74:*"};
+	static char profiles[][8] = {"local", "p1", "p2"};
+	const unsigned kind = draw(site, ARRAY_COUNT(patterns));
+	char name[8], *pattern = patterns[kind];
+	Pxe__Match match = PXE__MATCH__INIT;
+	Pxe__Group group = PXE__GROUP__INIT;
+	Pxe__Put put = PXE__PUT__INIT;
+
+	snprintf(name, sizeof name, "g%u", number % 10);
+	match.user_class = match.client_id = &pattern;
+	match.n_user_class = kind < 3;
+	match.n_client_id = kind >= 3;
+	group.name = name;
+	group.match = &match;
+	group.profile = profiles[draw(site, ARRAY_COUNT(profiles))];
+	put.object_case = PXE__PUT__OBJECT_GROUP;
+	put.group = &group;
+	rig_put(&site->rig, &put);
+}
+
+/* Commits what the engine's events change in the machine's record. Returns the number of commits. */
+static unsigned record_events(struct rig *rig, struct machines_inventory *inventory)
+{
+	struct machines_entry entry;
+	Pxe__Machine machine = PXE__MACHINE__INIT, *machines = &machine;
+	Pxe__Seen seen = PXE__SEEN__INIT;
+	Pxe__Command command = PXE__COMMAND__INIT;
+	struct model_result result;
+
+	for (size_t i = 0; i < rig->effects.event_count; i++) {
+		struct event *event = &rig->effects.event[i];
+
+		event->arrival_ip = 0;
+		machines_inventory_step(inventory, event,
+			model_machine_seen(rig->model, event->mac, 6), true, "", rig->view.now_ms);
+	}
+	if (machines_inventory_take(inventory, &entry, 1) == 0)
+		return 0;
+	machine.mac = (ProtobufCBinaryData){6, entry.mac};
+	machine.has_arch = entry.has_arch;
+	machine.vendor_class = entry.vendor_class;
+	machine.traits = (ProtobufCBinaryData[]){{entry.traits[0].bytes, entry.traits[0].data},
+		{entry.traits[1].bytes, entry.traits[1].data}};
+	machine.n_traits = 2;
+	seen.machines = &machines;
+	seen.n_machines = 1;
+	command.op_case = PXE__COMMAND__OP_SEEN;
+	command.seen = &seen;
+	assert_int_equal(rig_apply(rig, &command, &result), PXE__VERDICT__VERDICT_OK);
+	return 1;
+}
+
+/* The bits of the client's number select the values of each stage, and whether its ROM is iPXE.
+ * Returns the profile that the last reply leads to. */
+static const char *boot_in_stages(
+	struct site *site, unsigned number, struct machines_inventory *inventory, unsigned *commits)
+{
+	static const char *const classes[2][2] = {{"red", "tan"}, {"iPXE", "\4iPXE\3red"}};
+	struct rig *rig = &site->rig;
+
+	for (unsigned stage = number >> 4 & 1; stage < 2; stage++) {
+		struct ask ask = {
+			.type = DHCP4_DISCOVER, .client = number, .xid = 1 + draw(site, 1000000)};
+
+		ask_text(&ask, DHCP4_VENDOR_CLASS, "PXEClient");
+		ask_option(&ask, DHCP4_CLIENT_ARCH, "\0", 2);
+		ask_text(&ask, DHCP4_USER_CLASS, classes[stage][number >> stage & 1]);
+		ask_option(&ask, DHCP4_CLIENT_ID, number >> (2 + stage) & 1 ? "\0red" : "\0tan", 4);
+		rig_pass(rig, 2000);
+		for (rig_send(rig, &ask);; rig_commit(rig)) {
+			*commits += record_events(rig, inventory);
+			if (rig->effects.has_reply)
+				break;
+		}
+		if (rig->reply.header.file[0] == '\0')
+			return "local";
+	}
+	const char *named = strstr((const char *)rig->reply.header.file, "profile=");
+
+	return named != NULL ? named + strlen("profile=") : "p0";
+}
+
+static void the_forecast_has_the_profile_of_the_last_stage(void **state)
+{
+	struct site *site = calloc(1, sizeof *site);
+	struct machines_inventory *inventory = calloc(1, sizeof *inventory);
+	struct rig *rig = &site->rig;
+
+	(void)state;
+	for (site->seed = 1; site->seed <= SITES; site->seed++) {
+		site->random = site->seed;
+		rig_init(rig);
+		boot_source_of_model(rig->model, &site->source);
+		rig_image(rig, "ipxe", (const char *[]){"undionly.kpxe"}, 1, (uint64_t[]){1}, 1);
+		rig_image(rig, "debian12", (const char *[]){"vmlinuz"}, 1, (uint64_t[]){1}, 1);
+		rig_profile(rig, "p0");
+		rig_profile(rig, "p1");
+		rig_profile(rig, "p2");
+		rig_subnet(rig, "lab", IP(10, 0, 0, 0), "p0");
+		const unsigned number = 32 + draw(site, 32);
+		unsigned first_commits = 0, commits = 0;
+
+		assert_string_equal(boot_in_stages(site, number, inventory, &first_commits), "p0");
+		for (unsigned step = 0; step < 8; step++) {
+			struct dhcp_forecast forecast = {.model = rig->model,
+				.source = &site->source,
+				.self = model_member(rig->model, 1)};
+			struct boot_client client = {
+				.mac_bytes = 6, .is_pxe = true, .now_ms = rig->view.now_ms};
+			struct boot_choice choice;
+
+			put_some_group(site, step % 3);
+			rig_mac(number, client.mac);
+			assert_null(dhcp_forecast_run(&forecast, &client));
+			boot_choose(&site->source, &client, &choice);
+			const char *booted = boot_in_stages(site, number, inventory, &commits);
+
+			assert_true(forecast.knows_traits);
+			assert_string_equal(choice.profile_name, booted);
+		}
+		assert_int_equal(commits, 0);
+		rig_fini(rig);
+	}
+	free(inventory);
+	free(site);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(the_forecast_equals_the_dhcpv4_reply),
 		cmocka_unit_test(the_forecast_equals_the_dhcpv6_reply),
+		cmocka_unit_test(the_forecast_has_the_profile_of_the_last_stage),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
