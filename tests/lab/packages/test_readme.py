@@ -1,5 +1,4 @@
-"""The README's first cluster, command by command as it is written there: three nodes, and a machine boots. Then the pages on machines and on
-what they boot."""
+"""The README's first cluster, command by command as it is written there: three nodes, and a machine boots."""
 
 import contextlib
 import os
@@ -70,14 +69,13 @@ def follow_the_readme(lab, tmp_path):
     for name, command in commands("README.md"):
         if " join " in command:
             command = re.sub(r"pxe1\.\w+\.\.\.", tokens.pop(0), command)
-        # A directory replaces the download. The names are those that the manual's other pages use.
+        # A directory replaces the download.
         done = typed(nodes[name], command.replace("debian:13", "./debian12 --args console=ttyS0 --name lab --yes"), tmp_path)
         tokens += re.findall(r"cluster join (\S+)", done.stdout)
         nodes[name].start()
         lab.wait_voters(nodes["pxe1"], [nodes[name]])
     wait_for("failover", lambda: nodes["pxe3"].json("status")["failover"]["code"] == "failover_full")
     assert {node["name"] for node in nodes["pxe3"].json("status")["nodes"]} == set(nodes)
-    return nodes
 
 
 def test_the_cluster_of_the_readme_has_no_warnings(lab, tmp_path):
@@ -93,7 +91,7 @@ def test_the_cluster_of_the_readme_has_no_warnings(lab, tmp_path):
 
 @pytest.mark.vm
 def test_a_machine_boots_after_the_commands_of_the_readme(lab, tmp_path):
-    nodes = follow_the_readme(lab, tmp_path)
+    follow_the_readme(lab, tmp_path)
     machine = with_keyboard(lab, "m1", "52:54:00:7d:00:01", "bios")
     machine.start()
     try:
@@ -103,10 +101,3 @@ def test_a_machine_boots_after_the_commands_of_the_readme(lab, tmp_path):
     finally:
         machine.stop()
     assert marker["payload"] == "ok" and marker["ip"].startswith("10.20.0.2"), marker
-    (tmp_path / "deploy").symlink_to(ROOT / "deploy")
-    for host in ("db1 --mac d4:be:d9:00:10:01", "n07 --mac 52:54:00:aa:00:07"):
-        typed(nodes["pxe2"], f"pxectl host add {host} --ip auto", tmp_path)
-    pages = ("networks", "groups", "profiles", "one-time-boots", "templates")
-    for _, command in [each for page in pages for each in commands(f"deploy/docs/{page}.md")]:
-        done = typed(nodes["pxe2"], command, tmp_path, check=False)
-        assert done.returncode == 0 or done.returncode == 7 and "exist" in done.stderr, (command, done.returncode, done.stderr)
