@@ -27,7 +27,7 @@ SUPPORT = MANUAL / "support.md"
 MODES = MANUAL / "modes.md"
 PHASES = MANUAL / "boot-status.md"
 WORDS_MAX = 1800  # of one page without its diagrams, as wc -w counts them
-LOOKUP_PAGES = ("changelog.md", "codes.md", "figures.md", "metrics.md", "pxectl*.md", "settings.md", "support.md", "upgrade.md")  # these may be longer
+LOOKUP_PAGES = ("changelog.md", "codes.md", "figures.md", "metrics.md", "pxectl*.md", "settings.md", "support.md", "upgrade.md")  # may be longer
 PRODUCT = ("proto", "store", "node", "ctl", "deploy/pages")
 SOURCE_DIRECTORIES = ("proto/", "store/", "node/", "ctl/", "deploy/", "tests/")
 SOURCE_SUFFIXES = (".c", ".h", ".js", ".proto", ".py")
@@ -170,7 +170,8 @@ def history(text: str, releases: list[str]) -> Iterator[tuple[int, str]]:
 
 def misplaced_history() -> Iterator[str]:
     project = (ROOT / "CMakeLists.txt").read_text()
-    earlier = [each for each in re.findall(r"(?m)^[\d.]+", (ROOT / "deploy" / "releases").read_text()) if f"pxecluster VERSION {each} " not in project]
+    releases = re.findall(r"(?m)^[\d.]+", (ROOT / "deploy" / "releases").read_text())
+    earlier = [each for each in releases if f"pxecluster VERSION {each} " not in project]
     for page in [ROOT / "README.md", *sorted(MANUAL.glob("*.md"))]:
         if page.name not in HISTORY_PAGES:
             for line, words in history(page.read_text(), earlier):

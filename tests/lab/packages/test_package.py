@@ -125,6 +125,8 @@ def test_the_manual_is_installed_and_its_links_work(system):
     text = system.run("sh", "-c", f"cat {manual}/*.md").stdout
     linked = {target for target in re.findall(r"\]\(([^)#\s]+)", text) if "://" not in target}
     assert "concepts.md" in linked and linked <= installed, linked - installed
+    pages = {name.replace(".md", ".html") for name in installed} | {"manual.css", "search.html", "search.js", "search-index.js"}
+    assert set(system.run("ls", "/usr/share/doc/pxectl/html").stdout.split()) == pages
 
 
 def test_fish_and_zsh_complete_as_bash_does(system):
