@@ -283,7 +283,7 @@ def main() -> int:
             page.write_text(text)
         if not page.exists() or page.read_text() != text:
             wrong.append(f"{page.relative_to(ROOT)} is not what the program prints: tests/checks/docs.py {sys.argv[1]} --write")
-    wrong += [*wrong_wording(), *wrong_published_links(), *unlisted_pages(), *excess_words()]
+    wrong += [*wrong_wording(), *misplaced_history(), *wrong_published_links(), *unlisted_pages(), *excess_words()]
     paths = source_paths()
     for page in files("*.md"):
         wrong += wrong_links(page)

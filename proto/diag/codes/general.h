@@ -5,9 +5,8 @@
 #include "proto/diag/diag.h"
 
 DIAG_CODE(ok, "A check has passed.", "", "");
-DIAG_CODE(other,
-	"There is no code: the message is a plain note, or comes from a node before 0.6.0.", "",
-	"");
+DIAG_CODE(
+	other, "There is no code: the message is a plain note, or its node has sent none.", "", "");
 DIAG_CODE(next_step, "The message only suggests the next command.", "", "");
 DIAG_CODE(omitted, "Further messages were left out.", "", "");
 DIAG_CODE(no, "The answer is no (exit code 1).", "", "");

@@ -57,7 +57,7 @@ DIAG_CODE(circuit_in_use, "Another host has the switch port.",
 	"in different subnets",
 	"");
 DIAG_CODE(identifier_in_use,
-	"Another host has the client identifier or, below feature level 5, the switch port.",
+	"Another host has the client identifier or, during an upgrade, the switch port.",
 	": pxectl host show %s", "");
 DIAG_CODE(mac_pattern, "A pattern cannot match any MAC address.",
 	": write a complete one, such as 52:54:00:aa:00:01%s", "");
