@@ -54,12 +54,20 @@ static bool erases_machine(const struct boot_source *source, const struct boot_c
 
 	context.level = source->state_level;
 	context.files.ctx = source;
-	context.files.sign_in = sign_or_doubt;
 	model_erases_set_machine(&context, boot_levels(source, client, &room));
 	return erases_of(profile, &context).erases == ERASES(YES);
 }
 
 bool boot_erases_is_offered(const struct boot_source *source, const struct boot_client *client,
+	const Pxe__Profile *profile)
+{
+	return profile != NULL &&
+	       erases_machine(source, client, profile,
+		       (struct erases_context){.items = {source->ctx, source->profile},
+			       .files.sign_in = sign_or_doubt});
+}
+
+bool boot_erases_by_state(const struct boot_source *source, const struct boot_client *client,
 	const Pxe__Profile *profile)
 {
 	return profile != NULL &&
@@ -97,5 +105,6 @@ bool boot_erases_is_barred(const struct boot_source *source, const struct boot_c
 		return false;
 	if (client->without_erasure && !choice->is_locked && choice->bar[0] == '\0')
 		return erases_for_certain(profile);
-	return erases_machine(source, client, profile, (struct erases_context){0});
+	return erases_machine(
+		source, client, profile, (struct erases_context){.files.sign_in = sign_or_doubt});
 }

@@ -14,7 +14,10 @@ struct erases_answer boot_erases_on_host(const struct model *model, struct boot_
 /* Does the profile, or an item of its menu, erase a disk of this machine? `profile` may be NULL. */
 bool boot_erases_is_offered(const struct boot_source *source, const struct boot_client *client,
 	const Pxe__Profile *profile);
-/* The same for any profile of the cluster. */
+/* The same without the files of images, and therefore comparable with Once.erases. */
+bool boot_erases_by_state(const struct boot_source *source, const struct boot_client *client,
+	const Pxe__Profile *profile);
+/* As boot_erases_is_offered(), for any profile of the cluster. */
 bool boot_erases_is_possible(const struct boot_source *source, const struct boot_client *client);
 
 /* Must the machine be denied this profile, which may be NULL? A menu is not denied for its items. */

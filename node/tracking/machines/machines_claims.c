@@ -453,6 +453,7 @@ static void propose_claim(struct task *task)
 		claim.item = task->claim.item;
 		claim.reports_first_boot = task->claim.reports_first_boot;
 	}
+	claim.erases = task->claim.erases && state_level_is(model_of(claims), STATE_LEVEL_LINKS);
 	task->is_confirmation =
 		is_op(&task->claim, PXE__COMMAND__OP_BOOT_PERMIT) && !has_permits(claims);
 	if (task->is_confirmation) {

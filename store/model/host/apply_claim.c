@@ -142,8 +142,9 @@ static bool boot_claim_is_late(
 	return claim->requested_ms < newest_ms;
 }
 
-/* The machine's record may not have its subnet yet, but the script gets that subnet's variables. */
-static bool boot_erases_at_address(const struct model *model, const Pxe__Host *host,
+/* The script gets the variables of the request's subnet and groups, which the machine's record may not
+ * show yet. The claiming node knows all facts of the request, but its configuration may be older. */
+static bool boot_erases_as_requested(const struct model *model, const Pxe__Host *host,
 	const Pxe__Profile *profile, const Pxe__BootClaim *claim)
 {
 	struct erases_context context = model_erases_context(model);
@@ -152,7 +153,7 @@ static bool boot_erases_at_address(const struct model *model, const Pxe__Host *h
 		return false;
 	(void)model_resolve_request(model, host, claim->mac, claim->ip, &levels);
 	model_erases_set_machine(&context, &levels);
-	return erases_of(profile, &context).erases == ERASES(YES);
+	return claim->erases || erases_of(profile, &context).erases == ERASES(YES);
 }
 
 static Pxe__Verdict boot_claim(struct apply *a, const Pxe__Once *once, const Pxe__BootClaim *claim)
@@ -177,7 +178,7 @@ static Pxe__Verdict boot_claim(struct apply *a, const Pxe__Once *once, const Pxe
 	event.load = model_once_load(
 		a->model, host, item != NULL ? item->name : once->profile, profile, &by);
 	if (event.load.erases == ERASES(UNKNOWN) &&
-		boot_erases_at_address(a->model, host, profile, claim))
+		boot_erases_as_requested(a->model, host, profile, claim))
 		event.load.erases = ERASES(YES);
 	event.node = a->command->origin;
 	/* A host without MAC addresses may match several machines. */

@@ -1,5 +1,6 @@
 #include "node/files/request/machine/content_boot.h"
 
+#include "node/boot/boot_erases.h"
 #include "node/boot/vars/boot_installed.h"
 #include "node/link/observed/sighting.h"
 #include "proto/base/mem.h"
@@ -520,6 +521,8 @@ int content_boot_claim(struct content_boot *boot, struct content *content)
 	if (choice->is_once && boot_image_find(&boot->source, choice->image, &image, &problem))
 		snprintf(claim->image, sizeof claim->image, "%s", image.reference);
 	claim->reports_first_boot = choice->is_once && reports_first_boot(boot);
+	claim->erases = choice->is_once &&
+			boot_erases_by_state(&boot->source, &boot->client, choice->profile);
 	return 0;
 }
 

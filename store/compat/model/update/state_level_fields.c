@@ -171,6 +171,7 @@ static const struct state_level_item items[] = {
 	{&pxe__boot_end__descriptor, "is_waiting", 5, false, NULL},
 	{&pxe__boot_end__descriptor, "first_boot", 5, false, NULL},
 	{&pxe__boot_claim__descriptor, "reports_first_boot", 5, false, NULL},
+	{&pxe__boot_claim__descriptor, "erases", 7, false, NULL},
 	{&pxe__once__descriptor, "first_boot", 5, false, NULL},
 	{&pxe__rollout_cause__descriptor, "ROLLOUT_CAUSE_FIRST_BOOT", 5, false, NULL},
 	{&pxe__boot_end_kind__descriptor, "BOOT_END_FIRST_BOOT", 5, false, NULL},
