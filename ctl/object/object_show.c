@@ -155,7 +155,7 @@ static const char *next_boot_text(const Pxe__NextBoot *next, char ret_text[NEXT_
 		strbuf_printf(&text, "%s in rollout %" PRIu64,
 			next->status == ONCE_STATUS(WAITING) ? "" : ", also waiting",
 			next->waits_in_rollout);
-	strbuf_add(&text, next->erases ? ", erases a disk)" : ")");
+	strbuf_add(&text, next->erases == PXE__ERASES__ERASES_YES ? ", erases a disk)" : ")");
 	return ret_text;
 }
 

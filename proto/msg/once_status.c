@@ -47,11 +47,12 @@ Pxe__NextBoot once_status_next_boot(
 	if (once != NULL && once_is_open(once)) {
 		next.status = once_status(once);
 		next.profile = once->profile;
-		next.erases = once->erases == PXE__ERASES__ERASES_YES;
+		next.erases = once->erases;
 	} else if (rollout != NULL) {
 		next.status = ONCE_STATUS(WAITING);
 		next.profile = rollout->options->profile;
-		next.erases = rollout->erases;
+		next.erases =
+			rollout->erases ? PXE__ERASES__ERASES_YES : PXE__ERASES__ERASES_UNKNOWN;
 	}
 	return next;
 }

@@ -1,6 +1,8 @@
 /* store/model/lookup/lookup_rollout.c: reads rollouts and their hosts, and says when a step is due. Pure. */
 #include "store/model/lookup/lookup_rollout.h"
 
+#include "proto/rule/profile/erases.h"
+#include "store/model/lookup/lookup_load.h"
 #include "store/model/state/internal.h"
 
 #define DRAFT_MS 120000 /* after which a draft that does not grow is abandoned */
@@ -187,7 +189,17 @@ Pxe__NextBoot model_next_boot(const struct model *model, const char *host)
 				(oldest == NULL || number < oldest->number))
 				oldest = rollout;
 	}
-	return once_status_next_boot(host, model_once(model, host), oldest);
+	Pxe__NextBoot next = once_status_next_boot(host, model_once(model, host), oldest);
+
+	/* The rollout's record does not distinguish "no" from "unknown", and knows no host's variables. */
+	if (next.status == ONCE_STATUS(WAITING) && next.erases != ERASES(YES)) {
+		const Pxe__Profile *profile = model_rollout_profile(model, next.waits_in_rollout);
+
+		if (profile != NULL)
+			next.erases = model_once_erases(
+				model, model_host(model, host), next.profile, profile);
+	}
+	return next;
 }
 
 bool model_rollout_outlasts(

@@ -60,7 +60,7 @@ def statuses(reply):
 def check_commands(node, number):
     listed = {row["host"]: row for row in node.json("host", "list")["next_boots"]}
     assert {host: (row["status"], row["waits_in_rollout"], row["erases"]) for host, row in listed.items()} == {
-        "canary": ("ONCE_STATUS_ARMED", 0, True), **dict.fromkeys(WAITING, ("ONCE_STATUS_WAITING", number, True))}
+        "canary": ("ONCE_STATUS_ARMED", 0, "ERASES_YES"), **dict.fromkeys(WAITING, ("ONCE_STATUS_WAITING", number, "ERASES_YES"))}
     table = node.pxectl("host", "list", "old", "spared", "new", "canary", "broken").stdout
     for host, row in listed.items():
         text = r"patient \(armed" if host == "canary" else rf"patient \(waiting in rollout {number}"
