@@ -127,17 +127,18 @@ static int read_level(struct ctl *ctl, uint32_t *ret_level)
 	return result;
 }
 
+/* A script that only arms one host gets the same verdict from the arming itself. */
+static bool needs_plan(const struct select_names *names, const struct once_arm *order)
+{
+	return names->count > 1 || order->switches_power || isatty(STDIN_FILENO);
+}
+
 static int arm_together(
 	struct ctl *ctl, const struct select_names *names, const struct once_arm *order)
 {
 	const bool is_rollout = order->switches_power && order->options->together;
-	const bool has_steps = names->count > 1 || order->switches_power;
-	int result = CTL_OK;
+	int result = needs_plan(names, order) ? once_arm_check(ctl, names, order) : CTL_OK;
 
-	if (has_steps || isatty(STDIN_FILENO))
-		result = once_arm_check_locks(ctl, names, order->profile, has_steps);
-	if (result == CTL_OK)
-		result = rollout_start_check_together(ctl, names, order->options);
 	if (result == CTL_OK && order->switches_power)
 		result = once_arm_check_power(ctl, names, &order->power);
 	if (result == CTL_OK)
@@ -152,13 +153,8 @@ static int run(struct ctl *ctl, const struct select_names *names, const struct o
 	struct rollout_start *start)
 {
 	const Pxe__RolloutOptions *options = &start->options;
-	const bool is_single = start->is_together && !start->is_dry_run && names->count == 1 &&
-			       !order->switches_power;
-	uint32_t level = 0;
-	const int result = is_single ? CTL_OK : read_level(ctl, &level);
+	const uint32_t level = order->level;
 
-	if (result != CTL_OK)
-		return result;
 	start->options.together = start->is_together && level >= STATE_LEVEL_ROLLOUTS_TOGETHER;
 	if (start->is_together && !start->is_dry_run)
 		return arm_together(ctl, names, order);
@@ -170,6 +166,7 @@ static int run(struct ctl *ctl, const struct select_names *names, const struct o
 
 static int cmd_boot_once(struct ctl *ctl, const struct invocation *in)
 {
+	const bool skips_locked = command_flag(in, "skip-locked");
 	char profile[128];
 	struct rollout_start start;
 	struct once_arm order = {.profile = profile,
@@ -186,8 +183,10 @@ static int cmd_boot_once(struct ctl *ctl, const struct invocation *in)
 	result = select_ask(ctl, in->args, in->arg_count - 1, &names);
 	if (result != CTL_OK)
 		return result;
-	if (command_flag(in, "skip-locked"))
-		result = once_arm_skip_locked(ctl, &names, profile);
+	if (skips_locked || !start.is_together || start.is_dry_run || needs_plan(&names, &order))
+		result = read_level(ctl, &order.level);
+	if (result == CTL_OK && skips_locked)
+		result = once_arm_skip_locked(ctl, &names, &order);
 	if (result == CTL_OK)
 		result = run(ctl, &names, &order, &start);
 	select_names_fini(&names);

@@ -1,14 +1,20 @@
 #include "ctl/boot/once_arm.h"
 
+#include "ctl/boot/rollout_start.h"
 #include "ctl/cli/ctl_report.h"
 #include "ctl/client/client.h"
 #include "ctl/client/each.h"
 #include "ctl/client/select.h"
-#include "ctl/compat/boot/once_level4_replies.h"
+#include "ctl/compat/boot/old_once_plan.h"
 #include "ctl/compat/client/old_reply.h"
 #include "ctl/object/objects.h"
+#include "proto/codec/diagnostic.h"
+#include "proto/compat/features.h"
 #include "proto/diag/codes/erasure.h"
+#include "proto/diag/codes/general.h"
+#include "proto/msg/msg_copy.h"
 #include "proto/rule/erasing/erasing.h"
+#include "proto/rule/warning/warning.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -85,32 +91,36 @@ static int confirm_uncovered(
 	return (int)ctl_confirm(ctl, question);
 }
 
-/* A missing host has no lock. Arming it reports the error. */
-static int read_locks(struct ctl *ctl, const struct select_names *names, const char *profile,
-	const Pxe__ObjectList **ret_hosts)
+static bool is_interactive(const struct ctl *ctl)
 {
-	static const Pxe__ObjectList none = PXE__OBJECT_LIST__INIT;
-	const int result = select_try_locks(ctl, names, profile, ret_hosts);
-
-	if (result == CTL_NOT_FOUND)
-		*ret_hosts = &none;
-	else if (result != CTL_OK)
-		return client_report(ctl, result);
-	return (*ret_hosts)->n_locks > 0 && (*ret_hosts)->level < STATE_LEVEL_ERASES
-		       ? once_level4_judge_locks(ctl, *ret_hosts, profile)
-		       : CTL_OK;
+	return isatty(STDIN_FILENO) && !ctl->yes;
 }
 
-int once_arm_skip_locked(struct ctl *ctl, struct select_names *names, const char *profile)
+/* The plan is that of --dry-run, with one check for each name. The caller frees it, also after a failure. */
+static int read_plan(struct ctl *ctl, const struct select_names *names,
+	const struct once_arm *order, bool finds_repeats, Pxe__RolloutPlan **ret_plan)
 {
-	const Pxe__ObjectList *hosts;
-	size_t kept = 0;
-	const int result = read_locks(ctl, names, profile, &hosts);
+	Pxe__RolloutOptions options = PXE__ROLLOUT_OPTIONS__INIT;
+	Pxe__RolloutPlan *plan;
 
-	if (result != CTL_OK)
-		return result;
+	options.profile = order->profile;
+	options.together = order->level >= STATE_LEVEL_ROLLOUTS_TOGETHER;
+	options.again = !finds_repeats;
+	/* A cluster that has no room for a rollout refuses the plan, but still arms single hosts. */
+	if (order->level < STATE_LEVEL_LINKS ||
+		rollout_start_try_plan(ctl, names, &options, &plan) != CTL_OK)
+		return old_once_plan(ctl, names, options, is_interactive(ctl), ret_plan);
+	*ret_plan = msg_copy(&plan->base);
+	return plan->n_hosts == names->count ? CTL_OK : client_malformed(ctl);
+}
+
+static int skip_locked(
+	const struct ctl *ctl, struct select_names *names, const Pxe__RolloutPlan *plan)
+{
+	size_t kept = 0;
+
 	for (size_t i = 0; i < names->count; i++) {
-		const Pxe__HostLock *lock = client_list_find_lock(hosts, names->name[i]);
+		const Pxe__HostLock *lock = plan->hosts[i]->lock;
 
 		/* A lock means that the host is to be spared, also if the profile may be harmless. */
 		if (lock == NULL || lock->erases == ERASES(NO)) {
@@ -128,19 +138,26 @@ int once_arm_skip_locked(struct ctl *ctl, struct select_names *names, const char
 				  "all selected hosts are locked. No host was armed");
 }
 
-/* The cluster would refuse a locked host, but only after the hosts before it were armed. */
-int once_arm_check_locks(
-	struct ctl *ctl, const struct select_names *names, const char *profile, bool refuses)
+int once_arm_skip_locked(struct ctl *ctl, struct select_names *names, const struct once_arm *order)
 {
-	const Pxe__ObjectList *hosts;
+	Pxe__RolloutPlan *plan;
+	int result = read_plan(ctl, names, order, false, &plan);
+
+	if (result == CTL_OK)
+		result = skip_locked(ctl, names, plan);
+	pxe__rollout_plan__free_unpacked(plan, NULL);
+	return result;
+}
+
+/* The cluster would refuse a locked host, but only after the hosts before it were armed. */
+static int check_locks(
+	const struct ctl *ctl, const Pxe__RolloutPlan *plan, const char *profile, bool refuses)
+{
 	const Pxe__HostLock *uncovered = NULL;
 	size_t locked = 0, uncovered_count = 0;
-	const int result = read_locks(ctl, names, profile, &hosts);
 
-	if (result != CTL_OK)
-		return result;
-	for (size_t i = 0; i < names->count; i++) {
-		const Pxe__HostLock *lock = client_list_find_lock(hosts, names->name[i]);
+	for (size_t i = 0; i < plan->n_hosts; i++) {
+		const Pxe__HostLock *lock = plan->hosts[i]->lock;
 
 		if (lock != NULL && refuses && lock->erases == ERASES(YES)) {
 			Pxe__ObjectKind kind;
@@ -157,10 +174,70 @@ int once_arm_check_locks(
 	}
 	if (locked > 0)
 		return ctl_fail_as(ctl, CTL_CONFLICT,
-			locked < names->count ? CODE(locked__skip) : CODE_ONLY(locked),
+			locked < plan->n_hosts ? CODE(locked__skip) : CODE_ONLY(locked),
 			"profile %s erases a disk, and %zu of the %zu selected hosts %s locked. No host was armed",
-			profile, locked, names->count, locked == 1 ? "is" : "are");
+			profile, locked, plan->n_hosts, locked == 1 ? "is" : "are");
 	return uncovered != NULL && isatty(STDIN_FILENO)
 		       ? confirm_uncovered(ctl, uncovered, uncovered_count, profile)
 		       : CTL_OK;
+}
+
+static int refuse_repeat(const struct ctl *ctl, const Pxe__RolloutPlan *plan)
+{
+	for (size_t i = 0; i < plan->n_hosts; i++)
+		if (plan->hosts[i]->problem == ROLLOUT_PROBLEM(ROLLOUT))
+			return ctl_fail(
+				ctl, CTL_CONFLICT, "%s. No host was armed", plan->hosts[i]->text);
+	return CTL_OK;
+}
+
+/* Nodes before 0.5.0 send no kinds. The armings print the warnings that the plan has omitted. */
+static void warn_of_rollouts(const struct ctl *ctl, const Pxe__RolloutPlan *plan)
+{
+	for (size_t i = 0; i < plan->n_warnings; i++) {
+		const char *kind = i < plan->n_warning_kinds ? plan->warning_kinds[i] : "";
+		const struct diag warning = diagnostic_of_plan(plan, i);
+
+		if ((kind[0] == '\0' || strcmp(kind, warning_kind_name(WARNING_ROLLOUT)) == 0) &&
+			(warning.code == NULL || strcmp(warning.code, CODE_NAME(omitted)) != 0))
+			ctl_warn_of_node(ctl, kind, DIAG_AS(&warning));
+	}
+}
+
+static int confirm_missing_login(const struct ctl *ctl, const Pxe__RolloutPlan *plan)
+{
+	size_t found = 0;
+
+	for (size_t i = 0; i < plan->n_warnings && i < plan->n_warning_kinds; i++) {
+		if (strcmp(plan->warning_kinds[i], warning_kind_name(WARNING_SSH_KEY_MISSING)) != 0)
+			continue;
+		const struct diag warning = diagnostic_of_plan(plan, i);
+
+		ctl_warn(ctl, plan->warning_kinds[i], DIAG_AS(&warning));
+		found++;
+	}
+	return found > 0 ? (int)ctl_confirm(
+				   ctl, "A disk will be erased for a system without a login.")
+			 : CTL_OK;
+}
+
+/* The arming itself reports all other problems and warnings. So does the start of a rollout for a repeat. */
+int once_arm_check(struct ctl *ctl, const struct select_names *names, const struct once_arm *order)
+{
+	const bool is_rollout = order->switches_power && order->options->together;
+	const bool finds_repeats = names->count > 1 && !is_rollout && !order->options->again;
+	Pxe__RolloutPlan *plan;
+	int result = read_plan(ctl, names, order, finds_repeats, &plan);
+
+	if (result == CTL_OK)
+		result = check_locks(
+			ctl, plan, order->profile, names->count > 1 || order->switches_power);
+	if (result == CTL_OK)
+		result = refuse_repeat(ctl, plan);
+	if (result == CTL_OK && finds_repeats && plan->erases)
+		warn_of_rollouts(ctl, plan);
+	if (result == CTL_OK && is_interactive(ctl))
+		result = confirm_missing_login(ctl, plan);
+	pxe__rollout_plan__free_unpacked(plan, NULL);
+	return result;
 }

@@ -12,17 +12,17 @@
 struct once_arm {
 	char *profile;
 	const Pxe__RolloutOptions *options; /* `together` is set if the cluster knows it */
+	uint32_t level;                     /* the cluster's feature level */
 	bool waits;
 	bool switches_power;
 	struct power_order power;
 };
 
 /* Removes the hosts from `names` whose locks bar the profile. Fails if none is left. */
-int once_arm_skip_locked(struct ctl *ctl, struct select_names *names, const char *profile);
-
-/* With `refuses`, fails if the profile erases a locked host. A terminal is asked if that is unknown. */
-int once_arm_check_locks(
-	struct ctl *ctl, const struct select_names *names, const char *profile, bool refuses);
+int once_arm_skip_locked(struct ctl *ctl, struct select_names *names, const struct once_arm *order);
+/* Requests the node's plan. Fails if it erases a locked host or repeats an unfinished rollout. Asks an
+ * operator if a lock may not cover the profile, or if the new system would have no login. */
+int once_arm_check(struct ctl *ctl, const struct select_names *names, const struct once_arm *order);
 /* Checks all controllers, and asks before a power cycle. */
 int once_arm_check_power(
 	struct ctl *ctl, const struct select_names *names, const struct power_order *power);

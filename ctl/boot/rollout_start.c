@@ -1,6 +1,5 @@
 #include "ctl/boot/rollout_start.h"
 
-#include "ctl/boot/once_arm.h"
 #include "ctl/boot/rollout_show.h"
 #include "ctl/boot/rollout_wait.h"
 #include "ctl/cli/ctl_report.h"
@@ -10,10 +9,8 @@
 #include "ctl/compat/boot/once_level4_replies.h"
 #include "proto/base/array.h"
 #include "proto/base/strbuf.h"
-#include "proto/codec/diagnostic.h"
 #include "proto/diag/codes/erasure.h"
 #include "proto/diag/codes/once.h"
-#include "proto/rule/warning/warning.h"
 #include "proto/wording/event_text.h"
 #include "proto/wording/once_text.h"
 
@@ -185,73 +182,12 @@ static int check(struct ctl *ctl, const struct select_names *names,
 	return select_confirm(ctl, names, question);
 }
 
-static bool has_unfinished(const Pxe__RolloutList *list, const char *profile)
+int rollout_start_try_plan(struct ctl *ctl, const struct select_names *names,
+	Pxe__RolloutOptions *options, Pxe__RolloutPlan **ret_plan)
 {
-	for (size_t i = 0; i < list->n_rollouts; i++) {
-		const Pxe__Rollout *rollout = list->rollouts[i];
+	const Pxe__RolloutStart request = request_of(names, options, true);
 
-		if (rollout->options != NULL && strcmp(rollout->options->profile, profile) == 0 &&
-			rollout->state != ROLLOUT_STATE(CANCELLED) &&
-			(rollout_is_open(rollout) || rollout->retryable > 0 ||
-				rollout->stop != ROLLOUT_STOP(NONE)))
-			return true;
-	}
-	return false;
-}
-
-static int refuse_repeat(const struct ctl *ctl, const Pxe__RolloutPlan *plan)
-{
-	for (size_t i = 0; i < plan->n_hosts; i++)
-		if (plan->hosts[i]->problem == ROLLOUT_PROBLEM(ROLLOUT))
-			return ctl_fail(
-				ctl, CTL_CONFLICT, "%s. No host was armed", plan->hosts[i]->text);
-	return CTL_OK;
-}
-
-static int confirm_missing_login(const struct ctl *ctl, const Pxe__RolloutPlan *plan)
-{
-	size_t found = 0;
-
-	for (size_t i = 0; i < plan->n_warnings && i < plan->n_warning_kinds; i++) {
-		if (strcmp(plan->warning_kinds[i], warning_kind_name(WARNING_SSH_KEY_MISSING)) != 0)
-			continue;
-		const struct diag warning = diagnostic_of_plan(plan, i);
-
-		ctl_warn(ctl, plan->warning_kinds[i], DIAG_AS(&warning));
-		found++;
-	}
-	return found > 0 ? (int)ctl_confirm(
-				   ctl, "A disk will be erased for a system without a login.")
-			 : CTL_OK;
-}
-
-/* The arming itself reports all other problems and warnings, so a script may need no plan. */
-int rollout_start_check_together(
-	struct ctl *ctl, const struct select_names *names, const Pxe__RolloutOptions *given)
-{
-	const bool is_rollout = given->together && rollout_switches_power(given);
-	const bool asks = isatty(STDIN_FILENO) && !ctl->yes;
-	Pxe__RolloutOptions options = PXE__ROLLOUT_OPTIONS__INIT;
-	const Pxe__RolloutStart request = request_of(names, &options, true);
-	const Pxe__RolloutList *list = NULL;
-	Pxe__RolloutPlan *plan;
-	int result = names->count > 1 && !is_rollout && !given->again ? rollout_list(ctl, &list)
-								      : CTL_OK;
-	const bool may_repeat = list != NULL && has_unfinished(list, given->profile);
-
-	/* CTL_USAGE: an older node does not know the request, or the profile does not suit a rollout. */
-	if (result != CTL_OK || !(may_repeat || asks))
-		return result == CTL_USAGE ? CTL_OK : client_report(ctl, result);
-	options.profile = given->profile;
-	options.together = given->together || !may_repeat;
-	options.again = !may_repeat;
-	result = send_start(ctl, &request, &plan);
-	if (result != CTL_OK)
-		return result == CTL_USAGE || !may_repeat ? CTL_OK : client_report(ctl, result);
-	result = refuse_repeat(ctl, plan);
-	if (result == CTL_OK && may_repeat && plan->erases)
-		node_warning_print_plan(ctl, plan);
-	return result == CTL_OK && asks ? confirm_missing_login(ctl, plan) : result;
+	return send_start(ctl, &request, ret_plan);
 }
 
 /* ---- starting */

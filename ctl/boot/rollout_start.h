@@ -14,10 +14,9 @@ struct rollout_start {
 /* Blocks, and prints progress and errors. Returns the command's exit code. */
 int rollout_start_run(
 	struct ctl *ctl, const struct select_names *names, const struct rollout_start *start);
-/* Requests the plan of a command that arms all its hosts at once. Refuses the command if it repeats an
- * unfinished rollout, and asks an operator before a disk is erased for a system without a login. */
-int rollout_start_check_together(
-	struct ctl *ctl, const struct select_names *names, const Pxe__RolloutOptions *options);
+/* Requests a dry run, and prints no error. The client owns the plan, which is NULL after a failure. */
+int rollout_start_try_plan(struct ctl *ctl, const struct select_names *names,
+	Pxe__RolloutOptions *options, Pxe__RolloutPlan **ret_plan);
 /* Starts a rollout without a question. The client owns the plan, which has the rollout. */
 int rollout_start_send(struct ctl *ctl, const struct select_names *names,
 	Pxe__RolloutOptions *options, const Pxe__RolloutPlan **ret_plan);

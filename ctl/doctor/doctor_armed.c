@@ -29,8 +29,11 @@ void doctor_armed(const Pxe__ObjectList *boots, const Pxe__ObjectList *profiles,
 				profiles, PXE__OBJECT_KIND__OBJECT_PROFILE, once->profile);
 			erases = profile != NULL && erases_of(profile, NULL).erases == ERASES(YES);
 		}
-		count += erases;
-		if (erases && (oldest == NULL || once->armed_ms < oldest->armed_ms))
+		/* The node's verdict is missing in a boot that was armed below feature level 5. */
+		if (once->erases == ERASES(UNKNOWN) ? !erases : once->erases == ERASES(NO))
+			continue;
+		count++;
+		if (oldest == NULL || once->armed_ms < oldest->armed_ms)
 			oldest = once;
 	}
 	if (oldest != NULL)

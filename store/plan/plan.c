@@ -145,41 +145,41 @@ static bool note_refusal(
 
 /* ---- effects, which are known only when all changes are made */
 
-static Pxe__Erases erasure_of(
-	const struct planner *planner, const Pxe__Host *host, const char *name)
+static Pxe__Erases erasure_of(const struct model *model, const char *host, const char *name,
+	const struct plan_arming *arming)
 {
-	const struct plan_options *options = &planner->options;
-	const Pxe__Profile *profile = model_profile(planner->model, name);
+	const Pxe__Profile *profile = model_profile(model, name);
 
-	if (profile == NULL && !rule_is_builtin_profile(name))
-		return ERASES(UNKNOWN);
-	const Pxe__Erases erases = model_once_erases(planner->model, host, name, profile);
-
-	return erases != ERASES(YES) && profile != NULL && options->erases != NULL &&
-			       !planner->has_refused_object &&
-			       options->erases(options->ctx, planner->model, host, profile)
-		       ? ERASES(YES)
-		       : erases;
+	if (profile != NULL && model_host(model, host) != NULL)
+		return arming->effect.erases;
+	return profile != NULL || rule_is_builtin_profile(name)
+		       ? model_once_erases(model, NULL, name, profile)
+		       : ERASES(UNKNOWN);
 }
 
 static void read_boot(struct planner *planner, size_t index)
 {
-	const struct plan_options *options = &planner->options;
-	const Pxe__BootOnce *once = boot_at(planner, index);
 	Pxe__PlanStep *step = planner->plan->steps[index];
+	Pxe__BootOnce once = *boot_at(planner, index);
 	const Pxe__Once *armed = model_once(planner->model, step->name);
-	struct diag refusal;
+	const bool is_armed = once_is_open(armed) && strcmp(armed->profile, once.profile) == 0;
+	struct plan_files files =
+		planner->has_refused_object ? (struct plan_files){0} : planner->options.files;
+	struct plan_arming arming;
 
-	step->erases =
-		step->action == PLAN_ACTION(ARM)
-			? erasure_of(planner, model_host(planner->model, step->name), once->profile)
-			: ERASES(NO);
-	if (options->can_boot != NULL && !planner->has_refused_object && !planner->plan->is_cut &&
-		once_is_open(armed) && strcmp(armed->profile, once->profile) == 0 &&
-		!options->can_boot(options->ctx, planner->model, once, &refusal))
-		add_refusal(planner, index, refusal.text,
-			&(struct model_refusal){
-				.code = refusal.code, .fact_bytes = refusal.fact_bytes});
+	step->erases = ERASES(NO);
+	if (step->action != PLAN_ACTION(ARM) && !is_armed)
+		return;
+	if (step->action != PLAN_ACTION(ARM))
+		files.erases = NULL; /* a lock refuses only a new arming */
+	once.serial = 0;             /* the trial has used it */
+	plan_arm(planner->model, files, (struct plan_request){&once, .is_in_set = true}, &arming);
+	if (step->action == PLAN_ACTION(ARM))
+		step->erases = erasure_of(planner->model, step->name, once.profile, &arming);
+	if (is_armed && arming.problem != ROLLOUT_PROBLEM(NONE))
+		add_refusal(planner, index, arming.refusal.text,
+			&(struct model_refusal){.code = arming.refusal.code,
+				.fact_bytes = arming.refusal.fact_bytes});
 }
 
 static void read_host(const struct planner *planner, const Pxe__Put *put, Pxe__PlanStep *step)

@@ -3,16 +3,16 @@
  *
  *     site file, command, API, page -> commands -> plan_make() -> steps -> print, confirm, commit
  *
- * It has no rules of its own. It applies the commands to a model, continues after a refusal
+ * It applies the commands to a model, continues after a refusal
  * (store/model/trial.h), and reads each step from the result. A node passes a tentative model or a
- * copy. pxectl passes a model that it has made from lists (plan_state.h).
+ * copy. pxectl passes a model that it has made from lists (plan_state.h). Each arming also gets the
+ * verdict of plan_arm.h.
  */
 #ifndef STORE_PLAN_PLAN_H
 #define STORE_PLAN_PLAN_H
 
-#include "proto/diag/diag.h"
 #include "proto/msg/admin.pb-c.h"
-#include "store/model/model.h"
+#include "store/plan/plan_arm.h"
 
 #define PLAN_ACTION(name) PXE__PLAN_ACTION__PLAN_##name
 /* Explaining one refusal may read all hosts, so a node ends its trial after so many. */
@@ -25,13 +25,7 @@ struct plan_options {
 	void *ctx;
 	/* Gets the model's refusals, without a limit. The steps then do not list them. */
 	void (*on_refusal)(void *ctx, size_t step, const struct model_result *result);
-
-	/* These add what depends on the files in images, which the model does not have. They are called for
-	 * the one-time boots, and only if the model has accepted all objects. */
-	bool (*erases)(void *ctx, const struct model *model, const Pxe__Host *host,
-		const Pxe__Profile *profile);
-	bool (*can_boot)(void *ctx, const struct model *model, const Pxe__BootOnce *once,
-		struct diag *ret_refusal);
+	struct plan_files files; /* are used only if the model has accepted all objects */
 };
 
 /* Applies at least one change to the model, and leaves the model as their commit would. *ret_commit is

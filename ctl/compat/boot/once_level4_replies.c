@@ -4,8 +4,6 @@
 #include "proto/base/mem.h"
 #include "proto/diag/codes/general.h"
 #include "proto/msg/msg_copy.h"
-#include "proto/rule/kind.h"
-#include "proto/rule/profile/erases.h"
 #include "proto/rule/rule_level.h"
 #include "proto/wording/power_text.h"
 
@@ -38,29 +36,6 @@ int once_level4_report(struct ctl *ctl, int result)
 	pxe__refusal__free_unpacked(refusal, NULL);
 	free(error);
 	return result;
-}
-
-static const Pxe__Profile *find_profile(void *profiles, const char *name)
-{
-	return (const void *)kind_find(profiles, KIND(PROFILE), name);
-}
-
-int once_level4_judge_locks(struct ctl *ctl, const Pxe__ObjectList *hosts, const char *profile)
-{
-	const Pxe__ObjectList *profiles;
-	const int result = client_objects(ctl, KIND(PROFILE), NULL, &profiles);
-
-	if (result != CTL_OK)
-		return result;
-	const struct erases_context context = {
-		.level = hosts->level, .items = {(void *)(uintptr_t)profiles, find_profile}};
-	const Pxe__Profile *found = find_profile(context.items.ctx, profile);
-	const bool erases = found != NULL && erases_of(found, &context).erases == ERASES(YES);
-
-	for (size_t i = 0; i < hosts->n_locks; i++)
-		if (hosts->locks[i]->erases != ERASES(YES))
-			hosts->locks[i]->erases = erases ? ERASES(YES) : ERASES(NO);
-	return CTL_OK;
 }
 
 void once_level4_forget_batches(Pxe__RolloutPlan *plan)

@@ -8,8 +8,6 @@
 
 /* As client_report(), but explains a cluster that is too old for rollouts. */
 int once_level4_report(struct ctl *ctl, int result);
-/* Sets HostLock.erases to yes or no, by the rule of the list's level. Blocks, and prints an error. */
-int once_level4_judge_locks(struct ctl *ctl, const Pxe__ObjectList *hosts, const char *profile);
 /* For a dry run of a command that arms all hosts at once, so that no host has to wait for a batch. */
 void once_level4_forget_batches(Pxe__RolloutPlan *plan);
 /* The members `changed` and `state`, from the text of a rollout's power command that is done. */

@@ -1,6 +1,7 @@
 #include "ctl/site/plan/site_lock.h"
 
 #include "ctl/client/client.h"
+#include "ctl/compat/site/plan/old_unlocks.h"
 #include "proto/base/text_set.h"
 #include "proto/msg/msg_cards.h"
 #include "proto/msg/msg_copy.h"
@@ -36,33 +37,7 @@ void site_lock_keep(const struct site_object *object, const struct model *state,
 		*locked = *locked || (former.host != NULL && former.host->locked);
 }
 
-/* ---- warnings */
-
-/* Returns a locked group that `old` names and `next` does not, or NULL. */
-static const char *group_left(
-	const struct site_have *have, const Pxe__Host *old, const Pxe__Host *next)
-{
-	for (size_t i = 0; i < old->n_groups; i++)
-		if (!msg_host_names_group(next, old->groups[i]) &&
-			is_locked(kind_find(have->list[KIND(GROUP)], KIND(GROUP), old->groups[i])))
-			return old->groups[i];
-	return NULL;
-}
-
-/* `old` had the name or the machine of `next`. Returns true if it has added a warning. */
-static bool warn_of_host(const struct site_have *have, const Pxe__Host *old, const Pxe__Host *next,
-	struct strbuf *risks)
-{
-	const char *group = old != NULL && !next->locked ? group_left(have, old, next) : NULL;
-
-	if (old != NULL && old->locked && !next->locked)
-		strbuf_printf(risks, "host %s will be unlocked\n", next->name);
-	else if (group != NULL)
-		strbuf_printf(risks, "host %s will leave the locked group %s\n", next->name, group);
-	else
-		return false;
-	return true;
-}
+/* ---- removals */
 
 /* The cluster lets a host that the plan leaves alone give up a card only if its lock still covers it. */
 static bool stays_with_host(const struct text_set *changed, const struct plan_former *machine)
@@ -83,19 +58,6 @@ static struct text_set list_changed_hosts(const struct site_plan *plan)
 			text_set_add(&names, old->name);
 	}
 	return names;
-}
-
-static void warn_of_group(const Pxe__Group *old, const Pxe__Group *next, struct strbuf *risks)
-{
-	if (next == NULL || !next->locked)
-		strbuf_printf(risks, "group %s will be %s\n", old->name,
-			next == NULL ? "removed, and its lock with it" : "unlocked");
-	else if (old->match != NULL &&
-		 (next->match == NULL || !msg_equal(&old->match->base, &next->match->base)))
-		strbuf_printf(risks,
-			"the match of the locked group %s will change, which unlocks the "
-			"machines that it no longer selects\n",
-			old->name);
 }
 
 /* A host that takes only a further card of another host does not take its machine over. */
@@ -144,8 +106,9 @@ void site_lock_check(struct site *site, const struct site_have *have, struct sit
 	for (size_t i = 0; i < plan->count; i++) {
 		const struct site_step *step = &plan->steps[i];
 		const Pxe__Host *next = site_step_host(step);
-		bool has_warned = next != NULL && warn_of_host(have, (const void *)step->before,
-							  next, &plan->unlocks);
+		bool has_warned =
+			next != NULL && old_unlocks_add_host(have, (const void *)step->before, next,
+						&plan->unlocks);
 		struct plan_former former = {0};
 
 		while (next != NULL && plan_state_next_former(plan->state, next, &former)) {
@@ -153,13 +116,13 @@ void site_lock_check(struct site *site, const struct site_have *have, struct sit
 				continue;
 			if (is_first_id(&former))
 				text_set_add(&taken_over, former.host->name);
-			has_warned =
-				has_warned || warn_of_host(have, former.host, next, &plan->unlocks);
+			has_warned = has_warned ||
+				     old_unlocks_add_host(have, former.host, next, &plan->unlocks);
 		}
 		if (step->kind == KIND(GROUP) && step->step == SITE_REMOVE)
 			check_group_removal(site, plan, (const void *)step->before);
 		if (step->kind == KIND(GROUP) && is_locked(step->before))
-			warn_of_group((const void *)step->before, (const void *)step->after,
+			old_unlocks_add_group((const void *)step->before, (const void *)step->after,
 				&plan->unlocks);
 	}
 	for (size_t i = 0; i < plan->count; i++)

@@ -232,6 +232,16 @@ static void choose_last(struct site_plan *plan, size_t count)
 	free(choosing);
 }
 
+/* A file that changes nothing must not cost a model of all its hosts. */
+static void load_state(
+	const struct site *site, const struct site_have *have, struct site_plan *plan)
+{
+	if (plan->state != NULL)
+		return;
+	plan->state = site_state_new(site, have, have->level);
+	plan_state_add(plan->state, have->once, KIND(ONCE));
+}
+
 static void plan_object(struct site *site, const struct site_have *have,
 	const struct site_object *object, struct site_plan *plan)
 {
@@ -240,6 +250,11 @@ static void plan_object(struct site *site, const struct site_have *have,
 	struct site_step *step;
 
 	set_owner(after, before != NULL ? owner_of(before) : site_owner(site));
+	if (before != NULL && !object->ip_auto && msg_equal(before, after)) {
+		protobuf_c_message_free_unpacked(after, NULL);
+		return;
+	}
+	load_state(site, have, plan);
 	site_lock_keep(object, plan->state, before, after);
 	if (object->ip_auto)
 		keep_addresses(site, have, object, (const void *)before, (void *)after);
@@ -466,7 +481,6 @@ struct leased_subnet {
 };
 
 struct local_trial {
-	const struct site_have *have;
 	const struct site_plan *plan;
 	struct leased_subnet *leased;
 	size_t leased_count;
@@ -484,10 +498,10 @@ static void note_leased_subnet(void *ctx, size_t index, const struct model_resul
 }
 
 /* Only a node can read the answer files in images. It has listed the result for each stored profile. */
-static bool erases_as_stored(
-	void *ctx, const struct model *model, const Pxe__Host *host, const Pxe__Profile *profile)
+static bool erases_as_stored(const void *ctx, const struct model *model, const Pxe__Host *host,
+	const Pxe__Profile *profile)
 {
-	const struct site_have *have = ((const struct local_trial *)ctx)->have;
+	const struct site_have *have = ctx;
 	const ProtobufCMessage *stored = site_plan_find(have, KIND(PROFILE), profile->name);
 
 	(void)model;
@@ -503,9 +517,10 @@ static bool erases_as_stored(
 /* Afterwards the plan has its final steps, apart from those that make way. */
 static void try_locally(struct site *site, const struct site_have *have, struct site_plan *plan)
 {
-	struct local_trial trial = {.have = have, .plan = plan};
-	const struct plan_options options = {
-		.ctx = &trial, .on_refusal = note_leased_subnet, .erases = erases_as_stored};
+	struct local_trial trial = {.plan = plan};
+	const struct plan_options options = {.ctx = &trial,
+		.on_refusal = note_leased_subnet,
+		.files = {have, .erases = erases_as_stored}};
 
 	if (have->leases != NULL && moves_subnet(site, have))
 		plan_state_add(plan->state, have->leases, KIND(LEASE));
@@ -532,8 +547,8 @@ void site_plan_make(
 	size_t count = 0;
 
 	memset(ret_plan, 0, sizeof *ret_plan);
-	ret_plan->state = site_state_new(site, have, have->level);
-	plan_state_add(ret_plan->state, have->once, KIND(ONCE));
+	if (has_once(site))
+		load_state(site, have, ret_plan);
 	for (size_t i = 0; i < site_count(site); i++)
 		if (site_at(site, i)->kind == KIND(IMAGE))
 			check_image(site, have, site_at(site, i));
@@ -559,6 +574,10 @@ void site_plan_make(
 			plan_removals(site, have, kinds[count]->id, ret_plan);
 	if ((flags & SITE_ALLOWS_EMPTY) == 0 && ret_plan->removed > 0)
 		ret_plan->empty_file = find_empty_file(site);
+	if (ret_plan->count > 0)
+		load_state(site, have, ret_plan);
+	if (ret_plan->state == NULL)
+		ret_plan->state = site_state_new(site, NULL, have->level);
 	site_lock_check(site, have, ret_plan);
 	try_locally(site, have, ret_plan);
 	check_old_level(site, have, arms_all, ret_plan);

@@ -65,9 +65,10 @@ struct site_plan {
 	struct strbuf notes;   /* lines about serials that arm nothing */
 	struct strbuf risks;   /* lines of warnings that a person at a terminal must confirm */
 	struct strbuf unlocks; /* lines about locks, which a script must confirm too */
-	struct model *state;   /* the cluster (site_state.h); in the end, as the plan leaves it */
-	uint32_t level;        /* of the cluster's state */
-	bool together;         /* one change of the cluster: all of it is made, or nothing */
+	struct model *
+		state; /* the cluster (site_state.h); in the end, as the plan leaves it; may be empty without steps */
+	uint32_t level; /* of the cluster's state */
+	bool together;  /* one change of the cluster: all of it is made, or nothing */
 	/* A file without objects, because of which the removals must not be applied; NULL: none. */
 	const char *empty_file;
 };

@@ -4,7 +4,6 @@
 #include "node/boot/check/boot_nfs.h"
 #include "node/boot/check/boot_ready_network.h"
 #include "node/boot/check/boot_review.h"
-#include "node/boot/predict/boot_variable.h"
 #include "node/boot/script/boot_menu.h"
 #include "node/boot/script/boot_script.h"
 #include "node/boot/script/boot_wimboot.h"
@@ -26,6 +25,7 @@
 #include "store/model/lookup/lookup_interface.h"
 #include "store/model/lookup/lookup_resolve.h"
 #include "store/model/lookup/lookup_secret.h"
+#include "store/plan/predict/boot_variable.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -155,6 +155,55 @@ def test_a_subnet_that_the_plan_could_not_know_causes_no_erasure():
 
 
 @pytest.mark.full
+def test_a_group_that_the_plan_could_not_know_causes_no_erasure():
+    """Only the request for the script has the machine's architecture."""
+    site = {"profiles": [PROFILE], "groups": [{"name": "bios", "match": {"arch": "bios"}, "vars": UNATTENDED}], "hosts": [armed("unseen", 1)]}
+    with one_node(BUILD) as node:
+        def script():
+            return client.run("curl", "-sS", f"http://{node.ip}/boot/{mac(1).replace(':', '-')}.ipxe?arch=0").stdout
+
+        code, report = run(node, site, "apply")
+        assert (code, erasing(report)) == (0, set())
+        client = node.lab.client("unseen", mac(1))
+        client.run("ip", "addr", "add", f"{PREFIX}.51/24", "dev", "eth0")
+        assert UNATTENDED["mode"] not in script()
+        assert node.json("boot", "show", "unseen")["phase"] == "PHASE_CANCELLED"
+        assert "erases to yes" in node.pxectl("boot", "show", "unseen").stdout
+        node.pxectl("profile", "set", "setup", "--erases", "yes")
+        node.pxectl("boot", "once", "unseen", "setup")
+        assert UNATTENDED["mode"] in script()
+
+
+@pytest.mark.full
+@pytest.mark.parametrize("daemon, client", [pytest.param(BUILD, BUILD, id="new"), pytest.param(OLD, BUILD, id="old-node", marks=WITH_OLD),
+                                            pytest.param(BUILD, OLD, id="old-client", marks=WITH_OLD)])
+def test_every_way_to_arm_has_the_same_verdict_on_a_lock(daemon, client):
+    site = {"profiles": [PROFILE, {**PROFILE, "name": "by-file", "args": "answers={{image_url}}/answers.txt"}],
+            "groups": [{"name": "kept", "match": {"mac": mac(2)}, "locked": True}],
+            "hosts": [{"name": "app", "mac": mac(1), "vars": ATTENDED}, {"name": "db", "mac": mac(2), "vars": UNATTENDED}]}
+    with one_node(daemon) as node:
+        def next_boots():
+            node.bin = Path(BUILD)
+            return {row["host"]: row.get("erases", "ERASES_UNKNOWN") for row in node.json("host", "list")["next_boots"]}
+
+        def arm(*words):
+            node.bin = Path(client)
+            return node.pxectl("boot", "once", *words, check=False).returncode
+
+        assert run(node, site, "apply")[0] == 0
+        for profile in "setup", "by-file":
+            for hosts in ["db"], ["app", "db"]:
+                assert [arm(*hosts, profile, *options) for options in ([], ["--dry-run"])] == [7, 7]
+            if daemon == BUILD:
+                assert run(node, {"hosts": [armed("db", 2, profile, vars=UNATTENDED)]}, "apply", client=client)[0] == 7
+        assert next_boots() == {}
+        if daemon == BUILD:
+            assert node.json("boot", "once", "app", "by-file", "--dry-run")["check"]["erases"]
+        assert (arm("app", "db", "setup", "--skip-locked"), next_boots()) == (0, {"app": "ERASES_UNKNOWN"})
+        assert (arm("app", "db", "local", "--skip-locked"), next_boots()) == (0, {"app": "ERASES_NO", "db": "ERASES_NO"})
+
+
+@pytest.mark.full
 def test_explain_names_what_may_match_by_unrecorded_facts():
     site = {"cluster": {"dhcp": "on"}, "subnets": [{"name": "lab", "cidr": f"{PREFIX}.0/24", "pools": [{"range": f"{PREFIX}.100-{PREFIX}.199"}]}],
             "groups": [{"name": "by-class", "match": {"user_class": "lab"}}, {"name": "other", "match": {"user_class": "lab", "mac": mac(2)}}]}

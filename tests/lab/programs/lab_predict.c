@@ -4,9 +4,9 @@
  *   lab_predict RULE...        one line for each: the verdict, the disk and the text, with tabs
  */
 #include "node/agent/disks.h"
-#include "node/boot/predict/boot_disk_choice.h"
 #include "proto/rule/machine/hardware.h"
 #include "proto/value/edit_message.h"
+#include "store/plan/predict/boot_disk_choice.h"
 
 #include <stdio.h>
 

@@ -1,8 +1,6 @@
 /* An operator's request for one change: the checks before it is proposed. */
 #include "node/manage/admin/server/admin_impl.h"
 
-#include "node/boot/check/boot_ready.h"
-#include "node/boot/predict/boot_disk.h"
 #include "node/manage/admin/cluster/admin_copies.h"
 #include "node/manage/admin/cluster/admin_segment.h"
 #include "node/manage/admin/cluster/admin_take_over.h"
@@ -15,7 +13,6 @@
 #include "node/manage/admin/server/admin_rollout_warn.h"
 #include "proto/codec/diagnostic.h"
 #include "proto/diag/codes/cluster.h"
-#include "proto/diag/codes/erasure.h"
 #include "proto/diag/codes/general.h"
 #include "proto/diag/codes/image.h"
 #include "proto/diag/codes/once.h"
@@ -163,61 +160,21 @@ static bool cancels_a_boot(const struct model *model, const Pxe__Command *comman
 }
 
 /* Returns true if it has replied. */
-static bool refuse_unbootable(
-	struct admin *admin, const struct admin_client *client, const Pxe__BootOnce *once)
-{
-	const struct model *model = admin_model(admin);
-	const Pxe__Host *host = model_host(model, once->host);
-	struct diag error;
-	struct boot_disk disk;
-
-	if (host == NULL || model_arming_of(model, once) != MODEL_ARMING_ARMS)
-		return false;
-	if (boot_ready(model, admin->config.lists, once->host, once->profile, &error)) {
-		if (!boot_disk_is_malformed(
-			    model, host, model_profile(model, once->profile), &disk))
-			return false;
-		diag_set(&error, DIAG_AS(&disk.note));
-	}
-	admin_reply_as(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
-		ABOUT("host", once->host, ADVICE_OF(&error)),
-		"host %s is not armed, because it cannot boot profile %s: %.*s", once->host,
-		once->profile, DIAG_FACT(&error));
-	return true;
-}
-
-/* The model refuses the other erasing profiles, but cannot read the answer files in images. */
-bool admin_change_is_locked(
-	const struct admin *admin, const Pxe__BootOnce *once, struct diag *ret_refusal)
-{
-	const struct model *model = admin_model(admin);
-	struct model_lock lock;
-
-	if (admin_arming_erases_locked(model, admin->config.lists, once, &lock) != ERASES(YES) ||
-		model_may_erase(
-			model, model_host(model, once->host), model_profile(model, once->profile)))
-		return false;
-	diag_set(ret_refusal, CODE(locked__image, kind_noun(lock.kind), lock.name),
-		"profile %s erases a disk by an answer file in an image, and %s is locked",
-		once->profile, lock.text);
-	return true;
-}
-
-/* Returns true if it has replied. */
 static bool refuse_arming(
 	struct admin *admin, const struct admin_client *client, const Pxe__Command *command)
 {
+	struct plan_arming arming;
 	struct diag refusal;
 
 	if (admin_var_secret_refuse_lost(admin, command, &refusal)) {
 		admin_reply_as(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID, DIAG_AS(&refusal));
 		return true;
 	}
-	if (refuse_unbootable(admin, client, command->boot_once))
-		return true;
-	if (!admin_change_is_locked(admin, command->boot_once, &refusal))
+	plan_arm(admin_model(admin), admin_arming_files(&admin->config.lists),
+		(struct plan_request){.once = command->boot_once}, &arming);
+	if (arming.problem == ROLLOUT_PROBLEM(NONE))
 		return false;
-	admin_reply_as(admin, client, PXE__ADMIN_STATUS__ADMIN_CONFLICT, DIAG_AS(&refusal));
+	admin_reply_as(admin, client, admin_plan_status(arming.problem), DIAG_AS(&arming.refusal));
 	return true;
 }
 

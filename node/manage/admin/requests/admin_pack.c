@@ -2,6 +2,7 @@
 
 #include "node/boot/boot_erases.h"
 #include "node/manage/admin/requests/admin_resolved.h"
+#include "node/manage/admin/review/admin_arming.h"
 #include "node/manage/select/row.h"
 #include "node/tracking/timeline/timeline_once.h"
 #include "proto/base/text.h"
@@ -255,22 +256,19 @@ static void append_detached(struct list *list, const Pxe__DetachedOnce *stored)
 
 static void append_lock(struct list *list, const Pxe__Host *host)
 {
-	Pxe__HostLock lock = PXE__HOST_LOCK__INIT;
 	const struct model *model = admin_model(list->admin);
-	const Pxe__Profile *profile = model_profile(model, list->query->locks_profile);
+	const char *profile = list->query->locks_profile;
 	struct model_lock by;
 
 	if (!model_find_lock(model, host, (ProtobufCBinaryData){0, NULL}, &by))
 		return;
-	lock.host = host->name;
-	lock.by = by.text;
-	lock.by_kind = by.kind;
-	lock.by_name = (char *)(uintptr_t)by.name; /* only read while packing */
-	if (profile != NULL)
-		lock.erases =
-			boot_erases_on_host(model, list->admin->config.lists, host, profile).erases;
-	else if (list->query->locks_profile[0] != '\0')
-		lock.erases = ERASES(NO);
+	struct plan_effect effect =
+		profile[0] != '\0'
+			? plan_arm_effect(model, admin_arming_files(&list->admin->config.lists),
+				  host, profile)
+			: (struct plan_effect){.lock = by};
+	const Pxe__HostLock lock = plan_arm_lock(host, &effect);
+
 	admin_pack_field(list, LOCKS_FIELD, &lock.base);
 }
 

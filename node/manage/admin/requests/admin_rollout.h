@@ -20,10 +20,8 @@ void admin_rollout_propose_retry(struct admin_pending *pending, const Pxe__Comma
 void admin_rollout_keep(
 	struct admin *admin, const struct admin_client *client, const Pxe__Command *command);
 
-/* ---- admin_change.c: the checks of a single one-time boot that a rollout's hosts need too */
-/* Does a lock bar it, because an answer file in an image erases a disk? */
-bool admin_change_is_locked(
-	const struct admin *admin, const Pxe__BootOnce *once, struct diag *ret_refusal);
+/* ---- admin_rollout_start.c */
+Pxe__AdminStatus admin_plan_status(Pxe__RolloutProblem problem);
 
 /* ---- admin_rollout_plan.c: the check of every host, which takes many turns of the loop */
 struct admin_plan {

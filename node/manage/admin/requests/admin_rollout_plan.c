@@ -3,7 +3,6 @@
 
 #include "node/boot/boot_memory.h"
 #include "node/boot/check/boot_ready.h"
-#include "node/boot/predict/boot_disk.h"
 #include "node/manage/admin/requests/admin_var_secret.h"
 #include "node/manage/admin/review/admin_arming.h"
 #include "node/manage/admin/review/admin_assume.h"
@@ -61,27 +60,17 @@ static void set_problem(Pxe__RolloutCheck *check, const struct diag *problem)
 	check->remedy = mem_strdup(diag_remedy(problem->text + problem->fact_bytes));
 }
 
+/* These checks need the node's keys, or concern only an option of the rollout. */
 static Pxe__RolloutProblem check_boot(const struct admin *admin, const Pxe__RolloutOptions *options,
-	char *host, struct diag *ret_problem)
+	Pxe__BootOnce *once, struct diag *ret_problem)
 {
-	Pxe__BootOnce once = PXE__BOOT_ONCE__INIT;
-	Pxe__Command command = PXE__COMMAND__INIT;
+	const Pxe__Command command = {.op_case = PXE__COMMAND__OP_BOOT_ONCE, .boot_once = once};
+	const char *host = once->host, *usual;
 	struct diag error;
-	const char *usual;
 
-	once.host = host;
-	once.profile = options->profile;
-	command.op_case = PXE__COMMAND__OP_BOOT_ONCE;
-	command.boot_once = &once;
 	if (admin_var_secret_refuse_lost(admin, &command, ret_problem))
 		return ROLLOUT_PROBLEM(BOOT);
-	if (admin_change_is_locked(admin, &once, ret_problem))
-		return ROLLOUT_PROBLEM(LOCKED);
-	if (!boot_ready(admin_model(admin), admin->config.lists, host, options->profile, &error))
-		diag_set(ret_problem, ADVICE_OF(&error), "host %s cannot boot profile %.63s: %.*s",
-			host, options->profile, DIAG_FACT(&error));
-	else if (options->until_booted &&
-		 (usual = boot_ready_netboot(admin_model(admin), host)) != NULL)
+	if (options->until_booted && (usual = boot_ready_netboot(admin_model(admin), host)) != NULL)
 		diag_set(ret_problem, CODE(rollout_cannot_confirm, host),
 			"after its installation, host %s would boot profile %s instead of its disk",
 			host, usual);
@@ -112,69 +101,47 @@ static Pxe__RolloutProblem check_power(const struct admin *admin,
 	return ROLLOUT_PROBLEM(POWER);
 }
 
-/* Hosts that are armed together get no plan, so only their variable is checked, as for a single one. */
-static void check_disk(const struct model *model, const Pxe__RolloutStart *start,
-	const Pxe__Host *host, Pxe__RolloutCheck *check)
+static void set_disk(Pxe__RolloutCheck *check, const struct boot_disk *disk)
 {
-	const Pxe__Profile *profile = model_profile(model, start->options->profile);
-	struct boot_disk disk;
-
-	if (start->dry_run || !start->options->together)
-		boot_disk_predict(model, host, profile, &disk);
-	else if (!boot_disk_is_malformed(model, host, profile, &disk))
+	if (disk->verdict == BOOT_DISK_CHOSEN)
+		check->disk = msg_copy(&disk->disk->base);
+	if (disk->verdict == BOOT_DISK_NONE || disk->note.text[0] == '\0')
 		return;
-	if (disk.verdict == BOOT_DISK_CHOSEN)
-		check->disk = msg_copy(&disk.disk->base);
-	if (disk.verdict != BOOT_DISK_NONE && disk.note.text[0] != '\0') {
-		check->disk_note = mem_strdup(disk.note.text);
-		check->disk_code = mem_strdup(disk.note.code);
-		check->disk_fact = mem_strndup(disk.note.text, disk.note.fact_bytes);
-		check->disk_remedy = mem_strdup(diag_remedy(disk.note.text + disk.note.fact_bytes));
-	}
-	if (disk.verdict == BOOT_DISK_REFUSED && check->problem == ROLLOUT_PROBLEM(NONE)) {
-		struct diag problem;
-
-		check->problem = ROLLOUT_PROBLEM(DISK);
-		diag_set(&problem, ADVICE_OF(&disk.note), "%s: %.*s", host->name,
-			DIAG_FACT(&disk.note));
-		set_problem(check, &problem);
-	}
+	check->disk_note = mem_strdup(disk->note.text);
+	check->disk_code = mem_strdup(disk->note.code);
+	check->disk_fact = mem_strndup(disk->note.text, disk->note.fact_bytes);
+	check->disk_remedy = mem_strdup(diag_remedy(disk->note.text + disk->note.fact_bytes));
 }
 
-static void read_refusal(const struct model_result *result, struct diag *ret_problem)
-{
-	const size_t fact_bytes = result->refusal.fact_bytes > 0
-					  ? strnlen(result->detail, result->refusal.fact_bytes)
-					  : strlen(result->detail);
-
-	diag_set(ret_problem,
-		(struct diag_advice){
-			.code = result->refusal.code, .tail = result->detail + fact_bytes},
-		"%.*s", (int)fact_bytes, result->detail);
-}
-
-static void check_host(const struct admin *admin, const Pxe__RolloutStart *start, uint32_t position,
+static void check_host(struct admin_plan *plan, const struct admin *admin, uint32_t position,
 	Pxe__RolloutCheck *check)
 {
-	const Pxe__RolloutOptions *options = start->options;
+	const Pxe__RolloutOptions *options = plan->start->options;
 	const struct model *model = admin_model(admin);
-	struct model_result result;
-	struct diag diag;
+	Pxe__BootOnce once = {.host = check->host, .profile = options->profile};
+	struct plan_arming arming;
 
-	check->problem = model_rollout_problem(
-		model, options, check->host, position, start->n_hosts, &result);
-	if (check->problem != ROLLOUT_PROBLEM(NONE))
-		read_refusal(&result, &diag);
-	const Pxe__Host *host =
-		check->problem != ROLLOUT_PROBLEM(NO_HOST) ? model_host(model, check->host) : NULL;
+	plan_arm(model, admin_arming_files(&admin->config.lists),
+		(struct plan_request){&once, plan->start, .position = position}, &arming);
+	/* A problem of the disk is reported last, because the disk's note shows it anyway. */
+	if (arming.problem == ROLLOUT_PROBLEM(NONE) || arming.problem == ROLLOUT_PROBLEM(DISK)) {
+		check->problem = check_boot(admin, options, &once, &arming.refusal);
+		if (check->problem == ROLLOUT_PROBLEM(NONE))
+			check->problem = check_power(
+				admin, options, model_host(model, once.host), &arming.refusal);
+	}
 	if (check->problem == ROLLOUT_PROBLEM(NONE))
-		check->problem = check_boot(admin, options, check->host, &diag);
-	if (check->problem == ROLLOUT_PROBLEM(NONE))
-		check->problem = check_power(admin, options, host, &diag);
+		check->problem = arming.problem;
 	if (check->problem != ROLLOUT_PROBLEM(NONE))
-		set_problem(check, &diag);
-	if (host != NULL)
-		check_disk(model, start, host, check);
+		set_problem(check, &arming.refusal);
+	set_disk(check, &arming.disk);
+	plan->plan->erases = plan->plan->erases || arming.effect.erases == ERASES(YES);
+	if (arming.effect.lock.name != NULL) {
+		const Pxe__HostLock lock =
+			plan_arm_lock(model_host(model, once.host), &arming.effect);
+
+		check->lock = msg_copy(&lock.base);
+	}
 }
 
 /* ---- the plan */
@@ -317,7 +284,7 @@ static void add_warnings(const struct admin_plan *plan)
 static void review_host(struct admin_plan *plan, const struct admin *admin, uint32_t position,
 	Pxe__RolloutCheck *check)
 {
-	check_host(admin, plan->start, position, check);
+	check_host(plan, admin, position, check);
 	if (check->problem == ROLLOUT_PROBLEM(NONE))
 		warn_of_arming(plan, admin, check->host);
 }
@@ -337,7 +304,7 @@ static void review_with_vars(struct admin_plan *plan, const struct admin *admin,
 		review_host(plan, admin, position, check);
 	} else {
 		check->problem = ROLLOUT_PROBLEM(BOOT);
-		read_refusal(&result, &refusal);
+		plan_arm_read_refusal(&result, &refusal);
 		set_problem(check, &refusal);
 	}
 	tentative_revert(&tentative);

@@ -37,7 +37,7 @@ static void free_start(struct start *start)
 static void reply_started(struct admin *admin, const struct admin_client *client,
 	Pxe__RolloutPlan plan, const Pxe__Rollout *rollout)
 {
-	plan.erases = rollout->erases;
+	plan.erases = plan.erases || rollout->erases;
 	plan.revision = plan.revision != 0 ? plan.revision : model_revision(admin_model(admin));
 	plan.rollout = (Pxe__Rollout *)(uintptr_t)rollout; /* only read while packing */
 	admin_reply_body(admin, client, &plan.base);
@@ -116,8 +116,7 @@ static void on_added(void *ctx, enum replica_outcome outcome, const struct model
 
 /* ---- checking */
 
-/* As for a single one-time boot or power command. */
-static Pxe__AdminStatus status_of(Pxe__RolloutProblem problem)
+Pxe__AdminStatus admin_plan_status(Pxe__RolloutProblem problem)
 {
 	if (problem == ROLLOUT_PROBLEM(NO_HOST))
 		return PXE__ADMIN_STATUS__ADMIN_NOT_FOUND;
@@ -155,7 +154,8 @@ static void refuse_problems(struct start *start)
 		    (ProtobufCBinaryData){sizeof start->request_id, start->request_id},
 		    plan->start))
 		return;
-	admin_reply_as(start->admin, &start->client, status_of(plan->first_problem->problem),
+	admin_reply_as(start->admin, &start->client,
+		admin_plan_status(plan->first_problem->problem),
 		ABOUT("host", plan->first_problem->host,
 			(struct diag_advice){.code = plan->first_problem->code}),
 		"%.500s. No host was armed; %" PRIu32 " of %zu cannot start, which a dry run lists",

@@ -4,6 +4,7 @@
 #include "node/manage/admin/review/admin_probe.h"
 #include "node/manage/admin/review/admin_review.h"
 #include "proto/base/mem.h"
+#include "proto/diag/codes/erasure.h"
 #include "proto/diag/codes/general.h"
 #include "store/model/apply/tentative.h"
 #include "store/model/lookup/still.h"
@@ -214,7 +215,7 @@ static void begin(
 
 /* ---- the changes */
 
-/* A commit arms a host that cannot boot its profile, so only the plan has that refusal. */
+/* A commit cannot read the files of images, so only the plan has the refusals of plan_arm(). */
 static void refuse_unbootable(struct verdict *verdict)
 {
 	if (admin_status_of_verdict(verdict->result.verdict) != PXE__ADMIN_STATUS__ADMIN_OK)
@@ -225,7 +226,10 @@ static void refuse_unbootable(struct verdict *verdict)
 		const Pxe__Refusal *refusal = verdict->plan->steps[i]->refusals[0];
 
 		verdict->text = refusal->text;
-		verdict->result = (struct model_result){.verdict = PXE__VERDICT__VERDICT_INVALID,
+		verdict->result = (struct model_result){
+			.verdict = strcmp(refusal->code, CODE_NAME(locked)) == 0
+					   ? PXE__VERDICT__VERDICT_CONFLICT
+					   : PXE__VERDICT__VERDICT_INVALID,
 			.id = i + 1,
 			.refusal = {.code = refusal->code[0] != '\0' ? refusal->code : NULL,
 				.fact_bytes = strlen(refusal->fact)}};

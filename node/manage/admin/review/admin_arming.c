@@ -14,6 +14,28 @@
 #include "store/model/lookup/lookup_serial.h"
 #include "store/model/state_level.h"
 
+static bool erases_by_files(const void *ctx, const struct model *model, const Pxe__Host *host,
+	const Pxe__Profile *profile)
+{
+	const struct boot_lists *lists = ctx;
+
+	return boot_erases_on_host(model, *lists, host, profile).erases == ERASES(YES);
+}
+
+static bool can_boot(const void *ctx, const struct model *model, const Pxe__BootOnce *once,
+	bool only_values, struct diag *ret_cause)
+{
+	const struct boot_lists *lists = ctx;
+
+	return (only_values ? boot_ready_values : boot_ready)(
+		model, *lists, once->host, once->profile, ret_cause);
+}
+
+struct plan_files admin_arming_files(const struct boot_lists *lists)
+{
+	return (struct plan_files){lists, erases_by_files, can_boot};
+}
+
 /* Every request that does not leave the host armed as it asks gets this warning. */
 static void warn_of_serial(
 	const struct model *model, const Pxe__BootOnce *once, const struct warning_check *check)
@@ -55,61 +77,32 @@ static void warn_of_memory(const struct model *model, struct boot_lists lists,
 			once->profile, DIAG_FACT(&diag));
 }
 
-Pxe__Erases admin_arming_erases_locked(const struct model *model, struct boot_lists lists,
-	const Pxe__BootOnce *once, struct model_lock *ret_lock)
+static void warn_of_erasure(const struct model *model, struct boot_lists lists,
+	const Pxe__Host *host, const char *profile, const struct warning_check *check)
 {
-	const Pxe__Host *host = model_host(model, once->host);
-	const Pxe__Profile *profile = model_profile(model, once->profile);
-
-	if (host == NULL || profile == NULL || !state_level_is(model, STATE_LEVEL_ERASES) ||
-		model_arming_of(model, once) != MODEL_ARMING_ARMS ||
-		!model_find_lock(model, host, (ProtobufCBinaryData){0, NULL}, ret_lock))
-		return ERASES(NO);
-	return boot_erases_on_host(model, lists, host, profile).erases;
-}
-
-static void warn_of_lock(const struct model *model, struct boot_lists lists,
-	const Pxe__BootOnce *once, const struct warning_check *check)
-{
-	struct model_lock lock;
+	const struct plan_effect effect =
+		plan_arm_effect(model, admin_arming_files(&lists), host, profile);
+	char reason[MODEL_BAR_BYTES];
 	struct diag diag;
 
-	if (admin_arming_erases_locked(model, lists, once, &lock) != ERASES(UNKNOWN))
+	if (effect.erases == ERASES(UNKNOWN) && effect.lock.name != NULL &&
+		state_level_is(model, STATE_LEVEL_ERASES)) {
+		erasing_lock_text(effect.lock.text, profile, &diag);
+		warning_add(check, WARNING_LOCK_UNCOVERED, "profile", 0, DIAG_AS(&diag));
+	}
+	if (effect.erases != ERASES(YES))
 		return;
-	erasing_lock_text(lock.text, once->profile, &diag);
-	warning_add(check, WARNING_LOCK_UNCOVERED, "profile", 0, DIAG_AS(&diag));
-}
-
-static void warn_of_shared_uuid(const struct model *model, struct boot_lists lists,
-	const Pxe__BootOnce *once, const struct warning_check *check)
-{
-	const Pxe__Host *host = model_host(model, once->host);
-	const Pxe__Profile *profile = model_profile(model, once->profile);
-
-	if (host != NULL && profile != NULL && model_arming_of(model, once) == MODEL_ARMING_ARMS &&
-		model_arming_lifts_bar(model, host) &&
-		boot_erases_on_host(model, lists, host, profile).erases == ERASES(YES))
+	if (model_arming_lifts_bar(model, host))
 		warning_add(check, WARNING_UUID_SHARED, "profile", 0,
 			ABOUT("host", host->name, CODE(uuid_shared, host->name)),
 			"host %s has the UUID of another host, and counts as another board with the "
 			"same UUID. If it is the same machine, that host's lock does not protect it",
 			host->name);
-}
-
-static void warn_of_bar(const struct model *model, struct boot_lists lists,
-	const Pxe__BootOnce *once, const struct warning_check *check)
-{
-	const Pxe__Host *host = model_host(model, once->host);
-	const Pxe__Profile *profile = model_profile(model, once->profile);
-	char reason[MODEL_BAR_BYTES];
-
-	if (host != NULL && profile != NULL && model_arming_of(model, once) == MODEL_ARMING_ARMS &&
-		model_permit_forecast(model, host, NULL, reason) == PERMIT_REFUSAL_BAR &&
-		boot_erases_on_host(model, lists, host, profile).erases == ERASES(YES))
+	if (model_permit_forecast(model, host, NULL, reason) == PERMIT_REFUSAL_BAR)
 		warning_add(check, WARNING_BARRED, "profile", 0,
 			ABOUT("host", host->name, CODE(barred)),
 			"host %s will not get profile %s while it is barred: %s", host->name,
-			profile->name, reason);
+			profile, reason);
 }
 
 /* Has the profile, or anything that the host resolves to, changed since the running try began? */
@@ -130,8 +123,7 @@ static void warn_of_installation(
 {
 	const Pxe__Once *old = model_once(model, once->host);
 
-	if (!once_is_under_way(old) || !once_is_installation(old) ||
-		model_arming_of(model, once) != MODEL_ARMING_ARMS)
+	if (!once_is_under_way(old) || !once_is_installation(old))
 		return;
 	const Pxe__OnceTry last = once_last_try(old);
 
@@ -155,12 +147,13 @@ static void warn_of_installation(
 void admin_arming_check_host(const struct model *model, struct boot_lists lists,
 	const Pxe__BootOnce *once, struct boot_review *review, const struct warning_check *check)
 {
-	warn_of_lock(model, lists, once, check);
-	warn_of_shared_uuid(model, lists, once, check);
-	warn_of_bar(model, lists, once, check);
+	const Pxe__Host *host = model_host(model, once->host);
+
+	if (host == NULL || model_arming_of(model, once) != MODEL_ARMING_ARMS)
+		return;
+	warn_of_erasure(model, lists, host, once->profile, check);
 	warn_of_installation(model, once, check);
-	if (model_arming_of(model, once) == MODEL_ARMING_ARMS)
-		(void)boot_ready_warn(model, lists, once->host, once->profile, review, check);
+	(void)boot_ready_warn(model, lists, once->host, once->profile, review, check);
 }
 
 void admin_arming_check(const struct model *model, struct boot_lists lists,

@@ -5,15 +5,14 @@
 
 #include "node/boot/check/boot_review.h"
 #include "proto/rule/warning/warning.h"
-#include "store/model/lookup/lookup_once.h"
+#include "store/plan/plan_arm.h"
 
+/* Gives the planner the files of this node's images. The result borrows `lists`. */
+struct plan_files admin_arming_files(const struct boot_lists *lists);
 void admin_arming_check(const struct model *model, struct boot_lists lists,
 	const Pxe__BootOnce *once, struct boot_review *review, const struct warning_check *check);
 /* The part of it that also applies to the hosts of a rollout. */
 void admin_arming_check_host(const struct model *model, struct boot_lists lists,
 	const Pxe__BootOnce *once, struct boot_review *review, const struct warning_check *check);
-/* Returns what the boot would do to a locked host. It is "no" if the host is not locked. */
-Pxe__Erases admin_arming_erases_locked(const struct model *model, struct boot_lists lists,
-	const Pxe__BootOnce *once, struct model_lock *ret_lock);
 
 #endif

@@ -1,7 +1,5 @@
 #include "node/manage/admin/review/admin_review.h"
 
-#include "node/boot/boot_erases.h"
-#include "node/boot/check/boot_ready.h"
 #include "node/boot/check/boot_review.h"
 #include "node/manage/admin/review/admin_arming.h"
 #include "node/manage/admin/review/admin_effect.h"
@@ -210,33 +208,10 @@ static bool has_arming(const Pxe__Changes *changes)
 	return false;
 }
 
-static bool erases_by_files(
-	void *ctx, const struct model *model, const Pxe__Host *host, const Pxe__Profile *profile)
-{
-	const struct boot_lists *lists = ctx;
-
-	return boot_erases_on_host(model, *lists, host, profile).erases == ERASES(YES);
-}
-
-static bool can_boot(
-	void *ctx, const struct model *model, const Pxe__BootOnce *once, struct diag *ret_refusal)
-{
-	const struct boot_lists *lists = ctx;
-	struct diag error;
-
-	if (boot_ready_values(model, *lists, once->host, once->profile, &error))
-		return true;
-	diag_set(ret_refusal, ADVICE_OF(&error), "it cannot boot profile %.63s: %.*s",
-		once->profile, DIAG_FACT(&error));
-	return false;
-}
-
 Pxe__Plan *admin_review_plan(const struct admin *admin, struct model *model,
 	const Pxe__Changes *changes, struct model_result *ret_result)
 {
-	struct boot_lists lists = admin->config.lists;
-	const struct plan_options options = {
-		.ctx = &lists, .erases = erases_by_files, .can_boot = can_boot};
+	const struct plan_options options = {.files = admin_arming_files(&admin->config.lists)};
 
 	model_begin(model, replica_now_ms(admin->config.replica), NULL);
 	return plan_make(model, changes, &options, ret_result);

@@ -7,6 +7,7 @@
 #include "proto/rule/kind.h"
 #include "proto/rule/profile/erases.h"
 #include "store/model/apply/tentative.h"
+#include "store/model/lookup/lookup_rollout.h"
 #include "store/model/state/internal.h"
 #include "store/plan/plan.h"
 #include "store/plan/plan_set.h"
@@ -103,6 +104,8 @@ static void add_random(struct maker *maker, Pxe__Changes *changes)
 		add_command(changes, maker->command.op_case, maker->command.put);
 	} else if (choice == 3) {
 		add_installer(changes, kit_below(seed, 3) > 0);
+		changes->commands[changes->n_commands - 1]->put->group->locked =
+			kit_below(seed, 5) == 0;
 	} else if (choice < 8) {
 		Pxe__Put *put = add_host(changes, name, (unsigned)kit_below(seed, 40), NULL,
 			choice % 2 == 0 ? "fresh" : NULL);
@@ -119,6 +122,7 @@ static void add_random(struct maker *maker, Pxe__Changes *changes)
 
 struct coverage {
 	unsigned actions[PLAN_ACTION(NOTHING) + 1], erasing, chosen, refused, refused_twice;
+	unsigned problems[ROLLOUT_PROBLEM(DISK) + 1], locks[KIND_MAX], erasures[ERASES(YES) + 1];
 };
 
 /* As pxectl does, with nothing but lists. */
@@ -250,6 +254,66 @@ static void plan_and_commit(
 	plan_set_free(set);
 }
 
+static void check_arming(const struct kit *kit, const char *host, const struct plan_arming *arming,
+	const struct model_result *commit, struct coverage *coverage)
+{
+	const struct plan_effect *effect = &arming->effect;
+	const bool is_barred = effect->lock.name != NULL && effect->erases == ERASES(YES);
+	const Pxe__Once *once = model_once(kit->model, host);
+
+	assert_int_equal(is_barred, commit->verdict == V(CONFLICT) &&
+					    commit->refusal.code != NULL &&
+					    strcmp(commit->refusal.code, "locked") == 0);
+	if (is_barred) {
+		assert_non_null(strstr(commit->detail, effect->lock.text));
+		coverage->locks[effect->lock.kind]++;
+	}
+	if (commit->verdict != V(OK))
+		return;
+	assert_true(once_is_open(once) && once->armed_ms == kit->now_ms);
+	assert_int_equal(once->erases, effect->erases);
+	coverage->erasures[effect->erases]++;
+}
+
+/* The plan of a dry run must hold for the rollout, and for the plain command too. */
+static void plan_and_arm(
+	struct kit *kit, struct model *twin, struct maker *maker, struct coverage *coverage)
+{
+	Pxe__RolloutOptions options = PXE__ROLLOUT_OPTIONS__INIT;
+	Pxe__RolloutAdd add = PXE__ROLLOUT_ADD__INIT;
+	Pxe__BootOnce once = PXE__BOOT_ONCE__INIT;
+	Pxe__Command command = PXE__COMMAND__INIT;
+	const Pxe__RolloutStart start = {.options = &options, .n_hosts = 1, .dry_run = true};
+	uint64_t id[2] = {kit->now_ms};
+	struct plan_arming arming;
+	struct model_result result;
+
+	once.host = TEXT(pick_name(maker, maker->name, "host", 12));
+	once.profile = options.profile = TEXT(kit_below(&maker->seed, 5) > 0 ? "setup" : "local");
+	options.together = true;
+	if (!model_rollout_admits(kit->model, &options, 1, &result))
+		return;
+	plan_arm(kit->model, (struct plan_files){0},
+		(struct plan_request){&once, .rollout = &start}, &arming);
+	command.op_case = PXE__COMMAND__OP_BOOT_ONCE;
+	command.boot_once = &once;
+	if (kit_below(&maker->seed, 3) == 0) {
+		add.request_id = (ProtobufCBinaryData){sizeof id, (uint8_t *)id};
+		add.options = &options;
+		add.hosts = &once.host;
+		add.n_hosts = add.total = 1;
+		command.op_case = PXE__COMMAND__OP_ROLLOUT_ADD;
+		command.rollout_add = &add;
+	}
+	model_apply(twin, &command, NULL, &result);
+	model_apply(kit->model, &command, &kit->sink, &result);
+	assert_int_equal(arming.problem == ROLLOUT_PROBLEM(NONE), result.verdict == V(OK));
+	if (result.verdict != V(OK))
+		assert_string_equal(arming.refusal.text, result.detail);
+	coverage->problems[arming.problem]++;
+	check_arming(kit, once.host, &arming, &result, coverage);
+}
+
 static void run_history(uint64_t seed, struct coverage *coverage)
 {
 	struct maker maker = {.seed = seed, .seq = 20, .has_ip6 = seed % 4 == 0};
@@ -276,6 +340,9 @@ static void run_history(uint64_t seed, struct coverage *coverage)
 			add_random(&maker, &changes);
 		plan_and_commit(&kit, twin, &changes, coverage);
 		changes_fini(&changes);
+		kit_at(&kit, round * UINT64_C(500) + 250);
+		model_begin(twin, kit.now_ms, NULL);
+		plan_and_arm(&kit, twin, &maker, coverage);
 	}
 	model_free(twin);
 	kit_fini(&kit);
@@ -291,6 +358,12 @@ static void a_plan_equals_what_its_commit_does(void **state)
 	for (size_t action = PLAN_ACTION(PUT); action <= PLAN_ACTION(NOTHING); action++)
 		assert_in_range(coverage.actions[action], 10, UINT32_MAX);
 	assert_in_range(coverage.erasing, 15, UINT32_MAX);
+	for (size_t problem = 0; problem <= ROLLOUT_PROBLEM(LOCKED); problem++)
+		assert_in_range(coverage.problems[problem], 10, UINT32_MAX);
+	for (size_t erases = 0; erases <= ERASES(YES); erases++)
+		assert_in_range(coverage.erasures[erases], 10, UINT32_MAX);
+	assert_in_range(coverage.locks[KIND(HOST)], 5, UINT32_MAX);
+	assert_in_range(coverage.locks[KIND(GROUP)], 5, UINT32_MAX);
 	assert_in_range(coverage.chosen, 10, UINT32_MAX);
 	assert_in_range(coverage.refused_twice, 500, coverage.refused);
 }

@@ -1,4 +1,4 @@
-#include "node/boot/predict/boot_variable.h"
+#include "store/plan/predict/boot_variable.h"
 
 #include "proto/msg/msg_ip.h"
 #include "proto/msg/msg_settings.h"

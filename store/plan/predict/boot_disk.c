@@ -1,12 +1,12 @@
-#include "node/boot/predict/boot_disk.h"
+#include "store/plan/predict/boot_disk.h"
 
-#include "node/boot/predict/boot_variable.h"
 #include "proto/diag/codes/erasure.h"
 #include "proto/rule/profile/agent.h"
 #include "store/model/lookup/lookup_erases.h"
 #include "store/model/lookup/lookup_load.h"
 #include "store/model/lookup/lookup_resolve.h"
 #include "store/model/rollout/rollout_ready.h"
+#include "store/plan/predict/boot_variable.h"
 
 #include <string.h>
 

@@ -1,6 +1,6 @@
 /* The disk that a host would lose. tests/lab/recipes/support/disk_choices.py has the table of rules
  * and machines. */
-#include "node/boot/predict/boot_disk.h"
+#include "store/plan/predict/boot_disk.h"
 #include "tests/unit/store/model/model_kit.h"
 
 #include "proto/base/file.h"

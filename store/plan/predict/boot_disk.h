@@ -1,14 +1,14 @@
-/* node/boot/predict/boot_disk.h: predicts which disk a profile would erase on a host, from the inventory of
+/* store/plan/predict/boot_disk.h: predicts which disk a profile would erase on a host, from the inventory of
  * the host's last inspection. Pure, but uses the heap.
  *
  * The installer still chooses for itself, among the disks that it finds then. A prediction assumes
  * that the machine has not changed since its inspection. 
  */
-#ifndef NODE_BOOT_BOOT_DISK_H
-#define NODE_BOOT_BOOT_DISK_H
+#ifndef STORE_PLAN_PREDICT_BOOT_DISK_H
+#define STORE_PLAN_PREDICT_BOOT_DISK_H
 
-#include "node/boot/predict/boot_disk_choice.h" /* struct boot_disk */
 #include "store/model/model.h"
+#include "store/plan/predict/boot_disk_choice.h" /* struct boot_disk */
 
 /* `profile` need not be the model's current one. It is NULL for a built-in profile such as local. */
 void boot_disk_predict(const struct model *model, const Pxe__Host *host,

@@ -1,4 +1,4 @@
-#include "node/boot/predict/boot_disk_choice.h"
+#include "store/plan/predict/boot_disk_choice.h"
 
 #include "proto/base/array.h"
 #include "proto/base/strbuf.h"
