@@ -34,6 +34,7 @@ struct model *plan_state_new(const Pxe__Settings *settings, uint32_t level)
 
 	apply.model->level = level < state_level_max() ? level : state_level_max();
 	apply.model->revision = 1;
+	apply.model->skips_digest = true;
 	mutate_put(&apply, RECORD_SETTINGS, &own->base);
 	internal_place_on_settings(&apply, own);
 	return apply.model;

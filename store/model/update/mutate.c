@@ -208,14 +208,16 @@ void model_digest(const struct model *model, uint8_t ret_digest[DIGEST_BYTES])
 static void mutate_add(struct model *model, const uint8_t *key, size_t key_bytes,
 	const uint8_t *value, size_t value_bytes)
 {
-	digest_add(&model->digest, key, key_bytes, value, value_bytes);
+	if (!model->skips_digest)
+		digest_add(&model->digest, key, key_bytes, value, value_bytes);
 	model->record_bytes += key_bytes + value_bytes;
 }
 
 static void mutate_subtract(struct model *model, const uint8_t *key, size_t key_bytes,
 	const uint8_t *value, size_t value_bytes)
 {
-	digest_remove(&model->digest, key, key_bytes, value, value_bytes);
+	if (!model->skips_digest)
+		digest_remove(&model->digest, key, key_bytes, value, value_bytes);
 	model->record_bytes -= key_bytes + value_bytes;
 }
 
