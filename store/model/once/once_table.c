@@ -217,8 +217,13 @@ static bool has_begun_to_erase(const struct once_draft *d)
 
 static void disarm_unarmed_erasure(struct once_draft *d)
 {
+	/* The cluster may never record the facts of that request, so arming again may not suffice. */
+	const bool is_by_request = d->event->claim != NULL && d->event->claim->erases;
+
 	disarm_for(d, ONCE_STOP(CHANGE),
-		"its profile erases a disk now, which it did not when the host was armed");
+		is_by_request
+			? "its profile erases a disk of this machine, which the arming did not know; to allow that, set the profile's erases to yes"
+			: "its profile erases a disk now, which it did not when the host was armed");
 	once_draft_refuse(d, CONFLICT, "host %s was not armed for an erasure", d->once.host);
 }
 
