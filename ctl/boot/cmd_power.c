@@ -38,6 +38,7 @@ static int start(
 	struct power_order order = {.action = action, .pxe = command_flag(in, "pxe")};
 	int result = power_run_options(ctl, in, &order);
 
+	order.again = action == PXE__POWER_ACTION__POWER_CYCLE && command_flag(in, "again");
 	return result == CTL_OK ? run(ctl, in, &order, question) : result;
 }
 
@@ -123,9 +124,21 @@ static int cmd_power_login(struct ctl *ctl, const struct invocation *in)
 	return result;
 }
 
+#define PXE_OPTION                                                                                 \
+	{                                                                                          \
+		"pxe", NULL, false,                                                                \
+			"boot from the network this time, regardless of the firmware's boot order" \
+	}
+
+static const struct command_option power_cycle_options[] = {
+	PXE_OPTION,
+	POWER_BOOT_MODE_OPTION,
+	POWER_BATCH_OPTION,
+	{"again", NULL, false, "also reset the hosts that may be writing a disk"},
+};
+
 static const struct command_option power_start_options[] = {
-	{"pxe", NULL, false,
-		"boot from the network this time, regardless of the firmware's boot order"},
+	PXE_OPTION,
 	POWER_BOOT_MODE_OPTION,
 	POWER_BATCH_OPTION,
 };
@@ -155,7 +168,7 @@ const struct command power_commands[] = {
 	{"host", "power cycle", "HOST ...", 1, COMMAND_ARGS_MAX,
 		"power machines off and on again; asks first",
 		"Machines that are off are powered on. Operating systems are not shut down.",
-		"  pxectl host power cycle n07 --pxe", OPTIONS(power_start_options),
+		"  pxectl host power cycle n07 --pxe", OPTIONS(power_cycle_options),
 		cmd_power_cycle},
 	{"host", "power login", "HOST ...", 1, COMMAND_ARGS_MAX,
 		"store the login that the nodes use for machines' BMCs",

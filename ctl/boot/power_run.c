@@ -177,6 +177,7 @@ static int post(struct power_run *run, size_t index)
 		query.host = (char *)(uintptr_t)machine->name;
 		query.action = run->order->action;
 		query.pxe = run->order->pxe;
+		query.again = run->order->again;
 		if (run->order->boot_mode != NULL)
 			query.boot_mode = (char *)(uintptr_t)run->order->boot_mode;
 		query.only_check = run->order->only_check;

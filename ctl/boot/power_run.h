@@ -11,6 +11,7 @@ struct power_run;
 struct power_order {
 	Pxe__PowerAction action;
 	bool pxe;
+	bool again;            /* a power cycle also resets hosts that may be writing a disk */
 	const char *boot_mode; /* with pxe: "uefi" or "bios"; NULL: the machine's own */
 	size_t batch;          /* machines that may start at a time; 0: nobody starts */
 	/* Nothing is switched, and only what cannot be is told: no controller, no login. */

@@ -45,6 +45,7 @@ struct add_os {
 	struct winpe_image winpe;
 	struct recipe_job job;
 	char *answers;
+	bool cluster_knows_permit;
 	Pxe__Profile *profile;
 };
 
@@ -239,6 +240,7 @@ static int read_settings(struct add_os *add)
 	add->job.cluster_knows_accepts =
 		settings->level >= field_by_json(OF(PROFILE), "accepts")->level;
 	add->job.cluster_knows_list_filters = settings->level >= STATE_LEVEL_LIST_FILTERS;
+	add->cluster_knows_permit = settings->level >= STATE_LEVEL_FACTS;
 	add->job.cluster_knows_erases = settings->level >= STATE_LEVEL_ERASES;
 	add->job.cluster_knows_memory =
 		settings->level >= field_by_json(OF(PROFILE), "memory_mib")->level;
@@ -261,6 +263,34 @@ static Pxe__Erases declaration_of(const struct add_os *add)
 	return job->match.recipe->is_harmless && erases_of(add->profile, NULL).erases != ERASES(YES)
 		       ? ERASES(NO)
 		       : ERASES(UNKNOWN);
+}
+
+static bool is_as_shipped(const struct recipe_job *job)
+{
+	const struct recipe *recipe = job->match.recipe;
+	const struct recipe_part *parts[] = {
+		&recipe->always, &recipe->unattended, &recipe->secrets};
+
+	for (size_t i = 0; i < ARRAY_COUNT(parts); i++)
+		for (size_t k = 0; k < parts[i]->template_count; k++)
+			if (!recipe_set_is_shipped(parts[i]->templates[k].path))
+				return false;
+	return recipe_set_is_shipped(recipe->folder) && erasing_args_keep_answers(job->more_args) &&
+	       (job->answers == NULL ||
+		       (recipe->unattended.template_count > 0 &&
+			       strcmp(job->answers, recipe->unattended.templates[0].text) == 0));
+}
+
+/* Only the shipped recipes are tested to erase nothing without a permit. */
+static void promise_permit(const struct add_os *add)
+{
+	char checksum[ERASING_CHECKSUM_BYTES];
+
+	if (!add->cluster_knows_permit || !erasing_asks_permit(add->profile) ||
+		!is_as_shipped(&add->job))
+		return;
+	erasing_permit_checksum(add->profile, checksum);
+	edit_set_text(&add->profile->permit, checksum);
 }
 
 static int make_profile(struct add_os *add)
@@ -312,9 +342,11 @@ static int make_profile(struct add_os *add)
 		result = check_variables(add, profile);
 	if (result == CTL_OK && job->cluster_knows_erases)
 		profile->erases = declaration_of(add);
-	return result == CTL_OK
-		       ? winpe_image_finish(add->ctl, &add->winpe, job, profile, &add->revision)
-		       : result;
+	if (result == CTL_OK)
+		result = winpe_image_finish(add->ctl, &add->winpe, job, profile, &add->revision);
+	if (result == CTL_OK)
+		promise_permit(add);
+	return result;
 }
 
 /* The recipe has chosen the files, and recipe_notes() covers the answer file, its variables and the memory. */

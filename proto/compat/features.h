@@ -202,6 +202,8 @@ enum state_level {
 	STATE_LEVEL_PAIRS = 7,
 	/* The database has checksums, and a node replaces a damaged one from its peers [P12]. */
 	STATE_LEVEL_HEALING = 7,
+	/* A cancel and a reset are judged by recorded facts, which include the answers served [P10]. */
+	STATE_LEVEL_FACTS = 7,
 	/* The refusal of a cancel says if no host has the name. */
 	STATE_LEVEL_UNKNOWN_CANCEL = 7,
 	/* pxectl knows ONCE_STATUS_WAITING. */

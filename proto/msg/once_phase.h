@@ -74,6 +74,13 @@ static inline bool once_first_boot_failed(const Pxe__Once *once)
 	       once->first_boot->state == FIRST_BOOT(FAILED);
 }
 
+/* Should this try request a permit, for certain or by the text of its answers? This may refuse a success
+ * or disarm a host, but never shows that a disk is safe. */
+static inline bool once_try_expects_permit(Pxe__OnceTry last)
+{
+	return last.asks_permit == PXE__TOGGLE__TOGGLE_YES || last.expects_permit;
+}
+
 /* The value of Once.state in this phase. */
 Pxe__OnceState once_state_of_phase(Pxe__OncePhase phase);
 

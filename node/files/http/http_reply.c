@@ -34,6 +34,7 @@ static const char *reason_of(unsigned status)
 	case 404: return "Not Found";
 	case 405: return "Method Not Allowed";
 	case 408: return "Request Timeout";
+	case 409: return "Conflict";
 	case 412: return "Precondition Failed";
 	case 413: return "Content Too Large";
 	case 416: return "Range Not Satisfiable";

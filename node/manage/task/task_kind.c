@@ -99,7 +99,8 @@ static const struct task_kind kinds[] = {
 	{"boot-cancel", "boot cancel --matching", "cancel the one-time boots of several hosts. @GROUP includes those that match its rules", .action = HOSTS_ACTION(CANCEL), .members = {HOSTS}},
 	{"power-on", "host power on", "power machines on", .members = {HOSTS, PXE, BATCH, BOOT_MODE}},
 	{"power-off", "host power off", "power machines off immediately", .members = {HOSTS}},
-	{"power-cycle", "host power cycle", "power-cycle machines", .members = {HOSTS, PXE, BATCH, BOOT_MODE}},
+	{"power-cycle", "host power cycle", "power-cycle machines", .members = {HOSTS, PXE, BATCH, BOOT_MODE,
+		OPTION("again", TASK_FLAG, "again", "also reset the hosts that may be writing a disk")}},
 	{"key-add", "key add", "create a key; the output is its token", .needs_admin = true, .outputs_secret = true, .members = {
 		ARGUMENT("name", TASK_TEXT, "the key"),
 		{"role", TASK_TEXT, "role", "viewer, operator or admin", true},

@@ -179,7 +179,8 @@ static void *read_record(const struct task *task, enum record_kind kind, const v
  * configuration on the disk, which must not be older than the claim [P10]. */
 static bool has_durable_config(const struct task *task)
 {
-	if (task->claim.usual_profile[0] == '\0' && !is_read_barrier(&task->claim))
+	if (task->claim.usual_profile[0] == '\0' && !task->claim.for_answers &&
+		!is_read_barrier(&task->claim))
 		return true;
 	Pxe__Clock *clock = read_record(task, RECORD_CLOCK, NULL, 0, &pxe__clock__descriptor);
 	bool is_current = clock != NULL && clock->revision >= task->revision;
@@ -377,6 +378,10 @@ static bool may_overtake_result(struct machines_claims *claims, const struct con
 		is_op(claim, PXE__COMMAND__OP_HARDWARE_REPORT) ||
 		!model_once_may_erase(model_of(claims), once))
 		return false;
+	if (claim->for_answers &&
+		!(claim->by_installer &&
+			once_answers_begin_try(once, replica_now_ms(claims->config->replica))))
+		return false;
 	/* The machine may run another system by now, whose result would count for this try. */
 	if (claim->command == NULL && machines_results_may_predate(claims->results, once->armed_ms))
 		return true;
@@ -454,6 +459,8 @@ static void propose_claim(struct task *task)
 		claim.reports_first_boot = task->claim.reports_first_boot;
 	}
 	claim.erases = task->claim.erases && state_level_is(model_of(claims), STATE_LEVEL_LINKS);
+	claim.for_answers = task->claim.for_answers;
+	claim.by_installer = task->claim.by_installer;
 	task->is_confirmation =
 		is_op(&task->claim, PXE__COMMAND__OP_BOOT_PERMIT) && !has_permits(claims);
 	if (task->is_confirmation) {

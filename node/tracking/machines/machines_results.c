@@ -323,6 +323,18 @@ static bool may_acknowledge(const struct machines_result *entry, Pxe__Verdict ve
 		       !(once_is_open(once) && once_expects_report(once, now_ms)));
 }
 
+/* The sender of a success takes an acknowledgement to mean that the host is no longer armed. A token
+ * shows that the report is about an earlier arming. */
+static bool leaves_host_armed(const struct machines_result *entry, Pxe__Verdict verdict)
+{
+	const Pxe__Once *once = once_of(entry);
+
+	return entry->end->kind == END(OK) && entry->end->once_ms == 0 &&
+	       verdict != PXE__VERDICT__VERDICT_OK && once_phase(once) == ONCE_PHASE(ARMED) &&
+	       once->erases == PXE__ERASES__ERASES_YES && may_acknowledge(entry, verdict) &&
+	       state_level_is(model_of(entry->results), STATE_LEVEL_FACTS);
+}
+
 static void on_ended(void *ctx, enum replica_outcome outcome, const struct model_result *result)
 {
 	struct machines_result *entry = ctx;
@@ -338,6 +350,10 @@ static void on_ended(void *ctx, enum replica_outcome outcome, const struct model
 			    model_of(entry->results), entry->end, entry->armed_ms) ||
 			   is_outdated(entry))) {
 		propose(entry);
+	} else if (leaves_host_armed(entry, result->verdict)) {
+		if (entry->done != NULL && entry->outcome != NULL)
+			entry->outcome->verdict = CONTENT_DENIED;
+		drop(entry);
 	} else {
 		if (result->verdict == PXE__VERDICT__VERDICT_OK)
 			machines_change_report(

@@ -297,6 +297,9 @@ static bool is_abandoned(const struct timeline_finding *finding, const Pxe__Even
 		return true;
 	if (reads_tree(finding))
 		return false;
+	/* The script that tells a machine to wait is requested again. If it is not, the wait stalls. */
+	if (finding->cause == BOOT_CAUSE(QUEUED) && failure->stage == EVENT_STAGE(FILE))
+		return true;
 	return (finding->exchange != EXCHANGE(OVER) && finding->rank > TIMELINE_RANK_ADDRESS) ||
 	       finding->cause == BOOT_CAUSE(HANDED_OVER) ||
 	       (failure->stage == EVENT_STAGE(FILE) &&

@@ -22,6 +22,9 @@ DIAG_VARIANT(still_armed, power, "\n  To undo that: pxectl boot cancel HOST ..."
 DIAG_CODE(armed_long, "A host has been armed for an erasure for more than a day.", "", "");
 DIAG_CODE(disarmed, "The change has disarmed a one-time boot.", "", "");
 DIAG_CODE(installing, "The host is being installed.", "", "");
+DIAG_CODE(host_writing, "The host may be writing its disk, so it is not reset.",
+	". Wait for its result, or add --again to reset it anyway",
+	"Wait for its result, or power the machine off and then on.");
 DIAG_CODE(cancelled_late, "The one-time boot had already started when it was cancelled.", "", "");
 DIAG_CODE(once_unsupported, "The profile cannot be booted once.", "", "");
 DIAG_CODE(once_unfinished, "One-time boots had not ended when the wait ended.",

@@ -186,6 +186,10 @@ static const struct field fields[] = {
 		.level = 5,
 		.help = "whether it erases a disk without asking, so that locked hosts must not get "
 			"it; unknown (default): the cluster guesses"},
+	{OF(PROFILE), "permit", "permit", "permit", FIELD_TEXT, .value = "always", .level = 7,
+		HELP("always: its installer never erases a disk without a permit; add-os stores the checksum of a shipped recipe instead",
+			"; or none"),
+		.example = "always"},
 	{OF(PROFILE), "time_limit_s", "time_limit", "time-limit", FIELD_SECONDS,
 		RULE_TIME_LIMIT_MIN_S, RULE_TIME_LIMIT_MAX_S, .level = 3,
 		.preset = DEFAULT_TIME_LIMIT_H * 3600,

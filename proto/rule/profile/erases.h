@@ -75,6 +75,16 @@ bool erases_is_answer_file(const Pxe__Profile *profile, const Pxe__Template *tem
 
 /* ---- erasing_permit.c */
 
+#define ERASING_CHECKSUM_BYTES sizeof "recipe-0123456789abcdef"
+
+/* The value of Profile.permit that vouches for exactly these boot files, arguments and templates. */
+void erasing_permit_checksum(const Pxe__Profile *profile, char ret_text[ERASING_CHECKSUM_BYTES]);
+bool erasing_permit_is_valid(const char *permit);
+/* Is it the agent, an unchanged shipped recipe, or declared to request a permit always? The searches
+ * below can put such a promise in doubt, but cannot replace it. */
+bool erasing_permit_is_promised(const Pxe__Profile *profile);
+/* Are all of these kernel arguments known to leave an installer's answers alone? `args` may be NULL. */
+bool erasing_args_keep_answers(const char *args);
 /* Does the text contain `command` outside its comment lines? */
 bool erasing_has_command(const char *text, const char *command);
 /* Does its installer ask for a permit before it erases, as far as its texts show? */

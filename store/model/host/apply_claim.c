@@ -165,12 +165,19 @@ static Pxe__Verdict boot_claim(struct apply *a, const Pxe__Once *once, const Pxe
 			: NULL;
 	const Pxe__Profile *profile =
 		item != NULL ? item : model_once_armed_profile(a->model, once);
-	Pxe__Verdict verdict = boot_check_machine(a, once, claim, profile);
+	/* Any address may request a template, which then says nothing about the machine. */
+	const bool is_start = !claim->for_answers ||
+			      (claim->by_installer && once_answers_begin_try(once, a->now_ms));
+	if (is_start && boot_claim_is_late(a, once, claim))
+		return internal_refuse(a, CONFLICT,
+			"this request is older than the current try of host %s", claim->host);
+	Pxe__Verdict verdict = is_start ? boot_check_machine(a, once, claim, profile) : OK;
 	if (verdict != OK)
 		return verdict;
 	if (once->secrets && boot_check_claimant(a, once, claim) != OK)
 		return DENIED;
-	struct once_event event = model_once_event(a->model, once, ONCE_ON_CLAIM);
+	struct once_event event = model_once_event(
+		a->model, once, claim->for_answers ? ONCE_ON_ANSWERS : ONCE_ON_CLAIM);
 	Pxe__OnceTry by = PXE__ONCE_TRY__INIT;
 	by.mac = claim->mac;
 	by.ip = claim->ip;
@@ -185,7 +192,7 @@ static Pxe__Verdict boot_claim(struct apply *a, const Pxe__Once *once, const Pxe
 	event.pins_mac = once_has_permits(a) && once->n_mac == 0 && host->n_mac == 0 &&
 			 claim->mac.len > 0 && claim->mac.len <= 16;
 	verdict = once_apply(a, once, &event);
-	if (verdict == OK) {
+	if (verdict == OK && is_start) {
 		boot_forget_detached(a, claim->mac);
 		once_machine_note_claim(a, claim->host);
 	}
@@ -214,8 +221,5 @@ Pxe__Verdict apply_boot_claim(struct apply *a, const Pxe__BootClaim *claim)
 	if (once_has_permits(a) && claim->armed_ms != 0 && claim->armed_ms != once->armed_ms)
 		return internal_refuse(
 			a, CONFLICT, "host %s was armed again after this request", claim->host);
-	if (boot_claim_is_late(a, once, claim))
-		return internal_refuse(a, CONFLICT,
-			"this request is older than the current try of host %s", claim->host);
 	return boot_claim(a, once, claim);
 }

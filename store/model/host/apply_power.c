@@ -6,10 +6,11 @@
  * that every node can answer a retry. */
 #include "proto/base/mem.h"
 #include "proto/diag/codes/object.h"
+#include "proto/diag/codes/once.h"
 #include "proto/wording/event_text.h"
 #include "store/model/state/secret_map.h"
 #include "store/model/update/check.h"
-#include "store/model/update/mutate.h"
+#include "store/model/update/once.h"
 #include <stdio.h>
 
 #define RESULT_TEXT_BYTES 640
@@ -60,6 +61,15 @@ static Pxe__Verdict apply_result(struct apply *a, const Pxe__HostPower *power)
 	return OK;
 }
 
+Pxe__Verdict once_check_reset(struct apply *a, const char *host)
+{
+	if (!model_may_be_writing(a->model, host, a->now_ms))
+		return OK;
+	return internal_refuse_as(a, CONFLICT, ABOUT("host", host, CODE(host_writing)),
+		"host %s may be writing its disk with profile %s", host,
+		once_last_try(model_once(a->model, host)).profile);
+}
+
 Pxe__Verdict apply_host_power(struct apply *a, const Pxe__HostPower *power)
 {
 	if (power->result != NULL && state_level_is(a->model, STATE_LEVEL_POWER_RESULTS))
@@ -74,6 +84,10 @@ Pxe__Verdict apply_host_power(struct apply *a, const Pxe__HostPower *power)
 		return internal_refuse_as(a, NOT_FOUND,
 			ABOUT("host", power->host, CODE_ONLY(object_not_found)),
 			"there is no host %s: pxectl host list", power->host);
+	/* Powering off is never refused, because only that stops an installer on the wrong machine. */
+	if (power->action == PXE__POWER_ACTION__POWER_CYCLE && !power->again &&
+		once_check_reset(a, power->host) != OK)
+		return CONFLICT;
 	a->result->id = a->command->origin;
 	return OK;
 }

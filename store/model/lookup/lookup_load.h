@@ -19,5 +19,8 @@ bool model_try_resolves_alike(
 /* Do the sections of the profile that are rendered for this machine request a permit? TOGGLE_UNSET:
  * that depends on more than its variables. `profile` may be NULL. */
 Pxe__Toggle model_asks_permit(const struct model_levels *levels, const Pxe__Profile *profile);
+/* Is it certain that this machine's installer erases nothing without a permit? `profile` may be NULL. */
+bool model_needs_permit(
+	const struct model *model, const struct model_levels *levels, const Pxe__Profile *profile);
 
 #endif

@@ -41,6 +41,15 @@ static bool has_proceeded(const struct once_draft *d)
 		       (d->once.phase == ONCE_PHASE(SUCCEEDED) || kind == ONCE_ON_FAILURE));
 }
 
+/* An installer outlives a stop and a new arming. A failed boot has none, unless a recovery has failed it. */
+static void note_running_installer(struct once_draft *d)
+{
+	if (d->event->level >= STATE_LEVEL_FACTS && once_is_under_way(d->old) &&
+		!once_is_under_way(&d->once) && d->last.end == TRY_END(NONE) &&
+		(d->once.phase != ONCE_PHASE(FAILED) || d->once.stop == ONCE_STOP(RECOVERY)))
+		d->last.runs_until_ms = once_runs_until_ms(d->old);
+}
+
 static bool step(struct once_draft *d)
 {
 	d->last = once_last_try(d->old);
@@ -58,6 +67,7 @@ static bool step(struct once_draft *d)
 		d->once.phase = row->to == ONCE_SAME_PHASE ? phase : (Pxe__OncePhase)row->to;
 		if (d->old != NULL && has_proceeded(d))
 			d->once.finding = NULL;
+		note_running_installer(d);
 		derive(d);
 		return true;
 	}

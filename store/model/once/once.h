@@ -8,6 +8,7 @@
  * - A try records what was loaded, whether that asks for a permit, the permit, and its end. It stays
  *   in the record until the machine loads something else that erases, because until then any request
  *   for a permit may come from it.
+ * - Answers that can erase are recorded before they are served: as a try, or else in Once.served_ms.
  * - A result names its try by a token, and counts only if that try is the newest.
  * - The report of the installed system's first boot is recorded once, and never changes the phase.
  * - Every stop is one event with a cause. It leaves no further try and no further permit.
@@ -18,11 +19,14 @@
 #include "proto/msg/admin.pb-c.h"
 #include "proto/msg/command.pb-c.h"
 #include "proto/msg/once_phase.h"
+#include "proto/rule/field/defaults.h"
 
 #include <stdint.h>
 
 /* Requests without a boot number belong to one try for this long after its claim. */
 #define ONCE_SAME_BOOT_MS 120000
+/* The time limit of a try whose profile has none. */
+#define ONCE_TIME_LIMIT_MS (UINT64_C(3600000) * DEFAULT_TIME_LIMIT_H)
 /* A failure overrides the success of an installation for this long. */
 #define ONCE_MAY_FAIL_MS 120000
 /* A boot with secrets lapses if they are not fetched this long after the arming or the claim. */
@@ -36,6 +40,7 @@ enum once_event_kind {
 	ONCE_ON_ARM,      /* `other` has the request's fields; `load` */
 	ONCE_ON_SERIAL,   /* only the serial of `other` is recorded */
 	ONCE_ON_CLAIM,    /* `claim`, `load`, `node`, `pins_mac` */
+	ONCE_ON_ANSWERS,  /* a template is requested; the members are those of a claim */
 	ONCE_ON_CHANGE,   /* the configuration has changed: `load`, `revision` */
 	ONCE_ON_GIVE,     /* `give`: the secrets are delivered */
 	ONCE_ON_PERMIT,   /* `permit` is requested */
@@ -64,6 +69,7 @@ struct once_load {
 	Pxe__Erases erases;
 	Pxe__Toggle asks_permit;
 	uint64_t time_limit_ms;
+	bool expects_permit; /* as in OnceTry */
 };
 
 struct once_event {
@@ -131,6 +137,16 @@ bool once_may_run(const Pxe__Once *once);
 bool once_may_run_detached(const Pxe__Once *once);
 /* May that be an installer which has not reported a result? `erases` is as in once_event. */
 bool once_has_installer(const Pxe__Once *once, bool erases);
+/* Does an installer's request for its answers show that it has started without a network boot? */
+bool once_answers_begin_try(const Pxe__Once *once, uint64_t now_ms);
+/* Does that request show that a try without a boot number has left its boot loader? */
+bool once_answers_end_loading(const Pxe__Once *once);
+/* Would answers be served that neither a try nor Once.served_ms accounts for? */
+bool once_answers_are_unrecorded(const Pxe__Once *once, uint64_t now_ms);
+/* The time after which its last try is no longer taken to be running; 0: it has ended. */
+uint64_t once_runs_until_ms(const Pxe__Once *once);
+/* May its last try be writing a disk now? A stop or a new arming does not end an installer. */
+bool once_may_be_writing(const Pxe__Once *once, uint64_t now_ms);
 /* Did the cancel that has ended this boot come in time? A record of an earlier level does not know
  * what it has loaded, so `erases` says whether its profile might erase now. */
 Pxe__Cancelled once_judge_cancel(const Pxe__Once *once, bool erases);

@@ -1,7 +1,6 @@
 /* store/model/once/once_query.c: the questions of once.h. Pure. */
 #include "store/model/once/once.h"
 
-#include "proto/rule/field/defaults.h"
 #include "store/model/state/internal.h"
 
 #include <string.h>
@@ -70,7 +69,7 @@ bool once_may_erase_late(const Pxe__Once *once, uint64_t now_ms)
 	return once_phase(once) == ONCE_PHASE(SUCCEEDED) && last.armed_ms != 0 &&
 	       last.end == TRY_END(NONE) && once_stop_cause(once) == ONCE_STOP(NONE) &&
 	       once_ends(once) == PXE__ENDS__ENDS_ADDRESS &&
-	       now_ms < internal_after(once->claimed_ms, UINT64_C(3600000) * DEFAULT_TIME_LIMIT_H);
+	       now_ms < internal_after(once->claimed_ms, ONCE_TIME_LIMIT_MS);
 }
 
 bool once_awaits_inventory(const Pxe__Once *once)
@@ -113,6 +112,48 @@ bool once_has_installer(const Pxe__Once *once, bool erases)
 	       may_erase(once, erases);
 }
 
+/* The answers of a boot with secrets are in its seed, which only a try gets. */
+static bool awaits_installer(const Pxe__Once *once, uint64_t now_ms)
+{
+	return once_phase(once) == ONCE_PHASE(ARMED) && !once->secrets &&
+	       !once_expects_report(once, now_ms);
+}
+
+bool once_answers_begin_try(const Pxe__Once *once, uint64_t now_ms)
+{
+	return awaits_installer(once, now_ms) ||
+	       (once_is_under_way(once) && once_last_try(once).by_answers &&
+		       now_ms >= internal_after(once->claimed_ms, ONCE_SAME_BOOT_MS));
+}
+
+bool once_answers_end_loading(const Pxe__Once *once)
+{
+	return once_phase(once) == ONCE_PHASE(LOADING) && once_is_installation(once) &&
+	       once->boot[0] == '\0' && !once->secrets;
+}
+
+bool once_answers_are_unrecorded(const Pxe__Once *once, uint64_t now_ms)
+{
+	return awaits_installer(once, now_ms) && once->served_ms < once->armed_ms;
+}
+
+uint64_t once_runs_until_ms(const Pxe__Once *once)
+{
+	if (!once_is_under_way(once))
+		return once_last_try(once).runs_until_ms;
+	return once->deadline_ms != 0 ? once->deadline_ms
+				      : internal_after(once->claimed_ms, ONCE_TIME_LIMIT_MS);
+}
+
+bool once_may_be_writing(const Pxe__Once *once, uint64_t now_ms)
+{
+	const Pxe__OnceTry last = once_last_try(once);
+
+	return last.end == TRY_END(NONE) && now_ms < once_runs_until_ms(once) &&
+	       (last.has_permit || (last.erases == PXE__ERASES__ERASES_YES &&
+					   last.asks_permit != PXE__TOGGLE__TOGGLE_YES));
+}
+
 Pxe__Cancelled once_judge_cancel(const Pxe__Once *once, bool erases)
 {
 	if (once == NULL)
@@ -121,6 +162,8 @@ Pxe__Cancelled once_judge_cancel(const Pxe__Once *once, bool erases)
 		return PXE__CANCELLED__CANCELLED_UNKNOWN;
 	if (once->n_erasures > 0)
 		return PXE__CANCELLED__CANCELLED_PERMITTED;
+	if (once->served_ms != 0)
+		return PXE__CANCELLED__CANCELLED_MAY_ERASE;
 	if (once->tries == 0)
 		return once_has_installer(once, erases) ? PXE__CANCELLED__CANCELLED_MAY_ERASE
 							: PXE__CANCELLED__CANCELLED_NOT_LOADED;

@@ -2,7 +2,6 @@
 
 #include "proto/base/array.h"
 #include "proto/msg/msg_copy.h"
-#include "proto/rule/field/defaults.h"
 #include "proto/wording/event_text.h"
 #include "store/model/state/internal.h"
 
@@ -19,6 +18,9 @@ static void replace(struct once_draft *d)
 	const Pxe__Once *old = d->old;
 
 	d->once = *d->event->other;
+	if (old != NULL && old->tries == 0 &&
+		d->now_ms < internal_after(old->served_ms, ONCE_TIME_LIMIT_MS))
+		d->once.served_ms = old->served_ms;
 	if (once_has_installer(old, d->event->erases)) {
 		d->once.earlier_erasures =
 			old->n_erasures > 0 ? old->erasures : old->earlier_erasures;
@@ -78,6 +80,8 @@ static void inherit(struct once_draft *d)
 	if (once_is_under_way(&d->once) || msg_equal(&brought.base, &d->last.base) ||
 		(d->last.armed_ms != 0 && !once_has_installer(other, d->event->other_erases)))
 		return;
+	if (d->event->level >= STATE_LEVEL_FACTS)
+		brought.runs_until_ms = once_runs_until_ms(other);
 	d->last = brought;
 	d->last.superseded = true;
 }
@@ -104,7 +108,7 @@ static void leave_no_try(struct once_draft *d)
 static bool may_finish(const struct once_draft *d)
 {
 	if (d->event->cause == ONCE_STOP(ROLLOUT))
-		return d->last.has_permit || d->last.asks_permit != YES;
+		return d->last.has_permit || !once_try_expects_permit(d->last);
 	return d->event->cause == ONCE_STOP(LOCK) && d->last.has_permit;
 }
 
@@ -154,8 +158,8 @@ static bool cancels_installer(const struct once_draft *d)
  * went [P9]; and if the machine has loaded something. */
 static void cancel(struct once_draft *d)
 {
-	d->outcome->is_removed =
-		d->once.serial == 0 && d->once.given_ms == 0 && d->last.armed_ms == 0;
+	d->outcome->is_removed = d->once.serial == 0 && d->once.given_ms == 0 &&
+				 d->last.armed_ms == 0 && d->once.served_ms == 0;
 	d->once.stop = ONCE_STOP(CANCEL);
 	once_draft_end(d, ONCE_TEXT_CANCELLED);
 }
@@ -267,18 +271,24 @@ static void load(struct once_draft *d)
 	}
 	d->last.erases = load->erases;
 	d->last.asks_permit = load->asks_permit;
+	d->last.expects_permit = load->expects_permit;
 	d->last.reports_first_boot = d->event->claim->reports_first_boot;
 	d->once.job = (char *)(uintptr_t)load->job; /* only read */
 	d->once.ends = load->ends;
 }
 
 /* The machine has got something of both, so only what is true of both is known. */
-static void blend(Pxe__OnceTry *last, Pxe__Erases erases, Pxe__Toggle asks_permit)
+static void blend(
+	Pxe__OnceTry *last, Pxe__Erases erases, Pxe__Toggle asks_permit, bool expects_permit)
 {
+	const bool both_expect =
+		once_try_expects_permit(*last) && (asks_permit == YES || expects_permit);
+
 	if (erases != ERASES_NO && last->erases != ERASES_YES)
 		last->erases = erases;
 	if (last->asks_permit != asks_permit)
 		last->asks_permit = PXE__TOGGLE__TOGGLE_UNSET;
+	last->expects_permit = both_expect && last->asks_permit != YES;
 }
 
 static void begin_try(struct once_draft *d)
@@ -293,7 +303,7 @@ static void begin_try(struct once_draft *d)
 	load(d);
 	/* An earlier try that asked for no permit may have erased the disk. */
 	if (d->once.tries > 1 && previous.erases != ERASES_NO && previous.asks_permit != YES)
-		blend(&d->last, previous.erases, previous.asks_permit);
+		blend(&d->last, previous.erases, previous.asks_permit, previous.expects_permit);
 }
 
 static void repeat_claim(struct once_draft *d)
@@ -318,7 +328,73 @@ static void note_change(struct once_draft *d)
 		return;
 	d->last.profile_hash = 0;
 	d->last.superseded = !once_is_under_way(&d->once);
-	blend(&d->last, load->erases, load->asks_permit);
+	blend(&d->last, load->erases, load->asks_permit, load->expects_permit);
+}
+
+/* ---- answers */
+
+/* Answers that request a permit begin no try, because an installer of unknown origin must get none. */
+static bool starts_from_medium(const struct once_draft *d)
+{
+	return d->event->claim->by_installer &&
+	       d->event->load.asks_permit == PXE__TOGGLE__TOGGLE_NO &&
+	       once_answers_begin_try(d->old, d->now_ms);
+}
+
+static bool restarts_from_medium(const struct once_draft *d)
+{
+	return starts_from_medium(d) && has_no_try_left(d);
+}
+
+static bool starts_without_report(const struct once_draft *d)
+{
+	return starts_from_medium(d) && d->event->load.ends == PXE__ENDS__ENDS_ADDRESS;
+}
+
+static void begin_try_by_answers(struct once_draft *d)
+{
+	begin_try(d);
+	d->last.by_answers = true;
+}
+
+static void serve_and_end(struct once_draft *d)
+{
+	begin_try_by_answers(d);
+	d->last.runs_until_ms = internal_after(d->now_ms, ONCE_TIME_LIMIT_MS);
+	once_draft_end(
+		d, "the installer has its answers; the result of the installation is unknown");
+}
+
+static bool leaves_loader(const struct once_draft *d)
+{
+	return d->event->claim->by_installer && once_answers_end_loading(d->old);
+}
+
+static bool is_unrecorded(const struct once_draft *d)
+{
+	return once_answers_are_unrecorded(d->old, d->now_ms);
+}
+
+static void note_served(struct once_draft *d)
+{
+	d->once.served_ms = internal_max(d->now_ms, d->once.armed_ms);
+}
+
+/* Answers that are served outside a try have no token. */
+static bool follows_served_answers(const struct once_draft *d)
+{
+	const Pxe__BootEnd *end = d->event->end;
+
+	return d->once.served_ms != 0 && d->once.served_ms >= d->once.armed_ms &&
+	       end->arrived_ms >= d->once.served_ms && end->is_assumed &&
+	       !once_expects_report(d->old, d->now_ms);
+}
+
+static void fail_untried(struct once_draft *d)
+{
+	once_draft_end(d,
+		"a success was reported after the answers were served, but no try had begun: "
+		"check whether the machine was installed from another medium");
 }
 
 /* ---- permits */
@@ -445,7 +521,8 @@ static void note_progress(struct once_draft *d)
 
 static bool lacks_permit(const struct once_draft *d)
 {
-	return d->last.erases == ERASES_YES && d->last.asks_permit == YES && !d->last.has_permit;
+	return d->last.erases == ERASES_YES && once_try_expects_permit(d->last) &&
+	       !d->last.has_permit;
 }
 
 static bool lacks_secrets(const struct once_draft *d)
@@ -489,8 +566,7 @@ static bool awaits_permit(const struct once_draft *d)
 static void await_permit(struct once_draft *d)
 {
 	d->once.tries_max = d->once.tries;
-	d->once.deadline_ms =
-		internal_after(d->once.claimed_ms, UINT64_C(3600000) * DEFAULT_TIME_LIMIT_H);
+	d->once.deadline_ms = internal_after(d->once.claimed_ms, ONCE_TIME_LIMIT_MS);
 }
 
 static bool needs_report(const struct once_draft *d)
@@ -622,6 +698,13 @@ const struct once_row once_table[] = {
 	{ONCE_ON_CHANGE, OPEN, NULL, SAME, note_change, NULL},
 	{ONCE_ON_GIVE, UNDER_WAY, NULL, SAME, once_draft_give, NULL},
 
+	{ONCE_ON_ANSWERS, UNDER_WAY, restarts_from_medium, TO(FAILED), refuse_claim, "restart with no try left"},
+	{ONCE_ON_ANSWERS, OPEN, starts_without_report, TO(SUCCEEDED), serve_and_end, "answers, if the profile needs no report"},
+	{ONCE_ON_ANSWERS, OPEN, starts_from_medium, TO(RUNNING), begin_try_by_answers, "the installer starts"},
+	{ONCE_ON_ANSWERS, IN(LOADING), leaves_loader, TO(RUNNING), NULL, "the installer starts"},
+	{ONCE_ON_ANSWERS, IN(ARMED), is_unrecorded, SAME, note_served, NULL},
+	{ONCE_ON_ANSWERS, OPEN, NULL, SAME, NULL, NULL},
+
 	{ONCE_ON_PERMIT, IN(ERASING) | IN(SUCCEEDED), is_repeated, SAME, NULL, NULL},
 	{ONCE_ON_PERMIT, ANY, gets_no_permit, SAME, once_draft_refuse_permit, NULL},
 	{ONCE_ON_PERMIT, IN(ERASING), restarted_in_last_try, TO(FAILED), refuse_further_try, "restart with no try left"},
@@ -643,6 +726,7 @@ const struct once_row once_table[] = {
 	{ONCE_ON_ADDRESS, UNDER_WAY, abandons_erased_disk, TO(FAILED), fail_abandoned, "success without the permit or the secrets"},
 	{ONCE_ON_ADDRESS, UNDER_WAY, NULL, TO(SUCCEEDED), once_draft_end_reported, "the system starts, if the profile needs no report"},
 
+	{ONCE_ON_SUCCESS, IN(ARMED), follows_served_answers, TO(FAILED), fail_untried, "success without a try"},
 	REPORT_CHECKS(ONCE_ON_SUCCESS),
 	{ONCE_ON_SUCCESS, ANY, lacks_ticket, SAME, refuse_without_ticket, NULL},
 	{ONCE_ON_SUCCESS, ANY, precedes_secrets, SAME, refuse_before_secrets, NULL},

@@ -140,8 +140,8 @@ static bool has_finished(
 	       phase_by_hand(model, rollout, host) == ONCE_PHASE(SUCCEEDED);
 }
 
-/* An installer that asks for no permit counts from the moment it is loaded. Any node serves its answers
- * without a commit, and its kernel arguments may suffice, so no record could show that it has not begun. */
+/* An installer that asks for no permit counts from the moment it is loaded. Its kernel arguments may
+ * suffice, so no record could show that it has not begun. */
 static bool may_be_writing(
 	const struct model *model, const Pxe__Rollout *rollout, const Pxe__RolloutHost *host)
 {
@@ -278,6 +278,8 @@ Pxe__RolloutProblem rollout_check_host(struct apply *a, const Pxe__RolloutOption
 	if (state_level_is(a->model, STATE_LEVEL_PHASES)
 			? !check_repeat(a, options, total, name)
 			: !rollout_check_level4_repeat(a, options, name))
+		return ROLLOUT_PROBLEM(ROLLOUT);
+	if (options->power_cycle && !options->again && once_check_reset(a, name) != OK)
 		return ROLLOUT_PROBLEM(ROLLOUT);
 	/* It would be erased even if the rollout stopped before its batch. */
 	const Pxe__Once *once = model_once(a->model, name);

@@ -54,6 +54,13 @@ static bool is_untouched(
 	       (once_is_under_way(once) && asks_permit && once->n_erasures == 0);
 }
 
+/* Has the boot ended without a permit, although an installer may have done without one? */
+static bool has_ended_in_doubt(const Pxe__Once *once)
+{
+	return once != NULL && !once_is_open(once) && once->n_erasures == 0 &&
+	       (once->served_ms != 0 || (once->tries > 0 && once_last_try(once).expects_permit));
+}
+
 static bool is_final_stop(const Pxe__Rollout *rollout)
 {
 	return rollout->state == ROLLOUT_STATE(CANCELLED) ||
@@ -84,6 +91,7 @@ static void disarm_hosts(struct apply *a, Pxe__Rollout *rollout)
 	const Pxe__RolloutHost *old;
 	char text[] = "disarmed before any disk was erased";
 	char repeated[] = "disarmed before this attempt erased a disk";
+	char unsure[] = "disarmed, but its installer is not certain to need a permit";
 	char changed[] = "disarmed, after the host was given another MAC address";
 
 	while (rollout->active > 0 && (old = model_rollout_next(&hosts)) != NULL) {
@@ -102,6 +110,8 @@ static void disarm_hosts(struct apply *a, Pxe__Rollout *rollout)
 		host.state = ROLLOUT_HOST(WAITING);
 		host.cause = ROLLOUT_CAUSE(STOPPED);
 		host.text = host.attempts > 1 ? repeated : text;
+		if (has_ended_in_doubt(model_rollout_boot_of(a->model, old)))
+			host.text = unsure;
 		if (host.is_final) {
 			host.state = ROLLOUT_HOST(WITHDRAWN);
 			host.cause = ROLLOUT_CAUSE(CHANGED);
@@ -372,7 +382,8 @@ static const Pxe__RolloutHost *note_erasures(
 		if (!is_noted(host, once->erasures[i]->disk))
 			ARRAY_PUSH(host->erasures, host->n_erasures,
 				msg_copy(&once->erasures[i]->base));
-	if (once->tries > 0 && rollout_try_erases_unasked(a->model, rollout, once) &&
+	if (((once->tries > 0 && rollout_try_erases_unasked(a->model, rollout, once)) ||
+		    has_ended_in_doubt(once)) &&
 		!is_noted(host, NULL))
 		ARRAY_PUSH(host->erasures, host->n_erasures, msg_copy(&unasked.base));
 	if (host->n_erasures == old->n_erasures) {

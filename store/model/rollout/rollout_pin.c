@@ -52,7 +52,7 @@ bool rollout_try_asks_permit(
 	return model_rollout_is_unpinned(model, rollout->number) ||
 			       (once != NULL && once->last_try != NULL &&
 				       state_level_is(model, STATE_LEVEL_RESOLVED))
-		       ? once_last_try(once).asks_permit == PXE__TOGGLE__TOGGLE_YES
+		       ? once_try_expects_permit(once_last_try(once))
 		       : rollout->asks_permit;
 }
 

@@ -123,6 +123,17 @@ static bool runs_other_boot(
 	return true;
 }
 
+static bool would_reset_installer(const struct model *model, const Pxe__Rollout *rollout,
+	const Pxe__RolloutHost *entry, char ret_text[ROLLOUT_TEXT_BYTES])
+{
+	if (!rollout->options->power_cycle || rollout->options->again ||
+		!model_may_be_writing(model, entry->host, model->stamp_ms))
+		return false;
+	snprintf(ret_text, ROLLOUT_TEXT_BYTES,
+		"it was not reset, because it may have been writing its disk at its turn");
+	return true;
+}
+
 bool rollout_is_unready(const struct model *model, const Pxe__Rollout *rollout,
 	const Pxe__RolloutHost *entry, char ret_text[ROLLOUT_TEXT_BYTES])
 {
@@ -134,6 +145,7 @@ bool rollout_is_unready(const struct model *model, const Pxe__Rollout *rollout,
 		return false;
 	if (!rollout_host_is_active(entry->state))
 		return runs_other_boot(model, entry, ret_text) ||
+		       would_reset_installer(model, rollout, entry, ret_text) ||
 		       leaves_plan(model, entry, ret_text) ||
 		       rollout_gets_no_permit(model, host, profile, NULL, ret_text);
 	if (!once_is_open(once) || (once_phase(once) == ONCE_PHASE(ERASING) &&

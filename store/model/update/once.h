@@ -45,6 +45,10 @@ bool once_installs(const struct model *model, const Pxe__Profile *profile);
 Pxe__Verdict once_check_lock(
 	struct apply *a, const Pxe__Host *host, ProtobufCBinaryData mac, const char *profile);
 
+/* ---- apply_power.c */
+/* CONFLICT, with the remedy, if the host may be writing its disk. It changes nothing. */
+Pxe__Verdict once_check_reset(struct apply *a, const char *host);
+
 /* ---- once_machine.c. These do nothing below STATE_LEVEL_PERMITS. */
 /* Before `old` is replaced by `next`, or removed (NULL). */
 void once_machine_leave(struct apply *a, const Pxe__Host *old, const Pxe__Host *next);

@@ -17,7 +17,7 @@ def host(make_host):  # noqa: F811
     """Its installer's answers are the URL of the permit."""
     made = make_host("--ends", "report")
     (made.client.dir / "answers").write_text("{{permit_url}}")
-    made.node.pxectl("profile", "set", made.profile, "--template", f"answers={made.client.dir / 'answers'}")
+    made.node.pxectl("profile", "set", made.profile, "--permit", "always", "--template", f"answers={made.client.dir / 'answers'}")
     return made
 
 

@@ -190,7 +190,7 @@ def test_a_running_installer_completes_only_the_same_installation(room, change, 
 @pytest.mark.parametrize("when, cancelled", [("never", "NO_PERMIT"), ("before", "MAY_ERASE"), ("after", "MAY_ERASE")])
 def test_a_cancel_is_judged_by_the_answers_of_this_host(room, when, cancelled):  # noqa: F811
     machine = room.host("mac")
-    room.add_profile(when, "{{^vars.raid}}{{permit_url}}{{/vars.raid}}", ends="report")
+    room.add_profile(when, "{{^vars.raid}}{{permit_url}}{{/vars.raid}}", ends="report", permit="always")
     with group(room.node, "--match", f"mac={machine.mac}", "--var", "raid=yes" if when == "before" else "raid=no"):
         room.node.pxectl("boot", "once", machine.name, when)
         machine.boot()

@@ -128,7 +128,7 @@ def machines(lab):
 
 def add_installer(node, name, image):
     (node.lab.dir / "answers").write_text("{{permit_url}}")
-    node.pxectl("profile", "add", name, "--image", image, "--kernel", "vmlinuz", "--args", "release=old", "--ends", "report",
+    node.pxectl("profile", "add", name, "--image", image, "--kernel", "vmlinuz", "--args", "release=old", "--ends", "report", "--permit", "always",
                 "--template", f"answers={node.lab.dir / 'answers'}")
 
 

@@ -301,6 +301,20 @@ def test_doctor_knows_which_recipes_ask_for_a_permit(node, tmp_path, recipe):
     assert levels == (["note"] if recipe == "proxmox-auto" else [])
 
 
+@pytest.mark.full
+def test_only_an_unchanged_recipe_promises_its_permit(node, tmp_path):
+    def promise(*options):
+        node.pxectl("profile", "add-os", "promised", *options)
+        permit = node.json("profile", "show", "promised")["permit"]
+        node.pxectl("profile", "remove", "promised", "--yes")
+        return permit
+
+    node.pxectl("image", "push", "promised", write(tmp_path / "medium", layout("rhel")))
+    (mine := tmp_path / "mine").write_text("clearpart --all\n%pre\none_disk\n%end\n")
+    assert len({promise(), promise("--args", "console=ttyS0"), ""}) == 3
+    assert promise("--answers", mine) == promise("--args", "inst.ks=cdrom") == ""
+
+
 @pytest.mark.parametrize("name, text, asks", [("ks.cfg", "clearpart --all\n# one_disk\n", False), ("install.sh", "one_disk() { :; }\n", False),
                                               ("ks.cfg", "clearpart --all\n%pre --erroronfail\ncurl -f '{{permit_url}}'\n%end\n", True)])
 def test_doctor_names_a_profile_that_asks_for_no_permit(node, tmp_path, name, text, asks):

@@ -391,7 +391,6 @@ int content_render_args(const struct content_boot *boot, char **ret_args, struct
 	return boot_vars_render_args(&vars, ret_args, ret_error);
 }
 
-/* Templates belong to a boot that has begun, so nothing is claimed for them. */
 int content_open_template(struct request_context *context, struct content_kv *state,
 	const struct content_request *request, const struct content_path *path,
 	struct content *content)
@@ -422,7 +421,8 @@ int content_open_template(struct request_context *context, struct content_kv *st
 		return err;
 	if (content_answers_withhold(&boot, template, content))
 		return 0;
-	if (content_answers_wait(&boot, template, content, &err))
+	if (content_answers_claim(&boot, template, content, &err) ||
+		content_answers_wait(&boot, template, content, &err))
 		return err;
 	if (content_render(&boot, template, NULL, &text, &error) != 0) {
 		content_set_unsound(content, error.code, mem_printf("%s\n", error.text),

@@ -54,10 +54,11 @@ struct content_claim {
 	Pxe__Transport by;
 	uint8_t mac[16]; /* of the machine; 0 bytes: not known */
 	uint8_t mac_bytes;
-	char usual_profile[64];  /* as BootClaim.usual_profile */
-	char item[64];           /* as BootClaim.item */
-	bool reports_first_boot; /* as in BootClaim */
-	bool erases;             /* likewise */
+	char usual_profile[64];         /* as BootClaim.usual_profile */
+	char item[64];                  /* as BootClaim.item */
+	bool reports_first_boot;        /* as in BootClaim */
+	bool for_answers, by_installer; /* likewise */
+	bool erases;                    /* likewise */
 	/* Once.armed_ms of the boot that is claimed. The host may be armed again while the claim waits. */
 	uint64_t once_ms;
 	/* Not "": the machine has chosen this profile from a menu. The request also waits until that is

@@ -49,13 +49,47 @@ static bool is_barred(const struct content_boot *boot, const Pxe__Template *temp
 	       erases_partitions_disk(template) && erases_for_certain(choice->profile);
 }
 
-static bool asks_permit(const struct content_boot *boot)
+/* A medium that stays in its drive starts the installer again after the boot has ended. */
+static bool repeats_medium(const struct content_boot *boot, const Pxe__Template *template)
+{
+	const Pxe__Once *once = boot->choice.once;
+
+	if (!boot->choice.is_once || once_is_open(once) ||
+		!(once->tries == 0 ? once->served_ms != 0 : once_last_try(once).by_answers))
+		return false;
+	/* A boot that needs no report has ended with the first request for these answers. */
+	return (once_is_installation(once) ||
+		       boot->client.now_ms >= once->claimed_ms + ONCE_SAME_BOOT_MS) &&
+	       erases_is_answer_file(boot->choice.profile, template);
+}
+
+static bool needs_permit(const struct content_boot *boot)
 {
 	struct model_levels room;
 
 	return boot->choice.profile->disk_image[0] != '\0' ||
-	       model_asks_permit(boot_levels(&boot->source, &boot->client, &room),
-		       boot->choice.profile) == PXE__TOGGLE__TOGGLE_YES;
+	       model_needs_permit(boot->state->model,
+		       boot_levels(&boot->source, &boot->client, &room), boot->choice.profile);
+}
+
+static Pxe__Toggle forecast_permit(const struct content_boot *boot)
+{
+	struct model_levels room;
+
+	return boot->choice.profile->disk_image[0] != '\0'
+		       ? PXE__TOGGLE__TOGGLE_YES
+		       : model_asks_permit(boot_levels(&boot->source, &boot->client, &room),
+				 boot->choice.profile);
+}
+
+/* An installer that has its permit may finish, even after a stop. */
+static bool is_permitted(const struct content_boot *boot)
+{
+	const Pxe__Once *once = boot->choice.once;
+
+	return boot->choice.is_once && once_last_try(once).has_permit &&
+	       once_may_be_writing(once, boot->client.now_ms) &&
+	       forecast_permit(boot) == PXE__TOGGLE__TOGGLE_YES;
 }
 
 static bool withhold_erasure(
@@ -63,7 +97,8 @@ static bool withhold_erasure(
 {
 	const struct boot_choice *choice = &boot->choice;
 
-	if (!is_barred(boot, template) || asks_permit(boot))
+	if (!(is_barred(boot, template) || repeats_medium(boot, template)) || needs_permit(boot) ||
+		is_permitted(boot))
 		return false;
 	content_boot_refuse(boot,
 		choice->bar[0] != '\0' ? CODE_NAME(barred)
@@ -176,7 +211,8 @@ static bool must_be_current(const struct content_boot *boot, const Pxe__Template
 	const struct boot_choice *choice = &boot->choice;
 
 	return erasing_selects_disk(template) && erases_for_certain(choice->profile) &&
-	       !(choice->is_once && once_is_under_way(choice->once) && asks_permit(boot));
+	       !(choice->is_once && once_is_under_way(choice->once) &&
+		       forecast_permit(boot) == PXE__TOGGLE__TOGGLE_YES);
 }
 
 /* This only spares the client a wait that would be in vain. */
@@ -212,5 +248,40 @@ bool content_answers_wait(const struct content_boot *boot, const Pxe__Template *
 		*ret_err = -EIO;
 	else
 		content_answers_confirm(boot, content);
+	return true;
+}
+
+/* ---- answers that must be recorded */
+
+static bool shows_installer(const struct content_boot *boot, const Pxe__Template *template)
+{
+	const struct boot_choice *choice = &boot->choice;
+
+	/* A boot loader's configuration may have the weaker signs too. */
+	if (!(once_is_under_way(choice->once) ? erases_partitions_disk(template)
+					      : erases_is_answer_file(choice->profile, template)))
+		return false;
+	return is_from_machine(boot) && forecast_permit(boot) == PXE__TOGGLE__TOGGLE_NO;
+}
+
+bool content_answers_claim(const struct content_boot *boot, const Pxe__Template *template,
+	struct content *content, int *ret_err)
+{
+	const Pxe__Once *once = boot->choice.once;
+	const uint64_t now_ms = boot->client.now_ms;
+
+	if (!boot->choice.is_once || once->erases != ERASES(YES) ||
+		!atomic_load(&boot->owner->is_replica) ||
+		!state_level_is(boot->state->model, STATE_LEVEL_FACTS))
+		return false;
+	const bool by_installer =
+		(once_answers_begin_try(once, now_ms) || once_answers_end_loading(once)) &&
+		shows_installer(boot, template);
+
+	if (!by_installer && (!once_answers_are_unrecorded(once, now_ms) || needs_permit(boot)))
+		return false;
+	*ret_err = is_long_isolated(boot) ? -EIO : content_boot_require_claim(boot, content);
+	content->claim.for_answers = true;
+	content->claim.by_installer = by_installer;
 	return true;
 }

@@ -10,6 +10,10 @@
 bool content_answers_withhold(
 	const struct content_boot *boot, const Pxe__Template *template, struct content *content);
 
+/* Returns true if the one-time boot must record this request before the template is served [P10]. Then
+ * `content` is that claim or its refusal, or *ret_err is -EIO. */
+bool content_answers_claim(const struct content_boot *boot, const Pxe__Template *template,
+	struct content *content, int *ret_err);
 /* Returns true if the template selects a disk to erase, and the quorum has not confirmed this node's
  * state since the request arrived [P10]. Then `content` is a claim of that confirmation, or *ret_err
  * is -EIO: the machine must fetch the template from another node, or later. */

@@ -490,13 +490,16 @@ static bool reports_first_boot(const struct content_boot *boot)
 
 int content_boot_claim(struct content_boot *boot, struct content *content)
 {
+	return wants_claim(boot) ? content_boot_require_claim(boot, content) : 0;
+}
+
+int content_boot_require_claim(const struct content_boot *boot, struct content *content)
+{
 	const struct boot_choice *choice = &boot->choice;
 	struct content_claim *claim = &content->claim;
 	struct boot_image image;
 	struct diag problem;
 
-	if (!wants_claim(boot))
-		return 0;
 	if (has_verdict(boot->request, CONTENT_DENIED)) {
 		content_boot_refuse(boot, boot->request->outcome->code,
 			boot->request->outcome->reason, content);

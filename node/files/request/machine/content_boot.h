@@ -66,6 +66,8 @@ bool content_boot_has_chain(const struct content_boot *boot);
 /* The boot begins with what is asked for. 0: go on, or `content` says CONTENT_CLAIM or
  * CONTENT_REFUSED. -EIO: it was tried, and could not be claimed. */
 int content_boot_claim(struct content_boot *boot, struct content *content);
+/* The same for a request that is known to need a claim. */
+int content_boot_require_claim(const struct content_boot *boot, struct content *content);
 /* Does the machine get an erasing profile outside a one-time boot, so that it needs a claim? */
 bool content_boot_erases(const struct content_boot *boot);
 /* Makes the content a CONTENT_CLAIM that proposes a copy of the command for content->host. */

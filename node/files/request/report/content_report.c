@@ -150,6 +150,15 @@ static void ask_to_repeat(struct content *content, Pxe__BootStage stage)
 	content->http_status = 503;
 }
 
+static void refuse_success(struct content *content)
+{
+	content_set_text(content,
+		mem_strdup(
+			"refused: no try has begun, so the host stays armed. If it is installed, run pxectl boot cancel\n"),
+		PXE__BOOT_STAGE__STAGE_NONE);
+	content->http_status = 409;
+}
+
 /* This node may not know of the boot, or even of its host, so the log judges every result [P10]. By
  * TFTP, only failures count. */
 void content_report_answer(const struct content_boot *boot, struct content *content)
@@ -159,6 +168,9 @@ void content_report_answer(const struct content_boot *boot, struct content *cont
 
 	if (is_result && !request->claim_tried)
 		propose_result(boot, content);
+	else if (is_result && request->outcome != NULL &&
+		 request->outcome->verdict == CONTENT_DENIED)
+		refuse_success(content);
 	else if (is_result && !is_committed(request))
 		ask_to_repeat(content, PXE__BOOT_STAGE__STAGE_NONE);
 	else

@@ -22,7 +22,9 @@ static const char *describe_machine(const Pxe__Once *once)
 	const Pxe__OnceTry last = once_last_try(once);
 
 	if (once->tries == 0)
-		return "";
+		return once->served_ms != 0
+			       ? ". Its answers were served, so an installer from another medium may be erasing a disk"
+			       : "";
 	if (last.has_permit)
 		return ". Its installer already has a permit to erase a disk. To stop it, switch the machine off";
 	if (last.erases == PXE__ERASES__ERASES_YES && last.asks_permit != PXE__TOGGLE__TOGGLE_YES)

@@ -18,6 +18,7 @@
 #include "store/model/lookup/lookup_binding.h"
 #include "store/model/lookup/lookup_bmc.h"
 #include "store/model/lookup/lookup_interface.h"
+#include "store/model/state_level.h"
 
 #include <errno.h>
 #include <sodium.h>
@@ -407,6 +408,8 @@ static void propose(struct admin_pending *pending, const Pxe__AdminRequest *requ
 
 	power.host = pending->text;
 	power.action = pending->power.action;
+	power.again =
+		request->power->again && state_level_is(admin_model(admin), STATE_LEVEL_FACTS);
 	command.op_case = PXE__COMMAND__OP_HOST_POWER;
 	command.host_power = &power;
 	refusal = admin_level_refuse(admin, &command, text, sizeof text);

@@ -127,7 +127,7 @@ static void warn_of_installation(
 		return;
 	const Pxe__OnceTry last = once_last_try(old);
 
-	if (last.asks_permit == PXE__TOGGLE__TOGGLE_YES && !last.has_permit)
+	if (once_try_expects_permit(last) && !last.has_permit)
 		warning_add(check, WARNING_INSTALLING, "", 0,
 			ABOUT("host", old->host, CODE(installing)),
 			"host %s is being installed with profile %s, but that installer will now get no permit to erase a disk. Restart the machine",

@@ -119,6 +119,9 @@ Pxe__Cancelled admin_once_cancelled(
 
 	if (cancelled == PXE__CANCELLED__CANCELLED_PERMITTED)
 		describe_permit(model, once, ret_text);
+	else if (cancelled == PXE__CANCELLED__CANCELLED_MAY_ERASE && once->served_ms != 0)
+		snprintf(ret_text, ADMIN_ONCE_TEXT_BYTES,
+			"its answers were served, so an installer from another medium may be erasing a disk");
 	else if (cancelled == PXE__CANCELLED__CANCELLED_MAY_ERASE && once->tries == 0)
 		snprintf(ret_text, ADMIN_ONCE_TEXT_BYTES,
 			"nothing was loaded for this boot, but the installer of an earlier one has not "

@@ -61,7 +61,7 @@ const PROBLEM_REMEDIES = {
 	ROLLOUT_PROBLEM_NO_HOST: "Select the hosts again under Machines.",
 	ROLLOUT_PROBLEM_LOCKED: "Leave the host out, or choose Unlock for it under Machines. A group is unlocked in its settings.",
 	ROLLOUT_PROBLEM_ARMED: "Open the host, and cancel its one-time boot.",
-	ROLLOUT_PROBLEM_ROLLOUT: "Resume or cancel that rollout under Installations.",
+	ROLLOUT_PROBLEM_ROLLOUT: "Leave the host out, or wait for its installation. Resume or cancel its rollout under Installations.",
 	ROLLOUT_PROBLEM_DISK: "Set the variable disk in the settings of the host.",
 };
 

@@ -278,6 +278,7 @@ bool once_level4_step(struct once_draft *d)
 	case ONCE_ON_CHANGE:
 	case ONCE_ON_ADDRESS:
 	case ONCE_ON_RESTART:
+	case ONCE_ON_ANSWERS:
 	case ONCE_EVENTS: break;
 	}
 	return false;

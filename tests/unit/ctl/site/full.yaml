@@ -99,6 +99,7 @@ profiles:
     accepts: {disk: "/dev/* a device path"}
     memory_mib: 2048
     erases: yes
+    permit: always
   - name: rescue
     image: debian12
     nbp: {bios: pxelinux.0, uefi-x64: grub/grubx64.efi, ipxe: "http://10.20.0.9/a.ipxe", any: a.cfg}

@@ -137,7 +137,7 @@ static struct once_load load_of(enum kind name, enum kind kind)
 		kind == MENU    ? PXE__TOGGLE__TOGGLE_UNSET
 		: profile->asks ? YES
 				: NO,
-		HOUR_MS};
+		.time_limit_ms = HOUR_MS};
 }
 
 static void set_record(struct world *w, Pxe__Once *once)

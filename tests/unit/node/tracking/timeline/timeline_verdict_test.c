@@ -297,6 +297,8 @@ static const struct story {
 	STORY("UoalW<ioat,,", PLAIN, 1, RUNNING, QUEUED, 0),
 	STORY("UoalWJo,,", PLAIN, 1, RUNNING, QUEUED, 0),
 	STORY("UoalWioa,,", PLAIN, 1, STALLED, SCRIPT_NOT_REQUESTED, 1),
+	STORY("UoaWQ,,", PLAIN, 1, RUNNING, QUEUED, 0), /* the wait script is aborted */
+	STORY("UoaWQ;", PLAIN, 1, STALLED, QUEUED, 1),
 	STORY("UoaW;", PLAIN, 1, STALLED, QUEUED, 1),
 	STORY("UoaW,,skWI,,,,", PLAIN, 1, RUNNING, NONE, 0),
 	STORY("UoaskS.", PLAIN, 1, STALLED, INITRD_NOT_REQUESTED, 1),

@@ -618,6 +618,88 @@ static void probe_record(const struct world *w)
 	set_record(&noted, NULL);
 }
 
+static bool request_answers(struct world *w, bool by_installer)
+{
+	struct once_event event = event_of(w, ONCE_ON_ANSWERS);
+	Pxe__BootClaim request = PXE__BOOT_CLAIM__INIT;
+
+	request.for_answers = true;
+	request.by_installer = by_installer;
+	event.claim = &request;
+	event.load = load_of(w->ledger.armed, w->ledger.current);
+	return step(w, event);
+}
+
+static struct world branch_of(const struct world *w)
+{
+	struct world branch = *w;
+
+	branch.parent = w;
+	branch.level = STATE_LEVEL_FACTS;
+	return branch;
+}
+
+/* An installer from another medium fetches answers that need no permit. */
+static void probe_answers(const struct world *from, bool by_installer)
+{
+	struct world served = branch_of(from);
+	struct once_event event = event_of(&served, ONCE_ON_SUCCESS);
+	Pxe__BootEnd end = PXE__BOOT_END__INIT;
+
+	require(&served, request_answers(&served, by_installer), "an armed host gets its answers");
+	require(&served, served.once->tries == by_installer, "only the installer uses up a try");
+	struct world w = branch_of(&served);
+
+	w.ledger.has_written = true;
+	(void)stop(&w, ONCE_STOP(CANCEL));
+	require(&w, !by_installer || once_may_be_writing(w.once, w.now_ms),
+		"a cancel ends no installer");
+	set_record(&w, served.once);
+	end.once_ms = by_installer ? w.once->armed_ms : 0;
+	end.attempt = w.once->tries;
+	end.is_assumed = !by_installer;
+	end.arrived_ms = w.now_ms;
+	event.end = &end;
+	(void)step(&w, event);
+	require(&w, !once_is_open(w.once), "a success ends the arming");
+	require(&w, by_installer || !is_installed(w.once), "only a try installs a host");
+	set_record(&w, served.once);
+	for (unsigned i = 0; i < served.once->tries_max; i++) {
+		w.now_ms += ONCE_SAME_BOOT_MS;
+		(void)request_answers(&w, by_installer);
+	}
+	require(&w, once_is_open(w.once) != by_installer, "each start from a medium is a try");
+	set_record(&w, NULL);
+	set_record(&served, NULL);
+}
+
+static void probe_unnumbered_boot(const struct world *from)
+{
+	struct world w = branch_of(from);
+	struct once_event event = event_of(&w, ONCE_ON_CLAIM);
+	const Pxe__BootClaim unnumbered = PXE__BOOT_CLAIM__INIT;
+
+	event.claim = &unnumbered;
+	event.load = load_of(BLIND, BLIND);
+	require(&w,
+		step(&w, event) && request_answers(&w, true) &&
+			!once_is_of_boot(w.once, "", w.now_ms),
+		"a restart after the answers is another try");
+	set_record(&w, NULL);
+}
+
+static void probe_arming(const struct world *w)
+{
+	if ((w->ledger.armed != BLIND && w->ledger.armed != QUIET_BLIND) ||
+		w->ledger.current != w->ledger.armed || !has_table(w) ||
+		!once_answers_are_unrecorded(w->once, w->now_ms))
+		return;
+	probe_answers(w, false);
+	probe_answers(w, true);
+	if (w->ledger.armed == BLIND)
+		probe_unnumbered_boot(w);
+}
+
 /* ---- the search */
 
 /* All that later steps can tell about the record. */
@@ -719,6 +801,7 @@ static void try_move(struct search *search, const struct world *from, const stru
 	search->worlds[search->count++] = w;
 	if (w.once != NULL && has_table(&w) && add_key(search->record_keys, record_key))
 		probe_record(&w);
+	probe_arming(&w);
 }
 
 static void every_sequence_of_events_keeps_the_promises(void **state)

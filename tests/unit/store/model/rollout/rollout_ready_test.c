@@ -277,6 +277,27 @@ static void a_success_counts_after_a_cancel_and_outside_the_rollout(void **state
 	kit_expect(kit, add(kit, 2, options_of(0, 2, 2), 0, 1, 1), V(CONFLICT), "finished host n1");
 }
 
+static void no_retry_resets_a_host_that_another_arming_is_writing(void **state)
+{
+	struct kit *kit = *state;
+	Pxe__RolloutOptions options = options_of(0, 1, 0);
+
+	options.power_cycle = true;
+	MUST(arm(kit, "n2", "os", 0, 0));
+	load(kit, 2);
+	pass(kit, 1);
+	MUST(add(kit, 1, options, 0, 2, 2));
+	advance(kit);
+	MUST(permit(kit, 2, "k"));
+	install(kit, 1, END(OK));
+	EXPECT(FAILED, "DF");
+	RETRY();
+	EXPECT(FAILED, "DF");
+	MUST(report(kit, 2, END(FAILED)));
+	RETRY();
+	EXPECT(RUNNING, "Da");
+}
+
 /* ---- parallel */
 
 static void the_next_host_starts_when_one_ends(void **state)
@@ -310,6 +331,7 @@ int main(void)
 		TEST(a_lock_holds_if_the_last_success_is_retracted),
 		TEST(a_harmless_boot_leaves_only_a_failed_host_in_its_rollout),
 		TEST(a_success_counts_after_a_cancel_and_outside_the_rollout),
+		TEST(no_retry_resets_a_host_that_another_arming_is_writing),
 		TEST(the_next_host_starts_when_one_ends),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);

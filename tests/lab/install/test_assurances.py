@@ -1,0 +1,110 @@
+"""Cancels, results and resets rest on recorded facts (P10). A DHCP client and curl play the machine."""
+
+import urllib.parse
+
+import pytest
+from controllers import Redfish
+from test_erase import host, load_installer, permit, reply  # noqa: F401 (a fixture)
+from test_install_states import make_host  # noqa: F401 (a fixture)
+from test_stops import arm, cancel, phase, succeed
+
+from lab import wait_for
+
+pytestmark = [pytest.mark.full, pytest.mark.promise("P10")]
+
+
+@pytest.fixture
+def machine(host):  # noqa: F811
+    return host
+
+
+@pytest.fixture
+def blind(machine):
+    """An armed host whose answers erase a disk without a permit."""
+    (answers := machine.client.dir / "answers").write_text("clearpart --all\n{{phone_home}}\n")
+    machine.node.pxectl("profile", "set", machine.profile, "--permit", "none", "--template", f"answers={answers}")
+    arm(machine)
+    machine.answers = f"/t/{machine.client.mac}/answers"
+    assert machine.client.udhcpc()
+    return machine
+
+
+def fetch_answers(machine):
+    """Returns the path of the report. A cluster that has just gained its quorum holds a try back."""
+    text = wait_for("the answers", lambda: (got := reply(machine, machine.answers))[0] == 200 and got[1])
+    return urllib.parse.urlsplit(text.split()[-1]).path
+
+
+@pytest.mark.parametrize("declared, args, verdict", [("always", "console=ttyS0 quiet", "NO_PERMIT"), ("none", "quiet", "MAY_ERASE"),
+                                                     ("always", "quiet partman/early_command=true", "MAY_ERASE"),
+                                                     ("recipe-0123456789abcdef", "quiet", "MAY_ERASE")])
+def test_a_cancel_is_in_time_only_if_the_permit_is_promised(machine, declared, args, verdict):
+    machine.node.pxectl("profile", "set", machine.profile, "--permit", declared)
+    machine.node.pxectl("host", "set", machine.name, "--more-args", args)
+    arm(machine)
+    load_installer(machine)
+    assert cancel(machine)["cancelled"] == f"CANCELLED_{verdict}"
+    assert permit(machine)[0] == 403
+
+
+def test_a_success_needs_the_permit_that_undeclared_answers_mention(machine):
+    assert machine.node.pxectl("profile", "set", machine.profile, "--permit", "yes", check=False).returncode == 2
+    machine.node.pxectl("profile", "set", machine.profile, "--permit", "none")
+    arm(machine)
+    load_installer(machine)
+    assert succeed(machine) == 200 and phase(machine) == "FAILED"
+
+
+def test_an_installation_from_virtual_media_ends_the_arming(blind):
+    assert succeed(blind, f"/phone-home/{blind.client.mac}") == 409 and phase(blind) == "ARMED"
+    report = fetch_answers(blind)
+    assert fetch_answers(blind) == report and blind.once()["tries"] == 1
+    assert succeed(blind, report) == 200 and phase(blind) == "SUCCEEDED"
+    wait_for("the answers to be withheld", lambda: reply(blind, blind.answers)[0] == 403)
+    assert not blind.boot()
+
+
+@pytest.mark.parametrize("is_cancelled", [False, True])
+def test_answers_that_another_address_has_read_use_no_try_but_are_recorded(blind, is_cancelled):
+    assert "clearpart" in blind.node.exec("curl", "-s", "--noproxy", "*", blind.base + blind.answers).stdout
+    assert phase(blind) == "ARMED"
+    if is_cancelled:
+        arm(blind)
+        assert cancel(blind)["cancelled"] == "CANCELLED_MAY_ERASE"
+    else:
+        assert succeed(blind, f"/phone-home/{blind.client.mac}") == 200 and phase(blind) == "FAILED"
+        wait_for("the answers to be withheld", lambda: reply(blind, blind.answers)[0] in (403, 404))
+
+
+def test_a_restart_after_the_answers_is_another_try_even_without_a_number(blind):
+    for tries in (1, 2):
+        wait_for("the script", lambda: "vmlinuz" in blind.get(f"/boot/{blind.client.mac}.ipxe"))
+        fetch_answers(blind)
+        assert (phase(blind), blind.once()["tries"]) == ("RUNNING", tries)
+
+
+def test_no_command_resets_a_writing_host_without_again(machine):
+    node, bmc = machine.node, Redfish(machine.lab, "guard", 42)
+    node.pxectl("host", "set", machine.name, "--bmc", bmc.url)
+    node.pxectl("host", "power", "login", machine.name, "--user", "admin", "--password-file", "-", input="s3cret\n")
+    cycle, once = ("host", "power", "cycle", machine.name), ("boot", "once", machine.name)
+
+    def resets():
+        return (bmc.dir / "log").read_text().count('ComputerSystem.Reset"')
+
+    arm(machine)
+    load_installer(machine)
+    node.pxectl(*cycle, "--yes")
+    assert permit(machine)[0] == 200
+    before = resets()
+    for change in (phase, arm, cancel):
+        change(machine)
+        for words in (cycle, (*once, "local", "--power-cycle"), (*once, machine.profile, "--power-cycle", "--detach")):
+            done = node.pxectl("-o", "json", *words, "--yes", check=False)
+            assert done.returncode == 7 and "may be writing" in done.stdout, done
+    assert resets() == before
+    node.pxectl(*cycle, "--yes", "--again")
+    assert resets() > before
+    node.pxectl("host", "power", "off", machine.name, "--yes")
+    assert succeed(machine) == 200
+    node.pxectl(*cycle, "--yes")
