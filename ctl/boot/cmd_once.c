@@ -276,6 +276,9 @@ static void show_once(const struct ctl *ctl, const Pxe__Once *once, uint64_t now
 	show_pair(ctl, "image", once->image);
 	show_pair(ctl, "armed", show_when(once->armed_ms, now_ms, text));
 	show_pair(ctl, "started", show_when(once->claimed_ms, now_ms, text));
+	if (once->planned_disk != NULL)
+		show_pair(ctl, "planned disk",
+			once_text_disk(once->planned_disk, (char[ONCE_TEXT_DISK_BYTES]){0}));
 	for (size_t i = 0; i < once->n_earlier_erasures; i++)
 		show_erasure(ctl, once->earlier_erasures[i], true, now_ms);
 	for (size_t i = 0; i < once->n_erasures; i++)

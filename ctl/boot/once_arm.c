@@ -234,6 +234,8 @@ int once_arm_check(struct ctl *ctl, const struct select_names *names, const stru
 			ctl, plan, order->profile, names->count > 1 || order->switches_power);
 	if (result == CTL_OK)
 		result = refuse_repeat(ctl, plan);
+	if (result == CTL_OK && is_interactive(ctl) && (names->count > 1 || order->switches_power))
+		rollout_start_print_disks(ctl, plan);
 	if (result == CTL_OK && finds_repeats && plan->erases)
 		warn_of_rollouts(ctl, plan);
 	if (result == CTL_OK && is_interactive(ctl))

@@ -101,12 +101,14 @@ static void print_plan(const struct ctl *ctl, const Pxe__RolloutPlan *plan, FILE
 	fflush(out);
 }
 
-static bool names_a_disk(const Pxe__RolloutPlan *plan)
+void rollout_start_print_disks(const struct ctl *ctl, const Pxe__RolloutPlan *plan)
 {
-	for (size_t i = 0; i < plan->n_hosts; i++)
-		if (plan->hosts[i]->disk != NULL)
-			return true;
-	return false;
+	for (size_t i = 0; i < plan->n_hosts; i++) {
+		if (plan->hosts[i]->disk != NULL) {
+			print_plan(ctl, plan, ctl->err);
+			return;
+		}
+	}
 }
 
 static enum ctl_exit exit_of(Pxe__RolloutProblem problem)
@@ -166,8 +168,8 @@ static int check(struct ctl *ctl, const struct select_names *names,
 	if (start->is_dry_run) {
 		print_plan(ctl, plan, ctl->out);
 		ctl_record(ctl, json_pack("{s:o}", "check", report_part_message(&plan->base)));
-	} else if (!ctl->quiet && plan->problems == 0 && names_a_disk(plan)) {
-		print_plan(ctl, plan, ctl->err);
+	} else if (!ctl->quiet && plan->problems == 0) {
+		rollout_start_print_disks(ctl, plan);
 	}
 	node_warning_print_plan(ctl, plan);
 	if (plan->problems > 0)

@@ -10,6 +10,7 @@
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
+#include "proto/wording/once_text.h"
 #include "proto/wording/power_report.h"
 #include "proto/wording/power_text.h"
 
@@ -41,7 +42,8 @@ static void tell_armed(const struct together *together, const Pxe__RolloutHost *
 	const struct ctl *ctl = together->ctl;
 
 	ctl_record_subject(ctl, host->host);
-	once_arm_print(ctl, together->order, host->host, together->revision, "");
+	once_arm_print(ctl, together->order, host->host, together->revision,
+		once_text_plan(host->boot, (char[ONCE_TEXT_DISK_BYTES]){0}));
 	ctl_record_subject(ctl, NULL);
 }
 

@@ -4,8 +4,10 @@
 #include "ctl/client/review_print.h"
 #include "ctl/site/check/site_warnings.h"
 #include "proto/base/array.h"
+#include "proto/base/mem.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/rule/profile/erases.h"
+#include "proto/wording/once_text.h"
 
 #include <stdlib.h>
 
@@ -41,6 +43,7 @@ static struct review_item item_of(
 static void take_erasures(const struct site_trial *trial, struct site_plan *plan)
 {
 	const bool is_final = plan->together && trial->result == CTL_OK;
+	char disk[ONCE_TEXT_DISK_BYTES];
 
 	for (size_t i = 0; i < trial->step_count; i++) {
 		struct site_step *step = &plan->steps[i];
@@ -54,6 +57,10 @@ static void take_erasures(const struct site_trial *trial, struct site_plan *plan
 		step->only_records = false;
 		step->erases = tried->erases;
 		plan->erasing += step->erases == ERASES(YES);
+		free(step->disk);
+		step->disk = is_final && tried->disk != NULL
+				     ? mem_strdup(once_text_disk(tried->disk, disk))
+				     : NULL;
 	}
 }
 

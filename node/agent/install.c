@@ -78,12 +78,13 @@ static void hide_seed(struct install *install)
 			install->obstacle);
 }
 
-static void write_disk(struct install *install, const Pxe__Disk *disk)
+static void write_disk(
+	struct install *install, const Pxe__Disk *disk, const Pxe__Hardware *hardware)
 {
 	const struct target *target = &install->target;
 	uint64_t tail_offset = target->bytes - LAYOUT_TAIL_BYTES;
 
-	permit_get(target, disk);
+	permit_get(target, disk, hardware);
 	job_log(target->job, "erasing %s (%s)", target->path, TEXT_SIZE(target->bytes));
 	erase(target, 0, DISK_MAP_CHUNK_BYTES);
 	erase_seed_area(target, install->layout.seed_offset);
@@ -120,7 +121,7 @@ void install_to(struct job *job, const char *path)
 	struct install install;
 
 	prepare(job, path, &install);
-	write_disk(&install, NULL);
+	write_disk(&install, NULL, NULL);
 	report(&install);
 }
 
@@ -130,9 +131,9 @@ static bool resolve(const Pxe__Hardware *hardware, const char *path, char ret_re
 	return realpath(path, ret_resolved) != NULL;
 }
 
-Pxe__Disk *install_choose_disk(struct job *job)
+/* Adds all disks to `hardware`, and returns one of them. */
+static const Pxe__Disk *choose_disk(struct job *job, Pxe__Hardware *hardware)
 {
-	Pxe__Hardware *hardware = edit_new(&pxe__hardware__descriptor);
 	struct disk_choice choice;
 
 	disks_list(job, hardware);
@@ -143,7 +144,14 @@ Pxe__Disk *install_choose_disk(struct job *job)
 		disks_check_drivers(job);
 		disks_check_local(job, choice.disk->name);
 	}
-	Pxe__Disk *chosen = msg_copy(&choice.disk->base);
+	return choice.disk;
+}
+
+Pxe__Disk *install_choose_disk(struct job *job)
+{
+	Pxe__Hardware *hardware = edit_new(&pxe__hardware__descriptor);
+	Pxe__Disk *chosen = msg_copy(&choose_disk(job, hardware)->base);
+
 	pxe__hardware__free_unpacked(hardware, NULL);
 	return chosen;
 }
@@ -161,7 +169,8 @@ static void check_other_disks(const struct install *install, const struct volume
 void install_machine(struct job *job)
 {
 	bool is_uefi = strcmp(uefi_mode(), "bios") != 0;
-	Pxe__Disk *disk = install_choose_disk(job);
+	Pxe__Hardware *hardware = edit_new(&pxe__hardware__descriptor);
+	const Pxe__Disk *disk = choose_disk(job, hardware);
 	char *path = mem_printf("/dev/%s", disk->name);
 	struct install install;
 
@@ -174,10 +183,10 @@ void install_machine(struct job *job)
 			"the machine boots by BIOS, but the image has no boot code in its MBR");
 	check_other_disks(&install, &image);
 	preview_close(&image);
-	write_disk(&install, disk);
+	write_disk(&install, disk, hardware);
 	if (is_uefi)
 		uefi_add_entry(&install.target, &install.layout);
 	report(&install);
 	free(path);
-	pxe__disk__free_unpacked(disk, NULL);
+	pxe__hardware__free_unpacked(hardware, NULL);
 }

@@ -4,13 +4,15 @@
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
 
+#include <ctype.h>
 #include <curl/curl.h>
 #include <glob.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define CARDS_MAX 64 /* that a node reads */
+#define CARDS_MAX 64   /* that a node reads */
+#define QUERY_MAX 1700 /* leaves room for one more disk and the path in a URL of 2048 bytes */
 
 static void add_text(struct strbuf *query, const char *name, const char *text)
 {
@@ -45,7 +47,23 @@ static void add_macs(struct strbuf *query, const char *booted)
 	free(list);
 }
 
-void permit_get(const struct target *target, const Pxe__Disk *disk)
+/* The nodes treat all punctuation in serial numbers as equal. */
+static void add_disks(struct strbuf *query, const Pxe__Hardware *hardware)
+{
+	strbuf_add(query, "&disks=");
+	for (size_t i = 0; i < hardware->n_disks; i++) {
+		if (query->bytes > QUERY_MAX) {
+			strbuf_add(query, "more");
+			return;
+		}
+		strbuf_printf(query, "%" PRIu64 ":", hardware->disks[i]->bytes);
+		for (const char *at = hardware->disks[i]->serial; *at != '\0'; at++)
+			strbuf_printf(query, "%c", isalnum((unsigned char)*at) ? *at : '_');
+		strbuf_add(query, ",");
+	}
+}
+
+void permit_get(const struct target *target, const Pxe__Disk *disk, const Pxe__Hardware *hardware)
 {
 	struct strbuf query = {0};
 
@@ -55,7 +73,10 @@ void permit_get(const struct target *target, const Pxe__Disk *disk)
 	if (disk != NULL) {
 		add_text(&query, "model", disk->model);
 		add_text(&query, "serial", disk->serial);
+		add_text(&query, "link", disk->path);
+		strbuf_printf(&query, "&type=%s&removable=%d", disk->type, disk->removable);
 		add_macs(&query, target->job->mac);
+		add_disks(&query, hardware);
 	}
 	job_get_permit(target->job, query.text);
 	free(query.text);

@@ -5,7 +5,7 @@
 #include "proto/diag/codes/boot.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/wire/dhcp/dhcp4_names.h"
-#include "store/model/rollout/rollout_ready.h"
+#include "store/model/lookup/lookup_once.h"
 #include "store/model/state/levels.h"
 
 #include <stdio.h>

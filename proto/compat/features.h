@@ -198,6 +198,8 @@ enum state_level {
 	STATE_LEVEL_UNNAMED_CARDS = 6,
 	/* A request for a fallback address ends the offers that the cluster has made to its client. */
 	STATE_LEVEL_FALLBACK_CHOSEN = 6,
+	/* An arming stores its machine and its disk, and a permit is granted only for these [P10]. */
+	STATE_LEVEL_TARGETS = 7,
 	/* In a pair, leases end by agreement. */
 	STATE_LEVEL_PAIRS = 7,
 	/* The database has checksums, and a node replaces a damaged one from its peers [P12]. */

@@ -78,6 +78,16 @@ char *once_text_disk(const Pxe__Disk *disk, char buffer[ONCE_TEXT_DISK_BYTES])
 	return buffer;
 }
 
+char *once_text_plan(const Pxe__Once *once, char buffer[ONCE_TEXT_DISK_BYTES])
+{
+	struct strbuf out = strbuf_over(buffer, ONCE_TEXT_DISK_BYTES);
+	char disk[ONCE_TEXT_DISK_BYTES];
+
+	if (once_is_open(once) && once->planned_disk != NULL)
+		strbuf_printf(&out, "it erases %s", once_text_disk(once->planned_disk, disk));
+	return buffer;
+}
+
 char *once_text_erased(const Pxe__Erasure *erasure, char buffer[ONCE_TEXT_DISK_BYTES])
 {
 	const Pxe__Disk unnamed = PXE__DISK__INIT;

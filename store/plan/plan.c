@@ -176,6 +176,8 @@ static void read_boot(struct planner *planner, size_t index)
 	plan_arm(planner->model, files, (struct plan_request){&once, .is_in_set = true}, &arming);
 	if (step->action == PLAN_ACTION(ARM))
 		step->erases = erasure_of(planner->model, step->name, once.profile, &arming);
+	if (step->action == PLAN_ACTION(ARM) && is_armed && armed->planned_disk != NULL)
+		step->disk = msg_copy(&armed->planned_disk->base);
 	if (is_armed && arming.problem != ROLLOUT_PROBLEM(NONE))
 		add_refusal(planner, index, arming.refusal.text,
 			&(struct model_refusal){.code = arming.refusal.code,

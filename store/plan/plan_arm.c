@@ -6,7 +6,7 @@
 #include "store/model/lookup/lookup_rollout.h"
 #include "store/model/lookup/lookup_serial.h"
 #include "store/model/state_level.h"
-#include "store/plan/predict/boot_disk.h"
+#include "store/model/target/boot_disk.h"
 
 #include <string.h>
 
@@ -70,7 +70,8 @@ static void describe_unbootable(
 			DIAG_FACT(cause));
 }
 
-/* Hosts that are armed at once get no planned disk, so only their variable is checked. */
+/* Hosts that are armed at once get their disk from the model, by the same prediction. Their inventory may
+ * be outdated, so only a malformed variable refuses them. */
 static void find_disk(const struct model *model, struct plan_request request, const Pxe__Host *host,
 	struct boot_disk *ret_disk)
 {

@@ -8,7 +8,7 @@
 
 #include "proto/msg/rollout_names.h"
 #include "store/model/lookup/lookup_once.h"
-#include "store/plan/predict/boot_disk_choice.h"
+#include "store/model/target/boot_disk_choice.h"
 
 /* What depends on the files in images, which the model does not have. Each callback may be NULL. */
 struct plan_files {

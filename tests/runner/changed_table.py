@@ -122,7 +122,7 @@ ROWS: dict[str, list[str]] = {
     "store/model/{once/,update/once_store}": ["golden/", *SIM, *INSTALLS, *lab("stops_cluster")],
     "store/model/{rollout/,lookup/lookup_rollout,update/rollout_table}": ["golden/", *SIM, *ROLLOUTS, *lab("rollout_power")],
     "store/plan/": ["unit/ctl/site/", "corpus/site", *lab("plans site site_steps serials review before_erasing")],
-    "store/plan/predict/": lab("before_erasing variables recipe_values memory"),
+    "store/model/target/": ["golden/", *SIM, *lab("before_erasing variables recipe_values memory targets")],
     "store/raft/": ["sim/raft", "unit/store/replica/", *CLUSTER, *lab("durable")],
     "store/replica/": [*CLUSTER, *lab("served healing differ durable waits")],
     "store/replica/{cluster_time,replica_clock,replica_time}": [*SIM, *lab("time pair")],

@@ -113,12 +113,12 @@ function(unit_tests top)
 endfunction()
 
 foreach(folder proto/base proto/wire proto/template proto/download proto/msg proto/rule proto/cred proto/finding proto/host
-    store/raft store/model store/leader store/kv store/transport store/replica store/blob node node/agent ctl)
+    store/raft store/plan store/leader store/kv store/transport store/replica store/blob node node/agent ctl)
   cmake_path(GET folder FILENAME library)
   unit_tests(${folder} pxe_${library})
 endforeach()
 unit_tests(proto/codec pxe_msg)
-unit_tests(store/plan pxe_plan pxe_value)
+unit_tests(store/model pxe_model pxe_value)
 unit_tests(storm pxe_storm_machine)
 # ASan's strstr() measures the whole string in each call, so this test's search through a megabyte would take a minute.
 if(PXE_SANITIZE MATCHES "address")

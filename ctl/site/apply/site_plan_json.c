@@ -40,6 +40,8 @@ static json_t *step_json(const struct site_step *step)
 			json_object_set_new(json, "action", json_string("record"));
 		else
 			json_object_set_new(json, "erases", json_string(erasure_of(step)));
+		if (step->disk != NULL)
+			json_object_set_new(json, "disk", json_string(step->disk));
 	}
 	return json;
 }

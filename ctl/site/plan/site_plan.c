@@ -596,8 +596,10 @@ void site_plan_make(
 
 void site_plan_fini(struct site_plan *plan)
 {
-	for (size_t i = 0; i < plan->count; i++)
+	for (size_t i = 0; i < plan->count; i++) {
 		protobuf_c_message_free_unpacked(plan->steps[i].after, NULL);
+		free(plan->steps[i].disk);
+	}
 	for (size_t i = 0; i < plan->yield_count; i++)
 		protobuf_c_message_free_unpacked(plan->yields[i].step.after, NULL);
 	free(plan->yields);

@@ -43,6 +43,7 @@ struct site_step {
 	bool only_records;                /* ARM: the serial may have run before a restore */
 	bool serial_is_new;               /* ARM: as in BootOnce */
 	Pxe__Erases erases;               /* ARM: as in PlanStep */
+	char *disk;                       /* ARM: describes PlanStep.disk; ours, or NULL */
 	ipaddr chosen_ip;                 /* for `auto`, by a preview or the commit; or 0 */
 };
 

@@ -148,9 +148,10 @@ static void show_step(const struct site_step *step, FILE *out)
 			fprintf(out, "once: serial %u is recorded, but %s is not armed\n",
 				step->object->once_serial, step->object->once_profile);
 		else
-			fprintf(out, "once: boots %s the next time (serial %u)%s\n",
+			fprintf(out, "once: boots %s the next time (serial %u)%s%s%s\n",
 				step->object->once_profile, step->object->once_serial,
-				erasure_of(step));
+				erasure_of(step), step->disk != NULL ? ": " : "",
+				step->disk != NULL ? step->disk : "");
 		break;
 	case SITE_MAKE_WAY: break;
 	}

@@ -631,6 +631,26 @@ pxe_macs() (
 	echo "${list%,}"
 )
 
+# pxe_link NAME: the disk's link in /dev/disk, chosen as for an inventory.
+pxe_link() (
+	set +f
+	for link in /dev/disk/by-id/nvme-eui.* /dev/disk/by-id/nvme-uuid.* /dev/disk/by-path/*-nvme-* \
+		/dev/disk/by-id/* /dev/disk/by-path/*; do
+		if [ "$(readlink -f "$link")" = "/dev/$1" ]; then printf '%s' "$link" && exit; fi
+	done
+)
+
+# pxe_with_disks PATH: append the size and serial number of each disk. A URL may have 2048 bytes.
+pxe_with_disks() (
+	path="$1&disks="
+	for name in $(pxe_disks); do
+		word=$(pxe_bytes "$name"):$(pxe_serial "$name" | tr -c 'A-Za-z0-9' _)
+		if [ $((${#path} + ${#word})) -gt 2000 ]; then path=${path}more && break; fi
+		path=$path$word,
+	done
+	printf '%s' "$path"
+)
+
 # pxe_permit NAME: whether the cluster permits this boot to erase the disk.
 pxe_permit() (
 	disk=$(echo "$1" | tr '!' /)
@@ -639,7 +659,9 @@ pxe_permit() (
 	path="phone-home/${pxe_phone_home#*/phone-home/}?status=permit&refusal=200&$pxe_boot"
 	path="$path&boot_id=$boot_id&disk=$(pxe_encode "$disk")&bytes=$(pxe_bytes "$1")"
 	path="$path&model=$(pxe_encode "$model")&serial=$(pxe_encode "$(pxe_serial "$1")")"
-	reply=$(pxe_request 120 "$path&macs=$(pxe_macs)" -) || reply=
+	path="$path&link=$(pxe_encode "$(pxe_link "$disk")")&type=$(pxe_type "$1")"
+	if pxe_is_removable "$1"; then path="$path&removable=1"; fi
+	reply=$(pxe_request 120 "$(pxe_with_disks "$path&macs=$(pxe_macs)")" -) || reply=
 	case $reply in
 	granted | ok) # Version 0.3.0 has no permits, and replies as it does to a report.
 		[ ! -e "$pxe_refused" ] || rm "$pxe_refused"

@@ -25,7 +25,7 @@
 #include "store/model/lookup/lookup_interface.h"
 #include "store/model/lookup/lookup_resolve.h"
 #include "store/model/lookup/lookup_secret.h"
-#include "store/plan/predict/boot_variable.h"
+#include "store/model/target/boot_variable.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -2,9 +2,10 @@
 
 #include "proto/base/array.h"
 #include "proto/msg/msg_copy.h"
+#include "store/model/lookup/lookup_once.h"
 #include "store/model/rollout/rollout_ready.h"
 #include "store/model/state_level.h"
-#include "store/plan/predict/boot_disk.h"
+#include "store/model/target/boot_disk.h"
 
 /* A failed host may also have got its first rule. */
 static bool has_new_rule(const struct model *model, const Pxe__RolloutHost *entry)

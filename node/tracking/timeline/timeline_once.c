@@ -143,6 +143,7 @@ Pxe__Once *timeline_once_show(const Pxe__Once *stored, struct timeline_once_show
 
 	room->once = once_published(stored);
 	room->once.finding = NULL;
+	room->once.target = NULL;
 	room->once.summary = once_summary_of(stored, &room->summary);
 	timeline_cause_put(&advice, advice_of(room->once.summary), stored->host);
 	room->once.summary->advice = room->advice;

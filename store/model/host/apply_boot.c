@@ -13,6 +13,8 @@
 #include "store/model/lookup/lookup_load.h"
 #include "store/model/lookup/lookup_once.h"
 #include "store/model/lookup/lookup_serial.h"
+#include "store/model/target/boot_disk.h"
+#include "store/model/target/target.h"
 #include "store/model/update/check.h"
 #include "store/model/update/check_secret.h"
 #include "store/model/update/rollout.h"
@@ -162,6 +164,19 @@ Pxe__Verdict once_check_request(struct apply *a, const char *profile, uint32_t t
 	return verdict;
 }
 
+/* A rollout brings the disk that its plan has named. The caller frees draft->target. */
+static void boot_set_target(const struct model *model, const Pxe__Host *host,
+	const Pxe__Profile *profile, Pxe__Once *draft)
+{
+	struct boot_disk disk;
+
+	draft->target = target_new(model, host, model_once(model, host->name));
+	if (draft->planned_disk != NULL || draft->target->n_disks == 0)
+		return;
+	boot_disk_predict(model, host, profile, &disk);
+	draft->planned_disk = (Pxe__Disk *)(uintptr_t)disk.disk; /* only read */
+}
+
 Pxe__Verdict once_arm(struct apply *a, const Pxe__BootOnce *once, const struct once_origin *origin)
 {
 	const Pxe__Once *old = model_once(a->model, once->host);
@@ -191,7 +206,11 @@ Pxe__Verdict once_arm(struct apply *a, const Pxe__BootOnce *once, const struct o
 	event.load = model_once_load(
 		a->model, host, once->profile, profile, once_is_open(old) ? old->last_try : NULL);
 	rollout_on_arming(a, once->host, origin->rollout, event.load.erases);
-	return once_apply(a, old, &event);
+	if (event.load.erases != ERASES(NO) && state_level_is(a->model, STATE_LEVEL_TARGETS))
+		boot_set_target(a->model, host, profile, &draft);
+	verdict = once_apply(a, old, &event);
+	pxe__once_target__free_unpacked(draft.target, NULL);
+	return verdict;
 }
 
 /* A boot that an operator has armed since the loss is left as it is, and takes the serial. */

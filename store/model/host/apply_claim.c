@@ -12,6 +12,7 @@
 #include "store/model/lookup/lookup_once.h"
 #include "store/model/lookup/lookup_resolve.h"
 #include "store/model/lookup/lookup_secret.h"
+#include "store/model/target/target.h"
 #include "store/model/update/check.h"
 #include <string.h>
 #include <sys/param.h>
@@ -187,6 +188,13 @@ static Pxe__Verdict boot_claim(struct apply *a, const Pxe__Once *once, const Pxe
 	if (event.load.erases == ERASES(UNKNOWN) &&
 		boot_erases_as_requested(a->model, host, profile, claim))
 		event.load.erases = ERASES(YES);
+	/* A permit request has more evidence, by which it recognises a replaced board. */
+	char reason[ONCE_REASON_BYTES];
+	if (is_start && event.load.erases == ERASES(YES) &&
+		event.load.asks_permit != PXE__TOGGLE__TOGGLE_YES &&
+		state_level_is(a->model, STATE_LEVEL_TARGETS) &&
+		!target_admits_card(a->model, once, claim->mac, reason))
+		return internal_refuse(a, DENIED, "%s", reason);
 	event.node = a->command->origin;
 	/* A host without MAC addresses may match several machines. */
 	event.pins_mac = once_has_permits(a) && once->n_mac == 0 && host->n_mac == 0 &&

@@ -1,7 +1,7 @@
 /* store/model/host/apply_permit.c: records a permit to erase a disk [P10]. Pure.
  *
  * The command is committed before the installer writes, so the state knows every disk that a
- * one-time boot may have erased. lookup_permit.c has the rules. */
+ * one-time boot may have erased. lookup_permit.c and target.c have the rules. */
 #include "store/model/update/once.h"
 
 #include "proto/base/text.h"
@@ -9,6 +9,7 @@
 #include "store/model/lookup/lookup_once.h"
 #include "store/model/lookup/lookup_permit.h"
 #include "store/model/lookup/lookup_usual.h"
+#include "store/model/target/target.h"
 
 #include <stdio.h>
 
@@ -40,6 +41,9 @@ Pxe__Verdict apply_boot_permit(struct apply *a, const Pxe__BootPermit *permit)
 	char reason[MODEL_BAR_BYTES];
 
 	model_permit_judge(a->model, permit, a->now_ms, &outcome);
+	if (outcome.row != NULL && (outcome.verdict == OK || outcome.next != NULL) &&
+		state_level_is(a->model, STATE_LEVEL_TARGETS))
+		target_check_permit(a->model, once, permit, &outcome);
 	const Pxe__Once *next = outcome.next;
 
 	if (once != NULL && next != NULL && next->n_erasures > once->n_erasures)

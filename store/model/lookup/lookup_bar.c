@@ -178,6 +178,38 @@ bool model_card_is_at_home(const struct model *model, const Pxe__Machine *card)
 	return true;
 }
 
+bool model_card_has_left(const Pxe__Machine *card, const Pxe__Machine *other)
+{
+	for (size_t i = 0; model_uuids_differ(card->uuid, other->uuid) && i < card->n_former; i++)
+		if (is_same_uuid(other->uuid, card->former[i]->uuid))
+			return true;
+	return false;
+}
+
+/* Until the old board has started again, it may have been replaced, and both cards moved. */
+static bool bars_by_other_card(const struct inquiry *inquiry)
+{
+	const Pxe__Machine *card = inquiry->machine;
+	const Pxe__Host *host = inquiry->host;
+
+	if (card->n_former == 0 || !is_declared_by_mac(inquiry) ||
+		msg_uuid_is_distinct(host->uuid) ||
+		!state_level_is(inquiry->model, STATE_LEVEL_TARGETS))
+		return false;
+	for (size_t i = 0; i < host->n_mac; i++) {
+		const Pxe__Machine *other =
+			model_machine_seen(inquiry->model, host->mac[i].data, host->mac[i].len);
+
+		if (other != NULL && !is_self(inquiry, other) && model_card_has_left(card, other) &&
+			other->boot_ms > inquiry->binding.since_ms)
+			return bar(inquiry,
+				"%s has left the machine that has the host's card %s. Move the card back "
+				"and start its machine, or correct the host's --mac",
+				MAC_OF(card), MAC_OF(other));
+	}
+	return false;
+}
+
 static bool bar_for_uuid(const struct inquiry *inquiry, const char *owner, bool is_owner_locked)
 {
 	const char *remedy =
@@ -425,7 +457,7 @@ static bool finds_bar(const struct inquiry *inquiry)
 	const Pxe__Host *host = inquiry->host;
 
 	if (bars_by_uuid(inquiry) || bars_by_declaration(inquiry) || bars_by_history(inquiry) ||
-		bars_by_inventory(inquiry))
+		bars_by_inventory(inquiry) || bars_by_other_card(inquiry))
 		return true;
 	/* A MAC address or a UUID of the host singles the machine out among those that it matches. */
 	if (host == NULL || is_declared_by_mac(inquiry) ||

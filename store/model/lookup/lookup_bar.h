@@ -3,7 +3,7 @@
  * Harmless boots follow the precedence of model_host_of(). An erasure needs more: no identifier may
  * point to another machine, and no lock of another host may cover this one. A machine is barred if
  *
- * - its host declares another UUID;
+ * - its host declares another UUID, or its card has left the machine of the host's other cards;
  * - its client identifier, UUID or switch port is that of another host;
  * - its circuit ID or client identifier was seen on another machine that the host matches as well;
  * - its UUID was seen with a locked host, or, if its card has been moved, with any other host;
@@ -38,6 +38,8 @@ bool model_bars_only_by_lock(const struct model *model, const Pxe__Host *host,
 	ProtobufCBinaryData mac, char ret_reason[MODEL_BAR_BYTES]);
 /* Has the card sent another UUID before its current one? */
 bool model_card_has_moved(const Pxe__Machine *machine);
+/* Was the card in the machine of `other` before, and is it in another one now? */
+bool model_card_has_left(const Pxe__Machine *card, const Pxe__Machine *other);
 /* Is it in the first machine that it was seen in? Always false below STATE_LEVEL_RETURNED_CARDS. */
 bool model_card_is_at_home(const struct model *model, const Pxe__Machine *card);
 

@@ -4,6 +4,7 @@
 #include "proto/base/array.h"
 #include "proto/msg/msg_host.h"
 #include "proto/rule/kind.h"
+#include "proto/rule/machine/hardware.h"
 #include "proto/rule/machine/match_facts.h"
 #include "proto/rule/profile/menu.h"
 #include "store/model/lookup/lookup_binding.h"
@@ -148,6 +149,22 @@ bool model_is_same_machine(const Pxe__Host *old, const Pxe__Host *now)
 		       old->circuit_id, old->n_circuit_id, now->circuit_id, now->n_circuit_id) &&
 	       is_same_set(old->remote_id, old->n_remote_id, now->remote_id, now->n_remote_id) &&
 	       internal_same_bytes(old->uuid, now->uuid);
+}
+
+/* An inventory that no operator requested may come from any machine, so it is not used. */
+const Pxe__Hardware *model_host_inventory(const struct model *model, const Pxe__Host *host)
+{
+	const Pxe__Hardware *newest = NULL;
+
+	for (size_t i = 0; i < host->n_mac; i++) {
+		const Pxe__Hardware *hardware = hardware_trusted(
+			model_machine_seen(model, host->mac[i].data, host->mac[i].len), true);
+
+		if (hardware != NULL &&
+			(newest == NULL || hardware->reported_ms > newest->reported_ms))
+			newest = hardware;
+	}
+	return newest;
 }
 
 bool model_once_admits_mac(const Pxe__Once *once, const Pxe__Host *host, ProtobufCBinaryData mac)

@@ -49,6 +49,9 @@ bool model_find_lock(const struct model *model, const Pxe__Host *host, ProtobufC
 bool model_is_locked(const struct model *model, const Pxe__Host *host, ProtobufCBinaryData mac,
 	char ret_lock[MODEL_LOCK_BYTES]);
 
+/* The newest inventory of the host that an operator has requested, or NULL. */
+const Pxe__Hardware *model_host_inventory(const struct model *model, const Pxe__Host *host);
+
 /* Do both have the same MAC addresses, client identifiers, circuits, remote IDs and UUID? */
 bool model_is_same_machine(const Pxe__Host *old, const Pxe__Host *now);
 

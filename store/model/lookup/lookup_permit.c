@@ -9,8 +9,8 @@
 #include "proto/diag/codes/once.h"
 #include "proto/diag/codes/security.h"
 #include "proto/rule/kind.h"
-#include "proto/rule/machine/hardware.h"
 #include "proto/wording/once_text.h"
+#include "store/compat/model/lookup/lookup_level5.h"
 #include "store/model/lookup/lookup_bar.h"
 #include "store/model/lookup/lookup_permit.h"
 #include "store/model/lookup/lookup_usual.h"
@@ -103,39 +103,6 @@ static bool is_of_arming(const struct hearing *hearing)
 		       model_once_offers(hearing->model, once, permit->profile));
 }
 
-/* Names change with the disks that are present, so they do not count. The size decides if the serial
- * number cannot: virtual disks may have none, and the volumes of a RAID controller may share one. */
-static bool is_instead_of_planned(const struct hearing *hearing, const Pxe__Disk *known)
-{
-	const Pxe__Disk *planned = hearing->once->planned_disk, *asked = hearing->permit->disk;
-
-	if (asked->serial[0] != '\0' && strcmp(asked->serial, planned->serial) != 0)
-		return strcmp(asked->serial, known->serial) == 0;
-	return state_level_is(hearing->model, STATE_LEVEL_READY_HOSTS) && asked->bytes != 0 &&
-	       asked->bytes != planned->bytes && asked->bytes == known->bytes &&
-	       (asked->serial[0] == '\0' || strcmp(asked->serial, known->serial) == 0);
-}
-
-/* A disk that the inventory does not have may be a replacement for the planned one. */
-static bool is_spared_disk(const struct hearing *hearing)
-{
-	const Pxe__Host *host = hearing->host;
-
-	if (hearing->once->planned_disk == NULL)
-		return false;
-	for (size_t i = 0; i <= host->n_mac; i++) {
-		const ProtobufCBinaryData mac =
-			i < host->n_mac ? host->mac[i] : hearing->permit->mac;
-		const Pxe__Hardware *hardware = hardware_trusted(
-			model_machine_seen(hearing->model, mac.data, mac.len), true);
-
-		for (size_t k = 0; hardware != NULL && k < hardware->n_disks; k++)
-			if (is_instead_of_planned(hearing, hardware->disks[k]))
-				return true;
-	}
-	return false;
-}
-
 /* The state machine answers first, because its reasons explain more. */
 static void judge_once(const struct hearing *hearing)
 {
@@ -159,7 +126,7 @@ static void judge_once(const struct hearing *hearing)
 		 (permit->armed_ms != once->armed_ms || strcmp(permit->boot, once->boot) != 0))
 		refuse(hearing, CODE_NAME(ticket_invalid),
 			"the request lacks the ticket of the current boot of host %s", once->host);
-	else if (is_spared_disk(hearing))
+	else if (lookup_level6_spares_disk(hearing->model, once, permit))
 		refuse(hearing, CODE_NAME(permit_other_disk),
 			"the plan named another disk, %.120s: check the disks, and inspect the host again",
 			once_text_disk(once->planned_disk, planned));

@@ -213,6 +213,11 @@ void once_draft_add_permit(struct once_draft *d, bool is_next_try)
 	d->disk.name = clean(permit->disk->name, d->name);
 	d->disk.model = clean(permit->disk->model, d->model);
 	d->disk.serial = clean(permit->disk->serial, d->serial);
+	if (d->event->level >= STATE_LEVEL_TARGETS) {
+		d->disk.path = permit->disk->path;
+		d->disk.type = permit->disk->type;
+		d->disk.removable = permit->disk->removable;
+	}
 	pxe__erasure__init(&d->erasure);
 	d->erasure.attempt = once->tries;
 	d->erasure.boot_id = clean(permit->boot_id, d->boot_id);

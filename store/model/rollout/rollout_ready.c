@@ -1,7 +1,6 @@
 #include "store/model/rollout/rollout_ready.h"
 
 #include "proto/rule/machine/disk_rule.h"
-#include "proto/rule/machine/hardware.h"
 #include "proto/template/template.h"
 #include "proto/wording/once_text.h"
 #include "store/model/lookup/lookup_permit.h"
@@ -15,22 +14,6 @@
 #define HOSTS_AT_ONCE   64
 
 /* ---- the planned disk */
-
-/* An inventory that no operator requested may come from any machine, so it is not used. */
-const Pxe__Hardware *model_host_inventory(const struct model *model, const Pxe__Host *host)
-{
-	const Pxe__Hardware *newest = NULL;
-
-	for (size_t i = 0; i < host->n_mac; i++) {
-		const Pxe__Hardware *hardware = hardware_trusted(
-			model_machine_seen(model, host->mac[i].data, host->mac[i].len), true);
-
-		if (hardware != NULL &&
-			(newest == NULL || hardware->reported_ms > newest->reported_ms))
-			newest = hardware;
-	}
-	return newest;
-}
 
 static bool looks_like(const Pxe__Disk *disk, const Pxe__Disk *other)
 {

@@ -9,9 +9,6 @@
 
 #include "store/model/lookup/lookup_rollout.h"
 
-/* The newest inventory of the host that an operator has requested, or NULL. */
-const Pxe__Hardware *model_host_inventory(const struct model *model, const Pxe__Host *host);
-
 /* What a plan without a disk keeps: a hash of the variable `disk` as the host, the groups that it names,
  * the profile and the cluster set it now. 0: it is not set, or the profile does not use it. */
 uint64_t model_rollout_declared_rule(const struct model *model, const Pxe__RolloutHost *entry);

@@ -145,6 +145,7 @@ def test_a_card_of_another_host_bars_only_a_card_that_was_moved(room):  # noqa: 
     identities.by_uuid(armed, identities.by_uuid(other)["uuid"])
     assert not is_permitted(armed, load_installer(armed), other)
     room.node.pxectl("machine", "remove", armed.mac, "--force")
+    room.arm(armed.name)
     assert is_permitted(armed, load_installer(armed), other)
 
 

@@ -6,7 +6,7 @@
 #include "node/agent/disks.h"
 #include "proto/rule/machine/hardware.h"
 #include "proto/value/edit_message.h"
-#include "store/plan/predict/boot_disk_choice.h"
+#include "store/model/target/boot_disk_choice.h"
 
 #include <stdio.h>
 

@@ -12,6 +12,7 @@
 #include "proto/diag/codes/erasure.h"
 #include "proto/diag/codes/general.h"
 #include "proto/msg/msg_ip.h"
+#include "proto/rule/machine/hardware.h"
 #include "proto/wording/event_text.h"
 #include "proto/wording/once_text.h"
 #include "store/model/lookup/lookup_once.h"
@@ -31,6 +32,8 @@ struct permit_request {
 	uint8_t ip[IP_BYTES_MAX];
 	uint8_t macs[MODEL_OWN_MACS_MAX][16];
 	ProtobufCBinaryData own_mac[MODEL_OWN_MACS_MAX];
+	char path[HARDWARE_TEXT_BYTES], type[VALUE_BYTES], list[CONTENT_BODY_MAX + 1];
+	Pxe__Disk disks[HARDWARE_PARTS_MAX], *present[HARDWARE_PARTS_MAX];
 };
 
 static char *read_text(
@@ -68,6 +71,32 @@ static void read_macs(const struct content_boot *boot, struct permit_request *as
 	asked->permit.n_own_mac = count;
 }
 
+/* Each word is BYTES:SERIAL. Any other word, such as "more", stands for disks that are not listed. */
+static void read_disks(const struct content_boot *boot, struct permit_request *asked)
+{
+	Pxe__BootPermit *permit = &asked->permit;
+	char *rest = NULL;
+
+	content_report_value(boot->query, "disks", asked->list, sizeof asked->list);
+	permit->present = asked->present;
+	for (char *word = strtok_r(asked->list, ",", &rest); word != NULL;
+		word = strtok_r(NULL, ",", &rest)) {
+		const char *size = strsep(&word, ":");
+		Pxe__Disk disk = PXE__DISK__INIT;
+
+		if (word == NULL || permit->n_present == HARDWARE_PARTS_MAX ||
+			text_u64_parse(size, UINT64_MAX, &disk.bytes) != 0) {
+			permit->has_more_disks = true;
+			continue;
+		}
+		hardware_clean_text(word);
+		disk.serial = word;
+		asked->disks[permit->n_present] = disk;
+		asked->present[permit->n_present] = &asked->disks[permit->n_present];
+		permit->n_present++;
+	}
+}
+
 static void read_request(
 	const struct content_boot *boot, struct content *content, struct permit_request *ret_asked)
 {
@@ -91,6 +120,14 @@ static void read_request(
 	if (boot->client.subnet_ip != 0 && state_level_is(boot->state->model, STATE_LEVEL_RESOLVED))
 		permit->ip = msg_ip_field(boot->client.subnet_ip, ret_asked->ip);
 	read_macs(boot, ret_asked);
+	if (!state_level_is(boot->state->model, STATE_LEVEL_TARGETS))
+		return;
+	content_report_value(boot->query, "link", ret_asked->path, sizeof ret_asked->path);
+	hardware_clean_text(ret_asked->path);
+	disk->path = ret_asked->path;
+	disk->type = read_text(boot, "type", ret_asked->type);
+	disk->removable = read_number(boot, "removable") != 0;
+	read_disks(boot, ret_asked);
 }
 
 /* wget does not show the body of an error, so a script may ask for a refusal with status 200. */

@@ -13,6 +13,7 @@
 #include "store/model/lookup/lookup_permit.h"
 #include "store/model/lookup/lookup_serial.h"
 #include "store/model/state_level.h"
+#include "store/model/target/boot_disk.h"
 
 static bool erases_by_files(const void *ctx, const struct model *model, const Pxe__Host *host,
 	const Pxe__Profile *profile)
@@ -77,6 +78,22 @@ static void warn_of_memory(const struct model *model, struct boot_lists lists,
 			once->profile, DIAG_FACT(&diag));
 }
 
+/* This is not a refusal, because the disks may have been replaced since the inspection. */
+static void warn_of_disk(const struct model *model, const Pxe__Host *host, const char *profile,
+	const struct warning_check *check)
+{
+	struct boot_disk disk;
+
+	if (model_host_inventory(model, host) == NULL)
+		return;
+	boot_disk_predict(model, host, model_profile(model, profile), &disk);
+	if (disk.verdict == BOOT_DISK_REFUSED)
+		warning_add(check, WARNING_BARRED, "profile", 0,
+			ABOUT("host", host->name, ADVICE_OF(&disk.note)),
+			"host %s cannot be installed on the disks of its inventory: %.*s",
+			host->name, DIAG_FACT(&disk.note));
+}
+
 static void warn_of_erasure(const struct model *model, struct boot_lists lists,
 	const Pxe__Host *host, const char *profile, const struct warning_check *check)
 {
@@ -92,6 +109,7 @@ static void warn_of_erasure(const struct model *model, struct boot_lists lists,
 	}
 	if (effect.erases != ERASES(YES))
 		return;
+	warn_of_disk(model, host, profile, check);
 	if (model_arming_lifts_bar(model, host))
 		warning_add(check, WARNING_UUID_SHARED, "profile", 0,
 			ABOUT("host", host->name, CODE(uuid_shared, host->name)),

@@ -12,4 +12,8 @@ void lookup_level5_for_disk(
 void lookup_level5_for_erasure(const struct model *model, const Pxe__Host *host,
 	ProtobufCBinaryData mac, struct model_levels *ret_levels);
 
+/* Up to level 6, a permit is refused only for the other inventoried disks of a rollout's host. */
+bool lookup_level6_spares_disk(
+	const struct model *model, const Pxe__Once *once, const Pxe__BootPermit *permit);
+
 #endif

@@ -13,6 +13,7 @@
 #include "proto/base/mem.h"
 #include "proto/msg/msg_copy.h"
 #include "store/model/lookup/lookup_bar.h"
+#include "store/model/lookup/lookup_once.h"
 #include "store/model/rollout/rollout_ready.h"
 
 #include <stdlib.h>

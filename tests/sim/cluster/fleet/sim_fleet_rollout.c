@@ -3,6 +3,7 @@
 
 #include "proto/base/array.h"
 #include "proto/msg/msg_copy.h"
+#include "store/model/lookup/lookup_once.h"
 #include "store/model/rollout/rollout_ready.h"
 
 #include <stdlib.h>

@@ -104,6 +104,9 @@ static void only_the_planned_disk_or_a_replacement_gets_a_permit(void **state)
 	request.disk = &disk[0];
 	MUST(apply(kit, PXE__COMMAND__OP_BOOT_PERMIT, &request));
 	request.disk = &disk[2];
+	NEVER(apply(kit, PXE__COMMAND__OP_BOOT_PERMIT, &request));
+	MUST(apply(kit, PXE__COMMAND__OP_BOOT_ONCE, &once));
+	MUST(claim(kit, "n1", 1, "c"));
 	MUST(apply(kit, PXE__COMMAND__OP_BOOT_PERMIT, &request));
 }
 
@@ -135,6 +138,216 @@ static void the_size_tells_disks_apart_if_the_serial_number_cannot(void **state)
 	MUST(apply(kit, PXE__COMMAND__OP_BOOT_PERMIT, &request));
 }
 
+/* ---- histories */
+
+struct disks {
+	Pxe__Disk disk[4], *all[4];
+	size_t count;
+	const Pxe__Disk *marked;
+	char words[64];
+};
+
+/* Each word is [*]GIGABYTES[SERIAL][@LINK], from sda on. A serial number that starts with U is that of a
+ * USB disk, and one with F that of a SAN volume. */
+static void read_disks(const char *words, struct disks *ret)
+{
+	static const char *const names[] = {"sda", "sdb", "sdc", "sdd"};
+	char *rest = ret->words, *word;
+
+	*ret = (struct disks){.marked = NULL};
+	snprintf(ret->words, sizeof ret->words, "%s", words);
+	while ((word = strsep(&rest, " ")) != NULL) {
+		Pxe__Disk *disk = ret->all[ret->count] = &ret->disk[ret->count];
+
+		pxe__disk__init(disk);
+		disk->name = text(names[ret->count++]);
+		if (word[0] == '*')
+			ret->marked = disk;
+		disk->bytes = strtoull(word + (word[0] == '*'), &word, 10) * 1000000000;
+		disk->serial = strsep(&word, "@");
+		disk->path = word != NULL ? word : text("");
+		disk->type = text(disk->serial[0] == 'U' ? "usb" : "ssd");
+		disk->removable = disk->serial[0] == 'U' || disk->serial[0] == 'F';
+	}
+}
+
+/* Requests the marked disk. */
+static bool is_permitted(struct kit *kit, unsigned card, const char *boot_id, const char *words)
+{
+	Pxe__BootPermit request = request_of(card, boot_id, "");
+	struct disks found;
+
+	read_disks(words, &found);
+	Pxe__Disk asked = *found.marked;
+
+	request.disk = &asked;
+	request.present = found.all;
+	request.n_present = found.count;
+	return apply(kit, PXE__COMMAND__OP_BOOT_PERMIT, &request) == V(OK);
+}
+
+/* The marked disk is the planned one. */
+static void inspect_and_arm(struct kit *kit, const char *words)
+{
+	Pxe__BootOnce once = PXE__BOOT_ONCE__INIT;
+	struct disks inventory;
+
+	read_disks(words, &inventory);
+	inspect(kit, inventory.all, inventory.count);
+	Pxe__Disk planned = *inventory.marked;
+
+	once.host = text("n1");
+	once.profile = text("os");
+	once.planned_disk = &planned;
+	MUST(apply(kit, PXE__COMMAND__OP_BOOT_ONCE, &once));
+}
+
+static const struct {
+	const char *what, *before, *now;
+	bool is_same, is_replacement;
+} changes[] = {
+	{"names swap", "*480A 4000B", "4000B *480A", true, false},
+	{"names swap, other disk", "*480A 4000B", "*4000B 480A", false, false},
+	{"the disk dies", "*480A 4000B", "*4000B", false, false},
+	{"the other disk dies", "*480A 4000B", "*480A", true, false},
+	{"it is replaced", "*480A 4000B", "*960C 4000B", false, true},
+	{"it is resized", "*480A 4000B", "*960A 4000B", false, true},
+	{"it dies, the other is resized", "*480A 4000B", "*5000B", false, false},
+	{"it dies, the other is replaced", "*480A 4000B", "*4000C", false, false},
+	{"it dies, a USB disk is added", "*480A", "*2000U", false, false},
+	{"a disk is added", "*480A", "*4000B 480A", false, false},
+	{"punctuation differs", "*480A-1", "*480A_1", true, false},
+	{"no serials", "*480 4000", "4000 *480", true, false},
+	{"no serials, the disk dies", "*480 4000", "*4000", false, false},
+	{"twins", "*480 480", "*480 480", true, false},
+	{"twins, other disk", "*480 480", "480 *480", false, false},
+	{"a twin dies", "*480A 480A", "*480A", false, false},
+	{"a twin is added", "*480", "*480 480", false, false},
+	{"twins swap", "*480A@1 480A@2", "480A@2 *480A@1", true, false},
+	{"twins swap, other disk", "*480A@1 480A@2", "*480A@2 480A@1", false, false},
+	{"another path to a volume", "*480F@1 480F@2", "*480F@2", true, false},
+};
+
+static void a_first_permit_is_for_the_planned_disk_or_its_replacement(void **state)
+{
+	struct kit *kit = *state;
+
+	for (size_t i = 0; i < sizeof changes / sizeof changes[0]; i++) {
+		inspect_and_arm(kit, changes[i].before);
+		MUST(claim(kit, "n1", 1, "b"));
+		if (is_permitted(kit, 1, "k1", changes[i].now) !=
+			(changes[i].is_same || changes[i].is_replacement))
+			fail_msg("%s", changes[i].what);
+	}
+}
+
+static void a_later_try_gets_only_the_disk_of_the_first_permit(void **state)
+{
+	struct kit *kit = *state;
+
+	for (size_t i = 0; i < sizeof changes / sizeof changes[0]; i++) {
+		begin(kit, "os");
+		assert_true(is_permitted(kit, 1, "k1", changes[i].before));
+		MUST(claim(kit, "n1", 1, "b"));
+		if (is_permitted(kit, 1, "k2", changes[i].now) != changes[i].is_same)
+			fail_msg("%s", changes[i].what);
+	}
+}
+
+static void custom_answers_erase_the_same_array_in_each_try(void **state)
+{
+	struct kit *kit = *state;
+
+	begin(kit, "os");
+	assert_true(is_permitted(kit, 1, "k1", "*1A 1B 1C"));
+	MUST(claim(kit, "n1", 1, "b"));
+	assert_true(is_permitted(kit, 1, "k2", "*1A 1B 1C"));
+	assert_true(is_permitted(kit, 1, "k2", "1A *1B 1C"));
+	MUST(claim(kit, "n1", 1, "c"));
+	assert_true(is_permitted(kit, 1, "k3", "*1A 1C 1B"));
+	assert_false(is_permitted(kit, 1, "k3", "1A *1C 1B"));
+	assert_true(is_permitted(kit, 1, "k3", "1A 1C *1B"));
+}
+
+static void start_on_board(struct kit *kit, unsigned card, uint8_t board)
+{
+	uint8_t uuid[16] = {0x4c, 0x4c, 0x45, 0x44, 9, 0x37, 0x10, 0x52, 0x80, 0x31, board};
+	Pxe__Identify sent = PXE__IDENTIFY__INIT;
+	Pxe__Machine machine = PXE__MACHINE__INIT, *machines[] = {&machine};
+	Pxe__Seen seen = PXE__SEEN__INIT;
+
+	pass(kit, 1000);
+	sent.mac = mac_of(card);
+	sent.uuid = kit_bytes(uuid, sizeof uuid);
+	sent.firmware = true;
+	sent.received_ms = kit->now_ms;
+	MUST(apply(kit, PXE__COMMAND__OP_IDENTIFY, &sent));
+	machine.mac = sent.mac;
+	machine.uuid = sent.uuid;
+	seen.machines = machines;
+	seen.n_machines = 1;
+	MUST(apply(kit, PXE__COMMAND__OP_SEEN, &seen));
+}
+
+static void another_board_gets_a_permit_only_with_the_inventoried_disk(void **state)
+{
+	struct kit *kit = *state;
+
+	start_on_board(kit, 1, 1);
+	inspect_and_arm(kit, "*480A");
+	start_on_board(kit, 1, 2);
+	MUST(claim(kit, "n1", 1, "b"));
+	assert_false(is_permitted(kit, 1, "k1", "*480B"));
+	assert_true(is_permitted(kit, 1, "k1", "*480A"));
+	start_on_board(kit, 1, 3);
+	MUST(claim(kit, "n1", 1, "c"));
+	assert_false(is_permitted(kit, 1, "k2", "*480A"));
+}
+
+static void another_board_gets_no_installer_without_permits_until_it_is_armed(void **state)
+{
+	struct kit *kit = *state;
+
+	start_on_board(kit, 1, 1);
+	MUST(arm(kit, "n1", "blind", 3, 0));
+	start_on_board(kit, 1, 2);
+	kit_expect(kit, claim(kit, "n1", 1, "a"), V(DENIED), "another UUID");
+	begin(kit, "blind");
+}
+
+static void the_cards_identify_a_machine_without_a_uuid(void **state)
+{
+	struct kit *kit = *state;
+	ProtobufCBinaryData cards[] = {mac_of(1), mac_of(2)};
+	Pxe__BootPermit request = request_of(1, "k1", "sda");
+
+	request.own_mac = cards;
+	request.n_own_mac = 2;
+	begin(kit, "os");
+	MUST(apply(kit, PXE__COMMAND__OP_BOOT_PERMIT, &request));
+	request.boot_id = text("k2");
+	cards[1] = mac_of(3);
+	kit_expect(kit, apply(kit, PXE__COMMAND__OP_BOOT_PERMIT, &request), V(DENIED),
+		"other network cards");
+	cards[1] = mac_of(2);
+	MUST(apply(kit, PXE__COMMAND__OP_BOOT_PERMIT, &request));
+}
+
+static void an_arming_of_level_6_installs_one_disk_after_the_upgrade(void **state)
+{
+	struct kit *kit = *state;
+	Pxe__LevelRaise raise = PXE__LEVEL_RAISE__INIT;
+
+	kit_fini(kit);
+	init_at(kit, STATE_LEVEL_TARGETS - 1);
+	begin(kit, "os");
+	assert_null(n1(kit)->target);
+	raise.level = STATE_LEVEL_TARGETS;
+	MUST(apply(kit, PXE__COMMAND__OP_LEVEL_RAISE, &raise));
+	assert_true(is_permitted(kit, 1, "k1", "*1A 1B"));
+	assert_false(is_permitted(kit, 1, "k2", "*1B 1A"));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -142,6 +355,13 @@ int main(void)
 		TEST(the_agent_of_an_old_profile_may_write_without_a_permit),
 		TEST(only_the_planned_disk_or_a_replacement_gets_a_permit),
 		TEST(the_size_tells_disks_apart_if_the_serial_number_cannot),
+		TEST(a_first_permit_is_for_the_planned_disk_or_its_replacement),
+		TEST(a_later_try_gets_only_the_disk_of_the_first_permit),
+		TEST(custom_answers_erase_the_same_array_in_each_try),
+		TEST(another_board_gets_a_permit_only_with_the_inventoried_disk),
+		TEST(another_board_gets_no_installer_without_permits_until_it_is_armed),
+		TEST(the_cards_identify_a_machine_without_a_uuid),
+		TEST(an_arming_of_level_6_installs_one_disk_after_the_upgrade),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

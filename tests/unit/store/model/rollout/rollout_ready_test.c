@@ -47,7 +47,7 @@ static void start_in(struct kit *kit, unsigned card, uint8_t board)
 
 /* ---- planned disks */
 
-/* Neither has a serial number, so a permit cannot tell them apart. */
+/* Neither has a serial number, so only their names distinguish them. */
 static Pxe__Disk *disk_at(size_t index)
 {
 	static Pxe__Disk disks[] = {PXE__DISK__INIT, PXE__DISK__INIT};
@@ -140,7 +140,13 @@ static void only_the_plan_of_a_retry_changes_the_disk_of_a_failed_host(void **st
 	MUST(apply(kit, PXE__COMMAND__OP_ROLLOUT_CHANGE, &message));
 	advance(kit);
 	assert_string_equal(model_once(kit->model, "n1")->planned_disk->name, "sdb");
-	install(kit, 1, END(OK));
+	load(kit, 1);
+	assert_int_equal(permit(kit, 1, "k"), V(DENIED));
+	Pxe__BootPermit request = request_of(1, "k", "sdb");
+
+	MUST(apply(kit, PXE__COMMAND__OP_BOOT_PERMIT, &request));
+	MUST(report(kit, 1, END(OK)));
+	advance(kit);
 	EXPECT(RUNNING, "DFaa..");
 }
 

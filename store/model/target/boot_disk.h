@@ -1,14 +1,14 @@
-/* store/plan/predict/boot_disk.h: predicts which disk a profile would erase on a host, from the inventory of
+/* store/model/target/boot_disk.h: predicts which disk a profile would erase on a host, from the inventory of
  * the host's last inspection. Pure, but uses the heap.
  *
  * The installer still chooses for itself, among the disks that it finds then. A prediction assumes
  * that the machine has not changed since its inspection. 
  */
-#ifndef STORE_PLAN_PREDICT_BOOT_DISK_H
-#define STORE_PLAN_PREDICT_BOOT_DISK_H
+#ifndef STORE_MODEL_TARGET_BOOT_DISK_H
+#define STORE_MODEL_TARGET_BOOT_DISK_H
 
 #include "store/model/model.h"
-#include "store/plan/predict/boot_disk_choice.h" /* struct boot_disk */
+#include "store/model/target/boot_disk_choice.h" /* struct boot_disk */
 
 /* `profile` need not be the model's current one. It is NULL for a built-in profile such as local. */
 void boot_disk_predict(const struct model *model, const Pxe__Host *host,
@@ -16,5 +16,9 @@ void boot_disk_predict(const struct model *model, const Pxe__Host *host,
 /* Would the installer refuse the variable `disk` on any hardware? If so, ret->text has the reason. */
 bool boot_disk_is_malformed(const struct model *model, const Pxe__Host *host,
 	const Pxe__Profile *profile, struct boot_disk *ret);
+/* The choice among these disks (NULL: not known) once the machine has booted, which settles the item of a
+ * menu and the variable. Returns false for custom answers, which may erase several disks. */
+bool boot_disk_of_request(const struct model *model, const Pxe__Once *once,
+	const Pxe__BootPermit *permit, const Pxe__Hardware *hardware, struct boot_disk *ret);
 
 #endif

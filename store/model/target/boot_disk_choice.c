@@ -1,4 +1,4 @@
-#include "store/plan/predict/boot_disk_choice.h"
+#include "store/model/target/boot_disk_choice.h"
 
 #include "proto/base/array.h"
 #include "proto/base/strbuf.h"
@@ -14,6 +14,7 @@
 #define LETTERS      "abcdefghijklmnopqrstuvwxyz"
 #define DIGITS       "0123456789"
 #define NAMES_CHANGE "the kernel's names of disks can change at each boot"
+#define NOT_CHECKED  "the disk is not checked: "
 #define NOTE_BYTES   399 /* leaves room for the messages that quote a note */
 #define DISKPART_MAX 255
 /* Below this size, the installer wipes the disk and then stops at a question. */
@@ -99,7 +100,7 @@ static size_t count_family(const Pxe__Hardware *hardware, const char *name)
 static const char *name_caveat(const Pxe__Hardware *hardware, const Pxe__Disk *disk)
 {
 	return count_family(hardware, disk->name) > 1 ? NAMES_CHANGE
-		       ", so the installer may erase another disk"
+		       ", so the installer may choose another disk"
 						      : "";
 }
 
@@ -226,8 +227,11 @@ static void choose_proxmox(const struct boot_disk_machine *machine, struct boot_
 	}
 	for (size_t i = 0; i < hardware->n_disks; i++) {
 		if (strcmp(hardware->disks[i]->name, machine->rule) == 0) {
-			set_chosen(
-				ret, hardware->disks[i], name_caveat(hardware, hardware->disks[i]));
+			set_chosen(ret, hardware->disks[i],
+				count_family(hardware, machine->rule) > 1 ? NOT_CHECKED
+					"Proxmox VE requests no permit, and " NAMES_CHANGE
+									  : NOT_CHECKED
+					"Proxmox VE requests no permit");
 			return;
 		}
 	}
@@ -241,6 +245,7 @@ static void choose_esxi(const struct boot_disk_machine *machine, struct boot_dis
 {
 	if (!refuse_conditions(machine, "ESXi", ret))
 		boot_disk_set(ret, BOOT_DISK_UNKNOWN, CODE(disk_unpredictable),
+			NOT_CHECKED
 			"ESXi erases the disk that it calls %.200s, and the inventory does not have "
 			"ESXi's names. Check the name on the machine",
 			machine->rule);
@@ -272,6 +277,7 @@ static void choose_windows(const struct boot_disk_machine *machine, struct boot_
 	}
 	if (rule[0] != '\0') {
 		boot_disk_set(ret, BOOT_DISK_UNKNOWN, CODE(disk_unpredictable),
+			NOT_CHECKED
 			"Windows erases disk %.3s, and the inventory does not have diskpart's "
 			"numbers. Check the number on the machine",
 			rule);
@@ -283,7 +289,8 @@ static void choose_windows(const struct boot_disk_machine *machine, struct boot_
 	}
 	disk_rule_choose("", machine->hardware, disk_rule_resolve_stored, &choice);
 	if (choice.disk != NULL) {
-		set_chosen(ret, choice.disk, "Windows has other drivers, and may find other disks");
+		set_chosen(ret, choice.disk,
+			NOT_CHECKED "Windows has other drivers, and may find other disks");
 		return;
 	}
 	snprintf(reason, sizeof reason, "Windows stops if it finds the same %.350s", choice.error);

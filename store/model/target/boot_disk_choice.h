@@ -1,7 +1,7 @@
-/* store/plan/predict/boot_disk_choice.h: what each kind of installer makes of the variable `disk` and an
+/* store/model/target/boot_disk_choice.h: what each kind of installer makes of the variable `disk` and an
  * inventory. Pure, but uses the heap. */
-#ifndef STORE_PLAN_PREDICT_BOOT_DISK_CHOICE_H
-#define STORE_PLAN_PREDICT_BOOT_DISK_CHOICE_H
+#ifndef STORE_MODEL_TARGET_BOOT_DISK_CHOICE_H
+#define STORE_MODEL_TARGET_BOOT_DISK_CHOICE_H
 
 #include "proto/diag/diag.h"
 #include "proto/msg/records.pb-c.h"

@@ -1,4 +1,4 @@
-#include "store/plan/predict/boot_variable.h"
+#include "store/model/target/boot_variable.h"
 
 #include "proto/msg/msg_ip.h"
 #include "proto/msg/msg_settings.h"

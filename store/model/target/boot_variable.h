@@ -1,11 +1,11 @@
-/* store/plan/predict/boot_variable.h: the value that a variable will have when a host boots. Pure.
+/* store/model/target/boot_variable.h: the value that a variable will have when a host boots. Pure.
  *
  * It is not known beforehand which card boots, in which subnet if the host has no reservation, and
  * which DHCP options the machine sends. The value is certain if none of these can change it. What
  * the machine's record has is taken as known, as it is for an answer file.
  */
-#ifndef STORE_PLAN_PREDICT_BOOT_VARIABLE_H
-#define STORE_PLAN_PREDICT_BOOT_VARIABLE_H
+#ifndef STORE_MODEL_TARGET_BOOT_VARIABLE_H
+#define STORE_MODEL_TARGET_BOOT_VARIABLE_H
 
 #include "store/model/model.h"
 

@@ -1,6 +1,6 @@
 /* The disk that a host would lose. tests/lab/recipes/support/disk_choices.py has the table of rules
  * and machines. */
-#include "store/plan/predict/boot_disk.h"
+#include "store/model/target/boot_disk.h"
 #include "tests/unit/store/model/model_kit.h"
 
 #include "proto/base/file.h"
@@ -396,14 +396,16 @@ static void test_proxmox_and_esxi_take_their_own_names(void **state)
 	store_inventory(1, "hs", true);
 	use_recipe("proxmox-auto");
 	expect("refused: Proxmox VE needs its own name for the disk, but the variable disk is not set");
-	expect_with("sdb", "chosen sdb: the kernel's names of disks can change");
+	expect_with(
+		"sdb", "chosen sdb: the disk is not checked: Proxmox VE requests no permit, and");
 	expect_with("/dev/disk/by-id/ata-sdb", "unknown: Proxmox VE needs the kernel's name");
 	store_inventory(1, "t", true);
 	expect_with("/dev/sda", "refused: /dev/sda is too small");
 	store_inventory(1, "ts", true);
-	expect_with("sda", "chosen sda: the kernel's names of disks can change");
+	expect_with("sda", "chosen sda: the disk is not checked");
 	use_recipe("esxi");
-	expect_with("naa.600", "unknown: ESXi erases the disk that it calls naa.600");
+	expect_with("naa.600",
+		"unknown: the disk is not checked: ESXi erases the disk that it calls naa.600");
 	expect_with("smallest", "refused: ESXi needs");
 }
 
@@ -413,9 +415,9 @@ static void test_windows_takes_a_number_or_the_only_disk(void **state)
 	use_recipe("windows");
 	expect("unknown: the host has not been inspected");
 	store_inventory(1, "us", true);
-	expect("chosen sdb: Windows has other drivers");
-	expect_with("0", "unknown: Windows erases disk 0,");
-	expect_with("255", "unknown: Windows erases disk 255,");
+	expect("chosen sdb: the disk is not checked: Windows has other drivers");
+	expect_with("0", "unknown: the disk is not checked: Windows erases disk 0,");
+	expect_with("255", "unknown: the disk is not checked: Windows erases disk 255,");
 	expect_with("256", "refused: Windows needs diskpart's number");
 	expect_with("01", "refused: Windows needs diskpart's number");
 	expect_with("sda", "refused: Windows needs diskpart's number");

@@ -1,12 +1,12 @@
-#include "store/plan/predict/boot_disk.h"
+#include "store/model/target/boot_disk.h"
 
 #include "proto/diag/codes/erasure.h"
 #include "proto/rule/profile/agent.h"
 #include "store/model/lookup/lookup_erases.h"
 #include "store/model/lookup/lookup_load.h"
+#include "store/model/lookup/lookup_once.h"
 #include "store/model/lookup/lookup_resolve.h"
-#include "store/model/rollout/rollout_ready.h"
-#include "store/plan/predict/boot_variable.h"
+#include "store/model/target/boot_variable.h"
 
 #include <string.h>
 
@@ -26,12 +26,14 @@ static bool has_text(const Pxe__Profile *profile, const char *name, const char *
 	return strstr(template_text(profile, name), text) != NULL;
 }
 
-/* An answer file can replace the rule by assigning to the shell's variable. */
+/* An answer file can replace the rule by assigning to the shell's variable, or request more disks. */
 static bool uses_one_disk(const Pxe__Profile *profile)
 {
 	for (size_t i = 0; i < profile->n_templates; i++)
 		if (strcmp(profile->templates[i]->name, "install.sh") != 0 &&
-			strstr(profile->templates[i]->text, "pxe_disk=") != NULL)
+			(strstr(profile->templates[i]->text, "pxe_disk=") != NULL ||
+				strstr(profile->templates[i]->text, "pxe_permit ") != NULL ||
+				strstr(profile->templates[i]->text, "{{permit_url") != NULL))
 			return false;
 	return has_text(profile, "install.sh",
 		       "\npxe_disk={{#vars.disk}}{{vars.disk|sh}}{{/vars.disk}}\n") &&
@@ -115,4 +117,23 @@ bool boot_disk_is_malformed(const struct model *model, const Pxe__Host *host,
 {
 	predict(model, host, profile, NULL, ret);
 	return ret->verdict == BOOT_DISK_REFUSED;
+}
+
+bool boot_disk_of_request(const struct model *model, const Pxe__Once *once,
+	const Pxe__BootPermit *permit, const Pxe__Hardware *hardware, struct boot_disk *ret)
+{
+	const Pxe__Profile *profile = model_once_profile(model, once);
+	const Pxe__Host *host = model_host(model, once->host);
+	struct boot_disk_machine machine = {.host = host->name, .hardware = hardware};
+	enum boot_disk_installer installer;
+	const struct model_level *source;
+	struct model_levels levels;
+
+	*ret = (struct boot_disk){.verdict = BOOT_DISK_UNKNOWN};
+	if (profile == NULL || !find_installer(profile, &installer))
+		return false;
+	(void)model_resolve_request(model, host, permit->mac, permit->ip, &levels);
+	machine.rule = model_var_of_levels(&levels, profile, "disk", &source);
+	boot_disk_choose(installer, &machine, ret);
+	return true;
 }

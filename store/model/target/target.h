@@ -1,0 +1,29 @@
+/* store/model/target/target.h: the one machine and the disks that an arming may erase [P10]. Pure, but
+ * uses the heap. It applies from STATE_LEVEL_TARGETS on.
+ *
+ * An arming stores what the state knows of the machine (Once.target), and the disk that the rule selects
+ * (Once.planned_disk). The first permit replaces the former with what the installer has found. From then
+ * on, Once.erasures has the disks. A request is allowed only if it agrees with these records; a fact that
+ * either side lacks is not compared.
+ *
+ * `apply` decides by all files of this directory, so a change of their results needs a feature level.
+ */
+#ifndef STORE_MODEL_TARGET_TARGET_H
+#define STORE_MODEL_TARGET_TARGET_H
+
+#include "store/model/model.h"
+#include "store/model/once/once.h"
+
+/* The target of an arming of this host, on the heap. `old` is the host's stored record, or NULL. */
+Pxe__OnceTarget *target_new(const struct model *model, const Pxe__Host *host, const Pxe__Once *old);
+
+/* Is the card in the target's machine? This is for installers that request no permit. */
+bool target_admits_card(const struct model *model, const Pxe__Once *once, ProtobufCBinaryData mac,
+	char ret_reason[ONCE_REASON_BYTES]);
+
+/* `outcome` is the state machine's answer to the request. It becomes a refusal unless the request is for
+ * the target. Otherwise, a first permit pins the target in outcome->next. */
+void target_check_permit(const struct model *model, const Pxe__Once *once,
+	const Pxe__BootPermit *permit, struct once_outcome *outcome);
+
+#endif

@@ -1,0 +1,100 @@
+"""Every kind of arming names its disk, and the recipes' script gets a permit only for that disk [P10]."""
+
+import json
+import uuid
+
+import pytest
+from disk_images import push_placeholder_agent
+from installer_root import Installer, make_root, set_disks, write
+from ssh_keys import KEY
+from test_answers import make_medium
+
+from lab import wait_for
+
+pytestmark = [pytest.mark.full, pytest.mark.promise("P10")]
+
+SECTORS = {"SYS-1": 2000, "DATA": 8000, "NEW": 4000}
+
+
+class Server(Installer):
+    """An inspected machine. Disks are given by their serial numbers, from sda on."""
+
+    def __init__(self, lab, client, directory):
+        super().__init__(lab, client, "local")
+        self.site, self.directory = lab, directory
+        self.node.pxectl("boot", "once", client.name, "inspect")
+        self.load("agent.img")
+        disks = [{"name": name, "bytes": SECTORS[serial] * 512, "serial": serial} for name, serial in (("sda", "SYS-1"), ("sdb", "DATA"))]
+        wait_for("the inventory", lambda: self.curl(f"@hardware/{client.mac}", "-d", json.dumps({"vendor": "Acme", "disks": disks})) == "ok\n")
+        self.node.pxectl("boot", "show", client.name, "--wait")
+
+    def curl(self, path, *options):
+        return self.client.run("curl", "-sS", "--noproxy", "*", *options, f"http://{self.node.ip}/{path}").stdout
+
+    def load(self, word):
+        wait_for("the boot script", lambda: word in self.curl(f"boot/{self.client.mac}.ipxe"))
+        self.site.wait_equal()
+
+    def is_permitted(self, *serials, shell="busybox"):
+        boot_id = str(uuid.uuid4())
+        root = make_root(self.directory / boot_id, shell)
+        set_disks(root, {f"sd{chr(97 + i)}": {"size": SECTORS.get(serial, 9000), "device/serial": serial} for i, serial in enumerate(serials)})
+        write(root / "proc/sys/kernel/random/boot_id", boot_id)
+        write(root / "install.sh", self.template("install.sh"))
+        done = self.sh(root, "set -eu; . /install.sh; one_disk")
+        assert done.returncode == 0 or "check the disks" in done.stderr, done
+        return done.returncode == 0
+
+
+@pytest.fixture(scope="module")
+def site(lab, tmp_path_factory):
+    node = lab.nodes[0]
+    node.pxectl("image", "push", "install", make_medium("ubuntu", tmp_path_factory.mktemp("medium")))
+    node.pxectl("profile", "add-os", "install", "--var", f"ssh_key={KEY}")
+    push_placeholder_agent(node, lab.dir / "agent")
+    node.pxectl("profile", "add", "inspect", "--ends", "inventory")
+    return lab
+
+
+@pytest.fixture
+def server(site, client, tmp_path):
+    return Server(site, client, tmp_path)
+
+
+@pytest.mark.parametrize("way", ["command", "wake", "rollout", "site file"])
+def test_only_the_named_disk_or_its_replacement_is_erased(server, client, tmp_path, way):
+    node, once = server.node, ["boot", "once", client.name, "install"]
+    node.pxectl("host", "set", client.name, "--var", "disk=sda")
+    host = {"name": client.name, "mac": client.mac, "vars": {"disk": "sda"}, "once": {"profile": "install", "serial": 1}}
+    write(tmp_path / "site.yaml", json.dumps({"version": 1, "hosts": [host]}))
+    words = {"command": once, "wake": [*once, "--wake"], "rollout": [*once, "--detach"], "site file": ["apply", "-f", tmp_path / "site.yaml"]}[way]
+    for option in ("--dry-run", "--yes"):
+        done = node.pxectl(*words, option, check=False)
+        assert "serial SYS-1" in done.stdout + done.stderr, done
+    server.load("casper")
+    assert node.json("boot", "show", client.name)["planned_disk"]["serial"] == "SYS-1"
+    node.pxectl("machine", "remove", client.mac, "--yes")
+    assert not server.is_permitted("DATA")
+    assert not server.is_permitted("NEW", "SYS-1", "DATA")
+    assert server.is_permitted("NEW", "DATA")
+    assert not server.is_permitted("SYS-1", "DATA")
+    assert server.is_permitted("NEW", shell="dash")
+
+
+def test_a_rule_that_selects_no_disk_does_not_erase_the_last_one(server, client):
+    warnings = server.node.json("boot", "once", client.name, "install")["warnings"]
+    assert "disk_refused" in [warning["code"] for warning in warnings]
+    server.load("casper")
+    assert not server.is_permitted("DATA")
+    server.node.pxectl("host", "set", client.name, "--var", "disk=smallest")
+    assert not server.is_permitted("DATA")
+    assert server.is_permitted("DATA", "SYS-1")
+
+
+def test_a_shortened_list_does_not_prove_that_the_disk_is_absent(server, client):
+    shelf = [f"{number:0120}" for number in range(16)]
+    server.node.pxectl("host", "set", client.name, "--var", "disk=sda")
+    server.node.pxectl("boot", "once", client.name, "install")
+    server.load("casper")
+    assert not server.is_permitted("NEW", *shelf, "SYS-1")
+    assert server.is_permitted("SYS-1", *shelf)
