@@ -21,6 +21,7 @@
 #include "proto/base/array.h"
 #include "proto/base/file.h"
 #include "proto/base/text.h"
+#include "proto/diag/codes/erasure.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/msg/msg_settings.h"
 #include "proto/rule/field/rule.h"
@@ -220,6 +221,14 @@ static void tell(struct ctl *ctl, const struct node_conf *conf,
 		TEXT_DURATION_SHORT(info->unknown_s * 1000), images,
 		info->level == 1 ? "admin" : "ROLE");
 	offline_tell_steps(ctl, info);
+	if (info->installers > 0 && info->level >= STATE_LEVEL_HELD_INSTALLERS)
+		ctl_warn(ctl, NULL, CODE(installers_held),
+			"usual profiles that erase a disk are withheld, because the backup may lack locks");
+	else if (info->installers > 0)
+		ctl_warn(ctl, NULL, CODE_ONLY(erasing_profile),
+			"the backup has usual profiles that erase a disk, and may lack locks. Its feature level "
+			"cannot withhold them. Before machines boot, run pxectl cluster upgrade, and then pxectl "
+			"cluster set hold-installers=yes");
 	if (content->has_cert) {
 		ctl_note(ctl, "  Tools and browsers that use the HTTP API need its new "
 			      "certificate, once this node runs: pxectl cluster ca");

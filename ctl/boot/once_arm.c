@@ -221,6 +221,20 @@ static int confirm_missing_login(const struct ctl *ctl, const Pxe__RolloutPlan *
 			 : CTL_OK;
 }
 
+/* A power cycle has its own question, which lists the hosts. */
+static int confirm_erasure(
+	const struct ctl *ctl, const struct select_names *names, const struct once_arm *order)
+{
+	char action[128];
+
+	if (order->power.action == PXE__POWER_ACTION__POWER_CYCLE) {
+		fprintf(ctl->err, "Profile %s ERASES A DISK.\n", order->profile);
+		return CTL_OK;
+	}
+	snprintf(action, sizeof action, "armed to boot %.63s, which ERASES A DISK", order->profile);
+	return select_confirm(ctl, names, action);
+}
+
 /* The arming itself reports all other problems and warnings. So does the start of a rollout for a repeat. */
 int once_arm_check(struct ctl *ctl, const struct select_names *names, const struct once_arm *order)
 {
@@ -240,6 +254,8 @@ int once_arm_check(struct ctl *ctl, const struct select_names *names, const stru
 		warn_of_rollouts(ctl, plan);
 	if (result == CTL_OK && is_interactive(ctl))
 		result = confirm_missing_login(ctl, plan);
+	if (result == CTL_OK && is_interactive(ctl) && plan->erases && names->count > 1)
+		result = confirm_erasure(ctl, names, order);
 	pxe__rollout_plan__free_unpacked(plan, NULL);
 	return result;
 }

@@ -21,7 +21,8 @@ struct once_arm {
 /* Removes the hosts from `names` whose locks bar the profile. Fails if none is left. */
 int once_arm_skip_locked(struct ctl *ctl, struct select_names *names, const struct once_arm *order);
 /* Requests the node's plan. Fails if it erases a locked host or repeats an unfinished rollout. Asks an
- * operator if a lock may not cover the profile, or if the new system would have no login. */
+ * operator if a lock may not cover the profile, if the new system would have no login, or if several
+ * hosts would lose a disk. */
 int once_arm_check(struct ctl *ctl, const struct select_names *names, const struct once_arm *order);
 /* Checks all controllers, and asks before a power cycle. */
 int once_arm_check_power(

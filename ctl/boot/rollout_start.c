@@ -175,12 +175,14 @@ static int check(struct ctl *ctl, const struct select_names *names,
 	if (plan->problems > 0)
 		return fail_problems(ctl, plan);
 	/* Scripts do not expect a question without --power-cycle. */
-	const bool needs_a_look = plan->erases && plan->n_warnings > 0 && isatty(STDIN_FILENO);
+	const bool needs_a_look =
+		plan->erases && (plan->n_warnings > 0 || names->count > 1) && isatty(STDIN_FILENO);
 	if (start->is_dry_run || !(start->options.power_cycle || needs_a_look))
 		return CTL_OK;
 	request->if_revision = ctl->yes ? 0 : plan->revision;
-	snprintf(question, sizeof question, "%s to boot %.63s",
-		start->options.power_cycle ? "power-cycled" : "armed", start->options.profile);
+	snprintf(question, sizeof question, "%s to boot %.63s%s",
+		start->options.power_cycle ? "power-cycled" : "armed", start->options.profile,
+		needs_a_look ? ", which ERASES A DISK" : "");
 	return select_confirm(ctl, names, question);
 }
 

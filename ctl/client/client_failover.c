@@ -343,7 +343,8 @@ static bool on_reply(struct request *request, int i, const Pxe__AdminReply *repl
 	request->bound = reply->more ? i : -1;
 	if (reply->body_case == PXE__ADMIN_REPLY__BODY_CHANGES_DONE)
 		node_warning_print_change(request->ctl, reply, reply->changes_done->warnings);
-	if (reply->body_case == PXE__ADMIN_REPLY__BODY_DONE)
+	if (reply->body_case == PXE__ADMIN_REPLY__BODY_DONE ||
+		reply->body_case == PXE__ADMIN_REPLY__BODY_PUSH)
 		node_warning_print_change(request->ctl, reply, reply->message);
 	if (reply->status != PXE__ADMIN_STATUS__ADMIN_OK) {
 		request->exit_code = fail_refused(request, reply);

@@ -221,7 +221,7 @@ char *select_names_text(const struct select_names *names, char ret_text[SELECT_T
 
 int select_confirm(const struct ctl *ctl, const struct select_names *names, const char *done)
 {
-	char text[SELECT_TEXT_BYTES], question[SELECT_TEXT_BYTES + 100];
+	char text[SELECT_TEXT_BYTES], question[SELECT_TEXT_BYTES + 160];
 
 	snprintf(question, sizeof question, "%zu host%s will be %s: %s", names->count,
 		names->count == 1 ? "" : "s", done, select_names_text(names, text));

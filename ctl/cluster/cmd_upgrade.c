@@ -10,6 +10,7 @@
 #include "proto/diag/codes/general.h"
 #include "proto/finding/upgrade_hold.h"
 #include "proto/rule/rule_level.h"
+#include "proto/rule/warning/warning.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -125,6 +126,18 @@ enum cmd_upgrade_risk cmd_upgrade_warn(const struct ctl *ctl, const Pxe__Status 
 
 /* ---- the command */
 
+/* A release may serve more of a boot tree than the one before it, and this is the last chance to go back. */
+static void warn_of_installers(const struct ctl *ctl, const Pxe__Status *status)
+{
+	for (size_t i = 0; i < status->n_warnings && i < status->n_warning_kinds; i++) {
+		const struct diag warning = diagnostic_of_status(status, i);
+
+		if (strcmp(status->warning_kinds[i], warning_kind_name(WARNING_ERASING_PROFILE)) ==
+			0)
+			ctl_warn(ctl, status->warning_kinds[i], DIAG_AS(&warning));
+	}
+}
+
 static int ask_and_raise(struct ctl *ctl, const Pxe__Status *status, uint32_t next)
 {
 	Pxe__LevelRaise raise = PXE__LEVEL_RAISE__INIT;
@@ -185,6 +198,7 @@ static int cmd_cluster_upgrade(struct ctl *ctl, const struct invocation *in)
 			"the upgrade was not finished, because a declared host would be erased at its "
 			"next network boot");
 	}
+	warn_of_installers(ctl, status);
 	return ask_and_raise(ctl, status, next);
 }
 

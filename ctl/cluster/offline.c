@@ -56,7 +56,8 @@ static int read_words(char *const *words, size_t count, struct offline_info *inf
 	} numbers[] = {{"self", &info->self}, {"epoch", &info->epoch}, {"applied", &info->applied},
 		{"last", &info->last}, {"stamp_ms", &info->stamp_ms}, {"leases", &info->leases},
 		{"unknown_s", &info->unknown_s}, {"level", &info->level},
-		{"lossless", &info->lossless}, {"rolled_back", &info->rolled_back}};
+		{"installers", &info->installers}, {"lossless", &info->lossless},
+		{"rolled_back", &info->rolled_back}};
 	const struct {
 		const char *key;
 		char *text;

@@ -8,10 +8,13 @@
 #include "ctl/image/transfer/image_needs.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
+#include "proto/codec/diagnostic.h"
+#include "proto/diag/codes/erasure.h"
 #include "proto/diag/codes/image.h"
 #include "proto/diag/codes/network.h"
 #include "proto/diag/codes/variable.h"
 #include "proto/rule/erasing/erasing.h"
+#include "proto/rule/kind.h"
 #include "proto/rule/profile/answer_report.h"
 
 #include <stdlib.h>
@@ -109,6 +112,19 @@ static void check_usual_profiles(struct doctor *doctor)
 		has_erasing = erases_of(config.profiles[i], NULL).erases == ERASES(YES);
 	if (has_erasing && config_read_hosts(doctor->ctl, NULL, &config) == CTL_OK)
 		erasing_list(&config, on_usual, doctor);
+	/* Only the node knows what arguments, variables and boot trees make of the other profiles. */
+	for (size_t i = 0; i < doctor->status->n_warnings; i++) {
+		const struct diag warning = diagnostic_of_status(doctor->status, i);
+		const Pxe__Profile *profile =
+			(const void *)kind_find(&config, KIND(PROFILE), warning.name);
+
+		if (strcmp(warning.code, CODE_NAME(installers_held)) == 0 ||
+			(strcmp(warning.code, CODE_NAME(erasing_profile)) == 0 &&
+				warning.name[0] != '\0' &&
+				(profile == NULL ||
+					erases_of(profile, NULL).erases != ERASES(YES))))
+			on_usual(doctor, &warning);
+	}
 }
 
 void doctor_profiles(struct doctor *doctor)

@@ -255,11 +255,12 @@ static void check_erasure(const struct boot_source *source, const struct boot_cl
 		diag_set(&choice->problem, CODE(barred), BOOT_BARRED "%s", choice->bar);
 		return;
 	}
-	choice->expects_disk = choice->is_locked;
+	choice->expects_disk = choice->is_locked || choice->is_held;
 	diag_set(&choice->problem, CODE(erasure_withheld),
 		"profile %.63s erases a disk, but %s, so the machine boots from its local disk",
 		choice->profile_name,
 		choice->is_locked ? "the host or one of its groups is locked (--locked)"
+		: choice->is_held ? "the cluster has the setting hold-installers"
 				  : "the cluster has no quorum");
 }
 
@@ -360,8 +361,11 @@ void boot_choose(const struct boot_source *source, const struct boot_client *cli
 		return;
 	}
 	ret_choice->is_locked = levels->locked;
-	ret_choice->bars_erasure = levels->locked || client->without_erasure;
 	choose_once(source, client, ret_choice);
+	ret_choice->is_held = ret_choice->settings != NULL &&
+			      ret_choice->settings->hold_installers && !ret_choice->is_once &&
+			      !ret_choice->wants_claim;
+	ret_choice->bars_erasure = levels->locked || client->without_erasure || ret_choice->is_held;
 	choose_bar(source, client, ret_choice);
 	if (ret_choice->problem.text[0] != '\0')
 		return;

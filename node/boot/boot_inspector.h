@@ -3,6 +3,7 @@
 #define NODE_BOOT_BOOT_INSPECTOR_H
 
 #include "node/boot/boot_grub_info.h"
+#include "node/boot/boot_tree_guess.h"
 #include "proto/msg/records.pb-c.h"
 #include "proto/wire/disk/el_torito.h"
 
@@ -19,6 +20,9 @@ struct boot_inspector {
 	/* Tells whether the file is an iPXE script. May be NULL. */
 	int (*read_script)(
 		void *ctx, const Pxe__ImageVersion *version, const char *path, bool *ret_is_script);
+	/* *ret_sign is boot_tree_guess() of the configurations that the machine would read. May be NULL. */
+	int (*read_tree)(void *ctx, const Pxe__ImageVersion *version, const Pxe__Profile *profile,
+		const struct boot_tree_machine *machine, const char **ret_sign);
 	void *ctx;
 };
 

@@ -6,8 +6,6 @@
 
 #include <string.h>
 
-#define ROOT_IMAGE "tftp"
-
 static bool has_generated_start(const Pxe__Profile *profile)
 {
 	return boot_is_set(profile->kernel) || boot_is_set(profile->script) ||
@@ -63,17 +61,21 @@ static bool is_erasing_tree(const Pxe__Profile *profile)
  * only the machines that have its profile [P10]. */
 const char *boot_tree_root(const struct boot_source *source)
 {
-	if (source->image == NULL || source->image(source->ctx, ROOT_IMAGE) == NULL ||
-		has_profile(source, ROOT_IMAGE, is_erasing_tree))
+	if (source->image == NULL || source->image(source->ctx, BOOT_TREE_ROOT) == NULL ||
+		has_profile(source, BOOT_TREE_ROOT, is_erasing_tree))
 		return NULL;
-	return ROOT_IMAGE;
+	return BOOT_TREE_ROOT;
 }
 
-bool boot_tree_is_barred(const struct boot_source *source, const struct boot_client *client,
-	const struct boot_choice *choice)
+static bool is_harmless_tree(const Pxe__Profile *profile)
 {
-	return !choice->is_once && boot_tree_is_profile(choice->profile) &&
-	       boot_erases_is_barred(source, client, choice, choice->profile);
+	return boot_tree_is_profile(profile) && profile->erases == ERASES(NO);
+}
+
+bool boot_tree_root_is_open(const struct boot_source *source)
+{
+	return boot_tree_root(source) != NULL &&
+	       !has_profile(source, BOOT_TREE_ROOT, is_harmless_tree);
 }
 
 /* A file request does not name the item that the ROM has chosen, so all items that load from the
@@ -111,6 +113,26 @@ static bool has_no_files(const struct boot_choice *choice)
 	return choice->cause == PXE__BOOT_CAUSE__BOOT_CAUSE_NO_PROFILE ||
 	       (choice->cause == PXE__BOOT_CAUSE__BOOT_CAUSE_IGNORED &&
 		       choice->origin == BOOT_ORIGIN_OTHER);
+}
+
+const Pxe__Profile *boot_tree_subject(
+	const struct boot_source *source, const struct boot_choice *choice)
+{
+	return choice->profile == NULL && has_no_files(choice) && boot_tree_root_is_open(source)
+		       ? boot_erases_root()
+		       : choice->profile;
+}
+
+bool boot_tree_is_barred(const struct boot_source *source, const struct boot_client *client,
+	const struct boot_choice *choice)
+{
+	if (choice->is_once || !choice->bars_erasure)
+		return false;
+	if (has_no_files(choice))
+		return boot_tree_root_is_open(source) &&
+		       boot_erases_is_barred(source, client, choice, boot_erases_root());
+	return boot_tree_is_profile(choice->profile) &&
+	       boot_erases_is_barred(source, client, choice, choice->profile);
 }
 
 const char *boot_tree_of(const struct boot_source *source, const struct boot_client *client,

@@ -11,8 +11,15 @@
 
 #include "node/boot/boot_choice.h"
 
+#define BOOT_TREE_ROOT "tftp"
+
 /* Returns the TFTP root, which is the tree of clients without a profile, or NULL if there is none. */
 const char *boot_tree_root(const struct boot_source *source);
+/* Is there a TFTP root that no profile declares to be harmless? */
+bool boot_tree_root_is_open(const struct boot_source *source);
+/* Returns the profile for boot_erases(): the chosen one, that of the TFTP root, or NULL. */
+const Pxe__Profile *boot_tree_subject(
+	const struct boot_source *source, const struct boot_choice *choice);
 /* Does the profile name a boot loader in its image, and nothing that the nodes could start instead?
  * The profile may be NULL. */
 bool boot_tree_is_profile(const Pxe__Profile *profile);

@@ -1,11 +1,15 @@
 #include "node/daemon/daemon_offline.h"
 
+#include "node/boot/boot_survey.h"
+#include "node/files/content/cache/content_inspector.h"
+#include "node/manage/admin/requests/admin_usual.h"
 #include "proto/base/array.h"
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
 #include "proto/codec/backup.h"
 #include "proto/cred/node_conf.h"
+#include "proto/msg/msg_copy.h"
 #include "proto/msg/msg_settings.h"
 #include "store/kv/kv.h"
 #include "store/model/state/record.h"
@@ -353,13 +357,93 @@ static void free_records(struct restoring *restoring)
 	free(restoring->record);
 }
 
+static void on_installer(void *count, const struct diag *warning)
+{
+	fprintf(stderr, "  In this backup, %.*s.\n", (int)warning->fact_bytes, warning->text);
+	++*(size_t *)count;
+}
+
+static void on_finding(void *count, enum warning_kind kind, const struct diag *warning)
+{
+	if (kind == WARNING_ERASING_PROFILE)
+		on_installer(count, warning);
+}
+
+/* Names the usual profiles that erase, or whose files are missing, and returns their number. The restore
+ * itself reports a record that cannot be loaded. */
+static size_t list_installers(const struct restoring *restoring, struct blob_store *blobs)
+{
+	struct boot_inspector *inspector = content_inspector_new(blobs);
+	struct boot_survey *survey = boot_survey_new(
+		(struct boot_survey_options){.lists.inspector = inspector, .doubts = true});
+	struct model *model = model_new();
+	size_t count = 0;
+	int err = 0;
+
+	for (size_t i = 0; err == 0 && i < restoring->count; i++) {
+		const struct replica_offline_record *record = &restoring->record[i];
+
+		err = model_load(
+			model, record->key, record->key_bytes, record->value, record->value_bytes);
+	}
+	if (err == 0) {
+		admin_usual_list(model, on_installer, &count);
+		boot_survey_add_all(survey, model);
+		boot_survey_report(survey, NULL, on_finding, &count);
+	}
+	model_free(model);
+	boot_survey_free(survey);
+	content_inspector_free(inspector);
+	return count;
+}
+
+/* Their machines may have been installed and locked since the backup was made [P10]. */
+static void hold_installers(struct restoring *restoring)
+{
+	Pxe__Settings settings = *restoring->settings;
+
+	settings.hold_installers = true;
+	for (size_t i = 0; i < restoring->count; i++) {
+		struct replica_offline_record *record = &restoring->record[i];
+
+		if (record->key_bytes != 1 || record->key[0] != RECORD_SETTINGS)
+			continue;
+		const ProtobufCBinaryData packed = msg_pack(&settings.base);
+
+		free((void *)(uintptr_t)record->value);
+		record->value = packed.data;
+		record->value_bytes = packed.len;
+	}
+}
+
+static int check_installers(const struct offline *offline, struct restoring *restoring, FILE *out,
+	char *ret_error, size_t error_bytes)
+{
+	char *directory = mem_printf("%s/blobs", offline->conf.data_dir);
+	struct blob_store *blobs;
+	const int err = blob_store_open(directory, &blobs, ret_error, error_bytes);
+
+	free(directory);
+	if (err != 0)
+		return err;
+	const size_t count = list_installers(restoring, blobs);
+
+	blob_store_close(blobs);
+	if (count > 0 && restoring->level >= STATE_LEVEL_HELD_INSTALLERS)
+		hold_installers(restoring);
+	fprintf(out, "installers %zu\n", count);
+	return 0;
+}
+
 static int restore_into(struct offline *offline, struct restoring *restoring,
 	const Pxe__Member *self, FILE *out, char *ret_error, size_t error_bytes)
 {
 	uint64_t id = 0, wall_ms = trusted_wall_ms(restoring->level);
 	uint32_t unknown;
-	int result;
+	int result = check_installers(offline, restoring, out, ret_error, error_bytes);
 
+	if (result != 0)
+		return result;
 	offline->longest = restoring->longest;
 	if (offline->longest.mclt_s == 0)
 		offline->longest.mclt_s = OFFLINE_MCLT_S;

@@ -206,6 +206,8 @@ enum state_level {
 	STATE_LEVEL_HEALING = 7,
 	/* A cancel and a reset are judged by recorded facts, which include the answers served [P10]. */
 	STATE_LEVEL_FACTS = 7,
+	/* Settings.hold_installers. */
+	STATE_LEVEL_HELD_INSTALLERS = 7,
 	/* The refusal of a cancel says if no host has the name. */
 	STATE_LEVEL_UNKNOWN_CANCEL = 7,
 	/* pxectl knows ONCE_STATUS_WAITING. */

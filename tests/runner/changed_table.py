@@ -140,6 +140,7 @@ ROWS: dict[str, list[str]] = {
     "node/boot/boot_{erases,levels,ticket}": [*SIM, *INSTALLS, *lab("erasing_profiles secrets erase_boot")],
     "node/boot/boot_https": lab("https_urls https_boot"),
     "node/boot/boot_{iso,memory}": lab("isos memory media_boot memory_boot"),
+    "node/boot/boot_{survey,tree_guess}": lab("next_boot_erases erasing_profiles review boot_trees"),
     "node/boot/boot_{grub_info,loader,secure,tree}": ["corpus/grub", *FIRMWARE, *lab("secure_boot* boot_trees raspberry_pi uboot refused_boot")],
     "node/boot/check/": lab("before_erasing variables recipe_values memory"),
     "node/boot/explain/": lab("refused_boot secure_boot_files boot_trees"),

@@ -1,8 +1,10 @@
 #include "node/boot/boot.h"
 
 #include "node/boot/boot_choice.h"
+#include "node/boot/boot_erases.h"
 #include "node/boot/boot_iso.h"
 #include "node/boot/boot_memory.h"
+#include "node/boot/boot_tree.h"
 #include "node/boot/check/boot_nfs.h"
 #include "node/boot/explain/boot_explain.h"
 #include "node/boot/script/boot_initrd.h"
@@ -454,6 +456,28 @@ static void explain_network(Pxe__BootExplanation *explanation, const struct boot
 	free(vars);
 }
 
+static void explain_erasure(Pxe__BootExplanation *explanation, const struct boot_source *source,
+	const struct boot_client *client, const struct boot_choice *choice)
+{
+	const Pxe__Profile *profile = boot_tree_subject(source, choice);
+
+	if (profile == NULL)
+		return;
+	const struct erases_answer answer = boot_erases_on_client(source, client, profile);
+	const char *from = profile == choice->profile ? "its profile" : "the TFTP root";
+
+	if (answer.erases == ERASES(YES))
+		boot_explain_line(explanation, "erases", from, "yes (%s)%s", answer.reason,
+			boot_erases_is_barred(source, client, choice, profile)
+				? ", so it is withheld"
+				: "");
+	else if (answer.erases == ERASES(UNKNOWN))
+		boot_explain_line(explanation, "erases", from, "unknown%s",
+			choice->is_locked ? ", so the lock does not cover it" : "");
+	else
+		boot_explain_line(explanation, "erases", from, "no (%s)", answer.reason);
+}
+
 Pxe__BootExplanation *boot_explain(const struct boot_source *source,
 	const struct boot_client *client, ipaddr server_ip, uint16_t http_port,
 	const char *const *base_urls, size_t base_url_count)
@@ -484,6 +508,7 @@ Pxe__BootExplanation *boot_explain(const struct boot_source *source,
 			explain_menu(explanation, choice.profile);
 	}
 	boot_explain_plain(source, explanation, client, server_ip);
+	explain_erasure(explanation, source, client, &choice);
 	explanation->script = boot_script(source, client, base_urls, base_url_count);
 	return explanation;
 }

@@ -1,9 +1,9 @@
 /* The listeners: their sockets and who may connect; opening and closing the admin server. */
 #include "node/manage/admin/server/admin_impl.h"
 
+#include "node/boot/boot_survey.h"
 #include "node/manage/admin/requests/admin_rollout.h"
 #include "node/manage/admin/requests/admin_trial.h"
-#include "node/manage/admin/requests/admin_uncovered.h"
 #include "node/manage/admin/review/admin_probe.h"
 #include "node/manage/admin/status/admin_limits.h"
 #include "proto/base/mem.h"
@@ -382,7 +382,7 @@ void admin_close(struct admin *admin)
 	}
 	admin_trial_close(admin);
 	admin_probe_close(admin);
-	admin_uncovered_cache_fini(&admin->uncovered_cache);
+	boot_survey_free(admin->survey_cache.survey);
 	uv_close((uv_handle_t *)&admin->timer, on_timer_closed);
 	uv_close((uv_handle_t *)&admin->newest, on_timer_closed);
 	uv_close((uv_handle_t *)&admin->pushes, on_timer_closed);

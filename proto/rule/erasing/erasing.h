@@ -60,14 +60,6 @@ struct erasing_locks *erasing_locks_of_change(
 void erasing_lock_check(struct erasing_locks *locks, const ProtobufCMessage *old,
 	const ProtobufCMessage *next, erasing_warn *warn, void *ctx);
 
-/* Returns false if the profile is to be reported again for other scopes. */
-typedef bool erasing_uncovered(
-	void *ctx, const ProtobufCMessage *scope, const Pxe__Profile *profile);
-/* A search of the present. It borrows `config`, which needs no hosts. */
-struct erasing_locks *erasing_locks_new(const Pxe__ObjectList *config);
 void erasing_locks_free(struct erasing_locks *locks);
-/* If the host or group is locked, reports those of its usual profiles that were not reported yet. */
-void erasing_locks_add(struct erasing_locks *locks, const ProtobufCMessage *scope,
-	erasing_uncovered *report, void *ctx);
 
 #endif

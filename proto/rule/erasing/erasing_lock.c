@@ -12,7 +12,6 @@
 struct erasing_locks {
 	struct erasing_view view;   /* of all profiles */
 	struct erasing_view before; /* likewise, before a change */
-	bool *is_judged;            /* for each entry of the view: it needs no further report */
 };
 
 void erasing_lock_text(const char *lock, const char *profile, struct diag *ret_warning)
@@ -67,13 +66,13 @@ static bool has_profile(const struct erasing_uses *uses, const char *name)
 	return false;
 }
 
-struct erasing_locks *erasing_locks_new(const Pxe__ObjectList *config)
+struct erasing_locks *erasing_locks_of_change(
+	const Pxe__ObjectList *before, const Pxe__ObjectList *after)
 {
-	struct erasing_locks *locks = mem_calloc(1, sizeof *locks);
+	const struct erasing_locks locks = {
+		erasing_view_of_all(after), erasing_view_of_all(before)};
 
-	locks->view = erasing_view_of_all(config);
-	locks->is_judged = mem_calloc(locks->view.entry_count + 1, sizeof *locks->is_judged);
-	return locks;
+	return mem_dup(&locks, sizeof locks);
 }
 
 void erasing_locks_free(struct erasing_locks *locks)
@@ -82,70 +81,31 @@ void erasing_locks_free(struct erasing_locks *locks)
 		return;
 	free(locks->before.entry);
 	free(locks->view.entry);
-	free(locks->is_judged);
 	free(locks);
-}
-
-/* Reports each profile once, with the first scope that has it. `known` are not reported. */
-static void report_scope(struct erasing_locks *locks, const ProtobufCMessage *scope,
-	const struct erasing_uses *known, erasing_uncovered *report, void *ctx)
-{
-	struct erasing_uses uses = uses_of(&locks->view, scope);
-
-	for (size_t i = 0; i < uses.count; i++) {
-		const struct erasing_entry *entry = uses.use[i].entry;
-		bool *is_judged = &locks->is_judged[entry - locks->view.entry];
-
-		if (*is_judged || has_profile(known, entry->name))
-			continue;
-		const Pxe__Profile *unknown = find_unknown(locks->view.config, entry->profile);
-
-		*is_judged = unknown == NULL || report(ctx, scope, unknown);
-	}
-	free(uses.use);
-}
-
-void erasing_locks_add(struct erasing_locks *locks, const ProtobufCMessage *scope,
-	erasing_uncovered *report, void *ctx)
-{
-	report_scope(locks, scope, &(struct erasing_uses){0}, report, ctx);
-}
-
-/* ---- changes */
-
-struct warner {
-	erasing_warn *warn;
-	void *ctx;
-};
-
-static bool on_uncovered(void *ctx, const ProtobufCMessage *scope, const Pxe__Profile *profile)
-{
-	const struct warner *warner = ctx;
-	char lock[80];
-	struct diag diag;
-
-	snprintf(lock, sizeof lock, "%s %.63s", kind_of_type(scope->descriptor)->noun,
-		kind_object_name(scope));
-	erasing_lock_text(lock, profile->name, &diag);
-	warner->warn(warner->ctx, &diag);
-	return true;
-}
-
-struct erasing_locks *erasing_locks_of_change(
-	const Pxe__ObjectList *before, const Pxe__ObjectList *after)
-{
-	struct erasing_locks *locks = erasing_locks_new(after);
-
-	locks->before = erasing_view_of_all(before);
-	return locks;
 }
 
 void erasing_lock_check(struct erasing_locks *locks, const ProtobufCMessage *old,
 	const ProtobufCMessage *next, erasing_warn *warn, void *ctx)
 {
-	struct erasing_uses known = uses_of(&locks->before, old);
+	struct erasing_uses known = uses_of(&locks->before, old),
+			    uses = uses_of(&locks->view, next);
+	char lock[80];
+	struct diag diag;
 
-	memset(locks->is_judged, 0, locks->view.entry_count * sizeof *locks->is_judged);
-	report_scope(locks, next, &known, on_uncovered, &(struct warner){warn, ctx});
+	snprintf(lock, sizeof lock, "%s %.63s", kind_of_type(next->descriptor)->noun,
+		kind_object_name(next));
+	for (size_t i = 0; i < uses.count; i++) {
+		if (has_profile(&known, uses.use[i].entry->name))
+			continue;
+		const Pxe__Profile *unknown =
+			find_unknown(locks->view.config, uses.use[i].entry->profile);
+
+		ARRAY_PUSH(known.use, known.count, uses.use[i]);
+		if (unknown != NULL) {
+			erasing_lock_text(lock, unknown->name, &diag);
+			warn(ctx, &diag);
+		}
+	}
+	free(uses.use);
 	free(known.use);
 }

@@ -408,6 +408,10 @@ static const struct field fields[] = {
 		.help = "each service address has a MAC address that moves with it, for machines "
 			"that send only one ARP request; switches must allow several MAC "
 			"addresses per port"},
+	{OF(SETTINGS), "hold_installers", "hold_installers", "hold-installers", FIELD_BOOL,
+		.level = 7,
+		.help = "only one-time boots get a profile that erases a disk; a restore sets this if "
+			"machines have such a usual profile"},
 	{OF(SETTINGS), "hold_level", "hold_upgrade", "hold-upgrade", FIELD_BOOL, .level = 2,
 		.early = true,
 		.help = "do not finish upgrades automatically, so that nodes can still be rolled "

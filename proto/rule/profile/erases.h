@@ -47,6 +47,8 @@ struct erases_context {
 		const void *ctx;
 		/* Returns erases_sign_in() of the file, or NULL if there is no such file. */
 		const char *(*sign_in)(const void *ctx, const char *image, const char *path);
+		/* The same for what the profile's own boot loader starts on this machine. */
+		const char *(*sign_in_tree)(const void *ctx, const Pxe__Profile *profile);
 	} files;
 };
 

@@ -298,5 +298,7 @@ const char *erases_guess(const Pxe__Profile *profile, const struct erases_contex
 		sign = sign_in_template(&guess, profile->templates[i]->text);
 	if (sign == NULL)
 		sign = sign_in_more_args(&guess);
+	if (sign == NULL && context->files.sign_in_tree != NULL)
+		sign = context->files.sign_in_tree(context->files.ctx, profile);
 	return sign != NULL ? sign : sign_in_initrd(&guess);
 }

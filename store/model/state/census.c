@@ -28,7 +28,6 @@ void census_fini(struct census *census)
 	shelf_fini(&census->disarmed);
 	tally_fini(&census->open_profiles);
 	tally_fini(&census->open_images);
-	tally_fini(&census->erasing_profiles);
 	tally_fini(&census->suspect_profiles);
 	tally_fini(&census->stalled_boots);
 	tally_fini(&census->waiting_rollouts);
@@ -190,8 +189,6 @@ static void census_note_subnet(struct census *census, const Pxe__Subnet *subnet,
 
 static void census_note_profile(struct census *census, const Pxe__Profile *profile, bool is_added)
 {
-	if (erases_for_certain(profile))
-		tally_note(&census->erasing_profiles, profile->name, is_added);
 	if (erases_of(profile, NULL).erases == ERASES(YES))
 		tally_note(&census->suspect_profiles, profile->name, is_added);
 }

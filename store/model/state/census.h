@@ -30,8 +30,7 @@ struct census {
 	struct hash_table
 		subnets_by_interface; /* Pxe__Subnet, by hash_string() of an additional one */
 	struct tally open_profiles, open_images; /* of boots that are armed or claimed */
-	struct tally erasing_profiles;           /* see erases_for_certain() */
-	struct tally suspect_profiles; /* those, and the ones that erase by their own texts */
+	struct tally suspect_profiles; /* those that erase on every machine, by erases_of() */
 	size_t locked_hosts;           /* by their own setting */
 	size_t private_keys;           /* objects; see private_key_find() */
 	/* Machines whose firmware is known, by the protocol with which it loads its boot file. */

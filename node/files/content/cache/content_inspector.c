@@ -1,5 +1,6 @@
 #include "node/files/content/cache/content_inspector.h"
 
+#include "node/files/content/cache/content_configs.h"
 #include "node/files/images/version_list.h"
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
@@ -42,6 +43,7 @@ struct inspector_entry {
 struct content_inspector {
 	struct boot_inspector reader;
 	struct blob_store *blobs;
+	struct content_configs *configs;
 	pthread_mutex_t lock; /* of the rest; never held while reading the disk */
 	struct inspector_entry entry[INSPECTOR_CACHED];
 	size_t next;
@@ -265,12 +267,21 @@ static int read_script(
 	return found;
 }
 
+static int read_tree(void *ctx, const Pxe__ImageVersion *version, const Pxe__Profile *profile,
+	const struct boot_tree_machine *machine, const char **ret_sign)
+{
+	const struct content_inspector *inspector = ctx;
+
+	return content_configs_sign(inspector->configs, version, profile, machine, ret_sign);
+}
+
 struct boot_inspector *content_inspector_new(struct blob_store *blobs)
 {
 	struct content_inspector *inspector = mem_calloc(1, sizeof *inspector);
 
-	inspector->reader =
-		(struct boot_inspector){read_grub, read_iso, read_sign, read_script, inspector};
+	inspector->reader = (struct boot_inspector){
+		read_grub, read_iso, read_sign, read_script, read_tree, inspector};
+	inspector->configs = content_configs_new(blobs, read_whole);
 	inspector->blobs = blobs;
 	pthread_mutex_init(&inspector->lock, NULL);
 	return &inspector->reader;
@@ -282,6 +293,7 @@ void content_inspector_free(struct boot_inspector *reader)
 
 	for (size_t i = 0; i < INSPECTOR_CACHED; i++)
 		free(inspector->entry[i].path);
+	content_configs_free(inspector->configs);
 	pthread_mutex_destroy(&inspector->lock);
 	free(inspector);
 }

@@ -297,7 +297,9 @@ static int open_in_root(const struct lookup *lookup, struct content *content)
 	if (lookup->tree != NULL || could_divert_boot(lookup))
 		return -ENOENT;
 	choose_usual(&lookup->boot, &usual);
-	if (boot_tree_is_barred(&usual.source, &usual.client, &usual.choice))
+	/* A telephone keeps its files even if the installer of the TFTP root is withheld. */
+	if ((usual.choice.profile != NULL || usual.choice.is_locked) &&
+		boot_tree_is_barred(&usual.source, &usual.client, &usual.choice))
 		return -ENOENT;
 	const char *tree = boot_tree_of(&usual.source, &usual.client, &usual.choice);
 

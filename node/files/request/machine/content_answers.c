@@ -41,7 +41,7 @@ static bool is_barred(const struct content_boot *boot, const Pxe__Template *temp
 {
 	const struct boot_choice *choice = &boot->choice;
 
-	if ((choice->is_locked || choice->bar[0] != '\0') &&
+	if ((choice->is_locked || choice->is_held || choice->bar[0] != '\0') &&
 		state_level_is(boot->state->model, STATE_LEVEL_ERASES))
 		return erases_is_answer_file(choice->profile, template) &&
 		       boot_erases_is_barred(&boot->source, &boot->client, choice, choice->profile);
@@ -107,6 +107,8 @@ static bool withhold_erasure(
 		choice->bar[0] != '\0' ? choice->bar
 		: choice->is_locked
 			? "these answers erase a disk, and the host or one of its groups is locked"
+		: choice->is_held
+			? "these answers erase a disk, and the cluster has the setting hold-installers"
 		: has_earlier_installer(choice)
 			? "these answers erase a disk, and the host was armed again after this "
 			  "installer started. Restart the machine"

@@ -1,6 +1,7 @@
 /* An operator's request for one change: the checks before it is proposed. */
 #include "node/manage/admin/server/admin_impl.h"
 
+#include "node/boot/boot_survey.h"
 #include "node/manage/admin/cluster/admin_copies.h"
 #include "node/manage/admin/cluster/admin_segment.h"
 #include "node/manage/admin/cluster/admin_take_over.h"
@@ -266,6 +267,8 @@ void admin_on_change(
 		snprintf(pending->profile, sizeof pending->profile, "%s",
 			admin_rollout_profile_of(command));
 		pending->may_disarm = may_disarm(command);
+		if (command->op_case == PXE__COMMAND__OP_IMAGE_TAG)
+			pending->survey = boot_survey_share(admin_warn_survey(admin, false));
 		pending->warnings = warnings_of(admin, client, command);
 		if (command->op_case == PXE__COMMAND__OP_ROLLOUT_CHANGE &&
 			command->rollout_change->retry_failed &&

@@ -7,6 +7,7 @@
  */
 #include "node/manage/admin/server/admin_impl.h"
 
+#include "node/boot/boot_survey.h"
 #include "node/files/images/intake/intake.h"
 #include "node/manage/admin/cluster/admin_copies.h"
 #include "proto/base/mem.h"
@@ -283,6 +284,27 @@ static size_t names_of(const struct admin *admin, const uint64_t *members, size_
 	return named;
 }
 
+/* The first state in which machines get the version has the warnings about it. */
+static int send_state(struct admin_pending *pending, Pxe__PushState *state, bool last)
+{
+	struct admin_warnings warnings = admin_warnings_for(&pending->client);
+	Pxe__AdminReply reply = PXE__ADMIN_REPLY__INIT;
+
+	if (state->published) {
+		admin_warn_of_image(pending, &warnings);
+		boot_survey_free(pending->survey);
+		pending->survey = NULL;
+	}
+	reply.message = admin_warnings_finish(&warnings, &reply);
+	reply.body_case = PXE__ADMIN_REPLY__BODY_PUSH;
+	reply.push = state;
+	reply.more = !last;
+	const int err = admin_reply(pending->admin, &pending->client, &reply);
+
+	admin_warnings_fini(&warnings);
+	return err;
+}
+
 static int tell_state(struct admin *admin, struct admin_pending *pending,
 	const Pxe__ImageVersion *version, const struct copies *copies, bool last)
 {
@@ -307,7 +329,7 @@ static int tell_state(struct admin *admin, struct admin_pending *pending,
 	pending->holders = version->n_holders;
 	pending->published = state.published;
 	pending->told_ms = uv_now(admin->config.loop);
-	return admin_reply_part(admin, &pending->client, &state.base, !last);
+	return send_state(pending, &state, last);
 }
 
 /* Are so many without room that no majority can come to hold it, so that waiting would be in vain?
@@ -451,6 +473,7 @@ void admin_on_push_commit(
 		on_committed(pending, 0, "", model_revision(admin_model(admin)));
 		return;
 	}
+	pending->survey = boot_survey_share(admin_warn_survey(admin, false));
 	snprintf(text, sizeof text, "image %s pushed", pending->text);
 	told.request_id = request->request_id;
 	stage.version = request->push_commit->version;

@@ -1,20 +1,17 @@
-/* node/manage/admin/requests/admin_uncovered.h: the profiles that locked hosts get although it is not
+/* node/manage/admin/requests/admin_uncovered.h: the profiles that locked hosts are armed with although it is not
  * known whether they erase [P10]. Pure, except through `lists`. */
 #ifndef NODE_MANAGE_ADMIN_REQUESTS_ADMIN_UNCOVERED_H
 #define NODE_MANAGE_ADMIN_REQUESTS_ADMIN_UNCOVERED_H
 
 #include "node/boot/boot.h"
+#include "proto/base/text_set.h"
 #include "proto/diag/diag.h"
 #include "proto/rule/erasing/erasing.h"
 #include "store/model/model.h"
 
-struct admin_uncovered_cache;
-
-void admin_uncovered_cache_fini(struct admin_uncovered_cache *cache);
-
-/* Gives one warning for each such profile that is armed, or is a usual profile. */
+/* Gives one warning for each such profile, unless `reported` has its name, and adds the name. */
 void admin_uncovered_list(const struct model *model, struct boot_lists lists,
-	struct admin_uncovered_cache *cache, erasing_warn *warn, void *ctx);
+	struct text_set *reported, erasing_warn *warn, void *ctx);
 /* The same for the hosts that the changes, which have been applied, have armed. */
 void admin_uncovered_armed(const struct model *model, struct boot_lists lists,
 	const Pxe__Changes *changes, erasing_warn *warn, void *ctx);

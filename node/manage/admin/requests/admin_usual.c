@@ -93,18 +93,11 @@ static void scopes_init(const struct model *model, Pxe__ObjectList *config)
 	config->groups = admin_source_objects(model, KIND(GROUP), &config->n_groups);
 }
 
-void admin_usual_config_init(const struct model *model, Pxe__ObjectList *config)
-{
-	scopes_init(model, config);
-	config->profiles = admin_source_objects(model, KIND(PROFILE), &config->n_profiles);
-}
-
 /* Only the profiles and hosts that can matter. Borrows the objects from the model. */
 static void config_init(const struct model *model, Pxe__ObjectList *config)
 {
-	/* A guess must not raise a lasting alert for a site whose configuration has not changed. */
 	struct suspects suspects = {
-		.model = model, .erasing = &model_census(model)->erasing_profiles};
+		.model = model, .erasing = &model_census(model)->suspect_profiles};
 
 	model_each(model, KIND(PROFILE), add_suspect, &suspects);
 	scopes_init(model, config);
@@ -117,7 +110,7 @@ static void config_init(const struct model *model, Pxe__ObjectList *config)
 	tally_fini(&suspects.named);
 }
 
-void admin_usual_config_fini(Pxe__ObjectList *config)
+static void config_fini(Pxe__ObjectList *config)
 {
 	free(config->subnets);
 	free(config->groups);
@@ -129,9 +122,9 @@ void admin_usual_list(const struct model *model, erasing_warn *warn, void *ctx)
 {
 	Pxe__ObjectList config;
 
-	if (model_census(model)->erasing_profiles.entries.count == 0)
+	if (model_census(model)->suspect_profiles.entries.count == 0)
 		return;
 	config_init(model, &config);
 	erasing_list(&config, warn, ctx);
-	admin_usual_config_fini(&config);
+	config_fini(&config);
 }

@@ -6,10 +6,6 @@
 #include "proto/rule/erasing/erasing.h"
 #include "store/model/model.h"
 
-/* The settings, subnets, groups and profiles, which it borrows from the model. */
-void admin_usual_config_init(const struct model *model, Pxe__ObjectList *config);
-void admin_usual_config_fini(Pxe__ObjectList *config);
-
 /* erasing_list() of the model. */
 void admin_usual_list(const struct model *model, erasing_warn *warn, void *ctx);
 

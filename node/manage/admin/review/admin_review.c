@@ -1,5 +1,6 @@
 #include "node/manage/admin/review/admin_review.h"
 
+#include "node/boot/boot_survey.h"
 #include "node/boot/check/boot_review.h"
 #include "node/manage/admin/review/admin_arming.h"
 #include "node/manage/admin/review/admin_effect.h"
@@ -51,7 +52,27 @@ struct admin_review {
 	struct review *rules; /* NULL until the changes are complete */
 	struct boot_review boots;
 	struct review_list list;
+	struct boot_survey *before, *after; /* NULL if only losses are reviewed */
+	const struct entry *wide;           /* the first change that can affect any machine */
 };
+
+static struct entry *find_entry(
+	const struct admin_review *review, Pxe__ObjectKind kind, const char *name)
+{
+	const uint32_t hash = hash_string(name);
+	struct entry *entry;
+	size_t cursor = 0;
+
+	while ((entry = hash_table_next(&review->by_name, hash, &cursor)) != NULL)
+		if (entry->change.subject.kind == kind && strcmp(entry->name, name) == 0)
+			break;
+	return entry;
+}
+
+static bool is_changed_host(void *review, const char *name)
+{
+	return find_entry(review, KIND(HOST), name) != NULL;
+}
 
 struct admin_review *admin_review_new(
 	const struct admin *admin, struct model *model, enum admin_review_scope scope)
@@ -64,6 +85,15 @@ struct admin_review *admin_review_new(
 		review->list.ignored =
 			~(WARNING_BIT(WARNING_UNLOCK) | WARNING_BIT(WARNING_ADDRESS_STATIC) |
 				WARNING_BIT(WARNING_CARD_TAKEN));
+	if (scope != ADMIN_REVIEW_LOSSES) {
+		const struct boot_survey_options options = {.lists = admin->config.lists,
+			.has_all_groups = true,
+			.skips = is_changed_host,
+			.ctx = review};
+
+		review->before = boot_survey_new(options);
+		review->after = boot_survey_new(options);
+	}
 	admin_source_init(
 		&review->source, model, admin->config.lists, replica_now_ms(admin->config.replica));
 	return review;
@@ -74,6 +104,8 @@ void admin_review_free(struct admin_review *review)
 	if (review == NULL)
 		return;
 	review_free(review->rules);
+	boot_survey_free(review->before);
+	boot_survey_free(review->after);
 	for (size_t i = 0; i < review->count; i++) {
 		protobuf_c_message_free_unpacked(review->entries[i]->before, NULL);
 		protobuf_c_message_free_unpacked(review->entries[i]->wanted, NULL);
@@ -97,17 +129,28 @@ static const ProtobufCMessage *find_object(
 
 /* ---- before the changes */
 
+static void survey_before(struct admin_review *review, const struct entry *entry)
+{
+	const Pxe__ObjectKind kind = entry->change.subject.kind;
+
+	if (review->before == NULL || review->wide != NULL || kind == KIND(POOL))
+		return;
+	if (kind == KIND(HOST)) {
+		boot_survey_add_host(
+			review->before, review->model, (const void *)entry->before, NULL);
+	} else {
+		boot_survey_add_all(review->before, review->model);
+		review->wide = entry;
+	}
+}
+
 /* A plan may change an object twice. Its first version is the one to remember. */
 static struct entry *remember(struct admin_review *review, struct review_subject subject)
 {
-	const uint32_t hash = hash_string(subject.name);
-	struct entry *entry;
-	size_t cursor = 0;
+	struct entry *entry = find_entry(review, subject.kind, subject.name);
 
-	while ((entry = hash_table_next(&review->by_name, hash, &cursor)) != NULL)
-		if (entry->change.subject.kind == subject.kind &&
-			strcmp(entry->name, subject.name) == 0)
-			return entry;
+	if (entry != NULL)
+		return entry;
 	const ProtobufCMessage *before = find_object(review->model, subject.kind, subject.name);
 
 	entry = mem_calloc(1, sizeof *entry);
@@ -116,7 +159,8 @@ static struct entry *remember(struct admin_review *review, struct review_subject
 	entry->change.before = entry->before = before != NULL ? msg_copy(before) : NULL;
 	if (subject.kind == KIND(HOST) && before != NULL)
 		entry->lock = admin_effect_lock_of(review->model, (const void *)before);
-	hash_table_put(&review->by_name, hash, entry);
+	survey_before(review, entry);
+	hash_table_put(&review->by_name, hash_string(entry->name), entry);
 	ARRAY_PUSH(review->entries, review->count, entry);
 	return entry;
 }
@@ -268,8 +312,21 @@ static void check_rules(struct admin_review *review, const struct entry *entry, 
 	const uint64_t ignored = review->list.ignored;
 
 	review->list.ignored |= is_waiting ? WARNING_BIT(WARNING_ADDRESS_LEASED) : 0;
+	review->list.ignored |= WARNING_BIT(WARNING_LOCK_UNCOVERED); /* the survey knows more */
 	review_check(review->rules, &entry->change, &review->list);
 	review->list.ignored = ignored;
+}
+
+static void survey_after(
+	struct admin_review *review, const struct entry *entry, struct warning_check check)
+{
+	if (entry == review->wide)
+		boot_survey_add_all(review->after, review->model);
+	else if (entry->change.subject.kind == KIND(HOST))
+		boot_survey_add_host(review->after, review->model,
+			(const void *)entry->change.after, (const void *)entry->before);
+	boot_survey_report(review->after, review->before, boot_survey_warn_check, &check);
+	boot_survey_clear(review->after);
 }
 
 static void check_entry(
@@ -296,6 +353,8 @@ static void check_entry(
 		check_rules(review, entry,
 			kind == KIND(HOST) && after != NULL && !entry->is_refused &&
 				admin_effect_check_waits(waits, after, &check));
+	if (review->after != NULL)
+		survey_after(review, entry, check);
 	if (kind == KIND(SETTINGS) && review->scope != ADMIN_REVIEW_LOSSES)
 		admin_effect_check_settings(review->admin, before, after, &check);
 	if (kind == KIND(PROFILE) && after != NULL && review->scope == ADMIN_REVIEW_PREVIEW)

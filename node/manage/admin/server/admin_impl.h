@@ -133,8 +133,9 @@ struct admin_pending {
 	bool may_disarm;       /* CHANGE: it writes or removes a host or a group */
 	bool member_removed;   /* CHANGE: it takes a node out */
 	bool imported;         /* CHANGE: a lease of another server */
-	char *warnings;        /* CHANGE: lines for the message of a success; freed with this */
-	struct admin_asked asked;    /* JOIN, PUSH */
+	struct boot_survey *survey; /* from before a change of an image, or NULL; freed with this */
+	char *warnings;           /* CHANGE: lines for the message of a success; freed with this */
+	struct admin_asked asked; /* JOIN, PUSH */
 	struct admin_values *values; /* PUSH: what `asked` borrows; freed with this */
 	char text[256];              /* CHANGE: what is done; TOKEN: the token; COMMIT: the image */
 	uint8_t key[32];             /* JOIN: the joiner's public key; PUSH, COMMIT: SHA-256 */
@@ -188,12 +189,10 @@ struct admin_boot_cache {
 	bool is_large;    /* `report` took several pieces, so only ticks work on the next */
 };
 
-/* The names of one locked host of each kind, for admin_uncovered_list(). The search for them reads all
- * hosts, so it is repeated only when the configuration has changed. All zero is an empty cache. */
-struct admin_uncovered_cache {
-	uint64_t epoch, revision;
-	char **hosts;
-	size_t host_count;
+/* The last survey of all machines. All zero is an empty cache. */
+struct admin_survey_cache {
+	struct boot_survey *survey;
+	uint64_t epoch, revision, made_ms;
 };
 
 struct admin {
@@ -233,7 +232,7 @@ struct admin {
 	struct admin_stats stats;
 	struct admin_imported imported;
 	struct admin_boot_cache boot_cache;
-	struct admin_uncovered_cache uncovered_cache;
+	struct admin_survey_cache survey_cache;
 	struct model_promises promises; /* of the state at the log index promises_index */
 	uint64_t promises_index;
 	struct admin_trial *trial;   /* the list of those that have a copy of the state */

@@ -1,15 +1,22 @@
 #include "node/manage/admin/server/admin_warn.h"
 
+#include "node/boot/boot_survey.h"
+#include "node/manage/admin/server/admin_impl.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/codec/diagnostic.h"
 #include "proto/codec/msg_json_text.h"
+#include "store/model/lookup/usage.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 /* The diagnostics of a reply stop here, so that it remains small. */
 #define OBJECT_LINES_BYTES (32u << 10)
+/* A survey of so few hosts is not cached, because machines and files change without a revision. */
+#define SURVEY_FEW_HOSTS    500
+#define SURVEY_HOSTS_PER_MS 5  /* of its lag: 20 s with 100 000 hosts */
+#define SURVEY_IDLE_FACTOR  15 /* of that lag, while the configuration does not change */
 
 static void add_line(void *ctx, const struct warning *warning)
 {
@@ -94,4 +101,34 @@ void admin_warnings_fini(struct admin_warnings *warnings)
 	free(warnings->kinds);
 	free(warnings->remedies);
 	free(warnings->lines.text);
+}
+
+struct boot_survey *admin_warn_survey(struct admin *admin, bool may_lag)
+{
+	const struct model *model = admin_model(admin);
+	struct admin_survey_cache *cache = &admin->survey_cache;
+	const uint64_t hosts = usage_of(model, USAGE_HOSTS).used;
+	const uint64_t now_ms = uv_now(admin->config.loop), lag_ms = hosts / SURVEY_HOSTS_PER_MS;
+	const bool is_current =
+		cache->revision == model_revision(model) && cache->epoch == model_epoch(model);
+
+	if (cache->survey != NULL && hosts > SURVEY_FEW_HOSTS && (is_current || may_lag) &&
+		now_ms - cache->made_ms < (is_current ? SURVEY_IDLE_FACTOR * lag_ms : lag_ms))
+		return cache->survey;
+	boot_survey_free(cache->survey);
+	*cache = (struct admin_survey_cache){
+		boot_survey_new((struct boot_survey_options){.lists = admin->config.lists}),
+		model_epoch(model), model_revision(model), now_ms};
+	boot_survey_add_all(cache->survey, model);
+	return cache->survey;
+}
+
+void admin_warn_of_image(const struct admin_pending *pending, struct admin_warnings *warnings)
+{
+	struct warning_check check = admin_warn_into(warnings);
+
+	if (pending->survey == NULL)
+		return;
+	boot_survey_report(admin_warn_survey(pending->admin, false), pending->survey,
+		boot_survey_warn_check, &check);
 }

@@ -1,4 +1,5 @@
 /* The warnings of a status that need more than the Status itself; proto/finding has the others. */
+#include "node/boot/boot_survey.h"
 #include "node/manage/admin/cluster/admin_authority.h"
 #include "node/manage/admin/requests/admin_uncovered.h"
 #include "node/manage/admin/requests/admin_usual.h"
@@ -179,38 +180,53 @@ static void warn_of_suspended_keys(struct status *status)
 
 struct usual_warnings {
 	struct status *status;
-	enum warning_kind kind;
-	size_t count;
+	size_t erasing_count, uncovered_count;
+	struct text_set uncovered; /* profiles */
 };
 
-static void on_usual(void *ctx, const struct diag *warning)
+static void on_finding(void *ctx, enum warning_kind kind, const struct diag *warning)
 {
 	struct usual_warnings *warnings = ctx;
+	size_t *count = &warnings->erasing_count;
 
-	if (++warnings->count <= USUAL_WARNINGS_MAX)
-		admin_status_advise(
-			warnings->status, warning_kind_name(warnings->kind), DIAG_AS(warning));
+	if (kind == WARNING_LOCK_UNCOVERED) {
+		count = &warnings->uncovered_count;
+		text_set_add(&warnings->uncovered, warning->name);
+	}
+	if (++*count <= USUAL_WARNINGS_MAX)
+		admin_status_advise(warnings->status, warning_kind_name(kind), DIAG_AS(warning));
 }
 
-static void warn_of_usual_profiles(struct status *status)
+static void on_usual(void *warnings, const struct diag *warning)
 {
-	struct usual_warnings warnings = {status, WARNING_ERASING_PROFILE, 0};
+	on_finding(warnings, WARNING_ERASING_PROFILE, warning);
+}
 
-	admin_usual_list(admin_model(status->admin), on_usual, &warnings);
-	if (warnings.count > USUAL_WARNINGS_MAX)
+static void on_armed(void *warnings, const struct diag *warning)
+{
+	on_finding(warnings, WARNING_LOCK_UNCOVERED, warning);
+}
+
+static void warn_of_erasures(struct status *status)
+{
+	const struct model *model = admin_model(status->admin);
+	struct usual_warnings warnings = {.status = status};
+
+	if (model_settings(model)->hold_installers)
+		admin_status_warn(status, CODE(installers_held),
+			"usual profiles that erase a disk are withheld, because a restore may have lost locks");
+	admin_usual_list(model, on_usual, &warnings);
+	boot_survey_report(admin_warn_survey(status->admin, true), NULL, on_finding, &warnings);
+	admin_uncovered_list(
+		model, status->admin->config.lists, &warnings.uncovered, on_armed, &warnings);
+	if (warnings.erasing_count > USUAL_WARNINGS_MAX)
 		admin_status_warn(status, CODE(erasing_profile__many),
-			"%zu erasing profiles are usual profiles", warnings.count);
-}
-
-static void warn_of_uncovered_profiles(struct status *status)
-{
-	struct usual_warnings warnings = {status, WARNING_LOCK_UNCOVERED, 0};
-
-	admin_uncovered_list(admin_model(status->admin), status->admin->config.lists,
-		&status->admin->uncovered_cache, on_usual, &warnings);
-	if (warnings.count > USUAL_WARNINGS_MAX)
+			"%zu erasing profiles are usual profiles", warnings.erasing_count);
+	if (warnings.uncovered_count > USUAL_WARNINGS_MAX)
 		admin_status_warn(status, CODE(lock_uncovered__many),
-			"locks do not cover %zu profiles that locked hosts get", warnings.count);
+			"locks do not cover %zu profiles that locked hosts get",
+			warnings.uncovered_count);
+	text_set_fini(&warnings.uncovered);
 }
 
 /* Nobody has seen it stop if no client was following it, or if that client was lost. */
@@ -260,8 +276,7 @@ void admin_status_warn_of_settings(struct status *status, const Pxe__Settings *s
 		else
 			admin_status_warn(status, CODE_ONLY(no_quorum), "%.390s", text);
 	}
-	warn_of_usual_profiles(status);
-	warn_of_uncovered_profiles(status);
+	warn_of_erasures(status);
 	warn_of_rollouts(status);
 	warn_of_secrets(status);
 	warn_of_api_key(status);

@@ -260,7 +260,7 @@ static void variables_expand_a_profile_only_so_far(void **state)
 	Pxe__Variable vars[] = {PXE__VARIABLE__INIT, PXE__VARIABLE__INIT};
 	Pxe__Template template = PXE__TEMPLATE__INIT, final = PXE__TEMPLATE__INIT, *templates[64];
 	size_t urls = 0;
-	const struct erases_context context = {.files = {&urls, count_urls}};
+	const struct erases_context context = {.files = {&urls, count_urls, NULL}};
 
 	(void)state;
 	vars[0].name = name;

@@ -1,0 +1,47 @@
+/* node/boot/boot_survey.h: calls boot_erases() for the usual profile of every machine [P10]. Pure, except
+ * through `lists`, but uses the heap.
+ *
+ * A survey finds the unlocked machines that get an installer through their arguments, their variables or
+ * the files of an image, and the locked ones whose answer is "unknown". The warnings of any change are
+ * the findings that the survey before it did not have. Groups, subnets and the cluster stand in for the
+ * machines without a host. proto/rule/erasing reports the profiles that erase on every machine.
+ *
+ * A survey borrows the model only during a call. Between calls, only hosts may change.
+ */
+#ifndef NODE_BOOT_BOOT_SURVEY_H
+#define NODE_BOOT_BOOT_SURVEY_H
+
+#include "node/boot/boot.h"
+#include "proto/rule/warning/warning.h"
+
+struct boot_survey_options {
+	struct boot_lists lists;
+	bool doubts; /* as in struct boot_erases_query */
+	/* Also examines the groups without a match, for the hosts that will name them. */
+	bool has_all_groups;
+	/* Optional: returns true for a host that boot_survey_add_all() must leave out. */
+	bool (*skips)(void *ctx, const char *host);
+	void *ctx;
+};
+
+struct boot_survey *boot_survey_new(struct boot_survey_options options);
+/* Adds an owner, which calls boot_survey_free() too. */
+struct boot_survey *boot_survey_share(struct boot_survey *survey);
+/* NULL is allowed. */
+void boot_survey_free(struct boot_survey *survey);
+
+void boot_survey_add_all(struct boot_survey *survey, const struct model *model);
+/* Examines a host, and the cards of its former version that no host has now. Either may be NULL. */
+void boot_survey_add_host(struct boot_survey *survey, const struct model *model,
+	const Pxe__Host *host, const Pxe__Host *former);
+/* Forgets the findings. */
+void boot_survey_clear(struct boot_survey *survey);
+
+typedef void boot_survey_warn(void *ctx, enum warning_kind kind, const struct diag *warning);
+/* Gives one warning for each profile and kind, without the findings of `before`, which may be NULL. */
+void boot_survey_report(const struct boot_survey *survey, const struct boot_survey *before,
+	boot_survey_warn *warn, void *ctx);
+/* A boot_survey_warn whose `ctx` is a struct warning_check. */
+void boot_survey_warn_check(void *check, enum warning_kind kind, const struct diag *warning);
+
+#endif

@@ -1,0 +1,136 @@
+"""The lock, boot explain, status and the warnings of a change agree on whether a machine's next boot erases (P10)."""
+
+import shutil
+
+import pytest
+from test_boot_trees import UBOOT, by_mac, http, start, tftp
+from test_tables import typed
+
+pytestmark = pytest.mark.full
+
+KICKSTART = "inst.ks=http://10.77.0.1/ks.cfg"
+ENTRIES = f"label disk\n  localboot 0\nlabel os\n  kernel vmlinuz\n  append {KICKSTART}\n"
+INSTALLS, OFFERS = f"default os\n{ENTRIES}", f"default disk\n{ENTRIES}"
+DEFAULT = "pxelinux.cfg/default"
+
+
+def codes(node, *words):
+    return [warning["code"] for warning in node.json(*words).get("warnings", [])]
+
+
+def listed(node, code="erasing_profile"):
+    return " ".join(line["text"] for line in node.json("status")["diagnostics"] if line["code"] == code)
+
+
+def push(node, image, configs):
+    """Returns whether the push has warned of an erasure."""
+    top = node.lab.dir / image
+    shutil.rmtree(top, ignore_errors=True)
+    for name, text in {"pxelinux.0": "loader", "vmlinuz": "kernel", "phone.cfg": "phone", **configs}.items():
+        (top / name).parent.mkdir(parents=True, exist_ok=True)
+        (top / name).write_text(text)
+    return "ERASES A DISK" in node.pxectl("image", "push", image, top).stderr
+
+
+def explained(node, host):
+    [line] = [line for line in node.pxectl("boot", "explain", host, check=False).stdout.splitlines() if line.startswith("erases ")]
+    return line.split()[1].rstrip(",")
+
+
+@pytest.fixture(scope="module")
+def profiles(lab):
+    node = lab.nodes[0]
+    push(node, "site", {DEFAULT: OFFERS})
+    node.pxectl("profile", "add", "site", "--image", "site", "--loader", "any=pxelinux.0")
+    node.pxectl("profile", "add", "manual", "--image", "site", "--kernel", "vmlinuz", "--args", "{{vars.how}}", "--var", "how=quiet")
+    node.pxectl("profile", "add", "install", "--image", "site", "--kernel", "vmlinuz", "--ends", "report")
+
+
+@pytest.fixture
+def node(lab, profiles, client):
+    node = lab.nodes[0]
+    node.pxectl("group", "add", client.name)
+    node.pxectl("host", "add", client.name, "--mac", client.mac, "--group", client.name)
+    yield node
+    node.pxectl("host", "remove", client.name, "--force", check=False)
+
+
+@pytest.mark.parametrize("kind, option", [("group", ("--more-args", KICKSTART)), ("group", ("--var", f"how={KICKSTART}")),
+                                          ("host", ("--more-args", KICKSTART))], ids=["group argument", "group variable", "host argument"])
+def test_a_value_that_makes_a_usual_profile_erase_is_confirmed_once(node, client, kind, option):
+    node.pxectl("host", "set", client.name, "--profile", "manual")
+    assert typed(node, b"n\n", kind, "set", client.name, *option).returncode == 1
+    assert (listed(node), explained(node, client.name)) == ("", "unknown")
+    assert "erasing_profile" in codes(node, kind, "set", client.name, *option)
+    assert client.name in listed(node) and explained(node, client.name) == "yes"
+    assert node.pxectl("doctor", check=False).stdout.count("unattended installer") == 1
+    assert "erasing_profile" not in codes(node, kind, "set", client.name, "--var", "other=1")
+    assert codes(node, "group", "set", client.name, "--locked", "yes") == [] and listed(node) == ""
+    assert "erasing_profile" in codes(node, "group", "set", client.name, "--locked", "no")
+
+
+def test_the_configuration_of_the_machine_decides_in_a_tree(node, client):
+    assert codes(node, "host", "set", client.name, "--profile", "site") == []
+    assert not push(node, "site", {DEFAULT: INSTALLS, by_mac(client): OFFERS})
+    assert push(node, "site", {DEFAULT: OFFERS, by_mac(client): INSTALLS}) and client.name in listed(node)
+    assert not push(node, "site", {DEFAULT: OFFERS, by_mac(client): INSTALLS, "other": "file"})
+    assert codes(node, "host", "set", client.name, "--locked", "yes") == []
+    assert start(client) == "" and KICKSTART not in tftp(client, node, by_mac(client))
+    assert node.pxectl("boot", "once", client.name, "site", check=False).returncode == 7
+    push(node, "site", {DEFAULT: OFFERS})
+    assert start(client) != "" and tftp(client, node, DEFAULT) == OFFERS and client.name in listed(node, "lock_uncovered")
+    node.pxectl("host", "set", client.name, "--locked", "no")
+    assert "ERASES A DISK" in node.pxectl("image", "tag", "site@prev").stderr
+
+
+@pytest.mark.promise("P10")
+def test_a_lock_covers_the_tftp_root(node, client):
+    assert push(node, "tftp", {DEFAULT: INSTALLS}) and "subnet lab" in listed(node)
+    start(client, UBOOT)
+    assert tftp(client, node, DEFAULT) == INSTALLS and explained(node, client.name) == "yes"
+    node.pxectl("host", "set", client.name, "--locked", "yes")
+    for name in (DEFAULT, f"tftp/{DEFAULT}"):
+        assert KICKSTART not in (tftp(client, node, name) or "")
+    assert "erasing_profile" in codes(node, "host", "remove", client.name, "--force")
+    assert not push(node, "tftp", {DEFAULT: OFFERS}) and listed(node) == ""
+
+
+@pytest.mark.parametrize("options", [(), ("--detach",)], ids=["at once", "rollout"])
+def test_a_terminal_confirms_the_erasure_of_several_hosts(node, client, options):
+    hosts = [client.name, f"{client.name}-b"]
+    node.pxectl("host", "add", hosts[1], "--mac", f"56{client.mac[2:]}", "--profile", "local")
+    declined = typed(node, b"n\n", "boot", "once", *hosts, "install", *options)
+    assert declined.returncode == 1 and f"ERASES A DISK: {', '.join(hosts)}" in declined.stderr, declined
+    assert node.pxectl("boot", "show", client.name, check=False).returncode == 6
+    assert typed(node, b"y\n", "boot", "once", *hosts, "install", *options).returncode == 0
+    node.pxectl("boot", "cancel", *hosts)
+
+
+@pytest.mark.promise("P10")
+def test_a_restore_withholds_usual_installers_until_they_are_confirmed(lab, node, client):
+    """It is the last test, because it leaves only one node."""
+    def installs():
+        return "vmlinuz" in http(client, node, f"boot/{client.mac}.ipxe?arch=0")
+
+    push(node, "tftp", {DEFAULT: INSTALLS})
+    node.pxectl("host", "set", client.name, "--profile", "manual", "--more-args", KICKSTART)
+    start(client, "os")
+    (lab.dir / "site.yaml").write_text(node.pxectl("export").stdout)
+    node.pxectl("backup", "create", "--images", lab.dir / "backups")
+    for each in lab.nodes:
+        each.kill()
+    node.wipe()
+    done = node.pxectl("backup", "restore", lab.dir / "backups", "--interface", "eth0", "--data", node.dir / "data",
+                       "--socket", node.dir / "run/api.sock", "--no-start")
+    assert f"host {client.name}" in done.stderr and "TFTP root" in done.stderr
+    node.start()
+    lab.wait_serving()
+    node.pxectl("apply", "-f", lab.dir / "site.yaml")
+    assert not installs() and listed(node, "installers_held")
+    node.pxectl("cluster", "set", "hold-installers=no")
+    assert installs()
+    node.pxectl("cluster", "set", "hold-installers=yes")
+    node.pxectl("host", "set", client.name, "--profile", "none")
+    assert KICKSTART not in (tftp(client, node, DEFAULT) or "") and tftp(client, node, "phone.cfg") == "phone"
+    node.pxectl("boot", "once", client.name, "install")
+    assert installs()
