@@ -568,6 +568,8 @@ void site_plan_make(
 	plan_settings(site, have, ret_plan);
 	const size_t written = ret_plan->count;
 
+	if (site_have_doubts(have))
+		load_state(site, have, ret_plan);
 	site_serials_add(site, have, arms_all, ret_plan);
 	while (prune && count-- > 0)
 		if (kinds[count]->id != KIND(HOST) && kinds[count]->id != KIND(POOL))
