@@ -135,6 +135,7 @@ def test_the_second_port_of_a_host_is_not_installed_as_an_unknown_machine(room):
 @full
 def test_a_card_of_another_host_bars_only_a_card_that_was_moved(room):  # noqa: F811
     armed, other = room.host("mac"), room.host("mac")
+    room.node.pxectl("profile", "set", "install", "--permit", "always")  # otherwise the moved card gets no installer
     identities.by_uuid(armed)
     room.arm(armed.name)
     assert is_permitted(armed, load_installer(armed), other), "one server may be declared as two hosts"
@@ -147,6 +148,7 @@ def test_a_card_of_another_host_bars_only_a_card_that_was_moved(room):  # noqa: 
     room.node.pxectl("machine", "remove", armed.mac, "--force")
     room.arm(armed.name)
     assert is_permitted(armed, load_installer(armed), other)
+    room.node.pxectl("profile", "set", "install", "--permit", "none")
 
 
 @full
