@@ -50,7 +50,8 @@ static void note_firmware(const struct ctl *ctl, const struct image_file_at *fil
 }
 
 /* With --only the operator has chosen the files, so the ISO is not added unasked. */
-static int push_set(struct ctl *ctl, const struct invocation *in, struct image_set *set)
+static int push_set(struct ctl *ctl, const struct invocation *in, struct image_set *set,
+	struct image_live *live)
 {
 	bool keeps_iso = command_flag(in, "keep-iso");
 	const bool detects = command_flag(in, "detect");
@@ -67,7 +68,10 @@ static int push_set(struct ctl *ctl, const struct invocation *in, struct image_s
 	}
 	if (keeps_iso)
 		result = image_set_keep_iso(ctl, set);
-	if (result == CTL_OK)
+	if (result == CTL_OK && live != NULL)
+		result = image_push_live(
+			ctl, in->args[0], set->files, set->file_count, system.json, live);
+	else if (result == CTL_OK)
 		result = image_push_list(
 			ctl, in->args[0], set->files, set->file_count, system.json, NULL);
 	if (result == CTL_OK && !ctl->quiet) {
@@ -86,8 +90,8 @@ static bool is_disk_image(const struct image_set *set)
 	       disk_image_is(set->files[0].source);
 }
 
-int cmd_push_paths(
-	struct ctl *ctl, const struct invocation *in, const char *const *paths, bool are_downloads)
+static int push_sources(struct ctl *ctl, const struct invocation *in, const char *const *paths,
+	bool are_downloads, struct image_live *live)
 {
 	const bool by_content =
 		are_downloads || command_flag(in, "keep-iso") || command_flag(in, "detect");
@@ -108,9 +112,36 @@ int cmd_push_paths(
 	if (result == CTL_OK && command_flag(in, "detect") && is_disk_image(&set))
 		result = disk_image_push(ctl, in->args[0], set.files[0].source, NULL);
 	else if (result == CTL_OK)
-		result = push_set(ctl, in, &set);
+		result = push_set(ctl, in, &set, live);
 	image_set_fini(&set);
 	return result;
+}
+
+static bool has_directory(const char *const *paths, size_t count)
+{
+	struct stat st;
+
+	for (size_t i = 0; i < count; i++)
+		if (stat(paths[i], &st) == 0 && S_ISDIR(st.st_mode))
+			return true;
+	return false;
+}
+
+int cmd_push_paths(
+	struct ctl *ctl, const struct invocation *in, const char *const *paths, bool are_downloads)
+{
+	struct image_live live = {.tries = 0};
+
+	if (command_flag(in, "disk") || !has_directory(paths, in->arg_count - 1))
+		return push_sources(ctl, in, paths, are_downloads, NULL);
+	for (;;) {
+		image_live_begin(ctl, in->args[0], &live);
+		const int result = push_sources(ctl, in, paths, are_downloads, &live);
+
+		if (!live.wants_retry)
+			return result;
+		ctl_note(ctl, "another push was accepted meanwhile; reading the files again");
+	}
 }
 
 /* A root file system of diskless machines. */

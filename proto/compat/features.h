@@ -208,6 +208,8 @@ enum state_level {
 	STATE_LEVEL_WAITING_STATUS = 7,
 	/* An image is published once every running server has it. */
 	STATE_LEVEL_COPIED_IMAGES = 7,
+	/* A push is refused if another one was accepted since it began. */
+	STATE_LEVEL_ORDERED_PUSHES = 7,
 	/* The refusal of a service address in a fallback pool names the pool's node. */
 	STATE_LEVEL_NAMED_OWNERS = 7,
 	/* A follower must prove with a receipt that another node was rolled back. */

@@ -7,7 +7,11 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
+
+#define GROWING_S 60
 
 #define SECTOR_BYTES 512u
 /* The first 16 blocks, and the first volume descriptor. */
@@ -99,6 +103,20 @@ struct el_torito disc_whole_catalogue(const char *path)
 
 	close(fd);
 	return disc;
+}
+
+bool disc_whole_is_growing(const char *path)
+{
+	const int fd = open(path, O_RDONLY | O_CLOEXEC);
+	struct stat st;
+
+	if (fd < 0)
+		return false;
+	const bool is_growing = fstat(fd, &st) == 0 && st.st_ctime > time(NULL) - GROWING_S &&
+				(uint64_t)st.st_size < least_bytes(fd, (uint64_t)st.st_size);
+
+	close(fd);
+	return is_growing;
 }
 
 int disc_whole_check(const struct ctl *ctl, const char *path)

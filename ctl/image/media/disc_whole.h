@@ -13,5 +13,7 @@ struct el_torito disc_whole_catalogue(const char *path);
  * partition table does, or within a block of its padding. Any other file passes. CTL_OK, or an exit
  * code after printing the error. */
 int disc_whole_check(const struct ctl *ctl, const char *path);
+/* Is it a truncated ISO that was written within the last minute? */
+bool disc_whole_is_growing(const char *path);
 
 #endif

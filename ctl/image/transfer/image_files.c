@@ -5,8 +5,10 @@
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/sha256.h"
+#include "proto/base/text.h"
 #include "proto/codec/manifest.h"
 #include "proto/diag/codes/image.h"
+#include "proto/wording/event_text.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -37,7 +39,7 @@ static bool wanted(const struct search *search, const char *path)
 }
 
 /* Symbolic links may lead about in the directory, not out of it: who pushes a tree from elsewhere
- * shall not give away what it points to. */
+ * shall not give away what it points to. CTL_NOT_FOUND, without a message: the file has just vanished. */
 static int check_inside(const struct search *search, const char *source)
 {
 	if (search->root == NULL)
@@ -47,7 +49,8 @@ static int check_inside(const struct search *search, const char *source)
 	int result = CTL_OK;
 
 	if (real == NULL) {
-		result = image_refuse_read(search->ctl, source, errno);
+		result = errno == ENOENT ? CTL_NOT_FOUND
+					 : image_refuse_read(search->ctl, source, errno);
 	} else if (strncmp(real, search->root, bytes) != 0 || (bytes > 1 && real[bytes] != '/')) {
 		result = ctl_fail_as(search->ctl, CTL_USAGE, CODE(image_link_outside),
 			"%s links to %s, which is outside the directory; copy the file into the "
@@ -69,8 +72,10 @@ static int add_file(struct search *search, const char *path, const char *source,
 {
 	if (!wanted(search, path))
 		return CTL_OK;
-	if (check_inside(search, source) != CTL_OK)
-		return CTL_USAGE;
+	const int result = check_inside(search, source);
+
+	if (result != CTL_OK)
+		return result == CTL_NOT_FOUND ? CTL_OK : result;
 	if (search->count == MANIFEST_MANY_MAX) {
 		return ctl_fail_as(search->ctl, CTL_USAGE, CODE(image_too_many_files),
 			"more than %d files", MANIFEST_MANY_MAX);
@@ -140,7 +145,9 @@ static int walk(struct search *search, const char *root)
 		} else if (S_ISDIR(st.st_mode) && depth + 1 < DEPTH_MAX) {
 			DIR *directory = opendir(source);
 			if (directory == NULL) {
-				result = image_refuse_read(search->ctl, source, errno);
+				result = errno == ENOENT
+						 ? CTL_OK
+						 : image_refuse_read(search->ctl, source, errno);
 			} else {
 				levels[++depth] = (struct level){directory, strlen(source),
 					strlen(path), st.st_dev, st.st_ino};
@@ -169,7 +176,7 @@ void image_files_sort(struct image_file_at *list, size_t count)
 
 /* ---- hashing */
 
-static int name_version(const struct ctl *ctl, Pxe__ImageVersion *version)
+int image_files_name(const struct ctl *ctl, Pxe__ImageVersion *version)
 {
 	char *text;
 	uint8_t digest[32];
@@ -207,23 +214,51 @@ static void take_hashes(const struct image_hash *hashes, struct image_files *fil
 		memcpy(entry->sha256.data, hashes[i].sha256, sizeof hashes[i].sha256);
 		entry->bytes = hashes[i].stamp.bytes;
 		files->stamps[i] = hashes[i].stamp;
+		if (files->churn != NULL)
+			files->churn[i].is_stale =
+				hashes[i].error != 0 || files->churn[i].is_partial;
 		files->version->bytes += entry->bytes;
 	}
 }
 
 /* An image's only file may have any name, such as the last part of a URL. */
-static int check_isos(const struct ctl *ctl, const struct image_file_at *list, size_t count)
+static int check_isos(const struct ctl *ctl, const struct image_file_at *list, size_t count,
+	struct image_churn *churn)
 {
 	int result = CTL_OK;
 
-	for (size_t i = 0; i < count && result == CTL_OK; i++)
-		if (count == 1 || fnmatch("*.iso", list[i].path, FNM_CASEFOLD) == 0)
+	for (size_t i = 0; i < count && result == CTL_OK; i++) {
+		if (count > 1 && fnmatch("*.iso", list[i].path, FNM_CASEFOLD) != 0)
+			continue;
+		if (churn != NULL && count > 1 && disc_whole_is_growing(list[i].source))
+			churn[i].is_partial = true;
+		else
 			result = disc_whole_check(ctl, list[i].source);
+	}
 	return result;
 }
 
-int image_files_of(const struct ctl *ctl, const char *image, struct image_file_at *list,
-	size_t count, struct image_files *ret_files)
+/* The node would refuse such a name only after the upload. It accepts any in a list of many files. */
+static int check_encoding(const struct ctl *ctl, const struct image_files *files)
+{
+	char name[SOURCE_MAX];
+	unsigned line, column;
+
+	if (manifest_is_many(files->version))
+		return CTL_OK;
+	for (size_t i = 0; i < files->version->n_files; i++)
+		if (strcmp(event_text_clean(files->version->files[i]->path, name, sizeof name),
+			    files->version->files[i]->path) != 0)
+			return ctl_fail(ctl, CTL_REFUSED,
+				"the name of the file '%s' %s; rename or remove the file", name,
+				text_is_utf8(files->version->files[i]->path, &line, &column)
+					? "has a control character"
+					: "is not UTF-8 text");
+	return CTL_OK;
+}
+
+static int read_list(const struct ctl *ctl, const char *image, struct image_file_at *list,
+	size_t count, bool is_live, struct image_files *ret_files)
 {
 	struct image_hash *hashes = mem_calloc(count, sizeof *hashes);
 	char error[400];
@@ -233,22 +268,60 @@ int image_files_of(const struct ctl *ctl, const char *image, struct image_file_a
 	ret_files->sources = mem_calloc(count, sizeof(char *));
 	ret_files->stamps = mem_calloc(count, sizeof *ret_files->stamps);
 	ret_files->is_download = mem_calloc(count, sizeof(bool));
+	ret_files->churn = is_live ? mem_calloc(count, sizeof *ret_files->churn) : NULL;
 	image_files_sort(list, count);
 	take_files(list, count, ret_files, hashes);
 	/* Check first, since hashing may take hours. */
 	int result = manifest_check_many(ret_files->version, error, sizeof error) == 0
-			     ? check_isos(ctl, list, count)
+			     ? check_isos(ctl, list, count, ret_files->churn)
 			     : ctl_fail(ctl, CTL_USAGE, "%s", error);
 	if (result == CTL_OK)
-		result = image_hash_files(ctl, hashes, count);
+		result = check_encoding(ctl, ret_files);
+	if (result == CTL_OK)
+		result = image_hash_files(ctl, is_live ? image : NULL, hashes, count);
 	if (result == CTL_OK) {
 		take_hashes(hashes, ret_files);
-		result = name_version(ctl, ret_files->version);
+		result = image_files_name(ctl, ret_files->version);
 	}
 	free(hashes);
 	if (result != CTL_OK)
 		image_files_fini(ret_files);
 	return result;
+}
+
+int image_files_of(const struct ctl *ctl, const char *image, struct image_file_at *list,
+	size_t count, struct image_files *ret_files)
+{
+	return read_list(ctl, image, list, count, false, ret_files);
+}
+
+int image_files_of_live(const struct ctl *ctl, const char *image, struct image_file_at *list,
+	size_t count, struct image_files *ret_files)
+{
+	return read_list(ctl, image, list, count, true, ret_files);
+}
+
+bool image_files_are_stale(const struct image_files *files)
+{
+	for (size_t i = 0; files->churn != NULL && i < files->version->n_files; i++)
+		if (files->churn[i].is_stale)
+			return true;
+	return false;
+}
+
+static int compare_path(const void *path, const void *file)
+{
+	return strcmp(path, (*(Pxe__ImageFile *const *)file)->path);
+}
+
+const Pxe__ImageFile *image_files_look_up(const Pxe__ImageVersion *version, const char *path)
+{
+	if (version == NULL || version->n_files == 0)
+		return NULL;
+	Pxe__ImageFile *const *found = bsearch(
+		path, version->files, version->n_files, sizeof(Pxe__ImageFile *), compare_path);
+
+	return found != NULL ? *found : NULL;
 }
 
 int image_files_find(const struct ctl *ctl, const char *path, const char *const *patterns,
@@ -307,6 +380,7 @@ void image_files_fini(struct image_files *files)
 		free(files->sources[i]);
 	free(files->sources);
 	free(files->stamps);
+	free(files->churn);
 	free(files->is_download);
 	pxe__image_version__free_unpacked(files->version, NULL);
 	memset(files, 0, sizeof *files);

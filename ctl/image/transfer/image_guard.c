@@ -41,21 +41,6 @@ struct guard {
 /* What a file of the current version holds. */
 enum content { CONTENT_NONE, CONTENT_TEXT, CONTENT_BINARY, CONTENT_UNKNOWN };
 
-static int compare_path(const void *path, const void *file)
-{
-	return strcmp(path, (*(const Pxe__ImageFile *const *)file)->path);
-}
-
-static const Pxe__ImageFile *find_file(const Pxe__ImageVersion *version, const char *path)
-{
-	Pxe__ImageFile **found = version->n_files == 0
-					 ? NULL
-					 : bsearch(path, version->files, version->n_files,
-						   sizeof(Pxe__ImageFile *), compare_path);
-
-	return found != NULL ? *found : NULL;
-}
-
 static bool has_page_name(const Pxe__ImageFile *file)
 {
 	return fnmatch("*.?(x)htm?(l)", file->path, FNM_EXTMATCH | FNM_CASEFOLD) == 0;
@@ -192,7 +177,7 @@ static bool judge_overwritten(struct guard *guard)
 {
 	for (size_t i = 0; i < guard->next->n_files; i++) {
 		const Pxe__ImageFile *file = guard->next->files[i];
-		const Pxe__ImageFile *old = find_file(guard->current, file->path);
+		const Pxe__ImageFile *old = image_files_look_up(guard->current, file->path);
 		const enum sniff sniff = guard->sniffs[i];
 		/* The next version of a system often has emptied logs, package lists or a machine-id. */
 		bool counts_text =
@@ -221,7 +206,7 @@ static size_t find_substitute(const struct guard *guard)
 
 		if (strchr(path, '/') != NULL)
 			return SIZE_MAX;
-		if (find_file(guard->current, path) != NULL)
+		if (image_files_look_up(guard->current, path) != NULL)
 			continue;
 		if (guard->sniffs[i] != SNIFF_CONTENT ||
 			(found == SIZE_MAX && guard->is_download[i] &&
@@ -246,7 +231,7 @@ static bool judge_displaced(struct guard *guard)
 	for (size_t i = 0; i < current->n_files; i++) {
 		const Pxe__ImageFile *old = current->files[i];
 
-		if (find_file(guard->next, old->path) == NULL &&
+		if (image_files_look_up(guard->next, old->path) == NULL &&
 			judge(guard, index, old,
 				guard->sniffs[index] != SNIFF_CONTENT ? CONTENT_TEXT
 								      : CONTENT_BINARY))
@@ -332,8 +317,9 @@ static const char *find_lost_loader(const struct guard *guard, const struct load
 	for (size_t i = 0; guard->current != NULL && i < image->file_count; i++) {
 		const char *path = image->files[i].path;
 
-		if (!image->files[i].optional && find_file(guard->current, path) != NULL &&
-			(guard->next == NULL || find_file(guard->next, path) == NULL))
+		if (!image->files[i].optional &&
+			image_files_look_up(guard->current, path) != NULL &&
+			(guard->next == NULL || image_files_look_up(guard->next, path) == NULL))
 			return path;
 	}
 	return NULL;

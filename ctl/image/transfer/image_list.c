@@ -49,6 +49,7 @@ int image_list_make(
 	list.record.digest = version->digest;
 	list.record.bytes = version->bytes;
 	list.record.origin = version->origin;
+	list.record.order = version->order;
 	list.record.list_files = (uint32_t)version->n_files;
 	list.record.list_bytes = bytes;
 	list.fd = memfd_create("pxectl-list", MFD_CLOEXEC);

@@ -21,6 +21,7 @@
 #include "proto/compat/features.h"
 #include "proto/diag/codes/cluster.h"
 #include "proto/diag/codes/image.h"
+#include "proto/diag/codes/security.h"
 #include "proto/msg/msg_copy.h"
 
 #include <inttypes.h>
@@ -35,6 +36,7 @@
 struct push {
 	struct ctl *ctl;
 	struct image_files *files;
+	struct image_live *live;   /* may be NULL */
 	struct image_list *list;   /* of an image of very many files; else NULL */
 	Pxe__ImageVersion *record; /* the version as the cluster is told of it */
 	Pxe__PushMissing *missing; /* so far */
@@ -197,10 +199,13 @@ static int commit(struct push *push)
 	int result;
 
 	body.version = push->record;
-	result = client_stream(push->ctl, &body.base, &call);
+	result = client_try_stream(push->ctl, &body.base, &call);
 	if (!push->ctl->quiet && isatty(fileno(push->ctl->err)) && push->state != NULL)
 		fputc('\n', push->ctl->err);
-	return result;
+	if (result == CTL_CONFLICT && push->live != NULL &&
+		image_live_on_conflict(push->live, push->files))
+		return result;
+	return client_report(push->ctl, result);
 }
 
 static int push_once(struct push *push)
@@ -211,7 +216,7 @@ static int push_once(struct push *push)
 		return client_malformed(push->ctl);
 	if (result == CTL_OK && push->missing->n_sha256 > 0)
 		result = send_missing(push);
-	return result == CTL_OK ? commit(push) : result;
+	return result == CTL_OK && !image_files_are_stale(push->files) ? commit(push) : result;
 }
 
 /* `members` are added to the result in the report; NULL: the push is not the command's result. */
@@ -255,15 +260,33 @@ static void warn_of_keys(const struct ctl *ctl, const struct image_files *files)
 	key_scan_warn(ctl, &scan);
 }
 
-static int push_files(struct ctl *ctl, struct image_files *files, json_t *members)
+/* Other TFTP servers refuse such files, so their owners may rely on the mode. */
+static void warn_of_modes(const struct ctl *ctl, const struct image_files *files)
 {
-	struct push push = {.ctl = ctl, .files = files, .record = files->version};
-	struct image_list list;
-	int result = image_guard_confirm(ctl, files);
+	const char *first = NULL;
+	size_t count = 0;
+	struct stat st;
 
-	if (result != CTL_OK)
-		return result;
-	warn_of_keys(ctl, files);
+	if (strcmp(files->version->image, IMAGE_TFTP_ROOT) != 0)
+		return;
+	for (size_t i = 0; i < files->version->n_files; i++)
+		if (stat(files->sources[i], &st) == 0 && (st.st_mode & S_IROTH) == 0 &&
+			count++ == 0)
+			first = files->version->files[i]->path;
+	if (count > 0)
+		ctl_warn(ctl, NULL, CODE(secrets_published),
+			"this push publishes files that are not world-readable, such as %s (%zu in all). Anyone on the network can read them",
+			first, count);
+}
+
+/* Commits nothing if a file turns out to be stale. */
+static int push_version(
+	struct ctl *ctl, struct image_files *files, struct image_live *live, json_t *members)
+{
+	struct push push = {.ctl = ctl, .files = files, .live = live, .record = files->version};
+	struct image_list list;
+	int result;
+
 	if (manifest_is_many(files->version)) {
 		result = image_list_make(ctl, files, &list);
 		if (result != CTL_OK)
@@ -279,7 +302,7 @@ static int push_files(struct ctl *ctl, struct image_files *files, json_t *member
 			break;
 		ctl_note(ctl, "trying again with another node");
 	}
-	if (result == CTL_OK)
+	if (result == CTL_OK && !image_files_are_stale(files))
 		result = print_result(&push, files->version->image, members);
 	forget_missing(&push);
 	if (push.list != NULL)
@@ -288,9 +311,29 @@ static int push_files(struct ctl *ctl, struct image_files *files, json_t *member
 	return result;
 }
 
+static int push_files(
+	struct ctl *ctl, struct image_files *files, struct image_live *live, json_t *members)
+{
+	for (bool is_first = true; is_first || image_files_are_stale(files); is_first = false) {
+		int result = live != NULL ? image_live_settle(ctl, live, files) : CTL_OK;
+
+		if (result == CTL_OK)
+			result = image_guard_confirm(ctl, files);
+		if (result == CTL_OK && is_first) {
+			warn_of_keys(ctl, files);
+			warn_of_modes(ctl, files);
+		}
+		if (result == CTL_OK)
+			result = push_version(ctl, files, live, members);
+		if (result != CTL_OK)
+			return result;
+	}
+	return CTL_OK;
+}
+
 int image_push(struct ctl *ctl, struct image_files *files)
 {
-	return push_files(ctl, files, NULL);
+	return push_files(ctl, files, NULL, NULL);
 }
 
 static int attach_origin(
@@ -307,6 +350,27 @@ static int attach_origin(
 	return result;
 }
 
+/* Pushes the files as the command's result, and frees them. */
+static int push_and_report(struct ctl *ctl, struct image_files *files, const char *system_json,
+	const Pxe__ImageOrigin *origin, struct image_live *live)
+{
+	json_t *members = json_pack("{s:o*}", "system",
+		system_json != NULL ? json_loads(system_json, JSON_DECODE_ANY, NULL) : NULL);
+	int result = CTL_OK;
+
+	if (origin != NULL) {
+		json_object_set_new(members, "origin", report_part_message(&origin->base));
+		result = attach_origin(ctl, origin, files->version);
+	}
+	if (result == CTL_OK)
+		result = push_files(ctl, files, live, members);
+	if (result == CTL_OK)
+		image_needs_warn(ctl, files->version->image);
+	json_decref(members);
+	image_files_fini(files);
+	return result;
+}
+
 int image_push_list(struct ctl *ctl, const char *image, struct image_file_at *list, size_t count,
 	const char *system_json, const Pxe__ImageOrigin *origin)
 {
@@ -315,20 +379,16 @@ int image_push_list(struct ctl *ctl, const char *image, struct image_file_at *li
 
 	if (result == CTL_OK)
 		result = image_files_of(ctl, image, list, count, &files);
-	if (result == CTL_OK) {
-		json_t *members = json_pack("{s:o*}", "system",
-			system_json != NULL ? json_loads(system_json, JSON_DECODE_ANY, NULL)
-					    : NULL);
-		if (origin != NULL) {
-			json_object_set_new(members, "origin", report_part_message(&origin->base));
-			result = attach_origin(ctl, origin, files.version);
-		}
-		if (result == CTL_OK)
-			result = push_files(ctl, &files, members);
-		json_decref(members);
-		image_files_fini(&files);
-	}
+	return result == CTL_OK ? push_and_report(ctl, &files, system_json, origin, NULL) : result;
+}
+
+int image_push_live(struct ctl *ctl, const char *image, struct image_file_at *list, size_t count,
+	const char *system_json, struct image_live *live)
+{
+	struct image_files files;
+	int result = live->result == CTL_OK ? image_room_check(ctl, list, count) : CTL_OK;
+
 	if (result == CTL_OK)
-		image_needs_warn(ctl, image);
-	return result;
+		result = image_files_of_live(ctl, image, list, count, &files);
+	return result == CTL_OK ? push_and_report(ctl, &files, system_json, NULL, live) : result;
 }

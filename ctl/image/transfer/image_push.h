@@ -2,7 +2,7 @@
 #ifndef CTL_IMAGE_TRANSFER_IMAGE_PUSH_H
 #define CTL_IMAGE_TRANSFER_IMAGE_PUSH_H
 
-#include "ctl/image/transfer/image_files.h"
+#include "ctl/image/transfer/image_live.h"
 
 /* Send what the cluster lacks, commit, wait until every living node holds it, tell the result. An
  * exit code. It may ask for a confirmation first (image_guard.h). */
@@ -12,5 +12,8 @@ int image_push(struct ctl *ctl, struct image_files *files);
  * store it. */
 int image_push_list(struct ctl *ctl, const char *image, struct image_file_at *list, size_t count,
 	const char *system_json, const Pxe__ImageOrigin *origin);
+/* The same after image_live_begin(). If it sets live->wants_retry, list the files again and repeat both. */
+int image_push_live(struct ctl *ctl, const char *image, struct image_file_at *list, size_t count,
+	const char *system_json, struct image_live *live);
 
 #endif

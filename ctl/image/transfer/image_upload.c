@@ -59,10 +59,20 @@ static const char *source_of(const struct upload *upload, const struct item *ite
 	return upload->files->sources[item->file];
 }
 
+static void set_done(struct upload *upload, struct item *item);
+
 /* ---- reading */
 
+/* In a live push, the caller deals with a file that has changed, and the others are still sent. */
+static int skip_stale(struct upload *upload, struct item *item)
+{
+	upload->files->churn[item->file].is_stale = true;
+	set_done(upload, item);
+	return CTL_OK;
+}
+
 /* As it was when it was hashed? */
-static int check_stamp(const struct upload *upload, const struct item *item)
+static int check_stamp(struct upload *upload, struct item *item)
 {
 	struct image_stamp now;
 	struct stat st;
@@ -74,6 +84,8 @@ static int check_stamp(const struct upload *upload, const struct item *item)
 	now = image_stamp_of(&st);
 	if (image_stamp_same(&now, &upload->files->stamps[item->file]))
 		return CTL_OK;
+	if (upload->files->churn != NULL)
+		return skip_stale(upload, item);
 	return ctl_fail(upload->ctl, CTL_CONFLICT,
 		"%s changed while it was being pushed; push it again when it is no longer being "
 		"written",
@@ -88,19 +100,20 @@ static void close_item(struct item *item)
 }
 
 static int read_part(
-	const struct upload *upload, struct item *item, uint64_t offset, uint8_t *to, size_t bytes)
+	struct upload *upload, struct item *item, uint64_t offset, uint8_t *to, size_t bytes)
 {
 	if (item->fd < 0)
 		item->fd = open(source_of(upload, item), O_RDONLY | O_CLOEXEC);
 	int error = item->fd < 0 ? -errno : file_read_at(item->fd, offset, to, bytes);
-	int result = error == -EIO ? check_stamp(upload, item) : CTL_OK; /* it may be truncated */
-	if (result != CTL_OK)
+
+	if (error == -ENOENT && upload->files->churn != NULL)
+		return skip_stale(upload, item);
+	/* -EIO may mean that the file was truncated. */
+	int result = error == 0 || error == -EIO ? check_stamp(upload, item) : CTL_OK;
+
+	if (result != CTL_OK || item->done || error == 0)
 		return result;
-	if (error != 0)
-		return image_refuse_read(upload->ctl, source_of(upload, item), -error);
-	return offset + bytes == file_of(upload, item)->bytes || offset == 0
-		       ? check_stamp(upload, item)
-		       : CTL_OK;
+	return image_refuse_read(upload->ctl, source_of(upload, item), -error);
 }
 
 /* ---- sending */
@@ -144,7 +157,7 @@ static int send_chunk(struct upload *upload, size_t index)
 	size_t bytes = left < IMAGE_UPLOAD_CHUNK_BYTES ? (size_t)left : IMAGE_UPLOAD_CHUNK_BYTES;
 	int result = read_part(upload, item, item->next, upload->buffer, bytes);
 
-	if (result != CTL_OK)
+	if (result != CTL_OK || item->done)
 		return result;
 	body.sha256 = file->sha256;
 	body.offset = item->next;
@@ -173,6 +186,8 @@ static int send_batch(struct upload *upload, size_t from, uint64_t now_ms)
 		close_item(item);
 		if (result != CTL_OK)
 			return result;
+		if (item->done)
+			continue;
 		pxe__push_data__init(&files[body.n_files]);
 		files[body.n_files].sha256 = file->sha256;
 		files[body.n_files].data =
@@ -184,7 +199,7 @@ static int send_batch(struct upload *upload, size_t from, uint64_t now_ms)
 		flight.items[flight.item_count++] = i;
 	}
 	body.files = list;
-	return post(upload, &body.base, &flight);
+	return body.n_files > 0 ? post(upload, &body.base, &flight) : CTL_OK;
 }
 
 /* Fill the window. */

@@ -57,6 +57,10 @@ static int do_image(struct ctl *ctl, struct site *site, const struct site_object
 	struct image_source source;
 	struct image_files files;
 	char was[SHOW_BYTES], is[SHOW_BYTES], bytes[SHOW_BYTES];
+	struct image_live live = {.tries = 0};
+
+	if (push)
+		image_live_begin(ctl, object->name, &live);
 	int result = image_source_open(ctl, object->from, IMAGE_UNPACK_BY_NAME, &source);
 
 	if (result != CTL_OK)
@@ -79,8 +83,10 @@ static int do_image(struct ctl *ctl, struct site *site, const struct site_object
 				show_digest(digest, is), files.version->n_files,
 				files.version->n_files == 1 ? "" : "s",
 				show_size(files.version->bytes, bytes));
-			result = push ? image_push(ctl, &files)
+			result = push ? image_live_settle(ctl, &live, &files)
 				      : preview_push(ctl, site, &files, &is_suspect);
+			if (push && result == CTL_OK)
+				result = image_push(ctl, &files);
 			json_array_append_new(
 				images->changes, push_json(object->name, image, digest));
 			images->count++;

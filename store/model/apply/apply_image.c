@@ -327,6 +327,8 @@ static void image_reset(struct apply *a, Pxe__ImageVersion *version)
 	version->published = false;
 	version->until_ms = 0;
 	version->read_ms = 0;
+	pxe__push_order__free_unpacked(version->order, NULL);
+	version->order = NULL;
 }
 
 /* A copy of the image to point elsewhere; a new one if there is none. */
@@ -352,6 +354,25 @@ static void image_update_origin(
 	mutate_put(a, RECORD_IMAGE_VERSION, &copy->base);
 }
 
+/* Would the push replace other files that were accepted after it began? No clock decides this. */
+static bool image_is_overtaken(
+	const Pxe__Image *image, const Pxe__PushOrder *order, ProtobufCBinaryData digest)
+{
+	return image != NULL && order != NULL && order->follows_ms != image->pushed_ms &&
+	       !internal_same_bytes(digest, image->staged_digest.len != 0 ? image->staged_digest
+									  : image->current_digest);
+}
+
+/* Overtakes the pushes that are under way. A change without an order counts as having begun now. */
+static void image_mark_push(const struct apply *a, Pxe__Image *image, const Pxe__PushOrder *order)
+{
+	const uint64_t started_ms = order != NULL ? order->started_ms : a->now_ms;
+
+	if (order != NULL || image->pushed_ms != 0)
+		image->pushed_ms =
+			started_ms > image->pushed_ms ? started_ms : image->pushed_ms + 1;
+}
+
 /* Takes the (sorted, sound) version over. */
 static Pxe__Verdict image_stage_checked(struct apply *a, Pxe__ImageVersion *version)
 {
@@ -368,13 +389,22 @@ static Pxe__Verdict image_stage_checked(struct apply *a, Pxe__ImageVersion *vers
 			"image %s has another file list under this digest: "
 			"compute the digest again",
 			version->image);
+	const Pxe__PushOrder *order =
+		state_level_is(a->model, STATE_LEVEL_ORDERED_PUSHES) ? version->order : NULL;
+	if (image_is_overtaken(image, order, version->digest))
+		return internal_refuse(a, CONFLICT,
+			"another push has changed image %s since this one began", version->image);
 	if (known != NULL && image_has_origin(a, version))
 		image_update_origin(a, known, version);
 	Pxe__Image *draft = image_draft(a, version->image);
+	image_mark_push(a, draft, order);
 	bool is_current = internal_same_bytes(draft->current_digest, version->digest);
 	message_set_data(&draft->staged_digest, version->digest.data, is_current ? 0 : 32);
 	if (image != NULL && internal_same_bytes(image->staged_digest, draft->staged_digest)) {
-		protobuf_c_message_free_unpacked(&draft->base, NULL);
+		if (draft->pushed_ms != image->pushed_ms)
+			mutate_put(a, RECORD_IMAGE, &draft->base);
+		else
+			protobuf_c_message_free_unpacked(&draft->base, NULL);
 		return OK; /* this is how things are */
 	}
 	if (known == NULL) {
@@ -527,6 +557,7 @@ Pxe__Verdict apply_image_tag(struct apply *a, const Pxe__ImageTag *tag)
 	}
 	if (strcmp(tag->name, tag->image) != 0)
 		image_copy_version(a, version, tag->name);
+	image_mark_push(a, draft, NULL);
 	image_point(a, draft, digest);
 	image_write(a, draft);
 	mutate_next_revision(a);

@@ -288,7 +288,8 @@ static void tell_staged(const struct intake_op *op)
 	struct event event = {.kind = PXE__EVENT_KIND__EVENT_IMAGE_STAGED};
 	char digits[65];
 
-	if (cluster->on_event == NULL)
+	if (cluster->on_event == NULL ||
+		(op->version->order != NULL && op->version->order->is_repeat))
 		return;
 	event.bytes = op->version->list_files != 0 ? op->version->bytes : 0;
 	for (size_t i = 0; i < op->version->n_files; i++)
@@ -341,7 +342,8 @@ static void stage_done(void *ctx, enum replica_outcome outcome, const struct mod
 			"the cluster did not respond in time: it is safe to push again");
 	} else if (result->verdict != PXE__VERDICT__VERDICT_OK &&
 		   result->verdict != PXE__VERDICT__VERDICT_DUPLICATE) {
-		INTAKE_FAIL(op, -EPERM, "%s", result->detail);
+		INTAKE_FAIL(op, result->verdict == PXE__VERDICT__VERDICT_CONFLICT ? -EBUSY : -EPERM,
+			"%s", result->detail);
 	}
 	if (op->error != 0) {
 		op_finish(op);

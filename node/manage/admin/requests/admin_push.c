@@ -447,6 +447,14 @@ void admin_on_push_commit(
 		return;
 	snprintf(pending->text, sizeof pending->text, "%s", version->image);
 	memcpy(pending->key, version->digest.data, 32);
+	if (version->order != NULL)
+		version->order->is_repeat = is_pushed(admin, version);
+	/* A push that changes nothing is not audited, but it must still overtake the older ones. */
+	if (version->order != NULL && version->order->is_repeat) {
+		image_intake_commit(
+			admin->config.intake, version, NULL, NULL, on_committed, pending);
+		return;
+	}
 	if (is_pushed(admin, version)) {
 		on_committed(pending, 0, "", model_revision(admin_model(admin)));
 		return;

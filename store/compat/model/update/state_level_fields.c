@@ -114,6 +114,7 @@ static const struct state_level_item items[] = {
 	{&pxe__command__descriptor, "journal_lost", 7, false, NULL},
 	{&pxe__image_version__descriptor, "origin", 5, false, "the origin of an image"},
 	{&pxe__image_publish__descriptor, "serves_fallback", 7, false, NULL},
+	{&pxe__image_version__descriptor, "order", 7, false, NULL},
 	{&pxe__image_publish__descriptor, "down", 7, false, NULL},
 	{&pxe__command__descriptor, "identify", 5, false, NULL},
 	{&pxe__operator__descriptor, "suspended", 5, false, NULL},
