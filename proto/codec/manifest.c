@@ -9,6 +9,7 @@
 
 #include <assert.h>
 #include <errno.h>
+#include <fnmatch.h>
 #include <inttypes.h>
 #include <stdbool.h>
 #include <stdlib.h>
@@ -27,6 +28,69 @@ static Pxe__ImageFile **sorted_files(const Pxe__ImageVersion *version)
 
 	qsort(files, version->n_files, sizeof(Pxe__ImageFile *), compare_files);
 	return files;
+}
+
+int manifest_path_normalise(
+	const char *path, bool allows_parents, char *ret_path, size_t path_bytes)
+{
+	size_t used = 0;
+
+	assert(path != NULL && ret_path != NULL);
+	if (strnlen(path, 2 * path_bytes) == 2 * path_bytes)
+		return -EINVAL;
+	while (*path != '\0') {
+		size_t bytes = strcspn(path, "/\\");
+		for (size_t i = 0; i < bytes; i++)
+			if ((unsigned char)path[i] < ' ' || path[i] == 0x7f)
+				return -EINVAL;
+		if (bytes == 2 && memcmp(path, "..", 2) == 0) {
+			if (!allows_parents || used == 0)
+				return -EINVAL;
+			const char *slash = memrchr(ret_path, '/', used);
+
+			used = slash != NULL ? (size_t)(slash - ret_path) : 0;
+		} else if (bytes > 0 && !(bytes == 1 && path[0] == '.')) {
+			if (used + 1 + bytes >= path_bytes)
+				return -EINVAL;
+			if (used > 0)
+				ret_path[used++] = '/';
+			memcpy(ret_path + used, path, bytes);
+			used += bytes;
+		}
+		path += bytes;
+		path += *path != '\0';
+	}
+	ret_path[used] = '\0';
+	return 0;
+}
+
+/* Does it contain a MAC address, a UUID, a serial number or an IP address in hexadecimal? */
+static bool names_machine(const char *name)
+{
+	size_t digits = 0;
+
+	for (; *name != '\0' && digits < 8; name++)
+		if (strchr("0123456789abcdefABCDEF", *name) != NULL)
+			digits++;
+		else if (strchr("-:_", *name) == NULL)
+			digits = 0;
+	return digits == 8;
+}
+
+bool manifest_path_answers(const char *path, const char *name)
+{
+	static const char *const tried[] = {"*pxelinux.cfg/*", "*grub.cfg*", "*linux.cfg",
+		"*extlinux.conf", "*.ipxe", "*boot.scr*", "*menu.lst*"};
+
+	if (strcasecmp(path, name) != 0)
+		return false;
+	if (strcmp(path, name) == 0)
+		return true;
+	for (size_t i = 0; i < ARRAY_COUNT(tried); i++)
+		if (fnmatch(tried[i], name, FNM_CASEFOLD) == 0)
+			return false;
+	/* Telephones request such names in capitals, which tftp-lowercase maps to small letters. */
+	return !names_machine(name) || strpbrk(path, "ABCDEFGHIJKLMNOPQRSTUVWXYZ") == NULL;
 }
 
 bool manifest_name_is_taken(const char *image)

@@ -21,6 +21,15 @@
  * backslashes or control bytes. */
 bool manifest_path_is_plain(const char *path);
 
+/* Turns a requested name into a path: backslashes become slashes, and empty and "." parts go. Returns
+ * -EINVAL if it is too long, has a control byte, or has a ".." that is not allowed or leaves the root. */
+int manifest_path_normalise(
+	const char *path, bool allows_parents, char *ret_path, size_t path_bytes);
+/* May a request for `name` get the file `path`, if no file has exactly that name? Letter case is
+ * ignored, except in the names that boot loaders try in turn to find their configuration: a file that
+ * other servers ignore must not start an installer. */
+bool manifest_path_answers(const char *path, const char *name);
+
 /* Machines ask for files as IMAGE/PATH: is this first part the beginning of something else that
  * nodes make, as t/NAME is a template? */
 bool manifest_name_is_taken(const char *image);

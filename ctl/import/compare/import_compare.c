@@ -298,7 +298,6 @@ int import_compare(struct ctl *ctl, struct old *old, const char *const *machines
 		conclude(compare);
 		advise(compare, cluster);
 	}
-	import_trees_close(&compare->trees);
 	free(compare->rows.told);
 	return compare->result != CTL_OK ? compare->result
 	       : compare->differing > 0  ? CTL_NO

@@ -1,29 +1,19 @@
 #include "ctl/import/compare/import_trees.h"
 
-#include "ctl/image/transfer/image_diff.h"
 #include "ctl/image/transfer/image_fetch.h"
 #include "ctl/import/common/import_boot.h"
 #include "proto/base/mem.h"
+#include "proto/base/strbuf.h"
+#include "proto/codec/manifest.h"
 #include "proto/diag/codes/site.h"
+#include "proto/wording/event_text.h"
 
 #include <ctype.h>
+#include <errno.h>
 #include <string.h>
 
-#define NAMED_MAX  3     /* differing files that are named */
+#define NAMED_MAX  20    /* differing files that are named */
 #define TEXT_BYTES 65536 /* of a configuration that are searched */
-
-/* The directory is often only on the old server, so a failure is not an error of the command. */
-static void read_root(struct import_trees *trees)
-{
-	struct ctl silent = *trees->ctl;
-
-	silent.quiet = true;
-	silent.err = fopen("/dev/null", "we");
-	if (silent.err == NULL)
-		return;
-	(void)image_files_read(&silent, IMPORT_BOOT_IMAGE, trees->directory, &trees->root);
-	fclose(silent.err);
-}
 
 void import_trees_open(struct ctl *ctl, struct old *old, struct import_trees *ret_trees)
 {
@@ -38,12 +28,12 @@ void import_trees_open(struct ctl *ctl, struct old *old, struct import_trees *re
 		trees->result = image_lists_load(ctl, &trees->lists);
 	if (!import_boot_has_image(old->im))
 		return;
-	if (is_given)
-		trees->result =
-			image_files_read(ctl, IMPORT_BOOT_IMAGE, trees->directory, &trees->root);
-	else if (trees->directory != NULL)
-		read_root(trees);
-	if (!is_given && trees->root.version == NULL)
+	if (trees->directory != NULL)
+		trees->root = import_root_open(old, trees->directory);
+	/* The directory is often only on the old server, which is an error only if it was named. */
+	if (trees->root == NULL && is_given)
+		trees->result = image_refuse_read(ctl, trees->directory, errno);
+	else if (trees->root == NULL)
 		ctl_note(ctl,
 			"the old TFTP server's files cannot be read here, and are not compared. "
 			"Name a copy of them with --tftp-root DIR");
@@ -51,30 +41,85 @@ void import_trees_open(struct ctl *ctl, struct old *old, struct import_trees *re
 		trees->result = image_lists_load(ctl, &trees->lists);
 }
 
-void import_trees_close(struct import_trees *trees)
+struct tree_check {
+	struct import_trees *trees;
+	const struct import_tree *tree;
+	struct strbuf text;
+	size_t count;
+};
+
+static void add_difference(
+	struct tree_check *check, const char *verb, const char *name, const char *detail)
 {
-	image_files_fini(&trees->root);
+	struct import *im = check->trees->old->im;
+	char clean[2 * MANIFEST_PATH_MAX];
+	bool *is_known = import_get(im, "differing name",
+		import_text(im, "%p %s", (const void *)check->tree, name), sizeof *is_known);
+
+	if (!*is_known && check->count++ < NAMED_MAX)
+		strbuf_item(&check->text, ", ", "%s %s", verb,
+			event_text_clean(
+				detail != NULL ? import_text(im, "%s (%s)", name, detail) : name,
+				clean, sizeof clean));
+	*is_known = true;
 }
 
-static const char *find_difference(const struct import_trees *trees, Pxe__ImageVersion *version)
+static void check_name(void *ctx, const char *name, const char *config)
 {
-	struct import *im = trees->old->im;
-	const char *text = NULL;
-	size_t count, found = 0;
-	struct image_diff_line *lines = image_diff(trees->root.version, version, &count);
+	struct tree_check *check = ctx;
+	const Pxe__ImageFile *file = import_trees_file(check->tree, name);
+	const uint8_t *old = import_root_find(check->trees->root, name);
+	const int error = old == NULL ? errno : 0;
+	const char *verb = NULL, *detail = NULL;
 
-	for (size_t i = 0; i < count; i++) {
-		if (lines[i].before == NULL || found++ >= NAMED_MAX)
-			continue;
-		text = import_text(im, "%s%s %s %s", text != NULL ? text : "image ",
-			text != NULL ? "," : version->image,
-			lines[i].after == NULL ? "lacks" : "has other bytes in",
-			lines[i].before->path);
+	if (error == EIO) {
+		verb = "may differ in";
+		detail = "it cannot be read here";
+	} else if (old != NULL && file == NULL) {
+		verb = "lacks";
+	} else if (old != NULL && import_trees_differs(file, old)) {
+		verb = "has other bytes in";
+	} else if (old == NULL && file != NULL && strstr(name, "../") == NULL) {
+		/* A loader may resolve ".." itself, so the old server need not have seen it. */
+		verb = "also serves";
+		detail = error == EACCES ? "its mode or owner hides it from the old server" : NULL;
 	}
-	free(lines);
-	return found > NAMED_MAX
-		       ? import_text(im, "%s, and differs in %zu more", text, found - NAMED_MAX)
-		       : text;
+	if (verb != NULL && detail == NULL && config != NULL)
+		detail = import_text(check->trees->old->im, "named in %s", config);
+	if (verb != NULL)
+		add_difference(check, verb, name, detail);
+}
+
+static void check_gap(void *ctx, const char *path, const char *why)
+{
+	struct tree_check *check = ctx;
+
+	add_difference(check, "may lack names below", path,
+		import_text(check->trees->old->im, "it %s", why));
+}
+
+static const char *find_difference(struct import_trees *trees, const struct import_tree *tree)
+{
+	struct tree_check check = {.trees = trees, .tree = tree};
+
+	for (size_t i = 0; i < tree->version->n_files; i++)
+		check_name(&check, tree->version->files[i]->path, NULL);
+	import_root_walk(trees->root, &(struct import_root_visitor){check_name, check_gap, &check});
+	if (check.count == 0)
+		return NULL;
+	if (check.count > NAMED_MAX)
+		strbuf_printf(&check.text, ", and differs in %zu more", check.count - NAMED_MAX);
+	char *list = strbuf_take(&check.text);
+	const char *text = import_text(trees->old->im, "image %s %s", tree->version->image, list);
+
+	free(list);
+	return text;
+}
+
+static int compare_folded(const void *a, const void *b)
+{
+	return strcasecmp((*(const Pxe__ImageFile *const *)a)->path,
+		(*(const Pxe__ImageFile *const *)b)->path);
 }
 
 const struct import_tree *import_trees_image(struct import_trees *trees, const char *reference)
@@ -95,23 +140,43 @@ const struct import_tree *import_trees_image(struct import_trees *trees, const c
 		return tree;
 	}
 	trees->result = image_list_fill(trees->ctl, trees->lists.members, tree->version);
-	if (trees->result == CTL_OK && trees->root.version != NULL)
-		tree->difference = find_difference(trees, tree->version);
+	tree->folded = import_alloc(im, (tree->version->n_files + 1) * sizeof(Pxe__ImageFile *));
+	for (size_t i = 0; i < tree->version->n_files; i++)
+		tree->folded[i] = tree->version->files[i];
+	qsort(tree->folded, tree->version->n_files, sizeof(Pxe__ImageFile *), compare_folded);
+	if (trees->result == CTL_OK && trees->root != NULL)
+		tree->difference = find_difference(trees, tree);
 	return tree;
 }
 
-static int by_path(const void *path, const void *file)
+const Pxe__ImageFile *import_trees_file(const struct import_tree *tree, const char *name)
 {
-	return strcmp(path, (*(Pxe__ImageFile *const *)file)->path);
+	char path[MANIFEST_PATH_MAX + 1];
+	const Pxe__ImageFile wanted = {.path = path}, *key = &wanted, *found = NULL;
+	size_t count = 0;
+
+	if (tree->version == NULL || manifest_path_normalise(name, true, path, sizeof path) != 0)
+		return NULL;
+	const Pxe__ImageFile **end = tree->folded + tree->version->n_files;
+	const Pxe__ImageFile **at = bsearch(&key, tree->folded, tree->version->n_files,
+		sizeof(Pxe__ImageFile *), compare_folded);
+
+	if (at == NULL)
+		return NULL;
+	while (at > tree->folded && compare_folded(at - 1, &key) == 0)
+		at--;
+	for (; at < end && compare_folded(at, &key) == 0; at++) {
+		if (strcmp((*at)->path, path) == 0)
+			return *at;
+		if (manifest_path_answers((*at)->path, path) && count++ == 0)
+			found = *at;
+	}
+	return count == 1 ? found : NULL;
 }
 
-const Pxe__ImageFile *import_trees_file(const Pxe__ImageVersion *version, const char *path)
+bool import_trees_differs(const Pxe__ImageFile *file, const uint8_t sha256[32])
 {
-	if (version == NULL || version->n_files == 0)
-		return NULL;
-	Pxe__ImageFile *const *found =
-		bsearch(path, version->files, version->n_files, sizeof(Pxe__ImageFile *), by_path);
-	return found != NULL ? *found : NULL;
+	return file->sha256.len != 32 || memcmp(file->sha256.data, sha256, 32) != 0;
 }
 
 static bool has_word(const char *text, const char *word)

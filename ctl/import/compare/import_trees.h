@@ -5,30 +5,31 @@
 #define CTL_IMPORT_COMPARE_IMPORT_TREES_H
 
 #include "ctl/image/transfer/image_list.h"
-#include "ctl/import/source/old.h"
+#include "ctl/import/compare/import_root.h"
 
 struct import_trees {
 	struct ctl *ctl;
 	struct old *old;
-	const char *directory;   /* of the old root; NULL: unknown */
-	struct image_files root; /* its version is NULL if the directory cannot be read */
+	const char *directory;    /* of the old root; NULL: unknown */
+	struct import_root *root; /* NULL if the directory cannot be read */
 	struct image_lists lists;
 	bool is_unreachable; /* no node sent the text of a file */
 	int result;          /* CTL_OK, or the exit code of an error that was printed */
 };
 
 struct import_tree {
-	Pxe__ImageVersion *version; /* NULL: the cluster has no such image */
-	const char *difference; /* from the old root; NULL: none. Additional files do not count. */
+	Pxe__ImageVersion *version;    /* NULL: the cluster has no such image */
+	const Pxe__ImageFile **folded; /* its files, sorted without regard to letter case */
+	const char *difference;        /* from the old root; NULL: none. */
 };
 
-/* Reads nothing if the import has no image. Sets ret_trees->result; close it in every case. */
+/* Reads nothing if the import has no image. Sets ret_trees->result. */
 void import_trees_open(struct ctl *ctl, struct old *old, struct import_trees *ret_trees);
-void import_trees_close(struct import_trees *trees);
 /* The image NAME or NAME@DIGITS. The result is never NULL, and belongs to the import. */
 const struct import_tree *import_trees_image(struct import_trees *trees, const char *reference);
-/* A file of the root's or an image's version, which may be NULL. NULL: there is no such file. */
-const Pxe__ImageFile *import_trees_file(const Pxe__ImageVersion *version, const char *path);
+/* The file that a node sends from this tree for a requested name, or NULL. */
+const Pxe__ImageFile *import_trees_file(const struct import_tree *tree, const char *name);
+bool import_trees_differs(const Pxe__ImageFile *file, const uint8_t sha256[32]);
 /* Warns if this configuration file of an image has the old server's address or directory. */
 void import_trees_check_text(struct import_trees *trees, const Pxe__ImageFile *file);
 

@@ -208,6 +208,24 @@ static void on_note(struct dnsmasq *dn, const struct dnsmasq_line *line)
 	dnsmasq_note(dn, line, "%s%s", line->key, line->directive->text);
 }
 
+static void on_tftp_lowercase(struct dnsmasq *dn, const struct dnsmasq_line *line)
+{
+	dn->old->tftp_lowers_case = true;
+	on_note(dn, line);
+}
+
+static void on_tftp_secure(struct dnsmasq *dn, const struct dnsmasq_line *line)
+{
+	dn->old->tftp_needs_owner = true;
+	on_note(dn, line);
+}
+
+static void on_user(struct dnsmasq *dn, const struct dnsmasq_line *line)
+{
+	dn->old->tftp_user = line->count == 1 ? line->words[0] : NULL;
+	import_ignore(dn->im, OF_PROCESS);
+}
+
 static const struct dnsmasq_directive directives[] = {
 	{"interface", on_interface, .pass = PASS_RANGES},
 	{"listen-address", on_listen_address, .pass = PASS_RANGES},
@@ -245,9 +263,10 @@ static const struct dnsmasq_directive directives[] = {
 	{"dhcp-ignore-clid", on_ignore_clid, .pass = PASS_RANGES},
 	{"enable-tftp", on_enable_tftp, .pass = PASS_REST},
 	{"tftp-no-fail", on_note, .pass = PASS_REST, .text = ": the cluster does this by default"},
-	{"tftp-lowercase", on_note, .pass = PASS_REST,
-		.text = ": the cluster ignores the letter case if only one file matches"},
-	{"tftp-secure", on_note, .pass = PASS_REST,
+	{"user", on_user, .pass = PASS_REST},
+	{"tftp-lowercase", on_tftp_lowercase, .pass = PASS_REST,
+		.text = ": the cluster ignores the letter case if only one file matches, except in the names of boot loaders' configurations"},
+	{"tftp-secure", on_tftp_secure, .pass = PASS_REST,
 		.text = ": the cluster serves every file of the image, whoever owned it"},
 	{"tftp-unique-root", on_left_out, .pass = PASS_REST,
 		.text = ": push each machine's directory as an image, and use it in that host's profile"},
@@ -281,8 +300,7 @@ static const char server_keys[] =
 	" dhcp-scriptuser enable-dbus enable-ubus except-interface group keep-in-foreground"
 	" leasefile-ro log-async log-debug log-dhcp log-facility no-daemon"
 	" no-dhcp-interface no-dhcpv4-interface no-dhcpv6-interface pid-file quiet-dhcp"
-	" quiet-dhcp6 quiet-ra quiet-tftp script-arp script-on-renewal tftp-max"
-	" user ";
+	" quiet-dhcp6 quiet-ra quiet-tftp script-arp script-on-renewal tftp-max ";
 
 static const struct dnsmasq_directive *directive_of(struct import *im, const char *key)
 {

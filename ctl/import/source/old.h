@@ -216,6 +216,9 @@ struct old {
 	struct old_names *own;        /* its addresses, as far as the configuration names them */
 	struct import_at tftp_at;     /* of enable-tftp, if the root is not on this host */
 	bool replaces_ipxe;           /* see old_load_choose_ipxe() */
+	const char *tftp_user;        /* dnsmasq's user; NULL: the configuration names none */
+	bool tftp_lowers_case;        /* tftp-lowercase */
+	bool tftp_needs_owner;        /* tftp-secure */
 	bool has_no_tftp;             /* it could serve TFTP, and does not */
 	struct old_names *replaced;   /* next servers that the cluster replaces: old_load.h */
 	bool is_server_known;         /* these are not a guess */

@@ -1,40 +1,13 @@
 #include "node/files/content/content_ref.h"
 
-#include <assert.h>
+#include "proto/codec/manifest.h"
+
 #include <errno.h>
 #include <string.h>
 
 int content_ref_normalise(const char *path, bool allows_parents, char ret_path[CONTENT_PATH_MAX])
 {
-	size_t used = 0;
-
-	assert(path != NULL && ret_path != NULL);
-	if (strnlen(path, 2 * CONTENT_PATH_MAX) == 2 * CONTENT_PATH_MAX)
-		return -EINVAL;
-	while (*path != '\0') {
-		size_t bytes = strcspn(path, "/\\");
-		for (size_t i = 0; i < bytes; i++)
-			if ((unsigned char)path[i] < ' ' || path[i] == 0x7f)
-				return -EINVAL;
-		if (bytes == 2 && memcmp(path, "..", 2) == 0) {
-			if (!allows_parents || used == 0)
-				return -EINVAL;
-			const char *slash = memrchr(ret_path, '/', used);
-
-			used = slash != NULL ? (size_t)(slash - ret_path) : 0;
-		} else if (bytes > 0 && !(bytes == 1 && path[0] == '.')) {
-			if (used + 1 + bytes >= CONTENT_PATH_MAX)
-				return -EINVAL;
-			if (used > 0)
-				ret_path[used++] = '/';
-			memcpy(ret_path + used, path, bytes);
-			used += bytes;
-		}
-		path += bytes;
-		path += *path != '\0';
-	}
-	ret_path[used] = '\0';
-	return 0;
+	return manifest_path_normalise(path, allows_parents, ret_path, CONTENT_PATH_MAX);
 }
 
 bool content_ref_parse(const char *text, struct content_ref *ret_ref)

@@ -2,6 +2,7 @@
 
 #include "node/files/content/cache/content_list.h"
 #include "proto/base/mem.h"
+#include "proto/codec/manifest.h"
 
 #include <errno.h>
 #include <pthread.h>
@@ -99,7 +100,7 @@ static const struct cache_file *find_folded(const struct cache_list *list, const
 	const struct cache_file *found = NULL;
 
 	for (size_t i = 0; i < list->count; i++) {
-		if (strcasecmp(list->files[i].path, path) != 0)
+		if (!manifest_path_answers(list->files[i].path, path))
 			continue;
 		if (found != NULL)
 			return NULL;

@@ -2,6 +2,7 @@
 
 #include "proto/base/hash.h"
 #include "proto/base/mem.h"
+#include "proto/codec/manifest.h"
 #include "store/blob/blob_watch.h"
 
 #include <ctype.h>
@@ -159,7 +160,7 @@ int content_list_find(
 			atomic_store(&list->damaged, true);
 			return -1;
 		}
-		if (strcasecmp(file.path, path) != 0)
+		if (!manifest_path_answers(file.path, path))
 			continue;
 		same = strcmp(file.path, path) == 0;
 		folded++;
