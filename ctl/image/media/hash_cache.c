@@ -11,6 +11,7 @@
 #include <pwd.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/statvfs.h>
 #include <sys/vfs.h>
 #include <unistd.h>
 
@@ -78,21 +79,15 @@ void hash_cache_open(const char *image, struct hash_cache *ret_cache)
 		ret_cache->count = bytes / each;
 }
 
-bool hash_cache_find(const struct hash_cache *cache, struct image_hash *file)
+static bool is_unread_since_change(int fd)
 {
-	if (cache->count == 0)
-		return false;
-	const struct hash_cache_entry key = entry_of(file);
-	const struct hash_cache_entry *found =
-		bsearch(&key, cache->entries, cache->count, sizeof key, compare_keys);
+	struct stat st;
 
-	if (found != NULL)
-		memcpy(file->sha256, found->sha256, sizeof file->sha256);
-	return found != NULL;
+	return fstat(fd, &st) == 0 && st.st_atime <= st.st_ctime;
 }
 
-/* Network file systems use another host's clock, FAT has no ctime, and tmpfs does not record all
- * writes through a mapping. */
+/* Network file systems use another host's clock, and FAT has no ctime. On tmpfs, which may also lie
+ * below an overlay, the only trace of a write through a mapping may be the atime that mmap() sets. */
 static bool has_reliable_times(int fd)
 {
 	struct statfs fs;
@@ -101,8 +96,24 @@ static bool has_reliable_times(int fd)
 		return false;
 	const uint32_t type = (uint32_t)fs.f_type;
 
+	if (type == TMPFS_MAGIC || type == OVERLAYFS_SUPER_MAGIC)
+		return (fs.f_flags & ST_NOATIME) == 0 && is_unread_since_change(fd);
 	return type == EXT4_SUPER_MAGIC || type == XFS_SUPER_MAGIC || type == BTRFS_SUPER_MAGIC ||
-	       type == ZFS_MAGIC || type == OVERLAYFS_SUPER_MAGIC;
+	       type == ZFS_MAGIC;
+}
+
+bool hash_cache_find(const struct hash_cache *cache, int fd, struct image_hash *file)
+{
+	if (cache->count == 0)
+		return false;
+	const struct hash_cache_entry key = entry_of(file);
+	const struct hash_cache_entry *found =
+		bsearch(&key, cache->entries, cache->count, sizeof key, compare_keys);
+
+	if (found == NULL || !has_reliable_times(fd))
+		return false;
+	memcpy(file->sha256, found->sha256, sizeof file->sha256);
+	return true;
 }
 
 /* A program can write to a dirty mapped page without changing the file's times. The kernel refuses a
@@ -151,4 +162,11 @@ void hash_cache_close(struct hash_cache *cache, const struct image_hash *files, 
 	free(entries);
 	free(cache->entries);
 	free(cache->path);
+}
+
+int hash_cache_open_source(const char *path, int flags)
+{
+	const int fd = open(path, flags | O_RDONLY | O_CLOEXEC | O_NOATIME);
+
+	return fd < 0 && errno == EPERM ? open(path, flags | O_RDONLY | O_CLOEXEC) : fd;
 }

@@ -16,10 +16,12 @@ struct hash_cache {
 
 void hash_cache_open(const char *image, struct hash_cache *ret_cache);
 /* Looks up file->stamp, and sets file->sha256 if it returns true. Any thread may call it. */
-bool hash_cache_find(const struct hash_cache *cache, struct image_hash *file);
+bool hash_cache_find(const struct hash_cache *cache, int fd, struct image_hash *file);
 /* Will every later change of the open file alter `stamp`? Call it before reading the file. */
 bool hash_cache_admits(int fd, const struct image_stamp *stamp);
 /* Replaces the stored entries with those of the cacheable files. */
 void hash_cache_close(struct hash_cache *cache, const struct image_hash *files, size_t count);
+/* Opens a file for reading, if possible without changing its atime, which the cache may rely on. */
+int hash_cache_open_source(const char *path, int flags);
 
 #endif

@@ -72,7 +72,7 @@ static int hash_or_recall(struct image_hash *file, int fd, struct hashing *hashi
 	if (fstat(fd, &st) != 0)
 		return errno;
 	file->stamp = image_stamp_of(&st);
-	if (hash_cache_find(&hashing->cache, file)) {
+	if (hash_cache_find(&hashing->cache, fd, file)) {
 		file->is_cacheable = true;
 		atomic_fetch_add(&hashing->crew.bytes, file->stamp.bytes);
 		return 0;
@@ -83,7 +83,7 @@ static int hash_or_recall(struct image_hash *file, int fd, struct hashing *hashi
 
 static int hash_one(struct image_hash *file, struct hashing *hashing)
 {
-	int fd = open(file->source, O_RDONLY | O_CLOEXEC);
+	int fd = hash_cache_open_source(file->source, 0);
 
 	file->error = fd < 0 ? errno : hash_or_recall(file, fd, hashing);
 	if (fd >= 0)

@@ -1,5 +1,6 @@
 #include "ctl/image/media/sniff.h"
 
+#include "ctl/image/media/hash_cache.h"
 #include "proto/base/array.h"
 
 #include <fcntl.h>
@@ -112,7 +113,7 @@ bool sniff_head_is_text(const void *head, size_t bytes)
 
 static ssize_t read_head(const char *path, char ret_head[SNIFF_BYTES])
 {
-	int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	int fd = hash_cache_open_source(path, O_NONBLOCK);
 	ssize_t bytes = fd >= 0 ? read(fd, ret_head, SNIFF_BYTES) : -1;
 
 	if (fd >= 0)

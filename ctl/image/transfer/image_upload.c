@@ -1,6 +1,7 @@
 #include "ctl/image/transfer/image_upload.h"
 
 #include "ctl/cli/progress.h"
+#include "ctl/image/media/hash_cache.h"
 #include "proto/base/clock.h"
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
@@ -103,7 +104,7 @@ static int read_part(
 	struct upload *upload, struct item *item, uint64_t offset, uint8_t *to, size_t bytes)
 {
 	if (item->fd < 0)
-		item->fd = open(source_of(upload, item), O_RDONLY | O_CLOEXEC);
+		item->fd = hash_cache_open_source(source_of(upload, item), 0);
 	int error = item->fd < 0 ? -errno : file_read_at(item->fd, offset, to, bytes);
 
 	if (error == -ENOENT && upload->files->churn != NULL)

@@ -26,7 +26,8 @@ def write(top, **files):
 
 def push_words(lab, top):
     node = lab.nodes[0]
-    return ["ip", "netns", "exec", node.ns, "env", f"XDG_CACHE_HOME={lab.dir}/cache", lab.bin / "ctl/pxectl", "--dir", node.conf, "image", "push", "tftp", top]
+    return ["ip", "netns", "exec", node.ns, "env", f"XDG_CACHE_HOME={lab.dir}/cache",
+            lab.bin / "ctl/pxectl", "--dir", node.conf, "image", "push", "tftp", top]
 
 
 def served(lab, name):
@@ -92,8 +93,6 @@ def test_an_iso_that_is_being_copied_keeps_its_previous_content(lab, tmp_path):
 
 
 def test_cached_hashes_save_reading_and_hide_no_change(lab, tmp_path):
-    if subprocess.check_output(["stat", "-fc", "%T", tmp_path], text=True).strip() == "tmpfs":
-        pytest.skip("files on tmpfs are not cached")
     file = write(tmp_path, initrd="a" * LARGE) / "initrd"
 
     def push():
