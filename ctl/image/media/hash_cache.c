@@ -51,11 +51,11 @@ static char *find_cache_path(const char *image)
 	const struct passwd *user;
 
 	if (cache != NULL && cache[0] == '/')
-		return mem_printf("%s/pxectl-hashes/%s", cache, image);
+		return mem_printf("%s/pxectl/hashes/%s", cache, image);
 	if (home == NULL && (user = getpwuid(geteuid())) != NULL)
 		home = user->pw_dir;
 	return home != NULL && home[0] == '/'
-		       ? mem_printf("%s/.cache/pxectl-hashes/%s", home, image)
+		       ? mem_printf("%s/.cache/pxectl/hashes/%s", home, image)
 		       : NULL;
 }
 

@@ -1,5 +1,5 @@
 /* ctl/image/media/hash_cache.h: the hashes of an image's large files, kept between runs in
- * $XDG_CACHE_HOME/pxectl-hashes. Blocks on the disk. A missing or damaged cache only costs time.
+ * $XDG_CACHE_HOME/pxectl/hashes. Blocks on the disk. A missing or damaged cache only costs time.
  *
  * An entry applies while the file's device, inode, size, mtime and ctime are the same. Programs cannot
  * set the ctime, so it reveals every change to a file that hash_cache_admits() has accepted. */
