@@ -1,6 +1,7 @@
 /* Answers a packet at the server's port: a read request with a transfer, others with an ERROR. */
 #include "node/files/tftp/tftp_server_impl.h"
 
+#include "node/events/event_facts.h"
 #include "node/files/tftp/tftp_name.h"
 #include "node/files/tftp/tftp_socket.h"
 #include "node/link/confine/confine.h"
@@ -249,6 +250,28 @@ static void on_read_request(struct tftp_server *server, const struct tftp_arriva
 	}
 }
 
+/* The event has the stage of a running system, because a refused upload does not fail a boot. */
+static void refuse_upload(struct tftp_server *server, const struct tftp_arrival *arrival,
+	const struct tftp_packet *packet)
+{
+	static const char remark[] = ": upload refused; this server is read-only";
+	struct event event = {.kind = PXE__EVENT_KIND__EVENT_TFTP_FAILED,
+		.stage = PXE__BOOT_STAGE__STAGE_SYSTEM,
+		.ip = arrival->client_ip};
+	char name[TFTP_NAME_MAX] = "";
+
+	count(server, TFTP_COUNT_REFUSED);
+	(void)tftp_name_guess(packet->filename, packet->filename_bytes, 0, name);
+	event_facts_set_file(&event, name);
+	event_facts_add_remark(&event, sizeof event.text - sizeof remark, "%s", remark);
+	if (server->jobs.on_event != NULL &&
+		(arrival->is_admitted ||
+			confine_admits(server->confine, CONFINE_TFTP, arrival->scope,
+				arrival->client_ip, arrival->local_ip)))
+		server->jobs.on_event(server->jobs.ctx, &event);
+	reply_error(arrival, TFTP_EACCESS, "this server is read-only");
+}
+
 void tftp_request_on_packet(struct tftp_server *server, const struct tftp_arrival *arrival)
 {
 	struct tftp_packet packet;
@@ -261,10 +284,7 @@ void tftp_request_on_packet(struct tftp_server *server, const struct tftp_arriva
 	}
 	switch (packet.opcode) {
 	case TFTP_RRQ: on_read_request(server, arrival, &packet); break;
-	case TFTP_WRQ:
-		count(server, TFTP_COUNT_REFUSED);
-		reply_error(arrival, TFTP_EACCESS, "this server is read-only");
-		break;
+	case TFTP_WRQ: refuse_upload(server, arrival, &packet); break;
 	case TFTP_DATA:
 	case TFTP_ACK:
 	case TFTP_OACK:

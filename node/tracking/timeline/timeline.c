@@ -340,10 +340,10 @@ const struct timeline_step *timeline_next(
 
 /* ---- which boot an event belongs to */
 
-/* A system that renews its lease is not part of a boot. */
+/* A system that renews its lease or tries an upload is not part of a boot. */
 static bool concerns_boots(const Pxe__Event *event)
 {
-	if (timeline_event_is_dhcp(event->kind))
+	if (timeline_event_is_dhcp(event->kind) || event->kind == EVENT_KIND(TFTP_FAILED))
 		return event->stage != EVENT_STAGE(SYSTEM);
 	if (event->kind == EVENT_KIND(BOOT_ONCE))
 		return !event->by_command;

@@ -82,7 +82,9 @@ static bool is_kept(const Pxe__Event *event)
 	return event->kind == PXE__EVENT_KIND__EVENT_SYSLOG ||
 	       event->kind == EVENT_KIND(HTTP_START) || event->kind == EVENT_KIND(HTTP_DONE) ||
 	       event->kind == EVENT_KIND(HTTP_FAILED) || event->kind == EVENT_KIND(FILE_MISSING) ||
-	       (event->kind == EVENT_KIND(DHCP_REFUSED) && event->stage == EVENT_STAGE(SYSTEM)) ||
+	       ((event->kind == EVENT_KIND(DHCP_REFUSED) ||
+			event->kind == EVENT_KIND(TFTP_FAILED)) &&
+		       event->stage == EVENT_STAGE(SYSTEM)) ||
 	       event->kind == PXE__EVENT_KIND__EVENT_MACHINE_NEW ||
 	       event->kind == PXE__EVENT_KIND__EVENT_BOOT_ONCE ||
 	       event->kind == PXE__EVENT_KIND__EVENT_BOOT_STALLED ||
