@@ -70,15 +70,24 @@ static size_t take_machines(const struct invocation *in, struct import_source *s
 
 static int compare(struct ctl *ctl, struct import *im, const char *const *machines, size_t count)
 {
-	size_t lost = import_count(im, IMPORT_LEFT_OUT);
-	int result = import_compare(ctl, old_of(im), machines, count);
+	const size_t lost = import_count(im, IMPORT_LEFT_OUT);
+	const int result = import_compare(ctl, old_of(im), machines, count);
+	const struct old_todo *unevaluated = old_of(im)->unevaluated;
 
-	if (lost > 0)
+	if (result != CTL_OK && result != CTL_NO)
+		return result;
+	for (const struct old_todo *at = unevaluated; at != NULL; at = at->next)
+		ctl_note(ctl, "%s:%u: not compared: %s", at->at.file, at->at.line, at->text);
+	if (unevaluated != NULL)
+		ctl_note(ctl,
+			"rewrite these lines in a copy of the configuration, or check their effect "
+			"yourself and remove them from the copy. Then compare again");
+	else if (lost > 0)
 		ctl_note(ctl,
 			"not imported, and therefore not compared: %zu %s of the configuration; "
 			"run the import without --compare for details",
 			lost, lost == 1 ? "line" : "lines");
-	return result;
+	return unevaluated != NULL ? CTL_NO : result;
 }
 
 static void report(const struct ctl *ctl, struct import *im, bool has_failed)

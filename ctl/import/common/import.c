@@ -327,14 +327,21 @@ void import_remark(struct import *im, enum import_remark_kind kind, struct impor
 	}
 	if (im->whole != NULL && is_repeated(im, at, text))
 		return;
+	const struct import_remark remark = {kind, at, text, .is_harmless = im->whole != NULL};
 	im = im->whole != NULL ? im->whole : im;
-	ARRAY_PUSH(im->remarks, im->remark_count, (struct import_remark){kind, at, text});
+	ARRAY_PUSH(im->remarks, im->remark_count, remark);
 	if (kind == IMPORT_TODO && node != NULL) {
 		node->todo = node->todo == NULL
 				     ? import_text(im, "%s:%u: %s", at.file, at.line, text)
 				     : import_text(im, "%s\n%s:%u: %s", node->todo, at.file,
 					       at.line, text);
 	}
+}
+
+void import_mark_harmless(struct import *im)
+{
+	if (im->remark_count > 0) /* The IPv6 part has no list of its own. */
+		im->remarks[im->remark_count - 1].is_harmless = true;
 }
 
 bool import_is_first(struct import *im, struct import_at at, const char *what)

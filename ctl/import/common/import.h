@@ -19,8 +19,8 @@
 #include <stdio.h>
 
 #define IMPORT_FILE_BYTES_MAX ((size_t)64 << 20)
-#define IMPORT_FILES_MAX      4096u /* files read in one import, included ones counted */
-#define IMPORT_DEPTH_MAX      16u   /* of includes */
+#define IMPORT_FILES_MAX      131072u /* files read in one import, included ones counted */
+#define IMPORT_DEPTH_MAX      16u     /* of includes */
 
 /* Where something stands in the files that are read. */
 struct import_at {
@@ -48,6 +48,7 @@ struct import_remark {
 	enum import_remark_kind kind;
 	struct import_at at;
 	const char *text;
+	bool is_harmless; /* What was left out has no effect on the old server's DHCPv4 offers. */
 };
 
 struct import *import_new(void);
@@ -103,6 +104,8 @@ const char *import_clean_name(struct import *im, const char *name);
  * be long, so it is cut. */
 void import_remark(struct import *im, enum import_remark_kind kind, struct import_at at,
 	struct yaml_node *node, const char *format, ...) __attribute__((format(printf, 5, 6)));
+/* Sets is_harmless of the remark that was just made. */
+void import_mark_harmless(struct import *im);
 /* True only the first time for this place and `what`: for a remark that many clients lead to. */
 bool import_is_first(struct import *im, struct import_at at, const char *what);
 /* Something of which only the number is told: "DNS options ignored: 12". */

@@ -202,9 +202,9 @@ static int encode_guess(struct import *im, const char *word, struct import_bytes
 	int result = text_ip4_parse(word, &ip) == 0 ? put_number(bytes, ip, 4)
 						    : encode_sized(word, bytes);
 
-	if (result == -EINVAL && strchr(word, ':') != NULL)
+	if (result == -EINVAL && import_is_octets(word))
 		result = encode_text(im, IMPORT_HEX, word, bytes, &why);
-	return result == -EINVAL ? put(bytes, word, strlen(word)) : result;
+	return result;
 }
 
 const uint8_t *import_duid_mac(const uint8_t *duid, size_t size)
@@ -256,10 +256,32 @@ int import_encode(struct import *im, enum import_type type, const char *const *w
 	if (result == 0)
 		return 0;
 	bytes->size = before;
-	*ret_why = result == -E2BIG
-			   ? "the value is too long"
-			   : import_text(im, "'%s' is not a %zu-bit number", text, 8 * size);
+	*ret_why =
+		result == -E2BIG ? "the value is too long"
+		: type == IMPORT_GUESS
+			? import_text(im,
+				  "'%s' is not a valid number, address or list of bytes; put a text in quotes",
+				  text)
+			: import_text(im, "'%s' is not a %zu-bit number", text, 8 * size);
 	return result;
+}
+
+bool import_put_bytes(struct import_bytes *bytes, const void *data, size_t size)
+{
+	return put(bytes, data, size) == 0;
+}
+
+bool import_is_octets(const char *word)
+{
+	for (;; word++) {
+		const size_t digits = strspn(word, "0123456789abcdefABCDEF");
+
+		word += digits;
+		if (digits == 0 || digits > 2)
+			return false;
+		if (*word != ':')
+			return *word == '\0';
+	}
 }
 
 bool import_put_part(struct import_bytes *bytes, unsigned code, const struct import_bytes *part)

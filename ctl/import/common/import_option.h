@@ -59,7 +59,11 @@ bool import_type_by_name(const char *name, enum import_type *ret_type);
 int import_encode(struct import *im, enum import_type type, const char *const *words, size_t count,
 	struct import_bytes *bytes, const char **ret_why);
 
-/* A sub-option at the end of *bytes; false: it is too long. */
+/* Appends the data. Returns false if it is too long. */
+bool import_put_bytes(struct import_bytes *bytes, const void *data, size_t size);
+/* Returns true for "1:a0:ff": groups of one or two hexadecimal digits. */
+bool import_is_octets(const char *word);
+/* Appends a sub-option. Returns false if it is too long. */
 bool import_put_part(struct import_bytes *bytes, unsigned code, const struct import_bytes *part);
 
 /* Put an option into the `options` of a subnet, pool, group, host or of the cluster; the node that

@@ -111,6 +111,9 @@ static void compare_all(struct compare *compare)
 		progress_start(&compare->progress, compare->ctl, "machines",
 			old->last[OLD_HOST]->order + 1);
 	compare->progress.is_count = true;
+	if (traits.is_cut)
+		old_mark_unevaluated(old, traits.trait[traits.count - 1].at,
+			"the conditions name too many kinds of clients");
 	if (old_client_each(old, &traits, compare_client, compare) && compare->progress.total > 0)
 		progress_end(&compare->progress);
 }
@@ -200,8 +203,9 @@ static void record_rows(const struct compare *compare, bool shows_all)
 					"differs", differs));
 	}
 	ctl_record(compare->ctl,
-		json_pack("{s:I, s:I, s:o}", "compared", (json_int_t)compare->rows.machines,
-			"differing", (json_int_t)compare->differing, "values", rows));
+		json_pack("{s:b, s:I, s:I, s:o}", "complete", compare->old->unevaluated == NULL,
+			"compared", (json_int_t)compare->rows.machines, "differing",
+			(json_int_t)compare->differing, "values", rows));
 }
 
 static void show(const struct compare *compare, bool shows_all)
@@ -264,8 +268,12 @@ static void conclude(const struct compare *compare)
 			"assumed that the cluster replaces the TFTP server %s; if not, add "
 			"--tftp-server none",
 			old->replaced->name);
-	ctl_note(compare->ctl, "%zu %s compared, %zu would get a different reply", machines,
-		machines == 1 ? "machine" : "machines", compare->differing);
+	if (compare->differing == 0 && old->unevaluated != NULL)
+		ctl_note(compare->ctl, "%zu %s compared only in part; the replies may differ",
+			machines, machines == 1 ? "machine" : "machines");
+	else
+		ctl_note(compare->ctl, "%zu %s compared, %zu would get a different reply", machines,
+			machines == 1 ? "machine" : "machines", compare->differing);
 	if (old->ip6 != NULL)
 		ctl_note(compare->ctl,
 			"only DHCPv4 was compared, not the IPv6 part of the configuration");

@@ -265,6 +265,8 @@ static void on_open(struct dhcpd *dd, struct old_cond *rest)
 		: dhcpd_is(dd, 0, "zone") ? "DNS updates are not imported; see pxectl help dns"
 		: dhcpd_is(dd, 0, "on")   ? "lease event handlers are not supported"
 					  : "has no equivalent here");
+	if (dhcpd_is(dd, 0, "zone") || dhcpd_is(dd, 0, "on"))
+		import_mark_harmless(dd->im);
 }
 
 /* ---- hosts */
@@ -315,12 +317,15 @@ static void check_place(struct dhcpd *dd)
 		return;
 	while (range != NULL && old_is_in(around->scope, range->first))
 		range = range->next;
-	if (range != NULL)
-		old_look(dd->old, host, host->at,
-			"%s is not in the subnet that encloses this host (line %u). dhcpd sent "
-			"that subnet's settings, including its router; here the host gets those "
-			"of its own subnet",
-			TEXT_IP(range->first), around->scope->at.line);
+	if (range == NULL)
+		return;
+	old_mark_unevaluated(
+		dd->old, host->at, "the host inherits from a subnet that its address is not in");
+	old_look(dd->old, host, host->at,
+		"%s is not in the subnet that encloses this host (line %u). dhcpd sent "
+		"that subnet's settings, including its router; here the host gets those "
+		"of its own subnet",
+		TEXT_IP(range->first), around->scope->at.line);
 }
 
 /* An address outside of all subnets is none that dhcpd gave. It knew the machine then, but told it
@@ -337,6 +342,7 @@ static void drop_strange_addresses(struct dhcpd *dd, struct old_scope *host)
 		import_remark(dd->im, IMPORT_LEFT_OUT, host->at, NULL,
 			"host %s: %s is not in any subnet, so dhcpd did not use it", host->name,
 			TEXT_IP((*at)->first));
+		import_mark_harmless(dd->im);
 		*at = (*at)->next;
 		if (host->range == NULL)
 			host->first = host->last = NULL;
@@ -454,6 +460,7 @@ static bool read_family(struct old *old, const struct import_source *sources, si
 			at->hostname = tells_name(dd, at) ? at->name : NULL;
 		drop_strange_addresses(dd, at);
 	}
+	dhcpd_end_expressions(dd);
 	dhcpd_end_spaces(dd);
 	dhcpd_limit_leases(old);
 	dhcpd_check_unknown(old);

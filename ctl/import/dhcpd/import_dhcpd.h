@@ -6,6 +6,7 @@
  *   import_dhcpd_omapi.c   hosts and groups that OMAPI wrote into the lease file
  *   import_dhcpd_say.c     statements: what machines are told
  *   import_dhcpd_option.c  options: their definitions and values
+ *   import_dhcpd_compute.c values that are expressions
  *   import_dhcpd_space.c   where the options of a space are sent
  *   import_dhcpd_lease.c   limits of lease times, and who is an unknown client
  */
@@ -78,13 +79,29 @@ struct dhcpd_class {
 };
 
 struct dhcpd_use;
+struct dhcpd_term;
+struct dhcpd_computed;
 
 /* Options of a space are parts of one that holds them all. */
 struct dhcpd_space {
 	uint8_t whole;       /* 0: of 43, as vendor-option-space says where they are used */
 	uint32_t enterprise; /* of RFC 3925; 0: none */
 	bool is_site;        /* from 128 on they are DHCP's own, as pxelinux.magic */
+	bool is_read;        /* by config-option */
+	bool is_wide;        /* Its codes or lengths are not one byte long. */
 	struct dhcpd_use *selections;
+};
+
+#define DHCPD_FIELDS_MAX 32u
+
+/* The definition of an option. Its value is a record of one or more fields. */
+struct dhcpd_option {
+	unsigned code;
+	enum import_type field[DHCPD_FIELDS_MAX];
+	size_t field_count;
+	size_t array_from;         /* the field that follows a comma */
+	struct dhcpd_space *space; /* NULL: DHCP's own */
+	bool is_ip6;               /* of the space dhcp6 */
 };
 
 struct dhcpd {
@@ -101,6 +118,7 @@ struct dhcpd {
 	struct old_cond *rest;     /* of the if that has just ended, for its else; NULL: none has */
 	struct dhcpd_class *classes;
 	struct dhcpd_use *space_values;
+	struct dhcpd_computed *computed;
 	bool ignores_client_id;
 	bool tells_names; /* use-host-decl-names for all, or for some subnet */
 };
@@ -144,6 +162,8 @@ bool dhcpd_next(struct dhcpd *dd);
 const char *dhcpd_word(const struct dhcpd *dd, size_t at);
 bool dhcpd_is(const struct dhcpd *dd, size_t at, const char *text);
 const char *dhcpd_text(const struct dhcpd *dd, size_t from);
+/* Like dhcpd_is(), but false for a word in quotes. */
+bool dhcpd_is_token(const struct dhcpd *dd, size_t at, const char *text);
 
 #define dhcpd_left_out(dd, ...)                                                                    \
 	import_remark((dd)->im, IMPORT_LEFT_OUT, (dd)->statement.at, NULL, __VA_ARGS__)
@@ -157,6 +177,25 @@ void dhcpd_on_option(struct dhcpd *dd);
 bool dhcpd_find_field(const void *dd, const char *name, struct old_field *ret_field);
 /* The words from `from` on as an identity of a host: that option's bytes. */
 void dhcpd_on_identity(struct dhcpd *dd, const char *option, size_t from);
+
+/* Returns false if no option has this name. */
+bool dhcpd_find_option(const struct dhcpd *dd, const char *name, struct dhcpd_option *ret);
+/* Appends one word of the statement as a field of this type. Returns NULL, or why that is impossible. */
+const char *dhcpd_encode_word(
+	struct dhcpd *dd, enum import_type type, size_t at, struct import_bytes *bytes);
+
+/* Parses the words from `from` on. Returns NULL if they are not a supported expression. */
+const struct dhcpd_term *dhcpd_parse_expression(struct dhcpd *dd, size_t from);
+/* Returns false if `terms` is NULL, or if its value depends on more than the current block. */
+bool dhcpd_evaluate_now(
+	struct dhcpd *dd, const struct dhcpd_term *terms, struct import_bytes *ret_bytes);
+/* Adds a value to the current block, which dhcpd_end_expressions() fills in or reports. */
+void dhcpd_evaluate_later(
+	struct dhcpd *dd, const struct dhcpd_term *terms, enum old_key key, unsigned code);
+/* Records for config-option that the current block sets the option. `bytes` is NULL if they are unknown. */
+void dhcpd_record_option(
+	struct dhcpd *dd, const struct dhcpd_option *option, const struct import_bytes *bytes);
+void dhcpd_end_expressions(struct dhcpd *dd);
 
 /* Made if it is not there. */
 struct dhcpd_space *dhcpd_space(struct dhcpd *dd, const char *name);

@@ -3,21 +3,15 @@
 
 #include "proto/base/text.h"
 
+#include <stdlib.h>
 #include <string.h>
 
-struct definition {
-	unsigned code;
-	enum import_type type;
-	struct dhcpd_space *space; /* NULL: DHCP's own */
-	bool is_ip6;               /* of the space dhcp6 */
-};
+#define COMPUTED "computed values may use only constants, concat, config-option and host-decl-name"
 
-/* What an option is; false: no such name. */
-static bool find(const struct dhcpd *dd, const char *name, struct definition *ret)
+bool dhcpd_find_option(const struct dhcpd *dd, const char *name, struct dhcpd_option *ret)
 {
-	static const struct dhcpd_space agent = {.whole = 82};
 	static const char *const agents[] = {"agent.circuit-id", "agent.remote-id"};
-	const struct definition *defined = import_recall(dd->im, "dhcpd option", name);
+	const struct dhcpd_option *defined = import_recall(dd->im, "dhcpd option", name);
 
 	if (defined != NULL) {
 		*ret = *defined;
@@ -25,25 +19,33 @@ static bool find(const struct dhcpd *dd, const char *name, struct definition *re
 	}
 	for (uint8_t i = 0; i < 2; i++) {
 		if (strcasecmp(name, agents[i]) == 0) {
-			*ret = (struct definition){
-				i + 1u, IMPORT_HEX, (struct dhcpd_space *)(uintptr_t)&agent, false};
+			*ret = (struct dhcpd_option){.code = i + 1u,
+				.field = {IMPORT_HEX},
+				.field_count = 1,
+				.space = import_get(
+					dd->im, "dhcpd space", "agent", sizeof *ret->space)};
+			ret->space->whole = 82;
 			return true;
 		}
 	}
-	*ret = (struct definition){.is_ip6 = strncasecmp(name, "dhcp6.", 6) == 0};
-	ret->code = ret->is_ip6 ? import_option6_code(name + 6, &ret->type)
+	*ret = (struct dhcpd_option){
+		.field_count = 1, .is_ip6 = strncasecmp(name, "dhcp6.", 6) == 0};
+	ret->code = ret->is_ip6 ? import_option6_code(name + 6, ret->field)
 				: import_option_code(
 					  name + (strncasecmp(name, "dhcp.", 5) == 0 ? 5 : 0),
-					  &ret->type);
+					  ret->field);
+	/* policy-filter and static-routes are lists of pairs. */
+	if (!ret->is_ip6 && (ret->code == 21 || ret->code == 33))
+		ret->field[ret->field_count++] = IMPORT_IP;
 	return ret->code != 0;
 }
 
 bool dhcpd_find_field(const void *dd, const char *name, struct old_field *ret_field)
 {
-	struct definition option;
+	struct dhcpd_option option;
 
-	if (!find(dd, name, &option) || option.is_ip6 ||
-		(option.space != NULL && option.space->enterprise != 0))
+	if (!dhcpd_find_option(dd, name, &option) || option.is_ip6 ||
+		(option.space != NULL && (option.space->enterprise != 0 || option.code == 0)))
 		return false;
 	*ret_field = (struct old_field){(uint8_t)option.code, 0};
 	if (option.space != NULL && !(option.space->is_site && option.code >= 128))
@@ -54,36 +56,58 @@ bool dhcpd_find_field(const void *dd, const char *name, struct old_field *ret_fi
 
 /* ---- definitions */
 
-/* "unsigned integer 8", "array of ip-address", "text" ...; false: another one. */
-static bool read_type(const struct dhcpd *dd, size_t at, enum import_type *ret_type)
+/* Reads "unsigned integer 8", "array of ip-address" or "{ boolean, text }". Returns false for a type that
+ * is not supported. */
+static bool read_type(const struct dhcpd *dd, size_t at, struct dhcpd_option *made)
 {
-	while (dhcpd_is(dd, at, "array") || dhcpd_is(dd, at, "of") || dhcpd_is(dd, at, "signed") ||
-		dhcpd_is(dd, at, "unsigned") || dhcpd_is(dd, at, "integer"))
-		at++;
-	bool found = import_type_by_name(dhcpd_word(dd, at), ret_type);
-	if (dhcpd_is(dd, at, "string")) /* or bytes */
-		*ret_type = IMPORT_HEX;
-	return found;
+	for (; at < dd->statement.count; at++) {
+		if (dhcpd_is(dd, at, "array"))
+			made->array_from = made->field_count;
+		if (import_is_among(dd->im, import_lower(dd->im, dhcpd_word(dd, at)),
+			    " array of signed unsigned integer compressed { , } "))
+			continue;
+		if (made->field_count == DHCPD_FIELDS_MAX ||
+			!import_type_by_name(dhcpd_word(dd, at), &made->field[made->field_count]))
+			return false;
+		if (dhcpd_is(dd, at, "string")) /* or bytes */
+			made->field[made->field_count] = IMPORT_HEX;
+		made->field_count++;
+		if (dhcpd_is(dd, at, "encapsulate"))
+			return dhcpd_is(dd, at - 1, "=");
+	}
+	return made->array_from < made->field_count;
+}
+
+/* option space NAME [code width N] [length width N] [hash size N]; */
+static void define_space(struct dhcpd *dd)
+{
+	for (size_t at = 3; at < dd->statement.count; at++)
+		if (dhcpd_is(dd, at, "width") && !dhcpd_is(dd, at + 1, "1"))
+			dhcpd_space(dd, dhcpd_word(dd, 2))->is_wide = true;
+	import_ignore(dd->im, DHCPD_DEFINITIONS);
 }
 
 /* option [SPACE.]NAME code N = TYPE; */
 static void define(struct dhcpd *dd)
 {
 	const char *name = dhcpd_word(dd, 1), *dot = strchr(name, '.');
-	struct definition *made = import_alloc(dd->im, sizeof *made);
+	struct dhcpd_option *made = import_alloc(dd->im, sizeof *made);
 	bool is_vendor =
 		strncmp(name, dd->old->is_ip6 ? "vsio." : "vendor.", dd->old->is_ip6 ? 5 : 7) == 0;
 	unsigned code_max = dd->old->is_ip6 ? UINT16_MAX : 254;
 	struct dhcpd_space *inside;
 	uint64_t code;
 
-	if (text_u64_parse(dhcpd_word(dd, 3), UINT32_MAX, &code) != 0 || code == 0 ||
-		!dhcpd_is(dd, 4, "=") || !read_type(dd, 5, &made->type)) {
+	if (text_u64_parse(dhcpd_word(dd, 3), UINT32_MAX, &code) != 0 ||
+		(code == 0 && (dot == NULL || is_vendor || dd->old->is_ip6)) ||
+		!dhcpd_is(dd, 4, "=") || !read_type(dd, 5, made)) {
 		dhcpd_left_out(dd, "option %s: this definition is not supported", name);
+		import_mark_harmless(dd->im); /* Each use is reported, too. */
 		return;
 	}
 	if (code > code_max && !is_vendor) {
 		dhcpd_left_out(dd, "option %s: its number is above %u", name, code_max);
+		import_mark_harmless(dd->im);
 		return;
 	}
 	made->is_ip6 = strncasecmp(name, "dhcp6.", 6) == 0;
@@ -103,40 +127,77 @@ static void define(struct dhcpd *dd)
 
 /* ---- values */
 
-/* The words from `from` on, parted by commas, as bytes; NULL, or why not. */
-static const char *encode(
-	struct dhcpd *dd, enum import_type type, size_t from, struct import_bytes *bytes)
+const char *dhcpd_encode_word(
+	struct dhcpd *dd, enum import_type type, size_t at, struct import_bytes *bytes)
 {
-	const struct dhcpd_statement *statement = &dd->statement;
-	const char *why = NULL;
+	const struct dhcpd_word *word = &dd->statement.word[at];
+	const char *text = word->text, *why = NULL;
+	const bool is_data = type == IMPORT_HEX || type == IMPORT_GUESS;
 
-	if (dd->is_in_lease_file && dhcpd_is(dd, from, "="))
-		return dhcpd_omapi_value(dd, from + 1, bytes);
-	/* "option x = VALUE" may be an expression; a constant is one, too. */
-	from += dhcpd_is(dd, from, "=") ? 1 : 0;
-	if (from >= statement->count)
-		return "it has no value";
-	for (size_t i = from; i < statement->count && why == NULL; i++) {
-		const struct dhcpd_word *word = &statement->word[i];
-		bool is_text = type == IMPORT_HEX || type == IMPORT_STRING || type == IMPORT_GUESS;
-
-		if (!word->quoted && strcmp(word->text, ",") == 0)
-			continue;
-		if (!word->quoted && strcmp(word->text, "(") == 0)
-			return "computed values are not supported";
-		if (word->quoted && is_text) {
-			if (word->size > sizeof bytes->data - bytes->size)
-				return "it is too long";
-			memcpy(bytes->data + bytes->size, word->text, word->size);
-			bytes->size += word->size;
-			continue;
-		}
-		if (is_text && (type != IMPORT_STRING || strchr(word->text, ':') != NULL))
-			(void)import_encode(dd->im, IMPORT_HEX, &word->text, 1, bytes, &why);
-		else
-			(void)import_encode(dd->im, type, &word->text, 1, bytes, &why);
+	if (word->quoted && (is_data || type == IMPORT_STRING))
+		return import_put_bytes(bytes, text, word->size) ? NULL : "it is too long";
+	if (is_data || (type == IMPORT_STRING && strchr(text, ':') != NULL)) {
+		if (!import_is_octets(text))
+			return import_text(dd->im, "'%s' is not hexadecimal bytes", text);
+		type = IMPORT_HEX;
+		text = word->size == 1 ? import_text(dd->im, "0%s", text) : text;
 	}
+	const char *digits = text + (text[0] == '-');
+	if (type >= IMPORT_U8 && type <= IMPORT_U32 && digits[0] == '0' &&
+		digits[strspn(digits, "01234567")] == '\0')
+		text = import_text(dd->im, "%lld", strtoll(text, NULL, 8)); /* as in C */
+	(void)import_encode(dd->im, type, &text, 1, bytes, &why);
 	return why;
+}
+
+/* Encodes the words from `from` on. Blanks separate the fields of a record, and commas the elements of an
+ * array. Returns NULL, or why that is impossible. */
+static const char *encode(struct dhcpd *dd, const struct dhcpd_option *defined, size_t from,
+	struct import_bytes *bytes)
+{
+	size_t field = 0;
+
+	if (dd->is_in_lease_file && dhcpd_is_token(dd, from, "="))
+		return dhcpd_omapi_value(dd, from + 1, bytes);
+	if (dhcpd_is_token(dd, from, "="))
+		return dhcpd_evaluate_now(dd, dhcpd_parse_expression(dd, from + 1), bytes)
+			       ? NULL
+			       : COMPUTED;
+	if (from >= dd->statement.count)
+		return "it has no value";
+	for (size_t at = from; at < dd->statement.count; at++) {
+		if (field < defined->field_count) {
+			const char *why = dhcpd_encode_word(dd, defined->field[field++], at, bytes);
+
+			if (why != NULL)
+				return why;
+		} else if (dhcpd_is_token(dd, at, ",")) {
+			field = defined->field[field - 1] == IMPORT_DOMAINS ? field - 1
+									    : defined->array_from;
+		} else {
+			return import_text(dd->im, "'%s' is not understood after its value",
+				dhcpd_word(dd, at));
+		}
+	}
+	return field == defined->field_count ? NULL : "its value is incomplete";
+}
+
+/* Returns NULL if the option's expression will be evaluated after the last file, or else why not. */
+static const char *postpone(struct dhcpd *dd, const struct dhcpd_option *defined)
+{
+	const struct dhcpd_term *terms = dhcpd_parse_expression(dd, 3);
+	const unsigned code = defined->code;
+
+	if (terms == NULL)
+		return COMPUTED;
+	if (defined->space != NULL)
+		return "a sub-option cannot use config-option, or host-decl-name outside a host";
+	/* Apart from the two names, old_say_own() only reports options that cannot be set. */
+	if (code == 12 || code == 15 ||
+		!old_say_own(dd->old, dd->block->scope, dd->statement.at, NULL,
+			&(struct import_option){.code = code}, &(struct import_bytes){.size = 0}))
+		dhcpd_evaluate_later(dd, terms, OLD_OPTION, code);
+	return NULL;
 }
 
 static void say(
@@ -147,17 +208,18 @@ static void say(
 
 /* The options of a space that stand in one block are one value of the whole option. */
 static void say_part(
-	struct dhcpd *dd, const struct definition *part, const struct import_bytes *bytes)
+	struct dhcpd *dd, const struct dhcpd_option *part, const struct import_bytes *bytes)
 {
 	const struct import_option whole = {.code = part->space->whole};
 	const char *key = import_text(dd->im, "%u", whole.code);
 	struct old_value *last = import_recall(dd->im, "dhcpd parts", key);
 	bool is_same =
 		last != NULL && last->scope == dd->block->scope && last->when == dd->block->when;
-	struct import_bytes all = {.size = is_same ? last->size : 0};
+	struct import_bytes all = {.size = 0};
 
-	if (is_same)
-		memcpy(all.data, last->data, last->size);
+	for (size_t at = 0; is_same && at < last->size; at += 2u + last->data[at + 1])
+		if (last->data[at] != part->code)
+			(void)import_put_bytes(&all, last->data + at, 2u + last->data[at + 1]);
 	if (!import_put_part(&all, part->code, bytes)) {
 		dhcpd_left_out(dd, "option %s: it is too long", dhcpd_word(dd, 1));
 		return;
@@ -170,7 +232,7 @@ static void say_part(
 }
 
 /* False: it is said as in DHCPv4. Of DHCPv4's options, dhcpd -6 uses only the timers. */
-static bool on_value6(struct dhcpd *dd, const struct definition *defined)
+static bool on_value6(struct dhcpd *dd, const struct dhcpd_option *defined)
 {
 	struct import_option option = {.code = defined->code, .space = IMPORT_DHCP6};
 	struct import_bytes bytes = {.size = 0};
@@ -189,7 +251,7 @@ static bool on_value6(struct dhcpd *dd, const struct definition *defined)
 	if (defined->space != NULL && option.enterprise == 0)
 		why = "in IPv6, only the option spaces of vendors (vsio) are imported";
 	else if (!defined->is_ip6 || defined->code != 14) /* rapid-commit has no value */
-		why = encode(dd, defined->type, 2, &bytes);
+		why = encode(dd, defined, 2, &bytes);
 	if (why != NULL)
 		dhcpd_left_out(dd, "option %s: %s", dhcpd_word(dd, 1), why);
 	else if (!old_say_own(dd->old, dd->block->scope, dd->statement.at, dd->block->when, &option,
@@ -202,16 +264,26 @@ static void on_value(struct dhcpd *dd)
 {
 	const char *name = dhcpd_word(dd, 1), *why;
 	struct import_bytes store = {.size = 0}, *bytes = &store;
-	struct definition defined;
+	struct dhcpd_option defined;
 	struct import_option option = {.code = 0};
 
-	if (!find(dd, name, &defined)) {
+	if (!dhcpd_find_option(dd, name, &defined)) {
 		dhcpd_left_out(dd, "unknown option '%s'", name);
 		return;
 	}
 	if (dd->old->is_ip6 && on_value6(dd, &defined))
 		return;
-	why = encode(dd, defined.type, 2, bytes);
+	why = encode(dd, &defined, 2, bytes);
+	dhcpd_record_option(dd, &defined, why == NULL ? bytes : NULL);
+	if (why != NULL && dhcpd_is_token(dd, 2, "=") && !dd->old->is_ip6) {
+		why = postpone(dd, &defined);
+		if (why == NULL)
+			return;
+	}
+	if (defined.space != NULL && defined.space->is_wide)
+		why = "only option spaces with a code width and a length width of 1 are supported";
+	if (defined.space != NULL && defined.space->enterprise != 0 && defined.code == 0)
+		why = "sub-option 0 of option 125 is not supported";
 	if (why != NULL) {
 		dhcpd_left_out(dd, "option %s: %s", name, why);
 		return;
@@ -239,7 +311,7 @@ static void on_value(struct dhcpd *dd)
 void dhcpd_on_option(struct dhcpd *dd)
 {
 	if (dhcpd_is(dd, 1, "space"))
-		import_ignore(dd->im, DHCPD_DEFINITIONS);
+		define_space(dd);
 	else if (dhcpd_is(dd, 2, "code") && !dd->statement.word[2].quoted)
 		define(dd);
 	else if (dd->block->kind == DHCPD_HOST && !dd->old->is_ip6 &&
@@ -266,7 +338,8 @@ void dhcpd_on_identity(struct dhcpd *dd, const char *option, size_t from)
 		 !dhcpd_find_field(dd, option, &field))
 		why = "unknown option";
 	else
-		why = encode(dd, IMPORT_HEX, from, bytes);
+		why = encode(dd, &(struct dhcpd_option){.field = {IMPORT_HEX}, .field_count = 1},
+			from, bytes);
 	if (why == NULL && (bytes->size == 0 || bytes->size > UINT8_MAX ||
 				   (field.code == 0 && bytes->size != 6)))
 		why = "the identifier has an invalid length";
@@ -275,8 +348,11 @@ void dhcpd_on_identity(struct dhcpd *dd, const char *option, size_t from)
 	else if (field.code == 0 || field.code == 61 || field.code == 97 ||
 		 (field.code == 82 && field.part == 1))
 		old_know(dd->old, dd->block->scope, field, bytes->data, bytes->size);
-	else
+	else {
+		old_mark_unevaluated(
+			dd->old, dd->statement.at, "this kind of identifier is not supported");
 		old_look(dd->old, dd->block->scope, dd->statement.at,
 			"dhcpd identified this host by %s; set mac: to its MAC address",
 			dhcpd_text(dd, from));
+	}
 }

@@ -16,6 +16,13 @@ static bool is_yes(const struct dhcpd *dd)
 	return dhcpd_is(dd, 1, "on") || dhcpd_is(dd, 1, "true") || dhcpd_is(dd, 1, "1");
 }
 
+/* Reports a statement that has no effect on a DHCPOFFER, so that it does not fail a comparison. */
+static void report_harmless(struct dhcpd *dd, const char *why)
+{
+	dhcpd_left_out(dd, "%s%s", dhcpd_text(dd, 0), why);
+	import_mark_harmless(dd->im);
+}
+
 /* ---- addresses */
 
 static void add_range(struct dhcpd *dd, ipaddr first, ipaddr last)
@@ -88,9 +95,12 @@ static void on_fixed_address(struct dhcpd *dd)
 	for (size_t i = 1; i < dd->statement.count; i++) {
 		if (text_ip_parse(dhcpd_word(dd, i), &ip) == 0 && ip_is6(ip) == dd->old->is_ip6)
 			old_add_range(dd->old, dd->block->scope, ip, ip);
-		else if (!dhcpd_is(dd, i, ","))
+		else if (!dhcpd_is(dd, i, ",")) {
+			old_mark_unevaluated(
+				dd->old, dd->statement.at, "dhcpd looked up this address by name");
 			old_look(dd->old, dd->block->scope, dd->statement.at,
 				"set ip: to the address of %s", dhcpd_word(dd, i));
+		}
 	}
 }
 
@@ -207,6 +217,9 @@ static void on_permit(struct dhcpd *dd)
 			OLD_SILENT, allows ? 0 : 1);
 	else if (!is_in_pool && is_among(dhcpd_word(dd, 1), allows ? allowed : denied))
 		dhcpd_note(dd, "%s: the cluster does this by default", dhcpd_text(dd, 0));
+	else if (import_is_among(dd->im, dhcpd_word(dd, 1), " bootp declines leasequery ") ||
+		 (!allows && dhcpd_is(dd, 1, "dynamic")))
+		report_harmless(dd, " has no equivalent");
 	else
 		dhcpd_left_out(dd, "%s has no equivalent", dhcpd_text(dd, 0));
 }
@@ -218,22 +231,31 @@ static void on_boot(struct dhcpd *dd)
 	enum old_key key = dhcpd_is(dd, 0, "filename")      ? OLD_BOOT_FILE
 			   : dhcpd_is(dd, 0, "server-name") ? OLD_BOOT_NAME
 							    : OLD_BOOT_SERVER;
+	const struct dhcpd_term *terms = dhcpd_is_token(dd, 1, "=") && key != OLD_BOOT_SERVER
+						 ? dhcpd_parse_expression(dd, 2)
+						 : NULL;
 
-	if (dd->statement.count == 2)
+	if (dd->statement.count == 2) {
 		old_say_text(dd->old, dd->block->scope, dd->statement.at, dd->block->when, key,
 			dhcpd_word(dd, 1));
-	else
-		old_look(dd->old, dd->block->scope, dd->statement.at,
+	} else if (terms != NULL) {
+		dhcpd_evaluate_later(dd, terms, key, 0);
+	} else {
+		old_mark_unevaluated(
+			dd->old, dd->statement.at, "the importer cannot evaluate this expression");
+		import_remark(dd->im, IMPORT_TODO, dd->statement.at, import_cluster(dd->im),
 			"dhcpd computed what to boot: %.300s. Set boot: to a profile",
 			dhcpd_text(dd, 0));
+	}
 }
 
 static void on_seconds(struct dhcpd *dd)
 {
 	bool is_endless = dhcpd_is(dd, 1, "infinite") || dhcpd_is(dd, 1, "-1");
+	const bool is_octal = dhcpd_word(dd, 1)[0] == '0' && !dhcpd_is(dd, 1, "0");
 	uint64_t seconds = UINT32_MAX;
 
-	if (!is_endless && (dd->statement.count != 2 ||
+	if (!is_endless && (dd->statement.count != 2 || is_octal ||
 				   text_u64_parse(dhcpd_word(dd, 1), UINT32_MAX, &seconds) != 0))
 		dhcpd_left_out(dd, "%s: not a number of seconds", dhcpd_word(dd, 0));
 	else if (dhcpd_is(dd, 0, "abandon-lease-time"))
@@ -268,7 +290,7 @@ static void on_ping_check(struct dhcpd *dd)
 	if (dd->block->kind != DHCPD_ROOT && is_yes(dd))
 		dhcpd_note(dd, "ping-check: the cluster does this by default");
 	else if (dd->block->kind != DHCPD_ROOT)
-		dhcpd_left_out(dd, "ping-check: can only be set for the whole cluster");
+		report_harmless(dd, ": can only be set for the whole cluster");
 	else
 		yaml_set_plain(import_tree(dd->im), import_cluster(dd->im), "probe",
 			is_yes(dd) ? "true" : "false");
@@ -317,8 +339,7 @@ static void on_update_style(struct dhcpd *dd)
 	if (dhcpd_is(dd, 1, "none"))
 		on_process(dd);
 	else
-		dhcpd_left_out(dd, "%s: DNS updates are not imported; see pxectl help dns",
-			dhcpd_text(dd, 0));
+		report_harmless(dd, ": DNS updates are not imported; see pxectl help dns");
 }
 
 static void on_harmless_if_off(struct dhcpd *dd)
@@ -331,8 +352,7 @@ static void on_harmless_if_off(struct dhcpd *dd)
 
 static void on_not(struct dhcpd *dd)
 {
-	dhcpd_left_out(
-		dd, "%s: the cluster is always authoritative for its subnets", dhcpd_text(dd, 0));
+	report_harmless(dd, ": the cluster is always authoritative for its subnets");
 }
 
 static void on_anyway(struct dhcpd *dd)
@@ -373,23 +393,36 @@ static const char *const harmless[] = {"db-time-format", "ddns-domainname",
 	"ping-cltt-secs", "ping-timeout", "ping-timeout-ms", "server-duid", "set",
 	"update-conflict-detection", "update-optimization", "update-static-leases", NULL};
 
+/* Rewrites "ping-check = 1" as "ping-check 1". Reports any other expression, and returns false. */
+static bool unwrap_constant(struct dhcpd *dd)
+{
+	if (!dhcpd_is_token(dd, 1, "="))
+		return true;
+	if (dd->statement.count != 3 || !import_is_among(dd->im, dhcpd_word(dd, 2), " 0 1 ")) {
+		dhcpd_left_out(dd,
+			"%s: an expression is not supported here; write the value without '='",
+			dhcpd_word(dd, 0));
+		return false;
+	}
+	dd->statement.word[1] = dd->statement.word[--dd->statement.count];
+	return true;
+}
+
 void dhcpd_on_statement(struct dhcpd *dd)
 {
-	struct dhcpd_statement *statement = &dd->statement;
-
 	if (dd->is_in_lease_file && !dhcpd_omapi_translate(dd))
 		return;
-	/* "ping-check = 1": a constant as an expression. */
-	if (statement->count == 3 && dhcpd_is(dd, 1, "="))
-		statement->word[1] = statement->word[--statement->count];
 	for (size_t i = 0; i < ARRAY_COUNT(statements); i++) {
 		if (dhcpd_is(dd, 0, statements[i].word)) {
-			statements[i].run(dd);
+			if (statements[i].run == on_boot || unwrap_constant(dd))
+				statements[i].run(dd);
 			return;
 		}
 	}
 	if (is_among(dhcpd_word(dd, 0), harmless))
 		on_process(dd);
+	else if (dhcpd_is(dd, 0, "execute"))
+		report_harmless(dd, " has no equivalent");
 	else
 		dhcpd_left_out(dd, "%.80s has no equivalent", dhcpd_word(dd, 0));
 }

@@ -57,12 +57,15 @@ static void limit(struct dhcpd *dd, const struct dhcpd_use *use)
 		if (whole != NULL)
 			old_also(dd->old, &selected, (struct old_cond *)(uintptr_t)whole);
 	}
-	if (is_by_host)
+	if (is_by_host) {
+		old_mark_unevaluated(
+			dd->old, value->at, "its option space is selected only for some clients");
 		old_look(dd->old, dd->old->global, value->at,
 			"dhcpd sent this option only where its option space was selected; here all "
 			"clients of its scope get it. If that matters, move it to a group");
-	else
+	} else {
 		value->when = old_all(dd->old, (struct old_cond *)(uintptr_t)value->when, selected);
+	}
 }
 
 void dhcpd_end_spaces(struct dhcpd *dd)
@@ -75,8 +78,13 @@ void dhcpd_end_spaces(struct dhcpd *dd)
 			continue;
 		}
 		at->value->when = old_not(dd->old, NULL);
+		at->value->is_unsent = true;
+		if (at->space->is_read)
+			continue;
 		import_remark(dd->im, IMPORT_LEFT_OUT, at->value->at, NULL,
 			"dhcpd did not send this option: no statement before it encapsulates its "
 			"space, and no vendor-option-space or site-option-space selects it");
+		if (at->space->whole == 0 && at->space->enterprise == 0)
+			import_mark_harmless(dd->im);
 	}
 }

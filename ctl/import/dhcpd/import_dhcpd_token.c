@@ -36,6 +36,11 @@ bool dhcpd_is(const struct dhcpd *dd, size_t at, const char *text)
 	return strcasecmp(dhcpd_word(dd, at), text) == 0;
 }
 
+bool dhcpd_is_token(const struct dhcpd *dd, size_t at, const char *text)
+{
+	return at < dd->statement.count && !dd->statement.word[at].quoted && dhcpd_is(dd, at, text);
+}
+
 const char *dhcpd_text(const struct dhcpd *dd, size_t from)
 {
 	const struct dhcpd_statement *statement = &dd->statement;
@@ -85,6 +90,12 @@ static void read_word(struct dhcpd *dd)
 			DHCPD_WORDS_MAX);
 }
 
+/* In the definition of an option, braces enclose a record type instead of a block. */
+static bool is_definition(const struct dhcpd *dd)
+{
+	return dhcpd_is_token(dd, 0, "option") && dhcpd_is_token(dd, 2, "code");
+}
+
 bool dhcpd_next(struct dhcpd *dd)
 {
 	struct dhcpd_statement *statement = &dd->statement;
@@ -100,7 +111,7 @@ bool dhcpd_next(struct dhcpd *dd)
 				return true; /* a statement does not go over the end of a file */
 			dd->top = file->below;
 			dd->files -= dd->files > 0 ? 1 : 0;
-		} else if (strchr(";{}", *file->at) != NULL) {
+		} else if (strchr(is_definition(dd) ? ";" : ";{}", *file->at) != NULL) {
 			if (statement->count == 0)
 				statement->at = (struct import_at){file->path, file->line};
 			/* "}" ends what stands before it, too; a lone ';' is nothing. */

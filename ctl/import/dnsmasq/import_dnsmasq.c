@@ -196,6 +196,10 @@ static void on_leases(struct dnsmasq *dn, const struct dnsmasq_line *line)
 static void on_left_out(struct dnsmasq *dn, const struct dnsmasq_line *line)
 {
 	dnsmasq_left_out(dn, line, "%.80s%s", line->key, line->directive->text);
+	if (import_is_among(dn->im, line->key,
+		    " bootp-dynamic dhcp-luascript dhcp-script dhcp-sequential-ip ra-param"
+		    " tftp-mtu tftp-no-blocksize tftp-port-range tftp-single-port "))
+		import_mark_harmless(dn->im);
 }
 
 static void on_ignored(struct dnsmasq *dn, const struct dnsmasq_line *line)
@@ -338,11 +342,15 @@ static void end_all(struct dnsmasq *dn, struct import_at start)
 			"tftp-root had no effect without enable-tftp; the directory is imported only "
 			"if a boot file needs it");
 	dnsmasq_check_ranges(dn);
-	if (dn->first_dns != NULL && !dn->no_dns)
+	dnsmasq_move_private_values(dn->old);
+	dn->old->has_interface_tags = dn->interface_count != 1;
+	if (dn->first_dns != NULL && !dn->no_dns) {
 		dnsmasq_left_out(dn, dn->first_dns,
 			"%s and other DNS options: the cluster is not a DNS server. If clients "
 			"use dnsmasq for DNS, keep it running without its dhcp-range lines",
 			dn->first_dns->key);
+		import_mark_harmless(dn->im);
+	}
 	if (!dn->ignores_client_id && dn->old->first[OLD_POOL] != NULL)
 		old_remark_identity(dn->old, IMPORT_NOTE, start);
 }
@@ -391,6 +399,7 @@ struct old *dnsmasq_old(
 	struct import *im, const struct import_source *sources, size_t count, int *ret_result)
 {
 	static const struct old_rules rules = {.of_options = {0, 0, 1, 2, 3, 0, 4},
+		.of_boot = {[OLD_HOST] = 1},
 		.conditions_win = true,
 		.client_id_wins = true,
 		.links_are_implicit = true,
@@ -403,8 +412,10 @@ struct old *dnsmasq_old(
 	dn.old->has_no_tftp = true;
 	*ret_result = dnsmasq_read(&dn, sources, count);
 	old_say_number(dn.old, dn.old->global, start, NULL, OLD_LEASE, DNSMASQ_LEASE_S);
-	for (size_t i = 0; i < dn.line_count; i++)
+	for (size_t i = 0; i < dn.line_count; i++) {
 		dn.lines[i]->directive = directive_of(im, dn.lines[i]->key);
+		dn.has_boot_line |= dn.lines[i]->directive->run == dnsmasq_on_boot;
+	}
 	for (enum pass pass = PASS_RANGES; pass < PASSES; pass++)
 		run_pass(&dn, pass);
 	end_all(&dn, start);

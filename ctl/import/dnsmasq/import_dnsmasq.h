@@ -3,6 +3,7 @@
  *   import_dnsmasq_read.c    files into lines of words
  *   import_dnsmasq.c         directives, and in which order they are understood
  *   import_dnsmasq_tag.c     tags: who has them, and lines for those who do
+ *   import_dnsmasq_private.c tags that only one host has
  *   import_dnsmasq_net.c     dhcp-range: subnets and pools
  *   import_dnsmasq_host.c    dhcp-host
  *   import_dnsmasq_option.c  dhcp-option
@@ -37,6 +38,7 @@ struct dnsmasq_line {
 	struct import_at at;
 	const char *key;
 	const char **words;
+	const char **tails; /* for each word, the rest of the line with its commas and blanks */
 	size_t count;
 	size_t quoted; /* words up to the last one that has quotes; 0: none has */
 	const struct dnsmasq_directive *directive;
@@ -61,6 +63,7 @@ struct dnsmasq {
 	bool no_dns;        /* it is no name server */
 	unsigned has_names; /* hosts with a name and no address */
 	bool ignores_client_id;
+	bool has_boot_line;                   /* dhcp-boot */
 	uint32_t lease_s;                     /* of a range that says none */
 	const struct dnsmasq_line *first_dns; /* directive about its name service */
 	const struct dnsmasq_line *tftp_root; /* NULL: there is none */
@@ -118,6 +121,8 @@ void dnsmasq_on_tag_if(struct dnsmasq *dn, const struct dnsmasq_line *line);
 bool dnsmasq_is_tag_used(struct dnsmasq *dn, const char *name);
 /* A note if the line sets tags that no line is for. */
 void dnsmasq_note_unused(struct dnsmasq *dn, const struct dnsmasq_line *line);
+/* Once all lines are read, moves the values for a tag that only one host has to that host. */
+void dnsmasq_move_private_values(struct old *old);
 
 /* --- ranges, hosts --- */
 /* "12h", "45m", "3600", "infinite"; not below `least_s`. */

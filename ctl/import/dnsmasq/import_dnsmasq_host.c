@@ -340,6 +340,7 @@ void dnsmasq_on_host(struct dnsmasq *dn, const struct dnsmasq_line *line)
 		   old_subnet_of(dn->old, host.ip[0]) == NULL) {
 		dnsmasq_left_out(dn, line, "dhcp-host: %s is not in the subnet of any dhcp-range",
 			TEXT_IP(host.ip[0]));
+		import_mark_harmless(dn->im);
 	} else {
 		put_host(dn, line, &host);
 	}

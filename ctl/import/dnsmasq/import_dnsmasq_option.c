@@ -7,6 +7,9 @@
 #include <arpa/inet.h>
 #include <string.h>
 
+#define NEXT_SERVER_CODE                                                                           \
+	255 /* Without dhcp-boot, dnsmasq takes the next server from this option. */
+
 struct dnsmasq_option {
 	const struct dnsmasq_line *line;
 	struct dnsmasq_tags tags;
@@ -83,14 +86,23 @@ static bool read_option(
 			ret->option.space == IMPORT_VIVSO ? IMPORT_VENDOR6 : IMPORT_DHCP6;
 	ret->values = at + 1;
 	ret->option.always = strcmp(line->key, "dhcp-option") != 0;
-	if ((ret->option.space == IMPORT_DHCP && ret->encap == 0) ||
-		strncmp(name, "option", 6) == 0)
+	const bool is_plain = ret->option.space == IMPORT_DHCP && ret->encap == 0;
+	if (is_plain && !dn->has_boot_line && line->count == at + 2 &&
+		import_is_among(dn->im, name, " 255 option:server-ip-address ")) {
+		ret->option.code = NEXT_SERVER_CODE;
+		return true;
+	}
+	if (is_plain || strncmp(name, "option", 6) == 0) {
 		ret->option.code = dnsmasq_option(dn, line, name, &ret->type);
-	else if (text_u64_parse(name, 255, &code) == 0)
-		ret->option.code = (unsigned)code;
-	else
+		return ret->option.code != 0;
+	}
+	if (text_u64_parse(name, 255, &code) != 0 ||
+		(code == 0 && ret->option.space == IMPORT_VIVSO)) {
 		dnsmasq_left_out(dn, line, "%s: '%s' is not an option", line->key, name);
-	return ret->option.code != 0;
+		return false;
+	}
+	ret->option.code = (unsigned)code;
+	return true;
 }
 
 /* --- into the global scope --- */
@@ -174,10 +186,13 @@ static void say_value(struct dnsmasq *dn, const struct dnsmasq_option *option)
 			(option->tags.count == 0 || option->tags.is_of_range))
 			dnsmasq_note(dn, line,
 				"this line has no effect: dnsmasq sends its own address by default");
-		else
+		else {
+			old_mark_unevaluated(dn->old, line->at,
+				"0.0.0.0 stands for dnsmasq's own address, which is unknown");
 			old_look(dn->old, dn->old->global, line->at,
 				"option %u was dnsmasq's own address; set the intended address",
 				option->option.code);
+		}
 		if (bytes.size == 0)
 			return;
 	}
@@ -247,6 +262,9 @@ static void say(struct dnsmasq *dn, const struct dnsmasq_option *option)
 	if ((is_plain || option->option.space == IMPORT_DHCP6) &&
 		option->values >= option->line->count)
 		say_unsent(dn, option);
+	else if (is_plain && option->option.code == NEXT_SERVER_CODE)
+		old_say_text(dn->old, dn->old->global, option->line->at, option->tags.when,
+			OLD_BOOT_SERVER, option->line->words[option->values]);
 	else if (is_plain && (option->option.code == 58 || option->option.code == 59))
 		say_timer(dn, option);
 	else

@@ -10,6 +10,8 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#define QUOTED_BLANK '\1' /* stands for a blank in quotes until the words are trimmed */
+
 /* A file that is being read; the one that includes it waits below. */
 struct open_file {
 	const char *path;
@@ -54,7 +56,9 @@ static size_t clean_line(const char *line, size_t length, char *ret_clean, size_
 			bool ends = !quoted && line[i] == ',';
 
 			words += ends ? 1 : 0;
-			ret_clean[used++] = ends ? '\0' : line[i];
+			ret_clean[used++] = ends                       ? '\0'
+					    : quoted && line[i] == ' ' ? QUOTED_BLANK
+								       : line[i];
 		}
 		white = line[i] == ' ' || line[i] == '\t';
 	}
@@ -65,6 +69,13 @@ static size_t clean_line(const char *line, size_t length, char *ret_clean, size_
 	return used;
 }
 
+static const char *restore_blanks(char *text)
+{
+	for (char *at = text; (at = strchr(at, QUOTED_BLANK)) != NULL;)
+		*at = ' ';
+	return text;
+}
+
 /* Without blanks around. */
 static const char *trim(struct import *im, const char *text, size_t length)
 {
@@ -73,20 +84,28 @@ static const char *trim(struct import *im, const char *text, size_t length)
 	blank = blank < length ? blank : length;
 	while (length > blank && (text[length - 1] == ' ' || text[length - 1] == '\t'))
 		length--;
-	return import_copy(im, text + blank, length - blank);
+	return restore_blanks(import_copy(im, text + blank, length - blank));
 }
 
 /* Words are separated by NUL in `text`. */
 static void split_words(struct import *im, const char *text, size_t size, struct dnsmasq_line *line)
 {
-	const char *end = text + size;
+	char *joined = import_copy(im, text, size);
 
 	line->count = 1;
-	for (const char *at = text; at < end; at++)
-		line->count += *at == '\0' ? 1 : 0;
+	for (size_t at = 0; at < size; at++) {
+		if (text[at] == '\0') {
+			joined[at] = ',';
+			line->count++;
+		}
+	}
+	restore_blanks(joined);
 	line->words = import_alloc(im, line->count * sizeof *line->words);
-	for (size_t i = 0; i < line->count; i++, text += strlen(text) + 1)
-		line->words[i] = trim(im, text, strlen(text));
+	line->tails = import_alloc(im, line->count * sizeof *line->tails);
+	for (size_t i = 0, at = 0; i < line->count; i++, at += strlen(text + at) + 1) {
+		line->words[i] = trim(im, text + at, strlen(text + at));
+		line->tails[i] = joined + at + strspn(text + at, " \t");
+	}
 }
 
 /* NULL if it is too long. */
@@ -201,7 +220,7 @@ static void push_directory(struct reader *reader, const char *path, const char *
 	const char *const *rules, size_t rule_count, struct import_at at)
 {
 	struct import *im = reader->dn->im;
-	const char *names[IMPORT_FILES_MAX];
+	const char **names = NULL;
 	size_t count = 0;
 	DIR *directory = opendir(path);
 	struct dirent *entry;
@@ -210,19 +229,20 @@ static void push_directory(struct reader *reader, const char *path, const char *
 		push_file(reader, path, as, at);
 		return;
 	}
-	while (count < IMPORT_FILES_MAX && (entry = readdir(directory)) != NULL)
+	while (count <= IMPORT_FILES_MAX && (entry = readdir(directory)) != NULL)
 		if (is_wanted(entry->d_name, rules, rule_count))
-			names[count++] = import_text(im, "%s/%s", path, entry->d_name);
+			ARRAY_PUSH(names, count, import_text(im, "%s/%s", path, entry->d_name));
 	closedir(directory);
 	if (count == 0 && at.file != NULL)
 		import_remark(im, IMPORT_NOTE, at, NULL, "%s contains no matching files", path);
-	qsort(names, count, sizeof names[0], by_name_down);
+	ARRAY_SORT(names, count, by_name_down);
 	for (size_t i = 0; i < count; i++) {
 		struct stat status;
 
 		if (stat(names[i], &status) == 0 && S_ISREG(status.st_mode))
 			push_file(reader, names[i], as, at);
 	}
+	free(names);
 }
 
 static bool is_directory(const char *path)

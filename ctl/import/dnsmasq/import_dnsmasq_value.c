@@ -79,14 +79,40 @@ enum import_type dnsmasq_value_type(
 	return type == IMPORT_GUESS && digits != word ? IMPORT_U32 : type;
 }
 
+static bool consists_of(const char *text, size_t length, const char *characters)
+{
+	return strspn(text, characters) >= length && strpbrk(text, "0123456789:") != NULL;
+}
+
+/* dnsmasq decides by the characters of a value whether it is a number, bytes or addresses, and then reads
+ * as much as it can: "2024-01" is the number 2024. Returns true if it does not take this for a text. */
+static bool looks_binary(const char *text)
+{
+	const size_t length = strlen(text);
+
+	return length > 0 &&
+	       (consists_of(
+			text, length - (strchr("bsi", text[length - 1]) != NULL), "0123456789-") ||
+		       (text[0] != '/' && consists_of(text, length, "0123456789./, ")) ||
+		       (strchr(text, ':') != NULL &&
+			       consists_of(text, length, "0123456789abcdefABCDEF:")));
+}
+
 bool dnsmasq_value(struct dnsmasq *dn, const struct dnsmasq_line *line, size_t first,
 	enum import_type type, struct import_bytes *bytes)
 {
-	const char *why = "";
+	if (first >= line->count)
+		return true;
+	const char *why = "the value is too long", *text = line->tails[first];
+	const enum import_type found = dnsmasq_value_type(line, first, type);
+	const bool is_text = (found == IMPORT_STRING || found == IMPORT_GUESS) &&
+			     (type == IMPORT_STRING || line->quoted > first || !looks_binary(text));
 
-	if (first >= line->count ||
-		import_encode(dn->im, dnsmasq_value_type(line, first, type), line->words + first,
-			line->count - first, bytes, &why) == 0)
+	if (is_text ? import_put_bytes(bytes, text, strlen(text))
+		: found == IMPORT_STRING
+			? import_encode(dn->im, IMPORT_GUESS, &text, 1, bytes, &why) == 0
+			: import_encode(dn->im, found, line->words + first, line->count - first,
+				  bytes, &why) == 0)
 		return true;
 	dnsmasq_left_out(dn, line, "%s: %s", line->key, why);
 	return false;

@@ -5,14 +5,17 @@
 #include "proto/base/text.h"
 
 #include <ctype.h>
+#include <limits.h>
 #include <string.h>
 
 #define VALUES_MAX 256u
+#define NO_OPTION  UINT_MAX
 
 struct kea_definition {
 	const char *name, *space, *encapsulate;
 	unsigned code;
 	const char *types; /* "uint8" or "uint8, ipv4-address" */
+	bool is_array;     /* The last type repeats. */
 };
 
 /* ---- definitions */
@@ -80,7 +83,7 @@ static void define(struct kea *kea, struct yaml_node *map)
 	uint64_t number = 0;
 
 	map->mark = true;
-	(void)import_json_take(map, "array");
+	made->is_array = import_json_flag(map, "array", false);
 	made->name = import_json_text(map, "name");
 	made->encapsulate = import_json_text(map, "encapsulate");
 	made->space = space_name(kea, map);
@@ -88,7 +91,7 @@ static void define(struct kea *kea, struct yaml_node *map)
 		number = kea_option_code(kea, made->name);
 	if (made->name == NULL || type == NULL ||
 		(code != NULL && text_u64_parse(code, code_max(kea), &number) != 0) ||
-		number == 0) {
+		(number == 0 && (code == NULL || strcmp(made->space, top_space(kea)) == 0))) {
 		kea_left_out(kea, map,
 			"option-def: expected a name, a type and a code from 1 to %u",
 			code_max(kea));
@@ -106,13 +109,14 @@ static void define(struct kea *kea, struct yaml_node *map)
 void kea_standard_definitions(struct kea *kea)
 {
 	static const struct kea_definition standard[] = {
-		{"slp-directory-agent", "dhcp4", NULL, 78, "boolean, ipv4-address"},
-		{"slp-service-scope", "dhcp4", NULL, 79, "boolean, string"},
-		{"client-ndi", "dhcp4", NULL, 94, "uint8"},
-		{"uuid-guid", "dhcp4", NULL, 97, "uint8, binary"},
-		{"vivco-suboptions", "dhcp4", NULL, 124, "uint32, binary"},
-		{"rdnss-selection", "dhcp4", NULL, 146, "uint8, ipv4-address, ipv4-address, fqdn"},
-		{"tftp-servers", "vendor-4491", NULL, 2, "ipv4-address"}};
+		{"slp-directory-agent", "dhcp4", NULL, 78, "boolean, ipv4-address", true},
+		{"slp-service-scope", "dhcp4", NULL, 79, "boolean, string", true},
+		{"client-ndi", "dhcp4", NULL, 94, "uint8", true},
+		{"uuid-guid", "dhcp4", NULL, 97, "uint8, binary", true},
+		{"vivco-suboptions", "dhcp4", NULL, 124, "uint32, binary", true},
+		{"rdnss-selection", "dhcp4", NULL, 146, "uint8, ipv4-address, ipv4-address, fqdn",
+			true},
+		{"tftp-servers", "vendor-4491", NULL, 2, "ipv4-address", true}};
 
 	for (size_t i = 0; i < ARRAY_COUNT(standard); i++)
 		remember(kea, &standard[i]);
@@ -205,10 +209,20 @@ static int encode(struct kea *kea, const struct kea_definition *defined, unsigne
 	if (is_binary)
 		return kea_encode_binary(kea, data, bytes, ret_why);
 	count = split_data(kea, data, words);
+	if (count == VALUES_MAX) {
+		*ret_why = "the option has too many values";
+		return -1;
+	}
 	if (defined == NULL)
 		return import_encode(
 			kea->im, type, words, type == IMPORT_STRING ? 1 : count, bytes, ret_why);
 	type_count = split_data(kea, defined->types, types);
+	if (count < type_count) {
+		*ret_why = "the option has fewer values than its record-types";
+		return -1;
+	}
+	if (!defined->is_array) /* Kea ignores further values. */
+		count = type_count;
 	return type_count == 0 ? 0
 			       : encode_words(kea, types, type_count, words, count, bytes, ret_why);
 }
@@ -219,19 +233,20 @@ static unsigned code_of(struct kea *kea, struct yaml_node *map, const char *spac
 	const struct kea_definition **ret_defined)
 {
 	const char *name = import_json_text(map, "name"), *code = import_json_text(map, "code");
+	const bool is_top = strcmp(space, top_space(kea)) == 0;
 	uint64_t number = 0;
+	const bool has_code = code != NULL && text_u64_parse(code, code_max(kea), &number) == 0 &&
+			      (number != 0 || !is_top);
 
-	if (code != NULL && text_u64_parse(code, code_max(kea), &number) != 0)
-		number = 0;
-	*ret_defined = number != 0    ? definition_of(kea, space,
-						import_text(kea->im, "%u", (unsigned)number))
-		       : name != NULL ? definition_of(kea, space, name)
-				      : NULL;
+	*ret_defined =
+		has_code ? definition_of(kea, space, import_text(kea->im, "%u", (unsigned)number))
+		: name != NULL ? definition_of(kea, space, name)
+			       : NULL;
 	if (*ret_defined != NULL)
 		return (*ret_defined)->code;
-	return number == 0 && name != NULL && strcmp(space, top_space(kea)) == 0
-		       ? standard_code(kea, name)
-		       : (unsigned)number;
+	if (!has_code)
+		number = name != NULL && is_top ? standard_code(kea, name) : 0;
+	return has_code || number != 0 ? (unsigned)number : NO_OPTION;
 }
 
 /* Where options of a space stand; false: in an option of their own. */
@@ -274,6 +289,10 @@ static int encode_inner(struct kea *kea, const struct kea_definition *holder, st
 			continue;
 		unsigned code = code_of(kea, at, space, &defined);
 		at->mark = true;
+		if (code == NO_OPTION) {
+			*ret_why = "one of its sub-options is unknown";
+			return -1;
+		}
 		if (encode(kea, defined, code, at, &inner, ret_why) != 0)
 			return -1;
 		if (!import_put_part(bytes, code, &inner)) {
@@ -311,7 +330,7 @@ static void say_option(struct kea *kea, struct yaml_node *map, struct old_scope 
 		return;
 	map->mark = true;
 	option.code = code_of(kea, map, space, &defined);
-	if (option.code == 0)
+	if (option.code == NO_OPTION || (option.code == 0 && option.space != IMPORT_VENDOR))
 		why = import_text(kea->im, "unknown option '%s'", name != NULL ? name : "");
 	else if (import_json_flag(map, "never-send", false))
 		why = import_text(kea->im, "option %u: never-send is not supported", option.code);

@@ -108,9 +108,12 @@ static void report(struct kea *kea, const struct yaml_node *node)
 			(parameter->value == NULL ||
 				(node->text != NULL && strcmp(node->text, parameter->value) == 0))))
 		import_ignore(kea->im, "parameters ignored because they do not affect replies");
-	else if (parameter != NULL)
+	else if (parameter != NULL) {
 		kea_left_out(kea, node, "%s: %s", key_of(node), parameter->why);
-	else
+		if (import_is_among(kea->im, key_of(node),
+			    " type enable-updates decline-probation-period stash-agent-options "))
+			import_mark_harmless(kea->im);
+	} else
 		kea_left_out(kea, node, "%.80s has no equivalent", key_of(node));
 }
 

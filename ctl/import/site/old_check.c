@@ -249,3 +249,39 @@ void old_check(struct old_site *site)
 			"checked, and their boot files may be missing",
 			OLD_TRAITS_MAX);
 }
+
+/* ---- what no query can check */
+
+static void check_condition(struct old *old, struct import_at at, const struct old_cond *cond)
+{
+	if (cond == NULL)
+		return;
+	if (cond->test == OLD_STRANGE)
+		old_mark_unevaluated(old, at, "the importer cannot evaluate its condition");
+	if (cond->test == OLD_IN_CLASS && old->has_interface_tags &&
+		old_class(old, cond->text) == NULL)
+		old_mark_unevaluated(
+			old, at, "no line sets its tag, which may be the name of an interface");
+	for (const struct old_cond *part = cond->first; part != NULL; part = part->next)
+		check_condition(old, at, part);
+}
+
+void old_check_unevaluated(struct old *old)
+{
+	for (size_t i = 0; i < import_remark_count(old->im); i++) {
+		const struct import_remark *remark = import_remark_at(old->im, i);
+
+		if (remark->kind == IMPORT_LEFT_OUT && !remark->is_harmless)
+			old_mark_unevaluated(old, remark->at, remark->text);
+	}
+	for (size_t level = 0; level < OLD_LEVELS; level++)
+		for (const struct old_scope *at = old->first[level]; at != NULL; at = at->next)
+			check_condition(old, at->at, at->when);
+	for (const struct old_value *at = NULL; (at = old_next_value(old, at)) != NULL;) {
+		check_condition(old, at->at, at->when);
+		if (at->scope->level == OLD_HOST && at->when != NULL &&
+			!old_kind_decides(old, at->when))
+			old_mark_unevaluated(
+				old, at->at, "a condition inside a host is not evaluated");
+	}
+}

@@ -310,6 +310,8 @@ static void collect_value(struct old_site *site, const struct old_value *value)
 	if (value->key == OLD_SILENT && scope->level == OLD_GLOBAL)
 		when = limit_silence(site->old, when);
 	if (scope->level == OLD_HOST) {
+		if (old_decides_boot(value) && old_kind_decides(site->old, when))
+			return;
 		old_put_is_unreported(site, value);
 		import_remark(site->im, IMPORT_LEFT_OUT, value->at, NULL,
 			"a condition inside a host is not supported: %s",

@@ -163,6 +163,18 @@ static void compare_twin(struct old_site *site, struct old_scope *host)
 	old_look_twin(site->old, host, host->at, twin->at, words, 3);
 }
 
+/* Options 66 and 67 may depend on the kind of client. PXE clients get theirs from the host's `boot`, so
+ * the options are those of a client without PXE. */
+static void put_host_values(struct old_site *site, const struct old_scope *host)
+{
+	const struct old_asker asker = {.host = host};
+
+	for (const struct old_value *at = host->first; at != NULL; at = at->next)
+		if (at->when == NULL ||
+			(old_decides_boot(at) && old_holds(site->old, &asker, at->when)))
+			old_put(site, host->node, at);
+}
+
 static void write_host(struct old_site *site, struct old_scope *host)
 {
 	const struct old_cond *at = NULL;
@@ -185,7 +197,7 @@ static void write_host(struct old_site *site, struct old_scope *host)
 		(site->has_nameless || strcmp(host->hostname, yaml_get(host->node, "name")) != 0))
 		yaml_set(site->tree, host->node, "hostname", host->hostname);
 	old_group_of_host(site, host, host->node);
-	put_all(site, host, host->node);
+	put_host_values(site, host);
 	old_put_todos(site, host, host->node);
 }
 
@@ -275,10 +287,12 @@ void old_site(struct old *old)
 {
 	struct old_site site = {.old = old, .im = old->im, .tree = import_tree(old->im)};
 
+	old_join_vendor_parts(old);
+	old_kind_find(old);
+	old_check_unevaluated(old);
 	old->global->node = import_cluster(old->im);
 	put_all(&site, old->global, old->global->node);
 	old_put_todos(&site, old->global, old->global->node);
-	old_kind_find(old);
 	name_groups(&site);
 	keep_nameless(&site);
 	for (struct old_scope *at = old->first[OLD_SUBNET]; at != NULL; at = at->next)

@@ -114,6 +114,9 @@ void old_profile_set(
  * reports the options and URLs that still have that server's address or directory. */
 void old_tftp_check(struct old_site *site);
 
+/* Called before anything is written. Passes what the reader left out, and the conditions that cannot be
+ * evaluated, to old_mark_unevaluated(). */
+void old_check_unevaluated(struct old *old);
 void old_check(struct old_site *site);
 
 /* For these, site->old is the IPv6 part, and site->im the whole import. */

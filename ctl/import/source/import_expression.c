@@ -142,6 +142,9 @@ static struct data read_const(struct reader *reader)
 		return data;
 	}
 	word = take_word(reader);
+	/* Kea reads other digits as a decimal number of four bytes. */
+	reader->is_strange |=
+		reader->language->is_kea ? strncmp(word, "0x", 2) != 0 : !import_is_octets(word);
 	word += strncmp(word, "0x", 2) == 0 ? 2 : 0;
 	if (strlen(word) % 2 != 0 && strchr(word, ':') == NULL)
 		word = import_text(im, "0%s", word);
@@ -386,7 +389,9 @@ static struct old_cond *read_comparison(struct reader *reader)
 	if (take(reader, ".exists") && !reader->is_strange)
 		return old_sent(reader->old, data.field);
 	bool is_not = take(reader, "!="), is_like = !is_not && take(reader, "~=");
-	if (is_not || is_like || take(reader, "=") || take(reader, "==") || take(reader, "~~"))
+	const bool ignores_case = take(reader, "~~"); /* No group can match that. */
+	reader->is_strange |= ignores_case;
+	if (is_not || is_like || ignores_case || take(reader, "=") || take(reader, "=="))
 		value = read_data(reader);
 	if (data.bytes != NULL && value.bytes == NULL &&
 		!is_like) { /* "iPXE" = option user-class */

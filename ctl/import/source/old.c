@@ -300,6 +300,15 @@ void old_look(
 	va_end(args);
 }
 
+void old_mark_unevaluated(struct old *old, struct import_at at, const char *why)
+{
+	if (!import_is_first(old->im, at, "unevaluated"))
+		return;
+	struct old_todo *line = import_alloc(old->im, sizeof *line);
+	*line = (struct old_todo){at, why, old->unevaluated};
+	old->unevaluated = line;
+}
+
 void old_look_twin(struct old *old, struct old_scope *host, struct import_at at,
 	struct import_at other, const char *const *words, size_t count)
 {
@@ -327,6 +336,7 @@ void old_hostname(struct old *old, struct old_scope *host, struct import_at at, 
 	if (rule_is_name(name)) {
 		host->hostname = name;
 	} else if (bytes > 0) {
+		old_mark_unevaluated(old, at, "the host name is not valid");
 		old_look(old, host, at,
 			"'%s' is not a valid host name: use letters, digits, '-', '_' and '.'",
 			name);

@@ -225,7 +225,9 @@ struct old {
 	uint16_t arch[OLD_ARCHS_MAX]; /* that it is queried as: old_client.h */
 	size_t arch_count;
 	bool *heard; /* by `order`: old_ask() marks the values that applied; NULL: it does not */
+	bool has_interface_tags; /* A class that no line defines may be an interface. */
 	unsigned said;
+	struct old_todo *unevaluated; /* see old_mark_unevaluated(); the newest is first */
 	unsigned *left; /* classes that a question may still look into: some are made of others */
 };
 
@@ -268,6 +270,9 @@ void old_hostname(struct old *old, struct old_scope *host, struct import_at at, 
 void old_look(struct old *old, struct old_scope *scope, struct import_at at, const char *format,
 	...) __attribute__((format(printf, 4, 5)));
 
+/* Records that old_ask() may differ from the old server because of this line. `--compare` then fails. */
+void old_mark_unevaluated(struct old *old, struct import_at at, const char *why);
+
 /* The machine of the host is declared at `other`, too, for another subnet: old_look() if some of the
  * words, such as "lease", differ there; "" is none. */
 void old_look_twin(struct old *old, struct old_scope *host, struct import_at at,
@@ -276,6 +281,11 @@ void old_look_twin(struct old *old, struct old_scope *host, struct import_at at,
 /* Say something; what the key needs besides is filled in by the caller. */
 struct old_value *old_say(struct old *old, struct old_scope *scope, struct import_at at,
 	const struct old_cond *when, enum old_key key);
+/* Makes an existing value the last one of the scope. */
+void old_append_value(struct old_scope *scope, struct old_value *value);
+/* The site file cannot name sub-option 0, which is padding by RFC 2132 but the software image for Junos.
+ * Where option 43 has one, this joins its sub-options into one value. */
+void old_join_vendor_parts(struct old *old);
 /* All values, by level and then in the order of the files: the first after NULL; NULL at the end. */
 const struct old_value *old_next_value(const struct old *old, const struct old_value *before);
 /* Is it about the same; and do both say the same about it? */
@@ -337,6 +347,8 @@ bool old_asker_send(struct old_asker *asker, uint8_t code, const void *data, siz
 uint8_t old_strength(const struct old *old, enum old_level level, enum old_key key);
 /* The host that is declared with an identifier that it sends; NULL: none. */
 const struct old_scope *old_asker_host(const struct old *old, const struct old_asker *asker);
+/* Returns true if the host, or a group around it, gives its machine this class. */
+bool old_is_given(const struct old_scope *host, const char *name);
 bool old_holds(const struct old *old, const struct old_asker *asker, const struct old_cond *cond);
 void old_ask(const struct old *old, const struct old_asker *asker, struct old_answer *ret_answer);
 

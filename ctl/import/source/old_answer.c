@@ -96,7 +96,7 @@ static bool holds_contains(const struct old_asker *asker, const struct old_cond 
 	return data != NULL && memmem(data, size, cond->data, cond->size) != NULL;
 }
 
-static bool is_given(const struct old_scope *host, const char *name)
+bool old_is_given(const struct old_scope *host, const char *name)
 {
 	for (; host != NULL; host = host->inside)
 		for (const struct old_names *at = host->given; at != NULL; at = at->next)
@@ -120,7 +120,7 @@ static bool is_member(
 		return false;
 	--*old->left;
 	return (class->when != NULL && holds(old, asker, class->when, depth + 1)) ||
-	       (class->is_given && is_given(host_of(old, asker), name));
+	       (class->is_given && old_is_given(host_of(old, asker), name));
 }
 
 static bool holds_below(const struct old *old, const struct old_asker *asker,

@@ -30,6 +30,8 @@ const char *old_kind_name(struct old *old, uint16_t arch, bool is_ipxe);
 void old_kind_asker(uint16_t arch, bool is_ipxe, struct old_asker *ret_asker);
 /* Does this single test merely tell the kinds apart? */
 bool old_kind_is_test(const struct old *old, const struct old_cond *test);
+/* Returns true if the condition has only such tests. */
+bool old_kind_decides(struct old *old, const struct old_cond *cond);
 
 /* ---- traits (old_trait.c) */
 

@@ -168,3 +168,16 @@ bool old_kind_is_test(const struct old *old, const struct old_cond *test)
 	}
 	return false;
 }
+
+bool old_kind_decides(struct old *old, const struct old_cond *cond)
+{
+	const struct old_ways ways = old_ways_of(old, cond);
+	const struct old_cond *at = NULL;
+
+	for (size_t i = 0; i < ways.count; i++)
+		for (size_t k = 0; k < ways.way[i].count; k++)
+			while ((at = old_next(ways.way[i].term[k].cond, at)) != NULL)
+				if (!old_kind_is_test(old, at))
+					return false;
+	return !ways.is_cut;
+}

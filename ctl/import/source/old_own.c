@@ -1,6 +1,6 @@
 /* Options that the site file has other words for, or that the protocol and the nodes fill by
  * themselves. */
-#include "ctl/import/source/old.h"
+#include "ctl/import/source/old_ways.h"
 
 #include "proto/wire/dhcp/dhcp6_names.h"
 
@@ -20,6 +20,7 @@ static void say_domains(struct old *old, struct old_scope *scope, struct import_
 
 		text += strlen(name);
 		if (import_encode(old->im, IMPORT_DOMAINS, &name, 1, &all, &why) != 0) {
+			old_mark_unevaluated(old, at, "the domain name is not valid");
 			old_look(old, scope, at, "domain: %s", why);
 			return;
 		}
@@ -89,10 +90,58 @@ bool old_say_own(struct old *old, struct old_scope *scope, struct import_at at,
 
 void old_look_parts(struct old *old, struct import_at at, unsigned code, struct import_at other)
 {
+	old_mark_unevaluated(old, at, "the old server merged these sub-options with others");
 	old_look(old, old->global, at,
 		"line %u also sets sub-options of option %u. %s merged them for a client that both "
 		"apply to; here one value replaces the other. Copy the sub-options that are needed",
 		other.line, code, old->server);
+}
+
+static const char *audience_of(struct old *old, const struct old_value *value)
+{
+	return import_text(
+		old->im, "%p %s", (const void *)value->scope, old_cond_key(old, value->when));
+}
+
+static void join_part(struct old *old, struct old_value *whole, struct old_value *part)
+{
+	struct import_bytes all = {.size = 0}, bytes = {.size = 0};
+
+	if (!import_put_bytes(&all, whole->data, whole->size) ||
+		!import_put_bytes(&bytes, part->data, part->size) ||
+		!import_put_part(&all, part->option.code, &bytes))
+		import_remark(old->im, IMPORT_LEFT_OUT, part->at, NULL, "option 43 is too long");
+	whole->data = (const uint8_t *)import_copy(old->im, (const char *)all.data, all.size);
+	whole->size = all.size;
+	whole->option.always |= part->option.always;
+	part->when = old_not(old, NULL);
+	part->is_unsent = true;
+}
+
+void old_join_vendor_parts(struct old *old)
+{
+	const struct old_value *at = NULL, *widest = NULL;
+
+	while ((at = old_next_value(old, at)) != NULL) {
+		if (at->option.space != IMPORT_VENDOR || at->option.code != 0 || at->is_unsent)
+			continue;
+		struct old_value *whole = old_say(old, (struct old_scope *)(uintptr_t)at->scope,
+			at->at, at->when, OLD_OPTION);
+		whole->option.code = 43;
+		import_remember(old->im, "old option 43", audience_of(old, at), whole);
+		widest = widest != NULL ? widest : whole;
+	}
+	while (widest != NULL && (at = old_next_value(old, at)) != NULL) {
+		if (at->option.space != IMPORT_VENDOR || at->is_unsent)
+			continue;
+		struct old_value *whole =
+			import_recall(old->im, "old option 43", audience_of(old, at));
+		if (whole != widest &&
+			(at->scope->level != OLD_HOST || widest->scope->level != OLD_HOST))
+			old_look_parts(old, at->at, 43, widest->at);
+		if (whole != NULL)
+			join_part(old, whole, (struct old_value *)(uintptr_t)at);
+	}
 }
 
 void old_remark_identity(struct old *old, enum import_remark_kind kind, struct import_at at)

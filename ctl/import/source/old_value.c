@@ -33,6 +33,14 @@ bool old_is_of_lease(enum old_key key)
 	return key == OLD_LEASE || key == OLD_LEASE_MIN || key == OLD_LEASE_MAX;
 }
 
+void old_append_value(struct old_scope *scope, struct old_value *value)
+{
+	value->scope = scope;
+	value->next = NULL;
+	*(scope->last != NULL ? &scope->last->next : &scope->first) = value;
+	scope->last = value;
+}
+
 struct old_value *old_say(struct old *old, struct old_scope *scope, struct import_at at,
 	const struct old_cond *when, enum old_key key)
 {
@@ -40,14 +48,9 @@ struct old_value *old_say(struct old *old, struct old_scope *scope, struct impor
 
 	value->key = key;
 	value->at = at;
-	value->scope = scope;
 	value->when = when;
 	value->order = ++old->said;
-	if (scope->last != NULL)
-		scope->last->next = value;
-	else
-		scope->first = value;
-	scope->last = value;
+	old_append_value(scope, value);
 	return value;
 }
 
