@@ -15,7 +15,8 @@
 #include <unistd.h>
 
 #define NAME_BYTES_MAX 63u
-#define REMARK_BYTES   500u /* longer ones are cut */
+#define REMARK_BYTES   500u   /* longer ones are cut */
+#define COMMENT_BYTES  32768u /* Further TODOs of one object are only in the report. */
 
 struct named {
 	const char *kind, *name;
@@ -330,7 +331,8 @@ void import_remark(struct import *im, enum import_remark_kind kind, struct impor
 	const struct import_remark remark = {kind, at, text, .is_harmless = im->whole != NULL};
 	im = im->whole != NULL ? im->whole : im;
 	ARRAY_PUSH(im->remarks, im->remark_count, remark);
-	if (kind == IMPORT_TODO && node != NULL) {
+	if (kind == IMPORT_TODO && node != NULL &&
+		(node->todo == NULL || strlen(node->todo) < COMMENT_BYTES)) {
 		node->todo = node->todo == NULL
 				     ? import_text(im, "%s:%u: %s", at.file, at.line, text)
 				     : import_text(im, "%s\n%s:%u: %s", node->todo, at.file,

@@ -7,6 +7,8 @@
 
 #include <string.h>
 
+#define UNCERTAIN_NAME "host-decl-name is evaluated only for a host with a fixed-address"
+
 /* Where the configuration sets one option. */
 struct dhcpd_settings {
 	const struct old_scope *selective; /* a class or pool that sets it */
@@ -169,6 +171,14 @@ static bool evaluate(struct dhcpd *dd, const struct dhcpd_term *term,
 	return true;
 }
 
+/* dhcpd evaluates host-decl-name from the lease, and a lease from a pool may not have its host yet. */
+static bool is_name_uncertain(const struct dhcpd_term *term, const struct old_scope *scope)
+{
+	while (term != NULL && (term->constant != NULL || term->option != NULL))
+		term = term->next;
+	return term != NULL && scope->level == OLD_HOST && scope->range == NULL;
+}
+
 bool dhcpd_evaluate_now(
 	struct dhcpd *dd, const struct dhcpd_term *terms, struct import_bytes *ret_bytes)
 {
@@ -178,7 +188,8 @@ bool dhcpd_evaluate_now(
 	for (const struct dhcpd_term *at = terms; at != NULL; at = at->next)
 		if (at->option != NULL)
 			return false;
-	return terms != NULL && evaluate(dd, terms, &client, ret_bytes);
+	return terms != NULL && !is_name_uncertain(terms, dd->block->scope) &&
+	       evaluate(dd, terms, &client, ret_bytes);
 }
 
 void dhcpd_evaluate_later(
@@ -332,6 +343,11 @@ static bool copy_to_hosts(struct dhcpd *dd, const struct dhcpd_computed *compute
 	for (struct old_scope *host = dd->old->first[OLD_HOST]; host != NULL; host = host->next) {
 		if (!reaches(dd->old, value, host))
 			continue;
+		if (is_name_uncertain(computed->terms, host)) {
+			import_remark(dd->im, IMPORT_LEFT_OUT, host->at, NULL,
+				"%.200s: " UNCERTAIN_NAME, computed->text);
+			continue;
+		}
 		if (!evaluate_in_scope(dd, computed, host, &result))
 			return false;
 		if (value->option.code != 12)
@@ -348,6 +364,8 @@ static const char *resolve(struct dhcpd *dd, const struct dhcpd_computed *comput
 {
 	bool is_by_host = false;
 
+	if (is_name_uncertain(computed->terms, computed->scope))
+		return UNCERTAIN_NAME;
 	for (const struct dhcpd_term *at = computed->terms; at != NULL; at = at->next) {
 		const struct dhcpd_settings *option = at->option;
 

@@ -191,7 +191,7 @@ static const char *postpone(struct dhcpd *dd, const struct dhcpd_option *defined
 	if (terms == NULL)
 		return COMPUTED;
 	if (defined->space != NULL)
-		return "a sub-option cannot use config-option, or host-decl-name outside a host";
+		return "a sub-option cannot use config-option, and host-decl-name only after a host's fixed-address";
 	/* Apart from the two names, old_say_own() only reports options that cannot be set. */
 	if (code == 12 || code == 15 ||
 		!old_say_own(dd->old, dd->block->scope, dd->statement.at, NULL,

@@ -27,11 +27,18 @@ static void check_server(struct old_site *site, const struct old_value *value)
 
 	if (is_replaced && !old->has_no_tftp)
 		import_boot_need_image(site->im, value->at, old->tftp_root);
-	if (value->key == OLD_BOOT_SERVER || !import_is_first(site->im, value->at, server))
+	/* One remark stands for all hosts that have the same option and server. */
+	const struct import_at place = value->scope->level == OLD_HOST
+					       ? (struct import_at){"hosts", value->option.code}
+					       : value->at;
+	if (value->key == OLD_BOOT_SERVER || !import_is_first(site->im, place, server))
 		return;
 	import_remark(site->im, is_replaced || may_be_replaced ? IMPORT_TODO : IMPORT_NOTE,
-		value->at, old->global->node, "%s still leads clients to the TFTP server %.100s%s",
-		value->key == OLD_OPTION ? old_put_name(site, value) : "this URL", server,
+		value->at, old->global->node,
+		"%s%s still leads clients to the TFTP server %.100s%s",
+		value->key == OLD_OPTION ? old_put_name(site, value) : "this URL",
+		value->scope->level == OLD_HOST ? ", here and in any other host that has it," : "",
+		server,
 		is_replaced       ? ", which the cluster replaces. Write a service address instead"
 		: may_be_replaced ? ". If the cluster replaces it, write a service address instead"
 				  : ", which must keep running");

@@ -120,7 +120,7 @@ TOUR = [
     ("apply -f {dir}/hosts.csv", f"{REPORT} plan changes revision"),
     ("export", "version cluster hosts"),
     ("import dnsmasq {dir}/dnsmasq.conf", "version subnets", 1),
-    ("import dnsmasq {dir}/dnsmasq.conf --compare", f"{REPORT} compared differing values", 1),
+    ("import dnsmasq {dir}/dnsmasq.conf --compare", f"{REPORT} compared complete differing values", 1),
     ("import dhcpd {dir}/dhcpd.conf", "version subnets"),
     ("import kea {dir}/kea.conf", "version subnets"),
     ("key add robot --role viewer", f"{REPORT} token revision"),

@@ -1,0 +1,50 @@
+"""The cluster serves a TFTP directory that Debian's fai-chboot keeps writing, as deploy/docs/below-another-tool.md describes."""
+
+import re
+import shutil
+
+import pytest
+import site_trees
+from conftest import GUEST, ROOT
+from moved_site import SERVICE
+from packaged import package
+from serving import shows
+from test_whole_boots import MAC, boot, check_recording, lab, site  # noqa: F401
+
+from lab import run, wait_for
+
+pytestmark = pytest.mark.full
+IP, CONFIGURATION = "10.77.0.30", "pxelinux.cfg/0A4D001E"
+
+
+@pytest.fixture
+def migrated(site):  # noqa: F811
+    site.configure(f"{site_trees.pxelinux(site.root)}\ndhcp-host={MAC},pc,{IP}")
+    site.migrate()
+    return site
+
+
+@pytest.mark.vm
+def test_pxelinux_follows_fai_chboot_while_a_node_dies(migrated, tmp_path):
+    root, machine = migrated.root, migrated.lab.machine("pc", MAC, "bios")
+    push = re.findall(r"ExecStart=/usr/bin/pxectl (.*)", (ROOT / "deploy/examples/pxecluster-push.service").read_text())[0]
+    (tmp_path / "nfsroot.conf").write_text(f"TFTPROOT={root}\nNFSROOT={tmp_path}\n")
+    for name in ("vmlinuz", "initrd.img"):
+        shutil.copy(f"{GUEST}/{name}", root / f"{name}-fai")
+
+    def chboot(*words):
+        node = migrated.lab.living()[0]
+        run("ip", "netns", "exec", node.ns, package("bookworm", "fai-server") / "usr/sbin/fai-chboot", "-C", tmp_path, *words, IP)
+        node.pxectl(*push.replace("/srv/tftp", str(root)).split())
+    chboot("-I", "-k", site_trees.ARGS)
+    assert "FAI_ACTION=install" in (root / CONFIGURATION).read_text()
+    check_recording(migrated, boot(migrated, machine, loses_node=True), "vmlinuz-fai", f"pxelinux.cfg/01-{MAC.replace(':', '-')}")
+    chboot("-d")
+    check_recording(migrated, boot(migrated, machine, lambda each: shows(each, site_trees.MENU_TITLE)), "pxelinux.cfg/default", CONFIGURATION)
+
+
+def test_a_refused_upload_is_in_the_log_of_its_machine(migrated):
+    client, node = migrated.lab.client("switch", MAC), migrated.lab.nodes[0]
+    client.run("ip", "addr", "replace", f"{client.udhcpc()['ip']}/24", "dev", "eth0")
+    assert client.run("curl", "-s", "-T", migrated.conf, f"tftp://{SERVICE}/saved", check=False).returncode == 69  # access violation
+    wait_for("the refusal", lambda: "saved: upload refused" in node.pxectl("boot", "log", "pc", check=False).stdout)
