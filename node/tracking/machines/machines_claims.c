@@ -266,6 +266,15 @@ static bool end_if_known(struct task *task)
 	return true;
 }
 
+/* An installer from virtual media starts again without a claim. Its answers must therefore not
+ * overtake a result that a node has acknowledged from its journal [P10]. */
+static bool may_lack_result(struct machines_claims *claims, const char *host)
+{
+	return once_is_open(model_once(model_of(claims), host)) &&
+	       (machines_results_are_held(claims->results, host, true) ||
+		       machines_results_may_be_unheard(claims->results, true));
+}
+
 /* Returns false while a read barrier lacks the quorum's confirmation. */
 static bool pass_barrier(struct task *task)
 {
@@ -274,7 +283,8 @@ static bool pass_barrier(struct task *task)
 	if (!is_read_barrier(&task->claim) || task->is_granted)
 		return true;
 	replica_get_view(task->claims->config->replica, &view);
-	task->is_granted = view.word_ms > task->barrier_ms;
+	task->is_granted =
+		view.word_ms > task->barrier_ms && !may_lack_result(task->claims, task->claim.host);
 	task->revision = model_revision(model_of(task->claims));
 	note_binding(task);
 	return task->is_granted;
