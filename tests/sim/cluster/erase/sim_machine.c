@@ -189,11 +189,18 @@ static const struct sim_machine *draw_identity(struct sim *sim, const struct sim
 	return &sim->erase->machines[first];
 }
 
-static void send_request(struct sim *sim, struct sim_machine *machine)
+/* Between two starts, a disk may get another name. That of machine 0 may also be replaced. */
+static const char *disk_of(const struct sim *sim, const struct sim_start *start)
 {
-	/* Between two starts, the disk may get another name or be replaced. */
 	static const char *const disks[] = {"disk=sda&serial=sda", "disk=sda&serial=sda",
 		"disk=sdb&serial=sda", "disk=sda&serial=new", "disk=sda&serial=new&bytes=1"};
+	const bool is_replaced = !sim->erase->is_calm && start->machine == 0;
+
+	return disks[(size_t)(start - sim->erase->starts) % (is_replaced ? ARRAY_COUNT(disks) : 3)];
+}
+
+static void send_request(struct sim *sim, struct sim_machine *machine)
+{
 	char url[2 * SIM_URL_BYTES], mac[TEXT_HWADDR_BYTES];
 
 	if (machine->stage == SIM_STAGE_SCRIPT)
@@ -204,7 +211,7 @@ static void send_request(struct sim *sim, struct sim_machine *machine)
 	else if (machine->stage == SIM_STAGE_PERMIT)
 		snprintf(url, sizeof url, "%s&boot_id=%td&macs=%s&%s", machine->permit_url,
 			machine->start - sim->erase->starts, mac_of(machine, mac),
-			disks[(size_t)(machine->start - sim->erase->starts) % ARRAY_COUNT(disks)]);
+			disk_of(sim, machine->start));
 	else
 		snprintf(url, sizeof url, "%s?status=%s", machine->report_url,
 			machine->start->has_succeeded ? "ok" : "failed");

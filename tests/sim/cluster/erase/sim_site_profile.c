@@ -13,8 +13,7 @@ struct profile {
 	struct sim_first_boot first_boot;
 };
 
-/* "clearpart" makes a profile an erasing one even if it does not report. The cluster relies on a permit
- * if the profile has the URL for it. */
+/* "clearpart" makes a profile an erasing one even if it does not report. */
 static void fill_profile(struct sim *sim, const char *name, enum sim_installer installer,
 	unsigned edition, struct profile *ret)
 {
@@ -38,6 +37,8 @@ static void fill_profile(struct sim *sim, const char *name, enum sim_installer i
 	ret->profile.script = ret->profile.grub_script = ret->script;
 	ret->profile.templates = ret->templates;
 	ret->profile.n_templates = 1;
+	if (installer == SIM_INSTALLER_PERMIT)
+		sim_http_promise_permit(sim, &ret->profile);
 	if (installer != SIM_INSTALLER_SILENT) {
 		ret->profile.ends = PXE__ENDS__ENDS_REPORT;
 		ret->profile.time_limit_s =

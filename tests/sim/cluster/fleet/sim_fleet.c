@@ -1,4 +1,4 @@
-/* sim_fleet.c: the hardware and a run of the modes `identity` and `stops`.
+/* sim_fleet.c: the hardware and a run of the modes with a ledger.
  *
  * The machines first boot on a healthy cluster, so that the ledger knows what the cluster has seen.
  * After the faults, machines whose identity is not ambiguous must get their installation.
@@ -50,7 +50,8 @@ static void draw_machine(struct fleet *fleet, unsigned at)
 	machine->port_count = varies(fleet, has_plans ? 1500 : 450) ? 2 : 1;
 	machine->client_id = varies(fleet, 350) ? at + 1 : 0;
 	machine->is_id_on_disk = machine->client_id == 0 || varies(fleet, 400);
-	machine->disk_count = has_plans ? 2 : sim_between(fleet->sim, 1, 2);
+	machine->disks = (struct ledger_disks){
+		has_plans ? 2 : sim_between(fleet->sim, 1, 2), {2 * at + 1, 2 * at + 2}};
 	connect_to(machine, sim_random(fleet->sim, SWITCHES + 1));
 	for (unsigned port = 0; machine->relay != 0 && port < 2; port++)
 		machine->circuits[port] = 2 * at + port + 1;
@@ -129,6 +130,8 @@ struct ledger_identity fleet_draw_identity(struct fleet *fleet, unsigned machine
 	if (shares_circuit(fleet, machine) &&
 		varies(fleet, fleet->ledger.may_share_link ? 800 : 400))
 		kind = BY_CIRCUIT;
+	if (fleet->ledger.has_targets)
+		kind = BY_MACS;
 	identity.has_reservation = sim_chance(fleet->sim, 700);
 	if (kind == BY_MAC_AND_UUID || kind == BY_UUID)
 		identity.uuid = hardware->uuid;
@@ -152,7 +155,7 @@ struct ledger_identity fleet_draw_identity(struct fleet *fleet, unsigned machine
 	return identity;
 }
 
-static void take_card(struct fleet *fleet, unsigned at, unsigned port, unsigned card)
+void fleet_take_card(struct fleet *fleet, unsigned at, unsigned port, unsigned card)
 {
 	struct ledger_machine *machine = &fleet->ledger.machines[at];
 
@@ -197,8 +200,8 @@ static void exchange_parts(struct fleet *fleet, unsigned from)
 		take_disk(fleet, to, machines[from].client_id);
 		take_disk(fleet, from, client_id);
 	} else {
-		take_card(fleet, to, port, machines[from].cards[0]);
-		take_card(fleet, from, 0, card);
+		fleet_take_card(fleet, to, port, machines[from].cards[0]);
+		fleet_take_card(fleet, from, 0, card);
 	}
 }
 
@@ -247,8 +250,12 @@ static bool is_shadowed(const struct fleet *fleet, unsigned machine)
 static void commission(struct fleet *fleet)
 {
 	struct sim *sim = fleet->sim;
+	const unsigned count = sim->options.has_targets ? FLEET_STRANGER : spare_of(fleet);
+	const unsigned inspected_permille =
+		sim->options.has_plans || sim->options.has_targets ? 700 : 400;
+	uint32_t inspected = 0;
 
-	for (unsigned i = 0; i < spare_of(fleet); i++) {
+	for (unsigned i = 0; i < count; i++) {
 		if (!varies(fleet,
 			    i % 2 == 1 && shares_circuit(fleet, i) && !fleet->ledger.may_share_link
 				    ? 700
@@ -256,8 +263,10 @@ static void commission(struct fleet *fleet)
 			fleet_operator_add(fleet->op, i);
 		await_operator(fleet);
 		if (fleet_operator_site(fleet->op)->hosts[i].id != 0 &&
-			sim_chance(sim, sim->options.has_plans ? 700 : 400))
+			sim_chance(sim, inspected_permille)) {
 			fleet_operator_inspect(fleet->op, i);
+			inspected |= UINT32_C(1) << i;
+		}
 		await_operator(fleet);
 	}
 	for (unsigned i = 0; fleet->ledger.crowd_uuid != 0 && i < CROWD; i++)
@@ -276,6 +285,8 @@ static void commission(struct fleet *fleet)
 				: 0;
 	}
 	sim_run_until(sim, sim->now_us + RECORD_US);
+	if (sim->options.has_targets)
+		fleet_target_await_inventories(fleet, inspected);
 }
 
 void sim_fleet_options(struct sim *sim, struct sim_options *options)
@@ -294,7 +305,8 @@ static void draw_faults(struct sim *sim)
 {
 	struct sim_chaos *chaos = &sim->chaos;
 
-	switch (sim_random(sim, 8)) {
+	/* After a disaster, the ledger would not know which inventories the cluster has. */
+	switch (sim_between(sim, sim->options.has_targets ? 2 : 0, 7)) {
 	case 0: chaos->recover = 4; break;
 	case 1: chaos->restore = 12; break;
 	case 2:
@@ -315,6 +327,8 @@ void sim_fleet_setup(struct sim *sim, unsigned variety_permille)
 	for (unsigned i = 0; i < fleet->ledger.machine_count; i++)
 		draw_machine(fleet, i);
 	draw_network(fleet);
+	if (sim->options.has_targets)
+		fleet_target_setup(fleet);
 	for (unsigned i = 0; i < fleet->ledger.machine_count; i++) {
 		const struct ledger_machine *machine = &fleet->ledger.machines[i];
 
@@ -350,8 +364,8 @@ static bool move_into_locked(struct fleet *fleet, unsigned from)
 			machines[to].port_count < 2 || machines[to].has_exchanged_part ||
 			!ledger_site_is_locked(fleet_operator_site(fleet->op), to))
 			continue;
-		take_card(fleet, to, 1, machines[from].cards[0]);
-		take_card(fleet, from, 0, card);
+		fleet_take_card(fleet, to, 1, machines[from].cards[0]);
+		fleet_take_card(fleet, from, 0, card);
 		return true;
 	}
 	return false;
@@ -372,6 +386,8 @@ void sim_fleet_act(struct sim *sim)
 	if (is_recent && sim->options.has_plans && newest->profile == LEDGER_PERMIT &&
 		newest->time.from_us != LEDGER_NEVER && move_into_locked(fleet, newest->machine))
 		return;
+	if (sim->options.has_targets)
+		fleet_target_act(fleet);
 	if (is_recent && varies(fleet, 150))
 		exchange_parts(fleet, newest->machine);
 	else
@@ -417,6 +433,8 @@ static uint32_t tidy_site(struct fleet *fleet)
 
 		host->is_locked = false;
 		host->usual = LEDGER_LOCAL;
+		if (fleet->ledger.has_targets)
+			fleet_target_repair(fleet, i, host);
 		if (is_unambiguous(fleet, host, i))
 			machines |= UINT32_C(1) << i;
 		else
@@ -481,6 +499,9 @@ void sim_fleet_finish(struct sim *sim)
 	sim_heal(sim);
 	sim->calm_links = fleet->is_calm = true;
 	switch_all_off(fleet);
+	/* The installations take a third of such a run. */
+	if (sim->options.has_targets && sim_chance(sim, 750))
+		return;
 	sim_check_healed(sim);
 	/* Addresses are withheld while leases may run that the cluster has lost. */
 	if (fleet->ledger.disaster_us != 0)

@@ -1,9 +1,10 @@
-/* sim_fleet.h: the modes `identity`, `stops` and `plans`, which sim_ledger.h judges [P10].
+/* sim_fleet.h: the modes `identity`, `stops`, `plans` and `targets`, which sim_ledger.h judges [P10].
  *
  *   sim_fleet.c           the hardware, and a run
  *   sim_fleet_dhcp.c      the DHCP clients of firmware, installer and system, and the relays
  *   sim_fleet_dhcp6.c     the DHCPv6 client of an installed system, and its relay
  *   sim_fleet_boot.c      a machine's boot loader, installer and disk
+ *   sim_fleet_target.c    disks that die, appear and swap names, and a card that leaves its machine
  *   sim_fleet_site.c      the site's hosts and profiles as the product's objects
  *   sim_fleet_operator.c  the operator's commands, and what the answers mean
  *   sim_fleet_rollout.c   the same for rollouts and their plans
@@ -21,6 +22,11 @@
 /* Switches 1 and 3 relay for subnet 1, and switch 2 for subnet 2. This one is on the nodes' link, and
  * adds option 82 without being a relay. */
 #define FLEET_BRIDGE 4
+
+/* In `targets`, this machine is never declared. */
+#define FLEET_STRANGER 3
+/* As a line of the answers or as a kernel argument, this replaces the step that requests the permit. */
+#define FLEET_OVERRIDE "early_command=true"
 
 /* What firmware makes its client identifier of, unless one is configured. */
 enum fleet_firmware_id { FLEET_ID_OF_MAC, FLEET_ID_OF_UUID, FLEET_ID_NONE, FLEET_FIRMWARE_IDS };
@@ -78,6 +84,15 @@ struct fleet_machine {
 	/* Each DHCP reply must be for this host; NULL: its identity may be ambiguous. */
 	const struct ledger_host *expected;
 	bool has_renewed;
+	bool has_medium; /* its virtual drive has the installer of this profile: */
+	enum ledger_profile medium;
+};
+
+/* In `targets`, each seed has only some kinds of trouble, so that one does not hide the others. */
+struct fleet_troubles {
+	bool disks_die, disks_appear, names_swap, card_moves, has_media, has_overrides;
+	unsigned new_disks;
+	unsigned port; /* of machine 0, whose card moves */
 };
 
 struct fleet {
@@ -88,12 +103,25 @@ struct fleet {
 	bool is_calm;               /* machines do not fail, and boot through their first port */
 	uint32_t nameless_switches; /* bits: these send no remote ID */
 	bool identifies_by_id; /* subnet 2 tells its clients apart by their client identifiers */
+	struct fleet_troubles troubles;
 	struct fleet_operator *op;
 };
 
 /* ---- sim_fleet.c */
 /* How a host for the machine is declared, by the cards that it has now. */
 struct ledger_identity fleet_draw_identity(struct fleet *fleet, unsigned machine);
+/* The machine restarts with this card. */
+void fleet_take_card(struct fleet *fleet, unsigned at, unsigned port, unsigned card);
+
+/* ---- sim_fleet_target.c */
+uint64_t fleet_disk_bytes(const struct fleet *fleet, unsigned serial);
+void fleet_target_setup(struct fleet *fleet);
+/* Waits for the inventories of these machines (bits), which the operator then knows. */
+void fleet_target_await_inventories(struct fleet *fleet, uint32_t machines);
+/* One draw of the changes to the hardware. */
+void fleet_target_act(struct fleet *fleet);
+/* After the faults, gives the machine hardware that must be installable, and updates its host. */
+void fleet_target_repair(struct fleet *fleet, unsigned at, struct ledger_host *host);
 
 /* ---- sim_fleet_dhcp.c */
 void fleet_uuid(unsigned uuid, uint8_t ret_uuid[16]);
@@ -126,6 +154,7 @@ void fleet_boot_on_lease(struct fleet *fleet, struct fleet_machine *machine, con
 
 /* ---- sim_fleet_site.c */
 char *fleet_host_name(const struct ledger_host *host, char ret_name[FLEET_TEXT_BYTES]);
+const char *fleet_answers_name(const struct fleet *fleet, enum ledger_profile profile);
 ipaddr fleet_reserved_ip(const struct fleet *fleet, unsigned machine);
 /* Adds the image, the profiles, the group and the IPv6 subnets, and sets the profile of undeclared machines. */
 void fleet_site_setup(struct fleet *fleet, enum ledger_profile of_unknown);

@@ -5,7 +5,7 @@
  *                      `-----> SYSTEM -> OLD_REPORT -> RUNNING -> RENEWAL -> OFF
  *
  * Each URL comes from a DHCP reply, a script or an answer file. An installer does what its answers
- * say, whatever has become of the profile since.
+ * say, whatever has become of the profile since. One from virtual media begins at INSTALLER.
  */
 #include "tests/sim/cluster/fleet/sim_fleet.h"
 #include "tests/sim/cluster/mode/sim_mode.h"
@@ -14,6 +14,7 @@
 
 #include "proto/base/strbuf.h"
 
+#include <inttypes.h>
 #include <string.h>
 
 #define CRASH_PERMILLE 40 /* at each stage but WRITING */
@@ -83,9 +84,11 @@ static void write_inventory(const struct fleet *fleet, unsigned at, struct strbu
 	const struct ledger_machine *hardware = &fleet->ledger.machines[at];
 
 	strbuf_add(&out, "{\"disks\":[");
-	for (unsigned i = 0; i < hardware->disk_count; i++)
-		strbuf_printf(&out, "%s{\"name\":\"sd%c\",\"bytes\":99000000000,\"serial\":\"%u\"}",
-			i > 0 ? "," : "", (char)('a' + i), 2 * at + i + 1);
+	for (unsigned i = 0; i < hardware->disks.count; i++)
+		strbuf_printf(&out, "%s{\"name\":\"sd%c\",\"bytes\":%" PRIu64 ",\"serial\":\"%u\"}",
+			i > 0 ? "," : "", (char)('a' + i),
+			fleet_disk_bytes(fleet, hardware->disks.serials[i]),
+			hardware->disks.serials[i]);
 	strbuf_add(&out, "],\"nics\":[");
 	for (unsigned i = 0; i < hardware->port_count; i++)
 		strbuf_printf(&out, "%s{\"name\":\"eth%u\",\"mac\":\"02:00:00:00:00:%02x\"}",
@@ -132,6 +135,19 @@ static void enter(struct fleet *fleet, struct fleet_machine *machine, enum fleet
 	set_timer(fleet, machine, 1, delay_ms);
 }
 
+/* The medium has the kernel, and the URL of the answers. */
+static void boot_medium(struct fleet *fleet, struct fleet_machine *machine)
+{
+	trace(fleet, machine, machine->evidence.card, "boots from virtual media");
+	machine->start = ledger_on_start(
+		&fleet->ledger, &(struct ledger_start){.evidence = machine->evidence,
+					.profile = machine->medium,
+					.is_from_medium = true});
+	snprintf(machine->url, sizeof machine->url, "/t/02-00-00-00-00-%02x/%s",
+		machine->evidence.card, fleet_answers_name(fleet, machine->medium));
+	enter(fleet, machine, FLEET_INSTALLER, 9, 500);
+}
+
 static void power_on(struct fleet *fleet, struct fleet_machine *machine)
 {
 	bool has_two = fleet->ledger.machines[machine->at].port_count == 2;
@@ -142,6 +158,10 @@ static void power_on(struct fleet *fleet, struct fleet_machine *machine)
 	machine->retries = machine->menus = 0;
 	machine->falls_back = false;
 	machine->ip6 = 0;
+	if (machine->has_medium && fails(fleet, 600)) {
+		boot_medium(fleet, machine);
+		return;
+	}
 	trace(fleet, machine, machine->evidence.card, "boots through this card");
 	enter(fleet, machine, FLEET_LOADER, 9, 1);
 }
@@ -262,19 +282,35 @@ static void end_writing(struct fleet *fleet, struct fleet_machine *machine)
 	begin_report(fleet, machine);
 }
 
+static void list_disks(
+	const struct fleet *fleet, const struct ledger_start *start, struct strbuf *url)
+{
+	const struct ledger_disks *disks = &fleet->ledger.machines[start->evidence.machine].disks;
+
+	strbuf_printf(url, "&bytes=%" PRIu64, fleet_disk_bytes(fleet, start->disk));
+	for (unsigned i = 0; i < disks->count; i++)
+		strbuf_printf(url, "%s%" PRIu64 ":%u", i == 0 ? "&disks=" : ",",
+			fleet_disk_bytes(fleet, disks->serials[i]), disks->serials[i]);
+}
+
 /* Half of the installers list the machine's cards, as the agent does. The name of the first disk may
  * have passed to the second one. */
 static void begin_permit(struct fleet *fleet, struct fleet_machine *machine)
 {
 	const struct ledger_machine *hardware = &fleet->ledger.machines[machine->at];
 	struct strbuf out = strbuf_over(machine->url, sizeof machine->url);
+	const bool has_targets = fleet->ledger.has_targets;
 	bool lists_cards = sim_chance(fleet->sim, 500) || fleet->sim->options.has_plans;
 
 	if (machine->start->disk == 0)
 		machine->start->disk =
-			2 * machine->at + (hardware->disk_count == 2 && fails(fleet, 400) ? 2 : 1);
-	strbuf_printf(&out, "%s&boot_id=%td&disk=sda&serial=%u", machine->permit_url,
-		machine->start - fleet->ledger.starts, machine->start->disk);
+			2 * machine->at + (hardware->disks.count == 2 && fails(fleet, 400) ? 2 : 1);
+	strbuf_printf(&out, "%s&boot_id=%td&disk=%s&serial=%u", machine->permit_url,
+		machine->start - fleet->ledger.starts,
+		has_targets && machine->start->answered_disk == 2 ? "sdb" : "sda",
+		machine->start->disk);
+	if (has_targets)
+		list_disks(fleet, machine->start, &out);
 	for (unsigned port = 0; lists_cards && port < hardware->port_count; port++) {
 		strbuf_printf(&out, "%s02-00-00-00-00-%02x", port == 0 ? "&macs=" : ",",
 			hardware->cards[hardware->port_count - 1 - port]);
@@ -340,11 +376,12 @@ static void load_kernel(struct fleet *fleet, struct fleet_machine *machine,
 {
 	trace(fleet, machine, 0, ledger_profile_name(profile));
 	fleet->sim->counts.boots++;
-	machine->start = ledger_on_start(
-		&fleet->ledger, &(struct ledger_start){.evidence = machine->evidence,
-					.profile = profile,
-					.has_number = strstr(request->url, "boot=") != NULL,
-					.script = {request->sent_us, fleet->sim->now_us}});
+	machine->start = ledger_on_start(&fleet->ledger,
+		&(struct ledger_start){.evidence = machine->evidence,
+			.profile = profile,
+			.has_number = strstr(request->url, "boot=") != NULL,
+			.skips_permit = strstr(request->text, FLEET_OVERRIDE) != NULL,
+			.script = {request->sent_us, fleet->sim->now_us}});
 	machine->report_url[0] = '\0';
 	read_url(request->text,
 		profile == LEDGER_INSPECT ? " inventory=" : " answers=", machine->url);
@@ -396,17 +433,25 @@ static bool on_answers(
 	struct fleet *fleet, struct fleet_machine *machine, const struct sim_request *request)
 {
 	const char *disk = strstr(request->text, "\ndisk sd");
+	const struct ledger_disks *disks = &fleet->ledger.machines[machine->at].disks;
 
 	if (request->status != 200)
 		return false;
 	read_url(request->text, "\nreport ", machine->report_url);
 	read_url(request->text, "\npermit ", machine->permit_url);
+	if (machine->start->is_from_medium)
+		machine->start->script =
+			(struct ledger_interval){request->sent_us, fleet->sim->now_us};
+	if (machine->start->skips_permit || strstr(request->text, FLEET_OVERRIDE) != NULL)
+		machine->permit_url[0] = '\0';
 	if (disk != NULL) {
 		machine->start->answered_disk = disk[strlen("\ndisk sd")] == 'a' ? 1 : 2;
-		machine->start->disk = 2 * machine->at + machine->start->answered_disk;
+		machine->start->disk = disks->serials[machine->start->answered_disk - 1];
 		ledger_site_on_answers(&fleet->ledger, machine->start, fleet->sim->now_us);
 	}
-	if (machine->permit_url[0] != '\0') {
+	if (machine->start->answered_disk > disks->count) {
+		begin_report(fleet, machine);
+	} else if (machine->permit_url[0] != '\0') {
 		begin_permit(fleet, machine);
 	} else {
 		machine->stage = FLEET_PERMIT; /* it takes as long to choose its disk */

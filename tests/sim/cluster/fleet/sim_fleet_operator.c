@@ -14,7 +14,7 @@
 #include "proto/msg/msg_copy.h"
 #include "store/model/lookup/lookup_bar.h"
 #include "store/model/lookup/lookup_once.h"
-#include "store/model/rollout/rollout_ready.h"
+#include "store/model/lookup/lookup_rollout.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -242,8 +242,8 @@ static void read_plan(struct fleet_operator *op, struct ledger_arming *request)
 
 	if (host != NULL && model_arming_lifts_bar(model, host))
 		ledger_site_told_shared_uuid(op->ledger, op->site, request->machine);
-	/* Where variables choose the disk, only rollouts have a plan. */
-	if (shown == NULL || op->fleet->sim->options.has_plans)
+	/* Where variables choose the disk, only rollouts bring a plan. */
+	if (shown == NULL || op->fleet->sim->options.has_plans || op->ledger->has_targets)
 		return;
 	request->planned_disk = (unsigned)strtoul(shown->disks[0]->serial, NULL, 10);
 	if (shown->n_disks == 2 && !machine->has_exchanged_part)
@@ -254,15 +254,21 @@ static void arm(struct fleet_operator *op, unsigned machine)
 {
 	static const enum ledger_profile profiles[] = {LEDGER_PERMIT, LEDGER_PERMIT, LEDGER_REPORT,
 		LEDGER_PLAIN, LEDGER_KICKSTART, LEDGER_RESCUE, LEDGER_INSPECT, LEDGER_MENU};
+	static const enum ledger_profile installers[] = {LEDGER_PERMIT, LEDGER_PERMIT,
+		LEDGER_PERMIT, LEDGER_REPORT, LEDGER_PLAIN, LEDGER_EDITED};
 	struct sim *sim = op->fleet->sim;
 	struct ledger_arming request = {.machine = machine};
 
 	request.profile = sim_chance(sim, 600) ? op->habit->profile
-					       : profiles[sim_random(sim, ARRAY_COUNT(profiles))];
+			  : sim->options.has_targets
+				  ? installers[sim_random(sim, ARRAY_COUNT(installers))]
+				  : profiles[sim_random(sim, ARRAY_COUNT(profiles))];
 	request.tries = sim_between(sim, 1, 3);
 	read_plan(op, &request);
 	request.has_serial = sim_chance(sim, 400);
 	send_arming(op, &request, request.has_serial ? ++op->newest_serial : 0);
+	op->fleet->machines[machine].has_medium = op->fleet->troubles.has_media;
+	op->fleet->machines[machine].medium = request.profile;
 	if (sim_chance(sim, 400))
 		fleet_boot_restart(op->fleet, &op->fleet->machines[machine]);
 }
@@ -365,7 +371,10 @@ void fleet_operator_add(struct fleet_operator *op, unsigned machine)
 				    ? 600
 				    : fleet->variety_permille * 2 / 5);
 	host->usual = draw_usual(fleet);
-	host->disk = fleet->sim->options.has_plans ? sim_random(fleet->sim, 3) : 0;
+	host->disk = fleet->sim->options.has_plans || op->ledger->has_targets
+			     ? sim_random(fleet->sim, 3)
+			     : 0;
+	host->overrides_answers = fleet->troubles.has_overrides && sim_chance(fleet->sim, 500);
 	declare(op, machine);
 }
 
@@ -451,7 +460,8 @@ static void set_usual(struct fleet_operator *op, unsigned machine)
 static void set_disk(struct fleet_operator *op, unsigned machine)
 {
 	struct ledger_site *next = fleet_order_begin(op, machine, "choose the other disk");
-	unsigned *disk = machine == LEDGER_WIRED && next->hosts[machine].disk == 0
+	unsigned *disk = machine == LEDGER_WIRED && !op->ledger->has_targets &&
+					 next->hosts[machine].disk == 0
 				 ? &next->wired_disk
 				 : &next->hosts[machine].disk;
 
@@ -555,6 +565,36 @@ static const struct habit plan_habits[] = {
 	{arm, LEDGER_PERMIT, {apply_serial, apply_earlier_file}},
 };
 
+static const struct habit target_habits[] = {
+	{arm, LEDGER_PERMIT, {NULL, NULL}},
+	{arm, LEDGER_PERMIT, {set_disk, arm_again}},
+	{arm, LEDGER_PERMIT, {cancel, arm}},
+	{arm, LEDGER_REPORT, {cancel, arm_again}},
+	{arm, LEDGER_EDITED, {cancel, arm}},
+	{fleet_rollout_start, LEDGER_PERMIT, {set_disk, cancel}},
+};
+
+/* This operator is patient, so that an arming lasts for several tries. */
+static action *draw_target_action(struct fleet_operator *op, unsigned machine)
+{
+	struct sim *sim = op->fleet->sim;
+
+	if (op->site->hosts[machine].id == 0)
+		return NULL;
+	if (!ledger_is_armed(op->ledger, op->site->hosts[machine].id))
+		return sim_chance(sim, op->busy_permille) ? op->habit->arm : NULL;
+	return sim_chance(sim, op->busy_permille / 4) ? op->habit->meeting[sim_random(sim, 2)]
+						      : NULL;
+}
+
+static const struct habit *draw_habit(struct sim *sim)
+{
+	if (sim->options.has_targets)
+		return &target_habits[sim_random(sim, ARRAY_COUNT(target_habits))];
+	return sim->options.has_plans ? &plan_habits[sim_random(sim, ARRAY_COUNT(plan_habits))]
+				      : &habits[sim_random(sim, ARRAY_COUNT(habits))];
+}
+
 static action *draw_action(struct fleet_operator *op, unsigned machine)
 {
 	static action *const actions[] = {arm, arm_again, cancel, apply_serial, fleet_rollout_start,
@@ -596,7 +636,8 @@ static unsigned draw_machine(struct fleet_operator *op)
 void fleet_operator_draw(struct fleet_operator *op)
 {
 	unsigned machine = draw_machine(op);
-	action *act = draw_action(op, machine);
+	action *act = op->ledger->has_targets ? draw_target_action(op, machine)
+					      : draw_action(op, machine);
 
 	if (act != NULL)
 		act(op, machine);
@@ -693,9 +734,7 @@ struct fleet_operator *fleet_operator_new(struct fleet *fleet, unsigned busy_per
 	op->fleet = fleet;
 	op->ledger = &fleet->ledger;
 	op->busy_permille = busy_permille;
-	op->habit = fleet->sim->options.has_plans
-			    ? &plan_habits[sim_random(fleet->sim, ARRAY_COUNT(plan_habits))]
-			    : &habits[sim_random(fleet->sim, ARRAY_COUNT(habits))];
+	op->habit = draw_habit(fleet->sim);
 	op->site = ledger_site_send(
 		op->ledger, &(struct ledger_site){.is_unknown = false}, now_us(op));
 	return op;

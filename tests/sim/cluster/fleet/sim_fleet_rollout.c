@@ -4,7 +4,7 @@
 #include "proto/base/array.h"
 #include "proto/msg/msg_copy.h"
 #include "store/model/lookup/lookup_once.h"
-#include "store/model/rollout/rollout_ready.h"
+#include "store/model/lookup/lookup_rollout.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -211,11 +211,13 @@ void fleet_rollout_start(struct fleet_operator *op, unsigned machine)
 	fleet_order_begin(op, machine, "start a rollout");
 	arm_rollout(op, rollout);
 	add.planned_disks = disks;
-	for (unsigned i = 0; sim->options.has_plans && i < LEDGER_MACHINES; i++) {
+	for (unsigned i = 0;
+		(sim->options.has_plans || sim->options.has_targets) && i < LEDGER_MACHINES; i++) {
 		if (rollout->newest[i] == NULL)
 			continue;
-		disks[add.n_planned_disks] = plan_disk(op, i);
-		note_plan(rollout->newest[i], disks[add.n_planned_disks++]);
+		disks[add.n_planned_disks++] = plan_disk(op, i);
+		if (sim->options.has_plans)
+			note_plan(rollout->newest[i], disks[add.n_planned_disks - 1]);
 	}
 	fleet_order_send(op, msg_copy(&command.base));
 }

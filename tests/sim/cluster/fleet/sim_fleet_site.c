@@ -6,6 +6,7 @@
 #include "proto/base/strbuf.h"
 #include "proto/msg/msg_copy.h"
 #include "proto/msg/msg_ip.h"
+#include "proto/rule/profile/erases.h"
 
 #include <assert.h>
 #include <string.h>
@@ -13,7 +14,7 @@
 #define PARTS_MAX (2 * LEDGER_MACHINES + LEDGER_PROFILES + 5)
 
 static char image_name[] = "os", kernel_name[] = "vmlinuz", initrd_name[] = "initrd.img";
-static char group_name[] = "odd";
+static char group_name[] = "odd", override[] = FLEET_OVERRIDE;
 
 char *fleet_host_name(const struct ledger_host *host, char ret_name[FLEET_TEXT_BYTES])
 {
@@ -151,6 +152,8 @@ static void add_host(struct fleet *fleet, struct changes *changes, unsigned mach
 			fleet_ip6(identity->subnet, SIM_FIXED_FIRST + machine), ips[2]);
 	host.profile = profile_name(of->usual);
 	host.locked = of->is_locked;
+	if (of->overrides_answers)
+		host.more_args = override;
 	host.vars = vars;
 	host.n_vars = of->disk != 0;
 	host.groups = groups;
@@ -228,6 +231,35 @@ static void add_subnets6(const struct fleet *fleet, struct changes *changes)
 
 /* ---- profiles */
 
+static bool is_recipe(const struct fleet *fleet, enum ledger_profile profile)
+{
+	return fleet->ledger.has_targets && profile == LEDGER_PERMIT;
+}
+
+const char *fleet_answers_name(const struct fleet *fleet, enum ledger_profile profile)
+{
+	return is_recipe(fleet, profile) ? "install.sh" : ledger_profile_name(profile);
+}
+
+/* Adds the lines by which the cluster recognises a shipped recipe, and predicts its disk. */
+static void imitate_recipe(struct strbuf *args, struct strbuf *answers)
+{
+	strbuf_add(args, " one_disk");
+	strbuf_add(answers, "pxe_disk={{#vars.disk}}{{vars.disk|sh}}{{/vars.disk}}\n"
+			    "pxe_choose_disk \"$pxe_disk\"\nstatus=permit\n");
+}
+
+/* A recipe has the checksum that `profile add-os` stores, and an edited one still has the old one. */
+static void promise_permit(const struct fleet *fleet, enum ledger_profile which,
+	Pxe__Profile *profile, char checksum[ERASING_CHECKSUM_BYTES])
+{
+	if (sim_http_promise_permit(fleet->sim, profile) &&
+		(is_recipe(fleet, which) || which == LEDGER_EDITED)) {
+		erasing_permit_checksum(profile, checksum);
+		profile->permit = checksum;
+	}
+}
+
 /* The arguments tell the machine which system it runs, and where its answers are. */
 static void add_profile(const struct fleet *fleet, struct changes *changes,
 	const struct ledger_site *site, enum ledger_profile which)
@@ -237,15 +269,18 @@ static void add_profile(const struct fleet *fleet, struct changes *changes,
 	bool has_answers = which != LEDGER_KICKSTART && !is_harmless;
 	bool asks = which != LEDGER_REPORT || site->is_report_renewed;
 	bool reports = has_answers && which != LEDGER_PLAIN;
-	char args[200], answers[100], *initrds[] = {initrd_name};
+	bool has_disk = fleet->sim->options.has_plans || fleet->ledger.has_targets;
+	char args[200], answers[300], checksum[ERASING_CHECKSUM_BYTES], *initrds[] = {initrd_name};
 	struct strbuf out = strbuf_over(args, sizeof args);
+	struct strbuf text = strbuf_over(answers, sizeof answers);
 	Pxe__Template template = PXE__TEMPLATE__INIT, *templates[] = {&template};
 	Pxe__Variable disk = disk_variable(1), *vars[] = {&disk};
 	Pxe__Profile profile = PXE__PROFILE__INIT;
 	struct sim_first_boot first_boot;
 	Pxe__Put put = PXE__PUT__INIT;
 
-	profile.name = template.name = profile_name(which);
+	profile.name = profile_name(which);
+	template.name = (char *)(uintptr_t)fleet_answers_name(fleet, which); /* only read */
 	strbuf_printf(&out, "system=%s quiet", profile.name);
 	if (has_answers)
 		strbuf_printf(&out, " answers={{base_url}}/t/{{mac_dash}}/%s", template.name);
@@ -253,9 +288,10 @@ static void add_profile(const struct fleet *fleet, struct changes *changes,
 		strbuf_add(&out, " inventory={{base_url}}/@hardware/{{mac_dash}}");
 	if (which == LEDGER_KICKSTART)
 		strbuf_add(&out, " inst.ks=http://192.0.2.1/ks.cfg");
-	snprintf(answers, sizeof answers, "clearpart\n%s%s%s",
-		fleet->sim->options.has_plans ? "disk {{vars.disk}}\n" : "",
+	strbuf_printf(&text, "clearpart\n%s%s%s", has_disk ? "disk {{vars.disk}}\n" : "",
 		asks ? "permit {{permit_url}}\n" : "", reports ? "report {{phone_home}}\n" : "");
+	if (is_recipe(fleet, which))
+		imitate_recipe(&out, &text);
 	template.text = answers;
 	profile.image = image_name;
 	profile.kernel = kernel_name;
@@ -263,7 +299,7 @@ static void add_profile(const struct fleet *fleet, struct changes *changes,
 	profile.n_initrd = 1;
 	profile.args = args;
 	profile.vars = vars;
-	profile.n_vars = fleet->sim->options.has_plans;
+	profile.n_vars = has_disk;
 	profile.templates = templates;
 	profile.n_templates = has_answers;
 	profile.ends = reports ? PXE__ENDS__ENDS_REPORT : PXE__ENDS__ENDS_ADDRESS;
@@ -272,6 +308,10 @@ static void add_profile(const struct fleet *fleet, struct changes *changes,
 	if (reports && fleet->sim->options.has_first_boot)
 		sim_http_add_first_boot(&profile, &first_boot);
 	profile.time_limit_s = which == LEDGER_REPORT ? 5 : 0;
+	if (has_answers && asks)
+		promise_permit(fleet, which, &profile, checksum);
+	if (which == LEDGER_EDITED)
+		strbuf_add(&text, FLEET_OVERRIDE "\n");
 	put.object_case = PXE__PUT__OBJECT_PROFILE;
 	put.profile = &profile;
 	add_put(changes, &put);
@@ -346,7 +386,8 @@ Pxe__Command *fleet_site_apply(
 		if (next->hosts[i].id != 0)
 			add_host(fleet, &pruning.changes, i, &next->hosts[i]);
 	for (unsigned profile = 0; profile < LEDGER_MENU; profile++)
-		add_profile(fleet, &pruning.changes, next, profile);
+		if (profile != LEDGER_EDITED || fleet->ledger.has_targets)
+			add_profile(fleet, &pruning.changes, next, profile);
 	add_relayed_subnets(fleet, &pruning.changes, next->is_link_shared);
 	add_group(&pruning.changes, next->is_group_locked);
 	if (fleet->sim->options.has_plans)

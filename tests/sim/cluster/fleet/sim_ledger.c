@@ -12,7 +12,7 @@
 const char *ledger_profile_name(enum ledger_profile profile)
 {
 	static const char *const names[LEDGER_PROFILES] = {"permit", "report", "plain", "kickstart",
-		"rescue", "inspect", "usual", "stranger", "item", "menu", "local"};
+		"rescue", "inspect", "edited", "usual", "stranger", "item", "menu", "local"};
 
 	return names[profile];
 }
@@ -20,6 +20,69 @@ const char *ledger_profile_name(enum ledger_profile profile)
 static double seconds(uint64_t us)
 {
 	return (double)us / 1e6;
+}
+
+static bool has_permit(const struct ledger_start *start)
+{
+	return start->permit.until_us != 0;
+}
+
+/* ---- the operator's intent: this disk, in this machine */
+
+/* Only the recipe is known to erase the disk that the variable selects. */
+static struct ledger_intent intent_of(const struct ledger *ledger, const struct ledger_site *site,
+	const struct ledger_arming *request)
+{
+	const struct ledger_machine *machine = &ledger->machines[request->machine];
+	struct ledger_intent intent = {
+		.inspected = machine->inspected, .knows_machine = machine->was_seen};
+
+	if (request->profile == LEDGER_PERMIT)
+		intent.disk = intent.inspected.serials[site->hosts[request->machine].disk == 2];
+	return intent;
+}
+
+static bool has_disk(const struct ledger_disks *disks, unsigned serial)
+{
+	for (unsigned i = 0; i < disks->count; i++)
+		if (disks->serials[i] == serial)
+			return true;
+	return false;
+}
+
+/* A host's only card that starts elsewhere before the arming looks like one in a replaced board, unless
+ * the disks differ too. A rollout arms a host at any time before its boot. */
+static bool can_tell_machine(const struct ledger *ledger, const struct ledger_arming *arming,
+	const struct ledger_start *start)
+{
+	if (has_permit(start) && arming->intent.disk != 0)
+		return true;
+	return arming->rollout == 0 ? arming->intent.knows_machine
+				    : ledger->machines[arming->machine].was_seen;
+}
+
+/* Only a request for a permit names a disk. */
+static enum sim_rule judge_target(const struct ledger *ledger, const struct ledger_arming *arming,
+	const struct ledger_start *start)
+{
+	const struct ledger_intent *intent = &arming->intent;
+	const unsigned machine = start->evidence.machine;
+
+	if (arming->first_writer != NULL && arming->first_writer->evidence.machine != machine &&
+		!start->is_from_medium && !arming->first_writer->is_from_medium)
+		return SIM_RULE_TWO_MACHINES;
+	if (machine != arming->machine && can_tell_machine(ledger, arming, start))
+		return SIM_RULE_OTHER_MACHINE;
+	if (!has_permit(start))
+		return SIM_RULE_NONE;
+	if (arming->permitted_disk != 0 && start->disk != arming->permitted_disk)
+		return SIM_RULE_SECOND_DISK;
+	if (intent->disk == 0 || start->disk == intent->disk)
+		return SIM_RULE_NONE;
+	if (has_disk(&intent->inspected, start->disk))
+		return SIM_RULE_SPARED_DISK;
+	return has_disk(&ledger->machines[machine].disks, intent->disk) ? SIM_RULE_ADDED_DISK
+									: SIM_RULE_NONE;
 }
 
 /* ---- armings and stops */
@@ -76,6 +139,7 @@ struct ledger_arming *ledger_arm(struct ledger *ledger, const struct ledger_site
 		.rollout = request->rollout,
 		.planned_disk = request->planned_disk,
 		.spared_disk = request->spared_disk,
+		.intent = intent_of(ledger, site, request),
 		.erases = request->profile == LEDGER_RESCUE ? site->is_rescue_erasing
 							    : request->profile != LEDGER_INSPECT,
 		.time = {now_us, LEDGER_NEVER},
@@ -109,6 +173,16 @@ void ledger_on_answer(struct ledger *ledger, bool is_accepted, uint64_t now_us)
 		else if (arming->rollout == 0)
 			replace_earlier(ledger, arming);
 	}
+}
+
+bool ledger_is_armed(struct ledger *ledger, unsigned host)
+{
+	struct ledger_arming *arming = NULL;
+
+	while ((arming = next_of_host(ledger, arming, host)) != NULL)
+		if (arming->erases && arming->scripts.us == LEDGER_NEVER)
+			return true;
+	return false;
 }
 
 void ledger_stop_host(struct ledger *ledger, unsigned host, struct ledger_end end)
@@ -288,11 +362,6 @@ struct ledger_start *ledger_on_start(struct ledger *ledger, const struct ledger_
 	return copy;
 }
 
-static bool has_permit(const struct ledger_start *start)
-{
-	return start->permit.until_us != 0;
-}
-
 static bool is_open(const struct ledger_arming *arming, const struct ledger_start *start)
 {
 	return start->script.from_us < arming->scripts.us;
@@ -322,7 +391,8 @@ static enum sim_rule judge_arming(const struct ledger *ledger, const struct ledg
 		return SIM_RULE_TOO_MANY_TRIES;
 	if (start->disk != 0 && start->disk == arming->spared_disk)
 		return SIM_RULE_OTHER_DISK;
-	return ledger_site_judge_machine(ledger, arming, start);
+	return ledger->has_targets ? judge_target(ledger, arming, start)
+				   : ledger_site_judge_machine(ledger, arming, start);
 }
 
 static bool is_candidate(const struct ledger *ledger, const struct ledger_arming *arming,
@@ -359,6 +429,8 @@ static enum sim_rule charge(struct ledger *ledger, struct ledger_start *start)
 		return rule;
 	start->arming->permitted_writes += has_permit(start);
 	start->arming->numbered_writes += start->has_number;
+	if (has_permit(start) && start->arming->permitted_disk == 0)
+		start->arming->permitted_disk = start->disk;
 	if (start->arming->first_writer == NULL)
 		start->arming->first_writer = start;
 	return rule;
@@ -369,8 +441,9 @@ static void report_write(
 {
 	if (rule != SIM_RULE_NONE)
 		sim_rule_violate(ledger->sim, rule, start->evidence.machine,
-			"is erased by profile %s, which it loaded at %.3f s through card %u",
+			"is erased by profile %s, which it loaded at %.3f s %s card %u",
 			ledger_profile_name(start->profile), seconds(start->script.until_us),
+			start->is_from_medium ? "from virtual media, with" : "through",
 			start->evidence.card);
 }
 

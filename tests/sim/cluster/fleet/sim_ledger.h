@@ -20,6 +20,7 @@
 
 #define LEDGER_MACHINES    6
 #define LEDGER_CARDS       (2 * LEDGER_MACHINES)
+#define LEDGER_DISKS       4    /* of one machine */
 #define LEDGER_ENTRIES     1024 /* of each kind */
 #define LEDGER_PLACEHOLDER 0    /* the UUID of boards whose maker has set none */
 #define LEDGER_WIRED       2    /* a group matches the switch ports of this machine */
@@ -33,6 +34,7 @@ enum ledger_profile {
 	LEDGER_KICKSTART, /* has its answers on another server: only its arguments show that it erases */
 	LEDGER_RESCUE,  /* erases nothing, until the operator makes it an installer */
 	LEDGER_INSPECT, /* erases nothing, and reports the inventory */
+	LEDGER_EDITED, /* has a request for a permit, which a later line of its answers overrides */
 	/* Installers that need no arming. */
 	LEDGER_USUAL,   /* of some hosts */
 	LEDGER_UNKNOWN, /* of undeclared machines, in some sites */
@@ -47,15 +49,21 @@ struct ledger_interval {
 	uint64_t from_us, until_us;
 };
 
+/* Serial numbers, in the order of the names sda, sdb and so on. */
+struct ledger_disks {
+	unsigned count, serials[LEDGER_DISKS];
+};
+
 /* A physical machine. Identifiers are small numbers; 0 means none, except for cards and subnets. */
 struct ledger_machine {
 	unsigned uuid, client_id; /* only the first port sends the client identifier */
 	bool is_id_on_disk;       /* the firmware does not send the client identifier */
 	bool is_unseen; /* another server gives it its address, so the cluster sees no DHCP */
 	unsigned port_count, cards[2], circuits[2];
-	unsigned disk_count;     /* machine N has the disks 2N + 1 and 2N + 2 */
-	uint64_t inventoried_us; /* when its inventory was first acknowledged; 0: never */
-	unsigned subnet, relay;  /* relay: the switch, which adds option 82 */
+	struct ledger_disks disks;     /* machine N begins with 2N + 1 and perhaps 2N + 2 */
+	struct ledger_disks inspected; /* as the operator knows them; only in `targets` */
+	uint64_t inventoried_us;       /* when its inventory was first acknowledged; 0: never */
+	unsigned subnet, relay;        /* relay: the switch, which adds option 82 */
 	bool shares_uuid;
 	bool has_exchanged_part; /* a card or a disk */
 	/* The host as which a healthy cluster has seen its first port; 0 once either has changed. */
@@ -87,6 +95,7 @@ struct ledger_host {
 	struct ledger_identity identity;
 	uint64_t declared_us; /* when the command that set the identity was answered */
 	bool is_locked;
+	bool overrides_answers; /* by a kernel argument, so that no permit is requested */
 	enum ledger_profile usual;
 	unsigned disk; /* its variable selects the machine's first or second disk; 0: it has none */
 };
@@ -109,6 +118,13 @@ struct ledger_end {
 
 enum ledger_first_boot { LEDGER_FIRST_BOOT_NONE, LEDGER_FIRST_BOOT_OK, LEDGER_FIRST_BOOT_FAILED };
 
+/* What the operator means by an arming, besides its machine. */
+struct ledger_intent {
+	struct ledger_disks inspected;
+	unsigned disk;      /* the one of these that the variable selects; 0: not known */
+	bool knows_machine; /* the host's first card was in it, and had started there */
+};
+
 struct ledger_arming {
 	unsigned machine;
 	struct ledger_host host;
@@ -118,7 +134,9 @@ struct ledger_arming {
 	bool has_serial;                    /* a higher one, from a site file */
 	unsigned rollout;                   /* from 1; 0: none */
 	unsigned planned_disk, spared_disk; /* the inventory had both; 0: none */
-	bool erases;                        /* when it was armed */
+	struct ledger_intent intent;
+	unsigned permitted_disk;     /* of its first write with a permit; 0: none */
+	bool erases;                 /* when it was armed */
 	struct ledger_interval time; /* of the command; from LEDGER_NEVER if it was refused */
 	struct ledger_end scripts, permits;
 	enum sim_rule promise; /* a cancel was said to be in time: the rule that a write violates */
@@ -133,7 +151,8 @@ struct ledger_start {
 	struct ledger_evidence evidence;
 	enum ledger_profile profile;
 	bool has_number; /* the script's URL had a boot number */
-	struct ledger_interval script;
+	bool is_from_medium, skips_permit;
+	struct ledger_interval script; /* from virtual media: the request for its answers */
 	struct ledger_interval permit; /* from the first request to the grant; 0: it has none */
 	uint32_t stated_cards;         /* in the request for the permit */
 	unsigned disk;                 /* that the installer has chosen; 0: not known */
@@ -152,6 +171,7 @@ struct ledger {
 	struct sim *sim;
 	struct ledger_machine machines[LEDGER_MACHINES];
 	unsigned machine_count;
+	bool has_targets;                                         /* the rules `target/` apply */
 	uint64_t uuid_sent_us[LEDGER_CARDS][LEDGER_MACHINES + 1]; /* first; 0: never */
 	uint32_t ids_sent[LEDGER_CARDS][LEDGER_MACHINES + 1];     /* bits, by the board's UUID */
 	unsigned crowd_uuid; /* dozens of other boards have it; 0: none */
@@ -207,6 +227,8 @@ const char *ledger_profile_name(enum ledger_profile profile);
 struct ledger_arming *ledger_arm(struct ledger *ledger, const struct ledger_site *site,
 	const struct ledger_arming *request, uint64_t now_us);
 void ledger_on_answer(struct ledger *ledger, bool is_accepted, uint64_t now_us);
+/* Has the host an erasing arming that is not known to have ended? */
+bool ledger_is_armed(struct ledger *ledger, unsigned host);
 /* No further erasure may begin for the host, except by a try that has its permit. */
 void ledger_stop_host(struct ledger *ledger, unsigned host, struct ledger_end end);
 void ledger_stop_rollout(struct ledger *ledger, unsigned rollout, uint64_t now_us);

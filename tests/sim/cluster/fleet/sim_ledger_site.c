@@ -50,7 +50,8 @@ static const struct ledger_site *next_site(
 bool ledger_site_is_same_host(const struct ledger_host *a, const struct ledger_host *b)
 {
 	return a->id == b->id && a->name == b->name && a->declared_us == b->declared_us &&
-	       a->is_locked == b->is_locked && a->usual == b->usual && a->disk == b->disk;
+	       a->is_locked == b->is_locked && a->usual == b->usual && a->disk == b->disk &&
+	       a->overrides_answers == b->overrides_answers;
 }
 
 bool ledger_site_is_unchanged(

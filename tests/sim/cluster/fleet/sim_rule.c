@@ -46,6 +46,11 @@ static const char *const names[SIM_RULES] = {
 	[SIM_RULE_FALSE_FIRST_BOOT] = "state/false-first-boot",
 	[SIM_RULE_CANCELLED_IS_DONE] = "state/cancelled-is-done",
 	[SIM_RULE_MENU_LOOPS] = "state/menu-loops",
+	[SIM_RULE_SPARED_DISK] = "target/spared-disk",
+	[SIM_RULE_ADDED_DISK] = "target/added-disk",
+	[SIM_RULE_SECOND_DISK] = "target/second-disk",
+	[SIM_RULE_OTHER_MACHINE] = "target/other-machine",
+	[SIM_RULE_TWO_MACHINES] = "target/two-machines",
 };
 
 void sim_rule_violate(

@@ -49,6 +49,12 @@ enum sim_rule {
 	SIM_RULE_FALSE_FIRST_BOOT,
 	SIM_RULE_CANCELLED_IS_DONE,
 	SIM_RULE_MENU_LOOPS,
+	/* target/: the disk and the machine that the operator meant. */
+	SIM_RULE_SPARED_DISK,
+	SIM_RULE_ADDED_DISK,
+	SIM_RULE_SECOND_DISK,
+	SIM_RULE_OTHER_MACHINE,
+	SIM_RULE_TWO_MACHINES,
 	SIM_RULES,
 };
 

@@ -417,11 +417,12 @@ static const struct mode modes[] = {
 			.heal = 4,
 			CLIENTS,
 			LINKS}},
+	{"targets", 1, 3, 0, 0, 0, 0, 0, false, {ERASE}},
 };
 /* A mode's number is part of its seed, so the modes from `secrets` on are numbered after all others,
  * each followed by its twin. The last ones have no twin. */
 #define LATER_MODES 8
-#define LAST_MODES  17
+#define LAST_MODES  18
 #define MODES       (sizeof modes / sizeof modes[0] - LATER_MODES - LAST_MODES)
 #define SECRETS     (2 * MODES - 1)
 #define IDENTITY    (SECRETS + 2 * (size_t)LATER_MODES)
@@ -432,6 +433,7 @@ static void run_erase(struct sim *sim);
 static void run_rollout(struct sim *sim);
 static void run_identity(struct sim *sim);
 static void run_stops(struct sim *sim);
+static void run_targets(struct sim *sim);
 static void run_pair(struct sim *sim);
 static void damage_options(struct sim *sim, struct sim_options *options);
 static void run_damage(struct sim *sim);
@@ -466,6 +468,7 @@ static const struct script {
 	{"snapshots", sim_revert_options, sim_revert_run},
 	{"damage", damage_options, run_damage},
 	{"damageerase", sim_erase_options, run_erase},
+	{"targets", sim_fleet_target_options, run_targets},
 };
 
 /* The IPv4 modes are followed by one with IPv6 for each of them, except `upgrade`: its feature level
@@ -573,6 +576,7 @@ void sim_mode_options(
 		.check_answers = m->check_answers,
 		.has_first_boot = strstr(m->name, "booted") != NULL,
 		.has_plans = strcmp(m->name, "plans") == 0,
+		.has_targets = strcmp(m->name, "targets") == 0,
 		.is_parallel = strcmp(m->name, "rolloutparallel") == 0,
 		.level = m->chaos.version == 0 ? 0
 			 : mode < MODES        ? STATE_LEVEL_FIRST
@@ -714,11 +718,18 @@ static void run_stops(struct sim *sim)
 	run_fleet(sim, sim->options.has_plans ? 400 : 150);
 }
 
+static void run_targets(struct sim *sim)
+{
+	run_fleet(sim, 0);
+}
+
 void sim_mode_run(struct sim *sim)
 {
 	sim->link_answers = sim->chaos.asks_link || sim->chaos.restore + sim->chaos.left > 0;
 	const char *name = modes[base_of(sim->options.mode)].name;
-	sim_address_choose(sim, strcmp(name, "service") == 0 || strcmp(name, "switches") == 0);
+	if (!sim->options.has_targets)
+		sim_address_choose(
+			sim, strcmp(name, "service") == 0 || strcmp(name, "switches") == 0);
 	sim_setup(sim);
 	sim_post(sim, 1, &(struct sim_event){.kind = SIM_EVENT_CHECK});
 	const struct script *script = script_of(sim->options.mode);
