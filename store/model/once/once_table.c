@@ -390,13 +390,6 @@ static bool follows_served_answers(const struct once_draft *d)
 	       !once_expects_report(d->old, d->now_ms);
 }
 
-static void fail_untried(struct once_draft *d)
-{
-	once_draft_end(d,
-		"a success was reported after the answers were served, but no try had begun: "
-		"check whether the machine was installed from another medium");
-}
-
 /* ---- permits */
 
 static bool is_repeated(const struct once_draft *d)
@@ -604,6 +597,29 @@ static bool completes_installation(const struct once_draft *d)
 	return is_installation(d) && has_no_result(d) && !d->last.superseded && !is_unproven(d);
 }
 
+/* The command was repeated while an installer ran whose request for a permit was only a guess. */
+static bool has_skipped_permit(const struct once_draft *d)
+{
+	return !d->event->end->is_assumed && !is_of_other_try(d) && has_no_result(d) &&
+	       !d->last.superseded && d->last.expects_permit && lacks_permit(d);
+}
+
+/* An installer that this arming has not started may have installed the machine. */
+static bool is_untried_success(const struct once_draft *d)
+{
+	return follows_served_answers(d) || has_skipped_permit(d);
+}
+
+static void fail_untried(struct once_draft *d)
+{
+	if (has_skipped_permit(d))
+		fail_unproven(d);
+	else
+		once_draft_end(d,
+			"a success was reported after the answers were served, but no try had begun: "
+			"check whether the machine was installed from another medium");
+}
+
 static bool has_written(const struct once_draft *d)
 {
 	return has_no_result(d) && !lacks_permit(d);
@@ -726,7 +742,7 @@ const struct once_row once_table[] = {
 	{ONCE_ON_ADDRESS, UNDER_WAY, abandons_erased_disk, TO(FAILED), fail_abandoned, "success without the permit or the secrets"},
 	{ONCE_ON_ADDRESS, UNDER_WAY, NULL, TO(SUCCEEDED), once_draft_end_reported, "the system starts, if the profile needs no report"},
 
-	{ONCE_ON_SUCCESS, IN(ARMED), follows_served_answers, TO(FAILED), fail_untried, "success without a try"},
+	{ONCE_ON_SUCCESS, IN(ARMED), is_untried_success, TO(FAILED), fail_untried, "success without a try"},
 	REPORT_CHECKS(ONCE_ON_SUCCESS),
 	{ONCE_ON_SUCCESS, ANY, lacks_ticket, SAME, refuse_without_ticket, NULL},
 	{ONCE_ON_SUCCESS, ANY, precedes_secrets, SAME, refuse_before_secrets, NULL},

@@ -214,7 +214,7 @@ static bool must_be_current(const struct content_boot *boot, const Pxe__Template
 
 	return erasing_selects_disk(template) && erases_for_certain(choice->profile) &&
 	       !(choice->is_once && once_is_under_way(choice->once) &&
-		       forecast_permit(boot) == PXE__TOGGLE__TOGGLE_YES);
+		       (needs_permit(boot) || is_permitted(boot)));
 }
 
 /* This only spares the client a wait that would be in vain. */
