@@ -88,10 +88,18 @@ static bool is_identified(const Pxe__Disk *disk)
 	return disk->bytes != 0 || disk->serial[0] != '\0';
 }
 
-/* Linux shows such a volume once for each path to it. */
-static bool is_san_volume(const Pxe__Disk *disk)
+/* Such a link follows its disk to any port. */
+static bool has_id_link(const Pxe__Disk *disk)
 {
-	return disk->removable && disk->serial[0] != '\0' && strcmp(disk->type, "usb") != 0;
+	return strstr(disk->path, "/by-id/") != NULL;
+}
+
+/* Linux shows a SAN volume once for each path to it. Some arrays give all their volumes one serial
+ * number, so that only the links differ. */
+static bool is_path_to_volume(const Pxe__Disk *asked, const Pxe__Disk *disk)
+{
+	return disk->removable && strcmp(disk->type, "usb") != 0 &&
+	       (!has_id_link(asked) || !has_id_link(disk) || strcmp(asked->path, disk->path) == 0);
 }
 
 /* The link has the WWN or the port. Systems differ in their links, so an unknown one proves nothing. */
@@ -127,8 +135,9 @@ static bool is_request_for(const struct request *request, const Pxe__Disk *disk)
 		return strcmp(asked->name, disk->name) == 0;
 	if (!look_alike(asked, disk))
 		return false;
-	if (share_serial(asked, disk) ? (known <= 1 && present <= 1) || is_san_volume(disk)
-				      : known == 1 && present == 1)
+	if (share_serial(asked, disk)
+			? (known <= 1 && present <= 1) || is_path_to_volume(asked, disk)
+			: known == 1 && present == 1)
 		return true;
 	return (known == 0 || known == present) && has_same_place(request, disk);
 }
@@ -141,6 +150,9 @@ static bool may_be_known(
 {
 	const Pxe__Disk *asked = request->permit->disk;
 
+	if (planned != NULL && has_id_link(asked) && strcmp(asked->path, known->path) == 0 &&
+		strcmp(asked->path, planned->path) != 0)
+		return true;
 	return look_alike(asked, known) ||
 	       (share_serial(asked, known) && (planned == NULL || !share_serial(asked, planned))) ||
 	       (planned != NULL && asked->bytes == known->bytes && asked->bytes != planned->bytes &&

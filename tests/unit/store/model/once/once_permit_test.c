@@ -226,6 +226,12 @@ static const struct {
 	{"twins swap", "*480A@1 480A@2", "480A@2 *480A@1", true, false},
 	{"twins swap, other disk", "*480A@1 480A@2", "*480A@2 480A@1", false, false},
 	{"another path to a volume", "*480F@1 480F@2", "*480F@2", true, false},
+	{"volumes with one serial swap", "*480F@/by-id/1 480F@/by-id/2",
+		"*480F@/by-id/2 480F@/by-id/1", false, false},
+	{"other serials are read", "*480A@/by-id/1 480B@/by-id/2", "*480X@/by-id/1 480Y@/by-id/2",
+		false, true},
+	{"other serials are read, names swap", "*480A@/by-id/1 480B@/by-id/2",
+		"*480Y@/by-id/2 480X@/by-id/1", false, false},
 };
 
 static void a_first_permit_is_for_the_planned_disk_or_its_replacement(void **state)
