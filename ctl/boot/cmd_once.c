@@ -139,8 +139,6 @@ static int arm_together(
 	const bool is_rollout = order->switches_power && order->options->together;
 	int result = needs_plan(names, order) ? once_arm_check(ctl, names, order) : CTL_OK;
 
-	if (result == CTL_OK && order->switches_power)
-		result = once_arm_check_power(ctl, names, &order->power);
 	if (result == CTL_OK)
 		result = is_rollout ? rollout_together_run(ctl, names, order)
 				    : once_arm_all(ctl, names, order);

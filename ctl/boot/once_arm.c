@@ -235,11 +235,35 @@ static int confirm_erasure(
 	return select_confirm(ctl, names, action);
 }
 
+static bool is_same_disk(const Pxe__Disk *disk, const Pxe__Disk *other)
+{
+	return disk == NULL || other == NULL ? disk == other : msg_equal(&disk->base, &other->base);
+}
+
+/* A question may stay open for a long time, and its answer applies only to the plan that was shown. */
+static int check_unchanged(struct ctl *ctl, const struct select_names *names,
+	const struct once_arm *order, const Pxe__RolloutPlan *shown)
+{
+	Pxe__RolloutPlan *plan;
+	int result = read_plan(ctl, names, order, false, &plan);
+
+	for (size_t i = 0; result == CTL_OK && i < plan->n_hosts && i < shown->n_hosts; i++)
+		if (plan->erases != shown->erases ||
+			!is_same_disk(plan->hosts[i]->disk, shown->hosts[i]->disk))
+			result = ctl_fail(ctl, CTL_CONFLICT,
+				"the disk that host %s would lose has changed since the question. "
+				"No host was armed: repeat the command to see the new plan",
+				plan->hosts[i]->host);
+	pxe__rollout_plan__free_unpacked(plan, NULL);
+	return result;
+}
+
 /* The arming itself reports all other problems and warnings. So does the start of a rollout for a repeat. */
 int once_arm_check(struct ctl *ctl, const struct select_names *names, const struct once_arm *order)
 {
 	const bool is_rollout = order->switches_power && order->options->together;
 	const bool finds_repeats = names->count > 1 && !is_rollout && !order->options->again;
+	const bool shows_plan = is_interactive(ctl) && (names->count > 1 || order->switches_power);
 	Pxe__RolloutPlan *plan;
 	int result = read_plan(ctl, names, order, finds_repeats, &plan);
 
@@ -248,7 +272,7 @@ int once_arm_check(struct ctl *ctl, const struct select_names *names, const stru
 			ctl, plan, order->profile, names->count > 1 || order->switches_power);
 	if (result == CTL_OK)
 		result = refuse_repeat(ctl, plan);
-	if (result == CTL_OK && is_interactive(ctl) && (names->count > 1 || order->switches_power))
+	if (result == CTL_OK && shows_plan)
 		rollout_start_print_disks(ctl, plan);
 	if (result == CTL_OK && finds_repeats && plan->erases)
 		warn_of_rollouts(ctl, plan);
@@ -256,6 +280,10 @@ int once_arm_check(struct ctl *ctl, const struct select_names *names, const stru
 		result = confirm_missing_login(ctl, plan);
 	if (result == CTL_OK && is_interactive(ctl) && plan->erases && names->count > 1)
 		result = confirm_erasure(ctl, names, order);
+	if (result == CTL_OK && order->switches_power)
+		result = once_arm_check_power(ctl, names, &order->power);
+	if (result == CTL_OK && shows_plan && order->level >= STATE_LEVEL_TARGETS)
+		result = check_unchanged(ctl, names, order, plan);
 	pxe__rollout_plan__free_unpacked(plan, NULL);
 	return result;
 }

@@ -22,7 +22,7 @@ struct once_arm {
 int once_arm_skip_locked(struct ctl *ctl, struct select_names *names, const struct once_arm *order);
 /* Requests the node's plan. Fails if it erases a locked host or repeats an unfinished rollout. Asks an
  * operator if a lock may not cover the profile, if the new system would have no login, or if several
- * hosts would lose a disk. */
+ * hosts would lose a disk. Includes once_arm_check_power(), and fails if a disk changes during a question. */
 int once_arm_check(struct ctl *ctl, const struct select_names *names, const struct once_arm *order);
 /* Checks all controllers, and asks before a power cycle. */
 int once_arm_check_power(

@@ -1,7 +1,10 @@
 """Every kind of arming names its disk, and the recipes' script gets a permit only for that disk [P10]."""
 
 import json
+import os
+import pty
 import uuid
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from disk_images import push_placeholder_agent
@@ -98,3 +101,18 @@ def test_a_shortened_list_does_not_prove_that_the_disk_is_absent(server, client)
     server.load("casper")
     assert not server.is_permitted("NEW", *shelf, "SYS-1")
     assert server.is_permitted("SYS-1", *shelf)
+
+
+def test_an_answer_applies_only_to_the_disk_that_the_question_has_named(server, client, tmp_path):
+    node, other, log = server.node, f"{client.name}-b", tmp_path / "question"
+    node.pxectl("host", "set", client.name, "--var", "disk=serial=SYS-1")
+    node.pxectl("host", "add", other, "--mac", f"56{client.mac[2:]}", "--profile", "local")
+    words = (node.bin / "ctl/pxectl", "--dir", node.conf, "boot", "once", client.name, other, "install")
+    ours, theirs = pty.openpty()
+    with ThreadPoolExecutor() as pool, open(ours), open(theirs):
+        command = pool.submit(node.exec, "sh", "-c", '"$@" >"$0" 2>&1', log, *words, check=False, stdin=theirs)
+        wait_for("the question", lambda: log.exists() and "[y/N]" in log.read_text())
+        node.pxectl("host", "set", client.name, "--var", "disk=serial=DATA")
+        os.write(ours, b"y\n")
+        assert command.result().returncode == 7, log.read_text()
+    assert node.json("boot", "show", client.name)["profile"] == "inspect"
