@@ -35,7 +35,7 @@ static void base_url(ipaddr ip, uint16_t port, char *url, size_t url_bytes)
  * a host by the relay's circuit, and the menu's item was chosen before. */
 static bool is_told_by_url(const struct boot_choice *choice)
 {
-	if (choice->builtin == BOOT_BUILTIN_LOCAL)
+	if (choice->builtin != BOOT_BUILTIN_NOT)
 		return choice->origin == BOOT_ORIGIN_GROUP;
 	return choice->profile != NULL &&
 	       (choice->origin == BOOT_ORIGIN_GROUP || choice->origin == BOOT_ORIGIN_MENU ||

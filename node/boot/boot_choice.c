@@ -343,6 +343,20 @@ static void choose_bar(const struct boot_source *source, const struct boot_clien
 	diag_set(&choice->problem, CODE(barred), BOOT_BARRED "%s", choice->bar);
 }
 
+/* A URL names the built-in profile wait for a group that only DHCP may be able to match. It yields to
+ * the host's own profile, which is the approval, and to a scope that makes the machine wait anyway. */
+static bool follows_url(const struct boot_source *source, const struct boot_client *client,
+	const struct model_levels *levels)
+{
+	const struct model_level *level;
+
+	if (strcmp(client->profile, "wait") != 0 || source->profile(source->ctx, "wait") != NULL)
+		return boot_is_set(client->profile);
+	const char *usual = model_profile_of_levels(levels, arch_of(client), &level);
+
+	return level == NULL || (strcmp(level->kind, "host") != 0 && strcmp(usual, "wait") != 0);
+}
+
 void boot_choose(const struct boot_source *source, const struct boot_client *client,
 	struct boot_choice *ret_choice)
 {
@@ -369,7 +383,7 @@ void boot_choose(const struct boot_source *source, const struct boot_client *cli
 	choose_bar(source, client, ret_choice);
 	if (ret_choice->problem.text[0] != '\0')
 		return;
-	if (!ret_choice->is_once && boot_is_set(client->profile)) {
+	if (!ret_choice->is_once && follows_url(source, client, levels)) {
 		ret_choice->profile_name = client->profile;
 		snprintf(ret_choice->profile_from, sizeof ret_choice->profile_from, "%s",
 			client->profile_is_chosen ? "menu or group" : "configuration");

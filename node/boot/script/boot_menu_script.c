@@ -220,7 +220,13 @@ void boot_menu_script_all(const struct boot_script_work *script, struct strbuf *
 
 void boot_menu_script_wait(const struct boot_script_work *script, struct strbuf *out)
 {
+	char text[sizeof "profile=wait&" BOOT_HTTPS_TRY] = "";
+	struct strbuf first = strbuf_over(text, sizeof text);
+
 	assert(script->base_url_count > 0);
+	/* Without the name, the next request would get the profile that the group has overridden. */
+	if (script->choice.origin == BOOT_ORIGIN_MENU && !script->client->has_item)
+		strbuf_add(&first, "profile=wait");
 	strbuf_add(out, "echo This machine is waiting for approval.\necho MAC address: ");
 	boot_script_plain(out, script->vars.mac[0] == '$' ? "" : script->vars.mac);
 	if (script->vars.mac[0] == '$')
@@ -229,10 +235,12 @@ void boot_menu_script_wait(const struct boot_script_work *script, struct strbuf 
 	strbuf_add(out, script->vars.mac);
 	strbuf_add(out, " --profile PROFILE\n");
 	strbuf_printf(out, ":again\nsleep %d\n", BOOT_SCRIPT_WAIT_S);
-	if (script->by_https)
-		put_ask_again(script, "", true, out);
+	if (script->by_https) {
+		put_ask_again(script, text, true, out);
+		strbuf_item(&first, "&", BOOT_HTTPS_TRY);
+	}
 	/* HTTPS may be disabled while the machine waits. */
-	put_ask_again(script, script->by_https ? BOOT_HTTPS_TRY : "", false, out);
+	put_ask_again(script, text, false, out);
 	strbuf_add(out, "goto again\n");
 }
 

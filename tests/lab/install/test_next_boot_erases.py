@@ -1,10 +1,13 @@
 """The lock, boot explain, status and the warnings of a change agree on whether a machine's next boot erases (P10)."""
 
+import re
 import shutil
 
 import pytest
 from test_boot_trees import UBOOT, by_mac, http, start, tftp
 from test_tables import typed
+
+from lab import wait_for
 
 pytestmark = pytest.mark.full
 
@@ -67,6 +70,31 @@ def test_a_value_that_makes_a_usual_profile_erase_is_confirmed_once(node, client
     assert "erasing_profile" not in codes(node, kind, "set", client.name, "--var", "other=1")
     assert codes(node, "group", "set", client.name, "--locked", "yes") == [] and listed(node) == ""
     assert "erasing_profile" in codes(node, "group", "set", client.name, "--locked", "no")
+
+
+@pytest.mark.promise("P10")
+@pytest.mark.parametrize("profile, by_class", [("menu", True), ("wait", True), ("wait", False)])
+def test_a_group_with_a_built_in_profile_overrides_an_installer(node, client, profile, by_class):
+    def follow(text):
+        return http(client, node, re.search(r"boot/\S+", text)[0])
+
+    guard, match = f"{client.name}-guard", ("--match", "user-class=iPXE") if by_class else ()
+    node.pxectl("group", "set", client.name, "--profile", "install", "--order", 800)
+    node.pxectl("group", "add", guard, "--match", f"mac={client.mac}", *match, "--profile", profile, "--order", 900)
+    node.lab.wait_equal()
+    script = follow(start(client, "ipxe-x64"))
+    if profile == "menu":
+        assert "Select what to boot" in script
+        (answers := client.dir / "answers").write_text("rescue")
+        node.pxectl("profile", "add", "rescue", "--image", "site", "--kernel", "vmlinuz", "--template", f"answers={answers}")
+        wait_for("the item", lambda: "vmlinuz" in follow(f"boot/{client.mac}.ipxe?profile=rescue"))
+        wait_for("its answers", lambda: http(client, node, f"t/{client.mac}/answers") == "rescue")
+    else:
+        assert "waiting for approval" in script and "waiting for approval" in follow(script)
+        node.pxectl(*(("host", "set", client.name) if by_class else ("group", "set", guard)), "--profile", "manual")
+        wait_for("the approval", lambda: "vmlinuz" in follow(script))
+    node.pxectl("group", "set", client.name, "--profile", "local")
+    node.pxectl("group", "remove", guard)
 
 
 def test_the_configuration_of_the_machine_decides_in_a_tree(node, client):

@@ -9,6 +9,7 @@
 #include "proto/diag/codes/general.h"
 #include "proto/msg/msg_copy.h"
 #include "proto/msg/msg_ip.h"
+#include "proto/rule/machine/match_facts.h"
 #include "proto/rule/profile/erases.h"
 #include "proto/rule/profile/initrd.h"
 #include "proto/wire/dhcp/dhcp4_names.h"
@@ -206,19 +207,33 @@ void content_boot_resume(struct content_boot *boot, struct request_context *cont
 	content_boot_choose(boot);
 }
 
+static bool has_profile(const Pxe__Group *group, const char *name)
+{
+	for (size_t i = 0; i < group->n_profiles; i++)
+		if (strcmp(group->profiles[i]->profile, name) == 0)
+			return true;
+	return strcmp(group->profile, name) == 0;
+}
+
 /* If the machine last booted the profile of a group that only DHCP can match, the request gets it
- * too, as the script's URL did. */
+ * too, as the script's URL did. An item of such a group's menu must not get the answers of an inherited
+ * installer, which would have been recorded if the machine had loaded it [P10]. */
 static bool recall_group(void *ctx, const void *object)
 {
 	const Pxe__Group *group = object;
-	struct boot_client *client = ctx;
-	bool is_its = strcmp(group->profile, client->last_profile) == 0;
+	struct content_boot *boot = ctx;
+	struct boot_client *client = &boot->client;
 
-	for (size_t i = 0; i < group->n_profiles; i++)
-		is_its = is_its || strcmp(group->profiles[i]->profile, client->last_profile) == 0;
-	if (!is_its || !model_group_matches_dhcp_options(group))
+	if (!model_group_matches_dhcp_options(group))
 		return true;
-	snprintf(client->profile, sizeof client->profile, "%s", client->last_profile);
+	if (has_profile(group, client->last_profile))
+		snprintf(client->profile, sizeof client->profile, "%s", client->last_profile);
+	else if (has_profile(group, "menu") && !match_facts_are_stored(group->match) &&
+		 boot->choice.erases &&
+		 strcmp(boot->choice.profile_name, client->last_profile) != 0)
+		snprintf(client->profile, sizeof client->profile, "menu");
+	else
+		return true;
 	client->profile_is_chosen = true;
 	return false;
 }
@@ -236,7 +251,7 @@ void content_choose_for_system(struct content_boot *boot)
 	if (boot->client.last_profile[0] == '\0' || boot->client.profile[0] != '\0' ||
 		boot->choice.origin == BOOT_ORIGIN_HOST)
 		return;
-	model_each(boot->state->model, PXE__OBJECT_KIND__OBJECT_GROUP, recall_group, &boot->client);
+	model_each(boot->state->model, PXE__OBJECT_KIND__OBJECT_GROUP, recall_group, boot);
 	if (boot->client.profile[0] != '\0')
 		content_boot_choose(boot);
 }

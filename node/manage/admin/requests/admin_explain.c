@@ -144,16 +144,15 @@ static void explain_groups(const struct model_levels *levels, struct boot_client
 	who->ignored = levels->ignore;
 }
 
-/* The URL of an iPXE script names DHCP's profile, unless that is the built-in menu or wait. GRUB and
- * PXELINUX request their configurations without one. */
+/* The URL of an iPXE script names DHCP's profile. GRUB and PXELINUX request their configurations
+ * without one. */
 static bool loses_profile(const struct boot_source *source, const struct boot_client *who)
 {
 	struct boot_choice choice;
 
 	boot_choose(source, who, &choice);
-	return choice.builtin == BOOT_BUILTIN_MENU || choice.builtin == BOOT_BUILTIN_WAIT ||
-	       (choice.profile != NULL && choice.profile->chain != PXE__CHAIN__CHAIN_DEFAULT &&
-		       !boot_choice_has_script(&choice, who->arch));
+	return choice.profile != NULL && choice.profile->chain != PXE__CHAIN__CHAIN_DEFAULT &&
+	       !boot_choice_has_script(&choice, who->arch);
 }
 
 /* Scripts and templates are made without the groups that only DHCP can match. If there are any, `who`
