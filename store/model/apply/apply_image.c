@@ -418,8 +418,31 @@ static Pxe__Verdict image_stage_checked(struct apply *a, Pxe__ImageVersion *vers
 	return OK;
 }
 
+/* A repeated push names its version only by the digest, because a timer would fill the log with lists. */
+static Pxe__Verdict image_stage_again(struct apply *a, const Pxe__ImageVersion *named)
+{
+	if (!image_check_name(a, named->image))
+		return INVALID;
+	const Pxe__ImageVersion *known =
+		named->digest.len == 32
+			? model_image_version(a->model, named->image, named->digest.data)
+			: NULL;
+
+	if (known == NULL)
+		return internal_refuse(a, CONFLICT,
+			"this version of image %s was removed during the push", named->image);
+	Pxe__ImageVersion version = *known;
+
+	version.origin = NULL;
+	version.order = named->order;
+	return image_stage_checked(a, &version);
+}
+
 Pxe__Verdict apply_image_stage(struct apply *a, const Pxe__ImageStage *stage)
 {
+	if (state_level_is(a->model, STATE_LEVEL_ORDERED_PUSHES) && stage->version != NULL &&
+		stage->version->order != NULL && stage->version->order->is_repeat)
+		return image_stage_again(a, stage->version);
 	Pxe__Verdict verdict = image_check(a, stage->version);
 	if (verdict != OK)
 		return verdict;

@@ -282,14 +282,18 @@ static void after_batch(struct intake_op *first)
 
 /* ---- commit: ImageStage, then ImageHeld of this node */
 
+static bool is_repeated_push(const struct intake_op *op)
+{
+	return op->version->order != NULL && op->version->order->is_repeat;
+}
+
 static void tell_staged(const struct intake_op *op)
 {
 	const struct image_cluster *cluster = &op->intake->config.cluster;
 	struct event event = {.kind = PXE__EVENT_KIND__EVENT_IMAGE_STAGED};
 	char digits[65];
 
-	if (cluster->on_event == NULL ||
-		(op->version->order != NULL && op->version->order->is_repeat))
+	if (cluster->on_event == NULL || is_repeated_push(op))
 		return;
 	event.bytes = op->version->list_files != 0 ? op->version->bytes : 0;
 	for (size_t i = 0; i < op->version->n_files; i++)
@@ -365,7 +369,11 @@ static void after_commit(struct intake_op *op)
 		op_finish(op);
 		return;
 	}
-	stage.version = op->version;
+	Pxe__ImageVersion version = *op->version;
+
+	if (is_repeated_push(op))
+		version.n_files = 0;
+	stage.version = &version;
 	command.op_case = PXE__COMMAND__OP_IMAGE_STAGE;
 	command.image_stage = &stage;
 	command.asker = op->asker;
