@@ -138,9 +138,15 @@ int cmd_push_paths(
 		image_live_begin(ctl, in->args[0], &live);
 		const int result = push_sources(ctl, in, paths, are_downloads, &live);
 
+		if (result == CTL_OK && live.unfinished[0] != '\0')
+			return ctl_fail(ctl, CTL_CONFLICT,
+				"only the complete files were published; push again when %s is no longer being written",
+				live.unfinished);
 		if (!live.wants_retry)
 			return result;
-		ctl_note(ctl, "another push was accepted meanwhile; reading the files again");
+		ctl_note(ctl, "%s meanwhile; reading the files again",
+			live.wants_listing ? "the directory has changed"
+					   : "another push was accepted");
 	}
 }
 

@@ -3,6 +3,7 @@
 #include "ctl/client/client.h"
 #include "ctl/image/media/disc_whole.h"
 #include "ctl/image/transfer/image_list.h"
+#include "proto/base/clock.h"
 #include "proto/base/mem.h"
 #include "proto/compat/features.h"
 #include "proto/diag/codes/image.h"
@@ -12,16 +13,25 @@
 #include <string.h>
 #include <unistd.h>
 
-#define LIVE_TRIES   50 /* each one follows the success of another push */
-#define LIVE_REREADS 2  /* of one file */
+#define LIVE_TRIES      50 /* each one follows the success of another push */
+#define LIVE_REREADS    2  /* of one file */
+#define LIVE_RELISTINGS 2  /* after any change of a directory */
+#define LIVE_POLL_MS    20
+#define LIVE_RETURN_MS  1000 /* that a tool gets to write a file that it has removed or emptied */
 
 void image_live_begin(struct ctl *ctl, const char *image, struct image_live *live)
 {
 	const uint64_t started_ms = live->order.started_ms;
 	const Pxe__ObjectList *list;
+	const bool keeps_order = live->wants_listing;
+
+	live->wants_retry = live->wants_listing = false;
+	live->unfinished[0] = '\0';
+	live->listed_us = clock_read_us(CLOCK_REALTIME_COARSE);
+	if (keeps_order)
+		return;
 	char *pattern = mem_printf("%s*", image);
 
-	live->wants_retry = false;
 	live->result = client_try_objects(ctl, PXE__OBJECT_KIND__OBJECT_IMAGE, pattern, &list);
 	free(pattern);
 	if (live->result != CTL_OK || list->level < STATE_LEVEL_ORDERED_PUSHES)
@@ -55,8 +65,9 @@ bool image_live_on_conflict(struct image_live *live, const struct image_files *f
 struct settling {
 	struct ctl *ctl;
 	struct image_files *files;
+	struct image_live *live;
 	bool is_tree;
-	struct image_lists lists; /* loaded for the first file that keeps changing */
+	const Pxe__ImageVersion *current; /* of a tree; may be NULL */
 };
 
 static int find_out_if_tree(struct settling *settling)
@@ -77,34 +88,36 @@ static int find_out_if_tree(struct settling *settling)
 	return result;
 }
 
-/* Gives `file` the content that it has in the current version, if it is there. */
-static int keep_published(struct settling *settling, Pxe__ImageFile *file, bool *ret_stays)
+static int load_current(struct settling *settling)
 {
 	struct image_ref ref = {.previous = false};
+	struct image_lists lists;
 	char error[256];
-	int result = settling->lists.images == NULL
-			     ? image_lists_load(settling->ctl, &settling->lists)
-			     : CTL_OK;
+	const int result = image_lists_load(settling->ctl, &lists);
 
 	if (result != CTL_OK)
 		return result;
 	snprintf(ref.name, sizeof ref.name, "%s", settling->files->version->image);
-	const Pxe__ImageVersion *current =
-		image_lists_find(&settling->lists, &ref, error, sizeof error);
+	settling->current = image_lists_find(&lists, &ref, error, sizeof error);
+	/* A long list comes by HTTP, which the pushing host need not be able to reach. */
+	if (settling->current != NULL && image_files_are_stale(settling->files))
+		return image_list_fill(settling->ctl, lists.members, settling->current);
+	return CTL_OK;
+}
 
-	if (current != NULL && (result = image_list_fill(
-					settling->ctl, settling->lists.members, current)) != CTL_OK)
-		return result;
-	const Pxe__ImageFile *old = image_files_look_up(current, file->path);
+/* Gives `file` the content that it has in the current version, if it is there. */
+static int keep_published(struct settling *settling, Pxe__ImageFile *file, bool *ret_stays)
+{
+	const Pxe__ImageFile *old = image_files_look_up(settling->current, file->path);
 
+	snprintf(settling->live->unfinished, sizeof settling->live->unfinished, "%s", file->path);
 	*ret_stays = old != NULL && old->sha256.len == file->sha256.len;
 	if (*ret_stays) {
 		memcpy(file->sha256.data, old->sha256.data, file->sha256.len);
 		file->bytes = old->bytes;
 	}
-	ctl_warn(settling->ctl, NULL, CODE_ONLY(image_suspect),
-		"%s is still being written, so %s. Push again when it is complete", file->path,
-		*ret_stays ? "the image keeps its previous content" : "it is left out");
+	ctl_warn(settling->ctl, NULL, CODE_ONLY(image_suspect), "%s is still being written, so %s",
+		file->path, *ret_stays ? "the image keeps its previous content" : "it is left out");
 	return CTL_OK;
 }
 
@@ -153,11 +166,12 @@ static int settle_file(struct settling *settling, size_t index, bool *ret_stays)
 	return CTL_OK;
 }
 
-static int settle_files(struct ctl *ctl, struct image_files *files)
+static int settle_files(struct settling *settling)
 {
-	struct settling settling = {.ctl = ctl, .files = files};
+	const struct ctl *ctl = settling->ctl;
+	struct image_files *files = settling->files;
 	Pxe__ImageVersion *version = files->version;
-	int result = find_out_if_tree(&settling);
+	int result = CTL_OK;
 	size_t kept = 0;
 
 	version->bytes = 0;
@@ -165,7 +179,7 @@ static int settle_files(struct ctl *ctl, struct image_files *files)
 		bool stays = true;
 
 		if (result == CTL_OK && files->churn[i].is_stale)
-			result = settle_file(&settling, i, &stays);
+			result = settle_file(settling, i, &stays);
 		if (!stays) {
 			pxe__image_file__free_unpacked(version->files[i], NULL);
 			free(files->sources[i]);
@@ -185,13 +199,167 @@ static int settle_files(struct ctl *ctl, struct image_files *files)
 	return result == CTL_OK ? image_files_name(ctl, version) : result;
 }
 
+/* ---- directories that change */
+
+static bool has_changed_since(const struct stat *st, uint64_t time_us)
+{
+	return (uint64_t)st->st_ctim.tv_sec * 1000000 + (uint64_t)st->st_ctim.tv_nsec / 1000 >=
+	       time_us;
+}
+
+/* Has the nearest existing directory above this file changed? */
+static bool has_parent_changed(const char *source, uint64_t since_us)
+{
+	char *path = mem_strdup(source), *slash;
+	struct stat st;
+	bool exists = false;
+
+	while (!exists && (slash = strrchr(path, '/')) != NULL) {
+		*slash = '\0';
+		exists = stat(path, &st) == 0;
+	}
+	free(path);
+	return exists && has_changed_since(&st, since_us);
+}
+
+static bool is_listing_outdated(const struct settling *settling)
+{
+	for (size_t i = 0; i < settling->files->version->n_files; i++)
+		if (has_parent_changed(settling->files->sources[i], settling->live->listed_us))
+			return true;
+	return false;
+}
+
+/* Returns the grown array, with a zeroed element at `index`. */
+static void *insert_element(void *array, size_t count, size_t index, size_t bytes)
+{
+	char *grown = mem_realloc(array, count + 1, bytes);
+
+	memmove(grown + (index + 1) * bytes, grown + index * bytes, (count - index) * bytes);
+	memset(grown + index * bytes, 0, bytes);
+	return grown;
+}
+
+/* Puts the published file `old` back into the list. */
+static void restore_file(struct image_files *files, const Pxe__ImageFile *old, const char *source)
+{
+	Pxe__ImageVersion *version = files->version;
+	const size_t count = version->n_files;
+	size_t at = 0;
+
+	while (at < count && strcmp(version->files[at]->path, old->path) < 0)
+		at++;
+	if (at == count || strcmp(version->files[at]->path, old->path) != 0) {
+		version->files =
+			insert_element(version->files, count, at, sizeof(Pxe__ImageFile *));
+		files->sources = insert_element(files->sources, count, at, sizeof(char *));
+		files->stamps = insert_element(files->stamps, count, at, sizeof *files->stamps);
+		files->is_download = insert_element(files->is_download, count, at, sizeof(bool));
+		files->churn = insert_element(files->churn, count, at, sizeof *files->churn);
+		files->sources[at] = mem_strdup(source);
+		version->n_files++;
+	}
+	pxe__image_file__free_unpacked(version->files[at], NULL); /* it is missing or empty */
+	version->files[at] = msg_copy(&old->base);
+	version->bytes += old->bytes;
+	files->churn[at].is_kept = true;
+}
+
+static void restore_if_back(
+	struct settling *settling, const Pxe__ImageFile *old, const char *source)
+{
+	struct image_live *live = settling->live;
+	struct image_hash hash = {.source = source};
+	struct stat st;
+
+	if (stat(source, &st) != 0 || !S_ISREG(st.st_mode) || (st.st_size == 0 && old->bytes > 0))
+		return;
+	/* Otherwise it was there all the time, and --only has excluded it. */
+	if (!has_changed_since(&st, live->listed_us) &&
+		!has_parent_changed(source, live->listed_us))
+		return;
+	restore_file(settling->files, old, source);
+	if (image_hash_one(&hash) != 0 || old->sha256.len != sizeof hash.sha256 ||
+		memcmp(hash.sha256, old->sha256.data, sizeof hash.sha256) != 0) {
+		snprintf(live->unfinished, sizeof live->unfinished, "%s", old->path);
+		live->wants_listing = live->relistings <= LIVE_RELISTINGS;
+	}
+}
+
+/* Returns false if no published file has just been removed or emptied. */
+static bool look_for_lost_files(struct settling *settling)
+{
+	struct image_files *files = settling->files;
+	const char *root = files->sources[0];
+	const int root_bytes = (int)strlen(root) - (int)strlen(files->version->files[0]->path);
+	const uint64_t recent_us = settling->live->listed_us - LIVE_RETURN_MS * UINT64_C(1000);
+	bool has_lost = false;
+
+	for (size_t i = 0; i < settling->current->n_files; i++) {
+		const Pxe__ImageFile *old = settling->current->files[i];
+		const Pxe__ImageFile *now = image_files_look_up(files->version, old->path);
+
+		if (now != NULL && (now->bytes > 0 || old->bytes == 0))
+			continue;
+		char *source = mem_printf("%.*s%s", root_bytes, root, old->path);
+
+		if (now != NULL || has_parent_changed(source, recent_us)) {
+			has_lost = true;
+			restore_if_back(settling, old, source);
+		}
+		free(source);
+	}
+	return has_lost;
+}
+
+/* Many tools remove or empty a machine's file before they write it. If that gap were published, the
+ * machine would get the default, which may be an installer. */
+static int restore_rewritten_files(struct settling *settling)
+{
+	const uint64_t until_ms = clock_now_ms() + LIVE_RETURN_MS;
+
+	while (look_for_lost_files(settling) && clock_now_ms() < until_ms)
+		clock_sleep_ms(LIVE_POLL_MS);
+	return image_files_name(settling->ctl, settling->files->version);
+}
+
+/* Old names with new contents may be a state that the directory never had. */
+static int check_listing(struct settling *settling)
+{
+	struct image_live *live = settling->live;
+	int result = CTL_OK;
+
+	live->wants_listing = live->relistings < LIVE_RELISTINGS && is_listing_outdated(settling);
+	if (!live->wants_listing && settling->current != NULL)
+		result = restore_rewritten_files(settling);
+	if (result != CTL_OK || !live->wants_listing)
+		return result;
+	live->relistings++;
+	live->wants_retry = true;
+	return CTL_CONFLICT;
+}
+
+static int settle_changes(struct settling *settling)
+{
+	int result = find_out_if_tree(settling);
+
+	if (result == CTL_OK && settling->is_tree)
+		result = load_current(settling);
+	if (result == CTL_OK && image_files_are_stale(settling->files))
+		result = settle_files(settling);
+	return result == CTL_OK && settling->is_tree ? check_listing(settling) : result;
+}
+
 int image_live_settle(struct ctl *ctl, struct image_live *live, struct image_files *files)
 {
 	Pxe__ImageVersion *version = files->version;
 	int result = client_report(ctl, live->result);
 
-	if (result == CTL_OK && image_files_are_stale(files))
-		result = settle_files(ctl, files);
+	if (result == CTL_OK && files->churn != NULL &&
+		(image_files_are_stale(files) ||
+			memcmp(version->digest.data, live->accepted, 32) != 0))
+		result = settle_changes(
+			&(struct settling){.ctl = ctl, .files = files, .live = live});
 	if (result != CTL_OK)
 		return result;
 	if (live->is_superseded && memcmp(version->digest.data, live->digest, 32) == 0 &&

@@ -14,7 +14,10 @@
 struct image_live {
 	Pxe__PushOrder order; /* started_ms is 0 if the cluster cannot order pushes */
 	int result;           /* of the query for the order; its error has not been printed */
-	unsigned tries;
+	unsigned tries, relistings;
+	uint64_t listed_us;   /* this host's time before the files were listed */
+	bool wants_listing;   /* the retry is due to a change of the directory */
+	char unfinished[256]; /* a file that was still being written; "": none */
 	bool wants_retry;     /* the push has failed silently; begin again */
 	bool is_superseded;   /* a push that began later has been accepted */
 	uint8_t digest[32];   /* of the previous try */
@@ -25,7 +28,7 @@ struct image_live {
 void image_live_begin(struct ctl *ctl, const char *image, struct image_live *live);
 /* Reads the stale files again, and attaches the order. In a boot tree, a file that has vanished is
  * dropped, and one that keeps changing stays as the cluster has it. Other images must be complete.
- * Returns an exit code, and prints the error. */
+ * Returns an exit code, and prints the error unless it sets live->wants_retry. */
 int image_live_settle(struct ctl *ctl, struct image_live *live, struct image_files *files);
 /* The cluster has refused the commit with a conflict. Returns live->wants_retry. */
 bool image_live_on_conflict(struct image_live *live, const struct image_files *files);

@@ -2,6 +2,7 @@
 
 import contextlib
 import fcntl
+import json
 import mmap
 import os
 import re
@@ -82,12 +83,47 @@ def test_files_that_vanish_or_change_do_not_stop_the_others(lab, tmp_path):
     assert [served(lab, name) for name in ("gone", "log", "menu")] == ["", "one two", "steady"]
 
 
+@pytest.mark.parametrize("text", ["disk", "second disk"])
+def test_a_file_that_is_removed_to_be_rewritten_stays(lab, tmp_path, text):
+    lab.nodes[0].pxectl("image", "push", "tftp", write(tmp_path, machine="disk", zz="z"))
+    (tmp_path / "machine").unlink()
+    with held_push(lab, tmp_path):
+        write(tmp_path, machine=text)
+    assert served(lab, "machine") == text
+
+
+@pytest.mark.parametrize("text", ["disk", "second disk"])
+def test_a_directory_that_is_emptied_to_be_rewritten_stays(lab, tmp_path, text):
+    folder = write(tmp_path / "configs", machine="disk")
+    lab.nodes[0].pxectl("image", "push", "tftp", write(tmp_path, zz="z"))
+    (folder / "machine").unlink()
+    with held_push(lab, write(tmp_path, added=text)):
+        write(folder, machine=text)
+    assert (served(lab, "configs/machine"), served(lab, "added")) == (text, text)
+
+
+def test_a_new_default_is_not_published_without_the_file_that_was_written_before_it(lab, tmp_path):
+    with held_push(lab, write(tmp_path, default="never sent", zz="z")):
+        write(tmp_path, protected="disk", temporary="install")
+        (tmp_path / "temporary").rename(tmp_path / "default")
+    assert (served(lab, "protected"), served(lab, "default")) == ("disk", "install")
+
+
+def test_a_rollback_overtakes_a_repeated_push(lab, tmp_path):
+    for text in ("disk", "install"):
+        lab.nodes[0].pxectl("image", "push", "tftp", write(tmp_path, menu=text, zz="z"))
+    with held_push(lab, tmp_path, code=7):
+        lab.nodes[1].pxectl("image", "tag", "tftp@prev")
+    assert served(lab, "menu") == "disk"
+
+
 def test_an_iso_that_is_being_copied_keeps_its_previous_content(lab, tmp_path):
     top = write(tmp_path / "top", **{"a.iso": "previous", "menu": "first"})
     lab.nodes[0].pxectl("image", "push", "tftp", top)
     subprocess.run(["xorriso", "-as", "mkisofs", "-o", top / "a.iso", write(tmp_path / "disc", file="x" * LARGE)], check=True)
     os.truncate(top / "a.iso", LARGE // 2)
-    assert "a.iso" in lab.nodes[0].pxectl("image", "push", "tftp", write(top, menu="second")).stderr
+    done = lab.nodes[0].pxectl("image", "push", "tftp", write(top, menu="second"), "-o", "json", check=False)
+    assert done.returncode == 7 and "a.iso" in str(json.loads(done.stdout)), done
     assert (served(lab, "a.iso"), served(lab, "menu")) == ("previous", "second")
     assert lab.nodes[0].pxectl("image", "push", "system", top, check=False).returncode == 2
 
@@ -116,3 +152,27 @@ def test_cached_hashes_save_reading_and_hide_no_change(lab, tmp_path):
 def test_a_name_that_is_not_utf8_is_named(lab, tmp_path):
     done = lab.nodes[0].pxectl("image", "push", "tftp", write(tmp_path, **{os.fsdecode(b"men\xfc.txt"): "help"}), check=False)
     assert done.returncode == 9 and "men?.txt" in done.stderr
+
+
+def test_a_repeated_push_does_not_replicate_its_list_of_files(lab, tmp_path):
+    names = [f"{number:0200}" for number in range(3000)]
+
+    def push():
+        counter = ("cat", "/sys/class/net/eth0/statistics/rx_bytes")
+        before = int(lab.nodes[1].exec(*counter).stdout)
+        lab.nodes[0].pxectl("image", "push", "tftp", tmp_path)
+        return int(lab.nodes[1].exec(*counter).stdout) - before
+
+    write(tmp_path, **dict.fromkeys(names, "disk"))
+    assert push() > len("".join(names)) > push()
+
+
+def test_an_older_push_fails_under_a_new_leader(healthy, tmp_path):
+    with held_push(healthy, write(tmp_path / "old", menu="install", zz="z"), code=7):
+        healthy.nodes[1].pxectl("image", "push", "tftp", write(tmp_path / "new", menu="disk"))
+        leader = healthy.leader()
+        leader.kill()
+        healthy.leader()
+        leader.start()
+        healthy.wait_serving()
+    assert served(healthy, "menu") == "disk"
