@@ -4,7 +4,6 @@
 #include "proto/base/array.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
-#include "proto/codec/manifest.h"
 #include "proto/diag/codes/boot.h"
 #include "proto/diag/codes/image.h"
 #include "proto/msg/msg_image.h"
@@ -146,7 +145,7 @@ int boot_image_file(const struct boot_image *image, const char *path, uint64_t *
 	if (version->list_files != 0)
 		return lists->has != NULL ? lists->has(lists->ctx, version, path, ret_bytes) : -1;
 	for (size_t i = 0; i < version->n_files; i++) {
-		if (!manifest_path_answers(version->files[i]->path, path))
+		if (strcasecmp(version->files[i]->path, path) != 0)
 			continue;
 		*ret_bytes = version->files[i]->bytes;
 		if (strcmp(version->files[i]->path, path) == 0)

@@ -77,20 +77,21 @@ static bool names_machine(const char *name)
 	return digits == 8;
 }
 
-bool manifest_path_answers(const char *path, const char *name)
+bool manifest_path_is_miscased(const char *path, const char *name)
 {
-	static const char *const tried[] = {"*pxelinux.cfg/*", "*grub.cfg*", "*linux.cfg",
-		"*extlinux.conf", "*.ipxe", "*boot.scr*", "*menu.lst*"};
+	static const char *const tried[] = {"pxelinux.cfg/+([0-9a-f])", "pxelinux.cfg/default-*",
+		"grub.cfg-*", "autoexec.ipxe"};
+	const char *tail = strcasestr(name, "pxelinux.cfg/");
 
-	if (strcasecmp(path, name) != 0)
+	if (tail == NULL)
+		tail = names_machine(name) && !names_machine(basename(name)) ? name
+									     : basename(name);
+	if (strcmp(path + (tail - name), tail) == 0)
 		return false;
-	if (strcmp(path, name) == 0)
-		return true;
 	for (size_t i = 0; i < ARRAY_COUNT(tried); i++)
-		if (fnmatch(tried[i], name, FNM_CASEFOLD) == 0)
-			return false;
-	/* Telephones request such names in capitals, which tftp-lowercase maps to small letters. */
-	return !names_machine(name) || strpbrk(path, "ABCDEFGHIJKLMNOPQRSTUVWXYZ") == NULL;
+		if (fnmatch(tried[i], tail, FNM_EXTMATCH | FNM_CASEFOLD) == 0)
+			return true;
+	return names_machine(tail);
 }
 
 bool manifest_name_is_taken(const char *image)

@@ -25,10 +25,9 @@ bool manifest_path_is_plain(const char *path);
  * -EINVAL if it is too long, has a control byte, or has a ".." that is not allowed or leaves the root. */
 int manifest_path_normalise(
 	const char *path, bool allows_parents, char *ret_path, size_t path_bytes);
-/* May a request for `name` get the file `path`, if no file has exactly that name? Letter case is
- * ignored, except in the names that boot loaders try in turn to find their configuration: a file that
- * other servers ignore must not start an installer. */
-bool manifest_path_answers(const char *path, const char *name);
+/* `path` and `name` differ at most in letter case. Do they differ in a name that a boot loader only tries
+ * before it falls back to its default configuration? The loader's own directory does not count. */
+bool manifest_path_is_miscased(const char *path, const char *name);
 
 /* Machines ask for files as IMAGE/PATH: is this first part the beginning of something else that
  * nodes make, as t/NAME is a template? */

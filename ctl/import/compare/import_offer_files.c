@@ -17,6 +17,7 @@
 struct lookup {
 	struct import_root *root; /* NULL: search the tree */
 	const uint8_t *sha256;    /* of the file that the root has */
+	struct import_trees *trees;
 	const struct import_tree *tree;
 	const Pxe__ImageFile *file; /* NULL: none was found, or it is on another server */
 	char name[NAME_BYTES];
@@ -29,7 +30,7 @@ static bool look_up(void *ctx, const char *name)
 	if (lookup->root != NULL)
 		lookup->sha256 = import_root_find(lookup->root, name);
 	else
-		lookup->file = import_trees_file(lookup->tree, name);
+		lookup->file = import_trees_file(lookup->trees, lookup->tree, name);
 	if (lookup->sha256 == NULL && lookup->file == NULL && !import_boot_is_url(name))
 		return false;
 	snprintf(lookup->name, sizeof lookup->name, "%s", name);
@@ -115,7 +116,7 @@ void import_offer_configuration(const struct import_pair *pair, const Pxe__DhcpP
 	bool is_plain = preview->tree[0] != '\0';
 	const struct import_tree *tree =
 		import_trees_image(trees, is_plain ? preview->tree : IMPORT_BOOT_IMAGE);
-	struct lookup new = {.tree = tree, .name = "none found"}, old = new;
+	struct lookup new = {.trees = trees, .tree = tree, .name = "none found"}, old = new;
 	struct import_told told = {.value = "configuration", .old = old.name, .new = new.name};
 
 	compare_tree(pair, tree);

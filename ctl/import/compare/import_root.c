@@ -16,7 +16,9 @@
 #define CONFIG_BYTES_MAX (1u << 20)
 #define SEPARATORS       " \t\r\"'=,;()"
 #define LOADING_WORDS    "@(kernel|linux?(16|efi)|initrd?(16|efi)|include|config?(file)|source|chain)"
-#define NO_USER          ((uid_t)-1)
+#define REQUESTED_NAMES                                                                            \
+	"@(@(pxelinux.cfg/|grub.cfg-)+([0-9a-f:-])|pxelinux.cfg/default|grub.cfg|autoexec.ipxe|*??[:-]??[:-]??[:-]??[:-]??[:-]??.ipxe)"
+#define NO_USER ((uid_t)-1)
 
 struct import_root {
 	struct old *old;
@@ -170,16 +172,24 @@ static void visit_line(const struct import_root_visitor *visitor, const char *co
 			visit_word(visitor, config, word);
 }
 
-/* Loaders request an IP address in capitals, which tftp-lowercase maps to this file. */
-static void visit_capitals(const struct import_root_visitor *visitor, const char *path)
+/* Loaders request an IP address in capitals, and their other names in small letters. */
+static void visit_as_requested(const struct import_root_visitor *visitor, const char *path)
 {
+	const int flags = FNM_EXTMATCH | FNM_CASEFOLD;
 	char name[PATH_MAX];
 
-	if (fnmatch("*@(pxelinux.cfg/|grub.cfg-)+([0-9a-f])", path, FNM_EXTMATCH) != 0)
-		return;
 	snprintf(name, sizeof name, "%s", path);
-	for (char *c = name + strlen(name) - 1; isxdigit((unsigned char)*c); c--)
-		*c = (char)toupper((unsigned char)*c);
+	char *tail = strcasestr(name, "pxelinux.cfg/");
+
+	if (tail == NULL)
+		tail = basename(name);
+	if (fnmatch(REQUESTED_NAMES, tail, flags) != 0)
+		return;
+	for (char *c = tail; *c != '\0'; c++)
+		*c = (char)tolower((unsigned char)*c);
+	if (fnmatch("@(pxelinux.cfg/|grub.cfg-)+([0-9a-f])", tail, flags) == 0)
+		for (char *c = name + strlen(name) - 1; isxdigit((unsigned char)*c); c--)
+			*c = (char)toupper((unsigned char)*c);
 	visitor->on_name(visitor->ctx, name, NULL);
 }
 
@@ -190,7 +200,7 @@ static void visit_file(
 	size_t bytes;
 
 	visitor->on_name(visitor->ctx, path, NULL);
-	visit_capitals(visitor, path);
+	visit_as_requested(visitor, path);
 	if (entry->fts_statp->st_size > CONFIG_BYTES_MAX ||
 		file_read(entry->fts_path, CONFIG_BYTES_MAX, &text, &bytes) != 0)
 		return;

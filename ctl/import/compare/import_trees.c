@@ -12,8 +12,9 @@
 #include <errno.h>
 #include <string.h>
 
-#define NAMED_MAX  20    /* differing files that are named */
-#define TEXT_BYTES 65536 /* of a configuration that are searched */
+#define NAMED_MAX   20         /* differing files that are named */
+#define ASKED_BYTES (1u << 20) /* a larger file is not a configuration */
+#define TEXT_BYTES  65536      /* of a configuration that are searched */
 
 void import_trees_open(struct ctl *ctl, struct old *old, struct import_trees *ret_trees)
 {
@@ -64,10 +65,30 @@ static void add_difference(
 	*is_known = true;
 }
 
+/* Whether a configuration in another letter case is served depends on its text, so a node is asked. */
+static bool is_sent_for(
+	const struct tree_check *check, const Pxe__ImageFile *file, const char *name)
+{
+	char path[MANIFEST_PATH_MAX + 1], error[IMAGE_FETCH_ERROR_BYTES];
+	Pxe__ImageFile requested = *file;
+
+	if (manifest_path_normalise(name, true, path, sizeof path) != 0 ||
+		strcasecmp(file->path, path) != 0 || !manifest_path_is_miscased(file->path, path) ||
+		file->bytes > ASKED_BYTES)
+		return true;
+	requested.path = path;
+	char *data = mem_alloc(file->bytes + 1);
+	const int result = image_fetch_read(check->trees->ctl, check->trees->lists.members,
+		check->tree->version, &requested, data, error);
+
+	free(data);
+	return result == CTL_OK;
+}
+
 static void check_name(void *ctx, const char *name, const char *config)
 {
 	struct tree_check *check = ctx;
-	const Pxe__ImageFile *file = import_trees_file(check->tree, name);
+	const Pxe__ImageFile *file = import_trees_file(check->trees, check->tree, name);
 	const uint8_t *old = import_root_find(check->trees->root, name);
 	const int error = old == NULL ? errno : 0;
 	const char *verb = NULL, *detail = NULL;
@@ -79,10 +100,15 @@ static void check_name(void *ctx, const char *name, const char *config)
 		verb = "lacks";
 	} else if (old != NULL && import_trees_differs(file, old)) {
 		verb = "has other bytes in";
+	} else if (old != NULL && !is_sent_for(check, file, name)) {
+		verb = "may lack";
+		detail = "no node sent the file in this letter case";
 	} else if (old == NULL && file != NULL && strstr(name, "../") == NULL) {
 		/* A loader may resolve ".." itself, so the old server need not have seen it. */
 		verb = "also serves";
 		detail = error == EACCES ? "its mode or owner hides it from the old server" : NULL;
+		if (detail == NULL && config == NULL && strcmp(name, file->path) != 0)
+			detail = import_text(check->trees->old->im, "stored as %s", file->path);
 	}
 	if (verb != NULL && detail == NULL && config != NULL)
 		detail = import_text(check->trees->old->im, "named in %s", config);
@@ -122,7 +148,7 @@ static int compare_folded(const void *a, const void *b)
 		(*(const Pxe__ImageFile *const *)b)->path);
 }
 
-const struct import_tree *import_trees_image(struct import_trees *trees, const char *reference)
+static struct import_tree *load_tree(struct import_trees *trees, const char *reference)
 {
 	struct import *im = trees->old->im;
 	struct import_tree *tree = import_get(im, "compared tree", reference, sizeof *tree);
@@ -144,18 +170,26 @@ const struct import_tree *import_trees_image(struct import_trees *trees, const c
 	for (size_t i = 0; i < tree->version->n_files; i++)
 		tree->folded[i] = tree->version->files[i];
 	qsort(tree->folded, tree->version->n_files, sizeof(Pxe__ImageFile *), compare_folded);
-	if (trees->result == CTL_OK && trees->root != NULL)
-		tree->difference = find_difference(trees, tree);
 	return tree;
 }
 
-const Pxe__ImageFile *import_trees_file(const struct import_tree *tree, const char *name)
+const struct import_tree *import_trees_image(struct import_trees *trees, const char *reference)
 {
-	char path[MANIFEST_PATH_MAX + 1];
+	struct import_tree *tree = load_tree(trees, reference);
+
+	if (!tree->is_compared && tree->version != NULL && trees->result == CTL_OK &&
+		trees->root != NULL)
+		tree->difference = find_difference(trees, tree);
+	tree->is_compared = true;
+	return tree;
+}
+
+static const Pxe__ImageFile *find_in_tree(const struct import_tree *tree, char *path)
+{
 	const Pxe__ImageFile wanted = {.path = path}, *key = &wanted, *found = NULL;
 	size_t count = 0;
 
-	if (tree->version == NULL || manifest_path_normalise(name, true, path, sizeof path) != 0)
+	if (tree->version == NULL)
 		return NULL;
 	const Pxe__ImageFile **end = tree->folded + tree->version->n_files;
 	const Pxe__ImageFile **at = bsearch(&key, tree->folded, tree->version->n_files,
@@ -168,10 +202,29 @@ const Pxe__ImageFile *import_trees_file(const struct import_tree *tree, const ch
 	for (; at < end && compare_folded(at, &key) == 0; at++) {
 		if (strcmp((*at)->path, path) == 0)
 			return *at;
-		if (manifest_path_answers((*at)->path, path) && count++ == 0)
+		if (count++ == 0)
 			found = *at;
 	}
 	return count == 1 ? found : NULL;
+}
+
+const Pxe__ImageFile *import_trees_file(
+	struct import_trees *trees, const struct import_tree *tree, const char *name)
+{
+	char path[MANIFEST_PATH_MAX + 1];
+
+	if (tree->version == NULL || manifest_path_normalise(name, true, path, sizeof path) != 0)
+		return NULL;
+	const Pxe__ImageFile *file = find_in_tree(tree, path);
+	char *slash = strchr(path, '/');
+
+	if (file != NULL || slash == NULL)
+		return file;
+	/* A node takes a name that the tree lacks as IMAGE/PATH. */
+	*slash = '\0';
+	if (image_lists_image(&trees->lists, path) == NULL)
+		return NULL;
+	return find_in_tree(load_tree(trees, path), slash + 1);
 }
 
 bool import_trees_differs(const Pxe__ImageFile *file, const uint8_t sha256[32])

@@ -21,14 +21,16 @@ struct import_tree {
 	Pxe__ImageVersion *version;    /* NULL: the cluster has no such image */
 	const Pxe__ImageFile **folded; /* its files, sorted without regard to letter case */
 	const char *difference;        /* from the old root; NULL: none. */
+	bool is_compared;
 };
 
 /* Reads nothing if the import has no image. Sets ret_trees->result. */
 void import_trees_open(struct ctl *ctl, struct old *old, struct import_trees *ret_trees);
 /* The image NAME or NAME@DIGITS. The result is never NULL, and belongs to the import. */
 const struct import_tree *import_trees_image(struct import_trees *trees, const char *reference);
-/* The file that a node sends from this tree for a requested name, or NULL. */
-const Pxe__ImageFile *import_trees_file(const struct import_tree *tree, const char *name);
+/* The file that a node sends to a client of this tree for a requested name, or NULL. */
+const Pxe__ImageFile *import_trees_file(
+	struct import_trees *trees, const struct import_tree *tree, const char *name);
 bool import_trees_differs(const Pxe__ImageFile *file, const uint8_t sha256[32]);
 /* Warns if this configuration file of an image has the old server's address or directory. */
 void import_trees_check_text(struct import_trees *trees, const Pxe__ImageFile *file);

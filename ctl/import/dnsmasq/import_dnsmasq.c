@@ -269,7 +269,7 @@ static const struct dnsmasq_directive directives[] = {
 	{"tftp-no-fail", on_note, .pass = PASS_REST, .text = ": the cluster does this by default"},
 	{"user", on_user, .pass = PASS_REST},
 	{"tftp-lowercase", on_tftp_lowercase, .pass = PASS_REST,
-		.text = ": the cluster ignores the letter case if only one file matches, except in the names of boot loaders' configurations"},
+		.text = ": the cluster ignores the letter case if only one file matches"},
 	{"tftp-secure", on_tftp_secure, .pass = PASS_REST,
 		.text = ": the cluster serves every file of the image, whoever owned it"},
 	{"tftp-unique-root", on_left_out, .pass = PASS_REST,

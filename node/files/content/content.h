@@ -61,8 +61,9 @@ struct content_file {
 	struct content_bytes *held;       /* a share, if takes_bytes */
 	struct relay *relay;
 	char redirect_url[512];
-	bool blob;    /* asked for by hash: a node's fetch, not a machine's boot */
-	bool damaged; /* here, though of the right size: a relay would take it from the disk */
+	bool blob;        /* asked for by hash: a node's fetch, not a machine's boot */
+	bool damaged;     /* here, though of the right size: a relay would take it from the disk */
+	bool is_miscased; /* as manifest_path_is_miscased() */
 };
 
 int content_source_open(

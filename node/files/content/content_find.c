@@ -36,6 +36,7 @@ int content_find_file(struct content_source *source, struct content_kv *state,
 		found = content_cache_find(
 			source->cache, file->digest, want->file, file->sha256, &file->bytes);
 	}
+	file->is_miscased = found == 2;
 	return found > 0 ? 0 : -ENOENT;
 }
 

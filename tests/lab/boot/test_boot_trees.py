@@ -90,6 +90,26 @@ def test_shim_finds_the_grub_that_it_loaded_from_the_top_behind_dnsmasq(node, cl
     assert tftp(client, node, "grub/vmlinuz") is tftp(client, node, "elsewhere/grubx64.efi") is None
 
 
+@pytest.mark.full
+def test_letter_case_neither_starts_an_installer_nor_leads_to_the_default(lab, node, client, tmp_path):
+    install, diskless = "KERNEL linux\nAPPEND auto=true\n", "KERNEL linux\nAPPEND root=/dev/nfs\n"
+    own = "pxelinux.cfg/01-52-54-00-AA-00-0"
+    files = {"pxelinux.0": "loader", "pxelinux.cfg/default": install, own + "1": "LOCALBOOT -1\n", own + "2": diskless, own + "3": install,
+             "pxelinux.cfg/Menu.cfg": install, "EFI/grub.cfg-01-52-54-00-AA-00-03": "linux /linux inst.ks=x\n", "EFI/grub.cfg": install}
+    for name, text in files.items():
+        (tmp_path / name).parent.mkdir(exist_ok=True)
+        (tmp_path / name).write_text(text)
+    node.pxectl("image", "push", "capitals", tmp_path)
+    node.pxectl("profile", "add", "capitals", "--image", "capitals", "--loader", "bios=pxelinux.0")
+    declare(node, client, "capitals")
+    start(client)
+    for name, text in files.items():
+        for get in (tftp, http):
+            assert get(client, node, name) == text
+            got = get(client, node, name.lower())
+            assert got.endswith("exit 1\n" if "grub" in name else "LOCALBOOT 0\n") if name.endswith("03") else got == text, name
+
+
 def test_a_second_tree_is_not_mixed_with_the_root(lab, node, client):
     declare(node, client, "other")
     assert start(client) == "pxelinux.0"

@@ -12,7 +12,8 @@ from lab import spawn, wait_for
 
 pytestmark = pytest.mark.full
 CONFIG = "port=0\nuser=nobody\ndhcp-range=10.77.0.100,10.77.0.199,255.255.255.0,1h\nenable-tftp\ntftp-root={root}\n"
-TRAITS = ["capitals", "address", "mode", "directory mode", "parent link", "file link", "root path", "wrong case", "backslash", "owner"]
+TRAITS = ["capitals", "address", "mode", "directory mode", "parent link", "file link", "root path", "wrong case", "backslash", "owner",
+          "installer", "image name", "hard link"]
 
 
 def generate(chance, trait, root):
@@ -20,10 +21,12 @@ def generate(chance, trait, root):
     folder, own = chance.choice(["boot", "os/12"]), f"pxelinux.cfg/01-52-54-00-aa-00-{chance.randrange(256):02x}"
     kernel = f"{folder}/linux"
     named = {"parent link": f"/up/{kernel}", "file link": "latest", "root path": f"{root}/{kernel}", "wrong case": kernel.title(),
-             "backslash": kernel.replace("/", "\\")}.get(trait, kernel)
-    config = {"capitals": own.replace("aa", "AA"), "address": "pxelinux.cfg/0a4d"}.get(trait, own)
+             "image name": f"tftp/{kernel}", "hard link": "latest", "backslash": kernel.replace("/", "\\")}.get(trait, kernel)
+    config = {"capitals": own.replace("aa", "AA"), "address": "pxelinux.cfg/0a4d", "installer": "pxelinux.cfg/0a4d"}.get(trait, own)
     files = {kernel: "kernel", "pxelinux.cfg/default": "LABEL Linux\n LOCALBOOT 0\n",
              config: chance.choice(["KERNEL {}\r\n", "APPEND initrd={},other quiet\n", "linux '{}' ro\n"]).format(named)}
+    if trait == "installer":
+        files[config] += "APPEND auto=true\n"
     for name, text in files.items():
         (root / name).parent.mkdir(parents=True, exist_ok=True)
         (root / name).write_text(text)
@@ -38,6 +41,8 @@ def generate(chance, trait, root):
         (root / "up").symlink_to(".")
     if trait == "file link":
         (root / "latest").symlink_to(kernel)
+    if trait == "hard link":
+        (root / "latest").hardlink_to(root / kernel)
     return {*files, own, named, "pxelinux.cfg/0A4D"}
 
 
@@ -80,4 +85,3 @@ def test_compare_agrees_with_dnsmasq(lab, client, tmp_path, option):
         assert "compared" in done.stderr, done
         assert ("TFTP root" in done.stdout) == bool(differing), (trait, differing, done.stdout)
         assert all(name in done.stdout for name in differing), (trait, differing, done.stdout)
-        assert not (trait == "capitals" and not option and differing)

@@ -100,7 +100,7 @@ static const struct cache_file *find_folded(const struct cache_list *list, const
 	const struct cache_file *found = NULL;
 
 	for (size_t i = 0; i < list->count; i++) {
-		if (!manifest_path_answers(list->files[i].path, path))
+		if (strcasecmp(list->files[i].path, path) != 0)
 			continue;
 		if (found != NULL)
 			return NULL;
@@ -129,7 +129,7 @@ int content_cache_find(struct content_cache *cache, const uint8_t digest[32], co
 		file = bsearch(path, list->files, list->count, sizeof *file, compare_path);
 		if (file == NULL)
 			file = find_folded(list, path);
-		found = file != NULL;
+		found = file == NULL ? 0 : 1 + manifest_path_is_miscased(file->path, path);
 		if (file != NULL) {
 			memcpy(ret_sha256, file->sha256, 32);
 			*ret_bytes = file->bytes;

@@ -20,7 +20,7 @@ struct content_cache *content_cache_new(void);
 void content_cache_free(struct content_cache *cache);
 /* Look `path` up in the list of this digest; if it is not there, the one path that differs in case
  * only. 1: found, hash and size are filled in; 0: the list is here and has no such file; -1: the
- * list is not here. */
+ * list is not here; 2: as 1, but manifest_path_is_miscased() is true of the file. */
 int content_cache_find(struct content_cache *cache, const uint8_t digest[32], const char *path,
 	uint8_t ret_sha256[32], uint64_t *ret_bytes);
 /* Copies what it needs; the longest unused list makes room. */

@@ -151,7 +151,7 @@ int content_list_find(
 {
 	uint32_t hash = hash_of(path);
 	unsigned folded = 0;
-	bool same = false;
+	bool same = false, is_miscased = false;
 
 	for (size_t i = first_of(list, hash);
 		!same && i < list->count && list->lines[i] >> 32 == hash; i++) {
@@ -160,12 +160,13 @@ int content_list_find(
 			atomic_store(&list->damaged, true);
 			return -1;
 		}
-		if (!manifest_path_answers(file.path, path))
+		if (strcasecmp(file.path, path) != 0)
 			continue;
 		same = strcmp(file.path, path) == 0;
+		is_miscased = manifest_path_is_miscased(file.path, path);
 		folded++;
 		memcpy(ret_sha256, file.sha256, 32);
 		*ret_bytes = file.bytes;
 	}
-	return same || folded == 1;
+	return same || folded == 1 ? 1 + is_miscased : 0;
 }

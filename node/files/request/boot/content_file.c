@@ -2,11 +2,15 @@
 #include "node/files/request/boot/content_made.h"
 
 #include "node/boot/boot_tree.h"
+#include "node/files/content/cache/content_hot.h"
+#include "proto/base/mem.h"
+#include "proto/rule/profile/erases.h"
 #include "proto/rule/profile/nbp.h"
 #include "proto/wire/dhcp/dhcp4_names.h"
 
 #include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
@@ -133,6 +137,45 @@ static int name_client(const struct content_boot *requester, const struct conten
 	return content_boot_claim(&boot, content);
 }
 
+#define MISCASED_NOTE                                                                              \
+	"# The stored file may start an installer, and its name has another letter case.\n"
+
+/* Returns NULL if the file is not a boot loader's configuration. */
+static const char *local_boot_like(const char *name, const char *text)
+{
+	if (strncmp(text, "#!ipxe", 6) == 0 || strcasestr(name, ".ipxe") != NULL)
+		return "#!ipxe\n" MISCASED_NOTE "exit 1\n";
+	if (strcasestr(name, "pxelinux.cfg/") != NULL)
+		return MISCASED_NOTE "DEFAULT local\nLABEL local\n  LOCALBOOT 0\n";
+	if (strcasestr(name, "grub") != NULL || strstr(text, "menuentry") != NULL)
+		return MISCASED_NOTE "exit 1\n";
+	return NULL;
+}
+
+/* Other servers ignore a configuration in the wrong letter case, so it must not start an installer [P10].
+ * "Not found" would lead the loader to its default, which may be an installer too. */
+static int replace_installer(
+	const struct content_boot *boot, struct content_want want, struct content *content)
+{
+	struct content_file file = content->file;
+
+	want.takes_bytes = true;
+	const int err = content_open_found(boot->owner->config.content, boot->state, &want, &file);
+	const bool is_read = file.held != NULL;
+	char *text = is_read ? mem_printf("%.*s", (int)file.bytes, (const char *)file.held->data)
+			     : mem_strdup("");
+	const char *local = err == 0 ? local_boot_like(want.file, text) : NULL;
+
+	/* A file that is not read is on its way to this node, and a TFTP client retransmits. */
+	if (local != NULL && !is_read && boot->request->by_tftp)
+		content->kind = CONTENT_AWAITED;
+	else if (local != NULL && (!is_read || erases_sign_in(text) != NULL))
+		content_set_text(content, mem_strdup(local), content->stage);
+	free(text);
+	content_file_fini(&file);
+	return err;
+}
+
 int content_open_file(
 	const struct content_boot *boot, const struct content_path *path, struct content *content)
 {
@@ -148,6 +191,9 @@ int content_open_file(
 		return err;
 	content->media_type = content_media_type(path->file);
 	err = name_client(boot, path, content);
+	if (err == 0 && content->kind == CONTENT_FILE && content->file.is_miscased &&
+		content->file.bytes <= CONTENT_HOT_BYTES)
+		err = replace_installer(boot, want, content);
 	if (err != 0 || content->kind != CONTENT_FILE)
 		return err;
 	err = content_open_found(files, boot->state, &want, &content->file);
