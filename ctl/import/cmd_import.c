@@ -87,6 +87,9 @@ static int compare(struct ctl *ctl, struct import *im, const char *const *machin
 			"not imported, and therefore not compared: %zu %s of the configuration; "
 			"run the import without --compare for details",
 			lost, lost == 1 ? "line" : "lines");
+	if (result == CTL_OK && unevaluated == NULL && import_count(im, IMPORT_TODO) > 0)
+		ctl_note(ctl,
+			"the comparison makes the same assumptions as the import, so it does not settle the import's TODOs");
 	return unevaluated != NULL ? CTL_NO : result;
 }
 

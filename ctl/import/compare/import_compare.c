@@ -9,9 +9,11 @@
 #include "ctl/import/compare/import_trees.h"
 #include "proto/base/array.h"
 #include "proto/base/text.h"
+#include "proto/diag/codes/site.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/value/identity.h"
 
+#include <ctype.h>
 #include <string.h>
 
 #define PROGRESS_LEAST 1000 /* hosts; fewer take a few seconds */
@@ -24,6 +26,7 @@ struct compare {
 	struct import_trees trees;
 	const char *name; /* of the client; NULL: as the files call it */
 	size_t differing;
+	bool has_exceptions; /* A warning has named clients that would get a different reply. */
 	int result;
 	struct progress progress; /* total 0: it is not worth while */
 	/* The kinds of one client. */
@@ -96,8 +99,94 @@ static bool compare_client(void *ctx, const struct old_client *client)
 		differs = differs || import_told_differs(&rows->told[i]);
 	rows->machines++;
 	compare->differing += differs;
-	compare->result = compare->trees.result;
+	compare->result = rows->trees->result;
 	return compare->result == CTL_OK;
+}
+
+/* ---- differences that no site file can remove */
+
+/* Returns a test for a text that only the cluster takes for the same, or NULL. Its groups ignore the
+ * letter case, and read '*' and '?' as wildcards. */
+static const struct old_cond *respell(struct old *old, const struct old_cond *test)
+{
+	if ((test->test != OLD_IS && test->test != OLD_CONTAINS) || test->ignores_case ||
+		(test->field.code != 60 && test->field.code != 77 && test->field.code != 82))
+		return NULL;
+	struct old_cond *other = old_copy(old, test);
+	uint8_t *text = import_alloc(old->im, test->size + 1);
+
+	for (size_t i = 0; i < test->size; i++) {
+		const int byte = test->data[i];
+
+		text[i] = (uint8_t)(byte == '*' || byte == '?' ? 'x'
+				    : islower(byte)            ? toupper(byte)
+							       : tolower(byte));
+	}
+	other->data = text;
+	return memcmp(text, test->data, test->size) != 0 ? other : NULL;
+}
+
+static bool check_spelling(void *ctx, const struct old_client *client)
+{
+	struct compare *probe = ctx;
+
+	if (client->trait == NULL) /* Only the hosts remain. */
+		return false;
+	for (size_t i = 0; i < client->trait->way.count; i++) {
+		struct old_trait trait = *client->trait;
+		struct old_client other = *client;
+		const struct old_cond *test = old_next(trait.way.term[i].cond, NULL);
+		const size_t before = probe->differing;
+
+		other.trait = &trait;
+		trait.way.term[i].cond = test != NULL ? respell(probe->old, test) : NULL;
+		if (trait.way.term[i].cond == NULL)
+			continue;
+		const char *spelling = old_cond_text(probe->old, trait.way.term[i].cond);
+		if (import_recall(probe->old->im, "spelling", spelling) != NULL)
+			continue;
+		if (!compare_client(probe, &other))
+			return false;
+		if (probe->differing == before)
+			continue;
+		import_remember(probe->old->im, "spelling", spelling, probe);
+		ctl_caution(probe->ctl, CODE(import_incomplete),
+			"%s:%u: a client with %s would get a different reply: the cluster matches it as %s, and %s did not",
+			trait.at.file, trait.at.line, spelling, old_cond_text(probe->old, test),
+			probe->old->server);
+	}
+	return true;
+}
+
+/* Compares clients that spell a class differently. Nothing shows that the site has such a client, so a
+ * difference only causes a warning and limits the verdict. */
+static void check_spellings(struct compare *compare, const struct old_traits *traits)
+{
+	struct compare *probe = import_alloc(compare->old->im, sizeof *probe);
+
+	probe->ctl = compare->ctl;
+	probe->old = probe->rows.old = compare->old;
+	probe->rows.trees = &compare->trees;
+	(void)old_client_each(compare->old, traits, check_spelling, probe);
+	free(probe->rows.told);
+	compare->has_exceptions = probe->differing > 0;
+	compare->result = probe->result;
+}
+
+static void check_vendor_echo(struct compare *compare)
+{
+	const struct old *old = compare->old;
+	const struct old_value *value = old_next_value(old, NULL);
+
+	while (value != NULL && value->option.space != IMPORT_VENDOR)
+		value = old_next_value(old, value);
+	if (value == NULL || !old->rules.echoes_vendor_class)
+		return;
+	compare->has_exceptions = true;
+	ctl_caution(compare->ctl, CODE(import_incomplete),
+		"%s:%u: with vendor options, %s also echoed the client's option 60, and the cluster "
+		"does not. If a device other than PXE firmware needs it, set option 60 in its group",
+		value->at.file, value->at.line, old->server);
 }
 
 /* ---- which clients */
@@ -116,6 +205,8 @@ static void compare_all(struct compare *compare)
 			"the conditions name too many kinds of clients");
 	if (old_client_each(old, &traits, compare_client, compare) && compare->progress.total > 0)
 		progress_end(&compare->progress);
+	if (compare->result == CTL_OK && compare->differing == 0)
+		check_spellings(compare, &traits);
 }
 
 const struct old_scope *import_compare_host(const struct old *old, const char *text)
@@ -272,8 +363,10 @@ static void conclude(const struct compare *compare)
 		ctl_note(compare->ctl, "%zu %s compared only in part; the replies may differ",
 			machines, machines == 1 ? "machine" : "machines");
 	else
-		ctl_note(compare->ctl, "%zu %s compared, %zu would get a different reply", machines,
-			machines == 1 ? "machine" : "machines", compare->differing);
+		ctl_note(compare->ctl, "%zu %s compared, %zu would get a different reply%s",
+			machines, machines == 1 ? "machine" : "machines", compare->differing,
+			compare->has_exceptions ? ", apart from the clients in the warnings above"
+						: "");
 	if (old->ip6 != NULL)
 		ctl_note(compare->ctl,
 			"only DHCPv4 was compared, not the IPv6 part of the configuration");
@@ -303,6 +396,7 @@ int import_compare(struct ctl *ctl, struct old *old, const char *const *machines
 		compare_one(compare, machines[i]);
 	if (compare->result == CTL_OK) {
 		show(compare, count > 0);
+		check_vendor_echo(compare);
 		conclude(compare);
 		advise(compare, cluster);
 	}

@@ -140,6 +140,7 @@ static struct dhcpd_class *class_of(struct dhcpd *dd, const char *name)
 
 static void open_class(struct dhcpd *dd)
 {
+	import_remember(dd->im, "dhcpd class place", dhcpd_word(dd, 1), dd->block->scope);
 	open_block(dd, DHCPD_CLASS, class_of(dd, dhcpd_word(dd, 1))->scope);
 }
 
@@ -176,9 +177,26 @@ static void on_subclass(struct dhcpd *dd)
 	}
 }
 
+/* A class is global, but its members inherit from the scopes around its declaration wherever they are. */
+static void check_class_place(struct dhcpd *dd, const struct old_scope *class)
+{
+	const struct old_scope *around = import_recall(dd->im, "dhcpd class place", class->name);
+
+	while (around != NULL && around->first == NULL)
+		around = around->inside;
+	if (around == NULL || around->level == OLD_GLOBAL)
+		return;
+	for (const struct old_scope *at = dd->old->first[OLD_SUBNET]; at != NULL; at = at->next)
+		if (!old_is_within(at, around))
+			old_mark_unevaluated(dd->old, class->at,
+				"dhcpd sent the settings around this class to its members in every subnet, "
+				"and the cluster does not; declare the class at the top level");
+}
+
 static void close_classes(struct dhcpd *dd)
 {
 	for (struct dhcpd_class *at = dd->classes; at != NULL; at = at->next) {
+		check_class_place(dd, at->scope);
 		if (at->members != NULL || at->match == NULL)
 			at->scope->when = old_all(dd->old, at->when, at->members);
 		if (at->scope->first == NULL && !at->is_used)
@@ -285,14 +303,15 @@ static void close_host(struct dhcpd *dd)
 		host->hostname = at->tells_names < 0 ? undecided : host->name;
 }
 
-/* By the nearest group that says so, wherever in the group that statement stands. */
+/* The nearest scope with use-host-decl-names decides. A host without an address may be in any subnet. */
 static bool tells_name(const struct dhcpd *dd, const struct old_scope *host)
 {
 	const struct old_scope *subnet =
 		host->range != NULL ? old_subnet_of(dd->old, host->range->first) : NULL;
-	const struct old_scope *const chains[] = {host, subnet};
+	const struct old_scope *const chains[] = {
+		host, subnet, subnet != NULL ? dd->old->global : NULL};
 
-	for (size_t i = 0; i < 2; i++) {
+	for (size_t i = 0; i < 3; i++) {
 		for (const struct old_scope *at = chains[i]; at != NULL; at = at->inside) {
 			const struct dhcpd_block *block = import_recall(
 				dd->im, "dhcpd names", import_text(dd->im, "%p", (const void *)at));
@@ -301,7 +320,7 @@ static bool tells_name(const struct dhcpd *dd, const struct old_scope *host)
 				return block->tells_names > 0;
 		}
 	}
-	return dd->tells_names;
+	return subnet == NULL && dd->tells_names;
 }
 
 /* A host inherits from the subnet that it is declared in, even if its address is in another. */

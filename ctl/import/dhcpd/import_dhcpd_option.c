@@ -37,6 +37,12 @@ bool dhcpd_find_option(const struct dhcpd *dd, const char *name, struct dhcpd_op
 	/* policy-filter and static-routes are lists of pairs. */
 	if (!ret->is_ip6 && (ret->code == 21 || ret->code == 33))
 		ret->field[ret->field_count++] = IMPORT_IP;
+	/* The options of SLP begin with a flag (RFC 2610). */
+	if (!ret->is_ip6 && (ret->code == 78 || ret->code == 79)) {
+		ret->field[0] = IMPORT_FLAG;
+		ret->field[ret->field_count++] = ret->code == 78 ? IMPORT_IP : IMPORT_STRING;
+		ret->array_from = 1;
+	}
 	return ret->code != 0;
 }
 
@@ -268,7 +274,12 @@ static void on_value(struct dhcpd *dd)
 	struct import_option option = {.code = 0};
 
 	if (!dhcpd_find_option(dd, name, &defined)) {
-		dhcpd_left_out(dd, "unknown option '%s'", name);
+		if (strncmp(name, "fqdn.", 5) == 0)
+			dhcpd_left_out(dd,
+				"option %s: option 81 cannot be set; it only tells clients who updates DNS",
+				name);
+		else
+			dhcpd_left_out(dd, "unknown option '%s'", name);
 		return;
 	}
 	if (dd->old->is_ip6 && on_value6(dd, &defined))

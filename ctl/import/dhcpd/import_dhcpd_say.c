@@ -277,10 +277,13 @@ static void on_quirk(struct dhcpd *dd)
 static void on_names(struct dhcpd *dd)
 {
 	dd->block->tells_names = is_yes(dd) ? 1 : 0;
-	if (dd->block->kind == DHCPD_GROUP || dd->block->kind == DHCPD_HOST)
-		import_remember(dd->im, "dhcpd names",
-			import_text(dd->im, "%p", (void *)dd->block->scope), dd->block);
-	else if (dd->block->kind == DHCPD_ROOT || is_yes(dd))
+	import_remember(dd->im, "dhcpd names", import_text(dd->im, "%p", (void *)dd->block->scope),
+		dd->block);
+	if (dd->block->kind == DHCPD_CLASS || dd->block->when != NULL)
+		old_mark_unevaluated(
+			dd->old, dd->statement.at, "whether a name is sent depends on the request");
+	if (dd->block->kind == DHCPD_ROOT ||
+		(is_yes(dd) && dd->block->kind != DHCPD_GROUP && dd->block->kind != DHCPD_HOST))
 		dd->tells_names = is_yes(dd);
 	dhcpd_note(dd, "declared hosts are sent their host names");
 }
@@ -310,12 +313,15 @@ static void on_process(struct dhcpd *dd)
 
 static void on_omapi_port(struct dhcpd *dd)
 {
-	if (dd->has_lease_file || dd->old->is_ip6)
+	if (dd->has_lease_file || dd->old->is_ip6) {
 		on_process(dd);
-	else
-		import_remark(dd->im, IMPORT_TODO, dd->statement.at, import_cluster(dd->im),
-			"omapi-port: hosts that were added by OMAPI are in dhcpd's lease file. Import "
-			"again, and also name that file, such as /var/lib/dhcp/dhcpd.leases");
+		return;
+	}
+	old_mark_unevaluated(dd->old, dd->statement.at,
+		"hosts that were added by OMAPI are in dhcpd's lease file; name that file, too");
+	import_remark(dd->im, IMPORT_TODO, dd->statement.at, import_cluster(dd->im),
+		"omapi-port: hosts that were added by OMAPI are in dhcpd's lease file. Import "
+		"again, and also name that file, such as /var/lib/dhcp/dhcpd.leases");
 }
 
 static void on_own_address(struct dhcpd *dd)
@@ -398,7 +404,9 @@ static bool unwrap_constant(struct dhcpd *dd)
 {
 	if (!dhcpd_is_token(dd, 1, "="))
 		return true;
-	if (dd->statement.count != 3 || !import_is_among(dd->im, dhcpd_word(dd, 2), " 0 1 ")) {
+	/* Such a constant is one byte, and dhcpd ignores a time that does not have four. */
+	if (dd->statement.count != 3 || strstr(dhcpd_word(dd, 0), "-time") != NULL ||
+		!import_is_among(dd->im, dhcpd_word(dd, 2), " 0 1 ")) {
 		dhcpd_left_out(dd,
 			"%s: an expression is not supported here; write the value without '='",
 			dhcpd_word(dd, 0));

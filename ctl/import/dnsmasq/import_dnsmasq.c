@@ -67,9 +67,11 @@ static void on_reply_delay(struct dnsmasq *dn, const struct dnsmasq_line *line)
 
 static void on_interface(struct dnsmasq *dn, const struct dnsmasq_line *line)
 {
-	for (size_t i = 0; i < line->count; i++)
+	for (size_t i = 0; i < line->count; i++) {
 		if (dn->interface_count++ == 0)
 			dn->interface = line->words[i];
+		old_add_name(dn->old, &dn->old->implicit, line->words[i]);
+	}
 	import_ignore(dn->im, OF_PROCESS);
 }
 
@@ -172,10 +174,13 @@ static void on_domain(struct dnsmasq *dn, const struct dnsmasq_line *line)
 		dnsmasq_left_out(dn, line, "domain: no dhcp-range covers these addresses");
 	} else {
 		if (subnet != NULL &&
-			(strchr(line->words[1], '/') == NULL || prefix > subnet->prefix))
+			(strchr(line->words[1], '/') == NULL || prefix > subnet->prefix)) {
+			old_mark_unevaluated(
+				dn->old, line->at, "the domain is for only a part of a subnet");
 			old_look(dn->old, dn->old->global, line->at,
 				"this domain was for some addresses of a subnet; here all of the subnet "
 				"gets it. If that matters, set domain-name in a pool's options");
+		}
 		bytes.size = strnlen(line->words[0], 255);
 		memcpy(bytes.data, line->words[0], bytes.size);
 		if (line->count == 1)
@@ -343,7 +348,8 @@ static void end_all(struct dnsmasq *dn, struct import_at start)
 			"if a boot file needs it");
 	dnsmasq_check_ranges(dn);
 	dnsmasq_move_private_values(dn->old);
-	dn->old->has_interface_tags = dn->interface_count != 1;
+	old_add_name(
+		dn->old, &dn->old->implicit, dn->interface_count == 0 ? "*" : "known-othernet");
 	if (dn->first_dns != NULL && !dn->no_dns) {
 		dnsmasq_left_out(dn, dn->first_dns,
 			"%s and other DNS options: the cluster is not a DNS server. If clients "
@@ -402,6 +408,7 @@ struct old *dnsmasq_old(
 		.of_boot = {[OLD_HOST] = 1},
 		.conditions_win = true,
 		.client_id_wins = true,
+		.echoes_vendor_class = true,
 		.links_are_implicit = true,
 		.name_option_wins = true};
 	const struct import_at start = {count > 0 ? sources[0].path : "", 0};

@@ -216,11 +216,14 @@ void dnsmasq_on_range(struct dnsmasq *dn, const struct dnsmasq_line *line)
 	if (range.broadcast != 0 && range.broadcast != ip_last(subnet->network, subnet->prefix))
 		dnsmasq_left_out(
 			dn, line, "the broadcast address must be the subnet's last address");
-	if (range.only.when != NULL && (range.is_static || range.is_proxy))
+	if (range.only.when != NULL && (range.is_static || range.is_proxy)) {
+		old_mark_unevaluated(
+			dn->old, line->at, "the tag of a static or proxy range is not evaluated");
 		old_look(dn->old, subnet, line->at,
 			"this range was only for clients with the tag '%s'; here all of its subnet is "
 			"served. To exclude the others, add a group with ignore: true",
 			range.only.text);
+	}
 	subnet->is_stateless &= range.is_stateless;
 	subnet->has_slaac |= range.has_slaac;
 	subnet->is_advertised |= range.has_slaac;

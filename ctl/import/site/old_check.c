@@ -6,6 +6,8 @@
 #include "proto/base/text.h"
 
 #include <arpa/inet.h>
+#include <fnmatch.h>
+#include <net/if.h>
 #include <string.h>
 
 struct check {
@@ -252,16 +254,27 @@ void old_check(struct old_site *site)
 
 /* ---- what no query can check */
 
+/* Returns true if a DHCP client may have this tag of dnsmasq although no line sets it. */
+static bool is_implicit(const struct old *old, const char *tag)
+{
+	for (const struct old_names *at = old->implicit; at != NULL; at = at->next)
+		if (strchr(tag, '*') != NULL ||
+			(strlen(tag) < IF_NAMESIZE && strcmp(tag, "bootp") != 0 &&
+				fnmatch(at->name, tag, 0) == 0))
+			return true;
+	return false;
+}
+
 static void check_condition(struct old *old, struct import_at at, const struct old_cond *cond)
 {
 	if (cond == NULL)
 		return;
 	if (cond->test == OLD_STRANGE)
 		old_mark_unevaluated(old, at, "the importer cannot evaluate its condition");
-	if (cond->test == OLD_IN_CLASS && old->has_interface_tags &&
-		old_class(old, cond->text) == NULL)
-		old_mark_unevaluated(
-			old, at, "no line sets its tag, which may be the name of an interface");
+	if (cond->test == OLD_IN_CLASS && old_class(old, cond->text) == NULL &&
+		is_implicit(old, cond->text))
+		old_mark_unevaluated(old, at,
+			"no line sets its tag, which may be a pattern, a built-in tag or the name of an interface");
 	for (const struct old_cond *part = cond->first; part != NULL; part = part->next)
 		check_condition(old, at, part);
 }

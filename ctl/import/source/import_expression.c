@@ -365,7 +365,7 @@ static struct old_cond *resembles(
 
 	end -= end - at > 2 && memcmp(end - 2, ".*", 2) == 0 ? 2 : 0;
 	for (at += begins ? 1 : 0; at < end; at++) {
-		if (*at == '\\' && at + 1 < end)
+		if (*at == '\\' && at + 1 < end && !isalnum((unsigned char)at[1]))
 			at++;
 		else if (strchr(".[]()*+?{}|^$\\", *at) != NULL)
 			return NULL;
@@ -388,10 +388,9 @@ static struct old_cond *read_comparison(struct reader *reader)
 	data = read_data(reader);
 	if (take(reader, ".exists") && !reader->is_strange)
 		return old_sent(reader->old, data.field);
-	bool is_not = take(reader, "!="), is_like = !is_not && take(reader, "~=");
-	const bool ignores_case = take(reader, "~~"); /* No group can match that. */
-	reader->is_strange |= ignores_case;
-	if (is_not || is_like || ignores_case || take(reader, "=") || take(reader, "=="))
+	const bool is_not = take(reader, "!="), ignores_case = !is_not && take(reader, "~~");
+	const bool is_like = ignores_case || (!is_not && take(reader, "~="));
+	if (is_not || is_like || take(reader, "=") || take(reader, "=="))
 		value = read_data(reader);
 	if (data.bytes != NULL && value.bytes == NULL &&
 		!is_like) { /* "iPXE" = option user-class */
@@ -406,6 +405,7 @@ static struct old_cond *read_comparison(struct reader *reader)
 		return old_strange(reader->old,
 			import_copy(reader->old->im, from,
 				reader->last_end > from ? (size_t)(reader->last_end - from) : 0));
+	cond->ignores_case = ignores_case;
 	return is_not ? old_not(reader->old, cond) : cond;
 }
 

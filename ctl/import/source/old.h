@@ -49,8 +49,9 @@ struct old_cond {
 	size_t offset;
 	const uint8_t *data;
 	size_t size;
-	bool is_begin;    /* OLD_IS: more may follow */
-	const char *text; /* OLD_IN_CLASS: its name; OLD_STRANGE: as it is written */
+	bool is_begin;     /* OLD_IS: more may follow */
+	bool ignores_case; /* OLD_IS, OLD_CONTAINS */
+	const char *text;  /* OLD_IN_CLASS: its name; OLD_STRANGE: as it is written */
 	const struct old_scope *scope;
 	struct old_cond *first, *last, *next;
 };
@@ -198,8 +199,9 @@ struct old_rules {
 	bool conditions_win;
 	bool caps_lease;     /* the longest lease also limits the default one */
 	bool client_id_wins; /* a host is looked up by client identifier before hardware address */
-	bool name_option_wins;   /* option 12 of any scope overrides the name of a host */
-	bool links_are_implicit; /* the configuration need not say which subnets share a link */
+	bool name_option_wins;    /* option 12 of any scope overrides the name of a host */
+	bool echoes_vendor_class; /* in replies that have sub-options of option 43 */
+	bool links_are_implicit;  /* the configuration need not say which subnets share a link */
 };
 
 #define OLD_ARCHS_MAX 32
@@ -225,7 +227,7 @@ struct old {
 	uint16_t arch[OLD_ARCHS_MAX]; /* that it is queried as: old_client.h */
 	size_t arch_count;
 	bool *heard; /* by `order`: old_ask() marks the values that applied; NULL: it does not */
-	bool has_interface_tags; /* A class that no line defines may be an interface. */
+	struct old_names *implicit; /* patterns for the classes that the server sets by itself */
 	unsigned said;
 	struct old_todo *unevaluated; /* see old_mark_unevaluated(); the newest is first */
 	unsigned *left; /* classes that a question may still look into: some are made of others */

@@ -77,6 +77,13 @@ static const struct old_scope *host_of(const struct old *old, const struct old_a
 	return asker->host != NULL || asker->is_no_host ? asker->host : old_asker_host(old, asker);
 }
 
+static bool has_bytes(const uint8_t *data, const struct old_cond *cond)
+{
+	return cond->ignores_case
+		       ? strncasecmp((const char *)data, (const char *)cond->data, cond->size) == 0
+		       : memcmp(data, cond->data, cond->size) == 0;
+}
+
 static bool holds_is(const struct old_asker *asker, const struct old_cond *cond)
 {
 	size_t size;
@@ -84,7 +91,7 @@ static bool holds_is(const struct old_asker *asker, const struct old_cond *cond)
 
 	if (data == NULL || size < cond->offset + cond->size)
 		return false;
-	return memcmp(data + cond->offset, cond->data, cond->size) == 0 &&
+	return has_bytes(data + cond->offset, cond) &&
 	       (cond->is_begin || size == cond->offset + cond->size);
 }
 
@@ -93,7 +100,10 @@ static bool holds_contains(const struct old_asker *asker, const struct old_cond 
 	size_t size;
 	const uint8_t *data = find_field(asker, cond->field, &size);
 
-	return data != NULL && memmem(data, size, cond->data, cond->size) != NULL;
+	for (size_t at = 0; data != NULL && at + cond->size <= size; at++)
+		if (has_bytes(data + at, cond))
+			return true;
+	return false;
 }
 
 bool old_is_given(const struct old_scope *host, const char *name)

@@ -258,7 +258,8 @@ bool old_way_fit(const struct old *old, const struct old_way *way, struct old_as
 static uint64_t hash_cond(uint64_t hash, const struct old_cond *cond)
 {
 	const uint64_t numbers[] = {(uint64_t)cond->test, cond->field.code, cond->field.part,
-		cond->offset, cond->size, cond->is_begin, (uintptr_t)cond->scope};
+		cond->offset, cond->size, cond->is_begin, cond->ignores_case,
+		(uintptr_t)cond->scope};
 
 	hash = hash_fnv64(hash, numbers, sizeof numbers);
 	hash = hash_fnv64(hash, cond->data, cond->size);

@@ -48,3 +48,24 @@ def test_a_refused_upload_is_in_the_log_of_its_machine(migrated):
     client.run("ip", "addr", "replace", f"{client.udhcpc()['ip']}/24", "dev", "eth0")
     assert client.run("curl", "-s", "-T", migrated.conf, f"tftp://{SERVICE}/saved", check=False).returncode == 69  # access violation
     wait_for("the refusal", lambda: "saved: upload refused" in node.pxectl("boot", "log", "pc", check=False).stdout)
+
+
+def test_without_a_quorum_a_push_fails_and_the_last_files_are_served(migrated):
+    client, (node, *others) = migrated.lab.client("pc", MAC), migrated.lab.nodes
+    client.run("ip", "addr", "replace", f"{IP}/24", "dev", "eth0")
+
+    def served():
+        return client.run("curl", "-s", "-m", "5", f"tftp://{node.ip}/{CONFIGURATION}", check=False).stdout
+
+    def push(text, *options):
+        (migrated.root / CONFIGURATION).write_text(text)
+        return node.pxectl("image", "push", "tftp", migrated.root, *options, check=False).returncode
+    assert push("default install") == 0
+    for other in others:
+        other.kill()
+    assert push("default local", "--timeout", "5s") != 0
+    assert served() == "default install"
+    for other in others:
+        other.start()
+    migrated.lab.wait_serving()
+    assert push("default local") == 0 and served() == "default local"

@@ -50,7 +50,7 @@ def dnsmasq(rng):
 def test_no_difference_is_true_whenever_it_is_said(lab, tmp_path, generate):  # noqa: F811
     kind, equal, root = generate.__name__, 0, ["--tftp-root", lab.files]
     devices = "".join(f"\n# ask: os vendor={vendor} mac={mac}" for vendor, mac in
-                      [("phone", "52:54:00:ee:01:01"), ("my-phone", "52:54:00:ee:01:02"), ("phone", MACS[0])])
+                      [("phone", "52:54:00:ee:01:01"), ("my-phone", "52:54:00:ee:01:02"), ("PHONE", "52:54:00:ee:01:03"), ("phone", MACS[0])])
     for seed in range(SEEDS):
         text = f"{generate(random.Random(seed))}{devices}\n"
         (path := tmp_path / f"{seed}.{kind}").write_text(text)
@@ -65,6 +65,8 @@ def test_no_difference_is_true_whenever_it_is_said(lab, tmp_path, generate):  # 
                 asked = list(questions(text))
                 answers = [ask_each(server, asked) for server in (old, new)]
                 found = {each: compared(each, old, new, [answer[each] for answer in answers], text) for each in asked}
+        differs = found.pop("os vendor=PHONE mac=52:54:00:ee:01:03")
+        assert bool(differs) == ("PHONE" in done.stderr) == ("apart from" in done.stderr), f"seed {seed}: {differs}\n{done.stderr}\n{text}"
         assert not any(found.values()), f"seed {seed}: {[item for item in found.items() if item[1]]}\n{text}\n{new.site}"
     print(f"{kind}: no difference in {equal} of {SEEDS}")
     assert SEEDS // 3 <= equal < SEEDS
@@ -78,3 +80,31 @@ def test_machines_with_tags_of_their_own_need_no_groups(lab, tmp_path):  # noqa:
     new = Imported(lab, path)
     new.raw.close()
     assert " 0 groups, 90 hosts" in new.remarks and not new.compared()
+
+
+@pytest.mark.parametrize("interfaces, tag, code", [
+    ("", "eth1", 1), ("", "bootp", 0), ("", "6a1f0c52-3d4e-4b7a-9c11", 0), ("interface=eth0,eth1", "eth1", 1), ("interface=eth0,eth1", "unused", 0),
+    ("interface=eth*", "eth1", 1), ("interface=eth0", "et*", 1), ("interface=eth0", "known-othernet", 1)])
+def test_a_tag_that_no_line_sets_fails_only_if_a_client_may_have_it(lab, tmp_path, interfaces, tag, code):  # noqa: F811
+    (path := tmp_path / "old.dnsmasq").write_text(
+        f"dhcp-option=tag:{tag},224,a\nport=0\ndhcp-range=10.77.0.100,10.77.0.150,255.255.255.0\ndhcp-option=3,10.77.0.254\n{interfaces}\n")
+    new = Imported(lab, path)
+    new.raw.close()
+    done = new.node.pxectl("import", "dnsmasq", path, "--compare", check=False)
+    assert done.returncode == code == done.stderr.count("old.dnsmasq:1: not compared"), done
+
+
+@pytest.mark.parametrize("kind, lines, code, message", [
+    ("dhcpd", "omapi-port 7911;", 1, "lease file"),
+    ("dhcpd", "default-lease-time = 1;", 1, "without '='"),
+    ("dhcpd", 'subnet 10.2.0.0 netmask 255.255.255.0 { option routers 10.2.0.1; class "a" { match if exists user-class; } }', 1, "top level"),
+    ("dhcpd", 'if option user-class = "1*2" { option nis-domain "a"; }', 0, "user_class 1x2"),
+    ("dnsmasq", 'dhcp-option=vendor:Juniper,0,"junos.tgz"', 0, "option 60")])
+def test_compare_names_the_line_that_limits_its_verdict(lab, tmp_path, kind, lines, code, message):  # noqa: F811
+    subnet = {"dhcpd": "subnet 10.77.0.0 netmask 255.255.255.0 { range 10.77.0.100 10.77.0.150; }",
+              "dnsmasq": "port=0\ndhcp-range=10.77.0.100,10.77.0.150,255.255.255.0\ndhcp-option=3,10.77.0.254"}[kind]
+    (path := tmp_path / f"old.{kind}").write_text(f"{lines}\n{subnet}\n")
+    new = Imported(lab, path)
+    new.raw.close()
+    done = new.node.pxectl("import", kind, path, "--compare", check=False)
+    assert done.returncode == code and any(f"{path}:1: " in line and message in line for line in done.stderr.splitlines()), done
