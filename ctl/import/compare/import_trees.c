@@ -4,6 +4,8 @@
 #include "ctl/import/common/import_boot.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
+#include "proto/codec/content_ref.h"
+#include "proto/codec/file_choice.h"
 #include "proto/codec/manifest.h"
 #include "proto/diag/codes/site.h"
 #include "proto/wording/event_text.h"
@@ -142,12 +144,6 @@ static const char *find_difference(struct import_trees *trees, const struct impo
 	return text;
 }
 
-static int compare_folded(const void *a, const void *b)
-{
-	return strcasecmp((*(const Pxe__ImageFile *const *)a)->path,
-		(*(const Pxe__ImageFile *const *)b)->path);
-}
-
 static struct import_tree *load_tree(struct import_trees *trees, const char *reference)
 {
 	struct import *im = trees->old->im;
@@ -166,10 +162,10 @@ static struct import_tree *load_tree(struct import_trees *trees, const char *ref
 		return tree;
 	}
 	trees->result = image_list_fill(trees->ctl, trees->lists.members, tree->version);
-	tree->folded = import_alloc(im, (tree->version->n_files + 1) * sizeof(Pxe__ImageFile *));
+	tree->sorted = import_alloc(im, (tree->version->n_files + 1) * sizeof *tree->sorted);
 	for (size_t i = 0; i < tree->version->n_files; i++)
-		tree->folded[i] = tree->version->files[i];
-	qsort(tree->folded, tree->version->n_files, sizeof(Pxe__ImageFile *), compare_folded);
+		tree->sorted[i] = *tree->version->files[i];
+	file_choice_sort(tree->sorted, tree->version->n_files);
 	return tree;
 }
 
@@ -184,47 +180,25 @@ const struct import_tree *import_trees_image(struct import_trees *trees, const c
 	return tree;
 }
 
-static const Pxe__ImageFile *find_in_tree(const struct import_tree *tree, char *path)
-{
-	const Pxe__ImageFile wanted = {.path = path}, *key = &wanted, *found = NULL;
-	size_t count = 0;
-
-	if (tree->version == NULL)
-		return NULL;
-	const Pxe__ImageFile **end = tree->folded + tree->version->n_files;
-	const Pxe__ImageFile **at = bsearch(&key, tree->folded, tree->version->n_files,
-		sizeof(Pxe__ImageFile *), compare_folded);
-
-	if (at == NULL)
-		return NULL;
-	while (at > tree->folded && compare_folded(at - 1, &key) == 0)
-		at--;
-	for (; at < end && compare_folded(at, &key) == 0; at++) {
-		if (strcmp((*at)->path, path) == 0)
-			return *at;
-		if (count++ == 0)
-			found = *at;
-	}
-	return count == 1 ? found : NULL;
-}
-
 const Pxe__ImageFile *import_trees_file(
 	struct import_trees *trees, const struct import_tree *tree, const char *name)
 {
-	char path[MANIFEST_PATH_MAX + 1];
+	char path[CONTENT_PATH_MAX];
+	struct content_ref ref;
 
-	if (tree->version == NULL || manifest_path_normalise(name, true, path, sizeof path) != 0)
+	if (tree->version == NULL || content_ref_normalise(name, true, path) != 0)
 		return NULL;
-	const Pxe__ImageFile *file = find_in_tree(tree, path);
-	char *slash = strchr(path, '/');
+	const Pxe__ImageFile *file = file_choice_find(tree->sorted, tree->version->n_files, path);
 
-	if (file != NULL || slash == NULL)
-		return file;
 	/* A node takes a name that the tree lacks as IMAGE/PATH. */
-	*slash = '\0';
-	if (image_lists_image(&trees->lists, path) == NULL)
+	if (file != NULL || !content_ref_parse(path, &ref) ||
+		image_lists_image(&trees->lists, ref.image) == NULL)
+		return file;
+	path[strcspn(path, "/")] = '\0';
+	tree = load_tree(trees, path);
+	if (tree->version == NULL)
 		return NULL;
-	return find_in_tree(load_tree(trees, path), slash + 1);
+	return file_choice_find(tree->sorted, tree->version->n_files, ref.file);
 }
 
 bool import_trees_differs(const Pxe__ImageFile *file, const uint8_t sha256[32])

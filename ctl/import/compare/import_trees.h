@@ -18,9 +18,9 @@ struct import_trees {
 };
 
 struct import_tree {
-	Pxe__ImageVersion *version;    /* NULL: the cluster has no such image */
-	const Pxe__ImageFile **folded; /* its files, sorted without regard to letter case */
-	const char *difference;        /* from the old root; NULL: none. */
+	Pxe__ImageVersion *version; /* NULL: the cluster has no such image */
+	Pxe__ImageFile *sorted;     /* its files, for file_choice_find() */
+	const char *difference;     /* from the old root; NULL: none. */
 	bool is_compared;
 };
 

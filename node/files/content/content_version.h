@@ -6,7 +6,7 @@
 #define NODE_FILES_CONTENT_CONTENT_VERSION_H
 
 #include "node/files/content/content.h"
-#include "node/files/content/content_ref.h"
+#include "proto/codec/content_ref.h"
 #include "proto/msg/records.pb-c.h"
 
 struct content_version {

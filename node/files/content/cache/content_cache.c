@@ -2,25 +2,19 @@
 
 #include "node/files/content/cache/content_list.h"
 #include "proto/base/mem.h"
+#include "proto/codec/file_choice.h"
 #include "proto/codec/manifest.h"
 
 #include <errno.h>
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
 #define CACHE_LISTS 32
 
-struct cache_file {
-	char *path;
-	uint64_t bytes;
-	uint8_t sha256[32];
-};
-
 struct cache_list {
 	uint8_t digest[32];
-	struct cache_file *files; /* in order of path */
+	Pxe__ImageFile *files; /* sorted by file_choice_sort() */
 	size_t count;
 	struct content_list *large; /* instead of files */
 	struct relay *awaited;      /* instead of both; all NULL: this place is free */
@@ -46,8 +40,10 @@ struct content_cache *content_cache_new(void)
 
 static void list_fini(struct cache_list *list)
 {
-	for (size_t i = 0; i < list->count; i++)
+	for (size_t i = 0; i < list->count; i++) {
 		free(list->files[i].path);
+		free(list->files[i].sha256.data);
+	}
 	free(list->files);
 	content_list_close(list->large);
 	relay_close(list->awaited);
@@ -83,36 +79,10 @@ static struct cache_list *list_of(struct content_cache *cache, const uint8_t dig
 	return list != NULL && list->awaited == NULL ? list : NULL;
 }
 
-static int compare_path(const void *key, const void *file)
-{
-	return strcmp(key, ((const struct cache_file *)file)->path);
-}
-
-static int compare_file(const void *a, const void *b)
-{
-	return strcmp(((const struct cache_file *)a)->path, ((const struct cache_file *)b)->path);
-}
-
-/* The one file whose path differs in case only, for firmware of systems that know no case (FIELD
- * 56). */
-static const struct cache_file *find_folded(const struct cache_list *list, const char *path)
-{
-	const struct cache_file *found = NULL;
-
-	for (size_t i = 0; i < list->count; i++) {
-		if (strcasecmp(list->files[i].path, path) != 0)
-			continue;
-		if (found != NULL)
-			return NULL;
-		found = &list->files[i];
-	}
-	return found;
-}
-
 int content_cache_find(struct content_cache *cache, const uint8_t digest[32], const char *path,
 	uint8_t ret_sha256[32], uint64_t *ret_bytes)
 {
-	const struct cache_file *file;
+	const Pxe__ImageFile *file;
 	struct cache_list *list;
 	int found = -1;
 
@@ -126,12 +96,10 @@ int content_cache_find(struct content_cache *cache, const uint8_t digest[32], co
 			pthread_rwlock_unlock(&cache->lock);
 			return found;
 		}
-		file = bsearch(path, list->files, list->count, sizeof *file, compare_path);
-		if (file == NULL)
-			file = find_folded(list, path);
+		file = file_choice_find(list->files, list->count, path);
 		found = file == NULL ? 0 : 1 + manifest_path_is_miscased(file->path, path);
 		if (file != NULL) {
-			memcpy(ret_sha256, file->sha256, 32);
+			memcpy(ret_sha256, file->sha256.data, 32);
 			*ret_bytes = file->bytes;
 		}
 	}
@@ -146,15 +114,16 @@ static void list_fill(
 	list->files = mem_calloc(version->n_files + 1, sizeof *list->files);
 	for (size_t i = 0; i < version->n_files; i++) {
 		const Pxe__ImageFile *from = version->files[i];
-		struct cache_file *file = &list->files[list->count];
+		Pxe__ImageFile *file = &list->files[list->count];
 		if (from->sha256.len != 32)
 			continue;
 		file->path = mem_strdup(from->path);
 		file->bytes = from->bytes;
-		memcpy(file->sha256, from->sha256.data, 32);
+		file->sha256 = (ProtobufCBinaryData){32, mem_alloc(32)};
+		memcpy(file->sha256.data, from->sha256.data, 32);
 		list->count++;
 	}
-	qsort(list->files, list->count, sizeof *list->files, compare_file);
+	file_choice_sort(list->files, list->count);
 }
 
 /* Under the write lock: a place that is free now. */

@@ -2,6 +2,7 @@
 
 #include "proto/base/hash.h"
 #include "proto/base/mem.h"
+#include "proto/codec/file_choice.h"
 #include "proto/codec/manifest.h"
 #include "store/blob/blob_watch.h"
 
@@ -11,7 +12,6 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 #include <unistd.h>
 
 struct content_list {
@@ -150,23 +150,21 @@ int content_list_find(
 	struct content_list *list, const char *path, uint8_t ret_sha256[32], uint64_t *ret_bytes)
 {
 	uint32_t hash = hash_of(path);
-	unsigned folded = 0;
-	bool same = false, is_miscased = false;
+	struct file_choice choice = {.name = path};
+	bool is_miscased = false;
 
 	for (size_t i = first_of(list, hash);
-		!same && i < list->count && list->lines[i] >> 32 == hash; i++) {
+		!choice.is_exact && i < list->count && list->lines[i] >> 32 == hash; i++) {
 		struct manifest_file file;
 		if (!read_line(list, list->lines[i], &file) || hash_of(file.path) != hash) {
 			atomic_store(&list->damaged, true);
 			return -1;
 		}
-		if (strcasecmp(file.path, path) != 0)
+		if (!file_choice_offer(&choice, file.path))
 			continue;
-		same = strcmp(file.path, path) == 0;
 		is_miscased = manifest_path_is_miscased(file.path, path);
-		folded++;
 		memcpy(ret_sha256, file.sha256, 32);
 		*ret_bytes = file.bytes;
 	}
-	return same || folded == 1 ? 1 + is_miscased : 0;
+	return choice.matches == 1 ? 1 + is_miscased : 0;
 }

@@ -4,8 +4,8 @@
 #define NODE_FILES_REQUEST_COMMON_CONTENT_PATH_H
 
 #include "node/boot/boot_ticket.h"
-#include "node/files/content/content_ref.h"
 #include "proto/base/ip.h"
+#include "proto/codec/content_ref.h"
 
 #include <stdbool.h>
 #include <stddef.h>

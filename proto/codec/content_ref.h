@@ -1,6 +1,6 @@
-/* node/files/content/content_ref.h: the name of a file of an image. Pure; the input is untrusted. */
-#ifndef NODE_FILES_CONTENT_CONTENT_REF_H
-#define NODE_FILES_CONTENT_CONTENT_REF_H
+/* proto/codec/content_ref.h: the name of a file of an image. Pure; the input is untrusted. */
+#ifndef PROTO_CODEC_CONTENT_REF_H
+#define PROTO_CODEC_CONTENT_REF_H
 
 #include <stdbool.h>
 

@@ -1,4 +1,4 @@
-#include "node/files/content/content_ref.h"
+#include "proto/codec/content_ref.h"
 
 #include "proto/codec/manifest.h"
 
