@@ -69,3 +69,20 @@ def test_without_a_quorum_a_push_fails_and_the_last_files_are_served(migrated):
         other.start()
     migrated.lab.wait_serving()
     assert push("default local") == 0 and served() == "default local"
+
+
+def test_an_isolated_node_does_not_confirm_files_that_the_others_have_replaced(migrated):
+    client, (node, *others) = migrated.lab.client("pc", MAC), migrated.lab.nodes
+    client.run("ip", "addr", "replace", f"{IP}/24", "dev", "eth0")
+
+    def push(through, text, *options):
+        (migrated.root / CONFIGURATION).write_text(text)
+        return through.pxectl("image", "push", "tftp", migrated.root, *options, check=False, settle=False)
+    assert push(node, "default local").returncode == 0
+    migrated.lab.partition([node], others)
+    assert push(others[0], "default install").returncode == 0
+    stale = push(node, "default local", "--timeout", "5s")
+    assert client.run("curl", "-s", "-m", "5", f"tftp://{others[0].ip}/{CONFIGURATION}").stdout == "default install"
+    migrated.lab.heal()
+    migrated.lab.wait_serving()
+    assert stale.returncode == 4, stale.stdout
