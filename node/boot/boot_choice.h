@@ -134,7 +134,12 @@ bool boot_profile_has_menu(const Pxe__Profile *profile);
 bool boot_profile_boots_iso(const Pxe__Profile *profile);
 /* Does it start the shim of its own image, whose GRUB then needs a generated configuration? It may
  * be NULL. */
-bool boot_profile_has_own_shim(const Pxe__Profile *profile);
+static inline bool boot_profile_has_own_shim(const Pxe__Profile *profile)
+{
+	return profile != NULL && profile->chain == PXE__CHAIN__CHAIN_SHIM &&
+	       (profile->n_loaders > 0 || boot_is_set(profile->shim)) &&
+	       (profile->kernel[0] != '\0' || profile->grub_script[0] != '\0');
+}
 
 /* Does the profile have something that an iPXE script can start? */
 bool boot_profile_has_script(const Pxe__Profile *profile);

@@ -192,13 +192,6 @@ const char *boot_choice_kernel(const struct boot_choice *choice, uint16_t arch)
 		       : profile->kernel;
 }
 
-bool boot_profile_has_own_shim(const Pxe__Profile *profile)
-{
-	return profile != NULL && profile->chain == PXE__CHAIN__CHAIN_SHIM &&
-	       (profile->n_loaders > 0 || boot_is_set(profile->shim)) &&
-	       (profile->kernel[0] != '\0' || profile->grub_script[0] != '\0');
-}
-
 /* Starts at *index; NULL: no (more) path. GRUB and PXELINUX cannot start a plain ISO. */
 static const char *chain_next(const Pxe__Profile *profile, const char *arch, size_t *index)
 {

@@ -2,6 +2,7 @@
 
 #include "proto/base/text.h"
 #include "store/model/lookup/lookup_bar.h"
+#include "store/model/lookup/lookup_load.h"
 #include "store/model/lookup/lookup_resolve.h"
 #include "store/model/lookup/lookup_rollout.h"
 #include "store/model/model.h"

@@ -5,7 +5,8 @@
  *   import_dhcpd.c         blocks, and who is meant by them
  *   import_dhcpd_omapi.c   hosts and groups that OMAPI wrote into the lease file
  *   import_dhcpd_say.c     statements: what machines are told
- *   import_dhcpd_option.c  options: their definitions and values
+ *   import_dhcpd_types.c   definitions of options
+ *   import_dhcpd_option.c  values of options
  *   import_dhcpd_compute.c values that are expressions
  *   import_dhcpd_space.c   where the options of a space are sent
  *   import_dhcpd_lease.c   limits of lease times, and who is an unknown client
@@ -178,6 +179,8 @@ bool dhcpd_find_field(const void *dd, const char *name, struct old_field *ret_fi
 /* The words from `from` on as an identity of a host: that option's bytes. */
 void dhcpd_on_identity(struct dhcpd *dd, const char *option, size_t from);
 
+void dhcpd_define_space(struct dhcpd *dd);
+void dhcpd_define_option(struct dhcpd *dd);
 /* Returns false if no option has this name. */
 bool dhcpd_find_option(const struct dhcpd *dd, const char *name, struct dhcpd_option *ret);
 /* Appends one word of the statement as a field of this type. Returns NULL, or why that is impossible. */

@@ -8,6 +8,7 @@
 #include "proto/base/strbuf.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/rule/variable/private_key.h"
+#include "store/model/lookup/lookup_load.h"
 #include "store/model/lookup/lookup_rollout.h"
 
 #include <inttypes.h>

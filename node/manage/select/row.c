@@ -9,6 +9,7 @@
 #include "proto/rule/machine/match_facts.h"
 #include "store/model/lookup/lookup_binding.h"
 #include "store/model/lookup/lookup_facts.h"
+#include "store/model/lookup/lookup_load.h"
 #include "store/model/lookup/lookup_resolve.h"
 #include "store/model/lookup/lookup_rollout.h"
 

@@ -11,6 +11,7 @@
 #include "proto/template/template_names.h"
 #include "store/model/lookup/lookup_erases.h"
 #include "store/model/lookup/lookup_resolve.h"
+#include "store/model/lookup/lookup_rollout.h"
 #include "store/model/state/internal.h"
 
 #include <stdlib.h>
@@ -274,4 +275,36 @@ struct once_load model_once_load(const struct model *model, const Pxe__Host *hos
 		load.hash = HASH_FNV64_START; /* 0 would equal the hash of an outdated try */
 	}
 	return load;
+}
+
+/* Lists call this for every host, so it visits only the few rollouts in which a host waits. */
+Pxe__NextBoot model_next_boot(const struct model *model, const char *host)
+{
+	const Pxe__Rollout *oldest = NULL;
+	const struct tally_entry *entry;
+
+	for (size_t at = 0; (entry = tally_next(&model->census.waiting_rollouts, &at)) != NULL;) {
+		const Pxe__RolloutHost *member;
+		uint64_t number;
+
+		memcpy(&number, entry->key, sizeof number);
+		const Pxe__Rollout *rollout = model_rollout(model, number);
+		struct model_rollout_hosts hosts = model_rollout_hosts(model, number, host);
+
+		while ((member = model_rollout_next(&hosts)) != NULL)
+			if (model_rollout_state_of(rollout, member) == ROLLOUT_HOST(WAITING) &&
+				(oldest == NULL || number < oldest->number))
+				oldest = rollout;
+	}
+	Pxe__NextBoot next = once_status_next_boot(host, model_once(model, host), oldest);
+
+	/* The rollout's record does not distinguish "no" from "unknown", and knows no host's variables. */
+	if (next.status == ONCE_STATUS(WAITING) && next.erases != ERASES(YES)) {
+		const Pxe__Profile *profile = model_rollout_profile(model, next.waits_in_rollout);
+
+		if (profile != NULL)
+			next.erases = model_once_erases(
+				model, model_host(model, host), next.profile, profile);
+	}
+	return next;
 }

@@ -22,5 +22,7 @@ Pxe__Toggle model_asks_permit(const struct model_levels *levels, const Pxe__Prof
 /* Is it certain that this machine's installer erases nothing without a permit? `profile` may be NULL. */
 bool model_needs_permit(
 	const struct model *model, const struct model_levels *levels, const Pxe__Profile *profile);
+/* The host's next boot, from which every view takes its status. It borrows from the model and the name. */
+Pxe__NextBoot model_next_boot(const struct model *model, const char *host);
 
 #endif

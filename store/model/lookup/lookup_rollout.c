@@ -1,8 +1,6 @@
 /* store/model/lookup/lookup_rollout.c: reads rollouts and their hosts, and says when a step is due. Pure. */
 #include "store/model/lookup/lookup_rollout.h"
 
-#include "proto/rule/profile/erases.h"
-#include "store/model/lookup/lookup_load.h"
 #include "store/model/state/internal.h"
 
 #define DRAFT_MS 120000 /* after which a draft that does not grow is abandoned */
@@ -168,38 +166,6 @@ const Pxe__Rollout *model_rollout_awaiting(const struct model *model, const char
 const Pxe__Rollout *model_rollout_holding(const struct model *model, const char *host)
 {
 	return find_arming(model, host, state_level_is(model, STATE_LEVEL_TAKEN_OUT));
-}
-
-/* Lists call this for every host, so it visits only the few rollouts in which a host waits. */
-Pxe__NextBoot model_next_boot(const struct model *model, const char *host)
-{
-	const Pxe__Rollout *oldest = NULL;
-	const struct tally_entry *entry;
-
-	for (size_t at = 0; (entry = tally_next(&model->census.waiting_rollouts, &at)) != NULL;) {
-		const Pxe__RolloutHost *member;
-		uint64_t number;
-
-		memcpy(&number, entry->key, sizeof number);
-		const Pxe__Rollout *rollout = model_rollout(model, number);
-		struct model_rollout_hosts hosts = model_rollout_hosts(model, number, host);
-
-		while ((member = model_rollout_next(&hosts)) != NULL)
-			if (model_rollout_state_of(rollout, member) == ROLLOUT_HOST(WAITING) &&
-				(oldest == NULL || number < oldest->number))
-				oldest = rollout;
-	}
-	Pxe__NextBoot next = once_status_next_boot(host, model_once(model, host), oldest);
-
-	/* The rollout's record does not distinguish "no" from "unknown", and knows no host's variables. */
-	if (next.status == ONCE_STATUS(WAITING) && next.erases != ERASES(YES)) {
-		const Pxe__Profile *profile = model_rollout_profile(model, next.waits_in_rollout);
-
-		if (profile != NULL)
-			next.erases = model_once_erases(
-				model, model_host(model, host), next.profile, profile);
-	}
-	return next;
 }
 
 bool model_rollout_outlasts(

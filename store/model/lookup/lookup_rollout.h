@@ -66,8 +66,6 @@ const Pxe__Once *model_rollout_boot_of(const struct model *model, const Pxe__Rol
 const Pxe__Rollout *model_rollout_awaiting(const struct model *model, const char *host);
 /* The same, or one that could do so in a retry although the host has no open boot of it. */
 const Pxe__Rollout *model_rollout_holding(const struct model *model, const char *host);
-/* The host's next boot, from which every view takes its status. It borrows from the model and the name. */
-Pxe__NextBoot model_next_boot(const struct model *model, const char *host);
 /* Does a failed host stay in the rollout if another boot with this effect is armed? */
 bool model_rollout_outlasts(
 	const struct model *model, const Pxe__Rollout *rollout, Pxe__Erases erases);

@@ -14,6 +14,7 @@
 #include "proto/rule/variable/private_key.h"
 #include "store/model/lookup/lookup_binding.h"
 #include "store/model/lookup/lookup_facts.h"
+#include "store/model/lookup/lookup_load.h"
 #include "store/model/lookup/lookup_once.h"
 #include "store/model/lookup/lookup_rollout.h"
 #include "store/model/state/levels.h"

@@ -8,6 +8,7 @@
 #include "proto/msg/msg_ip.h"
 #include "proto/wording/once_text.h"
 #include "store/model/lookup/lookup_ip6.h"
+#include "store/model/lookup/lookup_load.h"
 #include "store/model/lookup/lookup_rollout.h"
 #include "store/model/state/census.h"
 #include "store/model/state/real_time.h"
