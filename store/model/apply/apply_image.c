@@ -366,7 +366,9 @@ static bool image_is_overtaken(
 /* Overtakes the pushes that are under way. A change without an order counts as having begun now. */
 static void image_mark_push(const struct apply *a, Pxe__Image *image, const Pxe__PushOrder *order)
 {
-	const uint64_t started_ms = order != NULL ? order->started_ms : a->now_ms;
+	const uint64_t started_ms = order != NULL
+					    ? order->started_ms
+					    : real_time_of(model_real_time(a->model), a->now_ms);
 
 	if (order != NULL || image->pushed_ms != 0)
 		image->pushed_ms =

@@ -19,6 +19,9 @@ static const struct {
 	{&pxe__node_status__descriptor, "lag_ms"},
 	{&pxe__foreign_server__descriptor, "heard_ms"},
 	{&pxe__operator__descriptor, "expires_ms"},
+	{&pxe__image__descriptor, "pushed_ms"}, /* A push must return it unchanged. */
+	{&pxe__push_order__descriptor, "started_ms"},
+	{&pxe__push_order__descriptor, "follows_ms"},
 };
 
 bool admin_time_is_converted(
