@@ -56,6 +56,8 @@ bool boot_tree_guess_key(const char *path, char ret_key[BOOT_TREE_KEY_BYTES], ui
 
 	*ret_search = hash_fnv32(HASH_FNV32_START + is_grub, path, (size_t)(name - path));
 	ret_key[0] = '\0';
+	if (fnmatch("*pxelinux.cfg[!/]*/*", path, 0) == 0)
+		return false; /* a copy of the directory */
 	if (find_mac(name, ret_key)) {
 		/* Only the site's own scripts request other names, so these may not replace the default. */
 		*ret_search += fnmatch(is_grub ? "grub.cfg-01-*" : "01-*", name, 0) != 0;
@@ -165,28 +167,88 @@ struct config {
 	size_t count, entry_count;
 	struct text_set defaults; /* the names and numbers of the default entries */
 	long braces;
-	bool has_choice; /* iPXE shows a menu, so its further labels are entries */
-	bool is_in_label;
+	bool has_choice;  /* iPXE shows a menu, so its further labels are entries */
+	bool has_jump;    /* iPXE skips a part of the script, with the same effect */
+	bool has_command; /* PXELINUX runs it instead of the highlighted entry */
+	bool is_in_label, is_in_help;
+	char highlighted[WORD_BYTES]; /* the entry that a menu starts on */
 };
 
 static void add_default(struct config *config, const char *at)
 {
 	char word[WORD_BYTES];
 
-	if (at == NULL)
+	if (at == NULL || *at == '\0')
 		return;
 	(void)read_word(at, word);
 	word[strcspn(word, ">")] = '\0'; /* all entries of GRUB's submenu count */
 	text_set_add(&config->defaults, word);
 }
 
+/* `at` has the arguments of iPXE's command "item". */
+static void note_item(struct config *config, const char *at)
+{
+	bool is_highlighted = config->highlighted[0] == '\0';
+	char word[WORD_BYTES];
+
+	for (at = read_word(at, word); word[0] == '-'; at = read_word(at, word)) {
+		const char option = word[strspn(word, "-")];
+
+		if (option == 'g')
+			return; /* --gap */
+		if ((option == 'k' || option == 'm') && strchr(word, '=') == NULL)
+			at = read_word(at, word); /* the value of --key or --menu */
+		is_highlighted = is_highlighted || option == 'd';
+	}
+	if (is_highlighted)
+		strcpy(config->highlighted, word);
+}
+
+static void note_ipxe_default(struct config *config, const char *text)
+{
+	const char *label = after(text, "goto");
+
+	if (label != NULL && config->entry_count == 0 && strchr(label, '$') == NULL) {
+		config->has_jump = true;
+		add_default(config, label);
+	}
+	if (after(text, "item") != NULL)
+		note_item(config, after(text, "item"));
+	if (after(text, "choose") == NULL)
+		return;
+	config->has_choice = true;
+	label = after(strstr(text, "--default"), "--default");
+	label = label != NULL ? label : after(strstr(text, " -d"), " -d");
+	if (label != NULL && *label != '$')
+		(void)read_word(label, config->highlighted);
+}
+
+static void note_default(struct config *config, const char *text)
+{
+	const char *name = after(text, "default"), *of_grub = after(after(text, "set"), "default");
+	char word[WORD_BYTES];
+
+	add_default(config, name);
+	add_default(config, of_grub);
+	add_default(config, after(text, "ontimeout"));
+	if (after(text, "ontimeout") != NULL ||
+		(name != NULL && strchr(read_word(name, word), '=') != NULL))
+		config->has_command = true;
+	if (after(after(text, "menu"), "default") != NULL) {
+		add_default(config, config->highlighted); /* each submenu may have one */
+		snprintf(config->highlighted, WORD_BYTES, "#%zu", config->entry_count - 1);
+	}
+	if (!config->has_choice)
+		note_ipxe_default(config, text);
+}
+
 /* Takes ownership of `text`. */
 static void add_line(struct config *config, char *text)
 {
-	const bool is_label = after(text, "label") != NULL || (config->has_choice && *text == ':');
+	const bool is_label = after(text, "label") != NULL ||
+			      ((config->has_choice || config->has_jump) && *text == ':');
 	const bool is_block = config->braces <= 0 &&
 			      (after(text, "menuentry") != NULL || after(text, "submenu") != NULL);
-	char number[24];
 
 	config->entry_count += is_label || is_block;
 	config->is_in_label = config->is_in_label || is_label;
@@ -196,17 +258,7 @@ static void add_line(struct config *config, char *text)
 		(struct line){text, is_inside ? config->entry_count : 0, is_label || is_block});
 	for (const char *at = text; is_inside && *at != '\0'; at++)
 		config->braces += (*at == '{') - (*at == '}');
-	add_default(config, after(text, "default"));
-	add_default(config, after(text, "ontimeout"));
-	add_default(config, after(after(text, "set"), "default"));
-	if (after(after(text, "menu"), "default") != NULL) {
-		snprintf(number, sizeof number, "#%zu", config->entry_count - 1);
-		add_default(config, number);
-	}
-	if (after(text, "choose") != NULL && !config->has_choice) {
-		config->has_choice = true;
-		add_default(config, after(strstr(text, "--default"), "--default"));
-	}
+	note_default(config, text);
 }
 
 static const char *included_by(struct guess *guess, const char *line)
@@ -232,7 +284,10 @@ static void read_config(struct guess *guess, const char *text, struct config *co
 
 		stack[depth - 1] = at + bytes;
 		depth -= bytes == 0;
-		if (bytes == 0 || *at == '#')
+		config->is_in_help =
+			config->is_in_help ? strncasecmp(at, "endtext", strlen("endtext")) != 0
+					   : strncasecmp(at, "text help", strlen("text help")) == 0;
+		if (bytes == 0 || *at == '#' || config->is_in_help)
 			continue;
 		char *line = mem_strndup(at, bytes);
 		const char *included = included_by(guess, line);
@@ -289,29 +344,69 @@ static const char *run_line(struct guess *guess, struct config *config, const st
 	follow_files(guess, after(text, "append"));
 	follow_files(guess, after(strstr(text, "configfile"), "configfile"));
 	follow_files(guess, after(strstr(text, "chain"), "chain"));
-	if (line->entry != 0)
+	if (config->has_jump)
+		for (const char *at = text; (at = strstr(at, "goto")) != NULL; at++)
+			add_default(config, after(at, "goto"));
+	else if (line->entry != 0)
 		add_default(config, after(text, "goto"));
-	return erases_sign_in(text);
+	const char *variable = after(text, "set");
+
+	/* The name of a variable is not a sign either. */
+	return erases_sign_in(variable != NULL ? variable + strcspn(variable, BLANKS "=") : text);
+}
+
+/* After any other command, iPXE continues into the next label. */
+static bool leaves_label(const char *text)
+{
+	static const char *const commands[] = {"boot", "chain", "choose", "exit", "goto", "imgexec",
+		"poweroff", "reboot", "sanboot", "shell"};
+
+	for (size_t i = 0; i < ARRAY_COUNT(commands); i++)
+		if (after(text, commands[i]) != NULL)
+			return true;
+	return false;
+}
+
+static const char *run_config(struct guess *guess, struct config *config, bool has_default)
+{
+	const char *sign = NULL;
+	bool runs = false, continues = false;
+
+	for (size_t i = 0; sign == NULL && i < config->count; i++) {
+		const struct line *line = &config->lines[i];
+
+		if (line->is_head) {
+			runs = continues || is_default(config, line) ||
+			       (!has_default && line->entry == 1);
+			continues = runs && config->has_jump;
+		}
+		continues = continues && !leaves_label(line->text);
+		if (runs || line->entry == 0)
+			sign = run_line(guess, config, line);
+	}
+	return sign;
 }
 
 static const char *sign_in_config(struct guess *guess, const char *text)
 {
 	struct config config = {0};
-	const char *sign = NULL;
-	bool has_default = false, runs = false;
 
 	read_config(guess, text, &config);
+	if (!config.has_command)
+		add_default(&config, config.highlighted);
+	/* Cobbler's main file includes that of the machine, which may name an entry of the main file. */
+	bool has_default = config.has_command || (strstr(guess->path, "system/") != NULL &&
+							 text_set_has(&config.defaults, "local"));
+
 	for (size_t i = 0; i < config.count && !has_default; i++)
 		has_default = config.lines[i].is_head && is_default(&config, &config.lines[i]);
-	for (size_t i = 0; i < config.count; i++) {
-		const struct line *line = &config.lines[i];
+	const char *sign = run_config(guess, &config, has_default);
 
-		if (line->is_head)
-			runs = is_default(&config, line) || (!has_default && line->entry == 1);
-		if (sign == NULL && (runs || line->entry == 0))
-			sign = run_line(guess, &config, line);
-		free(line->text);
-	}
+	/* A jump may lead back to an earlier label. */
+	if (sign == NULL && config.has_jump)
+		sign = run_config(guess, &config, has_default);
+	for (size_t i = 0; i < config.count; i++)
+		free(config.lines[i].text);
 	free(config.lines);
 	text_set_fini(&config.defaults);
 	return sign;

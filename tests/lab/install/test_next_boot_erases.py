@@ -111,6 +111,15 @@ def test_the_configuration_of_the_machine_decides_in_a_tree(node, client):
     assert "ERASES A DISK" in node.pxectl("image", "tag", "site@prev").stderr
 
 
+def test_an_installer_that_no_loader_starts_does_not_stop_a_locked_host(node, client):
+    entry, own = f"menuentry os {{\n  linux /vmlinuz {KICKSTART}\n}}\n", f"grub/system/{client.mac}"
+    node.pxectl("host", "set", client.name, "--profile", "site", "--locked", "yes")
+    for default in ("os", "local"):
+        push(node, "site", {DEFAULT: OFFERS, "rocky/EFI/BOOT/grub.cfg": entry, own: f"set default='{default}'\n{entry}"})
+        node.lab.wait_equal()
+        assert bool(start(client)) == (default == "local")
+
+
 @pytest.mark.promise("P10")
 def test_a_lock_covers_the_tftp_root(node, client):
     assert push(node, "tftp", {DEFAULT: INSTALLS}) and "subnet lab" in listed(node)

@@ -224,8 +224,24 @@ static void examine(struct search *search, struct file *file)
 		file->sign = search->sign != NULL ? search->sign : "";
 }
 
+/* An unpacked ISO has configurations of its own, which only a loader inside it reads. */
+static bool is_of_other_medium(const struct file *file, const Pxe__Profile *profile)
+{
+	const char *end = strstr(file->path, "/efi/boot/grub.cfg");
+
+	end = end != NULL ? end : strstr(file->path, "/boot/grub/grub.cfg");
+	if (end == NULL || file->key[0] != '\0')
+		return false;
+	for (size_t i = 0; i < profile->n_loaders; i++)
+		if (strncasecmp(profile->loaders[i]->path, file->path,
+			    (size_t)(end - file->path) + 1) == 0)
+			return false;
+	return profile->n_loaders > 0;
+}
+
 /* It is not known which of the tree's loaders the machine runs, so the search of each one counts. */
-static void examine_searches(struct search *search, const struct boot_tree_machine *machine)
+static void examine_searches(
+	struct search *search, const Pxe__Profile *profile, const struct boot_tree_machine *machine)
 {
 	char keys[BOOT_TREE_KEYS_MAX][BOOT_TREE_KEY_BYTES];
 	const size_t key_count = boot_tree_guess_keys(machine, keys);
@@ -239,7 +255,8 @@ static void examine_searches(struct search *search, const struct boot_tree_machi
 		size_t cursor = 0;
 
 		while ((file = hash_table_next(&search->tree->by_key, hash, &cursor)) != NULL) {
-			bool is_read = strcmp(file->key, keys[k]) == 0;
+			bool is_read = strcmp(file->key, keys[k]) == 0 &&
+				       !is_of_other_medium(file, profile);
 
 			for (size_t i = 0; is_read && i < earlier; i++)
 				is_read = ended[i] != file->search;
@@ -258,7 +275,7 @@ int content_configs_sign(struct content_configs *configs, const Pxe__ImageVersio
 
 	if (search.tree == NULL)
 		return -EIO;
-	examine_searches(&search, machine);
+	examine_searches(&search, profile, machine);
 	/* A loader may itself be an iPXE script. */
 	for (size_t i = 0; i < profile->n_loaders; i++) {
 		copy_lower(profile->loaders[i]->path, path, sizeof path);

@@ -47,6 +47,21 @@ static struct tree_case {
 	{"#!ipxe\nchoose --default disk it && goto ${it}\n" IPXE_LABELS, NULL, false},
 	{"#!ipxe\nchoose --default os it && goto ${it}\n" IPXE_LABELS, NULL, true},
 	{"#!ipxe\nchain http://${next-server}/menus/other.cfg", "kernel k ks=a", true},
+	{"ontimeout disk\n" INSTALL "menu default\n" DISK, NULL, false},
+	{"default vmlinuz root=/dev/nfs\n" INSTALL, NULL, false},
+	{DISK "TEXT HELP\nNo autoinstall\nENDTEXT\n", NULL, false},
+	{"text help\nA\nendtext\n" INSTALL, NULL, true},
+	{"set ks=http://a/ks\n" GRUB_DISK GRUB_INSTALL, NULL, false},
+	{"set args=inst.ks=a\nlinux k $args", NULL, true},
+	{"set default=local\n" GRUB_INSTALL, NULL, true},
+	{"goto disk\n" IPXE_LABELS, NULL, false},
+	{"goto os\n" IPXE_LABELS, NULL, true},
+	{"isset ${a} && goto os ||\ngoto disk\n" IPXE_LABELS, NULL, true},
+	{"goto a\n:a\ndhcp\n:b\nkernel k ks=a", NULL, true},
+	{"goto last\n" IPXE_LABELS ":last\ngoto os", NULL, true},
+	{"item disk D\nitem --key o --default os O\nchoose it\n" IPXE_LABELS, NULL, true},
+	{"item --gap disk\nitem os O\nitem disk D\nchoose it\n" IPXE_LABELS, NULL, true},
+	{"item os O\nchoose -d disk it\n" IPXE_LABELS, NULL, false},
 };
 
 static const char *text_of_case(void *ctx, const char *path)
@@ -77,7 +92,8 @@ static void test_a_name_says_which_machines_read_the_file(void **state)
 		{"grub/system/52:54:00:00:00:0a", "52:54:00:00:00:0a"},
 		{"grub/grub.cfg-0a4d", "0a4d"}, {"pxelinux.cfg/0a", "0a"},
 		{"pxelinux.cfg/default.old", NULL}, {"grub.cfg.bak", NULL},
-		{"pxelinux.cfg/01-52-54-00-00-00-0a.done", NULL}, {"ks.cfg", NULL}};
+		{"pxelinux.cfg/01-52-54-00-00-00-0a.done", NULL}, {"ks.cfg", NULL},
+		{"pxelinux.cfg.bak/01-52-54-00-00-00-0a", NULL}};
 	char key[BOOT_TREE_KEY_BYTES];
 	uint32_t search;
 
