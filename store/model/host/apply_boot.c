@@ -164,13 +164,26 @@ Pxe__Verdict once_check_request(struct apply *a, const char *profile, uint32_t t
 	return verdict;
 }
 
+/* The operator chooses the machines of a rollout at its start, and again when retrying failed hosts. */
+static uint64_t boot_chosen_ms(const struct model *model, const Pxe__Once *draft)
+{
+	const Pxe__Rollout *rollout = model_rollout(model, draft->rollout);
+	const Pxe__RolloutHost *entry =
+		model_rollout_host(model, draft->rollout, draft->host, draft->rollout_position);
+
+	if (rollout == NULL || entry == NULL || entry->state == ROLLOUT_HOST(FAILED))
+		return UINT64_MAX;
+	return rollout->started_ms;
+}
+
 /* A rollout brings the disk that its plan has named. The caller frees draft->target. */
 static void boot_set_target(const struct model *model, const Pxe__Host *host,
 	const Pxe__Profile *profile, Pxe__Once *draft)
 {
 	struct boot_disk disk;
 
-	draft->target = target_new(model, host, model_once(model, host->name));
+	draft->target = target_new(
+		model, host, model_once(model, host->name), boot_chosen_ms(model, draft));
 	if (draft->planned_disk != NULL || draft->target->n_disks == 0)
 		return;
 	boot_disk_predict(model, host, profile, &disk);

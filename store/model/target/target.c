@@ -335,16 +335,29 @@ static void add_inventory(Pxe__OnceTarget *target, const Pxe__Hardware *hardware
 			message_data(hardware->nics[i]->mac.data, hardware->nics[i]->mac.len));
 }
 
+/* A card that has since returned to its first machine belongs there. */
+static ProtobufCBinaryData uuid_at(
+	const struct model *model, const Pxe__Machine *card, uint64_t time_ms)
+{
+	if (model_binding_of(card).since_ms <= time_ms || model_card_is_at_home(model, card))
+		return card->uuid;
+	for (size_t i = card->n_former; i-- > 0;)
+		if (card->former[i]->since_ms <= time_ms &&
+			msg_uuid_is_distinct(card->former[i]->uuid))
+			return card->former[i]->uuid;
+	return card->uuid;
+}
+
 /* Empty if the cards disagree. A card that the host has got since its last arming may still have the
  * UUID of the machine that it was taken from, and a barred card has that of a machine that it visits. */
 static ProtobufCBinaryData common_uuid(
-	const struct model *model, const Pxe__Host *host, const Pxe__Once *old)
+	const struct model *model, const Pxe__Host *host, const Pxe__Once *old, uint64_t chosen_ms)
 {
 	ProtobufCBinaryData common = {0, NULL};
 
 	for (size_t i = 0; i < host->n_mac; i++) {
 		const Pxe__Machine *card = card_of(model, host->mac[i]);
-		const ProtobufCBinaryData uuid = card->uuid;
+		const ProtobufCBinaryData uuid = uuid_at(model, card, chosen_ms);
 		char reason[MODEL_BAR_BYTES];
 
 		if (model_card_has_moved(card) && model_bars(model, host, card, NULL, reason))
@@ -358,12 +371,13 @@ static ProtobufCBinaryData common_uuid(
 	return common;
 }
 
-Pxe__OnceTarget *target_new(const struct model *model, const Pxe__Host *host, const Pxe__Once *old)
+Pxe__OnceTarget *target_new(
+	const struct model *model, const Pxe__Host *host, const Pxe__Once *old, uint64_t chosen_ms)
 {
 	const Pxe__Hardware *hardware = model_host_inventory(model, host);
 	Pxe__OnceTarget draft = PXE__ONCE_TARGET__INIT;
 
-	draft.uuid = common_uuid(model, host, old);
+	draft.uuid = common_uuid(model, host, old, chosen_ms);
 	Pxe__OnceTarget *target = msg_copy(&draft.base);
 
 	if (hardware != NULL)
@@ -395,7 +409,8 @@ static const char *check(const struct model *model, const Pxe__Once *once,
 	const Pxe__BootPermit *permit, Pxe__Once *next, char ret_reason[ONCE_REASON_BYTES])
 {
 	const Pxe__Host *host = model_host(model, once->host);
-	Pxe__OnceTarget *late = once->target == NULL ? target_new(model, host, once) : NULL;
+	Pxe__OnceTarget *late =
+		once->target == NULL ? target_new(model, host, once, UINT64_MAX) : NULL;
 	const struct request request = {
 		model, once, host, late != NULL ? late : once->target, permit, ret_reason};
 	const char *code = NULL;

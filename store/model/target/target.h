@@ -14,8 +14,10 @@
 #include "store/model/model.h"
 #include "store/model/once/once.h"
 
-/* The target of an arming of this host, on the heap. `old` is the host's stored record, or NULL. */
-Pxe__OnceTarget *target_new(const struct model *model, const Pxe__Host *host, const Pxe__Once *old);
+/* The target of an arming of this host, on the heap. `old` is the host's stored record, or NULL. The
+ * machine is the one that had the host's cards at `chosen_ms`; UINT64_MAX means now. */
+Pxe__OnceTarget *target_new(
+	const struct model *model, const Pxe__Host *host, const Pxe__Once *old, uint64_t chosen_ms);
 
 /* Is the card in the target's machine? This is for installers that request no permit. */
 bool target_admits_card(const struct model *model, const Pxe__Once *once, ProtobufCBinaryData mac,

@@ -11,6 +11,7 @@ from disk_images import push_placeholder_agent
 from installer_root import Installer, make_root, set_disks, write
 from ssh_keys import KEY
 from test_answers import make_medium
+from test_boot_trees import start
 
 from lab import wait_for
 
@@ -82,6 +83,28 @@ def test_only_the_named_disk_or_its_replacement_is_erased(server, client, tmp_pa
     assert server.is_permitted("NEW", "DATA")
     assert not server.is_permitted("SYS-1", "DATA")
     assert server.is_permitted("NEW", shell="dash")
+
+
+def test_a_rollout_does_not_follow_a_card_into_another_machine(site, client):
+    node, first = site.nodes[0], f"a-{client.name}"
+
+    def starts_in(board):
+        start(client, f"rom-bios option 97=00{board.hex}")
+        site.wait_equal()
+
+    def reply(path):
+        return client.run("curl", "-sS", "--noproxy", "*", f"http://{node.ip}/{path}").stdout
+
+    node.pxectl("host", "add", first, "--mac", f"56{client.mac[2:]}", "--profile", "local")
+    node.pxectl("host", "add", client.name, "--mac", client.mac, "--profile", "local")
+    starts_in(uuid.uuid4())
+    wait_for("the UUID", lambda: "uuid" in node.pxectl("-o", "json", "machine", "show", client.mac, check=False).stdout)
+    node.pxectl("boot", "once", first, client.name, "install", "--batch", 1, "--detach")
+    starts_in(uuid.uuid4())
+    node.pxectl("boot", "cancel", first)
+    wait_for("its turn", lambda: "casper" in reply(f"boot/{client.mac}.ipxe"))
+    site.wait_equal()
+    assert "another UUID" in reply(f"phone-home/{client.mac}?status=permit&boot_id=1&disk=sda&macs={client.mac}")
 
 
 def test_a_rule_that_selects_no_disk_does_not_erase_the_last_one(server, client):
