@@ -164,26 +164,35 @@ Pxe__Verdict once_check_request(struct apply *a, const char *profile, uint32_t t
 	return verdict;
 }
 
-/* The operator chooses the machines of a rollout at its start, and again when retrying failed hosts. */
-static uint64_t boot_chosen_ms(const struct model *model, const Pxe__Once *draft)
+/* Without an inventory, a rollout's retry is for the disk that the failed attempt has found. */
+static void boot_inherit_disks(const Pxe__Once *failed, Pxe__Once *draft)
+{
+	if (failed == NULL || failed->target == NULL || failed->target->n_disks == 0 ||
+		failed->n_erasures > 1)
+		return;
+	draft->planned_disk =
+		failed->n_erasures == 1 ? failed->erasures[0]->disk : failed->planned_disk;
+	for (size_t i = 0; i < failed->target->n_disks; i++)
+		ARRAY_PUSH(draft->target->disks, draft->target->n_disks,
+			msg_copy(&failed->target->disks[i]->base));
+}
+
+/* A rollout brings the disk that its plan has named. The operator has chosen its machines at its start,
+ * and chooses them again when retrying failed hosts. The caller frees draft->target. */
+static void boot_set_target(const struct model *model, const Pxe__Host *host,
+	const Pxe__Profile *profile, Pxe__Once *draft)
 {
 	const Pxe__Rollout *rollout = model_rollout(model, draft->rollout);
 	const Pxe__RolloutHost *entry =
 		model_rollout_host(model, draft->rollout, draft->host, draft->rollout_position);
-
-	if (rollout == NULL || entry == NULL || entry->state == ROLLOUT_HOST(FAILED))
-		return UINT64_MAX;
-	return rollout->started_ms;
-}
-
-/* A rollout brings the disk that its plan has named. The caller frees draft->target. */
-static void boot_set_target(const struct model *model, const Pxe__Host *host,
-	const Pxe__Profile *profile, Pxe__Once *draft)
-{
+	const bool has_waited = rollout != NULL && rollout->state != ROLLOUT_STATE(DRAFT) &&
+				entry != NULL && entry->state != ROLLOUT_HOST(FAILED);
 	struct boot_disk disk;
 
-	draft->target = target_new(
-		model, host, model_once(model, host->name), boot_chosen_ms(model, draft));
+	draft->target = target_new(model, host, model_once(model, host->name),
+		has_waited ? rollout->started_ms : UINT64_MAX);
+	if (entry != NULL && draft->planned_disk == NULL && draft->target->n_disks == 0)
+		boot_inherit_disks(entry->boot, draft);
 	if (draft->planned_disk != NULL || draft->target->n_disks == 0)
 		return;
 	boot_disk_predict(model, host, profile, &disk);

@@ -29,7 +29,9 @@ static void derive(struct once_draft *d)
 	once->withdrawn = once_is_withdrawn(once);
 	once->serial_only = once_has_only_serial(once);
 	once->inherits_installer = has_try && !is_own && once_has_installer(once, false);
-	if (!once_is_open(once) && !once_may_erase_late(once, d->now_ms))
+	/* A rollout needs the disks of a failed attempt for its retry. */
+	if (!once_is_open(once) && !once_may_erase_late(once, d->now_ms) &&
+		(once->rollout == 0 || once->phase != ONCE_PHASE(FAILED)))
 		once->target = NULL;
 }
 

@@ -183,9 +183,16 @@ static void replan(struct apply *a, Pxe__Rollout *rollout, const Pxe__RolloutRep
 
 		while ((old = model_rollout_next(&hosts)) != NULL) {
 			Pxe__RolloutHost host = *old;
+			Pxe__Once boot;
 
 			if (!rollout_may_replan(rollout, old))
 				continue;
+			/* The next attempt must not inherit the disk of the former plan. */
+			if (old->boot != NULL) {
+				boot = *old->boot;
+				boot.target = NULL;
+				host.boot = &boot;
+			}
 			rollout_plan_disk(a->model, &host, plan->hosts[i]->disk);
 			rollout_put_host(a, rollout, old, &host);
 		}

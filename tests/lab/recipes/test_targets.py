@@ -107,6 +107,31 @@ def test_a_rollout_does_not_follow_a_card_into_another_machine(site, client):
     assert "another UUID" in reply(f"phone-home/{client.mac}?status=permit&boot_id=1&disk=sda&macs={client.mac}")
 
 
+def test_a_retry_without_an_inventory_keeps_the_disk_until_the_rule_changes(server, client):
+    node = server.node
+
+    def retry():
+        server.curl(f"phone-home/{client.mac}?status=failed")
+        wait_for("the failure", lambda: node.json("rollout", "show", number)["hosts"][0]["state"] == "ROLLOUT_HOST_FAILED")
+        assert "target" not in node.json("rollout", "show", number)["hosts"][0]["boot"]
+        node.pxectl("rollout", "resume", number, "--retry-failed", "--yes")
+        server.load("casper")
+
+    node.pxectl("machine", "remove", client.mac, "--yes")
+    node.pxectl("host", "set", client.name, "--var", "disk=sda")
+    node.pxectl("boot", "once", client.name, "install", "--batch", 1, "--detach")
+    server.load("casper")
+    number = node.json("boot", "show", client.name)["rollout"]
+    assert server.is_permitted("SYS-1", "DATA")
+    for _ in range(2):
+        retry()
+        assert not server.is_permitted("DATA")
+    assert server.is_permitted("NEW", "DATA")
+    node.pxectl("host", "set", client.name, "--var", "disk=sdb")
+    retry()
+    assert server.is_permitted("NEW", "DATA")
+
+
 def test_a_rule_that_selects_no_disk_does_not_erase_the_last_one(server, client):
     warnings = server.node.json("boot", "once", client.name, "install")["warnings"]
     assert "disk_refused" in [warning["code"] for warning in warnings]
