@@ -5,6 +5,7 @@ import os
 import pty
 import uuid
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
 import pytest
 from disk_images import push_placeholder_agent
@@ -164,3 +165,19 @@ def test_an_answer_applies_only_to_the_disk_that_the_question_has_named(server, 
         os.write(ours, b"y\n")
         assert command.result().returncode == 7, log.read_text()
     assert node.json("boot", "show", client.name)["profile"] == "inspect"
+
+
+def test_a_recipe_that_lists_no_disks_gets_a_warning(server, client, tmp_path):
+    node = server.node
+
+    def warns(*options):
+        done = node.pxectl("boot", "once", client.name, "install", *options)
+        return "profile add-os install --replace" in done.stdout + done.stderr
+
+    node.pxectl("host", "set", client.name, "--var", "disk=sda")
+    script = (Path(__file__).parents[3] / "deploy/systems/common/install.sh").read_text()
+    write(tmp_path / "install.sh", script.replace("&disks=", "&unused="))
+    node.pxectl("profile", "set", "install", "--template", f"install.sh={tmp_path / 'install.sh'}")
+    assert warns("--dry-run") and warns()
+    node.pxectl("profile", "add-os", "install", "--replace")
+    assert not warns()

@@ -15,6 +15,8 @@
 #include "store/model/state_level.h"
 #include "store/model/target/boot_disk.h"
 
+#include <string.h>
+
 static bool erases_by_files(const void *ctx, const struct model *model, const Pxe__Host *host,
 	const Pxe__Profile *profile)
 {
@@ -78,6 +80,16 @@ static void warn_of_memory(const struct model *model, struct boot_lists lists,
 			once->profile, DIAG_FACT(&diag));
 }
 
+/* The recipes of 0.6.0 and earlier request a permit without a list of the disks. */
+static bool omits_disks(const Pxe__Profile *profile)
+{
+	for (size_t i = 0; i < profile->n_templates; i++)
+		if (strcmp(profile->templates[i]->name, "install.sh") == 0)
+			return erasing_calls_one_disk(profile) &&
+			       !erasing_has_command(profile->templates[i]->text, "&disks=");
+	return false;
+}
+
 /* This is not a refusal, because the disks may have been replaced since the inspection. */
 static void warn_of_disk(const struct model *model, const Pxe__Host *host, const char *profile,
 	const struct warning_check *check)
@@ -92,6 +104,11 @@ static void warn_of_disk(const struct model *model, const Pxe__Host *host, const
 			ABOUT("host", host->name, ADVICE_OF(&disk.note)),
 			"host %s cannot be installed on the disks of its inventory: %.*s",
 			host->name, DIAG_FACT(&disk.note));
+	else if (disk.disk != NULL && omits_disks(model_profile(model, profile)))
+		warning_add(check, WARNING_BARRED, "profile", 0,
+			ABOUT("host", host->name, CODE(disk_unpredictable)),
+			"profile %s does not list the disks that it finds, so it may erase a disk that was added to host %s after its inspection. Renew its scripts: pxectl profile add-os %s --replace",
+			profile, host->name, profile);
 }
 
 static void warn_of_erasure(const struct model *model, struct boot_lists lists,
