@@ -345,6 +345,8 @@ Pxe__Verdict apply_boot_end(struct apply *a, const Pxe__BootEnd *end)
 		return boot_end_named(a, end);
 	const Pxe__Host *host = model_once_host(a->model, end->mac, end->host);
 	const Pxe__Once *once = host != NULL ? model_once(a->model, host->name) : NULL;
+	if (host != NULL && apply_seen_usual_result(a, host, end) && !once_is_open(once))
+		return OK;
 	if (once == NULL || (!model_once_admits_mac(once, host, end->mac) &&
 				    model_once_may_erase(a->model, once)))
 		return internal_refuse(

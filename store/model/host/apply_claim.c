@@ -194,7 +194,7 @@ static Pxe__Verdict boot_claim(struct apply *a, const Pxe__Once *once, const Pxe
 		event.load.asks_permit != PXE__TOGGLE__TOGGLE_YES &&
 		state_level_is(a->model, STATE_LEVEL_TARGETS) &&
 		!target_admits_card(a->model, once, claim->mac, reason))
-		return internal_refuse(a, DENIED, "%s", reason);
+		return once_refuse_machine(a, once, claim->mac, reason);
 	event.node = a->command->origin;
 	/* A host without MAC addresses may match several machines. */
 	event.pins_mac = once_has_permits(a) && once->n_mac == 0 && host->n_mac == 0 &&

@@ -5,6 +5,7 @@
 #include "store/model/update/once.h"
 
 #include "proto/base/text.h"
+#include "proto/diag/codes/erasure.h"
 #include "proto/wording/once_text.h"
 #include "store/model/lookup/lookup_once.h"
 #include "store/model/lookup/lookup_permit.h"
@@ -12,6 +13,7 @@
 #include "store/model/target/target.h"
 
 #include <stdio.h>
+#include <string.h>
 
 /* `host` is NULL for an unknown machine. */
 static void audit(struct apply *a, const Pxe__BootPermit *permit, const Pxe__Host *host,
@@ -33,6 +35,37 @@ static void audit(struct apply *a, const Pxe__BootPermit *permit, const Pxe__Hos
 	dedup_audit(a, &asker);
 }
 
+Pxe__Verdict once_refuse_machine(
+	struct apply *a, const Pxe__Once *once, ProtobufCBinaryData mac, const char *reason)
+{
+	struct once_event event = model_once_event(a->model, once, ONCE_ON_STOP);
+
+	event.cause = ONCE_STOP(CHANGE);
+	event.text = reason;
+	if (once_is_open(once) && !target_may_return(a->model, once, mac))
+		(void)once_notify(a, once, &event);
+	return internal_refuse_as(a, DENIED, CODE_ONLY(permit_other_machine), "%s", reason);
+}
+
+/* A profile that is only guessed to erase was loaded without a claim, but the guard against resets needs one. */
+static void permit_usual(struct apply *a, const Pxe__BootPermit *permit, const Pxe__Host *host)
+{
+	char reason[MODEL_BAR_BYTES];
+	const char *profile = model_usual_installer(a->model, host, permit, reason);
+	const Pxe__Machine *card = model_machine_seen(a->model, permit->mac.data, permit->mac.len);
+	Pxe__BootClaim claim = PXE__BOOT_CLAIM__INIT;
+
+	audit(a, permit, host, profile, permit->disk);
+	if (!state_level_is(a->model, STATE_LEVEL_FACTS) || host == NULL || card == NULL ||
+		strcmp(card->profile, profile) != 0 ||
+		model_usual_writer(a->model, host, a->now_ms) != NULL)
+		return;
+	claim.mac = permit->mac;
+	claim.ip = permit->ip;
+	claim.usual_profile = card->profile;
+	apply_seen_usual_claim(a, host, &claim);
+}
+
 Pxe__Verdict apply_boot_permit(struct apply *a, const Pxe__BootPermit *permit)
 {
 	const Pxe__Host *host = model_once_host(a->model, permit->mac, permit->host);
@@ -42,16 +75,19 @@ Pxe__Verdict apply_boot_permit(struct apply *a, const Pxe__BootPermit *permit)
 
 	model_permit_judge(a->model, permit, a->now_ms, &outcome);
 	if (outcome.row != NULL && (outcome.verdict == OK || outcome.next != NULL) &&
-		state_level_is(a->model, STATE_LEVEL_TARGETS))
+		state_level_is(a->model, STATE_LEVEL_TARGETS)) {
 		target_check_permit(a->model, once, permit, &outcome);
+		if (outcome.code != NULL &&
+			strcmp(outcome.code, CODE_NAME(permit_other_machine)) == 0)
+			return once_refuse_machine(a, once, permit->mac, outcome.reason);
+	}
 	const Pxe__Once *next = outcome.next;
 
 	if (once != NULL && next != NULL && next->n_erasures > once->n_erasures)
 		audit(a, permit, host, next->profile, next->erasures[next->n_erasures - 1]->disk);
 	else if (outcome.verdict == OK && outcome.row == NULL &&
 		 state_level_is(a->model, STATE_LEVEL_RESOLVED))
-		audit(a, permit, host, model_usual_installer(a->model, host, permit, reason),
-			permit->disk);
+		permit_usual(a, permit, host);
 	else if (outcome.verdict != OK && next == NULL &&
 		 model_permit_meets_lock(a->model, permit, reason))
 		once_machine_stop_refused(a, once, reason);

@@ -8,6 +8,7 @@
 #include "proto/diag/codes/object.h"
 #include "proto/diag/codes/once.h"
 #include "proto/wording/event_text.h"
+#include "store/model/lookup/lookup_usual.h"
 #include "store/model/state/secret_map.h"
 #include "store/model/update/check.h"
 #include "store/model/update/once.h"
@@ -65,9 +66,11 @@ Pxe__Verdict once_check_reset(struct apply *a, const char *host)
 {
 	if (!model_may_be_writing(a->model, host, a->now_ms))
 		return OK;
+	const char *usual = model_usual_writer(a->model, model_host(a->model, host), a->now_ms);
+
 	return internal_refuse_as(a, CONFLICT, ABOUT("host", host, CODE(host_writing)),
 		"host %s may be writing its disk with profile %s", host,
-		once_last_try(model_once(a->model, host)).profile);
+		usual != NULL ? usual : once_last_try(model_once(a->model, host)).profile);
 }
 
 Pxe__Verdict apply_host_power(struct apply *a, const Pxe__HostPower *power)

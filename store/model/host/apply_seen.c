@@ -250,3 +250,30 @@ void apply_seen_usual_claim(struct apply *a, const Pxe__Host *host, const Pxe__B
 	draft.last_ms = internal_max(draft.last_ms, usual.claimed_ms);
 	mutate_put(a, RECORD_MACHINE, msg_copy(&draft.base));
 }
+
+bool apply_seen_usual_result(struct apply *a, const Pxe__Host *host, const Pxe__BootEnd *end)
+{
+	bool has_ended = false;
+
+	if (!state_level_is(a->model, STATE_LEVEL_FACTS) || end->once_ms != 0 || end->is_waiting ||
+		(end->kind != PXE__BOOT_END_KIND__BOOT_END_OK &&
+			end->kind != PXE__BOOT_END_KIND__BOOT_END_FAILED))
+		return false;
+	for (size_t i = 0; i == 0 || i < host->n_mac; i++) {
+		const Pxe__Machine *card = model_usual_claimant(a->model, host, i);
+
+		if (card == NULL || end->arrived_ms < card->usual_claim->claimed_ms)
+			continue;
+		Pxe__Machine draft = *card;
+
+		/* The node's report of this boot may not have arrived yet. */
+		if (draft.boot_ms <= draft.usual_claim->claimed_ms) {
+			draft.boot_ms = draft.usual_claim->claimed_ms;
+			draft.profile = draft.usual_claim->profile;
+		}
+		draft.usual_claim = NULL;
+		mutate_put(a, RECORD_MACHINE, msg_copy(&draft.base));
+		has_ended = true;
+	}
+	return has_ended;
+}

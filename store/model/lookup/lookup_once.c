@@ -218,20 +218,3 @@ const Pxe__Host *model_once_host(
 		host = model_bound_host_of_mac(model, mac.data, mac.len);
 	return host != NULL || !rule_is_name(name) ? host : model_host(model, name);
 }
-
-/* ---- resets */
-
-bool model_may_be_writing(const struct model *model, const char *host, uint64_t now_ms)
-{
-	const Pxe__Once *once = model_once(model, host);
-
-	if (!state_level_is(model, STATE_LEVEL_FACTS) || !once_may_be_writing(once, now_ms))
-		return false;
-	const Pxe__OnceTry last = once_last_try(once);
-	const Pxe__Machine *machine =
-		last.mac.len > 0 ? model_machine_seen(model, last.mac.data, last.mac.len) : NULL;
-
-	/* A machine that has booted another profile since then has left its installer. */
-	return once_is_under_way(once) || machine == NULL || machine->boot_ms <= last.claimed_ms ||
-	       strcmp(machine->profile, last.profile) == 0;
-}

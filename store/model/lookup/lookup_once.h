@@ -65,9 +65,6 @@ bool model_once_loses_machine(const struct model *model, const Pxe__Once *once,
 /* What an earlier host has left with the machine that has this MAC address or UUID; NULL: nothing. */
 const Pxe__DetachedOnce *model_detached_once(const struct model *model, ProtobufCBinaryData id);
 
-/* The guard of every reset: may an installer of a one-time boot be writing this host's disk? */
-bool model_may_be_writing(const struct model *model, const char *host, uint64_t now_ms);
-
 /* The boot of a host without MAC addresses that this machine has claimed; NULL: none. */
 const Pxe__Once *model_once_claimed_by(const struct model *model, ProtobufCBinaryData mac);
 

@@ -5,6 +5,7 @@
 #include "proto/rule/machine/match_facts.h"
 #include "proto/rule/profile/menu.h"
 #include "proto/rule/profile/nbp.h"
+#include "store/model/lookup/lookup_binding.h"
 #include "store/model/lookup/lookup_facts.h"
 #include "store/model/lookup/lookup_load.h"
 #include "store/model/lookup/lookup_once.h"
@@ -100,6 +101,43 @@ Pxe__UsualClaim model_usual_claim(const struct model *model, const Pxe__Host *ho
 
 /* ---- what it has loaded */
 
+static bool is_newest_load(const Pxe__Machine *machine, const Pxe__UsualClaim *claim)
+{
+	return machine->boot_ms <= claim->claimed_ms ||
+	       strcmp(machine->profile, claim->profile) == 0;
+}
+
+const Pxe__Machine *model_usual_claimant(
+	const struct model *model, const Pxe__Host *host, size_t index)
+{
+	const Pxe__Machine *card =
+		host->n_mac == 0
+			? model_machine_bound_to(model, host)
+			: model_machine_seen(model, host->mac[index].data, host->mac[index].len);
+
+	return card != NULL && card->usual_claim != NULL ? card : NULL;
+}
+
+const char *model_usual_writer(const struct model *model, const Pxe__Host *host, uint64_t now_ms)
+{
+	const uint64_t tried_ms = once_last_try(model_once(model, host->name)).claimed_ms;
+
+	for (size_t i = 0; i == 0 || i < host->n_mac; i++) {
+		const Pxe__Machine *card = model_usual_claimant(model, host, i);
+
+		if (card == NULL)
+			continue;
+		const Pxe__UsualClaim *claim = card->usual_claim;
+		const struct once_load load = model_once_load(
+			model, host, claim->profile, model_profile(model, claim->profile), NULL);
+
+		if (claim->claimed_ms > tried_ms && is_newest_load(card, claim) &&
+			now_ms < internal_after(claim->claimed_ms, load.time_limit_ms))
+			return claim->profile;
+	}
+	return NULL;
+}
+
 /* A profile that is only guessed to erase needs no claim, and earlier feature levels stored none. The
  * machine's last boot shows those, but not what was offered then: `usual_profile` is NULL. */
 static Pxe__UsualClaim load_of(const Pxe__Machine *machine, const Pxe__BootPermit *permit)
@@ -107,8 +145,7 @@ static Pxe__UsualClaim load_of(const Pxe__Machine *machine, const Pxe__BootPermi
 	const Pxe__UsualClaim *claim = machine != NULL ? machine->usual_claim : NULL;
 	Pxe__UsualClaim load = PXE__USUAL_CLAIM__INIT;
 
-	if (claim != NULL && (machine->boot_ms <= claim->claimed_ms ||
-				     strcmp(machine->profile, claim->profile) == 0))
+	if (claim != NULL && is_newest_load(machine, claim))
 		return *claim;
 	load.ip = permit->ip;
 	load.usual_profile = NULL;
@@ -269,4 +306,26 @@ const char *model_usual_installer(const struct model *model, const Pxe__Host *ho
 	else
 		return wanted;
 	return NULL;
+}
+
+/* ---- resets */
+
+bool model_may_be_writing(const struct model *model, const char *host, uint64_t now_ms)
+{
+	const Pxe__Once *once = model_once(model, host);
+	const Pxe__Host *declared = model_host(model, host);
+
+	if (!state_level_is(model, STATE_LEVEL_FACTS) || declared == NULL)
+		return false;
+	if (model_usual_writer(model, declared, now_ms) != NULL)
+		return true;
+	if (!once_may_be_writing(once, now_ms))
+		return false;
+	const Pxe__OnceTry last = once_last_try(once);
+	const Pxe__Machine *machine =
+		last.mac.len > 0 ? model_machine_seen(model, last.mac.data, last.mac.len) : NULL;
+
+	/* A machine that has booted another profile since then has left its installer. */
+	return once_is_under_way(once) || machine == NULL || machine->boot_ms <= last.claimed_ms ||
+	       strcmp(machine->profile, last.profile) == 0;
 }

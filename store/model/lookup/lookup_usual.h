@@ -17,4 +17,15 @@ Pxe__UsualClaim model_usual_claim(const struct model *model, const Pxe__Host *ho
 const char *model_usual_installer(const struct model *model, const Pxe__Host *host,
 	const Pxe__BootPermit *permit, char ret_reason[MODEL_BAR_BYTES]);
 
+/* The host's card at `index`, if it has a usual claim; otherwise NULL. A host without MAC addresses has its
+ * bound machine at index 0. */
+const Pxe__Machine *model_usual_claimant(
+	const struct model *model, const Pxe__Host *host, size_t index);
+
+/* The installer that the host has started outside a one-time boot and may still be running, or NULL. */
+const char *model_usual_writer(const struct model *model, const Pxe__Host *host, uint64_t now_ms);
+
+/* The guard of every reset: may an installer be writing this host's disk? */
+bool model_may_be_writing(const struct model *model, const char *host, uint64_t now_ms);
+
 #endif

@@ -357,12 +357,15 @@ static void begin_try_by_answers(struct once_draft *d)
 	d->last.by_answers = true;
 }
 
+/* The old system may have fetched them, so this is no success. It may also be an installer that never
+ * reports, so the host must not stay armed. */
 static void serve_and_end(struct once_draft *d)
 {
 	begin_try_by_answers(d);
 	d->last.runs_until_ms = internal_after(d->now_ms, ONCE_TIME_LIMIT_MS);
-	once_draft_end(
-		d, "the installer has its answers; the result of the installation is unknown");
+	once_draft_end(d,
+		"its answers were fetched without a network boot, and no report will follow: "
+		"check whether the machine is being installed, or arm it again");
 }
 
 static bool leaves_loader(const struct once_draft *d)
@@ -715,7 +718,7 @@ const struct once_row once_table[] = {
 	{ONCE_ON_GIVE, UNDER_WAY, NULL, SAME, once_draft_give, NULL},
 
 	{ONCE_ON_ANSWERS, UNDER_WAY, restarts_from_medium, TO(FAILED), refuse_claim, "restart with no try left"},
-	{ONCE_ON_ANSWERS, OPEN, starts_without_report, TO(SUCCEEDED), serve_and_end, "answers, if the profile needs no report"},
+	{ONCE_ON_ANSWERS, OPEN, starts_without_report, TO(FAILED), serve_and_end, "answers, if the profile needs no report"},
 	{ONCE_ON_ANSWERS, OPEN, starts_from_medium, TO(RUNNING), begin_try_by_answers, "the installer starts"},
 	{ONCE_ON_ANSWERS, IN(LOADING), leaves_loader, TO(RUNNING), NULL, "the installer starts"},
 	{ONCE_ON_ANSWERS, IN(ARMED), is_unrecorded, SAME, note_served, NULL},

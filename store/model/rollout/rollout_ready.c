@@ -4,6 +4,7 @@
 #include "proto/template/template.h"
 #include "proto/wording/once_text.h"
 #include "store/model/lookup/lookup_permit.h"
+#include "store/model/lookup/lookup_usual.h"
 #include "store/model/update/once.h"
 #include "store/model/update/rollout.h"
 

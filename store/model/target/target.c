@@ -320,7 +320,7 @@ static bool allows_machine(const struct request *request)
 		return true;
 	return refuse(request, "host %s was armed for a machine with %s", request->once->host,
 		has_uuids
-			? "another UUID: if you have replaced its board, arm it again"
+			? "another UUID: if you have replaced its board or recreated the VM, arm it again"
 			: "other network cards: if you have replaced them, inspect and arm it again");
 }
 
@@ -433,6 +433,15 @@ bool target_admits_card(const struct model *model, const Pxe__Once *once, Protob
 
 	permit.mac = mac;
 	return mac.len == 0 || check(model, once, &permit, NULL, ret_reason) == NULL;
+}
+
+bool target_may_return(const struct model *model, const Pxe__Once *once, ProtobufCBinaryData mac)
+{
+	const Pxe__BootPermit permit = PXE__BOOT_PERMIT__INIT;
+	const struct request request = {
+		.model = model, .host = model_host(model, once->host), .permit = &permit};
+
+	return once->n_erasures > 0 || find_rival(&request, card_of(model, mac)) != NULL;
 }
 
 void target_check_permit(const struct model *model, const Pxe__Once *once,

@@ -23,6 +23,9 @@ Pxe__OnceTarget *target_new(
 bool target_admits_card(const struct model *model, const Pxe__Once *once, ProtobufCBinaryData mac,
 	char ret_reason[ONCE_REASON_BYTES]);
 
+/* This card was refused as another machine's. Has the target another card, or a permit with which it may finish? */
+bool target_may_return(const struct model *model, const Pxe__Once *once, ProtobufCBinaryData mac);
+
 /* `outcome` is the state machine's answer to the request. It becomes a refusal unless the request is for
  * the target. Otherwise, a first permit pins the target in outcome->next. */
 void target_check_permit(const struct model *model, const Pxe__Once *once,

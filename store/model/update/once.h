@@ -45,6 +45,11 @@ bool once_installs(const struct model *model, const Pxe__Profile *profile);
 Pxe__Verdict once_check_lock(
 	struct apply *a, const Pxe__Host *host, ProtobufCBinaryData mac, const char *profile);
 
+/* ---- apply_permit.c */
+/* Returns DENIED for a card outside the target. An arming that would wait in vain ends with this reason. */
+Pxe__Verdict once_refuse_machine(
+	struct apply *a, const Pxe__Once *once, ProtobufCBinaryData mac, const char *reason);
+
 /* ---- apply_power.c */
 /* CONFLICT, with the remedy, if the host may be writing its disk. It changes nothing. */
 Pxe__Verdict once_check_reset(struct apply *a, const char *host);
@@ -77,5 +82,7 @@ void once_machine_stop_refused(struct apply *a, const Pxe__Once *once, const cha
 /* ---- apply_seen.c */
 /* Stores Machine.usual_claim. `host` may be NULL. */
 void apply_seen_usual_claim(struct apply *a, const Pxe__Host *host, const Pxe__BootClaim *claim);
+/* Removes the usual claims of the host whose installer reports this result. Returns false if it had none. */
+bool apply_seen_usual_result(struct apply *a, const Pxe__Host *host, const Pxe__BootEnd *end);
 
 #endif

@@ -1,11 +1,12 @@
 """Cancels, results and resets rest on recorded facts (P10). A DHCP client and curl play the machine."""
 
 import urllib.parse
+import uuid
 
 import pytest
 from controllers import Redfish
-from test_erase import host, load_installer, permit, reply  # noqa: F401 (a fixture)
-from test_install_states import make_host  # noqa: F401 (a fixture)
+from test_erase import decided_script, host, load_installer, permit, read_answers, reply  # noqa: F401 (a fixture)
+from test_install_states import IPXE, make_host  # noqa: F401 (a fixture)
 from test_stops import arm, cancel, phase, succeed
 
 from lab import wait_for
@@ -108,3 +109,46 @@ def test_no_command_resets_a_writing_host_without_again(machine):
     node.pxectl("host", "power", "off", machine.name, "--yes")
     assert succeed(machine) == 200
     node.pxectl(*cycle, "--yes")
+
+    node.pxectl("host", "set", machine.name, "--profile", machine.profile)
+    load_installer(machine)
+    assert permit(machine, "k2")[0] == 200
+    for words in (cycle, (*once, "local", "--power-cycle")):
+        assert node.pxectl(*words, "--yes", check=False).returncode == 7
+    assert succeed(machine, f"/phone-home/{machine.client.mac}") == 200
+    node.pxectl(*cycle, "--yes")
+
+
+def wait_for_failure(machine):
+    done = machine.node.pxectl("boot", "show", machine.name, "--wait", "--timeout", "20s", check=False)
+    assert done.returncode == 1, done
+    return done.stdout + done.stderr
+
+
+def test_answers_alone_are_no_success(blind):
+    blind.node.pxectl("profile", "set", blind.profile, "--ends", "address")
+    arm(blind)
+    fetch_answers(blind)
+    assert "without a network boot" in wait_for_failure(blind)
+    assert reply(blind, blind.answers)[0] == 200
+
+
+@pytest.mark.parametrize("declared", ["always", "none"])
+def test_a_recreated_vm_ends_the_wait_unless_its_machine_was_removed(machine, declared):
+    def new_vm_is_permitted():
+        board = uuid.uuid4()
+        assert machine.client.udhcpc(*IPXE, "-x", f"97:00{board.hex}")
+        if "vmlinuz" not in decided_script(machine, board.hex[:8]):
+            return False
+        read_answers(machine)
+        return permit(machine, board.hex)[0] == 200
+
+    machine.node.pxectl("profile", "set", machine.profile, "--permit", declared)
+    arm(machine)
+    assert new_vm_is_permitted() and succeed(machine) == 200
+    arm(machine)
+    assert not new_vm_is_permitted()
+    assert "recreated the VM, arm it again" in wait_for_failure(machine)
+    machine.node.pxectl("machine", "remove", machine.client.mac, "--force")
+    arm(machine)
+    assert new_vm_is_permitted()

@@ -1,4 +1,5 @@
 /* Named files in an initramfs, plain ISOs, and a medium's own shim, over a real disk. */
+#include "proto/compat/features.h"
 #include "tests/unit/node/files/content/content_fixture.h"
 
 #include <errno.h>
@@ -78,7 +79,7 @@ static int teardown(void **state)
 }
 
 /* The host's profile. Its image is pinned by digits, as that of a one-time boot is. */
-static void put_profile(struct fixture *f, Pxe__Profile *profile)
+static void put_profile_at(struct fixture *f, Pxe__Profile *profile, uint32_t level)
 {
 	static uint64_t revision;
 	Pxe__Clock clock = PXE__CLOCK__INIT;
@@ -87,9 +88,15 @@ static void put_profile(struct fixture *f, Pxe__Profile *profile)
 	profile->image = fixture_text(PINNED);
 	fixture_put(f, RECORD_PROFILE, "p", 1, &profile->base);
 	clock.revision = ++revision;
+	clock.level = level;
 	clock.stamp_ms = 1000000;
 	fixture_put(f, RECORD_CLOCK, NULL, 0, &clock.base);
 	fixture_sync(f);
+}
+
+static void put_profile(struct fixture *f, Pxe__Profile *profile)
+{
+	put_profile_at(f, profile, 0);
 }
 
 static void put_initrd(struct fixture *f, const char *entry)
@@ -287,6 +294,26 @@ static void test_the_grub_of_a_medium_gets_the_generated_configuration(void **st
 	expect_kind(f, PINNED "/boot/grub/grub.cfg", NULL, CONTENT_FILE);
 }
 
+static void test_a_try_needs_a_quorum_for_its_answers_unless_its_permit_is_certain(void **state)
+{
+	Pxe__Template answers = PXE__TEMPLATE__INIT, *templates = &answers;
+	Pxe__Profile profile = PXE__PROFILE__INIT;
+	struct fixture *f = *state;
+
+	answers.name = fixture_text("answers");
+	answers.text = fixture_text("wget '{{permit_url}}'\nclearpart --all\n");
+	profile.kernel = fixture_text("vmlinuz");
+	profile.templates = &templates;
+	profile.n_templates = 1;
+	request_context_set_current(f->requests, false);
+	put_once(f, PXE__ONCE_STATE__ONCE_CLAIMED);
+	put_profile_at(f, &profile, STATE_LEVEL_FACTS);
+	expect_kind(f, "t/" MAC "/answers", NULL, CONTENT_CLAIM);
+	profile.permit = fixture_text("always");
+	put_profile_at(f, &profile, STATE_LEVEL_FACTS);
+	expect_text(f, "t/" MAC "/answers", NULL, "clearpart");
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -299,6 +326,7 @@ int main(void)
 		TEST(test_malformed_parts_are_not_found),
 		TEST(test_a_plain_iso_is_a_disk_and_claims_its_boot_once),
 		TEST(test_the_grub_of_a_medium_gets_the_generated_configuration),
+		TEST(test_a_try_needs_a_quorum_for_its_answers_unless_its_permit_is_certain),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -648,6 +648,8 @@ static void probe_answers(const struct world *from, bool by_installer)
 
 	require(&served, request_answers(&served, by_installer), "an armed host gets its answers");
 	require(&served, served.once->tries == by_installer, "only the installer uses up a try");
+	require(&served, once_phase(served.once) != ONCE_PHASE(SUCCEEDED),
+		"answers prove no success");
 	struct world w = branch_of(&served);
 
 	w.ledger.has_written = true;

@@ -15,6 +15,26 @@ static void a_success_without_the_permit_is_a_failure(void **state)
 	expect_stopped(kit);
 }
 
+static void a_success_that_skipped_its_permit_ends_a_repeated_arming(void **state)
+{
+	struct kit *kit = *state;
+	Pxe__Profile undeclared = *model_profile(kit->model, "os");
+	Pxe__Put put = PXE__PUT__INIT;
+
+	undeclared.name = text("guess");
+	undeclared.permit = text("");
+	put.object_case = PXE__PUT__OBJECT_PROFILE;
+	put.profile = &undeclared;
+	put.level = state_level_max();
+	MUST(kit_put(kit, &put));
+	begin(kit, "guess");
+	pass(kit, 1000);
+	MUST(arm(kit, "n1", "guess", 3, 0));
+	MUST(report(kit, 1, END(OK)));
+	EXPECT(FAILED);
+	expect_stopped(kit);
+}
+
 static void put_disk_image_profile(struct kit *kit, const char *job)
 {
 	Pxe__Template template = PXE__TEMPLATE__INIT, *templates[] = {&template};
@@ -304,6 +324,11 @@ static void another_board_gets_a_permit_only_with_the_inventoried_disk(void **st
 	start_on_board(kit, 1, 2);
 	MUST(claim(kit, "n1", 1, "b"));
 	assert_false(is_permitted(kit, 1, "k1", "*480B"));
+	EXPECT(CANCELLED);
+	start_on_board(kit, 1, 1);
+	inspect_and_arm(kit, "*480A");
+	start_on_board(kit, 1, 2);
+	MUST(claim(kit, "n1", 1, "b"));
 	assert_true(is_permitted(kit, 1, "k1", "*480A"));
 	start_on_board(kit, 1, 3);
 	MUST(claim(kit, "n1", 1, "c"));
@@ -318,6 +343,7 @@ static void another_board_gets_no_installer_without_permits_until_it_is_armed(vo
 	MUST(arm(kit, "n1", "blind", 3, 0));
 	start_on_board(kit, 1, 2);
 	kit_expect(kit, claim(kit, "n1", 1, "a"), V(DENIED), "another UUID");
+	EXPECT(CANCELLED);
 	begin(kit, "blind");
 }
 
@@ -358,6 +384,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(a_success_without_the_permit_is_a_failure),
+		TEST(a_success_that_skipped_its_permit_ends_a_repeated_arming),
 		TEST(the_agent_of_an_old_profile_may_write_without_a_permit),
 		TEST(only_the_planned_disk_or_a_replacement_gets_a_permit),
 		TEST(the_size_tells_disks_apart_if_the_serial_number_cannot),
