@@ -171,13 +171,12 @@ def test_dates_follow_clocks_that_disagree_but_are_all_ahead(lab):
 @pytest.mark.parametrize("lab", [1], indirect=True)
 def test_a_directory_can_be_pushed_again_after_the_clock_was_corrected(lab, tmp_path):
     [node] = lab.nodes
-    set_clocks(lab.nodes, -YEAR, False)
     lab.form()
     digests = set()
     for number in range(3):
         (tmp_path / "file").write_text(f"version {number}")
         node.pxectl("image", "push", "tree", tmp_path)
         digests.add(node.json("image", "list")["images"][0]["current_digest"])
-        set_clocks(lab.nodes, 0, True)
-        wait_time(lab, 0)
+        set_clocks(lab.nodes, -DAY, True)
+        wait_time(lab, -DAY)
     assert len(digests) == 3
