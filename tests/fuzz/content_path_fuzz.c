@@ -1,7 +1,6 @@
 /* Paths, queries, ranges and tags as strangers send them. What is parsed must keep its promises: no
  * way out of the tree, no range beyond the file. The pure files of the daemon are compiled in,
  * since fuzzers link with no service. */
-#include "node/files/content/content_ref.c"
 #include "node/files/http/http_range.c"
 #include "node/files/request/common/content_path.c"
 
