@@ -42,6 +42,7 @@ struct task {
 	bool awaits_choice;
 	uint64_t deadline_ms; /* by the loop's clock */
 	uint64_t barrier_ms;  /* of replica_ask_word() */
+	bool awaits_results;  /* the barrier is confirmed, and its deadline was extended */
 	uint64_t revision;    /* of the configuration when the log decided */
 	uint64_t binding_ms;  /* Binding.since_ms of the machine then; 0: it had none */
 	struct machines_change change;
@@ -283,8 +284,14 @@ static bool pass_barrier(struct task *task)
 	if (!is_read_barrier(&task->claim) || task->is_granted)
 		return true;
 	replica_get_view(task->claims->config->replica, &view);
-	task->is_granted =
-		view.word_ms > task->barrier_ms && !may_lack_result(task->claims, task->claim.host);
+	if (view.word_ms <= task->barrier_ms)
+		return false;
+	task->is_granted = !may_lack_result(task->claims, task->claim.host);
+	/* The results are due later than a claim's deadline, and installers give up after an error. */
+	if (!task->is_granted && !task->awaits_results) {
+		task->awaits_results = true;
+		task->deadline_ms += RESULTS_DUE_MS;
+	}
 	task->revision = model_revision(model_of(task->claims));
 	note_binding(task);
 	return task->is_granted;

@@ -22,8 +22,6 @@
 #define END_KEEP_MS (UINT64_C(1000) * RULE_TIME_LIMIT_MAX_S)
 #define STATUS_MS   1000 /* a member's status that is older may not show its newest result */
 #define PAUSE_MS    (UINT64_C(2) * MACHINES_PACE_MS)
-/* After the quorum has returned, queued results are replicated within this time. */
-#define RESULTS_DUE_MS (5000 + 2 * MACHINES_PACE_MS)
 
 /* While it is proposed, only its outcome frees it, which may come after machines_results_fini(). */
 struct machines_result {

@@ -13,10 +13,13 @@
 #define NODE_TRACKING_MACHINES_MACHINES_RESULTS_H
 
 #include "node/tracking/machines/machines.h"
+#include "node/tracking/machines/machines_inventory.h"
 
 #include <sys/queue.h>
 
 #define MACHINES_RESULTS_MAX 4096 /* that wait for a commit */
+/* After the quorum has returned, queued results are replicated within this time. */
+#define RESULTS_DUE_MS (5000 + 2 * MACHINES_PACE_MS)
 
 struct machines_results {
 	const struct machines_config *config;

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 from conftest import BUILD, finish, make_lab
-from test_erase import load_installer, permit, read_answers
+from test_erase import load_installer, permit, read_answers, reply
 from test_install_states import Host
 from test_stops import add_menu, arm, cancel, choose, phase, succeed
 from test_upgrade import built
@@ -148,3 +148,16 @@ def test_a_host_that_is_armed_in_an_old_copy_of_a_pair_is_not_erased_again(files
         lab.wait_serving()
         assert machine.once()["stop"] == "ONCE_STOP_RECOVERY"
         assert "vmlinuz" not in machine.script("2")
+
+
+def test_an_installer_gets_its_answers_at_its_first_request_after_a_pair_has_restarted(files):
+    with cluster(files, 2) as lab:
+        machine = add_host(lab, 1, "--ends", "report")
+        (answers := machine.client.dir / "answers").write_text("clearpart --all\n{{permit_url}}\n")
+        machine.node.pxectl("profile", "set", machine.profile, "--template", f"answers={answers}")
+        arm(machine)
+        assert machine.boot()
+        assert machine.node.kill(signal.SIGTERM) == 0
+        machine.node.start()
+        lab.wait_serving()
+        assert reply(machine, f"/t/{machine.client.mac}/answers")[0] == 200
