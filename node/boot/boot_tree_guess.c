@@ -14,6 +14,7 @@
 #include <strings.h>
 
 #define BLANKS     " \t\r"
+#define NAME_ENDS  BLANKS "=:;,./}$\"'"
 #define HEX        "0123456789abcdef"
 #define MAC_CHARS  17
 #define UUID_CHARS 36
@@ -160,6 +161,8 @@ struct line {
 	char *text;
 	size_t entry; /* from 1; 0: the line is outside all entries */
 	bool is_head; /* it names its entry */
+	bool runs;    /* it is outside all entries, or in a default one */
+	const char *sign;
 };
 
 struct config {
@@ -255,7 +258,9 @@ static void add_line(struct config *config, char *text)
 	const bool is_inside = config->is_in_label || is_block || config->braces > 0;
 
 	ARRAY_PUSH(config->lines, config->count,
-		(struct line){text, is_inside ? config->entry_count : 0, is_label || is_block});
+		(struct line){.text = text,
+			.entry = is_inside ? config->entry_count : 0,
+			.is_head = is_label || is_block});
 	for (const char *at = text; is_inside && *at != '\0'; at++)
 		config->braces += (*at == '{') - (*at == '}');
 	note_default(config, text);
@@ -367,13 +372,12 @@ static bool leaves_label(const char *text)
 	return false;
 }
 
-static const char *run_config(struct guess *guess, struct config *config, bool has_default)
+static void run_config(struct guess *guess, struct config *config, bool has_default)
 {
-	const char *sign = NULL;
 	bool runs = false, continues = false;
 
-	for (size_t i = 0; sign == NULL && i < config->count; i++) {
-		const struct line *line = &config->lines[i];
+	for (size_t i = 0; i < config->count; i++) {
+		struct line *line = &config->lines[i];
 
 		if (line->is_head) {
 			runs = continues || is_default(config, line) ||
@@ -381,9 +385,59 @@ static const char *run_config(struct guess *guess, struct config *config, bool h
 			continues = runs && config->has_jump;
 		}
 		continues = continues && !leaves_label(line->text);
-		if (runs || line->entry == 0)
-			sign = run_line(guess, config, line);
+		line->runs = runs || line->entry == 0;
+		if (line->runs)
+			line->sign = run_line(guess, config, line);
 	}
+}
+
+/* Adds the names of the variables that the line expands. */
+static void add_variables(struct text_set *names, const char *at)
+{
+	char name[WORD_BYTES];
+
+	while ((at = strchr(at, '$')) != NULL) {
+		at += strspn(at, "${");
+		snprintf(name, sizeof name, "%.*s", (int)strcspn(at, NAME_ENDS), at);
+		text_set_add(names, name);
+	}
+}
+
+/* Shared arguments count only if a default entry gets them. In PXELINUX, an entry's own "append" replaces
+ * the global one. Any variable may be used by a file that the default entry leads to. */
+static const char *find_used_sign(const struct config *config)
+{
+	struct text_set used = {0};
+	size_t entries = 0, appends = 0;
+	bool leads_on = false;
+	const char *sign = NULL;
+	char name[WORD_BYTES];
+
+	for (size_t i = 0; i < config->count; i++) {
+		const struct line *line = &config->lines[i];
+
+		if (!line->runs)
+			continue;
+		add_variables(&used, line->text);
+		entries += line->is_head;
+		appends += line->entry != 0 && after(line->text, "append") != NULL;
+		leads_on = leads_on || strstr(line->text, "configfile") != NULL ||
+			   after(strstr(line->text, "chain"), "chain") != NULL;
+	}
+	for (size_t i = 0; sign == NULL && i < config->count; i++) {
+		const struct line *line = &config->lines[i];
+		const char *variable = after(line->text, "set");
+		bool is_used = after(line->text, "append") == NULL || appends < entries;
+
+		if (variable != NULL) {
+			snprintf(name, sizeof name, "%.*s", (int)strcspn(variable, NAME_ENDS),
+				variable);
+			is_used = leads_on || text_set_has(&used, name);
+		}
+		if (is_used || line->entry != 0 || entries == 0)
+			sign = line->sign;
+	}
+	text_set_fini(&used);
 	return sign;
 }
 
@@ -400,11 +454,12 @@ static const char *sign_in_config(struct guess *guess, const char *text)
 
 	for (size_t i = 0; i < config.count && !has_default; i++)
 		has_default = config.lines[i].is_head && is_default(&config, &config.lines[i]);
-	const char *sign = run_config(guess, &config, has_default);
-
+	run_config(guess, &config, has_default);
 	/* A jump may lead back to an earlier label. */
-	if (sign == NULL && config.has_jump)
-		sign = run_config(guess, &config, has_default);
+	if (config.has_jump)
+		run_config(guess, &config, has_default);
+	const char *sign = find_used_sign(&config);
+
 	for (size_t i = 0; i < config.count; i++)
 		free(config.lines[i].text);
 	free(config.lines);
