@@ -17,6 +17,7 @@
 #include "store/model/target/target.h"
 #include "store/model/update/check.h"
 #include "store/model/update/check_secret.h"
+#include "store/model/update/message.h"
 #include "store/model/update/rollout.h"
 #include <stdio.h>
 #include <string.h>
@@ -164,12 +165,22 @@ Pxe__Verdict once_check_request(struct apply *a, const char *profile, uint32_t t
 	return verdict;
 }
 
-/* Without an inventory, a rollout's retry is for the disk that the failed attempt has found. */
+static void boot_inherit_uuid(const Pxe__Once *earlier, Pxe__OnceTarget *target)
+{
+	if (earlier == NULL || earlier->target == NULL || earlier->target->uuid.len == 0)
+		return;
+	free(target->uuid.data);
+	target->uuid = message_data(earlier->target->uuid.data, earlier->target->uuid.len);
+}
+
+/* Without an inventory, a rollout's retry is for the disk that the failed attempt has found. In another
+ * machine every disk would look like its replacement, so the UUID is kept too. */
 static void boot_inherit_disks(const Pxe__Once *failed, Pxe__Once *draft)
 {
 	if (failed == NULL || failed->target == NULL || failed->target->n_disks == 0 ||
 		failed->n_erasures > 1)
 		return;
+	boot_inherit_uuid(failed, draft->target);
 	draft->planned_disk =
 		failed->n_erasures == 1 ? failed->erasures[0]->disk : failed->planned_disk;
 	for (size_t i = 0; i < failed->target->n_disks; i++)
@@ -191,6 +202,8 @@ static void boot_set_target(const struct model *model, const Pxe__Host *host,
 
 	draft->target = target_new(model, host, model_once(model, host->name),
 		has_waited ? rollout->started_ms : UINT64_MAX);
+	if (has_waited)
+		boot_inherit_uuid(entry->boot, draft->target);
 	if (entry != NULL && draft->planned_disk == NULL && draft->target->n_disks == 0)
 		boot_inherit_disks(entry->boot, draft);
 	if (draft->planned_disk != NULL || draft->target->n_disks == 0)

@@ -29,9 +29,13 @@ static void derive(struct once_draft *d)
 	once->withdrawn = once_is_withdrawn(once);
 	once->serial_only = once_has_only_serial(once);
 	once->inherits_installer = has_try && !is_own && once_has_installer(once, false);
-	/* A rollout needs the disks of a failed attempt for its retry. */
+	/* A rollout needs the target of an attempt that has failed, or that it has stopped, for the next one. */
+	const bool may_be_repeated = once->phase == ONCE_PHASE(FAILED) ||
+				     once->stop == ONCE_STOP(ROLLOUT) ||
+				     once->stop == ONCE_STOP(GIVEN_UP);
+
 	if (!once_is_open(once) && !once_may_erase_late(once, d->now_ms) &&
-		(once->rollout == 0 || once->phase != ONCE_PHASE(FAILED)))
+		(once->rollout == 0 || !may_be_repeated))
 		once->target = NULL;
 }
 

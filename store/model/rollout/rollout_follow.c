@@ -110,8 +110,13 @@ static void disarm_hosts(struct apply *a, Pxe__Rollout *rollout)
 		host.state = ROLLOUT_HOST(WAITING);
 		host.cause = ROLLOUT_CAUSE(STOPPED);
 		host.text = host.attempts > 1 ? repeated : text;
-		if (has_ended_in_doubt(model_rollout_boot_of(a->model, old)))
+		const Pxe__Once *once = model_rollout_boot_of(a->model, old);
+
+		if (has_ended_in_doubt(once))
 			host.text = unsure;
+		/* The target of a retry is not in the plan, so the next attempt reads it here. */
+		if (host.attempts > 1 && once != NULL && once->target != NULL)
+			host.boot = (Pxe__Once *)(uintptr_t)once; /* only read */
 		if (host.is_final) {
 			host.state = ROLLOUT_HOST(WITHDRAWN);
 			host.cause = ROLLOUT_CAUSE(CHANGED);

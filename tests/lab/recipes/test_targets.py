@@ -133,6 +133,42 @@ def test_a_retry_without_an_inventory_keeps_the_disk_until_the_rule_changes(serv
     assert server.is_permitted("NEW", "DATA")
 
 
+@pytest.mark.parametrize("has_erased, has_new_board, expected",
+                         [(True, False, "another disk"), (True, True, "another UUID"), (False, True, "granted")])
+def test_a_paused_retry_keeps_its_target(server, client, has_erased, has_new_board, expected):
+    node = server.node
+
+    def change_board():
+        start(client, f"rom-bios option 97=00{uuid.uuid4().hex}")
+        server.site.wait_equal()
+
+    def wait_for_state(state):
+        wait_for(state, lambda: node.json("rollout", "show", number)["hosts"][0]["state"] == f"ROLLOUT_HOST_{state}")
+
+    node.pxectl("machine", "remove", client.mac, "--yes")
+    node.pxectl("host", "set", client.name, "--var", "disk=sda")
+    change_board()
+    wait_for("the UUID", lambda: "uuid" in node.pxectl("-o", "json", "machine", "show", client.mac, check=False).stdout)
+    node.pxectl("boot", "once", client.name, "install", "--batch", 1, "--detach")
+    server.load("casper")
+    number = node.json("boot", "show", client.name)["rollout"]
+    if has_erased:
+        assert server.is_permitted("SYS-1", "DATA")
+    server.curl(f"phone-home/{client.mac}?status=failed")
+    wait_for_state("FAILED")
+    if has_new_board:
+        before = node.json("machine", "show", client.mac)["uuid"]
+        change_board()
+        wait_for("the new UUID", lambda: node.json("machine", "show", client.mac)["uuid"] != before)
+    node.pxectl("rollout", "resume", number, "--retry-failed", "--yes")
+    wait_for_state("ARMED")
+    node.pxectl("rollout", "pause", number)
+    node.pxectl("rollout", "resume", number, "--yes")
+    server.load("casper")
+    serial = "NEW" if has_new_board else "DATA"
+    assert expected in server.curl(f"phone-home/{client.mac}?status=permit&boot_id=1&disk=sda&serial={serial}&macs={client.mac}")
+
+
 def test_a_rule_that_selects_no_disk_does_not_erase_the_last_one(server, client):
     warnings = server.node.json("boot", "once", client.name, "install")["warnings"]
     assert "disk_refused" in [warning["code"] for warning in warnings]
