@@ -44,9 +44,9 @@ def built(name):
 
 
 @contextlib.contextmanager
-def cluster_of(release, old_nodes=1, new_nodes=0):
+def cluster_of(release, old_nodes=1, new_nodes=0, prefix="pxv"):
     """A cluster whose first nodes run the release, and whose other nodes run this tree."""
-    name = f"pxv{os.getpid()}"
+    name = f"{prefix}{os.getpid()}"
     try:
         lab = make_lab(name, old_nodes + new_nodes)
         for node in lab.nodes[:old_nodes]:

@@ -8,6 +8,8 @@ from conftest import BUILD
 from test_erasing_profiles import KERNEL, KICKSTART, image, machine  # noqa: F401 (fixtures)
 from test_upgrade import cluster_of
 
+from lab import wait_for
+
 pytestmark = [pytest.mark.full, pytest.mark.needs("build/0.4.0")]
 
 
@@ -42,3 +44,26 @@ def test_the_guess_and_declarations_begin_with_the_new_level(machine):  # noqa: 
     assert node.pxectl("diff", "-f", site, check=False).returncode == 0
     machine.set("--locked", "no")
     assert machine.boots()
+
+
+@pytest.mark.needs("build/0.6.0")
+def test_a_permit_that_an_earlier_level_has_guessed_makes_no_cancel_safe(tmp_path):
+    with cluster_of("0.6.0", prefix="pxw") as old:
+        node, client = old.nodes[0], old.client("n01", "52:54:00:00:06:01")
+        (tmp_path / "vmlinuz").write_text("kernel")
+        (tmp_path / "answers").write_text("{{permit_url}} {{phone_home}}")
+        node.pxectl("subnet", "add", "lab", "10.77.0.0/24")
+        node.pxectl("image", "push", "os", tmp_path)
+        node.pxectl("profile", "add", "own", "--image", "os", "--kernel", "vmlinuz", "--ends", "report",
+                    "--args", "url={{base_url}}/t/{{mac}}/answers", "--template", f"answers={tmp_path / 'answers'}")
+        node.pxectl("host", "add", "n01", "--mac", client.mac, "--ip", "10.77.0.201", "--profile", "local")
+        node.pxectl("boot", "once", "n01", "own")
+        assert client.udhcpc()
+        wait_for("the script", lambda: "vmlinuz" in client.run("curl", "-s", "--noproxy", "*", f"http://{node.ip}/boot/{client.mac}.ipxe").stdout)
+        assert node.json("boot", "show", "n01")["tries"] == 1
+        assert node.kill(signal.SIGTERM) == 0
+        node.bin = Path(BUILD)
+        node.start()
+        old.wait_equal()
+        node.pxectl("cluster", "upgrade", "--yes")
+        assert node.json("boot", "cancel", "n01")["cancelled"] == "CANCELLED_MAY_ERASE"

@@ -85,7 +85,20 @@ static Pxe__Cancelled judge(const struct model *model, const Pxe__Once *once)
 	/* Earlier levels forget a cancelled boot, even if it had begun. */
 	if (!state_level_is(model, STATE_LEVEL_PERMITS))
 		return PXE__CANCELLED__CANCELLED_UNKNOWN;
-	return once_judge_cancel(once, once != NULL && erases_now(model, once) != ERASES(NO));
+	const Pxe__Cancelled verdict =
+		once_judge_cancel(once, once != NULL && erases_now(model, once) != ERASES(NO));
+
+	if (once == NULL || verdict != PXE__CANCELLED__CANCELLED_NO_PERMIT)
+		return verdict;
+	/* A try that began at an earlier feature level has recorded a guess as a certainty. */
+	const char *name = once_last_try(once).profile;
+	const Pxe__Profile *profile = strcmp(name, once->profile) == 0
+					      ? model_once_armed_profile(model, once)
+					      : model_profile(model, name);
+	const struct once_load load = model_once_load(
+		model, model_host(model, once->host), name, profile, once->last_try);
+
+	return load.expects_permit ? PXE__CANCELLED__CANCELLED_MAY_ERASE : verdict;
 }
 
 static void describe_permit(
