@@ -29,6 +29,29 @@ static char *result_text(const char *text)
 	return mem_strdup(clean);
 }
 
+/* The installers that had started before `asked_ms` write no more. An open try without a permit stays
+ * guarded, because a quick restart may continue it without any record. */
+static void note_power_off(struct apply *a, const char *name, uint64_t asked_ms)
+{
+	const Pxe__Host *host = model_host(a->model, name);
+	const Pxe__Once *once = model_once(a->model, name);
+	Pxe__BootEnd end = PXE__BOOT_END__INIT;
+
+	if (host == NULL || !state_level_is(a->model, STATE_LEVEL_FACTS))
+		return;
+	if (once_may_be_writing(once, a->now_ms) && once->last_try != NULL &&
+		once->last_try->claimed_ms < asked_ms &&
+		(!once_is_under_way(once) || once->last_try->has_permit)) {
+		Pxe__Once *next = msg_copy(&once->base);
+
+		next->last_try->runs_until_ms = asked_ms;
+		mutate_put(a, RECORD_ONCE, &next->base);
+	}
+	end.kind = PXE__BOOT_END_KIND__BOOT_END_FAILED;
+	end.arrived_ms = asked_ms;
+	(void)apply_seen_usual_result(a, host, &end);
+}
+
 /* The first result stands. */
 static Pxe__Verdict apply_result(struct apply *a, const Pxe__HostPower *power)
 {
@@ -56,6 +79,10 @@ static Pxe__Verdict apply_result(struct apply *a, const Pxe__HostPower *power)
 		result->code = result_text(power->result->code);
 		result->fact = result_text(power->result->fact);
 	}
+	if (power->action == PXE__POWER_ACTION__POWER_OFF &&
+		result->status == PXE__ADMIN_STATUS__ADMIN_OK &&
+		result->state == PXE__POWER_STATE__POWER_STATE_OFF)
+		note_power_off(a, power->host, known->at_ms);
 	outcome = msg_copy(&known->base);
 	outcome->power = result;
 	mutate_put(a, RECORD_REQUEST, &outcome->base);

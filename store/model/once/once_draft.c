@@ -218,6 +218,7 @@ void once_draft_add_permit(struct once_draft *d, bool is_next_try)
 		d->disk.type = permit->disk->type;
 		d->disk.removable = permit->disk->removable;
 	}
+	d->last.runs_until_ms = 0;
 	pxe__erasure__init(&d->erasure);
 	d->erasure.attempt = once->tries;
 	d->erasure.boot_id = clean(permit->boot_id, d->boot_id);

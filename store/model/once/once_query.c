@@ -139,8 +139,11 @@ bool once_answers_are_unrecorded(const Pxe__Once *once, uint64_t now_ms)
 
 uint64_t once_runs_until_ms(const Pxe__Once *once)
 {
-	if (!once_is_under_way(once))
-		return once_last_try(once).runs_until_ms;
+	const Pxe__OnceTry last = once_last_try(once);
+
+	/* An open try has this time only if its machine was switched off after the permit. */
+	if (!once_is_under_way(once) || (last.has_permit && last.runs_until_ms != 0))
+		return last.runs_until_ms;
 	return once->deadline_ms != 0 ? once->deadline_ms
 				      : internal_after(once->claimed_ms, ONCE_TIME_LIMIT_MS);
 }

@@ -119,6 +119,22 @@ def test_no_command_resets_a_writing_host_without_again(machine):
     node.pxectl(*cycle, "--yes")
 
 
+def test_a_host_that_was_switched_off_is_not_writing(machine):
+    node, bmc = machine.node, Redfish(machine.lab, "off", 43)
+    node.pxectl("host", "set", machine.name, "--bmc", bmc.url)
+    node.pxectl("host", "power", "login", machine.name, "--user", "admin", "--password-file", "-", input="s3cret\n")
+
+    def power(action):
+        return node.pxectl("host", "power", action, machine.name, "--yes", check=False).returncode
+
+    arm(machine)
+    load_installer(machine)
+    for run, change in (("k1", phase), ("k2", cancel)):
+        assert permit(machine, run)[0] == 200
+        change(machine)
+        assert [power("cycle"), power("off"), power("cycle")] == [7, 0, 0]
+
+
 def wait_for_failure(machine):
     done = machine.node.pxectl("boot", "show", machine.name, "--wait", "--timeout", "20s", check=False)
     assert done.returncode == 1, done

@@ -101,6 +101,10 @@ static void store(struct admin_pending *pending)
 	power.ended_request_id =
 		(ProtobufCBinaryData){sizeof pending->request_id, pending->request_id};
 	power.result = &result;
+	if (state_level_is(admin_model(pending->admin), STATE_LEVEL_FACTS)) {
+		power.host = pending->text;
+		power.action = pending->power.action;
+	}
 	command.op_case = PXE__COMMAND__OP_HOST_POWER;
 	command.host_power = &power;
 	pending->kind = ADMIN_PENDING_POWER;
