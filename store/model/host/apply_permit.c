@@ -7,8 +7,10 @@
 #include "proto/base/text.h"
 #include "proto/diag/codes/erasure.h"
 #include "proto/wording/once_text.h"
+#include "store/model/lookup/lookup_load.h"
 #include "store/model/lookup/lookup_once.h"
 #include "store/model/lookup/lookup_permit.h"
+#include "store/model/lookup/lookup_resolve.h"
 #include "store/model/lookup/lookup_usual.h"
 #include "store/model/target/target.h"
 
@@ -66,6 +68,31 @@ static void permit_usual(struct apply *a, const Pxe__BootPermit *permit, const P
 	apply_seen_usual_claim(a, host, &claim);
 }
 
+static bool needs_permit(const struct model *model, const Pxe__Host *host, const Pxe__Machine *card)
+{
+	struct model_levels levels;
+
+	(void)model_resolve_request(model, host, card->mac, card->usual_claim->ip, &levels);
+	return model_needs_permit(model, &levels, model_profile(model, card->usual_claim->profile));
+}
+
+/* The guard against resets reads the verdict. A refusal does not take an earlier permit back. */
+static void note_usual_verdict(struct apply *a, const Pxe__Host *host, bool is_granted)
+{
+	for (size_t i = 0; i == 0 || i < host->n_mac; i++) {
+		const Pxe__Machine *card = model_usual_claimant(a->model, host, i);
+
+		if (card == NULL || card->usual_claim->permit == PXE__TOGGLE__TOGGLE_YES ||
+			(!is_granted && !needs_permit(a->model, host, card)))
+			continue;
+		Pxe__Machine *next = msg_copy(&card->base);
+
+		next->usual_claim->permit =
+			is_granted ? PXE__TOGGLE__TOGGLE_YES : PXE__TOGGLE__TOGGLE_NO;
+		mutate_put(a, RECORD_MACHINE, &next->base);
+	}
+}
+
 Pxe__Verdict apply_boot_permit(struct apply *a, const Pxe__BootPermit *permit)
 {
 	const Pxe__Host *host = model_once_host(a->model, permit->mac, permit->host);
@@ -91,5 +118,7 @@ Pxe__Verdict apply_boot_permit(struct apply *a, const Pxe__BootPermit *permit)
 	else if (outcome.verdict != OK && next == NULL &&
 		 model_permit_meets_lock(a->model, permit, reason))
 		once_machine_stop_refused(a, once, reason);
+	if (host != NULL && state_level_is(a->model, STATE_LEVEL_FACTS))
+		note_usual_verdict(a, host, outcome.verdict == OK);
 	return once_store(a, &outcome, NULL);
 }

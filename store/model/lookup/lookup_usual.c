@@ -125,7 +125,7 @@ const char *model_usual_writer(const struct model *model, const Pxe__Host *host,
 	for (size_t i = 0; i == 0 || i < host->n_mac; i++) {
 		const Pxe__Machine *card = model_usual_claimant(model, host, i);
 
-		if (card == NULL)
+		if (card == NULL || card->usual_claim->permit == PXE__TOGGLE__TOGGLE_NO)
 			continue;
 		const Pxe__UsualClaim *claim = card->usual_claim;
 		const struct once_load load = model_once_load(

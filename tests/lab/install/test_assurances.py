@@ -135,6 +135,19 @@ def test_a_host_that_was_switched_off_is_not_writing(machine):
         assert [power("cycle"), power("off"), power("cycle")] == [7, 0, 0]
 
 
+@pytest.mark.parametrize("declared, address, after_refusal", [("always", 44, 0), ("none", 45, 7)])
+def test_a_usual_installer_that_got_no_permit_is_not_writing(machine, declared, address, after_refusal):
+    node, bmc = machine.node, Redfish(machine.lab, declared, address)
+    node.pxectl("profile", "set", machine.profile, "--permit", declared)
+    node.pxectl("host", "set", machine.name, "--bmc", bmc.url, "--profile", machine.profile)
+    node.pxectl("host", "power", "login", machine.name, "--user", "admin", "--password-file", "-", input="s3cret\n")
+    load_installer(machine)
+    for profile, status, code in (("local", 403, after_refusal), (machine.profile, 200, 7), ("local", 403, 7)):
+        node.pxectl("host", "set", machine.name, "--profile", profile)
+        assert permit(machine)[0] == status
+        assert node.pxectl("host", "power", "cycle", machine.name, "--yes", check=False).returncode == code
+
+
 def wait_for_failure(machine):
     done = machine.node.pxectl("boot", "show", machine.name, "--wait", "--timeout", "20s", check=False)
     assert done.returncode == 1, done

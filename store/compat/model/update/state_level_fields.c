@@ -142,6 +142,7 @@ static const struct state_level_item items[] = {
 	{&pxe__machine__descriptor, "former", 5, false, NULL},
 	{&pxe__machine__descriptor, "uuid_ms", 5, false, NULL},
 	{&pxe__machine__descriptor, "usual_claim", 6, false, NULL},
+	{&pxe__usual_claim__descriptor, "permit", 7, false, NULL},
 	{&pxe__machine__descriptor, "link_ip", 7, false, NULL},
 	{&pxe__machine__descriptor, "link_ip6", 7, false, NULL},
 	{&pxe__machine__descriptor, "traits", 7, false, NULL},
