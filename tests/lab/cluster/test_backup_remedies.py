@@ -109,7 +109,7 @@ def apply_serials(node, notes, level):
     """`level` is that of the stored state. No serial is armed before the operator says so."""
     file = node.lab.dir / "later.yaml"
     file.write_text(SITE_FILE % 1)
-    assert (UPGRADE in notes) == (level < LEVEL_SERIALS), notes
+    assert (f"serials, run: {UPGRADE}" in notes) == (level < LEVEL_SERIALS), notes
     if level_of(node) < LEVEL_SERIALS:
         for words in (["apply", "-f", file], ["cluster", "serials-known", "--yes"], ["host", "set", "n01", "--locked", "yes"]):
             done = node.pxectl(*words, check=False)
@@ -156,6 +156,9 @@ def test_the_remedies_of_a_restore_work_with_the_backup_of_a_release(lab):
     assert level_of(node) == level
     end_the_wait(node)
     apply_serials(node, notes, level)
+    if "ERASES A DISK" in notes:
+        node.pxectl("cluster", "upgrade", "--yes")
+        node.pxectl(*re.search(r"pxectl (cluster set hold-installers=yes)", notes)[1].split())
 
 
 def test_the_remedies_of_a_recovery_work_with_the_state_of_a_release(lab):
