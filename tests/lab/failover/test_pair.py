@@ -11,7 +11,7 @@ from conftest import ROOT
 from limits_site import AT_ONCE, LARGE, ScriptedRelay, mac_of
 from pair_site import POOL_SIZE, SUBNETS, boot, renew_now, two_servers, wait_renewals
 
-from lab import PATIENCE, wait_for
+from lab import PATIENCE, PREFIX, wait_for
 
 HOUR, WEEK, YEAR = 3600, 7 * 86400, 365 * 86400
 MCLT = 600  # the default
@@ -71,6 +71,18 @@ def test_a_machine_keeps_its_address_for_a_year_without_the_partner(pair, lab):
     pair.lose(pair.second)
     pair.let_pass(YEAR)
     assert renew_now(computers) == before
+
+
+@pytest.mark.full
+def test_a_machine_that_has_returned_to_its_reservation_keeps_it(pair):
+    pair.form()
+    machine, reserved = pair.computer("lab"), f"{PREFIX}.57"
+    pair.first.pxectl("host", "add", "n07", "--mac", machine.host.mac)
+    for ip in (reserved, "none", reserved):
+        pair.first.pxectl("host", "set", "n07", "--ip", ip)
+        wait_for("the new address", lambda: (reserved in boot([machine]).values()) == (ip == reserved))
+    pair.lose(pair.second)
+    assert boot([machine]) == {machine.host.name: reserved}
 
 
 @pytest.mark.full

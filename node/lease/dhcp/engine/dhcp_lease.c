@@ -58,6 +58,15 @@ static bool has_new_name(const struct dhcp_step *step, const struct lease *lease
 	       strcmp(name, lease->hostname) != 0;
 }
 
+/* An isolated node offers a client its newest lease, so the return to an older one must be committed [P3]. */
+static bool selects_older_lease(const struct dhcp_step *step, ipaddr ip)
+{
+	const enum dhcp_stage stage = step->request->stage;
+	struct lease newest;
+	return (stage == DHCP_STAGE_SELECTING || stage == DHCP_STAGE_DISCOVER) &&
+	       dhcp_step_lease(step, &newest) && newest.ip != ip;
+}
+
 /* What the state has for the client, and needs no log [R9]: a REQUEST repeats within the first
  * quarter of its lease, as a netboot asks three times in a minute. BOOTP and DHCP may take turns:
  * neither gets the time of the other. */
@@ -72,7 +81,8 @@ static bool is_known_lease(const struct dhcp_step *step, ipaddr ip, struct lease
 	if (step->request->stage == DHCP_STAGE_BOOTP)
 		return dhcp_step_is_for_good(ret_lease, now_ms);
 	/* A DHCPv6 reply can move the client to its new address. */
-	if (has_new_name(step, ret_lease) || (step->is6 && !dhcp_lease_is_still_given(step, ip)))
+	if (has_new_name(step, ret_lease) || (step->is6 && !dhcp_lease_is_still_given(step, ip)) ||
+		selects_older_lease(step, ip))
 		return false;
 	uint64_t granted_ms = ret_lease->expires_ms - ret_lease->started_ms;
 	return granted_ms != MODEL_BOOTP_MS && now_ms < ret_lease->started_ms + granted_ms / 4;
