@@ -210,7 +210,7 @@ static void tell(struct ctl *ctl, const struct node_conf *conf,
 	ctl_note(ctl,
 		"  Leases granted since the backup are unknown. So for %s, machines that are not "
 		"in the backup get no new address.\n"
-		"  They keep an address that they request if it is free; known machines keep "
+		"  They keep an address that they renew if it is free; known machines keep "
 		"theirs if no other device answers ARP for it.\n"
 		"  ARP probes do not cross relays: behind a relay, only machines that renew an "
 		"address get one.\n"

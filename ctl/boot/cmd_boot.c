@@ -201,7 +201,8 @@ static int cmd_boot_history(struct ctl *ctl, const struct invocation *in)
 	/* An unknown name is not an error, because a script may be waiting for a new host. */
 	if (result == CTL_OK && history.all->n_boots == 0 &&
 		!machine_word_warn_unknown(ctl, word) && ctl->format != CTL_JSON)
-		ctl_note(ctl, "no boot was seen");
+		ctl_note(ctl,
+			"no boot was seen; for a machine with another MAC address, see pxectl machine list --unknown");
 	pxe__boot_history__free_unpacked(history.all, NULL);
 	return result;
 }
