@@ -330,9 +330,12 @@ static void add_inventory(Pxe__OnceTarget *target, const Pxe__Hardware *hardware
 {
 	for (size_t i = 0; i < hardware->n_disks; i++)
 		ARRAY_PUSH(target->disks, target->n_disks, msg_copy(&hardware->disks[i]->base));
-	for (size_t i = 0; i < hardware->n_nics; i++)
-		ARRAY_PUSH(target->cards, target->n_cards,
-			message_data(hardware->nics[i]->mac.data, hardware->nics[i]->mac.len));
+	for (size_t i = 0; i < hardware->n_nics; i++) {
+		const ProtobufCBinaryData mac = hardware->nics[i]->mac;
+
+		if (mac.len > 0)
+			ARRAY_PUSH(target->cards, target->n_cards, message_data(mac.data, mac.len));
+	}
 }
 
 /* A card that has since returned to its first machine belongs there. */

@@ -21,7 +21,7 @@ def boot(node, machine, program):  # noqa: F811
 
 def install(node, machine, status, text=""):  # noqa: F811
     boot(node, machine, "@seed/")
-    assert get(machine, node, f"phone-home/{machine.mac}?status=permit&boot_id=1&disk=sdb&macs={machine.mac}") == "granted\n"
+    assert get(machine, node, f"phone-home/{machine.mac}?status=permit&boot_id=1&disk=sda&bytes={10**12}&macs={machine.mac}") == "granted\n"
     assert get(machine, node, f"phone-home/{machine.mac}", "-d", f"status={status}", "--data-urlencode", f"text={text}") == "ok\n"
 
 
@@ -65,7 +65,7 @@ def test_a_rollout_is_checked_started_followed_and_controlled(healthy, node, use
     user.sees("Rollout 1", "1 in progress, 2 not started")
 
     install(node, machines[0], "failed", FAILURE)
-    user.sees("a canary failed", FAILURE, "erased sdb")
+    user.sees("a canary failed", FAILURE, "erased sda")
     user.picture("rollout-failed")
     for _ in range(8):  # whether a wide layout survives a resize depends on the order of the browser's events
         user.browser.look(1280, 900)
