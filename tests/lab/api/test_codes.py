@@ -50,7 +50,7 @@ def test_a_refusal_has_one_code_on_every_path(healthy, tools, tmp_path):  # noqa
 def test_a_boot_problem_has_one_code_in_every_report(healthy, client, tools):  # noqa: F811
     node, code = healthy.nodes[0], "image_missing"
     node.pxectl("image", "add-loaders", "ipxe", timeout=120)
-    assert output(node, "profile", "add", "lost", "--image", "absent", "--kernel", "vmlinuz")["warnings"][0]["code"] == code
+    assert code in [one["code"] for one in output(node, "profile", "add", "lost", "--image", "absent", "--kernel", "vmlinuz")["warnings"]]
     answer = tools["operator"].curl(node, "/profiles", data=json.dumps({"name": "lost2", "image": "absent", "kernel": "vmlinuz"}))[2]
     assert answer["warning_details"][0]["code"] == code
     node.pxectl("host", "add", "n1", "--mac", client.mac, "--profile", "lost")

@@ -295,8 +295,9 @@ def test_files_in_any_script_have_titles_and_a_choice_is_in_the_history(lab, hos
         assert menu(client, host) == ["Local disk", "Восстановление", "救援", "救援 [system-3]"]
         assert "choose --timeout 30000 selected" in script(client, host)
         assert all(chosen_files(client, host, "system-2"))
-        wait_for("the terminal to show the boot", lambda: "loaded the initrd initrd.img" in server.events())
-        assert "boots 救援\n" in server.events() and "loaded the kernel vmlinuz" in server.events()
+        # Each connection's thread reports its download after the last byte, so the reports can arrive in any order.
+        for line in ("boots 救援\n", "loaded the kernel vmlinuz", "loaded the initrd initrd.img"):
+            wait_for(f"the terminal to show {line}", lambda: line in server.events())
         assert server.newest_boot()["profile"] == "system-2"
         get(client, host, re.search(r"^imgfetch .*(/boot/\S+)", script(client, host), re.M)[1])
         wait_for("the terminal to show the disk", lambda: "continues with its local disk" in server.events())

@@ -20,7 +20,7 @@ BOOTS = {"image": "tiny", "kernel": "vmlinuz"}
 SITE = {
     "subnet": {"fixed": {"cidr": "10.98.0.0/24", "gateway": "10.98.0.1", "addressing": "static"}, "far": {"cidr": "10.99.0.0/24"}},
     "profile": {"live": BOOTS | {"erases": "no"}, "install": BOOTS | {"ends": "report"}, "vague": {"script": "#!ipxe\nchain http://10.77.0.9/x\n"},
-                "slotted": BOOTS | {"args": "slot={{vars.slot}}"}},
+                "slotted": BOOTS | {"args": "slot={{vars.slot}}", "erases": "no"}},
     "group": {"rack": {"vars": {"row": "1"}}, "vault": {"locked": "yes"}},
     "host": {**{name: {"mac": [f"52:54:00:c5:00:0{name[1]}"], "ip": [f"10.98.0.1{name[1]}"], "boot": "live"} for name in B},
              **{name: {"mac": [f"52:54:00:c5:01:0{name[1]}"], "groups": ["vault"], "boot": "live"} for name in K},

@@ -156,11 +156,12 @@ def test_explain_shows_the_script_of_the_last_stage(bootable, client):
     assert (lines["program"], lines["{{vars.word}}"], lines.get("note"), lines["codes"]) == (loader, "own", None, [])
 
     node.pxectl("cluster", "set", "profile=tiny")
-    for given, booted, text in ("local", "local", "Booting from the local disk"), ("wait", "tiny", "initrd.img"):
+    for given, text in ("local", "Booting from the local disk"), ("wait", "sleep "):
         node.pxectl("group", "set", "loaded", "--profile", given)
         with contextlib.closing(RawClient(client)) as raw:
             url = raw.lease(options={**options, "77": b"\4iPXE\5rack7".hex()})["file"]
-        assert explained(node, client.mac)["profile"] == booted and text in client.run("curl", "-sS", url).stdout
+        script = client.run("curl", "-sS", url).stdout
+        assert explained(node, client.mac)["profile"] == given and text in script and "initrd.img" not in script
 
 
 @modes("one")

@@ -317,7 +317,8 @@ def test_inventory_values_keep_their_spaces_except_in_text_for_a_loader(node, cl
     texts = {"post.sh": "{{hw.vendor}}\n", "cmdline.txt": "v={{hw.vendor}}\n", "next": "#!ipxe\nimgargs vmlinuz v={{hw.vendor}}\n"}
     for name, text in texts.items():
         (tmp_path / name).write_text(text)
-    node.pxectl("profile", "add", "spaces", "--image", "agent", "--kernel", "vmlinuz", "--args", "v={{hw.vendor}}",
+    node.pxectl("image", "push", "spaces", node.lab.dir / "agent")
+    node.pxectl("profile", "add", "spaces", "--image", "spaces", "--kernel", "vmlinuz", "--args", "v={{hw.vendor}}",
                 *(f"--template={name}={tmp_path / name}" for name in texts))
     node.pxectl("group", "add", "spaces", "--match", "hardware=vendor=Dell*", "--profile", "spaces")
     assert client.udhcpc()
@@ -330,7 +331,8 @@ def test_inventory_values_keep_their_spaces_except_in_text_for_a_loader(node, cl
 
 
 def test_only_a_requested_inventory_changes_what_a_host_boots(node, client):
-    node.pxectl("profile", "add", "big", "--image", "agent", "--kernel", "vmlinuz", "--args", "s={{hw.serial}} d={{hw.smallest_disk}}")
+    node.pxectl("image", "push", "big", node.lab.dir / "agent")
+    node.pxectl("profile", "add", "big", "--image", "big", "--kernel", "vmlinuz", "--args", "s={{hw.serial}} d={{hw.smallest_disk}}")
     node.pxectl("group", "add", "big", "--match", "hardware=vendor=acme*", "--match", "hardware=memory_gib=32", "--match", "hardware=memory_gib=64",
                 "--profile", "big")
     assert client.udhcpc()

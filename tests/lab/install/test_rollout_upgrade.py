@@ -23,6 +23,7 @@ def lab():
         node.bin = Path(BUILD)
         node.pxectl("subnet", "add", "lab", f"{PREFIX}.0/24", "--lease", "10m")
         node.pxectl("pool", "add", "lab", "--subnet", "lab", "--range", f"{PREFIX}.100-{PREFIX}.199")
+        test_rollout_cluster.add_installer(node, "install", "tiny", promise=())
         yield lab
 
 
