@@ -26,7 +26,7 @@ LATE = ("neighbours", "neighbours6")
 # A later version may add items to these arrays too, anywhere. Of an item that is a sentence, only the type is recorded.
 REMARKS = {"warnings", "notes", "warning_details", "lines", "level_held_by"}
 # These have one item for each item of such an array, so they grow with it.
-OF_REMARKS = {"warning_kinds", "warning_remedies", "level_holds"}
+OF_REMARKS = {"warning_kinds", "warning_remedies", "level_holds", "diagnostics"}
 TYPES = {str: "<string>", int: "<number>", float: "<number>", bool: "<boolean>"}
 
 

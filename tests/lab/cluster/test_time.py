@@ -72,7 +72,7 @@ def add_key(node, name):
 
 
 @pytest.mark.full
-@pytest.mark.parametrize("lab", [3], indirect=True)
+@pytest.mark.parametrize("lab", [3], indirect=True, scope="function")
 def test_a_start_with_wrong_clocks_ends_no_lease_and_no_key(lab):
     lab.form()
     node = lab.nodes[0]
@@ -136,7 +136,7 @@ def test_a_cluster_that_was_created_with_a_wrong_clock_shows_real_times(lab, yea
 
 
 @pytest.mark.full
-@pytest.mark.parametrize("lab", [1], indirect=True)
+@pytest.mark.parametrize("lab", [1], indirect=True, scope="function")
 def test_the_uptime_of_its_host_does_not_shorten_the_wait_after_a_restore(lab):
     """The backup is three days old, and the new host's clock is not synchronised."""
     [node] = lab.nodes
@@ -156,7 +156,7 @@ def test_the_uptime_of_its_host_does_not_shorten_the_wait_after_a_restore(lab):
 
 
 @pytest.mark.full
-@pytest.mark.parametrize("lab", [2], indirect=True)
+@pytest.mark.parametrize("lab", [2], indirect=True, scope="function")
 def test_dates_follow_clocks_that_disagree_but_are_all_ahead(lab):
     lab.form()
     for node in lab.nodes:
@@ -168,7 +168,7 @@ def test_dates_follow_clocks_that_disagree_but_are_all_ahead(lab):
 
 
 @pytest.mark.full
-@pytest.mark.parametrize("lab", [1], indirect=True)
+@pytest.mark.parametrize("lab", [1], indirect=True, scope="function")
 def test_a_directory_can_be_pushed_again_after_the_clock_was_corrected(lab, tmp_path):
     [node] = lab.nodes
     lab.form()

@@ -23,8 +23,14 @@ def lab():
         node.bin = Path(BUILD)
         node.pxectl("subnet", "add", "lab", f"{PREFIX}.0/24", "--lease", "10m")
         node.pxectl("pool", "add", "lab", "--subnet", "lab", "--range", f"{PREFIX}.100-{PREFIX}.199")
-        test_rollout_cluster.add_installer(node, "install", "tiny", promise=())
         yield lab
+
+
+@pytest.fixture(autouse=True)
+def installer(bootable):
+    """The node does not know the option --permit."""
+    if bootable.nodes[0].pxectl("profile", "show", "install", check=False).returncode != 0:
+        test_rollout_cluster.add_installer(bootable.nodes[0], "install", "tiny", promise=())
 
 
 def test_a_host_that_was_locked_or_cancelled_or_has_started_is_not_reset(healthy, servers):
