@@ -58,7 +58,7 @@ struct sim_site {
 	unsigned busy_permille;
 	struct sim_span *armings[SIM_MACHINES_MAX]; /* the newest; NULL: none */
 	struct sim_span *unlocked[SIM_MACHINES_MAX], *usual[SIM_MACHINES_MAX]; /* NULL: not open */
-	bool had_usual[SIM_MACHINES_MAX];
+	bool may_forget[SIM_MACHINES_MAX];
 	Pxe__Command *command; /* that is unanswered; NULL: none */
 	struct intent intent;
 	struct sim_node *asked; /* that owes an outcome; NULL: none */
@@ -106,7 +106,7 @@ static void set_spans(struct sim_site *site, const struct config *config, bool m
 			may_close);
 		set_span(site->sim, &site->usual[i], SIM_SPAN_USUAL, i,
 			entry->name != 0 && entry->erases_usually, may_close);
-		site->had_usual[i] |= site->usual[i] != NULL;
+		site->may_forget[i] |= site->usual[i] != NULL;
 	}
 }
 
@@ -176,10 +176,13 @@ static void check_shown(struct sim_site *site, const Pxe__Once *once)
 		return;
 	if (intent->is_cancel && before != NULL)
 		before->erasures_shown = once != NULL ? (unsigned)once->n_erasures : 0;
+	/* A later rename cannot bring back the record that this one has dropped. */
+	if (intent->keeps_boot && is_open(before) && once == NULL &&
+		is_stopped_by_neighbour(site, intent->machine, NULL))
+		site->may_forget[intent->machine] = true;
 	/* A boot that has ended may be forgotten once the machine has claimed its usual profile. */
 	require_shown(site,
-		!intent->keeps_boot || !is_open(before) || site->had_usual[intent->machine] ||
-			(once == NULL && is_stopped_by_neighbour(site, intent->machine, NULL)) ||
+		!intent->keeps_boot || !is_open(before) || site->may_forget[intent->machine] ||
 			(once != NULL && once->armed_ms == before->armed_ms &&
 				!(once->withdrawn && once->state == PXE__ONCE_STATE__ONCE_FAILED &&
 					once->tries == 0 &&
