@@ -50,7 +50,10 @@ def moving(served):  # noqa: F811
     def own():
         mac = asks_anew(machine)
         return mac if mac not in [mac_of(node) for node in lab.nodes] else None
-    yield lab, expected, wait_for("an address that is no node's", own, every=0.5), machine
+    mac = wait_for("an address that is no node's", own, every=0.5)
+    # The nodes test the network in turn, and only while all of them run. Until then, a node cannot take over the MAC address.
+    wait_for("all nodes to have tried", lambda: "takes effect there a few seconds after" not in lab.nodes[0].pxectl("doctor", check=False).stdout)
+    yield lab, expected, mac, machine
     lab.nodes[0].pxectl("cluster", "set", "service-mac=default")
 
 
@@ -113,7 +116,6 @@ def test_a_node_that_restarts_knows_that_its_network_takes_it(moving, healthy):
     old = holder(lab)
     dead, again = (node for node in lab.nodes if node is not old)
     never_asks_again(machine, mac)
-    wait_for("all nodes to have tried", lambda: "takes effect there a few seconds after" not in old.pxectl("doctor", check=False).stdout)
     dead.kill(signal.SIGKILL)
     again.kill(signal.SIGTERM)
     again.start()
