@@ -85,6 +85,8 @@ bool erasing_permit_is_valid(const char *permit);
 /* Is it the agent, an unchanged shipped recipe, or declared to request a permit always? The searches
  * below can put such a promise in doubt, but cannot replace it. */
 bool erasing_permit_is_promised(const Pxe__Profile *profile);
+/* Is the kernel argument that begins at `word` known to leave an installer's answers alone? */
+bool erasing_is_harmless_argument(const char *word);
 /* Are all of these kernel arguments known to leave an installer's answers alone? `args` may be NULL. */
 bool erasing_args_keep_answers(const char *args);
 /* Does the text contain `command` outside its comment lines? */

@@ -59,7 +59,7 @@ bool erasing_permit_is_promised(const Pxe__Profile *profile)
 	return strcmp(profile->permit, checksum) == 0;
 }
 
-static bool is_harmless_argument(const char *word)
+bool erasing_is_harmless_argument(const char *word)
 {
 	static const char *const names[] = {"---", "console", "earlycon", "earlyprintk", "quiet",
 		"splash", "loglevel", "nomodeset", "vga", "video", "inst.text", "net.ifnames",
@@ -83,7 +83,7 @@ bool erasing_args_keep_answers(const char *args)
 		return true;
 	for (const char *at = args; *at != '\0'; at += strcspn(at, " \t")) {
 		at += strspn(at, " \t");
-		if (*at != '\0' && !is_harmless_argument(at))
+		if (*at != '\0' && !erasing_is_harmless_argument(at))
 			return false;
 	}
 	return strstr(args, "{{") == NULL;

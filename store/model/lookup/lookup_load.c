@@ -9,6 +9,7 @@
 #include "proto/rule/profile/profile_job.h"
 #include "proto/template/template.h"
 #include "proto/template/template_names.h"
+#include "store/compat/model/lookup/released_permit.h"
 #include "store/model/lookup/lookup_erases.h"
 #include "store/model/lookup/lookup_resolve.h"
 #include "store/model/lookup/lookup_rollout.h"
@@ -212,7 +213,7 @@ static bool has_promise(
 	for (size_t i = 0; profile->disk_image[0] == '\0' && i < levels->count; i++)
 		if (!erasing_args_keep_answers(levels->level[i].more_args))
 			return false;
-	return erasing_permit_is_promised(profile);
+	return erasing_permit_is_promised(profile) || released_permit_is_promised(profile);
 }
 
 bool model_needs_permit(
