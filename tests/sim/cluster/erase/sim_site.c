@@ -216,6 +216,7 @@ static void on_success(struct sim_site *site, const struct sim_node *node)
 	require_shown(site, once != NULL, "the host has no one-time boot");
 	intent->arming->armed_ms = once->armed_ms;
 	site->armings[intent->machine] = intent->arming;
+	site->may_forget[intent->machine] = site->usual[intent->machine] != NULL;
 	if (sim_chance(site->sim, 400) || site->sim->erase->is_calm)
 		sim_machine_restart(site->sim, &site->sim->erase->machines[intent->machine]);
 }
