@@ -169,8 +169,7 @@ static void boot_inherit_uuid(const Pxe__Once *earlier, Pxe__OnceTarget *target)
 {
 	if (earlier == NULL || earlier->target == NULL || earlier->target->uuid.len == 0)
 		return;
-	free(target->uuid.data);
-	target->uuid = message_data(earlier->target->uuid.data, earlier->target->uuid.len);
+	message_set_data(&target->uuid, earlier->target->uuid.data, earlier->target->uuid.len);
 }
 
 /* Without an inventory, a rollout's retry is for the disk that the failed attempt has found. In another

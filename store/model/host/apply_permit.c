@@ -79,16 +79,18 @@ static bool needs_permit(const struct model *model, const Pxe__Host *host, const
 /* The guard against resets reads the verdict. A refusal does not take an earlier permit back. */
 static void note_usual_verdict(struct apply *a, const Pxe__Host *host, bool is_granted)
 {
+	const Pxe__Toggle verdict = is_granted ? PXE__TOGGLE__TOGGLE_YES : PXE__TOGGLE__TOGGLE_NO;
+
 	for (size_t i = 0; i == 0 || i < host->n_mac; i++) {
 		const Pxe__Machine *card = model_usual_claimant(a->model, host, i);
 
 		if (card == NULL || card->usual_claim->permit == PXE__TOGGLE__TOGGLE_YES ||
+			card->usual_claim->permit == verdict ||
 			(!is_granted && !needs_permit(a->model, host, card)))
 			continue;
 		Pxe__Machine *next = msg_copy(&card->base);
 
-		next->usual_claim->permit =
-			is_granted ? PXE__TOGGLE__TOGGLE_YES : PXE__TOGGLE__TOGGLE_NO;
+		next->usual_claim->permit = verdict;
 		mutate_put(a, RECORD_MACHINE, &next->base);
 	}
 }
