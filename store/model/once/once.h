@@ -123,6 +123,8 @@ bool once_has_lapsed(const Pxe__Once *once, uint64_t now_ms);
 bool once_is_overdue(const Pxe__Once *once, uint64_t now_ms);
 /* Has an installation succeeded so recently that a failure in its last steps still counts? */
 bool once_may_still_fail(const Pxe__Once *once, uint64_t now_ms);
+/* Have answers that may erase been served outside a try since the arming? `once` must exist. */
+bool once_has_served(const Pxe__Once *once);
 /* Is a report that names no try taken to come from the last one? */
 bool once_expects_report(const Pxe__Once *once, uint64_t now_ms);
 /* Can its system still get a permit, although the boot has succeeded? A boot that needs no report

@@ -51,15 +51,24 @@ bool once_may_still_fail(const Pxe__Once *once, uint64_t now_ms)
 	       now_ms < internal_after(once->ended_ms, ONCE_MAY_FAIL_MS);
 }
 
-/* Without a permit, the machine of a boot that has ended may be back in its old system. */
+bool once_has_served(const Pxe__Once *once)
+{
+	return once->served_ms != 0 && once->served_ms >= once->armed_ms;
+}
+
+/* Without a permit, the machine of a boot that has ended may be back in its old system. Once the
+ * answers of another job have been served, a report may come from an installer that has read them. */
 bool once_expects_report(const Pxe__Once *once, uint64_t now_ms)
 {
 	const Pxe__OnceTry last = once_last_try(once);
 
-	return once_may_still_fail(once, now_ms) ||
-	       (last.armed_ms != 0 && last.end == TRY_END(NONE) &&
-		       (once_is_open(once) ? !last.superseded || last.has_permit
-					   : last.has_permit && once_is_installation(once)));
+	if (once_may_still_fail(once, now_ms))
+		return true;
+	if (last.armed_ms == 0 || last.end != TRY_END(NONE))
+		return false;
+	if (!once_is_open(once))
+		return last.has_permit && once_is_installation(once);
+	return !last.superseded || (last.has_permit && !once_has_served(once));
 }
 
 bool once_may_erase_late(const Pxe__Once *once, uint64_t now_ms)
@@ -112,11 +121,12 @@ bool once_has_installer(const Pxe__Once *once, bool erases)
 	       may_erase(once, erases);
 }
 
-/* The answers of a boot with secrets are in its seed, which only a try gets. */
+/* The answers of a boot with secrets are in its seed, which only a try gets. The installer of another
+ * job may have died without a report, so it does not account for a request for this job's answers. */
 static bool awaits_installer(const Pxe__Once *once, uint64_t now_ms)
 {
 	return once_phase(once) == ONCE_PHASE(ARMED) && !once->secrets &&
-	       !once_expects_report(once, now_ms);
+	       (once_last_try(once).superseded || !once_expects_report(once, now_ms));
 }
 
 bool once_answers_begin_try(const Pxe__Once *once, uint64_t now_ms)
@@ -134,7 +144,7 @@ bool once_answers_end_loading(const Pxe__Once *once)
 
 bool once_answers_are_unrecorded(const Pxe__Once *once, uint64_t now_ms)
 {
-	return awaits_installer(once, now_ms) && once->served_ms < once->armed_ms;
+	return awaits_installer(once, now_ms) && !once_has_served(once);
 }
 
 uint64_t once_runs_until_ms(const Pxe__Once *once)

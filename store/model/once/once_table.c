@@ -30,6 +30,7 @@ static void replace(struct once_draft *d)
 		pxe__once_try__init(&d->last);
 	}
 	d->last.superseded = true;
+	d->last.superseded_ms = 0;
 }
 
 static void arm(struct once_draft *d)
@@ -84,6 +85,7 @@ static void inherit(struct once_draft *d)
 		brought.runs_until_ms = once_runs_until_ms(other);
 	d->last = brought;
 	d->last.superseded = true;
+	d->last.superseded_ms = 0;
 }
 
 static void forget_try(struct once_draft *d)
@@ -327,6 +329,9 @@ static void note_change(struct once_draft *d)
 	if (load->hash == d->last.profile_hash)
 		return;
 	d->last.profile_hash = 0;
+	if (d->event->level >= STATE_LEVEL_FACTS && d->last.armed_ms != 0 && !d->last.superseded &&
+		!once_is_under_way(&d->once))
+		d->last.superseded_ms = d->now_ms;
 	d->last.superseded = !once_is_under_way(&d->once);
 	blend(&d->last, load->erases, load->asks_permit, load->expects_permit);
 }
@@ -381,16 +386,6 @@ static bool is_unrecorded(const struct once_draft *d)
 static void note_served(struct once_draft *d)
 {
 	d->once.served_ms = internal_max(d->now_ms, d->once.armed_ms);
-}
-
-/* Answers that are served outside a try have no token. */
-static bool follows_served_answers(const struct once_draft *d)
-{
-	const Pxe__BootEnd *end = d->event->end;
-
-	return d->once.served_ms != 0 && d->once.served_ms >= d->once.armed_ms &&
-	       end->arrived_ms >= d->once.served_ms && end->is_assumed &&
-	       !once_expects_report(d->old, d->now_ms);
 }
 
 /* ---- permits */
@@ -492,6 +487,14 @@ static void refuse_before_secrets(struct once_draft *d)
 static bool is_unexpected(const struct once_draft *d)
 {
 	return d->event->end->is_assumed && !once_expects_report(d->old, d->now_ms);
+}
+
+/* Answers that are served outside a try have no token. */
+static bool follows_served_answers(const struct once_draft *d)
+{
+	const Pxe__BootEnd *end = d->event->end;
+
+	return once_has_served(d->old) && end->arrived_ms >= d->once.served_ms && is_unexpected(d);
 }
 
 static void refuse_report(struct once_draft *d)
@@ -603,7 +606,7 @@ static bool completes_installation(const struct once_draft *d)
 /* The command was repeated while an installer ran whose request for a permit was only a guess. */
 static bool has_skipped_permit(const struct once_draft *d)
 {
-	return !d->event->end->is_assumed && !is_of_other_try(d) && has_no_result(d) &&
+	return !is_unexpected(d) && !is_of_other_try(d) && has_no_result(d) &&
 	       !d->last.superseded && d->last.expects_permit && lacks_permit(d);
 }
 
@@ -621,6 +624,35 @@ static void fail_untried(struct once_draft *d)
 		once_draft_end(d,
 			"a success was reported after the answers were served, but no try had begun: "
 			"check whether the machine was installed from another medium");
+}
+
+/* A node without a quorum acknowledges a result from its journal, so a later change of the configuration
+ * may be committed first. That change must not turn a repeated command into a second erasure. */
+static bool precedes_change(const struct once_draft *d)
+{
+	return d->event->end->arrived_ms != 0 &&
+	       d->event->end->arrived_ms < d->last.superseded_ms && has_no_result(d);
+}
+
+/* After the change, the try no longer shows whether its installer should have requested a permit. */
+static bool completes_before_change(const struct once_draft *d)
+{
+	return precedes_change(d) &&
+	       (d->last.has_permit || d->last.asks_permit == PXE__TOGGLE__TOGGLE_NO);
+}
+
+static void take_result_before_change(struct once_draft *d)
+{
+	d->last.superseded = false;
+	d->last.superseded_ms = 0;
+	take_result(d);
+}
+
+static void fail_before_change(struct once_draft *d)
+{
+	once_draft_end(d,
+		"a success was reported without a permit, and the configuration has changed since: "
+		"check whether the machine was installed");
 }
 
 static bool has_written(const struct once_draft *d)
@@ -753,6 +785,8 @@ const struct once_row once_table[] = {
 	{ONCE_ON_SUCCESS, UNDER_WAY, is_unproven, TO(FAILED), fail_unproven, "success without the permit or the secrets"},
 	{ONCE_ON_SUCCESS, UNDER_WAY, NULL, TO(SUCCEEDED), take_result, "success"},
 	{ONCE_ON_SUCCESS, IN(ARMED) | IN(FAILED) | IN(CANCELLED), completes_installation, TO(SUCCEEDED), take_result, "late success of the newest try"},
+	{ONCE_ON_SUCCESS, IN(ARMED), completes_before_change, TO(SUCCEEDED), take_result_before_change, "late success of the newest try"},
+	{ONCE_ON_SUCCESS, IN(ARMED), precedes_change, TO(FAILED), fail_before_change, "success without the permit or the secrets"},
 	{ONCE_ON_SUCCESS, ANY, has_written, SAME, end_try, NULL},
 
 	REPORT_CHECKS(ONCE_ON_FAILURE),

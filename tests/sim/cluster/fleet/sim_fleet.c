@@ -371,12 +371,25 @@ static bool move_into_locked(struct fleet *fleet, unsigned from)
 	return false;
 }
 
+/* A report that was acknowledged from a journal stays there for as long as there is no quorum. */
+static void postpone_records(struct fleet *fleet)
+{
+	struct sim *sim = fleet->sim;
+
+	if (sim_node_leader(sim) != NULL)
+		return;
+	for (unsigned i = 0; i < fleet->ledger.start_count; i++)
+		if (fleet->ledger.starts[i].recorded_us > sim->now_us)
+			fleet->ledger.starts[i].recorded_us = sim->now_us + FLEET_JOURNAL_US;
+}
+
 /* A card matters most when it moves while its host is armed. */
 void sim_fleet_act(struct sim *sim)
 {
 	struct fleet *fleet = sim->fleet;
 	const struct ledger *ledger = &fleet->ledger;
 
+	postpone_records(fleet);
 	if (!fleet_operator_poll(fleet->op))
 		return;
 	const struct ledger_arming *newest =

@@ -27,6 +27,8 @@
 #define FLEET_STRANGER 3
 /* As a line of the answers or as a kernel argument, this replaces the step that requests the permit. */
 #define FLEET_OVERRIDE "early_command=true"
+/* A node with a quorum commits a report from its journal within this time. */
+#define FLEET_JOURNAL_US (3 * (uint64_t)SIM_S)
 
 /* What firmware makes its client identifier of, unless one is configured. */
 enum fleet_firmware_id { FLEET_ID_OF_MAC, FLEET_ID_OF_UUID, FLEET_ID_NONE, FLEET_FIRMWARE_IDS };

@@ -507,7 +507,7 @@ static bool on_report(
 		machine->evidence.card == hardware->cards[0])
 		hardware->inventoried_us = fleet->sim->now_us;
 	machine->start->recorded_us =
-		fleet->sim->now_us + (may_answer_from_journal(fleet->sim) ? 3 * SIM_S : 0);
+		fleet->sim->now_us + (may_answer_from_journal(fleet->sim) ? FLEET_JOURNAL_US : 0);
 	if (machine->start->is_complete)
 		ledger_on_success(&fleet->ledger, machine->start, fleet->sim->now_us);
 	fleet_boot_restart(fleet, machine);

@@ -690,10 +690,40 @@ static void probe_unnumbered_boot(const struct world *from)
 	set_record(&w, NULL);
 }
 
+/* The command was repeated. A node acknowledges the installer's success from its journal, and an edit
+ * of the profile is committed first. */
+static void probe_overtaken_success(const struct world *from)
+{
+	struct world w = branch_of(from);
+	struct once_event change = event_of(&w, ONCE_ON_CHANGE);
+	char boot[24];
+	Pxe__BootEnd end = report_of(&w, boot);
+
+	change.load = load_of(w.ledger.armed, profiles[w.ledger.armed].edited);
+	end.arrived_ms = w.now_ms++;
+	(void)step(&w, change);
+	struct world late = branch_of(&w);
+
+	(void)send_report(&late, ONCE_ON_SUCCESS, end);
+	require(&late, !once_is_open(late.once), "an acknowledged success ends the arming");
+	require(&late, is_installed(late.once) == (w.system.permits != 0),
+		"after an edit, only a permit proves the installation");
+	set_record(&late, w.once);
+	end.arrived_ms = w.now_ms;
+	(void)send_report(&late, ONCE_ON_SUCCESS, end);
+	require(&late, once_is_open(late.once), "an edit before the success asks for another job");
+	set_record(&late, NULL);
+	set_record(&w, NULL);
+}
+
 static void probe_arming(const struct world *w)
 {
+	if (!has_table(w) || once_phase(w->once) != ONCE_PHASE(ARMED) ||
+		w->ledger.current != w->ledger.armed)
+		return;
+	if (w->system.must_complete && profiles[w->ledger.armed].edited != NOTHING)
+		probe_overtaken_success(w);
 	if ((w->ledger.armed != BLIND && w->ledger.armed != QUIET_BLIND) ||
-		w->ledger.current != w->ledger.armed || !has_table(w) ||
 		!once_answers_are_unrecorded(w->once, w->now_ms))
 		return;
 	probe_answers(w, false);
