@@ -68,7 +68,7 @@ bool once_expects_report(const Pxe__Once *once, uint64_t now_ms)
 		return false;
 	if (!once_is_open(once))
 		return last.has_permit && once_is_installation(once);
-	return !last.superseded || (last.has_permit && !once_has_served(once));
+	return !last.superseded || (last.has_permit && once->served_ms == 0);
 }
 
 bool once_may_erase_late(const Pxe__Once *once, uint64_t now_ms)
@@ -129,9 +129,17 @@ static bool awaits_installer(const Pxe__Once *once, uint64_t now_ms)
 	       (once_last_try(once).superseded || !once_expects_report(once, now_ms));
 }
 
+/* An earlier installer that has its permit may read its answers again, and its report would then
+ * complete a try that never ran. Such a request is only recorded as served. */
+static bool may_be_earlier_installer(const Pxe__Once *once, uint64_t now_ms)
+{
+	return once_is_installation(once) && once_last_try(once).has_permit &&
+	       once_may_be_writing(once, now_ms);
+}
+
 bool once_answers_begin_try(const Pxe__Once *once, uint64_t now_ms)
 {
-	return awaits_installer(once, now_ms) ||
+	return (awaits_installer(once, now_ms) && !may_be_earlier_installer(once, now_ms)) ||
 	       (once_is_under_way(once) && once_last_try(once).by_answers &&
 		       now_ms >= internal_after(once->claimed_ms, ONCE_SAME_BOOT_MS));
 }

@@ -77,6 +77,35 @@ def test_answers_that_another_address_has_read_use_no_try_but_are_recorded(blind
         wait_for("the answers to be withheld", lambda: reply(blind, blind.answers)[0] in (403, 404))
 
 
+@pytest.fixture
+def second_job(machine):
+    """An installer has its permit, and its host is then armed for answers that erase without one. Returns that installer's path for reports."""
+    arm(machine)
+    load_installer(machine)
+    assert permit(machine)[0] == 200
+    (answers := machine.client.dir / "answers").write_text("clearpart --all\n{{phone_home}}\n")
+    machine.node.pxectl("profile", "set", machine.profile, "--permit", "none", "--template", f"answers={answers}")
+    arm(machine)
+    machine.answers = f"/t/{machine.client.mac}/answers"
+    return machine.permit_path.partition("?")[0]
+
+
+@pytest.mark.parametrize("is_repeated", [False, True])
+def test_a_success_that_may_come_from_either_of_two_jobs_completes_neither(machine, second_job, is_repeated):
+    report = fetch_answers(machine)
+    assert fetch_answers(machine) == report
+    if is_repeated:
+        arm(machine)
+    assert (succeed(machine, report), phase(machine)) == ((409, "ARMED") if is_repeated else (200, "FAILED"))
+
+
+def test_an_earlier_installer_that_reads_its_answers_again_uses_no_try(machine, second_job):
+    fetch_answers(machine)
+    assert succeed(machine, second_job) == 200
+    assert (phase(machine), machine.once()["tries"]) == ("ARMED", 0)
+    assert machine.boot()
+
+
 def test_a_restart_after_the_answers_is_another_try_even_without_a_number(blind):
     for tries in (1, 2):
         wait_for("the script", lambda: "vmlinuz" in blind.get(f"/boot/{blind.client.mac}.ipxe"))

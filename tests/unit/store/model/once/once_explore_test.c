@@ -727,7 +727,8 @@ static void probe_arming(const struct world *w)
 		!once_answers_are_unrecorded(w->once, w->now_ms))
 		return;
 	probe_answers(w, false);
-	probe_answers(w, true);
+	if (once_answers_begin_try(w->once, w->now_ms))
+		probe_answers(w, true);
 	if (w->ledger.armed == BLIND)
 		probe_unnumbered_boot(w);
 }
