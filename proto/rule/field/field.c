@@ -187,7 +187,7 @@ static const struct field fields[] = {
 		.help = "whether it erases a disk without asking, so that locked hosts must not get "
 			"it; unknown (default): the cluster guesses"},
 	{OF(PROFILE), "permit", "permit", "permit", FIELD_TEXT, .value = "always", .level = 7,
-		HELP("always: its installer never erases a disk without a permit; add-os stores the checksum of a shipped recipe instead",
+		HELP("always: its installer never erases a disk without a permit; add-os stores the checksum of a shipped recipe instead; unknown: do not rely on the recipe",
 			"; or none"),
 		.example = "always"},
 	{OF(PROFILE), "time_limit_s", "time_limit", "time-limit", FIELD_SECONDS,

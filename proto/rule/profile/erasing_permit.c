@@ -9,6 +9,7 @@
 #include <string.h>
 
 #define ALWAYS          "always"
+#define UNKNOWN         "unknown"
 #define CHECKSUM_PREFIX "recipe-"
 
 /* ---- what is promised */
@@ -44,7 +45,8 @@ bool erasing_permit_is_valid(const char *permit)
 	const size_t prefix_bytes = strlen(CHECKSUM_PREFIX);
 
 	if (strncmp(permit, CHECKSUM_PREFIX, prefix_bytes) != 0)
-		return permit[0] == '\0' || strcmp(permit, ALWAYS) == 0;
+		return permit[0] == '\0' || strcmp(permit, ALWAYS) == 0 ||
+		       strcmp(permit, UNKNOWN) == 0;
 	return strlen(permit) == ERASING_CHECKSUM_BYTES - 1 &&
 	       prefix_bytes + strspn(permit + prefix_bytes, "0123456789abcdef") == strlen(permit);
 }

@@ -281,7 +281,8 @@ static void rule_profile_erases(struct rule *rule, const Pxe__Profile *profile, 
 			"%s has an unknown value for 'erases': use yes, no or unknown", what);
 	if (!erasing_permit_is_valid(profile->permit))
 		rule_refuse(rule_at(rule, "permit", 0),
-			"%s has an unknown value for 'permit': use always, or leave it out", what);
+			"%s has an unknown value for 'permit': use always or unknown, or leave it out",
+			what);
 	if (profile->erases == ERASES(NO) && erasing_asks_permit(profile))
 		rule_refuse(rule_at(rule, "erases", 0),
 			"%s %s, so 'erases' cannot be no. To erase a locked host, unlock it", what,

@@ -2,6 +2,7 @@
 
 import itertools
 import os
+import re
 import signal
 from pathlib import Path
 
@@ -25,7 +26,7 @@ VALUES = {"ssh_key": KEY, "root_password_hash": "$6$salt$" + "h" * 86, "disk": "
 
 def fnv(pieces):
     value = 0xcbf29ce484222325
-    for byte in "".join(piece.partition("{{image_url}}")[0] + "\n" for piece in pieces).encode():
+    for byte in "".join(re.sub(r"\{\{image_url}}[\w/.~%+-]*", "", piece, count=1) + "\n" for piece in pieces).encode():
         value = (value ^ byte) * 0x100000001b3 % 2**64
     return value
 
@@ -33,14 +34,15 @@ def fnv(pieces):
 def fingerprint(profile):
     """The entry that released_permit.c needs for this profile."""
     words = [word for word in profile["args"].split() if word != "---" and not word.startswith("console=")]
-    texts = [[each["name"], *(line for line in each["text"].split("\n") if line and not line.startswith("modules="))] for each in profile["templates"]]
+    texts = [[each["name"], *(line for line in each["text"].split("\n") if line and not line.startswith("modules="))]
+             for each in profile["templates"]]
     return f"0x{sum(map(fnv, [words, *texts, *([name] for name in profile['seed'])])) % 2**64:016x}"
 
 
 def push_media(node, systems, top):
     for recipe in RECIPES[:-1]:
         lines = [line.partition("\t") for line in (systems / recipe / "layout.txt").read_text().splitlines() if line and line[0] != "#"]
-        files = {"image.iso": b"ISO"} | {path: (text.replace("\\n", "\n") or path).encode() for path, _, text in lines}
+        files = {"image.iso": b"ISO", "own": b"a file of the site"} | {path: (text.replace("\\n", "\n") or path).encode() for path, _, text in lines}
         node.pxectl("image", "push", recipe, write(top / recipe, files))
     node.pxectl("image", "push", "wimboot", write(top / "wimboot", {"wimboot": b"stands for wimboot"}))
     node.pxectl("image", "push", "windows", make_medium(top, build_programs(top / "programs")))
@@ -92,8 +94,12 @@ def test_a_cancel_is_in_time_only_if_the_recipe_is_unchanged(release, tmp_path):
                    if cancel_loaded(node, client, name) != "CANCELLED_NO_PERMIT"]
         assert not missing, "\n".join(missing)
 
-        assert cancel_loaded(node, client, "argument") == "CANCELLED_MAY_ERASE"
-        preseed = next(each["text"] for each in node.json("profile", "show", "old-debian")["templates"] if each["name"] == "preseed.cfg")
-        (tmp_path / "edited").write_text(preseed + "d-i partman/early_command string true\n")
-        node.pxectl("profile", "set", "old-debian", "--template", f"preseed.cfg={tmp_path / 'edited'}")
-        assert cancel_loaded(node, client, "old-debian") == "CANCELLED_MAY_ERASE"
+        library = next(each["text"] for each in node.json("profile", "show", "old-debian")["templates"] if each["name"] == "install.sh")
+        (tmp_path / "edited").write_text(library + "modules=none; one_disk() { echo /dev/sda; }\n")
+        args = node.json("profile", "show", "old-rhel")["args"].replace("{{image_url}}", "{{image_url}}{{vars.timezone}}")
+        edits = {"old-debian": ["--template", f"install.sh={tmp_path / 'edited'}"], "old-rhel": ["--args", args],
+                 "old-opensuse": ["--initrd", "boot/x86_64/loader/initrd", "--initrd", "own"],
+                 "old-agama": ["--permit", "unknown"], "old-flatcar": ["--kernel", "own"]}
+        for name, edit in edits.items():
+            node.pxectl("profile", "set", name, *edit)
+        assert [name for name in ["argument", *edits] if cancel_loaded(node, client, name) != "CANCELLED_MAY_ERASE"] == []

@@ -8,7 +8,8 @@
 
 #include <stdbool.h>
 
-/* Is it such a profile, does its recipe request a permit, and are its answers and arguments unchanged? */
+/* Is it such a profile, does its recipe request a permit, and are its boot files, answers and
+ * arguments unchanged? */
 bool released_permit_is_promised(const Pxe__Profile *profile);
 
 #endif
