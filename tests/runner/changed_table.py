@@ -119,7 +119,7 @@ ROWS: dict[str, list[str]] = {
     "store/model/lease/": ["golden/", *LEASES],
     "store/model/lookup/": ["unit/node/", *SIM, *lab("config matches identity")],
     "store/model/lookup/lookup_{erases,once,permit,serial,usual}": [*SIM, *INSTALLS, *lab("serials permit_reasons erasing_profiles")],
-    "store/model/lookup/released_permit": lab("released_permits"),
+    "store/compat/model/lookup/released_permit": lab("released_permits"),
     "store/model/{once/,update/once_store}": ["golden/", *SIM, *INSTALLS, *lab("stops_cluster")],
     "store/model/{rollout/,lookup/lookup_rollout,update/rollout_table}": ["golden/", *SIM, *ROLLOUTS, *lab("rollout_power")],
     "store/plan/": ["unit/ctl/site/", "corpus/site", *lab("plans site site_steps serials review before_erasing")],

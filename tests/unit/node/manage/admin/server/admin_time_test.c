@@ -20,7 +20,8 @@ static void check_fields(const ProtobufCMessageDescriptor *type)
 		"expires first first_drop last_drop from held_until sending to "
 		"followed_until given joined last level_at mounted newest next now permitted power "
 		"problem promised published read released removing repaired reported serials_lost "
-		"runs_until seen served since stamp started state system unknown_until until uuid ";
+		"runs_until seen served since stamp started state superseded system unknown_until "
+		"until uuid ";
 
 	for (unsigned i = 0; i < type->n_fields; i++) {
 		const ProtobufCFieldDescriptor *field = &type->fields[i];
