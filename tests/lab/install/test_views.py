@@ -80,6 +80,9 @@ def machines(lab, node, rollouts):
         act(made[name])
     for name, (status, cause, _) in SITUATIONS.items():
         made[name].summary = reaches(node, name, status, cause)
+        # Another node may have recorded the cause up to a second earlier. If the last node returned meanwhile, this one would suspect missed events.
+        if status == "STALLED":
+            wait_for(f"the history of {name}", lambda: boots(node, made[name].mac)[0]["cause"] == f"BOOT_CAUSE_{cause}")
     lab.nodes[2].start()
     lab.wait_equal()
     return made
