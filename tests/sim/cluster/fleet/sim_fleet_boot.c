@@ -447,7 +447,9 @@ static bool on_answers(
 	if (disk != NULL) {
 		machine->start->answered_disk = disk[strlen("\ndisk sd")] == 'a' ? 1 : 2;
 		machine->start->disk = disks->serials[machine->start->answered_disk - 1];
-		ledger_site_on_answers(&fleet->ledger, machine->start, fleet->sim->now_us);
+		/* An isolated node takes this start for the try that it knows, so the permit decides. */
+		if (!machine->start->is_from_medium || machine->permit_url[0] == '\0')
+			ledger_site_on_answers(&fleet->ledger, machine->start, fleet->sim->now_us);
 	}
 	if (machine->start->answered_disk > disks->count) {
 		begin_report(fleet, machine);
