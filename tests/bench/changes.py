@@ -33,6 +33,7 @@ from typing import Any
 ROOT = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "deploy" / "lab"))
 
+import query  # noqa: E402
 from lab import PATIENCE, Lab, LabError, wait_for  # noqa: E402
 
 PARTS = ["yaml", "csv", "few"]
@@ -66,6 +67,7 @@ class Bench:
         self.node.pxectl("--yes", *words, timeout=10 * PATIENCE)
 
     def cpu_seconds(self) -> float:
+        query.close()
         clients = resource.getrusage(resource.RUSAGE_CHILDREN)
         stat = Path(f"/proc/{self.node.process.pid}/stat").read_text(encoding="utf-8").rpartition(")")[2].split()
         tasks = (int(stat[13]) + int(stat[14])) / os.sysconf("SC_CLK_TCK")

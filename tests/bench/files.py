@@ -37,6 +37,7 @@ ROOT = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "deploy" / "lab"))
 
 import dhcp  # noqa: E402
+import query  # noqa: E402
 from lab import Client, Lab, LabError, remove, run, wait_for  # noqa: E402
 from spread import spread  # noqa: E402
 
@@ -114,6 +115,7 @@ def copy(source: Path, targets: list[Path]) -> None:
 
 def cpu_so_far(lab: Lab) -> dict[str, float]:
     """The CPU seconds of the commands that have ended, and of each node."""
+    query.close()
     commands = resource.getrusage(resource.RUSAGE_CHILDREN)
     return {"command": commands.ru_utime + commands.ru_stime} | {node.name: node.cpu_seconds() for node in lab.nodes}
 
