@@ -11,7 +11,8 @@
  *   | 4     | 0.4.0   | the names below with that value
  *   | 5     | 0.5.0   | the names below with that value
  *   | 6     | 0.6.0   | the names below with that value
- *   | 7     | 0.7.0   | not released yet: every further change to `apply` goes here
+ *   | 7     | 0.7.0   | the names below with that value
+ *   | 8     | 0.8.0   | not released yet: every further change to `apply` goes here
  */
 #ifndef PROTO_COMPAT_FEATURES_H
 #define PROTO_COMPAT_FEATURES_H

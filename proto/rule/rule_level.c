@@ -6,7 +6,7 @@
 
 /* A build for tests may know one more than there is. */
 #ifndef PXE_LEVEL_MAX
-#define PXE_LEVEL_MAX 7
+#define PXE_LEVEL_MAX 8
 #endif
 
 uint32_t rule_level_max(void)
@@ -25,6 +25,7 @@ static const struct {
 	{"0.5.0", "0.5.0 or newer"},
 	{"0.6.0", "0.6.0 or newer"},
 	{"0.7.0", "0.7.0 or newer"},
+	{"0.8.0", "0.8.0 or newer"},
 };
 
 static size_t index_of(uint32_t level)

@@ -22,7 +22,8 @@ static void test_each_level_has_a_release(void **state)
 		{5, "0.5.0", "0.5.0 or newer"},
 		{6, "0.6.0", "0.6.0 or newer"},
 		{7, "0.7.0", "0.7.0 or newer"},
-		{8, "a newer version", "a newer version"},
+		{8, "0.8.0", "0.8.0 or newer"},
+		{9, "a newer version", "a newer version"},
 		{UINT32_MAX, "a newer version", "a newer version"},
 	};
 
@@ -32,7 +33,7 @@ static void test_each_level_has_a_release(void **state)
 		assert_string_equal(rule_level_needs(cases[i].level), cases[i].needs);
 	}
 	/* A build for tests of upgrades knows one more. */
-	assert_true(rule_level_max() == 7 || rule_level_max() == 8);
+	assert_true(rule_level_max() == 8 || rule_level_max() == 9);
 }
 
 int main(void)
