@@ -16,7 +16,7 @@ from pathlib import Path
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
 # Commands that no release has applied yet. test_golden.py checks that the recorder gets a sample of each.
-UNRELEASED: set[str] = {"agree", "take_over", "journal_lost"}
+UNRELEASED: set[str] = set()
 
 
 def commands_of_source(tree: Path) -> set[str]:

@@ -56,6 +56,7 @@ def configure(lab: Lab) -> None:
     one.pxectl("image", "tag", "tiny@prev", "tiny-stable")
     one.pxectl("apply", "-f", SITE, timeout=120)
     one.pxectl("host", "add", "misnamed", "--mac", "52:54:00:aa:00:09", "--ip", "auto")
+    one.pxectl("host", "add", "upstairs", "--mac", "52:54:00:aa:00:0e", "--ip", "auto:floor2")
     one.pxectl("host", "rename", "misnamed", "renamed")
     one.pxectl("cluster", "token", "create", "--for", "later", "--valid", "29d")
     one.pxectl("cluster", "token", "create", "--witness", "--valid", "29d")

@@ -15,6 +15,7 @@ HARDWARE = {"vendor": "Acme", "model": "R1", "serial": "SN1", "cpu": "Acme 9000"
                       {"name": "sdc", "bytes": 10**9, "type": "usb", "removable": True}]}
 NIC = {"name": "eth0", "driver": "e1000", "link": True, "speed_mbps": 1000, "switch_name": "leaf7", "switch_port": "Eth1/9"}
 UNKNOWN_MAC = "52:54:00:bb:00:06"
+MEDIUM_IP = "10.77.0.41"  # reserved for the host from-medium
 
 
 def installations(site: Site) -> None:
@@ -129,6 +130,39 @@ def disk_image(site: Site) -> None:
     site.node.pxectl("boot", "once", "disk-armed", "cloud")
 
 
+def targets(site: Site) -> None:
+    """One target comes from an inventory, and one from the list of disks in a request for a permit."""
+    send_inventory(site, site.mac("targeted"))
+    site.node.pxectl("boot", "once", "targeted", "cloud")
+    site.node.pxectl("boot", "once", "listed-disks", "promised")
+    site.script("listed-disks")
+    site.report("listed-disks", f"{PERMIT}&disks=480000000000:S1,960000000000:S2")
+
+
+def served_answers(site: Site) -> None:
+    """The answers of two armed hosts are fetched without a network boot, for one of them from its own address."""
+    site.node.pxectl("boot", "once", "served", "from-medium", "kickstart")
+    site.get(f"t/{site.mac('served')}/ks", "-f")
+    site.machine.run("ip", "addr", "add", f"{MEDIUM_IP}/24", "dev", "eth0")
+    site.get(f"t/{site.mac('from-medium')}/ks", "-f", "--interface", MEDIUM_IP)
+
+
+def superseded_try(site: Site) -> None:
+    """The command is repeated while the installer is erasing, and the host is changed afterwards."""
+    site.node.pxectl("boot", "once", "superseded", "promised")
+    site.script("superseded")
+    site.report("superseded", PERMIT)
+    site.node.pxectl("boot", "once", "superseded", "promised")
+    site.node.pxectl("host", "set", "superseded", "--var", "level=changed")
+
+
+def usual_installers(site: Site) -> None:
+    site.script("usual-loaded")
+    site.script("usual-permitted")
+    site.report("usual-permitted", PERMIT)
+    site.node.pxectl("cluster", "set", "hold-installers=yes")
+
+
 def record_boots(site: Site) -> None:
     push_placeholder_agent(site.node, site.lab.dir / "agent")
     installations(site)
@@ -137,11 +171,14 @@ def record_boots(site: Site) -> None:
     woken_host(site)
     parallel_rollout(site)
     stalls(site)
-    site.script("usual-loaded")
     first_boots(site)
     boots_with_secrets(site)
     inventories(site)
     disk_image(site)
+    targets(site)
+    served_answers(site)
+    superseded_try(site)
+    usual_installers(site)
     site.node.pxectl("boot", "cancel", "cancelled")
     site.wait_once("timed-out", "FAILED")
     wait_for("the silent machine to stall", lambda: site.status("stalled") == "STALLED", every=1)

@@ -127,6 +127,38 @@ def inventory_cards(site: Site) -> Iterator[str]:
         yield from expect(f"whether host {name} is added", site.node.pxectl("host", "add", name, "--mac", mac, check=False).returncode == 0, is_taken)
 
 
+def held_installers(site: Site) -> Iterator[str]:
+    if "vmlinuz" in site.script("usual-permitted"):
+        yield "a usual installer is served despite hold-installers"
+    site.node.pxectl("cluster", "set", "hold-installers=no")
+
+
+def targets(site: Site) -> Iterator[str]:
+    """The planned disk gets its permit under another name. A later try does not get another disk than the first."""
+    site.script("targeted")
+    query = "status=permit&boot_id=1&disk=sdb&bytes=1000000000000&serial=D1&disks=100000000000:,1000000000000:D1"
+    yield from expect("the permit for the planned disk", site.report("targeted", query), "granted\n")
+    site.script("listed-disks")
+    query = "status=permit&boot_id=2&disk=sda&bytes=960000000000&serial=S2&disks=480000000000:S1,960000000000:S2"
+    yield from expect("the permit for another disk", site.report("listed-disks", query).partition(":")[0], "refused")
+
+
+def cancels(site: Site) -> Iterator[str]:
+    """The stored promise of a permit makes a cancel safe, and the stored request for answers does not."""
+    site.node.pxectl("subnet", "set", "lab", "--more-args", "quiet")  # an unknown argument could replace the answers
+    site.node.pxectl("boot", "once", "promised", "promised")
+    site.script("promised")
+    for host, verdict in (("promised", "CANCELLED_NO_PERMIT"), ("served", "CANCELLED_MAY_ERASE")):
+        yield from expect(f"the cancel of {host}", site.node.json("boot", "cancel", host)["cancelled"], verdict)
+
+
+def earlier_installers(site: Site) -> Iterator[str]:
+    """A success ends the arming of an installer that started from a medium, but not an arming that was changed after the start."""
+    for host, is_installed_again in (("from-medium", False), ("superseded", True)):
+        site.report(host, "status=ok")
+        yield from expect(f"whether {host} is installed after its report", "vmlinuz" in site.script(host), is_installed_again)
+
+
 def tasks(site: Site) -> Iterator[str]:
     """A retry of the stored task gets the first attempt's result, and does not cancel a later boot."""
     one, two = site.lab.nodes
@@ -199,7 +231,8 @@ def credentials(site: Site) -> Iterator[str]:
 
 def check_use(site: Site) -> list[str]:
     version = tuple(map(int, re.findall(r"\d+", (site.lab.dir / "expect" / "version").read_text())[:3]))
-    since = {(0, 4, 0): (permits, locks, rollouts, tasks), (0, 5, 0): (bindings, first_boots, woken_host),
+    since = {(0, 7, 0): (held_installers, targets, cancels, earlier_installers),  # first, because the hold would refuse usual installers
+             (0, 4, 0): (permits, locks, rollouts, tasks), (0, 5, 0): (bindings, first_boots, woken_host),
              (0, 6, 0): (parallel_rollout, stalls, usual_installers, inventory_cards)}
     added = [check for first, checks in since.items() if version >= first for check in checks]
     return [text for check in (journal, addresses, *added, installations, secrets, inventory, disk_image, credentials) for text in check(site)]

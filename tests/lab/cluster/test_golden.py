@@ -19,6 +19,8 @@ from golden_make import make  # noqa: E402
 from golden_make_logs import make_logs  # noqa: E402
 from golden_make_upgrade import make_upgrade, raise_level  # noqa: E402
 from golden_shown import lab_name  # noqa: E402
+from golden_site import Site  # noqa: E402
+from golden_use import cancels, earlier_installers, targets  # noqa: E402
 from kinds import without_sample  # noqa: E402
 
 *OLDER, LATEST = sorted(GOLDEN.glob("*.tar.gz"))
@@ -37,7 +39,7 @@ def test_the_database_of_a_release_gets_checksums_and_stays_whole(file):
     """A start verifies the checksums, and compares all records with the digest of the state that was in memory."""
     with Lab(lab_name(), nodes=2, build=BUILD, in_memory=True, settles=True) as lab:
         unpack(lab, file)
-        assert all(Database(node).format() < 3 for node in lab.nodes)
+        assert all((Database(node).format() == 3) == (file.name >= "0.7.0") for node in lab.nodes)
         raise_level(lab)
         hosts = [host["name"] for host in lab.nodes[0].json("host", "list")["hosts"]]
         for node in lab.nodes:
@@ -47,6 +49,15 @@ def test_the_database_of_a_release_gets_checksums_and_stays_whole(file):
         lab.wait_equal()
         assert hosts and hosts == [host["name"] for host in lab.nodes[0].json("host", "list")["hosts"]]
         assert not any("corrupt" in node.logged() for node in lab.nodes)
+
+
+@pytest.mark.full
+def test_the_armings_of_0_7_0_keep_their_meaning_after_the_upgrade():
+    with Lab(lab_name(), nodes=2, build=BUILD, in_memory=True, settles=True) as lab:
+        unpack(lab, GOLDEN / "0.7.0.tar.gz")
+        site = Site(lab)
+        raise_level(lab)
+        assert [text for use in (targets, earlier_installers, cancels) for text in use(site)] == []
 
 
 @pytest.mark.full
