@@ -12,6 +12,13 @@ install(FILES systemd/pxecluster.sysctl DESTINATION ${sysctl_dir} RENAME 10-pxec
 install(DIRECTORY examples/ DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/pxecluster/examples USE_SOURCE_PERMISSIONS)
 install(DIRECTORY docs/ DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/pxecluster/manual)
 
+# ufw reads profiles only from /etc. An installation with another prefix than /usr stays within that prefix.
+install(FILES firewall/pxecluster.xml DESTINATION lib/firewalld/services)
+install(CODE "
+  string(REGEX REPLACE \"^/usr/?$\" \"\" top \"\${CMAKE_INSTALL_PREFIX}\")
+  file(INSTALL \"${CMAKE_CURRENT_SOURCE_DIR}/firewall/pxecluster\" DESTINATION \"\${top}/etc/ufw/applications.d\")
+")
+
 # pxectl looks for recipes in ../share/pxecluster/systems, as seen from the program. The link makes that work in a build tree too.
 install(DIRECTORY systems DESTINATION share/pxecluster)
 file(MAKE_DIRECTORY ${PROJECT_BINARY_DIR}/share/pxecluster)

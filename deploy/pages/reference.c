@@ -1,7 +1,9 @@
 /* deploy/pages/reference.c: prints the manual's reference pages from the product's own tables: settings,
- * node.yaml, commands, template values and metrics. tests/checks/docs.py checks that the pages are current.
+ * node.yaml, commands, template values, metrics and ports. It also prints the files of deploy/firewall.
+ * tests/checks/docs.py checks that all of them are current.
  * With the argument "fields", it prints the field table as GET /fields does. */
 #include "ctl/commands.h"
+#include "ctl/preflight/port_table.h"
 #include "node/manage/admin/status/admin_metrics.h"
 #include "node/manage/api/route/api_form.h"
 #include "proto/base/array.h"
@@ -378,6 +380,45 @@ static void put_template_values(void)
 	}
 }
 
+/* ---- ports */
+
+#define FIREWALL_TITLE "pxecluster node"
+#define FIREWALL_SUMMARY                                                                           \
+	"Network boot server with DHCP, TFTP, HTTP, NFS, syslog, replication and management"
+#define FIREWALL_ORIGIN "Generated from ctl/preflight/port_table.c by tests/checks/docs.py."
+
+static void put_ports(void)
+{
+	begin_page("ports", "Ports");
+	puts("\nThe firewalld service and the ufw profile `pxecluster` open all of these ports. "
+	     "See [Requirements](requirements.md#ports) for the commands.\n\n"
+	     "| port on the node | source | purpose |\n|---|---|---|");
+	for (const struct port_row *row = port_table; row < port_table + PORT_COUNT; row++)
+		printf("| %u/%s | %s | %s |\n", row->number, port_table_protocol(row->protocol),
+			row->clients, row->purpose);
+}
+
+static void put_firewalld_service(void)
+{
+	puts("\f../firewall/pxecluster.xml\n<?xml version=\"1.0\" encoding=\"utf-8\"?>\n"
+	     "<!-- " FIREWALL_ORIGIN " -->\n<service>\n  <short>" FIREWALL_TITLE "</short>\n"
+	     "  <description>" FIREWALL_SUMMARY "</description>");
+	for (const struct port_row *row = port_table; row < port_table + PORT_COUNT; row++)
+		printf("  <port protocol=\"%s\" port=\"%u\"/>\n",
+			port_table_protocol(row->protocol), row->number);
+	puts("</service>");
+}
+
+static void put_ufw_profile(void)
+{
+	puts("\f../firewall/pxecluster\n# " FIREWALL_ORIGIN "\n[pxecluster]\ntitle=" FIREWALL_TITLE
+	     "\ndescription=" FIREWALL_SUMMARY);
+	for (const struct port_row *row = port_table; row < port_table + PORT_COUNT; row++)
+		printf("%s%u/%s", row == port_table ? "ports=" : "|", row->number,
+			port_table_protocol(row->protocol));
+	putchar('\n');
+}
+
 int main(int argc, char **argv)
 {
 	if (argc == 2 && strcmp(argv[1], "fields") == 0)
@@ -387,5 +428,8 @@ int main(int argc, char **argv)
 	put_commands();
 	put_template_values();
 	put_metrics();
+	put_ports();
+	put_firewalld_service();
+	put_ufw_profile();
 	return fflush(stdout) == 0 ? 0 : 1;
 }
