@@ -233,24 +233,31 @@ static bool find_leased(const struct reserve *reserve, const struct reserve_ask 
 			       reserve_rule_binding_ms(reserve, ask, ip), asked_s, ret_grant));
 }
 
-/* Look at the subnet of the link where we leased the client an address; false: nowhere. */
-static bool look_at_leased(const struct reserve *reserve, struct reserve_ask *ask, uint32_t asked_s,
-	struct reserve_grant *ret_grant)
+/* An entry of an earlier process has only its end in cluster time, if that was known. */
+static bool ends_later(const struct reserve_entry *entry, const struct reserve_entry *other)
+{
+	return entry->end_boot_ms != other->end_boot_ms ? entry->end_boot_ms > other->end_boot_ms
+							: entry->expires_ms > other->expires_ms;
+}
+
+/* Finds the address that this node has leased to the client on the link. A client whose lease ran out in
+ * isolation may have two, and uses the one that ends later [P6]. */
+static bool look_at_leased(const struct reserve *reserve, const struct reserve_ask *ask,
+	uint32_t asked_s, struct reserve_grant *ret_grant)
 {
 	const struct reserve_view *view = ask->view;
-	const struct reserve_entry *entry = NULL;
+	const struct reserve_entry *entry = NULL, *best = NULL;
 	struct reserve_ask at = *ask;
 	while ((entry = reserve_table_entry_of(&reserve->table, &ask->client, entry)) != NULL) {
 		at.subnet = model_subnet_on_link(view->model, ask->subnet, entry->ip);
 		if (at.subnet == NULL || entry->kind != PXE__JOURNAL_KIND__JOURNAL_LEASE ||
-			entry->is_removing ||
+			entry->is_removing || (best != NULL && !ends_later(entry, best)) ||
 			view->boot_ms >= reserve_rule_over_ms(reserve, view, entry) ||
 			!find_leased(reserve, &at, entry->ip, asked_s, ret_grant))
 			continue;
-		*ask = at;
-		return true;
+		best = entry;
 	}
-	return false;
+	return best != NULL;
 }
 
 bool reserve_leases(const struct reserve *reserve, const struct reserve_view *view,
@@ -269,8 +276,7 @@ bool reserve_offer(struct reserve *reserve, const struct reserve_view *view,
 	struct reserve_grant grant;
 	if (!begin(view, who, subnet, &ask))
 		return false;
-	struct reserve_ask at = ask;
-	if (!look_at_leased(reserve, &at, asked_s, &grant) &&
+	if (!look_at_leased(reserve, &ask, asked_s, &grant) &&
 		!offer_on_link(reserve, &ask, wanted_ip, asked_s, &grant))
 		return false;
 	/* Any node can grant a derived address, and a flood of them must not fill the table. */
