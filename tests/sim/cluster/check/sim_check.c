@@ -543,6 +543,18 @@ static bool was_moved(const struct sim *sim, const struct sim_told *told)
 	return false;
 }
 
+/* A survivor cannot know that the end of its log was committed, so a recovery turns the leases there
+ * into offers (apply_doubt.c). */
+static bool is_in_doubt(const struct sim *sim, const struct sim_node *node, ipaddr ip)
+{
+	const struct model *model = replica_model(node->replica);
+	struct lease lease;
+
+	return sim->recovered && model_lease_of_ip(model, ip, &lease) &&
+	       lease.state == PXE__LEASE_STATE__LEASE_OFFERED && lease.since_ms == 0 &&
+	       lease.expires_ms >= model_unknown_until_ms(model);
+}
+
 /* [P2] what was acknowledged with the quorum is known wherever the state is as new as the leader's.
  * So is what the nodes of the bits in merged_nodes acknowledged without it. */
 static void check_told_at(struct sim *sim, const struct sim_node *node, uint32_t merged_nodes)
@@ -561,7 +573,8 @@ static void check_told_at(struct sim *sim, const struct sim_node *node, uint32_t
 			(!address->told.quorum && !isolated_too) || is_untold(sim, &address->told))
 			continue;
 		uint64_t left_ms = (address->told.until_us - sim->now_us) / SIM_MS;
-		if (address->told.quorum && client->known_ip == client->ip && node->disk_us < 20000)
+		if (address->told.quorum && client->known_ip == client->ip &&
+			node->disk_us < 20000 && !is_in_doubt(sim, node, client->ip))
 			client->known_by |= UINT32_C(1) << node->at;
 		if (state_promises(sim, node, client, client->ip, left_ms, &lease) ||
 			was_moved(sim, &address->told))
