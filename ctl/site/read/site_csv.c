@@ -297,8 +297,11 @@ static const char *put_identifiers(struct reader *reader, const char *key, const
 	if (yaml_child(reader->row, key) != NULL)
 		return GIVEN_TWICE;
 	for (const char *text; (text = json_string_value(json_array_get(list, count))) != NULL;
-		count++)
+		count++) {
 		yaml_add(reader->site->tree, reader->row, key, text);
+		if (yaml_child(reader->row, key)->count > RULE_MACS_MAX)
+			return NULL; /* The reader of the host refuses the list, and names its limit. */
+	}
 	return count > 0 && count == json_array_size(list) ? NULL : "must have a list of texts";
 }
 
@@ -349,6 +352,12 @@ static bool read_more(struct reader *reader, const struct csv_cell *cell)
 	if (!json_is_object(more))
 		site_error(reader->site, &at,
 			"this cell must be a JSON object, such as {\"boot.bios\": \"local\"}");
+	if (json_object_size(more) > SITE_COLUMNS_MAX) {
+		site_error(reader->site, &at,
+			"this cell has %zu settings, which is more than a host can have; for variables, the limit is %d",
+			json_object_size(more), RULE_VARS_MAX);
+		json_object_clear(more);
+	}
 	json_object_foreach(more, title, value)
 	{
 		const char *problem = put_member(reader, title, value);

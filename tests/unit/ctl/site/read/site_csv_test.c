@@ -327,9 +327,38 @@ static void ipv6_addresses_may_have_a_column_of_their_own(void **state)
 	site_close(site);
 }
 
+static void check_long_cell(
+	const char *head, const char *after_name, const char *tail, const char *error)
+{
+	char *text = NULL;
+	size_t bytes;
+	FILE *out = open_memstream(&text, &bytes);
+
+	fprintf(out, "name,host.more_settings\nn1,\"{%s", head);
+	for (unsigned i = 0; i < 1000; i++)
+		fprintf(out, "\"\"vars.v%u\"\"%s,", i, after_name);
+	fprintf(out, "%s}\"\n", tail);
+	fclose(out);
+	struct site *site = site_open("rack.csv", text, true);
+	site_kit_check_remarks(site, &error, 1);
+	site_close(site);
+	free(text);
+}
+
+/* The last value of each cell would cause another error. */
+static void a_cell_is_not_read_beyond_its_limit(void **state)
+{
+	(void)state;
+	check_long_cell("", ":\"\"x\"\"", "\"\"vars.last\"\":0",
+		"rack.csv:2:5: error: this cell has 1001 settings");
+	check_long_cell(
+		"\"\"circuit_id\"\":[", "", "0]", "rack.csv:2:1: error: circuit_id: at most 16");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_cell_is_not_read_beyond_its_limit),
 		cmocka_unit_test(ipv6_addresses_may_have_a_column_of_their_own),
 		cmocka_unit_test(spellings_of_headers_and_cells_give_the_same_host),
 		cmocka_unit_test(hostname_beside_name_is_the_setting_and_booleans_have_any_case),
