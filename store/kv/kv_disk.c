@@ -10,16 +10,19 @@
 #include "store/kv/kv_internal.h"
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/magic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
+#include <sys/statfs.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
 #define LOCK_NAME    "pxed.lock"
 #define SECTOR_BYTES 512
+#define LOCK_BYTES   8192
 
 static int say_in_use(struct kv *kv, int fd, char *ret_error, size_t error_bytes)
 {
@@ -44,9 +47,20 @@ static bool write_pid(int fd)
 	return ftruncate(fd, 0) == 0 && pwrite(fd, pid, (size_t)bytes, 0) == bytes;
 }
 
+/* On btrfs, each sync writes about 70 KB of metadata. Without one, the write still waits for the device. */
+static int wait_for_probe(int fd, bool must_sync)
+{
+	struct statfs fs;
+
+	if (must_sync || fstatfs(fd, &fs) != 0 || (uint32_t)fs.f_type != BTRFS_SUPER_MAGIC)
+		return fdatasync(fd);
+	return sync_file_range(fd, 0, 0,
+		SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER);
+}
+
 /* A commit writes at least four pages. This rewrites one sector of the lock file, or one page where
  * direct I/O of that size is refused. */
-void kv_disk_probe(struct kv *kv)
+void kv_disk_probe(struct kv *kv, bool must_sync)
 {
 	_Alignas(SECTOR_BYTES) char sector[SECTOR_BYTES] = "";
 
@@ -57,7 +71,8 @@ void kv_disk_probe(struct kv *kv)
 	if (written < 0 && errno == EINVAL && fcntl(kv->lock_fd, F_SETFL, 0) == 0)
 		written = pwrite(kv->lock_fd, sector, sizeof sector, 0);
 	/* On a full disk, the database continues in the space that it has reserved. */
-	if ((written < 0 || fdatasync(kv->lock_fd) != 0) && errno != ENOSPC && errno != EDQUOT)
+	if ((written < 0 || wait_for_probe(kv->lock_fd, must_sync) != 0) && errno != ENOSPC &&
+		errno != EDQUOT)
 		kv_fatal(kv, "cannot write", errno);
 }
 
@@ -83,9 +98,10 @@ static int lock_directory(struct kv *kv, char *ret_error, size_t error_bytes)
 		close(fd);
 		return error;
 	}
-	/* A direct write that ends at the end of a file is padded to a whole block. */
+	/* A direct write that ends at the end of a file is padded to a whole block, and btrfs would keep
+	 * a smaller file in its metadata. */
 	if (write_pid(fd))
-		(void)!ftruncate(fd, 2 * SECTOR_BYTES);
+		(void)!ftruncate(fd, LOCK_BYTES);
 	kv->lock_fd = fd;
 	return 0;
 }

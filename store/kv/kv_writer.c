@@ -10,6 +10,8 @@
 #include <string.h>
 
 #define MEASURE_NS ((uint64_t)1000000000)
+#define SLOW_NS    ((uint64_t)200000000)
+#define SYNC_NS    ((uint64_t)60000000000) /* an idle node syncs at least this often */
 
 static void put_le(uint8_t *to, uint64_t value, size_t bytes)
 {
@@ -319,21 +321,34 @@ static enum take take_work(
 	return some ? TAKE_WORK : stop ? TAKE_STOP : TAKE_TIMEOUT;
 }
 
+/* After a slow write, the probe syncs too, or it could clear a fault that only syncs have. */
+static void write_work(struct kv *kv, const struct kv_ops *work, uint64_t *sync_due_ns)
+{
+	const uint64_t start_ns = uv_hrtime();
+	const bool must_sync = start_ns >= *sync_due_ns;
+
+	if (work->used_bytes == 0)
+		kv_disk_probe(kv, must_sync);
+	const int error = kv_writer_commit(kv, work);
+
+	if (error)
+		kv_fatal(kv, "cannot write", error);
+	if (uv_hrtime() - start_ns >= SLOW_NS)
+		*sync_due_ns = 0;
+	else if (must_sync)
+		*sync_due_ns = start_ns + SYNC_NS;
+}
+
 void kv_writer_run(void *arg)
 {
 	struct kv *kv = arg;
 	struct kv_ops work = {0};
-	uint64_t measure_ns = uv_hrtime() + MEASURE_NS, ticket = 0;
+	uint64_t measure_ns = uv_hrtime() + MEASURE_NS, sync_due_ns = 0, ticket = 0;
 	enum take take;
 
 	while ((take = take_work(kv, measure_ns, &work, &ticket)) != TAKE_STOP) {
-		if (take == TAKE_WORK && work.used_bytes == 0)
-			kv_disk_probe(kv);
 		if (take == TAKE_WORK) {
-			int error = kv_writer_commit(kv, &work);
-
-			if (error)
-				kv_fatal(kv, "cannot write", error);
+			write_work(kv, &work, &sync_due_ns);
 			atomic_fetch_add(&kv->written_bytes, work.used_bytes);
 			atomic_store(&kv->durable_ticket, ticket);
 			(void)uv_async_send(&kv->wake);

@@ -4,6 +4,8 @@ import contextlib
 import os
 import shutil
 import signal
+import time
+from pathlib import Path
 
 import half_alive
 import pytest
@@ -81,6 +83,39 @@ def test_firmware_with_a_lease_boots_while_all_disks_stall():
         with stalled_storage(lab):
             machine.start()
             assert machine.wait()[0]["payload"] == "ok"
+
+
+@pytest.mark.release
+def test_an_idle_node_on_btrfs_writes_little_and_notices_a_stall():
+    with half_alive.cluster(2, "btrfs") as site:
+        sound, victim = site.lab.nodes
+        data = victim.dir / "data"
+        counters = Path("/sys/block", Path(run("findmnt", "-no", "SOURCE", data).stdout.strip()).name, "stat")
+
+        def written():
+            return 512 * int(counters.read_text().split()[6])
+
+        def is_reported():
+            return f"{victim.name} is stalled" in " ".join(health(sound))
+        site.lab.wait_healthy()
+        time.sleep(20)  # for the writes that follow the setup
+        run("sync", "-f", data)
+        before = written()
+        for _ in range(10):
+            last = written()
+            time.sleep(6)
+            assert written() > last, "the test of the disk did not reach the device"
+        assert (written() - before) * 24 * 60 < 10**9
+
+        with half_alive.frozen_disk(victim):
+            wait_for("the report", is_reported)
+        site.lab.wait_healthy()
+        with half_alive.slow_syncs(victim):
+            sound.pxectl("host", "add", "new", "--mac", "52:54:00:7e:ff:03", check=False)
+            wait_for("the report", is_reported)
+            time.sleep(15)
+            assert is_reported()
+        site.lab.wait_healthy()
 
 
 def add_image_disk(site, node):

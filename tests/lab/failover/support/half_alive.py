@@ -21,14 +21,16 @@ def set_delay(node, kind, ms):
     (node.conf / f"{kind}-ms").write_text(str(ms))
 
 
-def add_disk(node, stack):
+def add_disk(node, stack, file_system="ext4"):
     """The data directory and the log are on a file system that can be frozen."""
     image, data = node.lab.dir / f"{node.name}.img", node.dir / "data"
     run("truncate", "-s", "2G", image)
-    run("mkfs.ext4", "-q", "-J", "size=8", image)
-    run("mount", "-o", "loop,noinit_itable", image, data)
+    is_ext4 = file_system == "ext4"
+    run(f"mkfs.{file_system}", "-q", *(["-J", "size=8"] if is_ext4 else []), image)
+    run("mount", "-o", "loop,noinit_itable" if is_ext4 else "loop", image, data)
     stack.callback(run, "umount", "--lazy", data)
-    shutil.rmtree(data / "lost+found")
+    if is_ext4:
+        shutil.rmtree(data / "lost+found")
     node.environment |= {"LD_PRELOAD": f"{BUILD}/tests/slow_disk.so", "PXE_SYNC_MS": str(node.conf / "sync-ms"),
                          "PXE_READ_MS": str(node.conf / "read-ms")}
     start = node.start
@@ -41,14 +43,14 @@ def add_disk(node, stack):
 
 
 @contextlib.contextmanager
-def cluster(nodes):
+def cluster(nodes, file_system="ext4"):
     """A Site of so many nodes with a pool, and a service address for each node if there are several."""
     name = f"pxh{os.getpid()}"
     try:
         lab = make_lab(name, nodes)
         with contextlib.ExitStack() as stack:
             for node in lab.nodes:
-                add_disk(node, stack)
+                add_disk(node, stack, file_system)
             lab.form()
             site = Site(lab, stack)
             site.services = [f"{PREFIX}.{5 + number}" for number in range(nodes)] if nodes > 1 else []
