@@ -47,6 +47,10 @@ pkg_check_modules(FYAML REQUIRED IMPORTED_TARGET libfyaml)
 pkg_check_modules(JANSSON REQUIRED IMPORTED_TARGET jansson)
 pkg_check_modules(GNUTLS REQUIRED IMPORTED_TARGET gnutls)
 pkg_check_modules(LMDB REQUIRED IMPORTED_TARGET lmdb)
+# The previews of LMDB 1.0 call themselves 0.9.90. store/kv/kv.c repeats this check for the library that is loaded.
+if(LMDB_VERSION VERSION_GREATER_EQUAL 0.9.90)
+  message(FATAL_ERROR "LMDB ${LMDB_VERSION} is not supported, because it cannot read the nodes' databases: build with a release of LMDB 0.9")
+endif()
 pkg_check_modules(SYSTEMD REQUIRED IMPORTED_TARGET libsystemd)
 pkg_check_modules(MNL REQUIRED IMPORTED_TARGET libmnl)
 # libzmq also names folders of libraries that it was built with. CMake 3.25 names those elsewhere when it configures a second time, and

@@ -15,9 +15,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define MAP_BYTES     ((uint64_t)4 << 30)
-#define RESERVE_BYTES ((uint64_t)32 << 20)
-#define LINGER_MS     50
+#define MAP_BYTES        ((uint64_t)4 << 30)
+#define RESERVE_BYTES    ((uint64_t)32 << 20)
+#define LINGER_MS        50
+#define LMDB_NEXT_FORMAT MDB_VERINT(0, 9, 90) /* the first preview of LMDB 1.0 */
+
+_Static_assert(MDB_VERSION_FULL < LMDB_NEXT_FORMAT,
+	MDB_VERSION_STRING " is not supported: build with a release of LMDB 0.9");
 
 static int say(
 	const struct kv *kv, const char *what, int mdb_error, char *ret_error, size_t error_bytes)
@@ -92,6 +96,22 @@ static int open_databases(struct kv *kv, char *ret_error, size_t error_bytes)
 	return error ? say(kv, "cannot write", error, ret_error, error_bytes) : 0;
 }
 
+static bool is_library_supported(void)
+{
+	int major, minor, patch;
+
+	(void)mdb_version(&major, &minor, &patch);
+	return MDB_VERINT(major, minor, patch) < LMDB_NEXT_FORMAT;
+}
+
+/* A library may have another format under a supported version number. Each scan would then find damage. */
+static bool has_known_heads(const struct kv *kv)
+{
+	int fd;
+
+	return mdb_env_get_fd(kv->env, &fd) == 0 && !kv_check_is_foreign(fd);
+}
+
 static int open_environment(struct kv *kv, char *ret_error, size_t error_bytes)
 {
 	uint64_t map_bytes = kv->config.map_bytes ? kv->config.map_bytes : MAP_BYTES;
@@ -108,6 +128,8 @@ static int open_environment(struct kv *kv, char *ret_error, size_t error_bytes)
 		error = mdb_env_set_maxreaders(kv->env, KV_READERS_MAX);
 	if (!error)
 		error = kv_map_open(kv);
+	if (!error && !has_known_heads(kv))
+		error = MDB_VERSION_MISMATCH;
 	if (!error)
 		error = mdb_reader_check(kv->env, &dead);
 	if (error)
@@ -146,6 +168,8 @@ static int open_file(struct kv *kv, char *ret_error, size_t error_bytes)
 	struct kv_records rescue = {0};
 	int error;
 
+	if (!is_library_supported())
+		return say(kv, "cannot open", MDB_VERSION_MISMATCH, ret_error, error_bytes);
 	kv->has_rescue = kv_rescue_read(kv, &rescue);
 	if (!kv->config.rescues)
 		error = kv_check_file(kv, ret_error, error_bytes);
@@ -409,10 +433,11 @@ void kv_set_format(struct kv *kv, uint32_t format)
 	queue(kv, &(struct kv_op){.kind = KV_OP_FORMAT, .type = format});
 }
 
-void kv_set_rescue(struct kv *kv, const struct kv_records *records)
+void kv_set_rescue(struct kv *kv, const struct kv_records *records, bool is_healing)
 {
 	assert(records->used_bytes == 0 || kv->format == KV_FORMAT_3);
 	queue(kv, &(struct kv_op){.kind = KV_OP_RESCUE,
+			  .type = is_healing,
 			  .value = records->block,
 			  .value_bytes = records->used_bytes});
 }

@@ -21,7 +21,7 @@
 #include <stdint.h>
 #include <uv.h>
 
-#define KV_DAMAGED_SUFFIX ".damaged" /* of the last data.mdb that was replaced */
+#define KV_DAMAGED_SUFFIX ".damaged" /* of the data.mdb with which the last healing began */
 
 struct kv;
 
@@ -59,7 +59,7 @@ struct kv_entry {
 };
 
 /* 0, or negative errno with a line in ret_error: directory not writable, locked by another process
- * (-EBUSY), damaged (-EBADMSG), of a newer version. */
+ * (-EBUSY), damaged (-EBADMSG), of a newer version or another LMDB (-EPROTONOSUPPORT). */
 int kv_open(
 	const struct kv_config *config, struct kv **ret_kv, char *ret_error, size_t error_bytes);
 /* Writes what is queued (also what no ticket seals yet), joins the writer, closes. Loop thread; no
@@ -90,8 +90,9 @@ void kv_meta_put(struct kv *kv, const char *name, const uint8_t *value, size_t b
 #define KV_FORMAT_3 3u /* with checksums; all values are converted at once, and never back */
 void kv_set_format(struct kv *kv, uint32_t format);
 /* Stores the "meta" records for kv_config.rescues in a file outside LMDB. An empty block removes that
- * file. A write that fails is not fatal, and is retried. */
-void kv_set_rescue(struct kv *kv, const struct kv_records *records);
+ * file. A write that fails is not fatal, and is retried. Until a call without `is_healing` is durable,
+ * the database that was set aside may be the last copy, and no later one replaces it. */
+void kv_set_rescue(struct kv *kv, const struct kv_records *records, bool is_healing);
 /* The node's own journal [R2]: not part of the state, kept by kv_state_clear(). value_bytes 0:
  * remove. */
 void kv_journal_put(struct kv *kv, const uint8_t *key, size_t key_bytes, const uint8_t *value,

@@ -7,10 +7,11 @@
  * checksums of their own.
  *
  * Format: LMDB 0.9, data version 1, 64 bit, native byte order (lmdb's mdb.c: MDB_page, MDB_node,
- * MDB_db, MDB_meta). Another version counts as damage.
+ * MDB_db, MDB_meta).
  */
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
+#include "proto/base/strbuf.h"
 #include "store/kv/kv_internal.h"
 #include <errno.h>
 #include <fcntl.h>
@@ -26,6 +27,7 @@
 #define META_PAGES     2
 #define DIRECT_BYTES   ((size_t)256 << 10) /* of one read that bypasses the page cache */
 #define PAGE_HEAD      16
+#define PAGE_HEAD_NEXT 24 /* in LMDB 1.0 */
 #define NODE_HEAD      8
 #define DB_BYTES       48
 #define PAGE_MIN_BYTES 256
@@ -510,6 +512,31 @@ const char *kv_check_pages(int fd, const struct kv_heads *heads)
 	return check.wrong;
 }
 
+/* Returns the magic number and the data version that follow a page's header, or 0 if it is no meta page. */
+static uint64_t read_signature(int fd, size_t header_end)
+{
+	uint8_t bytes[14]; /* the header ends with its flags and two bounds */
+
+	return pread(fd, bytes, sizeof bytes, (off_t)header_end - 6) == sizeof bytes &&
+			       u16_at(bytes) == PAGE_META
+		       ? (uint64_t)u32_at(bytes + 6) << 32 | u32_at(bytes + 10)
+		       : 0;
+}
+
+/* Damage does not give both meta pages the same wrong signature. */
+bool kv_check_is_foreign(int fd)
+{
+	const size_t header = read_signature(fd, PAGE_HEAD) != 0 ? PAGE_HEAD : PAGE_HEAD_NEXT;
+	const uint64_t signature = read_signature(fd, header);
+
+	if (signature == 0 || signature == ((uint64_t)MAGIC << 32 | DATA_VERSION))
+		return false;
+	for (size_t page_bytes = PAGE_MIN_BYTES; page_bytes <= PAGE_MAX_BYTES; page_bytes *= 2)
+		if (read_signature(fd, page_bytes + header) == signature)
+			return true;
+	return false;
+}
+
 int kv_check_file(const struct kv *kv, char *ret_error, size_t error_bytes)
 {
 	const int fd = open(kv->file, O_RDONLY | O_CLOEXEC);
@@ -518,6 +545,14 @@ int kv_check_file(const struct kv *kv, char *ret_error, size_t error_bytes)
 
 	if (fd < 0)
 		return 0; /* new, or LMDB says why it cannot be opened */
+	if (kv_check_is_foreign(fd)) {
+		close(fd);
+		return error_set(-EPROTONOSUPPORT, ret_error, error_bytes,
+			"%s was written by an LMDB with another file format, which the installed library "
+			"(%s) cannot read. No data was changed: put back the file that LMDB 0.9 wrote or, if "
+			"another node has the state, move this file away and start the node again",
+			kv->file, mdb_version(NULL, NULL, NULL));
+	}
 	if (lseek(fd, 0, SEEK_END) > 0 && (why = kv_check_heads(fd, &heads)) == NULL)
 		why = kv_check_pages(fd, &heads);
 	close(fd);

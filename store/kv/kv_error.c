@@ -16,8 +16,9 @@ int kv_errno(int mdb_error)
 	case MDB_NOTFOUND: return -ENOENT;
 	case MDB_MAP_FULL: return -ENOSPC;
 	case MDB_READERS_FULL: return -EAGAIN;
+	/* kv_check_file() has accepted the meta pages that LMDB refuses with these two. */
 	case MDB_VERSION_MISMATCH:
-	case MDB_INVALID:
+	case MDB_INVALID: return -EPROTONOSUPPORT;
 	case MDB_CORRUPTED:
 	case MDB_INCOMPATIBLE:
 	case MDB_BAD_DBI:
@@ -85,6 +86,12 @@ void kv_error_text(
 		return;
 	case -EBADMSG:
 		kv_damage_text(kv, what, mdb_strerror(mdb_error), ret_text, text_bytes);
+		return;
+	case -EPROTONOSUPPORT:
+		snprintf(ret_text, text_bytes,
+			"%s %s: the installed library (%s) has an unsupported file format. "
+			"No data was changed: install a release of LMDB 0.9, then start the node again",
+			what, kv->file, mdb_version(NULL, NULL, NULL));
 		return;
 	case -EIO:
 		snprintf(ret_text, text_bytes, "%s %s: %s: the disk may be failing", what, kv->file,

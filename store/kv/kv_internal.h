@@ -54,6 +54,7 @@ struct kv {
 	struct kv_sums sums;
 	uint8_t *rescue; /* what that file should contain; NULL: not known yet */
 	size_t rescue_bytes;
+	bool is_healing;
 
 	uv_mutex_t commit_lock; /* the meta pages do not change while it is held */
 
@@ -109,8 +110,11 @@ int kv_disk_check_room(const struct kv *kv, char *ret_error, size_t error_bytes)
 /* kv_map.c: mdb_env_open(), with the table of readers in kv_config.run_directory. */
 int kv_map_open(struct kv *kv);
 
-/* kv_check.c: 0, or -EBADMSG with a line: the file is not sound. Before it is opened, under the
- * directory's lock. */
+/* kv_check.c */
+/* Returns true if an LMDB with another file format has written the file. */
+bool kv_check_is_foreign(int fd);
+/* Returns 0, -EBADMSG for a damaged file or -EPROTONOSUPPORT for a foreign one, with a line. It is called
+ * before the file is opened, under the directory's lock. */
 int kv_check_file(const struct kv *kv, char *ret_error, size_t error_bytes);
 
 /* The same in two steps for an open file, which return NULL or what is wrong. The caller holds a read
@@ -136,7 +140,7 @@ int kv_verify_tables(const struct kv *kv, MDB_txn *txn, const struct kv_visitor 
 /* kv_rescue.c */
 /* Returns false if the file is missing or damaged. */
 bool kv_rescue_read(const struct kv *kv, struct kv_records *ret_records);
-void kv_rescue_take(struct kv *kv, const void *block, size_t bytes); /* for kv_rescue_write() */
+void kv_rescue_take(struct kv *kv, const struct kv_op *op); /* for kv_rescue_write() */
 void kv_rescue_write(struct kv *kv); /* after a failure, the next call retries */
 void kv_rescue_check(struct kv *kv); /* any thread; the writer then replaces a damaged file */
 int kv_rescue_set_aside(const struct kv *kv, char *ret_error, size_t error_bytes);

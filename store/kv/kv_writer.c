@@ -240,7 +240,7 @@ static int write_op(struct write *w, const struct kv_op *op)
 	case KV_OP_JOURNAL_PUT: return write_put(w, KV_JOURNAL, op);
 	case KV_OP_JOURNAL_REMOVE: return write_remove(w, KV_JOURNAL, op);
 	case KV_OP_FORMAT: return write_format(w, op->type);
-	case KV_OP_RESCUE: kv_rescue_take(w->kv, op->value, op->value_bytes); return 0;
+	case KV_OP_RESCUE: kv_rescue_take(w->kv, op); return 0;
 	}
 	abort(); /* a kind of write that kv_ops.h does not name */
 }

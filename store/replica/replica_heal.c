@@ -82,7 +82,8 @@ static void rescue_update(struct replica *r)
 	struct replica_rescue_version version = {.members_index = r->roster.changed_index,
 		.incarnation = r->proposals.incarnation,
 		.repair_ms = r->repair.last_ms,
-		.left_epoch = r->former.left_epoch};
+		.left_epoch = r->former.left_epoch,
+		.stage = r->heal.stage};
 	const struct raft_conf *conf = raft_conf_in_force(&r->raft, &version.conf_index);
 
 	if (memcmp(&version, &r->heal.rescue, sizeof version) == 0 ||
@@ -93,7 +94,7 @@ static void rescue_update(struct replica *r)
 	if (raft_conf_majority(conf) > 1 || !raft_conf_is_voter(conf, r->config.self))
 		rescue_fill(r, &records);
 	kv_set_format(r->kv, KV_FORMAT_3);
-	kv_set_rescue(r->kv, &records);
+	kv_set_rescue(r->kv, &records, r->heal.stage != REPLICA_HEAL_SOUND);
 	kv_records_fini(&records);
 	r->tickets.queued = r->tickets.urgent = true;
 }

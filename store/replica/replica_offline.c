@@ -290,7 +290,7 @@ static void offline_write_recovery(
 	replica_disk_put_u64(kv, "incarnation", recovery->command.incarnation);
 	replica_disk_put_u64(kv, "odd", 0); /* its state is the only one now */
 	replica_rollback_forget(kv);
-	kv_set_rescue(kv, &(struct kv_records){0}); /* no other node can heal it now */
+	kv_set_rescue(kv, &(struct kv_records){0}, false); /* no other node can heal it now */
 	replica_former_put(kv, r->config.self);
 	replica_disk_put_facts(kv, index, term, &conf, model_state_level(r->model), digest);
 	replica_clock_begin(kv, recovery->batch.stamp_ms, wall_ms);

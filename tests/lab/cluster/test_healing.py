@@ -264,6 +264,51 @@ def test_healing_waits_for_the_only_other_node_that_has_a_change(site, lab):
 
 @pytest.mark.full
 @pytest.mark.parametrize("site", [2], indirect=True)
+def test_the_state_survives_if_all_nodes_find_damage_again_and_again(site, lab):
+    held = {site.lease()}
+    for node in lab.nodes:
+        node.kill()
+    for node in lab.nodes:
+        for _ in range(3):
+            node.kill()
+            Database(node).flip(16, 0)  # in LMDB's magic number
+            start(node)
+    for node in lab.nodes:
+        wait_for("the report", lambda: "damaged" in health(node))
+    for node in lab.nodes:
+        node.kill()
+        content = bytearray(kept_file(node).read_bytes())
+        content[16] ^= 1  # the storage is repaired
+        database_path(node).write_bytes(content)
+    for node in lab.nodes:
+        start(node)
+    lab.wait_equal()
+    held.add(site.lease())
+    assert all(held <= leases(node) for node in lab.nodes)
+
+
+@pytest.mark.full
+@pytest.mark.parametrize("site", [2], indirect=True)
+def test_an_lmdb_with_another_file_format_changes_nothing(site, lab):
+    node, held = lab.nodes[0], {site.lease()}
+    installed = next(word for word in Path(f"/proc/{node.process.pid}/maps").read_text().split() if "liblmdb" in word)
+    other = node.dir / "run/liblmdb.so"
+    other.write_bytes(Path(installed).read_bytes().replace(bytes.fromhex("dec0efbe"), bytes.fromhex("dfc0efbe")))
+    node.kill(signal.SIGTERM)
+    usual, before = node.environment, database_path(node).read_bytes()
+    node.environment = {**usual, "LD_PRELOAD": f"{usual['LD_PRELOAD']} {other}"}
+    node.mark_log()
+    node.start(wait=False)
+    assert wait_end(node) == 1 and "the installed library (LMDB 0.9." in node.logged()
+    assert database_path(node).read_bytes() == before and not kept_file(node).exists()
+    node.environment = usual
+    start(node)
+    lab.wait_equal()
+    assert held <= leases(node)
+
+
+@pytest.mark.full
+@pytest.mark.parametrize("site", [2], indirect=True)
 def test_an_address_of_a_lost_journal_is_blocked_for_the_mclt(site, lab):
     victim = lab.nodes[0]
     site.isolate(victim)

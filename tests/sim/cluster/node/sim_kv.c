@@ -470,8 +470,9 @@ void kv_set_format(struct kv *kv, uint32_t format)
 		op_add(kv, OP_CHECKSUMS, NULL, 0, NULL, 0);
 }
 
-void kv_set_rescue(struct kv *kv, const struct kv_records *records)
+void kv_set_rescue(struct kv *kv, const struct kv_records *records, bool is_healing)
 {
+	(void)is_healing;
 	op_add(kv, OP_RESCUE, NULL, 0, records->block, records->used_bytes);
 }
 

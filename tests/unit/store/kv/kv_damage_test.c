@@ -252,25 +252,85 @@ static void an_interrupted_conversion_loses_nothing(void **state)
 	}
 }
 
+static const uint64_t rescued_unit = 7;
+
+static void disk_set_rescue(struct disk *d, bool is_healing)
+{
+	const struct kv_record record = {
+		(const uint8_t *)"unit", (const uint8_t *)&rescued_unit, 4, sizeof rescued_unit};
+	struct kv_records records = {0};
+
+	assert_int_equal(kv_records_put(&records, &record), 0);
+	kv_set_rescue(d->f.kv, &records, is_healing);
+	kv_records_fini(&records);
+}
+
+/* Replaces the database. Returns true if the old one has become the file with this suffix. */
+static bool disk_rescue_keeps(struct disk *d, bool is_healing, const char *suffix)
+{
+	char path[128], *kept;
+	size_t bytes;
+
+	disk_set_rescue(d, is_healing);
+	disk_close(d);
+	d->config.rescues = true;
+	assert_int_equal(disk_try_open(d), 0);
+	d->history = (struct history){.unit = rescued_unit};
+	snprintf(path, sizeof path, "%s%s", d->path, suffix);
+	assert_int_equal(file_read(path, SIZE_MAX / 2, &kept, &bytes), 0);
+	const bool is_kept = bytes == d->bytes && memcmp(kept, d->sound, bytes) == 0;
+
+	free(kept);
+	return is_kept;
+}
+
+static void the_kept_file_stays_until_the_healing_has_ended(void **state)
+{
+	struct disk *d = *state;
+
+	for (unsigned healing = 0; healing < 2; healing++) {
+		assert_true(disk_rescue_keeps(d, false, KV_DAMAGED_SUFFIX));
+		assert_false(disk_rescue_keeps(d, true, KV_DAMAGED_SUFFIX));
+		disk_write(d, 40);
+		assert_true(disk_rescue_keeps(d, true, KV_DAMAGED_SUFFIX ".2"));
+		assert_false(disk_rescue_keeps(d, true, KV_DAMAGED_SUFFIX ".2"));
+		disk_write(d, 5);
+	}
+	disk_close(d);
+}
+
+static void a_file_of_another_lmdb_is_not_damage(void **state)
+{
+	struct disk *d = *state;
+	const uint32_t version = 2;
+
+	disk_close(d);
+	disk_patch(d, 20, &version, sizeof version);
+	assert_int_equal(disk_try_open(d), -EBADMSG);
+	disk_patch(d, PAGE_BYTES + 20, &version, sizeof version);
+	assert_int_equal(disk_try_open(d), -EPROTONOSUPPORT);
+	/* LMDB 1.0 has a transaction id after the number of each page. */
+	for (size_t page = 0; page <= PAGE_BYTES; page += PAGE_BYTES) {
+		disk_patch(d, page + 8, &(uint64_t){0}, 8);
+		disk_patch(d, page + 16, d->sound + page + 8, 12);
+		disk_patch(d, page + 28, &version, sizeof version);
+	}
+	assert_int_equal(disk_try_open(d), -EPROTONOSUPPORT);
+}
+
 static void an_interrupted_rescue_is_repeated_and_keeps_the_damaged_file(void **state)
 {
 	struct disk *d = *state;
-	const uint64_t unit = 7;
-	struct kv_records records = {0};
 	char kept[128];
 	struct stat file;
 
-	assert_int_equal(kv_records_put(&records, &(struct kv_record){(const uint8_t *)"unit",
-							  (const uint8_t *)&unit, 4, sizeof unit}),
-		0);
-	kv_set_rescue(d->f.kv, &records);
-	kv_records_fini(&records);
+	disk_set_rescue(d, false);
 	disk_close(d);
 	snprintf(kept, sizeof kept, "%s" KV_DAMAGED_SUFFIX, d->path);
 	assert_int_equal(rename(d->path, kept), 0);
 	assert_true(disk_is_refused(d));
 	d->config.rescues = true;
-	d->history = (struct history){.unit = unit};
+	d->history = (struct history){.unit = rescued_unit};
 	assert_false(disk_is_refused(d));
 	assert_int_equal(stat(kept, &file), 0);
 	assert_int_equal(file.st_size, d->bytes);
@@ -299,6 +359,8 @@ int main(void)
 		cmocka_unit_test_setup_teardown(
 			an_interrupted_conversion_loses_nothing, disk_make_old, disk_remove),
 		DISK_TEST(an_interrupted_rescue_is_repeated_and_keeps_the_damaged_file),
+		DISK_TEST(the_kept_file_stays_until_the_healing_has_ended),
+		DISK_TEST(a_file_of_another_lmdb_is_not_damage),
 		DISK_TEST(without_a_rescue_file_nothing_is_set_aside),
 	};
 
