@@ -180,6 +180,7 @@ struct replica_view {
 	bool writes_stall;   /* this node's own disk confirms writes late or never */
 	bool refusing;       /* the leader refuses what adds to the state: disks are nearly full */
 	bool healing;        /* it has replaced its damaged database, and is copying the state */
+	uint32_t lost_level; /* while it heals: the feature level of that database */
 	uint64_t dropped;    /* messages of members that made no sense, since start */
 	unsigned member_count;
 	struct replica_member_view member[MODEL_MEMBERS_MAX];

@@ -65,6 +65,7 @@ static void rescue_fill(const struct replica *r, struct kv_records *records)
 
 	rescue_put_u64(records, "healing", REPLICA_HEAL_EMPTY);
 	rescue_put_u64(records, "journal_lost", 1);
+	rescue_put_u64(records, "lost_level", model_state_level(r->model));
 	rescue_put_u64(records, "self", r->config.self);
 	rescue_put_u64(records, "epoch", replica_epoch(r));
 	rescue_put_u64(records, "incarnation", r->proposals.incarnation);
@@ -83,7 +84,8 @@ static void rescue_update(struct replica *r)
 		.incarnation = r->proposals.incarnation,
 		.repair_ms = r->repair.last_ms,
 		.left_epoch = r->former.left_epoch,
-		.stage = r->heal.stage};
+		.stage = r->heal.stage,
+		.level = model_state_level(r->model)};
 	const struct raft_conf *conf = raft_conf_in_force(&r->raft, &version.conf_index);
 
 	if (memcmp(&version, &r->heal.rescue, sizeof version) == 0 ||
@@ -196,6 +198,9 @@ void replica_heal_boot(struct replica *r)
 {
 	r->heal.stage = (enum replica_heal_stage)replica_disk_get_u64(r->kv, "healing");
 	r->journal.is_lost = replica_disk_get_u64(r->kv, "journal_lost") != 0;
+	r->heal.rescue.level = replica_disk_get_u64(r->kv, "lost_level");
+	if (r->heal.rescue.level == 0) /* 0.7.0 did not store it */
+		r->heal.rescue.level = STATE_LEVEL_HEALING;
 	r->sunk.is_owing = r->journal.is_lost;
 	if (r->heal.stage != REPLICA_HEAL_SOUND)
 		replica_alarm(r, CODE_NAME(node_healing),

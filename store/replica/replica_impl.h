@@ -452,7 +452,7 @@ enum replica_heal_stage { REPLICA_HEAL_SOUND = 0, REPLICA_HEAL_EMPTY, REPLICA_HE
 
 /* The rescue file is written whenever one of these changes. */
 struct replica_rescue_version {
-	uint64_t conf_index, members_index, incarnation, repair_ms, left_epoch, stage;
+	uint64_t conf_index, members_index, incarnation, repair_ms, left_epoch, stage, level;
 };
 
 struct replica_heal {

@@ -98,6 +98,7 @@ void replica_get_view(const struct replica *r, struct replica_view *ret_view)
 	ret_view->writes_stall = r->progress.writes.is_fault;
 	ret_view->left_behind = replica_former_is_left(r);
 	ret_view->refusing = replica_room_is_refused(r);
+	ret_view->lost_level = (uint32_t)r->heal.rescue.level;
 	ret_view->healing = r->heal.stage != REPLICA_HEAL_SOUND;
 	ret_view->dropped = r->dropped;
 	ret_view->time_known = replica_clock_known(r, &ret_view->time_error_ms);

@@ -339,9 +339,9 @@ static void add_level(struct status *status)
 	struct admin_level *level = &status->level;
 
 	admin_level_get(status->admin, level);
-	/* The node has no current state yet, but it heals only from this level on. */
-	if (status->view.healing && level->state.now < STATE_LEVEL_HEALING) {
-		status->message.level = STATE_LEVEL_HEALING;
+	/* The node has no current state yet. */
+	if (status->view.healing && level->state.now < status->view.lost_level) {
+		status->message.level = status->view.lost_level;
 		return;
 	}
 	status->message.level = level->state.now;
