@@ -2,12 +2,16 @@
  * its options for that tag. These values move from the global scope to the host, so that they need no
  * group, and a query for one machine does not read the values of all others.
  *
+ * Scripts may name the group of a tag. A tag that no line combines with another condition therefore
+ * keeps its values and becomes a group, unless the groups might exceed the cluster's limit.
+ *
  * dnsmasq uses the last line that matches, while a host's value overrides all others. A value therefore
  * moves only if the host's settings can express its other tags and the later lines that override it. */
 #include "ctl/import/dnsmasq/import_dnsmasq.h"
 
 #include "ctl/import/source/old_client.h"
 #include "proto/base/array.h"
+#include "proto/rule/field/rule.h"
 
 #include <stdlib.h>
 
@@ -16,6 +20,8 @@
 struct tag_owner {
 	struct old_scope *host;
 	size_t count;
+	bool is_combined; /* a value for this tag has a further condition */
+	bool is_group;
 };
 
 /* The later values for the same option, either of one host or of all clients. */
@@ -42,8 +48,52 @@ static struct old_scope *owner_of(const struct old *old, const char *tag)
 {
 	const struct tag_owner *owner = import_recall(old->im, "dnsmasq owner", tag);
 
-	return owner != NULL && owner->count == 1 && old_class(old, tag)->when == NULL ? owner->host
-										       : NULL;
+	return owner != NULL && owner->count == 1 && !owner->is_group &&
+			       old_class(old, tag)->when == NULL
+		       ? owner->host
+		       : NULL;
+}
+
+/* NULL unless the term is a tag that only one host has. */
+static struct tag_owner *private_tag(struct old *old, const struct old_cond *term)
+{
+	return term->test == OLD_IN_CLASS && owner_of(old, term->text) != NULL
+		       ? import_get(old->im, "dnsmasq owner", term->text, sizeof(struct tag_owner))
+		       : NULL;
+}
+
+static void mark_combined_tags(struct old *old, const struct old_cond *when)
+{
+	for (const struct old_cond *term = when->first; term != NULL; term = term->next) {
+		struct tag_owner *owner = private_tag(old, term);
+
+		if (owner != NULL)
+			owner->is_combined = true;
+	}
+}
+
+static void keep_groups(struct old *old)
+{
+	size_t conditions = 0;
+
+	for (const struct old_value *at = old->global->first; at != NULL; at = at->next) {
+		if (at->when == NULL)
+			continue;
+		bool *is_counted = import_get(old->im, "dnsmasq condition",
+			old_cond_text(old, at->when), sizeof *is_counted);
+
+		if (!*is_counted && ++conditions > RULE_GROUPS_MAX)
+			return;
+		*is_counted = true;
+		if (at->when->test == OLD_ALL)
+			mark_combined_tags(old, at->when);
+	}
+	for (const struct old_value *at = old->global->first; at != NULL; at = at->next) {
+		struct tag_owner *owner = at->when != NULL ? private_tag(old, at->when) : NULL;
+
+		if (owner != NULL)
+			owner->is_group = !owner->is_combined;
+	}
 }
 
 /* Returns the only host that can meet the condition, or NULL. *ret_rest has the terms that the host's
@@ -113,6 +163,7 @@ void dnsmasq_move_private_values(struct old *old)
 
 	old_kind_find(old);
 	find_owners(old);
+	keep_groups(old);
 	for (struct old_value *at = old->global->first; at != NULL; at = at->next)
 		ARRAY_PUSH(values, count, at);
 	for (size_t i = count; i-- > 0;)

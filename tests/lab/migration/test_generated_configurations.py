@@ -82,6 +82,15 @@ def test_machines_with_tags_of_their_own_need_no_groups(lab, tmp_path):  # noqa:
     assert " 0 groups, 90 hosts" in new.remarks and not new.compared()
 
 
+@pytest.mark.parametrize("hosts, groups", [(1, 1), (256, 256), (257, 0)])
+def test_a_plain_tag_of_one_host_is_a_group_while_the_groups_fit(lab, tmp_path, hosts, groups):  # noqa: F811
+    (path := tmp_path / "tags.dnsmasq").write_text(
+        "port=0\ndhcp-range=10.77.0.100,10.77.0.150,255.255.255.0\ndhcp-option=3,10.77.0.254\n" + "".join(
+            f"dhcp-host=52:54:00:aa:{i // 100:02}:{i % 100:02},set:m{i}\ndhcp-option=tag:m{i},17,/root{i}\ndhcp-option=tag:m{i},40,nis{i}\n"
+            for i in range(hosts)))
+    assert f" {groups} group" in lab.nodes[0].pxectl("import", "dnsmasq", path).stderr
+
+
 @pytest.mark.parametrize("interfaces, tag, code", [
     ("", "eth1", 1), ("", "bootp", 0), ("", "6a1f0c52-3d4e-4b7a-9c11", 0), ("interface=eth0,eth1", "eth1", 1), ("interface=eth0,eth1", "unused", 0),
     ("interface=eth*", "eth1", 1), ("interface=eth0", "et*", 1), ("interface=eth0", "known-othernet", 1)])
