@@ -273,6 +273,8 @@ static void show_once(const struct ctl *ctl, const Pxe__Once *once, uint64_t now
 	show_pair(ctl, "tries", text);
 	show_pair(ctl, "image", once->image);
 	show_pair(ctl, "armed", show_when(once->armed_ms, now_ms, text));
+	if (once_is_unused(once))
+		show_pair(ctl, "lapses", show_when(once->lapses_ms, now_ms, text));
 	show_pair(ctl, "started", show_when(once->claimed_ms, now_ms, text));
 	if (once->planned_disk != NULL)
 		show_pair(ctl, "planned disk",

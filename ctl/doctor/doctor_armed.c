@@ -1,4 +1,4 @@
-/* An armed boot does not expire, so one that was forgotten erases a disk at some later restart. */
+/* By default an arming does not lapse, so a forgotten one erases a disk at some later restart. */
 #include "ctl/doctor/doctor.h"
 
 #include "proto/diag/codes/once.h"
@@ -8,8 +8,6 @@
 
 #include <stdlib.h>
 #include <string.h>
-
-#define FORGOTTEN_MS (UINT64_C(24) * 3600 * 1000)
 
 void doctor_armed(const Pxe__ObjectList *boots, const Pxe__ObjectList *profiles, uint64_t now_ms,
 	struct findings *list)
@@ -22,7 +20,8 @@ void doctor_armed(const Pxe__ObjectList *boots, const Pxe__ObjectList *profiles,
 	for (size_t i = 0; i < boots->n_once; i++) {
 		const Pxe__Once *once = boots->once[i];
 
-		if (once_phase(once) != ONCE_PHASE(ARMED) || once->armed_ms + FORGOTTEN_MS > now_ms)
+		if (once_phase(once) != ONCE_PHASE(ARMED) ||
+			once->armed_ms + ONCE_FORGOTTEN_MS > now_ms)
 			continue;
 		if (profile == NULL || strcmp(profile->name, once->profile) != 0) {
 			profile = (const void *)kind_find(
@@ -37,9 +36,8 @@ void doctor_armed(const Pxe__ObjectList *boots, const Pxe__ObjectList *profiles,
 			oldest = once;
 	}
 	if (oldest != NULL)
-		finding_add(list, FINDING_WARN, "erasure", CODE(armed_long),
+		finding_add(list, FINDING_WARN, "erasure", CODE(armed_long, oldest->host),
 			"%zu host%s been armed for more than a day, and will be erased at the next "
-			"network boot; %s for the longest time. If that is no "
-			"longer wanted: pxectl boot cancel %s",
-			count, count == 1 ? " has" : "s have", oldest->host, oldest->host);
+			"network boot; %s for the longest time",
+			count, count == 1 ? " has" : "s have", oldest->host);
 }

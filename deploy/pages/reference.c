@@ -171,7 +171,9 @@ static void put_node_conf(void)
 static char *sample_metrics(void)
 {
 	static const struct timeline_counts boots = {.count = 1};
-	static const struct admin_installations installations;
+	static const Pxe__Once arming = PXE__ONCE__INIT;
+	static const struct admin_installations installations = {
+		.forgotten = {&arming}, .forgotten_count = 1};
 	Pxe__Status status = PXE__STATUS__INIT;
 	Pxe__NodeStatus node = PXE__NODE_STATUS__INIT;
 	Pxe__PoolStatus pool = PXE__POOL_STATUS__INIT;

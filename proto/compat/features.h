@@ -223,6 +223,8 @@ enum state_level {
 	STATE_LEVEL_RECEIPTS = 7,
 	/* A machine's record has its link, and an automatic address is one that the host can use. */
 	STATE_LEVEL_LINKS = 7,
+	/* Settings.arming_limit_s. */
+	STATE_LEVEL_ARMING_LIMIT = 8,
 };
 
 #endif

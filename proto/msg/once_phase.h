@@ -23,6 +23,9 @@
 #define ONCE_TEXT_DISARMED  "disarmed: "
 #define ONCE_TEXT_NOT_ARMED "not armed: "
 
+/* An unused arming is reported after this time. */
+#define ONCE_FORGOTTEN_MS (UINT64_C(24) * 3600 * 1000)
+
 Pxe__OncePhase once_phase(const Pxe__Once *once);
 Pxe__OnceStop once_stop_cause(const Pxe__Once *once);
 Pxe__Ends once_ends(const Pxe__Once *once);
@@ -41,6 +44,13 @@ static inline bool once_is_under_way(const Pxe__Once *once)
 static inline bool once_is_open(const Pxe__Once *once)
 {
 	return once_phase(once) == ONCE_PHASE(ARMED) || once_is_under_way(once);
+}
+
+/* Is it armed for an erasure that its machine has not started? */
+static inline bool once_is_unused(const Pxe__Once *once)
+{
+	return once_phase(once) == ONCE_PHASE(ARMED) && once->tries == 0 &&
+	       once->erases == PXE__ERASES__ERASES_YES;
 }
 
 /* Has it ended without a result of its own? */

@@ -408,6 +408,10 @@ static const struct field fields[] = {
 		.help = "each service address has a MAC address that moves with it, for machines "
 			"that send only one ARP request; switches must allow several MAC "
 			"addresses per port"},
+	{OF(SETTINGS), "arming_limit_s", "arming_limit", "arming-limit", FIELD_SECONDS, 60,
+		365 * DAY_S, .level = 8, .usual = "none",
+		.help = "a one-time boot that erases a disk lapses if the machine has not started it "
+			"within this time; none: the host stays armed"},
 	{OF(SETTINGS), "hold_installers", "hold_installers", "hold-installers", FIELD_BOOL,
 		.level = 7,
 		.help = "only one-time boots get a profile that erases a disk; a restore sets this if "

@@ -11,6 +11,7 @@
 #include "proto/rule/profile/erases.h"
 #include "proto/rule/profile/profile_job.h"
 #include "store/model/update/check_secret.h"
+#include "store/model/update/once.h"
 #include <string.h>
 
 #define PUT_TOKEN_MAX_MS (UINT64_C(366) * 86400000)
@@ -168,6 +169,7 @@ Pxe__Verdict put_settings(struct apply *a, const Pxe__Put *put)
 	mutate_put(a, RECORD_SETTINGS, &copy->base);
 	internal_place_on_settings(a, copy);
 	put_keep_mclt(a, mclt_was_ms);
+	once_follow_arming_limit(a);
 	return OK;
 }
 

@@ -309,3 +309,22 @@ Pxe__NextBoot model_next_boot(const struct model *model, const char *host)
 	}
 	return next;
 }
+
+size_t model_forgotten_armings(
+	const struct model *model, uint64_t now_ms, const Pxe__Once **ret_list, size_t max)
+{
+	const Pxe__Once *once;
+	size_t count = 0;
+
+	if (model->census.boots.phases[ONCE_PHASE(ARMED)] == 0)
+		return 0;
+	for (size_t i = 0; (once = internal_at(model, RECORD_ONCE, i)) != NULL; i++) {
+		if (!once_is_unused(once) ||
+			now_ms < internal_after(once->armed_ms, ONCE_FORGOTTEN_MS))
+			continue;
+		if (count < max)
+			ret_list[count] = once;
+		count++;
+	}
+	return count;
+}

@@ -24,5 +24,9 @@ bool model_needs_permit(
 	const struct model *model, const struct model_levels *levels, const Pxe__Profile *profile);
 /* The host's next boot, from which every view takes its status. It borrows from the model and the name. */
 Pxe__NextBoot model_next_boot(const struct model *model, const char *host);
+/* Counts the erasing armings that have been unused for ONCE_FORGOTTEN_MS, and lists the first `max`
+ * of them in the order of their hosts' names. */
+size_t model_forgotten_armings(
+	const struct model *model, uint64_t now_ms, const Pxe__Once **ret_list, size_t max);
 
 #endif

@@ -118,7 +118,9 @@ bool once_wants_claim(const Pxe__Once *once, const char *boot, uint64_t now_ms);
 bool once_applies(const Pxe__Once *once, const char *boot, uint64_t now_ms);
 /* Has the try exceeded its time limit? */
 bool once_is_late(const Pxe__Once *once, uint64_t now_ms);
-/* Have its secrets waited too long? Whoever takes the host's MAC address could fetch them. */
+/* Has it been unused for longer than the cluster allows? */
+bool once_exceeds_arming_limit(const Pxe__Once *once, uint64_t now_ms);
+/* The same, or have its secrets waited too long? Whoever takes the host's MAC address could fetch them. */
 bool once_has_lapsed(const Pxe__Once *once, uint64_t now_ms);
 bool once_is_overdue(const Pxe__Once *once, uint64_t now_ms);
 /* Has an installation succeeded so recently that a failure in its last steps still counts? */

@@ -50,6 +50,10 @@ void once_draft_end_silent(struct once_draft *d)
 	if (once_is_late(once, d->now_ms))
 		once_draft_end(d, "no result within the time limit of %s",
 			TEXT_DURATION_SHORT(once->deadline_ms - once->claimed_ms));
+	else if (once_exceeds_arming_limit(once, d->now_ms))
+		once_draft_end(d,
+			"lapsed: the machine did not start it within the arming-limit of %s",
+			TEXT_DURATION_SHORT(once->lapses_ms - once->armed_ms));
 	else if (once_has_lapsed(once, d->now_ms))
 		once_draft_end(d, "lapsed: the secrets were not fetched within %s",
 			TEXT_DURATION_SHORT(ONCE_GIVE_WITHIN_MS));

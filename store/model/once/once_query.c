@@ -33,8 +33,15 @@ bool once_is_late(const Pxe__Once *once, uint64_t now_ms)
 	return once_is_under_way(once) && once->deadline_ms != 0 && now_ms >= once->deadline_ms;
 }
 
+bool once_exceeds_arming_limit(const Pxe__Once *once, uint64_t now_ms)
+{
+	return once_is_unused(once) && once->lapses_ms != 0 && now_ms >= once->lapses_ms;
+}
+
 bool once_has_lapsed(const Pxe__Once *once, uint64_t now_ms)
 {
+	if (once_exceeds_arming_limit(once, now_ms))
+		return true;
 	return once_is_open(once) && once->secrets && once->given_ms == 0 &&
 	       now_ms >= internal_after(internal_max(once->armed_ms, once->claimed_ms),
 				 ONCE_GIVE_WITHIN_MS);

@@ -280,6 +280,18 @@ static void put_installations(FILE *out, const struct admin_installations *insta
 			LABELS("phase", once_text_phase((Pxe__OncePhase)phase)),
 			installations->boots.phases[phase]);
 	put_sample(out, "one_time_boots", LABELS("phase", "waiting"), installations->waiting);
+	put_gauge(out, "unused_armings",
+		"Hosts that have been armed for an erasure for more than a day without starting it; do not sum over nodes.",
+		installations->forgotten_count);
+	put_head(out, "unused_arming_info", "gauge",
+		"Always 1; names the first 1000 hosts that pxecluster_unused_armings counts.");
+	for (size_t i = 0; i < installations->forgotten_count && i < ADMIN_METRICS_ARMINGS_MAX;
+		i++) {
+		const Pxe__Once *once = installations->forgotten[i];
+
+		put_sample(out, "unused_arming_info",
+			LABELS("host", once->host, "profile", once->profile), 1);
+	}
 }
 
 /* A host that waits in a rollout no longer counts as succeeded. It still counts as failed, as in filters. */
@@ -307,7 +319,7 @@ static void count_waiting(
 	}
 }
 
-static struct admin_installations count_installations(const struct model *model)
+static struct admin_installations count_installations(const struct model *model, uint64_t now_ms)
 {
 	struct admin_installations counts = {.boots = model_census(model)->boots};
 	const Pxe__Rollout *rollout;
@@ -315,6 +327,8 @@ static struct admin_installations count_installations(const struct model *model)
 	for (size_t i = 0; (rollout = model_rollout_at(model, i)) != NULL; i++)
 		if (rollout_is_open(rollout) && rollout->waiting > 0)
 			count_waiting(model, rollout, &counts);
+	counts.forgotten_count =
+		model_forgotten_armings(model, now_ms, counts.forgotten, ADMIN_METRICS_ARMINGS_MAX);
 	return counts;
 }
 
@@ -385,7 +399,8 @@ char *admin_metrics(struct admin *admin)
 	const struct timeline_counts *boots =
 		admin->config.timelines == NULL ? NULL
 						: timeline_service_counts(admin->config.timelines);
-	const struct admin_installations installations = count_installations(admin_model(admin));
+	const struct admin_installations installations =
+		count_installations(admin_model(admin), replica_now_ms(admin->config.replica));
 	char *text;
 
 	if (status != NULL)

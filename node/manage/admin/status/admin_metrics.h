@@ -1,6 +1,7 @@
 /* node/manage/admin/status/admin_metrics.h: the status as Prometheus reads it.
  *
- * Pure but for its memory. Sums, nodes and pools; no hardware address, no host name, no lease.
+ * Pure but for its memory. Sums, nodes and pools; no hardware address and no lease. Hosts are named
+ * only if their armings seem forgotten.
  */
 #ifndef NODE_MANAGE_ADMIN_STATUS_ADMIN_METRICS_H
 #define NODE_MANAGE_ADMIN_STATUS_ADMIN_METRICS_H
@@ -10,9 +11,13 @@
 #include "proto/msg/once_phase.h"
 #include "store/model/state/census.h"
 
+#define ADMIN_METRICS_ARMINGS_MAX 1000 /* each is a time series */
+
 struct admin_installations {
 	struct census_boots boots; /* of the hosts that do not wait in a rollout */
 	uint64_t waiting, waiting_to_install;
+	const Pxe__Once *forgotten[ADMIN_METRICS_ARMINGS_MAX];
+	size_t forgotten_count; /* including those that do not fit */
 };
 
 /* Exposition format 0.0.4. ip6_leases: how many of status->leases are IPv6. boots, installations:

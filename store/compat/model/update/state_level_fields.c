@@ -179,6 +179,7 @@ static const struct state_level_item items[] = {
 	{&pxe__boot_claim__descriptor, "erases", 7, false, NULL},
 	{&pxe__once__descriptor, "first_boot", 5, false, NULL},
 	{&pxe__once__descriptor, "served_ms", 7, false, NULL},
+	{&pxe__once__descriptor, "lapses_ms", 8, false, NULL},
 	{&pxe__once_try__descriptor, "expects_permit", 7, false, NULL},
 	{&pxe__once_try__descriptor, "by_answers", 7, false, NULL},
 	{&pxe__once_try__descriptor, "runs_until_ms", 7, false, NULL},

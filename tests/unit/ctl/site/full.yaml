@@ -35,6 +35,7 @@ cluster:
   api_port: 8443
   https: true
   https_port: 9443
+  arming_limit: 7d
   hold_installers: true
   hold_upgrade: true
   loaders: {bios: ipxe/undionly.kpxe}
