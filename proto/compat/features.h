@@ -225,6 +225,18 @@ enum state_level {
 	STATE_LEVEL_LINKS = 7,
 	/* Settings.arming_limit_s. */
 	STATE_LEVEL_ARMING_LIMIT = 8,
+	/* A request for answers uses no try and ends no arming. */
+	STATE_LEVEL_UNCOUNTED_ANSWERS = 8,
+	/* A repeated arming keeps the try of an installer that is still loading. */
+	STATE_LEVEL_KEPT_TRIES = 8,
+	/* A network boot to the local disk ends the guard against resets. */
+	STATE_LEVEL_DISK_BOOTS = 8,
+	/* A UUID that only DHCP has shown binds no arming. */
+	STATE_LEVEL_UNBOUND_UUIDS = 8,
+	/* A refused permit fails its one-time boot. */
+	STATE_LEVEL_FINAL_REFUSALS = 8,
+	/* The plan of a disk follows the variable `disk` and the machine's last installation [P10]. */
+	STATE_LEVEL_LAST_DISKS = 8,
 };
 
 #endif

@@ -209,6 +209,7 @@ static void show_details(struct shown *shown, struct row *row)
 		out->machine = &shown->machine;
 		out->machine->hardware = NULL;
 		out->machine->usual_claim = NULL;
+		out->machine->last_disk = NULL;
 		out->machine->n_traits = 0;
 		out->machine->host = out->name;
 	}

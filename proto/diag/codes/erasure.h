@@ -55,6 +55,7 @@ DIAG_VARIANT(disk_refused, stale,
 	". Run pxectl host set %.63s --var disk=%s, or, if the disks have changed, pxectl boot "
 	"once %.63s inspect");
 DIAG_CODE(disk_caveat, "The disk is chosen, with a caveat.", "", "");
+DIAG_CODE(disk_replanned, "The change makes an armed host erase another disk.", "", "");
 DIAG_CODE(new_disk, "A retry erases another disk than was planned.", "", "");
 DIAG_CODE(permit_refused,
 	"An installer gets no permit to erase, for a reason without a code of its own.", "", "");

@@ -201,6 +201,7 @@ static void append_machine(struct list *list, const Pxe__Machine *stored)
 	if (list->selection != NULL && !selection_has(list->selection, row_id(host, stored, id)))
 		return;
 	shown.usual_claim = NULL;
+	shown.last_disk = NULL;
 	shown.n_traits = 0;
 	shown.host = host != NULL ? host->name : (char *)(uintptr_t) "";
 	if (machine_matches(list, stored) || (host != NULL && matches(list, host->name)))
