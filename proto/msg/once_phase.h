@@ -91,6 +91,21 @@ static inline bool once_try_expects_permit(Pxe__OnceTry last)
 	return last.asks_permit == PXE__TOGGLE__TOGGLE_YES || last.expects_permit;
 }
 
+/* Has the machine only fetched the answers? An installer may have done so, or the old system. */
+static inline bool once_try_is_uncounted(Pxe__OnceTry last)
+{
+	return last.by_answers && last.number == 0;
+}
+
+/* Is it armed, and may an installer from another medium report its result? */
+static inline bool once_awaits_medium(const Pxe__Once *once)
+{
+	const Pxe__OnceTry last = once_last_try(once);
+
+	return once_phase(once) == ONCE_PHASE(ARMED) && once_try_is_uncounted(last) &&
+	       !last.superseded && last.end == TRY_END(NONE);
+}
+
 /* The value of Once.state in this phase. */
 Pxe__OnceState once_state_of_phase(Pxe__OncePhase phase);
 

@@ -86,7 +86,7 @@ static void write_token(const struct boot_vars *vars, char ret_token[BOOT_TICKET
 	const Pxe__Once *once = vars->choice->once;
 	Pxe__OnceTry last = once_last_try(once);
 
-	if (once_phase(once) == ONCE_PHASE(ARMED)) {
+	if (once_phase(once) == ONCE_PHASE(ARMED) && !once_awaits_medium(once)) {
 		last.armed_ms = once->armed_ms;
 		last.number = 1;
 	}

@@ -133,6 +133,9 @@ static Pxe__BootEnd with_token(const struct machines_result *entry)
 	end.latest_ms = 0;
 	if ((end.kind == END(FIRST_BOOT) && end.armed_ms == 0) || may_be_of_lost_try(entry, &end))
 		return end;
+	/* Only the token shows that an installer has read answers that were served outside a try. */
+	if (end.kind == END(OK) && once_try_is_uncounted(last))
+		return end;
 	if (last.armed_ms != 0 && end.arrived_ms >= last.claimed_ms &&
 		(end.once_ms == 0 || (end.once_ms == last.armed_ms && end.attempt < last.number))) {
 		end.once_ms = last.armed_ms;

@@ -2,6 +2,7 @@
 
 #include "proto/msg/msg_copy.h"
 #include "store/compat/model/once/once_level4.h"
+#include "store/compat/model/once/once_level7.h"
 #include "store/model/once/once_table.h"
 #include "store/model/state_level.h"
 
@@ -58,30 +59,40 @@ static void note_running_installer(struct once_draft *d)
 		d->last.runs_until_ms = once_runs_until_ms(d->old);
 }
 
+static const struct once_row *find_row(const struct once_draft *d)
+{
+	const struct once_row *row = once_level7_row(d);
+
+	if (row != NULL)
+		return row;
+	for (row = once_table; row < once_table + once_table_count; row++)
+		if (row->event == d->event->kind && (row->from & (1u << d->once.phase)) != 0 &&
+			(row->guard == NULL || row->guard(d)))
+			return row;
+	return NULL;
+}
+
 static bool step(struct once_draft *d)
 {
 	d->last = once_last_try(d->old);
 	once_level4_convert(d);
-	for (size_t i = 0; i < once_table_count; i++) {
-		const struct once_row *row = &once_table[i];
-		const Pxe__OncePhase phase = d->once.phase;
+	const struct once_row *row = find_row(d);
+	const Pxe__OncePhase phase = d->once.phase;
 
-		if (row->event != d->event->kind || (row->from & (1u << phase)) == 0 ||
-			(row->guard != NULL && !row->guard(d)))
-			continue;
-		d->outcome->row = row;
-		if (row->act != NULL)
-			row->act(d);
-		d->once.phase = row->to == ONCE_SAME_PHASE ? phase : (Pxe__OncePhase)row->to;
-		if (d->old != NULL && has_proceeded(d))
-			d->once.finding = NULL;
-		note_running_installer(d);
-		derive(d);
-		return true;
+	if (row == NULL) {
+		once_draft_refuse(d, PXE__VERDICT__VERDICT_NOT_FOUND,
+			"host %s has no one-time boot in progress", d->once.host);
+		return false;
 	}
-	once_draft_refuse(d, PXE__VERDICT__VERDICT_NOT_FOUND,
-		"host %s has no one-time boot in progress", d->once.host);
-	return false;
+	d->outcome->row = row;
+	if (row->act != NULL)
+		row->act(d);
+	d->once.phase = row->to == ONCE_SAME_PHASE ? phase : (Pxe__OncePhase)row->to;
+	if (d->old != NULL && has_proceeded(d))
+		d->once.finding = NULL;
+	note_running_installer(d);
+	derive(d);
+	return true;
 }
 
 void once_step(const Pxe__Once *once, const struct once_event *event, uint64_t now_ms,

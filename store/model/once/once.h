@@ -8,7 +8,7 @@
  * - A try records what was loaded, whether that asks for a permit, the permit, and its end. It stays
  *   in the record until the machine loads something else that erases, because until then any request
  *   for a permit may come from it.
- * - Answers that can erase are recorded before they are served: as a try, or else in Once.served_ms.
+ * - Answers that can erase are recorded before they are served. That uses no try and ends no arming.
  * - A result names its try by a token, and counts only if that try is the newest.
  * - The report of the installed system's first boot is recorded once, and never changes the phase.
  * - Every stop is one event with a cause. It leaves no further try and no further permit.
@@ -141,8 +141,8 @@ bool once_may_run(const Pxe__Once *once);
 bool once_may_run_detached(const Pxe__Once *once);
 /* May that be an installer which has not reported a result? `erases` is as in once_event. */
 bool once_has_installer(const Pxe__Once *once, bool erases);
-/* Does an installer's request for its answers show that it has started without a network boot? */
-bool once_answers_begin_try(const Pxe__Once *once, uint64_t now_ms);
+/* Is the machine's request for its answers recorded as the last try? Only level 7 counts that try. */
+bool once_answers_begin_try(const Pxe__Once *once, uint32_t level, uint64_t now_ms);
 /* Does that request show that a try without a boot number has left its boot loader? */
 bool once_answers_end_loading(const Pxe__Once *once);
 /* Would answers be served that neither a try nor Once.served_ms accounts for? */

@@ -10,6 +10,10 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#define YES        PXE__TOGGLE__TOGGLE_YES
+#define ERASES_YES PXE__ERASES__ERASES_YES
+#define ERASES_NO  PXE__ERASES__ERASES_NO
+
 void once_draft_refuse(struct once_draft *d, Pxe__Verdict verdict, const char *format, ...)
 {
 	va_list args;
@@ -127,6 +131,61 @@ void once_draft_begin_try(struct once_draft *d)
 	once->image = claim->image;
 	if (once->secrets)
 		once->claimed_ip = claim->ip;
+}
+
+void once_draft_load(struct once_draft *d)
+{
+	const struct once_load *load = &d->event->load;
+
+	d->last.profile = (char *)(uintptr_t)load->profile; /* only read */
+	d->last.profile_hash = load->hash;
+	if (d->event->level >= STATE_LEVEL_RESOLVED) {
+		d->last.mac = d->event->claim->mac;
+		d->last.ip = d->event->claim->ip;
+	}
+	d->last.erases = load->erases;
+	d->last.asks_permit = load->asks_permit;
+	d->last.expects_permit = load->expects_permit;
+	d->last.reports_first_boot = d->event->claim->reports_first_boot;
+	d->once.job = (char *)(uintptr_t)load->job; /* only read */
+	d->once.ends = load->ends;
+}
+
+void once_draft_blend(
+	Pxe__OnceTry *last, Pxe__Erases erases, Pxe__Toggle asks_permit, bool expects_permit)
+{
+	const bool both_expect =
+		once_try_expects_permit(*last) && (asks_permit == YES || expects_permit);
+
+	if (erases != ERASES_NO && last->erases != ERASES_YES)
+		last->erases = erases;
+	if (last->asks_permit != asks_permit)
+		last->asks_permit = PXE__TOGGLE__TOGGLE_UNSET;
+	last->expects_permit = both_expect && last->asks_permit != YES;
+}
+
+void once_draft_load_try(struct once_draft *d)
+{
+	const Pxe__OnceTry previous = d->last;
+
+	once_draft_begin_try(d);
+	pxe__once_try__init(&d->last);
+	d->last.armed_ms = d->once.armed_ms;
+	d->last.number = d->once.tries;
+	d->last.claimed_ms = d->now_ms;
+	once_draft_load(d);
+	/* An earlier try that asked for no permit may have erased the disk. */
+	if (d->once.tries > 1 && previous.erases != ERASES_NO && previous.asks_permit != YES)
+		once_draft_blend(
+			&d->last, previous.erases, previous.asks_permit, previous.expects_permit);
+}
+
+/* Answers that request a permit are left out, because an installer of unknown origin must get none. */
+bool once_draft_may_be_medium(const struct once_draft *d)
+{
+	return d->event->claim->by_installer &&
+	       d->event->load.asks_permit == PXE__TOGGLE__TOGGLE_NO &&
+	       once_answers_begin_try(d->old, d->event->level, d->now_ms);
 }
 
 /* The boot may state its number only now, after which no other boot is taken for it. Its next loader

@@ -41,6 +41,15 @@ void once_draft_record_first_boot(struct once_draft *d);
 void once_draft_begin_try(struct once_draft *d);
 void once_draft_repeat_claim(struct once_draft *d);
 void once_draft_refuse_claim(struct once_draft *d);
+/* May this request for answers come from an installer that has started from another medium? */
+bool once_draft_may_be_medium(const struct once_draft *d);
+/* Records in the last try what the machine loads. */
+void once_draft_load(struct once_draft *d);
+/* once_draft_begin_try() for the levels that store the last try. */
+void once_draft_load_try(struct once_draft *d);
+/* The machine has got parts of two profiles, so only what is true of both is known. */
+void once_draft_blend(
+	Pxe__OnceTry *last, Pxe__Erases erases, Pxe__Toggle asks_permit, bool expects_permit);
 
 void once_draft_give(struct once_draft *d);
 

@@ -144,11 +144,15 @@ static bool may_be_earlier_installer(const Pxe__Once *once, uint64_t now_ms)
 	       once_may_be_writing(once, now_ms);
 }
 
-bool once_answers_begin_try(const Pxe__Once *once, uint64_t now_ms)
+bool once_answers_begin_try(const Pxe__Once *once, uint32_t level, uint64_t now_ms)
 {
-	return (awaits_installer(once, now_ms) && !may_be_earlier_installer(once, now_ms)) ||
-	       (once_is_under_way(once) && once_last_try(once).by_answers &&
-		       now_ms >= internal_after(once->claimed_ms, ONCE_SAME_BOOT_MS));
+	const bool is_first =
+		awaits_installer(once, now_ms) && !may_be_earlier_installer(once, now_ms);
+
+	if (level >= STATE_LEVEL_UNCOUNTED_ANSWERS)
+		return is_first && once_is_installation(once);
+	return is_first || (once_is_under_way(once) && once_last_try(once).by_answers &&
+				   now_ms >= internal_after(once->claimed_ms, ONCE_SAME_BOOT_MS));
 }
 
 bool once_answers_end_loading(const Pxe__Once *once)

@@ -5,9 +5,7 @@
 #include "proto/wording/event_text.h"
 #include "store/model/state/internal.h"
 
-#define YES        PXE__TOGGLE__TOGGLE_YES
 #define ERASES_YES PXE__ERASES__ERASES_YES
-#define ERASES_NO  PXE__ERASES__ERASES_NO
 
 /* ---- arming */
 
@@ -261,60 +259,13 @@ static void refuse_claim(struct once_draft *d)
 	once_draft_refuse_claim(d);
 }
 
-static void load(struct once_draft *d)
-{
-	const struct once_load *load = &d->event->load;
-
-	d->last.profile = (char *)(uintptr_t)load->profile; /* only read */
-	d->last.profile_hash = load->hash;
-	if (d->event->level >= STATE_LEVEL_RESOLVED) {
-		d->last.mac = d->event->claim->mac;
-		d->last.ip = d->event->claim->ip;
-	}
-	d->last.erases = load->erases;
-	d->last.asks_permit = load->asks_permit;
-	d->last.expects_permit = load->expects_permit;
-	d->last.reports_first_boot = d->event->claim->reports_first_boot;
-	d->once.job = (char *)(uintptr_t)load->job; /* only read */
-	d->once.ends = load->ends;
-}
-
-/* The machine has got something of both, so only what is true of both is known. */
-static void blend(
-	Pxe__OnceTry *last, Pxe__Erases erases, Pxe__Toggle asks_permit, bool expects_permit)
-{
-	const bool both_expect =
-		once_try_expects_permit(*last) && (asks_permit == YES || expects_permit);
-
-	if (erases != ERASES_NO && last->erases != ERASES_YES)
-		last->erases = erases;
-	if (last->asks_permit != asks_permit)
-		last->asks_permit = PXE__TOGGLE__TOGGLE_UNSET;
-	last->expects_permit = both_expect && last->asks_permit != YES;
-}
-
-static void begin_try(struct once_draft *d)
-{
-	const Pxe__OnceTry previous = d->last;
-
-	once_draft_begin_try(d);
-	pxe__once_try__init(&d->last);
-	d->last.armed_ms = d->once.armed_ms;
-	d->last.number = d->once.tries;
-	d->last.claimed_ms = d->now_ms;
-	load(d);
-	/* An earlier try that asked for no permit may have erased the disk. */
-	if (d->once.tries > 1 && previous.erases != ERASES_NO && previous.asks_permit != YES)
-		blend(&d->last, previous.erases, previous.asks_permit, previous.expects_permit);
-}
-
 static void repeat_claim(struct once_draft *d)
 {
 	once_draft_repeat_claim(d);
 	if (d->event->claim->item[0] == '\0' ||
 		strcmp(d->event->load.profile, d->last.profile) == 0)
 		return;
-	load(d);
+	once_draft_load(d);
 	d->once.image = d->event->claim->image;
 	d->once.deadline_ms = d->once.ends == PXE__ENDS__ENDS_REPORT
 				      ? internal_after(d->now_ms, d->event->load.time_limit_ms)
@@ -333,59 +284,29 @@ static void note_change(struct once_draft *d)
 		!once_is_under_way(&d->once))
 		d->last.superseded_ms = d->now_ms;
 	d->last.superseded = !once_is_under_way(&d->once);
-	blend(&d->last, load->erases, load->asks_permit, load->expects_permit);
+	once_draft_blend(&d->last, load->erases, load->asks_permit, load->expects_permit);
 }
 
 /* ---- answers */
-
-/* Answers that request a permit begin no try, because an installer of unknown origin must get none. */
-static bool starts_from_medium(const struct once_draft *d)
-{
-	return d->event->claim->by_installer &&
-	       d->event->load.asks_permit == PXE__TOGGLE__TOGGLE_NO &&
-	       once_answers_begin_try(d->old, d->now_ms);
-}
-
-static bool restarts_from_medium(const struct once_draft *d)
-{
-	return starts_from_medium(d) && has_no_try_left(d);
-}
-
-static bool starts_without_report(const struct once_draft *d)
-{
-	return starts_from_medium(d) && d->event->load.ends == PXE__ENDS__ENDS_ADDRESS;
-}
-
-static void begin_try_by_answers(struct once_draft *d)
-{
-	begin_try(d);
-	d->last.by_answers = true;
-}
-
-/* The old system may have fetched them, so this is no success. It may also be an installer that never
- * reports, so the host must not stay armed. */
-static void serve_and_end(struct once_draft *d)
-{
-	begin_try_by_answers(d);
-	d->last.runs_until_ms = internal_after(d->now_ms, ONCE_TIME_LIMIT_MS);
-	once_draft_end(d,
-		"its answers were fetched without a network boot, and no report will follow: "
-		"check whether the machine is being installed, or arm it again");
-}
 
 static bool leaves_loader(const struct once_draft *d)
 {
 	return d->event->claim->by_installer && once_answers_end_loading(d->old);
 }
 
-static bool is_unrecorded(const struct once_draft *d)
-{
-	return once_answers_are_unrecorded(d->old, d->now_ms);
-}
-
+/* The request may come from the old system or from an installer on another medium. It therefore uses no
+ * try, but its answers get a token, by which such an installer can report its result. */
 static void note_served(struct once_draft *d)
 {
-	d->once.served_ms = internal_max(d->now_ms, d->once.armed_ms);
+	if (once_answers_are_unrecorded(d->old, d->now_ms))
+		d->once.served_ms = internal_max(d->now_ms, d->once.armed_ms);
+	if (!once_draft_may_be_medium(d))
+		return;
+	pxe__once_try__init(&d->last);
+	d->last.armed_ms = d->once.armed_ms;
+	d->last.claimed_ms = d->now_ms;
+	d->last.by_answers = true;
+	once_draft_load(d);
 }
 
 /* ---- permits */
@@ -489,12 +410,15 @@ static bool is_unexpected(const struct once_draft *d)
 	return d->event->end->is_assumed && !once_expects_report(d->old, d->now_ms);
 }
 
-/* Answers that are served outside a try have no token. */
+/* A success without a token may come from the old system, even if the machine has fetched its answers. */
 static bool follows_served_answers(const struct once_draft *d)
 {
 	const Pxe__BootEnd *end = d->event->end;
 
-	return once_has_served(d->old) && end->arrived_ms >= d->once.served_ms && is_unexpected(d);
+	return once_has_served(d->old) && end->arrived_ms >= d->once.served_ms &&
+	       (is_unexpected(d) ||
+		       (once_try_is_uncounted(d->last) &&
+			       (end->once_ms == 0 || (d->last.superseded && !is_of_other_try(d)))));
 }
 
 static void refuse_report(struct once_draft *d)
@@ -596,6 +520,11 @@ static bool may_resume(const struct once_draft *d)
 static bool has_no_result(const struct once_draft *d)
 {
 	return d->last.end == TRY_END(NONE) || d->last.end == TRY_END(RESTART);
+}
+
+static bool is_of_current_job(const struct once_draft *d)
+{
+	return once_is_under_way(d->old) || once_awaits_medium(d->old);
 }
 
 static bool completes_installation(const struct once_draft *d)
@@ -744,17 +673,13 @@ const struct once_row once_table[] = {
 	{ONCE_ON_CLAIM, OPEN, has_begun_to_erase, TO(CANCELLED), disarm_unarmed_erasure, "the profile has begun to erase"},
 	{ONCE_ON_CLAIM, IN(LOADING), is_stopped_erasure, TO(CANCELLED), refuse_stopped_claim, "stop: lock, rollout or change"},
 	{ONCE_ON_CLAIM, IN(LOADING), is_same_boot, SAME, repeat_claim, NULL},
-	{ONCE_ON_CLAIM, OPEN, NULL, TO(LOADING), begin_try, "the machine loads the profile"},
+	{ONCE_ON_CLAIM, OPEN, NULL, TO(LOADING), once_draft_load_try, "the machine loads the profile"},
 	{ONCE_ON_CHANGE, OPEN, has_begun_to_erase, TO(CANCELLED), disarm_unarmed_erasure, "the profile has begun to erase"},
 	{ONCE_ON_CHANGE, OPEN, NULL, SAME, note_change, NULL},
 	{ONCE_ON_GIVE, UNDER_WAY, NULL, SAME, once_draft_give, NULL},
 
-	{ONCE_ON_ANSWERS, UNDER_WAY, restarts_from_medium, TO(FAILED), refuse_claim, "restart with no try left"},
-	{ONCE_ON_ANSWERS, OPEN, starts_without_report, TO(FAILED), serve_and_end, "answers, if the profile needs no report"},
-	{ONCE_ON_ANSWERS, OPEN, starts_from_medium, TO(RUNNING), begin_try_by_answers, "the installer starts"},
 	{ONCE_ON_ANSWERS, IN(LOADING), leaves_loader, TO(RUNNING), NULL, "the installer starts"},
-	{ONCE_ON_ANSWERS, IN(ARMED), is_unrecorded, SAME, note_served, NULL},
-	{ONCE_ON_ANSWERS, OPEN, NULL, SAME, NULL, NULL},
+	{ONCE_ON_ANSWERS, OPEN, NULL, SAME, note_served, NULL},
 
 	{ONCE_ON_PERMIT, IN(ERASING) | IN(SUCCEEDED), is_repeated, SAME, NULL, NULL},
 	{ONCE_ON_PERMIT, ANY, gets_no_permit, SAME, once_draft_refuse_permit, NULL},
@@ -793,7 +718,7 @@ const struct once_row once_table[] = {
 	{ONCE_ON_FAILURE, ANY, lacks_ticket, SAME, refuse_without_ticket, NULL},
 	{ONCE_ON_FAILURE, UNDER_WAY, may_resume, TO(FAILED), once_draft_end_reported, "failure"},
 	{ONCE_ON_FAILURE, ANY, may_resume, SAME, NULL, NULL},
-	{ONCE_ON_FAILURE, UNDER_WAY, NULL, TO(FAILED), take_result, "failure"},
+	{ONCE_ON_FAILURE, OPEN, is_of_current_job, TO(FAILED), take_result, "failure"},
 	{ONCE_ON_FAILURE, IN(SUCCEEDED) | IN(FAILED), explains_end, TO(FAILED), take_result, "failure just after a success"},
 	{ONCE_ON_FAILURE, ANY & ~IN(SUCCEEDED), has_no_result, SAME, end_try, NULL},
 

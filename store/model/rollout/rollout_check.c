@@ -156,7 +156,8 @@ static bool may_be_writing(
 		return once_phase(once) == ONCE_PHASE(ERASING) || erases_unasked;
 	/* A repeated command has armed the host again, and left its installer running. */
 	return model_rollout_is_unpinned(model, rollout->number) && last.armed_ms != 0 &&
-	       !last.superseded && last.end == TRY_END(NONE) && (last.has_permit || erases_unasked);
+	       !last.superseded && !once_try_is_uncounted(last) && last.end == TRY_END(NONE) &&
+	       (last.has_permit || erases_unasked);
 }
 
 /* What `other` has done that a new rollout might undo; NULL: nothing. Arming hosts together is also how

@@ -277,7 +277,8 @@ bool content_answers_claim(const struct content_boot *boot, const Pxe__Template 
 		!state_level_is(boot->state->model, STATE_LEVEL_FACTS))
 		return false;
 	const bool by_installer =
-		(once_answers_begin_try(once, now_ms) || once_answers_end_loading(once)) &&
+		(once_answers_begin_try(once, model_state_level(boot->state->model), now_ms) ||
+			once_answers_end_loading(once)) &&
 		shows_installer(boot, template);
 
 	if (!by_installer && (!once_answers_are_unrecorded(once, now_ms) || needs_permit(boot)))
