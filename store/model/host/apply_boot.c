@@ -263,6 +263,7 @@ Pxe__Verdict once_arm(struct apply *a, const Pxe__BootOnce *once, const struct o
 	struct once_event event = model_once_event(a->model, old, ONCE_ON_ARM);
 	event.other = &draft;
 	event.is_plain = origin->is_plain;
+	event.leaves_power = origin->leaves_power;
 	event.load = model_once_load(
 		a->model, host, once->profile, profile, once_is_open(old) ? old->last_try : NULL);
 	if (event.load.erases == ERASES(YES))

@@ -84,6 +84,7 @@ struct once_event {
 	uint64_t node;
 	bool pins_mac; /* all tries go to the machine that claims the first */
 	bool is_plain; /* the rollout of this arming only switches power for a plain `boot once` */
+	bool leaves_power; /* as `is_plain`, but it sends no power command either */
 	Pxe__OnceStop cause;
 	const char *text;
 	uint64_t revision; /* of the configuration that causes the event; 0: none does */
@@ -116,6 +117,9 @@ bool once_is_of_boot(const Pxe__Once *once, const char *boot, uint64_t now_ms);
 bool once_wants_claim(const Pxe__Once *once, const char *boot, uint64_t now_ms);
 /* Does the boot get the profile: as the first try, the current one, or a further one? */
 bool once_applies(const Pxe__Once *once, const char *boot, uint64_t now_ms);
+/* Is an installer loading that waits for its permit, and would this arming load the same one? Only the
+ * event's `level` and `load` are read. */
+bool once_keeps_try(const Pxe__Once *once, const struct once_event *arming, uint64_t now_ms);
 /* Has the try exceeded its time limit? */
 bool once_is_late(const Pxe__Once *once, uint64_t now_ms);
 /* Has it been unused for longer than the cluster allows? */

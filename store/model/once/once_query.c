@@ -28,6 +28,19 @@ bool once_applies(const Pxe__Once *once, const char *boot, uint64_t now_ms)
 	       (once->tries < once->tries_max && !once_is_late(once, now_ms));
 }
 
+/* An arming gives its secrets to one boot and its permits to one disk. A repeated command must lift that. */
+bool once_keeps_try(const Pxe__Once *once, const struct once_event *arming, uint64_t now_ms)
+{
+	const Pxe__OnceTry last = once_last_try(once);
+
+	return arming->level >= STATE_LEVEL_KEPT_TRIES && once_is_under_way(once) &&
+	       once_try_expects_permit(last) && once->n_erasures == 0 &&
+	       last.profile_hash == arming->load.hash &&
+	       strcmp(once->profile, arming->load.profile) == 0 && once->stop == ONCE_STOP(NONE) &&
+	       !once->secrets && !once_is_late(once, now_ms) &&
+	       (once->finding == NULL || !once->finding->stalled);
+}
+
 bool once_is_late(const Pxe__Once *once, uint64_t now_ms)
 {
 	return once_is_under_way(once) && once->deadline_ms != 0 && now_ms >= once->deadline_ms;

@@ -58,6 +58,30 @@ static void arm_again(struct once_draft *d)
 	d->last.superseded = false;
 }
 
+static bool repeats_loading_job(const struct once_draft *d)
+{
+	const Pxe__Once *request = d->event->other;
+
+	return once_keeps_try(d->old, d->event, d->now_ms) && request->serial == d->once.serial &&
+	       (request->rollout == 0 || d->event->leaves_power);
+}
+
+/* The installer may have died, so the request's tries and time limit begin now. */
+static void keep_try(struct once_draft *d)
+{
+	const Pxe__Once *request = d->event->other;
+
+	d->once.tries_max = d->once.tries + request->tries_max;
+	if (d->once.deadline_ms != 0)
+		d->once.deadline_ms = internal_after(d->now_ms, d->event->load.time_limit_ms);
+	d->once.rollout = request->rollout;
+	d->once.rollout_position = request->rollout_position;
+	d->once.awaits_system = request->awaits_system;
+	d->once.target = request->target;
+	d->once.planned_disk = request->planned_disk;
+	d->last.is_kept = true;
+}
+
 static void record_serial(struct once_draft *d)
 {
 	replace(d);
@@ -344,6 +368,8 @@ static void refuse_further_try(struct once_draft *d)
 
 static void permit(struct once_draft *d)
 {
+	if (d->last.is_kept && !d->last.has_permit && d->once.tries < d->once.tries_max)
+		d->once.tries_max--;
 	once_draft_add_permit(d, is_other_system(d));
 	d->last.number = d->once.tries;
 	d->last.claimed_ms = d->once.claimed_ms;
@@ -665,6 +691,7 @@ static void take_first_boot(struct once_draft *d)
 
 /* clang-format off */
 const struct once_row once_table[] = {
+	{ONCE_ON_ARM, UNDER_WAY, repeats_loading_job, SAME, keep_try, NULL},
 	{ONCE_ON_ARM, OPEN, repeats_running_job, TO(ARMED), arm_again, "the same installation is armed again"},
 	{ONCE_ON_ARM, ANY, NULL, TO(ARMED), arm, "boot once"},
 	{ONCE_ON_SERIAL, ANY & ~OPEN, NULL, TO(NOT_ARMED), record_serial, "a serial is in doubt after a restore"},

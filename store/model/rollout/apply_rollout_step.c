@@ -32,9 +32,11 @@ static Pxe__Verdict check_unpinned(struct apply *a, const Pxe__Rollout *rollout)
 static void arm(struct apply *a, Pxe__Rollout *rollout, const Pxe__RolloutHost *old)
 {
 	const Pxe__RolloutOptions *options = rollout->options;
+	const bool is_plain =
+		model_rollout_is_unpinned(a->model, rollout->number) && !options->again;
 	const struct once_origin origin = {rollout_profile_now(a->model, rollout), rollout->number,
-		old->position, options->until_booted,
-		model_rollout_is_unpinned(a->model, rollout->number) && !options->again};
+		old->position, options->until_booted, is_plain,
+		is_plain && !rollout_switches_power(options)};
 	Pxe__RolloutHost host = PXE__ROLLOUT_HOST__INIT;
 	Pxe__BootOnce request = PXE__BOOT_ONCE__INIT;
 
@@ -66,7 +68,7 @@ static void arm(struct apply *a, Pxe__Rollout *rollout, const Pxe__RolloutHost *
 		host.batch = rollout->batches + 1;
 		host.canary = rollout->done < options->canaries;
 		host.attempts++;
-		host.armed_ms = a->now_ms;
+		host.armed_ms = model_once(a->model, old->host)->armed_ms;
 		if (rollout_switches_power(options))
 			host.power = ROLLOUT_POWER(DUE);
 		if ((options->power_cycle && !options->together) || options->time_limit_s != 0)

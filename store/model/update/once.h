@@ -31,7 +31,7 @@ struct once_origin {
 	uint64_t rollout;            /* this and the rest are as in Once; 0 without a rollout */
 	uint32_t position;
 	bool awaits_system;
-	bool is_plain; /* as in struct once_event */
+	bool is_plain, leaves_power; /* as in struct once_event */
 };
 
 /* These three change nothing. */

@@ -234,8 +234,8 @@ static void warn_of_arming(struct admin_plan *plan, const struct admin *admin, c
 	once.profile = plan->start->options->profile;
 	warn_of_loader(plan, admin, host);
 	warn_of_memory(plan, admin, host);
-	admin_arming_check_host(
-		admin_model(admin), admin->config.lists, &once, &plan->review, &check);
+	admin_arming_check_host(admin_model(admin), admin->config.lists, &once,
+		plan->start->options, &plan->review, &check);
 }
 
 static void add_warnings(const struct admin_plan *plan)

@@ -7,9 +7,11 @@
 #include "proto/diag/codes/boot.h"
 #include "proto/diag/codes/erasure.h"
 #include "proto/diag/codes/once.h"
+#include "proto/msg/rollout_names.h"
 #include "proto/rule/erasing/erasing.h"
 #include "proto/wording/once_text.h"
 #include "store/model/lookup/lookup_load.h"
+#include "store/model/lookup/lookup_once.h"
 #include "store/model/lookup/lookup_permit.h"
 #include "store/model/lookup/lookup_serial.h"
 #include "store/model/state_level.h"
@@ -153,8 +155,21 @@ static bool erases_anew(const struct model *model, const Pxe__Once *old, const c
 	return load.erases == ERASES(YES) && load.hash != old->last_try->profile_hash;
 }
 
-static void warn_of_installation(
-	const struct model *model, const Pxe__BootOnce *once, const struct warning_check *check)
+static bool keeps_try(const struct model *model, const Pxe__Once *old, const Pxe__BootOnce *once,
+	const Pxe__RolloutOptions *rollout)
+{
+	struct once_event arming = model_once_event(model, old, ONCE_ON_ARM);
+
+	if (once->serial != 0 || (rollout != NULL && (!rollout->together || rollout->again ||
+							     rollout_switches_power(rollout))))
+		return false;
+	arming.load = model_once_load(model, model_host(model, old->host), once->profile,
+		model_profile(model, once->profile), old->last_try);
+	return once_keeps_try(old, &arming, model_stamp_ms(model));
+}
+
+static void warn_of_installation(const struct model *model, const Pxe__BootOnce *once,
+	const Pxe__RolloutOptions *rollout, const struct warning_check *check)
 {
 	const Pxe__Once *old = model_once(model, once->host);
 
@@ -162,7 +177,8 @@ static void warn_of_installation(
 		return;
 	const Pxe__OnceTry last = once_last_try(old);
 
-	if (once_try_expects_permit(last) && !last.has_permit)
+	if (once_try_expects_permit(last) && !last.has_permit &&
+		!keeps_try(model, old, once, rollout))
 		warning_add(check, WARNING_INSTALLING, "", 0,
 			ABOUT("host", old->host, CODE(installing)),
 			"host %s is being installed with profile %s, but that installer will now get no permit to erase a disk. Restart the machine",
@@ -180,14 +196,15 @@ static void warn_of_installation(
 }
 
 void admin_arming_check_host(const struct model *model, struct boot_lists lists,
-	const Pxe__BootOnce *once, struct boot_review *review, const struct warning_check *check)
+	const Pxe__BootOnce *once, const Pxe__RolloutOptions *rollout, struct boot_review *review,
+	const struct warning_check *check)
 {
 	const Pxe__Host *host = model_host(model, once->host);
 
 	if (host == NULL || model_arming_of(model, once) != MODEL_ARMING_ARMS)
 		return;
 	warn_of_erasure(model, lists, host, once->profile, check);
-	warn_of_installation(model, once, check);
+	warn_of_installation(model, once, rollout, check);
 	(void)boot_ready_warn(model, lists, once->host, once->profile, review, check);
 }
 
@@ -196,6 +213,6 @@ void admin_arming_check(const struct model *model, struct boot_lists lists,
 {
 	warn_of_serial(model, once, check);
 	warn_of_memory(model, lists, once, check);
-	admin_arming_check_host(model, lists, once, review, check);
+	admin_arming_check_host(model, lists, once, NULL, review, check);
 	admin_rollout_warn_of_arming(model, once, check);
 }

@@ -13,6 +13,7 @@ void admin_arming_check(const struct model *model, struct boot_lists lists,
 	const Pxe__BootOnce *once, struct boot_review *review, const struct warning_check *check);
 /* The part of it that also applies to the hosts of a rollout. */
 void admin_arming_check_host(const struct model *model, struct boot_lists lists,
-	const Pxe__BootOnce *once, struct boot_review *review, const struct warning_check *check);
+	const Pxe__BootOnce *once, const Pxe__RolloutOptions *rollout, struct boot_review *review,
+	const struct warning_check *check);
 
 #endif

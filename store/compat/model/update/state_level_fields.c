@@ -187,6 +187,7 @@ static const struct state_level_item items[] = {
 	{&pxe__once_try__descriptor, "by_answers", 7, false, NULL},
 	{&pxe__once_try__descriptor, "runs_until_ms", 7, false, NULL},
 	{&pxe__once_try__descriptor, "superseded_ms", 7, false, NULL},
+	{&pxe__once_try__descriptor, "is_kept", 8, false, NULL},
 	{&pxe__boot_claim__descriptor, "for_answers", 7, false, NULL},
 	{&pxe__boot_claim__descriptor, "by_installer", 7, false, NULL},
 	{&pxe__host_power__descriptor, "again", 7, false, NULL},
