@@ -11,6 +11,7 @@
 #include "proto/base/mem.h"
 #include "proto/msg/msg_copy.h"
 #include "store/model/lookup/lookup_once.h"
+#include "store/model/lookup/lookup_usual.h"
 #include "store/model/state/census.h"
 #include "store/model/state_level.h"
 
@@ -541,6 +542,25 @@ static bool has_booted_disk(
 	return profile == NULL;
 }
 
+/* Does this network boot show that an installer which may be writing has ended? */
+static bool leaves_installer(
+	const struct machines_results *results, const struct event *event, const Pxe__Host *host)
+{
+	const struct model *model = model_of(results);
+	const ProtobufCBinaryData mac = {event->mac_bytes, (uint8_t *)(uintptr_t)event->mac};
+
+	if (event->kind != PXE__EVENT_KIND__EVENT_DHCP_DISCOVER || event->arch == 0 ||
+		event->stage == PXE__BOOT_STAGE__STAGE_SYSTEM ||
+		!state_level_is(model, STATE_LEVEL_DISK_BOOTS))
+		return false;
+	const Pxe__Once *once = model_once(model, host->name);
+	const uint64_t now_ms = replica_now_ms(results->config->replica);
+
+	return !once_is_open(once) && (once_may_be_writing(once, now_ms) ||
+					      (model_usual_writer(model, host, now_ms) != NULL &&
+						      model_usual_is_disk(model, host, mac)));
+}
+
 void machines_results_on_event(
 	struct machines_results *results, const struct event *event, const Pxe__Host *host)
 {
@@ -587,6 +607,11 @@ void machines_results_on_event(
 		model_once_may_erase(model_of(results), once))
 		snprintf(text, sizeof text,
 			"the system requested an address; the result of the installation is unknown");
+	if (kind == END(NONE) && leaves_installer(results, event, host)) {
+		kind = END(RESTART);
+		named.host = host->name;
+		once = once != NULL ? once : &named;
+	}
 	if (kind != END(NONE))
 		queue_end(results, once, kind, text,
 			(ProtobufCBinaryData){copy.mac_bytes, copy.mac}, delay_ms);

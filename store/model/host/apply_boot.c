@@ -13,6 +13,7 @@
 #include "store/model/lookup/lookup_load.h"
 #include "store/model/lookup/lookup_once.h"
 #include "store/model/lookup/lookup_serial.h"
+#include "store/model/lookup/lookup_usual.h"
 #include "store/model/target/boot_disk.h"
 #include "store/model/target/target.h"
 #include "store/model/update/check.h"
@@ -379,12 +380,31 @@ static Pxe__Verdict boot_end_named(struct apply *a, const Pxe__BootEnd *end)
 	return verdict;
 }
 
+/* A boot that needs no report has ended long before its installer, which the state machine no longer follows. */
+static void boot_note_halt(struct apply *a, const Pxe__Host *host, const Pxe__BootEnd *end)
+{
+	const Pxe__Once *once = model_once(a->model, host->name);
+	const uint64_t halted_ms = internal_min(end->arrived_ms, a->now_ms);
+
+	if (!state_level_is(a->model, STATE_LEVEL_DISK_BOOTS) || once_is_open(once))
+		return;
+	if (end->kind == PXE__BOOT_END_KIND__BOOT_END_RESTART)
+		once_note_halt(a, host, halted_ms, model_usual_is_disk(a->model, host, end->mac));
+	else if (once_phase(once) == ONCE_PHASE(SUCCEEDED) && end->once_ms == once->armed_ms &&
+		 !end->is_waiting &&
+		 (end->kind == PXE__BOOT_END_KIND__BOOT_END_OK ||
+			 end->kind == PXE__BOOT_END_KIND__BOOT_END_FAILED))
+		once_note_halt(a, host, halted_ms, false);
+}
+
 /* The node that received the report may not know which host the machine is. */
 Pxe__Verdict apply_boot_end(struct apply *a, const Pxe__BootEnd *end)
 {
 	if (end->mac.len == 0 || !once_has_permits(a))
 		return boot_end_named(a, end);
 	const Pxe__Host *host = model_once_host(a->model, end->mac, end->host);
+	if (host != NULL)
+		boot_note_halt(a, host, end);
 	const Pxe__Once *once = host != NULL ? model_once(a->model, host->name) : NULL;
 	if (host != NULL && apply_seen_usual_result(a, host, end) && !once_is_open(once))
 		return OK;

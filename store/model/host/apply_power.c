@@ -29,27 +29,32 @@ static char *result_text(const char *text)
 	return mem_strdup(clean);
 }
 
-/* The installers that had started before `asked_ms` write no more. An open try without a permit stays
- * guarded, because a quick restart may continue it without any record. */
-static void note_power_off(struct apply *a, const char *name, uint64_t asked_ms)
+/* An open try without a permit stays guarded, because a quick restart may continue it without any record. */
+void once_note_halt(struct apply *a, const Pxe__Host *host, uint64_t halted_ms, bool includes_usual)
 {
-	const Pxe__Host *host = model_host(a->model, name);
-	const Pxe__Once *once = model_once(a->model, name);
+	const Pxe__Once *once = model_once(a->model, host->name);
 	Pxe__BootEnd end = PXE__BOOT_END__INIT;
 
-	if (host == NULL || !state_level_is(a->model, STATE_LEVEL_FACTS))
-		return;
 	if (once_may_be_writing(once, a->now_ms) && once->last_try != NULL &&
-		once->last_try->claimed_ms < asked_ms &&
+		once->last_try->claimed_ms < halted_ms &&
 		(!once_is_under_way(once) || once->last_try->has_permit)) {
 		Pxe__Once *next = msg_copy(&once->base);
 
-		next->last_try->runs_until_ms = asked_ms;
+		next->last_try->runs_until_ms = halted_ms;
 		mutate_put(a, RECORD_ONCE, &next->base);
 	}
 	end.kind = PXE__BOOT_END_KIND__BOOT_END_FAILED;
-	end.arrived_ms = asked_ms;
-	(void)apply_seen_usual_result(a, host, &end);
+	end.arrived_ms = halted_ms;
+	if (includes_usual)
+		(void)apply_seen_usual_result(a, host, &end);
+}
+
+static void note_power_off(struct apply *a, const char *name, uint64_t asked_ms)
+{
+	const Pxe__Host *host = model_host(a->model, name);
+
+	if (host != NULL && state_level_is(a->model, STATE_LEVEL_FACTS))
+		once_note_halt(a, host, asked_ms, true);
 }
 
 /* The first result stands. */

@@ -310,6 +310,19 @@ const char *model_usual_installer(const struct model *model, const Pxe__Host *ho
 
 /* ---- resets */
 
+bool model_usual_is_disk(const struct model *model, const Pxe__Host *host, ProtobufCBinaryData mac)
+{
+	const char *name = usual_of(model, host, mac, (ProtobufCBinaryData){0, NULL});
+	const Pxe__Profile *profile = model_profile(model, name);
+	const Pxe__Machine *card = model_machine_seen(model, mac.data, mac.len);
+
+	/* Its boot loader has loaded an installer despite this profile, and may still be requesting addresses. */
+	if (card != NULL && card->usual_claim != NULL &&
+		strcmp(card->usual_claim->usual_profile, name) == 0)
+		return false;
+	return profile != NULL ? profile->local : strcmp(name, "menu") != 0;
+}
+
 bool model_may_be_writing(const struct model *model, const char *host, uint64_t now_ms)
 {
 	const Pxe__Once *once = model_once(model, host);

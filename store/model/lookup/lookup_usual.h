@@ -25,6 +25,9 @@ const Pxe__Machine *model_usual_claimant(
 /* The installer that the host has started outside a one-time boot and may still be running, or NULL. */
 const char *model_usual_writer(const struct model *model, const Pxe__Host *host, uint64_t now_ms);
 
+/* Does a network boot through this card load no system, unless the host is armed? */
+bool model_usual_is_disk(const struct model *model, const Pxe__Host *host, ProtobufCBinaryData mac);
+
 /* The guard of every reset: may an installer be writing this host's disk? */
 bool model_may_be_writing(const struct model *model, const char *host, uint64_t now_ms);
 

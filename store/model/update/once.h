@@ -53,6 +53,10 @@ Pxe__Verdict once_refuse_machine(
 	struct apply *a, const Pxe__Once *once, ProtobufCBinaryData mac, const char *reason);
 
 /* ---- apply_power.c */
+/* Records that the host's one-time installer, and if `includes_usual` its usual one, has stopped writing,
+ * unless it started after `halted_ms`. */
+void once_note_halt(
+	struct apply *a, const Pxe__Host *host, uint64_t halted_ms, bool includes_usual);
 /* CONFLICT, with the remedy, if the host may be writing its disk. It changes nothing. */
 Pxe__Verdict once_check_reset(struct apply *a, const char *host);
 
