@@ -232,6 +232,8 @@ static void boot_set_target(const struct model *model, const Pxe__Host *host,
 		boot_inherit_uuid(entry->boot, draft->target);
 	if (entry != NULL && draft->planned_disk == NULL && draft->target->n_disks == 0)
 		boot_inherit_disks(entry->boot, draft);
+	if (!target_binds_uuid(model, host))
+		message_set_data(&draft->target->uuid, NULL, 0);
 	if (draft->planned_disk != NULL || draft->target->n_disks == 0)
 		return;
 	boot_disk_predict(model, host, profile, &disk);

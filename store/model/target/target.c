@@ -374,13 +374,20 @@ static ProtobufCBinaryData common_uuid(
 	return common;
 }
 
+bool target_binds_uuid(const struct model *model, const Pxe__Host *host)
+{
+	return !state_level_is(model, STATE_LEVEL_UNBOUND_UUIDS) ||
+	       model_host_inventory(model, host) != NULL;
+}
+
 Pxe__OnceTarget *target_new(
 	const struct model *model, const Pxe__Host *host, const Pxe__Once *old, uint64_t chosen_ms)
 {
 	const Pxe__Hardware *hardware = model_host_inventory(model, host);
 	Pxe__OnceTarget draft = PXE__ONCE_TARGET__INIT;
 
-	draft.uuid = common_uuid(model, host, old, chosen_ms);
+	if (target_binds_uuid(model, host))
+		draft.uuid = common_uuid(model, host, old, chosen_ms);
 	Pxe__OnceTarget *target = msg_copy(&draft.base);
 
 	if (hardware != NULL)

@@ -14,6 +14,10 @@
 #include "store/model/model.h"
 #include "store/model/once/once.h"
 
+/* Does an arming of this host store the UUID that its cards have sent? Without an inspection, a new UUID
+ * is far more often a recreated virtual machine than a moved card. */
+bool target_binds_uuid(const struct model *model, const Pxe__Host *host);
+
 /* The target of an arming of this host, on the heap. `old` is the host's stored record, or NULL. The
  * machine is the one that had the host's cards at `chosen_ms`; UINT64_MAX means now. */
 Pxe__OnceTarget *target_new(
