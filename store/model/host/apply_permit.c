@@ -4,6 +4,7 @@
  * one-time boot may have erased. lookup_permit.c and target.c have the rules. */
 #include "store/model/update/once.h"
 
+#include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/diag/codes/erasure.h"
 #include "proto/wording/once_text.h"
@@ -15,6 +16,7 @@
 #include "store/model/target/target.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 /* `host` is NULL for an unknown machine. */
@@ -95,9 +97,8 @@ static void note_usual_verdict(struct apply *a, const Pxe__Host *host, bool is_g
 	}
 }
 
-Pxe__Verdict apply_boot_permit(struct apply *a, const Pxe__BootPermit *permit)
+static Pxe__Verdict decide(struct apply *a, const Pxe__Host *host, const Pxe__BootPermit *permit)
 {
-	const Pxe__Host *host = model_once_host(a->model, permit->mac, permit->host);
 	const Pxe__Once *once = host != NULL ? model_once(a->model, host->name) : NULL;
 	struct once_outcome outcome;
 	char reason[MODEL_BAR_BYTES];
@@ -123,4 +124,43 @@ Pxe__Verdict apply_boot_permit(struct apply *a, const Pxe__BootPermit *permit)
 	if (host != NULL && state_level_is(a->model, STATE_LEVEL_FACTS))
 		note_usual_verdict(a, host, outcome.verdict == OK);
 	return once_store(a, &outcome, NULL);
+}
+
+/* A refused installer stops without a report. If the try has a permit already, its own installer may be
+ * running in another machine than the refused one, or may continue without the further disk. */
+static void fail_refused_try(struct apply *a, const Pxe__Once *once, const Pxe__BootPermit *permit)
+{
+	const char *code = a->result->refusal.code;
+	const Pxe__OnceTry last = once_last_try(once);
+	Pxe__BootEnd end = PXE__BOOT_END__INIT;
+
+	if (once == NULL || !model_permit_is_of_try(a->model, once, permit) ||
+		(last.has_permit &&
+			(code == NULL || strcmp(code, CODE_NAME(permit_other_disk)) != 0)))
+		return;
+	struct once_event event = model_once_event(a->model, once, ONCE_ON_FAILURE);
+
+	/* This text is stored, and the host that a bar names may differ from node to node. */
+	end.text = mem_printf(
+		"no permit: %s", code != NULL && strcmp(code, CODE_NAME(barred)) == 0
+					 ? "the identifiers of the machine contradict each other"
+					 : a->result->detail);
+	end.once_ms = last.armed_ms;
+	end.attempt = last.number;
+	end.armed_ms = permit->armed_ms;
+	end.boot = permit->boot;
+	end.is_waiting = last.has_permit;
+	event.end = &end;
+	(void)once_notify(a, once, &event);
+	free(end.text);
+}
+
+Pxe__Verdict apply_boot_permit(struct apply *a, const Pxe__BootPermit *permit)
+{
+	const Pxe__Host *host = model_once_host(a->model, permit->mac, permit->host);
+	const Pxe__Verdict verdict = decide(a, host, permit);
+
+	if (verdict != OK && host != NULL && state_level_is(a->model, STATE_LEVEL_FINAL_REFUSALS))
+		fail_refused_try(a, model_once(a->model, host->name), permit);
+	return verdict;
 }

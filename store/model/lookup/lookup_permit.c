@@ -185,6 +185,19 @@ void model_permit_judge(const struct model *model, const Pxe__BootPermit *permit
 		judge_usual(&hearing);
 }
 
+bool model_permit_is_of_try(
+	const struct model *model, const Pxe__Once *once, const Pxe__BootPermit *permit)
+{
+	const struct hearing hearing = {.model = model,
+		.permit = permit,
+		.host = model_host(model, once->host),
+		.once = once};
+
+	return once_is_under_way(once) && permit->n_own_mac <= MODEL_OWN_MACS_MAX &&
+	       has_own_answers(&hearing) && is_of_arming(&hearing) &&
+	       model_once_admits_mac(once, hearing.host, permit->mac);
+}
+
 bool model_permit_meets_lock(
 	const struct model *model, const Pxe__BootPermit *permit, char ret_reason[MODEL_BAR_BYTES])
 {

@@ -9,6 +9,10 @@
 void model_permit_judge(const struct model *model, const Pxe__BootPermit *permit, uint64_t now_ms,
 	struct once_outcome *ret_outcome);
 
+/* Does the request name the try that is under way? `once` must exist. */
+bool model_permit_is_of_try(
+	const struct model *model, const Pxe__Once *once, const Pxe__BootPermit *permit);
+
 /* Does the request come from the one-time boot of its host, and does a lock refuse it? */
 bool model_permit_meets_lock(
 	const struct model *model, const Pxe__BootPermit *permit, char ret_reason[MODEL_BAR_BYTES]);
