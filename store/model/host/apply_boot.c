@@ -15,6 +15,7 @@
 #include "store/model/lookup/lookup_serial.h"
 #include "store/model/lookup/lookup_usual.h"
 #include "store/model/target/boot_disk.h"
+#include "store/model/target/last_disk.h"
 #include "store/model/target/target.h"
 #include "store/model/update/check.h"
 #include "store/model/update/check_secret.h"
@@ -199,7 +200,7 @@ static void boot_inherit_uuid(const Pxe__Once *earlier, Pxe__OnceTarget *target)
 	message_set_data(&target->uuid, earlier->target->uuid.data, earlier->target->uuid.len);
 }
 
-/* Without an inventory, a rollout's retry is for the disk that the failed attempt has found. In another
+/* Without any other plan, a rollout's retry is for the disk that the failed attempt has found. In another
  * machine every disk would look like its replacement, so the UUID is kept too. */
 static void boot_inherit_disks(const Pxe__Once *failed, Pxe__Once *draft)
 {
@@ -230,14 +231,17 @@ static void boot_set_target(const struct model *model, const Pxe__Host *host,
 		has_waited ? rollout->started_ms : UINT64_MAX);
 	if (has_waited)
 		boot_inherit_uuid(entry->boot, draft->target);
+	if (state_level_is(model, STATE_LEVEL_LAST_DISKS))
+		draft->target->rule = boot_disk_rule_hash(model, host, profile);
+	if (draft->planned_disk == NULL &&
+		(draft->target->n_disks > 0 || last_disk_of_host(model, host) != NULL)) {
+		boot_disk_predict(model, host, profile, &disk);
+		draft->planned_disk = (Pxe__Disk *)(uintptr_t)disk.disk; /* only read */
+	}
 	if (entry != NULL && draft->planned_disk == NULL && draft->target->n_disks == 0)
 		boot_inherit_disks(entry->boot, draft);
 	if (!target_binds_uuid(model, host))
 		message_set_data(&draft->target->uuid, NULL, 0);
-	if (draft->planned_disk != NULL || draft->target->n_disks == 0)
-		return;
-	boot_disk_predict(model, host, profile, &disk);
-	draft->planned_disk = (Pxe__Disk *)(uintptr_t)disk.disk; /* only read */
 }
 
 Pxe__Verdict once_arm(struct apply *a, const Pxe__BootOnce *once, const struct once_origin *origin)

@@ -7,12 +7,15 @@
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/diag/codes/erasure.h"
+#include "proto/rule/machine/hardware.h"
 #include "proto/wording/once_text.h"
 #include "store/model/lookup/lookup_load.h"
 #include "store/model/lookup/lookup_once.h"
 #include "store/model/lookup/lookup_permit.h"
 #include "store/model/lookup/lookup_resolve.h"
 #include "store/model/lookup/lookup_usual.h"
+#include "store/model/target/boot_disk.h"
+#include "store/model/target/disk.h"
 #include "store/model/target/target.h"
 
 #include <stdio.h>
@@ -49,6 +52,47 @@ Pxe__Verdict once_refuse_machine(
 	if (once_is_open(once) && !target_may_return(a->model, once, mac))
 		(void)once_notify(a, once, &event);
 	return internal_refuse_as(a, DENIED, CODE_ONLY(permit_other_machine), "%s", reason);
+}
+
+/* The installer may have read a former value of the variable. Its disk must not be kept for the new one. */
+static bool follows_rule(const Pxe__Once *once, const struct boot_disk *choice, Pxe__Disk *disk)
+{
+	if (once == NULL)
+		return boot_disk_may_select(choice->rule, disk);
+	const Pxe__OnceTarget *target = once->target;
+
+	if (target != NULL && target->rule == choice->rule_hash && once->planned_disk != NULL &&
+		disk_shares_serial(once->planned_disk, disk))
+		return true;
+	return boot_disk_may_select(choice->rule, disk) &&
+	       (once_last_try(once).profile_hash != 0 ||
+		       (target != NULL && target->rule == choice->rule_hash &&
+			       target->replanned_revision == 0));
+}
+
+/* Stores Machine.last_disk. `once` is NULL outside a one-time boot. */
+static void remember_disk(struct apply *a, const Pxe__Host *host, const Pxe__Once *once,
+	const Pxe__Profile *profile, const Pxe__BootPermit *permit)
+{
+	const Pxe__Machine *card = model_machine_seen(a->model, permit->mac.data, permit->mac.len);
+	Pxe__LastDisk last = PXE__LAST_DISK__INIT;
+	struct boot_disk choice;
+
+	if (!state_level_is(a->model, STATE_LEVEL_LAST_DISKS) || host == NULL || card == NULL ||
+		permit->n_present == 0 || !disk_is_identified(permit->disk) ||
+		!boot_disk_of_request(a->model, host, profile, permit, NULL, &choice) ||
+		choice.rule == NULL || !follows_rule(once, &choice, permit->disk))
+		return;
+	Pxe__Machine draft = *card;
+
+	last.disk = permit->disk;
+	last.present = permit->present;
+	last.n_present = (size_t)internal_min(permit->n_present, HARDWARE_PARTS_MAX);
+	last.rule = choice.rule_hash;
+	last.uuid = card->uuid;
+	last.permitted_ms = a->now_ms;
+	draft.last_disk = &last;
+	mutate_put(a, RECORD_MACHINE, msg_copy(&draft.base));
 }
 
 /* A profile that is only guessed to erase was loaded without a claim, but the guard against resets needs one. */
@@ -113,13 +157,19 @@ static Pxe__Verdict decide(struct apply *a, const Pxe__Host *host, const Pxe__Bo
 	}
 	const Pxe__Once *next = outcome.next;
 
+	if (once != NULL && next != NULL && once->n_erasures == 0 && next->n_erasures > 0)
+		remember_disk(a, host, once, model_once_profile(a->model, once), permit);
 	if (once != NULL && next != NULL && next->n_erasures > once->n_erasures)
 		audit(a, permit, host, next->profile, next->erasures[next->n_erasures - 1]->disk);
 	else if (outcome.verdict == OK && outcome.row == NULL &&
-		 state_level_is(a->model, STATE_LEVEL_RESOLVED))
+		 state_level_is(a->model, STATE_LEVEL_RESOLVED)) {
 		permit_usual(a, permit, host);
-	else if (outcome.verdict != OK && next == NULL &&
-		 model_permit_meets_lock(a->model, permit, reason))
+		remember_disk(a, host, NULL,
+			rule_is_name(permit->profile) ? model_profile(a->model, permit->profile)
+						      : NULL,
+			permit);
+	} else if (outcome.verdict != OK && next == NULL &&
+		   model_permit_meets_lock(a->model, permit, reason))
 		once_machine_stop_refused(a, once, reason);
 	if (host != NULL && state_level_is(a->model, STATE_LEVEL_FACTS))
 		note_usual_verdict(a, host, outcome.verdict == OK);

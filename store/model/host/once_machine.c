@@ -11,6 +11,7 @@
 #include "store/model/lookup/lookup_bar.h"
 #include "store/model/lookup/lookup_load.h"
 #include "store/model/lookup/lookup_once.h"
+#include "store/model/target/target.h"
 #include "store/model/update/rollout.h"
 
 #include <stdio.h>
@@ -213,6 +214,22 @@ static void note_change(struct apply *a, const Pxe__Once *once, uint64_t revisio
 	(void)once_notify(a, once, &event);
 }
 
+/* A rollout with a plan of its own fails the host instead. */
+static void replan(struct apply *a, const Pxe__Once *once, uint64_t revision)
+{
+	const Pxe__RolloutHost *entry = once_is_open(once)
+						? model_rollout_host(a->model, once->rollout,
+							  once->host, once->rollout_position)
+						: NULL;
+
+	if (entry != NULL && (entry->planned_disk != NULL || entry->planned_rule != 0))
+		return;
+	Pxe__Once *next = target_replan(a->model, once, revision);
+
+	if (next != NULL)
+		mutate_put(a, RECORD_ONCE, &next->base);
+}
+
 void once_machine_on_profile(struct apply *a, const char *profile)
 {
 	const Pxe__Once *once;
@@ -239,6 +256,7 @@ void once_machine_join(struct apply *a, const Pxe__Host *host, bool is_new)
 	}
 	once_machine_on_lock(a, host);
 	note_change(a, model_once(a->model, host->name), a->model->revision + 1);
+	replan(a, model_once(a->model, host->name), a->model->revision + 1);
 }
 
 /* ---- locks */
@@ -362,6 +380,8 @@ void once_machine_on_scopes(struct apply *a)
 	/* Hosts are changed by the thousand, and each concerns only its own boot. */
 	if (!state_level_is(a->model, STATE_LEVEL_RESOLVED) || concerns_only_hosts(a->command))
 		return;
-	for (size_t i = 0; (once = internal_at(a->model, RECORD_ONCE, i)) != NULL; i++)
+	for (size_t i = 0; (once = internal_at(a->model, RECORD_ONCE, i)) != NULL; i++) {
 		resolve_again(a, once, a->model->revision);
+		replan(a, internal_at(a->model, RECORD_ONCE, i), a->model->revision);
+	}
 }

@@ -5,8 +5,10 @@
 #include "proto/base/text.h"
 #include "proto/msg/msg_host.h"
 #include "store/compat/model/lookup/lookup_level5.h"
+#include "store/model/lookup/lookup_once.h"
 #include "store/model/lookup/lookup_resolve.h"
 #include "store/model/rollout/rollout_ready.h"
+#include "store/model/target/last_disk.h"
 #include "store/model/update/once.h"
 
 #include <stdio.h>
@@ -150,6 +152,12 @@ uint64_t model_rollout_declared_rule(const struct model *model, const Pxe__Rollo
 
 void rollout_plan_disk(const struct model *model, Pxe__RolloutHost *host, Pxe__Disk *disk)
 {
+	const Pxe__Host *declared = model_host(model, host->host);
+
+	/* The disk of the last installation is planned again at the host's turn. */
+	if (declared != NULL && model_host_inventory(model, declared) == NULL &&
+		last_disk_of_host(model, declared) != NULL)
+		disk = NULL;
 	host->planned_disk = disk != NULL && disk->name[0] != '\0' ? disk : NULL;
 	if (host->planned_disk != NULL)
 		host->planned_rule = rollout_disk_hash(rollout_disk_value(model,

@@ -5,6 +5,7 @@
 #include "proto/wording/once_text.h"
 #include "store/model/lookup/lookup_permit.h"
 #include "store/model/lookup/lookup_usual.h"
+#include "store/model/target/last_disk.h"
 #include "store/model/update/once.h"
 #include "store/model/update/rollout.h"
 
@@ -54,6 +55,9 @@ static bool leaves_plan(
 		return rollout_disk_hash(rule) != entry->planned_rule &&
 		       model_rollout_declared_rule(model, entry) != entry->planned_rule;
 	}
+	if (rollout_disk_hash(rule) == entry->planned_rule &&
+		last_disk_for_rule(model, host, rule) != NULL)
+		return false;
 	choice.disk = NULL;
 	if (hardware != NULL)
 		disk_rule_choose(template_is_true(rule) ? rule : "", hardware,

@@ -11,9 +11,13 @@
 static uint64_t revision_of(enum record_kind kind, const void *record)
 {
 	const Pxe__DetachedOnce *detached = record;
+	const Pxe__Once *once = record;
 
+	if (kind == RECORD_ONCE && once->disarmed_revision == 0 && once_is_open(once) &&
+		once->target != NULL)
+		return once->target->replanned_revision;
 	if (kind == RECORD_ONCE)
-		return ((const Pxe__Once *)record)->disarmed_revision;
+		return once->disarmed_revision;
 	return kind == RECORD_DETACHED_ONCE && once_is_open(detached->once) ? detached->revision + 1
 									    : 0;
 }

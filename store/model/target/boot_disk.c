@@ -1,12 +1,15 @@
 #include "store/model/target/boot_disk.h"
 
 #include "proto/diag/codes/erasure.h"
+#include "proto/rule/machine/disk_rule.h"
 #include "proto/rule/profile/agent.h"
+#include "proto/template/template.h"
 #include "store/model/lookup/lookup_erases.h"
 #include "store/model/lookup/lookup_load.h"
 #include "store/model/lookup/lookup_once.h"
 #include "store/model/lookup/lookup_resolve.h"
 #include "store/model/target/boot_variable.h"
+#include "store/model/target/last_disk.h"
 
 #include <string.h>
 
@@ -76,8 +79,33 @@ static bool skips_disk_step(
 	return model_asks_permit(&levels, profile) != erasing_permit_forecast(profile);
 }
 
-static void predict(const struct model *model, const Pxe__Host *host, const Pxe__Profile *profile,
-	const Pxe__Hardware *hardware, struct boot_disk *ret)
+static bool follows_rules(enum boot_disk_installer installer)
+{
+	return installer == BOOT_DISK_AGENT || installer == BOOT_DISK_ONE_DISK;
+}
+
+static void choose(const struct model *model, const Pxe__Host *host,
+	enum boot_disk_installer installer, const struct boot_disk_machine *machine,
+	struct boot_disk *ret)
+{
+	const Pxe__LastDisk *last =
+		follows_rules(installer) ? last_disk_for_rule(model, host, machine->rule) : NULL;
+	const Pxe__Disk *kept = last != NULL ? last_disk_plan(last, machine->hardware) : NULL;
+
+	boot_disk_choose(installer, machine, ret);
+	if (kept != NULL && kept != ret->disk) {
+		boot_disk_set(ret, BOOT_DISK_CHOSEN, CODE(disk_caveat),
+			"this is the disk of the last installation. To choose another one, change the variable disk");
+		ret->disk = kept;
+	}
+	ret->last = last;
+	ret->rule_hash = last_disk_hash_rule(machine->rule);
+	if (follows_rules(installer))
+		ret->rule = template_is_true(machine->rule) ? machine->rule : "";
+}
+
+void boot_disk_predict_among(const struct model *model, const Pxe__Host *host,
+	const Pxe__Profile *profile, const Pxe__Hardware *hardware, struct boot_disk *ret)
 {
 	struct boot_disk_machine machine = {.host = host->name, .hardware = hardware};
 	enum boot_disk_installer installer;
@@ -103,27 +131,37 @@ static void predict(const struct model *model, const Pxe__Host *host, const Pxe_
 			"the variable disk may depend on the network card, subnet or DHCP options with "
 			"which the machine boots");
 	else
-		boot_disk_choose(installer, &machine, ret);
+		choose(model, host, installer, &machine, ret);
 }
 
 void boot_disk_predict(const struct model *model, const Pxe__Host *host,
 	const Pxe__Profile *profile, struct boot_disk *ret)
 {
-	predict(model, host, profile, model_host_inventory(model, host), ret);
+	boot_disk_predict_among(model, host, profile, model_host_inventory(model, host), ret);
+}
+
+uint64_t boot_disk_rule_hash(
+	const struct model *model, const Pxe__Host *host, const Pxe__Profile *profile)
+{
+	const char *rule;
+
+	return profile != NULL && host->n_mac > 0 &&
+			       boot_variable_predict(model, host, profile, "disk", &rule)
+		       ? last_disk_hash_rule(rule)
+		       : 0;
 }
 
 bool boot_disk_is_malformed(const struct model *model, const Pxe__Host *host,
 	const Pxe__Profile *profile, struct boot_disk *ret)
 {
-	predict(model, host, profile, NULL, ret);
+	boot_disk_predict_among(model, host, profile, NULL, ret);
 	return ret->verdict == BOOT_DISK_REFUSED;
 }
 
-bool boot_disk_of_request(const struct model *model, const Pxe__Once *once,
-	const Pxe__BootPermit *permit, const Pxe__Hardware *hardware, struct boot_disk *ret)
+bool boot_disk_of_request(const struct model *model, const Pxe__Host *host,
+	const Pxe__Profile *profile, const Pxe__BootPermit *permit, const Pxe__Hardware *hardware,
+	struct boot_disk *ret)
 {
-	const Pxe__Profile *profile = model_once_profile(model, once);
-	const Pxe__Host *host = model_host(model, once->host);
 	struct boot_disk_machine machine = {.host = host->name, .hardware = hardware};
 	enum boot_disk_installer installer;
 	const struct model_level *source;
@@ -134,6 +172,19 @@ bool boot_disk_of_request(const struct model *model, const Pxe__Once *once,
 		return false;
 	(void)model_resolve_request(model, host, permit->mac, permit->ip, &levels);
 	machine.rule = model_var_of_levels(&levels, profile, "disk", &source);
-	boot_disk_choose(installer, &machine, ret);
+	choose(model, host, installer, &machine, ret);
 	return true;
+}
+
+/* A request has only one of the disk's links, so a rule with another link cannot be checked. */
+bool boot_disk_may_select(const char *rule, Pxe__Disk *disk)
+{
+	Pxe__Hardware alone = PXE__HARDWARE__INIT;
+	struct disk_choice choice;
+
+	alone.disks = &disk;
+	alone.n_disks = 1;
+	disk_rule_choose(rule, &alone, disk_rule_resolve_stored, &choice);
+	return choice.disk != NULL || (strlen(choice.path) > strlen("/dev/") &&
+					      strchr(choice.path + strlen("/dev/"), '/') != NULL);
 }

@@ -17,6 +17,10 @@ struct boot_disk {
 	enum boot_disk_verdict verdict;
 	const Pxe__Disk *disk; /* CHOSEN; borrowed from the inventory */
 	struct diag note;      /* UNKNOWN, REFUSED: why, and what to do; CHOSEN: a caveat or "" */
+	/* boot_disk.h sets these if the variable `disk` is known. */
+	uint64_t rule_hash;        /* as OnceTarget.rule */
+	const char *rule;          /* NULL unless the installer follows disk_rule.h */
+	const Pxe__LastDisk *last; /* the installation whose disk is kept, or NULL */
 };
 
 enum boot_disk_installer {

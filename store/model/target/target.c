@@ -9,13 +9,12 @@
 #include "store/model/lookup/lookup_once.h"
 #include "store/model/state/internal.h"
 #include "store/model/target/boot_disk.h"
+#include "store/model/target/disk.h"
+#include "store/model/target/last_disk.h"
 #include "store/model/update/message.h"
 
-#include <ctype.h>
 #include <stdarg.h>
 #include <stdio.h>
-
-#define SERIAL_MAX 63 /* bytes that a request keeps */
 
 struct request {
 	const struct model *model;
@@ -47,59 +46,9 @@ static const Pxe__Machine *card_of(const struct model *model, ProtobufCBinaryDat
 
 /* ---- comparing disks */
 
-/* Inventories and requests replace different characters, so all punctuation counts as equal. */
-static bool share_serial(const Pxe__Disk *disk, const Pxe__Disk *other)
-{
-	const size_t length = strnlen(disk->serial, SERIAL_MAX);
-
-	if (length != strnlen(other->serial, SERIAL_MAX))
-		return false;
-	for (size_t i = 0; i < length; i++)
-		if (disk->serial[i] != other->serial[i] &&
-			(isalnum((unsigned char)disk->serial[i]) ||
-				isalnum((unsigned char)other->serial[i])))
-			return false;
-	return length > 0;
-}
-
-/* Virtual disks may have no serial number, and the volumes of a RAID controller may share one. */
-static bool look_alike(const Pxe__Disk *disk, const Pxe__Disk *other)
-{
-	return (disk->bytes == other->bytes || disk->bytes == 0 || other->bytes == 0) &&
-	       (share_serial(disk, other) || disk->serial[0] == '\0' || other->serial[0] == '\0');
-}
-
-static size_t count_alike(Pxe__Disk *const *disks, size_t count, const Pxe__Disk *disk)
-{
-	size_t alike = 0;
-
-	for (size_t i = 0; i < count; i++)
-		alike += look_alike(disks[i], disk);
-	return alike;
-}
-
 static size_t count_present(const struct request *request, const Pxe__Disk *disk)
 {
-	return count_alike(request->permit->present, request->permit->n_present, disk);
-}
-
-static bool is_identified(const Pxe__Disk *disk)
-{
-	return disk->bytes != 0 || disk->serial[0] != '\0';
-}
-
-/* Such a link follows its disk to any port. */
-static bool has_id_link(const Pxe__Disk *disk)
-{
-	return strstr(disk->path, "/by-id/") != NULL;
-}
-
-/* Linux shows a SAN volume once for each path to it. Some arrays give all their volumes one serial
- * number, so that only the links differ. */
-static bool is_path_to_volume(const Pxe__Disk *asked, const Pxe__Disk *disk)
-{
-	return disk->removable && strcmp(disk->type, "usb") != 0 &&
-	       (!has_id_link(asked) || !has_id_link(disk) || strcmp(asked->path, disk->path) == 0);
+	return disk_count_alike(request->permit->present, request->permit->n_present, disk);
 }
 
 /* The link has the WWN or the port. Systems differ in their links, so an unknown one proves nothing. */
@@ -126,17 +75,18 @@ static bool is_request_for(const struct request *request, const Pxe__Disk *disk)
 {
 	const Pxe__BootPermit *permit = request->permit;
 	const Pxe__Disk *asked = permit->disk;
-	const size_t known = count_alike(request->target->disks, request->target->n_disks, asked);
+	const size_t known =
+		disk_count_alike(request->target->disks, request->target->n_disks, asked);
 	const size_t present = permit->n_present > 0 && !permit->has_more_disks
 				       ? count_present(request, asked)
 				       : known;
 
-	if (!is_identified(asked) || !is_identified(disk))
+	if (!disk_is_identified(asked) || !disk_is_identified(disk))
 		return strcmp(asked->name, disk->name) == 0;
-	if (!look_alike(asked, disk))
+	if (!disk_looks_like(asked, disk))
 		return false;
-	if (share_serial(asked, disk)
-			? (known <= 1 && present <= 1) || is_path_to_volume(asked, disk)
+	if (disk_shares_serial(asked, disk)
+			? (known <= 1 && present <= 1) || disk_is_path_to_volume(asked, disk)
 			: known == 1 && present == 1)
 		return true;
 	return (known == 0 || known == present) && has_same_place(request, disk);
@@ -150,11 +100,12 @@ static bool may_be_known(
 {
 	const Pxe__Disk *asked = request->permit->disk;
 
-	if (planned != NULL && has_id_link(asked) && strcmp(asked->path, known->path) == 0 &&
+	if (planned != NULL && disk_has_id_link(asked) && strcmp(asked->path, known->path) == 0 &&
 		strcmp(asked->path, planned->path) != 0)
 		return true;
-	return look_alike(asked, known) ||
-	       (share_serial(asked, known) && (planned == NULL || !share_serial(asked, planned))) ||
+	return disk_looks_like(asked, known) ||
+	       (disk_shares_serial(asked, known) &&
+		       (planned == NULL || !disk_shares_serial(asked, planned))) ||
 	       (planned != NULL && asked->bytes == known->bytes && asked->bytes != planned->bytes &&
 		       count_present(request, known) == 0);
 }
@@ -188,14 +139,35 @@ static bool is_replacement(const struct request *request, const Pxe__Disk *plann
 	       !has_moved_since_inspection(request);
 }
 
+static bool has_former_rule(
+	const struct request *request, const struct boot_disk *choice, const Pxe__Disk *planned)
+{
+	if (request->target->replanned_revision == 0 ||
+		once_last_try(request->once).profile_hash != 0 || choice->rule == NULL)
+		return false;
+	return !boot_disk_may_select(choice->rule, request->permit->disk) &&
+	       (planned == NULL || !is_request_for(request, planned));
+}
+
 static bool allows_first_disk(const struct request *request, const struct boot_disk *choice)
 {
 	const Pxe__Disk *planned =
 		request->once->planned_disk != NULL ? request->once->planned_disk : choice->disk;
 	char text[ONCE_TEXT_DISK_BYTES];
 
-	if (!is_identified(request->permit->disk))
+	if (!disk_is_identified(request->permit->disk))
 		return true;
+	if (choice->last != NULL && !last_disk_admits(choice->last, request->permit,
+					    card_of(request->model, request->permit->mac)->uuid))
+		return refuse(request,
+			"the last installation was on another disk, %.90s: check the disks, set the variable disk to the right serial number, and arm the host again",
+			once_text_disk(choice->last->disk, text));
+	if (choice->last != NULL && request->target->n_disks == 0 &&
+		disk_looks_like(planned, choice->last->disk))
+		return true;
+	if (has_former_rule(request, choice, planned))
+		return refuse(request,
+			"the variable disk was changed after this installer had started: arm the host again, and restart the machine");
 	if (planned != NULL)
 		return is_request_for(request, planned) || is_replacement(request, planned) ||
 		       refuse(request,
@@ -234,7 +206,8 @@ static bool allows_disk(const struct request *request)
 
 	inventory.disks = request->target->disks;
 	inventory.n_disks = request->target->n_disks;
-	const bool erases_one = boot_disk_of_request(request->model, once, request->permit,
+	const bool erases_one = boot_disk_of_request(request->model, request->host,
+		model_once_profile(request->model, once), request->permit,
 		inventory.n_disks > 0 ? &inventory : NULL, &choice);
 
 	if (once->n_erasures == 0)
@@ -274,8 +247,8 @@ static bool has_known_disk(const struct request *request)
 	const Pxe__Disk *asked = request->permit->disk;
 
 	for (size_t i = 0; asked != NULL && i < request->target->n_disks; i++)
-		if (share_serial(asked, request->target->disks[i]) &&
-			look_alike(asked, request->target->disks[i]))
+		if (disk_shares_serial(asked, request->target->disks[i]) &&
+			disk_looks_like(asked, request->target->disks[i]))
 			return true;
 	return false;
 }
@@ -393,6 +366,38 @@ Pxe__OnceTarget *target_new(
 	if (hardware != NULL)
 		add_inventory(target, hardware);
 	return target;
+}
+
+Pxe__Once *target_replan(const struct model *model, const Pxe__Once *once, uint64_t revision)
+{
+	if (!state_level_is(model, STATE_LEVEL_LAST_DISKS) || !once_is_open(once) ||
+		once->target == NULL || once->n_erasures > 0)
+		return NULL;
+	Pxe__Hardware inventory = PXE__HARDWARE__INIT;
+	Pxe__OnceTarget target = *once->target;
+	const Pxe__Host *host = model_host(model, once->host);
+	const Pxe__Profile *profile = model_once_armed_profile(model, once);
+	Pxe__Once draft = *once;
+	struct boot_disk disk;
+
+	if (boot_disk_rule_hash(model, host, profile) == target.rule)
+		return NULL;
+	inventory.disks = target.disks;
+	inventory.n_disks = target.n_disks;
+	boot_disk_predict_among(
+		model, host, profile, target.n_disks > 0 ? &inventory : NULL, &disk);
+	const bool is_same = disk.disk != NULL && once->planned_disk != NULL &&
+			     msg_equal(&disk.disk->base, &once->planned_disk->base);
+
+	/* An arming of an earlier feature level has no rule to compare. */
+	if (target.rule == 0 && (is_same || disk.disk == NULL))
+		return NULL;
+	target.rule = boot_disk_rule_hash(model, host, profile);
+	if (!is_same && (disk.rule_hash != 0 || once->planned_disk != NULL))
+		target.replanned_revision = revision;
+	draft.target = &target;
+	draft.planned_disk = (Pxe__Disk *)(uintptr_t)disk.disk; /* only read */
+	return msg_copy(&draft.base);
 }
 
 static void pin(const struct request *request, Pxe__Once *next)

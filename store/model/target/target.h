@@ -23,6 +23,10 @@ bool target_binds_uuid(const struct model *model, const Pxe__Host *host);
 Pxe__OnceTarget *target_new(
 	const struct model *model, const Pxe__Host *host, const Pxe__Once *old, uint64_t chosen_ms);
 
+/* If the variable `disk` has changed before the first permit, returns the record with a new plan, on the
+ * heap. Otherwise returns NULL. `once` may be NULL. */
+Pxe__Once *target_replan(const struct model *model, const Pxe__Once *once, uint64_t revision);
+
 /* Is the card in the target's machine? This is for installers that request no permit. */
 bool target_admits_card(const struct model *model, const Pxe__Once *once, ProtobufCBinaryData mac,
 	char ret_reason[ONCE_REASON_BYTES]);

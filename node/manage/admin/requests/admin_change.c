@@ -114,12 +114,8 @@ const char *admin_refuse_doubted_serial(const struct admin *admin,
 
 static bool may_disarm(const Pxe__Command *command)
 {
-	if (command->op_case == PXE__COMMAND__OP_REMOVE)
-		return command->remove->kind == KIND(HOST);
-	return command->op_case == PXE__COMMAND__OP_PUT &&
-	       (command->put->object_case == PXE__PUT__OBJECT_HOST ||
-		       command->put->object_case == PXE__PUT__OBJECT_GROUP ||
-		       command->put->object_case == PXE__PUT__OBJECT_PROFILE);
+	return command->op_case == PXE__COMMAND__OP_REMOVE ||
+	       command->op_case == PXE__COMMAND__OP_PUT;
 }
 
 /* pxectl has the other warnings from its trial, or finds them itself if it is older. */

@@ -1,7 +1,8 @@
-/* Reports the one-time boots that a change has disarmed: as warnings for its reply, and as events. */
+/* Reports the one-time boots that a change has disarmed or given another disk: as warnings for its reply, and as events. */
 #include "node/manage/admin/server/admin_impl.h"
 
 #include "node/manage/admin/server/admin_once.h"
+#include "proto/diag/codes/erasure.h"
 #include "proto/diag/codes/once.h"
 #include "proto/msg/once_phase.h"
 
@@ -14,7 +15,7 @@ struct report {
 	struct admin *admin;
 	char who[ADMIN_USER_BYTES + 8];
 	struct warning_check check;
-	size_t count;
+	size_t count, replanned;
 };
 
 static const char *describe_machine(const Pxe__Once *once)
@@ -37,6 +38,11 @@ static void add_boot(void *ctx, const Pxe__Once *once, uint64_t revision, const 
 	struct report *report = ctx;
 	struct event event = {.kind = PXE__EVENT_KIND__EVENT_BOOT_ONCE, .by_command = true};
 
+	if (why == NULL) {
+		if (report->replanned++ < LISTED_MAX)
+			admin_once_warn_of_plan(once, false, &report->check);
+		return;
+	}
 	if (report->count++ < LISTED_MAX)
 		warning_add(&report->check, WARNING_DISARMED, "", 0,
 			ABOUT("host", once->host, CODE(disarmed)),
@@ -60,4 +66,8 @@ void admin_report_disarmed(const struct admin_pending *pending, uint64_t first, 
 	if (report.count > LISTED_MAX)
 		warning_add(&report.check, WARNING_DISARMED, "", 0, CODE(disarmed),
 			"%zu more one-time boots are disarmed", report.count - LISTED_MAX);
+	if (report.replanned > LISTED_MAX)
+		warning_add(&report.check, WARNING_DISARMED, "", 0, CODE(disk_replanned),
+			"%zu more armed hosts now erase another disk",
+			report.replanned - LISTED_MAX);
 }

@@ -16,6 +16,7 @@
 #include "store/model/lookup/lookup_serial.h"
 #include "store/model/state_level.h"
 #include "store/model/target/boot_disk.h"
+#include "store/model/target/last_disk.h"
 
 #include <string.h>
 
@@ -98,7 +99,7 @@ static void warn_of_disk(const struct model *model, const Pxe__Host *host, const
 {
 	struct boot_disk disk;
 
-	if (model_host_inventory(model, host) == NULL)
+	if (model_host_inventory(model, host) == NULL && last_disk_of_host(model, host) == NULL)
 		return;
 	boot_disk_predict(model, host, model_profile(model, profile), &disk);
 	if (disk.verdict == BOOT_DISK_REFUSED)

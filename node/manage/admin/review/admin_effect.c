@@ -230,9 +230,12 @@ static void add_disarmed(void *list, const Pxe__Once *once, uint64_t revision, c
 		review_list_about(list, (struct review_subject){KIND(HOST), once->host, 0});
 
 	(void)revision;
-	warning_add(&check, WARNING_DISARMED, "", 0, CODE(disarmed),
-		"the one-time boot of host %s (%s) would be disarmed: %s", once->host,
-		once->profile, why);
+	if (why == NULL)
+		admin_once_warn_of_plan(once, true, &check);
+	else
+		warning_add(&check, WARNING_DISARMED, "", 0, CODE(disarmed),
+			"the one-time boot of host %s (%s) would be disarmed: %s", once->host,
+			once->profile, why);
 }
 
 void admin_effect_list_disarmed(

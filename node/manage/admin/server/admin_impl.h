@@ -130,7 +130,7 @@ struct admin_pending {
 	bool cancels;          /* CHANGE: ... it cancels */
 	uint64_t left_rollout; /* CHANGE: ... a host of this rollout; 0: of none */
 	char profile[64];      /* CHANGE: it writes this profile; "": no */
-	bool may_disarm;       /* CHANGE: it writes or removes a host or a group */
+	bool may_disarm;       /* CHANGE: it writes or removes an object */
 	bool member_removed;   /* CHANGE: it takes a node out */
 	bool imported;         /* CHANGE: a lease of another server */
 	struct boot_survey *survey; /* from before a change of an image, or NULL; freed with this */

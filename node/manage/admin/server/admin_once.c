@@ -2,6 +2,7 @@
 
 #include "proto/base/array.h"
 #include "proto/base/text.h"
+#include "proto/diag/codes/erasure.h"
 #include "proto/wording/once_text.h"
 #include "store/model/lookup/lookup_load.h"
 #include "store/model/lookup/lookup_once.h"
@@ -26,8 +27,11 @@ static void visit_disarmed(void *ctx, const void *record)
 	const struct search *search = ctx;
 	const Pxe__Once *once = record;
 
-	search->visit(search->ctx, once, once->disarmed_revision,
-		once_is_under_way(once) ? "the host was locked" : once_text_reason(once));
+	if (once->disarmed_revision == 0)
+		search->visit(search->ctx, once, once->target->replanned_revision, NULL);
+	else
+		search->visit(search->ctx, once, once->disarmed_revision,
+			once_is_under_way(once) ? "the host was locked" : once_text_reason(once));
 }
 
 static void collect_removed(void *ctx, const void *record)
@@ -70,6 +74,23 @@ void admin_once_each_disarmed(const struct model *model, uint64_t first, uint64_
 	model_each_disarmed(model, RECORD_DETACHED_ONCE, first, last, collect_removed, &search);
 	visit_removed(&search);
 	free(search.removed);
+}
+
+void admin_once_warn_of_plan(
+	const Pxe__Once *once, bool is_trial, const struct warning_check *check)
+{
+	char disk[ONCE_TEXT_DISK_BYTES];
+
+	warning_add(check, WARNING_DISARMED, "", 0, ABOUT("host", once->host, CODE(disk_replanned)),
+		"host %s is armed with profile %s, and %s %s%s", once->host, once->profile,
+		is_trial ? "would then erase" : "now erases",
+		once->planned_disk != NULL ? once_text_disk(once->planned_disk, disk)
+		: once->target->n_disks > 0
+			? "what the new value of the variable disk selects, which its inventory does not show"
+			: "the disk that the new value of the variable disk selects",
+		once_is_under_way(once)
+			? ". Its installer has started, and may have read the former value. To be sure, arm the host again and restart the machine"
+			: "");
 }
 
 /* ---- cancelled boots */

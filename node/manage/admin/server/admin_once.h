@@ -6,6 +6,7 @@
 #define NODE_MANAGE_ADMIN_SERVER_ADMIN_ONCE_H
 
 #include "proto/msg/admin.pb-c.h"
+#include "proto/rule/warning/warning.h"
 #include "store/model/model.h"
 
 #define ADMIN_ONCE_TEXT_BYTES 512
@@ -15,6 +16,9 @@ typedef void admin_once_visit(void *ctx, const Pxe__Once *once, uint64_t revisio
 /* Visits each boot that a configuration revision from `first` to `last` disarmed. */
 void admin_once_each_disarmed(const struct model *model, uint64_t first, uint64_t last,
 	admin_once_visit *visit, void *ctx);
+/* That function also visits, with `why` NULL, the boots whose disk was planned again. This is their warning. */
+void admin_once_warn_of_plan(
+	const Pxe__Once *once, bool is_trial, const struct warning_check *check);
 
 /* How far the host's boot was when it was cancelled. The words are empty if that is unknown. */
 Pxe__Cancelled admin_once_cancelled(
