@@ -239,7 +239,7 @@ static int read_settings(struct add_os *add)
 	add->job.cluster_knows_shim = settings->level >= STATE_LEVEL_TRUST;
 	add->job.cluster_knows_accepts =
 		settings->level >= field_by_json(OF(PROFILE), "accepts")->level;
-	add->job.cluster_knows_list_filters = settings->level >= STATE_LEVEL_LIST_FILTERS;
+	add->job.cluster_level = settings->level;
 	add->cluster_knows_permit = settings->level >= STATE_LEVEL_FACTS;
 	add->job.cluster_knows_erases = settings->level >= STATE_LEVEL_ERASES;
 	add->job.cluster_knows_memory =

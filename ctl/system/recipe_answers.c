@@ -26,7 +26,7 @@ static char *normalise(const char *text, const struct recipe *recipe)
 {
 	static const char *const shipped[] = {
 		"join_token", "product_key", "registration_code", "root_password_hash"};
-	char *result = recipe_filter_downgrade(text);
+	char *result = recipe_filter_downgrade(text, STATE_LEVEL_FIRST);
 
 	for (size_t i = 0; i < ARRAY_COUNT(shipped); i++)
 		make_secret(&result, shipped[i]);

@@ -36,12 +36,10 @@ static int add_templates(
 		text = recipe_profile_expand(job, source->text);
 		if (text == NULL)
 			return CTL_NOT_FOUND;
-		if (!job->cluster_knows_list_filters) {
-			char *older = recipe_filter_downgrade(text);
+		char *adapted = recipe_filter_downgrade(text, job->cluster_level);
 
-			free(text);
-			text = older;
-		}
+		free(text);
+		text = adapted;
 		edit_set_text(&template->text, text);
 		result = edit_template_check(job->ctl, source->path, text);
 		free(text);

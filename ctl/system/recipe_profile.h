@@ -18,7 +18,7 @@ struct recipe_job {
 	bool could_use_nfs;           /* they could, but the replaced profile used HTTP */
 	bool cluster_knows_memory;    /* its feature level has Profile.memory_mib */
 	bool cluster_knows_erases;
-	bool cluster_knows_list_filters;
+	uint32_t cluster_level;
 	bool cluster_knows_shim;    /* its feature level has Profile.shim */
 	bool cluster_knows_accepts; /* the same for Profile.accepts */
 };

@@ -131,6 +131,23 @@ static bool resolve(const Pxe__Hardware *hardware, const char *path, char ret_re
 	return realpath(path, ret_resolved) != NULL;
 }
 
+/* Names may have changed since the cluster has planned the disk. If it was replaced, the rule decides. */
+static void prefer_planned(
+	const struct job *job, const Pxe__Hardware *hardware, struct disk_choice *choice)
+{
+	struct disk_choice planned;
+
+	if (job->planned_serial[0] == '\0' ||
+		(choice->disk != NULL && strcmp(choice->disk->serial, job->planned_serial) == 0))
+		return;
+	char *rule = mem_printf("serial=%s", job->planned_serial);
+
+	disk_rule_choose(rule, hardware, resolve, &planned);
+	free(rule);
+	if (planned.disk != NULL && !planned.disk->removable)
+		*choice = planned;
+}
+
 /* Adds all disks to `hardware`, and returns one of them. */
 static const Pxe__Disk *choose_disk(struct job *job, Pxe__Hardware *hardware)
 {
@@ -138,6 +155,7 @@ static const Pxe__Disk *choose_disk(struct job *job, Pxe__Hardware *hardware)
 
 	disks_list(job, hardware);
 	disk_rule_choose(job->disk, hardware, resolve, &choice);
+	prefer_planned(job, hardware, &choice);
 	if (choice.disk == NULL)
 		job_fail(job, "%s", choice.error);
 	if (!choice.is_named) {

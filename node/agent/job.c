@@ -69,6 +69,7 @@ void job_load(const char *directory, struct job *ret_job)
 		.once = text_of(json, "once"),
 		.disk_image = text_of(json, "disk_image"),
 		.disk = text_of(json, "disk"),
+		.planned_serial = text_of(json, "planned_serial"),
 		.lldp_wait = text_of(json, "lldp_wait"),
 		.begun_ms = clock_now_ms(),
 		.memory = {json, nodes}};

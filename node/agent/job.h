@@ -21,6 +21,7 @@ struct job {
 	const char *once;       /* number of the one-time boot */
 	const char *disk_image;
 	const char *disk; /* proto/rule/machine/disk_rule.h */
+	const char *planned_serial;
 	const char *lldp_wait;
 	const char *nodes[JOB_NODES_MAX]; /* base URLs */
 	size_t node_count;

@@ -36,6 +36,8 @@ static const struct template_name names[] = {
 	{"syslog", "address that receives syslog messages"},
 	{"once", "number of the one-time boot in progress; undefined in any other boot"},
 	{"disk_image", "version of the profile's disk image, NAME@DIGITS"},
+	{"planned_serial",
+		"serial number of the disk that the one-time boot erases; undefined if it is not known"},
 	{"installed.script",
 		"shell script that writes the files of the installed system below its argument; undefined if there are none"},
 	{"installed.ignition", "the same files as an Ignition config"},
@@ -83,6 +85,7 @@ static const struct {
 	{"once", 3},
 	{"disk_image", 3},
 	{"permit_url", 4},
+	{"planned_serial", STATE_LEVEL_LAST_DISKS},
 };
 
 const struct template_name *template_name_at(size_t index)

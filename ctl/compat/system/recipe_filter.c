@@ -6,10 +6,9 @@
 #include <stdio.h>
 #include <string.h>
 
-/* The length of a section {{#installed.NAME}} that begins at `at`; 0: there is none. */
-static size_t section_bytes(const char *at)
+/* The length of the section that begins at `at` with `opening`; 0: there is none. */
+static size_t section_bytes(const char *at, const char *opening)
 {
-	static const char opening[] = "{{#installed.";
 	char closing[64];
 
 	if (strncmp(at, opening, strlen(opening)) != 0)
@@ -24,7 +23,7 @@ static size_t section_bytes(const char *at)
 	return (size_t)(end - at) + (*end == '\n' && *(end - strlen(closing) - 1) == '\n');
 }
 
-char *recipe_filter_downgrade(const char *text)
+char *recipe_filter_downgrade(const char *text, uint32_t level)
 {
 	static const struct {
 		const char *newer, *older;
@@ -32,10 +31,15 @@ char *recipe_filter_downgrade(const char *text)
 	struct strbuf out = {0};
 
 	while (*text != '\0') {
-		size_t i = 0;
+		size_t i = level < STATE_LEVEL_LIST_FILTERS ? 0 : ARRAY_COUNT(filters);
+		const size_t unknown =
+			(level < STATE_LEVEL_SYSTEM_NAMES ? section_bytes(text, "{{#installed.")
+							  : 0) +
+			(level < STATE_LEVEL_LAST_DISKS ? section_bytes(text, "{{#planned_serial}}")
+							: 0);
 
-		if (section_bytes(text) > 0) {
-			text += section_bytes(text);
+		if (unknown > 0) {
+			text += unknown;
 			continue;
 		}
 		while (i < ARRAY_COUNT(filters) &&

@@ -2,8 +2,12 @@
 #ifndef CTL_COMPAT_SYSTEM_RECIPE_FILTER_H
 #define CTL_COMPAT_SYSTEM_RECIPE_FILTER_H
 
-/* The text for a cluster below feature level 5. It lacks the sections {{#installed.NAME}}, and the
- * filters that replace those for lists refuse a list of several lines instead of joining it. Heap. */
-char *recipe_filter_downgrade(const char *text);
+#include "proto/compat/features.h"
+
+#include <stdint.h>
+
+/* The text for a cluster at this feature level, without the sections whose names it lacks. Below level 5,
+ * the filters that replace those for lists refuse a list of several lines instead of joining it. Heap. */
+char *recipe_filter_downgrade(const char *text, uint32_t level);
 
 #endif

@@ -28,8 +28,9 @@ static const char *const job_members[PROFILE_JOBS] = {
 	[PROFILE_JOB_INSPECT] =
 		" {{#vars.lldp_wait}}\"lldp_wait\": {{vars.lldp_wait|json}},{{/vars.lldp_wait}}\n"
 		" \"once\": \"{{#once}}{{once}}{{/once}}\"",
-	[PROFILE_JOB_WRITE_IMAGE] =
-		AGENT_JOB_DISK " \"disk_image\": \"{{disk_image}}\", \"once\": \"{{once}}\"",
+	[PROFILE_JOB_WRITE_IMAGE] = AGENT_JOB_DISK
+	"{{#planned_serial}} \"planned_serial\": {{planned_serial|json}},{{/planned_serial}}"
+	" \"disk_image\": \"{{disk_image}}\", \"once\": \"{{once}}\"",
 };
 
 static const char meta_data[] = "instance-id: {{mac_dash}}-{{once}}\n"
@@ -118,15 +119,21 @@ static void add_template(Pxe__Profile *profile, const char *name, const char *te
 	edit_append_message(&profile->templates, &profile->n_templates, template);
 }
 
-static void add_job(Pxe__Profile *profile)
+/* The job of an earlier feature level is replaced by the one for `level`. */
+static void add_job(Pxe__Profile *profile, uint32_t level)
 {
 	const struct profile_job *job = profile_job_of(profile);
 	char *text = mem_printf("{\"" AGENT_JOB_KEY "\": \"%s\", \"mac\": \"{{mac}}\", "
 				"\"nodes\": \"{{base_urls}}\",\n"
 				" \"phone_home\": \"{{phone_home}}\",\n%s}\n",
 		job->name, job_members[job->id]);
+	char *older = recipe_filter_downgrade(text, STATE_LEVEL_FIRST);
 
-	add_template(profile, AGENT_JOB, text);
+	add_template(profile, AGENT_JOB, older);
+	for (size_t i = 0; level >= STATE_LEVEL_LAST_DISKS && i < profile->n_templates; i++)
+		if (strcmp(profile->templates[i]->text, older) == 0)
+			edit_set_text(&profile->templates[i]->text, text);
+	free(older);
 	free(text);
 }
 
@@ -154,7 +161,7 @@ static void remove_byte_order_mark(Pxe__Profile *profile)
 	}
 }
 
-/* Generates meta-data and vendor-data as far as the cluster's feature level allows. Those of an earlier
+/* Generates the job, meta-data and vendor-data as far as the cluster's feature level allows. Those of an earlier
  * release are replaced only if `renews`, so that an unrelated change leaves them alone. */
 static int add_cloud_data(struct ctl *ctl, bool renews, Pxe__Profile *profile)
 {
@@ -163,9 +170,11 @@ static int add_cloud_data(struct ctl *ctl, bool renews, Pxe__Profile *profile)
 
 	if (result != CTL_OK)
 		return result;
-	char *older = recipe_filter_downgrade(meta_data);
+	char *older = recipe_filter_downgrade(meta_data, STATE_LEVEL_FIRST);
 
 	renews = renews || recipe_profile_template(profile, "meta-data") == NULL;
+	if (renews)
+		add_job(profile, settings->level);
 	add_template(profile, "meta-data", older);
 	if (renews && settings->level >= STATE_LEVEL_SYSTEM_NAMES) {
 		for (size_t i = 0; i < profile->n_templates; i++)
@@ -208,7 +217,7 @@ static int add_disk_templates(struct ctl *ctl, const struct invocation *in, Pxe_
 	const bool renews = command_text(in, "disk-image") != NULL;
 	const bool had_config = recipe_profile_template(profile, "network-config") != NULL;
 
-	add_job(profile);
+	add_job(profile, STATE_LEVEL_FIRST);
 	add_template(profile, AGENT_ONCE, "{{#once}}{{once}}{{/once}}");
 	const int result = add_cloud_data(ctl, renews, profile);
 
@@ -273,7 +282,7 @@ int profile_agent_edit(struct ctl *ctl, const struct invocation *in, Pxe__Profil
 		if (result != CTL_OK)
 			return result;
 	} else {
-		add_job(profile);
+		add_job(profile, STATE_LEVEL_FIRST);
 	}
 	list_seed(profile);
 	int result = writes_disk && command_text(in, "disk-image") != NULL &&

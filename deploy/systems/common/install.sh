@@ -10,6 +10,7 @@
 
 pxe_nodes='{{base_url}} {{base_urls}}'
 pxe_disk={{#vars.disk}}{{vars.disk|sh}}{{/vars.disk}}
+pxe_planned={{#planned_serial}}{{planned_serial|sh}}{{/planned_serial}}
 pxe_has_join_token='{{#vars.join_token}}yes{{/vars.join_token}}'
 pxe_boot='for={{profile}}&once={{#once}}{{once}}{{/once}}'
 pxe_refused=/tmp/pxe-permit-refused
@@ -612,6 +613,14 @@ pxe_choose_disk() (
 	echo "$1"
 )
 
+# Print the name of the disk that the cluster has planned, if the rule no longer selects it. Return 1 if
+# the rule decides, as it does after that disk was replaced.
+pxe_planned_disk() (
+	[ -n "$pxe_planned" ] || exit 1
+	if name=$(pxe_choose_disk "$pxe_disk") && [ "$(pxe_serial "$name")" = "$pxe_planned" ]; then exit 1; fi
+	name=$(pxe_choose_disk "serial=$pxe_planned") && ! pxe_is_removable "$name" && echo "$name"
+)
+
 # ---- The permit
 
 # The machine's MAC addresses, separated by commas. A bond hides the permanent ones of its cards. A
@@ -681,7 +690,7 @@ pxe_permit() (
 )
 
 # one_disk [BYTES [CHECK]]: print the path of the one disk to erase, once the cluster has permitted that. This is
-# the disk that meets the conditions in the variable `disk`, or else the only non-removable disk.
+# the planned disk, or else the disk that meets the conditions in the variable `disk`, or else the only non-removable disk.
 # Otherwise the function shows the reason, reports it unless it is the cluster's refusal, and
 # returns 1. The caller must then stop without writing. A disk of fewer than BYTES is refused. The command
 # CHECK gets the disk's path before the permit, and behaves like the checks above.
@@ -689,7 +698,7 @@ one_disk() (
 	unset IFS
 	set +f
 	pxe_settle
-	if ! name=$(pxe_choose_disk "$pxe_disk"); then
+	if ! name=$(pxe_planned_disk || pxe_choose_disk "$pxe_disk"); then
 		pxe_refuse "$name"
 		exit 1
 	fi

@@ -17,6 +17,7 @@
 #include "proto/template/template_names.h"
 #include "proto/wire/dhcp/dhcp4.h"
 #include "proto/wire/dhcp/dhcp6.h"
+#include "store/model/target/last_disk.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -350,6 +351,21 @@ static void fill_nodes(struct boot_vars *vars, const struct boot_source *source,
 		snprintf(vars->syslog, sizeof vars->syslog, "%s", vars->server);
 }
 
+/* After a change of the variable that the plan has not followed, the installer gets only the new rule. */
+static const char *planned_serial(const struct boot_vars *vars)
+{
+	const Pxe__Once *once = vars->choice->once;
+	const struct model_level *level;
+
+	if (!vars->choice->is_once || once->target == NULL ||
+		once->target->rule != last_disk_hash_rule(model_var_of_levels(&vars->levels,
+					      vars->choice->profile, "disk", &level)))
+		return "";
+	const Pxe__Disk *disk = once->n_erasures > 0 ? once->erasures[0]->disk : once->planned_disk;
+
+	return disk != NULL ? disk->serial : "";
+}
+
 void boot_vars_init(struct boot_vars *vars, const struct boot_source *source,
 	const struct boot_client *client, const struct boot_choice *choice,
 	const char *const *base_urls, size_t base_url_count)
@@ -377,6 +393,7 @@ void boot_vars_init(struct boot_vars *vars, const struct boot_source *source,
 	if (choice->is_once && once_is_open(choice->once))
 		snprintf(vars->once, sizeof vars->once, "%" PRIu64, choice->once->armed_ms);
 	vars->permit_names_arming = is_of_once(source, client, choice);
+	vars->planned_serial = planned_serial(vars);
 	fill_hardware(vars, source, client);
 	fill_urls(vars);
 }
@@ -480,6 +497,7 @@ const char *boot_vars_value(
 		{"root_server", vars->root_server, false},
 		{"syslog", vars->syslog, false},
 		{"once", vars->once, false},
+		{"planned_serial", vars->planned_serial, false},
 		{"disk_image", vars->disk_image, false},
 	};
 

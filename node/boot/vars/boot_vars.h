@@ -52,6 +52,7 @@ struct boot_vars {
 	char image[BOOT_REFERENCE_BYTES]; /* NAME@DIGITS */
 	char disk_image[BOOT_REFERENCE_BYTES];
 	char once[24];
+	const char *planned_serial;
 	bool permit_names_arming; /* also after the end of the boot, when `once` is empty */
 	bool is_for_ipxe;         /* see boot_vars_for_ipxe() */
 	struct boot_fact {
