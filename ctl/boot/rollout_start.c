@@ -247,6 +247,12 @@ static int begin(
 		return result;
 	const uint64_t number = plan->rollout->number;
 	rollout_show_record(ctl, plan->rollout);
+	if (plan->rollout->erases)
+		ctl_note(ctl, "Profile %s erases a disk. On each host, %s", start->options.profile,
+			once_text_promise(plan->rollout->asks_permit,
+				start->options.tries != 0 ? start->options.tries
+							  : ONCE_DEFAULT_TRIES,
+				(char[ONCE_TEXT_PLAN_BYTES]){0}));
 	if (start->waits) {
 		ctl_note(ctl, "rollout %" PRIu64 " has started", number);
 		note_manual_start(ctl, request, true);

@@ -43,7 +43,8 @@ static void tell_armed(const struct together *together, const Pxe__RolloutHost *
 
 	ctl_record_subject(ctl, host->host);
 	once_arm_print(ctl, together->order, host->host, together->revision,
-		once_text_plan(host->boot, (char[ONCE_TEXT_DISK_BYTES]){0}));
+		once_text_plan(host->boot, together->copy.rollout->asks_permit,
+			(char[ONCE_TEXT_PLAN_BYTES]){0}));
 	ctl_record_subject(ctl, NULL);
 }
 

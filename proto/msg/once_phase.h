@@ -12,11 +12,12 @@
 
 #include <stdbool.h>
 
-#define ONCE_PHASE(name) PXE__ONCE_PHASE__PHASE_##name
-#define ONCE_STOP(name)  PXE__ONCE_STOP__ONCE_STOP_##name
-#define TRY_END(name)    PXE__ONCE_TRY_END__TRY_END_##name
-#define FIRST_BOOT(name) PXE__FIRST_BOOT_STATE__FIRST_BOOT_##name
-#define ONCE_PHASES      (ONCE_PHASE(NOT_ARMED) + 1)
+#define ONCE_PHASE(name)   PXE__ONCE_PHASE__PHASE_##name
+#define ONCE_STOP(name)    PXE__ONCE_STOP__ONCE_STOP_##name
+#define TRY_END(name)      PXE__ONCE_TRY_END__TRY_END_##name
+#define FIRST_BOOT(name)   PXE__FIRST_BOOT_STATE__FIRST_BOOT_##name
+#define ONCE_PHASES        (ONCE_PHASE(NOT_ARMED) + 1)
+#define ONCE_DEFAULT_TRIES 3 /* of a profile that starts a system */
 
 /* Once.text of a cancelled boot, and how it begins for one that was disarmed or not armed. */
 #define ONCE_TEXT_CANCELLED "cancelled"

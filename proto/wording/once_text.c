@@ -78,13 +78,28 @@ char *once_text_disk(const Pxe__Disk *disk, char buffer[ONCE_TEXT_DISK_BYTES])
 	return buffer;
 }
 
-char *once_text_plan(const Pxe__Once *once, char buffer[ONCE_TEXT_DISK_BYTES])
+char *once_text_promise(bool requests_permit, uint32_t starts, char buffer[ONCE_TEXT_PLAN_BYTES])
 {
-	struct strbuf out = strbuf_over(buffer, ONCE_TEXT_DISK_BYTES);
-	char disk[ONCE_TEXT_DISK_BYTES];
+	snprintf(buffer, ONCE_TEXT_PLAN_BYTES,
+		"its installer may start %u time%s from the network, and %s", starts,
+		starts == 1 ? "" : "s",
+		requests_permit ? "requests a permit before it erases"
+				: "may erase without a permit");
+	return buffer;
+}
 
-	if (once_is_open(once) && once->planned_disk != NULL)
-		strbuf_printf(&out, "it erases %s", once_text_disk(once->planned_disk, disk));
+char *once_text_plan(const Pxe__Once *once, bool requests_permit, char buffer[ONCE_TEXT_PLAN_BYTES])
+{
+	struct strbuf out = strbuf_over(buffer, ONCE_TEXT_PLAN_BYTES);
+	char text[ONCE_TEXT_PLAN_BYTES];
+
+	if (!once_is_open(once))
+		return buffer;
+	if (once->planned_disk != NULL)
+		strbuf_printf(&out, "it erases %s", once_text_disk(once->planned_disk, text));
+	if (once->erases == PXE__ERASES__ERASES_YES)
+		strbuf_item(&out, "; ", "%s",
+			once_text_promise(requests_permit, once->tries_max, text));
 	return buffer;
 }
 

@@ -20,8 +20,12 @@ const char *once_text_reason(const Pxe__Once *once);
 /* "sda (480 GB, MODEL, serial 123)", without the parts that are not known. Returns the buffer. The
  * audit log stores this text. */
 char *once_text_disk(const Pxe__Disk *disk, char buffer[ONCE_TEXT_DISK_BYTES]);
-/* "it erases DISK" for an open boot with a planned disk, or else "". `once` may be NULL. */
-char *once_text_plan(const Pxe__Once *once, char buffer[ONCE_TEXT_DISK_BYTES]);
+#define ONCE_TEXT_PLAN_BYTES 400
+/* Says how often an installer may start, and whether P10 covers it in full. Returns the buffer. */
+char *once_text_promise(bool requests_permit, uint32_t starts, char buffer[ONCE_TEXT_PLAN_BYTES]);
+/* The planned disk and once_text_promise() of an open boot that erases, or else "". `once` may be NULL. */
+char *once_text_plan(
+	const Pxe__Once *once, bool requests_permit, char buffer[ONCE_TEXT_PLAN_BYTES]);
 /* once_text_disk() of a permit, which need not name a disk. */
 char *once_text_erased(const Pxe__Erasure *erasure, char buffer[ONCE_TEXT_DISK_BYTES]);
 

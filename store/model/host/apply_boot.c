@@ -24,7 +24,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#define BOOT_TRIES     3 /* unless it is said otherwise */
 #define BOOT_TRIES_MAX 20
 
 /* ---- arming ---- */
@@ -45,11 +44,11 @@ static uint32_t boot_tries(
 	if (profile == NULL)
 		return 1;
 	if (once_installs(model, profile))
-		return BOOT_TRIES;
+		return ONCE_DEFAULT_TRIES;
 	return (profile->kernel[0] != '\0' && (profile->n_initrd > 0 || profile->uki)) ||
 			       profile->script[0] != '\0' || profile->grub_script[0] != '\0' ||
 			       profile->pxelinux_script[0] != '\0'
-		       ? BOOT_TRIES
+		       ? ONCE_DEFAULT_TRIES
 		       : 1;
 }
 

@@ -93,6 +93,22 @@ void admin_once_warn_of_plan(
 			: "");
 }
 
+/* ---- armed boots */
+
+char *admin_once_armed(
+	const struct model *model, const char *host, char ret_text[ADMIN_ONCE_TEXT_BYTES])
+{
+	const Pxe__Once *once = model_once(model, host);
+	const Pxe__OnceTry any_card = PXE__ONCE_TRY__INIT;
+	struct once_load load = {0};
+
+	if (once_is_open(once) && once->erases == ERASES(YES))
+		load = model_once_load(model, model_host(model, host), once->profile,
+			model_once_armed_profile(model, once), &any_card);
+	return once_text_plan(
+		once, load.asks_permit == PXE__TOGGLE__TOGGLE_YES || load.expects_permit, ret_text);
+}
+
 /* ---- cancelled boots */
 
 static Pxe__Erases erases_now(const struct model *model, const Pxe__Once *once)

@@ -1,6 +1,6 @@
 /* node/manage/admin/server/admin_once.h: what an operator's change has done to one-time boots [P10]. Pure.
  *
- * Both functions read the state after the change, so they report what happened and predict nothing.
+ * These functions read the state after the change, so they report what happened and predict nothing.
  */
 #ifndef NODE_MANAGE_ADMIN_SERVER_ADMIN_ONCE_H
 #define NODE_MANAGE_ADMIN_SERVER_ADMIN_ONCE_H
@@ -19,6 +19,10 @@ void admin_once_each_disarmed(const struct model *model, uint64_t first, uint64_
 /* That function also visits, with `why` NULL, the boots whose disk was planned again. This is their warning. */
 void admin_once_warn_of_plan(
 	const Pxe__Once *once, bool is_trial, const struct warning_check *check);
+
+/* once_text_plan() of the host. Returns ret_text. */
+char *admin_once_armed(
+	const struct model *model, const char *host, char ret_text[ADMIN_ONCE_TEXT_BYTES]);
 
 /* How far the host's boot was when it was cancelled. The words are empty if that is unknown. */
 Pxe__Cancelled admin_once_cancelled(

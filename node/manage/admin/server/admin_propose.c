@@ -51,7 +51,7 @@ static void reply_changed(struct admin *admin, const struct admin_pending *pendi
 	Pxe__AdminReply reply = PXE__ADMIN_REPLY__INIT;
 	Pxe__ChangeDone done = PXE__CHANGE_DONE__INIT;
 	struct admin_warnings warnings = admin_warnings_for(&pending->client);
-	char text[ADMIN_ONCE_TEXT_BYTES], disk[ONCE_TEXT_DISK_BYTES];
+	char text[ADMIN_ONCE_TEXT_BYTES];
 
 	done.revision = revision;
 	done.id = id;
@@ -60,8 +60,7 @@ static void reply_changed(struct admin *admin, const struct admin_pending *pendi
 		done.cancelled = admin_once_cancelled(admin_model(admin), pending->boot_of, text);
 		done.detail = text;
 	} else if (pending->boot_of[0] != '\0' && detail[0] == '\0') {
-		done.detail =
-			once_text_plan(model_once(admin_model(admin), pending->boot_of), disk);
+		done.detail = admin_once_armed(admin_model(admin), pending->boot_of, text);
 	}
 	if (pending->warnings != NULL)
 		strbuf_add(&warnings.lines, pending->warnings);

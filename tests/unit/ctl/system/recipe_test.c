@@ -310,7 +310,7 @@ static void test_an_older_cluster_gets_no_sections_for_the_installed_system(void
 
 	(void)state;
 	for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
-		char *text = recipe_filter_downgrade(cases[i][0]);
+		char *text = recipe_filter_downgrade(cases[i][0], STATE_LEVEL_FIRST);
 		assert_string_equal(text, cases[i][1]);
 		free(text);
 	}
