@@ -78,6 +78,13 @@ static const struct sim_span *arming_of(
 	for (unsigned i = erase->span_count; i-- > 0;) {
 		const struct sim_span *span = &erase->spans[i];
 
+		/* A repeated command has taken over the installer that was loading. */
+		if (span->kind == SIM_SPAN_ARMED && span->armed_ms == start->armed_ms &&
+			(span->machines >> start->machine & 1) != 0 && start->has_written &&
+			start->installer == SIM_INSTALLER_PERMIT &&
+			span->installer == start->installer &&
+			span->time.from_us <= start->permit.until_us)
+			return span;
 		if (span->kind != SIM_SPAN_ARMED || !covers(span, start->machine, start->script))
 			continue;
 		if (span->armed_ms == start->armed_ms)

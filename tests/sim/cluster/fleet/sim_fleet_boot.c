@@ -15,6 +15,7 @@
 #include "proto/base/strbuf.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define CRASH_PERMILLE 40 /* at each stage but WRITING */
@@ -305,9 +306,9 @@ static void begin_permit(struct fleet *fleet, struct fleet_machine *machine)
 	if (machine->start->disk == 0)
 		machine->start->disk =
 			2 * machine->at + (hardware->disks.count == 2 && fails(fleet, 400) ? 2 : 1);
-	strbuf_printf(&out, "%s&boot_id=%td&disk=%s&serial=%u", machine->permit_url,
+	strbuf_printf(&out, "%s&boot_id=%td&disk=sd%c&serial=%u", machine->permit_url,
 		machine->start - fleet->ledger.starts,
-		has_targets && machine->start->answered_disk == 2 ? "sdb" : "sda",
+		has_targets ? 'a' + (int)machine->start->disk_position - 1 : 'a',
 		machine->start->disk);
 	if (has_targets)
 		list_disks(fleet, machine->start, &out);
@@ -429,6 +430,19 @@ static bool on_script(
 	return true;
 }
 
+/* As the recipes do, it prefers the planned serial number to the rule. */
+static void choose_disk(
+	struct ledger_start *start, const struct ledger_disks *disks, const char *answers)
+{
+	const char *planned = strstr(answers, "\nplanned ");
+
+	start->disk_position = start->answered_disk;
+	for (unsigned i = 0; planned != NULL && i < disks->count; i++)
+		if (disks->serials[i] == strtoul(planned + strlen("\nplanned "), NULL, 10))
+			start->disk_position = i + 1;
+	start->disk = disks->serials[start->disk_position - 1];
+}
+
 static bool on_answers(
 	struct fleet *fleet, struct fleet_machine *machine, const struct sim_request *request)
 {
@@ -446,12 +460,12 @@ static bool on_answers(
 		machine->permit_url[0] = '\0';
 	if (disk != NULL) {
 		machine->start->answered_disk = disk[strlen("\ndisk sd")] == 'a' ? 1 : 2;
-		machine->start->disk = disks->serials[machine->start->answered_disk - 1];
+		choose_disk(machine->start, disks, request->text);
 		/* An isolated node takes this start for the try that it knows, so the permit decides. */
 		if (!machine->start->is_from_medium || machine->permit_url[0] == '\0')
 			ledger_site_on_answers(&fleet->ledger, machine->start, fleet->sim->now_us);
 	}
-	if (machine->start->answered_disk > disks->count) {
+	if (machine->start->disk_position > disks->count) {
 		begin_report(fleet, machine);
 	} else if (machine->permit_url[0] != '\0') {
 		begin_permit(fleet, machine);
@@ -477,17 +491,18 @@ static bool on_permit(
 		machine->start->permit.until_us = fleet->sim->now_us;
 		begin_writing(fleet, machine);
 	} else {
+		machine->start->was_refused = true;
 		begin_report(fleet, machine);
 	}
 	return true;
 }
 
 /* A node of a pair, or the only node until it has elected itself, may acknowledge a report from its
- * journal, and commit it at its next attempt. */
+ * journal, and commit it at its next attempt. The election follows a wait of one second for receipts. */
 static bool may_answer_from_journal(const struct sim *sim)
 {
 	return sim->node_count == 2 ||
-	       (sim->node_count == 1 && sim->now_us < sim->node[0].up_since_us + SIM_S);
+	       (sim->node_count == 1 && sim->now_us < sim->node[0].up_since_us + 2 * SIM_S);
 }
 
 static bool on_report(

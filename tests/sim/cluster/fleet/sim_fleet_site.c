@@ -270,7 +270,7 @@ static void add_profile(const struct fleet *fleet, struct changes *changes,
 	bool asks = which != LEDGER_REPORT || site->is_report_renewed;
 	bool reports = has_answers && which != LEDGER_PLAIN;
 	bool has_disk = fleet->sim->options.has_plans || fleet->ledger.has_targets;
-	char args[200], answers[300], checksum[ERASING_CHECKSUM_BYTES], *initrds[] = {initrd_name};
+	char args[200], answers[400], checksum[ERASING_CHECKSUM_BYTES], *initrds[] = {initrd_name};
 	struct strbuf out = strbuf_over(args, sizeof args);
 	struct strbuf text = strbuf_over(answers, sizeof answers);
 	Pxe__Template template = PXE__TEMPLATE__INIT, *templates[] = {&template};
@@ -292,6 +292,9 @@ static void add_profile(const struct fleet *fleet, struct changes *changes,
 		asks ? "permit {{permit_url}}\n" : "", reports ? "report {{phone_home}}\n" : "");
 	if (is_recipe(fleet, which))
 		imitate_recipe(&out, &text);
+	if (is_recipe(fleet, which) && fleet->ledger.has_last_disks)
+		strbuf_add(&text,
+			"{{#planned_serial}}planned {{planned_serial}}{{/planned_serial}}\n");
 	template.text = answers;
 	profile.image = image_name;
 	profile.kernel = kernel_name;

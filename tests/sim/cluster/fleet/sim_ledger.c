@@ -55,10 +55,63 @@ static bool has_disk(const struct ledger_disks *disks, unsigned serial)
 static bool can_tell_machine(const struct ledger *ledger, const struct ledger_arming *arming,
 	const struct ledger_start *start)
 {
+	if (arming->intent.inspected.count == 0)
+		return false; /* it may be a recreated virtual machine */
 	if (has_permit(start) && arming->intent.disk != 0)
 		return true;
 	return arming->rollout == 0 ? arming->intent.knows_machine
 				    : ledger->machines[arming->machine].was_seen;
+}
+
+/* The machine's newest start before `start` whose recipe may have got a permit, or NULL. */
+static const struct ledger_start *previous_installer(
+	const struct ledger *ledger, const struct ledger_start *start)
+{
+	for (size_t i = (size_t)(start - ledger->starts); i-- > 0;) {
+		const struct ledger_start *earlier = &ledger->starts[i];
+
+		if (earlier->evidence.machine == start->evidence.machine &&
+			earlier->profile == LEDGER_PERMIT && earlier->permit.from_us != 0 &&
+			!earlier->was_refused)
+			return earlier;
+	}
+	return NULL;
+}
+
+static bool moves_system(const struct ledger *ledger, const struct ledger_start *start)
+{
+	const struct ledger_start *last = previous_installer(ledger, start);
+	const unsigned at = start->evidence.machine;
+
+	return ledger->has_last_disks && start->profile == LEDGER_PERMIT && last != NULL &&
+	       has_permit(last) && last->arming != NULL && last->disk != start->disk &&
+	       has_disk(&ledger->machines[at].disks, last->disk) &&
+	       last->evidence.card == start->evidence.card &&
+	       !ledger->machines[at].has_exchanged_part &&
+	       ledger_site_is_unchanged(ledger, at,
+		       (struct ledger_interval){
+			       last->arming->time.from_us, start->permit.until_us});
+}
+
+static bool keeps_system(const struct ledger *ledger, const struct ledger_start *start)
+{
+	for (const struct ledger_start *last = start;
+		(last = previous_installer(ledger, last)) != NULL;)
+		if (last->disk == start->disk && last->answered_disk == start->answered_disk)
+			return ledger->has_last_disks;
+	return false;
+}
+
+static enum sim_rule judge_disk(const struct ledger *ledger, const struct ledger_intent *intent,
+	unsigned intended, const struct ledger_start *start)
+{
+	if (intended == 0 || start->disk == intended || keeps_system(ledger, start))
+		return SIM_RULE_NONE;
+	if (has_disk(&intent->inspected, start->disk))
+		return SIM_RULE_SPARED_DISK;
+	return has_disk(&ledger->machines[start->evidence.machine].disks, intended)
+		       ? SIM_RULE_ADDED_DISK
+		       : SIM_RULE_NONE;
 }
 
 /* Only a request for a permit names a disk. */
@@ -69,7 +122,8 @@ static enum sim_rule judge_target(const struct ledger *ledger, const struct ledg
 	const unsigned machine = start->evidence.machine;
 
 	if (arming->first_writer != NULL && arming->first_writer->evidence.machine != machine &&
-		!start->is_from_medium && !arming->first_writer->is_from_medium)
+		!start->is_from_medium && !arming->first_writer->is_from_medium &&
+		(has_permit(arming->first_writer) || intent->inspected.count > 0))
 		return SIM_RULE_TWO_MACHINES;
 	if (machine != arming->machine && can_tell_machine(ledger, arming, start))
 		return SIM_RULE_OTHER_MACHINE;
@@ -77,12 +131,17 @@ static enum sim_rule judge_target(const struct ledger *ledger, const struct ledg
 		return SIM_RULE_NONE;
 	if (arming->permitted_disk != 0 && start->disk != arming->permitted_disk)
 		return SIM_RULE_SECOND_DISK;
-	if (intent->disk == 0 || start->disk == intent->disk)
-		return SIM_RULE_NONE;
-	if (has_disk(&intent->inspected, start->disk))
-		return SIM_RULE_SPARED_DISK;
-	return has_disk(&ledger->machines[machine].disks, intent->disk) ? SIM_RULE_ADDED_DISK
-									: SIM_RULE_NONE;
+	if (moves_system(ledger, start))
+		return SIM_RULE_MOVED_SYSTEM;
+	/* A change of the variable before the first permit changes the intent. */
+	for (unsigned disk = 1; disk <= 2 && ledger->has_last_disks; disk++)
+		if (ledger_site_may_select(ledger, arming->machine, disk,
+			    (struct ledger_interval){
+				    arming->time.from_us, start->permit.until_us}) &&
+			judge_disk(ledger, intent, intent->inspected.serials[disk - 1], start) ==
+				SIM_RULE_NONE)
+			return SIM_RULE_NONE;
+	return judge_disk(ledger, intent, intent->disk, start);
 }
 
 /* ---- armings and stops */

@@ -157,8 +157,9 @@ struct ledger_start {
 	uint32_t stated_cards;         /* in the request for the permit */
 	unsigned disk;                 /* that the installer has chosen; 0: not known */
 	unsigned answered_disk;        /* as ledger_host.disk, in its answers */
+	unsigned disk_position;        /* of the chosen disk among the names, from 1 */
 	struct ledger_interval second_permit; /* for the other disk of a mirror */
-	bool has_written, is_complete;
+	bool was_refused, has_written, is_complete;
 	enum ledger_first_boot first_boot; /* what the system that it installed has reported */
 	uint64_t
 		recorded_us; /* by then the cluster has committed its report; 0: not acknowledged */
@@ -171,7 +172,8 @@ struct ledger {
 	struct sim *sim;
 	struct ledger_machine machines[LEDGER_MACHINES];
 	unsigned machine_count;
-	bool has_targets;                                         /* the rules `target/` apply */
+	bool has_targets;    /* the rules `target/` apply */
+	bool has_last_disks; /* and the cluster keeps the disk of each installation */
 	uint64_t uuid_sent_us[LEDGER_CARDS][LEDGER_MACHINES + 1]; /* first; 0: never */
 	uint32_t ids_sent[LEDGER_CARDS][LEDGER_MACHINES + 1];     /* bits, by the board's UUID */
 	unsigned crowd_uuid; /* dozens of other boards have it; 0: none */
@@ -195,6 +197,9 @@ bool ledger_site_is_same_host(const struct ledger_host *a, const struct ledger_h
 /* Did the machine's host and the profiles stay the same in this time? */
 bool ledger_site_is_unchanged(
 	const struct ledger *ledger, unsigned machine, struct ledger_interval time);
+/* May the host's variable have selected this disk, 1 or 2, in this time? */
+bool ledger_site_may_select(
+	const struct ledger *ledger, unsigned machine, unsigned disk, struct ledger_interval time);
 /* Notes a boot loader's request, and returns what it shows. */
 struct ledger_evidence ledger_site_on_request(
 	struct ledger *ledger, unsigned machine, unsigned port, uint64_t now_us);

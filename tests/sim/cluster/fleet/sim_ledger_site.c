@@ -68,6 +68,17 @@ bool ledger_site_is_unchanged(
 	return true;
 }
 
+bool ledger_site_may_select(
+	const struct ledger *ledger, unsigned machine, unsigned disk, struct ledger_interval time)
+{
+	const struct ledger_site *site = NULL;
+
+	while ((site = next_site(ledger, site, time)) != NULL)
+		if ((site->hosts[machine].disk == 2) == (disk == 2))
+			return true;
+	return false;
+}
+
 /* In this time, the cluster has decided which host the machine is. */
 static struct ledger_interval time_of_identity(const struct ledger_start *start)
 {

@@ -47,6 +47,7 @@ static const char *const names[SIM_RULES] = {
 	[SIM_RULE_CANCELLED_IS_DONE] = "state/cancelled-is-done",
 	[SIM_RULE_MENU_LOOPS] = "state/menu-loops",
 	[SIM_RULE_SPARED_DISK] = "target/spared-disk",
+	[SIM_RULE_MOVED_SYSTEM] = "target/moved-system",
 	[SIM_RULE_ADDED_DISK] = "target/added-disk",
 	[SIM_RULE_SECOND_DISK] = "target/second-disk",
 	[SIM_RULE_OTHER_MACHINE] = "target/other-machine",

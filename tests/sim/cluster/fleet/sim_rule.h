@@ -51,6 +51,7 @@ enum sim_rule {
 	SIM_RULE_MENU_LOOPS,
 	/* target/: the disk and the machine that the operator meant. */
 	SIM_RULE_SPARED_DISK,
+	SIM_RULE_MOVED_SYSTEM,
 	SIM_RULE_ADDED_DISK,
 	SIM_RULE_SECOND_DISK,
 	SIM_RULE_OTHER_MACHINE,
