@@ -59,7 +59,7 @@ def test_a_success_needs_the_permit_that_undeclared_answers_mention(machine):
 def test_an_installation_from_virtual_media_ends_the_arming(blind):
     assert succeed(blind, f"/phone-home/{blind.client.mac}") == 409 and phase(blind) == "ARMED"
     report = fetch_answers(blind)
-    assert fetch_answers(blind) == report and blind.once()["tries"] == 1
+    assert fetch_answers(blind) == report and blind.once()["tries"] == 0
     assert succeed(blind, report) == 200 and phase(blind) == "SUCCEEDED"
     wait_for("the answers to be withheld", lambda: reply(blind, blind.answers)[0] == 403)
     assert not blind.boot()
@@ -183,30 +183,63 @@ def wait_for_failure(machine):
     return done.stdout + done.stderr
 
 
-def test_answers_alone_are_no_success(blind):
-    blind.node.pxectl("profile", "set", blind.profile, "--ends", "address")
-    arm(blind)
+@pytest.mark.parametrize("ends", ["address", "report"])
+def test_a_host_that_checks_its_answers_is_installed_at_its_next_boot(blind, ends):
+    blind.node.pxectl("profile", "set", blind.profile, "--ends", ends)
+    said = blind.node.pxectl("boot", "once", blind.name, blind.profile, "--tries", 1).stdout
+    assert "may start 1 time from the network, and may erase without a permit" in said
     fetch_answers(blind)
-    assert "without a network boot" in wait_for_failure(blind)
-    assert reply(blind, blind.answers)[0] == 200
+    assert (phase(blind), blind.once()["tries"]) == ("ARMED", 0)
+    assert blind.boot()
+
+
+def test_the_old_system_cannot_complete_an_installation_by_fetching_its_answers(blind):
+    fetch_answers(blind)
+    assert succeed(blind, f"/phone-home/{blind.client.mac}") == 200
+    assert "no try had begun" in wait_for_failure(blind)
 
 
 @pytest.mark.parametrize("declared", ["always", "none"])
-def test_a_recreated_vm_ends_the_wait_unless_its_machine_was_removed(machine, declared):
-    def new_vm_is_permitted():
-        board = uuid.uuid4()
+def test_a_recreated_vm_is_installed(machine, declared):
+    machine.node.pxectl("profile", "set", machine.profile, "--permit", declared)
+    for board in (uuid.uuid4() for _ in range(3)):
+        arm(machine)
         assert machine.client.udhcpc(*IPXE, "-x", f"97:00{board.hex}")
-        if "vmlinuz" not in decided_script(machine, board.hex[:8]):
-            return False
+        assert "vmlinuz" in decided_script(machine, board.hex[:8])
         read_answers(machine)
-        return permit(machine, board.hex)[0] == 200
+        assert permit(machine, board.hex)[0] == 200 and succeed(machine) == 200 and phase(machine) == "SUCCEEDED"
 
+
+@pytest.mark.parametrize("declared", ["always", "none"])
+def test_a_repeated_command_does_not_disturb_the_installer_that_is_loading(machine, declared):
     machine.node.pxectl("profile", "set", machine.profile, "--permit", declared)
     arm(machine)
-    assert new_vm_is_permitted() and succeed(machine) == 200
-    arm(machine)
-    assert not new_vm_is_permitted()
-    assert "recreated the VM, arm it again" in wait_for_failure(machine)
-    machine.node.pxectl("machine", "remove", machine.client.mac, "--force")
-    arm(machine)
-    assert new_vm_is_permitted()
+    load_installer(machine)
+    done = machine.node.pxectl("boot", "once", machine.name, machine.profile)
+    assert "requests a permit" in done.stdout and "no permit" not in done.stderr
+    assert permit(machine)[0] == 200 and succeed(machine) == 200 and phase(machine) == "SUCCEEDED"
+    assert not machine.boot()
+
+
+@pytest.mark.parametrize("way, address", [("ROM", 46), ("iPXE", 47), ("usual", 48), ("result", 49)])
+def test_an_installer_without_a_report_is_writing_only_until_the_machine_boots_its_disk(blind, way, address):
+    node, bmc = blind.node, Redfish(blind.lab, f"disk{address}", address)
+    node.pxectl("host", "set", blind.name, "--bmc", bmc.url)
+    node.pxectl("host", "power", "login", blind.name, "--user", "admin", "--password-file", "-", input="s3cret\n")
+    node.pxectl("profile", "set", blind.profile, "--ends", "address")
+
+    def cycle():
+        return node.pxectl("host", "power", "cycle", blind.name, "--yes", check=False).returncode
+
+    if way == "usual":
+        cancel(blind)
+        node.pxectl("host", "set", blind.name, "--profile", blind.profile)
+    assert blind.boot() and blind.client.udhcpc()
+    wait_for("the installer", lambda: way == "usual" or phase(blind) == "SUCCEEDED")
+    node.pxectl("host", "set", blind.name, "--profile", "local")
+    assert cycle() == 7
+    if way == "result":
+        assert succeed(blind, f"/phone-home/{blind.client.mac}") == 200
+    else:
+        assert blind.client.udhcpc(*(IPXE if way == "iPXE" else IPXE[:4]))
+    wait_for("the end of the guard", lambda: cycle() == 0)

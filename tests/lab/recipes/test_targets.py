@@ -40,7 +40,8 @@ class Server(Installer):
         wait_for("the boot script", lambda: word in self.curl(f"boot/{self.client.mac}.ipxe"))
         self.site.wait_equal()
 
-    def is_permitted(self, *serials, shell="busybox"):
+    def erases(self, *serials, shell="busybox"):
+        """The serial number of the disk that the running installer may erase, or None."""
         boot_id = str(uuid.uuid4())
         root = make_root(self.directory / boot_id, shell)
         set_disks(root, {f"sd{chr(97 + i)}": {"size": SECTORS.get(serial, 9000), "device/serial": serial} for i, serial in enumerate(serials)})
@@ -48,7 +49,22 @@ class Server(Installer):
         write(root / "install.sh", self.template("install.sh"))
         done = self.sh(root, "set -eu; . /install.sh; one_disk")
         assert done.returncode == 0 or "check the disks" in done.stderr, done
-        return done.returncode == 0
+        return serials[ord(done.stdout.strip()[-1]) - ord("a")] if done.returncode == 0 else None
+
+    def installs(self, *serials):
+        """The same for a new arming, which then has its result."""
+        self.node.pxectl("boot", "once", self.client.name, "install")
+        self.load("casper")
+        if erased := self.erases(*serials):
+            self.curl(f"phone-home/{self.client.mac}?status=ok")
+        done = self.node.pxectl("boot", "show", self.client.name, "--wait", check=False)
+        assert done.returncode == 0 if erased else done.returncode == 1 and "check the disks" in done.stdout + done.stderr, done
+        return erased
+
+    def forget_inventory(self):
+        self.node.pxectl("machine", "remove", self.client.mac, "--yes")
+        start(self.client, "rom-bios")
+        wait_for("its record", lambda: self.node.pxectl("machine", "show", self.client.mac, check=False).returncode == 0)
 
 
 @pytest.fixture(scope="module")
@@ -67,7 +83,7 @@ def server(site, client, tmp_path):
 
 
 @pytest.mark.parametrize("way", ["command", "wake", "rollout", "site file"])
-def test_only_the_named_disk_or_its_replacement_is_erased(server, client, tmp_path, way):
+def test_only_the_named_disk_is_erased(server, client, tmp_path, way):
     node, once = server.node, ["boot", "once", client.name, "install"]
     node.pxectl("host", "set", client.name, "--var", "disk=sda")
     host = {"name": client.name, "mac": client.mac, "vars": {"disk": "sda"}, "once": {"profile": "install", "serial": 1}}
@@ -79,14 +95,51 @@ def test_only_the_named_disk_or_its_replacement_is_erased(server, client, tmp_pa
     server.load("casper")
     assert node.json("boot", "show", client.name)["planned_disk"]["serial"] == "SYS-1"
     node.pxectl("machine", "remove", client.mac, "--yes")
-    assert not server.is_permitted("DATA")
-    assert not server.is_permitted("NEW", "SYS-1", "DATA")
-    assert server.is_permitted("NEW", "DATA")
-    assert not server.is_permitted("SYS-1", "DATA")
-    assert server.is_permitted("NEW", shell="dash")
+    assert server.erases("NEW", "SYS-1", "DATA") == "SYS-1"
+    assert server.erases("DATA", "SYS-1", shell="dash") == "SYS-1"
+    assert not server.erases("NEW", "DATA")
 
 
-def test_a_rollout_does_not_follow_a_card_into_another_machine(site, client):
+@pytest.mark.parametrize("is_inspected", [False, True])
+def test_a_reinstallation_keeps_to_the_disk_of_the_last_one(server, client, is_inspected):
+    node = server.node
+    if not is_inspected:
+        server.forget_inventory()
+    node.pxectl("host", "set", client.name, "--var", "disk=sda")
+    assert server.installs("SYS-1", "DATA") == "SYS-1"
+    done = node.pxectl("boot", "once", client.name, "install", "--dry-run")
+    assert "serial SYS-1" in done.stdout + done.stderr
+    assert server.installs("DATA", "SYS-1") == "SYS-1"
+    assert not server.installs("DATA")
+    assert server.installs("NEW", "DATA") == "NEW"
+    assert server.installs("DATA", "NEW") == "NEW"
+    node.pxectl("host", "set", client.name, "--var", "disk=serial=DATA")
+    assert server.installs("NEW", "DATA") == "DATA"
+
+
+@pytest.mark.parametrize("scope", ["host", "group", "site file"])
+def test_a_corrected_disk_is_planned_again(server, client, tmp_path, scope):
+    node = server.node
+    node.pxectl("group", "add", client.name, "--var", "disk=serial=DATA")
+    node.pxectl("host", "set", client.name, "--group", client.name)
+    node.pxectl("boot", "once", client.name, "install")
+    write(tmp_path / "site.yaml", json.dumps({"version": 1, "hosts": [{"name": client.name, "mac": client.mac, "vars": {"disk": "sda"}}]}))
+    done = node.pxectl(*(["apply", "-f", tmp_path / "site.yaml", "--yes"] if scope == "site file" else [scope, "set", client.name, "--var", "disk=sda"]))
+    assert "now erases sda" in done.stderr, done
+    server.load("casper")
+    assert server.erases("SYS-1", "DATA") == "SYS-1"
+
+
+def test_an_installer_that_has_read_the_former_rule_gets_no_permit(server, client):
+    server.forget_inventory()
+    server.node.pxectl("host", "set", client.name, "--var", "disk=sdb")
+    server.node.pxectl("boot", "once", client.name, "install")
+    server.load("casper")
+    server.node.pxectl("host", "set", client.name, "--var", "disk=sda")
+    assert "was changed after" in server.curl(f"phone-home/{client.mac}?status=permit&boot_id=1&disk=sdb&serial=DATA")
+
+
+def test_a_rollout_does_not_follow_a_card_into_another_machine(site, server, client):
     node, first = site.nodes[0], f"a-{client.name}"
 
     def starts_in(board):
@@ -97,7 +150,7 @@ def test_a_rollout_does_not_follow_a_card_into_another_machine(site, client):
         return client.run("curl", "-sS", "--noproxy", "*", f"http://{node.ip}/{path}").stdout
 
     node.pxectl("host", "add", first, "--mac", f"56{client.mac[2:]}", "--profile", "local")
-    node.pxectl("host", "add", client.name, "--mac", client.mac, "--profile", "local")
+    node.pxectl("host", "set", client.name, "--var", "disk=sda")
     starts_in(uuid.uuid4())
     wait_for("the UUID", lambda: "uuid" in node.pxectl("-o", "json", "machine", "show", client.mac, check=False).stdout)
     node.pxectl("boot", "once", first, client.name, "install", "--batch", 1, "--detach")
@@ -123,18 +176,19 @@ def test_a_retry_without_an_inventory_keeps_the_disk_until_the_rule_changes(serv
     node.pxectl("boot", "once", client.name, "install", "--batch", 1, "--detach")
     server.load("casper")
     number = node.json("boot", "show", client.name)["rollout"]
-    assert server.is_permitted("SYS-1", "DATA")
+    assert server.erases("SYS-1", "DATA")
     for _ in range(2):
         retry()
-        assert not server.is_permitted("DATA")
-    assert server.is_permitted("NEW", "DATA")
+        assert not server.erases("DATA")
+    retry()
+    assert server.erases("NEW", "DATA")
     node.pxectl("host", "set", client.name, "--var", "disk=sdb")
     retry()
-    assert server.is_permitted("NEW", "DATA")
+    assert server.erases("NEW", "DATA")
 
 
 @pytest.mark.parametrize("has_erased, has_new_board, expected",
-                         [(True, False, "another disk"), (True, True, "another UUID"), (False, True, "granted")])
+                         [(True, False, "another disk"), (True, True, "granted"), (False, True, "granted")])
 def test_a_paused_retry_keeps_its_target(server, client, has_erased, has_new_board, expected):
     node = server.node
 
@@ -153,7 +207,7 @@ def test_a_paused_retry_keeps_its_target(server, client, has_erased, has_new_boa
     server.load("casper")
     number = node.json("boot", "show", client.name)["rollout"]
     if has_erased:
-        assert server.is_permitted("SYS-1", "DATA")
+        assert server.erases("SYS-1", "DATA")
     server.curl(f"phone-home/{client.mac}?status=failed")
     wait_for_state("FAILED")
     if has_new_board:
@@ -173,19 +227,17 @@ def test_a_rule_that_selects_no_disk_does_not_erase_the_last_one(server, client)
     warnings = server.node.json("boot", "once", client.name, "install")["warnings"]
     assert "disk_refused" in [warning["code"] for warning in warnings]
     server.load("casper")
-    assert not server.is_permitted("DATA")
+    assert not server.erases("DATA")
     server.node.pxectl("host", "set", client.name, "--var", "disk=smallest")
-    assert not server.is_permitted("DATA")
-    assert server.is_permitted("DATA", "SYS-1")
+    assert not server.installs("DATA")
+    assert server.installs("DATA", "SYS-1") == "SYS-1"
 
 
 def test_a_shortened_list_does_not_prove_that_the_disk_is_absent(server, client):
     shelf = [f"{number:0120}" for number in range(16)]
     server.node.pxectl("host", "set", client.name, "--var", "disk=sda")
-    server.node.pxectl("boot", "once", client.name, "install")
-    server.load("casper")
-    assert not server.is_permitted("NEW", *shelf, "SYS-1")
-    assert server.is_permitted("SYS-1", *shelf)
+    assert not server.installs("NEW", *shelf)
+    assert server.installs("NEW", *shelf, "SYS-1") == "SYS-1"
 
 
 def test_an_answer_applies_only_to_the_disk_that_the_question_has_named(server, client, tmp_path):

@@ -163,7 +163,7 @@ static bool step(struct world *w, struct once_event event)
 		return false;
 	once_step(w->once, &event, w->now_ms, &outcome);
 	step_count++;
-	if (outcome.row != NULL)
+	if (outcome.row != NULL && outcome.row->from != 0) /* the rows of level 7 are elsewhere */
 		is_reached[outcome.row - once_table] = true;
 	if (outcome.next != NULL || outcome.is_removed)
 		set_record(w, outcome.next);

@@ -277,7 +277,8 @@ static void test_every_known_name_is_looked_up(void **state)
 	for (size_t i = 0; template_name_at(i) != NULL; i++) {
 		const char *name = template_name_at(i)->name;
 		assert_int_equal(value_of(name) == NULL,
-			strcmp(name, "once") == 0 || template_name_is_of_system(name));
+			strcmp(name, "once") == 0 || strcmp(name, "planned_serial") == 0 ||
+				template_name_is_of_system(name));
 	}
 	assert_string_equal(
 		value_of("iso_url"), "http://10.0.0.1:8080/deb@abcd000000000000/discs/a%20b.iso");

@@ -10,6 +10,8 @@
 #include "proto/msg/msg_copy.h"
 #include "tests/unit/store/model/once_world.h"
 
+#include <sys/param.h>
+
 #define SET_SLOTS (1u << 17) /* twice the largest number of worlds */
 
 /* ---- the operator */
@@ -635,11 +637,11 @@ static struct world branch_of(const struct world *w)
 	struct world branch = *w;
 
 	branch.parent = w;
-	branch.level = STATE_LEVEL_FACTS;
+	branch.level = MAX(w->level, STATE_LEVEL_FACTS);
 	return branch;
 }
 
-/* An installer from another medium fetches answers that need no permit. */
+/* At level 7, an installer from another medium fetches answers that need no permit. */
 static void probe_answers(const struct world *from, bool by_installer)
 {
 	struct world served = branch_of(from);
@@ -673,6 +675,65 @@ static void probe_answers(const struct world *from, bool by_installer)
 	require(&w, once_is_open(w.once) != by_installer, "each start from a medium is a try");
 	set_record(&w, NULL);
 	set_record(&served, NULL);
+}
+
+/* The machine fetches those answers, from its old system or from another medium. */
+static void probe_uncounted_answers(const struct world *from)
+{
+	struct world served = branch_of(from);
+	Pxe__BootEnd end = PXE__BOOT_END__INIT;
+
+	served.level = STATE_LEVEL_UNCOUNTED_ANSWERS;
+	const bool gets_token = once_answers_begin_try(served.once, served.level, served.now_ms);
+
+	require(&served, request_answers(&served, true) && request_answers(&served, true),
+		"an armed host gets its answers");
+	require(&served, once_phase(served.once) == ONCE_PHASE(ARMED) && served.once->tries == 0,
+		"answers use no try and end no arming");
+	struct world w = branch_of(&served);
+
+	w.ledger.has_written = true;
+	(void)stop(&w, ONCE_STOP(CANCEL));
+	set_record(&w, served.once);
+	end.arrived_ms = w.now_ms;
+	end.is_assumed = true;
+	(void)send_report(&w, ONCE_ON_SUCCESS, end);
+	require(&w, once_phase(w.once) == ONCE_PHASE(FAILED),
+		"a success without the token is not believed");
+	end.once_ms = served.once->armed_ms;
+	for (unsigned kind = ONCE_ON_SUCCESS; gets_token && kind <= ONCE_ON_FAILURE; kind++) {
+		set_record(&w, served.once);
+		(void)send_report(&w, kind, end);
+		require(&w,
+			!once_is_open(w.once) && is_installed(w.once) == (kind == ONCE_ON_SUCCESS),
+			"a result with the token counts");
+	}
+	set_record(&w, NULL);
+	set_record(&served, NULL);
+}
+
+/* The command is repeated while the installer is loading. That installer continues, or has died. */
+static void probe_repetition(const struct world *from, bool has_died)
+{
+	struct world w = branch_of(from);
+	Pxe__Once request = request_of(&w, ASKS);
+
+	w.level = STATE_LEVEL_KEPT_TRIES;
+	struct once_event event = event_of(&w, ONCE_ON_ARM);
+
+	(void)restart(&w, 0);
+	request.tries_max = 1;
+	request.armed_ms = ++w.now_ms;
+	event.other = &request;
+	event.load = load_of(ASKS, ASKS);
+	(void)step(&w, event);
+	if (has_died)
+		(void)restart(&w, 0);
+	require(&w, ask_permit(&w, 1) && w.system.permits != 0,
+		"a repeated command stops no installer");
+	w.boot = ++w.now_ms;
+	require(&w, !claim(&w, ASKS, ASKS), "the repeated command erases at most --tries times");
+	set_record(&w, NULL);
 }
 
 static void probe_unnumbered_boot(const struct world *from)
@@ -723,11 +784,16 @@ static void probe_arming(const struct world *w)
 		return;
 	if (w->system.must_complete && profiles[w->ledger.armed].edited != NOTHING)
 		probe_overtaken_success(w);
+	if (w->ledger.armed == ASKS && w->ledger.is_open) {
+		probe_repetition(w, false);
+		probe_repetition(w, true);
+	}
 	if ((w->ledger.armed != BLIND && w->ledger.armed != QUIET_BLIND) ||
 		!once_answers_are_unrecorded(w->once, w->now_ms))
 		return;
+	probe_uncounted_answers(w);
 	probe_answers(w, false);
-	if (once_answers_begin_try(w->once, w->now_ms))
+	if (once_answers_begin_try(w->once, STATE_LEVEL_FACTS, w->now_ms))
 		probe_answers(w, true);
 	if (w->ledger.armed == BLIND)
 		probe_unnumbered_boot(w);

@@ -1,4 +1,5 @@
 /* Which disk of a one-time boot gets a permit, and which success needs one [P10]. */
+#include "store/model/target/last_disk.h"
 #include "tests/unit/store/model/once/once_kit.h"
 
 static void a_success_without_the_permit_is_a_failure(void **state)
@@ -121,6 +122,10 @@ static void only_the_planned_disk_or_a_replacement_gets_a_permit(void **state)
 	kit_expect(kit, apply(kit, PXE__COMMAND__OP_BOOT_PERMIT, &request), V(DENIED),
 		"the plan named another disk");
 	assert_int_equal(n1(kit)->n_erasures, 0);
+	EXPECT(FAILED);
+	assert_non_null(strstr(n1(kit)->text, "the plan named another disk"));
+	MUST(apply(kit, PXE__COMMAND__OP_BOOT_ONCE, &once));
+	MUST(claim(kit, "n1", 1, "b"));
 	request.disk = &disk[0];
 	MUST(apply(kit, PXE__COMMAND__OP_BOOT_PERMIT, &request));
 	request.disk = &disk[2];
@@ -151,9 +156,13 @@ static void the_size_tells_disks_apart_if_the_serial_number_cannot(void **state)
 	request.disk = &data;
 	kit_expect(
 		kit, apply(kit, PXE__COMMAND__OP_BOOT_PERMIT, &request), V(DENIED), "another disk");
+	MUST(apply(kit, PXE__COMMAND__OP_BOOT_ONCE, &once));
+	MUST(claim(kit, "n1", 1, "b"));
 	data.serial = text("");
 	kit_expect(
 		kit, apply(kit, PXE__COMMAND__OP_BOOT_PERMIT, &request), V(DENIED), "another disk");
+	MUST(apply(kit, PXE__COMMAND__OP_BOOT_ONCE, &once));
+	MUST(claim(kit, "n1", 1, "b"));
 	request.disk = &system;
 	MUST(apply(kit, PXE__COMMAND__OP_BOOT_PERMIT, &request));
 }
@@ -280,6 +289,50 @@ static void a_later_try_gets_only_the_disk_of_the_first_permit(void **state)
 	}
 }
 
+static bool admits_after(const char *before, const char *now, bool is_recreated)
+{
+	uint8_t uuids[2][16] = {{0x4c, 0x45, 9, 0x37, 0x10, 0x52, 0x80, 1},
+		{0x4c, 0x45, 9, 0x37, 0x10, 0x52, 0x80, 2}};
+	Pxe__BootPermit request = PXE__BOOT_PERMIT__INIT;
+	Pxe__LastDisk last = PXE__LAST_DISK__INIT;
+	struct disks old, found;
+
+	read_disks(before, &old);
+	read_disks(now, &found);
+	Pxe__Disk erased = *old.marked, asked = *found.marked;
+
+	last.disk = &erased;
+	last.present = old.all;
+	last.n_present = old.count;
+	last.uuid = kit_bytes(uuids[0], 16);
+	request.disk = &asked;
+	request.present = found.all;
+	request.n_present = found.count;
+	return last_disk_admits(&last, &request, kit_bytes(uuids[is_recreated], 16));
+}
+
+static void a_reinstallation_refuses_what_is_evidently_another_disk(void **state)
+{
+	/* A request has no names or links of the other disks, so the rule decides these. */
+	const char *undecided =
+		"|twins, other disk|a twin is added|other serials are read, names swap|";
+	char word[64];
+
+	(void)state;
+	for (size_t i = 0; i < sizeof changes / sizeof changes[0]; i++) {
+		snprintf(word, sizeof word, "|%s|", changes[i].what);
+		if (admits_after(changes[i].before, changes[i].now, false) !=
+			(changes[i].is_same || changes[i].is_replacement ||
+				strstr(undecided, word) != NULL))
+			fail_msg("%s", changes[i].what);
+	}
+	assert_true(admits_after("*32 100", "*100 100", false));
+	assert_true(admits_after("*32 32", "*64 32", false));
+	assert_true(admits_after("*32 100", "*100 32", true));
+	assert_false(admits_after("*32 100", "*100 32", false));
+	assert_false(admits_after("*32A 100B", "*100B 32C", true));
+}
+
 static void custom_answers_erase_the_same_array_in_each_try(void **state)
 {
 	struct kit *kit = *state;
@@ -291,8 +344,14 @@ static void custom_answers_erase_the_same_array_in_each_try(void **state)
 	assert_true(is_permitted(kit, 1, "k2", "1A *1B 1C"));
 	MUST(claim(kit, "n1", 1, "c"));
 	assert_true(is_permitted(kit, 1, "k3", "*1A 1C 1B"));
-	assert_false(is_permitted(kit, 1, "k3", "1A *1C 1B"));
 	assert_true(is_permitted(kit, 1, "k3", "1A 1C *1B"));
+	begin(kit, "os");
+	assert_true(is_permitted(kit, 1, "k1", "*1A 1B 1C"));
+	assert_true(is_permitted(kit, 1, "k1", "1A *1B 1C"));
+	MUST(claim(kit, "n1", 1, "b"));
+	assert_true(is_permitted(kit, 1, "k2", "*1A 1C 1B"));
+	assert_false(is_permitted(kit, 1, "k2", "1A *1C 1B"));
+	EXPECT(FAILED);
 }
 
 static void start_on_board(struct kit *kit, unsigned card, uint8_t board)
@@ -339,7 +398,12 @@ static void another_board_gets_no_installer_without_permits_until_it_is_armed(vo
 {
 	struct kit *kit = *state;
 
+	start_on_board(kit, 1, 3);
+	MUST(arm(kit, "n1", "blind", 3, 0));
 	start_on_board(kit, 1, 1);
+	MUST(claim(kit, "n1", 1,
+		"a")); /* without an inspection, it may be a recreated virtual machine */
+	inspect_and_arm(kit, "*480A");
 	MUST(arm(kit, "n1", "blind", 3, 0));
 	start_on_board(kit, 1, 2);
 	kit_expect(kit, claim(kit, "n1", 1, "a"), V(DENIED), "another UUID");
@@ -390,6 +454,7 @@ int main(void)
 		TEST(the_size_tells_disks_apart_if_the_serial_number_cannot),
 		TEST(a_first_permit_is_for_the_planned_disk_or_its_replacement),
 		TEST(a_later_try_gets_only_the_disk_of_the_first_permit),
+		TEST(a_reinstallation_refuses_what_is_evidently_another_disk),
 		TEST(custom_answers_erase_the_same_array_in_each_try),
 		TEST(another_board_gets_a_permit_only_with_the_inventoried_disk),
 		TEST(another_board_gets_no_installer_without_permits_until_it_is_armed),

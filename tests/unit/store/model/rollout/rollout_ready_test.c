@@ -142,6 +142,9 @@ static void only_the_plan_of_a_retry_changes_the_disk_of_a_failed_host(void **st
 	assert_string_equal(model_once(kit->model, "n1")->planned_disk->name, "sdb");
 	load(kit, 1);
 	assert_int_equal(permit(kit, 1, "k"), V(DENIED));
+	EXPECT(PAUSED, "F.....");
+	RETRY();
+	load(kit, 1);
 	Pxe__BootPermit request = request_of(1, "k", "sdb");
 
 	MUST(apply(kit, PXE__COMMAND__OP_BOOT_PERMIT, &request));
