@@ -36,6 +36,29 @@ static void a_success_that_skipped_its_permit_ends_a_repeated_arming(void **stat
 	expect_stopped(kit);
 }
 
+/* The only node has acknowledged it from its journal, just before it became the leader. */
+static void a_held_success_completes_the_same_command_but_no_higher_serial(void **state)
+{
+	struct kit *kit = *state;
+
+	for (uint32_t serial = 0; serial <= 1; serial++) {
+		Pxe__BootEnd end = PXE__BOOT_END__INIT;
+
+		begin(kit, "os");
+		MUST(permit(kit, 1, "k1"));
+		end.mac = mac_of(1);
+		end.kind = END(OK);
+		end.once_ms = n1(kit)->armed_ms;
+		end.attempt = 1;
+		end.arrived_ms = kit->now_ms;
+		pass(kit, 200);
+		MUST(arm(kit, "n1", "os", 3, serial));
+		MUST(apply(kit, PXE__COMMAND__OP_BOOT_END, &end));
+		assert_int_equal(once_phase(n1(kit)),
+			serial == 0 ? ONCE_PHASE(SUCCEEDED) : ONCE_PHASE(ARMED));
+	}
+}
+
 static void put_disk_image_profile(struct kit *kit, const char *job)
 {
 	Pxe__Template template = PXE__TEMPLATE__INIT, *templates[] = {&template};
@@ -449,6 +472,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(a_success_without_the_permit_is_a_failure),
 		TEST(a_success_that_skipped_its_permit_ends_a_repeated_arming),
+		TEST(a_held_success_completes_the_same_command_but_no_higher_serial),
 		TEST(the_agent_of_an_old_profile_may_write_without_a_permit),
 		TEST(only_the_planned_disk_or_a_replacement_gets_a_permit),
 		TEST(the_size_tells_disks_apart_if_the_serial_number_cannot),
