@@ -236,3 +236,25 @@ summary() { await holds ".summary.status == \"ONCE_STATUS_$2\"" boot show "$1" &
 
 # boot_file MAC [OPTION...]: like `lease`, but prints only the name of the boot file.
 boot_file() { lease "$@" | grep -oE '\<boot_file=[^ ]*'; }
+
+# powers_on HOST BYTE: the firmware requests an address, with a UUID that consists of this byte but for its end. Waits until the cluster has recorded it.
+powers_on() {
+	lease "$(mac "$1")" -x "0x61:00$2$2$2$2$2$2$2$2a9ab0123456789${1#h}" >&2 &&
+		await holds ".machines[0].uuid | startswith(\"$2$2\")" machine list "$(mac "$1")"
+}
+
+# requests HOST QUERY: requests a permit as a recipe does in the machine's latest start, and prints the first word of the reply.
+requests() {
+	served && fetch "/phone-home/$(mac "$1")?status=permit&boot_id=$(grep -c "$1" starts)&macs=$(mac "$1")&$2" | cut -d: -f1
+}
+
+# reads HOST TEMPLATE: fetches a template from the host's own address, and prints the HTTP status.
+reads() {
+	local address
+	address=$(pxectl -o json host show "$1" | jq -r .ip) && served && ip -n "$CLIENT" address add "$address/24" dev eth0 || return
+	ip netns exec "$CLIENT" curl -s -m "$PATIENCE" -o /dev/null -w '%{http_code}\n' "http://$IP/t/$(mac "$1")/$2"
+	ip -n "$CLIENT" address flush dev eth0
+}
+
+# inspect HOST: runs the profile `inspect` once, so that the cluster trusts the host's inventory.
+inspect() { { pxectl boot once "$1" inspect && powers_on "$1" a1 && installs "$1" && inspected "$1" "$(mac "$1")" && reaches "$1" DONE; } >&2; }

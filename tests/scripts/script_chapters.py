@@ -43,3 +43,8 @@ def chapters_of(version: str) -> dict[str, Path]:
     if len(chapters) != len(paths):
         raise ValueError(f"two chapters of {version} have the same name: rename the newer one")
     return chapters
+
+
+def own_recording(chapter: Path) -> Path:
+    """This file exists if the chapter was added after its release had been recorded."""
+    return chapter.with_suffix(".jsonl")

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-from script_chapters import Step
+from script_chapters import HERE, Step, chapters_of, own_recording
 
 Result = dict[str, Any]  # "command", "exit", "format", and perhaps "json" (a list of documents) or "text" (a list of lines)
 
@@ -118,5 +118,6 @@ def write_recording(path: Path, recorded: dict[str, Result]) -> None:
     path.write_text("".join(lines), encoding="utf-8")
 
 
-def read_recording(path: Path) -> dict[str, Result]:
-    return {result["step"]: result for result in map(json.loads, path.read_text(encoding="utf-8").splitlines())}
+def read_recording(version: str) -> dict[str, Result]:
+    paths = [HERE / version / "recording.jsonl", *filter(Path.exists, map(own_recording, chapters_of(version).values()))]
+    return {result["step"]: result for path in paths for result in map(json.loads, path.read_text(encoding="utf-8").splitlines())}

@@ -50,7 +50,7 @@ def test_the_results_are_those_of_the_release(sites, version, phase, chapter):
     assert site.level() == (len(RELEASES) + 1 if phase == "finished" else site.release_level)
     results = site.run_steps(chapters_of(version)[chapter])
     site.stop()
-    found = differences(read_recording(HERE / version / "recording.jsonl"), results)
+    found = differences(read_recording(version), results)
     wrong = complaints(found, read_lists(HERE / version), chapter, phase)
     print(*(site.log[name] for name in results if any(f" {name} " in line for line in wrong)), sep="\n")
     assert not wrong + faults(site.node), "\n".join(wrong + faults(site.node))
@@ -63,7 +63,7 @@ def test_each_release_since_0_3_0_has_a_recording():
 @pytest.mark.parametrize("version", RECORDED)
 def test_the_recording_has_each_step_and_the_lists_name_only_those(version):
     steps = {step.name: step.command for path in chapters_of(version).values() for step in read_chapter(path) if step.command[0] != "@"}
-    assert {name: result["command"] for name, result in read_recording(HERE / version / "recording.jsonl").items()} == steps
+    assert {name: result["command"] for name, result in read_recording(version).items()} == steps
     assert [entry.place for entry in read_lists(HERE / version) if entry.difference.split()[0] not in steps] == []
 
 
