@@ -69,7 +69,7 @@ def cancel_loaded(node, client, profile):
     return node.json("boot", "cancel", "n01")["cancelled"]
 
 
-@pytest.mark.parametrize("release", [pytest.param(name, marks=pytest.mark.needs(f"build/{name}")) for name in ("0.4.0", "0.5.0", "0.6.0")])
+@pytest.mark.parametrize("release", [pytest.param(name, marks=pytest.mark.needs(f"build/{name}")) for name in ("0.4.0", "0.5.0", "0.6.0", "0.7.0")])
 def test_a_cancel_is_in_time_only_if_the_recipe_is_unchanged(release, tmp_path):
     with cluster_of(release, prefix="pxw") as lab:
         node, client = lab.nodes[0], lab.client("n01", "52:54:00:00:06:02")
