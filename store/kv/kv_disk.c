@@ -47,15 +47,22 @@ static bool write_pid(int fd)
 	return ftruncate(fd, 0) == 0 && pwrite(fd, pid, (size_t)bytes, 0) == bytes;
 }
 
-/* On btrfs, each sync writes about 70 KB of metadata. Without one, the write still waits for the device. */
-static int wait_for_probe(int fd, bool must_sync)
+static bool is_on_btrfs(int fd)
 {
 	struct statfs fs;
 
-	if (must_sync || fstatfs(fd, &fs) != 0 || (uint32_t)fs.f_type != BTRFS_SUPER_MAGIC)
-		return fdatasync(fd);
-	return sync_file_range(fd, 0, 0,
-		SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER);
+	return fstatfs(fd, &fs) == 0 && (uint32_t)fs.f_type == BTRFS_SUPER_MAGIC;
+}
+
+/* The empty write waits for a frozen file system, and fails in one that has turned read-only. The read
+ * waits for the device. Returns false after an error. */
+static bool probe_without_change(int fd)
+{
+	char byte = 0;
+
+	(void)fcntl(fd, F_SETFL, O_NOATIME);
+	(void)posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
+	return pwrite(fd, &byte, 0, 0) == 0 && pread(fd, &byte, 1, 0) == 1;
 }
 
 /* A commit writes at least four pages. This rewrites one sector of the lock file, or one page where
@@ -64,6 +71,9 @@ void kv_disk_probe(struct kv *kv, bool must_sync)
 {
 	_Alignas(SECTOR_BYTES) char sector[SECTOR_BYTES] = "";
 
+	/* Any change makes btrfs copy its trees, which takes hundreds of kilobytes. */
+	if (!must_sync && is_on_btrfs(kv->lock_fd) && probe_without_change(kv->lock_fd))
+		return;
 	snprintf(sector, sizeof sector, "%ld\n", (long)getpid());
 	(void)fcntl(kv->lock_fd, F_SETFL, O_DIRECT);
 	ssize_t written = pwrite(kv->lock_fd, sector, sizeof sector, 0);
@@ -71,8 +81,7 @@ void kv_disk_probe(struct kv *kv, bool must_sync)
 	if (written < 0 && errno == EINVAL && fcntl(kv->lock_fd, F_SETFL, 0) == 0)
 		written = pwrite(kv->lock_fd, sector, sizeof sector, 0);
 	/* On a full disk, the database continues in the space that it has reserved. */
-	if ((written < 0 || wait_for_probe(kv->lock_fd, must_sync) != 0) && errno != ENOSPC &&
-		errno != EDQUOT)
+	if ((written < 0 || fdatasync(kv->lock_fd) != 0) && errno != ENOSPC && errno != EDQUOT)
 		kv_fatal(kv, "cannot write", errno);
 }
 

@@ -102,7 +102,7 @@ void kv_disk_mend_length(struct kv *kv);
  * thread, then writer. */
 void kv_disk_reserve(struct kv *kv);
 /* Writer: the smallest write that reaches the device. It stands in for the commit of an empty unit.
- * Unless `must_sync`, it may leave the device's cache unflushed. */
+ * Unless `must_sync`, it only reads where writes are costly. */
 void kv_disk_probe(struct kv *kv, bool must_sync);
 /* 0 when what is left lets a node start, else -ENOSPC with a line. After kv_disk_reserve(). */
 int kv_disk_check_room(const struct kv *kv, char *ret_error, size_t error_bytes);

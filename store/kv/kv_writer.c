@@ -11,7 +11,7 @@
 
 #define MEASURE_NS ((uint64_t)1000000000)
 #define SLOW_NS    ((uint64_t)200000000)
-#define SYNC_NS    ((uint64_t)60000000000) /* an idle node syncs at least this often */
+#define SYNC_NS    ((uint64_t)300000000000) /* an idle node syncs at least this often */
 
 static void put_le(uint8_t *to, uint64_t value, size_t bytes)
 {
@@ -335,7 +335,7 @@ static void write_work(struct kv *kv, const struct kv_ops *work, uint64_t *sync_
 		kv_fatal(kv, "cannot write", error);
 	if (uv_hrtime() - start_ns >= SLOW_NS)
 		*sync_due_ns = 0;
-	else if (must_sync)
+	else if (must_sync && work->used_bytes == 0)
 		*sync_due_ns = start_ns + SYNC_NS;
 }
 

@@ -92,20 +92,27 @@ def test_an_idle_node_on_btrfs_writes_little_and_notices_a_stall():
         data = victim.dir / "data"
         counters = Path("/sys/block", Path(run("findmnt", "-no", "SOURCE", data).stdout.strip()).name, "stat")
 
+        def reads():
+            return int(counters.read_text().split()[0])
+
         def written():
             return 512 * int(counters.read_text().split()[6])
 
         def is_reported():
             return f"{victim.name} is stalled" in " ".join(health(sound))
+        (data / "other").mkdir()
+        run("sh", "-c", "head -c 400M /dev/zero | split -a5 -b 4096; sync -f .", cwd=data / "other")  # deeper trees cost more
         site.lab.wait_healthy()
         time.sleep(20)  # for the writes that follow the setup
         run("sync", "-f", data)
         before = written()
-        for _ in range(10):
-            last = written()
+        for _ in range(50):  # five minutes, which include one probe that writes
+            last = reads()
             time.sleep(6)
-            assert written() > last, "the test of the disk did not reach the device"
-        assert (written() - before) * 24 * 60 < 10**9
+            assert reads() > last, "the test of the disk did not reach the device"
+        daily = (written() - before) * 24 * 12
+        print(f"{daily // 10**6} MB a day")
+        assert daily < 10**9
 
         with half_alive.frozen_disk(victim):
             wait_for("the report", is_reported)
