@@ -1,11 +1,11 @@
 #include "ctl/cli/text_file.h"
 
+#include "ctl/cli/charset.h"
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
 
 #include <errno.h>
-#include <iconv.h>
 #include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -18,57 +18,30 @@ static bool begins_with(const char *data, size_t bytes, const char *mark, size_t
 	return bytes >= mark_bytes && memcmp(data, mark, mark_bytes) == 0;
 }
 
-/* As iconv calls it, and how long its mark is. NULL: UTF-8, or a code page. */
-static const char *encoding_of(const char *data, size_t bytes, size_t *ret_mark_bytes)
+enum text_encoding { TEXT_8_BIT, TEXT_UTF16_LE, TEXT_UTF16_BE };
+
+static enum text_encoding encoding_of(const char *data, size_t bytes, size_t *ret_mark_bytes)
 {
 	*ret_mark_bytes = 2;
 	if (begins_with(data, bytes, "\xff\xfe", 2))
-		return "UTF-16LE";
+		return TEXT_UTF16_LE;
 	if (begins_with(data, bytes, "\xfe\xff", 2))
-		return "UTF-16BE";
+		return TEXT_UTF16_BE;
 	*ret_mark_bytes = 0;
 	if (bytes >= 2 && data[0] != '\0' && data[1] == '\0')
-		return "UTF-16LE";
+		return TEXT_UTF16_LE;
 	if (bytes >= 2 && data[0] == '\0' && data[1] != '\0')
-		return "UTF-16BE";
+		return TEXT_UTF16_BE;
 	*ret_mark_bytes = begins_with(data, bytes, "\xef\xbb\xbf", 3) ? 3 : 0;
-	return NULL;
-}
-
-/* Heap, with room for a NUL; NULL: it is not in that encoding. */
-static char *to_utf8(const char *encoding, const char *source, size_t bytes, size_t *ret_bytes)
-{
-	char *data = (char *)(uintptr_t)source; /* iconv() only reads it */
-	size_t room = bytes * 3, left = room;
-	char *text = mem_alloc(room + 1), *end = text;
-	iconv_t converter = iconv_open("UTF-8", encoding);
-
-	if (converter == (iconv_t)-1) { /* this system does not know the encoding */
-		free(text);
-		return NULL;
-	}
-	bool fits = iconv(converter, &data, &bytes, &end, &left) != (size_t)-1 && bytes == 0;
-	iconv_close(converter);
-	if (!fits) {
-		free(text);
-		return NULL;
-	}
-	*ret_bytes = room - left;
-	return text;
+	return TEXT_8_BIT;
 }
 
 char *text_file_from_windows_1252(const char *text)
 {
-	size_t bytes;
-	char *converted;
-
 	for (const char *at = text; *at != '\0'; at++)
 		if (text_utf8_bytes(at) > 1)
 			return NULL;
-	converted = to_utf8("CP1252", text, strlen(text), &bytes);
-	if (converted != NULL)
-		converted[bytes] = '\0';
-	return converted;
+	return charset_from_windows_1252(text);
 }
 
 /* ---- its lines */
@@ -91,7 +64,8 @@ int text_file_decode(char *data, size_t bytes, char **ret_text, size_t *ret_byte
 	size_t why_bytes)
 {
 	size_t mark_bytes;
-	const char *encoding = encoding_of(data, bytes, &mark_bytes), *zero;
+	const enum text_encoding encoding = encoding_of(data, bytes, &mark_bytes);
+	const char *zero;
 	char *text = data;
 
 	if (begins_with(data, bytes, "PK\3\4", 4) ||
@@ -102,8 +76,9 @@ int text_file_decode(char *data, size_t bytes, char **ret_text, size_t *ret_byte
 		return -EILSEQ;
 	}
 	bytes -= mark_bytes;
-	if (encoding != NULL) {
-		text = to_utf8(encoding, data + mark_bytes, bytes, &bytes);
+	if (encoding != TEXT_8_BIT) {
+		text = charset_from_utf16(
+			data + mark_bytes, bytes, encoding == TEXT_UTF16_BE, &bytes);
 		free(data);
 	} else {
 		memmove(text, text + mark_bytes, bytes);

@@ -1,34 +1,22 @@
 #include "ctl/cli/wrap.h"
 
+#include "ctl/cli/charset.h"
 #include "proto/base/text.h"
 
-#include <locale.h>
-#include <pthread.h>
 #include <string.h>
 #include <wchar.h>
-
-/* Texts are UTF-8 in any locale, and sudo or ssh often drop the user's. */
-static locale_t utf8_locale;
-
-static void load_locale(void)
-{
-	utf8_locale = newlocale(LC_CTYPE_MASK, "C.UTF-8", (locale_t)0);
-}
 
 /* A character of unknown width counts as wide, so that its line cannot overflow. */
 static size_t measure_character(const char *text, size_t *ret_bytes)
 {
-	static pthread_once_t once = PTHREAD_ONCE_INIT;
 	const size_t bytes = text_utf8_bytes(text);
 	wchar_t code;
 
 	*ret_bytes = bytes > 0 ? bytes : 1;
 	if (bytes <= 1)
 		return 1;
-	pthread_once(&once, load_locale);
-	if (utf8_locale == (locale_t)0)
-		return 2;
-	locale_t before = uselocale(utf8_locale);
+	/* Texts are UTF-8 in any locale, and sudo or ssh often drop the user's. */
+	locale_t before = uselocale(charset_utf8_locale());
 	const int width =
 		mbrtowc(&code, text, bytes, &(mbstate_t){0}) == bytes ? wcwidth(code) : -1;
 

@@ -1,5 +1,6 @@
 #include "ctl/image/media/disc_list.h"
 
+#include "ctl/cli/charset.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 
@@ -55,18 +56,6 @@ void disc_list_fini(struct disc_list *list)
 	*list = (struct disc_list){0};
 }
 
-static char *put_utf8(char *to, uint32_t code)
-{
-	static const uint8_t lead[] = {0x00, 0xc0, 0xe0, 0xf0};
-	unsigned more = code < 0x80 ? 0 : code < 0x800 ? 1 : code < 0x10000 ? 2 : 3;
-
-	*to++ = (char)(lead[more] | code >> (6 * more));
-	while (more-- > 0)
-		*to++ = (char)(0x80 | (code >> (6 * more) & 0x3f));
-	*to = '\0';
-	return to;
-}
-
 bool disc_list_decode(char text[PATH_MAX], const uint8_t *from, size_t bytes, size_t unit_bytes)
 {
 	char *to = text + strlen(text);
@@ -80,7 +69,7 @@ bool disc_list_decode(char text[PATH_MAX], const uint8_t *from, size_t bytes, si
 		}
 		if (code == 0 || to + 5 > text + PATH_MAX)
 			return false;
-		to = put_utf8(to, code);
+		to = charset_put_utf8(to, code);
 	}
 	return true;
 }

@@ -1,5 +1,6 @@
 #include "ctl/image/root/root_image.h"
 
+#include "ctl/cli/charset.h"
 #include "ctl/image/root/root_firmware.h"
 #include "ctl/image/root/root_initrd.h"
 #include "ctl/image/root/root_pack.h"
@@ -371,8 +372,7 @@ int root_image_make(const struct ctl *ctl, const char *source, const struct root
 		.directory = ret_image->tree.path,
 		.wanted = wanted};
 	/* libarchive converts names to the locale's character set: the same everywhere. */
-	locale_t utf8 = newlocale(LC_CTYPE_MASK, "C.UTF-8", (locale_t)0);
-	locale_t before = utf8 != (locale_t)0 ? uselocale(utf8) : (locale_t)0;
+	locale_t before = uselocale(charset_utf8_locale());
 	int result;
 
 	assert(source != NULL && wanted != NULL && ret_image != NULL);
@@ -388,10 +388,7 @@ int root_image_make(const struct ctl *ctl, const char *source, const struct root
 		result = make(&making, ret_image);
 	}
 	root_survey_fini(&making.survey);
-	if (utf8 != (locale_t)0) {
-		uselocale(before);
-		freelocale(utf8);
-	}
+	uselocale(before);
 	return result;
 }
 

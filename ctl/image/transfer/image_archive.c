@@ -1,5 +1,6 @@
 #include "ctl/image/transfer/image_archive.h"
 
+#include "ctl/cli/charset.h"
 #include "ctl/image/media/disc.h"
 #include "ctl/image/media/image_hash.h"
 #include "ctl/image/media/unpack_archive.h"
@@ -101,8 +102,7 @@ int image_archive_unpack(
 		.root_fd = -1,
 		.room_bytes = room_bytes};
 	/* libarchive converts names to the locale's character set: the same everywhere. */
-	locale_t utf8 = newlocale(LC_CTYPE_MASK, "C.UTF-8", (locale_t)0);
-	locale_t before = utf8 != (locale_t)0 ? uselocale(utf8) : (locale_t)0;
+	locale_t before = uselocale(charset_utf8_locale());
 	int result;
 
 	assert(path != NULL && directory != NULL);
@@ -112,9 +112,6 @@ int image_archive_unpack(
 		close(unpack.source_fd);
 	if (unpack.root_fd >= 0)
 		close(unpack.root_fd);
-	if (utf8 != (locale_t)0) {
-		uselocale(before);
-		freelocale(utf8);
-	}
+	uselocale(before);
 	return result;
 }
