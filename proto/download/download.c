@@ -1,5 +1,6 @@
 #include "proto/download/download.h"
 
+#include "proto/base/array.h"
 #include "proto/base/hash.h"
 #include "proto/base/mem.h"
 
@@ -10,6 +11,7 @@
 #include <string.h>
 #include <strings.h>
 #include <time.h>
+#include <unistd.h>
 
 #define RESTARTS_MAX 2
 
@@ -338,5 +340,27 @@ enum download_result download_run(struct download *download)
 		}
 		if (restarts++ == RESTARTS_MAX)
 			return result;
+	}
+}
+
+void download_trust_host(CURL *curl)
+{
+	const char *const bundles[] = {
+		getenv("SSL_CERT_FILE"),
+		/* Debian, Ubuntu, Alpine and Arch */
+		"/etc/ssl/certs/ca-certificates.crt",
+		/* RHEL and Fedora */
+		"/etc/pki/tls/certs/ca-bundle.crt",
+		"/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem",
+		/* SUSE */
+		"/etc/ssl/ca-bundle.pem",
+	};
+
+	for (size_t i = 0; i < ARRAY_COUNT(bundles); i++) {
+		if (bundles[i] != NULL && access(bundles[i], R_OK) == 0) {
+			curl_easy_setopt(curl, CURLOPT_CAINFO, bundles[i]);
+			curl_easy_setopt(curl, CURLOPT_PROXY_CAINFO, bundles[i]);
+			return;
+		}
 	}
 }

@@ -69,4 +69,8 @@ enum download_result download_run(struct download *download);
 void download_start(struct download *download);
 enum download_result download_finish(struct download *download, CURLcode code);
 
+/* Makes a handle trust the authorities in the file that SSL_CERT_FILE names, or else in this host's
+ * bundle. libcurl knows only the path of the distribution that it was built for. */
+void download_trust_host(CURL *curl);
+
 #endif

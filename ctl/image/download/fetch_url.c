@@ -98,6 +98,7 @@ static void set_options(CURL *curl, const struct fetch_url *fetch)
 	curl_easy_setopt(curl, CURLOPT_LOW_SPEED_LIMIT, 1L);
 	curl_easy_setopt(curl, CURLOPT_LOW_SPEED_TIME, (long)fetch->stall_s);
 	curl_easy_setopt(curl, CURLOPT_USERAGENT, "pxectl/" PXE_VERSION);
+	download_trust_host(curl);
 	if (fetch->is_node)
 		curl_easy_setopt(curl, CURLOPT_NOPROXY, "*");
 	else

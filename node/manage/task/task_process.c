@@ -44,7 +44,7 @@ static char *find_program(void)
 static struct task_words environment_of(const char *scratch, const char *origin)
 {
 	static const char *const inherited[] = {"PATH", "http_proxy", "https_proxy", "HTTPS_PROXY",
-		"all_proxy", "ALL_PROXY", "no_proxy", "NO_PROXY", "ASAN_OPTIONS"};
+		"all_proxy", "ALL_PROXY", "no_proxy", "NO_PROXY", "SSL_CERT_FILE", "ASAN_OPTIONS"};
 	struct task_words words = {0};
 
 	task_words_add(&words, mem_printf("TMPDIR=%s", scratch));

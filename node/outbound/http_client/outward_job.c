@@ -4,6 +4,7 @@
 #include "proto/base/mem.h"
 #include "proto/base/sha256.h"
 #include "proto/base/version.h"
+#include "proto/download/download.h"
 
 #include <assert.h>
 #include <gnutls/abstract.h>
@@ -104,6 +105,7 @@ static void set_pin(CURL *easy, const char *pin)
 
 static void set_trust(CURL *easy, const struct outward_request *request)
 {
+	download_trust_host(easy);
 	if (request->method == NULL) {
 		curl_easy_setopt(easy, CURLOPT_CONNECT_ONLY, 1L);
 		curl_easy_setopt(easy, CURLOPT_CERTINFO, 1L);
