@@ -31,16 +31,13 @@ static bool has_path(const struct gathering *gathering, const char *path)
 	return false;
 }
 
-static bool add(struct gathering *gathering, const char *path, const char *source)
+static void add(struct gathering *gathering, const char *path, const char *source)
 {
 	struct stat st;
 
-	if (stat(source, &st) != 0 || !S_ISREG(st.st_mode))
-		return false;
-	if (!has_path(gathering, path))
+	if (stat(source, &st) == 0 && S_ISREG(st.st_mode) && !has_path(gathering, path))
 		image_files_add(
 			&gathering->files, &gathering->count, path, source, (uint64_t)st.st_size);
-	return true;
 }
 
 static void add_pattern(struct gathering *gathering, const char *pattern)
@@ -60,13 +57,18 @@ static void gather(const struct loader_image *image, struct gathering *ret_gathe
 	struct strbuf packages = strbuf_over(ret_gathering->packages, LOADERS_PACKAGES_MAX);
 	for (size_t i = 0; i < image->file_count; i++) {
 		const struct loader_file *file = &image->files[i];
+		char source[PATH_MAX];
+
 		if (file->source == NULL)
 			continue;
-		if (strchr(file->source, '*') != NULL)
-			add_pattern(ret_gathering, file->source);
-		else if (!has_path(ret_gathering, file->path) &&
-			 !add(ret_gathering, file->path, file->source) && !file->optional &&
-			 strstr(packages.text, file->package) == NULL)
+		if (loader_file_locate(file, source)) {
+			if (strchr(file->source, '*') != NULL)
+				add_pattern(ret_gathering, source);
+			else
+				add(ret_gathering, file->path, source);
+		}
+		if (!file->optional && !has_path(ret_gathering, file->path) &&
+			strstr(packages.text, file->package) == NULL)
 			strbuf_printf(&packages, " %s", file->package);
 	}
 }
@@ -139,12 +141,13 @@ static int add_image(struct ctl *ctl, const struct loader_image *image, bool ask
 	gather(image, &gathering);
 	if (gathering.packages[0] != '\0' && asked) {
 		result = ctl_fail(ctl, CTL_NOT_FOUND,
-			"image %s needs files that are not installed on this host; run: apt "
-			"install%s",
-			image->name, gathering.packages);
+			"image %s needs files that are not installed on this host; install %s "
+			"(packages in Debian and Ubuntu:%s)",
+			image->name, image->name, gathering.packages);
 	} else if (gathering.packages[0] != '\0') {
-		ctl_note(ctl, "left out: %s (%s); to add it, first run: apt install%s", image->name,
-			image->help, gathering.packages);
+		ctl_note(ctl,
+			"left out: %s (%s); to add it, first install it (packages in Debian and Ubuntu:%s)",
+			image->name, image->help, gathering.packages);
 	} else {
 		result = push_and_report(ctl, image->name, &gathering);
 		*made += result == CTL_OK;
@@ -278,7 +281,8 @@ static const struct command_option loaders_options[] = {
 const struct command loaders_commands[] = {
 	{"image", "add-loaders", "[ipxe|grub|shim|pxelinux|memtest|wimboot ...]", 0,
 		COMMAND_ARGS_MAX, "create images from the boot loaders installed on this host",
-		"From Debian's ipxe, grub-efi-amd64-signed, shim-signed, pxelinux, "
+		"The portable packages include them. Otherwise they come from this host's packages, "
+		"which in Debian and Ubuntu are ipxe, grub-efi-amd64-signed, shim-signed, pxelinux, "
 		"syslinux-common and memtest86+. Without names, all installed boot loaders are "
 		"added. Debian packages neither signed iPXE, which Secure Boot needs, nor wimboot: "
 		"download them and use --from.\n\n"

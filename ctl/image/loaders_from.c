@@ -251,7 +251,7 @@ static int put_unsigned(const struct from *from)
 		if (find_path(from, needed[i]) == NULL) {
 			return ctl_fail(from->ctl, CTL_NOT_FOUND,
 				"%s has no %s for x86 machines; use the whole ipxeboot.tar.gz, or "
-				"run: apt install ipxe",
+				"install iPXE on this host",
 				from->given, needed[i]);
 		}
 	}

@@ -22,7 +22,7 @@
 
 #define UNATTENDED_SUFFIX "-unattended"
 #define NO_MEMDISK                                                                                 \
-	"BIOS machines cannot boot %s without MEMDISK; run: apt install pxelinux syslinux-common"
+	"BIOS machines cannot boot %s without MEMDISK; install PXELINUX (packages: pxelinux and syslinux-common, or syslinux in RHEL)"
 
 struct system {
 	struct serve_systems *all;
@@ -204,8 +204,10 @@ static int add_recognised(struct system *system, const struct recipe_match *matc
 
 static bool is_installed(const struct loader_image *image)
 {
+	char path[PATH_MAX];
+
 	for (size_t i = 0; i < image->file_count; i++)
-		if (!image->files[i].optional && access(image->files[i].source, R_OK) != 0)
+		if (!image->files[i].optional && !loader_file_locate(&image->files[i], path))
 			return false;
 	return true;
 }

@@ -1,5 +1,6 @@
 #include "ctl/image/named/signature.h"
 
+#include "ctl/cli/directory.h"
 #include "ctl/cli/text_file.h"
 #include "ctl/image/download/checksum_list.h"
 #include "ctl/image/media/temp_tree.h"
@@ -196,10 +197,14 @@ static int explain(const struct temp_tree *tree, const struct verdict *verdict,
 /* Its exit code is not the result: it is 2 if only one of several keys is unknown. */
 static int run_gpgv(const struct temp_tree *tree, bool is_detached, char *ret_error)
 {
+	char shipped[PATH_MAX];
+
+	directory_find_shipped("lib/pxecluster/gpgv", shipped);
+	const char *gpgv = access(shipped, X_OK) == 0 ? shipped : "gpgv";
 	const char *text = PATH_IN(tree, "text"), *keyring = PATH_IN(tree, "keyring.gpg");
-	const char *const detached_words[] = {"gpgv", "--homedir", tree->path, "--keyring", keyring,
+	const char *const detached_words[] = {gpgv, "--homedir", tree->path, "--keyring", keyring,
 		"--status-fd", "1", PATH_IN(tree, "signature"), text, NULL};
-	const char *const inline_words[] = {"gpgv", "--homedir", tree->path, "--keyring", keyring,
+	const char *const inline_words[] = {gpgv, "--homedir", tree->path, "--keyring", keyring,
 		"--status-fd", "1", "--output", PATH_IN(tree, "signed"), text, NULL};
 	int status = open(PATH_IN(tree, "status"), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
 	int messages = open(PATH_IN(tree, "messages"), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
@@ -216,7 +221,7 @@ static int run_gpgv(const struct temp_tree *tree, bool is_detached, char *ret_er
 	if (messages >= 0)
 		close(messages);
 	if (code == -ENOENT)
-		return FAIL("its signature cannot be verified without gpgv; run: apt install gpgv");
+		return FAIL("its signature cannot be verified without gpgv; install that program");
 	if (code < 0)
 		return FAIL("cannot run gpgv: %s", strerror(-code));
 	return code <= 2 ? CTL_OK : FAIL("gpgv ended with the exit code %d", code);

@@ -62,8 +62,8 @@ int root_pack_check(const struct ctl *ctl)
 		folder += bytes + (folder[bytes] == ':');
 	}
 	return ctl_fail(ctl, CTL_REFUSED,
-		"mksquashfs is not installed; it is needed to pack a root file system. Run: apt "
-		"install squashfs-tools");
+		"mksquashfs is not installed; it is needed to pack a root file system. Install "
+		"the package squashfs-tools");
 }
 
 /* `/` must be root's: to who is not, mksquashfs gives it to the caller, but for a user namespace.

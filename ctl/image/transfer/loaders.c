@@ -1,8 +1,10 @@
 #include "ctl/image/transfer/loaders.h"
 
+#include "ctl/cli/directory.h"
 #include "proto/base/array.h"
 
 #include <string.h>
+#include <unistd.h>
 
 static const struct loader_file ipxe_files[] = {
 	{"/usr/lib/ipxe/undionly.kpxe", "undionly.kpxe", "ipxe", false},
@@ -82,4 +84,46 @@ const struct loader_image *loader_image_find(const char *name)
 		if (strcmp(images[i].name, name) == 0)
 			return &images[i];
 	return NULL;
+}
+
+/* The first row that matches the beginning of a source applies. */
+static const struct {
+	const char *debian, *rhel;
+} rhel_paths[] = {
+	{"/usr/lib/ipxe/snponly.efi", "/usr/share/ipxe/ipxe-snponly-x86_64.efi"},
+	{"/usr/lib/ipxe/ipxe.efi", "/usr/share/ipxe/ipxe-x86_64.efi"},
+	{"/usr/lib/ipxe/snponly-arm64.efi", "/usr/share/ipxe/arm64-efi/snponly.efi"},
+	{"/usr/lib/ipxe/", "/usr/share/ipxe/"},
+	{"/usr/lib/PXELINUX/", "/usr/share/syslinux/"},
+	{"/usr/lib/syslinux/modules/bios/", "/usr/share/syslinux/"},
+	{"/usr/lib/syslinux/", "/usr/share/syslinux/"},
+};
+
+static bool locate_source(const char *source, char ret_path[PATH_MAX])
+{
+	directory_find_shipped(source + (strncmp(source, "/usr/", 5) == 0 ? 5 : 1), ret_path);
+	if (access(ret_path, R_OK) == 0)
+		return true;
+	snprintf(ret_path, PATH_MAX, "%s", source);
+	if (access(ret_path, R_OK) == 0)
+		return true;
+	for (size_t i = 0; i < ARRAY_COUNT(rhel_paths); i++) {
+		const size_t length = strlen(rhel_paths[i].debian);
+
+		if (strncmp(source, rhel_paths[i].debian, length) == 0) {
+			snprintf(ret_path, PATH_MAX, "%s%s", rhel_paths[i].rhel, source + length);
+			return access(ret_path, R_OK) == 0;
+		}
+	}
+	return false;
+}
+
+bool loader_file_locate(const struct loader_file *file, char ret_path[PATH_MAX])
+{
+	const char *pattern = strchrnul(file->source, '*');
+	char fixed[NAME_MAX], found[PATH_MAX];
+
+	snprintf(fixed, sizeof fixed, "%.*s", (int)(pattern - file->source), file->source);
+	return locate_source(fixed, found) &&
+	       snprintf(ret_path, PATH_MAX, "%s%s", found, pattern) < PATH_MAX;
 }

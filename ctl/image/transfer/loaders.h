@@ -1,8 +1,9 @@
 /* ctl/image/transfer/loaders.h: the boot programs that Debian's packages bring, and the images that are made of
- * them; the paths are those that the nodes' built-in tables of loaders name. A table. */
+ * them; the paths are those that the nodes' built-in tables of loaders name. */
 #ifndef CTL_IMAGE_TRANSFER_LOADERS_H
 #define CTL_IMAGE_TRANSFER_LOADERS_H
 
+#include <limits.h>
 #include <stdbool.h>
 #include <stddef.h>
 
@@ -24,5 +25,9 @@ struct loader_image {
 /* By number; NULL past the last. */
 const struct loader_image *loader_image_at(size_t index);
 const struct loader_image *loader_image_find(const char *name);
+
+/* Looks for a file that has a source: first in this installation, then where Debian and Ubuntu have it,
+ * then where RHEL has it. The result for a pattern is a pattern. Blocks on the disk. */
+bool loader_file_locate(const struct loader_file *file, char ret_path[PATH_MAX]);
 
 #endif

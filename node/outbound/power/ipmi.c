@@ -133,8 +133,8 @@ static void fail(struct ipmi *ipmi, int exit_code, const char *text)
 
 	error_line(text, line);
 	if (exit_code == PROGRAM_MISSING) {
-		power_outcome_fail(
-			outcome, "ipmitool is not installed on this node: apt install ipmitool");
+		power_outcome_fail(outcome,
+			"ipmitool is not installed on this node: install the package ipmitool");
 	} else if (is_level_refused(line)) {
 		power_outcome_fail(
 			outcome, "the user's privilege level on the BMC is too low: %s", line);

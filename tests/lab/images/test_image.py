@@ -398,6 +398,18 @@ def test_loaders_of_this_machine_become_images(healthy):
 
 
 @pytest.mark.full
+def test_loaders_are_found_where_rhel_has_them(healthy, tmp_path):
+    node = healthy.nodes[0]
+    node.exec("unshare", "--mount", "sh", "-ec", """mkdir ipxe syslinux
+        cp /usr/lib/ipxe/undionly.kpxe ipxe; cp /usr/lib/ipxe/snponly.efi ipxe/ipxe-snponly-x86_64.efi; cp /usr/lib/ipxe/ipxe.efi ipxe/ipxe-x86_64.efi
+        cp /usr/lib/PXELINUX/*.0 /usr/lib/syslinux/memdisk /usr/lib/syslinux/modules/bios/* syslinux
+        for name in ipxe PXELINUX syslinux; do mount -t tmpfs none /usr/lib/$name; done
+        mount --bind . /usr/share; exec "$0" --dir "$1" image add-loaders ipxe pxelinux""", node.bin / "ctl/pxectl", node.conf, cwd=tmp_path)
+    assert set(files_of(node, "ipxe")) == {"undionly.kpxe", "snponly.efi", "ipxe.efi"}
+    assert {"pxelinux.0", "ldlinux.c32", "menu.c32", "memdisk"} <= set(files_of(node, "pxelinux"))
+
+
+@pytest.mark.full
 def test_ctrl_c_leaves_nothing_behind(healthy, tree, tmp_path):
     node = healthy.nodes[0]
     (tree / "large").write_bytes(os.urandom(1 << 20) * 400)

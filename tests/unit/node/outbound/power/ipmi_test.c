@@ -145,7 +145,7 @@ static void what_is_wrong_is_told(void **state)
 		{1, "RAKP 2 message indicates an error : unauthorized name\n",
 			"user name or password"},
 		{1, "Get Auth Capabilities error\nError: no session\n", "no response to IPMI 2.0"},
-		{127, "this node cannot run ipmitool", "apt install ipmitool"},
+		{127, "this node cannot run ipmitool", "install the package ipmitool"},
 		{-1, "no response in time", "no response in time"},
 		{1, "one\nlast \x1b[31mline\n\n", "last ?[31mline"},
 		{1, "", "no reason was given"}};
