@@ -24,7 +24,7 @@ set(CMAKE_C_FLAGS_QUICK "-O1 -g1")
 
 option(PXE_TESTS "Build the unit tests and the simulators" ON)
 option(PXE_FUZZ "Build the libFuzzer targets, and the libraries so that they are led by coverage (clang)" OFF)
-option(PXE_WERROR "Treat compiler warnings as errors; deploy/build sets this" OFF)
+option(PXE_WERROR "Treat compiler warnings as errors; continuous integration sets this" OFF)
 set(PXE_SANITIZE "" CACHE STRING "Sanitizers for everything: address,undefined or thread")
 
 include(GNUInstallDirs)
