@@ -3,12 +3,15 @@
 import base64
 import json
 import os
+import platform
 import re
 import select
 import subprocess
 import time
 from pathlib import Path
 from typing import Any, Callable, Optional
+
+import pytest
 
 from lab import spawn
 
@@ -30,6 +33,8 @@ class Browser:
     """One tab. words: what runs a command on that machine (lab.Client.isolated); folder: for its files."""
 
     def __init__(self, words: Callable[..., list[str]], folder: Path, *flags: str) -> None:
+        if platform.freedesktop_os_release()["ID"] != "debian":
+            pytest.skip("needs Debian's package chromium")
         theirs_in, self.out = os.pipe()
         self.inward, theirs_out = os.pipe()
         command = words("bash", "-c", f'exec 3<&{theirs_in} 4>&{theirs_out}; exec "$@"', "bash", "env", f"HOME={folder}", "chromium", "--headless",

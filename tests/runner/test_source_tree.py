@@ -18,7 +18,7 @@ def archive(tmp_path):
     """Has the runner and no tests. Its deploy/install only says what it was asked for, and fails for [full] to end the run there."""
     shutil.copytree(ROOT / "tests" / "runner", tmp_path / "tests" / "runner", ignore=shutil.ignore_patterns("test_*"))
     (tmp_path / "deploy" / "lab").mkdir(parents=True)
-    for name in ("tests/run", "tests/with-signed-loaders", "deploy/releases", "deploy/lab/static-busybox", "deploy/lab/unpack"):
+    for name in ("tests/run", "tests/with-signed-loaders", "deploy/debian-apt", "deploy/releases", "deploy/lab/static-busybox", "deploy/lab/unpack"):
         shutil.copy(ROOT / name, tmp_path / name)
     (tmp_path / "deploy" / "install").write_text('#!/bin/sh\necho "install $*"\n[ "$1" != full ]\n')
     (tmp_path / "deploy" / "install").chmod(0o755)

@@ -302,3 +302,24 @@ def test_a_long_step_shows_progress_before_it_ends(tmp_path, terminal):
     os.close(reader)
     os.close(writer)
     assert shown.startswith(b"\rbuilding, " if terminal else b"building, ") and process.returncode == 7
+
+
+@pytest.mark.parametrize("system", ['ID="rocky"\nVERSION_ID="9.5"', 'ID=ubuntu\nID_LIKE=debian\nVERSION_ID="22.04"', 'ID=debian\nVERSION_ID="11"'])
+def test_an_unsupported_host_without_a_container_engine_is_not_changed(host, system):
+    host.write("/etc/os-release", system + "\n")
+    host.sh("rm -f /usr/bin/podman /usr/bin/docker")
+    before = set((host.dir / "upper").rglob("*"))
+    for script, advice in (("setup", "install podman"), ("demo", "sudo deploy/setup")):
+        done = host.sh(f"/case/tree/deploy/{script}", check=False)
+        assert done.returncode != 0 and advice in done.stderr and "portable bundle" in done.stderr, done
+    assert set((host.dir / "upper").rglob("*")) == before
+
+
+@pytest.mark.parametrize("system, more", [('ID=ubuntu\nVERSION_ID="24.04"', []), ('ID=debian\nVERSION_ID="13"', ["case-13=1"]),
+                                          ('ID=linuxmint\nID_LIKE="ubuntu debian"\nVERSION_ID="22"', [])])
+def test_only_debian_is_asked_for_its_own_packages(host, system, more):
+    host.write("/etc/os-release", system + "\n")
+    host.offer("case-library")
+    host.offer("case-13")
+    host.install("case-library", "[case debian]", "case-RELEASE")
+    assert host.installed() == {"case-library=1", *more}

@@ -1,6 +1,7 @@
 """The scripts and answers that installers get: common/install.sh, and the recipe for Debian. No installer starts here."""
 
 import os
+import platform
 import re
 import shlex
 import shutil
@@ -187,6 +188,7 @@ def debconf(tmp_path):
 
 
 @pytest.mark.parametrize("variables", [[], ["root_password_hash=$6$salt$ha/sh." + "a" * 80, "keyboard=no", "security_mirror=no", "packages=vim jq"]])
+@pytest.mark.skipif(platform.freedesktop_os_release()["ID"] != "debian", reason="needs Debian's package user-setup")
 def test_debians_user_setup_asks_nothing(site, client, debconf, tmp_path, variables):
     preseed = Installer(site, client, "install", *(word for variable in variables for word in ("--var", variable))).template("preseed.cfg")
     assert run("debconf-set-selections", "--checkonly", input=preseed, env=debconf | {"DEBCONF_DEBUG": ""}).stderr == ""
