@@ -2,7 +2,7 @@
 
 usage: sudo /usr/bin/python3 tests/bench/instructions.py [--nodes 1] [--leases 2000] [--in-flight 1] [--keep DIR] [BUILD...]
 
-Each BUILD is a folder with pxed and pxectl (default build/dev); the clients always come from build/dev. The count covers all threads, but not
+Each BUILD is a folder with pxed and pxectl (default build/dev); the clients come from PXE_BUILD or build/dev. The count covers all threads, but not
 the kernel. A first run warms the node up, and addresses are not probed. A last run with two leases a second shows what the
 node's timers cost while it is awake, and that part is subtracted.
 
@@ -55,7 +55,7 @@ def total(profile: str) -> int:
 
 def measure(build: Path, options: argparse.Namespace) -> list[float]:
     """For each node, the busiest first."""
-    ours = InMemory(None, LAB, nodes=options.nodes, programs=build)
+    ours = InMemory(os.environ.get("PXE_BUILD"), LAB, nodes=options.nodes, programs=build)
     ours.prepare(UNLIMITED)
     lab = ours.lab
     profiles = [f"{options.keep or lab.dir}/{build.name}-{node.name}" for node in lab.nodes]
