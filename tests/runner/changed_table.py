@@ -267,7 +267,7 @@ ROWS: dict[str, list[str]] = {
     "ctl/top/": lab("top stages"),
     "ctl/webhook/": lab("webhook"),
 
-    "deploy/": lab("package container arm64 setup host_safety"),
+    "deploy/": lab("package portable container arm64 setup host_safety"),
     "deploy/{CMakeLists.txt,build,grouping/,progress,packages,releases}": [SHORT, *lab("grouping")],
     "deploy/agent/": [*AGENT, *lab("agent_boot agent_arm64")],
     "deploy/ansible/": [*lab("ansible handover*"), *script("ansible")],
@@ -281,6 +281,7 @@ ROWS: dict[str, list[str]] = {
     "deploy/examples/": lab("prometheus site ansible netbox"),
     "deploy/lab/": [SHORT],
     "deploy/manual/": lab("html_manual package"),
+    "deploy/portable/": lab("portable"),
     "deploy/systemd/": lab("unit package"),
     "deploy/firewall/": lab("package"),
     "deploy/systems/": [*RECIPES, *lab("names_keys live_media")],
