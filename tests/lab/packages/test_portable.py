@@ -232,6 +232,19 @@ def test_the_portable_package_replaces_the_native_ones(lab, work):
         expect_bundle_votes(system)
 
 
+def test_the_trial_of_the_workflow_for_ubuntu_and_rocky_passes(lab, work):
+    root = Root("bullseye", work, lab.nodes[0])
+    for file in ("/etc/resolv.conf", ROOT / "tests/installed-node"):
+        shutil.copy(file, root.tree / "etc")
+    run(work / "enter", "sh", "-ec", "apt-get update; apt-get install --yes --no-install-recommends curl iproute2", timeout=600)
+    system = System(lab, "trial", root.tree, f"{PREFIX}.13")
+    try:
+        system.start()
+        shell(system, f"{INSTALL['deb']}; /etc/installed-node")
+    finally:
+        system.stop()
+
+
 @pytest.mark.needs("packages for Debian 12")
 def test_a_lease_costs_as_many_instructions_as_with_the_native_package(work):
     for name, prefix, packages in (("native", "usr", [one(NATIVE, "pxectl_*.deb"), one(NATIVE, "pxecluster-node_*.deb")]),
