@@ -337,6 +337,9 @@ char *create_plan_summary(const struct create_plan *plan, const struct invocatio
 			"machines   get their addresses from the other server, which must not assign those above\n");
 	else
 		strbuf_printf(&out, "machines   %s to %s\n", TEXT_IP(pool), TEXT_IP(plan->last));
+	if (plan->is_proxy && pool <= plan->last)
+		strbuf_printf(&out, "pool       %s to %s, unused until you set dhcp=on\n",
+			TEXT_IP(pool), TEXT_IP(plan->last));
 	strbuf_add(&out, plan->has_menu ? "boot       a menu with "
 					: "boot       nothing, until you add a profile");
 	for (size_t i = 0; i < in->arg_count; i++)
@@ -370,7 +373,7 @@ char *create_plan_site(const struct create_plan *plan)
 		add_dns_list(plan, &out);
 		strbuf_add(&out, "]\n");
 	}
-	if (!plan->is_proxy)
+	if (plan->first + plan->nodes <= plan->last)
 		strbuf_printf(&out, "    pools:\n      - name: \"%s\"\n        range: %s-%s\n",
 			plan->name, TEXT_IP(plan->first + plan->nodes), TEXT_IP(plan->last));
 	return strbuf_take(&out);
