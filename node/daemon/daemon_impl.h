@@ -12,7 +12,7 @@
  *   daemon_watch.h      stalled reads, free space and file descriptors
  *   daemon_gather.h     under load each turn does more at once
  *   daemon_vault.c      the key of the nodes' secrets follows the members
- *   daemon_move.c       this node's member record follows its node.yaml
+ *   daemon_move.c       this node's member record follows its node.yaml and its server
  *   daemon_https.h      the machine authority, this node's certificate and its HTTPS port
  *   daemon_dns.c        the name server that names go to, and the key that it knows
  *   daemon_network.c    what all interfaces share: confinement, IPv6 listeners
@@ -147,7 +147,8 @@ struct daemon {
 	_Atomic uint32_t scripts;            /* boot scripts made so far; HTTP and TFTP threads */
 	uint32_t scripts_at[DAEMON_BOOTS_S]; /* as of each of the last seconds, a ring */
 	uint64_t ticks;
-	uint64_t move_due_tick; /* no update of its addresses is proposed before this one */
+	uint64_t move_due_tick;   /* no update of its addresses is proposed before this one */
+	uint64_t server_due_tick; /* the same for Member.server */
 	struct daemon_reads reads;
 	struct tftp_server *tftp;
 	struct daemon_transfers *transfers; /* of TFTP, told to and by the others */
@@ -203,6 +204,7 @@ void daemon_vault_tick(struct daemon *daemon);
 
 /* daemon_move.c */
 void daemon_move_tick(struct daemon *daemon, const struct replica_view *view);
+void daemon_move_record_server(struct daemon *daemon, const struct replica_view *view);
 
 /* Rows of the table in daemon_parts.c. */
 int daemon_network_open_addresses(struct daemon *daemon);

@@ -237,6 +237,8 @@ enum state_level {
 	STATE_LEVEL_FINAL_REFUSALS = 8,
 	/* The plan of a disk follows the variable `disk` and the machine's last installation [P10]. */
 	STATE_LEVEL_LAST_DISKS = 8,
+	/* A node records the host name and the network cards of its server. */
+	STATE_LEVEL_SERVERS = 8,
 };
 
 #endif

@@ -12,6 +12,8 @@
 
 #define MSG_INTERFACE_BYTES 16 /* IF_NAMESIZE */
 #define MSG_INTERFACES_MAX  16
+#define MSG_NODE_CARDS_MAX  (MSG_INTERFACES_MAX + 1)
+#define MSG_HOST_NAME_MAX   64 /* as in Linux */
 
 /* `subnet` may be NULL. */
 static inline const char *msg_subnet_interface(const Pxe__Subnet *subnet)

@@ -147,8 +147,8 @@ static int on_address(const struct nlmsghdr *message, void *data)
 			(address->ifa_flags & (IFA_F_TENTATIVE | IFA_F_DADFAILED)) != 0;
 		found.is_transient =
 			(address->ifa_flags & (IFA_F_TEMPORARY | IFA_F_DEPRECATED)) != 0;
-		found.is_dynamic = (address->ifa_flags & IFA_F_PERMANENT) == 0;
 	}
+	found.is_dynamic = (address->ifa_flags & IFA_F_PERMANENT) == 0;
 	if (mnl_attr_parse(message, sizeof *address, on_address_attribute, &found.ip) >= 0 &&
 		found.ip != 0)
 		each->visit(each->ctx, &found);

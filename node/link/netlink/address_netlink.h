@@ -28,11 +28,11 @@ struct address_found {
 	ipaddr ip;
 	unsigned prefix_bits;
 	unsigned interface_index;
-	bool is_here; /* on the interface; else on another one of this machine */
+	bool is_here;    /* on the interface; else on another one of this machine */
+	bool is_dynamic; /* it has a lifetime */
 	/* These are false for IPv4. */
 	bool is_tentative; /* duplicate address detection is running, or has failed */
 	bool is_transient; /* temporary (RFC 8981) or deprecated */
-	bool is_dynamic;   /* it has a lifetime */
 };
 
 /* A bound netlink socket with a receive timeout. 0 or negative errno. */

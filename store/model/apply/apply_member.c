@@ -230,6 +230,19 @@ static Pxe__Verdict member_update_interface(
 	return OK;
 }
 
+/* This is not a change of the configuration, so the revision stays. */
+static Pxe__Verdict member_update_server(
+	struct apply *a, const Pxe__Member *old, Pxe__NodeServer *server)
+{
+	if (strlen(server->host_name) > MSG_HOST_NAME_MAX || server->n_cards > MSG_NODE_CARDS_MAX)
+		return internal_refuse(
+			a, INVALID, "the server's host name is too long, or it has too many cards");
+	Pxe__Member member = *old;
+	member.server = server;
+	mutate_put(a, RECORD_MEMBER, msg_copy(&member.base));
+	return OK;
+}
+
 /* Clients send their renewals to the server identifier, so it must not stay behind. */
 static void member_move_server_ip(struct apply *a, const Pxe__Member *old, const Pxe__Member *now)
 {
@@ -251,6 +264,8 @@ Pxe__Verdict apply_member_update(struct apply *a, const Pxe__MemberUpdate *updat
 	if (old == NULL)
 		return internal_refuse_as(
 			a, NOT_FOUND, CODE_ONLY(object_not_found), "there is no such node");
+	if (update->server != NULL && state_level_is(a->model, STATE_LEVEL_SERVERS))
+		return member_update_server(a, old, update->server);
 	if (update->interface_address != NULL && state_level_is(a->model, STATE_LEVEL_INTERFACES))
 		return member_update_interface(a, old, update);
 	Pxe__Member *member = msg_copy(&old->base);

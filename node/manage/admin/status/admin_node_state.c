@@ -260,6 +260,8 @@ void admin_node_state_fill(const struct model *model, const struct replica_view 
 		.cause = strbuf_over(texts->cause, sizeof texts->cause)};
 
 	node->name = member->name;
+	if (member->server != NULL)
+		node->host_name = member->server->host_name;
 	node->raft_role = (char *)(uintptr_t)role_of(&subject, member);
 	node->cause = texts->cause;
 	node->bad_links = texts->bad_links;
