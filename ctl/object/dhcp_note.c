@@ -4,7 +4,9 @@
 #include "ctl/object/dhcp_ask.h"
 #include "proto/base/text.h"
 #include "proto/cred/node_conf.h"
+#include "proto/diag/codes/cluster.h"
 #include "proto/diag/codes/network.h"
+#include "proto/finding/finding.h"
 #include "proto/msg/msg_address.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/msg/msg_settings.h"
@@ -41,6 +43,29 @@ static void warn_of_servers(struct ctl *ctl, const char *interface, const Pxe__S
 	}
 }
 
+static void warn_of_leased_nodes(struct ctl *ctl, const Pxe__Subnet *subnet)
+{
+	Pxe__InfoQuery query = PXE__INFO_QUERY__INIT;
+	const Pxe__AdminReply *reply;
+
+	if (client_try_request(ctl, &query.base, PXE__ADMIN_REPLY__BODY_OBJECTS, &reply) != CTL_OK)
+		return;
+	const Pxe__ObjectList *list = reply->objects;
+
+	for (size_t i = 0; i < list->n_members; i++) {
+		const Pxe__NodeServer *server = list->members[i]->server;
+
+		for (size_t k = 0; server != NULL && k < server->n_cards; k++) {
+			const ipaddr ip = msg_ip_get(server->cards[k]->ip);
+
+			if (server->cards[k]->leased &&
+				(subnet == NULL || msg_subnet_has(subnet, ip)))
+				ctl_warn(ctl, NULL, CODE(node_needs_own_dhcp), FINDING_LEASED,
+					list->members[i]->name, TEXT_IP(ip));
+		}
+	}
+}
+
 static bool load_own_node(
 	const struct ctl *ctl, const Pxe__Settings *settings, struct node_conf *ret_conf)
 {
@@ -66,8 +91,10 @@ static void note_cluster_mode(
 	for (size_t i = 0; i < list->n_subnets; i++)
 		if (msg_subnet_has(list->subnets[i], conf.serve_ip))
 			own = list->subnets[i];
-	if (!assigns_addresses(before, own) && assigns_addresses(after, own))
-		warn_of_servers(ctl, conf.interface, before);
+	if (assigns_addresses(before, own) || !assigns_addresses(after, own))
+		return;
+	warn_of_servers(ctl, conf.interface, before);
+	warn_of_leased_nodes(ctl, own);
 }
 
 static void note_subnet_mode(struct ctl *ctl, const Pxe__Subnet *before, const Pxe__Subnet *after)
@@ -87,6 +114,7 @@ static void note_subnet_mode(struct ctl *ctl, const Pxe__Subnet *before, const P
 		warn_of_servers(ctl, after->interface, list->settings);
 	else if (msg_subnet_has(after, conf.serve_ip))
 		warn_of_servers(ctl, conf.interface, list->settings);
+	warn_of_leased_nodes(ctl, after);
 }
 
 void dhcp_note_change(

@@ -27,6 +27,11 @@
 	"was fenced because it was declared dead, and serves nothing; the cluster continues without it. " \
 	"If that is healthy, stop this pxed, wipe it (remove its configuration and data) and join it with a token"
 
+/* A format for a node's name and address. */
+#define FINDING_LEASED                                                                                 \
+	"%s has its address %s from DHCP. Only another running node can renew it, so the cluster may " \
+	"not start after a power failure. Make that address static"
+
 /* Problem.kind: the responding node is the fenced one of two copies. */
 #define FINDING_FENCED_COPY "fenced_copy"
 

@@ -5,8 +5,10 @@
 #include "proto/base/text.h"
 #include "proto/diag/codes/address.h"
 #include "proto/diag/codes/general.h"
+#include "proto/msg/msg_ip.h"
 #include "store/model/lookup/lookup_ip6.h"
 #include "store/model/lookup/lookup_link.h"
+#include "store/model/lookup/lookup_once.h"
 #include <stdio.h>
 #include <string.h>
 
@@ -454,6 +456,67 @@ static void answer_bootp(struct dhcp_step *step)
 		bind_lease(step, ip, true);
 }
 
+/* ---- the cluster's own servers */
+
+/* Other clients may use the MAC address of a server: its containers, a DHCP client beside its static
+ * address, or the installer that replaces it. They do not request the node's address. */
+static bool is_from_card(const struct dhcp_step *step, const Pxe__NodeCard *card)
+{
+	const struct dhcp_request *request = step->request;
+	const struct model *model = step->view->model;
+	if (card->mac.len == 0 || card->mac.len != request->mac_bytes ||
+		memcmp(card->mac.data, request->mac, card->mac.len) != 0)
+		return false;
+	return request->wanted_ip == msg_ip_get(card->ip) ||
+	       (card->leased && !model_is_by_client_id(model, &step->who) &&
+		       (step->host == NULL || !once_is_open(model_once(model, step->host->name))));
+}
+
+/* Returns the node's address on the client's link if the client is that node's server, or 0. */
+static ipaddr node_address(const struct dhcp_step *step)
+{
+	const Pxe__Member *members[MODEL_MEMBERS_MAX];
+	if (step->is6 || !step->request->is_system || step->is_leaseless || step->subnet == NULL ||
+		step->request->stage > DHCP_STAGE_REBINDING)
+		return 0;
+	const size_t count = model_members(step->view->model, members, MODEL_MEMBERS_MAX);
+	for (size_t i = 0; i < count; i++) {
+		const Pxe__NodeServer *server = members[i]->server;
+		for (size_t k = 0; server != NULL && k < server->n_cards; k++) {
+			const ipaddr ip = msg_ip_get(server->cards[k]->ip);
+			if (is_from_card(step, server->cards[k]) &&
+				msg_member_has_ip(members[i], ip) &&
+				dhcp_step_subnet_of(step, ip) != NULL)
+				return ip;
+		}
+	}
+	return 0;
+}
+
+/* No other client gets a node's address, so this needs no lease. It must not need a quorum either,
+ * which may depend on this reply. Returns false if the client is not a server of the cluster. */
+static bool answer_own_server(struct dhcp_step *step)
+{
+	const struct dhcp_request *request = step->request;
+	const ipaddr ip = node_address(step);
+	if (ip == 0)
+		return false;
+	const bool discovers = request->stage == DHCP_STAGE_DISCOVER;
+	const uint32_t lease_s = model_lease_time_s(
+		step->view->model, dhcp_step_subnet_of(step, ip), &step->who, ip, request->asked_s);
+	dhcp_step_event(step,
+		discovers ? PXE__EVENT_KIND__EVENT_DHCP_DISCOVER
+			  : PXE__EVENT_KIND__EVENT_DHCP_REQUEST,
+		request->wanted_ip, "");
+	if (discovers || request->wanted_ip == ip || request->wanted_ip == 0)
+		dhcp_send_reply(step, discovers ? DHCP_PLAN_OFFER : DHCP_PLAN_ACK, ip, lease_s);
+	else if (step->view->fresh)
+		dhcp_send_nak(step, request->wanted_ip, "this client has another address");
+	else
+		dhcp_step_drop(step, DHCP_COUNT_DROP_NO_QUORUM);
+	return true;
+}
+
 /* ---- what is given up */
 
 /* RELEASE and DECLINE of what is not the client's own are not worth a log entry, if we know that
@@ -520,7 +583,7 @@ static void refuse_relay_address(struct dhcp_step *step)
 
 void dhcp_lease_answer(struct dhcp_step *step)
 {
-	if (dhcp_propose_identify(step) || dhcp_wait_for_binding(step))
+	if (answer_own_server(step) || dhcp_propose_identify(step) || dhcp_wait_for_binding(step))
 		return;
 	if (step->is_leaseless) {
 		step->input->protocol->answer_leaseless(step);

@@ -19,9 +19,11 @@
 #include "proto/diag/codes/general.h"
 #include "proto/diag/codes/once.h"
 #include "proto/diag/codes/security.h"
+#include "proto/msg/msg_ip.h"
 #include "proto/msg/msg_key.h"
 #include "store/model/lookup/lookup_load.h"
 #include "store/model/lookup/lookup_rollout.h"
+#include "store/model/state/levels.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
@@ -319,8 +321,29 @@ static void warn_of_uuid(void *status, const struct diag *warning)
 	admin_status_warn(status, DIAG_AS(warning));
 }
 
+static void warn_of_leased_addresses(struct status *status, const Pxe__Member *member)
+{
+	const struct model *model = admin_model(status->admin);
+
+	for (size_t i = 0; member->server != NULL && i < member->server->n_cards; i++) {
+		const ipaddr ip = msg_ip_get(member->server->cards[i]->ip);
+
+		if (member->server->cards[i]->leased &&
+			model_dhcp_mode(model, model_subnet_of(model, ip)) ==
+				PXE__DHCP_MODE__DHCP_ON)
+			admin_status_warn(status,
+				ABOUT("node", member->name, CODE(node_needs_own_dhcp)),
+				FINDING_LEASED, member->name, TEXT_IP(ip));
+	}
+}
+
 void admin_status_warn_of_nodes(struct status *status)
 {
+	const Pxe__Member *members[MODEL_MEMBERS_MAX];
+	const size_t count = admin_members(status->admin, members);
+
 	warn_of_disks(status);
+	for (size_t i = 0; i < count; i++)
+		warn_of_leased_addresses(status, members[i]);
 	admin_uuid_each(admin_model(status->admin), warn_of_uuid, status);
 }
