@@ -15,6 +15,7 @@
 #include "proto/msg/msg_settings.h"
 #include "proto/msg/service_mac.h"
 #include "proto/rule/field/defaults.h"
+#include "proto/wording/server_names.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -129,6 +130,18 @@ static void show_interface_addresses(struct ctl *ctl, const Pxe__ObjectList *lis
 	}
 }
 
+static void show_host_names(struct ctl *ctl, const Pxe__ObjectList *list)
+{
+	const struct server_names names =
+		server_names_of_members((const Pxe__Member *const *)list->members, list->n_members);
+	char text[256];
+
+	for (size_t i = 0; i < names.count; i++) {
+		snprintf(text, sizeof text, "of %s: %s", names.node[i], names.host[i]);
+		show_pair(ctl, "host name", text);
+	}
+}
+
 static int print_info(struct ctl *ctl, const Pxe__ObjectList *list)
 {
 	struct table *table;
@@ -141,6 +154,7 @@ static int print_info(struct ctl *ctl, const Pxe__ObjectList *list)
 		print_settings(ctl, list->settings);
 	show_old_keys(ctl, list);
 	show_interface_addresses(ctl, list);
+	show_host_names(ctl, list);
 	for (size_t i = 0; i < list->n_members; i++)
 		has_ip6 = has_ip6 || list->members[i]->serve_ip6.len > 0;
 	table = table_new(member_columns, ARRAY_COUNT(member_columns) - (has_ip6 ? 0 : 1));

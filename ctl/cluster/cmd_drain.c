@@ -8,6 +8,7 @@
 #include "proto/base/clock.h"
 #include "proto/base/strbuf.h"
 #include "proto/finding/node_state.h"
+#include "proto/wording/server_names.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -79,6 +80,8 @@ static void remember(struct drain *drain, const Pxe__Status *status)
 	const Pxe__NodeStatus *node = client_status_node(status, drain->name);
 
 	drain->led = strcmp(status->leader, drain->name) == 0;
+	if (server_names_differ(node->name, node->host_name))
+		ctl_hint(drain->ctl, "%s runs on the server %s", node->name, node->host_name);
 	for (size_t i = 0; i < node->n_held_ip && i < DRAIN_IPS_MAX; i++) {
 		show_ip(&node->held_ip[i], drain->address[i].ip);
 		drain->address_count = i + 1;

@@ -17,6 +17,7 @@
 #include "proto/diag/codes/image.h"
 #include "proto/finding/finding.h"
 #include "proto/finding/node_state.h"
+#include "proto/wording/server_names.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -74,6 +75,8 @@ static void describe(const Pxe__Status *status, const Pxe__NodeStatus *node, boo
 		node->name, node->raft_role, finding_node_state(node, state, sizeof state), voters,
 		voters == 1 ? "voter remains" : "voters remain", up, up == 1 ? "s" : "",
 		voters == 2 ? "; 2 voters cannot tolerate a failure" : "");
+	if (server_names_differ(node->name, node->host_name))
+		strbuf_printf(&text, "  Its server is %s.\n", node->host_name);
 	if (force) {
 		strbuf_printf(&text,
 			"%s  --force asserts that %s is off and never returns with its data: its "

@@ -6,6 +6,7 @@
 #include "proto/base/array.h"
 #include "proto/finding/finding.h"
 #include "proto/msg/msg_ip.h"
+#include "proto/wording/server_names.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -16,12 +17,13 @@ static const struct table_column node_columns[] = {{"NODE", false, false}, {"ROL
 	{"ADDRESS", false, false}, {"STATE", false, false}, {"BEHIND", true, false},
 	{"DHCP/s", true, false}, {"BOOTS", true, false}, {"IMAGES", true, false},
 	{"FALLBACK", true, false}, {"UNMERGED", true, true}, {"SERVICE", false, true},
-	{"ID", true, true}, {"APPLIED", true, true}, {"FREE", true, true},
-	{"VERSION", false, true}};
+	{"ID", true, true}, {"APPLIED", true, true}, {"FREE", true, true}, {"VERSION", false, true},
+	{"HOSTNAME", false, false}};
 
 static int print_nodes(const struct ctl *ctl, const Pxe__Status *status)
 {
-	struct table *table = table_new(node_columns, ARRAY_COUNT(node_columns));
+	const bool has_hosts = server_names_of_status(status).count > 0;
+	struct table *table = table_new(node_columns, ARRAY_COUNT(node_columns) - !has_hosts);
 	char text[SHOW_BYTES];
 
 	for (size_t i = 0; i < status->n_nodes; i++) {
@@ -49,6 +51,8 @@ static int print_nodes(const struct ctl *ctl, const Pxe__Status *status)
 		table_cellf(table, "%" PRIu64, node->applied);
 		table_cell(table, node->free_bytes == 0 ? "" : show_size(node->free_bytes, text));
 		table_cell(table, node->version);
+		if (has_hosts)
+			table_cell(table, node->host_name);
 	}
 	return show_table(ctl, table);
 }

@@ -3,6 +3,7 @@
 #include "ctl/cli/show.h"
 #include "proto/finding/finding.h"
 #include "proto/finding/node_state.h"
+#include "proto/wording/server_names.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -42,9 +43,11 @@ static enum canvas_look node_look(const Pxe__NodeStatus *node)
 static void fill_node(const Pxe__NodeStatus *node, char cell[COL_COUNT][SHOW_BYTES])
 {
 	bool is_down = strcmp(node->state, "down") == 0;
+	const char *host = server_names_differ(node->name, node->host_name) ? node->host_name : "";
 	char text[SHOW_BYTES];
 
-	snprintf(cell[COL_NODE], SHOW_BYTES, "%.60s%s%s", node->name,
+	snprintf(cell[COL_NODE], SHOW_BYTES, "%.60s%s%.*s%s%s", node->name,
+		host[0] != '\0' ? " on " : "", (int)strcspn(host, "."), host,
 		is_down || strcmp(node->raft_role, "voter") == 0 ? "" : " ",
 		is_down || strcmp(node->raft_role, "voter") == 0 ? "" : node->raft_role);
 	if (strcmp(node->state, "ok") == 0)

@@ -28,7 +28,10 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.cluster }}: node {{ $labels.node }} is down"
+          summary: >-
+            {{ $labels.cluster }}: node {{ $labels.node }} is down
+            {{- with printf "pxecluster_node_info{cluster=%q,node=%q,host_name!=''}" $labels.cluster $labels.node | query }}
+            (server {{ . | first | label "host_name" }}){{ end }}
           description: >-
             The other nodes have taken over. Start the node; it catches up automatically. `pxectl status` shows whether the quorum survives another
             failure. If the node is permanently lost, run `pxectl node remove {{ $labels.node }} --force` and join a replacement.
@@ -38,7 +41,10 @@ groups:
         for: 2m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.cluster }}: node {{ $labels.node }} is stalled"
+          summary: >-
+            {{ $labels.cluster }}: node {{ $labels.node }} is stalled
+            {{- with printf "pxecluster_node_info{cluster=%q,node=%q,host_name!=''}" $labels.cluster $labels.node | query }}
+            (server {{ . | first | label "host_name" }}){{ end }}
           description: >-
             The node runs but cannot work, usually because its disk hangs. The other nodes have taken over, if they can. `pxectl health` names the cause.
 
@@ -47,7 +53,10 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.cluster }}: a link of node {{ $labels.node }} is broken or loses packets"
+          summary: >-
+            {{ $labels.cluster }}: a link of node {{ $labels.node }} is broken or loses packets
+            {{- with printf "pxecluster_node_info{cluster=%q,node=%q,host_name!=''}" $labels.cluster $labels.node | query }}
+            (server {{ . | first | label "host_name" }}){{ end }}
           description: >-
             The cluster may not survive the loss of another node. `pxectl health` names the link; check its cables, switch ports and firewalls.
 
@@ -66,7 +75,10 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.cluster }}: node {{ $labels.node }} lags behind"
+          summary: >-
+            {{ $labels.cluster }}: node {{ $labels.node }} lags behind
+            {{- with printf "pxecluster_node_info{cluster=%q,node=%q,host_name!=''}" $labels.cluster $labels.node | query }}
+            (server {{ . | first | label "host_name" }}){{ end }}
           description: >-
             The node has been more than five seconds behind for ten minutes, usually because of a slow disk or network. Check whether the lag grows:
             `pxectl node list`.
@@ -207,7 +219,10 @@ groups:
         for: 1h
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.cluster }}: node {{ $labels.node }} lacks {{ $value }} images"
+          summary: >-
+            {{ $labels.cluster }}: node {{ $labels.node }} lacks {{ $value }} images
+            {{- with printf "pxecluster_node_info{cluster=%q,node=%q,host_name!=''}" $labels.cluster $labels.node | query }}
+            (server {{ . | first | label "host_name" }}){{ end }}
           description: >-
             Machines can load them only while another node is up. `pxectl status` shows the cause, usually a lack of disk space.
 

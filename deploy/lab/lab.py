@@ -126,7 +126,8 @@ class Node:
         self.dir = lab.dir / self.name
         self.bin = lab.bin  # the build that it runs
         self.process = None
-        # These four apply from the next start on.
+        # These five apply from the next start on.
+        self.host_name = ""  # if it is not the name of the node
         self.environment = {}  # further variables; the libraries in LD_PRELOAD are copied into the sandbox
         self.drop_in = []  # further lines of the unit
         self.unconfined = ""  # the reason why it must run as root, without the sandbox
@@ -155,6 +156,7 @@ class Node:
         if not self.unconfined and not self.sandbox:
             words, priority = service.command(self.lab.installation, self.bin, self.dir, self.drop_in, environment.pop("LD_PRELOAD", "").split())
             nice = priority - os.getpriority(os.PRIO_PROCESS, 0)
+        words = ["unshare", "--uts", "sh", "-c", 'busybox hostname "$0" && exec "$@"', self.host_name or self.name, *words]
         with open(self.log, "ab") as log:
             self.process = spawn(["ip", "netns", "exec", self.ns, *words], nice=nice, stdout=log, stderr=log, env=environment)
         if wait:

@@ -274,5 +274,6 @@ void daemon_news_on_tick(struct daemon *daemon, const struct replica_view *now);
 void daemon_news_on_isolation(struct daemon *daemon, const struct replica_view *now);
 /* replica_config.on_alarm */
 void daemon_news_on_alarm(void *ctx, const char *code, const char *text);
+void daemon_news_name_servers(void *ctx, struct event *event);
 
 #endif

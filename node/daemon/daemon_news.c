@@ -7,8 +7,10 @@
 #include "proto/base/version.h"
 #include "proto/diag/codes/cluster.h"
 #include "proto/finding/finding.h"
+#include "proto/wording/server_names.h"
 
 #include <stdio.h>
+#include <string.h>
 #include <systemd/sd-daemon.h>
 #include <time.h>
 
@@ -228,4 +230,24 @@ void daemon_news_on_alarm(void *ctx, const char *code, const char *text)
 		events_alarm(daemon->events, code, 0, "%s", text);
 	else
 		log_error("%s", text);
+}
+
+void daemon_news_name_servers(void *ctx, struct event *event)
+{
+	const struct daemon *daemon = ctx;
+	const bool is_alarm = event->kind == PXE__EVENT_KIND__EVENT_ALARM && event->mac_bytes == 0;
+	const Pxe__Member *members[MODEL_MEMBERS_MAX];
+
+	if (daemon->replica == NULL || event->tail_bytes > 0 ||
+		(!is_alarm && event->kind != PXE__EVENT_KIND__EVENT_NODE_DOWN &&
+			event->kind != PXE__EVENT_KIND__EVENT_NODE_UP &&
+			event->kind != PXE__EVENT_KIND__EVENT_QUORUM_LOST &&
+			event->kind != PXE__EVENT_KIND__EVENT_ISOLATED))
+		return;
+	const size_t count =
+		model_members(replica_model(daemon->replica), members, MODEL_MEMBERS_MAX);
+	const struct server_names names = server_names_of_members(members, count);
+
+	server_names_note(
+		&names, is_alarm ? daemon->conf.name : "", event->text, sizeof event->text);
 }

@@ -52,6 +52,7 @@ static int open_events(struct daemon *daemon)
 		.ctx = daemon,
 		.now_ms = events_now,
 		.broadcast = daemon_events_broadcast,
+		.annotate = daemon_news_name_servers,
 		.on_own = on_own_event};
 	int rc = events_open(&config, &daemon->events);
 

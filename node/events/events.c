@@ -234,6 +234,8 @@ static void deliver(struct events *events, struct event *event, uint64_t now_ms)
 	const Pxe__EventKind kind = event->kind;
 	const uint32_t took_ms = event->took_ms;
 
+	if (events->config.annotate != NULL)
+		events->config.annotate(events->config.ctx, event);
 	if (event->at_once) {
 		event->kind = PXE__EVENT_KIND__EVENT_HTTP_START;
 		event->took_ms = 0;

@@ -80,6 +80,8 @@ struct events_config {
 	void *ctx;
 	uint64_t (*now_ms)(void *ctx);                         /* cluster time, loop thread */
 	void (*broadcast)(void *ctx, const Pxe__Event *event); /* to the other nodes; may be NULL */
+	/* May edit an event of this node before it is delivered. Loop thread; may be NULL. */
+	void (*annotate)(void *ctx, struct event *event);
 	/* This node's own, with all that was posted; before the watchers. It may post. May be NULL.
 	 */
 	void (*on_own)(void *ctx, const struct event *posted, const Pxe__Event *event);

@@ -3,6 +3,7 @@
 
 #include "proto/base/array.h"
 #include "proto/wording/event_text.h"
+#include "proto/wording/server_names.h"
 
 #include <stdarg.h>
 #include <string.h>
@@ -54,10 +55,17 @@ bool check_add(struct check *check, unsigned reports, enum finding_level level,
 
 	if ((reports & check->report) == 0)
 		return false;
+	const struct server_names names = server_names_of_status(check->status);
+	const bool is_about_node = check->kind != NULL && strcmp(check->kind, "node") == 0;
+	char fact[DIAG_TEXT_BYTES];
+
 	va_start(args, format);
-	append(check->list, level, check->what, ABOUT(check->kind, check->name, advice), format,
-		args);
+	vsnprintf(fact, sizeof fact, format, args);
 	va_end(args);
+	if (is_about_node || level != FINDING_OK)
+		server_names_note(&names, is_about_node ? check->name : "", fact, sizeof fact);
+	finding_add(check->list, level, check->what, ABOUT(check->kind, check->name, advice), "%s",
+		fact);
 	return true;
 }
 

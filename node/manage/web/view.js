@@ -173,7 +173,8 @@ function drawNode(node) {
 	const dead = node.state === "down", value = (text) => (dead ? "–" : text);
 	return h("tr", {key: node.name},
 		h("td", {}, h(`span.dot.${nodeLevel(node)}`, {key: nodeLevel(node), "aria-hidden": "true"}),
-			h("a.name", {href: `#node/${encodeURIComponent(node.name)}`}, node.name),
+			h("a.name", {href: `#node/${encodeURIComponent(node.name)}`, title: node.address}, node.name),
+			node.host_name && !`${node.host_name}.`.startsWith(`${node.name}.`) ? h("span.soft", {}, ` on ${node.host_name}`) : null,
 			node.raft_role !== "voter" && !dead && h("span.tag", {}, node.raft_role)),
 		h(nodeLevel(node) === "good" ? "td" : `td.${nodeLevel(node)}`, {key: `state${nodeLevel(node)}`}, nodeState(node)),
 		h("td.mono.less", {}, dead ? "–" : node.held_ip.join(" ") || h("span.soft", {}, "none")),

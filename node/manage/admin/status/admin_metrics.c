@@ -160,6 +160,13 @@ static void put_nodes(FILE *out, const Pxe__Status *status)
 			put_sample(out, metrics[m].name, LABELS("node", node->name), values[m]);
 		}
 	}
+	put_head(out, "node_info", "gauge",
+		"Always 1; the host name of the node's server, if it is known.");
+	for (size_t i = 0; i < status->n_nodes; i++)
+		put_sample(out, "node_info",
+			LABELS("node", status->nodes[i]->name, "host_name",
+				status->nodes[i]->host_name),
+			1);
 }
 
 static void put_pools(FILE *out, const Pxe__Status *status)

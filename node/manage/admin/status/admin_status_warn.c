@@ -21,6 +21,7 @@
 #include "proto/diag/codes/security.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/msg/msg_key.h"
+#include "proto/wording/server_names.h"
 #include "store/model/lookup/lookup_load.h"
 #include "store/model/lookup/lookup_rollout.h"
 #include "store/model/state/levels.h"
@@ -48,13 +49,26 @@ static void add_diagnostic(struct status *status, const char *kind, Pxe__Diagnos
 	message->n_diagnostics = message->n_warning_kinds = message->n_warning_remedies = i + 1;
 }
 
+__attribute__((format(printf, 3, 0))) static Pxe__Diagnostic *new_line(
+	const struct status *status, struct diag_advice advice, const char *format, va_list args)
+{
+	const Pxe__Member *members[MODEL_MEMBERS_MAX];
+	const size_t count = admin_members(status->admin, members);
+	const struct server_names names = server_names_of_members(members, count);
+	char fact[4 * DIAG_TEXT_BYTES];
+
+	vsnprintf(fact, sizeof fact, format, args);
+	server_names_note(&names, "", fact, sizeof fact);
+	return diagnostic_new(advice, "%s", fact);
+}
+
 __attribute__((format(printf, 4, 0))) static void add_warning(struct status *status,
 	const char *kind, struct diag_advice advice, const char *format, va_list args)
 {
 	if (status->message.n_warnings - status->message.n_problems == STATUS_WARNINGS_MAX)
 		status->omitted_warnings++;
 	else
-		add_diagnostic(status, kind, diagnostic_vnew(advice, format, args));
+		add_diagnostic(status, kind, new_line(status, advice, format, args));
 }
 
 void admin_status_warn(struct status *status, struct diag_advice advice, const char *format, ...)
@@ -90,7 +104,7 @@ Pxe__Problem *admin_status_problem(
 	pxe__problem__init(problem);
 	problem->kind = (char *)(uintptr_t)kind;
 	va_start(args, format);
-	Pxe__Diagnostic *line = diagnostic_vnew(advice, format, args);
+	Pxe__Diagnostic *line = new_line(status, advice, format, args);
 
 	va_end(args);
 	add_diagnostic(status, kind, line);
