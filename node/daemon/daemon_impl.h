@@ -171,7 +171,9 @@ struct daemon {
 	ipaddr advert_filter;                  /* the source address that nftables drops; 0: none */
 	uint64_t advert_table;                 /* its nft_table_handle(); 0: none */
 	uint16_t unserved_port6;               /* as in PeerStatus */
-	struct segment_neighbours *neighbours; /* likewise */
+	struct reach_busy_ports busy;
+	unsigned tftp_free_ticks, http_free_ticks; /* for how long a busy port has been free */
+	struct segment_neighbours *neighbours;     /* likewise */
 	struct admin *admin;
 	struct api *api;
 
@@ -223,6 +225,8 @@ size_t daemon_interfaces_foreign(void *ctx, struct dhcp4_foreign ret_servers[DHC
 /* Opens or closes the IPv6 listeners of the file and syslog servers. Once a second, and when a subnet
  * or the settings change. */
 void daemon_network_follow_ip6(struct daemon *daemon);
+int daemon_network_find_busy_ports(struct daemon *daemon);
+void daemon_network_take_ports(struct daemon *daemon);
 bool daemon_network_wants_nfs(const struct daemon *daemon);
 /* replica_config.on_record */
 void daemon_network_on_record(struct daemon *daemon, const uint8_t *key, size_t key_bytes);

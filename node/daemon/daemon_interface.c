@@ -130,6 +130,7 @@ int daemon_interface_open_segment(struct daemon_interface *interface)
 		.interface = interface->name,
 		.additional = interface->additional,
 		.tftp_port = daemon->conf.tftp_port,
+		.busy = &daemon->busy,
 		.http_port = daemon->conf.http_port,
 		.ctx = interface,
 		.on_change = on_segment};

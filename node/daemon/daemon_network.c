@@ -1,13 +1,22 @@
 /* What all interfaces share: the connections to service addresses, the confinement of boot content,
- * and the IPv6 listeners. */
+ * the ports that another program still has, and the IPv6 listeners. */
 #include "node/daemon/daemon_impl.h"
+#include "node/events/events_printf.h"
 #include "node/files/nfs/nfs_answer.h"
 #include "node/log/log.h"
 #include "proto/base/array.h"
+#include "proto/base/net.h"
+#include "proto/diag/codes/cluster.h"
+#include "proto/host/port_holder.h"
 #include "store/model/lookup/lookup_ip6.h"
 #include "store/model/state/record.h"
 
+#include <errno.h>
 #include <string.h>
+#include <unistd.h>
+
+/* A port is taken only after this many seconds, so that its program can be restarted. */
+#define PORT_FREE_TICKS 4
 
 static uint64_t connection_changes(void *ctx)
 {
@@ -75,6 +84,64 @@ int daemon_network_open_segment(struct daemon *daemon)
 	return daemon_interface_open_segment(&daemon->boot);
 }
 
+static bool is_port_busy(int protocol, uint16_t port)
+{
+	const int fd = protocol == IPPROTO_UDP
+			       ? net_bind_udp(INADDR_ANY, &port, 0)
+			       : net_listen_tcp(INADDR_ANY, &port, NET_REUSE_ADDRESS, 1);
+
+	if (fd >= 0)
+		close(fd);
+	return fd == -EADDRINUSE;
+}
+
+/* Returns the port if it is busy, or 0. */
+static uint16_t report_if_busy(
+	struct daemon *daemon, const char *service, int protocol, uint16_t port)
+{
+	char holder[128];
+
+	if (!is_port_busy(protocol, port))
+		return 0;
+	events_alarm(daemon->events, CODE_NAME(node_waits_for_port), 0,
+		"%s port %u is in use by %s. This node serves no machines until you stop that program",
+		service, port,
+		port_holder(protocol, port, holder, sizeof holder) == 0 ? holder
+									: "another process");
+	return port;
+}
+
+int daemon_network_find_busy_ports(struct daemon *daemon)
+{
+	daemon->busy.tftp = report_if_busy(daemon, "TFTP", IPPROTO_UDP, daemon->conf.tftp_port);
+	daemon->busy.http = report_if_busy(daemon, "HTTP", IPPROTO_TCP, daemon->conf.http_port);
+	return 0;
+}
+
+static bool has_stayed_free(int protocol, uint16_t port, unsigned *ticks)
+{
+	*ticks = port == 0 || is_port_busy(protocol, port) ? 0 : *ticks + 1;
+	return *ticks >= PORT_FREE_TICKS;
+}
+
+void daemon_network_take_ports(struct daemon *daemon)
+{
+	struct reach_busy_ports *busy = &daemon->busy;
+
+	if (daemon->stopping)
+		return;
+	if (has_stayed_free(IPPROTO_UDP, busy->tftp, &daemon->tftp_free_ticks) &&
+		tftp_server_listen(daemon->tftp) == 0) {
+		log_info("TFTP port %u has become free, and this node has taken it", busy->tftp);
+		busy->tftp = 0;
+	}
+	if (has_stayed_free(IPPROTO_TCP, busy->http, &daemon->http_free_ticks) &&
+		http_server_listen(daemon->http) == 0) {
+		log_info("HTTP port %u has become free, and this node has taken it", busy->http);
+		busy->http = 0;
+	}
+}
+
 void daemon_network_follow_ip6(struct daemon *daemon)
 {
 	if (daemon->tftp == NULL || daemon->http == NULL || daemon->nfs == NULL ||
@@ -89,9 +156,9 @@ void daemon_network_follow_ip6(struct daemon *daemon)
 		int error;
 	} servers[] = {
 		{"TFTP", tftp_server_port(daemon->tftp),
-			tftp_server_set_ip6(daemon->tftp, address)},
+			tftp_server_set_ip6(daemon->tftp, daemon->busy.tftp == 0 ? address : 0)},
 		{"HTTP", http_server_port(daemon->http),
-			http_server_set_ip6(daemon->http, address)},
+			http_server_set_ip6(daemon->http, daemon->busy.http == 0 ? address : 0)},
 		{"NFS", NFS_PORT, nfs_server_set_ip6(daemon->nfs, address)},
 		{"syslog", SYSLOG_PORT, syslog_server_set_ip6(daemon->syslog, address)},
 	};

@@ -74,10 +74,11 @@ void daemon_news_announce_start(struct daemon *daemon, const struct replica_view
 		log_info("pxed %s is running as a witness (%s) and serves no clients; cluster "
 			 "traffic on %s",
 			PXE_VERSION, daemon->conf.name, daemon->conf.peer_address);
-	} else if (now->healing) {
-		log_info("pxed %s has started (%s) and serves no clients until it has healed; "
+	} else if (now->healing || reach_is_busy(&daemon->busy)) {
+		log_info("pxed %s has started (%s) and serves no clients until it has %s; "
 			 "cluster traffic on %s",
-			PXE_VERSION, daemon->conf.name, daemon->conf.peer_address);
+			PXE_VERSION, daemon->conf.name, now->healing ? "healed" : "its ports",
+			daemon->conf.peer_address);
 	} else {
 		log_info("pxed %s is serving on %s (%s), cluster traffic on %s", PXE_VERSION,
 			daemon->conf.interface, daemon->conf.name, daemon->conf.peer_address);
@@ -203,7 +204,7 @@ void daemon_news_on_isolation(struct daemon *daemon, const struct replica_view *
 		dhcp_service_get_isolation_briefly(dhcp_server_service(daemon->dhcp), &isolation);
 	/* One whose state is not the right one serves nothing, alone or not. */
 	if (isolation.isolated && !daemon->alone.isolated && !daemon->removed && !now->diverged &&
-		!is_leaving(daemon, now->self)) {
+		!reach_is_busy(&daemon->busy) && !is_leaving(daemon, now->self)) {
 		daemon_status_get_isolation(daemon, &isolation);
 		tell_alone(daemon, now, &isolation);
 		daemon->was_alone = true;

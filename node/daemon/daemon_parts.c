@@ -187,6 +187,7 @@ static int open_http(struct daemon *daemon)
 {
 	struct http_config http = {.requests = daemon->requests,
 		.port = daemon->conf.http_port,
+		.is_deferred = daemon->busy.http != 0,
 		.takeover = daemon->takeover,
 		.confine = daemon->confine,
 		.ctx = daemon,
@@ -238,6 +239,7 @@ static int open_tftp(struct daemon *daemon)
 {
 	struct tftp_server_config tftp = {.content = tftp_content_of(daemon->requests),
 		.port = daemon->conf.tftp_port,
+		.is_deferred = daemon->busy.tftp != 0,
 		.confine = daemon->confine,
 		.single_port = daemon->conf.tftp_single_port,
 		.ctx = daemon,
@@ -436,6 +438,7 @@ static const struct part {
 	{"the boot timelines", FULL_NODES, open_timelines, 13, {close_timelines}},
 	{NULL, FULL_NODES, open_transfers, 8, {close_transfers}},
 	{NULL, FULL_NODES, open_takeover, 11, {close_takeover}},
+	{NULL, FULL_NODES, daemon_network_find_busy_ports, 0, {NULL}},
 	{NULL, FULL_NODES, daemon_network_open_addresses, 1, {close_addresses, close_tickle}},
 	{NULL, FULL_NODES, daemon_network_open_segment, 11,
 		{close_segment, close_confine, close_clamp}},

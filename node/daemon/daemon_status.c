@@ -34,7 +34,7 @@ void daemon_status_get_isolation(void *ctx, struct dhcp_isolation *ret_isolation
 		return;
 	dhcp_service_get_isolation(dhcp_server_service(daemon->dhcp), ret_isolation);
 	replica_get_view(daemon->replica, &view);
-	if (view.withdrawn) /* it serves nothing */
+	if (view.withdrawn || reach_is_busy(&daemon->busy)) /* it serves nothing */
 		ret_isolation->isolated = false;
 }
 

@@ -29,7 +29,7 @@ static void finish_start(struct daemon *daemon)
 	daemon->start = (struct node_start){.kind = NODE_START_NONE};
 }
 
-static void tell_service_manager(const struct replica_view *view)
+static void tell_service_manager(const struct daemon *daemon, const struct replica_view *view)
 {
 	char text[160];
 
@@ -42,6 +42,7 @@ static void tell_service_manager(const struct replica_view *view)
 		: view->member[0].status.is_fenced_copy ? ", CLONE: fenced, not serving"
 		: view->withdrawn                       ? ", STALLED: not serving"
 		: view->diverged                        ? ", STATE DIFFERS: not serving"
+		: reach_is_busy(&daemon->busy)          ? ", PORT IN USE: not serving"
 							: "");
 	sd_notify(0, text);
 }
@@ -85,7 +86,7 @@ void daemon_tick_on_timer(uv_timer_t *timer)
 	daemon_status_send(daemon, &view);
 	daemon_status_update_content(daemon, &view);
 	daemon_news_on_isolation(daemon, &view);
-	tell_service_manager(&view);
+	tell_service_manager(daemon, &view);
 	if (daemon->http != NULL)
 		http_server_tick(daemon->http, clock_now_ms());
 	daemon_readers_tick(daemon, &view);
@@ -93,6 +94,7 @@ void daemon_tick_on_timer(uv_timer_t *timer)
 		nfs_server_tick(daemon->nfs, daemon_network_wants_nfs(daemon));
 		daemon_reads_tell(daemon, &view);
 	}
+	daemon_network_take_ports(daemon);
 	daemon_network_follow_ip6(daemon);
 	refresh_metrics(daemon);
 	if (!daemon->stopping)

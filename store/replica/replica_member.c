@@ -216,6 +216,8 @@ void replica_set_status(struct replica *r, const Pxe__PeerStatus *status)
 	r->status.has_path_for = status->has_path_for;
 	r->status.serve_fault = status->serve_fault;
 	r->status.failed_probes = status->failed_probes;
+	r->status.busy_tftp_port = status->busy_tftp_port;
+	r->status.busy_http_port = status->busy_http_port;
 	r->status.advert_state = status->advert_state;
 	r->status.advert_link = status->advert_link;
 	r->status.adverts_unheard = status->adverts_unheard;

@@ -30,7 +30,8 @@ static struct reach_member read_member(const struct model *model, const struct r
 
 		if (seen->id != record->id || record->role != PXE__MEMBER_ROLE__MEMBER_FULL ||
 			seen->heard_ms_ago >= REPLICA_SILENCE_MS || seen->status.stopping ||
-			status->segment_weight == 0 || status->lacks_address)
+			status->segment_weight == 0 || status->lacks_address ||
+			(status->busy_tftp_port | status->busy_http_port) != 0)
 			continue;
 		member.status = status->segment_unheard == 0 ? status : NULL;
 		member.is_saturated = seen->status.saturated;

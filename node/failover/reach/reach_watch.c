@@ -76,6 +76,7 @@ static struct round begin_round(struct reach_watch *watch, const struct replica_
 			peers[peer_count++] = members[i]->id;
 	round.can_serve =
 		!view->diverged && !view->left_behind && round.own_ip != 0 &&
+		!reach_is_busy(watch->config.busy) &&
 		view->member[0].status.fault == PXE__NODE_FAULT__NODE_FAULT_NONE &&
 		!replica_status_on(&view->member[0], watch->config.additional)->lacks_address;
 	reach_peers_set(&watch->peers, peers, peer_count);
@@ -195,7 +196,7 @@ static bool test_firewall(struct reach_watch *watch, const struct round *round)
 			0 &&
 		((last | last6) != 0 || !reach_firewall_is_waiting(&watch->firewall)))
 		return false;
-	if (watch->link.is_up && watch->link.has_mac)
+	if (watch->link.is_up && watch->link.has_mac && !reach_is_busy(watch->config.busy))
 		plan = reach_plan_of(round->model, model_member(round->model, round->self),
 			watch->config.additional, watch->config.tftp_port, watch->config.http_port);
 	if (!reach_firewall_needs_table(&plan))
@@ -255,7 +256,8 @@ static void on_timer(uv_timer_t *timer)
 	has_changed = test_firewall(watch, &round) || has_changed;
 	has_changed = test_service(watch, &round, &view) || has_changed;
 	watch->stands_aside = (has_fault(watch, &round) && watch->verdict.has_substitute) ||
-			      watch->serve.outcome.stands_aside;
+			      watch->serve.outcome.stands_aside ||
+			      reach_is_busy(watch->config.busy);
 	send_beacons(watch, &round);
 	watch->rounds++;
 	if (watch->stands_aside && !stood_aside)
@@ -293,6 +295,8 @@ void reach_watch_fill_status(const struct reach_watch *watch, Pxe__PeerStatus *s
 	status->firewall_source =
 		watch->closed_ports == 0 ? 0 : ip_v4(watch->firewall.plan.machine_ip);
 	status->firewall_ports6 = watch->closed_ports6;
+	status->busy_tftp_port = watch->config.busy->tftp;
+	status->busy_http_port = watch->config.busy->http;
 	reach_paths_fill_status(&watch->paths, status);
 	reach_serve_fill_status(&watch->serve, status);
 }
@@ -313,6 +317,7 @@ int reach_watch_open(const struct reach_watch_config *config, struct reach_watch
 		return result;
 	}
 	watch->config = *config;
+	watch->stands_aside = reach_is_busy(config->busy);
 	watch->fd = watch->echo.fd = -1;
 	reach_firewall_init(&watch->firewall);
 	reach_serve_init(&watch->serve);

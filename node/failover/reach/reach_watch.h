@@ -10,6 +10,9 @@
  * another node says that it has neither fault. The beacons carry that, because either fault may also
  * stop replication. It also stands aside by the verdict of reach_outcome.h.
  *
+ * While another program has its TFTP or HTTP port, it stands aside even without a substitute, because
+ * its replies would send machines to that program.
+ *
  * Edge: a timer of the loop, twice a second. Without CAP_NET_RAW it finds nothing.
  */
 #ifndef NODE_FAILOVER_REACH_REACH_WATCH_H
@@ -23,6 +26,16 @@
 
 struct reach_watch;
 
+/* The ports that the node could not open yet; 0: it has that one. */
+struct reach_busy_ports {
+	uint16_t tftp, http;
+};
+
+static inline bool reach_is_busy(const struct reach_busy_ports *ports)
+{
+	return ports->tftp != 0 || ports->http != 0;
+}
+
 /* All pointers are borrowed until reach_watch_close(). */
 struct reach_watch_config {
 	uv_loop_t *loop;
@@ -31,6 +44,7 @@ struct reach_watch_config {
 	const char *interface;
 	const char *additional; /* the same name, or "" for the boot interface */
 	uint16_t tftp_port, http_port;
+	const struct reach_busy_ports *busy; /* read in each round */
 	void *ctx;
 	/* The result of a function below has changed. Not called before the loop runs. */
 	void (*on_change)(void *ctx);
@@ -42,7 +56,7 @@ __attribute__((warn_unused_result)) int reach_watch_open(
 /* An event of this node about a machine on this interface. With has_failed_here, it is another
  * node's, which has sent the file that the machine did not get from this one. */
 void reach_watch_on_event(struct reach_watch *watch, const Pxe__Event *event, bool has_failed_here);
-/* Fills lost_frame_*, firewall_*, and the fields of reach_paths.h and reach_serve.h. */
+/* Fills lost_frame_*, firewall_*, busy_*_port, and the fields of reach_paths.h and reach_serve.h. */
 void reach_watch_fill_status(const struct reach_watch *watch, Pxe__PeerStatus *status);
 /* Must the node leave the machines and the service addresses of this interface to other nodes? */
 bool reach_watch_stands_aside(const struct reach_watch *watch);

@@ -96,6 +96,11 @@ static int set_listener(
 	return 0;
 }
 
+int http_server_listen(struct http_server *server)
+{
+	return set_listener(server, HTTP_LISTENER_IP4, true, server->ip4, server->port);
+}
+
 int http_server_set_ip6(struct http_server *server, ipaddr address)
 {
 	int err;
@@ -195,7 +200,10 @@ int http_server_open(const struct http_config *config, struct http_server **ret_
 	server->claim_ctx = config->claim_ctx;
 	server->claim = config->claim;
 	server->port = config->port;
-	err = listen_on_all(server, addresses, count, ret_error, error_bytes);
+	err = listen_on_all(
+		server, addresses, config->is_deferred ? 0 : count, ret_error, error_bytes);
+	if (config->is_deferred)
+		server->listener[server->listener_count++] = -1;
 	if (err == 0) {
 		err = http_workers_start(
 			server, config->threads > 0 ? config->threads : threads_default());

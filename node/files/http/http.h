@@ -34,6 +34,7 @@ struct http_config {
 	/* NULL: every address. An address need not be ours yet. */
 	const ipaddr *addresses;
 	size_t address_count;
+	bool is_deferred; /* it has one address, and listens only after http_server_listen() */
 	struct confine *confine;   /* borrowed until close; NULL: content on every interface */
 	struct takeover *takeover; /* borrowed until close; NULL: no download is continued */
 	unsigned threads;          /* 0: max(4, 2 * cores) */
@@ -70,6 +71,8 @@ struct http_stats {
 int http_server_open(const struct http_config *config, struct http_server **ret_server,
 	char *ret_error, size_t error_bytes);
 uint16_t http_server_port(const struct http_server *server);
+/* Opens the port of a deferred server. 0 or negative errno. From the same thread as the next function. */
+int http_server_listen(struct http_server *server);
 /* Also listens on an IPv6 address, usually IP6_ANY; 0 stops that and ends the IPv6 connections. Does
  * nothing if that is so already. 0 or negative errno. From one thread. */
 int http_server_set_ip6(struct http_server *server, ipaddr address);

@@ -124,6 +124,17 @@ static void start_listener(struct tftp_listener *listener)
 	uv_poll_start(&listener->poll, UV_READABLE, on_readable);
 }
 
+static void start_deferred_listener(struct tftp_server *server)
+{
+	const int fd = atomic_exchange(&server->next_fd4, -1);
+	if (fd < 0)
+		return;
+	assert(server->listener_count == 0);
+	server->listener[server->listener_count++] =
+		(struct tftp_listener){.server = server, .fd = fd};
+	start_listener(&server->listener[0]);
+}
+
 static void on_listener6_closed(uv_handle_t *poll)
 {
 	free(poll->data);
@@ -214,6 +225,7 @@ static void on_wake(uv_async_t *wake)
 	struct tftp_server *server = wake->data;
 	struct tftp_peers_change changes[TFTP_PEERS_ADDRESSES_MAX];
 	size_t change_count = tftp_peers_take_changes(&server->peers, changes);
+	start_deferred_listener(server);
 	replace_listener6(server, atomic_exchange(&server->next_fd6, TFTP_KEEP6));
 	for (size_t i = 0; i < change_count; i++) {
 		if (changes[i].left)
@@ -322,6 +334,17 @@ static int listen_on(struct tftp_server *server, ipaddr address, bool single_por
 	return 0;
 }
 
+int tftp_server_listen(struct tftp_server *server)
+{
+	uint16_t port = server->port;
+	const int fd = open_socket(INADDR_ANY, &port, server->jobs.single_port != 0);
+	if (fd < 0)
+		return fd;
+	atomic_store(&server->next_fd4, fd);
+	uv_async_send(&server->wake);
+	return 0;
+}
+
 int tftp_server_set_ip6(struct tftp_server *server, ipaddr address)
 {
 	uint16_t port = server->port;
@@ -419,6 +442,7 @@ int tftp_server_open(const struct tftp_server_config *config, struct tftp_server
 	server->content = config->content;
 	server->confine = config->confine;
 	server->port = config->port;
+	atomic_init(&server->next_fd4, -1);
 	atomic_init(&server->next_fd6, TFTP_KEEP6);
 	TAILQ_INIT(&server->jobs.unanswered);
 	server->jobs.loop = &server->loop;
@@ -430,7 +454,8 @@ int tftp_server_open(const struct tftp_server_config *config, struct tftp_server
 	server->jobs.suspect = config->content.suspect;
 	server->claims.ctx = config->claim_ctx;
 	server->claims.claim = config->claim;
-	int status = listen_on_all(server, config, ret_error, error_bytes);
+	int status =
+		config->is_deferred ? 0 : listen_on_all(server, config, ret_error, error_bytes);
 	if (config->single_port) {
 		server->jobs.single_port = server->port;
 		server->jobs.server = server;

@@ -48,7 +48,8 @@ struct tftp_server_config {
 	struct tftp_content content;
 	/* NULL: every address. An address need not be ours yet. */
 	const ipaddr *addresses;
-	size_t address_count;    /* at most 16 */
+	size_t address_count; /* at most 16 */
+	bool is_deferred;     /* it listens only after tftp_server_listen(), and on every address */
 	struct confine *confine; /* borrowed until close; NULL: every interface is served */
 	uint16_t port; /* 0: any free one, the same for all addresses; see tftp_server_port() */
 	/* Transfers run at the server's port instead of a port each: for clients behind a NAT or a
@@ -99,6 +100,8 @@ int tftp_server_open(const struct tftp_server_config *config, struct tftp_server
 	char *ret_error, size_t error_bytes);
 
 uint16_t tftp_server_port(const struct tftp_server *server);
+/* Opens the port of a deferred server. 0 or negative errno; do not call it again after 0. */
+int tftp_server_listen(struct tftp_server *server);
 /* Also listens on an IPv6 address, usually IP6_ANY; 0 stops that, and running transfers finish. Does
  * nothing if that is so already. 0 or negative errno. From one thread. */
 int tftp_server_set_ip6(struct tftp_server *server, ipaddr address);

@@ -26,6 +26,7 @@ struct tftp_server {
 	struct tftp_claims claims;
 	struct tftp_listener listener[TFTP_LISTENERS_MAX];
 	unsigned listener_count;
+	atomic_int next_fd4;             /* from tftp_server_listen() to the thread; -1: none */
 	struct tftp_listener *listener6; /* NULL: IPv6 is not served */
 	/* From tftp_server_set_ip6() to the thread: a socket, TFTP_CLOSE6 or TFTP_KEEP6. */
 	atomic_int next_fd6;
