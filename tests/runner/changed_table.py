@@ -102,7 +102,7 @@ ROWS: dict[str, list[str]] = {
     "proto/wire/disk/": lab("isos agent old_disks"),
     "proto/wire/packet/": ["corpus/", *lab("service ipv6_service ipv6_adverts continuation watch")],
     "proto/wire/service/": ["corpus/", *lab("dns takeover hostile ipv6_content")],
-    "proto/wording/": lab("seeing views install_states"),
+    "proto/wording/": lab("seeing views install_states servers:name"),
     "proto/yaml/": ["corpus/site", "unit/ctl/site/", *lab("site refused")],
 
     "store/blob/": [*IMAGES, *lab("push_power")],
@@ -149,7 +149,7 @@ ROWS: dict[str, list[str]] = {
     "node/boot/script/": [*FIRMWARE, *lab("retry personal ipxe_releases local_boot copied_args windows:wimboot"), *cells("kernel menu")],
     "node/boot/steer/": lab("faults_outcome faults_shared relay"),
     "node/boot/vars/": lab("personal variables own_names installed_network copied_args root"),
-    "node/daemon/": [SHORT, *lab("drain health")],
+    "node/daemon/": [SHORT, *lab("drain health servers")],
     "node/daemon/daemon_admission": lab("queue full_ports"),
     "node/daemon/daemon_advert": lab("ipv6_adverts"),
     "node/daemon/daemon_{counters,status,turns}": HEALTH,

@@ -120,6 +120,13 @@ def test_a_machine_boots_although_the_node_of_its_menu_is_lost(lab, layout, firm
         assert marker["payload"] == "ok" and marker["ip"].startswith(LAYOUTS[layout][2]), marker
 
 
+def test_the_block_serves_machines_after_the_router_stops_assigning_addresses(lab):
+    with router_dhcp(lab):
+        assert "unused until you set dhcp=on" in succeed(lab.nodes[0], f"{CREATE} --nodes 1 --yes")
+    succeed(lab.nodes[0], "pxectl cluster set dhcp=on --yes")
+    assert lab.client("m1", "52:54:00:7e:00:02").udhcpc()["ip"].startswith("10.20.0.2")
+
+
 def test_the_tutorial_shows_what_its_first_steps_print(lab):
     reader = Reader(lab)
     for step in itertools.takewhile(lambda step: " apt " not in step[1], steps("tutorial.md")):

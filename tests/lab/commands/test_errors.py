@@ -124,7 +124,10 @@ def test_busy_port_names_its_holder(stopped):
                               stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
     try:
         wait_for("the other server", lambda: ":80 " in stopped.exec("ss", "-ltn").stdout)
-        one_line(pxed(stopped), "80", "python3")
+        stopped.start()
+        stopped.wait_logged("HTTP port 80 is in use by a process of user root")
+        assert "in use by python3" in stopped.pxectl("doctor", check=False).stdout
+        assert stopped.kill(15) == 0
     finally:
         holder.kill()
         holder.wait()
