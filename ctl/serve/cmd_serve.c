@@ -16,6 +16,7 @@
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/codec/diagnostic.h"
+#include "proto/diag/codes/cluster.h"
 
 #include <fcntl.h>
 #include <stdlib.h>
@@ -53,6 +54,11 @@ static int wait_for_node(const struct serve *serve)
 				"this node is part of a cluster; run it as a service: pxectl cluster adopt %s",
 				serve->node.directory);
 		}
+		for (size_t i = 0; i < status->n_problems; i++)
+			if (strcmp(status->problems[i]->code, CODE_NAME(node_waits_for_port)) == 0)
+				return ctl_fail(ctl, CTL_REFUSED,
+					"another program has the TFTP or HTTP port on an address of this host. "
+					"Stop it; to find it, run: sudo ss -lntup");
 		/* A kept node first registers its new address, if it has one. */
 		if (status->leader[0] != '\0' && status->n_nodes == 1 &&
 			strcmp(status->nodes[0]->address, TEXT_IP(serve->network.ip)) == 0)

@@ -152,8 +152,7 @@ static void check_serving(struct check *check, const Pxe__NodeStatus *node, cons
 	if (node->off_segment)
 		check_add(check, FOR_DOCTOR, FINDING_BAD, CODE(node_off_segment),
 			"%s, but on another segment, where machines cannot reach it", state);
-	if (is(node, "not serving") && !node->rolled_back && !node->healing &&
-		node->cause[0] == '\0')
+	if (is(node, "not serving") && !node->rolled_back && !node->healing)
 		check_add(check, FOR_HEALTH | FOR_DOCTOR, FINDING_BAD, CODE(node_not_serving),
 			"node %s is not serving%s", node->name,
 			check_remedy(check, "; see its log: journalctl -u pxecluster"));

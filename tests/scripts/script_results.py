@@ -15,7 +15,7 @@ Result = dict[str, Any]  # "command", "exit", "format", and perhaps "json" (a li
 VARYING = re.compile("|".join([
     r".*_ms|(.*_)?revision|cursor|term|(nodes\.)?applied|index|digest_index|digest_sha256|event\.number|counters\.value|limits\.used",  # time
     r"id|cluster_id|request_id|token|secret|.*public_key|server_key|certificate|link_mac|served_mark|backups\.file",  # random
-    r"free_bytes|clock_unsynchronised|busy|dhcp_per_s|neighbours6?_max|limits\.max|rollouts\.who",  # of the computer
+    r"free_bytes|clock_unsynchronised|busy|dhcp_per_s|neighbours6?_max|limits\.max|rollouts\.who|host_name|cards\.mac",  # of the computer
     r"version|program|level|level_max|level_next|(backups)?\.bytes",  # of the programs and their backups
     r"text|detail|message|messages|output|error|msg|remedy|help|what|note|disk_note|subject|reason|power_text",  # wording
     r"fact|why|advice|disk_remedy|warning_remedies"]))  # wording, since 0.5.0

@@ -199,6 +199,10 @@ def test_a_busy_http_port_is_avoided_and_a_busy_tftp_port_is_named(host, client,
     with running(host, 69, "dnsmasq", "-d", "--conf-file=/dev/null", "--port=0", "--enable-tftp", f"--tftp-root={linux}"):
         code, messages = refusal(host, linux)
     assert code == 9 and "dnsmasq" in messages, messages
+    with dnsmasq(host), running(host, 69, "dnsmasq", "-d", "--conf-file=/dev/null", "--port=0", "--enable-tftp", "--bind-interfaces",
+                                "--listen-address=127.0.0.1"):
+        code, messages = refusal(host, linux)
+    assert code == 9 and "TFTP" in messages, messages
 
 
 @pytest.mark.full

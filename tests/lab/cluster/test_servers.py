@@ -105,7 +105,8 @@ def test_a_node_stands_aside_until_the_old_server_frees_its_port(pair, files, sc
             first.pxectl(*words.split())
         for node in pair.nodes:
             health = node.pxectl("health", check=False)
-            assert health.returncode == 1 and f"pxe2 is not serving: another program has its {scheme.upper()} port" in health.stdout, health
+            assert health.returncode == 1 and f"pxe2 serves no machines: another program has its {scheme.upper()} port" in health.stdout, health
+        assert row(new, old)["state"] == "not serving"
         assert new.status()["failover"]["code"] == "failover_none"
         wait_for("the service address", lambda: pair.holders(SERVICE) == [new])
         assert boots()

@@ -1,5 +1,6 @@
 #include "node/manage/admin/cluster/admin_segment.h"
 
+#include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/wire/packet/neighbour.h"
@@ -155,6 +156,28 @@ bool admin_segment_describe_reach(const struct model *model, const struct replic
 	model_each(model, PXE__OBJECT_KIND__OBJECT_SUBNET, find_unrouted, &unrouted);
 	snprintf(ret_text, ADMIN_SEGMENT_BYTES, "%.63s %s", member->name,
 		reach_text_serve(own, unrouted.subnet, text));
+	return true;
+}
+
+bool admin_segment_describe_ports(const struct model *model, const struct replica_view *view,
+	uint64_t id, char ret_text[ADMIN_SEGMENT_BYTES])
+{
+	const Pxe__Member *member = model_member(model, id);
+	const Pxe__PeerStatus *status = status_of(view, id, "");
+	char ports[80];
+	struct strbuf list = strbuf_over(ports, sizeof ports);
+
+	if (member == NULL || status == NULL ||
+		(status->busy_tftp_port | status->busy_http_port) == 0)
+		return false;
+	if (status->busy_tftp_port != 0)
+		strbuf_printf(&list, "TFTP port (UDP %u)", status->busy_tftp_port);
+	if (status->busy_http_port != 0)
+		strbuf_item(&list, " and its ", "HTTP port (TCP %u)", status->busy_http_port);
+	snprintf(ret_text, ADMIN_SEGMENT_BYTES,
+		"%.63s serves no machines: another program has its %s. Stop that program; to find it, "
+		"run there: sudo pxectl doctor",
+		member->name, ports);
 	return true;
 }
 

@@ -34,5 +34,8 @@ uint64_t admin_segment_separated_from(const struct replica_view *view, uint64_t 
 	const char *interface, const Pxe__PeerStatus *status);
 /* Has the boot segment service addresses, and is the member barred from all of them? */
 bool admin_segment_is_off(const struct model *model, const Pxe__PeerStatus *status);
+/* Returns false unless the member waits for a port that another program has. */
+bool admin_segment_describe_ports(const struct model *model, const struct replica_view *view,
+	uint64_t id, char ret_text[ADMIN_SEGMENT_BYTES]);
 
 #endif

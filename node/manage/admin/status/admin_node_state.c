@@ -182,24 +182,6 @@ static enum node_state state_of_fault(struct subject *subject)
 	return NODE_STALLED;
 }
 
-static bool explain_busy_ports(struct subject *subject)
-{
-	const uint32_t tftp = subject->seen->status.busy_tftp_port;
-	const uint32_t http = subject->seen->status.busy_http_port;
-
-	if (tftp == 0 && http == 0)
-		return false;
-	strbuf_item(&subject->cause, ", ", "another program has its");
-	if (tftp != 0)
-		strbuf_printf(&subject->cause, " TFTP port (UDP %u)%s", tftp,
-			http != 0 ? " and its" : "");
-	if (http != 0)
-		strbuf_printf(&subject->cause, " HTTP port (TCP %u)", http);
-	set_remedy(subject,
-		"Stop that program, and the node takes over by itself. To find it, run there: sudo pxectl doctor");
-	return true;
-}
-
 /* From the most to the least serious. */
 static enum node_state state_of(struct subject *subject, const Pxe__Member *member, bool is_removed)
 {
@@ -232,7 +214,7 @@ static enum node_state state_of(struct subject *subject, const Pxe__Member *memb
 		set_remedy(subject, "It catches up as soon as the cluster has a leader");
 		return NODE_NOT_SERVING;
 	}
-	if (status->is_fenced_copy || explain_busy_ports(subject))
+	if (status->is_fenced_copy || (status->busy_tftp_port | status->busy_http_port) != 0)
 		return NODE_NOT_SERVING;
 	if (subject->node->isolated && status->owed == 0)
 		return NODE_ISOLATED;

@@ -150,8 +150,11 @@ static void find_in_segments(struct status *status)
 
 	for (size_t i = 0; i < status->message.n_nodes; i++) {
 		Pxe__NodeStatus *node = &status->nodes[i];
-		enum admin_segment found =
-			admin_segment_describe(model, &status->view, node->id, status->segment[i]);
+		const bool waits = admin_segment_describe_ports(
+			model, &status->view, node->id, status->segment[i]);
+		enum admin_segment found = waits ? ADMIN_SEGMENT_PROBLEM
+						 : admin_segment_describe(model, &status->view,
+							   node->id, status->segment[i]);
 		if (found == ADMIN_SEGMENT_OK || found == ADMIN_SEGMENT_NOTE)
 			found = admin_segment_describe_ip6(
 				model, &status->view, node->id, status->segment[i]);
@@ -160,8 +163,9 @@ static void find_in_segments(struct status *status)
 			found = ADMIN_SEGMENT_NOTE; /* the note about IPv4 remains */
 		node->segment_severity = (Pxe__SegmentSeverity)found;
 		if (found == ADMIN_SEGMENT_PROBLEM)
-			admin_status_problem(
-				status, "segment", CODE(node_off_segment), "%s", node->segment);
+			admin_status_problem(status, "segment",
+				waits ? CODE(node_waits_for_port) : CODE(node_off_segment), "%s",
+				node->segment);
 		else if (found == ADMIN_SEGMENT_WARNING)
 			admin_status_warn(status, CODE(node_off_segment), "%s", node->segment);
 	}
