@@ -122,7 +122,8 @@ static void inspect_server(struct server *server)
 	pxe__node_server__init(&server->message);
 	server->message.host_name = server->host_name;
 	server->message.cards = server->cards;
-	if (gethostname(server->host_name, sizeof server->host_name) != 0)
+	if (gethostname(server->host_name, sizeof server->host_name) != 0 ||
+		strcmp(server->host_name, "(none)") == 0) /* the default of Linux */
 		server->host_name[0] = '\0';
 	for (char *c = server->host_name; *c != '\0'; c++)
 		if (!isalnum((unsigned char)*c) && strchr(".-_", *c) == NULL)
