@@ -47,7 +47,7 @@ struct scenario_ip {
 enum scenario_verb {
 	SCENARIO_NOTHING,
 	SCENARIO_SAY,
-	SCENARIO_SCRIPT, /* a client requests its boot script */
+	SCENARIO_SCRIPT, /* a client requests its boot script, or reports a success */
 	SCENARIO_PARTITION,
 	SCENARIO_HEAL,
 	SCENARIO_KILL,  /* and power, stop: node, or all */
@@ -121,6 +121,7 @@ enum scenario_expect_kind {
 	SCENARIO_EXPECT_SILENCE,
 	SCENARIO_EXPECT_INSTALLER, /* of the script */
 	SCENARIO_EXPECT_DISK,
+	SCENARIO_EXPECT_ACKNOWLEDGED, /* of the report */
 	SCENARIO_EXPECT_DIGEST,
 	SCENARIO_EXPECT_OK, /* of the command */
 	SCENARIO_EXPECT_REFUSED,
@@ -172,7 +173,7 @@ struct scenario_line {
 	struct scenario_node hearer[SIM_NODES_MAX];
 	unsigned hearer_count; /* 0: all */
 	struct scenario_ip ip;
-	bool once;
+	bool once, is_report;
 	bool has_uuid; /* a machine is named: its firmware sends the message, or it is the host */
 	uint8_t uuid[16];
 	/* PARTITION: the group of each node */

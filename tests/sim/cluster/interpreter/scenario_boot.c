@@ -1,5 +1,5 @@
-/* scenario_boot.c: the clients of a scenario request their boot scripts. They do
- * not run them, so a request keeps its reply until the client makes another one. */
+/* scenario_boot.c: the clients of a scenario request their boot scripts and report successes. They
+ * run no script, so a request keeps its reply until the client makes another one. */
 #include "tests/sim/cluster/interpreter/scenario.h"
 #include "tests/sim/cluster/mode/sim_mode.h"
 #include "tests/sim/cluster/sim_setup.h"
@@ -32,13 +32,14 @@ void scenario_boot_request(struct scenario *scenario, const struct scenario_line
 
 	if (line->client >= SIM_MACHINES_MAX || line->client_last != line->client ||
 		client->ip == 0)
-		scenario_fail(scenario, line, "SCRIPT needs one of c1 to c%d, with a lease",
+		scenario_fail(scenario, line, "a request needs one of c1 to c%d, with a lease",
 			SIM_MACHINES_MAX);
 	struct sim_machine *machine = &sim->erase->machines[line->client];
 	machine->client = client;
 	machine->ip = client->ip;
-	snprintf(url, sizeof url, "/boot/retry=0/grub.cfg-01-%02x-%02x-%02x-%02x-%02x-%02x", mac[0],
-		mac[1], mac[2], mac[3], mac[4], mac[5]);
+	snprintf(url, sizeof url, "%s%02x-%02x-%02x-%02x-%02x-%02x%s",
+		line->is_report ? "/phone-home/" : "/boot/retry=0/grub.cfg-01-", mac[0], mac[1],
+		mac[2], mac[3], mac[4], mac[5], line->is_report ? "?status=ok" : "");
 	sim_machine_get(sim, machine, url);
 }
 
@@ -65,5 +66,6 @@ bool scenario_boot_is_met(const struct scenario *scenario, const struct scenario
 	else
 		snprintf(ret_why, why_bytes, "status %u: %.200s", request->status, request->text);
 	return request->status == 200 &&
-	       (line->expect.kind == SCENARIO_EXPECT_INSTALLER ? installs : boots_disk);
+	       (line->is_report ||
+		       (line->expect.kind == SCENARIO_EXPECT_INSTALLER ? installs : boots_disk));
 }

@@ -181,6 +181,7 @@ static const struct expect_word expect_words[] = {
 	{"silence", SCENARIO_EXPECT_SILENCE, 0},
 	{"installer", SCENARIO_EXPECT_INSTALLER, 0},
 	{"disk", SCENARIO_EXPECT_DISK, 0},
+	{"acknowledged", SCENARIO_EXPECT_ACKNOWLEDGED, 0},
 	{"digest", SCENARIO_EXPECT_DIGEST, 0},
 	{"ok", SCENARIO_EXPECT_OK, 0},
 	{"refused", SCENARIO_EXPECT_REFUSED, 0},
@@ -325,7 +326,8 @@ static const char *const message_words[] = {[SCENARIO_DISCOVER] = "DISCOVER",
 
 static bool read_message(struct words *words, struct scenario_line *line)
 {
-	if (words_take(words, "SCRIPT")) {
+	line->is_report = words_take(words, "SUCCESS");
+	if (line->is_report || words_take(words, "SCRIPT")) {
 		line->verb = SCENARIO_SCRIPT;
 		words->scenario->has_boots = true;
 		return true;
@@ -659,7 +661,8 @@ static bool fits(const struct scenario_line *line)
 	case SCENARIO_EXPECT_REPLY:
 	case SCENARIO_EXPECT_SILENCE: return line->verb == SCENARIO_SAY;
 	case SCENARIO_EXPECT_INSTALLER:
-	case SCENARIO_EXPECT_DISK: return line->verb == SCENARIO_SCRIPT;
+	case SCENARIO_EXPECT_DISK: return line->verb == SCENARIO_SCRIPT && !line->is_report;
+	case SCENARIO_EXPECT_ACKNOWLEDGED: return line->is_report;
 	case SCENARIO_EXPECT_OK:
 	case SCENARIO_EXPECT_REFUSED: return line->verb == SCENARIO_PROPOSE;
 	default: return true;
