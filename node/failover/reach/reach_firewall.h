@@ -1,10 +1,7 @@
 /* node/failover/reach/reach_firewall.h: does the host's firewall admit the requests of machines?
  *
- * Reading the rules would mean interpreting nftables, iptables and all their extensions, so the
- * kernel is made to apply them. A raw socket sends a packet with a machine's address along the route
- * of a multicast group. Linux loops such a packet back as if it had arrived on the interface, and
- * does not transmit it, because its TTL is 0 or its IPv6 group is local to the interface. Raw sockets
- * receive it only after the input rules. reach_rewrite.h corrects the addresses that this path forces.
+ * It repeats the probes of proto/host/firewall_loop.h. reach_rewrite.h corrects the addresses that their
+ * path forces.
  *
  * Edge. A probe that cannot be sent, as without CAP_NET_RAW, counts as admitted.
  */

@@ -1,5 +1,5 @@
 /* proto/wire/packet/firewall_probe.h: a packet that looks like a machine's first one to a service. A node
- * passes it through its own firewall (node/failover/reach/reach_firewall.h). Pure. */
+ * passes it through its own firewall (proto/host/firewall_loop.h). Pure. */
 #ifndef PROTO_WIRE_FIREWALL_PROBE_H
 #define PROTO_WIRE_FIREWALL_PROBE_H
 
