@@ -18,7 +18,7 @@
 
 struct segment_host {
 	ipaddr ip;
-	bool has_mac;
+	bool has_mac, is_in_own_subnet;
 	uint8_t mac[ARP_MAC_BYTES];
 };
 
@@ -26,6 +26,7 @@ struct segment_target {
 	struct segment_host host;
 	unsigned unanswered; /* probes since the last answer */
 	bool has_answered;
+	bool needs_no_sender; /* the last answer was to an ARP request from 0.0.0.0 */
 	uint64_t due_ms;
 };
 

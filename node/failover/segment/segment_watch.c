@@ -27,6 +27,7 @@ struct segment_scan {
 	ipaddr near_ip[MODEL_SERVICE_MAX]; /* segment_marks.near_ip */
 	ipaddr own_ip;
 	bool is_additional, has_own_ip;
+	unsigned own_prefix_bits;
 	uint32_t evidence; /* SEGMENT_ON_LINK for each slot */
 };
 
@@ -81,8 +82,10 @@ static void on_address(void *ctx, const struct address_found *found)
 	/* Linux answers ARP for the addresses of all interfaces, but not neighbour solicitations. */
 	if (found->ip == scan->own_ip &&
 		(found->is_here || (!ip_is6(found->ip) && !scan->is_additional)) &&
-		!found->is_tentative)
+		!found->is_tentative) {
 		scan->has_own_ip = true;
+		scan->own_prefix_bits = found->prefix_bits;
+	}
 	if (!found->is_here || found->prefix_bits == 0 || found->prefix_bits >= ip_bits(found->ip))
 		return;
 	for (unsigned slot = 0; slot < MODEL_SERVICE_MAX; slot++) {
@@ -220,7 +223,11 @@ static void add_gateways(const struct segment_watch *watch, struct segment_round
 static void probe(struct segment_watch *watch, struct segment_round *round)
 {
 	struct segment_input *input = &round->input;
+	const unsigned bits = watch->scan.own_prefix_bits;
 
+	for (size_t i = 0; watch->scan.has_own_ip && i < round->host_count; i++)
+		round->host[i].is_in_own_subnet =
+			ip_in(round->host[i].ip, ip_network(watch->scan.own_ip, bits), bits);
 	add_gateways(watch, round);
 	segment_probe_set_hosts(&watch->probe, round->host, round->host_count);
 	segment_probe_step(&watch->probe, &watch->link, watch->scan.has_own_ip ? round->own_ip : 0,
