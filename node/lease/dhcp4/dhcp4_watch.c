@@ -197,6 +197,8 @@ static bool is_foreign_host(const struct dhcp4_watch_config *config, const uint8
 static void note(struct dhcp4_watch *watch, struct dhcp4_foreign *heard)
 {
 	const struct dhcp4_watch_config *config = &watch->config;
+	if (model_settings(replica_model(config->replica)) == NULL)
+		return; /* a joining node does not know its own cluster yet */
 	heard->in_our_name = heard->ip == config->serve_ip ||
 			     dhcp4_watch_is_ours(replica_model(config->replica), heard->ip);
 	if (heard->in_our_name &&
