@@ -63,8 +63,9 @@ struct ctl {
 	/* The command changes what it reads first: lists hold all that was changed before they are
 	 * asked for, whichever node answers, and none comes without the quorum. */
 	bool reads_newest;
-	bool told_stale;      /* that answers are given without the quorum: said once */
-	bool has_probed_dhcp; /* this command has already looked for other DHCP servers */
+	bool told_stale;       /* that answers are given without the quorum: said once */
+	bool has_probed_dhcp;  /* this command has already looked for other DHCP servers */
+	bool has_checked_host; /* this command has already run ctl/preflight/host_check.h */
 	FILE *out, *err;
 	/* Called every 50 ms or more often while an answer is waited for; false: give up. NULL:
 	 * nothing else is to be done meanwhile. */

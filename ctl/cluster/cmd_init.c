@@ -7,6 +7,7 @@
 #include "ctl/object/dhcp_ask.h"
 #include "ctl/object/edit.h"
 #include "ctl/object/service_note.h"
+#include "ctl/preflight/host_check.h"
 #include "proto/value/edit_message.h"
 
 #include "proto/base/array.h"
@@ -272,6 +273,10 @@ static int cmd_cluster_init(struct ctl *ctl, const struct invocation *in)
 	if (ip_is6(conf.serve_ip))
 		ctl_note(ctl, "  the node's address is IPv6, so it does not serve IPv4 clients");
 	service_note(ctl, conf.interface, service, service_count);
+	const struct host_check check = host_check_of(&conf, false);
+
+	if (!ctl->has_checked_host)
+		host_check_warn(ctl, &check);
 	result = choose_mode(ctl, in, &conf, &settings.dhcp);
 	if (result == CTL_OK)
 		result = node_setup_key(ctl, &conf, &node_key);

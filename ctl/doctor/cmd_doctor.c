@@ -130,7 +130,7 @@ static int cmd_doctor(struct ctl *ctl, const struct invocation *in)
 
 const struct command doctor_commands[] = {
 	{"doctor", NULL, "", 0, 0, "find problems and suggest fixes",
-		"Checks the cluster and, on a node, also this host: interface, ports, disk, "
+		"Checks the cluster and, on a node, also this host: interface, ports, firewall, disk, "
 		"clock. Each line is ok, a note (something is not set up or was not checked), a "
 		"warning or bad. Exit code 1 if anything is bad.",
 		"  sudo pxectl doctor", NO_OPTIONS, cmd_doctor},

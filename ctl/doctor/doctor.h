@@ -1,7 +1,7 @@
 /* ctl/doctor/doctor.h: what `pxectl doctor` looks at; each finding is one line with its remedy.
  *
  *   cmd_doctor.c      runs the checks and prints the findings
- *   doctor_local.c    this machine, if it is a node: interface, ports, disk, clock
+ *   doctor_local.c    this machine, if it is a node: interface, ctl/preflight, disk, clock
  *   doctor_host.c     its routes and sysctls, and its nightly backup
  *   doctor_ruleset.c  its saved firewall
  *   doctor_frames.c   large frames between the only node and its gateway

@@ -1,6 +1,8 @@
 #include "ctl/doctor/doctor.h"
 
 #include "ctl/client/client.h"
+#include "ctl/cluster/node_interface.h"
+#include "ctl/preflight/firewall.h"
 #include "proto/base/array.h"
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
@@ -30,6 +32,7 @@
 #define FETCH_HTTP_S    5L
 #define FETCH_PATH      512
 #define FETCH_HTTP_PORT 80
+#define FETCH_HIGH_PORT 49151 /* stands for the ephemeral ports */
 
 /* ---- TFTP */
 
@@ -101,7 +104,7 @@ static int tftp_take(struct tftp_fetch *fetch, const struct tftp_packet *packet,
 }
 
 /* Reads the whole file (RFC 1350, 2348) and returns its size, or a negative number with the reason in
- * ret_error: -EACCES if the server denies access. */
+ * ret_error: -EACCES if the server denies access, -ETIMEDOUT if nothing has arrived. */
 static int64_t fetch_tftp(
 	ipaddr ip, uint16_t port, const char *path, char *ret_error, size_t error_bytes)
 {
@@ -128,7 +131,8 @@ static int64_t fetch_tftp(
 	}
 	close(fetch.fd);
 	if (result == 0)
-		return error_set(-1, ret_error, error_bytes, "%s", "no response");
+		return error_set(fetch.has_tid ? -1 : -ETIMEDOUT, ret_error, error_bytes, "%s",
+			"no response");
 	return result < 0 ? result : fetch.total;
 }
 
@@ -318,6 +322,16 @@ static bool has_own_network_fault(const struct doctor *doctor)
 	return false;
 }
 
+/* A TFTP server replies from a new port, so a stateful firewall on this host takes the reply for a new
+ * connection. Machines have no firewall. */
+static bool drops_tftp_replies(const struct doctor *doctor, ipaddr ip)
+{
+	const ipaddr own_ip = node_interface_towards(ip);
+
+	return doctor->conf != NULL && own_ip != 0 && own_ip != ip &&
+	       firewall_drops_udp(doctor->conf->interface, ip, own_ip, FETCH_HIGH_PORT);
+}
+
 static void fetch_from(struct doctor *doctor, const char *name, ipaddr ip, const char *path)
 {
 	const struct node_conf *conf = doctor->conf;
@@ -344,7 +358,9 @@ static void fetch_from(struct doctor *doctor, const char *name, ipaddr ip, const
 			"not checked from this host: %s", error);
 		return;
 	}
-	if (tftp < 0) {
+	const bool is_unchecked = tftp == -ETIMEDOUT && drops_tftp_replies(doctor, ip);
+
+	if (tftp < 0 && !is_unchecked) {
 		finding_add(&doctor->list, FINDING_BAD, what, CODE(tftp_failed),
 			"TFTP %s: %s; is a firewall blocking UDP port %u?", path, error,
 			(unsigned)tftp_port);
@@ -355,6 +371,11 @@ static void fetch_from(struct doctor *doctor, const char *name, ipaddr ip, const
 		finding_add(&doctor->list, FINDING_BAD, what, CODE(http_failed),
 			"HTTP %s: %s; is a firewall blocking TCP port %u?", path, error,
 			(unsigned)http_port);
+	} else if (is_unchecked) {
+		finding_add(&doctor->list, FINDING_NOTE, what, CODE(not_checked),
+			"%s, %" PRId64 " bytes by HTTP. TFTP was not checked, because this host's "
+			"firewall drops the replies; that does not affect machines",
+			path, http);
 	} else if (http != tftp) {
 		finding_add(&doctor->list, FINDING_BAD, what, CODE(sizes_differ),
 			"%s has %" PRId64 " bytes by TFTP and %" PRId64 " by HTTP", path, tftp,

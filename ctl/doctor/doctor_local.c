@@ -1,9 +1,11 @@
 #include "ctl/doctor/doctor.h"
 
 #include "ctl/client/client.h"
+#include "ctl/cluster/node_interface.h"
 #include "ctl/object/dhcp_ask.h"
 #include "ctl/object/neighbour_ask.h"
 #include "ctl/object/service_note.h"
+#include "ctl/preflight/host_check.h"
 #include "proto/base/net.h"
 #include "proto/base/text.h"
 #include "proto/diag/codes/address.h"
@@ -17,9 +19,6 @@
 #include "proto/msg/msg_ip.h"
 #include "proto/msg/service_mac.h"
 #include "proto/rule/field/defaults.h"
-#include "proto/wire/dhcp/dhcp4.h"
-#include "proto/wire/dhcp/dhcp6.h"
-#include "proto/wire/service/syslog.h"
 
 #include <errno.h>
 #include <ifaddrs.h>
@@ -29,7 +28,6 @@
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
-#include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <sys/timex.h>
 #include <unistd.h>
@@ -37,8 +35,6 @@
 #define LOCAL_MTU_LEAST 1500
 #define LOCAL_DISK_BAD  (128ull * 1000 * 1000)
 #define LOCAL_DISK_LOW  (1000ull * 1000 * 1000)
-#define LOCAL_NFS_PORT  2049
-#define LOCAL_MAP_PORT  111 /* where NFS clients ask for it */
 
 /* ---- interface */
 
@@ -175,65 +171,7 @@ static void check_daemon(struct doctor *doctor)
 	}
 }
 
-/* ---- ports */
-
-/* Only root learns which process holds a port. */
-static bool is_named(const struct port_holder *holder)
-{
-	return holder->process[0] != '\0';
-}
-
-/* Without the process's name, its user must be the one who owns the socket of the running pxed. */
-static bool is_pxed(const struct doctor *doctor, const struct port_holder *holder)
-{
-	struct stat info;
-
-	if (is_named(holder))
-		return strcmp(holder->process, "pxed") == 0;
-	return !doctor->is_idle && stat(doctor->conf->socket_path, &info) == 0 &&
-	       holder->user == info.st_uid;
-}
-
-static void tell_own_port(
-	struct doctor *doctor, const char *name, const char *what, const struct port_holder *holder)
-{
-	finding_add(&doctor->list, FINDING_OK, name, CODE(ok), "%s: %s%s", what, holder->text,
-		is_named(holder) ? "" : ", the user of pxed");
-}
-
-/* `shared`: in proxy mode another server may have it. */
-static void check_port(
-	struct doctor *doctor, int protocol, uint16_t port, const char *what, bool shared)
-{
-	struct port_holder holder;
-	char name[48];
-
-	snprintf(name, sizeof name, "port %u", (unsigned)port);
-	/* The DHCP server of another interface, such as libvirt's, does not conflict with the node. */
-	if (!port_holder_find(port == DHCP4_SERVER_PORT ? doctor->conf->interface : NULL, 0,
-		    protocol, port, &holder)) {
-		bool missing = !doctor->is_idle && !shared;
-		finding_add(&doctor->list, missing ? FINDING_BAD : FINDING_OK, name,
-			missing ? CODE(port_closed) : CODE(ok),
-			missing ? "%s: nothing is listening, although pxed is running; see its log: "
-				  "journalctl -u pxecluster"
-			: doctor->is_idle ? "%s: free"
-					  : "%s: left to another server",
-			what);
-	} else if (is_pxed(doctor, &holder)) {
-		tell_own_port(doctor, name, what, &holder);
-	} else if (shared) {
-		finding_add(&doctor->list, FINDING_OK, name, CODE(ok),
-			"%s: %s, alongside this node", what, holder.text);
-	} else if (!is_named(&holder)) {
-		finding_add(&doctor->list, FINDING_WARN, name, CODE(port_in_use),
-			"%s: in use by %s; run doctor as root to identify the process", what,
-			holder.text);
-	} else {
-		finding_add(&doctor->list, FINDING_BAD, name, CODE(port_in_use),
-			"%s: in use by %s: stop it", what, holder.text);
-	}
-}
+/* ---- the host check */
 
 /* The node binds port 67 by the mode of its own subnet, which overrides that of the cluster. */
 static bool assigns_addresses(const struct doctor *doctor)
@@ -247,71 +185,78 @@ static bool assigns_addresses(const struct doctor *doctor)
 	return strcmp(doctor->status->dhcp, "on") == 0;
 }
 
-static void check_ports(struct doctor *doctor)
+static bool uses_nfs(struct doctor *doctor)
 {
-	const struct node_conf *conf = doctor->conf;
-	bool beside = doctor->status != NULL && !assigns_addresses(doctor);
-
-	if (!is_witness(doctor) && !ip_is6(conf->serve_ip)) {
-		check_port(doctor, IPPROTO_UDP, DHCP4_SERVER_PORT, "DHCP", beside);
-		check_port(doctor, IPPROTO_UDP, DHCP4_PXE_PORT, "PXE", beside);
-	}
-	if (!is_witness(doctor)) {
-		if (doctor_has_subnet6(doctor, true))
-			check_port(doctor, IPPROTO_UDP, DHCP6_SERVER_PORT, "DHCPv6", false);
-		check_port(doctor, IPPROTO_UDP, conf->tftp_port, "TFTP", false);
-		check_port(doctor, IPPROTO_TCP, conf->http_port, "HTTP", false);
-	}
-	check_port(doctor, IPPROTO_TCP, NODE_CONF_PEER_PORT, "other nodes", false);
-	check_port(doctor, IPPROTO_TCP, NODE_CONF_API_PORT, "remote pxectl", false);
-	check_port(doctor, IPPROTO_TCP, NODE_CONF_JOIN_PORT, "joining nodes", false);
-}
-
-/* Only what another program takes from us is worth a word: the node serves all else without. */
-static void check_optional_port(
-	struct doctor *doctor, int protocol, uint16_t port, const char *what, const char *effect)
-{
-	struct port_holder holder;
-	char name[48];
-
-	snprintf(name, sizeof name, "port %u", (unsigned)port);
-	if (!port_holder_find(NULL, 0, protocol, port, &holder))
-		return;
-	if (is_pxed(doctor, &holder)) {
-		tell_own_port(doctor, name, what, &holder);
-	} else if (port == LOCAL_MAP_PORT && !is_named(&holder)) {
-		finding_add(&doctor->list, FINDING_NOTE, name, CODE(not_checked),
-			"%s: in use by %s, which is fine if it is rpcbind; run doctor as root to check",
-			what, holder.text);
-	} else if (port == LOCAL_MAP_PORT && (strcmp(holder.process, "rpcbind") == 0 ||
-						     strcmp(holder.process, "systemd") == 0)) {
-		/* rpcbind tells clients our port; systemd has it open for rpcbind. */
-		finding_add(&doctor->list, FINDING_OK, name, CODE(ok), "%s: %s", what, holder.text);
-	} else {
-		finding_add(&doctor->list, FINDING_WARN, name, CODE(port_in_use),
-			"%s: in use by %s, so %s", what, holder.text, effect);
-	}
-}
-
-static void check_optional_ports(struct doctor *doctor)
-{
-	static const char no_nfs[] = "images cannot be mounted from this node: stop it, or leave "
-				     "NFS to it: pxectl cluster set nfs=no";
-	static const char no_log[] = "pxectl boot log lacks the lines sent to it: make that "
-				     "program leave the port, or run: pxectl cluster set syslog=no";
 	const Pxe__ObjectList *list;
 
-	if (doctor->status == NULL || is_witness(doctor) ||
-		client_objects(doctor->ctl, PXE__OBJECT_KIND__OBJECT_SETTINGS, "", &list) != CTL_OK)
+	if (client_try_objects(doctor->ctl, PXE__OBJECT_KIND__OBJECT_PROFILE, "", &list) != CTL_OK)
+		return false;
+	for (size_t i = 0; i < list->n_profiles; i++)
+		if (strstr(list->profiles[i]->args, "nfs") != NULL &&
+			strstr(list->profiles[i]->args, "server}}") != NULL)
+			return true;
+	return false;
+}
+
+/* A firewall may admit only the machines and the nodes, so the probes use their addresses. */
+static void choose_sources(struct doctor *doctor, struct host_check *check)
+{
+	const ipaddr own_ip = doctor->conf->serve_ip;
+	const Pxe__ObjectList *list;
+	ipaddr ip;
+
+	for (size_t i = 0; i < doctor->status->n_nodes; i++)
+		if (text_ip_parse(doctor->status->nodes[i]->address, &ip) == 0 && ip != own_ip &&
+			node_interface_towards(ip) == own_ip)
+			check->node_ip = ip;
+	if (client_try_objects(doctor->ctl, PXE__OBJECT_KIND__OBJECT_POOL, "", &list) != CTL_OK)
 		return;
-	if (list->settings != NULL && toggle_is_on(list->settings->nfs, DEFAULT_NFS)) {
-		check_optional_port(doctor, IPPROTO_TCP, LOCAL_NFS_PORT, "NFS", no_nfs);
-		check_optional_port(doctor, IPPROTO_UDP, LOCAL_MAP_PORT, "port mapper", no_nfs);
-	}
-	if (list->settings != NULL && toggle_is_on(list->settings->syslog, DEFAULT_SYSLOG)) {
-		check_optional_port(doctor, IPPROTO_UDP, SYSLOG_PORT, "syslog by UDP", no_log);
-		check_optional_port(doctor, IPPROTO_TCP, SYSLOG_PORT, "syslog by TCP", no_log);
-	}
+	for (size_t i = 0; i < list->n_pools && check->machine_ip == 0; i++)
+		if (node_interface_towards(msg_ip_get(list->pools[i]->last_ip)) == own_ip)
+			check->machine_ip = msg_ip_get(list->pools[i]->last_ip);
+}
+
+/* A running node tests the ports of DHCP and files itself, and knows better which of them its machines
+ * need. They are tested here only to give the commands for a fault that it reports. */
+static void apply_settings(
+	struct doctor *doctor, const Pxe__Settings *settings, struct host_check *check)
+{
+	const Pxe__NodeStatus *own = own_node(doctor);
+
+	if (!is_witness(doctor) && toggle_is_on(settings->nfs, DEFAULT_NFS))
+		check->ports |= PORTS_OF_NFS;
+	if (!is_witness(doctor) && toggle_is_on(settings->syslog, DEFAULT_SYSLOG))
+		check->ports |= PORTS_OF_LOGS;
+	if (own != NULL && !doctor->is_idle && own->segment[0] == '\0')
+		check->unfiltered &= ~(PORTS_OF_DHCP | PORTS_OF_FILES);
+	if ((check->ports & PORTS_OF_NFS) != 0 && uses_nfs(doctor))
+		check->unfiltered |= PORTS_OF_NFS;
+	if (doctor->status->n_nodes == 1)
+		check->optional |= PORT_BIT(PORT_PEER);
+	if (!toggle_is_on(settings->firewall_check, DEFAULT_FIREWALL_CHECK))
+		check->unfiltered = 0;
+}
+
+static void check_host(struct doctor *doctor)
+{
+	struct host_check check = host_check_of(doctor->conf, is_witness(doctor));
+	const Pxe__ObjectList *list;
+
+	check.daemon = doctor->is_idle ? HOST_DAEMON_STOPPED : HOST_DAEMON_RUNS;
+	check.ports &= ~PORTS_OF_NFS;
+	check.unfiltered &= ~PORTS_OF_NFS;
+	check.optional = PORT_BIT(PORT_CONTROL) | PORT_BIT(PORT_JOIN);
+	check.shares_dhcp = doctor->status != NULL && !assigns_addresses(doctor);
+	if (!is_witness(doctor) && doctor_has_subnet6(doctor, true))
+		check.ports |= PORT_BIT(PORT_DHCP6);
+	if (doctor->status != NULL)
+		choose_sources(doctor, &check);
+	if (doctor->status != NULL &&
+		client_try_objects(doctor->ctl, PXE__OBJECT_KIND__OBJECT_SETTINGS, "", &list) ==
+			CTL_OK &&
+		list->settings != NULL)
+		apply_settings(doctor, list->settings, &check);
+	host_check_run(&check, &doctor->list);
 }
 
 /* ---- disk, clock */
@@ -515,8 +460,7 @@ void doctor_local(struct doctor *doctor)
 		return;
 	check_interface(doctor);
 	check_daemon(doctor);
-	check_ports(doctor);
-	check_optional_ports(doctor);
+	check_host(doctor);
 	check_conntrack(doctor);
 	check_disk(doctor);
 	check_clock(doctor);

@@ -1,6 +1,6 @@
 #include "ctl/preflight/port_table.h"
 
-#include "proto/cred/node_conf.h"
+#include "proto/base/ip_port.h"
 #include "proto/rule/field/defaults.h"
 #include "proto/wire/dhcp/dhcp4.h"
 #include "proto/wire/dhcp/dhcp6.h"
@@ -48,6 +48,20 @@ const struct port_row port_table[PORT_COUNT] = {
 	[PORT_API] = {"HTTP API", IPPROTO_TCP, DEFAULT_API_PORT, "browsers, tools",
 		"the [HTTP API](api.md) and the web page, with `api=yes`", no_api},
 };
+
+uint16_t port_table_number(const struct node_conf *conf, enum port_id id)
+{
+	const char *address = id == PORT_PEER      ? conf->peer_address
+			      : id == PORT_CONTROL ? conf->api_address
+			      : id == PORT_JOIN    ? conf->join_address
+						   : "";
+	uint16_t port;
+	ipaddr ip;
+
+	if (id == PORT_TFTP || id == PORT_HTTP)
+		return id == PORT_TFTP ? conf->tftp_port : conf->http_port;
+	return ip_port_parse(address, &ip, &port) ? port : port_table[id].number;
+}
 
 const char *port_table_protocol(int protocol)
 {

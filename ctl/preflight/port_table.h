@@ -3,7 +3,7 @@
 #ifndef CTL_PREFLIGHT_PORT_TABLE_H
 #define CTL_PREFLIGHT_PORT_TABLE_H
 
-#include <stdint.h>
+#include "proto/cred/node_conf.h"
 
 enum port_id {
 	PORT_DHCP,
@@ -43,6 +43,8 @@ struct port_row {
 
 extern const struct port_row port_table[PORT_COUNT];
 
+/* The number that the port has on this node. */
+uint16_t port_table_number(const struct node_conf *conf, enum port_id id);
 /* Returns "udp" or "tcp". */
 const char *port_table_protocol(int protocol);
 

@@ -10,6 +10,7 @@
 #include "ctl/cluster/node_setup.h"
 #include "ctl/image/named/named.h"
 #include "ctl/object/edit.h"
+#include "ctl/preflight/host_check.h"
 #include "ctl/serve/create_plan.h"
 #include "ctl/serve/serve_node.h"
 #include "ctl/serve/serve_sources.h"
@@ -85,6 +86,22 @@ static int create_check_host(struct create *create)
 			"%s uses TCP port %u; stop it, or choose another --http-port", holder,
 			(unsigned)create->conf.http_port);
 	return CTL_OK;
+}
+
+/* In a resumed run, the node itself may have the ports. */
+static void create_warn_of_host(struct create *create)
+{
+	const struct create_plan *plan = &create->plan;
+	struct node_conf conf = create->conf;
+
+	snprintf(conf.interface, sizeof conf.interface, "%s", plan->network.interface);
+	conf.serve_ip = plan->network.ip;
+	struct host_check check = host_check_of(&conf, false);
+
+	check.machine_ip = plan->last;
+	if (create->is_resumed)
+		check.ports = 0;
+	host_check_warn(create->ctl, &check);
 }
 
 /* ---- the steps */
@@ -267,6 +284,7 @@ static int create_confirm_and_run(struct create *create)
 				"site", msg_json_text(site)));
 	ctl->quiet = ctl->quiet && (ctl->yes || is_dry); /* a question needs its summary */
 	ctl_note(ctl, "%s", summary);
+	create_warn_of_host(create);
 	if (is_dry)
 		fputs(site, ctl->out);
 	else

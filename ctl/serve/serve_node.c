@@ -3,6 +3,7 @@
 #include "ctl/cli/directory.h"
 #include "ctl/client/client.h"
 #include "ctl/cluster/offline.h"
+#include "ctl/preflight/host_check.h"
 #include "ctl/serve/serve_step.h"
 #include "proto/base/clock.h"
 #include "proto/base/ip_port.h"
@@ -113,6 +114,21 @@ static void move_address(char address[NODE_CONF_ADDRESS_BYTES], ipaddr from, ipa
 		ip_port_format(to, port, address);
 }
 
+/* The ports are known to be free. Beside the network's DHCP server, a leased address is usual. */
+static void warn_of_host(
+	struct ctl *ctl, const struct serve_network *network, struct node_conf conf)
+{
+	snprintf(conf.interface, sizeof conf.interface, "%s", network->interface);
+	conf.serve_ip = network->ip;
+	const struct host_check check = {.conf = &conf,
+		.unfiltered =
+			PORTS_OF_FILES | (network->has_range ? PORTS_OF_DHCP : PORT_BIT(PORT_PXE)),
+		.accepts_lease = !network->has_range,
+		.is_temporary = true};
+
+	host_check_warn(ctl, &check);
+}
+
 int serve_node_write(struct ctl *ctl, const struct invocation *in,
 	const struct serve_network *network, struct serve_node *node)
 {
@@ -130,6 +146,7 @@ int serve_node_write(struct ctl *ctl, const struct invocation *in,
 		if (node->conf.http_port != port && command_flag(in, "http-port"))
 			return ctl_fail(ctl, CTL_CONFLICT,
 				"port %u is in use; choose another --http-port", (unsigned)port);
+		warn_of_host(ctl, network, node->conf);
 		return create(ctl, in, network, &node->conf);
 	}
 	if (port != node->conf.http_port) {
@@ -137,6 +154,7 @@ int serve_node_write(struct ctl *ctl, const struct invocation *in,
 			"the node in %s uses HTTP port %u; another port requires a new --data directory",
 			node->directory, (unsigned)node->conf.http_port);
 	}
+	warn_of_host(ctl, network, node->conf);
 	snprintf(node->conf.interface, sizeof node->conf.interface, "%s", network->interface);
 	move_address(node->conf.peer_address, node->conf.serve_ip, network->ip);
 	move_address(node->conf.api_address, node->conf.serve_ip, network->ip);

@@ -13,6 +13,7 @@
 #include <pwd.h>
 #include <stdbool.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -119,6 +120,7 @@ static void name_holder(unsigned long inode, unsigned uid, struct port_holder *h
 		if (isdigit((unsigned char)entry->d_name[0]) &&
 			process_has_socket(entry->d_name, socket_name)) {
 			process_name(entry->d_name, holder->process);
+			holder->pid = (pid_t)strtol(entry->d_name, NULL, 10);
 			snprintf(holder->text, sizeof holder->text, "%.63s (pid %.16s)",
 				holder->process, entry->d_name);
 			break;

@@ -15,6 +15,7 @@
 struct port_holder {
 	char text[128];   /* as port_holder() writes it */
 	char process[64]; /* "dnsmasq"; "" if /proc does not show it to this user */
+	pid_t pid;        /* 0 if `process` is "" */
 	uid_t user;
 };
 

@@ -39,8 +39,8 @@ int process_wait(pid_t pid)
 	return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
 }
 
-int process_run(const char *const *words, const char *const *environment, char **ret_output,
-	size_t *ret_bytes)
+static int run_to_end(const char *const *words, const char *const *environment, int errors,
+	char **ret_output, size_t *ret_bytes)
 {
 	char *output = NULL;
 	size_t bytes = 0;
@@ -49,8 +49,7 @@ int process_run(const char *const *words, const char *const *environment, char *
 
 	if (pipe2(fds, O_CLOEXEC) != 0)
 		return -EMFILE;
-	int result =
-		process_start(words, environment, PROCESS_NULL, fds[1], PROCESS_INHERITED, &pid);
+	int result = process_start(words, environment, PROCESS_NULL, fds[1], errors, &pid);
 	close(fds[1]);
 	FILE *stream = mem_check(fdopen(fds[0], "r"));
 	int error = file_read_stream(stream, OUTPUT_BYTES_MAX, &output, &bytes);
@@ -66,4 +65,23 @@ int process_run(const char *const *words, const char *const *environment, char *
 	else
 		free(output);
 	return result;
+}
+
+int process_run(const char *const *words, const char *const *environment, char **ret_output,
+	size_t *ret_bytes)
+{
+	return run_to_end(words, environment, PROCESS_INHERITED, ret_output, ret_bytes);
+}
+
+char *process_query(const char *const *words)
+{
+	char *output = NULL;
+	size_t bytes;
+
+	if (run_to_end(words, PROCESS_WORDS("LC_ALL=C", "PATH=/usr/sbin:/usr/bin:/sbin:/bin"),
+		    PROCESS_NULL, &output, &bytes) != 0)
+		return NULL;
+	if (bytes > 0 && output[bytes - 1] == '\n')
+		output[bytes - 1] = '\0';
+	return output;
 }

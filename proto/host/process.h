@@ -23,5 +23,8 @@ int process_wait(pid_t pid);
  * code 0, *ret_output is its standard output, on the heap. Both results may be NULL. */
 int process_run(const char *const *words, const char *const *environment, char **ret_output,
 	size_t *ret_bytes);
+/* Runs a system tool in the C locale, and discards its errors. Returns its output without the final
+ * newline, on the heap, or NULL if the tool is missing or has failed. */
+char *process_query(const char *const *words);
 
 #endif

@@ -17,6 +17,9 @@ DIAG_CODE(host_forwards_ip6, "The host forwards IPv6, and may send advertisement
 	"");
 DIAG_CODE(port_closed, "Nothing listens on a port of pxed.", "", "");
 DIAG_CODE(port_in_use, "Another process uses a port of pxed.", "", "");
+DIAG_CODE(port_blocked, "This host's firewall blocks ports of pxed.", ". %s", "");
+DIAG_CODE(port_unreachable, "A joining server cannot connect to a port of a node.", "", "");
+DIAG_CODE(node_address_leased, "The node's address comes from a DHCP server.", ". %s", "");
 DIAG_CODE(disk_stalled, "The data directory's disk does not respond.", "", "");
 DIAG_CODE(disk_unreadable, "The data directory cannot be examined.", "", "");
 DIAG_CODE(clock_unsynchronised, "The clock is not known to be synchronised.", "", "");

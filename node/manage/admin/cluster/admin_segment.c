@@ -133,8 +133,9 @@ bool admin_segment_describe_reach(const struct model *model, const struct replic
 	char text[REACH_TEXT_BYTES];
 
 	if (member != NULL && own != NULL && (own->firewall_ports | own->firewall_ports6) != 0) {
-		snprintf(ret_text, ADMIN_SEGMENT_BYTES, "the firewall of %.63s %s", member->name,
-			reach_text_firewall(own, text));
+		snprintf(ret_text, ADMIN_SEGMENT_BYTES,
+			"the firewall of %.63s %s. For the firewall's commands, run on that node: sudo pxectl doctor",
+			member->name, reach_text_firewall(own, text));
 		return true;
 	}
 	for (unsigned i = 0; i < view->member_count; i++) {
