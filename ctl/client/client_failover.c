@@ -178,9 +178,8 @@ static int fail_unreachable(struct request *request)
 				? "no such socket: pxed is not running"
 			: endpoint->local && access(address, W_OK) != 0
 				? "permission denied: use sudo"
-			: client->links[i].state == LINK_UP
-				? "connected, but does not answer"
-				: link_cause_text(client->links[i].cause));
+			: client->links[i].state == LINK_UP ? "connected, but does not answer"
+							    : link_cause_text(&client->links[i]));
 	}
 	if (tried > 0 && other_key == tried) {
 		strbuf_printf(&text,

@@ -219,11 +219,14 @@ uint8_t *link_receive(struct link *link, size_t *ret_bytes)
 	return data;
 }
 
-const char *link_cause_text(enum link_cause cause)
+const char *link_cause_text(const struct link *link)
 {
-	switch (cause) {
+	switch (link->cause) {
 	case LINK_NO_CAUSE: return "does not answer";
-	case LINK_NOBODY: return "connection refused: pxed is not running there";
+	case LINK_NOBODY:
+		return link->has_keys
+			       ? "connection refused, or no route: pxed may be stopped, or a firewall may reject that port"
+			       : "connection refused: pxed is not running there";
 	case LINK_SILENT:
 		return "accepts connections, but does not answer: pxed may be stalled or restarting";
 	case LINK_KEY_REFUSED: return "refuses this key";

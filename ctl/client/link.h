@@ -51,6 +51,6 @@ void link_wait(struct link *links, size_t count, int timeout_ms);
 /* Next message of the link, if any: heap, freed by the caller; NULL: none. */
 uint8_t *link_receive(struct link *link, size_t *ret_bytes);
 /* For a person: "connection refused", "refuses this key", ... */
-const char *link_cause_text(enum link_cause cause);
+const char *link_cause_text(const struct link *link);
 
 #endif

@@ -1,21 +1,26 @@
 /* cluster join: this machine becomes a node of a cluster that exists.
  *
- *   token -> node key -> dial the join addresses (the server must hold the token's API key)
- *         -> survey: is this the right segment? -> JoinRequest -> files -> start -> votes
+ *   token -> host check -> node key -> dial the join addresses (the server must hold the token's API key)
+ *         -> survey: is this the right segment, and are the nodes' ports open? -> JoinRequest
+ *         -> files -> start -> votes
  *
  * Everything may be repeated: the node key of an attempt that was broken off is used again, and the
  * request's id follows from token and key, so the cluster answers the repeated request as it
- * answered the first. */
+ * answered the first. From the files until the vote, JOIN_UNFINISHED exists, and a repeated command
+ * only starts the node and waits. */
 #include "ctl/cli/command.h"
 #include "ctl/cli/ctl_report.h"
 #include "ctl/client/client.h"
 #include "ctl/client/link.h"
+#include "ctl/cluster/join_ports.h"
 #include "ctl/cluster/join_segment.h"
 #include "ctl/cluster/node_interface.h"
 #include "ctl/cluster/node_setup.h"
 #include "ctl/object/edit.h"
+#include "ctl/preflight/host_check.h"
 
 #include "proto/base/clock.h"
+#include "proto/base/file.h"
 #include "proto/base/ip_port.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
@@ -28,13 +33,16 @@
 #include <sodium.h>
 #include <string.h>
 #include <time.h>
+#include <unistd.h>
 #include <zmq.h>
 
 #define JOIN_RESEND_MS  3000u
+#define JOIN_CONNECT_MS 10000u
 #define JOIN_TOTAL_MS   30000u
 #define JOIN_SETTLE_MS  15000u
 #define JOIN_NAME_TRIES 15u /* as many servers may join at once */
 #define JOIN_POLL_MS    250u
+#define JOIN_UNFINISHED "join-unfinished"
 
 struct join {
 	struct ctl *ctl;
@@ -45,6 +53,9 @@ struct join {
 	bool sent[TOKEN_ADDRESSES_MAX];
 	uint8_t *request;
 	size_t request_bytes;
+	struct node_wait wait;
+	char *unfinished_path;
+	bool is_resumed;
 };
 
 static int read_token(struct ctl *ctl, const char *text, struct token *ret_token)
@@ -116,6 +127,35 @@ static int check_family(const struct join *join)
 	return CTL_OK;
 }
 
+static bool is_witness(const struct join *join)
+{
+	return join->token.kind == PXE__TOKEN_KIND__TOKEN_WITNESS;
+}
+
+/* Loads node.yaml if an earlier run has written it for this cluster, and its node has not voted. */
+static bool load_unfinished(struct join *join, const char *name)
+{
+	char error[NODE_CONF_ERROR_BYTES];
+
+	return access(join->unfinished_path, F_OK) == 0 &&
+	       node_conf_load(join->ctl->directory, &join->conf, error, sizeof error) == 0 &&
+	       memcmp(join->conf.cluster_id, join->token.cluster_id, 16) == 0 &&
+	       (name == NULL || strcmp(name, join->conf.name) == 0);
+}
+
+static void warn_of_host(const struct join *join)
+{
+	const ipaddr node_ip = join->token.address[0].ip;
+	struct host_check check = host_check_of(&join->conf, is_witness(join));
+
+	if (node_ip != join->conf.serve_ip &&
+		node_interface_towards(node_ip) == join->conf.serve_ip)
+		check.node_ip = node_ip;
+	if (join->is_resumed)
+		check.daemon = HOST_DAEMON_STOPPED; /* it may also run */
+	host_check_warn(join->ctl, &check);
+}
+
 static int prepare(struct join *join, const struct invocation *in)
 {
 	const char *name = NULL;
@@ -123,12 +163,16 @@ static int prepare(struct join *join, const struct invocation *in)
 
 	if (result == CTL_OK)
 		result = read_name(join->ctl, in, &name);
-	if (result == CTL_OK)
+	join->is_resumed = result == CTL_OK && load_unfinished(join, name);
+	if (result == CTL_OK && !join->is_resumed)
 		result = node_setup_prepare(join->ctl, in, join->token.address[0].ip, &join->conf);
 	if (result == CTL_OK)
 		result = check_family(join);
 	if (result != CTL_OK)
 		return result;
+	warn_of_host(join);
+	if (join->is_resumed)
+		return CTL_OK;
 	snprintf(join->conf.name, sizeof join->conf.name, "%s", name == NULL ? "" : name);
 	memcpy(join->conf.cluster_id, join->token.cluster_id, 16);
 	return node_setup_key(join->ctl, &join->conf, &join->key);
@@ -145,9 +189,8 @@ static void pack_request(struct join *join, bool survey)
 	 * unseen is known by its key. */
 	randombytes_buf(id, sizeof id);
 	node_setup_member(&join->conf, &join->key, ip, &member);
-	member.role = join->token.kind == PXE__TOKEN_KIND__TOKEN_WITNESS
-			      ? PXE__MEMBER_ROLE__MEMBER_WITNESS
-			      : PXE__MEMBER_ROLE__MEMBER_FULL;
+	member.role =
+		is_witness(join) ? PXE__MEMBER_ROLE__MEMBER_WITNESS : PXE__MEMBER_ROLE__MEMBER_FULL;
 	request.token_id = (ProtobufCBinaryData){TOKEN_ID_BYTES, join->token.id};
 	request.token_secret = (ProtobufCBinaryData){TOKEN_SECRET_BYTES, join->token.secret};
 	request.member = &member;
@@ -214,11 +257,14 @@ static bool ask_next(struct join *join)
 	return false;
 }
 
-static bool all_dead(const struct join *join)
+/* A firewall that drops packets leaves a link without any event. */
+static bool all_dead(const struct join *join, uint64_t waited_ms)
 {
+	const bool is_early = waited_ms < JOIN_CONNECT_MS || join->ctl->timeout_ms != 0;
+
 	for (size_t i = 0; i < join->token.address_count; i++)
 		if (join->links[i].state == LINK_UP ||
-			(join->links[i].state == LINK_TRYING &&
+			(is_early && join->links[i].state == LINK_TRYING &&
 				join->links[i].cause == LINK_NO_CAUSE))
 			return false;
 	return true;
@@ -226,14 +272,18 @@ static bool all_dead(const struct join *join)
 
 static int fail_join(const struct join *join)
 {
-	char text[1024];
+	char text[2048];
 	struct strbuf causes = strbuf_over(text, sizeof text);
+	bool may_be_blocked = false;
 
 	for (size_t i = 0; i < join->token.address_count; i++) {
 		strbuf_printf(&causes, "\n  %s: %s", join->links[i].endpoint + strlen("tcp://"),
 			join->sent[i] ? "connected, but does not answer"
-				      : link_cause_text(join->links[i].cause));
+				      : link_cause_text(&join->links[i]));
+		may_be_blocked |= join->links[i].state == LINK_TRYING;
 	}
+	if (may_be_blocked)
+		strbuf_add(&causes, "\n  " JOIN_PORTS_ADVICE);
 	return ctl_fail(
 		join->ctl, CTL_UNREACHABLE, "cannot join: no node of the cluster answers%s", text);
 }
@@ -249,7 +299,8 @@ static int request_once(struct join *join, bool survey, Pxe__JoinReply **ret_rep
 	memset(join->sent, 0, sizeof join->sent);
 	for (size_t i = 0; i < join->token.address_count; i++)
 		dial(join, zmq, i);
-	while (reply == NULL && clock_now_ms() - start < total_ms && !all_dead(join)) {
+	while (reply == NULL && clock_now_ms() - start < total_ms &&
+		!all_dead(join, clock_now_ms() - start)) {
 		if (asked == 0 || clock_now_ms() - asked >= JOIN_RESEND_MS) {
 			if (ask_next(join))
 				asked = clock_now_ms();
@@ -258,6 +309,7 @@ static int request_once(struct join *join, bool survey, Pxe__JoinReply **ret_rep
 		}
 		link_wait(join->links, join->token.address_count, 50);
 		reply = read_reply(join);
+		node_setup_show_progress(join->ctl, &join->wait, "waiting for a node to answer");
 	}
 	*ret_reply = reply;
 	if (reply == NULL)
@@ -274,14 +326,15 @@ static int request_once(struct join *join, bool survey, Pxe__JoinReply **ret_rep
  * node before 0.3.0 took the survey for the join. */
 static int request_join(struct join *join, const struct invocation *in, Pxe__JoinReply **ret_reply)
 {
-	bool survey = join->token.kind != PXE__TOKEN_KIND__TOKEN_WITNESS &&
-		      !command_flag(in, "other-segment");
-	int result = request_once(join, survey, ret_reply);
+	int result = request_once(join, true, ret_reply);
 
-	if (result != CTL_OK || !survey || (*ret_reply)->status != PXE__ADMIN_STATUS__ADMIN_OK ||
+	if (result != CTL_OK || (*ret_reply)->status != PXE__ADMIN_STATUS__ADMIN_OK ||
 		(*ret_reply)->self != NULL)
 		return result;
-	result = join_segment_check(join->ctl, join->conf.interface, *ret_reply);
+	if (!is_witness(join) && !command_flag(in, "other-segment"))
+		result = join_segment_check(join->ctl, join->conf.interface, *ret_reply);
+	if (result == CTL_OK)
+		result = join_ports_check(join->ctl, *ret_reply, !is_witness(join));
 	pxe__join_reply__free_unpacked(*ret_reply, NULL);
 	*ret_reply = NULL;
 	return result == CTL_OK ? request_once(join, false, ret_reply) : result;
@@ -324,6 +377,17 @@ static int check_reply(const struct join *join, const Pxe__JoinReply *reply)
 	return CTL_OK;
 }
 
+static int mark_unfinished(const struct join *join)
+{
+	char error[NODE_CONF_ERROR_BYTES];
+
+	if (file_replace_text(join->unfinished_path, 0644,
+		    "pxectl cluster join has not seen this node vote yet, and may be repeated.\n",
+		    error, sizeof error) != 0)
+		return ctl_fail(join->ctl, CTL_REFUSED, "%s", error);
+	return CTL_OK;
+}
+
 static int write_files(struct join *join, const Pxe__JoinReply *reply)
 {
 	struct node_start start = {.kind = NODE_START_JOIN,
@@ -358,8 +422,9 @@ static bool is_failover_settled(const Pxe__Status *status)
 
 /* A new voter needs a moment until it has the images and can own addresses. Returns false if the node
  * has reported no finding. */
-static bool report_failover(struct ctl *ctl)
+static bool report_failover(struct join *join)
 {
+	struct ctl *ctl = join->ctl;
 	const uint64_t end_ms = clock_now_ms() + JOIN_SETTLE_MS;
 	const Pxe__Status *status;
 
@@ -369,11 +434,59 @@ static bool report_failover(struct ctl *ctl)
 			return false;
 		if (is_failover_settled(status) || clock_now_ms() >= end_ms)
 			break;
+		node_setup_show_progress(
+			ctl, &join->wait, "waiting until this node can replace another");
 	}
 	ctl_record(
 		ctl, json_pack("{s:o}", "failover", report_part_message(&status->failover->base)));
 	ctl_note(ctl, "FAILOVER %s", status->failover->text);
 	return true;
+}
+
+static bool is_blocked(void *ctx, char ret_obstacle[NODE_OBSTACLE_BYTES])
+{
+	const struct join *join = ctx;
+
+	return join_ports_find_obstacle(join->ctl->directory, &join->conf, ret_obstacle);
+}
+
+static int start_node(struct join *join, const struct invocation *in, bool *ret_started)
+{
+	join->wait.is_blocked = is_blocked;
+	join->wait.ctx = join;
+	const int result =
+		node_setup_start_with(join->ctl, in, join->conf.name, &join->wait, ret_started);
+
+	if (result != CTL_OK)
+		ctl_next(join->ctl,
+			"The join is not finished. Correct this, and repeat the command.");
+	else if (*ret_started)
+		(void)unlink(join->unfinished_path);
+	return result;
+}
+
+static void report_joined(const struct join *join, const char *cluster)
+{
+	fprintf(join->ctl->out, "joined '%s' as %s\n", cluster, join->conf.name);
+	ctl_record(join->ctl, json_pack("{s:o, s:o}", "cluster", msg_json_text(cluster), "node",
+				      msg_json_text(join->conf.name)));
+	fflush(join->ctl->out);
+}
+
+static int resume(struct join *join, const struct invocation *in)
+{
+	const Pxe__Status *status;
+	bool started = false;
+	int result = start_node(join, in, &started);
+
+	if (result != CTL_OK || !started)
+		return result;
+	result = client_status(join->ctl, &status);
+	if (result != CTL_OK)
+		return result;
+	report_joined(join, status->cluster);
+	(void)report_failover(join);
+	return CTL_OK;
 }
 
 static int finish(struct join *join, const struct invocation *in, const Pxe__JoinReply *reply)
@@ -383,18 +496,16 @@ static int finish(struct join *join, const struct invocation *in, const Pxe__Joi
 
 	if (result == CTL_OK && reply->message[0] != '\0')
 		ctl_caution(join->ctl, CODE(join_caveat), "%s", reply->message);
+	if (result == CTL_OK && node_setup_will_start(join->ctl, in))
+		result = mark_unfinished(join);
 	if (result == CTL_OK)
 		result = write_files(join, reply);
 	if (result == CTL_OK)
-		result = node_setup_start(join->ctl, in, join->conf.name, &started);
+		result = start_node(join, in, &started);
 	if (result != CTL_OK)
 		return result;
-	fprintf(join->ctl->out, "joined '%s' as %s\n", reply->settings->cluster, join->conf.name);
-	ctl_record(join->ctl,
-		json_pack("{s:o, s:o}", "cluster", msg_json_text(reply->settings->cluster), "node",
-			msg_json_text(join->conf.name)));
-	fflush(join->ctl->out);
-	if (started && report_failover(join->ctl))
+	report_joined(join, reply->settings->cluster);
+	if (started && report_failover(join))
 		return CTL_OK;
 	if (reply->settings->n_service_ip == 0 && !command_flag(in, "other-segment"))
 		ctl_next(join->ctl,
@@ -408,24 +519,33 @@ static int finish(struct join *join, const struct invocation *in, const Pxe__Joi
 	return CTL_OK;
 }
 
+static int join_cluster(struct join *join, const struct invocation *in)
+{
+	Pxe__JoinReply *reply = NULL;
+	int result = request_join(join, in, &reply);
+
+	if (result == CTL_OK)
+		result = request_free_name(join, &reply);
+	if (result == CTL_OK) {
+		result = finish(join, in, reply);
+		sodium_memzero(reply->api_secret_key.data, reply->api_secret_key.len);
+		pxe__join_reply__free_unpacked(reply, NULL);
+	}
+	return result;
+}
+
 static int cmd_cluster_join(struct ctl *ctl, const struct invocation *in)
 {
-	struct join join = {.ctl = ctl};
-	Pxe__JoinReply *reply = NULL;
+	struct join join = {.ctl = ctl, .wait = node_setup_begin_wait()};
 	int result;
 
 	if (sodium_init() < 0)
 		return ctl_fail(ctl, CTL_REFUSED, CTL_NO_RANDOM);
+	join.unfinished_path = mem_printf("%s/" JOIN_UNFINISHED, ctl->directory);
 	result = prepare(&join, in);
 	if (result == CTL_OK)
-		result = request_join(&join, in, &reply);
-	if (result == CTL_OK)
-		result = request_free_name(&join, &reply);
-	if (result == CTL_OK) {
-		result = finish(&join, in, reply);
-		sodium_memzero(reply->api_secret_key.data, reply->api_secret_key.len);
-		pxe__join_reply__free_unpacked(reply, NULL);
-	}
+		result = join.is_resumed ? resume(&join, in) : join_cluster(&join, in);
+	free(join.unfinished_path);
 	keyfile_wipe(&join.key);
 	sodium_memzero(&join.token, sizeof join.token);
 	return result;
@@ -450,7 +570,7 @@ static const struct command_option join_options[] = {
 
 const struct command join_commands[] = {
 	{"cluster", "join", "TOKEN", 1, 1, "add this host to an existing cluster as a node",
-		"Writes node.yaml and keys in --dir and starts pxed. Run it as root.",
+		"Writes node.yaml and keys in --dir and starts pxed. Run it as root. If it fails or is interrupted, repeat it.",
 		"  sudo pxectl cluster join pxe1.MFRGGZDF...", OPTIONS(join_options),
 		cmd_cluster_join},
 	{0},

@@ -25,6 +25,9 @@
 #define WAIT_MS       120000u
 #define WAIT_STEP_MS  250u
 #define WAIT_QUERY_MS 1000u
+#define WAIT_CHECK_MS 6000u /* between two calls of node_wait.is_blocked */
+#define WAIT_QUIET_MS 15000u
+#define WAIT_NOTE_MS  10000u
 
 #define OPEN_DIRECTORIES_MAX 16
 
@@ -377,55 +380,94 @@ int node_setup_adopt(const struct ctl *ctl, const struct invocation *in, const c
 
 /* ---- the daemon */
 
-/* One look; true: it votes. */
-static bool votes(struct ctl *ctl, const char *name, char *ret_line, size_t bytes)
+struct node_wait node_setup_begin_wait(void)
+{
+	return (struct node_wait){.note_due_ms = clock_now_ms() + WAIT_QUIET_MS};
+}
+
+void node_setup_show_progress(const struct ctl *ctl, struct node_wait *wait, const char *text)
+{
+	if (clock_now_ms() < wait->note_due_ms)
+		return;
+	wait->note_due_ms = clock_now_ms() + WAIT_NOTE_MS;
+	ctl_note(ctl, "  not finished yet: %s", text);
+}
+
+enum node_stage { STAGE_NO_LEADER, STAGE_LEARNER, STAGE_VOTER };
+
+static enum node_stage find_stage(struct ctl *ctl, const char *name, char *ret_line, size_t bytes)
 {
 	const Pxe__Status *status;
 	const Pxe__NodeStatus *node;
 
 	snprintf(ret_line, bytes, "waiting for pxed");
 	if (client_try_status(ctl, NULL, WAIT_QUERY_MS, &status) != CTL_OK)
-		return false;
+		return STAGE_NO_LEADER;
 	node = client_status_node(status, name);
-	if (node == NULL)
-		return false;
+	if (node == NULL) {
+		snprintf(ret_line, bytes, "waiting for the leader to send the state");
+		return STAGE_NO_LEADER;
+	}
 	snprintf(ret_line, bytes,
 		"state %" PRIu64 " entries, %" PRIu64 " to go, images %" PRIu32 "/%" PRIu32 ", %s",
 		node->applied, node->behind, node->images_held, node->images, node->raft_role);
-	return strcmp(node->raft_role, "learner") != 0 && status->leader[0] != '\0';
+	if (status->leader[0] == '\0' || strcmp(node->state, "down") == 0)
+		return STAGE_NO_LEADER;
+	return strcmp(node->raft_role, "learner") == 0 ? STAGE_LEARNER : STAGE_VOTER;
 }
 
-static int wait_for_vote(struct ctl *ctl, const char *name)
+static int wait_for_vote(struct ctl *ctl, const char *name, struct node_wait *wait)
 {
-	unsigned limit_ms = ctl->timeout_ms != 0 ? ctl->timeout_ms : WAIT_MS;
-	bool tty = isatty(fileno(ctl->err)), done = false;
+	const unsigned limit_ms = ctl->timeout_ms != 0 ? ctl->timeout_ms : WAIT_MS;
+	const bool is_live = isatty(fileno(ctl->err)) && !ctl->quiet;
+	uint64_t check_due_ms = clock_now_ms() + WAIT_CHECK_MS;
+	enum node_stage stage = STAGE_NO_LEADER;
 	char line[256] = "";
+	bool is_blocked = false;
 
-	for (unsigned waited = 0; !done && waited < limit_ms; waited += WAIT_STEP_MS) {
-		done = votes(ctl, name, line, sizeof line);
-		if (tty && !ctl->quiet) {
+	for (unsigned waited = 0; !is_blocked && waited < limit_ms; waited += WAIT_STEP_MS) {
+		stage = find_stage(ctl, name, line, sizeof line);
+		if (is_live) {
 			fprintf(ctl->err, "\r  %-76s", line);
 			fflush(ctl->err);
 		}
-		if (!done) {
-			client_close(ctl->client); /* so that the local node is tried first again */
-			ctl->client = NULL;
-			clock_sleep_ms(WAIT_STEP_MS);
+		if (stage == STAGE_VOTER)
+			break;
+		if (!is_live)
+			node_setup_show_progress(ctl, wait, line);
+		if (stage == STAGE_NO_LEADER && wait->is_blocked != NULL &&
+			clock_now_ms() >= check_due_ms) {
+			is_blocked = wait->is_blocked(wait->ctx, wait->obstacle);
+			check_due_ms = clock_now_ms() + WAIT_CHECK_MS;
 		}
+		client_close(ctl->client); /* so that the local node is tried first again */
+		ctl->client = NULL;
+		clock_sleep_ms(WAIT_STEP_MS);
 	}
-	if (tty && !ctl->quiet)
+	if (is_live)
 		fputc('\n', ctl->err);
-	else if (done)
+	else if (stage == STAGE_VOTER)
 		ctl_note(ctl, "  %s", line);
-	return done ? CTL_OK
-		    : ctl_fail(ctl, CTL_NO,
-			      "%s is not a voter yet (%s); it continues to catch up, see: pxectl "
-			      "status",
-			      name, line);
+	if (is_blocked)
+		return ctl_fail(ctl, CTL_NO, "%s is not a voter yet: %s", name, wait->obstacle);
+	return stage == STAGE_VOTER
+		       ? CTL_OK
+		       : ctl_fail(ctl, CTL_NO,
+				 "%s is not a voter yet (%s); it continues to catch up, see: pxectl "
+				 "status",
+				 name, line);
 }
 
 int node_setup_start(
 	struct ctl *ctl, const struct invocation *in, const char *name, bool *ret_started)
+{
+	struct node_wait wait = node_setup_begin_wait();
+
+	return node_setup_start_with(ctl, in, name, &wait, ret_started);
+}
+
+int node_setup_start_with(struct ctl *ctl, const struct invocation *in, const char *name,
+	struct node_wait *wait, bool *ret_started)
 {
 	bool starts = node_setup_will_start(ctl, in);
 
@@ -437,7 +479,7 @@ int node_setup_start(
 	}
 	if (process_run(PROCESS_WORDS("systemctl", "enable", "--now", "--quiet", DAEMON_UNIT), NULL,
 		    NULL, NULL) == 0)
-		return wait_for_vote(ctl, name);
+		return wait_for_vote(ctl, name, wait);
 	return ctl_fail(ctl, CTL_REFUSED,
 		"the files are written, but %s did not start; see: journalctl -u %s", DAEMON_UNIT,
 		DAEMON_UNIT);

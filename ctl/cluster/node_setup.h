@@ -10,6 +10,22 @@
 #include "proto/cred/keyfile.h"
 #include "proto/cred/node_conf.h"
 
+#define NODE_OBSTACLE_BYTES 1024
+
+/* The waits of one command. */
+struct node_wait {
+	uint64_t note_due_ms;
+	/* Called every few seconds while the node has no leader. Returns true, and says why, if it
+	 * cannot get one. May be NULL. */
+	bool (*is_blocked)(void *ctx, char ret_obstacle[NODE_OBSTACLE_BYTES]);
+	void *ctx;
+	char obstacle[NODE_OBSTACLE_BYTES];
+};
+
+struct node_wait node_setup_begin_wait(void);
+/* Prints the text every 10 s, once the command has run for 15 s. */
+void node_setup_show_progress(const struct ctl *ctl, struct node_wait *wait, const char *text);
+
 /* What the options say of the node, but for its name, id and cluster: the interface and its address
  * (--interface, --address; neither: the way towards `towards`), paths and ports
  * (--data, --socket, --http-port, --tftp-port). pxed must be installed, this machine must not be a
@@ -38,6 +54,8 @@ int node_setup_adopt(const struct ctl *ctl, const struct invocation *in, const c
  * `ret_started` may be NULL. */
 int node_setup_start(
 	struct ctl *ctl, const struct invocation *in, const char *name, bool *ret_started);
+int node_setup_start_with(struct ctl *ctl, const struct invocation *in, const char *name,
+	struct node_wait *wait, bool *ret_started);
 /* The record of this node, without id; its fields borrow from conf, key and the buffers. */
 void node_setup_member(struct node_conf *conf, struct keyfile *key, uint8_t ip[IP_BYTES_MAX],
 	Pxe__Member *ret_member);

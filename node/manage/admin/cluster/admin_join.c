@@ -91,10 +91,12 @@ static void welcome(struct admin *admin, const struct admin_client *client, cons
 	send_join(admin, client, &reply);
 }
 
-static void answer_survey(struct admin *admin, const struct admin_client *client)
+static void answer_survey(
+	struct admin *admin, const struct admin_client *client, bool is_token_known)
 {
 	Pxe__JoinReply reply = PXE__JOIN_REPLY__INIT;
 	Pxe__Neighbour neighbours[MODEL_MEMBERS_MAX], *list[MODEL_MEMBERS_MAX];
+	const Pxe__Member *running[MODEL_MEMBERS_MAX];
 	const Pxe__Place *places[MODEL_SERVICE_MAX];
 	const struct model *model = admin_model(admin);
 	char text[ADMIN_SEGMENT_BYTES];
@@ -105,9 +107,11 @@ static void answer_survey(struct admin *admin, const struct admin_client *client
 		const struct replica_member_view *seen = &view.member[i];
 		const Pxe__Member *member = model_member(model, seen->id);
 		Pxe__Neighbour *neighbour = &neighbours[reply.n_neighbours];
-		if (member == NULL || !seen->live || seen->status.link_mac.len == 0 ||
-			admin_segment_describe(model, &view, seen->id, text) ==
-				ADMIN_SEGMENT_PROBLEM)
+		if (member == NULL || !seen->live)
+			continue;
+		running[reply.n_members++] = member;
+		if (seen->status.link_mac.len == 0 || admin_segment_describe(model, &view, seen->id,
+							      text) == ADMIN_SEGMENT_PROBLEM)
 			continue;
 		pxe__neighbour__init(neighbour);
 		neighbour->name = member->name;
@@ -116,6 +120,9 @@ static void answer_survey(struct admin *admin, const struct admin_client *client
 		list[reply.n_neighbours++] = neighbour;
 	}
 	reply.neighbours = list;
+	/* The records are only read. An unknown token may be a guess, so it gets none of them. */
+	reply.members = (Pxe__Member **)(uintptr_t)running;
+	reply.n_members = is_token_known ? reply.n_members : 0;
 	reply.has_service = model_places(model, places) > 0;
 	send_join(admin, client, &reply);
 }
@@ -295,7 +302,7 @@ void admin_on_join(
 			"%s, then join again with the same token",
 			level, level_of(request), rule_level_needs(level));
 	} else if (request->survey) {
-		answer_survey(admin, client);
+		answer_survey(admin, client, admin_token_of(admin, request->token_id.data) != NULL);
 	} else {
 		propose_join(admin, client, request);
 	}

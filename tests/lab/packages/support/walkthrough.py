@@ -89,6 +89,7 @@ def typed(node, command):
 
 def comparable(text):
     """Without what differs between runs: tokens, hashes, numbers other than addresses, their units, column widths, and which node leads."""
+    text = re.sub(r"(?m)^ +not finished yet: .*", "", text)  # only a slow host prints these
     text = re.sub(r"pxe1\.[A-Z2-7]+\.*|sha256:\w+", "ID", text.replace("leader", "voter"))
     text = re.sub(r"(\d+(?:\.\d+){3})|\d+(?:[.:]\d+|m ?\d+)*(?: ?(?:[kMG]?B|ms|[hms])\b)?", lambda found: found[1] or "N", text)
     return "".join(" ".join(line.split()) + "\n" for line in text.splitlines() if line.strip())
