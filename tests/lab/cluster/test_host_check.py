@@ -1,0 +1,189 @@
+"""Servers with a real firewall or network manager, whose operator pastes what the commands print."""
+
+import json
+import re
+import shutil
+
+import pytest
+from conftest import GUEST
+from matrix.machine import Machine
+from server_tools import Tools
+from serving import running
+from test_create import CREATE, ROUTER, query, succeed
+from walkthrough import servers, typed
+
+from lab import wait_for
+
+pytestmark = pytest.mark.full
+
+BLOCKED = "this host's firewall blocks UDP 67, 69, 111, 4011 and TCP 80, 111, 2049, 7440, 7441, 7442"
+
+
+@pytest.fixture
+def lab():
+    with servers("pxh") as made:
+        for node in made.nodes:  # like systemd, it accepts a second start
+            (node.dir / "home/systemctl").write_text(f'#!/bin/sh\n[ "$1" = enable ] && {{ [ -S /run/pxecluster/api.sock ] || echo >{node.dir}/start; }}\n')
+        yield made
+        for node in made.living():
+            if not (node.conf / "node.yaml").exists():
+                node.kill()
+
+
+@pytest.fixture
+def files(tmp_path):
+    return shutil.copytree(GUEST, tmp_path / "tiny", ignore=shutil.ignore_patterns(".*"))
+
+
+def paste(node, output):
+    command, = set(re.findall(r"run: (sudo (?:firewall-cmd|ufw|nmcli) .*)", output))
+    succeed(node, command)
+    return command
+
+
+def doctor(node, *levels):
+    found = json.loads(typed(node, "pxectl doctor -o json 2>/dev/null").stdout)["findings"]
+    return "\n".join(f"{each['what']}: {each['text']}" for each in found if each["level"] in levels and each["what"] != "clock")
+
+
+def join_command(created):
+    return re.search(r"sudo pxectl cluster join .*", created)[0]
+
+
+def boots(lab, files):
+    client = lab.client("m1", "52:54:00:7e:06:01")
+    return (files / "initrd.img").read_bytes() in [content for _, content in Machine(client, "4").boot().initrds]
+
+
+def create_pair(node, files):
+    created = succeed(node, f"{CREATE} {files}/vmlinuz {files}/initrd.img --nodes 2 --dns none --yes")
+    succeed(node, "pxectl cluster set profile=" + next(each["name"] for each in query(node, "pxectl profile list")["profiles"] if each["kernel"]))
+    return created
+
+
+@pytest.mark.parametrize("firewall, has_profile", [("firewalld", True), ("ufw", True), pytest.param("ufw", False, marks=pytest.mark.release),
+                                                   pytest.param("firewalld", False, marks=pytest.mark.release)])
+def test_a_pair_forms_behind_firewalls(lab, files, firewall, has_profile):
+    first, second, _ = lab.nodes
+    for tools in map(Tools, (first, second)):
+        if has_profile:
+            tools.install_profiles()
+        getattr(tools, firewall)()
+    assert BLOCKED in succeed(first, f"{CREATE} --dns none --dry-run") and not list(first.conf.iterdir())
+    created = create_pair(first, files)
+    assert created.count(BLOCKED) == 1
+
+    refused = typed(second, join_command(created))
+    assert refused.returncode == 3 and "10.20.0.11:7442" in refused.stdout and "not running" not in refused.stdout, refused.stdout
+    assert "7442" in doctor(first, "note", "warn")
+    assert ("pxecluster" in paste(first, created)) == has_profile
+
+    unfinished = typed(second, join_command(created))
+    assert unfinished.returncode == 1 and "the firewall of this host (10.20.0.12) blocks TCP port 7440" in unfinished.stdout, unfinished.stdout
+    assert "7440" in doctor(second, "warn")
+    paste(second, unfinished.stdout)
+    assert "joined 'pxe' as pxe2" in succeed(second, join_command(created))
+    assert typed(second, join_command(created)).returncode == 7
+
+    for node in first, second:
+        succeed(node, "pxectl health --wait")
+        assert doctor(node, "bad") == "" and "firewall" not in doctor(node, "warn")
+    assert "TFTP was not checked" in doctor(first, "note")
+    first.kill()
+    assert boots(lab, files)
+
+
+def drop(node, rule):
+    node.exec("nft", f"table inet site {{ chain input {{ type filter hook input priority 0; iifname eth1 {rule} drop; }}; }}")
+
+
+def test_a_closed_replication_port_costs_no_token(lab, files):
+    first, second, _ = lab.nodes
+    join = join_command(create_pair(first, files))
+    drop(first, "tcp dport { 80, 7440 }")
+    refused = typed(second, join)
+    assert refused.returncode == 3, refused.stdout
+    for port in "7440 (replication)", "80 (images)":
+        assert f"TCP port {port} of node pxe1 at 10.20.0.11" in refused.stdout
+    assert len(query(first, "pxectl status")["nodes"]) == 1 and not (second.conf / "node.yaml").exists()
+    first.exec("nft", "delete table inet site")
+    assert "warning" not in succeed(second, join)
+
+
+def test_a_slow_join_shows_its_progress_and_can_be_repeated(lab, files):
+    """A filter in the switch is invisible to both servers."""
+    first, second, _ = lab.nodes
+    join = join_command(create_pair(first, files))
+    lab.sw("nft", f"table bridge site {{ chain forward {{ type filter hook forward priority 0; oifname {second.port} tcp dport 7440 drop; }}; }}")
+    slow = typed(second, f"{join} --timeout 20s")
+    assert slow.returncode == 1 and "not finished yet: " in slow.stdout and "repeat the command" in slow.stdout, slow.stdout
+    lab.sw("nft", "delete table bridge site")
+    assert "joined 'pxe' as pxe2" in succeed(second, join)
+
+
+def test_doctor_names_nfs_once_a_profile_needs_it(lab, files):
+    node = lab.nodes[0]
+    create_pair(node, files)
+    drop(node, "tcp dport 2049")
+    assert "firewall" not in doctor(node, "warn", "note")
+    image = query(node, "pxectl image list")["images"][-1]["name"]
+    succeed(node, f"pxectl profile add live --image {image} --kernel vmlinuz --args 'netboot=nfs nfsroot={{{{server}}}}:/{{{{image}}}}'")
+    assert "blocks TCP 2049 (2049 is NFS)" in doctor(node, "warn")
+
+
+def test_init_names_busy_ports_and_tests_ipv6(lab):
+    node = lab.nodes[0]
+    node.exec("ip", "address", "add", "2001:db8:20::11/64", "dev", "eth1", "nodad")
+    tools = Tools(node)
+    tools.ufw()
+    tools.sh("ufw allow 69/udp; ufw allow 111; ufw allow 2049,7441,7442,8080/tcp")
+    with running(node, 8080, "busybox", "httpd", "-f", "-p", "8080"):
+        said = succeed(node, "pxectl cluster init --name lab --interface eth1 --address 2001:db8:20::11 --http-port 8080")
+    assert re.search(r"port 8080, HTTP: in use by busybox \(pid (\d+)\).*systemctl status \1\n", said), said
+    assert paste(node, said) == "sudo ufw allow 7440/tcp"
+
+
+def test_serve_names_the_ports_that_machines_need(lab, files):
+    node = lab.nodes[0]
+    Tools(node).firewalld()
+    log = node.dir / "home/said"
+    succeed(node, f"pxectl serve {files}/vmlinuz {files}/initrd.img --no-menu --range 10.20.0.200-10.20.0.210 >said 2>&1 & echo $! >pid")
+    wait_for("the server", lambda: "Serving on" in log.read_text())
+    command = paste(node, log.read_text())
+    assert "--permanent" not in command and "7440" not in command
+    wait_for("the node's own test", lambda: typed(node, "pxectl --dir " + re.search(r"--dir (\S+)", log.read_text())[1] + " health").returncode == 0)
+    assert boots(lab, files)
+    succeed(node, "kill $(cat pid)")
+
+
+def test_the_pasted_line_makes_a_leased_address_static(lab):
+    node, router = lab.nodes[0], lab.client("router", "52:54:00:7e:00:01")
+    router.exec = router.run
+    router.run("ip", "address", "add", f"{ROUTER}/22", "dev", "eth0")
+    tools = Tools(node)
+    with running(router, 67, "dnsmasq", "-d", "--conf-file=/dev/null", "--port=0", "--interface=eth0", "--no-ping", "--user=root", "--leasefile-ro",
+                 "--dhcp-range=10.20.0.11,10.20.0.11,1h", "--dhcp-option=6,10.20.0.2,10.20.0.3"):
+        tools.network_manager("ipv4.method auto")
+        created = succeed(node, f"{CREATE} --nodes 2 --dns none --yes")
+    assert "10.20.0.11 is leased" in created and "is leased" in doctor(node, "warn")
+    paste(node, created)
+    assert "is leased" not in doctor(node, "warn")
+    assert tools.sh("nmcli -g IP4.ADDRESS,IP4.GATEWAY,IP4.DNS device show eth1").split("\n")[1:3] == [ROUTER, "10.20.0.2 | 10.20.0.3"]
+
+
+def test_nodes_do_not_contest_the_address_of_a_neighbour(lab, files):
+    """NetworkManager refuses an address if another host probes for it from 0.0.0.0 at that moment (RFC 5227)."""
+    first, second, _ = lab.nodes
+    tools = Tools(second)
+    tools.network_manager("ipv4.method manual ipv4.addresses 10.20.0.12/22")
+    succeed(second, join_command(create_pair(first, files)))
+    lab.sw("nft", f"""table bridge count {{ chain forward {{ type filter hook forward priority 0;
+        iifname {first.port} arp operation request arp daddr ip 10.20.0.12 arp saddr ip 10.20.0.11 counter
+        iifname {first.port} arp operation request arp daddr ip 10.20.0.12 arp saddr ip 0.0.0.0 counter; }}; }}""")
+
+    def requests():
+        return [int(count) for count in re.findall(r"packets (\d+)", lab.sw("nft", "list table bridge count").stdout)]
+    wait_for("several probes", lambda: sum(requests()) >= 6)
+    assert requests()[1] == 0
+    tools.sh("nmcli connection up 'boot network'")
+    succeed(first, "pxectl health --wait")
