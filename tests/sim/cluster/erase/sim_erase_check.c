@@ -200,10 +200,22 @@ static bool repeats_success(const struct sim_erase *erase, const struct sim_span
 	return earlier == NULL || !earlier->is_shown_installed;
 }
 
+/* A repeated command continues the boot of an installer that is loading, and is checked for its result. */
+static bool is_taken_over(const struct sim_erase *erase, const struct sim_span *arming)
+{
+	for (const struct sim_span *later = arming + 1; later < erase->spans + erase->span_count;
+		later++)
+		if (later->is_shown_installed && later->armed_ms == arming->armed_ms &&
+			later->machines == arming->machines)
+			return true;
+	return false;
+}
+
 static void check_installed(
 	struct sim *sim, const struct sim_span *arming, const struct tally *tally)
 {
 	if (!arming->is_shown_installed || tally->has_success ||
+		is_taken_over(sim->erase, arming) ||
 		(tally->first == NULL && repeats_success(sim->erase, arming)))
 		return;
 	sim->failed_client = __builtin_ctz(arming->machines);
