@@ -14,6 +14,7 @@ pxe_planned={{#planned_serial}}{{planned_serial|sh}}{{/planned_serial}}
 pxe_has_join_token='{{#vars.join_token}}yes{{/vars.join_token}}'
 pxe_boot='for={{profile}}&once={{#once}}{{once}}{{/once}}'
 pxe_refused=/tmp/pxe-permit-refused
+pxe_succeeded=/tmp/pxe-success-reported
 
 # A boot with secrets must report to a URL with its ticket. That URL is in the seed, which is in /
 # while the initramfs is the root, and in /run/pxecluster afterwards.
@@ -77,6 +78,7 @@ report() (
 	path="phone-home/${pxe_phone_home#*/phone-home/}?status=$1&text=$(pxe_encode "${2-}")&$pxe_boot"
 	case $1 in
 	ok)
+		true 2>/dev/null >"$pxe_succeeded" || true
 		until pxe_request 120 "$path" /dev/null; do
 			pxe_show "the system is installed; waiting for a node to acknowledge that"
 		done
@@ -891,17 +893,39 @@ anaconda_error() (
 	printf '%s\n' "${text:-the cause is not known; see /tmp/anaconda.log on the machine}" | tr -s ' '
 )
 
-# Print the log entry about a failed script that has --erroronfail. Returns 1 if there is none. Since
-# RHEL 10, a separate process runs the scripts, and logs to /tmp/syslog.
-pxe_fatal_script() {
-	grep -hos 'Error code [0-9-]* running the kickstart script at line [0-9]*' /tmp/anaconda.log /tmp/syslog |
-		while read -r entry; do
-			sed -n "${entry##* }p" /run/install/ks.cfg | grep -q '^%.* --erroronfail' && echo "$entry"
-		done | grep -m 1 .
+# The numbered lines of the kickstart that reach the process which runs the scripts since RHEL 10.
+pxe_runtime_lines() {
+	grep -n '' /run/install/ks.cfg | sed -En '
+		/^[0-9]+:%(pre-install|post|onerror|traceback)\b/,/^[0-9]+:%end/{p;d}
+		/^[0-9]+:%(pre|packages|addon|certificate)\b/,/^[0-9]+:%end/d
+		/^[0-9]+: *(cmdline|text|graphical|driverdisk|eula|logging|mediacheck|rdp|rescue|sshpw|updates|vnc)\b/p'
 }
 
-# watch_anaconda: report the failures for which Anaconda does not run %onerror: an invalid kickstart,
-# and a failed script. Call it at the end of %pre. It continues in the background.
+# Print the log entry about a failed script that has --erroronfail. Returns 1 if there is none. Since
+# RHEL 10, a separate process runs all scripts but %pre. It logs to /tmp/syslog, and counts only its own
+# lines. Which lines those are depends on the release, so its exception also shows that a script was fatal.
+pxe_fatal_script() (
+	entry='Error code [0-9-]* running the kickstart script at line [0-9]*'
+	separate=$(grep -os "ERROR:anaconda[a-z.]*:$entry" /tmp/syslog | sed 's/.*://')
+	{
+		grep -os "$entry" /tmp/anaconda.log
+		[ -z "$separate" ] || printf '%s\n' "$separate" | while read -r found; do
+			pxe_runtime_lines | sed -n "${found##* }s/^\([0-9]*\):.*/${found% *} \1/p"
+		done
+	} | while read -r found; do
+		sed -n "${found##* }p" /run/install/ks.cfg | grep -q '^%.*[[:space:]]--erroronfail' && echo "$found"
+	done | grep -m 1 . && exit
+	[ -n "$separate" ] && grep -q 'errors\.runtime\.ScriptError' /tmp/syslog &&
+		printf '%s\n' "$separate" | sed -n '$s/the kickstart script at line.*/a kickstart script; see \/tmp\/ks-script-*.log on the machine/p'
+)
+
+# Anaconda removes this file whenever it exits by itself.
+pxe_anaconda_was_killed() (
+	pid=$(cat /run/anaconda.pid) && [ -n "$pid" ] && ! kill -0 "$pid" && [ -e /run/anaconda.pid ]
+)
+
+# watch_anaconda: report the failures for which Anaconda does not or cannot run %onerror: an invalid
+# kickstart, a failed script, a crash, and a kill. Call it at the end of %pre. It continues in the background.
 watch_anaconda() {
 	(
 		set +e
@@ -909,13 +933,16 @@ watch_anaconda() {
 		text=
 		while [ -z "$text" ] && [ -e /tmp/anaconda.log ]; do
 			sleep 2
-			if ! grep -Eq '^[0-9:,]+ ERR [a-z.]*kickstart\.parsing: ' /tmp/anaconda.log; then
-				text=$(pxe_fatal_script)
-			elif [ -d /run/pxecluster ]; then
-				# The rest of the message may quote a secret.
-				text=$(anaconda_error | sed 's/:.*//')
-			else
+			if grep -Eq '^[0-9:,]+ ERR [a-z.]*kickstart\.parsing: ' /tmp/anaconda.log; then
 				text=$(anaconda_error)
+				# The rest of the message may quote a secret.
+				[ ! -d /run/pxecluster ] || text=${text%%:*}
+			elif text=$(pxe_fatal_script) || [ -e "$pxe_succeeded" ]; then
+				:
+			elif grep -Eq '^[0-9:,]+ CRT [a-z.]*exception: ' /tmp/anaconda.log; then
+				text=$(pxe_without_secrets "$(anaconda_error)")
+			elif pxe_anaconda_was_killed; then
+				text="its process was killed, possibly for lack of memory"
 			fi
 		done
 		[ -z "$text" ] || report failed "Anaconda: $text"

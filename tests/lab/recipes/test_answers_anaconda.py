@@ -9,7 +9,7 @@ from ssh_keys import KEY
 from test_answers import HASH, Target, kickstart, make_medium
 from test_answers_secrets import SECRET, SeededTarget
 
-from lab import run
+from lab import run, spawn
 
 pytestmark = pytest.mark.full
 
@@ -18,6 +18,7 @@ FRAMES = 'Traceback (most recent call last):\n\n  File "/usr/lib64/python3.9/thr
 ONERROR = "10:05:00,009 INF core.util: Running kickstart %onerror script(s)\n"
 INVALID = "10:00:03,003 ERR kickstart.parsing: The following problem occurred on line 6 of the kickstart file:\n\nunrecognized arguments: --x=a\n\n"
 SCRIPT = "Error code 1 running the kickstart script at line %d\n"
+SEPARATE = "ERROR:anaconda.core.kickstart.scripts.script:"
 UNKNOWN = "the cause is not known; see /tmp/anaconda.log on the machine"
 LOGS = {
     f"10:04:00,004 CRT exception: {FRAMES}pyanaconda.errors.CmdlineError: The following mandatory spokes are not completed:\n"
@@ -66,14 +67,48 @@ def test_an_invalid_kickstart_with_secrets_is_not_quoted(lab, client, tmp_path):
     assert once["state"] == "ONCE_FAILED" and once["text"].endswith("on line 6 of the kickstart file"), once
 
 
-@pytest.mark.parametrize("log, prefix", [("/tmp/anaconda.log", "10:04:00,004 ERR kickstart.script: "), ("/tmp/syslog", "ERROR:anaconda.script:")],
-                         ids=["rhel9", "rhel10"])
-def test_a_failed_script_is_reported_only_if_it_is_fatal(lab, client, tmp_path, log, prefix):
+def test_a_failed_script_is_reported_only_if_it_is_fatal(lab, client, tmp_path):
     machine = Target(lab, client, tmp_path, "rhel", {"ssh_key": KEY})
     lines, _ = run_pre(machine)
     fatal, tolerated = lines.index("%post --erroronfail") + 1, len(lines) + 1
-    machine.shell.write(log, prefix + SCRIPT % tolerated + prefix + SCRIPT % fatal)
+    machine.shell.write("/tmp/anaconda.log", "".join(f"10:04:00,004 ERR kickstart.script: {SCRIPT % line}" for line in (tolerated, fatal)))
     assert machine.reports()[-1] == f"failed, Anaconda: {SCRIPT % fatal}".strip()
+
+
+def test_rhel_10_counts_only_the_lines_of_the_process_that_runs_the_scripts(lab, client, tmp_path):
+    machine = Target(lab, client, tmp_path, "rhel", {"ssh_key": KEY, "join_token": "abc"})
+    lines, _ = run_pre(machine)
+    own = "".join(re.findall(r"(?ms)^cmdline\n|^%(?:post|onerror).*?^%end\n", "\n".join(lines) + "\n")).splitlines()
+    fatal = "%post --nochroot --erroronfail"
+    machine.shell.write("/tmp/syslog", "".join(SEPARATE + SCRIPT % line for line in (len(own) + 1, own.index(fatal) + 1)))
+    assert machine.reports()[-1] == f"failed, Anaconda: {SCRIPT % (lines.index(fatal) + 1)}".strip()
+
+
+def test_a_fatal_script_of_an_included_file_is_known_by_its_exception(lab, client, tmp_path):
+    machine = Target(lab, client, tmp_path, "rhel", {})
+    run_pre(machine)
+    machine.shell.write("/tmp/syslog", SEPARATE + SCRIPT % 500)
+    assert not machine.shell.script(". /tmp/install.sh; pxe_fatal_script")
+    machine.shell.write("/tmp/syslog", SEPARATE + SCRIPT % 500 + "pyanaconda.modules.common.errors.runtime.ScriptError: 500\n")
+    assert machine.reports()[-1].startswith("failed, Anaconda: Error code 1 running a kickstart script")
+
+
+def test_a_crash_is_reported_without_onerror(lab, client, tmp_path):
+    machine = Target(lab, client, tmp_path, "rhel", {})
+    run_pre(machine)
+    machine.shell.write("/tmp/anaconda.log", HARMLESS + f"10:04:00,004 CRT exception: {FRAMES}dasbus.error.DBusError: Remote peer disconnected\n")
+    assert machine.reports()[-1] == "failed, Anaconda: DBusError: Remote peer disconnected"
+
+
+def test_a_killed_anaconda_is_reported(lab, client, tmp_path):
+    machine = Target(lab, client, tmp_path, "rhel", {})
+    process = spawn(["sleep", "600"])
+    machine.shell.write("/run/anaconda.pid", f"{process.pid}\n")
+    run_pre(machine)
+    is_killed_early = machine.shell.script(". /tmp/install.sh; pxe_anaconda_was_killed")
+    process.kill()
+    process.wait()
+    assert not is_killed_early and machine.reports()[-1].startswith("failed, Anaconda: its process was killed")
 
 
 def test_the_kickstart_does_not_name_the_card_by_its_address(lab, client, tmp_path):
