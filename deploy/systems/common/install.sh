@@ -448,21 +448,56 @@ pxe_disks() (
 	done
 )
 
-# The disks for a message: "sda (500 GB hdd), sdb (16 GB usb, removable)", or "none".
+# pxe_firmware_arrays NAME: the RAID volumes of the firmware, such as Intel VROC, that use the disk.
+# Their metadata is in a container, whose own version reads "external:imsm" or "external:ddf".
+pxe_firmware_arrays() (
+	set +f
+	for holder in "/sys/block/$1"/holders/md*; do
+		case $(cat "/sys/block/${holder##*/}/md/metadata_version" 2>/dev/null) in
+		external:[/-]*) echo "${holder##*/}" ;;
+		esac
+	done
+)
+
+# The number of an array can change at each boot, so this prefers the name that the firmware has stored.
+pxe_describe_array() (
+	set +f
+	path=$1
+	for link in /dev/md/*; do
+		[ "$(readlink -f "$link")" != "/dev/$1" ] || path=$link
+	done
+	echo "$path ($(pxe_size_text "$1") firmware $(cat "/sys/block/$1/md/level"))"
+)
+
+# The disks for a message: "sda (500 GB hdd, serial=Z1D2), sdb (16 GB usb, removable)", or "none".
+# A RAID volume of the firmware stands for its members.
 pxe_describe_disks() (
-	text=
+	text='' listed=' '
 	for name in $(pxe_disks); do
-		facts="$(pxe_size_text "$name") $(pxe_type "$name")"
+		arrays=$(pxe_firmware_arrays "$name")
+		for array in $arrays; do
+			case $listed in *" $array "*) continue ;; esac
+			text="${text:+$text, }$(pxe_describe_array "$array")" listed="$listed$array "
+		done
+		[ -z "$arrays" ] || continue
+		facts="$(pxe_size_text "$name") $(pxe_type "$name")" serial=$(pxe_serial "$name")
 		if pxe_is_removable "$name"; then facts="$facts, removable"; fi
-		text="${text:+$text, }$(echo "$name" | tr '!' /) ($facts)"
+		text="${text:+$text, }$(echo "$name" | tr '!' /) ($facts${serial:+, serial=$serial})"
 	done
 	echo "${text:-none}"
 )
 
-# Report why no disk is erased, and list the disks.
+# Report why no disk is erased, and list the disks. A node keeps 150 characters of a report, so a longer
+# list goes to the boot log in pairs.
 pxe_refuse() (
-	text="$1. Found: $(pxe_describe_disks)"
+	disks=$(pxe_describe_disks)
+	text="$1. Found: $disks"
 	pxe_show "$text"
+	if [ ${#text} -gt 150 ] && [ "$disks" != "${disks#*), }" ]; then
+		printf '%s\n' "$disks" | sed 's/), /)|/g; s/|\([^|]*\)\(|\{0,1\}\)/, \1\2/g' | tr '|' '\n' |
+			while read -r pair; do report installing "found $pair"; done
+		text="$1. Found (all are in pxectl boot log): $disks"
+	fi
 	report failed "$text" || true
 )
 
@@ -710,6 +745,11 @@ one_disk() (
 	fi
 	"${2:-true}" "$(pxe_node "$name")" >&2 || exit 1
 	pxe_permit "$name" || exit 1
+	for array in $(pxe_firmware_arrays "$name"); do
+		text="warning: $name is a member of $(pxe_describe_array "$array"), and erasing it breaks that array"
+		pxe_show "$text"
+		report installing "$text"
+	done
 	echo "/dev/$name" | tr '!' /
 )
 

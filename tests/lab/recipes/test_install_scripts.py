@@ -73,7 +73,8 @@ def agent_choices(site, tmp_path_factory):
 
 
 def found_disks(text):
-    return sorted(re.findall(r"\S+ \(.*?\)", text.partition("Found:")[2]))
+    """Without the serial numbers, which only the recipes list."""
+    return sorted(re.sub(r", serial=.*", ")", each) for each in re.findall(r"\S+ \(.*?\)", text.partition("Found:")[2]))
 
 
 @pytest.mark.full
@@ -138,6 +139,40 @@ def test_no_disk_is_chosen_and_the_reason_is_reported(site, client, roots, disks
         assert reason in done.stderr
     reports = installer.reports()
     assert reports and all(report.startswith("failed") and reason in report for report in reports), reports
+
+
+MIRROR = {"sda": {"device/serial": "LEFT", "holders/md126": "", "holders/md127": ""},
+          "sdb": {"device/serial": "RIGHT", "holders/md126": "", "holders/md127": ""},
+          "md126": {"device": None, "md/level": "raid1", "md/metadata_version": "external:/md127/0"},
+          "md127": {"device": None, "size": 0, "md/level": "container", "md/metadata_version": "external:imsm"}}
+
+
+def test_a_firmware_mirror_is_listed_instead_of_its_members(site, client, roots):
+    installer = Installer(site, client, "install")
+    disks = MIRROR | {"sdc": {"device/serial": "DATA", "holders/md0": ""}, "md0": {"device": None, "md/metadata_version": "1.2"}}
+    in_each_shell(installer, roots, disks, "true")
+    for name, root in zip(("md126", "/dev/md/Volume0", "/dev/md/Volume0"), roots.values()):
+        if name != "md126":
+            (root / "dev/md").mkdir()
+            (root / name[1:]).symlink_to("../md126")
+        done = installer.sh(root, "set -eu; . /install.sh; one_disk")
+        assert done.returncode == 1 and f"Found: {name} (500 GB firmware raid1), sdc (500 GB ssd, serial=DATA)\n" in done.stderr, done
+    assert "/dev/md/Volume0" in installer.reports()[-1]
+    assert installer.sh(root, "set -eu; . /install.sh; pxe_disk=/dev/md/Volume0; one_disk").stdout == "/dev/md126\n"
+
+
+def test_erasing_a_member_of_a_firmware_mirror_is_logged(site, client, roots):
+    installer = Installer(site, client, "install", "--var", "disk=serial=LEFT")
+    assert {done.stdout for done in in_each_shell(installer, roots, MIRROR, "one_disk")} == {"/dev/sda\n"}
+    assert "sda is a member of md126 (500 GB firmware raid1)" in installer.reports()[-1]
+
+
+def test_the_boot_log_has_the_serial_numbers_of_many_disks(site, client, roots):
+    installer, serials = Installer(site, client, "install"), [f"S64FNE0R1234{number:08}" for number in range(5)]
+    in_each_shell(installer, roots, {f"nvme{number}n1": {"device/serial": serial} for number, serial in enumerate(serials)}, "one_disk")
+    reports = installer.reports()
+    assert all(f"serial={serial})" in "".join(reports) for serial in serials), reports
+    assert reports[-1].startswith("failed, several disks") and "pxectl boot log" in reports[-1]
 
 
 def test_wipe_disk_clears_both_ends_of_the_disk_and_of_its_partition(chooser, roots):
