@@ -391,6 +391,23 @@ int content_render_args(const struct content_boot *boot, char **ret_args, struct
 	return boot_vars_render_args(&vars, ret_args, ret_error);
 }
 
+/* cloud-init requests network-config beside meta-data, and retries for 10 s if it is missing. It treats
+ * an empty document as it treats a missing one (read_seeded() in cloudinit/util.py). */
+static const Pxe__Template *find_template(const Pxe__Profile *profile, const char *name)
+{
+	static char file[] = "network-config", text[] = "# no configuration\n";
+	static const Pxe__Template empty = {
+		.base = PROTOBUF_C_MESSAGE_INIT(&pxe__template__descriptor),
+		.name = file,
+		.text = text};
+	const Pxe__Template *template = initrd_template(profile, name);
+
+	if (template == NULL && strcmp(name, file) == 0 &&
+		initrd_template(profile, "meta-data") != NULL)
+		return &empty;
+	return template;
+}
+
 int content_open_template(struct request_context *context, struct content_kv *state,
 	const struct content_request *request, const struct content_path *path,
 	struct content *content)
@@ -410,8 +427,8 @@ int content_open_template(struct request_context *context, struct content_kv *st
 			content_answers_confirm(&boot, content);
 		return err;
 	}
-	template = boot.choice.profile != NULL ? initrd_template(boot.choice.profile, path->file)
-					       : NULL;
+	template =
+		boot.choice.profile != NULL ? find_template(boot.choice.profile, path->file) : NULL;
 	if (template == NULL)
 		return -ENOENT;
 	content_boot_name(&boot, content);
