@@ -233,6 +233,15 @@ static bool check_confirmable(struct ready *ready, struct diag *ret_error)
 						       "=yes");
 }
 
+static bool check_report(struct ready *ready, struct diag *ret_error)
+{
+	return !boot_installed_cannot_report(&ready->work.vars) ||
+	       diag_fail(false, ret_error, CODE_ONLY(rollout_cannot_confirm),
+		       "the system of profile %s does not report its first boot, so a DHCP request "
+		       "counts instead. An old system on another disk could send that request",
+		       ready->work.choice.profile->name);
+}
+
 static bool check_values(struct ready *ready, struct diag *ret_error)
 {
 	const Pxe__Profile *profile = ready->work.choice.profile;
@@ -397,6 +406,12 @@ bool boot_ready_is_confirmable(const struct model *model, struct boot_lists list
 	const char *profile, struct diag *ret_error)
 {
 	return run(check_confirmable, model, lists, host, profile, ret_error);
+}
+
+bool boot_ready_has_report(const struct model *model, struct boot_lists lists, const char *host,
+	const char *profile, struct diag *ret_error)
+{
+	return run(check_report, model, lists, host, profile, ret_error);
 }
 
 bool boot_ready_has_loader(const struct model *model, struct boot_lists lists, const char *host,

@@ -27,6 +27,9 @@ bool boot_ready_warn(const struct model *model, struct boot_lists lists, const c
 /* Returns false with the reason if the cluster could not notice that the installed system has booted. */
 bool boot_ready_is_confirmable(const struct model *model, struct boot_lists lists, const char *host,
 	const char *profile, struct diag *ret_error);
+/* Returns false with a warning if only a DHCP request would show that, because of the answers. */
+bool boot_ready_has_report(const struct model *model, struct boot_lists lists, const char *host,
+	const char *profile, struct diag *ret_error);
 
 /* The usual profile of the host, if it starts a system from the network without a key press; else NULL. */
 const char *boot_ready_netboot(const struct model *model, const char *host);

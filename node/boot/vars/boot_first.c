@@ -60,11 +60,25 @@ const char *boot_first_script(const struct boot_vars *vars)
 	return boot_first_is_set(vars) && !word_is_yes(value) ? value : NULL;
 }
 
-bool boot_first_wants_report(const struct boot_vars *vars)
+bool boot_first_may_report(const struct boot_vars *vars)
 {
 	return profile_job_of(vars->choice->profile)->installs &&
-	       !is_off(variable(vars, FIRST_BOOT_REPORT)) &&
-	       (boot_first_is_set(vars) || boot_network_is_wanted(vars));
+	       !is_off(variable(vars, FIRST_BOOT_REPORT));
+}
+
+/* A DHCP request may come from an old system on another disk. A disk image gets the unit only on
+ * request, because it may lack cloud-init or systemd. */
+static bool is_awaited(const struct boot_choice *choice)
+{
+	return choice->is_once && choice->once->awaits_system &&
+	       !boot_is_set(choice->profile->disk_image);
+}
+
+bool boot_first_wants_report(const struct boot_vars *vars)
+{
+	return boot_first_may_report(vars) &&
+	       (boot_first_is_set(vars) || boot_network_is_wanted(vars) ||
+		       is_awaited(vars->choice));
 }
 
 /* ---- the unit */

@@ -11,6 +11,8 @@
 bool boot_first_is_set(const struct boot_vars *vars);
 /* NULL: there is none. */
 const char *boot_first_script(const struct boot_vars *vars);
+/* Does the profile install a system, and has the site not switched its report off? */
+bool boot_first_may_report(const struct boot_vars *vars);
 /* Is the system that a try installs to report its first boot? */
 bool boot_first_wants_report(const struct boot_vars *vars);
 

@@ -287,6 +287,14 @@ bool boot_installed_reports(const struct boot_vars *vars)
 	return boot_first_wants_report(vars) && !unit_flaw(vars->choice->profile, NULL);
 }
 
+bool boot_installed_cannot_report(const struct boot_vars *vars)
+{
+	const Pxe__Profile *profile = vars->choice->profile;
+
+	return boot_first_may_report(vars) && !boot_is_set(profile->disk_image) &&
+	       unit_flaw(profile, NULL);
+}
+
 bool boot_installed_shows_script(const struct boot_vars *vars, const Pxe__Template *template)
 {
 	return boot_first_script(vars) != NULL && uses_files(template->text);

@@ -147,6 +147,25 @@ def test_only_the_new_system_satisfies_until_booted(host, rollouts):
     assert system.boot() == 0 and rollouts.states(number) == ["DONE"]
 
 
+def test_until_booted_needs_no_variable_to_ignore_an_old_systems_dhcp_request(host, rollouts):
+    number = rollouts.start([host.name], "install", until_booted=True)
+    system = host.install()
+    assert host.client.udhcpc()
+    host.node.pxectl("cluster", "set", f"var.barrier={host.name}")
+    assert rollouts.states(number) == ["RESTARTING"] and host.first_boot()["state"] == "FIRST_BOOT_PENDING"
+    assert system.boot() == 0 and rollouts.states(number) == ["DONE"]
+
+
+def test_until_booted_warns_if_the_answers_set_up_no_report(host):
+    def warns(profile):
+        return "a DHCP request counts" in host.node.pxectl("boot", "once", host.name, profile, "--until", "booted", "--dry-run").stderr
+
+    host.node.pxectl("profile", "add", "silent", "--image", "tiny", "--kernel", "vmlinuz", "--ends", "report")
+    assert warns("silent") and not warns("install")
+    host.set(first_boot_report="no")
+    assert not warns("silent")
+
+
 def test_an_old_systems_report_is_no_part_of_a_try(host):
     old = installed(host, "yes")
     host.node.pxectl("boot", "once", host.name, "install")

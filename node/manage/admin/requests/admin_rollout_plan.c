@@ -212,6 +212,18 @@ static void warn_of_loader(struct admin_plan *plan, const struct admin *admin, c
 				host, profile, DIAG_FACT(&diag)));
 }
 
+/* The cause is in the profile, so the first host stands for all. */
+static void warn_of_report(struct admin_plan *plan, const struct admin *admin, const char *host)
+{
+	const Pxe__RolloutOptions *options = plan->start->options;
+	struct diag diag;
+
+	if (options->until_booted && plan->started == 1 &&
+		!boot_ready_has_report(
+			admin_model(admin), admin->config.lists, host, options->profile, &diag))
+		add_warning(plan->plan, WARNING_ROLLOUT, diagnostic_new(DIAG_AS(&diag)));
+}
+
 static void add_remark(void *ctx, const struct warning *warning)
 {
 	struct admin_plan *plan = ctx;
@@ -234,6 +246,7 @@ static void warn_of_arming(struct admin_plan *plan, const struct admin *admin, c
 	once.profile = plan->start->options->profile;
 	warn_of_loader(plan, admin, host);
 	warn_of_memory(plan, admin, host);
+	warn_of_report(plan, admin, host);
 	admin_arming_check_host(admin_model(admin), admin->config.lists, &once,
 		plan->start->options, &plan->review, &check);
 }
