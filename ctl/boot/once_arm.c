@@ -12,6 +12,7 @@
 #include "proto/compat/features.h"
 #include "proto/diag/codes/erasure.h"
 #include "proto/diag/codes/general.h"
+#include "proto/diag/codes/variable.h"
 #include "proto/msg/msg_copy.h"
 #include "proto/rule/erasing/erasing.h"
 #include "proto/rule/warning/warning.h"
@@ -209,10 +210,13 @@ static int confirm_missing_login(const struct ctl *ctl, const Pxe__RolloutPlan *
 	size_t found = 0;
 
 	for (size_t i = 0; i < plan->n_warnings && i < plan->n_warning_kinds; i++) {
-		if (strcmp(plan->warning_kinds[i], warning_kind_name(WARNING_SSH_KEY_MISSING)) != 0)
-			continue;
 		const struct diag warning = diagnostic_of_plan(plan, i);
 
+		if (strcmp(plan->warning_kinds[i], warning_kind_name(WARNING_SSH_KEY_MISSING)) !=
+				0 ||
+			(warning.code != NULL &&
+				strcmp(warning.code, CODE_NAME(ssh_password_only)) == 0))
+			continue;
 		ctl_warn(ctl, plan->warning_kinds[i], DIAG_AS(&warning));
 		found++;
 	}

@@ -387,7 +387,7 @@ bool boot_ready_warn(const struct model *model, struct boot_lists lists, const c
 		return false;
 	const enum login_verdict login = check_login(ready, &diag);
 
-	if (login == LOGIN_UNSET)
+	if (login == LOGIN_UNSET || login == LOGIN_CONSOLE)
 		warning_add(check, WARNING_SSH_KEY_MISSING, "profile", 0, DIAG_AS(&diag));
 	if (login == LOGIN_UNDECLARED)
 		warning_add(check, WARNING_VARIABLE_UNDECLARED, "profile", 0,

@@ -19,7 +19,7 @@ bool boot_ready_values(const struct model *model, struct boot_lists lists, const
 	const char *profile, struct diag *ret_error);
 struct boot_review;
 struct warning_check;
-/* Warns if neither a key nor a password is set (login.h). Also warns, and returns true, if ssh_key or
+/* Warns if there would be no login, or none by SSH (login.h). Also warns, and returns true, if ssh_key or
  * first_boot would be a mistake with a recipe, but the profile does not declare them. Then adds the
  * host to the review (boot_review.h). */
 bool boot_ready_warn(const struct model *model, struct boot_lists lists, const char *host,

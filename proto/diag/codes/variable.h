@@ -33,6 +33,9 @@ DIAG_CODE(ssh_key_missing, "The system will have no usable SSH key.",
 	". Give it or its hosts --var ssh_key=\"$(cat key.pub)\"",
 	"Add the variable ssh_key to the profile or its hosts, with the line in your key's .pub file.");
 DIAG_VARIANT(ssh_key_missing, host, ". Run pxectl host set %.63s --var ssh_key=\"$(cat key.pub)\"");
+DIAG_CODE(ssh_password_only, "The system will have only a password, which SSH may refuse.",
+	". For SSH, run pxectl host set %.63s --var ssh_key=\"$(cat key.pub)\"",
+	"For SSH, add the variable ssh_key to the profile or its hosts.");
 DIAG_CODE(ssh_key_invalid, "`ssh_key` is not a public key.",
 	". Give the key itself: --var ssh_key=\"$(cat key.pub)\"",
 	"Paste the key itself, which is the line in its .pub file.");

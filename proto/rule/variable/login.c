@@ -87,6 +87,21 @@ static bool has_literal_login(const Pxe__Profile *profile)
 	return false;
 }
 
+/* By default, sshd refuses a password for root, and cloud images and Fedora CoreOS refuse any. The signs
+ * are those of Ubuntu's and Proxmox's answers, of a further account, and of a setting for sshd. */
+static bool may_allow_ssh_password(const Pxe__Profile *profile)
+{
+	static const char *const signs[] = {"install-server: true", "root-password-hashed",
+		"make-user boolean true", "user --name", "--allow-ssh", "PermitRootLogin",
+		"PasswordAuthentication", "ssh_pwauth"};
+
+	for (size_t i = 0; i < profile->n_templates; i++)
+		for (size_t k = 0; k < ARRAY_COUNT(signs); k++)
+			if (erasing_has_command(profile->templates[i]->text, signs[k]))
+				return true;
+	return false;
+}
+
 static bool has_rule(const Pxe__Profile *profile, const char *name)
 {
 	for (size_t i = 0; i < profile->n_accepts; i++)
@@ -125,8 +140,15 @@ static enum login_verdict find_login(const Pxe__Profile *profile,
 		return LOGIN_POSSIBLE;
 	const struct search password = search_tags(profile, values, find_password);
 
-	if (password.is_found || has_literal_login(profile))
+	if (has_literal_login(profile) ||
+		(password.is_found && (!is_declared(profile) || may_allow_ssh_password(profile))))
 		return LOGIN_POSSIBLE;
+	if (password.is_found) {
+		diag_set(ret_problem, CODE(ssh_password_only, host),
+			"the installed system will have no SSH key, and most systems accept this "
+			"password only on the console");
+		return LOGIN_CONSOLE;
+	}
 	if (password.has_damaged_hash) {
 		diag_set(ret_problem, CODE(password_hash_invalid),
 			PASSWORD_HASH_PROBLEM ", and there is no usable SSH key");

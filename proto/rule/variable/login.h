@@ -20,6 +20,7 @@ enum login_verdict {
 	LOGIN_POSSIBLE,   /* or not known */
 	LOGIN_UNDECLARED, /* one of the following, but the profile does not declare its login */
 	LOGIN_UNSET,      /* there is neither a key nor a password, which may be intended */
+	LOGIN_CONSOLE,    /* there is only a password, which the SSH server may refuse */
 	/* The only login is an empty ssh_key or a damaged hash. That prevents arming, but does not
 	 * fail a boot that is already set up. */
 	LOGIN_MISTAKEN,

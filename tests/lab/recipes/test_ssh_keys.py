@@ -127,8 +127,34 @@ def test_a_terminal_is_asked_if_there_is_no_login(node, client, keys):
     assert node.pxectl("boot", "show", client.name, check=False).returncode != 0
     assert arm_at_terminal(b"y\n").returncode == 0
     assert arm_at_terminal(b"n\n").returncode == 1
-    node.pxectl("host", "set", client.name, "--var", f"ssh_key={(keys / 'rsa.pub').read_text()}")
+    node.pxectl("host", "set", client.name, "--var", f"root_password_hash={HASH}")
     assert arm_at_terminal(b"n\n").returncode == 0
+    node.pxectl("host", "set", client.name, "--var", "root_password_hash=", "--var", f"ssh_key={(keys / 'rsa.pub').read_text()}")
+    assert arm_at_terminal(b"n\n").returncode == 0
+
+
+@pytest.mark.parametrize("recipe, is_reported", [("debian", True), ("rhel", True), ("fedora-coreos", True), ("ubuntu", False)])
+def test_a_password_that_ssh_may_refuse_is_reported(node, client, keys, tmp_path, recipe, is_reported):
+    node.pxectl("image", "push", client.name, make_medium(recipe, tmp_path / "medium"))
+    node.pxectl("profile", "add-os", client.name)
+    _, done = arm(node, client, client.name, "", "--var", f"root_password_hash={HASH}")
+    assert done.returncode == 0 and ("only on the console" in done.stderr) == is_reported, done
+    assert "SSH" not in arm(node, client, client.name, (keys / "rsa.pub").read_text())[1].stderr
+
+
+@pytest.mark.parametrize("variables", [{}, {"root_password_hash": HASH}], ids=["nothing", "password"])
+def test_every_way_of_arming_reports_a_missing_ssh_login(node, client, tools, tmp_path, variables):  # noqa: F811
+    host = {"name": client.name, "mac": client.mac, "boot": "local", "vars": variables, "once": {"profile": "debian", "serial": 1}}
+    (tmp_path / "site.yaml").write_text(f"version: 1\nhosts: [{json.dumps(host)}]\n")
+    api = Caller(tools["operator"], node)
+    ways = {"site file": lambda: node.pxectl("apply", tmp_path / "site.yaml", "--yes").stderr,
+            "boot once": lambda: node.pxectl("boot", "once", client.name, "debian").stderr,
+            "rollout": lambda: node.pxectl("boot", "once", client.name, "debian", "--canary", "1", "--detach", "--yes").stderr,
+            "API": lambda: json.dumps(api.send("POST", "/boot-once", {"host": client.name, "profile": "debian"})),
+            "API rollout": lambda: json.dumps(api.send("POST", "/rollouts", {"hosts": [client.name], "options": {"profile": "debian"}}))}
+    for way, arm_host in ways.items():
+        assert "will have no SSH key" in arm_host(), way
+        node.pxectl("boot", "cancel", client.name, check=False)
 
 
 def test_a_private_mirror_key_is_refused(node, client, tools, tmp_path):  # noqa: F811

@@ -41,6 +41,7 @@ export const REMEDIES = {
 	service_outside: "Choose Set service addresses under Subnets.",
 	ssh_key_invalid: "Paste the key itself, which is the line in its .pub file.",
 	ssh_key_missing: "Add the variable ssh_key to the profile or its hosts, with the line in your key's .pub file.",
+	ssh_password_only: "For SSH, add the variable ssh_key to the profile or its hosts.",
 	unlock: "To protect a machine, select its host under Machines and choose Lock.",
 	upgrade_disk: "Check the planned disks before you confirm an installation.",
 	upgrade_erases: "The upgrade waits until each such host has a MAC address in its settings under Machines, and each such group has a harmless profile.",
