@@ -237,6 +237,10 @@ enum state_level {
 	STATE_LEVEL_FINAL_REFUSALS = 8,
 	/* The plan of a disk follows the variable `disk` and the machine's last installation [P10]. */
 	STATE_LEVEL_LAST_DISKS = 8,
+	/* Templates have the filters item_lines and item_array. */
+	STATE_LEVEL_ITEM_FILTERS = 8,
+	/* The recipes of 0.8.0 are recognised in profiles without Profile.permit [P10]. */
+	STATE_LEVEL_RECIPES_0_8 = 8,
 	/* A node records the host name and the network cards of its server. */
 	STATE_LEVEL_SERVERS = 8,
 };

@@ -391,7 +391,7 @@ bool template_has_name(const char *text, const char *name, bool or_section)
 	return search.is_found;
 }
 
-bool template_has_list_filter(const char *text)
+static bool has_filter(const char *text, bool (*is_wanted)(template_filter_cb *filter))
 {
 	char error[128];
 	struct scanner scanner;
@@ -399,9 +399,19 @@ bool template_has_list_filter(const char *text)
 
 	scanner_init(&scanner, text, error, sizeof error);
 	while (scan(&scanner, &token) == 0 && token.tag != TAG_NONE)
-		if (template_filter_is_for_lists(token.filter))
+		if (is_wanted(token.filter))
 			return true;
 	return false;
+}
+
+bool template_has_list_filter(const char *text)
+{
+	return has_filter(text, template_filter_is_for_lists);
+}
+
+bool template_has_item_filter(const char *text)
+{
+	return has_filter(text, template_filter_is_for_items);
 }
 
 bool template_is_true(const char *value)

@@ -64,6 +64,8 @@ char *template_outline(
 
 /* Whether the text uses a filter that needs STATE_LEVEL_LIST_FILTERS. The text must be sound. */
 bool template_has_list_filter(const char *text);
+/* The same for STATE_LEVEL_ITEM_FILTERS. */
+bool template_has_item_filter(const char *text);
 
 /* Whether {{#x}} is filled in if x has this value. NULL: x is not defined. */
 bool template_is_true(const char *value);

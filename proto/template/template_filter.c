@@ -101,7 +101,8 @@ static void put_sh_list(const char *value, struct strbuf *out)
 }
 
 /* Items are separated by spaces, commas or line ends, and '#' begins a comment. */
-static void put_items(const char *value, const char *separator, struct strbuf *out)
+static void put_items(const char *value, const char *separator,
+	void (*put)(const char *text, size_t bytes, struct strbuf *out), struct strbuf *out)
 {
 	static const char between[] = " ,\t\r\n", byte_order_mark[] = "\xef\xbb\xbf";
 	size_t count = 0;
@@ -113,20 +114,37 @@ static void put_items(const char *value, const char *separator, struct strbuf *o
 
 		if (*value != '#') {
 			strbuf_add(out, count++ == 0 ? "" : separator);
-			strbuf_add_bytes(out, value, bytes);
+			put(value, bytes, out);
 		}
 		value += bytes;
 	}
 }
 
+static void put_plain(const char *text, size_t bytes, struct strbuf *out)
+{
+	strbuf_add_bytes(out, text, bytes);
+}
+
 static void put_spaces(const char *value, struct strbuf *out)
 {
-	put_items(value, " ", out);
+	put_items(value, " ", put_plain, out);
 }
 
 static void put_commas(const char *value, struct strbuf *out)
 {
-	put_items(value, ", ", out);
+	put_items(value, ", ", put_plain, out);
+}
+
+static void put_item_lines(const char *value, struct strbuf *out)
+{
+	put_items(value, "\n", put_plain, out);
+}
+
+static void put_item_array(const char *value, struct strbuf *out)
+{
+	strbuf_add_char(out, '[');
+	put_items(value, ", ", put_string, out);
+	strbuf_add_char(out, ']');
 }
 
 /* Valid as element content and as an attribute value. */
@@ -160,6 +178,8 @@ template_filter_cb *template_filter_find(const char *name, size_t name_bytes)
 		{"spaces", put_spaces},
 		{"commas", put_commas},
 		{"sh_list", put_sh_list},
+		{"item_lines", put_item_lines},
+		{"item_array", put_item_array},
 	};
 
 	for (size_t i = 0; i < ARRAY_COUNT(filters); i++)
@@ -172,6 +192,11 @@ template_filter_cb *template_filter_find(const char *name, size_t name_bytes)
 bool template_filter_is_for_lists(template_filter_cb *filter)
 {
 	return filter == put_spaces || filter == put_commas || filter == put_sh_list;
+}
+
+bool template_filter_is_for_items(template_filter_cb *filter)
+{
+	return filter == put_item_lines || filter == put_item_array;
 }
 
 /* Debian's installer continues a line after a final backslash. */
@@ -240,6 +265,9 @@ const char *template_filter_refusal(template_filter_cb *filter, const char *valu
 	if ((filter == put_line || filter == put_spaces || filter == put_commas) &&
 		strchr(value, '\\') != NULL)
 		return "has a backslash, which is not possible here";
+	/* A line such as %end would end the section of a kickstart file. */
+	if (filter == put_item_lines && strchr(value, '%') != NULL)
+		return "has a percent sign, which is not possible here";
 	return NULL;
 }
 

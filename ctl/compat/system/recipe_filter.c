@@ -23,6 +23,14 @@ static size_t section_bytes(const char *at, const char *opening)
 	return (size_t)(end - at) + (*end == '\n' && *(end - strlen(closing) - 1) == '\n');
 }
 
+/* The same for a section that needs a filter for items. Debian's section of this name needs none. */
+static size_t packages_bytes(const char *at)
+{
+	const size_t bytes = section_bytes(at, "{{#vars.packages}}");
+
+	return memmem(at, bytes, "|item_", strlen("|item_")) != NULL ? bytes : 0;
+}
+
 char *recipe_filter_downgrade(const char *text, uint32_t level)
 {
 	static const struct {
@@ -36,7 +44,8 @@ char *recipe_filter_downgrade(const char *text, uint32_t level)
 			(level < STATE_LEVEL_SYSTEM_NAMES ? section_bytes(text, "{{#installed.")
 							  : 0) +
 			(level < STATE_LEVEL_LAST_DISKS ? section_bytes(text, "{{#planned_serial}}")
-							: 0);
+							: 0) +
+			(level < STATE_LEVEL_ITEM_FILTERS ? packages_bytes(text) : 0);
 
 		if (unknown > 0) {
 			text += unknown;

@@ -6,7 +6,7 @@
 
 #include <stdint.h>
 
-/* The text for a cluster at this feature level, without the sections whose names it lacks. Below level 5,
+/* The text for a cluster at this feature level, without the sections whose names or filters it lacks. Below level 5,
  * the filters that replace those for lists refuse a list of several lines instead of joining it. Heap. */
 char *recipe_filter_downgrade(const char *text, uint32_t level);
 

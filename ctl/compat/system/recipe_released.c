@@ -33,7 +33,7 @@ static const char *const released[] = {
 	"2ec94e73a15f7fc9", /* user-data */
 	"6d21ecae1ae98253", /* autoinst.xml */
 	"fac2a2c6ad6868ae", /* ESXi's ks.cfg */
-	"765008fadc018b99", /* 0.6.0: ks.cfg */
+	"765008fadc018b99", /* 0.6.0 and 0.7.0: ks.cfg */
 	"66710a80d8f5867c", /* user-data */
 	"f80285ecbc54c2e3", /* autoinst.xml */
 };

@@ -23,7 +23,7 @@ pxe_phone_home=$(cat /run/pxecluster/phone-home.url 2>/dev/null || cat /phone-ho
 
 # pxe_get URL FILE: one attempt, without a proxy. Not every BusyBox has a wget with a timeout.
 pxe_get() (
-	unset http_proxy HTTP_PROXY all_proxy ALL_PROXY
+	unset http_proxy HTTP_PROXY https_proxy HTTPS_PROXY all_proxy ALL_PROXY
 	if command -v curl >/dev/null; then
 		curl -fs -m 20 -o "$2" "$1"
 	elif wget --version >/dev/null 2>&1; then

@@ -8,9 +8,11 @@ kernel: images/pxeboot/vmlinuz
 initrd: [images/pxeboot/initrd.img]
 secure_boot: EFI/BOOT/BOOTX64.EFI
 shim: EFI/BOOT/BOOTX64.EFI|EFI/BOOT/BOOTAA64.EFI
+# dracut uses inst.proxy for all downloads, so no_proxy exempts the node.
 args: >-
   ip=dhcp BOOTIF=01-{{mac_dash}} inst.stage2=@{url}
-  inst.repo={{vars.mirror}}{{#syslog}} inst.syslog={{syslog}}{{/syslog}}
+  inst.repo={{vars.mirror}}{{#vars.proxy}} inst.proxy={{vars.proxy}}
+  systemd.setenv=no_proxy={{server}}{{/vars.proxy}}{{#syslog}} inst.syslog={{syslog}}{{/syslog}}
 unattended:
   args: "inst.ks={{base_url}}/t/{{mac_dash}}/ks.cfg ---"
   templates: [ks.cfg, install.sh, join-token]
@@ -35,6 +37,8 @@ vars:
   locale: {default: en_US.UTF-8, help: "locale"}
   keyboard: {default: us, help: "keyboard layout"}
   timezone: {default: UTC, help: "time zone"}
+  packages: {help: "additional packages and @groups, separated by spaces or one per line"}
+  proxy: {help: "URL of an HTTP proxy for the mirror, and for dnf in the installed system", pattern: "http?(s)://!(*[[:space:]]*)"}
 note: This medium has no packages. Set the variable mirror, or push the DVD instead.
 memory: 4G
 tried: not

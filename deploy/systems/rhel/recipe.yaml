@@ -34,6 +34,8 @@ vars:
   locale: {default: en_US.UTF-8, help: "locale"}
   keyboard: {default: us, help: "keyboard layout"}
   timezone: {default: UTC, help: "time zone"}
+  packages: {help: "additional packages and @groups, separated by spaces or one per line"}
+  proxy: {help: "URL of an HTTP proxy for dnf in the installed system", pattern: "http?(s)://!(*[[:space:]]*)"}
 memory: 4G
 tried: not
 tried_text: >-

@@ -44,6 +44,8 @@ vars:
   locale: {default: en_US.UTF-8, help: "locale, such as en_US.UTF-8", pattern: "*([![:space:]])"}
   keyboard: {default: us, help: "keyboard layout, such as us", pattern: "*([![:space:]])"}
   timezone: {default: UTC, help: "time zone, such as Europe/Oslo", pattern: "*([![:space:]])"}
+  packages: {help: "additional packages, separated by spaces or one per line"}
+  proxy: {help: "URL of an HTTP proxy for apt and snapd", pattern: "http?(s)://!(*[[:space:]]*)"}
 note: >-
   The archive has only the kernel and initrd; each machine downloads the ISO from iso_url.
   To serve it from the cluster, push the live server ISO instead of this archive.

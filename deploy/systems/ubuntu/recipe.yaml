@@ -45,6 +45,8 @@ vars:
   locale: {default: en_US.UTF-8, help: "locale, such as en_US.UTF-8", pattern: "*([![:space:]])"}
   keyboard: {default: us, help: "keyboard layout, such as us", pattern: "*([![:space:]])"}
   timezone: {default: UTC, help: "time zone, such as Europe/Oslo", pattern: "*([![:space:]])"}
+  packages: {help: "additional packages, separated by spaces or one per line"}
+  proxy: {help: "URL of an HTTP proxy for apt and snapd", pattern: "http?(s)://!(*[[:space:]]*)"}
 note: For Secure Boot, use Ubuntu's netboot archive instead. The GRUB on this ISO is not built for TFTP.
 memory: 6G
 tried: answers

@@ -60,7 +60,7 @@ static bool rule_template_name(
 
 static bool rule_template(struct rule *rule, const char *what, const char *text, bool is_seed)
 {
-	char error[120];
+	char error[160];
 	struct template_place place;
 	struct rule_names names = {.rule = rule, .what = what, .is_seed = is_seed, .is_good = true};
 	int err = template_check(text, &place, error, sizeof(error));
@@ -76,6 +76,11 @@ static bool rule_template(struct rule *rule, const char *what, const char *text,
 		!rule_has_level(rule, STATE_LEVEL_LIST_FILTERS, "a template filter for lists"))
 		return rule_refuse(rule,
 			"%s uses the filter spaces, commas or sh_list: finish the upgrade first",
+			what);
+	if (template_has_item_filter(text) &&
+		!rule_has_level(rule, STATE_LEVEL_ITEM_FILTERS, "a template filter for items"))
+		return rule_refuse(rule,
+			"%s uses the filter item_lines or item_array: finish the upgrade first",
 			what);
 	template_each_name(text, rule_template_name, &names);
 	return names.is_good;
