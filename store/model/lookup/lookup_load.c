@@ -213,7 +213,8 @@ static bool has_promise(
 	for (size_t i = 0; profile->disk_image[0] == '\0' && i < levels->count; i++)
 		if (!erasing_args_keep_answers(levels->level[i].more_args))
 			return false;
-	return erasing_permit_is_promised(profile) || released_permit_is_promised(profile);
+	return erasing_permit_is_promised(profile) ||
+	       released_permit_is_promised(profile, model_state_level(model));
 }
 
 bool model_needs_permit(

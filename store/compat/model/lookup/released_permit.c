@@ -2,6 +2,7 @@
 
 #include "proto/base/array.h"
 #include "proto/base/hash.h"
+#include "proto/compat/features.h"
 #include "proto/rule/profile/erases.h"
 
 #include <string.h>
@@ -71,6 +72,23 @@ static const uint64_t released[] = {
 	0x09db7af495f07419, 0xf80f93e9c47cc5e9, 0xa7269f00427aa989, 0x1953c7e280b7f7a3,
 	0x8d8a9fd27b434e69, 0x918968489a06111e, 0xcf5173802d25a368, 0x1ad1ea15e2539852,
 	0xac79c7e7e2ef1411,
+};
+
+/* 0.8.0, before an upgrade from 0.6.0 or earlier is finished */
+static const uint64_t released_0_8[] = {
+	0x3b58a6a36d9dee07, 0x3dad632edc322667, 0xfe4fe108a6e491ea, 0x7047af5147d9536d,
+	0xe5da6826ccb55947, 0x2934b151c0f91abb, 0xb09197ade0e8c8f1, 0x5bcefd742ca047c1,
+	0x7e632bcd6db477d1, 0x4f85e0369224baa5, 0xd6e2c692b21468db, 0x82202c58fdcbe7ab,
+	0xb4563cb6e1d25c04, 0x772c7a49d2171cd0, 0xc443e4e9850b9b15, 0x41e0716272fc8f8e,
+	0xfd898c93e66eecb6, 0xddd2e1d59490d74e, 0x2aea4c7547855593, 0xa886d8ee35764a0c,
+	0xc4574dfd73dd7591, 0xd47148d5bd1fad50, 0x18e127ad9a271e7c, 0x070b94f828c6da56,
+	0x25116c926ee9c514, 0xacab5a0c9910248d, 0xf11b38e4761795b9, 0xdf45a62f04b75193,
+	0x3fe4d54e1c39e1dc, 0xe05c892f63668105, 0x8f739445e16464a5, 0x39e5b4a2bf1a0b89,
+	0x01a0bd281fa1b2bf, 0x12f6d551cf0dae0b, 0xc20de0684d0b91ab, 0x343b094a8b48dfc5,
+	0x9ce8e7bbdcf25db2, 0xc62d2e7212abb927, 0x7544398890a99cc7, 0x1fb659e56e5f43ab,
+	0xe771626acee6eae1, 0xf8c77a947e52e62d, 0xa7de85aafc50c9cd, 0x1a0bae8d3a8e17e7,
+	0x6b208748b439c531, 0x6f1f4fbed2fc87e6, 0xd0095a2ae6fbc3ac, 0x1b89d0c09c29b896,
+	0x8a0faf5e1be58ad9,
 };
 /* clang-format on */
 
@@ -160,7 +178,7 @@ static uint64_t fingerprint(const Pxe__Profile *profile)
 	return sum;
 }
 
-bool released_permit_is_promised(const Pxe__Profile *profile)
+bool released_permit_is_promised(const Pxe__Profile *profile, uint32_t level)
 {
 	if (profile->permit[0] != '\0' || !boots_only_the_medium(profile))
 		return false;
@@ -168,6 +186,9 @@ bool released_permit_is_promised(const Pxe__Profile *profile)
 
 	for (size_t i = 0; i < ARRAY_COUNT(released); i++)
 		if (released[i] == found)
+			return true;
+	for (size_t i = 0; level >= STATE_LEVEL_RECIPES_0_8 && i < ARRAY_COUNT(released_0_8); i++)
+		if (released_0_8[i] == found)
 			return true;
 	return false;
 }

@@ -7,9 +7,10 @@
 #include "proto/msg/records.pb-c.h"
 
 #include <stdbool.h>
+#include <stdint.h>
 
 /* Is it such a profile, does its recipe request a permit, and are its boot files, answers and
- * arguments unchanged? */
-bool released_permit_is_promised(const Pxe__Profile *profile);
+ * arguments unchanged? `level` is the cluster's feature level. */
+bool released_permit_is_promised(const Pxe__Profile *profile, uint32_t level);
 
 #endif
