@@ -33,8 +33,7 @@ void fleet_target_setup(struct fleet *fleet)
 	struct fleet_troubles *troubles = &fleet->troubles;
 
 	ledger->has_targets = true;
-	ledger->has_last_disks =
-		sim->options.level == 0 || sim->options.level >= STATE_LEVEL_LAST_DISKS;
+	ledger->has_last_disks = sim->held_level == 0 || sim->held_level >= STATE_LEVEL_LAST_DISKS;
 	ledger->machine_count = FLEET_STRANGER + 2;
 	for (unsigned i = 0; i < ledger->machine_count; i++) {
 		ledger->machines[i].disks.count = 2;
