@@ -36,7 +36,7 @@ static void write_image(struct job *job, const char *path)
 
 static int print_choice(const char *rule)
 {
-	Pxe__Disk *disk = install_choose_disk(&(struct job){.disk = rule});
+	Pxe__Disk *disk = install_choose_disk(&(struct job){.disk = rule, .planned_serial = ""});
 
 	printf("/dev/%s\n", disk->name);
 	pxe__disk__free_unpacked(disk, NULL);
