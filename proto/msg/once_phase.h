@@ -72,6 +72,12 @@ static inline bool once_has_only_serial(const Pxe__Once *once)
 	       once_stop_cause(once) == ONCE_STOP(RECOVERY);
 }
 
+/* Does its rollout wait for the installed system, now or after the installation? */
+static inline bool once_wants_system(const Pxe__Once *once)
+{
+	return once->awaits_system;
+}
+
 /* Has the installation succeeded, and does its rollout wait for the installed system? */
 static inline bool once_awaits_system(const Pxe__Once *once)
 {

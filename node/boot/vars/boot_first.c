@@ -70,7 +70,7 @@ bool boot_first_may_report(const struct boot_vars *vars)
  * request, because it may lack cloud-init or systemd. */
 static bool is_awaited(const struct boot_choice *choice)
 {
-	return choice->is_once && choice->once->awaits_system &&
+	return choice->is_once && once_wants_system(choice->once) &&
 	       !boot_is_set(choice->profile->disk_image);
 }
 
