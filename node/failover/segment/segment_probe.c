@@ -9,7 +9,7 @@
 
 #define PROBE_INTERVAL_MS 500u
 #define PROBE_MISSING     2u /* unanswered probes; one is always under way */
-#define PROBE_ANONYMOUS   3u /* a neighbour is also probed without a sender address */
+#define PROBE_ANONYMOUS   3u /* a neighbour that never answered is probed without a sender */
 #define PROBE_DOUBTFUL    4u /* the host no longer counts as answering */
 #define PROBE_SILENT      6u
 #define PROBE_FRAMES_MAX  512u /* read in one step */
@@ -77,12 +77,17 @@ static void on_reply(void *ctx, const struct neighbour_message *reply)
 		return;
 	for (size_t i = 0; i < probe->count; i++) {
 		struct segment_target *target = &probe->target[i];
-		if (target->host.ip == reply->sender_ip &&
-			((is_arp && reply->target_ip == 0) || !target->host.has_mac ||
-				memcmp(reply->sender_mac, target->host.mac, ARP_MAC_BYTES) == 0)) {
+		if (target->host.ip != reply->sender_ip)
+			continue;
+		const bool is_to_probe = is_arp && reply->target_ip == 0;
+		const bool is_expected =
+			!target->host.has_mac ||
+			memcmp(reply->sender_mac, target->host.mac, ARP_MAC_BYTES) == 0;
+
+		target->needs_no_sender = is_to_probe || !is_expected;
+		if (is_to_probe || is_expected) {
 			target->unanswered = 0;
 			target->has_answered = true;
-			target->needs_no_sender = is_arp && reply->target_ip == 0;
 		}
 	}
 }
@@ -98,7 +103,7 @@ static void send_request(
 
 /* An ARP request without a sender passes a reverse path filter in any subnet, but a switch that
  * inspects ARP may drop it. A host that is just configuring the address also takes it for a conflict
- * (RFC 5227 §2.1.1), so a neighbour gets one only if it does not answer the ordinary request.
+ * (RFC 5227 §2.1.1), so a neighbour gets one only if the ordinary request has not worked for it.
  * IPv6 uses a link-local sender instead: a solicitation without one makes the target give up an
  * address that is still tentative (RFC 4862 §5.4.3). */
 static void send_requests(
@@ -106,7 +111,8 @@ static void send_requests(
 {
 	const bool is_neighbour = !socket->is6 && target->host.is_in_own_subnet && own_ip != 0;
 
-	if (!is_neighbour || target->needs_no_sender || target->unanswered >= PROBE_ANONYMOUS)
+	if (!is_neighbour || target->needs_no_sender ||
+		(!target->has_answered && target->unanswered >= PROBE_ANONYMOUS))
 		send_request(socket, &target->host, socket->is6 ? ip6_link_local(socket->mac) : 0);
 	if (is_neighbour ||
 		(target->unanswered > 0 && own_ip != 0 && ip_same_family(own_ip, target->host.ip)))

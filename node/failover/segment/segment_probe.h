@@ -26,7 +26,7 @@ struct segment_target {
 	struct segment_host host;
 	unsigned unanswered; /* probes since the last answer */
 	bool has_answered;
-	bool needs_no_sender; /* the last answer was to an ARP request from 0.0.0.0 */
+	bool needs_no_sender; /* its last reply was to 0.0.0.0, or came from another MAC address */
 	uint64_t due_ms;
 };
 
