@@ -273,11 +273,12 @@ static int cmd_cluster_init(struct ctl *ctl, const struct invocation *in)
 	if (ip_is6(conf.serve_ip))
 		ctl_note(ctl, "  the node's address is IPv6, so it does not serve IPv4 clients");
 	service_note(ctl, conf.interface, service, service_count);
-	const struct host_check check = host_check_of(&conf, false);
-
-	if (!ctl->has_checked_host)
-		host_check_warn(ctl, &check);
 	result = choose_mode(ctl, in, &conf, &settings.dhcp);
+	struct host_check check = host_check_of(&conf, false);
+
+	check.shares_dhcp = settings.dhcp != PXE__DHCP_MODE__DHCP_ON;
+	if (result == CTL_OK && !ctl->has_checked_host)
+		host_check_warn(ctl, &check);
 	if (result == CTL_OK)
 		result = node_setup_key(ctl, &conf, &node_key);
 	if (result == CTL_OK && keyfile_generate("api", &api_key) != 0)

@@ -217,7 +217,7 @@ static void choose_sources(struct doctor *doctor, struct host_check *check)
 }
 
 /* A running node tests the ports of DHCP and files itself, and knows better which of them its machines
- * need. They are tested here only to give the commands for a fault that it reports. */
+ * need. Unless it reports a fault, a closed one is therefore only a note. */
 static void apply_settings(
 	struct doctor *doctor, const Pxe__Settings *settings, struct host_check *check)
 {
@@ -228,7 +228,7 @@ static void apply_settings(
 	if (!is_witness(doctor) && toggle_is_on(settings->syslog, DEFAULT_SYSLOG))
 		check->ports |= PORTS_OF_LOGS;
 	if (own != NULL && !doctor->is_idle && own->segment[0] == '\0')
-		check->unfiltered &= ~(PORTS_OF_DHCP | PORTS_OF_FILES);
+		check->optional |= PORTS_OF_DHCP | PORTS_OF_FILES;
 	if ((check->ports & PORTS_OF_NFS) != 0 && uses_nfs(doctor))
 		check->unfiltered |= PORTS_OF_NFS;
 	if (doctor->status->n_nodes == 1)

@@ -10,6 +10,7 @@
 
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 struct host_check host_check_of(const struct node_conf *conf, bool is_witness)
 {
@@ -84,12 +85,16 @@ static void report_busy_port(enum port_id id, const struct port_use *use, struct
 
 	if (use->holder.pid != 1)
 		snprintf(command, sizeof command, "systemctl status %d", (int)use->holder.pid);
+	const char *effect = (PORT_BIT(id) & PORTS_OF_NODES) != 0
+				     ? "pxed cannot start until you stop it"
+			     : (PORT_BIT(id) & PORTS_OF_FILES) != 0
+				     ? "this node serves no machines until you stop it"
+			     : id == PORT_DHCP ? "stop it, unless the cluster is in proxy mode"
+					       : "stop it";
+
 	finding_add(list, FINDING_BAD, use->what, CODE(port_in_use),
-		"%s: in use by %s; %s until you stop it. To find its unit, run: %s", use->row->name,
-		use->holder.text,
-		(PORT_BIT(id) & PORTS_OF_NODES) != 0 ? "pxed cannot start"
-						     : "this node cannot serve machines",
-		command);
+		"%s: in use by %s; %s. To find its unit, run: %s", use->row->name, use->holder.text,
+		effect, command);
 }
 
 /* The DHCP server of another interface, such as libvirt's, does not conflict with the node. Nor does a
@@ -139,19 +144,24 @@ static void check_firewall(
 {
 	const struct node_conf *conf = check->conf;
 	const ipaddr other = own_address_neighbour(own);
-	const unsigned closed = firewall_closed_ports(conf, check->unfiltered,
-		check->machine_ip != 0 ? check->machine_ip : other,
-		check->node_ip != 0 ? check->node_ip : other);
+	const ipaddr machine_ip = check->machine_ip != 0 ? check->machine_ip : other;
+	const ipaddr node_ip = check->node_ip != 0 ? check->node_ip : other;
+	const unsigned closed = firewall_closed_ports(conf, check->unfiltered, machine_ip, node_ip);
 	const bool is_needed = (closed & ~check->optional) != 0;
 	char ports[DIAG_TEXT_BYTES], advice[DIAG_TEXT_BYTES];
 
+	if (check->unfiltered != 0 && geteuid() != 0)
+		finding_add(list, FINDING_NOTE, "firewall", CODE(not_checked),
+			"run doctor as root to test it");
 	if (closed == 0)
 		return;
 	firewall_advise(conf, closed, check->is_temporary, advice);
 	finding_add(list, is_needed ? FINDING_WARN : FINDING_NOTE, "firewall",
-		CODE(port_blocked, advice), "this host's firewall blocks %s on %s%s",
+		CODE(port_blocked, advice),
+		"this host's firewall blocks %s on %s, for hosts such as %s%s",
 		firewall_describe(conf, closed, ports), conf->interface,
-		is_needed ? "" : ", which only further nodes and a remote pxectl need");
+		TEXT_IP((closed & ~PORTS_OF_NODES) != 0 ? machine_ip : node_ip),
+		is_needed ? "" : "; that may be intended");
 }
 
 /* ---- all checks */
