@@ -7,7 +7,7 @@
  * Everything may be repeated: the node key of an attempt that was broken off is used again, and the
  * request's id follows from token and key, so the cluster answers the repeated request as it
  * answered the first. From the files until the vote, JOIN_UNFINISHED exists, and a repeated command
- * only starts the node and waits. */
+ * keeps those files. */
 #include "ctl/cli/command.h"
 #include "ctl/cli/ctl_report.h"
 #include "ctl/client/client.h"
@@ -32,6 +32,7 @@
 
 #include <sodium.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 #include <zmq.h>
@@ -56,6 +57,7 @@ struct join {
 	struct node_wait wait;
 	char *unfinished_path;
 	bool is_resumed;
+	char deferral[512]; /* why a node could not decide the request; "": none has said so */
 };
 
 static int read_token(struct ctl *ctl, const char *text, struct token *ret_token)
@@ -132,15 +134,36 @@ static bool is_witness(const struct join *join)
 	return join->token.kind == PXE__TOKEN_KIND__TOKEN_WITNESS;
 }
 
-/* Loads node.yaml if an earlier run has written it for this cluster, and its node has not voted. */
-static bool load_unfinished(struct join *join, const char *name)
+static bool agrees(const struct invocation *in, const char *option, const char *value)
 {
-	char error[NODE_CONF_ERROR_BYTES];
+	return command_text(in, option) == NULL || strcmp(command_text(in, option), value) == 0;
+}
 
-	return access(join->unfinished_path, F_OK) == 0 &&
-	       node_conf_load(join->ctl->directory, &join->conf, error, sizeof error) == 0 &&
-	       memcmp(join->conf.cluster_id, join->token.cluster_id, 16) == 0 &&
-	       (name == NULL || strcmp(name, join->conf.name) == 0);
+static bool is_same_directory(const char *option, const char *path)
+{
+	struct stat one, other;
+
+	return option == NULL || (stat(option, &one) == 0 && stat(path, &other) == 0 &&
+					 one.st_dev == other.st_dev && one.st_ino == other.st_ino);
+}
+
+/* Loads node.yaml if an unfinished run has written it for this cluster, and for these options. */
+static bool load_unfinished(struct join *join, const struct invocation *in, const char *name)
+{
+	struct node_conf *conf = &join->conf;
+	char error[NODE_CONF_ERROR_BYTES], http[8], tftp[8];
+
+	if (access(join->unfinished_path, F_OK) != 0 || !node_setup_will_start(join->ctl, in) ||
+		node_conf_load(join->ctl->directory, conf, error, sizeof error) != 0)
+		return false;
+	snprintf(http, sizeof http, "%u", conf->http_port);
+	snprintf(tftp, sizeof tftp, "%u", conf->tftp_port);
+	return memcmp(conf->cluster_id, join->token.cluster_id, 16) == 0 &&
+	       is_same_directory(command_text(in, "data"), conf->data_dir) &&
+	       (name == NULL || strcmp(name, conf->name) == 0) &&
+	       agrees(in, "interface", conf->interface) &&
+	       agrees(in, "address", TEXT_IP(conf->serve_ip)) && agrees(in, "http-port", http) &&
+	       agrees(in, "tftp-port", tftp);
 }
 
 static void warn_of_host(const struct join *join)
@@ -151,6 +174,7 @@ static void warn_of_host(const struct join *join)
 	if (node_ip != join->conf.serve_ip &&
 		node_interface_towards(node_ip) == join->conf.serve_ip)
 		check.node_ip = node_ip;
+	check.shares_dhcp = false; /* the cluster's mode is not known yet */
 	if (join->is_resumed)
 		check.daemon = HOST_DAEMON_STOPPED; /* it may also run */
 	host_check_warn(join->ctl, &check);
@@ -163,7 +187,7 @@ static int prepare(struct join *join, const struct invocation *in)
 
 	if (result == CTL_OK)
 		result = read_name(join->ctl, in, &name);
-	join->is_resumed = result == CTL_OK && load_unfinished(join, name);
+	join->is_resumed = result == CTL_OK && load_unfinished(join, in, name);
 	if (result == CTL_OK && !join->is_resumed)
 		result = node_setup_prepare(join->ctl, in, join->token.address[0].ip, &join->conf);
 	if (result == CTL_OK)
@@ -171,9 +195,8 @@ static int prepare(struct join *join, const struct invocation *in)
 	if (result != CTL_OK)
 		return result;
 	warn_of_host(join);
-	if (join->is_resumed)
-		return CTL_OK;
-	snprintf(join->conf.name, sizeof join->conf.name, "%s", name == NULL ? "" : name);
+	if (!join->is_resumed)
+		snprintf(join->conf.name, sizeof join->conf.name, "%s", name == NULL ? "" : name);
 	memcpy(join->conf.cluster_id, join->token.cluster_id, 16);
 	return node_setup_key(join->ctl, &join->conf, &join->key);
 }
@@ -233,7 +256,10 @@ static Pxe__JoinReply *read_reply(struct join *join)
 		if (reply != NULL &&
 			(reply->status == PXE__ADMIN_STATUS__ADMIN_NO_QUORUM ||
 				reply->status == PXE__ADMIN_STATUS__ADMIN_UNKNOWN_OUTCOME)) {
-			ctl_note(join->ctl, "%s", reply->message); /* another one may do better */
+			if (join->deferral[0] == '\0')
+				ctl_note(join->ctl, "%s",
+					reply->message); /* another one may do better */
+			snprintf(join->deferral, sizeof join->deferral, "%s", reply->message);
 			pxe__join_reply__free_unpacked(reply, NULL);
 			reply = NULL;
 		}
@@ -276,6 +302,10 @@ static int fail_join(const struct join *join)
 	struct strbuf causes = strbuf_over(text, sizeof text);
 	bool may_be_blocked = false;
 
+	if (join->deferral[0] != '\0')
+		return ctl_fail(join->ctl, CTL_UNREACHABLE,
+			"cannot join: %s\n  Repeat this command when the cluster has a quorum.",
+			join->deferral);
 	for (size_t i = 0; i < join->token.address_count; i++) {
 		strbuf_printf(&causes, "\n  %s: %s", join->links[i].endpoint + strlen("tcp://"),
 			join->sent[i] ? "connected, but does not answer"
@@ -435,7 +465,7 @@ static bool report_failover(struct join *join)
 		if (is_failover_settled(status) || clock_now_ms() >= end_ms)
 			break;
 		node_setup_show_progress(
-			ctl, &join->wait, "waiting until this node can replace another");
+			ctl, &join->wait, "waiting for the cluster's FAILOVER line to settle");
 	}
 	ctl_record(
 		ctl, json_pack("{s:o}", "failover", report_part_message(&status->failover->base)));
@@ -465,30 +495,6 @@ static int start_node(struct join *join, const struct invocation *in, bool *ret_
 	return result;
 }
 
-static void report_joined(const struct join *join, const char *cluster)
-{
-	fprintf(join->ctl->out, "joined '%s' as %s\n", cluster, join->conf.name);
-	ctl_record(join->ctl, json_pack("{s:o, s:o}", "cluster", msg_json_text(cluster), "node",
-				      msg_json_text(join->conf.name)));
-	fflush(join->ctl->out);
-}
-
-static int resume(struct join *join, const struct invocation *in)
-{
-	const Pxe__Status *status;
-	bool started = false;
-	int result = start_node(join, in, &started);
-
-	if (result != CTL_OK || !started)
-		return result;
-	result = client_status(join->ctl, &status);
-	if (result != CTL_OK)
-		return result;
-	report_joined(join, status->cluster);
-	(void)report_failover(join);
-	return CTL_OK;
-}
-
 static int finish(struct join *join, const struct invocation *in, const Pxe__JoinReply *reply)
 {
 	bool started = false;
@@ -498,13 +504,17 @@ static int finish(struct join *join, const struct invocation *in, const Pxe__Joi
 		ctl_caution(join->ctl, CODE(join_caveat), "%s", reply->message);
 	if (result == CTL_OK && node_setup_will_start(join->ctl, in))
 		result = mark_unfinished(join);
-	if (result == CTL_OK)
+	if (result == CTL_OK && !join->is_resumed)
 		result = write_files(join, reply);
 	if (result == CTL_OK)
 		result = start_node(join, in, &started);
 	if (result != CTL_OK)
 		return result;
-	report_joined(join, reply->settings->cluster);
+	fprintf(join->ctl->out, "joined '%s' as %s\n", reply->settings->cluster, join->conf.name);
+	ctl_record(join->ctl,
+		json_pack("{s:o, s:o}", "cluster", msg_json_text(reply->settings->cluster), "node",
+			msg_json_text(join->conf.name)));
+	fflush(join->ctl->out);
 	if (started && report_failover(join))
 		return CTL_OK;
 	if (reply->settings->n_service_ip == 0 && !command_flag(in, "other-segment"))
@@ -531,6 +541,26 @@ static int join_cluster(struct join *join, const struct invocation *in)
 		sodium_memzero(reply->api_secret_key.data, reply->api_secret_key.len);
 		pxe__join_reply__free_unpacked(reply, NULL);
 	}
+	return result;
+}
+
+/* The cluster answers a member's survey as it answered its join. */
+static int resume(struct join *join, const struct invocation *in)
+{
+	Pxe__JoinReply *reply = NULL;
+	int result = request_once(join, true, &reply);
+
+	if (result != CTL_OK)
+		return result;
+	if (reply->self != NULL && reply->self->id == join->conf.id && !reply->self->removing)
+		result = finish(join, in, reply);
+	else
+		result = ctl_fail(join->ctl, CTL_CONFLICT,
+			"this host has the files of node %s, which is no longer a member of the cluster.\n"
+			"  To set it up again: stop pxed, move %s and %s away, and join with a new token",
+			join->conf.name, join->ctl->directory, join->conf.data_dir);
+	sodium_memzero(reply->api_secret_key.data, reply->api_secret_key.len);
+	pxe__join_reply__free_unpacked(reply, NULL);
 	return result;
 }
 

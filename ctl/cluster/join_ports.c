@@ -8,6 +8,7 @@
 #include "proto/diag/codes/doctor.h"
 #include "proto/host/tcp_probe.h"
 #include "proto/msg/msg_ip.h"
+#include "proto/wording/server_names.h"
 
 #include <errno.h>
 
@@ -64,6 +65,8 @@ static void describe(const struct node_ports *ports, struct strbuf *text)
 		const Pxe__Member *member = ports->member[i];
 		const char *server = member->server != NULL ? member->server->host_name : "";
 
+		if (!server_names_differ(member->name, server))
+			server = "";
 		strbuf_printf(text, "\n  TCP port %u (%s) of node %.63s at %s%s%.64s",
 			ports->target[i].port, ports->is_peer[i] ? "replication" : "images",
 			member->name, TEXT_IP(ports->target[i].ip),
@@ -83,8 +86,11 @@ int join_ports_check(const struct ctl *ctl, const Pxe__JoinReply *survey, bool c
 		if (copies_images && survey->members[i]->role == PXE__MEMBER_ROLE__MEMBER_FULL)
 			add_port(&ports, survey->members[i], false);
 	}
-	const bool is_cut_off = probe_all(&ports);
+	bool is_cut_off = probe_all(&ports);
 
+	/* Only the leader sends the state. */
+	for (size_t i = 0; i < ports.count; i++)
+		is_cut_off |= ports.is_peer[i] && ports.member[i]->id == survey->leader;
 	describe(&ports, &text);
 	if (is_cut_off)
 		return ctl_fail_as(ctl, CTL_UNREACHABLE, CODE(port_unreachable),
@@ -121,13 +127,17 @@ bool join_ports_find_obstacle(
 	for (size_t i = 0; i < start.member_count; i++)
 		if (start.members[i]->id != conf->id)
 			add_port(&ports, start.members[i], true);
-	if (blocks_all_nodes(conf, &ports))
+	bool is_blocked = blocks_all_nodes(conf, &ports);
+
+	if (is_blocked)
 		strbuf_printf(&text,
 			"the firewall of this host (%s) blocks TCP port %u, to which the other nodes "
 			"connect. The warning above has the command that opens it",
 			TEXT_IP(conf->serve_ip), port_table_number(conf, PORT_PEER));
-	else if (probe_all(&ports))
+	else
+		is_blocked = probe_all(&ports);
+	if (text.bytes == 0 && ports.count > 0)
 		describe(&ports, &text);
 	node_start_fini(&start);
-	return text.bytes > 0;
+	return is_blocked;
 }

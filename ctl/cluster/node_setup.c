@@ -418,14 +418,15 @@ static enum node_stage find_stage(struct ctl *ctl, const char *name, char *ret_l
 
 static int wait_for_vote(struct ctl *ctl, const char *name, struct node_wait *wait)
 {
-	const unsigned limit_ms = ctl->timeout_ms != 0 ? ctl->timeout_ms : WAIT_MS;
+	const uint64_t end_ms = clock_now_ms() + (ctl->timeout_ms != 0 ? ctl->timeout_ms : WAIT_MS);
 	const bool is_live = isatty(fileno(ctl->err)) && !ctl->quiet;
 	uint64_t check_due_ms = clock_now_ms() + WAIT_CHECK_MS;
 	enum node_stage stage = STAGE_NO_LEADER;
 	char line[256] = "";
 	bool is_blocked = false;
 
-	for (unsigned waited = 0; !is_blocked && waited < limit_ms; waited += WAIT_STEP_MS) {
+	for (bool is_last = false; !is_blocked && !is_last;) {
+		is_last = clock_now_ms() >= end_ms;
 		stage = find_stage(ctl, name, line, sizeof line);
 		if (is_live) {
 			fprintf(ctl->err, "\r  %-76s", line);
@@ -448,7 +449,7 @@ static int wait_for_vote(struct ctl *ctl, const char *name, struct node_wait *wa
 		fputc('\n', ctl->err);
 	else if (stage == STAGE_VOTER)
 		ctl_note(ctl, "  %s", line);
-	if (is_blocked)
+	if (stage == STAGE_NO_LEADER && wait->obstacle[0] != '\0')
 		return ctl_fail(ctl, CTL_NO, "%s is not a voter yet: %s", name, wait->obstacle);
 	return stage == STAGE_VOTER
 		       ? CTL_OK

@@ -15,8 +15,8 @@
 /* The waits of one command. */
 struct node_wait {
 	uint64_t note_due_ms;
-	/* Called every few seconds while the node has no leader. Returns true, and says why, if it
-	 * cannot get one. May be NULL. */
+	/* Called every few seconds while the node has no leader. Writes what may be in its
+	 * way, or "", and returns true if it cannot get one. May be NULL. */
 	bool (*is_blocked)(void *ctx, char ret_obstacle[NODE_OBSTACLE_BYTES]);
 	void *ctx;
 	char obstacle[NODE_OBSTACLE_BYTES];

@@ -118,7 +118,31 @@ def test_a_slow_join_shows_its_progress_and_can_be_repeated(lab, files):
     slow = typed(second, f"{join} --timeout 20s")
     assert slow.returncode == 1 and "not finished yet: " in slow.stdout and "repeat the command" in slow.stdout, slow.stdout
     lab.sw("nft", "delete table bridge site")
-    assert "joined 'pxe' as pxe2" in succeed(second, join)
+    for options in "--http-port 8080", "--data /tmp", "--name other", "--no-start":
+        assert typed(second, f"{join} {options}").returncode == 7
+    assert "joined 'pxe' as pxe2" in succeed(second, f"{join} --http-port 80 --data /var/lib/pxecluster/")
+
+
+def test_an_unfinished_join_of_a_removed_node_is_not_continued(lab, files):
+    first, second, _ = lab.nodes
+    join = join_command(create_pair(first, files))
+    drop(second, "tcp dport 7440")
+    assert typed(second, join).returncode == 1
+    second.exec("nft", "delete table inet site")
+    wait_for("its vote", lambda: sorted(each["raft_role"] for each in query(first, "pxectl status")["nodes"]) == ["leader", "voter"])
+    succeed(first, "pxectl health --wait && pxectl node remove pxe2 --yes")
+    refused = typed(second, join)
+    assert refused.returncode == 7 and "no longer a member" in refused.stdout, refused.stdout
+
+
+def test_a_third_server_needs_the_port_of_the_leader(lab, files):
+    first, second, third = lab.nodes
+    succeed(second, join_command(create_pair(first, files)))
+    join = "pxectl cluster join " + re.search(r"pxe1\.\w+", succeed(first, "pxectl cluster token create"))[0]
+    leader = next(node for node in lab.nodes if node.name == query(first, "pxectl status")["leader"])
+    drop(leader, "ip saddr 10.20.0.13 tcp dport 7440")
+    refused = typed(third, join)
+    assert refused.returncode == 3 and f"TCP port 7440 (replication) of node {leader.name}" in refused.stdout, refused.stdout
 
 
 def test_doctor_names_nfs_once_a_profile_needs_it(lab, files):
@@ -184,6 +208,10 @@ def test_nodes_do_not_contest_the_address_of_a_neighbour(lab, files):
     def requests():
         return [int(count) for count in re.findall(r"packets (\d+)", lab.sw("nft", "list table bridge count").stdout)]
     wait_for("several probes", lambda: sum(requests()) >= 6)
-    assert requests()[1] == 0
     tools.sh("nmcli connection up 'boot network'")
+    second.exec("sysctl", "net.ipv4.conf.eth1.arp_ignore=8")  # as while a slow server configures its address
+    before = requests()[0]
+    wait_for("unanswered probes", lambda: requests()[0] >= before + 5)
+    second.exec("sysctl", "net.ipv4.conf.eth1.arp_ignore=0")
+    assert requests()[1] == 0
     succeed(first, "pxectl health --wait")

@@ -120,6 +120,7 @@ static void answer_survey(
 		list[reply.n_neighbours++] = neighbour;
 	}
 	reply.neighbours = list;
+	reply.leader = view.leader;
 	/* The records are only read. An unknown token may be a guess, so it gets none of them. */
 	reply.members = (Pxe__Member **)(uintptr_t)running;
 	reply.n_members = is_token_known ? reply.n_members : 0;
