@@ -35,10 +35,10 @@ jobs:
           tag=$(gh release view --json tagName --jq .tagName)
           gh release download "$tag" --pattern '*.bundled.txt' --dir lists
           revision=$(find lists -type f | cut -d- -f3 | sort -n | tail -n 1)
-          deploy/portable/bundled outdated "lists/pxecluster-$tag-$revision"-* > outdated
-          if [ -s outdated ]; then
+          deploy/portable/bundled outdated "lists/pxecluster-$tag-$revision"-* > report
+          if [ -s report ]; then
             echo "::warning::pxecluster $tag-$revision has outdated libraries or boot loaders."
-            sed 's/^/- /' outdated | tee -a "$GITHUB_STEP_SUMMARY"
+            sed 's/^/- /' report | tee -a "$GITHUB_STEP_SUMMARY"
             printf 'tag=%s\nrevision=%s\n' "$tag" "$((revision + 1))" >> "$GITHUB_OUTPUT"
           fi
 
