@@ -81,7 +81,8 @@ def test_a_machine_boots(lab, work, name, form, firmware):
     if form == "rpm":
         rpm = one(PORTABLE, "pxecluster-[0-9]*.rpm")
         assert {line for line in run("rpm", "-qp", "--requires", rpm).stdout.splitlines() if "rpmlib" not in line} == {"/bin/sh"}
-        run("unshare", "--mount", "sh", "-ec", 'mount --rbind /dev "$0/dev"; mount --rbind /proc "$0/proc"; rpm --root "$0" -i --nodeps "$1"', root.tree, rpm)
+        run("unshare", "--mount", "sh", "-ec", 'mount --rbind /dev "$0/dev"; mount --rbind /proc "$0/proc"; rpm --root "$0" -i --nodeps "$1"',
+            root.tree, rpm)
     else:
         root.sh(INSTALL[form])
     assert root.sh("stat -c %U /var/lib/pxecluster").stdout == "pxecluster\n"
@@ -213,7 +214,8 @@ def test_a_node_joins_is_upgraded_and_keeps_its_data_when_it_is_removed(lab, wor
             node.kill()
         shell(system, INSTALL[form])
         assert lease["ip"] in shell(system, "pxectl lease list")
-        assert client.run("curl", "-fsS", "--noproxy", "*", f"http://{system.ip}/kept/debian_version").stdout == (root.tree / "etc/debian_version").read_text()
+        kept = client.run("curl", "-fsS", "--noproxy", "*", f"http://{system.ip}/kept/debian_version").stdout
+        assert kept == (root.tree / "etc/debian_version").read_text()
         for node in lab.nodes:
             node.start()
         expect_bundle_votes(system)
