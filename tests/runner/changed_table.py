@@ -268,7 +268,7 @@ ROWS: dict[str, list[str]] = {
     "ctl/top/": lab("top stages"),
     "ctl/webhook/": lab("webhook"),
 
-    "deploy/": lab("package portable container arm64 setup host_safety"),
+    "deploy/": lab("package portable container arm64 guest_nodes setup host_safety"),
     "deploy/{CMakeLists.txt,build,grouping/,progress,packages,releases}": [SHORT, *lab("grouping")],
     "deploy/agent/": [*AGENT, *lab("agent_boot agent_arm64")],
     "deploy/ansible/": [*lab("ansible handover*"), *script("ansible")],
@@ -280,6 +280,7 @@ ROWS: dict[str, list[str]] = {
     "deploy/docs/tutorial.md": lab("tutorial page_tutorial"),
     "deploy/docs/rack.md": lab("rack_page bonds_boot"),
     "deploy/examples/": lab("prometheus site ansible netbox"),
+    "deploy/examples/compose.yaml": lab("container guest_nodes"),
     "deploy/lab/": [SHORT],
     "deploy/manual/": lab("html_manual package"),
     "deploy/portable/": lab("portable"),

@@ -8,7 +8,8 @@ from pathlib import Path
 
 from collect import Collected
 from job import BUILD, CORES, DAY, PYTHON, ROOT, Job, Tier
-from plan_pytest import ARM64_TEST, ASAN, CONTAINER_TEST, GUEST, PACKAGE_TEST, PORTABLE_TEST, PROGRAMS, lab_job, lab_jobs, pytest_job, within
+from plan_pytest import (ARM64_TEST, ASAN, CONTAINER_TEST, GUEST, GUEST_NODES_TEST, PACKAGE_TEST, PORTABLE_TEST, PROGRAMS, lab_job, lab_jobs,
+                         pytest_job, within)
 from reports import CtestReport
 
 STAGES = {"build": "gcc; warnings are errors. With --full: clang with ASan and UBSan, TSan, the fuzzers, and released versions from git",
@@ -122,7 +123,7 @@ def package_jobs(tests: Sequence[Collected], long: bool) -> Iterator[Job]:
     yield Job("packages", "portable packages", ["deploy/package", "portable"], size=CORES, needs=["root tree of Debian 12"])
     yield Job("packages", "portable packages for arm64", ["deploy/package", "--arch", "arm64", "portable"], size=CORES, needs=["root tree for arm64"])
     # In the lane "lab", they would hold back all virtual machines until the last build has ended.
-    for name in (ARM64_TEST, PORTABLE_TEST):
+    for name in (ARM64_TEST, PORTABLE_TEST, GUEST_NODES_TEST):
         yield replace(lab_job("packages", f"lab/{name}", [test for test in tests if test.file.stem == name], PROGRAMS), lane="downloads")
 
 

@@ -9,7 +9,7 @@ from reports import PytestReport
 
 PROGRAMS, ASAN, GUEST = "build/programs", "build/asan", "build/guest"  # names of jobs
 PACKAGE_TEST, CONTAINER_TEST, ARM64_TEST = "test_package", "test_container", "test_arm64"  # belong to the stage "packages"
-PORTABLE_TEST = "test_portable"  # and so does this
+PORTABLE_TEST, GUEST_NODES_TEST = "test_portable", "test_guest_nodes"  # and so do these
 INSTALLATIONS_TEST = "test_install_debian_whole"
 # These start first, so that none of them is left to run alone at the end.
 LONGEST = ["test_scripts", "test_matrix_failover", "test_matrix", "test_upgrade", "test_nodes", "test_durable", "test_chaos", "test_service",
@@ -122,7 +122,7 @@ def lab_jobs(tests: Sequence[Collected], tier: Tier) -> Iterator[Job]:
     files: dict[str, list[Collected]] = {}
     for test in tests:
         files.setdefault(test.file.stem, []).append(test)
-    names = sorted(files.keys() - {PACKAGE_TEST, CONTAINER_TEST, ARM64_TEST, PORTABLE_TEST})
+    names = sorted(files.keys() - {PACKAGE_TEST, CONTAINER_TEST, ARM64_TEST, PORTABLE_TEST, GUEST_NODES_TEST})
     names.sort(key=lambda name: LONGEST.index(name) if name in LONGEST else len(LONGEST))
     jobs = [job for name in names for job in file_jobs(files[name], tier)]
     for job in sorted(jobs, key=lambda job: ASAN not in job.needs):  # their build is ready late: they take the next free slot

@@ -16,6 +16,7 @@ SHELL_PORT = 2300
 KERNEL = "?name(^linux-image-[0-9].*-cloud-amd64$)?reverse-depends(?exact-name(linux-image-cloud-amd64))"
 MODULES = ["crc32c_generic", "virtio_pci", "virtio_net", "macvlan", "tcp_diag", "nf_tables", "nft_counter", "nft_ct", "nft_fib_netdev",
            "nf_conntrack_netlink"]
+X86 = ["qemu-system-x86_64", "-cpu", "qemu64,+rdrand"]
 INIT = """#!/bin/busybox sh
 /bin/busybox --install -s /bin
 mkdir -p /proc /sys /dev /run /tmp /etc /node
@@ -51,26 +52,27 @@ def copy_modules(kernel, folder):
         copy(name)
 
 
-class GuestNode:
-    """The machine ends with the lab's namespaces."""
+def make_initrd(kernel, tree):
+    """Adds the modules and /init to a tree that has /bin/busybox. Returns the arguments for QEMU."""
+    copy_modules(kernel, tree / "modules")
+    (tree / "init").write_text(INIT.format(ip=Guest.ip, port=SHELL_PORT))
+    (tree / "init").chmod(0o755)
+    run("sh", "-c", "find . | cpio --quiet -o -H newc -O ../initrd", cwd=tree)
+    return ["-kernel", next(kernel.glob("boot/vmlinuz-*")), "-initrd", tree.parent / "initrd"]
+
+
+class Guest:
+    """A virtual machine with a shell on SHELL_PORT. It ends with the lab's namespaces."""
 
     name, ip = "guest", f"{PREFIX}.19"
 
-    def __init__(self, lab, suite):
+    def __init__(self, lab, qemu, arguments="console=ttyS0"):
         self.lab = lab
-        kernel, tree = package(suite, "cloud-kernel", KERNEL), lab.dir / "guest"
-        for program in (lab.bin / "node/pxed", lab.bin / "ctl/pxectl", *map(shutil.which, ("busybox", "ss", "nft"))):
-            copy_program(program, tree)
-        copy_modules(kernel, tree / "modules")
-        (tree / "init").write_text(INIT.format(ip=self.ip, port=SHELL_PORT))
-        (tree / "init").chmod(0o755)
-        run("sh", "-c", "find . | cpio --quiet -o -H newc -O ../initrd", cwd=tree)
         machine = lab.machine(self.name, "52:54:00:79:09:01", "bios")
         machine.connect()
-        process = spawn(["ip", "netns", "exec", lab.switch, "qemu-system-x86_64", "-accel", "tcg", "-cpu", "qemu64,+rdrand", "-m", "1024",
+        process = spawn(["ip", "netns", "exec", lab.switch, *qemu, "-accel", "tcg", "-m", "1024",
                          "-nodefaults", "-no-reboot", "-display", "none", "-serial", f"file:{machine.serial}",
-                         "-kernel", next(kernel.glob("boot/vmlinuz-*")), "-initrd", lab.dir / "initrd",
-                         "-append", "console=ttyS0 quiet no_timer_check mitigations=off panic=-1",
+                         "-append", f"{arguments} quiet no_timer_check mitigations=off panic=-1",
                          "-netdev", f"tap,id=card,ifname={machine.tap},script=no,downscript=no",
                          "-device", f"virtio-net-pci,netdev=card,romfile=,mac={machine.mac}"], nice=-10, stdout=subprocess.DEVNULL)
 
@@ -80,9 +82,9 @@ class GuestNode:
                 return shell.connect_ex((self.ip, SHELL_PORT)) == 0
         wait_for("the guest's shell", has_shell, timeout=BOOT_S)
 
-    def run(self, script):
+    def run(self, script, timeout=PATIENCE):
         with socket_in(self.lab.nodes[0].ns) as shell:
-            shell.settimeout(PATIENCE)
+            shell.settimeout(timeout)
             shell.connect((self.ip, SHELL_PORT))
             shell.sendall(f"(set -e; {script}\n) < /dev/null 2>&1; echo =$?; exit\n".encode())
             output = ""
@@ -91,6 +93,21 @@ class GuestNode:
                     return output
                 output += line
         raise AssertionError(f"{script}: {output}")
+
+    def addresses(self):
+        return set(re.findall(r"inet6? (\S+)/", self.run("ip address")))
+
+    def metric(self, name):
+        found = re.search(rf"^pxecluster_{name}\S* (\d+)", self.run("busybox wget -qO- http://127.0.0.1/metrics || true"), re.M)
+        return found and int(found[1])
+
+
+class GuestNode(Guest):
+    def __init__(self, lab, suite):
+        kernel, tree = package(suite, "cloud-kernel", KERNEL), lab.dir / "guest"
+        for program in (lab.bin / "node/pxed", lab.bin / "ctl/pxectl", *map(shutil.which, ("busybox", "ss", "nft"))):
+            copy_program(program, tree)
+        super().__init__(lab, [*X86, *make_initrd(kernel, tree)])
 
     def join(self):
         first = self.lab.nodes[0]
@@ -105,10 +122,3 @@ class GuestNode:
 
     def kill(self):
         self.run("pid=$(cat /run/pid); kill -9 $pid; while [ -e /proc/$pid ]; do sleep 0.1; done")
-
-    def addresses(self):
-        return set(re.findall(r"inet6? (\S+)/", self.run("ip address")))
-
-    def metric(self, name):
-        found = re.search(rf"^pxecluster_{name}\S* (\d+)", self.run("wget -q -O - http://127.0.0.1/metrics || true"), re.M)
-        return found and int(found[1])

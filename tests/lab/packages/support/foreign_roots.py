@@ -15,7 +15,8 @@ from lab import run
 PORTABLE = ROOT / "build" / "packages" / "portable"
 CACHE = Path(os.environ.get("PXE_CACHE", "/var/cache/pxecluster")) / "foreign-roots"
 # Debian's rpm does not know that the root has /bin/sh.
-INSTALL = {"tarball": "cd /tmp; (umask 077; tar --no-same-permissions -xzf /packages/pxecluster-[0-9]*.tar.gz); pxecluster-*/install; rm -r pxecluster-*",
+INSTALL = {"tarball": "cd /tmp; (umask 077; tar --no-same-permissions -xzf /packages/pxecluster-[0-9]*.tar.gz); "
+                      "sh pxecluster-*/install; rm -r pxecluster-*",
            "deb": "dpkg --install /packages/pxecluster_*.deb", "rpm": "rpm --reinstall --nodeps /packages/pxecluster-[0-9]*.rpm"}
 REMOVE = {"tarball": "pxecluster-uninstall", "deb": "dpkg --purge pxecluster", "rpm": "rpm --erase pxecluster"}
 ENTER = """#!/bin/sh
@@ -45,17 +46,26 @@ def make_el8(tree: Path) -> None:
     assert "version 2.28" in run("chroot", tree, "/lib64/ld-linux-x86-64.so.2", "/lib64/libc.so.6").stdout
 
 
+def make_debian(tree: Path, suite: str, packages: str) -> None:
+    run("mmdebstrap", "--variant=apt", "--dpkgopt=force-unsafe-io", f"--include=systemd-sysv,{packages}", suite, tree,
+        os.environ.get("PXE_MIRROR", "http://deb.debian.org/debian"), timeout=1800)
+
+
+def make_docker(tree: Path) -> None:
+    """Debian 13 with a kernel. The Compose of Debian 12 is version 1, which `docker compose` has replaced."""
+    make_debian(tree, "trixie", "linux-image-cloud-amd64,zstd,busybox,iproute2,docker.io,docker-cli,docker-compose")
+
+
 def cached_root(name: str) -> Path:
-    """The name is busybox, el8 or a release of Debian."""
+    """The name is busybox, el8, docker or a release of Debian."""
     CACHE.mkdir(parents=True, exist_ok=True)
     if not (CACHE / name).exists():
         with tempfile.TemporaryDirectory(dir=CACHE) as work:
             tree = Path(work, "root")
-            if make := {"busybox": make_busybox, "el8": make_el8}.get(name):
+            if make := {"busybox": make_busybox, "el8": make_el8, "docker": make_docker}.get(name):
                 make(tree)
             else:
-                run("mmdebstrap", "--variant=apt", "--dpkgopt=force-unsafe-io", "--include=systemd-sysv,libnss-systemd,rpm", name, tree,
-                    os.environ.get("PXE_MIRROR", "http://deb.debian.org/debian"), timeout=1800)
+                make_debian(tree, name, "libnss-systemd,rpm")
             tree.rename(CACHE / name)
     return CACHE / name
 
