@@ -9,6 +9,7 @@ import shutil
 import sys
 import zipfile
 from pathlib import Path
+from urllib.parse import unquote
 
 import publishers
 import pytest
@@ -261,14 +262,22 @@ def test_a_lease_costs_as_many_instructions_as_with_the_native_package(work):
     assert float(re.findall(r"([\d.]+) of the first", said)[1]) < 1.05
 
 
-def test_an_outdated_library_is_reported_and_sources_are_downloaded(work):
+def test_an_outdated_library_is_reported(work):
     tool, listed = ROOT / "deploy/portable/bundled", one(PORTABLE, "*.bundled.txt")
     assert run(tool, "outdated", listed, timeout=600).stdout == ""
     (work / "old").write_text(re.sub(r" libc6 \S+", " libc6 2.36-1", listed.read_text()))
     assert re.fullmatch(r"libc6:amd64 2.36-1 -> 2.36-\S+\n", run(tool, "outdated", work / "old", timeout=600).stdout)
-    (work / "some").write_text("".join(re.findall(r".* (?:libmnl0|shim-signed) .*\n", listed.read_text())))
-    run(tool, "sources", "some", cwd=work, timeout=600)
-    assert {path.name.split("_")[0] for path in work.glob("*.dsc")} == {"libmnl", "shim", "shim-signed"}
+
+
+def test_the_archive_lists_the_exact_source_of_every_bundled_package(work):
+    """apt only prints the addresses, because the sources are large, and some mirrors have only their index."""
+    listed = one(PORTABLE, "*.bundled.txt")
+    for suite in ("bookworm", "trixie"):
+        run(ROOT / "deploy/debian-apt", suite, "source", "get", "update", timeout=600)
+    (work / "apt.conf").write_text('APT::Get::Print-URIs "true";')
+    said = run(ROOT / "deploy/portable/bundled", "sources", listed, cwd=work, env={**os.environ, "APT_CONFIG": str(work / "apt.conf")}).stdout
+    names = set(re.findall(r" (\S+)_\S+\.dsc ", said))
+    assert names == set(re.findall(r"/package/([^/]+)/", unquote(listed.read_text()))) and names > {"glibc", "ipxe", "shim", "shim-signed"}
 
 
 def test_setup_builds_the_bundle_with_podman_on_another_system(work):
