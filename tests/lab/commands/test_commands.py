@@ -228,7 +228,7 @@ def test_doctor_of_a_group_member_does_not_warn_about_pxed(node):
     shown = node.exec("setpriv", "--reuid", uid + 1, "--regid", gid + 1, "--groups", gid, pxectl, "--dir", node.conf, "doctor", check=False).stdout
     ports = re.findall(r"(?m)^(\w+) +port (\d+)", shown)
     assert {"67", "69", "80", "111", "2049", "7440"} <= {port for _, port in ports} and {level for level, _ in ports} == {"ok"}, shown
-    assert re.findall(r"(?m)^(\w+) .*as root", shown) == ["note"], shown
+    assert re.findall(r"(?m)^(\w+) +(\w+) .*as root", shown) == [("note", "firewall"), ("note", "service")], shown
     node.pxectl("cluster", "set", "service=none")
 
 
