@@ -39,7 +39,8 @@ LAYERS = {
     "node/manage": ["key_proxy web task rollout select", "admin", "api"],
     "node/manage/admin": ["server", "cluster", "review", "requests", "status", "."],
     "node/manage/api": ["route", "stream openapi", "server", "."],
-    "ctl": ["cli", "client preflight", "object", "system", "image boot access dns webhook", "cluster", "doctor site backup top serve", "import", "lease", "."],
+    "ctl": ["cli", "client preflight", "object", "system", "image boot access dns webhook", "cluster",
+            "doctor site backup top serve", "import", "lease", "."],
     "ctl/site": ["read", "plan export", "check apply", "."],
     "ctl/image": ["media", "download", "transfer", "root efi named", "windows profile", "."],
     "ctl/import": ["common", "source", "site", "dnsmasq dhcpd kea compare", "."]}

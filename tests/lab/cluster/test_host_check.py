@@ -23,7 +23,8 @@ BLOCKED = "this host's firewall blocks UDP 67, 69, 111, 4011 and TCP 80, 111, 20
 def lab():
     with servers("pxh") as made:
         for node in made.nodes:  # like systemd, it accepts a second start
-            (node.dir / "home/systemctl").write_text(f'#!/bin/sh\n[ "$1" = enable ] && {{ [ -S /run/pxecluster/api.sock ] || echo >{node.dir}/start; }}\n')
+            start = f"[ -S /run/pxecluster/api.sock ] || echo >{node.dir}/start"
+            (node.dir / "home/systemctl").write_text(f'#!/bin/sh\n[ "$1" = enable ] && {{ {start}; }}\n')
         yield made
         for node in made.living():
             if not (node.conf / "node.yaml").exists():

@@ -124,7 +124,8 @@ def test_a_corrected_disk_is_planned_again(server, client, tmp_path, scope):
     node.pxectl("host", "set", client.name, "--group", client.name)
     node.pxectl("boot", "once", client.name, "install")
     write(tmp_path / "site.yaml", json.dumps({"version": 1, "hosts": [{"name": client.name, "mac": client.mac, "vars": {"disk": "sda"}}]}))
-    done = node.pxectl(*(["apply", "-f", tmp_path / "site.yaml", "--yes"] if scope == "site file" else [scope, "set", client.name, "--var", "disk=sda"]))
+    done = node.pxectl(*(["apply", "-f", tmp_path / "site.yaml", "--yes"] if scope == "site file" else
+                         [scope, "set", client.name, "--var", "disk=sda"]))
     assert "now erases sda" in done.stderr, done
     server.load("casper")
     assert server.erases("SYS-1", "DATA") == "SYS-1"

@@ -1,4 +1,6 @@
-"""The real firewalld, ufw and NetworkManager of Debian 13 on a server of walkthrough.py. They run in a copy of a cached root, so this host gets none of them."""
+"""The real firewalld, ufw and NetworkManager of Debian 13 on a server of walkthrough.py.
+
+They run in a copy of a cached root, so this host gets none of them."""
 
 import fcntl
 import os
