@@ -119,7 +119,7 @@ def test_a_slow_join_shows_its_progress_and_can_be_repeated(lab, files):
     slow = typed(second, f"{join} --timeout 20s")
     assert slow.returncode == 1 and "not finished yet: " in slow.stdout and "repeat the command" in slow.stdout, slow.stdout
     lab.sw("nft", "delete table bridge site")
-    for options in "--http-port 8080", "--data /tmp", "--name other", "--no-start":
+    for options in "--http-port 8080", "--data /srv", "--name other", "--no-start":
         assert typed(second, f"{join} {options}").returncode == 7
     assert "joined 'pxe' as pxe2" in succeed(second, f"{join} --http-port 80 --data /var/lib/pxecluster/")
 
