@@ -26,6 +26,8 @@
 
 #define MAC_LOOK_MS  250u   /* is the table there still? */
 #define MAC_AGAIN_MS 10000u /* after the kernel refused it */
+/* 169.254.255.1: no host chooses an address in that /24 (RFC 3927 §2.1). */
+#define MAC_SENDER_BASE 0xa9feff01u
 
 enum mac_use {
 	MAC_UNUSED,
@@ -179,13 +181,17 @@ static int open_socket(struct address_macs *macs, const char *additional)
 	return result;
 }
 
-/* The reply to an IPv6 probe would go to all nodes, so that request has a source address. */
+/* The reply to an IPv6 probe would go to all nodes, so that request has a source address. So do the first
+ * IPv4 requests of a trial, because a server that is just configuring its address takes a probe for a
+ * conflict (RFC 5227 §2.1.1). The later ones are probes, which also pass a reverse path filter. */
 static void ask(const struct address_macs *macs, ipaddr ip)
 {
 	struct neighbour_message message = neighbour_probe(macs->trial_mac, ip);
 	struct frame frame = {.head.ether_type = htons(neighbour_ethertype(ip_is6(ip)))};
 	if (ip_is6(ip))
 		message.sender_ip = ip6_link_local(macs->trial_mac);
+	else if (macs->trial.asks <= ADDRESS_TRIAL_ASKS / 2)
+		message.sender_ip = MAC_SENDER_BASE + macs->trial_mac[5] % 254u;
 	memcpy(frame.head.ether_shost, macs->trial_mac, sizeof frame.head.ether_shost);
 	size_t bytes = neighbour_encode(&message, frame.body, frame.head.ether_dhost);
 	(void)send(macs->fd, &frame, sizeof frame.head + bytes, MSG_DONTWAIT); /* one of several */

@@ -3,6 +3,7 @@
 import json
 import re
 import shutil
+from subprocess import DEVNULL
 
 import pytest
 from conftest import GUEST
@@ -12,7 +13,7 @@ from serving import running
 from test_create import CREATE, ROUTER, query, succeed
 from walkthrough import servers, typed
 
-from lab import wait_for
+from lab import spawn, wait_for
 
 pytestmark = pytest.mark.full
 
@@ -198,21 +199,26 @@ def test_the_pasted_line_makes_a_leased_address_static(lab):
 
 def test_nodes_do_not_contest_the_address_of_a_neighbour(lab, files):
     """NetworkManager refuses an address if another host probes for it from 0.0.0.0 at that moment (RFC 5227)."""
-    first, second, _ = lab.nodes
+    first, second, third = lab.nodes
     tools = Tools(second)
     tools.network_manager("ipv4.method manual ipv4.addresses 10.20.0.12/22")
     succeed(second, join_command(create_pair(first, files)))
-    lab.sw("nft", f"""table bridge count {{ chain forward {{ type filter hook forward priority 0;
-        iifname {first.port} arp operation request arp daddr ip 10.20.0.12 arp saddr ip 10.20.0.11 counter
-        iifname {first.port} arp operation request arp daddr ip 10.20.0.12 arp saddr ip 0.0.0.0 counter; }}; }}""")
+    spawn(["ip", "netns", "exec", third.ns, "busybox", "ping", "-q", "-i", "0.05", "10.20.3.255"], stdout=DEVNULL)  # keeps the segment busy
+    mac = first.exec("cat", "/sys/class/net/eth1/address").stdout.strip()
+    rules = [f"iifname {first.port} arp operation request arp daddr ip 10.20.0.12 ether saddr {card} {mac} arp saddr ip {sender} 0.0.0.0 counter"
+             for card in ("==", "!=") for sender in ("!=", "==")]
+    lab.sw("nft", f"table bridge count {{ chain forward {{ type filter hook forward priority 0; {'; '.join(rules)}; }}; }}")
 
-    def requests():
-        return [int(count) for count in re.findall(r"packets (\d+)", lab.sw("nft", "list table bridge count").stdout)]
-    wait_for("several probes", lambda: sum(requests()) >= 6)
+    def seen():
+        counts = map(int, re.findall(r"packets (\d+)", lab.sw("nft", "list table bridge count").stdout))
+        return dict(zip(("requests", "probes", "second MAC's requests", "second MAC's probes"), counts))
+    wait_for("a test of the second MAC address", lambda: seen()["second MAC's requests"] + seen()["second MAC's probes"])
+    assert seen()["second MAC's probes"] == 0
     tools.sh("nmcli connection up 'boot network'")
-    second.exec("sysctl", "net.ipv4.conf.eth1.arp_ignore=8")  # as while a slow server configures its address
-    before = requests()[0]
-    wait_for("unanswered probes", lambda: requests()[0] >= before + 5)
-    second.exec("sysctl", "net.ipv4.conf.eth1.arp_ignore=0")
-    assert requests()[1] == 0
     succeed(first, "pxectl health --wait")
+    before = seen()
+    wait_for("answered requests", lambda: seen()["requests"] >= before["requests"] + 2)
+    before = seen()
+    second.exec("sysctl", "net.ipv4.conf.eth1.arp_ignore=8")  # as while a slow server configures its address
+    wait_for("unanswered requests", lambda: seen()["requests"] >= before["requests"] + 5)
+    assert seen()["probes"] == before["probes"]
