@@ -106,6 +106,7 @@ static void add_disk(struct fleet *fleet, unsigned at)
 		return;
 	memmove(serial + 1, serial, (disks->count++ - place) * sizeof *serial);
 	*serial = new_serial(fleet);
+	fleet->troubles.extended |= UINT32_C(1) << at;
 	note_disk(fleet, at, *serial, "gets this disk");
 }
 
@@ -162,11 +163,26 @@ static void replace_card(struct ledger_machine *machine, struct ledger_host *hos
 	host->declared_us = LEDGER_NEVER;
 }
 
+/* The repair removes an added disk, which may hold the last installation or look like the disk that
+ * replaces it. The cluster then refuses the permit, and asks the operator to change the variable. */
+static void choose_other_disk(const struct ledger *ledger, unsigned at, struct ledger_host *host)
+{
+	for (unsigned i = 0; i < ledger->start_count; i++) {
+		const struct ledger_start *start = &ledger->starts[i];
+
+		if (start->evidence.machine == at && start->permit.from_us != 0 &&
+			!start->was_refused)
+			host->disk = start->answered_disk == 2 ? 1 : 2;
+	}
+}
+
 void fleet_target_repair(struct fleet *fleet, unsigned at, struct ledger_host *host)
 {
 	struct ledger_machine *machine = &fleet->ledger.machines[at];
 
 	host->overrides_answers = false;
+	if (fleet->ledger.has_last_disks && (fleet->troubles.extended >> at & 1) != 0)
+		choose_other_disk(&fleet->ledger, at, host);
 	machine->disks = (struct ledger_disks){2, {2 * at + 1, 2 * at + 2}};
 	if (sim_chance(fleet->sim, 500))
 		machine->disks.serials[host->disk == 2] = new_serial(fleet);
