@@ -76,6 +76,12 @@ static unsigned new_serial(struct fleet *fleet)
 	return FIRST_NEW_SERIAL + fleet->troubles.new_disks++;
 }
 
+static unsigned insert_disk(struct fleet *fleet, unsigned at)
+{
+	fleet->troubles.with_new_disk |= UINT32_C(1) << at;
+	return new_serial(fleet);
+}
+
 static void note_disk(struct fleet *fleet, unsigned at, unsigned serial, const char *text)
 {
 	sim_trace(fleet->sim, SIM_TRACE_CLIENT, -1, (int)at, 0, serial, text);
@@ -91,7 +97,7 @@ static void lose_disk(struct fleet *fleet, unsigned at)
 
 	note_disk(fleet, at, *serial, "loses this disk");
 	if (disks->count == 1 || sim_chance(fleet->sim, 400))
-		*serial = new_serial(fleet);
+		*serial = insert_disk(fleet, at);
 	else
 		memmove(serial, serial + 1, (--disks->count - place) * sizeof *serial);
 }
@@ -105,8 +111,7 @@ static void add_disk(struct fleet *fleet, unsigned at)
 	if (disks->count == LEDGER_DISKS)
 		return;
 	memmove(serial + 1, serial, (disks->count++ - place) * sizeof *serial);
-	*serial = new_serial(fleet);
-	fleet->troubles.extended |= UINT32_C(1) << at;
+	*serial = insert_disk(fleet, at);
 	note_disk(fleet, at, *serial, "gets this disk");
 }
 
@@ -163,7 +168,7 @@ static void replace_card(struct ledger_machine *machine, struct ledger_host *hos
 	host->declared_us = LEDGER_NEVER;
 }
 
-/* The repair removes an added disk, which may hold the last installation or look like the disk that
+/* The repair removes a new disk, which may hold the last installation or look like the disk that
  * replaces it. The cluster then refuses the permit, and asks the operator to change the variable. */
 static void choose_other_disk(const struct ledger *ledger, unsigned at, struct ledger_host *host)
 {
@@ -181,7 +186,7 @@ void fleet_target_repair(struct fleet *fleet, unsigned at, struct ledger_host *h
 	struct ledger_machine *machine = &fleet->ledger.machines[at];
 
 	host->overrides_answers = false;
-	if (fleet->ledger.has_last_disks && (fleet->troubles.extended >> at & 1) != 0)
+	if (fleet->ledger.has_last_disks && (fleet->troubles.with_new_disk >> at & 1) != 0)
 		choose_other_disk(&fleet->ledger, at, host);
 	machine->disks = (struct ledger_disks){2, {2 * at + 1, 2 * at + 2}};
 	if (sim_chance(fleet->sim, 500))
