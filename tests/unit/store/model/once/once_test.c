@@ -428,6 +428,19 @@ static void a_new_arming_shows_the_disks_of_an_unfinished_installation(void **st
 	assert_int_equal(n1(kit)->n_earlier_erasures, 0);
 }
 
+/* That installer may have died, and the request may be the new job's installer on virtual media. */
+static void the_installer_of_another_job_explains_no_request_for_answers(void **state)
+{
+	struct kit *kit = *state;
+
+	begin(kit, "os");
+	MUST(permit(kit, 1, "k1"));
+	MUST(arm(kit, "n1", "os", 0, 0));
+	assert_false(once_answers_are_unrecorded(n1(kit), model_stamp_ms(kit->model)));
+	MUST(arm(kit, "n1", "blind", 0, 0));
+	assert_true(once_answers_are_unrecorded(n1(kit), model_stamp_ms(kit->model)));
+}
+
 static void an_edit_after_the_claim_does_not_make_a_cancel_timely(void **state)
 {
 	struct kit *kit = *state;
@@ -582,6 +595,7 @@ int main(void)
 		TEST(a_cancel_is_judged_by_what_was_loaded),
 		TEST(a_cancel_is_harmless_only_if_all_that_was_loaded_is_known_to_be),
 		TEST(a_new_arming_shows_the_disks_of_an_unfinished_installation),
+		TEST(the_installer_of_another_job_explains_no_request_for_answers),
 		TEST(an_edit_after_the_claim_does_not_make_a_cancel_timely),
 		TEST(a_menu_is_cancelled_in_time_only_if_all_its_choices_are_known),
 		TEST(every_record_keeps_its_meaning_when_the_level_is_raised),
