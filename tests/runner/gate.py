@@ -45,7 +45,7 @@ def planted_bug_jobs(changes: Sequence[Change]) -> Iterator[Job]:
         known = [vars(bug) for bug in (planted_bugs(by_path[path].before) if path in by_path else bugs)]
         folders: dict[PurePath, list[str]] = {}
         for bug in bugs:
-            tests = [f"tests/unit/{name}.c" if kind == "unit" else f"tests/sim/cluster/scenarios/{name}.txt" for kind, name in bug.by]
+            tests = [f"tests/unit/{name}.c" if kind == "unit" else f"tests/sim/cluster/scenarios/{name}.txt" for kind, name, *_ in bug.by]
             if vars(bug) not in known or by_path.keys() & {prefix + bug.file, *tests}:
                 folders.setdefault(PurePath(prefix + bug.file).parent, []).append(f"--name={bug.name}")
         for folder, names in sorted(folders.items()):
