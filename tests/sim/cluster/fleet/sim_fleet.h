@@ -95,7 +95,7 @@ struct fleet_troubles {
 	bool disks_die, disks_appear, names_swap, card_moves, has_media, has_overrides;
 	unsigned new_disks;
 	uint32_t with_new_disk; /* machines, as bits */
-	unsigned port; /* of machine 0, whose card moves */
+	unsigned port;          /* of machine 0, whose card moves */
 };
 
 struct fleet {
