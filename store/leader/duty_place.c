@@ -7,7 +7,7 @@
 #include "store/model/lookup/place.h"
 #include <assert.h>
 
-#define PLACE_DEAD_MS    500    /* silence after which a member's service addresses move */
+#define PLACE_DEAD_MS    900    /* silence after which a member's service addresses move */
 #define PLACE_YOUNG_MS   1000   /* who leads so soon after its start was not told all yet */
 #define PLACE_NEWBORN_MS 2000   /* younger than that, a process has no addresses... */
 #define PLACE_GROWN_MS   10000  /* ...that one as old as this can have */

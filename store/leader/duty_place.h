@@ -18,7 +18,7 @@
  * can have them: the others were told of the transfers from them, it knows none.
  *
  * In numbers: a node that is killed is silent at once, here at most 100 ms (its next status) later.
- * After 500 ms without a word (or without an answer) it is down, at the next look, at most 100 ms
+ * After 900 ms without a word (or without an answer) it is down, at the next look, at most 100 ms
  * later, its addresses are moved. Was it the leader, then the election goes on meanwhile.
  */
 #ifndef STORE_DUTY_PLACE_H

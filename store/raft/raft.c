@@ -10,8 +10,11 @@ void raft_init(struct raft *raft, const struct raft_config *config, uint64_t now
 	assert(raft != NULL && config != NULL && config->id != 0);
 	assert(config->heartbeat_ms > 0 && config->election_ms > config->heartbeat_ms);
 	assert(config->entries_max > 0 && config->window > 0 && config->window <= RAFT_WINDOW_MAX);
+	assert(config->round_ms <= config->election_ms);
 	memset(raft, 0, sizeof *raft);
 	raft->config = *config;
+	if (config->round_ms == 0)
+		raft->config.round_ms = config->election_ms;
 	raft->now_ms = now_ms;
 	raft->random_state = config->random_seed ^ config->id * UINT64_C(0xd1342543de82ef95);
 	raft->conf_count = 1;

@@ -122,7 +122,8 @@ struct raft_peer {
 
 struct raft_config {
 	uint64_t id;          /* our member id, never 0 */
-	unsigned election_ms; /* E: timeouts are drawn from [E, 2E) */
+	unsigned election_ms; /* E: a follower campaigns after a silence drawn from [E, E + R) */
+	unsigned round_ms;    /* R, at most E: it repeats a failed round after [R, 2R). 0: E */
 	unsigned heartbeat_ms;
 	unsigned entries_max; /* entries in one APPEND */
 	unsigned window;      /* APPENDs in flight to one peer, 1 to RAFT_WINDOW_MAX */

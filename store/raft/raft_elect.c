@@ -95,7 +95,7 @@ static void start_pre_vote(struct raft *raft)
 {
 	raft->transfer_vote = false;
 	raft_role_set(raft, RAFT_PRECANDIDATE, 0);
-	raft_role_arm(raft);
+	raft_role_arm_after(raft, raft->config.round_ms);
 	count_own_vote(raft);
 	if (has_majority(raft))
 		start_election(raft, false);
@@ -155,7 +155,8 @@ void raft_assume_vote(struct raft *raft, uint64_t term, uint64_t vote)
 
 void raft_elect_tick(struct raft *raft)
 {
-	uint64_t longest_ms = 2 * raft_role_vote_span_ms(raft);
+	const uint64_t span_ms = raft_role_vote_span_ms(raft), least_ms = raft->config.election_ms;
+	const uint64_t longest_ms = (span_ms > least_ms ? span_ms : least_ms) + span_ms;
 
 	/* The timer was set for disks that have become faster since. */
 	if (raft->deadline_ms > raft->now_ms + longest_ms)

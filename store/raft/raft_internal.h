@@ -53,7 +53,8 @@ uint64_t raft_member_quorum(const struct raft_conf *conf, const uint64_t *value)
 
 /* raft_role.c */
 void raft_role_arm(struct raft *raft);
-void raft_role_arm_for_votes(struct raft *raft); /* the same, with time to store votes */
+void raft_role_arm_after(struct raft *raft, unsigned least_ms);
+void raft_role_arm_for_votes(struct raft *raft); /* for a round, with time to store votes */
 /* That timer runs for one to two of these. */
 uint64_t raft_role_vote_span_ms(const struct raft *raft);
 void raft_role_set(struct raft *raft, enum raft_role role, uint64_t leader);

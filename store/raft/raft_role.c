@@ -12,15 +12,19 @@ static uint64_t raft_random(struct raft *raft, uint64_t bound)
 	return (z ^ z >> 31) % bound;
 }
 
+void raft_role_arm_after(struct raft *raft, unsigned least_ms)
+{
+	raft->deadline_ms = raft->now_ms + least_ms + raft_random(raft, raft->config.round_ms);
+}
+
 void raft_role_arm(struct raft *raft)
 {
-	raft->deadline_ms = raft->now_ms + raft->config.election_ms +
-			    raft_random(raft, raft->config.election_ms);
+	raft_role_arm_after(raft, raft->config.election_ms);
 }
 
 uint64_t raft_role_vote_span_ms(const struct raft *raft)
 {
-	return (uint64_t)raft->config.election_ms + raft->vote_ms;
+	return (uint64_t)raft->config.round_ms + raft->vote_ms;
 }
 
 void raft_role_arm_for_votes(struct raft *raft)

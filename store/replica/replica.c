@@ -35,9 +35,12 @@ struct replica *replica_make(const struct replica_config *config)
 	if (r->config.level_max == 0)
 		r->config.level_max = state_level_max();
 	pxe__peer_status__init(&r->status);
+	const unsigned election_ms =
+		config->election_ms == 0 ? REPLICA_ELECTION_MS : config->election_ms;
 	struct raft_config raft = {
 		.id = config->self,
-		.election_ms = config->election_ms == 0 ? REPLICA_ELECTION_MS : config->election_ms,
+		.election_ms = election_ms,
+		.round_ms = election_ms * REPLICA_ROUND_MS / REPLICA_ELECTION_MS,
 		.heartbeat_ms =
 			config->heartbeat_ms == 0 ? REPLICA_HEARTBEAT_MS : config->heartbeat_ms,
 		.entries_max = REPLICA_ENTRIES_MAX,

@@ -74,7 +74,7 @@ struct replica_config {
 	const char *address; /* where it hears members, "IP:PORT"; copied. NULL: as they know it */
 	/* The node's CURVE key, 32 bytes; borrowed. NULL: it neither issues nor awaits receipts. */
 	const uint8_t *secret_key;
-	unsigned election_ms;  /* 0: 300 */
+	unsigned election_ms;  /* 0: 700 */
 	unsigned heartbeat_ms; /* 0: 60 */
 	/* Highest level of the state that is applied; 0: state_level_max(). */
 	uint32_t level_max;

@@ -73,7 +73,10 @@
 #include "store/replica/replica_log.h"
 #include "store/transport/receipt.h"
 
-#define REPLICA_ELECTION_MS  300
+/* A gap of 300 ms must not depose a leader. TCP retransmits after 200 and 600 ms, and an idle leader
+ * sends every 100 ms. */
+#define REPLICA_ELECTION_MS  700
+#define REPLICA_ROUND_MS     300 /* raft_config.round_ms; it bounds the delay of a failover */
 #define REPLICA_HEARTBEAT_MS 60
 #define REPLICA_TICK_MS      10
 /* Entries of one APPEND: times the batch's limit it stays under 16 MiB. */
@@ -107,7 +110,7 @@
 #define REPLICA_TOLD               8   /* digests remembered of each member */
 #define REPLICA_REPAIR_MS          300 /* leader: a member is sent the state so often at most */
 #define REPLICA_STATUS_MS          100
-#define REPLICA_DEAD_MS            350  /* silence after which a member is not live */
+#define REPLICA_DEAD_MS            750  /* silence after which a member is not live */
 #define REPLICA_SAMPLE_MS          2000 /* a clock's sample is good for so long */
 #define REPLICA_TRANSFER_MS        1000 /* between two attempts to hand the lead over */
 #define REPLICA_TIDY_MS            1000 /* between two looks at what can go */

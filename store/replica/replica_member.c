@@ -4,7 +4,7 @@
  * joins), the seeds are. A member that was removed stays connected for two seconds, so that it
  * learns of it.
  *
- * A member is live while something of it arrives at least every 350 ms; statuses flow every 100 ms
+ * A member is live while something of it arrives at least every 750 ms; statuses flow every 100 ms
  * in all directions, since heartbeats flow only to and from the leader. One that says it is
  * stopping is not live at once.
  */
@@ -366,7 +366,7 @@ void replica_member_send_status(struct replica *r, const struct replica_member *
 }
 
 /* A port that is full of downloads may lose several statuses in a row. The allowance is small,
- * because it delays a failover, which may take 3 s in all. */
+ * because it delays a failover, which may take 3.2 s in all. */
 static uint64_t member_dead_ms(const struct replica_member *member)
 {
 	const bool is_full = member->status.saturated || member->status.waiting > 0;

@@ -80,7 +80,7 @@ static void watch_init(struct watch *watch, unsigned addresses)
 	assert_int_equal(look(watch), addresses);
 }
 
-static void each_has_its_share_and_a_silent_ones_moves_after_half_a_second(void **state)
+static void each_has_its_share_and_a_silent_ones_moves_after_900_ms(void **state)
 {
 	(void)state;
 	struct watch watch;
@@ -88,7 +88,7 @@ static void each_has_its_share_and_a_silent_ones_moves_after_half_a_second(void 
 	for (unsigned id = 1; id <= 3; id++)
 		assert_int_equal(held_by(&watch, id), 1);
 	sight_silent(&watch.sight, 3, 1);
-	assert_int_equal(pass(&watch, 400), 0);
+	assert_int_equal(pass(&watch, 800), 0);
 	assert_int_equal(pass(&watch, 100), 1);
 	assert_int_equal(held_by(&watch, 3), 0);
 	sight_fini(&watch.sight);
@@ -99,7 +99,7 @@ static void one_that_is_heard_and_does_not_answer_has_none(void **state)
 	(void)state;
 	struct watch watch;
 	watch_init(&watch, 3);
-	watch.sight.raft[2].heard_at_ms -= 500;
+	watch.sight.raft[2].heard_at_ms -= 900;
 	assert_int_equal(look(&watch), 1);
 	assert_int_equal(held_by(&watch, 3), 0);
 	sight_fini(&watch.sight);
@@ -259,7 +259,7 @@ static void a_rolling_restart_ends_an_address_on_a_node_that_it_has_passed(void 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(each_has_its_share_and_a_silent_ones_moves_after_half_a_second),
+		cmocka_unit_test(each_has_its_share_and_a_silent_ones_moves_after_900_ms),
 		cmocka_unit_test(one_that_is_heard_and_does_not_answer_has_none),
 		cmocka_unit_test(one_that_drains_finishes_but_not_for_long),
 		cmocka_unit_test(a_drain_waits_for_downloads_that_cannot_be_continued),

@@ -463,6 +463,32 @@ static void full_run_table_stops_candidacies_and_proposals(void **state)
 	free(lab);
 }
 
+static void a_long_timeout_does_not_lengthen_the_rounds(void **state)
+{
+	struct lab *lab = lab_new();
+	struct raft_conf conf = lab_conf(3, 0);
+	struct lab_node *node = lab_add(lab, 1, &conf, 1, NULL);
+	const struct raft_message heartbeat = {
+		.kind = RAFT_APPEND, .from = 2, .to = 1, .term = 1, .index = 1, .log_term = 1};
+
+	(void)state;
+	node->raft.config.election_ms = 700;
+	node->raft.config.round_ms = 300;
+	for (int i = 0; i < 50; i++) {
+		lab_receive(lab, &heartbeat, NULL);
+		lab_wait(lab, 1);
+		lab_tick(lab, 1);
+		lab_wait(lab, 698);
+		lab_tick(lab, 1);
+		assert_int_equal(node->raft.role, RAFT_FOLLOWER);
+		lab_wait(lab, 301);
+		lab_tick(lab, 1);
+		assert_int_equal(node->raft.role, RAFT_PRECANDIDATE);
+		assert_in_range(node->raft.deadline_ms - lab->now_ms, 300, 599);
+	}
+	free(lab);
+}
+
 static void who_lost_what_it_had_neither_votes_nor_runs(void **state)
 {
 	struct lab *lab = lab_new();
@@ -556,6 +582,7 @@ int main(void)
 		cmocka_unit_test(leader_without_a_majority_steps_down),
 		cmocka_unit_test(leader_with_a_majority_stays),
 		cmocka_unit_test(return_of_an_isolated_node_disturbs_nobody),
+		cmocka_unit_test(a_long_timeout_does_not_lengthen_the_rounds),
 		cmocka_unit_test(who_lost_what_it_had_neither_votes_nor_runs),
 		cmocka_unit_test(rolled_back_node_votes_only_for_a_partner_that_has_everything),
 		cmocka_unit_test(only_two_voters_without_a_learner_are_a_pair),

@@ -129,7 +129,7 @@ static void who_does_not_know_it_or_is_down_holds_it_up(void **state)
 	assert_false(level.held[0].is_down);
 	assert_int_equal(level.raise_at_ms, 0);
 	node_stop(&cluster.node[1]);
-	cluster_turn_for(&cluster, 600);
+	cluster_turn_for(&cluster, 1000);
 	assert_true(level_of(ready).held[0].is_down);
 	cluster_close(&cluster);
 }

@@ -179,7 +179,7 @@ void node_start(
 		.self = node->id,
 		.address = node->address,
 		.secret_key = node->secret_key,
-		.election_ms = 300 * node->slowness,
+		.election_ms = 700 * node->slowness,
 		.heartbeat_ms = 60 * node->slowness,
 		.ctx = node,
 		.on_record = node_on_record,
