@@ -30,8 +30,9 @@ ipaddr dhcp_suggest_address(struct dhcp_step *step)
 	bool is_new = !has_address(step);
 	if (ip != 0 && (!is_new || is_available(step, ip)))
 		return ip;
-	bool is_on_our_link = step->subnet == model_subnet_of(view->model, view->serve_ip);
-	ip = is_new && is_on_our_link ? dhcp_preprobe_take(&step->engine->preprobe, view) : 0;
+	ip = is_new && !step->request->is_relayed
+		     ? dhcp_preprobe_take(&step->engine->preprobe, view, step->subnet)
+		     : 0;
 	return ip != 0 ? ip : dhcp_stripe_next(&step->engine->stripes, view, step->subnet);
 }
 
@@ -52,9 +53,7 @@ bool dhcp_engine_preprobe(
 	dhcp_step_clear_effects(ret_effects);
 	if (dhcp_step_gate(view) != DHCP_COUNT_NONE || model_server_ip(model) == 0 ||
 		!toggle_is_on(model_settings(model)->probe, DEFAULT_PROBE) || !view->has_quorum ||
-		view->last || view->now_ms < model_unknown_until_ms(model) ||
-		model_dhcp_mode(model, model_subnet_of(model, view->serve_ip)) !=
-			PXE__DHCP_MODE__DHCP_ON)
+		view->last || view->now_ms < model_unknown_until_ms(model))
 		return false;
 	ipaddr ip = dhcp_preprobe_next(&engine->preprobe, &engine->stripes, view);
 	ret_effects->has_probe = ip != 0;

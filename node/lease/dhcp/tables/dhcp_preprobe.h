@@ -1,8 +1,11 @@
-/* node/lease/dhcp/tables/dhcp_preprobe.h: free addresses of the node's own link that are probed by ARP before
- * a client needs them, so that a first OFFER does not wait 200 ms for its probe. Pure.
+/* node/lease/dhcp/tables/dhcp_preprobe.h: free IPv4 addresses that are probed before a client needs
+ * them, so that the OFFERs of a storm do not wait 200 ms each. Pure.
  *
  *   free --probe--> PROBING --no answer--> SILENT --offered, or any ARP from it--> SPENT
  *                      `---------------- an answer -------------------------------^
+ *
+ * Only new machines cause these probes, because switches limit ARP packets. A subnet keeps one address
+ * ready for each new machine of the last seconds but the first, and more during a burst.
  *
  * Each state is forgotten DHCP_PREPROBE_VALID_MS after the probe. Nothing is promised here: a node
  * suggests such an address in its proposal, and the state machine grants it if it is still free. Any
@@ -13,14 +16,17 @@
 
 #include "node/lease/dhcp/tables/dhcp_stripe.h"
 
-#define DHCP_PREPROBE_VALID_MS 60000
-#define DHCP_PREPROBE_MIN      128   /* addresses kept ready at rest */
-#define DHCP_PREPROBE_MAX      2048  /* during a burst; a power of two */
-#define DHCP_PREPROBE_RESULTS  16384 /* spans so many with up to 8 nodes; a power of two */
-#define DHCP_PREPROBE_BURST_MS 100   /* a burst takes an eighth of the minimum in this time */
-#define DHCP_PREPROBE_CALM_MS  10000 /* and is over so long after that happened last */
-#define DHCP_PREPROBE_PAUSE_MS 1000  /* after a probe could not be sent */
-#define DHCP_PREPROBE_NONE_MS  100   /* pause after a search found no address */
+#define DHCP_PREPROBE_VALID_MS  60000
+#define DHCP_PREPROBE_MAX       2048  /* addresses kept ready in one subnet */
+#define DHCP_PREPROBE_RESULTS   16384 /* spans so many with up to 8 nodes; a power of two */
+#define DHCP_PREPROBE_QUEUES    2048  /* twice the subnets that a cluster may have */
+#define DHCP_PREPROBE_PERIOD_MS 2000 /* the machines of this period and of the previous one count */
+/* A burst is this many new machines in this time. It lasts for one period. */
+#define DHCP_PREPROBE_BURST    8
+#define DHCP_PREPROBE_BURST_MS 100
+/* Addresses for each machine of a burst. While its first machines wait for their probes, the node
+ * cannot see how fast the others will follow. */
+#define DHCP_PREPROBE_BURST_FACTOR 32
 /* With no more free addresses than this, no burst is large enough to be worth an older result. */
 #define DHCP_PREPROBE_FREE_MIN 64
 /* Marks the ticket of a probe that no client waits for; the low bits are the address. */
@@ -28,29 +34,45 @@
 
 enum dhcp_preprobe_state { DHCP_PREPROBE_SPENT, DHCP_PREPROBE_PROBING, DHCP_PREPROBE_SILENT };
 
-/* Zero-initialise it. Times are CLOCK_BOOTTIME. */
+struct dhcp_preprobe_result {
+	uint32_t ip;      /* 0: empty */
+	uint32_t next_ip; /* in its queue */
+	enum dhcp_preprobe_state state;
+	bool is_queued;
+	uint64_t probed_ms;
+};
+
+/* The addresses of one subnet that have not been suggested yet, oldest first. */
+struct dhcp_preprobe_queue {
+	uint32_t network_ip;
+	uint32_t first_ip, last_ip, count;
+	uint32_t machines, machines_before; /* in `period`, and in the previous one */
+	uint64_t period;
+	bool is_due; /* it is in dhcp_preprobe.due */
+};
+
+/* Zero-initialise it. Times are CLOCK_BOOTTIME. Both tables are indexed by a hash; a collision costs
+ * a client the wait for its own probe. */
 struct dhcp_preprobe {
-	struct dhcp_preprobe_result {
-		uint32_t ip; /* 0: empty */
-		enum dhcp_preprobe_state state;
-		uint64_t probed_ms;
-	} result[DHCP_PREPROBE_RESULTS];   /* by the low bits of the address */
-	uint32_t queue[DHCP_PREPROBE_MAX]; /* not suggested yet, oldest first */
-	size_t first, count;
+	struct dhcp_preprobe_result result[DHCP_PREPROBE_RESULTS];
+	struct dhcp_preprobe_queue queue[DHCP_PREPROBE_QUEUES];
+	uint16_t due[DHCP_PREPROBE_QUEUES]; /* the queues to refill, as a stack */
+	size_t due_count;
 	size_t taken; /* since taking_ms */
-	uint64_t taking_ms, burst_until_ms, paused_until_ms;
+	uint64_t taking_ms, burst_until_ms;
 };
 
 /* The address to probe now; 0: none. */
 uint32_t dhcp_preprobe_next(
 	struct dhcp_preprobe *preprobe, struct dhcp_stripes *stripes, const struct dhcp_view *view);
-/* The end of such a probe. sent false: it could not be sent. */
+/* The end of such a probe. sent false: it could not be sent, and the refill of its subnet stops. */
 void dhcp_preprobe_on_result(struct dhcp_preprobe *preprobe, const struct dhcp_view *view,
 	uint32_t ip, bool sent, bool in_use);
 /* A device sent ARP from this address. */
 void dhcp_preprobe_cancel(struct dhcp_preprobe *preprobe, uint32_t ip);
-/* An address to suggest for a client on the node's own link, once; 0: none. */
-uint32_t dhcp_preprobe_take(struct dhcp_preprobe *preprobe, const struct dhcp_view *view);
+/* Counts a new machine of the subnet. Returns an address to suggest for it, or 0. */
+uint32_t dhcp_preprobe_take(
+	struct dhcp_preprobe *preprobe, const struct dhcp_view *view, const Pxe__Subnet *subnet);
 /* Is the address known to be silent? The result is used up. */
 bool dhcp_preprobe_spend(struct dhcp_preprobe *preprobe, const struct dhcp_view *view, uint32_t ip);
 

@@ -10,6 +10,7 @@ struct cluster {
 	struct rig node[NODES];
 	uint64_t ticket[DHCP_PREPROBE_MAX]; /* of the first node's pre-probes, in order */
 	size_t probe_count;
+	unsigned machine_count;
 };
 
 static int setup(void **state)
@@ -86,7 +87,7 @@ static void a_restarted_node_gives_away_no_address_that_it_offered(void **state)
 /* ---- pre-probes */
 
 /* The first node sends as many as it wants; none has a result yet. */
-static struct rig *send_preprobes(struct cluster *cluster)
+static struct rig *send_due_preprobes(struct cluster *cluster)
 {
 	struct rig *rig = &cluster->node[0];
 	rig->keeps_probes = true;
@@ -96,6 +97,23 @@ static struct rig *send_preprobes(struct cluster *cluster)
 		cluster->ticket[cluster->probe_count++] = rig->effects.probe_ticket;
 	}
 	return rig;
+}
+
+/* New machines send their DISCOVERs to the first node, `gap_ms` apart. */
+static void start_machines(struct cluster *cluster, unsigned count, uint64_t gap_ms)
+{
+	struct rig *rig = &cluster->node[0];
+	rig->keeps_probes = false;
+	for (unsigned i = 0; i < count; i++) {
+		rig_pass(rig, gap_ms);
+		(void)offer(rig, 1000 + cluster->machine_count++, 0);
+	}
+}
+
+static struct rig *send_preprobes(struct cluster *cluster)
+{
+	start_machines(cluster, DHCP_PREPROBE_BURST, 0);
+	return send_due_preprobes(cluster);
 }
 
 static void end_probe(struct rig *rig, uint64_t ticket, bool in_use)
@@ -123,6 +141,26 @@ static void expect_own_probe(struct rig *rig)
 	assert_int_equal(rig_commit(rig), PXE__VERDICT__VERDICT_OK);
 	assert_false(rig->effects.has_reply);
 	assert_true(rig->effects.has_probe);
+}
+
+static void an_idle_node_and_a_lone_machine_cause_no_preprobe(void **state)
+{
+	struct cluster *cluster = *state;
+	(void)send_due_preprobes(cluster);
+	assert_int_equal(cluster->probe_count, 0);
+	for (unsigned i = 0; i < 3; i++) {
+		start_machines(cluster, 1, 2 * DHCP_PREPROBE_PERIOD_MS);
+		(void)send_due_preprobes(cluster);
+		assert_int_equal(cluster->probe_count, 0);
+	}
+}
+
+static void preprobes_are_in_proportion_to_the_new_machines(void **state)
+{
+	struct cluster *cluster = *state;
+	start_machines(cluster, 5, 300);
+	(void)send_due_preprobes(cluster);
+	assert_int_equal(cluster->probe_count, 4);
 }
 
 static void a_silent_address_is_offered_without_another_probe(void **state)
@@ -196,32 +234,28 @@ static void an_address_that_another_node_took_meanwhile_is_skipped(void **state)
 	assert_int_equal(offer(rig, 2, 0), probed_ip(cluster, 1));
 }
 
-static void a_result_expires_and_the_address_is_probed_again(void **state)
+static void a_result_expires_and_is_not_renewed(void **state)
 {
 	struct cluster *cluster = *state;
 	struct rig *rig = send_preprobes(cluster);
-	size_t count = cluster->probe_count;
 	end_preprobes_in_silence(cluster);
-	rig_pass(rig, DHCP_PREPROBE_VALID_MS - 1);
-	for (size_t i = 0; i < 2 * count; i++)
-		assert_false(dhcp_engine_preprobe(rig->engine, &rig->view, &rig->effects));
-	rig_pass(rig, 1);
+	rig_pass(rig, DHCP_PREPROBE_VALID_MS);
+	assert_false(dhcp_engine_preprobe(rig->engine, &rig->view, &rig->effects));
 	discover(rig, 1, 0);
 	expect_own_probe(rig);
-	(void)send_preprobes(cluster);
-	assert_int_equal(cluster->probe_count, count - 1);
 }
 
-static void a_probe_that_cannot_be_sent_pauses_the_others(void **state)
+static void a_probe_that_cannot_be_sent_stops_the_others_until_the_next_machine(void **state)
 {
 	struct cluster *cluster = *state;
 	struct rig *rig = &cluster->node[0];
 	const struct dhcp_heard unsent = {.asked = false};
+	start_machines(cluster, DHCP_PREPROBE_BURST, 0);
 	assert_true(dhcp_engine_preprobe(rig->engine, &rig->view, &rig->effects));
 	dhcp_engine_on_probe(
 		rig->engine, &rig->view, rig->effects.probe_ticket, &unsent, &rig->effects);
 	assert_false(dhcp_engine_preprobe(rig->engine, &rig->view, &rig->effects));
-	rig_pass(rig, DHCP_PREPROBE_PAUSE_MS);
+	start_machines(cluster, 1, 0);
 	assert_true(dhcp_engine_preprobe(rig->engine, &rig->view, &rig->effects));
 }
 
@@ -341,6 +375,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(a_whole_pool_is_offered_before_any_request_and_each_is_acknowledged),
 		TEST(a_restarted_node_gives_away_no_address_that_it_offered),
+		TEST(an_idle_node_and_a_lone_machine_cause_no_preprobe),
+		TEST(preprobes_are_in_proportion_to_the_new_machines),
 		TEST(a_silent_address_is_offered_without_another_probe),
 		TEST(an_address_that_answered_is_skipped_and_not_quarantined),
 		TEST(arp_from_an_address_cancels_its_probe_before_and_after_the_result),
@@ -348,8 +384,8 @@ int main(void)
 		TEST(arp_after_an_offer_makes_its_repetition_wait_for_a_new_probe),
 		TEST(an_unfinished_preprobe_does_not_count),
 		TEST(an_address_that_another_node_took_meanwhile_is_skipped),
-		TEST(a_result_expires_and_the_address_is_probed_again),
-		TEST(a_probe_that_cannot_be_sent_pauses_the_others),
+		TEST(a_result_expires_and_is_not_renewed),
+		TEST(a_probe_that_cannot_be_sent_stops_the_others_until_the_next_machine),
 		TEST(each_address_is_in_the_stripes_of_one_node),
 		TEST(a_discover_waits_for_addresses_that_a_live_node_is_to_return),
 		TEST(the_wait_for_returns_ends_with_a_reported_refusal),
