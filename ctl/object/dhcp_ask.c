@@ -18,11 +18,12 @@
 #define ASK_PACKET_MAX 2048
 #define ASK_AGAIN_MS   700  /* the first frame may be lost on a port that has just come up */
 #define ASK_OTHERS_MS  1000 /* for the others, once a server answered */
-#define ASK_LOCAL_MAC  0x02 /* IEEE 802: locally administered */
 
 static size_t build_discover(const uint8_t mac[6], uint32_t xid, uint8_t *packet, size_t capacity)
 {
 	static const uint8_t wanted[] = {DHCP4_SUBNET_MASK, DHCP4_ROUTERS, DHCP4_DNS_SERVERS};
+	const uint8_t client_id[] = {
+		0, 'p', 'x', 'e', mac[0], mac[1], mac[2], mac[3], mac[4], mac[5]};
 	struct dhcp4_builder builder;
 	struct dhcp4_header header = {.op = DHCP4_BOOTREQUEST,
 		.htype = 1,
@@ -31,10 +32,10 @@ static size_t build_discover(const uint8_t mac[6], uint32_t xid, uint8_t *packet
 		.flags = DHCP4_FLAG_BROADCAST};
 
 	memcpy(header.chaddr, mac, 6);
-	header.chaddr[0] |= ASK_LOCAL_MAC;
 	dhcp4_build_init(&builder, packet, capacity, capacity);
 	dhcp4_build_header(&builder, &header);
 	dhcp4_build_u8(&builder, DHCP4_MESSAGE_TYPE, DHCP4_DISCOVER);
+	dhcp4_build_option(&builder, DHCP4_CLIENT_ID, client_id, sizeof client_id);
 	dhcp4_build_option(&builder, DHCP4_PARAMETER_LIST, wanted, sizeof wanted);
 	return dhcp4_build_finish(&builder);
 }

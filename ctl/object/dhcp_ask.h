@@ -1,8 +1,8 @@
 /* ctl/object/dhcp_ask.h: does another DHCP server answer on this segment? Asked before a new cluster
  * begins to.
  *
- * Edge: sends a DISCOVER of a machine that does not exist (the interface's hardware address, marked
- * as locally made) and listens for OFFERs. Blocks; needs CAP_NET_RAW.
+ * Edge: sends a DISCOVER and listens for OFFERs. DHCP snooping requires the interface's own MAC address
+ * in it, so a client identifier distinguishes it from the host's. Blocks; needs CAP_NET_RAW.
  */
 #ifndef CTL_OBJECT_DHCP_ASK_H
 #define CTL_OBJECT_DHCP_ASK_H
