@@ -12,7 +12,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#define POOLS_MAX    4u /* each takes NEIGHBOUR_ASK_WAIT_MS */
+#define POOLS_MAX    4u /* each takes 1.6 s */
+#define SAMPLES      8u
 #define ANSWERS_MANY 3u /* a host may well have two addresses */
 
 /* The interface of this node on which the pool's machines are; NULL if there is nothing to check. */
@@ -49,8 +50,8 @@ static size_t sample(const Pxe__Pool *pool, ipaddr ret_ips[NEIGHBOUR_ASK_MAX])
 	ipaddr first = msg_ip_get(pool->first_ip), last = msg_ip_get(pool->last_ip);
 	size_t count = 0;
 
-	for (unsigned i = 0; i < NEIGHBOUR_ASK_MAX; i++) {
-		ipaddr ip = first + (last - first) * i / (NEIGHBOUR_ASK_MAX - 1);
+	for (unsigned i = 0; i < SAMPLES; i++) {
+		ipaddr ip = first + (last - first) * i / (SAMPLES - 1);
 		if (!is_excluded(pool, ip) && (count == 0 || ip != ret_ips[count - 1]))
 			ret_ips[count++] = ip;
 	}

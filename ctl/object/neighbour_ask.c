@@ -7,10 +7,11 @@
 #include <assert.h>
 #include <poll.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
-#define ASK_TIMES 3u
+#define ASK_GAP_MS 200u /* ARP inspection shuts down a port that sends bursts */
 
 static int add_answer(struct neighbour_answer answers[NEIGHBOUR_ASK_MAX], int count, ipaddr ip,
 	const uint8_t mac[ARP_MAC_BYTES])
@@ -98,16 +99,14 @@ int neighbour_ask(const char *interface, const ipaddr *ips, size_t count, unsign
 		.count = count,
 		.socket = {{.fd = -1, .events = POLLIN}, {.fd = -1, .events = POLLIN}},
 		.answers = ret_answers};
-	uint64_t start_ms = clock_now_ms();
 
 	assert(interface != NULL && ips != NULL && count <= NEIGHBOUR_ASK_MAX &&
 		ret_answers != NULL);
 	int result = open_sockets(&query, interface);
 
-	for (unsigned turn = 0; turn < ASK_TIMES && result == 0; turn++) {
-		for (size_t i = 0; i < count; i++)
-			send_probe(&query, ips[i]);
-		collect(&query, start_ms + (turn + 1) * wait_ms / ASK_TIMES);
+	for (size_t i = 0; count > 0 && i < MAX(count, wait_ms / ASK_GAP_MS) && result == 0; i++) {
+		send_probe(&query, ips[i % count]);
+		collect(&query, clock_now_ms() + MIN(wait_ms, ASK_GAP_MS));
 	}
 	for (unsigned i = 0; i < 2; i++)
 		if (query.socket[i].fd >= 0)

@@ -16,8 +16,8 @@ struct neighbour_answer {
 	uint8_t mac[6];
 };
 
-/* Asks for each of at most NEIGHBOUR_ASK_MAX addresses, three times within wait_ms. One answer for each
- * pair of address and machine, at most NEIGHBOUR_ASK_MAX. Their number, or negative errno. Blocks. */
+/* Probes at most NEIGHBOUR_ASK_MAX addresses in turn, for wait_ms or until each had one probe. One
+ * answer for each pair of address and machine, at most NEIGHBOUR_ASK_MAX. Their number, or negative errno. Blocks. */
 int neighbour_ask(const char *interface, const ipaddr *ips, size_t count, unsigned wait_ms,
 	struct neighbour_answer ret_answers[NEIGHBOUR_ASK_MAX]);
 
