@@ -3,7 +3,7 @@
  * Two servers that start from one disk with one IP address are a single member to their peers, and a
  * message to that address reaches only one of them. ARP cannot tell them apart either: a proxy, a
  * switch's cache, a bond and a second card all answer with another MAC address, and a copy may have
- * the same one. So each node broadcasts a frame that only a copy of it can verify or produce.
+ * the same one. So each node multicasts a frame that only a copy of it can verify or produce.
  *
  * Every frame has a new random challenge, and repeats the last challenge that its sender received.
  * The only evidence of a copy is a frame that this process did not send and that repeats one of its

@@ -17,6 +17,7 @@
 #include "store/transport/timer_grid.h"
 
 #include <limits.h>
+#include <linux/if_packet.h>
 #include <linux/netfilter.h>
 #include <linux/netfilter_arp.h>
 #include <net/if_arp.h>
@@ -31,6 +32,7 @@
 #define CLONE_GRID_MS           100
 #define CLONE_RECORD_MS         600000
 #define CLONE_FILTER_MS         30000 /* the filter outlasts a restart of the other copy */
+#define CLONE_BROADCAST_EVERY   64
 #define CLONE_TABLE             "pxecluster_clone"
 #define CLONE_CHAIN             "silent"
 
@@ -155,14 +157,35 @@ static void clone_set_filter(struct clone_watch *watch, bool is_wanted)
 
 /* ---- frames */
 
+static const uint8_t clone_group[6] = {0x03, 'p', 'x', 'e', 'c', NODE_FRAME_CLONE};
+
+static void clone_join_group(const struct clone_watch *watch, int interface_index)
+{
+	struct packet_mreq request = {
+		interface_index, PACKET_MR_MULTICAST, sizeof clone_group, {0}};
+
+	memcpy(request.mr_address, clone_group, sizeof clone_group);
+	(void)setsockopt(
+		watch->socket.fd, SOL_PACKET, PACKET_ADD_MEMBERSHIP, &request, sizeof request);
+}
+
+/* Hosts count unknown broadcasts as dropped packets, so routine challenges go to a group. The others
+ * are broadcast (NULL), because a copy with a release before 0.8.0 has not joined it. */
+static const uint8_t *clone_destination(const struct clone *clone)
+{
+	return clone->echo == 0 && clone->sent_count % CLONE_BROADCAST_EVERY != 1 ? clone_group
+										  : NULL;
+}
+
 static void clone_follow_link(struct clone_watch *watch, uint64_t now_ms)
 {
 	struct clone_claim *own = &watch->clone.own;
 	struct address_link link = {.is_up = false};
 
 	if (address_netlink_link(watch->netlink, &link) == 0 && link.has_mac) {
-		if (link.index != watch->socket.interface_index && watch->socket.fd >= 0)
-			(void)packet_bind(watch->socket.fd, link.index, NODE_FRAME_ETHERTYPE);
+		if (link.index != watch->socket.interface_index && watch->socket.fd >= 0 &&
+			packet_bind(watch->socket.fd, link.index, NODE_FRAME_ETHERTYPE) == 0)
+			clone_join_group(watch, link.index);
 		watch->socket.interface_index = link.index;
 		memcpy(own->mac, link.mac, sizeof own->mac);
 	}
@@ -244,7 +267,7 @@ static uint64_t clone_step(struct clone_watch *watch)
 		randombytes_buf(&random, sizeof random);
 		clone_send(&watch->clone, random, now_ms, body);
 		(void)packet_send(watch->socket.fd, watch->socket.interface_index,
-			NODE_FRAME_ETHERTYPE, NULL, body, sizeof body);
+			NODE_FRAME_ETHERTYPE, clone_destination(&watch->clone), body, sizeof body);
 	}
 	return clone_due_ms(&watch->clone) - now_ms;
 }
@@ -341,6 +364,7 @@ int clone_watch_open(uv_loop_t *loop, struct replica *replica, const struct node
 			packet_open(watch->socket.interface_index, NODE_FRAME_ETHERTYPE, &filter);
 	if (watch->socket.fd < 0 || uv_poll_init(loop, &watch->poll, watch->socket.fd) != 0)
 		return 0;
+	clone_join_group(watch, watch->socket.interface_index);
 	watch->open_handles++;
 	watch->poll.data = watch;
 	uv_poll_start(&watch->poll, UV_READABLE, clone_on_readable);
