@@ -49,19 +49,19 @@ static void on_held(void *ctx, ipaddr ip)
 	address_tickle_on_held(daemon->tickle, ip);
 }
 
-static void on_left(void *ctx, ipaddr ip, bool moved)
+static bool on_left(void *ctx, ipaddr ip, bool moved)
 {
 	const struct daemon *daemon = ctx;
 
 	tftp_server_on_left(daemon->tftp, ip);
 	takeover_on_left(daemon->takeover, ip, moved);
-	address_tickle_on_left(daemon->tickle, ip);
-	if (!moved)
-		return;
-	if (daemon->http != NULL)
+	const bool has_clients = address_tickle_on_left(daemon->tickle, ip);
+
+	if (moved && daemon->http != NULL)
 		http_server_leave(daemon->http, ip);
-	if (daemon->nfs != NULL)
+	if (moved && daemon->nfs != NULL)
 		nfs_server_leave(daemon->nfs, ip);
+	return has_clients;
 }
 
 void daemon_interface_open_addresses(struct daemon_interface *interface)
@@ -114,6 +114,13 @@ static void on_segment(void *ctx)
 	daemon_status_send_now(interface->daemon);
 }
 
+static bool hears_beacons(void *ctx, uint64_t member)
+{
+	const struct daemon_interface *interface = ctx;
+
+	return reach_watch_hears(interface->reach, member);
+}
+
 int daemon_interface_open_segment(struct daemon_interface *interface)
 {
 	struct daemon *daemon = interface->daemon;
@@ -123,6 +130,7 @@ int daemon_interface_open_segment(struct daemon_interface *interface)
 		.additional = interface->additional,
 		.data_dir = interface->data_dir,
 		.ctx = interface,
+		.hears_beacons = hears_beacons,
 		.on_change = on_segment};
 	const struct reach_watch_config reach = {.loop = &daemon->loop,
 		.replica = daemon->replica,

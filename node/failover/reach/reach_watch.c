@@ -301,6 +301,13 @@ void reach_watch_fill_status(const struct reach_watch *watch, Pxe__PeerStatus *s
 	reach_serve_fill_status(&watch->serve, status);
 }
 
+bool reach_watch_hears(const struct reach_watch *watch, uint64_t member)
+{
+	const struct reach_peer *peer = reach_peers_find(&watch->peers, member);
+
+	return peer != NULL && uv_now(watch->config.loop) - peer->heard_ms <= 2 * REACH_ROUND_MS;
+}
+
 bool reach_watch_stands_aside(const struct reach_watch *watch)
 {
 	return watch->stands_aside;

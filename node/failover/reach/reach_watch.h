@@ -58,6 +58,8 @@ __attribute__((warn_unused_result)) int reach_watch_open(
 void reach_watch_on_event(struct reach_watch *watch, const Pxe__Event *event, bool has_failed_here);
 /* Fills lost_frame_*, firewall_*, busy_*_port, and the fields of reach_paths.h and reach_serve.h. */
 void reach_watch_fill_status(const struct reach_watch *watch, Pxe__PeerStatus *status);
+/* Did a beacon of this member arrive in the last two rounds? */
+bool reach_watch_hears(const struct reach_watch *watch, uint64_t member);
 /* Must the node leave the machines and the service addresses of this interface to other nodes? */
 bool reach_watch_stands_aside(const struct reach_watch *watch);
 /* Memory goes when the loop has run once more. NULL is allowed. */

@@ -30,9 +30,10 @@
 #define MUTE_MS  4000 /* after a probe; the kernel holds it for 3 s while it waits for ARP */
 
 /* The probes of a node that does not have the address. */
-#define BLIND_MS     1000
-#define BLIND_FEW    2u /* if it hears the owner, which then needs no help unless it is older */
-#define BLIND_ROUNDS 20u
+#define BLIND_MS      1000
+#define BLIND_FEW     2u /* if it hears the owner, which then needs no help unless it is older */
+#define BLIND_ROUNDS  20u
+#define BLIND_REMOVED 3u /* the last owner's kernel keeps a removed address for these */
 
 struct entry {
 	struct tcp_connection ends;
@@ -44,6 +45,7 @@ struct entry {
 	int64_t age_ms, until_ms, advanced_ms, found_ms;
 	unsigned blind_rounds;
 	int64_t blind_ms;
+	int64_t added_ms; /* by reset_restart() */
 };
 
 struct address {
@@ -87,6 +89,7 @@ static void begin(const struct reset *reset, struct entry *entry, struct tcp_con
 {
 	*entry = (struct entry){.ends = ends,
 		.link = entry->link,
+		.added_ms = entry->added_ms,
 		.until_ms = SEARCH_MS,
 		.blind_ms = (int64_t)uv_now(reset->config.loop)};
 }
@@ -213,6 +216,8 @@ static void mark_served(struct reset *reset)
 		if (entry == NULL || !reset_is_held(reset, entry->ends.local_ip))
 			continue;
 		entry->ends = reset->served[i];
+		entry->ends.numbers.window =
+			0; /* if it ends here, its client gets a FIN or a reset */
 		entry->served_tick = reset->tick;
 		entry->advanced_ms = entry->age_ms;
 	}
@@ -264,8 +269,7 @@ static size_t probe_slowly(const struct reset *reset, struct entry *entry)
 static size_t probe_as_owner(struct reset *reset, struct entry *entry, bool is_assigned_here)
 {
 	struct address *address = &reset->held[index_of(reset, entry->ends.local_ip)];
-	bool sweeps = entry->ends.numbers.window != 0 && entry->age_ms < SWEEP_MS;
-	uint32_t reach = entry->has_replied ? 1 : sweeps ? UINT32_MAX : 0;
+	uint32_t reach = entry->has_replied ? 1 : entry->ends.numbers.window != 0 ? UINT32_MAX : 0;
 
 	if (is_silent(entry))
 		return is_assigned_here ? probe_slowly(reset, entry) : 0;
@@ -301,19 +305,23 @@ static void step_entries(struct reset *reset, int64_t elapsed_ms)
 		next = TAILQ_NEXT(entry, link);
 		while (at < owners.count && owners.ip[at] != entry->ends.local_ip)
 			at++;
-		if (at < owners.count && owners.is_owned[at])
+		bool is_removed = at == owners.count, is_owned = !is_removed && owners.is_owned[at];
+		bool is_held = !is_removed && reset_is_held(reset, entry->ends.local_ip);
+		if (is_owned)
 			entry->age_ms += elapsed_ms;
-		bool is_held = reset_is_held(reset, entry->ends.local_ip);
+		if (reset->now_ms - entry->added_ms >= (is_held ? SWEEP_MS : RESET_RECENT_MS))
+			entry->ends.numbers.window = 0;
 		bool stays = is_held && is_silent(entry) && is_waiting(reset, entry);
 		bool is_over = entry->age_ms >= (stays ? LONGEST_MS : entry->until_ms);
-		if (at == owners.count || (is_over && !is_waiting(reset, entry))) {
+		if ((is_removed && entry->blind_rounds >= BLIND_REMOVED) ||
+			((is_over || is_removed) && !is_waiting(reset, entry))) {
 			forget(reset, entry);
 		} else if (is_over) {
 			finish(entry);
 		} else if (is_waiting(reset, entry) && packets < PACKETS_MAX) {
 			packets +=
 				is_held ? probe_as_owner(reset, entry, owners.is_assigned_here[at])
-					: probe_blindly(reset, entry, owners.is_owned[at]);
+					: probe_blindly(reset, entry, is_owned);
 			/* The next tick begins with those that this one has no packets for. */
 			TAILQ_REMOVE(&reset->entries, entry, link);
 			TAILQ_INSERT_TAIL(&reset->entries, entry, link);
@@ -366,6 +374,7 @@ void reset_restart(struct reset *reset, const struct tcp_connection *ends)
 	}
 	bool has_numbers = ends->numbers.sequence != 0 || ends->numbers.client_sequence != 0;
 
+	entry->added_ms = (int64_t)uv_now(reset->config.loop);
 	begin(reset, entry, has_numbers ? *ends : entry->ends);
 	wake(reset);
 }

@@ -9,6 +9,9 @@
 #include <uv.h>
 
 #define RESET_MAX 32768u /* connections; further ones are ignored */
+/* Only a connection with a window is swept. It loses the window if its address has not moved within
+ * this time after it was last known to be alive. */
+#define RESET_RECENT_MS 8000
 
 struct reset;
 

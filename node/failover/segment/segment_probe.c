@@ -7,12 +7,14 @@
 #include <string.h>
 #include <unistd.h>
 
-#define PROBE_INTERVAL_MS 500u
-#define PROBE_MISSING     2u /* unanswered probes; one is always under way */
-#define PROBE_ANONYMOUS   3u /* a neighbour that never answered is probed without a sender */
-#define PROBE_DOUBTFUL    4u /* the host no longer counts as answering */
-#define PROBE_SILENT      6u
-#define PROBE_FRAMES_MAX  512u /* read in one step */
+#define PROBE_RETRY_MS   500u
+#define PROBE_STEADY_MS  1000u /* while it answers, or is silent */
+#define PROBE_RARE_MS    5000u
+#define PROBE_MISSING    2u /* unanswered probes; one is always under way */
+#define PROBE_ANONYMOUS  3u /* a neighbour that never answered is probed without a sender */
+#define PROBE_DOUBTFUL   4u /* the host no longer counts as answering */
+#define PROBE_SILENT     6u
+#define PROBE_FRAMES_MAX 512u /* read in one step */
 
 void segment_probe_init(struct segment_probe *probe)
 {
@@ -119,6 +121,13 @@ static void send_requests(
 		send_request(socket, &target->host, own_ip);
 }
 
+static uint64_t interval_ms(const struct segment_target *target)
+{
+	if (target->unanswered == 0 && target->host.sends_beacons)
+		return PROBE_RARE_MS;
+	return target->unanswered % PROBE_SILENT == 0 ? PROBE_STEADY_MS : PROBE_RETRY_MS;
+}
+
 void segment_probe_step(struct segment_probe *probe, const struct address_link *link, ipaddr own_ip,
 	uint64_t now_ms)
 {
@@ -130,11 +139,11 @@ void segment_probe_step(struct segment_probe *probe, const struct address_link *
 		struct segment_target *target = &probe->target[i];
 		struct packet_neighbour *socket = &probe->socket[ip_is6(target->host.ip)];
 		follow_link(socket, link);
-		if (socket->fd < 0 || now_ms < target->due_ms)
+		if (socket->fd < 0 || now_ms - target->probed_ms < interval_ms(target))
 			continue;
 		send_requests(socket, target, own_ip);
 		target->unanswered += target->unanswered < PROBE_SILENT;
-		target->due_ms = now_ms + PROBE_INTERVAL_MS;
+		target->probed_ms = now_ms;
 	}
 }
 

@@ -19,6 +19,7 @@
 struct segment_host {
 	ipaddr ip;
 	bool has_mac, is_in_own_subnet;
+	bool sends_beacons; /* they arrive, so it is probed rarely while it answers */
 	uint8_t mac[ARP_MAC_BYTES];
 };
 
@@ -27,7 +28,7 @@ struct segment_target {
 	unsigned unanswered; /* probes since the last answer */
 	bool has_answered;
 	bool needs_no_sender; /* its last reply was to 0.0.0.0, or came from another MAC address */
-	uint64_t due_ms;
+	uint64_t probed_ms;
 };
 
 struct segment_probe {

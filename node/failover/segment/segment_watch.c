@@ -137,14 +137,15 @@ static void add_service(struct segment_round *round)
 }
 
 /* mac: NULL if it is not known. */
-static void add_host(struct segment_round *round, ipaddr ip, const uint8_t *mac)
+static void add_host(struct segment_round *round, ipaddr ip, const uint8_t *mac, bool sends_beacons)
 {
 	for (size_t i = 0; i < round->host_count; i++)
 		if (round->host[i].ip == ip)
 			return;
 	struct segment_host *host = &round->host[round->host_count++];
 
-	*host = (struct segment_host){.ip = ip, .has_mac = mac != NULL};
+	*host = (struct segment_host){
+		.ip = ip, .has_mac = mac != NULL, .sends_beacons = sends_beacons};
 	if (mac != NULL)
 		memcpy(host->mac, mac, ARP_MAC_BYTES);
 }
@@ -159,7 +160,7 @@ static bool can_answer(const Pxe__PeerStatus *status)
 }
 
 static void add_peer(struct segment_round *round, const Pxe__Member *member,
-	const struct replica_member_view *seen)
+	const struct replica_member_view *seen, bool sends_beacons)
 {
 	size_t n = round->input.peer_count++;
 	const Pxe__PeerStatus *status = replica_status_on(seen, round->additional);
@@ -176,7 +177,7 @@ static void add_peer(struct segment_round *round, const Pxe__Member *member,
 		return;
 	round->peer_ip[n] = model_main_ip_on(round->model, member, round->additional);
 	if (round->peer_ip[n] != 0)
-		add_host(round, round->peer_ip[n], status->link_mac.data);
+		add_host(round, round->peer_ip[n], status->link_mac.data, sends_beacons);
 }
 
 static void add_members(const struct segment_watch *watch, struct segment_round *round)
@@ -199,7 +200,8 @@ static void add_members(const struct segment_watch *watch, struct segment_round 
 				model_main_ip_on(round->model, members[i], round->additional);
 			round->input.is_drained = members[i]->draining || members[i]->removing;
 		} else if (members[i]->role == PXE__MEMBER_ROLE__MEMBER_FULL) {
-			add_peer(round, members[i], seen);
+			add_peer(round, members[i], seen,
+				watch->config.hears_beacons(watch->config.ctx, members[i]->id));
 		}
 	}
 }
@@ -217,7 +219,7 @@ static void add_gateways(const struct segment_watch *watch, struct segment_round
 		is_wanted |= segment_probe_is_missing(&watch->probe, round->peer_ip[i]);
 	for (unsigned slot = 0; slot < MODEL_SERVICE_MAX; slot++)
 		if (is_wanted && round->input.has_link && round->gateway_ip[slot] != 0)
-			add_host(round, round->gateway_ip[slot], NULL);
+			add_host(round, round->gateway_ip[slot], NULL, false);
 }
 
 static void probe(struct segment_watch *watch, struct segment_round *round)
@@ -225,10 +227,10 @@ static void probe(struct segment_watch *watch, struct segment_round *round)
 	struct segment_input *input = &round->input;
 	const unsigned bits = watch->scan.own_prefix_bits;
 
+	add_gateways(watch, round);
 	for (size_t i = 0; watch->scan.has_own_ip && i < round->host_count; i++)
 		round->host[i].is_in_own_subnet =
 			ip_in(round->host[i].ip, ip_network(watch->scan.own_ip, bits), bits);
-	add_gateways(watch, round);
 	segment_probe_set_hosts(&watch->probe, round->host, round->host_count);
 	segment_probe_step(&watch->probe, &watch->link, watch->scan.has_own_ip ? round->own_ip : 0,
 		round->input.now_ms);

@@ -24,6 +24,7 @@ struct segment_watch_config {
 	const char *data_dir, *interface;
 	const char *additional; /* the same name, or "" for the boot interface */
 	void *ctx;
+	bool (*hears_beacons)(void *ctx, uint64_t member);
 	/* The result of a function below has changed. Not called before the loop runs. */
 	void (*on_change)(void *ctx);
 };

@@ -33,8 +33,9 @@ struct address_config {
 	bool (*prepare)(void *ctx, ipaddr ip);
 	/* The interface has the address now, or has it no more. Host order. May be NULL. */
 	void (*on_held)(void *ctx, ipaddr ip);
-	/* moved: to another node, or to none; else it may be back in a moment. */
-	void (*on_left)(void *ctx, ipaddr ip, bool moved);
+	/* moved: to another node, or to none; else it may be back in a moment. Required. Returns true
+	 * if the address had connections. */
+	bool (*on_left)(void *ctx, ipaddr ip, bool moved);
 	/* True while the kernel must not reset unknown connections at the address. May be NULL. */
 	bool (*is_muted)(void *ctx, ipaddr ip);
 	/* What the others are to be told at once has changed, or follows a newer placement. */

@@ -10,7 +10,8 @@
 #include <string.h>
 
 #define ADDRESS_TAKEN_MS    2000u
-#define ADDRESS_REFUSED_MAX 3u     /* in a row, HOLD_RENEW_MS apart: the kernel may lack memory */
+#define ADDRESS_LINGER_S    5u /* longer than node/failover/reset probes for a removed address */
+#define ADDRESS_REFUSED_MAX 3u /* in a row, HOLD_RENEW_MS apart: the kernel may lack memory */
 #define ADDRESS_BROKEN_MS   60000u /* then the interface is left alone so long */
 
 /* Its outcome is seen in the state; if it is not, it is proposed again. */
@@ -116,8 +117,13 @@ bool address_effect_run(struct address_service *service, const struct hold_effec
 	switch (effect->op) {
 	case HOLD_ADD: return add_address(service, effect);
 	case HOLD_REMOVE: return address_effect_remove(service, effect);
-	case HOLD_PROBE: address_neighbour_probe(service->neighbour, ip, effect->claim); break;
-	case HOLD_ANNOUNCE: address_neighbour_announce(service->neighbour, ip); break;
+	case HOLD_PROBE:
+		address_neighbour_probe(
+			service->neighbour, ip, effect->claim, effect->is_claim_only);
+		break;
+	case HOLD_ANNOUNCE:
+		address_neighbour_announce(service->neighbour, ip, effect->is_reply);
+		break;
 	case HOLD_TAKEN: propose_taken(service, effect); break;
 	case HOLD_CONFLICT: address_conflict_report(service, effect->slot, ip); break;
 	}
@@ -142,6 +148,8 @@ static const char *why_left(
 		return "it is no longer a service address";
 	if (service->lack[0] == '\0' && !service->link.is_up)
 		return "the interface has no link";
+	if (hold_is_deaf(&service->hold, &service->input))
+		return "this node has no quorum, and receives nothing on the interface";
 	if ((service->barred_slots & 1u << number) != 0)
 		return "machines would not reach it on this node";
 	if (service->hold.slot[number].outranked)
@@ -167,8 +175,6 @@ static void on_held(struct address_service *service, unsigned number)
 	slot->ip = ip_read(hold->ip, hold->ip_bytes);
 	slot->held = true;
 	service->taken++;
-	/* Clients are to answer us, not the last holder, when they are spoken to. */
-	address_neighbour_announce(service->neighbour, slot->ip);
 	if (service->config.on_held != NULL)
 		service->config.on_held(service->config.ctx, slot->ip);
 	if (hold->rank != HOLD_RANK_ENTITLED)
@@ -188,8 +194,14 @@ static void on_left(struct address_service *service, unsigned number)
 	char why[ADDRESS_WHY_BYTES];
 	bool moved = !service->input.place[number].mine || service->hold.slot[number].outranked;
 	slot->held = false;
-	if (service->config.on_left != NULL)
-		service->config.on_left(service->config.ctx, slot->ip, moved);
+	bool has_clients = service->config.on_left(service->config.ctx, slot->ip, moved);
+	uint8_t ip[IP_BYTES_MAX];
+	/* No node will have a removed address again, so this kernel must reset its clients. */
+	if (has_clients && !service->closing &&
+		model_place(replica_model(service->config.replica), ip, ip_write(slot->ip, ip)) ==
+			NULL &&
+		address_netlink_put(service->netlink, slot->ip, ADDRESS_LINGER_S) == 0)
+		address_neighbour_announce(service->neighbour, slot->ip, false);
 	events_printf(service->config.events, PXE__EVENT_KIND__EVENT_SERVICE_LEFT, slot->ip, "%s",
 		why_left(service, number, why));
 }
@@ -203,8 +215,10 @@ void address_effect_note_changes(struct address_service *service)
 		if (!is_held && service->slot[i].held)
 			on_left(service, i);
 		else if (is_held && !service->slot[i].held &&
-			 service->hold.slot[i].state == HOLD_HELD)
-			on_held(service, i);
+			 service->hold.slot[i].state == HOLD_HELD &&
+			 service->hold.slot[i].announces > 0)
+			on_held(service,
+				i); /* only now do the clients' replies come to this node */
 		address_conflict_watch(service, i);
 	}
 }

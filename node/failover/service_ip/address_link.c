@@ -24,15 +24,34 @@ static bool is_only_server(const struct model *model)
 	return servers <= 1;
 }
 
+/* Does a decision of hold.h wait for a frame, or will one soon? */
+static bool needs_traffic(const struct address_service *service)
+{
+	bool lacks_address = false;
+	for (unsigned i = 0; i < HOLD_SLOTS_MAX; i++)
+		lacks_address |= service->input.place[i].ip_bytes != 0 &&
+				 (service->hold.slot[i].state != HOLD_HELD ||
+					 service->traffic.heard_ms <= service->hold.old_since_ms);
+	return lacks_address &&
+	       (service->hold.old_since_ms != 0 || service->silent_ms == UINT64_MAX);
+}
+
 static void listen_to_link(struct address_service *service)
 {
+	const struct model *model = replica_model(service->config.replica);
+	const Pxe__Member *self = model_member(model, service->input.self);
 	if (!service->link.is_up)
 		service->link_since_ms = address_now_ms();
-	if (service->neighbour == NULL || is_only_server(replica_model(service->config.replica)))
+	if (service->neighbour == NULL || is_only_server(model)) {
 		service->silent_ms = 0;
-	else
-		service->silent_ms = address_traffic_step(&service->traffic, &service->link,
-			service->listed, service->listed_count, address_now_ms());
+		return;
+	}
+	service->silent_ms =
+		address_traffic_step(&service->traffic, &service->link, address_now_ms());
+	if (self != NULL && needs_traffic(service))
+		address_traffic_ask(&service->traffic, &service->link,
+			model_main_ip_on(model, self, service->config.additional), model,
+			address_now_ms());
 }
 
 void address_link_refresh(struct address_service *service)
@@ -208,6 +227,6 @@ void address_link_step_macs(struct address_service *service)
 		if (!service->slot[i].held)
 			continue;
 		address_macs_take(service->macs, service->slot[i].ip);
-		address_neighbour_announce(service->neighbour, service->slot[i].ip);
+		address_neighbour_announce(service->neighbour, service->slot[i].ip, false);
 	}
 }

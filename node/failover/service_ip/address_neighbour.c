@@ -184,7 +184,7 @@ void address_neighbour_set_interface(
 }
 
 void address_neighbour_probe(
-	struct address_neighbour *neighbour, ipaddr ip, struct hold_claim claim)
+	struct address_neighbour *neighbour, ipaddr ip, struct hold_claim claim, bool is_claim_only)
 {
 	const struct packet_neighbour *socket = &neighbour->family[ip_is6(ip)].socket;
 	struct neighbour_message message = neighbour_probe(socket->mac, ip);
@@ -195,20 +195,20 @@ void address_neighbour_probe(
 	memcpy(message.tag, tag, sizeof tag);
 	memcpy(copy.tag, tag, sizeof tag);
 	node_probe_encode(&copy, body);
-	(void)packet_neighbour_send(socket, NULL, &message);
+	if (!is_claim_only)
+		(void)packet_neighbour_send(socket, NULL, &message);
 	(void)packet_send(neighbour->copy_fd, socket->interface_index, NODE_FRAME_ETHERTYPE, NULL,
 		body, sizeof body);
 }
 
-void address_neighbour_announce(struct address_neighbour *neighbour, ipaddr ip)
+void address_neighbour_announce(struct address_neighbour *neighbour, ipaddr ip, bool is_reply)
 {
 	const struct packet_neighbour *socket = &neighbour->family[ip_is6(ip)].socket;
 	struct neighbour_message message = neighbour_probe(socket->mac, ip);
 	message.sender_ip = ip;
-	if (!ip_is6(ip)) /* some IPv4 stacks believe only requests, and others only replies */
-		(void)packet_neighbour_send(socket, NULL, &message);
-	message.is_reply = true;
-	memset(message.tag, 0xff, sizeof message.tag);
+	message.is_reply = is_reply || ip_is6(ip);
+	if (message.is_reply)
+		memset(message.tag, 0xff, sizeof message.tag);
 	(void)packet_neighbour_send(socket, NULL, &message);
 }
 

@@ -48,9 +48,10 @@ int address_neighbour_watch(struct address_neighbour *neighbour, const ipaddr *i
 void address_neighbour_set_interface(
 	struct address_neighbour *neighbour, int interface_index, const uint8_t mac[ARP_MAC_BYTES]);
 /* Lost frames are no error: they are sent again. */
-void address_neighbour_probe(
-	struct address_neighbour *neighbour, ipaddr ip, struct hold_claim claim);
-void address_neighbour_announce(struct address_neighbour *neighbour, ipaddr ip);
+void address_neighbour_probe(struct address_neighbour *neighbour, ipaddr ip,
+	struct hold_claim claim, bool is_claim_only);
+/* Sends one packet. That of IPv6 is always a reply. */
+void address_neighbour_announce(struct address_neighbour *neighbour, ipaddr ip, bool is_reply);
 /* Memory goes when the loop has run once more. NULL is allowed. */
 void address_neighbour_close(struct address_neighbour *neighbour);
 

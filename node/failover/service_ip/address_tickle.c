@@ -125,10 +125,10 @@ static void keep_lost(
 		const struct tcp_connection *ends = &member->own.list[i];
 		uint8_t ip[IP_BYTES_MAX];
 		const Pxe__Place *place = model_place(model, ip, ip_write(ends->local_ip, ip));
-		if (process != member->process)
-			reset_restart(tickle->reset, ends);
-		else if (place != NULL && place->holder != member->id)
+		if (place != NULL && place->holder != member->id)
 			reset_add(tickle->reset, ends);
+		else if (process != member->process)
+			reset_restart(tickle->reset, ends);
 	}
 }
 
@@ -176,17 +176,21 @@ void address_tickle_on_held(struct address_tickle *tickle, ipaddr ip)
 			TEXT_IP(ip), count);
 }
 
-void address_tickle_on_closing(struct address_tickle *tickle, ipaddr ip)
+bool address_tickle_on_closing(struct address_tickle *tickle, ipaddr ip)
 {
-	(void)reset_at(tickle, (struct address_told_list){tickle->scratch, list_own(tickle)}, ip);
+	const struct address_told_list open = {.list = tickle->scratch,
+		.count = tickle->config.connections(
+			tickle->config.ctx, tickle->scratch, TICKLE_OPEN_MAX)};
+	return reset_at(tickle, open, ip) > 0;
 }
 
-void address_tickle_on_left(struct address_tickle *tickle, ipaddr ip)
+bool address_tickle_on_left(struct address_tickle *tickle, ipaddr ip)
 {
 	reset_set_held(tickle->reset, ip, false);
-	address_tickle_on_closing(tickle, ip);
+	bool has_clients = address_tickle_on_closing(tickle, ip);
 	tell(tickle);
 	send_lost(tickle);
+	return has_clients;
 }
 
 void address_tickle_on_lost(struct address_tickle *tickle, const struct tcp_connection *ends)
@@ -220,6 +224,7 @@ static void on_timer(uv_timer_t *timer)
 	}
 	if (now_ms - tickle->saved_ms >= TICKLE_SAVE_MS) {
 		tickle->saved_ms = now_ms;
+		address_told_age(&tickle->told, RESET_RECENT_MS / TICKLE_SAVE_MS);
 		send_lost(tickle);
 		save(tickle);
 	}
@@ -246,8 +251,10 @@ struct address_tickle *address_tickle_new(const struct address_tickle_config *co
 		.connections = config->connections});
 	tickle->file = address_told_file_open(config->loop, config->data_dir);
 	size_t count = address_told_file_load(tickle->file, tickle->scratch, RESET_MAX);
-	for (size_t i = 0; i < count; i++)
+	for (size_t i = 0; i < count; i++) {
+		tickle->scratch[i].numbers.window = 0; /* it may have ended long ago */
 		reset_add(tickle->reset, &tickle->scratch[i]);
+	}
 	uv_timer_init(config->loop, &tickle->timer);
 	tickle->timer.data = tickle;
 	uv_timer_start(&tickle->timer, on_timer, ADDRESS_TICKLE_MS, ADDRESS_TICKLE_MS);

@@ -48,10 +48,11 @@ void address_tickle_on_connections(
 	struct address_tickle *tickle, uint64_t from, const Pxe__Connections *connections);
 /* The address is ours now; host order. */
 void address_tickle_on_held(struct address_tickle *tickle, ipaddr ip);
-/* The address has left this node. Call it before its connections are closed. */
-void address_tickle_on_left(struct address_tickle *tickle, ipaddr ip);
+/* The address has left this node. Call it before its connections are closed. This function and the
+ * next return true if there are any. */
+bool address_tickle_on_left(struct address_tickle *tickle, ipaddr ip);
 /* This node is about to close its connections at the address. */
-void address_tickle_on_closing(struct address_tickle *tickle, ipaddr ip);
+bool address_tickle_on_closing(struct address_tickle *tickle, ipaddr ip);
 /* No node will continue this connection. NULL is allowed. */
 void address_tickle_on_lost(struct address_tickle *tickle, const struct tcp_connection *ends);
 /* See reset_is_muted(). NULL is allowed. */

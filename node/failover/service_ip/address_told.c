@@ -73,6 +73,21 @@ void address_told_relay(struct address_told *told, const struct model *model, ui
 		list_set(&member->relayed, message);
 }
 
+static void list_age(struct address_told_list *list, unsigned max_s)
+{
+	if (list->age_s++ == max_s)
+		for (size_t i = 0; i < list->count; i++)
+			list->list[i].numbers.window = 0;
+}
+
+void address_told_age(struct address_told *told, unsigned max_s)
+{
+	for (unsigned i = 0; i < MODEL_MEMBERS_MAX; i++) {
+		list_age(&told->member[i].own, max_s);
+		list_age(&told->member[i].relayed, max_s);
+	}
+}
+
 size_t address_told_choose(const struct model *model, struct tcp_connection *list, size_t count)
 {
 	size_t chosen = 0;

@@ -25,6 +25,7 @@
 struct address_told_list {
 	struct tcp_connection *list; /* on the heap; NULL: none */
 	size_t count;
+	unsigned age_s;
 };
 
 struct address_told_member {
@@ -46,6 +47,9 @@ void address_told_put(struct address_told *told, const struct model *model, uint
 /* The same as another node was told, not taken back by what `id` itself said before. */
 void address_told_relay(struct address_told *told, const struct model *model, uint64_t id,
 	const Pxe__Connections *message);
+
+/* Call it every second. It clears the windows of a list that is older than `max_s`. */
+void address_told_age(struct address_told *told, unsigned max_s);
 
 /* What is told of a node's own connections: those on service addresses, and of these the first
  * ADDRESS_TOLD_MAX. They move to the front of the list; returns how many. */

@@ -1,12 +1,14 @@
 #include "node/failover/service_ip/address_traffic.h"
 
 #include "node/link/packet/packet_neighbour.h"
+#include "proto/msg/msg_settings.h"
 
 #include <net/ethernet.h>
 #include <string.h>
 #include <unistd.h>
 
-#define QUIET_MS    700u  /* a living node is heard twice a second */
+#define QUIET_MS    1200u /* another node, or else the gateway, is heard at least once a second */
+#define PROBE_MS    250u
 #define FRAMES_MAX  64u   /* read in one step */
 #define QUEUE_BYTES 16384 /* the kernel drops the rest of a flood early */
 
@@ -31,14 +33,13 @@ static void follow_link(struct address_traffic *traffic, int interface_index)
 
 static void remember(struct address_traffic *traffic, const struct neighbour_message *message)
 {
-	struct address_traffic_host *host = &traffic->host[0];
+	struct address_traffic_host *host = traffic->host;
+	size_t at = 0;
 
-	for (unsigned i = 1; i < ADDRESS_TRAFFIC_HOSTS && host->ip != message->sender_ip; i++)
-		if (traffic->host[i].ip == message->sender_ip ||
-			traffic->host[i].heard_ms < host->heard_ms)
-			host = &traffic->host[i];
+	while (at < ADDRESS_TRAFFIC_HOSTS - 1 && host[at].ip != message->sender_ip)
+		at++;
+	memmove(host + 1, host, at * sizeof *host);
 	host->ip = message->sender_ip;
-	host->heard_ms = traffic->heard_ms;
 	memcpy(host->mac, message->sender_mac, sizeof host->mac);
 }
 
@@ -53,6 +54,7 @@ static void receive(struct address_traffic *traffic, uint64_t now_ms)
 		if (packet_receive(traffic->fd, body, sizeof body, &frame, &more) <= 0)
 			continue;
 		traffic->heard_ms = frame.age_ms < now_ms ? now_ms - frame.age_ms : 1;
+		traffic->next = 0;
 		if ((neighbour_decode(false, body, frame.bytes, frame.mac, &message) ||
 			    neighbour_decode(true, body, frame.bytes, frame.mac, &message)) &&
 			message.sender_ip != 0)
@@ -60,29 +62,8 @@ static void receive(struct address_traffic *traffic, uint64_t now_ms)
 	}
 }
 
-static bool is_listed(ipaddr ip, const ipaddr *ips, size_t count)
-{
-	for (size_t i = 0; i < count; i++)
-		if (ips[i] == ip)
-			return true;
-	return false;
-}
-
-/* A solicitation without a sender would disturb duplicate address detection (RFC 4862 §5.4.3). */
-static void probe(const struct address_traffic *traffic, const struct address_traffic_host *host,
-	const uint8_t own_mac[ARP_MAC_BYTES])
-{
-	const struct packet_neighbour socket = {.is6 = ip_is6(host->ip),
-		.fd = traffic->fd,
-		.interface_index = traffic->interface_index};
-	struct neighbour_message request = neighbour_probe(own_mac, host->ip);
-
-	request.sender_ip = socket.is6 ? ip6_link_local(own_mac) : 0;
-	(void)packet_neighbour_send(&socket, host->mac, &request);
-}
-
-uint64_t address_traffic_step(struct address_traffic *traffic, const struct address_link *link,
-	const ipaddr *service_ips, size_t service_count, uint64_t now_ms)
+uint64_t address_traffic_step(
+	struct address_traffic *traffic, const struct address_link *link, uint64_t now_ms)
 {
 	follow_link(traffic, link->index);
 	if (traffic->fd < 0)
@@ -90,16 +71,33 @@ uint64_t address_traffic_step(struct address_traffic *traffic, const struct addr
 	receive(traffic, now_ms);
 	if (!link->is_up)
 		traffic->heard_ms = 0;
-	uint64_t silent_ms = traffic->heard_ms == 0 ? UINT64_MAX : now_ms - traffic->heard_ms;
+	return traffic->heard_ms == 0 ? UINT64_MAX : now_ms - traffic->heard_ms;
+}
 
-	if (!link->is_up || silent_ms < QUIET_MS || now_ms - traffic->probed_ms < QUIET_MS)
-		return silent_ms;
-	traffic->probed_ms = now_ms;
-	for (unsigned i = 0; i < ADDRESS_TRAFFIC_HOSTS; i++)
-		if (traffic->host[i].ip != 0 &&
-			!is_listed(traffic->host[i].ip, service_ips, service_count))
-			probe(traffic, &traffic->host[i], link->mac);
-	return silent_ms;
+/* A request without a sender can look like a conflict (RFC 5227 §2.1.1, RFC 4862 §5.4.3). The owner of
+ * a service address is left out, because its reply would count as a claim. */
+void address_traffic_ask(struct address_traffic *traffic, const struct address_link *link,
+	ipaddr own_ip, const struct model *model, uint64_t now_ms)
+{
+	if (traffic->fd < 0 || !link->is_up || now_ms - traffic->heard_ms < QUIET_MS ||
+		now_ms - traffic->probed_ms < PROBE_MS)
+		return;
+	for (unsigned i = 0; i < ADDRESS_TRAFFIC_HOSTS; i++) {
+		const struct address_traffic_host *host = &traffic->host[traffic->next];
+		const struct packet_neighbour socket = {
+			.is6 = ip_is6(host->ip), .fd = traffic->fd, .interface_index = link->index};
+		struct neighbour_message request = neighbour_probe(link->mac, host->ip);
+
+		traffic->next = (traffic->next + 1) % ADDRESS_TRAFFIC_HOSTS;
+		if (host->ip == 0 || msg_is_service_ip(model_settings(model), host->ip))
+			continue;
+		request.sender_ip = socket.is6       ? ip6_link_local(link->mac)
+				    : ip_is6(own_ip) ? 0
+						     : own_ip;
+		(void)packet_neighbour_send(&socket, host->mac, &request);
+		traffic->probed_ms = now_ms;
+		return;
+	}
 }
 
 void address_traffic_fini(struct address_traffic *traffic)

@@ -19,8 +19,8 @@
 #include <stdint.h>
 
 #define ADDRESS_TRIAL_TURN_MS 3000u   /* for the first time: longer than it takes to miss a node */
-#define ADDRESS_TRIAL_ASK_MS  200u    /* between two questions */
-#define ADDRESS_TRIAL_ASKS    10u     /* without an answer: they do not */
+#define ADDRESS_TRIAL_ASK_MS  400u    /* between two questions */
+#define ADDRESS_TRIAL_ASKS    6u      /* without an answer: they do not */
 #define ADDRESS_TRIAL_REST_MS 10000u  /* until the next trial: so long nobody may be reached */
 #define ADDRESS_TRIAL_LOSS_MS 600000u /* ... after the link was lost over it */
 #define ADDRESS_TRIAL_LOSSES  2u      /* so often, and there is no next one */

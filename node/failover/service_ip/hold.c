@@ -2,10 +2,11 @@
 
 #include <assert.h>
 #include <string.h>
+#include <sys/param.h>
 
 #define HOLD_KERNEL_MS (1000u * HOLD_LIFETIME_S + HOLD_LATE_MS)
 
-static const unsigned announce_ms[HOLD_ANNOUNCES] = {0, 100, 400, 1000, 2000};
+static const unsigned announce_ms[HOLD_ANNOUNCES] = {0, HOLD_PACE_MS, 1000, 2000};
 
 struct effects {
 	struct hold_effect *list;
@@ -23,6 +24,15 @@ static void tell(
 		.serial = slot->serial,
 		.claim = {.rank = slot->rank, .holding = slot->state == HOLD_HELD}};
 	memcpy(effect->ip, slot->ip, sizeof effect->ip);
+}
+
+static void send_probe(struct effects *effects, struct hold_slot *slot, unsigned number,
+	bool is_claim_only, uint64_t now_ms)
+{
+	tell(effects, HOLD_PROBE, slot, number);
+	effects->list[effects->count - 1].is_claim_only = is_claim_only;
+	if (!is_claim_only)
+		slot->arp_ms = now_ms;
 }
 
 static bool is_address(const struct hold_slot *slot, const uint8_t *ip, size_t ip_bytes)
@@ -66,8 +76,7 @@ static bool is_entitled(const struct hold_slot *slot)
 
 static void defer(struct hold_slot *slot, uint64_t until_ms)
 {
-	if (until_ms > slot->defer_until_ms)
-		slot->defer_until_ms = until_ms;
+	slot->defer_until_ms = MAX(slot->defer_until_ms, until_ms);
 }
 
 /* ---- the states */
@@ -109,7 +118,7 @@ static void begin(struct hold_slot *slot, const struct hold_place *place, uint64
 {
 	slot->serial = place->serial;
 	slot->since_ms = now_ms;
-	slot->unconfirmed = 0;
+	slot->unconfirmed = slot->rounds = 0;
 	if (place->taken)
 		probe_from(slot, now_ms);
 	else
@@ -155,15 +164,17 @@ static void tell_conflict(struct hold_slot *slot, unsigned number, struct effect
 static void probe_again(
 	struct hold_slot *slot, unsigned number, uint64_t now_ms, struct effects *effects)
 {
-	bool is_member = slot->answered_member;
 	if (!is_entitled(slot)) { /* it may not know the other nodes' MAC addresses: no alarm */
 		defer(slot, now_ms + HOLD_WATCH_MS);
 		probe_from(slot, now_ms);
 		return;
 	}
-	if (!is_member)
-		tell_conflict(slot, number, effects);
-	probe_from(slot, now_ms + (is_member ? HOLD_PROBE_MS : HOLD_PROBE_AGAIN_MS));
+	if (slot->answered_member) {
+		probe_from(slot, now_ms + (slot->rounds <= 1 ? HOLD_PROBE_MS : HOLD_RETRY_MS));
+		return;
+	}
+	tell_conflict(slot, number, effects);
+	probe_from(slot, now_ms + HOLD_PROBE_AGAIN_MS);
 }
 
 static bool may_probe(const struct hold_slot *slot, const struct hold_place *place,
@@ -191,10 +202,10 @@ static void probe_step(struct hold_slot *slot, unsigned number, const struct hol
 	if (input->now_ms - slot->probed_ms >= (is_entitled(slot) ? HOLD_BEHIND_MS : HOLD_RENEW_MS))
 		slot->probes = 0; /* too old to show that the address is free */
 	if (slot->probes < HOLD_PROBES) {
-		slot->probes++;
+		slot->rounds += slot->probes++ == 0;
 		slot->probed_ms = input->now_ms;
 		slot->due_ms = input->now_ms + HOLD_PROBE_MS;
-		tell(effects, HOLD_PROBE, slot, number);
+		send_probe(effects, slot, number, slot->probes % 2 == 0, input->now_ms);
 	} else {
 		add(slot, number, input, effects);
 	}
@@ -208,7 +219,8 @@ static void keep(struct hold_slot *slot, unsigned number, const struct hold_inpu
 		add(slot, number, input, effects);
 	if (slot->challenged || (slot->queried && input->holders_confirm) ||
 		(renew && !is_entitled(slot)))
-		tell(effects, HOLD_PROBE, slot, number);
+		send_probe(
+			effects, slot, number, input->now_ms - slot->arp_ms < 1000, input->now_ms);
 	if (slot->challenged) { /* the other holder's clients must update their ARP caches */
 		slot->added_ms = input->now_ms;
 		slot->announces = 0;
@@ -216,17 +228,21 @@ static void keep(struct hold_slot *slot, unsigned number, const struct hold_inpu
 	slot->challenged = slot->queried = false;
 }
 
-static bool is_time_to_announce(const struct hold_slot *slot, uint64_t now_ms)
+static bool is_time_to_announce(
+	const struct hold *hold, const struct hold_slot *slot, uint64_t now_ms)
 {
+	if (now_ms < hold->announce_ms)
+		return slot->announces == 0 && now_ms - slot->announced_ms >= 1000;
 	if (slot->announces < HOLD_ANNOUNCES)
 		return now_ms - slot->added_ms >= announce_ms[slot->announces];
 	return slot->overruled && slot->announces < HOLD_ANNOUNCES + HOLD_INSISTS &&
 	       now_ms - slot->announced_ms >= 1000;
 }
 
-static void held_step(struct hold_slot *slot, unsigned number, const struct hold_place *place,
+static void held_step(struct hold *hold, unsigned number, const struct hold_place *place,
 	const struct hold_input *input, struct effects *effects)
 {
+	struct hold_slot *slot = &hold->slot[number];
 	uint64_t now_ms = input->now_ms;
 	if (slot->answered && !slot->answered_member && is_entitled(slot)) {
 		tell_conflict(slot, number, effects);
@@ -237,10 +253,12 @@ static void held_step(struct hold_slot *slot, unsigned number, const struct hold
 	slot->answered = slot->answered_member = false;
 	if (!slot->there)
 		return; /* hold_on_done() begins to announce it anew */
-	if (is_time_to_announce(slot, now_ms)) {
-		slot->announces++;
+	if (is_time_to_announce(hold, slot, now_ms)) {
+		hold->announce_ms =
+			MIN(MAX(hold->announce_ms, now_ms) + HOLD_PACE_MS, now_ms + 1000);
 		slot->announced_ms = now_ms;
 		tell(effects, HOLD_ANNOUNCE, slot, number);
+		effects->list[effects->count - 1].is_reply = slot->announces++ % 2 == 1;
 	}
 	if (place->mine && !place->taken && now_ms - slot->told_ms >= HOLD_TOLD_MS) {
 		slot->told_ms = now_ms;
@@ -274,7 +292,8 @@ static bool stay(const struct hold *hold, struct hold_slot *slot, unsigned numbe
 	/* Placed elsewhere and back: somebody may have had it meanwhile. */
 	bool is_other = slot->state != HOLD_ABSENT && slot->serial != place->serial;
 	bool wants = place->mine || stands_in || hold_is_behind(hold, input->now_ms);
-	bool may_hold = input->may_hold && (input->barred_slots & 1u << number) == 0;
+	bool may_hold = input->may_hold && (input->barred_slots & 1u << number) == 0 &&
+			!hold_is_deaf(hold, input);
 	if (wants && may_hold && !is_other && !has_lost(slot, input->now_ms))
 		return true;
 	if (stood_in) /* makes the remaining holder announce the address */
@@ -317,7 +336,7 @@ static void slot_step(struct hold *hold, unsigned number, const struct hold_inpu
 		probe_step(slot, number, input, effects);
 	if (slot->state == HOLD_HELD) {
 		keep(slot, number, input, renew, effects);
-		held_step(slot, number, place, input, effects);
+		held_step(hold, number, place, input, effects);
 	}
 }
 
@@ -379,7 +398,7 @@ static bool on_added(struct hold_slot *slot, uint64_t now_ms)
 	slot->outranked = slot->outranked && was_there && !is_entitled(slot);
 	if (!was_there) {
 		slot->added_ms = now_ms;
-		slot->announces = 0;
+		slot->announced_ms = slot->announces = 0;
 		slot->conflict = false;
 		slot->told_ms = slot->state == HOLD_HELD ? slot->told_ms : now_ms - HOLD_TOLD_MS;
 	}
@@ -435,7 +454,7 @@ void hold_on_arp(struct hold *hold, const uint8_t *ip, size_t ip_bytes, enum hol
 		}
 		/* A member that stood still may tell an old tale to the link's machines. */
 		if (slot->state == HOLD_HELD && is_member && now_ms - slot->announced_ms >= 1000)
-			slot->announces = HOLD_ANNOUNCES - 1;
+			slot->announces = MIN(slot->announces, HOLD_ANNOUNCES - 2);
 		slot->answered = true;
 		slot->answered_member = slot->answered_member || is_member;
 	}
@@ -473,6 +492,12 @@ uint32_t hold_slots(const struct hold *hold)
 		if (hold->slot[i].there)
 			slots |= 1u << i;
 	return slots;
+}
+
+bool hold_is_deaf(const struct hold *hold, const struct hold_input *input)
+{
+	return hold_is_behind(hold, input->now_ms) &&
+	       input->silent_ms >= input->now_ms - hold->old_since_ms;
 }
 
 bool hold_is_behind(const struct hold *hold, uint64_t now_ms)

@@ -20,7 +20,8 @@
  * HOLD_BEHIND_MS it is *isolated*, and also takes every address whose probes go unanswered.
  * Conflicts are settled on the link, because the nodes may have no other connection: each probe
  * carries the sender's rank (struct hold_claim), and a holder that is not entitled probes with each
- * renewal. It yields to any probe of an entitled node, and to a holder of better rank.
+ * renewal. It yields to any probe of an entitled node, and to a holder of better rank. Switches limit
+ * ARP, so some probes are sent only in the nodes' own EtherType (hold_effect.is_claim_only).
  *
  * When its state is fresh again, it keeps the addresses of other nodes until they claim them, for
  * at most HOLD_HANDOVER_MS: the cluster may still have to place those of a dead node. The assigned
@@ -34,7 +35,9 @@
  * each renewal, so HOLD_WAIT_MS without a probe suffice there as well.
  *
  * Unanswered probes prove nothing on a port that does not forward. No node takes an address before
- * it has received a frame on the link, and an isolated node needs one within HOLD_BEHIND_MS.
+ * it has received a frame on the link, and an isolated node needs one within HOLD_BEHIND_MS. An
+ * isolated node that has received none since its state was fresh releases its addresses: another node
+ * takes them, and this kernel would draw them back when the port forwards again.
  *
  * What the kernel refused is at the end of PROBING again, and is added anew after HOLD_RENEW_MS.
  *
@@ -67,7 +70,9 @@
 #define HOLD_PROBES         3u     /* without an answer: nobody has it */
 #define HOLD_PROBE_MS       50u    /* between two, and behind the last */
 #define HOLD_PROBE_AGAIN_MS 1000u  /* after an answer of somebody who is no member */
-#define HOLD_ANNOUNCES      5u     /* 0, 100, 400, 1000 and 2000 ms after it was added */
+#define HOLD_ANNOUNCES      4u     /* 0, 500, 1000 and 2000 ms after it was added, or later */
+#define HOLD_PACE_MS        500u   /* between repeated announcements, of any address */
+#define HOLD_RETRY_MS       300u   /* between rounds of probes that a node keeps answering */
 #define HOLD_INSISTS        30u    /* one a second */
 #define HOLD_UNCONFIRMED    3u     /* HOLD_WATCH_MS apart: longer than a kernel keeps an address */
 #define HOLD_CALM_MS        60000u /* without a claim of it by a stranger: the next is news */
@@ -139,6 +144,8 @@ struct hold_effect {
 	uint8_t ip_bytes;
 	uint64_t serial;
 	struct hold_claim claim; /* of a PROBE */
+	bool is_claim_only;      /* a PROBE that only the nodes' daemons receive */
+	bool is_reply; /* an ANNOUNCE; some IPv4 stacks accept only one of the two forms */
 };
 
 #define HOLD_EFFECTS_MAX (5u * HOLD_SLOTS_MAX)
@@ -159,6 +166,7 @@ struct hold_slot {
 	uint64_t add_by_ms; /* the decision for the last ADD is valid until then */
 	uint64_t added_ms;  /* announcements count from here */
 	uint64_t announced_ms, told_ms, probed_ms;
+	uint64_t arp_ms;         /* of the last probe that was not only a claim */
 	uint64_t defer_until_ms; /* unless entitled, this node does not probe before then */
 	uint32_t rank;           /* of this node, at the last step */
 	bool outranked;          /* a better claim was heard since it was added */
@@ -169,7 +177,7 @@ struct hold_slot {
 	uint64_t rival_ms;       /* the last probe of another node, or the first step */
 	bool holder_would_probe; /* unasked, if there were one */
 	unsigned unconfirmed;    /* rounds that were answered since a holder's last probe */
-	unsigned probes, announces;
+	unsigned probes, rounds, announces;
 	bool answered;        /* by somebody else, since the last round of probes began */
 	bool answered_member; /* and that was a member */
 	bool conflict;        /* told */
@@ -181,6 +189,7 @@ struct hold {
 	struct hold_slot slot[HOLD_SLOTS_MAX];
 	uint64_t old_since_ms; /* the first step in a row on old news; 0: the last one was fresh */
 	uint64_t handover_until_ms; /* HOLD_HANDOVER_MS after the last step in isolation */
+	uint64_t announce_ms;       /* no announcement is repeated before then */
 };
 
 /* Call when anything of the input has changed, and every 50 ms. Effects are to be carried out in
@@ -219,5 +228,7 @@ uint32_t hold_slots(const struct hold *hold);
 /* The state has not been fresh for HOLD_BEHIND_MS: there is no quorum, the disk is too slow, or a
  * snapshot is being installed. PeerStatus.behind: the leader places the addresses elsewhere. */
 bool hold_is_behind(const struct hold *hold, uint64_t now_ms);
+/* This node is isolated, and has received no frame since its state was fresh. */
+bool hold_is_deaf(const struct hold *hold, const struct hold_input *input);
 
 #endif

@@ -15,9 +15,9 @@ from continuation import (FILES, SERVICE, TCP_QUEUE_SEQ, TCP_REPAIR, TCP_REPAIR_
                           lost, outcomes, saved, slow_down, speed_up)
 from loss import Loss
 from test_continuation import ADDRESSES, behind_a_firewall, turned_off
-from test_service import holder, others
+from test_service import holder, others, set_service
 
-from lab import PATIENCE, wait_for
+from lab import PATIENCE, PREFIX, PREFIX6, wait_for
 
 pytestmark = pytest.mark.full
 RELEASE = pytest.mark.release
@@ -94,6 +94,20 @@ def test_any_node_that_returns_from_a_blackout_resets_the_clients_of_all(lab, ma
     finally:
         for loss in rest:
             loss.undo()
+
+
+def test_the_downloads_from_a_removed_address_are_reset(lab, machine):
+    removed = [f"{PREFIX}.6", f"{PREFIX6}6"]
+    set_service(lab, [*ADDRESSES.values(), *removed])
+    for address in removed:
+        holder(lab, address)
+    slow_down(lab, machine.name)
+    readers = [Reader(machine, [WHOLE] * count, address=address) for address in removed for count in (1, 2)]
+    saved(lab.nodes, readers)
+    with dropping(machine, "tcp flags & rst != 0 numgen inc mod 1000 < 4"):
+        set_service(lab, list(ADDRESSES.values()))
+        assert set(outcomes(readers)) == {"reset"}
+    wait_for("the addresses to be gone", lambda: not any(map(lab.holders, removed)))
 
 
 def test_a_lost_reset_is_repeated(lab, machine):

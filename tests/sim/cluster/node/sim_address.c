@@ -328,18 +328,21 @@ static bool is_blocked(const struct sim_node *node)
 	return (node->sim->blocked_ports >> node->at & 1) != 0;
 }
 
-static void arp_probe(struct sim_node *node, ipaddr ip, const struct hold_claim *claim)
+static void arp_probe(struct sim_node *node, ipaddr ip, const struct hold_effect *probe)
 {
+	const struct hold_claim *claim = &probe->claim;
 	size_t number = (size_t)(interface_of(node, ip) - node->interface);
 	/* The claim passes such a switch too, as a frame of the nodes' own. */
-	if (node->sim->arp_cached && node->sim->service[number].holder != 0 && !is_blocked(node))
+	if (!probe->is_claim_only && node->sim->arp_cached &&
+		node->sim->service[number].holder != 0 && !is_blocked(node))
 		post(node, ip, NULL);
 	for (unsigned i = 0; i < node->sim->node_count; i++) {
 		struct sim_node *other = &node->sim->node[i];
 		if (!arrives(node, other, ip))
 			continue;
 		post(other, ip, claim);
-		if (has(other, interface_of(other, ip)) && arrives(other, node, ip))
+		if (!probe->is_claim_only && has(other, interface_of(other, ip)) &&
+			arrives(other, node, ip))
 			post(node, ip, NULL);
 	}
 }
@@ -400,7 +403,7 @@ static void carry_out(struct sim_node *node, const struct hold_effect *effect)
 	switch (effect->op) {
 	case HOLD_ADD: kernel_add(node, ip, effect->claim.rank == HOLD_RANK_ENTITLED); break;
 	case HOLD_REMOVE: kernel_remove(node, ip); break;
-	case HOLD_PROBE: arp_probe(node, ip, &effect->claim); return;
+	case HOLD_PROBE: arp_probe(node, ip, effect); return;
 	case HOLD_ANNOUNCE: arp_announce(node, ip); return;
 	case HOLD_TAKEN: propose_taken(node, effect); return;
 	case HOLD_CONFLICT:

@@ -715,6 +715,48 @@ static void the_leader_gets_time_to_assign_an_address_to_its_stand_in(void **sta
 	assert_true(steps_until(node, HOLD_PROBE, 5000) >= HOLD_WAIT_MS);
 }
 
+static void a_node_that_hears_nothing_releases_its_address_until_a_frame_arrives(void **state)
+{
+	struct node *node = *state;
+	hold_one(node);
+	node->input.place[0].taken = true;
+	node->input.fresh_age_ms = UINT64_MAX;
+	for (unsigned ms = 0; ms < 10000; ms += 50) {
+		node->input.silent_ms = HOLD_FRESH_MS + ms;
+		step(node, 50);
+		assert_int_equal(hold_slots(&node->hold), ms < HOLD_BEHIND_MS);
+	}
+	node->input.silent_ms = 0;
+	steps_until(node, HOLD_ADD, 300);
+	for (; node->input.silent_ms < 10000; node->input.silent_ms += 50) {
+		step(node, 50);
+		assert_int_equal(hold_slots(&node->hold), 1);
+	}
+}
+
+static void an_isolated_node_that_takes_three_addresses_sends_few_arp_packets(void **state)
+{
+	struct node *node = *state;
+	unsigned sent[20] = {0}, replies = 0; /* in the steps of the last second */
+	node->input.fresh_age_ms = UINT64_MAX;
+	for (unsigned i = 0; i < 3; i++)
+		set_place(node, i, 7, false);
+	for (unsigned at = 0; at < 400; at++) {
+		unsigned sum = 0;
+		step(node, 50);
+		sent[at % 20] = count_of(node, HOLD_ANNOUNCE);
+		for (size_t i = 0; i < node->count; i++) {
+			const struct hold_effect *effect = &node->effects[i];
+			sent[at % 20] += effect->op == HOLD_PROBE && !effect->is_claim_only;
+			replies += effect->is_reply;
+		}
+		for (unsigned i = 0; i < 20; i++)
+			sum += sent[i];
+		assert_in_range(sum, at < 300 ? 0 : 3, at < 300 ? 9 : 3);
+	}
+	assert_int_equal(replies, 3 * HOLD_ANNOUNCES / 2);
+}
+
 #define HOLD_TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -730,6 +772,8 @@ int main(void)
 		HOLD_TEST(a_pair_waits_only_for_a_holder_that_probes),
 		HOLD_TEST(a_cached_reply_does_not_delay_the_survivor_of_a_pair),
 		HOLD_TEST(nothing_is_taken_on_a_silent_link),
+		HOLD_TEST(a_node_that_hears_nothing_releases_its_address_until_a_frame_arrives),
+		HOLD_TEST(an_isolated_node_that_takes_three_addresses_sends_few_arp_packets),
 		HOLD_TEST(the_leader_gets_time_to_assign_an_address_to_its_stand_in),
 		HOLD_TEST(it_asks_again_while_a_member_answers),
 		HOLD_TEST(a_stranger_is_told_once_and_not_fought),
