@@ -330,7 +330,8 @@ char *create_plan_summary(const struct create_plan *plan, const struct invocatio
 			TEXT_IP(plan->first));
 	else
 		strbuf_printf(&out,
-			"failover   %s to %s, one service address for each of %u nodes\n",
+			"failover   %s to %s, one service address for each of %u nodes\n"
+			"           a boot from your own GRUB tree also needs service-mac=yes to survive its node\n",
 			TEXT_IP(plan->first), TEXT_IP(pool - 1), plan->nodes);
 	if (plan->is_proxy)
 		strbuf_add(&out,

@@ -148,7 +148,8 @@ class Node:
     def setup(self):
         for part in ("etc", "data", "run"):
             (self.dir / part).mkdir(parents=True, exist_ok=True)
-        self.lab.add_host(self.ns, self.port, None, f"{self.ip}/{24 if self.lab.ipv4 else 64}")
+        mac = "00:16:3e:" + os.urandom(3).hex(":")  # universally administered, like that of a real card
+        self.lab.add_host(self.ns, self.port, mac, f"{self.ip}/{24 if self.lab.ipv4 else 64}")
 
     def start(self, wait=True):
         environment = {**os.environ, "ASAN_OPTIONS": "abort_on_error=0:detect_leaks=1", **self.environment}
@@ -714,6 +715,12 @@ class Lab:
     def wait_equal(self, nodes=None):
         nodes = nodes or self.living()
         wait_without("equal state on " + ", ".join(node.name for node in nodes), lambda: self.disagreement(nodes))
+
+    def use_virtual_macs(self):
+        """Turns service-mac on, and waits until each node has tested it. The cluster needs a service address."""
+        self.nodes[0].pxectl("cluster", "set", "service-mac=yes")
+        for node in self.nodes:
+            wait_for(f"{node.name} to test a second MAC address", lambda n=node: "use dedicated MAC addresses" in n.log.read_text())
 
     def wait_ticket_key(self):
         """The leader creates it soon after a profile first uses a secret. Until then, a boot script only tells iPXE to retry."""

@@ -243,11 +243,11 @@ void check_node_service(struct check *check, const Pxe__NodeStatus *node)
 	else if (lack == PXE__SERVICE_MAC_LACK__SERVICE_MAC_LACK_KERNEL)
 		check_add(check, FOR_DOCTOR, FINDING_WARN, CODE(service_mac_unavailable),
 			"service-mac=yes does not work there: nftables rejects the table; it requires Linux "
-			"5.16 with nft_fib_netdev");
+			"5.16 with nft_fib_netdev, and recent kernels refuse it in an unprivileged container");
 	else if (lack == PXE__SERVICE_MAC_LACK__SERVICE_MAC_LACK_NETWORK)
 		check_add(check, FOR_DOCTOR, FINDING_WARN, CODE(service_mac_unavailable),
 			"service-mac=yes does not work there: the network drops frames from a second MAC "
-			"address. Allow several on its switch port or hypervisor, or run: pxectl cluster set "
+			"address. Turn off port security or the hypervisor's filter there, or run: pxectl cluster set "
 			"service-mac=no");
 	else if (lack == PXE__SERVICE_MAC_LACK__SERVICE_MAC_LACK_UNTRIED)
 		check_add(check, FOR_DOCTOR, FINDING_OK, CODE(ok),

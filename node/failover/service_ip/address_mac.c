@@ -246,13 +246,13 @@ static void tell_trial(const struct address_macs *macs)
 	else if (macs->trial.losses == ADDRESS_TRIAL_LOSSES)
 		log_error(
 			"%s lost its link again during a test with a second MAC address; the test "
-			"will not be repeated. If the switch shuts down the port, allow several "
-			"MAC addresses on it, or run: pxectl cluster set service-mac=no",
+			"will not be repeated. If the switch shuts down the port, turn off its "
+			"port security, or run: pxectl cluster set service-mac=no",
 			name);
 	else if (macs->trial.losses > 0)
 		log_warn("%s lost its link during a test with a second MAC address; the test is "
-			 "repeated once in %u minutes. If the switch shut down the port, allow "
-			 "several MAC addresses on it, or run: pxectl cluster set service-mac=no",
+			 "repeated once in %u minutes. If the switch shut down the port, turn off "
+			 "its port security, or run: pxectl cluster set service-mac=no",
 			name, ADDRESS_TRIAL_LOSS_MS / 60000);
 	else
 		log_warn("the network drops frames from a second MAC address on %s (a switch or "
@@ -324,9 +324,10 @@ static bool set_table(
 	int result = address_mac_table_set(macs->table, macs->interface, list,
 		use == MAC_UNUSED ? 0 : input->count, use == MAC_SHOWN);
 	if (result < 0 && macs->refused_ms == 0)
-		log_warn("cannot create the nftables table for service MAC addresses (%s): service "
-			 "addresses use the MAC address of %s on this node. The table requires "
-			 "Linux 5.16 with nft_fib_netdev",
+		log_warn(
+			"cannot create the nftables table for service MAC addresses (%s): service "
+			"addresses use the MAC address of %s on this node. The table requires "
+			"Linux 5.16 with nft_fib_netdev, and recent kernels refuse it in an unprivileged container",
 			strerror(-result), macs->interface);
 	macs->refused_ms = result < 0 ? input->now_ms : 0;
 	if (result < 0)

@@ -42,6 +42,8 @@ DIAG_CODE(service_no_gateway,
 DIAG_CODE(service_not_ownable, "A node cannot own service addresses.", "", "");
 DIAG_CODE(
 	service_unfiltered, "nftables rejects the table that protects service addresses.", "", "");
+DIAG_CODE(service_mac_moves,
+	"Port security shuts down a port to which a virtual MAC address moves.", "", "");
 DIAG_CODE(service_mac_unavailable, "`service-mac=yes` does not work on a node.", "", "");
 DIAG_CODE(firewall_blocks, "The firewall of a node blocks ports that machines need.", "", "");
 DIAG_CODE(service_configured, "A service address is configured manually on a node.", "", "");

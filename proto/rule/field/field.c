@@ -406,8 +406,8 @@ static const struct field fields[] = {
 	{OF(SETTINGS), "service_mac", "service_mac", "service-mac", FIELD_TOGGLE,
 		YES_NO_OR(DEFAULT_SERVICE_MAC), .level = 2,
 		.help = "each service address has a MAC address that moves with it, for machines "
-			"that send only one ARP request; switches must allow several MAC "
-			"addresses per port"},
+			"that send only one ARP request; port security must be off on the "
+			"nodes' switch ports"},
 	{OF(SETTINGS), "arming_limit_s", "arming_limit", "arming-limit", FIELD_SECONDS, 60,
 		365 * DAY_S, .level = 8, .usual = "none",
 		.help = "a one-time boot that erases a disk lapses if the machine has not started it "

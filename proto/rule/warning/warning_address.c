@@ -4,6 +4,7 @@
 #include "proto/base/text.h"
 #include "proto/diag/codes/address.h"
 #include "proto/diag/codes/installed.h"
+#include "proto/diag/codes/network.h"
 #include "proto/msg/msg_address.h"
 #include "proto/msg/msg_interface.h"
 #include "proto/rule/machine/derived_ip.h"
@@ -333,6 +334,11 @@ void warning_check_settings(const struct warning_check *check, const Pxe__Settin
 	}
 	if (before == NULL)
 		return;
+	if (settings->service_mac == PXE__TOGGLE__TOGGLE_YES &&
+		before->service_mac != PXE__TOGGLE__TOGGLE_YES)
+		warning_add(check, WARNING_CLUSTER, "service_mac", 0, CODE(service_mac_moves),
+			"port security must be off on the nodes' switch ports: whatever its limit, it shuts "
+			"down a port to which a MAC address moves");
 	for (size_t is6 = 0; is6 < 2 && settings->n_service_ip > 0; is6++)
 		if (msg_service_ip(before, is6) != 0 && msg_service_ip(settings, is6) == 0 &&
 			msg_service_ip(before, !is6) == 0)

@@ -34,6 +34,7 @@ def lab():
         for name, options in {"ipxe": [], "grub": ["--chain", "shim", "--shim", "shimx64.efi"]}.items():
             node.pxectl("profile", "add", name, "--image", "linux", "--kernel", "vmlinuz", "--initrd", "initrd.img",
                         "--args", "console=ttyS0 quiet no_timer_check", *options)
+        made.use_virtual_macs()
         yield made
 
 

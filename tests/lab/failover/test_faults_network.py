@@ -38,6 +38,7 @@ def make_site(name, size):
     lab.form()
     lab.numbers, node = iter(range(1, 200)), lab.nodes[0]
     lab.service = [f"{prefix}{5 + i}" for prefix in (f"{PREFIX}.", PREFIX6) for i in range(size)]
+    node.pxectl("cluster", "set", "service-mac=yes")
     node.pxectl("image", "add-loaders", "ipxe")
     node.pxectl("image", "push", "os", serving.make_tree(lab.dir / "os", {"vmlinuz": KERNEL, "small": b"small"}))
     node.pxectl("profile", "add", "os", "--image", "os", "--kernel", "vmlinuz")

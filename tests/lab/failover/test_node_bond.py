@@ -37,7 +37,7 @@ def test_a_node_on_a_vlan_over_a_bond_serves_with_either_link():
         first, addresses = lab.nodes[0], lab.service[::2]
         for kind, name in (("pool", "far"), ("subnet", "far"), ("subnet", "far6")):
             first.pxectl(kind, "remove", name, "--yes")
-        first.pxectl("cluster", "set", "service=" + ",".join(addresses))
+        first.pxectl("cluster", "set", "service=" + ",".join(addresses), "service-mac=yes")
         guest, racks = start_node(lab), [routed.Rack(lab, family) for family in "46"]
 
         def shown():

@@ -72,7 +72,6 @@ def tell(capsys, text):
 def segment(lab):
     """The lab with three service addresses, and a machine that only looks on. Who answers is known by the node's own hardware address;
     addresses with one that moves are in test_service_mac.py."""
-    lab.nodes[0].pxectl("cluster", "set", "service-mac=no")
     set_service(lab, ALL)
     yield lab, lab.client("watcher", "52:54:00:79:01:01")
     set_service(lab, [])

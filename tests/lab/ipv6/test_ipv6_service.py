@@ -56,7 +56,6 @@ def only_on(lab, node):
 @pytest.fixture(scope="module")
 def lab(tmp_path_factory):
     with ipv6.segment(service=False) as made:
-        made.nodes[0].pxectl("cluster", "set", "service-mac=no")  # these tests recognise the owner by its MAC address
         for node in made.nodes:
             sysctl(node, "eth0.accept_ra=0", f"all.forwarding={node.number % 2}")
             ip(node, "route", "flush", "proto", "kernel", "dev", "eth0", "to", SUBNET)  # learnt from another node

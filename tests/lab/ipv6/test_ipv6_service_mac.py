@@ -11,8 +11,7 @@ pytestmark = pytest.mark.full
 @pytest.fixture(params=[pytest.param(True, id="dual stack"), pytest.param(False, id="IPv6 only")])
 def lab(request):
     with ipv6.segment(ipv4=request.param) as made:
-        for node in made.nodes:
-            wait_for(f"{node.name} to test a second MAC address", lambda n=node: "use dedicated MAC addresses" in n.log.read_text())
+        made.use_virtual_macs()
         yield made
 
 

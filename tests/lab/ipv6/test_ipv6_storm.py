@@ -18,6 +18,7 @@ def storm():
         lab = make_lab(name, 3)
         storm = Storm(lab, GUEST, seed=1, say=lambda text: None, ipv6=True)
         storm.form()
+        lab.use_virtual_macs()
         storm.measure("uefi", times=1)
         yield storm
         finish(lab)

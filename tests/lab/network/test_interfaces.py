@@ -265,6 +265,7 @@ def test_grub_boots_although_its_node_dies_during_the_kernel(lab, vlan):
     """GRUB resolves its server once, so the service address's MAC address must move too."""
     machine = vlan.machine("uefi")
     guest6.declare(lab, machine, "shim")
+    lab.nodes[0].pxectl("cluster", "set", "service-mac=yes")
     for node in lab.nodes:
         wait_for("the test of the network", lambda n=node: f"dedicated MAC addresses on {vlan.interface}" in n.log.read_text())
 

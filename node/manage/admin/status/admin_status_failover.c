@@ -4,6 +4,7 @@
  * first result is the finding. It is not a warning, and does not change the cluster's health. */
 #include "node/manage/admin/status/admin_status_impl.h"
 
+#include "node/boot/boot_tree.h"
 #include "proto/base/array.h"
 #include "proto/base/strbuf.h"
 #include "proto/codec/diagnostic.h"
@@ -11,6 +12,9 @@
 #include "proto/diag/codes/failover.h"
 #include "proto/msg/msg_address.h"
 #include "proto/msg/msg_ip.h"
+#include "proto/msg/msg_settings.h"
+#include "proto/rule/field/defaults.h"
+#include "proto/rule/field/rule.h"
 #include "store/leader/duty_place.h"
 #include "store/model/lookup/lookup_copies.h"
 #include "store/model/lookup/lookup_interface.h"
@@ -29,6 +33,7 @@ struct failover {
 	size_t server_count;
 	const Pxe__Subnet *uncovered; /* the first one without a working service address */
 	bool has_leases;
+	const Pxe__Profile *own_grub; /* the first one with a GRUB configuration of the site */
 };
 
 struct failover_remedy {
@@ -223,6 +228,58 @@ static Pxe__Diagnostic *failover_check_reach(const struct failover *all)
 	return NULL;
 }
 
+/* The list of a large image is not in the state, so it may have any file. */
+static bool failover_has_grub(const struct model *model, const char *reference)
+{
+	char name[RULE_NAME_MAX + 1];
+
+	snprintf(name, sizeof name, "%.*s", (int)strcspn(reference, "@"), reference);
+	const Pxe__Image *image = model_image(model, name);
+	const Pxe__ImageVersion *version =
+		image == NULL || image->current_digest.len == 0
+			? NULL
+			: model_image_version(model, name, image->current_digest.data);
+
+	for (size_t i = 0; version != NULL && i < version->n_files; i++)
+		if (strcasestr(version->files[i]->path, "grub") != NULL)
+			return true;
+	return version != NULL && version->list_files > 0;
+}
+
+static bool failover_visit_profile(void *ctx, const void *object)
+{
+	struct failover *all = ctx;
+	const Pxe__Profile *profile = object;
+
+	if (profile->grub_script[0] != '\0' ||
+		(boot_tree_is_profile(profile) && failover_has_grub(all->model, profile->image)))
+		all->own_grub = profile;
+	return all->own_grub == NULL;
+}
+
+/* GRUB resolves its server's MAC address once, and only a generated configuration retries. */
+static Pxe__Diagnostic *failover_check_macs(const struct failover *all)
+{
+	const char *kind = all->own_grub != NULL ? "profile" : "image";
+	const char *name = all->own_grub != NULL ? all->own_grub->name : BOOT_TREE_ROOT;
+
+	if (all->own_grub == NULL && !failover_has_grub(all->model, BOOT_TREE_ROOT))
+		return NULL;
+	if (!toggle_is_on(model_settings(all->model)->service_mac, DEFAULT_SERVICE_MAC))
+		return diagnostic_new(CODE(failover_none, "pxectl cluster set service-mac=yes"),
+			"none: a GRUB boot of %s %s fails with its node; if the nodes' switch ports have no "
+			"port security, turn on service-mac",
+			kind, name);
+	for (size_t i = 0; i < all->server_count; i++)
+		if (all->servers[i]->service_mac_lack !=
+			PXE__SERVICE_MAC_LACK__SERVICE_MAC_LACK_NONE)
+			return diagnostic_new(CODE(failover_none, FAILOVER_SEE_CAUSE),
+				"none: a GRUB boot of %s %s fails with its node, because service-mac is not in "
+				"effect on %s; find the cause",
+				kind, name, all->servers[i]->name);
+	return NULL;
+}
+
 /* ---- files and the quorum */
 
 static Pxe__Diagnostic *failover_check_copies(const struct failover *all)
@@ -279,7 +336,7 @@ Pxe__Diagnostic *admin_status_failover(const struct status *status)
 	static Pxe__Diagnostic *(*const checks[])(const struct failover *) = {
 		failover_check_servers, failover_check_coverage, failover_check_successors,
 		failover_check_ports, failover_check_reach, failover_check_copies,
-		failover_check_quorum};
+		failover_check_macs, failover_check_quorum};
 	struct failover all = {.model = admin_model(status->admin),
 		.status = &status->message,
 		.view = &status->view};
@@ -291,6 +348,7 @@ Pxe__Diagnostic *admin_status_failover(const struct status *status)
 		if (failover_is_server(all.status->nodes[i]))
 			all.servers[all.server_count++] = all.status->nodes[i];
 	model_each(all.model, PXE__OBJECT_KIND__OBJECT_SUBNET, failover_visit_subnet, &all);
+	model_each(all.model, PXE__OBJECT_KIND__OBJECT_PROFILE, failover_visit_profile, &all);
 	for (size_t i = 0; i < ARRAY_COUNT(checks); i++) {
 		Pxe__Diagnostic *finding = checks[i](&all);
 

@@ -49,6 +49,8 @@ class MovedSite:
         node.pxectl("cluster", "set", "dhcp=on")
         lab.wait_serving()
         wait_for("the service address", lambda: lab.holders(SERVICE))
+        if len(lab.nodes) > 1:
+            lab.use_virtual_macs()  # for the trees with GRUB
 
     @contextlib.contextmanager
     def losing_node(self, port: str, wire: Recording, block: int) -> Iterator[None]:
