@@ -88,18 +88,14 @@ def test_exactly_one_node_answers_a_first_discover_when_all_live(healthy, client
 
 
 def test_release_gives_the_address_back_and_decline_quarantines_it(healthy, client):
-    def known_lease():
-        """A node that has not applied the lease yet attributes a RELEASE or DECLINE to an earlier one, and the cluster ignores it."""
-        ack = raw.lease()
-        for node in healthy.nodes:
-            node.wait_applied()
-        return ack
     raw = RawClient(client)
     try:
-        ack = known_lease()
+        ack = raw.lease()
+        for node in healthy.nodes:  # A node that has not applied the lease yet attributes a RELEASE to an earlier one.
+            node.wait_applied()
         raw.ask("send", type="release", ciaddr=ack["ip"], server=ack["server"])
         wait_for("the release", lambda: leases(healthy.nodes[0]).get(ack["ip"], {}).get("state") != "LEASE_BOUND")
-        ack = known_lease()
+        ack = raw.lease()
         raw.ask("send", type="decline", requested=ack["ip"], server=ack["server"])
         wait_for("the quarantine", lambda: leases(healthy.nodes[2]).get(ack["ip"], {}).get("state") == "LEASE_DECLINED")
         again = raw.lease()

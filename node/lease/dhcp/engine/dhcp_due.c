@@ -38,11 +38,16 @@ void dhcp_due_again(struct dhcp_step *step, const struct dhcp_held *held)
 		dhcp_wait_hold(step, step->view->boot_ms + DHCP_RETRY_MS);
 }
 
+static bool needs_confirmed_state(const struct dhcp_held *held)
+{
+	return held->purpose == DHCP_PURPOSE_WORD || held->purpose == DHCP_PURPOSE_LEASE;
+}
+
 static void answer(struct dhcp_engine *engine, const struct dhcp_view *view,
 	struct dhcp_hold *table, struct dhcp_held *held, struct dhcp_effects *effects)
 {
 	struct dhcp_step step = {.engine = engine, .view = view, .effects = effects};
-	if (held->purpose == DHCP_PURPOSE_WORD) {
+	if (needs_confirmed_state(held)) {
 		step.is_confirmed = view->word_ms > held->heard_ms;
 		step.has_waited = true;
 		step.delayed = true; /* a reply delay comes before this wait */
@@ -61,9 +66,8 @@ static void answer(struct dhcp_engine *engine, const struct dhcp_view *view,
 
 static bool is_due(const struct dhcp_view *view, const struct dhcp_held *held)
 {
-	bool has_word =
-		(held->purpose == DHCP_PURPOSE_WORD || held->purpose == DHCP_PURPOSE_COMMIT) &&
-		view->word_ms > held->heard_ms;
+	bool has_word = (needs_confirmed_state(held) || held->purpose == DHCP_PURPOSE_COMMIT) &&
+			view->word_ms > held->heard_ms;
 	bool has_peers = held->purpose == DHCP_PURPOSE_PEERS && view->has_quorum;
 	return has_word || has_peers || view->boot_ms >= held->due_ms;
 }

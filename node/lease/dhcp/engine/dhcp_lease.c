@@ -343,7 +343,7 @@ static bool has_unmerged_extension(const struct dhcp_step *step)
 static void answer_discover(struct dhcp_step *step)
 {
 	struct lease lease;
-	if (dhcp_pace_delay(step))
+	if (dhcp_wait_behind_decline(step) || dhcp_pace_delay(step))
 		return;
 	if (has_unmerged_extension(step) && defer_offer(step))
 		return;
@@ -537,6 +537,11 @@ static void answer_giving_up(struct dhcp_step *step)
 {
 	bool releases = step->request->stage == DHCP_STAGE_RELEASE;
 	if (!releases && dhcp_reserve_decline(step))
+		return;
+	/* A DECLINE can follow its ACK before this node has applied the lease. */
+	if (!releases && step->view->has_quorum &&
+		!(dhcp_step_is_confirmed(step) && step->view->fresh) &&
+		dhcp_wait_with_decline(step))
 		return;
 	if (is_foreign_to_fresh_state(step))
 		dhcp_step_drop(step, DHCP_COUNT_DROP_UNKNOWN);

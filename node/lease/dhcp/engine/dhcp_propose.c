@@ -7,6 +7,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#define CLOCK_ERROR_MS 3 /* between the cluster times of two nodes that are connected */
+
 static struct dhcp_proposal *begin(struct dhcp_step *step, uint64_t ticket)
 {
 	struct dhcp_proposal *proposal = &step->effects->proposal;
@@ -191,8 +193,8 @@ static bool is_late(const struct dhcp_step *step)
 	return !step->view->has_quorum || !step->view->fresh || age_ms(step) >= MODEL_RELEASE_MS;
 }
 
-/* Under load a node has often yet to apply what was decided a moment ago. Clients say RELEASE and
- * DECLINE once, so the state gets that moment. */
+/* Under load a node has often yet to apply what was decided a moment ago. Clients send a
+ * RELEASE once, so the state gets that moment. */
 static bool waits_for_state(struct dhcp_step *step)
 {
 	return step->view->has_quorum && !step->view->fresh && age_ms(step) < MODEL_RELEASE_MS &&
@@ -235,6 +237,14 @@ void dhcp_propose_release(struct dhcp_step *step)
 	dhcp_step_event(step, PXE__EVENT_KIND__EVENT_DHCP_RELEASE, step->request->wanted_ip, "");
 }
 
+/* The log ignores a DECLINE unless it arrived after the lease began. Both times are rounded, and come
+ * from different nodes. */
+static uint64_t declined_ms(const struct dhcp_step *step)
+{
+	const uint64_t at_ms = arrived_ms(step), lease_ms = started_ms(step);
+	return lease_ms >= at_ms && lease_ms < at_ms + CLOCK_ERROR_MS ? lease_ms + 1 : at_ms;
+}
+
 /* One that comes late is worth less than the lease that it may end: who finds the address in use
  * once more says so again. */
 void dhcp_propose_decline(struct dhcp_step *step)
@@ -243,9 +253,9 @@ void dhcp_propose_decline(struct dhcp_step *step)
 		dhcp_wait_for_quorum(step);
 		return;
 	}
-	if (waits_for_state(step))
-		return;
-	if (is_late(step)) {
+	/* A state that another node has confirmed is new enough, although more is committed by now. */
+	const bool is_recent = step->is_confirmed && step->view->word_ms != UINT64_MAX;
+	if (is_recent ? age_ms(step) >= MODEL_RELEASE_MS : is_late(step)) {
 		dhcp_step_drop(step, DHCP_COUNT_DROP_LATE);
 		return;
 	}
@@ -253,7 +263,7 @@ void dhcp_propose_decline(struct dhcp_step *step)
 	struct dhcp_proposal *proposal = begin_decline(step, 0, step->request->wanted_ip);
 	if (state_level_is(step->view->model, STATE_LEVEL_DATED_DECLINE)) {
 		proposal->decline.as_of_ms = started_ms(step);
-		proposal->decline.arrived_ms = arrived_ms(step);
+		proposal->decline.arrived_ms = declined_ms(step);
 	}
 	dhcp_step_event(step, PXE__EVENT_KIND__EVENT_DHCP_DECLINE, step->request->wanted_ip,
 		"the client found the address in use");

@@ -271,6 +271,10 @@ bool dhcp_wait_for_binding(struct dhcp_step *step);
 void dhcp_wait_hold(struct dhcp_step *step, uint64_t due_ms); /* in any case */
 /* An ACK or NAK from our state waits for somebody to say that it is the newest. false: ask the log. */
 bool dhcp_wait_for_word(struct dhcp_step *step);
+/* The same for a DECLINE, which no later request of its client replaces. */
+bool dhcp_wait_with_decline(struct dhcp_step *step);
+/* Returns true if it has queued the request, because a DECLINE of its client is still waiting. */
+bool dhcp_wait_behind_decline(struct dhcp_step *step);
 /* A firm offer has just been committed. The other voter can acknowledge it only if it knows that
  * [R10]. true: the leader's OFFER waits until it does; see dhcp_decided_offer(). */
 bool dhcp_wait_for_follower(struct dhcp_step *step, ipaddr ip);

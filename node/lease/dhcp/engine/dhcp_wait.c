@@ -63,6 +63,22 @@ bool dhcp_wait_for_word(struct dhcp_step *step)
 	return queue_for_word(step, DHCP_PURPOSE_WORD) != NULL;
 }
 
+bool dhcp_wait_with_decline(struct dhcp_step *step)
+{
+	return queue_for_word(step, DHCP_PURPOSE_LEASE) != NULL;
+}
+
+/* An Offer that overtook the DECLINE would give the client the same address again. */
+bool dhcp_wait_behind_decline(struct dhcp_step *step)
+{
+	struct dhcp_engine *engine = step->engine;
+	if (step->view->now_ms >= engine->declined_until_ms ||
+		dhcp_hold_find(&engine->waiting, step->request, DHCP_PURPOSE_LEASE) == NULL)
+		return false;
+	dhcp_wait_hold(step, step->view->boot_ms + DHCP_RETRY_MS);
+	return true;
+}
+
 /* The message that the follower confirms carries the commit index. */
 bool dhcp_wait_for_follower(struct dhcp_step *step, ipaddr ip)
 {

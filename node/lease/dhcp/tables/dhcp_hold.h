@@ -28,6 +28,7 @@ enum dhcp_purpose {
 	DHCP_PURPOSE_QUORUM,
 	DHCP_PURPOSE_PEERS,   /* connections that may return after a pause */
 	DHCP_PURPOSE_WORD,    /* is our state still the newest? */
+	DHCP_PURPOSE_LEASE,   /* the same, for a DECLINE of a lease that may be new */
 	DHCP_PURPOSE_COMMIT,  /* does the other voter know that the offer is committed? */
 	DHCP_PURPOSE_PROBE,   /* does a stranger answer for the address that is offered? */
 	DHCP_PURPOSE_DELAY,   /* a client that is not to be answered at once */
@@ -38,7 +39,7 @@ struct dhcp_held {
 	uint64_t hash;
 	uint64_t added_ms; /* CLOCK_BOOTTIME */
 	uint64_t due_ms;
-	uint64_t heard_ms;   /* WORD, COMMIT: CLOCK_BOOTTIME of the packet kept */
+	uint64_t heard_ms;   /* WORD, LEASE, COMMIT: CLOCK_BOOTTIME of the packet kept */
 	uint64_t arrival_ms; /* cluster time of the packet kept */
 	/* CLOCK_BOOTTIME: until then it may wait for the quorum; 0: not asked yet. */
 	uint64_t give_up_ms;

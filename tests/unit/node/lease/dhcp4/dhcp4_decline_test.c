@@ -157,6 +157,62 @@ static void one_that_met_an_old_state_waits_a_moment_for_the_new_one(void **stat
 	}
 }
 
+/* The other node has acknowledged a renewal, which this one applies only after the DECLINE. */
+static void decline_before_the_lease_is_applied(struct site *site, uint64_t after_ms)
+{
+	struct rig *node = &site->node;
+	pass(site, 1000u * RIG_LEASE_S / 2);
+	rig_pass(node, after_ms);
+	node->view.word_ms = 0;
+	rig_send(node, &site->decline);
+	renew(site, 9);
+}
+
+static void confirm_state(struct rig *node)
+{
+	if (node->effects.has_proposal)
+		return;
+	rig_pass(node, 1);
+	node->view.word_ms = node->view.boot_ms;
+	assert_true(dhcp_engine_tick(node->engine, &node->view, &node->effects));
+	rig_note_effects(node);
+}
+
+static void one_that_overtook_its_lease_is_honoured(void **state)
+{
+	struct site *site = *state;
+	decline_before_the_lease_is_applied(site, 10);
+	confirm_state(&site->node);
+	assert_int_equal(rig_commit(&site->node), PXE__VERDICT__VERDICT_OK);
+	assert_int_equal(state_of(site), PXE__LEASE_STATE__LEASE_DECLINED);
+}
+
+static void one_in_the_millisecond_of_its_lease_is_honoured(void **state)
+{
+	struct site *site = *state;
+	rig_send(&site->node, &site->decline);
+	assert_int_equal(rig_commit(&site->node), PXE__VERDICT__VERDICT_OK);
+	assert_int_equal(state_of(site), PXE__LEASE_STATE__LEASE_DECLINED);
+}
+
+static void the_next_discover_waits_for_it_and_gets_another_address(void **state)
+{
+	struct site *site = *state;
+	struct rig *node = &site->node;
+	decline_before_the_lease_is_applied(site, 10);
+	rig_send(node, &(struct ask){.type = DHCP4_DISCOVER, .client = 1, .xid = 3});
+	rig_expect_silence(node);
+	confirm_state(node);
+	assert_int_equal(rig_commit(node), PXE__VERDICT__VERDICT_OK);
+	rig_pass(node, DHCP_RETRY_MS);
+	assert_true(dhcp_engine_tick(node->engine, &node->view, &node->effects));
+	rig_note_effects(node);
+	node->view.word_ms = UINT64_MAX;
+	assert_int_equal(rig_commit(node), PXE__VERDICT__VERDICT_OK);
+	rig_expect_reply(node, DHCP4_OFFER);
+	assert_int_not_equal(node->reply.header.yiaddr, site->decline.requested);
+}
+
 /* The client asks once more for what it has, and is answered from the state; then it declines. */
 static void tell_and_decline(struct site *site, struct rig *at)
 {
@@ -262,6 +318,9 @@ int main(void)
 		TEST(one_that_was_held_up_means_nothing),
 		TEST(one_that_waited_at_a_node_does_not_get_to_the_log),
 		TEST(one_that_met_an_old_state_waits_a_moment_for_the_new_one),
+		TEST(one_that_overtook_its_lease_is_honoured),
+		TEST(one_in_the_millisecond_of_its_lease_is_honoured),
+		TEST(the_next_discover_waits_for_it_and_gets_another_address),
 		TEST(one_that_another_node_heard_leaves_the_promise),
 		TEST(one_that_came_after_all_that_was_told_ends_the_lease),
 	};
