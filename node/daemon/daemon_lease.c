@@ -107,6 +107,45 @@ static bool find_lease(
 	return true;
 }
 
+/* Is the committed lease of the address in its last quarter, or may it be? */
+static bool find_ending_lease(const struct daemon *daemon, const struct replica_view *view,
+	ipaddr ip, struct lease *ret_lease)
+{
+	if (!model_lease_of_ip(replica_model(daemon->replica), ip, ret_lease) ||
+		ret_lease->since_ms == 0 || ret_lease->released_ms != 0)
+		return false;
+	const uint64_t quarter_ms = (ret_lease->expires_ms - ret_lease->started_ms) / 4;
+
+	return !view->time_known ||
+	       replica_now_ms(daemon->replica) + quarter_ms >= ret_lease->expires_ms;
+}
+
+/* Without a quorum, the node's journal records the renewals. */
+static void renew_in_journal(struct daemon *daemon, const struct replica_view *view,
+	const struct nfs_reader *list, size_t count)
+{
+	const struct model *model = replica_model(daemon->replica);
+	unsigned renewals = 0;
+
+	for (size_t i = 0; i < count && renewals < LEASES_AT_ONCE; i++) {
+		Pxe__ClientInfo who;
+		struct lease lease;
+
+		if (!list[i].has_read)
+			continue;
+		const bool ends = find_ending_lease(daemon, view, list[i].ip, &lease) &&
+				  is_served(model, &lease);
+
+		if (ends)
+			describe(model, &lease, &who);
+		if (!dhcp_service_extend(
+			    dhcp_server_service(daemon->dhcp), list[i].ip, ends ? &who : NULL))
+			continue;
+		renewals++;
+		nfs_readers_set_renewed(daemon->readers, list[i].ip);
+	}
+}
+
 void daemon_lease_renew(struct daemon *daemon, const struct replica_view *view,
 	const struct nfs_reader *list, size_t count)
 {
@@ -115,6 +154,8 @@ void daemon_lease_renew(struct daemon *daemon, const struct replica_view *view,
 	ipaddr renewed = 0; /* its versions follow each other */
 	struct lease lease;
 
+	if (!view->has_quorum && !daemon->stopping && daemon->dhcp != NULL)
+		renew_in_journal(daemon, view, list, count);
 	if (!view->has_quorum || !view->fresh || view->diverged || daemon->stopping ||
 		daemon->renewals > 0)
 		return;

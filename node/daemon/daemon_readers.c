@@ -53,6 +53,10 @@ void daemon_readers_tick(struct daemon *daemon, const struct replica_view *view)
 	if (view->time_known) {
 		nfs_readers_set_time(
 			daemon->readers, (uint32_t)(replica_now_ms(daemon->replica) / 1000));
+	} else if (daemon->alone.isolated) {
+		/* Reads must renew leases also without a clock. The last stamp is not in the future. */
+		nfs_readers_set_time(daemon->readers,
+			(uint32_t)(model_stamp_ms(replica_model(daemon->replica)) / 1000));
 	}
 	if (list == NULL)
 		return; /* the next time, then */

@@ -118,6 +118,7 @@ void nfs_readers_note(struct nfs_readers *readers, ipaddr ip, ipaddr here_ip,
 		struct nfs_reader *reader = take(readers, ip, id);
 		reader->read_s = reader->here_s = readers->now_s;
 		reader->here_ip = here_ip;
+		reader->has_read = true;
 		if (mounted)
 			reader->mounted_s = readers->now_s;
 	}
@@ -129,8 +130,10 @@ void nfs_readers_set_renewed(struct nfs_readers *readers, ipaddr ip)
 	static const uint8_t lowest[NFS_ID_BYTES];
 	pthread_mutex_lock(&readers->lock);
 	for (size_t i = find(readers, ip, lowest); i < readers->count && readers->list[i].ip == ip;
-		i++)
+		i++) {
 		readers->list[i].renewed_s = readers->now_s;
+		readers->list[i].has_read = false;
+	}
 	pthread_mutex_unlock(&readers->lock);
 }
 

@@ -27,6 +27,7 @@ struct nfs_reader {
 	/* At this node alone: when it read last, and at which address of ours. 0: never. */
 	uint32_t here_s;
 	ipaddr here_ip;
+	bool has_read;      /* here, since this node last renewed its lease */
 	uint32_t renewed_s; /* when this node asked for more time for its lease; 0: never */
 };
 

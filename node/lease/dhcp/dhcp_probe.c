@@ -1,5 +1,6 @@
 #include "node/lease/dhcp/dhcp_probe.h"
 
+#include "node/link/packet/packet_echo.h"
 #include "node/link/packet/packet_neighbour.h"
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
@@ -83,7 +84,7 @@ enum dhcp_probe_due dhcp_probe_table_step(struct dhcp_probe_table *table, uint64
 
 struct dhcp_probe {
 	struct dhcp_probe_config config;
-	struct packet_neighbour link;
+	struct packet_neighbour link; /* with config.is_echo, only its descriptor is set */
 	unsigned handles_open;
 	uv_poll_t poll;
 	uv_timer_t timer;
@@ -92,15 +93,20 @@ struct dhcp_probe {
 
 /* A solicitation from "::" would make a client give the address up, if another node has just leased
  * it and the client is checking it for duplicates (RFC 4862 §5.4.3). */
-static bool send_probe(struct dhcp_probe *probe, ipaddr ip)
+static int send_on_link(struct dhcp_probe *probe, ipaddr ip)
 {
 	struct neighbour_message message = neighbour_probe(probe->link.mac, ip);
 	if (probe->link.is6)
 		message.sender_ip = ip6_link_local(probe->link.mac);
-	if (packet_neighbour_send(&probe->link, NULL, &message) == 0)
-		return true;
-	probe->config.counts->failed++;
-	return false;
+	return packet_neighbour_send(&probe->link, NULL, &message);
+}
+
+static bool send_probe(struct dhcp_probe *probe, ipaddr ip)
+{
+	const int result = probe->config.is_echo ? packet_echo_send(probe->link.fd, ip)
+						 : send_on_link(probe, ip);
+	probe->config.counts->failed += result < 0;
+	return result == 0;
 }
 
 static void on_message(void *ctx, const struct neighbour_message *message)
@@ -113,6 +119,21 @@ static void on_message(void *ctx, const struct neighbour_message *message)
 			probe->config.ctx, verdict.ticket, verdict.ip, message->sender_mac);
 }
 
+static void on_echo_reply(void *ctx, ipaddr ip)
+{
+	struct neighbour_message message = {.sender_ip = ip};
+	memset(message.sender_mac, 0xff, sizeof message.sender_mac);
+	on_message(ctx, &message);
+}
+
+static void receive(struct dhcp_probe *probe)
+{
+	if (probe->config.is_echo)
+		packet_echo_receive(probe->link.fd, PROBE_TURN_MAX, on_echo_reply, probe);
+	else
+		packet_neighbour_receive(&probe->link, PROBE_TURN_MAX, on_message, probe);
+}
+
 /* After a long turn of the loop answers may lie in the socket: they count before silence does. */
 static void on_tick(uv_timer_t *timer)
 {
@@ -122,7 +143,7 @@ static void on_tick(uv_timer_t *timer)
 	ipaddr ip;
 	unsigned sent = 0;
 	enum dhcp_probe_due due;
-	packet_neighbour_receive(&probe->link, PROBE_TURN_MAX, on_message, probe);
+	receive(probe);
 	while ((due = dhcp_probe_table_step(&probe->table, now_ms, &ip, &verdict)) !=
 		DHCP_PROBE_REST) {
 		if (due != DHCP_PROBE_SEND) {
@@ -147,7 +168,7 @@ static void on_readable(uv_poll_t *poll, int status, int events)
 	if (status < 0)
 		packet_watch_on(poll, on_readable);
 	else
-		packet_neighbour_receive(&probe->link, PROBE_TURN_MAX, on_message, probe);
+		receive(probe);
 }
 
 bool dhcp_probe_ask(struct dhcp_probe *probe, ipaddr ip, uint64_t ticket)
@@ -168,7 +189,10 @@ bool dhcp_probe_ask(struct dhcp_probe *probe, ipaddr ip, uint64_t ticket)
 void dhcp_probe_follow(
 	struct dhcp_probe *probe, int interface_index, const uint8_t mac[ARP_MAC_BYTES])
 {
-	packet_neighbour_follow(&probe->link, interface_index, mac);
+	if (probe->config.is_echo)
+		(void)packet_echo_route(probe->link.fd, probe->config.is6, interface_index);
+	else
+		packet_neighbour_follow(&probe->link, interface_index, mac);
 }
 
 void dhcp_probe_each_counter(const struct dhcp_probe_counts *counts, bool is6,
@@ -180,20 +204,38 @@ void dhcp_probe_each_counter(const struct dhcp_probe_counts *counts, bool is6,
 		visit(ctx, is6 ? "dhcp6_probe_failed" : "dhcp_probe_failed", counts->failed);
 }
 
-int dhcp_probe_open(const struct dhcp_probe_config *config, struct dhcp_probe **ret_probe)
+static int open_on_link(struct dhcp_probe *probe)
 {
-	assert(config->loop != NULL && config->interface != NULL);
-	assert(config->on_sender != NULL && config->on_verdict != NULL);
+	const struct dhcp_probe_config *config = &probe->config;
 	struct packet_filter filter;
-	struct dhcp_probe *probe = mem_calloc(1, sizeof *probe);
-	probe->config = *config;
 	probe->link.is6 = config->is6;
 	if (config->is6)
 		packet_neighbour_filter_replies(true, &filter);
 	else
 		packet_filter_arp_holders(&filter);
-	int result = packet_neighbour_open(
+	return packet_neighbour_open(
 		&probe->link, config->interface, &filter, config->loop, &probe->poll);
+}
+
+static int open_echo(struct dhcp_probe *probe)
+{
+	const int fd = packet_echo_open(probe->config.interface, probe->config.is6);
+	if (fd < 0)
+		return fd;
+	const int result = uv_poll_init(probe->config.loop, &probe->poll, fd);
+	if (result < 0)
+		close(fd);
+	probe->link.fd = fd;
+	return result;
+}
+
+int dhcp_probe_open(const struct dhcp_probe_config *config, struct dhcp_probe **ret_probe)
+{
+	assert(config->loop != NULL && config->interface != NULL);
+	assert(config->on_sender != NULL && config->on_verdict != NULL);
+	struct dhcp_probe *probe = mem_calloc(1, sizeof *probe);
+	probe->config = *config;
+	int result = config->is_echo ? open_echo(probe) : open_on_link(probe);
 	if (result < 0) {
 		free(probe);
 		return result;

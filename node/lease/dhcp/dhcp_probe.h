@@ -6,6 +6,8 @@
  *   ask -> probe --80 ms--> probe --120 ms--> free
  *            `------ an answer ------------> in use
  *
+ * An address behind a router is probed by two ICMP echo requests instead (RFC 2131 §2.2).
+ *
  * The table is pure; the edge (dhcp_probe_open) sends and receives for it, on the loop.
  */
 #ifndef NODE_LEASE_DHCP_DHCP_PROBE_H
@@ -69,6 +71,7 @@ struct dhcp_probe_config {
 	uv_loop_t *loop; /* borrowed until closed */
 	const char *interface;
 	bool is6;
+	bool is_echo; /* every answer then has the broadcast address as its MAC address */
 	struct dhcp_probe_counts *counts; /* borrowed until closed; shared by all interfaces */
 	void *ctx;
 	/* The sender address of each message that is heard, also while nothing is probed. */

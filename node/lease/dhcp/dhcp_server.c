@@ -32,6 +32,7 @@ struct dhcp_link {
 	struct dhcp_server_config config;
 	struct dhcp_listener listener[DHCP_FAMILIES]; /* ctx NULL: none */
 	struct dhcp_probe *probe[DHCP_FAMILIES];      /* NULL: addresses cannot be probed */
+	struct dhcp_probe *echo[DHCP_FAMILIES];       /* NULL until a relayed client needs it */
 	bool is_muted;
 	uint64_t followed_ms;
 	struct complaint no_send[DHCP_FAMILIES];
@@ -78,9 +79,9 @@ static void want_turn_end(struct dhcp_server *server)
 }
 
 /* NULL: this node does not serve the interface. */
-static const struct dhcp_link *find_link(const struct dhcp_server *server, const char *interface)
+static struct dhcp_link *find_link(const struct dhcp_server *server, const char *interface)
 {
-	const struct dhcp_link *link = server->links;
+	struct dhcp_link *link = server->links;
 	while (link != NULL && strcmp(link->interface, interface) != 0)
 		link = link->next;
 	return link;
@@ -130,15 +131,6 @@ void dhcp_link_on_packets(struct dhcp_link *link, struct dhcp_input *input, size
 
 /* ---- probes */
 
-static bool on_probe_wanted(void *ctx, ipaddr ip, uint64_t ticket)
-{
-	struct dhcp_server *server = ctx;
-	const struct dhcp_link *link =
-		find_link(server, model_interface_of(replica_model(server->config.replica), ip));
-	struct dhcp_probe *probe = link != NULL ? link->probe[ip_is6(ip)] : NULL;
-	return probe != NULL && dhcp_probe_ask(probe, ip, ticket);
-}
-
 static void on_sender(void *ctx, ipaddr ip)
 {
 	struct dhcp_link *link = ctx;
@@ -156,22 +148,54 @@ static void on_verdict(void *ctx, uint64_t ticket, ipaddr ip, const uint8_t *mac
 	want_turn_end(link->server);
 }
 
-void dhcp_link_set_probing(struct dhcp_link *link, bool is6, bool is_on)
+static void on_echo_verdict(void *ctx, uint64_t ticket, ipaddr ip, const uint8_t *mac)
+{
+	struct dhcp_link *link = ctx;
+	if (dhcp_service_on_probe(link->server->service, ticket, mac))
+		log_warn("address conflict: %s answers pings but has no lease; the address is "
+			 "quarantined. Give that device a reservation, or remove the address from "
+			 "the pool",
+			TEXT_IP(ip));
+	want_turn_end(link->server);
+}
+
+static int open_probe(struct dhcp_link *link, bool is6, bool is_echo)
 {
 	const struct dhcp_probe_config config = {.loop = link->config.loop,
 		.interface = link->config.interface,
 		.is6 = is6,
+		.is_echo = is_echo,
 		.counts = &link->server->probes[is6],
 		.ctx = link,
 		.on_sender = on_sender,
-		.on_verdict = on_verdict};
+		.on_verdict = is_echo ? on_echo_verdict : on_verdict};
+	return dhcp_probe_open(&config, is_echo ? &link->echo[is6] : &link->probe[is6]);
+}
+
+static bool on_probe_wanted(void *ctx, ipaddr ip, uint64_t ticket, const char *echo_interface)
+{
+	struct dhcp_server *server = ctx;
+	const bool is6 = ip_is6(ip), is_echo = echo_interface != NULL;
+	struct dhcp_link *link = find_link(
+		server, is_echo ? echo_interface
+				: model_interface_of(replica_model(server->config.replica), ip));
+	if (link == NULL)
+		return false;
+	if (is_echo && link->echo[is6] == NULL && open_probe(link, is6, true) < 0)
+		server->probes[is6].failed++;
+	struct dhcp_probe *probe = is_echo ? link->echo[is6] : link->probe[is6];
+	return probe != NULL && dhcp_probe_ask(probe, ip, ticket);
+}
+
+void dhcp_link_set_probing(struct dhcp_link *link, bool is6, bool is_on)
+{
 	dhcp_probe_close(link->probe[is6]);
 	link->probe[is6] = NULL;
-	int result = is_on ? dhcp_probe_open(&config, &link->probe[is6]) : 0;
+	int result = is_on ? open_probe(link, is6, false) : 0;
 	if (result < 0)
 		log_warn(
 			"cannot send %s on %s: %s; addresses are leased without conflict detection",
-			is6 ? "neighbour solicitations" : "ARP probes", config.interface,
+			is6 ? "neighbour solicitations" : "ARP probes", link->config.interface,
 			strerror(-result));
 }
 
@@ -185,9 +209,12 @@ static void follow_interface(struct dhcp_link *link, uint64_t now_ms)
 	int index = (int)if_nametoindex(link->config.interface);
 	if (index == 0 || packet_mac(link->config.interface, mac) < 0)
 		return;
-	for (size_t i = 0; i < DHCP_FAMILIES; i++)
+	for (size_t i = 0; i < DHCP_FAMILIES; i++) {
 		if (link->probe[i] != NULL)
 			dhcp_probe_follow(link->probe[i], index, mac);
+		if (link->echo[i] != NULL)
+			dhcp_probe_follow(link->echo[i], index, mac);
+	}
 }
 
 /* ---- periodic reports */
@@ -371,8 +398,10 @@ void dhcp_link_free(struct dhcp_link *link)
 	while (*at != link)
 		at = &(*at)->next;
 	*at = link->next;
-	for (size_t i = 0; i < DHCP_FAMILIES; i++)
+	for (size_t i = 0; i < DHCP_FAMILIES; i++) {
 		dhcp_probe_close(link->probe[i]);
+		dhcp_probe_close(link->echo[i]);
+	}
 	free(link);
 }
 

@@ -309,7 +309,8 @@ static void ask(struct dhcp_service *service)
 {
 	const struct dhcp_service_config *config = &service->config;
 	uint64_t ticket = service->effects.probe_ticket;
-	if (config->probe != NULL && config->probe(config->ctx, service->effects.probe_ip, ticket))
+	if (config->probe != NULL && config->probe(config->ctx, service->effects.probe_ip, ticket,
+					     service->effects.echo_interface))
 		return;
 	const struct dhcp_heard nothing = {.asked = false};
 	dhcp_engine_on_probe(
@@ -456,6 +457,17 @@ bool dhcp_service_on_probe(struct dhcp_service *service, uint64_t ticket, const 
 void dhcp_service_on_arp(struct dhcp_service *service, ipaddr ip)
 {
 	dhcp_engine_on_arp(service->engine, ip);
+}
+
+bool dhcp_service_extend(struct dhcp_service *service, ipaddr ip, const Pxe__ClientInfo *holder)
+{
+	const struct dhcp_view *view = current_view(service);
+	struct reserve_write write;
+	if (!view->isolated || view->diverged || view->is_held ||
+		!reserve_extend(service->reserve, &view->reserve_view, ip, holder, &write))
+		return false;
+	(void)write_entry(service, &write);
+	return true;
 }
 
 static void answer_who_waits(struct dhcp_service *service)

@@ -44,8 +44,8 @@ struct dhcp_service_config {
 	void (*event)(void *ctx, const struct event *event);
 	/* Ask the link whether anybody uses the address; the verdict goes to
 	 * dhcp_service_on_probe(), later. false, or NULL: it cannot be asked.
-	 */
-	bool (*probe)(void *ctx, ipaddr ip, uint64_t ticket);
+	 * echo_interface: as in struct dhcp_effects. */
+	bool (*probe)(void *ctx, ipaddr ip, uint64_t ticket, const char *echo_interface);
 };
 
 /* What a node is and may do while it has no quorum, for `pxectl status`, the log and the peers. */
@@ -81,6 +81,9 @@ void dhcp_service_on_word(struct dhcp_service *service);
 bool dhcp_service_on_probe(struct dhcp_service *service, uint64_t ticket, const uint8_t mac[6]);
 /* A device sent ARP from this address. Call it before the verdicts that the packet brings. */
 void dhcp_service_on_arp(struct dhcp_service *service, ipaddr ip);
+/* The machine at this address has shown that it runs. An isolated node renews its lease as
+ * reserve_extend() describes, and returns true if it has. */
+bool dhcp_service_extend(struct dhcp_service *service, ipaddr ip, const Pxe__ClientInfo *holder);
 /* Every DHCP_SERVICE_TICK_MS. */
 void dhcp_service_tick(struct dhcp_service *service);
 /* The turn of the loop is over: what was looked up for it is forgotten. */

@@ -453,6 +453,49 @@ static struct reserve_entry *entry_of(
 	return known ? entry : NULL;
 }
 
+bool reserve_is_vacant(const struct reserve *reserve, const struct reserve_view *view,
+	const Pxe__ClientInfo *who, const Pxe__Subnet *subnet, ipaddr ip)
+{
+	const struct reserve_entry *entry = entry_of(reserve, who, ip);
+	const Pxe__Subnet *own = model_subnet_on_link(view->model, subnet, ip);
+	struct reserve_ask ask;
+	return (entry == NULL || view->boot_ms >= reserve_rule_over_ms(reserve, view, entry)) &&
+	       own != NULL && begin(view, who, own, &ask) &&
+	       reserve_rule_own_ms(reserve, &ask, ip) > 0;
+}
+
+/* An entry of an earlier process has no known end. */
+static bool is_half_over(const struct reserve_view *view, const struct reserve_entry *entry)
+{
+	return entry->kind == PXE__JOURNAL_KIND__JOURNAL_LEASE && !entry->is_removing &&
+	       (entry->is_old ||
+		       view->boot_ms + UINT64_C(500) * entry->lease_s >= entry->end_boot_ms);
+}
+
+/* No other client gets a reserved or derived address, nor a lease before its promise ends. An entry is
+ * therefore needed only for a fallback address, and for a lease that ends by agreement [R11]. */
+bool reserve_extend(struct reserve *reserve, const struct reserve_view *view, ipaddr ip,
+	const Pxe__ClientInfo *holder, struct reserve_write *ret_write)
+{
+	const struct reserve_entry *entry = reserve_table_entry(&reserve->table, ip);
+	const Pxe__Subnet *subnet = model_subnet_of(view->model, ip);
+	struct reserve_entry copy; /* the grant overwrites what `who` borrows */
+	struct reserve_grant grant;
+	struct reserve_ask ask;
+	Pxe__ClientInfo who;
+	if (subnet == NULL || (entry != NULL ? !is_half_over(view, entry) : holder == NULL))
+		return false;
+	if (entry != NULL) {
+		copy = *entry;
+		reserve_entry_who(&copy, &who);
+		holder = &who;
+	}
+	return begin(view, holder, subnet, &ask) &&
+	       (reserve_rule_block(view, ip) != NULL ||
+		       reserve_rule_binding_ms(reserve, &ask, ip) == UINT64_MAX) &&
+	       reserve_grant(reserve, view, holder, subnet, ip, 0, &grant, ret_write);
+}
+
 static void quarantine(
 	struct reserve *reserve, const struct reserve_view *view, struct reserve_entry *entry)
 {

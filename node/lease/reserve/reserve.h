@@ -96,6 +96,14 @@ bool reserve_grant(struct reserve *reserve, const struct reserve_view *view,
 bool reserve_confirm(struct reserve *reserve, const struct reserve_view *view,
 	const Pxe__ClientInfo *who, const Pxe__Subnet *subnet, ipaddr ip, uint32_t asked_s,
 	struct reserve_grant *ret_grant, struct reserve_write *ret_write);
+/* Would this node give the client that address of its own blocks, although no lease of it runs? */
+bool reserve_is_vacant(const struct reserve *reserve, const struct reserve_view *view,
+	const Pxe__ClientInfo *who, const Pxe__Subnet *subnet, ipaddr ip);
+/* Renews the lease of a machine that runs but sends no requests, once half of its entry's time has
+ * passed. `holder` is the client of a committed lease that is about to expire, or NULL. No client is
+ * told, so nothing waits for ret_write. Returns false if there is nothing to write. */
+bool reserve_extend(struct reserve *reserve, const struct reserve_view *view, ipaddr ip,
+	const Pxe__ClientInfo *holder, struct reserve_write *ret_write);
 /* DECLINE of an address that the client holds from us. false: it does not. */
 bool reserve_decline(struct reserve *reserve, const struct reserve_view *view,
 	const Pxe__ClientInfo *who, ipaddr ip, struct reserve_write *ret_write);

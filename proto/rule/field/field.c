@@ -348,7 +348,7 @@ static const struct field fields[] = {
 			"without quorum; default " DIGITS(DEFAULT_RESERVE_PERCENT) " %, in a pair 75 %, and with 3 or more voters at most " DIGITS(
 				DEFAULT_RESERVE_MEMBER_PERCENT) " % per node"},
 	{OF(SETTINGS), "probe", "probe", "probe", FIELD_TOGGLE, YES_NO_OR(DEFAULT_PROBE),
-		.help = "send an ARP probe before an address is first offered"},
+		.help = "probe an address by ARP, or by ping behind a relay, before it is first offered"},
 	{OF(SETTINGS), "known_percent", "known_percent", "known-percent", FIELD_PERCENT, 1,
 		RULE_PERCENT_MAX, .preset = DEFAULT_KNOWN_PERCENT,
 		.help = "share of a subnet's pool addresses that is kept for hosts without a "

@@ -89,6 +89,21 @@ def test_a_client_behind_a_relay_gets_an_address_of_its_subnet(healthy, dhcrelay
         healthy.wait_serving()
 
 
+def test_an_address_that_answers_pings_behind_the_relay_is_not_leased(healthy, relay):
+    node, used, free = healthy.nodes[0], "10.78.8.100", "10.78.8.101"
+    printer = add_machine(healthy, relay, "printer", "52:54:00:79:01:08", "eth8", "10.78.8.1")
+    run("ip", "-n", printer.ns, "addr", "add", f"{used}/24", "dev", "eth0")
+    run("ip", "-n", printer.ns, "route", "add", "default", "via", "10.78.8.1")
+    for each in healthy.nodes:
+        each.exec("ip", "route", "add", "10.78.8.0/24", "via", RELAY)
+    node.pxectl("subnet", "add", "printers", "10.78.8.0/24", "--gateway", "10.78.8.1")
+    node.pxectl("pool", "add", "printers", "--subnet", "printers", "--range", f"{used}-{free}")
+    with contextlib.closing(RawClient(relay)) as raw:
+        offer = ask(raw, node, "discover", CIRCUIT, giaddr="10.78.8.1", mac="52:54:00:79:02:08", requested=used, wait=PATIENCE)
+    assert offer["ip"] == free
+    node.wait_logged(f"{used} answers pings but has no lease")
+
+
 def test_a_lease_is_renewed_past_the_relay(healthy, dhcrelay):
     """A bound client renews by unicast to the server identifier, which routers carry; later by broadcast, through the relay."""
     bound = dhcrelay.far.udhcpc()

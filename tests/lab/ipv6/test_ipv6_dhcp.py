@@ -1,5 +1,6 @@
 """The DHCPv6 server's sockets, with dhclient: on the segment and behind a relay, and as the configuration changes."""
 
+import contextlib
 import re
 import subprocess
 from concurrent.futures import ThreadPoolExecutor
@@ -160,9 +161,9 @@ def test_one_node_alone_serves_and_its_lease_is_merged(healthy, client):
     wait_for("the merged lease", lambda: ipv6.derived(client.mac) in healthy.nodes[0].pxectl("lease", "list").stdout)
 
 
-@pytest.mark.parametrize("way", ["unicast", "multicast"])
-def test_dhclient_behind_dhcrelay(healthy, client, way):
-    upstream = f"{healthy.nodes[0].ip6}%eth0" if way == "unicast" else "eth0"
+@contextlib.contextmanager
+def relayed(healthy, client, upstream):
+    """Makes the client a relay. Yields a machine behind it, that link's prefix and the name of its subnet."""
     number = next(healthy.numbers)
     far, prefix = healthy.client(f"far{number}", f"52:54:00:79:01:{number:02x}"), f"2001:db8:f{number}::"
     run("ip", "-n", far.ns, "link", "del", "eth0")
@@ -176,11 +177,34 @@ def test_dhclient_behind_dhcrelay(healthy, client, way):
     relay = spawn(client.isolated("dhcrelay", "-6", "-d", "--no-pid", "-l", "down0", "-u", upstream),
                   stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
     try:
-        assert dhclient(far)[1] == ipv6.derived(far.mac, prefix=prefix)
+        yield far, prefix, f"far{number}"
     finally:
         relay.kill()
         relay.wait()
         healthy.nodes[0].pxectl("subnet", "remove", f"far{number}", "--force")
+
+
+@pytest.mark.parametrize("way", ["unicast", "multicast"])
+def test_dhclient_behind_dhcrelay(healthy, client, way):
+    with relayed(healthy, client, f"{healthy.nodes[0].ip6}%eth0" if way == "unicast" else "eth0") as (far, prefix, _):
+        assert dhclient(far)[1] == ipv6.derived(far.mac, prefix=prefix)
+
+
+def test_a_listed_pool_behind_a_relay_skips_addresses_that_answer_pings(healthy, client):
+    first = healthy.nodes[0]
+    with relayed(healthy, client, f"{first.ip6}%eth0") as (far, prefix, subnet):
+        pool = [f"{prefix}{0x1000 + i:x}" for i in range(256)]
+        run("ip", "-n", client.ns, "-batch", "-", input="".join(f"addr add {address}/128 dev lo nodad\n" for address in pool))
+        router = re.search(r"inet6 (fe80\S+)/", run("ip", "-n", client.ns, "addr", "show", "eth0").stdout)[1]
+        first.exec("ip", "route", "add", f"{prefix}/64", "via", router, "dev", "eth0")
+        first.pxectl("pool", "add", subnet, "--subnet", subnet, "--range", f"{pool[0]}-{pool[-1]}")
+        with ThreadPoolExecutor() as executor:
+            bound = executor.submit(dhclient, far)
+            first.wait_logged("answers pings but has no lease")
+            assert not bound.done()
+            run("ip", "-n", client.ns, "-6", "addr", "flush", "dev", "lo", "scope", "global")
+            assert bound.result()[1] in pool
+        first.pxectl("pool", "remove", subnet, "--force")
 
 
 def test_a_listed_pool_skips_addresses_in_use(healthy, client):

@@ -103,3 +103,19 @@ def test_who_waited_for_the_nodes_has_its_lease_again(site, short, diskless):  #
     site.wait_serving()
     wait_for("the lease to run again", lambda: runs(site.nodes[0], client))
     client.reader.reads_on("after that")
+
+
+def test_an_isolated_node_renews_the_fallback_lease_of_a_reader(site, diskless):  # noqa: F811
+    survivor, *others = site.nodes
+    survivor.pxectl("cluster", "set", "mclt=10s")
+    for node in others:
+        node.kill(signal.SIGKILL)
+    wait_for("the survivor to take all service addresses", lambda: all(site.holders(ip) == [survivor] for ip in ALL))
+    client = diskless()
+    twice_over = time.monotonic() + 25
+    wait_for("twice the time of the lease", lambda: time.monotonic() > twice_over)
+    for node in others:
+        node.start()
+    site.wait_serving()
+    assert wait_for("the merged lease", lambda: runs(survivor, client))["mac"] == client.mac
+    survivor.pxectl("cluster", "set", "mclt=10m")

@@ -1,9 +1,10 @@
 /* Before a machine is offered an address that it never had, the link is asked whether anybody uses
  * it already (RFC 2131 §3.1 step 2, §2.2): a stranger that was configured by hand, say.
  *
- * Only for what the log gave from a pool: an operator's reservation stands, and an address that is
- * this machine's own it may well answer for itself (FIELD 19). What stands behind a relay cannot be
- * asked.
+ * Only pool addresses and fallback addresses are probed: an operator's reservation stands, and a
+ * machine may answer for an address that it already holds (FIELD 19). Behind a relay the probe is an
+ * ICMP echo. Its reply does not identify the sender, and many hosts send none, so it is used only
+ * for an address that is new to the client, and never as proof after a recovery.
  *
  * Since a recovery leases may run that the state does not know: then every address is asked for,
  * before each OFFER and each ACK, whatever the settings say, and whose hardware address answers
@@ -19,6 +20,7 @@
 #include "proto/base/text.h"
 #include "proto/diag/codes/address.h"
 #include "store/model/lookup/lookup_ip6.h"
+#include "store/model/state/host_of.h"
 #include <assert.h>
 #include <stdio.h>
 
@@ -58,7 +60,7 @@ static bool is_to_be_asked_for(const struct dhcp_step *step, const struct lease 
 {
 	const Pxe__Settings *settings = model_settings(step->view->model);
 	if (!toggle_is_on(settings->probe, DEFAULT_PROBE) || !step->view->has_quorum ||
-		step->request->is_relayed || lease->since_ms != 0 || is_probed(step, lease->ip))
+		lease->since_ms != 0 || is_probed(step, lease->ip))
 		return false;
 	return model_reserved_ip(step->view->model, step->subnet, &step->who) != lease->ip &&
 	       !dhcp_step_is_derived(step, lease->ip);
@@ -80,8 +82,25 @@ static bool is_under_way(struct dhcp_step *step, ipaddr ip)
 	return true;
 }
 
+/* The subnet of the interface that the request arrived on; NULL: none. */
+static const Pxe__Subnet *own_subnet(const struct dhcp_step *step)
+{
+	const struct model *model = step->view->model;
+	const Pxe__Member *self = model_member(model, step->view->self);
+	return step->is6 && self != NULL ? model_own_subnet6(model, self, step->input->interface)
+					 : model_subnet_of(model, step->input->link_ip);
+}
+
+/* A relay may also forward the requests of a link that the node is on. */
+const char *dhcp_ask_echo_interface(const struct dhcp_step *step)
+{
+	const bool is_routed = step->request->is_relayed && step->subnet->interface[0] == '\0' &&
+			       !model_is_same_link(own_subnet(step), step->subnet);
+	return is_routed ? step->input->interface : NULL;
+}
+
 /* Returns the ticket of the probe that the request now waits for; 0: too many wait. */
-static uint64_t wait_for_probe(struct dhcp_step *step, ipaddr ip)
+static uint64_t wait_for_probe(struct dhcp_step *step, ipaddr ip, bool is_fallback)
 {
 	struct dhcp_hold *probing = &step->engine->probing;
 	struct dhcp_held *held =
@@ -92,24 +111,31 @@ static uint64_t wait_for_probe(struct dhcp_step *step, ipaddr ip)
 	held->arrival_ms = step->arrival_ms;
 	held->due_ms = step->view->boot_ms + DHCP_PROBE_MS;
 	held->rounds = step->rounds;
+	held->is_fallback = is_fallback;
 	dhcp_step_drop(step, DHCP_COUNT_PROBED);
 	return dhcp_hold_ticket(probing, held);
 }
 
 /* false: so many at once that this one cannot be. */
-static bool ask(struct dhcp_step *step, ipaddr ip)
+static bool start_probe(struct dhcp_step *step, ipaddr ip, bool is_fallback)
 {
 	struct dhcp_effects *effects = step->effects;
 	assert(!effects->has_probe && ip != 0);
 	if (is_under_way(step, ip))
 		return true;
-	uint64_t ticket = wait_for_probe(step, ip);
+	uint64_t ticket = wait_for_probe(step, ip, is_fallback);
 	if (ticket == 0)
 		return false;
 	effects->has_probe = true;
 	effects->probe_ip = ip;
 	effects->probe_ticket = ticket;
+	effects->echo_interface = dhcp_ask_echo_interface(step);
 	return true;
+}
+
+static bool ask(struct dhcp_step *step, ipaddr ip)
+{
+	return start_probe(step, ip, false);
 }
 
 bool dhcp_ask_first(struct dhcp_step *step, const struct lease *lease)
@@ -126,13 +152,9 @@ bool dhcp_ask_first(struct dhcp_step *step, const struct lease *lease)
 /* Is the address on the link that the node is on itself? */
 static bool is_in_reach(const struct dhcp_step *step, ipaddr ip)
 {
-	const struct model *model = step->view->model;
-	const Pxe__Member *self = model_member(model, step->view->self);
-	const Pxe__Subnet *link = step->is6 && self != NULL
-					  ? model_own_subnet6(model, self, step->input->interface)
-					  : model_subnet_of(model, step->input->link_ip);
+	const Pxe__Subnet *link = own_subnet(step);
 	return !step->request->is_relayed && link != NULL &&
-	       model_subnet_on_link(model, link, ip) != NULL;
+	       model_subnet_on_link(step->view->model, link, ip) != NULL;
 }
 
 /* Who renews an address has it. What a survivor's state gives is the client's: nobody passed it on
@@ -178,6 +200,24 @@ bool dhcp_ask_whose(struct dhcp_step *step, ipaddr ip)
 }
 
 /* ---- without quorum */
+
+/* The address that a REQUEST names was probed before its OFFER. A client that requests a remembered
+ * address may be using it already, and would then answer an echo. */
+static bool takes_unprobed_address(const struct dhcp_step *step, ipaddr ip)
+{
+	const struct dhcp_request *request = step->request;
+	if (request->stage == DHCP_STAGE_INIT_REBOOT)
+		return is_in_reach(step, ip);
+	return request->stage == DHCP_STAGE_DISCOVER ||
+	       (request->stage == DHCP_STAGE_SELECTING && step->is6 && ip != request->wanted_ip);
+}
+
+bool dhcp_ask_before_fallback(struct dhcp_step *step, ipaddr ip)
+{
+	return toggle_is_on(model_settings(step->view->model)->probe, DEFAULT_PROBE) &&
+	       takes_unprobed_address(step, ip) && !is_probed(step, ip) &&
+	       dhcp_step_is_vacant(step, ip) && start_probe(step, ip, true);
+}
 
 /* A client that renews uses the address itself, possibly through another of its ports. */
 bool dhcp_ask_before_extending(struct dhcp_step *step, ipaddr ip)

@@ -105,9 +105,12 @@ struct dhcp_effects {
 	const Pxe__Identify *identifiers; /* of `received`, if they may matter to its boot */
 	struct dhcp_proposal proposal;
 	struct dhcp_journal journal;
-	/* On our own link: does anybody answer for it? See dhcp_engine_on_probe(). */
+	/* Does a device answer for this address? See dhcp_engine_on_probe(). */
 	ipaddr probe_ip;
 	uint64_t probe_ticket;
+	/* NULL: the address is on a link of this node. Otherwise it is behind a router, and an ICMP
+	 * echo request leaves by this interface, which is named as in struct dhcp_input. */
+	const char *echo_interface;
 	struct dhcp_reply reply;
 };
 

@@ -94,17 +94,36 @@ static void conclude(struct dhcp_step *step, ipaddr ip, const struct dhcp_heard 
 	}
 }
 
+/* A DISCOVER has passed all other checks before its probe, and the rate limit has counted it. */
+static void conclude_fallback(struct dhcp_step *step, ipaddr ip, const struct dhcp_heard *heard)
+{
+	const bool discovers = step->request->stage == DHCP_STAGE_DISCOVER;
+	if (!heard->in_use || is_of_client(step, heard->mac) || !dhcp_step_is_vacant(step, ip)) {
+		dhcp_ask_remember(step, ip, !heard->in_use);
+		if (!discovers || !dhcp_reserve_offer(step))
+			dhcp_lease_answer(step);
+		return;
+	}
+	tell_taken(step, ip);
+	if (!dhcp_reserve_taken(step, ip) || !discovers || ++step->rounds >= DHCP_PROBE_ROUNDS ||
+		!dhcp_reserve_offer(step))
+		dhcp_step_drop(step, DHCP_COUNT_DROP_TAKEN);
+}
+
 static void end_probe(
 	struct dhcp_step *step, struct dhcp_held *held, const struct dhcp_heard *heard)
 {
 	ipaddr ip = held->wanted_ip;
+	const bool is_fallback = held->is_fallback;
 	step->rounds = held->rounds;
 	step->was_proposed = true;
 	dhcp_hold_remove(&step->engine->probing, held);
 	if (!dhcp_step_resume(step, held))
 		return;
 	bool is_extension = step->view->isolated && step->request->stage != DHCP_STAGE_DISCOVER;
-	if ((dhcp_step_is_unknown_time(step) || is_extension) && step->subnet != NULL)
+	if (is_fallback && step->subnet != NULL)
+		conclude_fallback(step, ip, heard);
+	else if ((dhcp_step_is_unknown_time(step) || is_extension) && step->subnet != NULL)
 		conclude_whose(step, ip, heard);
 	else
 		conclude(step, ip, heard);

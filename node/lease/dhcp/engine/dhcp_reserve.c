@@ -91,9 +91,11 @@ bool dhcp_reserve_offer(struct dhcp_step *step)
 		return false;
 	if (dhcp_ask_whose(step, grant.ip))
 		return true;
-	dhcp_step_count(step, DHCP_COUNT_FROM_RESERVE);
 	if (!step->was_proposed)
 		dhcp_step_event(step, PXE__EVENT_KIND__EVENT_DHCP_DISCOVER, request->wanted_ip, "");
+	if (dhcp_ask_before_fallback(step, grant.ip))
+		return true;
+	dhcp_step_count(step, DHCP_COUNT_FROM_RESERVE);
 	dhcp_send_reply(step, DHCP_PLAN_OFFER, grant.ip, grant.lease_s);
 	count_reply(step, DHCP_COUNT_ISOLATED_OFFER);
 	return true;
@@ -169,6 +171,8 @@ bool dhcp_reserve_request(struct dhcp_step *step, ipaddr ip)
 	if (!has_reserve(step) || ip == 0 || is_too_short(step, ip) || dhcp_declined_is(step, ip))
 		return false;
 	if ((view->writes_stall && confirm_lease(step, ip)) || is_under_way(step, ip))
+		return true;
+	if (dhcp_ask_before_fallback(step, ip))
 		return true;
 	if (pending->count == pending->capacity) {
 		dhcp_step_drop(step, DHCP_COUNT_DROP_PENDING_FULL);

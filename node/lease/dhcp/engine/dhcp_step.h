@@ -210,6 +210,14 @@ static inline bool dhcp_step_is_clients(const struct dhcp_step *step, const stru
 	       memcmp(lease->client, request->client, request->client_bytes) == 0;
 }
 
+/* See reserve_is_vacant(). */
+static inline bool dhcp_step_is_vacant(const struct dhcp_step *step, ipaddr ip)
+{
+	const struct dhcp_view *view = step->view;
+	return view->reserve != NULL &&
+	       reserve_is_vacant(view->reserve, &view->reserve_view, &step->who, step->subnet, ip);
+}
+
 /* The subnet of an address on the client's link; NULL: it is on no subnet of that link. */
 const Pxe__Subnet *dhcp_step_subnet_of(const struct dhcp_step *step, ipaddr ip);
 /* The client's lease on its link, in any stored state. */
@@ -302,6 +310,11 @@ bool dhcp_pace_admit_options(struct dhcp_step *step);
 bool dhcp_pace_admit_identify(struct dhcp_step *step);
 
 /* ---- dhcp_ask.c */
+/* For dhcp_effects.echo_interface. */
+const char *dhcp_ask_echo_interface(const struct dhcp_step *step);
+/* Returns true if the request waits for a probe, because `ip` is a fallback address of this node
+ * that the client does not hold yet. */
+bool dhcp_ask_before_fallback(struct dhcp_step *step, ipaddr ip);
 /* Is the address to be asked for before it is offered? true: the OFFER waits. */
 bool dhcp_ask_first(struct dhcp_step *step, const struct lease *lease);
 /* Since a recovery: is the client to be told nothing of the address yet, or nothing at all? true:

@@ -30,9 +30,9 @@ ipaddr dhcp_suggest_address(struct dhcp_step *step)
 	bool is_new = !has_address(step);
 	if (ip != 0 && (!is_new || is_available(step, ip)))
 		return ip;
-	ip = is_new && !step->request->is_relayed
-		     ? dhcp_preprobe_take(&step->engine->preprobe, view, step->subnet)
-		     : 0;
+	ip = is_new ? dhcp_preprobe_take(&step->engine->preprobe, view, step->subnet,
+			      dhcp_ask_echo_interface(step))
+		    : 0;
 	return ip != 0 ? ip : dhcp_stripe_next(&step->engine->stripes, view, step->subnet);
 }
 
@@ -55,7 +55,8 @@ bool dhcp_engine_preprobe(
 		!toggle_is_on(model_settings(model)->probe, DEFAULT_PROBE) || !view->has_quorum ||
 		view->last || view->now_ms < model_unknown_until_ms(model))
 		return false;
-	ipaddr ip = dhcp_preprobe_next(&engine->preprobe, &engine->stripes, view);
+	ipaddr ip = dhcp_preprobe_next(
+		&engine->preprobe, &engine->stripes, view, &ret_effects->echo_interface);
 	ret_effects->has_probe = ip != 0;
 	ret_effects->probe_ip = ip;
 	ret_effects->probe_ticket = DHCP_PREPROBE_TICKET | ip_v4(ip);

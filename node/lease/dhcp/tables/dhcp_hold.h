@@ -60,7 +60,8 @@ struct dhcp_held {
 	bool stranger; /* see dhcp_hold_mark_stranger() */
 	bool bootp;    /* of a client that keeps what it gets for ever */
 	bool renews;   /* DHCPv6: a RENEW or REBIND, which must not get the verdict on a REQUEST */
-	bool merged;   /* BIND: the client asked again after what was proposed */
+	bool is_fallback; /* PROBE: see dhcp_ask_before_fallback() */
+	bool merged;      /* BIND: the client asked again after what was proposed */
 };
 
 struct dhcp_hold {

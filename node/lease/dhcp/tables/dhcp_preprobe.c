@@ -1,6 +1,7 @@
 #include "node/lease/dhcp/tables/dhcp_preprobe.h"
 
 #include "proto/msg/msg_ip.h"
+#include <stdio.h>
 
 /* Fibonacci hashing, which spreads the evenly spaced subnets of a site. */
 static uint32_t scatter(uint32_t number, uint32_t range)
@@ -134,15 +135,17 @@ static void end_refill(struct dhcp_preprobe *preprobe)
 	preprobe->queue[preprobe->due[--preprobe->due_count]].is_due = false;
 }
 
-uint32_t dhcp_preprobe_next(
-	struct dhcp_preprobe *preprobe, struct dhcp_stripes *stripes, const struct dhcp_view *view)
+uint32_t dhcp_preprobe_next(struct dhcp_preprobe *preprobe, struct dhcp_stripes *stripes,
+	const struct dhcp_view *view, const char **ret_echo_interface)
 {
 	for (; preprobe->due_count > 0; end_refill(preprobe)) {
 		struct dhcp_preprobe_queue *queue =
 			&preprobe->queue[preprobe->due[preprobe->due_count - 1]];
 		const uint32_t ip = refill(preprobe, queue, stripes, view);
-		if (ip != 0)
-			return ip;
+		if (ip == 0)
+			continue;
+		*ret_echo_interface = queue->is_echo ? queue->echo_interface : NULL;
+		return ip;
 	}
 	return 0;
 }
@@ -164,8 +167,8 @@ void dhcp_preprobe_cancel(struct dhcp_preprobe *preprobe, uint32_t ip)
 		result->state = DHCP_PREPROBE_SPENT;
 }
 
-uint32_t dhcp_preprobe_take(
-	struct dhcp_preprobe *preprobe, const struct dhcp_view *view, const Pxe__Subnet *subnet)
+uint32_t dhcp_preprobe_take(struct dhcp_preprobe *preprobe, const struct dhcp_view *view,
+	const Pxe__Subnet *subnet, const char *echo_interface)
 {
 	const uint32_t network_ip = ip_v4(msg_ip_get(subnet->network_ip));
 	const uint16_t index = (uint16_t)scatter(network_ip, DHCP_PREPROBE_QUEUES);
@@ -175,6 +178,9 @@ uint32_t dhcp_preprobe_take(
 	if (queue->network_ip != network_ip)
 		*queue = (struct dhcp_preprobe_queue){.network_ip = network_ip};
 	queue->is_due = true;
+	queue->is_echo = echo_interface != NULL;
+	if (queue->is_echo)
+		snprintf(queue->echo_interface, sizeof queue->echo_interface, "%s", echo_interface);
 	count_machine(preprobe, queue, view);
 	drop_unusable(preprobe, queue, view);
 	return queue->count > 0 ? pop(preprobe, queue) : 0;

@@ -49,6 +49,8 @@ struct dhcp_preprobe_queue {
 	uint32_t machines, machines_before; /* in `period`, and in the previous one */
 	uint64_t period;
 	bool is_due; /* it is in dhcp_preprobe.due */
+	bool is_echo;
+	char echo_interface[MSG_INTERFACE_BYTES];
 };
 
 /* Zero-initialise it. Times are CLOCK_BOOTTIME. Both tables are indexed by a hash; a collision costs
@@ -62,17 +64,18 @@ struct dhcp_preprobe {
 	uint64_t taking_ms, burst_until_ms;
 };
 
-/* The address to probe now; 0: none. */
-uint32_t dhcp_preprobe_next(
-	struct dhcp_preprobe *preprobe, struct dhcp_stripes *stripes, const struct dhcp_view *view);
+/* The address to probe now, and the echo_interface of its subnet's last machine; 0: none. */
+uint32_t dhcp_preprobe_next(struct dhcp_preprobe *preprobe, struct dhcp_stripes *stripes,
+	const struct dhcp_view *view, const char **ret_echo_interface);
 /* The end of such a probe. sent false: it could not be sent, and the refill of its subnet stops. */
 void dhcp_preprobe_on_result(struct dhcp_preprobe *preprobe, const struct dhcp_view *view,
 	uint32_t ip, bool sent, bool in_use);
 /* A device sent ARP from this address. */
 void dhcp_preprobe_cancel(struct dhcp_preprobe *preprobe, uint32_t ip);
-/* Counts a new machine of the subnet. Returns an address to suggest for it, or 0. */
-uint32_t dhcp_preprobe_take(
-	struct dhcp_preprobe *preprobe, const struct dhcp_view *view, const Pxe__Subnet *subnet);
+/* Counts a new machine of the subnet. Returns an address to suggest for it, or 0.
+ * echo_interface: as in struct dhcp_effects. */
+uint32_t dhcp_preprobe_take(struct dhcp_preprobe *preprobe, const struct dhcp_view *view,
+	const Pxe__Subnet *subnet, const char *echo_interface);
 /* Is the address known to be silent? The result is used up. */
 bool dhcp_preprobe_spend(struct dhcp_preprobe *preprobe, const struct dhcp_view *view, uint32_t ip);
 

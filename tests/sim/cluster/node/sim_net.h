@@ -34,7 +34,7 @@ void sim_dial_look(struct sim_node *node); /* every second, as the daemon does *
 
 /* ---- sim_ask.c */
 /* struct dhcp_service_config.probe, with the node as its context. */
-bool sim_ask(void *node, ipaddr ip, uint64_t ticket);
+bool sim_ask(void *node, ipaddr ip, uint64_t ticket, const char *echo_interface);
 void sim_ask_on_event(struct sim_node *node, const struct sim_event *event); /* SIM_EVENT_ASK */
 
 #endif

@@ -206,13 +206,85 @@ static void a_reservation_is_not_probed(void **state)
 	assert_int_equal(rig_count(rig, DHCP_COUNT_PROBED), 0);
 }
 
-static void behind_a_relay_nothing_is_probed(void **state)
+static void a_relay_on_the_own_link_does_not_prevent_the_arp_probe(void **state)
 {
 	struct rig *rig = *state;
 	struct ask ask = {.type = DHCP4_DISCOVER, .client = 1, .giaddr = IP(10, 0, 0, 1)};
-	assert_true(rig_ask(rig, &ask));
+	assert_false(rig_ask(rig, &ask));
+	assert_true(rig->effects.has_probe);
+	assert_null(rig->effects.echo_interface);
+}
+
+static struct ask relayed_discover(struct rig *rig, unsigned client)
+{
+	if (model_subnet(rig->model, "far") == NULL) {
+		rig_subnet(rig, "far", IP(10, 0, 1, 0), "");
+		rig_pool(rig, "far", "far", IP(10, 0, 1, 100), IP(10, 0, 1, 199));
+	}
+	return (struct ask){.type = DHCP4_DISCOVER, .client = client, .giaddr = IP(10, 0, 1, 1)};
+}
+
+static void behind_a_router_an_address_that_echoes_is_skipped(void **state)
+{
+	struct rig *rig = *state;
+	const struct ask ask = relayed_discover(rig, 1);
+	assert_false(rig_ask(rig, &ask));
+	assert_true(rig->effects.has_probe);
+	assert_non_null(rig->effects.echo_interface);
+	const ipaddr taken = rig->effects.probe_ip;
+	verdict(rig, rig->effects.probe_ticket, true);
+	rig_commit(rig);
+	rig_commit(rig);
+	verdict(rig, rig->effects.probe_ticket, false);
 	rig_expect_reply(rig, DHCP4_OFFER);
-	assert_int_equal(rig_count(rig, DHCP_COUNT_PROBED), 0);
+	assert_int_not_equal(rig->reply.header.yiaddr, taken);
+}
+
+static void behind_a_router_a_reserved_or_running_address_is_not_probed(void **state)
+{
+	struct rig *rig = *state;
+	struct ask ask = relayed_discover(rig, 7);
+	rig_host(rig, "n07", 7, IP(10, 0, 1, 50), false);
+	assert_true(rig_ask(rig, &ask));
+	ask = relayed_discover(rig, 1);
+	assert_false(rig_ask(rig, &ask));
+	verdict(rig, rig->effects.probe_ticket, false);
+	ask.type = DHCP4_REQUEST;
+	ask.requested = rig->reply.header.yiaddr;
+	ask.server = RIG_SERVER_IP;
+	assert_true(rig_ask(rig, &ask));
+	rig_pass(rig, 2 * DHCP_PROBED_MS);
+	ask = relayed_discover(rig, 1);
+	ask.xid = 2;
+	assert_true(rig_ask(rig, &ask));
+	assert_int_equal(rig_count(rig, DHCP_COUNT_PROBED), 1);
+}
+
+/* Sends the probes in advance that are due, and ends each in silence. Returns their number. */
+static unsigned preprobe(struct rig *rig)
+{
+	unsigned count = 0;
+	for (; dhcp_engine_preprobe(rig->engine, &rig->view, &rig->effects); count++) {
+		const bool is_far = ip_v4(rig->effects.probe_ip) >> 8 == IP(10, 0, 1, 0) >> 8;
+		assert_int_equal(rig->effects.echo_interface != NULL, is_far);
+		verdict(rig, rig->effects.probe_ticket, false);
+	}
+	return count;
+}
+
+static void in_a_storm_on_two_subnets_only_the_first_machines_wait(void **state)
+{
+	struct rig *rig = *state;
+	rig->keeps_probes = false;
+	for (unsigned client = 1; client <= 100; client++) {
+		struct ask ask = relayed_discover(rig, client);
+		ask.giaddr = client % 2 == 0 ? ask.giaddr : 0;
+		assert_true(rig_ask(rig, &ask));
+		if (client >= DHCP_PREPROBE_BURST)
+			(void)preprobe(rig);
+	}
+	assert_int_equal(rig_count(rig, DHCP_COUNT_PROBED), DHCP_PREPROBE_BURST);
+	assert_int_equal(preprobe(rig), 0);
 }
 
 static void switched_off_nothing_is_probed(void **state)
@@ -286,7 +358,10 @@ int main(void)
 		TEST(a_made_up_ticket_is_harmless),
 		TEST(an_own_lease_is_never_probed),
 		TEST(a_reservation_is_not_probed),
-		TEST(behind_a_relay_nothing_is_probed),
+		TEST(a_relay_on_the_own_link_does_not_prevent_the_arp_probe),
+		TEST(behind_a_router_an_address_that_echoes_is_skipped),
+		TEST(behind_a_router_a_reserved_or_running_address_is_not_probed),
+		TEST(in_a_storm_on_two_subnets_only_the_first_machines_wait),
 		TEST(switched_off_nothing_is_probed),
 		TEST(a_repeat_during_the_probe_is_answered_once_with_its_own_xid),
 		TEST(what_was_found_free_a_moment_ago_is_not_asked_for_again),
