@@ -239,6 +239,12 @@ enum state_level {
 	STATE_LEVEL_LAST_DISKS = 8,
 	/* Templates have the filters item_lines and item_array. */
 	STATE_LEVEL_ITEM_FILTERS = 8,
+	/* The drained server of a pair does not vote. */
+	STATE_LEVEL_DRAINED_VOTES = 8,
+	/* Reverted voters elect the newest of them, if all members answer. */
+	STATE_LEVEL_REVERTED_VOTERS = 8,
+	/* A node's address can be reserved for the host that has the node's network card. */
+	STATE_LEVEL_SERVER_HOSTS = 8,
 	/* The recipes of 0.8.0 are recognised in profiles without Profile.permit [P10]. */
 	STATE_LEVEL_RECIPES_0_8 = 8,
 	/* A node records the host name and the network cards of its server. */

@@ -22,3 +22,15 @@ bool msg_member_has_ip(const Pxe__Member *member, ipaddr ip)
 			return true;
 	return msg_member_ip(member, ip_is6(ip)) == ip;
 }
+
+bool msg_member_is_host(const Pxe__Member *member, const Pxe__Host *host)
+{
+	for (size_t i = 0; member->server != NULL && i < member->server->n_cards; i++) {
+		const ProtobufCBinaryData mac = member->server->cards[i]->mac;
+		for (size_t k = 0; mac.len > 0 && k < host->n_mac; k++)
+			if (host->mac[k].len == mac.len &&
+				memcmp(host->mac[k].data, mac.data, mac.len) == 0)
+				return true;
+	}
+	return false;
+}

@@ -38,5 +38,7 @@ static inline bool msg_subnets_share_link(const Pxe__Subnet *a, const Pxe__Subne
 ipaddr msg_member_ip_on(const Pxe__Member *member, const char *interface, bool is6);
 /* Is it the member's address on any interface? */
 bool msg_member_has_ip(const Pxe__Member *member, ipaddr ip);
+/* Does the host have a network card that the member has recorded for its server? */
+bool msg_member_is_host(const Pxe__Member *member, const Pxe__Host *host);
 
 #endif

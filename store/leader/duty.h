@@ -43,6 +43,7 @@ struct duty_view {
 	const struct model *model;
 	const struct raft_conf *conf; /* in force */
 	uint64_t term, last;          /* of the core; last: index of the log's end */
+	uint64_t members_index;       /* no member's record has changed after this index */
 	unsigned election_ms;
 	struct duty_peer peer[DUTY_PEERS_MAX];
 	unsigned peer_count;

@@ -208,6 +208,8 @@ const ProtobufCMessage *model_object(
 	const struct model *model, Pxe__ObjectKind object, const char *name);
 const Pxe__Member *model_member(const struct model *model, uint64_t id);
 const Pxe__Member *model_member_named(const struct model *model, const char *name);
+/* Should the member be a voter? A standby is none, and neither is the drained server of a pair. */
+bool model_member_votes(const struct model *model, const Pxe__Member *member);
 size_t model_members(
 	const struct model *model, const Pxe__Member **ret_members, size_t max); /* ascending id */
 /* The server identifier on the boot interface: see model_server_ip_on(). */

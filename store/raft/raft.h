@@ -77,7 +77,7 @@ struct raft_message {
 	unsigned entry_count; /* APPEND */
 	bool pre_vote;        /* VOTE, VOTE_REPLY */
 	bool force;           /* VOTE after TIMEOUT_NOW: ignore leader stickiness */
-	bool of_pair;         /* VOTE: the only two members are sender and receiver, both voters */
+	bool of_pair;         /* VOTE: the sender needs the vote of every voter, as in a pair */
 	bool ok;              /* VOTE_REPLY: granted; APPEND_REPLY: accepted */
 };
 
@@ -155,6 +155,10 @@ struct raft {
 	/* Set by the host: the time that the disks may need to store a candidate's vote and then a
 	 * voter's. An election is given that much longer, or slow disks would never complete one. */
 	unsigned vote_ms;
+	/* Set by the host: no majority exists without voters that owe entries. The next campaign then
+	 * needs the vote of every voter, which allows those to take part. */
+	bool wants_all_votes;
+	bool needs_all_votes; /* in this node's latest campaign */
 	/* Follower: newest stamp of this term's leader, echoed when writes end. */
 	uint64_t leader_stamp_ms;
 	/* Messages that no correct peer sends, and APPENDs that the run table had no room for. */
@@ -244,7 +248,7 @@ void raft_snapshot_done(struct raft *raft, uint64_t to, bool ok);
 /* This node's disk held all that is committed up to `index` once, and does so no more (raft.stored
  * is below): it went back in time, or had not written what it said. Neither votes nor leads until
  * it has them again: it may have acknowledged them, and given votes that it does not remember. The
- * exception is a vote for the other node of a pair. Any time after raft_restore(). */
+ * exception is a vote for a candidate that needs all votes. Any time after raft_restore(). */
 void raft_owe(struct raft *raft, uint64_t index);
 /* A node that has lost its votes enters a higher term as if it had voted for `vote` in it. */
 void raft_assume_vote(struct raft *raft, uint64_t term, uint64_t vote);

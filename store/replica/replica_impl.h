@@ -499,13 +499,15 @@ struct replica_served {
 };
 
 struct replica_rollback {
-	bool is_owing;            /* was, at the last tick */
-	uint64_t told_ms;         /* of more than before */
-	bool torn;                /* the others have lost what is committed here */
-	bool is_replaced;         /* another machine runs as this node */
-	bool is_heard;            /* a member has found us */
-	bool is_astray;           /* none could: they know another address */
-	char address[64];         /* ours */
+	bool is_owing;      /* was, at the last tick */
+	uint64_t told_ms;   /* of more than before */
+	bool torn;          /* the others have lost what is committed here */
+	bool is_unreported; /* the cluster has yet to commit that its state may be an old copy */
+	bool is_reporting;  /* that is proposed */
+	bool is_replaced;   /* another machine runs as this node */
+	bool is_heard;      /* a member has found us */
+	bool is_astray;     /* none could: they know another address */
+	char address[64];   /* ours */
 	struct replica_move move; /* to that address; once it is stated, statuses are sent */
 };
 
@@ -898,6 +900,7 @@ void replica_rollback_recall(struct replica *r, struct replica_member *member);
 void replica_rollback_on_had(struct replica *r, uint64_t index); /* it is proven that we had it */
 /* A member whose log ends at `last` says so without a receipt. */
 void replica_rollback_on_claim(struct replica *r, uint64_t from, uint64_t index, uint64_t last);
+void replica_rollback_on_elected(struct replica *r);
 void replica_rollback_on_fork(struct replica *r); /* we have continued alone from an old state */
 /* Is this the word of a machine whose disk was copied to a newer one? Then it does not count. */
 bool replica_rollback_is_twin(

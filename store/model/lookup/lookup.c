@@ -94,6 +94,23 @@ const Pxe__Member *model_member(const struct model *model, uint64_t id)
 	return internal_find(model, RECORD_MEMBER, key + 1, bytes - 1);
 }
 
+bool model_member_votes(const struct model *model, const Pxe__Member *member)
+{
+	if (member->standby || !member->draining ||
+		!state_level_is(model, STATE_LEVEL_DRAINED_VOTES))
+		return !member->standby;
+	const Pxe__Member *other, *partner = NULL;
+	for (size_t i = 0; (other = internal_at(model, RECORD_MEMBER, i)) != NULL; i++) {
+		if (other->id == member->id || other->removing || other->standby)
+			continue;
+		if (partner != NULL)
+			return true;
+		partner = other;
+	}
+	return partner == NULL || partner->draining ||
+	       partner->role != PXE__MEMBER_ROLE__MEMBER_FULL;
+}
+
 const Pxe__Member *model_member_named(const struct model *model, const char *name)
 {
 	const Pxe__Member *member;

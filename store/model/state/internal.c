@@ -1,6 +1,7 @@
 #include "store/model/state/internal.h"
 
 #include "proto/base/text_copy.h"
+#include "proto/msg/msg_interface.h"
 #include "proto/rule/kind.h"
 #include "store/compat/model/state/legacy_text.h"
 #include <assert.h>
@@ -164,6 +165,16 @@ const char *internal_why_not_reserved(
 {
 	return internal_find_special_ip(
 		model, subnet, !state_level_is(model, STATE_LEVEL_GATEWAYS), internal_is_ip, &ip);
+}
+
+bool internal_is_other_server(const struct model *model, const Pxe__Host *host, ipaddr ip)
+{
+	const Pxe__Member *member;
+	for (size_t i = 0; (member = internal_at(model, RECORD_MEMBER, i)) != NULL; i++)
+		if (msg_member_has_ip(member, ip))
+			return state_level_is(model, STATE_LEVEL_SERVER_HOSTS) &&
+			       !msg_member_is_host(member, host);
+	return false;
 }
 
 bool internal_is_gateway(const struct model *model, const Pxe__Subnet *subnet, ipaddr ip)

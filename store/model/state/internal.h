@@ -183,6 +183,9 @@ const char *internal_ip_of_cluster(const struct model *model, const Pxe__Subnet 
 /* The same, but of those that no host can reserve either: a gateway's can be. */
 const char *internal_why_not_reserved(
 	const struct model *model, const Pxe__Subnet *subnet, ipaddr ip);
+/* Is it the address of a node whose server is not this host? The host then must not get it, although
+ * it may have reserved it before the node moved to other hardware [P1]. */
+bool internal_is_other_server(const struct model *model, const Pxe__Host *host, ipaddr ip);
 bool internal_is_gateway(const struct model *model, const Pxe__Subnet *subnet, ipaddr ip);
 /* As internal_ip_of_cluster(), of the first of all such addresses of which `is_it` says true. */
 const char *internal_find_ip_of_cluster(const struct model *model, const Pxe__Subnet *subnet,

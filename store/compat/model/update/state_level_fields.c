@@ -53,6 +53,7 @@ static const struct state_level_item items[] = {
 	{&pxe__member__descriptor, "interface_addresses", 3, false, NULL},
 	{&pxe__member_update__descriptor, "interface_address", 3, false, NULL},
 	{&pxe__member_update__descriptor, "withdraw", 3, false, NULL},
+	{&pxe__recover__descriptor, "was_reverted", 8, false, NULL},
 	{&pxe__member__descriptor, "server", 8, false, NULL},
 	{&pxe__member_update__descriptor, "server", 8, false, NULL},
 	{&pxe__option_space__descriptor, "OPTION_DHCP6", 3, false, "a DHCPv6 option"},
