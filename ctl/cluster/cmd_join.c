@@ -205,7 +205,7 @@ static void pack_request(struct join *join, bool survey)
 {
 	Pxe__JoinRequest request = PXE__JOIN_REQUEST__INIT;
 	Pxe__Member member;
-	uint8_t ip[IP_BYTES_MAX], id[16];
+	uint8_t ip[IP_BYTES_MAX], id[16], mac[6];
 
 	/* One id for all nodes that this run asks, another for the next run: what was refused once,
 	 * for a wrong name, say, must not be refused for ever. A run after one that succeeded
@@ -217,6 +217,8 @@ static void pack_request(struct join *join, bool survey)
 	request.token_id = (ProtobufCBinaryData){TOKEN_ID_BYTES, join->token.id};
 	request.token_secret = (ProtobufCBinaryData){TOKEN_SECRET_BYTES, join->token.secret};
 	request.member = &member;
+	if (node_interface_mac(join->conf.interface, mac))
+		request.mac = (ProtobufCBinaryData){sizeof mac, mac};
 	request.survey = survey;
 	request.level_max = rule_level_max();
 	request.request_id = (ProtobufCBinaryData){sizeof id, id};

@@ -7,6 +7,7 @@
 #include <errno.h>
 #include <ifaddrs.h>
 #include <net/if.h>
+#include <netpacket/packet.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -143,4 +144,20 @@ int node_interface_find(const struct ctl *ctl, const char *name, const char *add
 	snprintf(conf->interface, sizeof conf->interface, "%s", choice.name);
 	conf->serve_ip = choice.ip;
 	return CTL_OK;
+}
+
+bool node_interface_mac(const char *name, uint8_t ret_mac[6])
+{
+	struct ifaddrs *all;
+	struct sockaddr_ll link = {0};
+
+	if (getifaddrs(&all) != 0)
+		return false;
+	for (const struct ifaddrs *at = all; at != NULL; at = at->ifa_next)
+		if (at->ifa_addr != NULL && at->ifa_addr->sa_family == AF_PACKET &&
+			strcmp(at->ifa_name, name) == 0)
+			memcpy(&link, at->ifa_addr, sizeof link);
+	freeifaddrs(all);
+	memcpy(ret_mac, link.sll_addr, 6);
+	return link.sll_halen == 6;
 }

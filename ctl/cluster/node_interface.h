@@ -12,5 +12,7 @@ int node_interface_find(const struct ctl *ctl, const char *name, const char *add
 	ipaddr towards, struct node_conf *conf);
 /* This host's source address for `ip`; 0 if there is no route. Sends nothing. */
 ipaddr node_interface_towards(ipaddr ip);
+/* Returns false if the interface has no Ethernet address. */
+bool node_interface_mac(const char *name, uint8_t ret_mac[6]);
 
 #endif

@@ -87,7 +87,7 @@ static void add_card(struct server *server, ProtobufCBinaryData ip)
 {
 	const Pxe__NodeServer *old = server->self->server;
 
-	if (ip.len != 4 || server->message.n_cards == MSG_NODE_CARDS_MAX)
+	if (ip.len == 0 || server->message.n_cards == MSG_NODE_CARDS_MAX)
 		return;
 	Pxe__NodeCard *card = &server->card[server->message.n_cards];
 
@@ -107,7 +107,7 @@ static void on_address(void *ctx, const struct address_found *found)
 	for (size_t i = 0; i < server->message.n_cards; i++) {
 		if (msg_ip_get(server->card[i].ip) != found->ip)
 			continue;
-		server->card[i].leased = found->is_dynamic;
+		server->card[i].leased = found->is_dynamic && !ip_is6(found->ip);
 		if (if_indextoname(found->interface_index, name) != NULL &&
 			packet_mac(name, server->mac[i]) == 0)
 			server->card[i].mac =
@@ -130,7 +130,8 @@ static void inspect_server(struct server *server)
 			*c = '?';
 	add_card(server, server->self->serve_ip);
 	for (size_t i = 0; i < server->self->n_interface_addresses; i++)
-		add_card(server, server->self->interface_addresses[i]->ip);
+		if (server->self->interface_addresses[i]->ip.len == 4)
+			add_card(server, server->self->interface_addresses[i]->ip);
 	if (address_netlink_open("lo", &netlink) != 0)
 		return;
 	(void)address_netlink_each(netlink, on_address, server); /* of all interfaces */

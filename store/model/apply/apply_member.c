@@ -70,8 +70,16 @@ static Pxe__Verdict member_check_token(struct apply *a, const Pxe__MemberJoin *j
 	return OK;
 }
 
-/* The address that clients use must be no other member's, and no reservation. */
-static Pxe__Verdict member_check_serve_ip(struct apply *a, ProtobufCBinaryData bytes, uint64_t id)
+static bool member_has_reserved(const struct model *model, const Pxe__Member *member, ipaddr ip)
+{
+	const Pxe__Host *host = model_host_of_ip(model, ip);
+	return host != NULL && state_level_is(model, STATE_LEVEL_SERVER_HOSTS) &&
+	       msg_member_is_host(member, host);
+}
+
+/* The address that clients use must be no other member's, and not reserved for another machine. */
+static Pxe__Verdict member_check_serve_ip(
+	struct apply *a, const Pxe__Member *member, ProtobufCBinaryData bytes, uint64_t id)
 {
 	char text[TEXT_IP_BYTES];
 	if (!check_ip(a, "address that clients use", bytes))
@@ -79,7 +87,7 @@ static Pxe__Verdict member_check_serve_ip(struct apply *a, ProtobufCBinaryData b
 	ipaddr ip = msg_ip_get(bytes);
 	text_ip_format(ip, text);
 	const Pxe__Host *host = model_host_of_ip(a->model, ip);
-	if (host != NULL)
+	if (host != NULL && !member_has_reserved(a->model, member, ip))
 		return internal_refuse_as(a, CONFLICT,
 			ABOUT("host", host->name, CODE_ONLY(address_reserved)),
 			"address %s is reserved for host %s: pxectl host show %s", text, host->name,
@@ -104,7 +112,7 @@ static Pxe__Verdict member_check_serve_ip6(struct apply *a, const Pxe__Member *m
 	if (member->serve_ip6.len != IP_BYTES_MAX || member->serve_ip.len != 4)
 		return internal_refuse(a, INVALID,
 			"the second address of a node must be IPv6, and its first one IPv4");
-	return member_check_serve_ip(a, member->serve_ip6, id);
+	return member_check_serve_ip(a, member, member->serve_ip6, id);
 }
 
 static Pxe__Verdict member_check_addresses(struct apply *a, const Pxe__Member *member, uint64_t id)
@@ -126,7 +134,7 @@ static Pxe__Verdict member_check_addresses(struct apply *a, const Pxe__Member *m
 			TEXT_IP(msg_ip_get(member->serve_ip)), interface);
 	Pxe__Verdict verdict = OK;
 	if (member->serve_ip.len != 0 || member->role != PXE__MEMBER_ROLE__MEMBER_WITNESS)
-		verdict = member_check_serve_ip(a, member->serve_ip, id);
+		verdict = member_check_serve_ip(a, member, member->serve_ip, id);
 	return verdict != OK ? verdict : member_check_serve_ip6(a, member, id);
 }
 
@@ -184,9 +192,9 @@ Pxe__Verdict apply_member_join(struct apply *a, const Pxe__MemberJoin *join)
 /* ---- changes ---- */
 
 static Pxe__Verdict member_check_interface_address(
-	struct apply *a, const Pxe__InterfaceAddress *address, uint64_t id)
+	struct apply *a, const Pxe__Member *member, const Pxe__InterfaceAddress *address)
 {
-	Pxe__Verdict verdict = member_check_serve_ip(a, address->ip, id);
+	Pxe__Verdict verdict = member_check_serve_ip(a, member, address->ip, member->id);
 	if (verdict != OK)
 		return verdict;
 	ipaddr ip = msg_ip_get(address->ip);
@@ -195,7 +203,7 @@ static Pxe__Verdict member_check_interface_address(
 	if (interface[0] == '\0' || strcmp(interface, address->interface) != 0)
 		return internal_refuse(
 			a, CONFLICT, "address %s is in no subnet of that interface", TEXT_IP(ip));
-	if (model_lease_of_ip(a->model, ip, &lease) &&
+	if (!member_has_reserved(a->model, member, ip) && model_lease_of_ip(a->model, ip, &lease) &&
 		lease_state_at(&lease, a->now_ms) == PXE__LEASE_STATE__LEASE_BOUND)
 		return internal_refuse_as(a, CONFLICT, CODE_ONLY(address_leased),
 			"address %s is leased to a client: give the node an address outside the pools",
@@ -209,7 +217,7 @@ static Pxe__Verdict member_update_interface(
 {
 	Pxe__InterfaceAddress *given = update->interface_address, *list[2 * MSG_INTERFACES_MAX];
 	Pxe__Verdict verdict =
-		update->withdraw ? OK : member_check_interface_address(a, given, old->id);
+		update->withdraw ? OK : member_check_interface_address(a, old, given);
 	if (verdict != OK)
 		return verdict;
 	size_t count = 0;

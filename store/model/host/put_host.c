@@ -4,10 +4,13 @@
 #include "proto/diag/codes/address.h"
 #include "proto/diag/codes/object.h"
 #include "proto/msg/msg_cards.h"
+#include "proto/msg/msg_interface.h"
+#include "proto/msg/msg_settings.h"
 #include "proto/rule/machine/derived_ip.h"
 #include "store/model/host/host_machines.h"
 #include "store/model/host/put_cards.h"
 #include "store/model/host/put_circuit.h"
+#include "store/model/lookup/lookup_interface.h"
 #include "store/model/lookup/lookup_ip6.h"
 #include "store/model/lookup/lookup_once.h"
 #include "store/model/update/once.h"
@@ -108,6 +111,20 @@ static Pxe__Verdict put_check_not_derived(
 		TEXT_IP(msg_ip_get(ip)), TEXT_MAC(mac), host->name);
 }
 
+/* A server can be a host of its own cluster, so that the other nodes can install it. The first node's
+ * address remains Settings.server_ip after its removal, but service addresses replace that. */
+static bool put_is_for_server(const struct model *model, const Pxe__Host *host, ipaddr ip)
+{
+	const Pxe__Member *member = model_member_of_ip(model, ip);
+	const Pxe__Settings *settings = model_settings(model);
+	if (settings == NULL || !state_level_is(model, STATE_LEVEL_SERVER_HOSTS))
+		return false;
+	if (member != NULL)
+		return msg_member_is_host(member, host);
+	return ip == msg_ip_get(settings->server_ip) && ip != model_server_ip(model) &&
+	       !msg_is_service_ip(settings, ip);
+}
+
 static Pxe__Verdict put_check_reserved_ip(struct apply *a, const Pxe__Host *host, size_t index)
 {
 	char text[TEXT_IP_BYTES];
@@ -128,7 +145,7 @@ static Pxe__Verdict put_check_reserved_ip(struct apply *a, const Pxe__Host *host
 				"reserved address %s of host %s is in no subnet", text,
 				host->name));
 	const char *whose = internal_why_not_reserved(a->model, subnet, ip);
-	if (whose != NULL)
+	if (whose != NULL && !put_is_for_server(a->model, host, ip))
 		return internal_refuse_as(a, INVALID,
 			ABOUT("host", host->name, CODE(address_special)),
 			"address %s of host %s is %s", text, host->name, whose);

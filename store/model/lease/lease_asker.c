@@ -142,7 +142,9 @@ enum lease_right lease_asker_right_to(
 		return LEASE_RIGHT_NONE;
 	const Pxe__Host *reserved = model_host_of_ip(a->model, ip);
 	if (reserved != NULL)
-		return reserved == asker->host ? LEASE_RIGHT_RESERVED : LEASE_RIGHT_OTHERS;
+		return reserved == asker->host && !internal_is_other_server(a->model, reserved, ip)
+			       ? LEASE_RIGHT_RESERVED
+			       : LEASE_RIGHT_OTHERS;
 	if (!model_subnet_assigns(a->model, asker->subnet, asker->who))
 		return LEASE_RIGHT_NONE;
 	if (model_is_derived_for(a->model, asker->subnet, asker->who, ip))

@@ -113,7 +113,9 @@ ipaddr model_reserved_ip(
 	ipaddr first, last;
 	internal_subnet_range(subnet, &first, &last);
 	const ipaddr ip = host == NULL ? 0 : internal_host_ip_in(host, first, last);
-	return ip != 0 && levels_is_kept_for_bond(model, subnet, who, host) ? 0 : ip;
+	if (ip == 0 || internal_is_other_server(model, host, ip))
+		return 0;
+	return levels_is_kept_for_bond(model, subnet, who, host) ? 0 : ip;
 }
 
 const char *internal_ignored_by(const struct model *model, const Pxe__Subnet *subnet,

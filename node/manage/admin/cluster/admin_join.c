@@ -236,6 +236,8 @@ static void propose_join(
 	enum replica_outcome outcome;
 	char text[ADMIN_TEXT_BYTES], name[64];
 	Pxe__Member member = *request->member;
+	Pxe__NodeServer server = PXE__NODE_SERVER__INIT;
+	Pxe__NodeCard card = PXE__NODE_CARD__INIT, *cards[] = {&card};
 
 	if (pending == NULL) {
 		refuse_join(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
@@ -245,6 +247,13 @@ static void propose_join(
 	memcpy(pending->key, request->member->public_key.data, 32);
 	choose_name(admin, request, name);
 	member.name = name;
+	card.ip = member.serve_ip;
+	card.mac = request->mac;
+	server.cards = cards;
+	server.n_cards = 1;
+	member.server = NULL;
+	if (card.mac.len == 6 && state_level_is(admin_model(admin), STATE_LEVEL_SERVER_HOSTS))
+		member.server = &server;
 	join.token_id = request->token_id;
 	join.token_secret = request->token_secret;
 	join.member = &member;
