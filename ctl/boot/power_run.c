@@ -128,6 +128,20 @@ static const char *failure_outcome(const struct power_run *run, size_t index, en
 		       : REPORT_FAILED;
 }
 
+/* A host has one line, but the refusal for lack of a quorum has several. */
+static void join_lines(const char *why, char *ret_text, size_t text_bytes)
+{
+	size_t count = 0;
+
+	for (; *why != '\0' && count + 1 < text_bytes; why++) {
+		ret_text[count++] = *why == '\n' ? ' ' : *why;
+		if (*why == '\n')
+			why += strspn(why + 1, " ");
+	}
+	ret_text[count] = '\0';
+	event_text_clean(ret_text, ret_text, text_bytes);
+}
+
 /* One that was perhaps switched starts, perhaps: it takes its place in the batch. */
 void power_run_refuse(struct power_run *run, size_t index, enum ctl_exit code,
 	const Pxe__Refusal *refusal, const char *why)
@@ -136,7 +150,7 @@ void power_run_refuse(struct power_run *run, size_t index, enum ctl_exit code,
 	Pxe__PowerReport report = PXE__POWER_REPORT__INIT;
 	char text[640];
 
-	event_text_clean(why, text, sizeof text);
+	join_lines(why, text, sizeof text);
 	run->batch.machine[index].is_unsure = code == CTL_UNKNOWN;
 	report.host = (char *)(uintptr_t)run->batch.machine[index].name; /* only read */
 	report.error = text;

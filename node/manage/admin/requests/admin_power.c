@@ -4,7 +4,8 @@
  *   on, off, cycle -> decided by the log: who, and that this node is to do it -> done -> answer
  *
  * So each is in the audit before it happens, and a request that comes twice, here or elsewhere, switches
- * once. admin_power_result.c answers the second one. */
+ * once. admin_power_result.c answers the second one. Only `on` also works without a quorum, because
+ * repeating it does no harm, and the machine may be the server that the quorum lacks. */
 #include "node/manage/admin/server/admin_impl.h"
 
 #include "node/keys/vault/vault.h"
@@ -397,6 +398,14 @@ static void on_decided(void *ctx, enum replica_outcome outcome, const struct mod
 
 /* ---- asked for */
 
+static bool serves_without_quorum(const struct admin *admin)
+{
+	struct replica_view view;
+
+	replica_get_view(admin->config.replica, &view);
+	return !view.has_quorum && !view.state_is_wrong && !admin_is_removed(admin);
+}
+
 /* Takes the record over. */
 static void propose(struct admin_pending *pending, const Pxe__AdminRequest *request)
 {
@@ -420,6 +429,11 @@ static void propose(struct admin_pending *pending, const Pxe__AdminRequest *requ
 	}
 	if (request->power->only_check) {
 		conclude(pending, PXE__ADMIN_STATUS__ADMIN_OK, "can be switched");
+		return;
+	}
+	if (power.action == ON && serves_without_quorum(admin)) {
+		pending->has_request_id = false; /* the result cannot be committed */
+		start(pending);
 		return;
 	}
 	command.request_id = request->request_id;
