@@ -38,6 +38,8 @@ static bool has_majority(const struct raft *raft)
 
 	for (unsigned i = 0; i < conf->count; i++)
 		granted += conf->member[i].voter && (raft->votes >> i & 1) != 0;
+	if (raft->needs_all_votes)
+		return granted == raft_member_voters(conf);
 	return granted > raft_member_voters(conf) / 2;
 }
 
@@ -72,7 +74,7 @@ static void ask_votes(struct raft *raft, bool pre_vote)
 		message->log_term = raft_term_at(raft, raft->last);
 		message->pre_vote = pre_vote;
 		message->force = raft->transfer_vote;
-		message->of_pair = is_pair(raft);
+		message->of_pair = is_pair(raft) || raft->needs_all_votes;
 	}
 }
 
@@ -94,6 +96,7 @@ static void start_election(struct raft *raft, bool force)
 static void start_pre_vote(struct raft *raft)
 {
 	raft->transfer_vote = false;
+	raft->needs_all_votes = raft->wants_all_votes && !raft_member_pending(raft);
 	raft_role_set(raft, RAFT_PRECANDIDATE, 0);
 	raft_role_arm_after(raft, raft->config.round_ms);
 	count_own_vote(raft);
@@ -181,9 +184,9 @@ static bool is_up_to_date(const struct raft *raft, const struct raft_message *me
 	       (message->log_term == term && message->index >= raft->last);
 }
 
-/* A node whose disk was rolled back has forgotten entries and votes. The other node of a pair has
- * not, and cannot be elected without it. The candidate's configuration counts, because this node's
- * was rolled back too. */
+/* A node whose disk was rolled back has forgotten entries and votes. A candidate that needs all
+ * votes, as in a pair, does not rely on them: every voter that still has them can refuse it. The
+ * candidate's configuration counts, because this node's was rolled back too. */
 static bool may_vote(const struct raft *raft, const struct raft_message *message)
 {
 	return !raft_is_owing(raft) || (message->of_pair && message->index >= raft->owed);
@@ -259,5 +262,6 @@ void raft_elect_on_timeout_now(struct raft *raft, const struct raft_message *mes
 		return;
 	if (has_writes_in_flight(raft) || raft->last != message->index || !may_campaign(raft))
 		return;
+	raft->needs_all_votes = false;
 	start_election(raft, true);
 }

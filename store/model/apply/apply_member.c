@@ -14,6 +14,7 @@
 #include "proto/diag/codes/object.h"
 #include "proto/diag/codes/security.h"
 #include "proto/msg/msg_settings.h"
+#include "proto/rule/field/defaults.h"
 #include "store/model/apply/apply_keys.h"
 #include "store/model/lookup/lookup_interface.h"
 #include "store/model/update/check.h"
@@ -560,9 +561,59 @@ Pxe__Verdict apply_take_over(struct apply *a, const Pxe__TakeOver *take_over)
 	return OK;
 }
 
+static void member_stop_installations(struct apply *a)
+{
+	apply_boot_on_recover(a);
+	rollout_on_recover(a);
+	apply_serial_on_loss(a);
+}
+
+#define RAISE_TO_LEASES(longest_s, object)                                                         \
+	internal_max(longest_s, internal_max((object)->lease_s, (object)->lease_max_s))
+
+static uint64_t member_longest_lease_ms(const struct model *model)
+{
+	const Pxe__Settings *settings = model_settings(model);
+	uint64_t longest_s =
+		RAISE_TO_LEASES(settings->lease_s == 0 ? DEFAULT_LEASE_S : 0, settings);
+	const Pxe__Subnet *subnet;
+	const Pxe__Pool *pool;
+	const Pxe__Group *group;
+	const Pxe__Host *host;
+	for (size_t i = 0; (subnet = internal_at(model, RECORD_SUBNET, i)) != NULL; i++)
+		longest_s = RAISE_TO_LEASES(longest_s, subnet);
+	for (size_t i = 0; (pool = internal_at(model, RECORD_POOL, i)) != NULL; i++)
+		longest_s = RAISE_TO_LEASES(longest_s, pool);
+	for (size_t i = 0; (group = internal_at(model, RECORD_GROUP, i)) != NULL; i++)
+		longest_s = RAISE_TO_LEASES(longest_s, group);
+	for (size_t i = 0; (host = internal_at(model, RECORD_HOST, i)) != NULL; i++)
+		longest_s = RAISE_TO_LEASES(longest_s, host);
+	return longest_s * 1000;
+}
+
+/* No node has a newer state, but the machines may have. The lost history may have installed armed hosts
+ * [P10], and granted leases until a moment ago [P1]. */
+static Pxe__Verdict member_continue_reverted(struct apply *a)
+{
+	struct model *model = a->model;
+	if (model_settings(model) == NULL)
+		return internal_refuse(a, NOT_FOUND, "there is no cluster yet");
+	const uint64_t unknown_ms = member_longest_lease_ms(model) + model_mclt_ms(model);
+	member_stop_installations(a);
+	model->serial = internal_after(model->serial, MEMBER_SERIALS_SKIPPED);
+	model->restored_ms = a->now_ms;
+	model->unknown_until_ms =
+		internal_max(model->unknown_until_ms, internal_after(a->now_ms, unknown_ms));
+	model->kept_ms = internal_after(a->now_ms, MODEL_LIFE_MS);
+	mutate_next_revision(a);
+	return OK;
+}
+
 Pxe__Verdict apply_recover(struct apply *a, const Pxe__Recover *recover)
 {
 	struct model *model = a->model;
+	if (recover->was_reverted && state_level_is(model, STATE_LEVEL_REVERTED_VOTERS))
+		return member_continue_reverted(a);
 	Pxe__Verdict verdict = member_may_recover(a, recover);
 	if (verdict != OK)
 		return verdict;
@@ -570,9 +621,7 @@ Pxe__Verdict apply_recover(struct apply *a, const Pxe__Recover *recover)
 		apply_reserve_drop_all(a);
 	member_drop_all_but(a, recover->survivor);
 	member_recover_survivor(a, recover->survivor);
-	apply_boot_on_recover(a);
-	rollout_on_recover(a);
-	apply_serial_on_loss(a);
+	member_stop_installations(a);
 	apply_keys_on_loss(a);
 	if (recover->drop_blocks)
 		apply_api_key_on_restore(a);

@@ -1,5 +1,7 @@
 #include "node/manage/admin/server/admin_rollback.h"
 
+#include "store/model/state_level.h"
+
 struct voters {
 	unsigned all, rolled_back, down;
 	unsigned damaged; /* of those that count as rolled back */
@@ -108,6 +110,9 @@ void admin_rollback_advise(
 	} else if (view->member_count == 2 && voters.all == 2 && voters.rolled_back == 1) {
 		strbuf_add(text,
 			". A pair recovers from that within a minute, unless a node was removed or runs 0.5.0 or earlier. If it does not, stop");
+	} else if (voters.damaged == 0 && state_level_is(model, STATE_LEVEL_REVERTED_VOTERS)) {
+		strbuf_add(text,
+			". Once all nodes run, they elect the voter with the newest state within a minute. If they do not, stop");
 	} else {
 		strbuf_add(text,
 			", so no leader can be elected, and the cluster cannot recover by itself. Stop");
