@@ -143,3 +143,38 @@ def test_a_node_that_has_led_alone_is_fenced_and_either_state_can_be_kept(first,
         first.start()
         first.pxectl("host", "set", "db2", "--locked", "yes")
         assert script_status(client, first) == "200"
+
+
+def test_reverted_voters_continue_from_the_newest_snapshot_once_all_answer(first):
+    lab = first.lab
+    add_node(lab, 2)
+    newest = add_node(lab, 3)
+    first.pxectl("profile", "add", "install", "--local")
+    for node in lab.nodes:
+        first.pxectl("host", "add", f"before-{node.name}", "--mac", f"52:54:00:aa:01:0{node.name[-1]}")
+        first.pxectl("boot", "once", f"before-{node.name}", "install")
+        lab.wait_equal()
+        for older in lab.nodes[:lab.nodes.index(node)]:  # a peer stores a receipt every 10 s, or when its issuer goes down
+            older.kill()
+            wait_for("the node to be missed", lambda n=node: any(row["state"] == "down" for row in n.own_status()["nodes"]))
+            older.start()
+            lab.wait_healthy()
+        take_snapshot(node)
+        lab.wait_healthy()
+    later = lab.client("later", MAC).udhcpc()["ip"]  # no snapshot has this lease, and its machine does not answer probes
+    for node in lab.nodes:
+        node.kill()
+    for node in lab.nodes:
+        shutil.rmtree(node.dir / "data" / "state.mdb")
+        run("cp", "-a", node.dir / "snapshot", node.dir / "data" / "state.mdb")
+    for node in lab.nodes[:2]:
+        node.start()
+    wait_for("the advice", lambda: f"Bring back {newest.name}" in first.pxectl("--node", first.name, "health", check=False).stdout)
+    newest.start()
+    lab.wait_healthy()
+    for node in lab.nodes:
+        assert "ONCE_STOP_RECOVERY" in first.pxectl("-o", "json", "boot", "show", f"before-{node.name}").stdout
+    assert "leases_unknown" in [each["code"] for each in first.status()["diagnostics"]]
+    assert lab.client("new", "52:54:00:aa:00:02").udhcpc("-r", later)["ip"] != later
+    first.pxectl("host", "add", "db1", "--mac", MAC)
+    lab.wait_equal()

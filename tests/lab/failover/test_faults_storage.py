@@ -251,11 +251,10 @@ def test_a_reverted_node_does_not_elect_its_removed_partner():
         recover(site.lab, removed)
 
 
-def test_the_remedy_for_a_reverted_majority_works():
+def test_a_reverted_majority_elects_the_node_that_has_everything():
     with half_alive.cluster(3) as site:
-        lab, good = site.lab, site.lab.nodes[1]
-        revert(lab, good)
-        remedy = f"cannot recover by itself. Stop pxecluster on all nodes, and run on {good.name}: pxectl cluster recover"
-        wait_for("the remedy at each node", lambda: all(remedy in " ".join(health(node)) for node in lab.nodes))
-        assert remedy in good.pxectl("--timeout", "3s", "host", "set", "db1", "--locked", "yes", check=False).stderr
-        recover(lab, good)
+        lab = site.lab
+        revert(lab, lab.nodes[1])
+        lab.wait_healthy()
+        lab.nodes[0].pxectl("host", "set", "db1", "--locked", "yes")
+        lab.wait_equal()

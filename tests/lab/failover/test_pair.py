@@ -11,7 +11,7 @@ from conftest import ROOT
 from limits_site import AT_ONCE, LARGE, ScriptedRelay, mac_of
 from pair_site import POOL_SIZE, SUBNETS, boot, renew_now, two_servers, wait_renewals
 
-from lab import PATIENCE, PREFIX, wait_for
+from lab import PATIENCE, PREFIX, LabError, wait_for
 
 HOUR, WEEK, YEAR = 3600, 7 * 86400, 365 * 86400
 MCLT = 600  # the default
@@ -353,6 +353,52 @@ def test_a_dead_server_is_declared_dead_and_replaced(pair, lab, files, declare_d
     assert pair.lose(survivor) is dead
     pair.let_pass(WEEK)
     assert boot(computers) == before and pair.lease("far", list(rest)) == rest
+
+
+# ---- maintenance
+
+
+@pytest.mark.full
+def test_a_server_is_a_host_of_its_own_cluster(pair, lab):
+    def reserve(node, mac, **more):
+        return survivor.pxectl("host", "add", node.name, "--mac", mac, "--ip", node.ip, **more)
+
+    def card(node):
+        return node.exec("cat", "/sys/class/net/eth0/address").stdout.strip()
+
+    def replace_card(node, mac):
+        node.exec("ip", "link", "set", "eth0", "address", mac)
+        survivor.exec("ip", "neighbour", "flush", "all")
+    pair.form()
+    survivor, server = lab.nodes
+    mac = card(server)
+    assert "is the address of a node" in reserve(server, pair.new_mac(), check=False).stderr
+    for node in lab.nodes:
+        wait_for("the node to record its card", lambda n=node: reserve(n, card(n), check=False).returncode == 0)
+    assert survivor.pxectl("host", "set", server.name, "--mac", pair.new_mac(), check=False).returncode != 0
+    site = survivor.dir / "site.yaml"
+    site.write_text(survivor.pxectl("export").stdout)
+    survivor.pxectl("apply", "-f", site, "--yes")
+
+    pair.lose(server)
+    server.wipe()
+    pair.clocks[server].create()
+    survivor.pxectl("node", "remove", server.name, "--force", "--yes")
+    assert pair.lease("lab", [mac]) == {mac: server.ip}  # its installer
+    lab.sw("ip", "link", "set", server.port, "up")
+    replace_card(server, pair.new_mac())
+    with pytest.raises(LabError, match=f"is reserved for host {server.name}"):
+        lab.enrol(server)
+    server.wipe()
+    pair.clocks[server].create()
+    replace_card(server, mac)
+    lab.join(server)
+    survivor.pxectl("health", "--wait")
+
+    replace_card(server, pair.new_mac())  # the disk has moved to other hardware [P1]
+    server.kill(signal.SIGTERM)
+    server.start()
+    wait_for("the old card to lose the address", lambda: pair.player("lab").discover(mac=mac)["ip"] != server.ip)
 
 
 # ---- a large site

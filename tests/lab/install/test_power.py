@@ -72,6 +72,27 @@ def test_redfish_switches_a_machine_and_has_it_boot_from_the_network(lab):
     assert [machine["state"] for machine in node.json("host", "power", "status", "n01")["machines"]] == ["POWER_STATE_OFF"]
 
 
+@pytest.mark.full
+def test_without_a_quorum_a_machine_can_only_be_switched_on(lab):
+    node, other = lab.nodes
+    power(node, "off", "n01")
+    lab.wait_equal()
+    other.kill()
+    node.kill()
+    node.start()
+    try:
+        assert power(node, "on", "n01", "n03").stdout.count("\n") == 2
+        assert lab.redfish.system()["power"] == "On"
+        for action in ("off", "cycle"):
+            done = power(node, action, "n01", check=False)
+            assert done.returncode == 4 and "?" not in done.stderr
+        assert lab.redfish.system()["power"] == "On"
+    finally:
+        other.start()
+        lab.wait_healthy()
+    power(node, "off", "n01")
+
+
 def test_a_renamed_host_keeps_its_login(lab):
     lab.nodes[0].pxectl("host", "rename", "n02", "renamed")
     try:

@@ -338,6 +338,21 @@ static void do_drift(struct sim_node *node, int64_t ppm)
 		(int64_t)node->sim->now_us - (shown_us * 1000000 + 1999999) / (1000000 + ppm);
 }
 
+static void do_revert(
+	struct scenario *scenario, const struct scenario_line *line, struct sim_node *node)
+{
+	struct sim *sim = scenario->sim;
+
+	if (node->up)
+		scenario_fail(scenario, line, "%s must be down first", node->name);
+	sim_disk_copy(&node->disk, &node->saved);
+	node->emptied_us = sim->now_us;
+	for (unsigned i = 0; i < sim->node_count; i++)
+		if (sim->node[i].emptied_us != sim->now_us)
+			return;
+	sim_check_forget_told(sim); /* no node has the newest state any more */
+}
+
 static void do_node(
 	struct scenario *scenario, const struct scenario_line *line, struct sim_node *node)
 {
@@ -355,12 +370,7 @@ static void do_node(
 			sim_node_set_wall(node, node->wall_offset_ms - line->amount_ms, true);
 		break;
 	case SCENARIO_SAVE: sim_disk_copy(&node->saved, &node->disk); break;
-	case SCENARIO_REVERT:
-		if (node->up)
-			scenario_fail(scenario, line, "%s must be down first", node->name);
-		sim_disk_copy(&node->disk, &node->saved);
-		node->emptied_us = scenario->sim->now_us;
-		break;
+	case SCENARIO_REVERT: do_revert(scenario, line, node); break;
 	case SCENARIO_BUSY:
 		node->busy_until_us = scenario->sim->now_us + (uint64_t)line->amount_ms * SIM_MS;
 		sim_node_tell_status(node);

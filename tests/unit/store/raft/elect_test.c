@@ -541,6 +541,34 @@ static void rolled_back_node_votes_only_for_a_partner_that_has_everything(void *
 	free(lab);
 }
 
+static void candidate_that_relies_on_rolled_back_voters_needs_every_vote(void **state)
+{
+	struct lab *lab = lab_new();
+	struct raft_conf conf = lab_conf(3, 0);
+	struct lab_node *node = lab_add(lab, 1, &conf, 2, (const uint64_t[]){1, 0});
+	struct raft_message reply = {.kind = RAFT_VOTE_REPLY, .to = 1, .term = 3, .ok = true};
+
+	(void)state;
+	node->raft.commit = node->raft.last;
+	node->raft.wants_all_votes = true;
+	lab_wait(lab, 5000);
+	lab_tick(lab, 1);
+	assert_true(lab_sent(node, RAFT_VOTE, 2)->of_pair);
+	node->raft.wants_all_votes = false; /* the voters have been told otherwise */
+	for (unsigned round = 0; round < 2; round++) {
+		const enum raft_role role = node->raft.role;
+
+		reply.pre_vote = round == 0;
+		reply.from = 2;
+		lab_receive(lab, &reply, NULL);
+		assert_int_equal(node->raft.role, role);
+		reply.from = 3;
+		lab_receive(lab, &reply, NULL);
+	}
+	assert_int_equal(node->raft.role, RAFT_LEADER);
+	free(lab);
+}
+
 static void only_two_voters_without_a_learner_are_a_pair(void **state)
 {
 	const struct raft_conf confs[] = {lab_conf(2, 0), lab_conf(2, 1), lab_conf(3, 0)};
@@ -585,6 +613,7 @@ int main(void)
 		cmocka_unit_test(a_long_timeout_does_not_lengthen_the_rounds),
 		cmocka_unit_test(who_lost_what_it_had_neither_votes_nor_runs),
 		cmocka_unit_test(rolled_back_node_votes_only_for_a_partner_that_has_everything),
+		cmocka_unit_test(candidate_that_relies_on_rolled_back_voters_needs_every_vote),
 		cmocka_unit_test(only_two_voters_without_a_learner_are_a_pair),
 		cmocka_unit_test(full_run_table_stops_candidacies_and_proposals),
 	};
