@@ -313,6 +313,7 @@ int replica_boot(struct replica *r, const struct replica_bootstrap *bootstrap, c
 	replica_former_boot(r);
 	replica_heal_boot(r);
 	replica_rollback_boot(r);
+	replica_reverted_boot(r);
 	boot_incarnation(r);
 	return 0;
 }

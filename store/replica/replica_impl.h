@@ -39,6 +39,7 @@
  *   replica_apply.c        committed entries -> model -> records, outcomes, digests
  *   replica_propose.c      commands -> batches, or the leader
  *   replica_heal.c         a node that has replaced its damaged database
+ *   replica_reverted.c     an election among nodes that were rolled back
  *   replica_stream.c       leader: a state, in chunks, to another node
  *   replica_install.c      follower: such a state
  *   replica_receive.c      peers' messages -> core
@@ -498,16 +499,20 @@ struct replica_served {
 	uint64_t announced;               /* the highest that was sent as PeerStatus.awaited */
 };
 
-struct replica_rollback {
-	bool is_owing;      /* was, at the last tick */
-	uint64_t told_ms;   /* of more than before */
-	bool torn;          /* the others have lost what is committed here */
+struct replica_reverted {
+	uint64_t led_term;  /* the newest term that this process has led */
 	bool is_unreported; /* the cluster has yet to commit that its state may be an old copy */
-	bool is_reporting;  /* that is proposed */
-	bool is_replaced;   /* another machine runs as this node */
-	bool is_heard;      /* a member has found us */
-	bool is_astray;     /* none could: they know another address */
-	char address[64];   /* ours */
+	bool is_reporting;
+};
+
+struct replica_rollback {
+	bool is_owing;            /* was, at the last tick */
+	uint64_t told_ms;         /* of more than before */
+	bool torn;                /* the others have lost what is committed here */
+	bool is_replaced;         /* another machine runs as this node */
+	bool is_heard;            /* a member has found us */
+	bool is_astray;           /* none could: they know another address */
+	char address[64];         /* ours */
 	struct replica_move move; /* to that address; once it is stated, statuses are sent */
 };
 
@@ -541,6 +546,7 @@ struct replica {
 	struct replica_repair repair;
 	struct replica_former former;
 	struct replica_rollback sunk;
+	struct replica_reverted reverted;
 	struct replica_receipts receipts;
 	struct replica_read_index word;
 	struct replica_served served;
@@ -900,7 +906,6 @@ void replica_rollback_recall(struct replica *r, struct replica_member *member);
 void replica_rollback_on_had(struct replica *r, uint64_t index); /* it is proven that we had it */
 /* A member whose log ends at `last` says so without a receipt. */
 void replica_rollback_on_claim(struct replica *r, uint64_t from, uint64_t index, uint64_t last);
-void replica_rollback_on_elected(struct replica *r);
 void replica_rollback_on_fork(struct replica *r); /* we have continued alone from an old state */
 /* Is this the word of a machine whose disk was copied to a newer one? Then it does not count. */
 bool replica_rollback_is_twin(
@@ -914,6 +919,10 @@ void replica_rollback_fill(
 uint64_t replica_rollback_owed(const struct replica *r);
 bool replica_rollback_is_silent(const struct replica *r); /* no client is answered */
 void replica_rollback_tick(struct replica *r);
+
+/* replica_reverted.c */
+void replica_reverted_boot(struct replica *r);
+void replica_reverted_turn_end(struct replica *r); /* before the first batch of a term is made */
 
 /* replica_receipt.c */
 void replica_receipt_boot(struct replica *r, bool is_restart);

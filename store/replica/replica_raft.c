@@ -131,8 +131,6 @@ static void raft_on_role(struct replica *r)
 		replica_time_lead(r);
 	}
 	replica_pending_on_leader(r);
-	if (r->raft.role == RAFT_LEADER)
-		replica_rollback_on_elected(r);
 	r->promise_count = 0;
 	r->contact_ms = 0;
 	r->status_due = true;

@@ -9,9 +9,8 @@
  *
  * Who hears of more than it has *owes* that: it neither votes nor
  * leads, and answers no client, until a leader has given it what is missing. In a pair it does vote
- * for the other node, which has everything (store/raft/raft_elect.c). If such nodes prevent a majority
- * and all members answer, they also vote, in an election that needs every vote. Its winner has the
- * newest state, but may have been rolled back too, so its first command treats that state as restored.
+ * for the other node, which has everything (store/raft/raft_elect.c), and replica_reverted.c
+ * extends that to larger clusters.
  *
  *   SOUND -- told of more than is here --> OWING -- committed and applied up to there --> SOUND
  *
@@ -133,80 +132,6 @@ static void rollback_on_torn(struct replica *r)
 		"one of their disks was rolled back. This node has stopped serving. "
 		"For the remedy: pxectl health",
 		(unsigned long long)r->raft.torn);
-}
-
-/* ---- a majority that was rolled back */
-
-/* Do all members answer, and is there no majority without voters that lack entries? A learner with a
- * longer log could have been promoted without this node's knowledge. */
-static bool rollback_prevents_majority(const struct replica *r)
-{
-	const struct raft_conf *conf = raft_conf_in_force(&r->raft, NULL);
-	unsigned sound = 1;
-	if (!state_level_is(r->model, STATE_LEVEL_REVERTED_VOTERS) ||
-		!raft_conf_is_voter(conf, r->config.self))
-		return false;
-	for (unsigned i = 0; i < conf->count; i++) {
-		const struct replica_member *member = replica_find_member(r, conf->member[i].id);
-		if (conf->member[i].id == r->config.self)
-			continue;
-		if (member == NULL || !member->live || !member->has_status ||
-			member->status.healing ||
-			(!conf->member[i].voter && member->status.stored > r->raft.last))
-			return false;
-		sound += conf->member[i].voter && member->status.owed <= member->status.applied;
-	}
-	return sound < raft_conf_majority(conf);
-}
-
-static void rollback_set_unreported(struct replica *r, bool is_unreported)
-{
-	r->sunk.is_unreported = is_unreported;
-	replica_disk_put_u64(r->kv, "reverted", is_unreported);
-	r->tickets.queued = r->status_due = true;
-}
-
-static void rollback_on_reported(
-	void *ctx, enum replica_outcome outcome, const struct model_result *result)
-{
-	struct replica *r = ctx;
-	(void)result;
-	r->sunk.is_reporting = false;
-	if (!r->closing && outcome == REPLICA_APPLIED)
-		rollback_set_unreported(r, false);
-}
-
-static void rollback_report(struct replica *r)
-{
-	Pxe__Recover recover = PXE__RECOVER__INIT;
-	Pxe__Command command = PXE__COMMAND__INIT;
-	if (!r->sunk.is_unreported || r->sunk.is_reporting)
-		return;
-	recover.was_reverted = true;
-	command.op_case = PXE__COMMAND__OP_RECOVER;
-	command.recover = &recover;
-	r->sunk.is_reporting =
-		replica_propose(r, &command, 0, rollback_on_reported, r) == REPLICA_APPLIED;
-}
-
-/* In a pair, one reverted node is enough to prevent a majority. As when it takes over, the other node
- * then trusts its own disk unless its host has rebooted. */
-void replica_rollback_on_elected(struct replica *r)
-{
-	const struct raft_conf *conf = raft_conf_in_force(&r->raft, NULL);
-	unsigned voters = 0;
-	for (unsigned i = 0; i < conf->count; i++)
-		voters += conf->member[i].voter;
-	if (voters > 2 ? !r->raft.needs_all_votes
-		       : !rollback_prevents_majority(r) ||
-				 !replica_has_rebooted(r->kv, r->config.env))
-		return;
-	rollback_set_unreported(r, true);
-	rollback_report(r);
-	replica_alarm(r, CODE_NAME(disk_rolled_back),
-		"other nodes were rolled back, and the cluster continues from this node's state, "
-		"which may be an old copy too. One-time boots and rollouts are stopped, and new "
-		"machines get only fallback addresses until unknown leases have ended");
 }
 
 /* ---- clones */
@@ -335,8 +260,6 @@ void replica_rollback_tick(struct replica *r)
 		if (member->had_is_new && (!member->live || r->now_ms >= member->had_due_ms))
 			rollback_keep(r, member);
 	}
-	r->raft.wants_all_votes = r->raft.leader == 0 && rollback_prevents_majority(r);
-	rollback_report(r);
 	rollback_on_torn(r);
 	rollback_look_astray(r);
 	if (r->sunk.is_owing && replica_rollback_owed(r) == 0) {
@@ -357,7 +280,6 @@ void replica_rollback_boot(struct replica *r)
 	raft_owe(&r->raft, replica_disk_get_u64(r->kv, "owed"));
 	rollback_look_astray(r);
 	r->sunk.torn = replica_disk_get_u64(r->kv, "torn") != 0;
-	r->sunk.is_unreported = replica_disk_get_u64(r->kv, "reverted") != 0;
 }
 
 void replica_rollback_forget(struct kv *kv)

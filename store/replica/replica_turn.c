@@ -130,6 +130,7 @@ void replica_turn_end(struct replica *r)
 {
 	replica_see_time(r);
 	/* First what others wait for: messages and the log; then what only this node does. */
+	replica_reverted_turn_end(r);
 	replica_propose_flush(r);
 	raft_flush(&r->raft);
 	replica_raft_drain(r);
