@@ -401,8 +401,11 @@ static void find_in_recovery(struct status *status)
 	} else if (leases ||
 		   message->derived_subnet[0] == '\0') { /* derived addresses never wait */
 		admin_status_warn(status, CODE(leases_unknown, first),
-			"leases from before the restore or recovery may be unknown: for %s more, new machines wait or get a fallback address",
-			left);
+			"leases from before the restore or recovery may be unknown: for %s more, new machines wait or get a fallback address%s",
+			left,
+			model_restored_ms(admin_model(status->admin)) != 0
+				? ", and known machines behind a relay can only renew"
+				: "");
 	}
 }
 

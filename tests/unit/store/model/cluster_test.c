@@ -153,6 +153,29 @@ static void test_joins_are_judged(void **state)
 	}
 }
 
+static void test_the_first_server_can_be_installed_at_its_former_address(void **state)
+{
+	(void)state;
+	struct kit kit;
+	uint8_t former_ip[4] = {10, 0, 0, 70}, service_ip[4] = {10, 0, 0, 71};
+	ProtobufCBinaryData service = kit_bytes(service_ip, 4);
+	Pxe__Put put = PXE__PUT__INIT;
+	kit_init(&kit);
+	Pxe__Settings settings = *model_settings(kit.model);
+	settings.server_ip = kit_bytes(former_ip, 4);
+	put.object_case = PXE__PUT__OBJECT_SETTINGS;
+	put.settings = &settings;
+	kit_expect(&kit, kit_put(&kit, &put), V(OK), "");
+	kit_expect(&kit, kit_host(&kit, "old", 7, 0, "10.0.0.70"), V(INVALID), "server address");
+	settings = *model_settings(kit.model);
+	settings.service_ip = &service;
+	settings.n_service_ip = 1;
+	kit_expect(&kit, kit_put(&kit, &put), V(OK), "");
+	kit_expect(&kit, kit_host(&kit, "old", 7, 0, "10.0.0.71"), V(INVALID), "service address");
+	kit_expect(&kit, kit_host(&kit, "old", 7, 0, "10.0.0.70"), V(OK), "");
+	kit_fini(&kit);
+}
+
 static void test_the_cluster_has_a_limit(void **state)
 {
 	(void)state;
@@ -608,6 +631,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_a_join_uses_its_token_up),
 		cmocka_unit_test(test_joins_are_judged),
+		cmocka_unit_test(test_the_first_server_can_be_installed_at_its_former_address),
 		cmocka_unit_test(test_the_cluster_has_a_limit),
 		cmocka_unit_test(test_leaving),
 		cmocka_unit_test(test_a_member_changes_its_addresses_only),
