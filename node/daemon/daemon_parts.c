@@ -4,6 +4,7 @@
 
 #include "node/daemon/daemon_steer.h"
 #include "node/files/images/version_list.h"
+#include "node/link/netlink/nft.h"
 #include "proto/base/array.h"
 #include "proto/base/strbuf.h"
 
@@ -59,6 +60,13 @@ static int open_events(struct daemon *daemon)
 	if (rc == 0)
 		daemon_events_open(daemon);
 	return rc;
+}
+
+static int open_nftables(struct daemon *daemon)
+{
+	(void)daemon;
+	nft_open();
+	return 0;
 }
 
 static int open_neighbours(struct daemon *daemon)
@@ -391,6 +399,12 @@ static void close_addresses(struct daemon *daemon)
 		takeover_stop(daemon->takeover);
 }
 
+static void close_nftables(struct daemon *daemon)
+{
+	(void)daemon;
+	nft_close();
+}
+
 static void close_listeners(struct daemon *daemon)
 {
 	daemon_interface_close_dhcp(&daemon->boot);
@@ -431,6 +445,7 @@ static const struct part {
 } parts[] = {
 	{"the event queue", ALL_NODES, open_events, 0, {NULL}},
 	{NULL, ALL_NODES, daemon_steer_open, 0, {NULL}},
+	{NULL, FULL_NODES, open_nftables, 16, {close_nftables}},
 	{NULL, FULL_NODES, open_observed, 0, {NULL}},
 	{"the image store", FULL_NODES, open_images, 15,
 		{close_puller, close_intake, close_requests, close_content}},

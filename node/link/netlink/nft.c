@@ -261,11 +261,35 @@ static int read_answer(struct mnl_socket *socket, uint32_t sequence, uint64_t *r
 	}
 }
 
+/* Like the tables, it belongs to the whole process. NULL: each request opens its own socket. */
+static struct mnl_socket *kept_socket;
+
+void nft_open(void)
+{
+	assert(kept_socket == NULL);
+	if (address_netlink_socket(NETLINK_NETFILTER, &kept_socket) < 0)
+		kept_socket = NULL;
+}
+
+void nft_close(void)
+{
+	if (kept_socket != NULL)
+		mnl_socket_close(kept_socket);
+	kept_socket = NULL;
+}
+
+/* A refused batch leaves one error for each further message. */
+static void discard_answers(struct mnl_socket *socket)
+{
+	while (recv(mnl_socket_get_fd(socket), NULL, 0, MSG_DONTWAIT) >= 0 || errno == ENOBUFS)
+		;
+}
+
 /* ret_handle is NULL unless the request is for a table. */
 static int ask(const struct nft_batch *batch, uint32_t sequence, uint64_t *ret_handle)
 {
-	struct mnl_socket *socket = NULL;
-	int result = address_netlink_socket(NETLINK_NETFILTER, &socket);
+	struct mnl_socket *socket = kept_socket;
+	int result = socket != NULL ? 0 : address_netlink_socket(NETLINK_NETFILTER, &socket);
 	if (result < 0)
 		return result;
 	size_t bytes = batch->bytes + batch->last->nlmsg_len;
@@ -273,7 +297,10 @@ static int ask(const struct nft_batch *batch, uint32_t sequence, uint64_t *ret_h
 		result = -errno;
 	if (result == 0)
 		result = read_answer(socket, sequence, ret_handle);
-	mnl_socket_close(socket);
+	if (socket != kept_socket)
+		mnl_socket_close(socket);
+	else if (result < 0)
+		discard_answers(socket);
 	return result;
 }
 

@@ -37,6 +37,11 @@ struct nft_batch {
 	const char *table; /* its name; borrowed */
 };
 
+/* Between these calls, all requests share one socket, and must come from one thread. Closing a
+ * netfilter socket waits for any transaction of the host's firewall, which can take seconds. */
+void nft_open(void);
+void nft_close(void);
+
 /* The table is to be made anew, in place of any that is there, whichever version made it. is_empty:
  * it is removed. */
 void nft_begin(struct nft_batch *batch, uint8_t family, const char *table, bool is_empty);

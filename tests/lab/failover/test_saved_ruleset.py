@@ -6,10 +6,11 @@ import re
 import ipv6
 import pytest
 
-from lab import PREFIX, PREFIX6, run, wait_for
+from lab import PREFIX, PREFIX6, run, spawn, wait_for
 
 pytestmark = pytest.mark.full
 SERVICES = [f"{PREFIX}.5", *(f"{PREFIX6}5:{number}" for number in range(1, 16))]  # as many as there may be
+GET_TABLE, NEW_NETFILTER_SOCKET = "type=0xa01", r"socket\(0x10, [^,]+, (0xc|12)\)"  # as strace -X raw prints them
 
 
 def ruleset(node, *family):
@@ -82,3 +83,15 @@ def test_doctor_finds_an_included_copy_and_its_remedy_works(node, saved, tmp_pat
     run("sh", "-c", text[text.index("sed -i"):])
     rules = rules_after_boot(part.read_text())
     assert "dport 22 drop" in rules and "netdev" not in rules and not findings()
+
+
+def test_pxed_closes_no_netfilter_socket_while_it_checks_its_tables(node, saved):
+    """Closing one waits for any transaction of the firewall, so the reload of a large set would stall the event loop."""
+    trace = node.lab.dir / "trace"
+    tracer = spawn(["strace", "-q", "-f", "-X", "raw", "-e", "trace=socket,sendto", "-o", trace, "-p", str(node.process.pid)])
+    try:
+        wait_for("pxed to check its tables", lambda: trace.exists() and trace.read_text().count(GET_TABLE) >= 10)
+    finally:
+        tracer.terminate()
+        tracer.wait()
+    assert not re.search(NEW_NETFILTER_SOCKET, trace.read_text())
