@@ -12,11 +12,41 @@
 #define HEALTH_PAUSE_MS 500u
 #define HEALTH_ASK_MS   10000u
 #define HEALTH_WAIT_MS  600000u /* --wait without --timeout */
+/* An election with a repeated round takes less than this. */
+#define HEALTH_ELECTION_MS      1500u
+#define HEALTH_ELECTION_STEP_MS 100u
 
 struct health {
 	bool ready;
 	struct findings reasons, warnings;
 };
+
+static bool may_be_electing(const Pxe__Status *status)
+{
+	const Pxe__NodeStatus *self = client_status_node(status, status->node);
+
+	return strcmp(status->health, "no quorum") == 0 && self != NULL &&
+	       self->isolated_ms < HEALTH_ELECTION_MS;
+}
+
+/* As client_try_status(), but it waits out an election. */
+static int get_status(struct ctl *ctl, unsigned timeout_ms, const Pxe__Status **ret_status)
+{
+	const uint64_t start_ms = clock_now_ms();
+	const unsigned patience_ms =
+		timeout_ms / 2 < HEALTH_ELECTION_MS ? timeout_ms / 2 : HEALTH_ELECTION_MS;
+	int result = client_try_status(ctl, NULL, timeout_ms, ret_status);
+
+	while (result == CTL_OK && may_be_electing(*ret_status)) {
+		const uint64_t spent_ms = clock_now_ms() - start_ms + HEALTH_ELECTION_STEP_MS;
+
+		if (spent_ms > patience_ms)
+			break;
+		clock_sleep_ms(HEALTH_ELECTION_STEP_MS);
+		result = client_try_status(ctl, NULL, timeout_ms - (unsigned)spent_ms, ret_status);
+	}
+	return result;
+}
 
 /* Returns CTL_OK if the health is known; an unreachable cluster is not healthy. Otherwise prints the
  * error and returns its exit code. */
@@ -29,7 +59,7 @@ static int ask(struct ctl *ctl, unsigned timeout_ms, struct health *ret_health)
 	client_release(ctl, 0);
 	finding_clear(&ret_health->reasons);
 	finding_clear(&ret_health->warnings);
-	result = client_try_status(ctl, NULL, timeout_ms, &status);
+	result = get_status(ctl, timeout_ms, &status);
 	ret_health->ready = result == CTL_OK && health_of(status, &ret_health->reasons);
 	if (result == CTL_OK)
 		health_warnings(status, &ret_health->warnings);

@@ -1,6 +1,7 @@
 /* Fail-over of the client, against nodes that are played by a thread: silent, without the quorum,
  * with another key, not there. */
 #include "ctl/boot/power_run.h"
+#include "ctl/cli/command.h"
 #include "ctl/client/client.h"
 #include "proto/cred/keyfile.h"
 
@@ -17,6 +18,8 @@
 #include <cmocka.h>
 
 #define NODES 2
+
+extern const struct command health_commands[];
 
 enum manner {
 	OBEYS,
@@ -48,6 +51,9 @@ static void answer(
 {
 	Pxe__AdminReply reply = PXE__ADMIN_REPLY__INIT;
 	Pxe__ChangeDone done = PXE__CHANGE_DONE__INIT;
+	Pxe__NodeStatus self = PXE__NODE_STATUS__INIT, *list = &self;
+	Pxe__Status status = PXE__STATUS__INIT;
+	char name[] = "pxe1", ok[] = "ok", healthy[] = "healthy", no_quorum[] = "no quorum";
 	char text[] = "no quorum: 1 of 3 voters answers", not_yet[] = "no key yet";
 	uint8_t data[512];
 
@@ -58,7 +64,17 @@ static void answer(
 		(nodes->manner[i] == SILENT_THEN_NO_QUORUM && nodes->asked[i] == 1))
 		return;
 	reply.sequence = request->sequence;
-	if (nodes->manner[i] == BUSY) {
+	if (request->body_case == PXE__ADMIN_REQUEST__BODY_STATUS) {
+		const bool is_elected = nodes->manner[i] == ELECTING && nodes->asked[i] > 2;
+
+		status.node = self.name = name;
+		self.state = ok;
+		status.nodes = &list;
+		status.n_nodes = 1;
+		status.health = is_elected ? healthy : no_quorum;
+		reply.body_case = PXE__ADMIN_REPLY__BODY_STATE;
+		reply.state = &status;
+	} else if (nodes->manner[i] == BUSY) {
 		reply.status = PXE__ADMIN_STATUS__ADMIN_REFUSED;
 	} else if (nodes->manner[i] == NOT_FOUND) {
 		reply.status = PXE__ADMIN_STATUS__ADMIN_NOT_FOUND;
@@ -470,6 +486,30 @@ static void test_where_nobody_listens_is_told_at_once(void **state)
 	close_nodes(&nodes);
 }
 
+static int run_health(enum manner manner)
+{
+	const struct invocation invocation = {.command = health_commands};
+	struct nodes nodes;
+	char *told;
+
+	open_nodes(&nodes, manner, manner);
+	struct ctl ctl = person(&nodes, 0, NULL, &told);
+	const int result = health_commands[0].run(&ctl, &invocation);
+
+	client_close(ctl.client);
+	fclose(ctl.err);
+	free(told);
+	close_nodes(&nodes);
+	return result;
+}
+
+static void test_health_waits_out_an_election_but_reports_a_lasting_loss(void **state)
+{
+	(void)state;
+	assert_int_equal(run_health(ELECTING), CTL_OK);
+	assert_int_equal(run_health(NO_QUORUM), CTL_NO);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -489,6 +529,7 @@ int main(void)
 		cmocka_unit_test(test_only_a_verdict_settles_an_unanswered_attempt),
 		cmocka_unit_test(test_another_clusters_key_is_named_as_the_cause),
 		cmocka_unit_test(test_where_nobody_listens_is_told_at_once),
+		cmocka_unit_test(test_health_waits_out_an_election_but_reports_a_lasting_loss),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
