@@ -56,7 +56,7 @@ struct join {
 	size_t request_bytes;
 	struct node_wait wait;
 	char *unfinished_path;
-	bool is_resumed;
+	bool is_resumed, is_other_segment;
 	char deferral[512]; /* why a node could not decide the request; "": none has said so */
 };
 
@@ -220,6 +220,7 @@ static void pack_request(struct join *join, bool survey)
 	if (node_interface_mac(join->conf.interface, mac))
 		request.mac = (ProtobufCBinaryData){sizeof mac, mac};
 	request.survey = survey;
+	request.other_segment = join->is_other_segment;
 	request.level_max = rule_level_max();
 	request.request_id = (ProtobufCBinaryData){sizeof id, id};
 	join->request_bytes = pxe__join_request__get_packed_size(&request);
@@ -358,12 +359,13 @@ static int request_once(struct join *join, bool survey, Pxe__JoinReply **ret_rep
  * node before 0.3.0 took the survey for the join. */
 static int request_join(struct join *join, const struct invocation *in, Pxe__JoinReply **ret_reply)
 {
+	join->is_other_segment = !is_witness(join) && command_flag(in, "other-segment");
 	int result = request_once(join, true, ret_reply);
 
 	if (result != CTL_OK || (*ret_reply)->status != PXE__ADMIN_STATUS__ADMIN_OK ||
 		(*ret_reply)->self != NULL)
 		return result;
-	if (!is_witness(join) && !command_flag(in, "other-segment"))
+	if (!is_witness(join) && !join->is_other_segment)
 		result = join_segment_check(join->ctl, join->conf.interface, *ret_reply);
 	if (result == CTL_OK)
 		result = join_ports_check(join->ctl, *ret_reply, !is_witness(join));
@@ -591,8 +593,8 @@ static const struct command_option join_options[] = {
 		"network interface on the segment where machines boot (default: the one with the "
 		"route to the cluster)"},
 	{"other-segment", NULL, false,
-		"join although the other nodes are on another segment; only for clusters behind "
-		"DHCP relays, without service addresses"},
+		"join although the other nodes are on another segment; such a node needs DHCP "
+		"relays, and owns no service address"},
 	{"address", "IP", false, "address of this node, if the interface has several"},
 	{"data", "DIR", false, "directory for the state (default /var/lib/pxecluster)"},
 	{"http-port", "PORT", false, "HTTP port (default 80)"},

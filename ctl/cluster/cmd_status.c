@@ -45,6 +45,7 @@ static int print_nodes(const struct ctl *ctl, const Pxe__Status *status)
 		table_cellf(table, "%" PRIu32, node->journal);
 		table_cell(table, node->n_held_ip > 0
 					  ? show_ips(node->held_ip, node->n_held_ip, text)
+				  : node->remote   ? "none (remote)"
 				  : node->can_hold ? "none"
 						   : "cannot own any");
 		table_cellf(table, "%" PRIu64, node->id);

@@ -57,7 +57,7 @@ int join_segment_check(const struct ctl *ctl, const char *interface, const Pxe__
 		"any segment: pxectl cluster token create --witness\n  %s",
 		interface, survey->neighbours[0]->name, TEXT_IP(first), neighbour_protocol(first),
 		survey->has_service
-			? "Machines could not reach the cluster's service addresses on this node."
-			: "If DHCP relays forward requests to every node, join with --other-segment; "
-			  "the cluster cannot use service addresses then.");
+			? "Machines could not reach the cluster's service addresses on this node. A "
+			  "server in another network, behind DHCP relays, joins with --other-segment."
+			: "If DHCP relays forward requests to every node, join with --other-segment.");
 }

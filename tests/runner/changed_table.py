@@ -173,7 +173,7 @@ ROWS: dict[str, list[str]] = {
     "node/events/": lab("seeing webhook top storm_reports downloads"),
     "node/failover/clone/": lab("clone"),
     "node/failover/reach/": lab("faults_network faults_outcome interfaces saved_ruleset"),
-    "node/failover/segment/": [*SIM, *lab("service switches networks interfaces ipv6_service")],
+    "node/failover/segment/": [*SIM, *lab("service switches networks interfaces ipv6_service two_buildings")],
     "node/failover/reset/": lab("continuation* service retry"),
     "node/failover/service_ip/": [*SIM, *lab("service* switches ipv6_service* takeover drain boot_storm matrix_failover:[default-")],
     "node/failover/takeover/": lab("continuation* drain retry matrix_failover:[default-"),

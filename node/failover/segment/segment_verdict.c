@@ -59,6 +59,13 @@ static struct claim side_claim(
 	return best;
 }
 
+static bool competes(const struct segment_peer *peer, unsigned slot)
+{
+	if (peer->contact == SEGMENT_APART)
+		return (evidence_of(peer->report.evidence, slot) & SEGMENT_ON_LINK) != 0;
+	return peer->contact == SEGMENT_SILENT && peer->report.unheard != 0;
+}
+
 /* The silent peer with the best claim, if that beats `side`; else NULL. */
 static const struct segment_peer *find_winner(
 	const struct segment_input *input, struct claim side, unsigned slot)
@@ -67,8 +74,8 @@ static const struct segment_peer *find_winner(
 
 	for (size_t i = 0; i < input->peer_count; i++) {
 		const struct segment_peer *peer = &input->peer[i];
-		if (peer->contact != SEGMENT_SILENT || peer->report.unheard == 0 ||
-			is_barred(peer, slot) || !is_better(claim_of(&peer->report, slot), side))
+		if (!competes(peer, slot) || is_barred(peer, slot) ||
+			!is_better(claim_of(&peer->report, slot), side))
 			continue;
 		winner = peer;
 		side = claim_of(&peer->report, slot);
@@ -124,6 +131,14 @@ static bool has_substitute(const struct segment_input *input, unsigned slot)
 	return false;
 }
 
+static bool is_apart(const struct segment_input *input, uint64_t id)
+{
+	for (size_t i = 0; i < input->peer_count; i++)
+		if (input->peer[i].id == id)
+			return input->peer[i].contact == SEGMENT_APART;
+	return false;
+}
+
 static uint64_t heaviest_silent(const struct segment_input *input)
 {
 	const struct segment_peer *found = NULL;
@@ -147,7 +162,8 @@ struct segment_report segment_verdict(
 		.weight = input->has_link ? weight_of(input, memory->link_since_ms) : 0,
 		.evidence = input->evidence,
 		.unheard = heaviest_silent(input),
-		.lacks_address = input->lacks_address};
+		.lacks_address = input->lacks_address,
+		.is_remote = input->remote_from != 0};
 
 	for (unsigned slot = 0; slot < MODEL_SERVICE_MAX; slot++) {
 		if (input->service_ip[slot] != memory->listed_ip[slot]) {
@@ -160,10 +176,15 @@ struct segment_report segment_verdict(
 			continue;
 		}
 		uint64_t winner = judge_slot(input, &report, slot, memory);
-		if (winner != 0)
+		const bool is_foreign = report.is_remote &&
+					(evidence_of(input->evidence, slot) & SEGMENT_ON_LINK) == 0;
+		if (winner != 0 && !is_apart(input, winner))
 			report.unheard = winner;
-		if (winner != 0 || (input->lacks_address && has_substitute(input, slot)))
+		if (winner != 0 || is_foreign ||
+			(input->lacks_address && has_substitute(input, slot)))
 			report.barred_slots |= 1u << slot;
 	}
+	if (report.is_remote)
+		report.unheard = input->remote_from;
 	return report;
 }

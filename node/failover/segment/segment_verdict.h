@@ -15,6 +15,10 @@
  *
  * A node remembers a loss on evidence, and stays barred while the winner is down. A loss on weight
  * is a guess, and ends with the winner.
+ *
+ * A node that joined with --other-segment, and is in another IP network than the others, is *remote*.
+ * It is barred from every address outside its own networks, whichever nodes run. The others do not
+ * probe it or report a split, and yield to it only the addresses in its networks.
  */
 #ifndef NODE_FAILOVER_SEGMENT_SEGMENT_VERDICT_H
 #define NODE_FAILOVER_SEGMENT_SEGMENT_VERDICT_H
@@ -41,12 +45,14 @@ struct segment_report {
 	uint64_t unheard;      /* the member that it yields to, else a silent one; 0: none */
 	uint32_t barred_slots; /* bit: Place.slot */
 	bool lacks_address;    /* its own address is not on its host, so probes for it fail */
+	bool is_remote;
 };
 
 enum segment_contact {
 	SEGMENT_UNKNOWN, /* down, without a link, or not probed for long enough */
 	SEGMENT_ANSWERS,
 	SEGMENT_SILENT,
+	SEGMENT_APART, /* not probed: one of the two nodes is remote from the other */
 };
 
 /* Another serving member, whether it runs or not. */
@@ -59,6 +65,7 @@ struct segment_peer {
 struct segment_input {
 	uint64_t now_ms; /* monotonic, above 0 */
 	uint64_t self;
+	uint64_t remote_from; /* a member from which this node is remote; 0: it is not */
 	bool has_link, is_drained, lacks_address;
 	ipaddr service_ip[MODEL_SERVICE_MAX]; /* by slot; 0: the slot is free */
 	uint32_t evidence;

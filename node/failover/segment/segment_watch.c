@@ -206,6 +206,37 @@ static void add_members(const struct segment_watch *watch, struct segment_round 
 	}
 }
 
+static void remove_host(struct segment_round *round, ipaddr ip)
+{
+	size_t kept = 0;
+
+	for (size_t i = 0; i < round->host_count; i++)
+		if (round->host[i].ip != ip)
+			round->host[kept++] = round->host[i];
+	round->host_count = kept;
+}
+
+/* Within one IP network, --other-segment only says that the switch drops the probe of a join. */
+static void set_remote_peers_apart(const struct segment_watch *watch, struct segment_round *round)
+{
+	const Pxe__Member *self = model_member(round->model, round->input.self);
+	const unsigned bits = watch->scan.own_prefix_bits;
+
+	if (self == NULL || round->additional[0] != '\0' || !watch->scan.has_own_ip)
+		return;
+	for (size_t i = 0; i < round->input.peer_count; i++) {
+		const Pxe__Member *peer = model_member(round->model, round->input.peer[i].id);
+
+		if ((!self->other_segment && !peer->other_segment) ||
+			ip_in(msg_ip_get(peer->serve_ip), ip_network(round->own_ip, bits), bits))
+			continue;
+		round->input.peer[i].contact = SEGMENT_APART;
+		remove_host(round, round->peer_ip[i]);
+		if (!peer->other_segment && round->input.remote_from == 0)
+			round->input.remote_from = peer->id;
+	}
+}
+
 /* ---- probes */
 
 /* Routers are probed only while their answer can decide something: which side is right or, while no
@@ -227,7 +258,8 @@ static void probe(struct segment_watch *watch, struct segment_round *round)
 	struct segment_input *input = &round->input;
 	const unsigned bits = watch->scan.own_prefix_bits;
 
-	add_gateways(watch, round);
+	if (input->remote_from == 0)
+		add_gateways(watch, round);
 	for (size_t i = 0; watch->scan.has_own_ip && i < round->host_count; i++)
 		round->host[i].is_in_own_subnet =
 			ip_in(round->host[i].ip, ip_network(watch->scan.own_ip, bits), bits);
@@ -235,7 +267,9 @@ static void probe(struct segment_watch *watch, struct segment_round *round)
 	segment_probe_step(&watch->probe, &watch->link, watch->scan.has_own_ip ? round->own_ip : 0,
 		round->input.now_ms);
 	for (size_t i = 0; i < input->peer_count; i++)
-		input->peer[i].contact = segment_probe_contact(&watch->probe, round->peer_ip[i]);
+		if (input->peer[i].contact != SEGMENT_APART)
+			input->peer[i].contact =
+				segment_probe_contact(&watch->probe, round->peer_ip[i]);
 	for (unsigned slot = 0; slot < MODEL_SERVICE_MAX; slot++)
 		if (segment_probe_contact(&watch->probe, round->gateway_ip[slot]) ==
 			SEGMENT_ANSWERS)
@@ -255,6 +289,12 @@ static void log_changes(const struct segment_watch *watch, const struct segment_
 	if (next->lacks_address && !last->lacks_address && round->own_ip != 0)
 		log_warn("%s, the address of this node, is not configured on %s",
 			TEXT_IP(round->own_ip), interface);
+	if (next->is_remote && !last->is_remote)
+		log_info(
+			"this node is remote: it owns no service address outside the networks of %s",
+			interface);
+	if (next->is_remote)
+		return;
 	if (unheard != NULL && last->unheard == 0)
 		log_info("%s does not answer %s on %s: it is on another segment", unheard->name,
 			neighbour_protocol(
@@ -271,7 +311,8 @@ static void log_changes(const struct segment_watch *watch, const struct segment_
 static bool is_same(const struct segment_report *a, const struct segment_report *b)
 {
 	return a->weight == b->weight && a->evidence == b->evidence && a->unheard == b->unheard &&
-	       a->barred_slots == b->barred_slots && a->lacks_address == b->lacks_address;
+	       a->barred_slots == b->barred_slots && a->lacks_address == b->lacks_address &&
+	       a->is_remote == b->is_remote;
 }
 
 static bool is_barred_from_all(const struct segment_input *input, uint32_t barred_slots)
@@ -328,6 +369,7 @@ static bool run_round(struct segment_watch *watch)
 	round.input.lacks_address = watch->scans_lacking == SEGMENT_SCANS_LACKING ||
 				    (round.additional[0] != '\0' && !watch->scan.has_own_ip);
 	round.input.evidence = watch->scan.evidence;
+	set_remote_peers_apart(watch, &round);
 	probe(watch, &round);
 	return decide(watch, &round);
 }
@@ -359,6 +401,7 @@ void segment_watch_fill_status(const struct segment_watch *watch, Pxe__PeerStatu
 	status->segment_unheard = watch->report.unheard;
 	status->barred_slots = watch->report.barred_slots;
 	status->lacks_address = watch->report.lacks_address;
+	status->remote = watch->report.is_remote;
 	status->ip6_disabled = watch->ip6.is_disabled;
 	status->unrouted_subnet = watch->ip6.unrouted_subnet;
 }

@@ -34,7 +34,7 @@ __attribute__((warn_unused_result)) int segment_watch_open(
 	const struct segment_watch_config *config, struct segment_watch **ret_watch);
 /* Decides at once; for when the service addresses have changed. */
 void segment_watch_refresh(struct segment_watch *watch);
-/* Fills segment_*, barred_slots, lacks_address, ip6_disabled and unrouted_subnet. */
+/* Fills segment_*, barred_slots, lacks_address, remote, ip6_disabled and unrouted_subnet. */
 void segment_watch_fill_status(const struct segment_watch *watch, Pxe__PeerStatus *status);
 /* Service addresses (bit: Place.slot) that this node must not hold: those of another segment, and
  * those of IPv6 while it is disabled. */

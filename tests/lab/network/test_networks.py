@@ -278,7 +278,7 @@ def test_a_routed_node_serves_without_service_addresses_and_never_holds_one(lab)
             node.kill(signal.SIGTERM)
         routed.start()
         wait_for("the routed node to be alone", lambda: row_of(routed, routed)["isolated"])
-        assert row_of(routed, routed)["off_segment"]
+        assert row_of(routed, routed)["remote"]
         for node in home:
             node.start()
         wait_held(lab, addresses, home)

@@ -113,6 +113,8 @@ static void answer_survey(
 		if (seen->status.link_mac.len == 0 || admin_segment_describe(model, &view, seen->id,
 							      text) == ADMIN_SEGMENT_PROBLEM)
 			continue;
+		if (seen->status.remote && admin_segment_is_off(model, &seen->status))
+			continue;
 		pxe__neighbour__init(neighbour);
 		neighbour->name = member->name;
 		neighbour->ip = member->serve_ip;
@@ -254,6 +256,8 @@ static void propose_join(
 	member.server = NULL;
 	if (card.mac.len == 6 && state_level_is(admin_model(admin), STATE_LEVEL_SERVER_HOSTS))
 		member.server = &server;
+	member.other_segment = request->other_segment &&
+			       state_level_is(admin_model(admin), STATE_LEVEL_REMOTE_NODES);
 	join.token_id = request->token_id;
 	join.token_secret = request->token_secret;
 	join.member = &member;

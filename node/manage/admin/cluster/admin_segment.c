@@ -42,7 +42,8 @@ uint64_t admin_segment_separated_from(const struct replica_view *view, uint64_t 
 	for (unsigned i = 0; i < view->member_count; i++) {
 		const struct replica_member_view *member = &view->member[i];
 		other = replica_status_on(member, interface);
-		if (member->live && other->segment_unheard == id && other->barred_slots == 0)
+		if (member->live && !other->remote && other->segment_unheard == id &&
+			other->barred_slots == 0)
 			return member->id;
 	}
 	return 0;
@@ -80,6 +81,19 @@ static void describe_split(const struct model *model, const Pxe__Member *member,
 		"interfaces. %s. %s",
 		member->name, other->name, neighbour_protocol(msg_ip_get(other->serve_ip)), effect,
 		remedy);
+}
+
+static enum admin_segment describe_remote(const struct model *model, const Pxe__Member *member,
+	const Pxe__PeerStatus *status, char ret_text[ADMIN_SEGMENT_BYTES])
+{
+	snprintf(ret_text, ADMIN_SEGMENT_BYTES,
+		"%.63s joined with --other-segment, and is in another network. %sThe DHCP relays must "
+		"forward requests to all nodes",
+		member->name,
+		admin_segment_is_off(model, status)
+			? "It owns no service address, and takes over new boots if the other servers fail. "
+			: "");
+	return ADMIN_SEGMENT_NOTE;
 }
 
 /* A node without IPv6 has a finding of its own. */
@@ -236,6 +250,10 @@ enum admin_segment admin_segment_describe(const struct model *model,
 			member->name);
 		return has_service ? ADMIN_SEGMENT_PROBLEM : ADMIN_SEGMENT_WARNING;
 	}
+	if (status->remote)
+		return describe_port6(member, status, ret_text) != ADMIN_SEGMENT_OK
+			       ? ADMIN_SEGMENT_PROBLEM
+			       : describe_remote(model, member, status, ret_text);
 	other = model_member(model, admin_segment_separated_from(view, id, "", status));
 	if (other == NULL && status->link_silent)
 		return describe_silence(member, ret_text);

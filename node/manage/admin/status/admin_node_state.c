@@ -1,5 +1,6 @@
 #include "node/manage/admin/status/admin_node_state.h"
 
+#include "node/manage/admin/cluster/admin_segment.h"
 #include "node/manage/admin/server/admin_rollback.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
@@ -232,11 +233,12 @@ static enum node_state state_of(struct subject *subject, const Pxe__Member *memb
 		return NODE_JOINING;
 	if (member->draining)
 		return NODE_DRAINING;
-	if (member->standby && status->serving)
+	const bool is_ready = status->serving || subject->node->remote;
+
+	if (member->standby && is_ready)
 		return NODE_STANDBY;
-	return status->serving || member->role == PXE__MEMBER_ROLE__MEMBER_WITNESS
-		       ? NODE_OK
-		       : NODE_NOT_SERVING;
+	return is_ready || member->role == PXE__MEMBER_ROLE__MEMBER_WITNESS ? NODE_OK
+									    : NODE_NOT_SERVING;
 }
 
 static const char *role_of(const struct subject *subject, const Pxe__Member *member)
@@ -267,6 +269,7 @@ void admin_node_state_fill(const struct model *model, const struct replica_view 
 	node->bad_links = texts->bad_links;
 	node->healing = seen->live && seen->status.healing;
 	node->rolled_back = admin_is_rolled_back(seen) && !node->healing;
+	node->remote = seen->status.remote && admin_segment_is_off(model, &seen->status);
 	node->lag_ms = seen->lag_ms;
 	node->state = (char *)(uintptr_t)node_state_name(state_of(&subject, member, is_removed));
 }

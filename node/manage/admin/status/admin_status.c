@@ -214,7 +214,8 @@ static void add_held(struct status *status, const struct replica_member_view *vi
 			node->sole_ip = node->held_ip[i];
 	node->disk_full = view->status.disk_full;
 	node->can_hold = view->status.can_hold;
-	node->off_segment = admin_segment_is_off(admin_model(status->admin), &view->status);
+	node->off_segment =
+		!node->remote && admin_segment_is_off(admin_model(status->admin), &view->status);
 	node->neighbours_max = view->status.neighbours_max;
 	node->kernel_lacks = view->status.kernel_lacks;
 	node->neighbours6_max = view->status.neighbours6_max;

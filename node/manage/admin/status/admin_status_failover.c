@@ -31,7 +31,8 @@ struct failover {
 	const struct replica_view *view;
 	const Pxe__NodeStatus *servers[MODEL_MEMBERS_MAX]; /* those that take new machines */
 	size_t server_count;
-	const Pxe__Subnet *uncovered; /* the first one without a working service address */
+	const Pxe__NodeStatus *remote; /* one that is in service, but is not among `servers` */
+	const Pxe__Subnet *uncovered;  /* the first one without a working service address */
 	bool has_leases;
 	const Pxe__Profile *own_grub; /* the first one with a GRUB configuration of the site */
 };
@@ -96,11 +97,17 @@ static Pxe__Diagnostic *failover_check_servers(const struct failover *all)
 		return diagnostic_new(CODE(failover_none, FAILOVER_SEE_CAUSE),
 			"none: %s has no quorum, so a boot fails with its node; restore the quorum",
 			all->status->node);
+	if (all->server_count == 1 && all->remote != NULL && all->view->has_quorum)
+		return diagnostic_new(CODE(failover_none, remedy.command),
+			"none: a running boot fails with %s, because the remote node %s takes over only new ones; %s",
+			all->servers[0]->name, all->remote->name, remedy.action);
+	const Pxe__NodeStatus *last = all->server_count == 1 ? all->servers[0] : all->remote;
+
 	if (!all->view->has_quorum)
 		snprintf(scope, sizeof scope, ", as far as %s can see", all->status->node);
 	return diagnostic_new(CODE(failover_none, remedy.command),
-		"none: %s %s is in service%s; %s", all->server_count == 0 ? "no" : "only",
-		all->server_count == 0 ? "node" : all->servers[0]->name, scope, remedy.action);
+		"none: %s %s is in service%s; %s", last == NULL ? "no" : "only",
+		last == NULL ? "node" : last->name, scope, remedy.action);
 }
 
 /* ---- service addresses */
@@ -344,9 +351,14 @@ Pxe__Diagnostic *admin_status_failover(const struct status *status)
 	if (finding_is_out(all.status) || all.status->node[0] == '\0')
 		return diagnostic_new(CODE(failover_unknown),
 			"unknown: this node does not have the cluster's state; ask another node");
-	for (size_t i = 0; i < all.status->n_nodes; i++)
-		if (failover_is_server(all.status->nodes[i]))
-			all.servers[all.server_count++] = all.status->nodes[i];
+	for (size_t i = 0; i < all.status->n_nodes; i++) {
+		const Pxe__NodeStatus *node = all.status->nodes[i];
+
+		if (failover_is_server(node) && node->remote)
+			all.remote = node;
+		else if (failover_is_server(node))
+			all.servers[all.server_count++] = node;
+	}
 	model_each(all.model, PXE__OBJECT_KIND__OBJECT_SUBNET, failover_visit_subnet, &all);
 	model_each(all.model, PXE__OBJECT_KIND__OBJECT_PROFILE, failover_visit_profile, &all);
 	for (size_t i = 0; i < ARRAY_COUNT(checks); i++) {
@@ -355,5 +367,9 @@ Pxe__Diagnostic *admin_status_failover(const struct status *status)
 		if (finding != NULL)
 			return finding;
 	}
+	if (all.remote != NULL)
+		return diagnostic_new(CODE(failover_full),
+			"any one node may fail, and the remote node %s takes over new boots if all others do",
+			all.remote->name);
 	return diagnostic_new(CODE(failover_full), "any one node may fail");
 }

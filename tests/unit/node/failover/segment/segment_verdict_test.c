@@ -226,6 +226,45 @@ static void a_node_yields_after_a_delay_but_a_new_address_at_once(void **state)
 	assert_int_equal(segment_verdict(&input, &memory).barred_slots, 3);
 }
 
+static void a_remote_node_owns_only_addresses_of_its_networks_even_alone(void **state)
+{
+	struct segment_memory memory = {0};
+	const struct segment_input input = {.now_ms = 10000,
+		.self = 2,
+		.remote_from = 1,
+		.has_link = true,
+		.service_ip = {0x0a000005, 0x0a000305},
+		.evidence = ON_LINK << SEGMENT_EVIDENCE_BITS,
+		.peer = {{.id = 1, .contact = SEGMENT_APART}},
+		.peer_count = 1};
+	const struct segment_report report = segment_verdict(&input, &memory);
+
+	(void)state;
+	assert_true(report.is_remote);
+	assert_int_equal(report.barred_slots, 1);
+}
+
+static void a_remote_peer_is_no_split_and_wins_only_the_addresses_of_its_networks(void **state)
+{
+	struct segment_memory memory = {0};
+	struct segment_input input = {.now_ms = 10000,
+		.self = 2,
+		.has_link = true,
+		.service_ip = {0x0a000005, 0x0a000305},
+		.peer = {{1, SEGMENT_APART,
+			{.weight = UINT64_MAX,
+				.unheard = 2,
+				.evidence = ON_LINK << SEGMENT_EVIDENCE_BITS}}},
+		.peer_count = 1};
+	const struct segment_report report = segment_verdict(&input, &memory);
+
+	(void)state;
+	assert_int_equal(report.unheard, 0);
+	assert_int_equal(report.barred_slots, 2);
+	input.peer[0].report = (struct segment_report){0};
+	assert_int_equal(segment_verdict(&input, &memory).barred_slots, 2);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -241,6 +280,9 @@ int main(void)
 		cmocka_unit_test(a_node_without_its_address_is_the_last_resort),
 		cmocka_unit_test(a_peer_that_notices_no_split_takes_nothing_away),
 		cmocka_unit_test(a_node_yields_after_a_delay_but_a_new_address_at_once),
+		cmocka_unit_test(a_remote_node_owns_only_addresses_of_its_networks_even_alone),
+		cmocka_unit_test(
+			a_remote_peer_is_no_split_and_wins_only_the_addresses_of_its_networks),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
