@@ -6,10 +6,12 @@ import re
 import https_site
 import pytest
 import signing
+from fabric import rules
 from modes import proxy_mode
 from secure_site import UKI_ARGS, SecureSite
+from test_service import holder, set_service
 
-from lab import LabError, run, wait_for
+from lab import PREFIX, LabError, run, wait_for
 
 pytestmark = [pytest.mark.vm, pytest.mark.full]
 
@@ -159,3 +161,19 @@ def test_both_chains_stay_on_https_after_https_boot(site, options):
 def test_signed_ipxe_in_proxy_mode(site):
     profile = site.profile("vmlinuz", "--shim", "old/shimx64.efi")
     assert f"booted={profile}" in boots(site, profile)
+
+
+def test_signed_grub_tries_again_when_its_node_dies_during_the_kernel(site, healthy):
+    """Without virtual MAC addresses, GRUB sends to the dead node until its transfer fails."""
+    lab, service = site.lab, f"{PREFIX}.50"
+    set_service(lab, [service])
+    owner = holder(lab, service)
+    try:
+        with booting_once(site, site.profile("vmlinuz", "--chain", "shim", "--shim", "old/shimx64.efi")) as machine:
+            with rules(lab.sw, "bridge", "forward", f'oifname "{machine.tap}" quota over 8 mbytes counter drop'):
+                wait_for("the transfer to stall", lambda: "packets 0 " not in lab.sw("nft", "list table bridge fault").stdout, timeout=600)
+                owner.kill()
+            assert wait_linux(machine)["payload"] == "ok"
+        assert ENABLED in machine.console()
+    finally:
+        set_service(lab, [])
