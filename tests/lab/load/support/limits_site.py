@@ -80,6 +80,8 @@ class ScriptedRelay:
         self.xid = 0
         lab.add_host(f"{lab.name}-relay", "relay", None, f"{RELAY}/24")
         run("ip", "-n", f"{lab.name}-relay", "route", "add", "local", RELAYED, "dev", "lo")
+        # It has the addresses of all machines, and would otherwise answer each probe of a free one.
+        run("ip", "netns", "exec", f"{lab.name}-relay", "sysctl", "-qw", "net.ipv4.icmp_echo_ignore_all=1")
         for node in lab.nodes:
             node.exec("ip", "route", "add", RELAYED, "via", RELAY)
         self.relay = self.open_socket(socket.SOCK_DGRAM)
