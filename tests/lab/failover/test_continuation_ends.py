@@ -13,6 +13,7 @@ import pytest
 import test_continuation
 from continuation import (FILES, SERVICE, TCP_QUEUE_SEQ, TCP_REPAIR, TCP_REPAIR_QUEUE, TCP_SEND_QUEUE, Connection, Reader, counting, covered,
                           lost, outcomes, saved, slow_down, speed_up)
+from fabric import rules
 from loss import Loss
 from test_continuation import ADDRESSES, behind_a_firewall, turned_off
 from test_service import holder, others, set_service
@@ -108,6 +109,19 @@ def test_the_downloads_from_a_removed_address_are_reset(lab, machine):
         set_service(lab, list(ADDRESSES.values()))
         assert set(outcomes(readers)) == {"reset"}
     wait_for("the addresses to be gone", lambda: not any(map(lab.holders, removed)))
+
+
+@pytest.mark.parametrize("outage_s", [5, pytest.param(20, marks=RELEASE)])
+def test_downloads_resume_after_the_switch_has_forwarded_nothing(lab, machine, outage_s):
+    """Each node releases its addresses meanwhile."""
+    slow_down(lab, machine.name)
+    readers = of_each_kind(lab, machine, [SERVICE])
+    with rules(lab.sw, "bridge", "forward", "drop"):
+        wait_for("the address to be released", lambda: not lab.holders(SERVICE))
+        time.sleep(outage_s)
+    speed_up(lab, machine.name)
+    wait_for("TCP's next retransmissions", lambda: not any(reader.is_alive() for reader in readers))
+    assert outcomes(readers) == ["whole"] * 3
 
 
 def test_a_lost_reset_is_repeated(lab, machine):
