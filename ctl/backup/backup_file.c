@@ -68,6 +68,15 @@ static void count_subnet(struct backup_content *content, const uint8_t *value, s
 	pxe__subnet__free_unpacked(subnet, NULL);
 }
 
+static bool has_ended(const uint8_t *value, size_t value_bytes)
+{
+	Pxe__Lease *lease = pxe__lease__unpack(NULL, value_bytes, value);
+	const bool is_free = lease != NULL && lease->state == PXE__LEASE_STATE__LEASE_FREE;
+
+	pxe__lease__free_unpacked(lease, NULL);
+	return is_free;
+}
+
 static bool is_secret(const uint8_t *key, size_t key_bytes, const char *name)
 {
 	return key_bytes == 1 + strlen(name) && key[0] == 'x' &&
@@ -79,7 +88,8 @@ static bool on_record(
 {
 	struct backup_content *content = ctx;
 
-	++*count_of(content, key[0]);
+	++*(key[0] == 'L' && has_ended(value, value_bytes) ? &content->others
+							   : count_of(content, key[0]));
 	if (key[0] == 's' && key_bytes == 1 && content->settings == NULL)
 		content->settings = pxe__settings__unpack(NULL, value_bytes, value);
 	else if (key[0] == 'm')

@@ -215,6 +215,7 @@ static int write_files(struct ctl *ctl, const struct invocation *in, struct node
 	settings->api_public_key = (ProtobufCBinaryData){32, api_key->public_key};
 	settings->next_member_id = 2;
 	settings->service_mac = PXE__TOGGLE__TOGGLE_NO;
+	settings->retain_leases = PXE__TOGGLE__TOGGLE_YES;
 	settings->boot_interface_only = PXE__TOGGLE__TOGGLE_YES;
 	settings->epoch = 1;
 	return node_setup_write(ctl, conf, api_key, &start);

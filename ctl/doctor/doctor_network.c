@@ -103,6 +103,18 @@ static void check_load(struct doctor *doctor)
 	doctor_load_service(&load, &doctor->list);
 }
 
+/* An operator who has set it to `no` has decided, and is not reminded. */
+static void check_retention(struct doctor *doctor, const Pxe__Settings *settings)
+{
+	const Pxe__Status *status = doctor->status;
+
+	if (settings->retain_leases == PXE__TOGGLE__TOGGLE_UNSET && status->voters > 2 &&
+		status->n_pools > 0 && settings->dhcp == PXE__DHCP_MODE__DHCP_ON &&
+		status->level >= STATE_LEVEL_ENDED_LEASES)
+		finding_add(&doctor->list, FINDING_NOTE, "leases", CODE(leases_not_retained),
+			"if only one server is left, it drops the machines that have addresses from pools");
+}
+
 void doctor_network(struct doctor *doctor)
 {
 	const Pxe__ObjectList *list;
@@ -115,5 +127,6 @@ void doctor_network(struct doctor *doctor)
 		list->settings != NULL) {
 		check_interfaces(doctor, list->settings->boot_interface_only);
 		check_file_address6(doctor, list->settings);
+		check_retention(doctor, list->settings);
 	}
 }

@@ -4,6 +4,7 @@
 #include "proto/msg/msg_ip.h"
 #include "proto/msg/msg_settings.h"
 #include "proto/rule/machine/match_facts.h"
+#include "store/model/lookup/lookup_ended.h"
 #include "store/model/lookup/lookup_interface.h"
 #include "store/model/state/levels.h"
 
@@ -95,12 +96,16 @@ static bool renew(struct daemon *daemon, struct lease *lease)
 	return replica_propose(daemon->replica, &command, 0, on_renewed, daemon) == REPLICA_APPLIED;
 }
 
-/* A pair keeps a lease beyond its promise until both nodes agree that it has ended [R11]. */
+/* A lease that the servers retain has not ended for a machine that still reads its root [R11]. */
 static bool find_lease(
 	const struct model *model, ipaddr ip, uint64_t now_ms, struct lease *ret_lease)
 {
-	if (!model_lease_of_ip(model, ip, ret_lease))
-		return false;
+	if (!model_lease_of_ip(model, ip, ret_lease)) {
+		if (!model_retained_lease_of_ip(model, ip, ret_lease) || ret_lease->client_len == 0)
+			return false;
+		ret_lease->state = PXE__LEASE_STATE__LEASE_BOUND;
+		ret_lease->released_ms = 0;
+	}
 	if (ret_lease->promised_ms < now_ms &&
 		model_lease_state(model, ret_lease, now_ms) == PXE__LEASE_STATE__LEASE_GRACE)
 		ret_lease->promised_ms = now_ms;

@@ -77,3 +77,53 @@ struct heap_node *heap_next_until(const struct heap *heap, uint64_t until_ms, si
 	*cursor = place;
 	return heap->nodes[place - 1];
 }
+
+struct heap_step {
+	struct heap_node *node;
+	const struct heap *heap;
+};
+
+static void heap_walk_push(struct heap_walk *walk, const struct heap *heap, size_t place)
+{
+	if (place >= heap->count)
+		return;
+	const struct heap_step step = {heap->nodes[place], heap};
+	size_t at = walk->count;
+	ARRAY_PUSH(walk->steps, walk->count, step);
+	for (; at > 0 && heap_is_before(step.node, walk->steps[(at - 1) / 2].node);
+		at = (at - 1) / 2)
+		walk->steps[at] = walk->steps[(at - 1) / 2];
+	walk->steps[at] = step;
+}
+
+void heap_walk_add(struct heap_walk *walk, const struct heap *heap)
+{
+	heap_walk_push(walk, heap, 0);
+}
+
+struct heap_node *heap_walk_next(struct heap_walk *walk)
+{
+	if (walk->count == 0)
+		return NULL;
+	struct heap_step *steps = walk->steps;
+	const struct heap_step first = steps[0], last = steps[--walk->count];
+	size_t at = 0;
+	for (size_t child = 1; child < walk->count; at = child, child = 2 * at + 1) {
+		if (child + 1 < walk->count &&
+			heap_is_before(steps[child + 1].node, steps[child].node))
+			child++;
+		if (!heap_is_before(steps[child].node, last.node))
+			break;
+		steps[at] = steps[child];
+	}
+	steps[at] = last;
+	heap_walk_push(walk, first.heap, 2 * (size_t)first.node->place + 1);
+	heap_walk_push(walk, first.heap, 2 * (size_t)first.node->place + 2);
+	return first.node;
+}
+
+void heap_walk_fini(struct heap_walk *walk)
+{
+	free(walk->steps);
+	*walk = (struct heap_walk){0};
+}

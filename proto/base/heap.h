@@ -31,4 +31,16 @@ struct heap_node *heap_first(const struct heap *heap);
  * is 0 at first; the heap must not change between. What is later costs nothing. */
 struct heap_node *heap_next_until(const struct heap *heap, uint64_t until_ms, size_t *cursor);
 
+/* Visits the nodes of one or more heaps in order, at a cost that depends only on the number visited.
+ * All zero is a walk without heaps. They must not change before heap_walk_fini(). */
+struct heap_walk {
+	struct heap_step *steps; /* a heap of the candidates for the next node */
+	size_t count;
+};
+
+void heap_walk_add(struct heap_walk *walk, const struct heap *heap);
+/* Returns NULL at the end. */
+struct heap_node *heap_walk_next(struct heap_walk *walk);
+void heap_walk_fini(struct heap_walk *walk);
+
 #endif

@@ -249,6 +249,8 @@ enum state_level {
 	STATE_LEVEL_RECIPES_0_8 = 8,
 	/* A node records the host name and the network cards of its server. */
 	STATE_LEVEL_SERVERS = 8,
+	/* An ended lease keeps its record, and leases end by agreement in any cluster [R11]. */
+	STATE_LEVEL_ENDED_LEASES = 8,
 	/* Member.other_segment. */
 	STATE_LEVEL_REMOTE_NODES = 8,
 };

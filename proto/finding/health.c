@@ -2,6 +2,7 @@
 
 #include "proto/base/mem.h"
 #include "proto/codec/diagnostic.h"
+#include "proto/diag/codes/address.h"
 #include "proto/diag/codes/cluster.h"
 #include "proto/diag/codes/general.h"
 #include "proto/diag/codes/image.h"
@@ -66,6 +67,7 @@ void health_warnings(const Pxe__Status *status, struct findings *warnings)
 		finding_add(warnings, FINDING_WARN, "images", CODE(sole_copy), "%s", sole_copy);
 	/* A repair takes seconds, so monitoring would otherwise never hear of a failing disk. */
 	add_warnings(status, CODE_NAME(state_repaired), FINDING_WARN, warnings);
+	add_warnings(status, CODE_NAME(pool_blocked), FINDING_WARN, warnings);
 	for (size_t i = 0; i < status->n_limits && !finding_is_out(status); i++)
 		if (status->limits[i]->warning[0] != '\0')
 			finding_add(warnings, FINDING_WARN, "limit", CODE(limit_near), "%s",

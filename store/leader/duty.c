@@ -18,6 +18,25 @@ bool duty_is_live(const struct duty_view *view, uint64_t id)
 	return peer != NULL && peer->live;
 }
 
+const Pxe__PeerStatus *duty_report(const struct duty_view *view, uint64_t id)
+{
+	const struct duty_peer *peer = duty_peer(view, id);
+	return peer == NULL ? NULL : peer->status;
+}
+
+bool duty_follows(const struct duty_view *view, const Pxe__Member *member)
+{
+	const Pxe__PeerStatus *report = duty_report(view, member->id);
+	return duty_is_live(view, member->id) && report != NULL && report->settled_ms != 0 &&
+	       report->journal == 0;
+}
+
+bool duty_lacks_stamp(const struct duty_view *view, uint64_t at_ms)
+{
+	uint64_t stamp_ms = model_stamp_ms(view->model);
+	return stamp_ms <= at_ms || view->cluster_ms - stamp_ms >= DUTY_REST_MS;
+}
+
 bool duty_put(struct duty_commands *commands, const struct duty_command *command)
 {
 	assert(commands != NULL && command != NULL);
@@ -32,7 +51,8 @@ void duty_pack(struct duty_command *command, Pxe__Command *ret_command)
 	pxe__command__init(ret_command);
 	ret_command->op_case = command->op;
 	if (command->op == PXE__COMMAND__OP_AGREE) {
-		command->agree.pair = command->pair;
+		command->agree.present = command->present;
+		command->agree.pair = command->agree.retaining = command->retaining;
 		ret_command->agree = &command->agree;
 	} else if (command->op == PXE__COMMAND__OP_IMAGE_PUBLISH)
 		ret_command->image_publish = &command->image_publish;

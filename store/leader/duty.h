@@ -2,6 +2,7 @@
  * follow from it. Pure: the leader (store/replica/replica_duty.c) fills the view several times a
  * second, hands it to each duty, and proposes what comes out.
  *
+ *   duty_agree.c    which servers are absent, and which expired leases end
  *   duty_conf.c     the configuration follows the model's members; who is to lead next
  *   duty_level.c    raises what applying means once all are ready for it
  *   duty_place.c    who is to have the service addresses
@@ -21,6 +22,7 @@
 
 #define DUTY_PEERS_MAX    17                 /* ourselves, and members that come while others go */
 #define DUTY_COMMANDS_MAX (MODEL_WINDOW / 2) /* no more can be outstanding */
+#define DUTY_REST_MS      1000               /* without a new stamp: the cluster is at rest */
 
 /* One node of the cluster; times are of the host clock. */
 struct duty_peer {
@@ -52,6 +54,13 @@ struct duty_view {
 /* NULL: nothing is known of it. */
 const struct duty_peer *duty_peer(const struct duty_view *view, uint64_t id);
 bool duty_is_live(const struct duty_view *view, uint64_t id);
+/* Returns the member's newest status, or NULL. */
+const Pxe__PeerStatus *duty_report(const struct duty_view *view, uint64_t id);
+/* Returns true if the member will confirm a newer stamp as soon as there is one. */
+bool duty_follows(const struct duty_view *view, const Pxe__Member *member);
+/* Returns true if members need a new command to confirm a stamp after at_ms: there is no such stamp, or
+ * the cluster is at rest while they wait for one that is newer than a reply from their state. */
+bool duty_lacks_stamp(const struct duty_view *view, uint64_t at_ms);
 
 /* What is to be proposed. Texts and bytes are the model's: propose before it changes. */
 struct duty_command {
@@ -59,7 +68,8 @@ struct duty_command {
 	union {
 		struct {
 			Pxe__Agree agree;
-			uint64_t pair[2];
+			uint64_t present[MODEL_MEMBERS_MAX];
+			uint64_t retaining[MODEL_MEMBERS_MAX]; /* also Agree.pair */
 		};
 		Pxe__ImagePublish image_publish;
 		Pxe__LevelRaise level_raise;

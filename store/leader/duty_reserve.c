@@ -1,7 +1,6 @@
 /* store/leader/duty_reserve.c: giving reserves, and settling. Pure. */
 #include "store/leader/duty_reserve.h"
 
-#include "store/model/state/agreement.h"
 #include "store/model/state/levels.h"
 #include "store/model/state_level.h"
 #include <assert.h>
@@ -12,15 +11,6 @@
 #define RESERVE_ROUND_MAX                                                                          \
 	8192 /* addresses of all commands at a time, which are applied in one turn */
 #define RESERVE_SETTLE_MS 200
-#define RESERVE_REST_MS   1000 /* without a new stamp: the cluster is at rest */
-#define RESERVE_OUTAGE_MS 5000 /* an election or a restart takes less */
-
-/* What the member told last; NULL: nothing yet. */
-static const Pxe__PeerStatus *reserve_report(const struct duty_view *view, uint64_t id)
-{
-	const struct duty_peer *peer = duty_peer(view, id);
-	return peer == NULL ? NULL : peer->status;
-}
 
 /* ---- giving */
 
@@ -36,16 +26,10 @@ static bool reserve_give_subnet(void *ctx, const void *object)
 	struct reserve_give *give = ctx;
 	const struct model *model = give->view->model;
 	const Pxe__Subnet *subnet = object;
-	uint64_t target = model_reserve_target(model, subnet, give->owner), free_count, held;
+	uint64_t left = model_reserve_lack(model, subnet, give->owner);
 	/* Where another server gives the addresses, its leases may be taken over yet. */
-	if (target == 0 || model_dhcp_mode(model, subnet) != PXE__DHCP_MODE__DHCP_ON)
+	if (left == 0 || model_dhcp_mode(model, subnet) != PXE__DHCP_MODE__DHCP_ON)
 		return true;
-	model_reserve_usage(model, subnet, give->owner, &free_count, &held);
-	uint64_t least, most;
-	model_reserve_limits(model, target, &least, &most);
-	if (held >= least)
-		return true;
-	uint64_t left = target - held < free_count ? target - held : free_count;
 	for (unsigned i = 0; i < RESERVE_GIVES_MAX && left > 0; i++) {
 		Pxe__ReserveGive part = PXE__RESERVE_GIVE__INIT;
 		part.owner = give->owner;
@@ -64,7 +48,7 @@ static bool reserve_give_subnet(void *ctx, const void *object)
 /* It is there, knows its journal, and is to stay. */
 static bool reserve_may_take(const struct duty_view *view, const Pxe__Member *member)
 {
-	const Pxe__PeerStatus *report = reserve_report(view, member->id);
+	const Pxe__PeerStatus *report = duty_report(view, member->id);
 	return member->role == PXE__MEMBER_ROLE__MEMBER_FULL && !member->removing &&
 	       !member->draining && duty_is_live(view, member->id) && report != NULL &&
 	       report->settled_ms != 0 && !report->isolated;
@@ -110,22 +94,6 @@ static void reserve_put_settle(
 		commands, &(struct duty_command){.op = PXE__COMMAND__OP_SETTLE, .settle = settle});
 }
 
-/* Will it know a newer stamp as soon as there is one? */
-static bool reserve_follows(const struct duty_view *view, const Pxe__Member *member)
-{
-	const Pxe__PeerStatus *report = reserve_report(view, member->id);
-	return duty_is_live(view, member->id) && report != NULL && report->settled_ms != 0 &&
-	       report->journal == 0;
-}
-
-/* Nobody can know of anything newer than at_ms; or some wait for a stamp that is newer than what
- * they answered from their state, and the cluster is at rest. */
-static bool reserve_lacks_stamp(const struct duty_view *view, uint64_t at_ms)
-{
-	uint64_t stamp_ms = model_stamp_ms(view->model);
-	return stamp_ms <= at_ms || view->cluster_ms - stamp_ms >= RESERVE_REST_MS;
-}
-
 /* Somebody who is to leave waits to know that he is, and there is no newer stamp to show it. */
 static bool reserve_leaver_waits(
 	const struct duty_view *view, const Pxe__Member *const *member, size_t count)
@@ -133,9 +101,9 @@ static bool reserve_leaver_waits(
 	for (size_t i = 0; i < count; i++)
 		if (member[i]->removing && !member[i]->forced &&
 			member[i]->role == PXE__MEMBER_ROLE__MEMBER_FULL &&
-			reserve_follows(view, member[i]) &&
-			reserve_lacks_stamp(view, member[i]->removing_ms) &&
-			reserve_report(view, member[i]->id)->settled_ms <= member[i]->removing_ms)
+			duty_follows(view, member[i]) &&
+			duty_lacks_stamp(view, member[i]->removing_ms) &&
+			duty_report(view, member[i]->id)->settled_ms <= member[i]->removing_ms)
 			return true;
 	return false;
 }
@@ -152,7 +120,7 @@ void duty_reserve_settle(
 	for (size_t i = 0; i < count; i++) {
 		if (member[i]->role != PXE__MEMBER_ROLE__MEMBER_FULL || member[i]->forced)
 			continue;
-		const Pxe__PeerStatus *report = reserve_report(view, member[i]->id);
+		const Pxe__PeerStatus *report = duty_report(view, member[i]->id);
 		uint64_t settled_ms =
 			report == NULL || report->life_ms == 0 ? 0 : report->settled_ms;
 		if (report != NULL && report->life_ms > lives_ms)
@@ -160,7 +128,7 @@ void duty_reserve_settle(
 		if (settled_ms < known_ms)
 			known_ms = settled_ms;
 		all_follow =
-			all_follow && (settled_ms > oldest_ms || reserve_follows(view, member[i]));
+			all_follow && (settled_ms > oldest_ms || duty_follows(view, member[i]));
 	}
 	if (known_ms == UINT64_MAX)
 		return; /* nobody counts: nothing is known of anybody */
@@ -169,100 +137,8 @@ void duty_reserve_settle(
 		reserve_put_settle(commands, known_ms, lives_ms);
 		return;
 	}
-	bool rests = may && all_follow && reserve_lacks_stamp(view, oldest_ms);
+	bool rests = may && all_follow && duty_lacks_stamp(view, oldest_ms);
 	if ((rests || reserve_leaver_waits(view, member, count)) &&
 		(settle_ms == 0 || view->now_ms - settle_ms >= RESERVE_SETTLE_MS))
 		reserve_put_settle(commands, model_settled_ms(view->model), UINT64_MAX);
-}
-
-/* ---- the agreement of a pair [R11] */
-
-/* Returns 2 and the voters if there are exactly two, and otherwise 0. */
-static size_t reserve_find_pair(const struct duty_view *view, uint64_t ret_pair[2])
-{
-	size_t count = 0;
-	for (unsigned i = 0; i < view->conf->count; i++) {
-		const Pxe__Member *member = model_member(view->model, view->conf->member[i].id);
-		if (!view->conf->member[i].voter)
-			continue;
-		if (count == 2 || member == NULL || member->forced)
-			return 0;
-		ret_pair[count++] = member->id;
-	}
-	return count == 2 ? 2 : 0;
-}
-
-static bool reserve_lists_pair(
-	const struct agreement *agreement, const uint64_t *pair, size_t count)
-{
-	if (count == 2)
-		return agreement_partner(agreement, pair[0]) == pair[1];
-	for (unsigned i = 0; i < agreement->count; i++)
-		if (agreement->member[i].until_ms == 0)
-			return false;
-	return true;
-}
-
-/* The stamp that all listed servers have confirmed. *ret_follow: they would confirm a newer one. */
-static uint64_t reserve_confirmed_ms(const struct duty_view *view, bool *ret_follow)
-{
-	const struct agreement *agreement = model_agreement(view->model);
-	uint64_t confirmed_ms = model_stamp_ms(view->model);
-	*ret_follow = true;
-	for (unsigned i = 0; i < agreement->count; i++) {
-		const Pxe__Member *member = model_member(view->model, agreement->member[i].id);
-		if (member == NULL || member->forced ||
-			member->role != PXE__MEMBER_ROLE__MEMBER_FULL)
-			continue;
-		const Pxe__PeerStatus *report = reserve_report(view, member->id);
-		const uint64_t settled_ms = report == NULL ? 0 : report->settled_ms;
-		if (settled_ms < confirmed_ms)
-			confirmed_ms = settled_ms;
-		*ret_follow = *ret_follow && reserve_follows(view, member);
-	}
-	return confirmed_ms;
-}
-
-/* A lease that ran out during an outage lasts for one more MCLT. Machines that were off can then return
- * to their addresses, and the leases of diskless machines, which only a quorum renews, are renewed. */
-static bool reserve_follows_outage(const struct duty_view *view, uint64_t due_ms)
-{
-	const uint64_t led_ms = view->now_ms - view->lead_since_ms;
-	return led_ms < model_mclt_ms(view->model) &&
-	       due_ms + RESERVE_OUTAGE_MS + led_ms < view->cluster_ms;
-}
-
-/* Fills in the next step. Returns true if the command is worth proposing. */
-static bool reserve_next_step(const struct duty_view *view, bool may_repeat, Pxe__Agree *agree)
-{
-	const struct agreement *agreement = model_agreement(view->model);
-	const uint64_t due_ms = model_agreement_due_ms(view->model);
-	bool all_follow;
-	if (due_ms > view->cluster_ms || agreement_is_frozen(agreement, view->cluster_ms))
-		return false;
-	const uint64_t confirmed_ms = reserve_confirmed_ms(view, &all_follow);
-	if (agreement->proposed_ms < due_ms) {
-		agree->proposes = may_repeat && all_follow && !reserve_follows_outage(view, due_ms);
-		return agree->proposes;
-	}
-	if (confirmed_ms > agreement->proposed_ms) {
-		agree->agreed_ms = agreement->proposed_ms;
-		return true;
-	}
-	return all_follow && reserve_lacks_stamp(view, agreement->proposed_ms);
-}
-
-void duty_reserve_agree(
-	const struct duty_view *view, uint64_t agree_ms, struct duty_commands *commands)
-{
-	assert(view != NULL && commands != NULL);
-	struct duty_command command = {.op = PXE__COMMAND__OP_AGREE, .agree = PXE__AGREE__INIT};
-	if (!state_level_is(view->model, STATE_LEVEL_PAIRS))
-		return;
-	command.agree.n_pair = reserve_find_pair(view, command.pair);
-	const bool may_repeat = agree_ms == 0 || view->now_ms - agree_ms >= RESERVE_SETTLE_MS;
-	const bool is_listed = reserve_lists_pair(
-		model_agreement(view->model), command.pair, command.agree.n_pair);
-	if (reserve_next_step(view, may_repeat, &command.agree) || (may_repeat && !is_listed))
-		(void)duty_put(commands, &command);
 }

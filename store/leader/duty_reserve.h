@@ -20,9 +20,5 @@ uint64_t duty_reserve_give(const struct duty_view *view, struct duty_commands *c
 /* settle_ms: when the last one was proposed, host clock; 0: never. */
 void duty_reserve_settle(
 	const struct duty_view *view, uint64_t settle_ms, struct duty_commands *commands);
-/* Keeps the state's pair equal to the voters, and agrees on the end of leases [R11]. agree_ms: when
- * this was last proposed; 0: never. */
-void duty_reserve_agree(
-	const struct duty_view *view, uint64_t agree_ms, struct duty_commands *commands);
 
 #endif

@@ -1,6 +1,7 @@
 /* store/leader/duty_tidy.c: sweeping, and publishing for the dead. Pure. */
 #include "store/leader/duty_tidy.h"
 
+#include "store/leader/duty_agree.h"
 #include "store/model/lookup/lookup_copies.h"
 
 #include <assert.h>
@@ -11,7 +12,7 @@
 void duty_tidy_sweep(const struct duty_view *view, struct duty_commands *commands)
 {
 	assert(view != NULL && commands != NULL);
-	if (!model_sweep_due(view->model, view->cluster_ms))
+	if (!model_sweep_due(view->model, view->cluster_ms) || duty_agree_awaits_merges(view))
 		return;
 	Pxe__Sweep sweep = PXE__SWEEP__INIT;
 	sweep.max = TIDY_SWEEP_MAX;

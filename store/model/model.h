@@ -88,6 +88,8 @@ struct lease {
 	Pxe__LeaseState state; /* as stored; ask lease_state_at() for what it is now */
 	uint64_t expires_ms, promised_ms, started_ms, since_ms;
 	uint64_t released_ms; /* Lease.released_ms: who knows of it extends the lease no more */
+	uint64_t tenure_ms;
+	bool is_returning;
 	uint8_t client[MODEL_CLIENT_MAX];
 	uint8_t client_len;
 	uint8_t mac[16];
@@ -100,7 +102,7 @@ struct lease {
  * promised_ms + MODEL_MAX_SKEW_MS, then FREE [R4]. An OFFER to a client whose lease of the address
  * was in GRACE falls back to that GRACE (since_ms is not 0), and so does a firm offer [R10]. */
 Pxe__LeaseState lease_state_at(const struct lease *lease, uint64_t now_ms);
-/* The same, except that a pair's lease stays in GRACE until both nodes agree that it has ended [R11]. */
+/* The same, except that a lease that a server may be extending stays in GRACE until it is swept [R11]. */
 Pxe__LeaseState model_lease_state(
 	const struct model *model, const struct lease *lease, uint64_t now_ms);
 /* With two voters, one failure ends the quorum, so each offer carries a promise [R10]. */
@@ -283,7 +285,8 @@ struct model_pool_use {
 	/* Of those, not free: leased, offered, in grace, declined, or reserved for a host; not: in
 	 * a node's reserve. */
 	uint64_t used;
-	uint64_t reserve; /* in nodes' reserves, leased or not */
+	uint64_t reserve;  /* in nodes' reserves, leased or not */
+	uint64_t retained; /* of ended leases that an absent server shares [R11] */
 };
 /* The first `max` pools by name, as of now_ms; returns how many. Costs the pools, and the leases
  * that ran out and were not swept yet. */
@@ -294,9 +297,9 @@ const Pxe__Pool *model_pool_of(const struct model *model, ipaddr ip);
 
 /* ---- free addresses */
 
-/* Nothing is known of the address, and a pool has it. */
+/* A pool has the address, and may lease it to any client now. */
 bool model_is_free(const struct model *model, ipaddr ip);
-/* The lowest free address at or after `from` in pools of the subnet that are for everybody; 0: none.
+/* The lowest unused address at or after `from` in pools of the subnet that are for everybody; 0: none.
  */
 ipaddr model_next_free(const struct model *model, const Pxe__Subnet *subnet, ipaddr from);
 
@@ -319,6 +322,8 @@ uint64_t model_reserve_held(const struct model *model, uint64_t owner);
 const Pxe__Block *model_block(const struct model *model, uint64_t serial);
 /* The block that holds the address; NULL: none. */
 const Pxe__Block *model_block_of(const struct model *model, ipaddr ip);
+/* Returns how many addresses of the subnet the member is to be given now. */
+uint64_t model_reserve_lack(const struct model *model, const Pxe__Subnet *subnet, uint64_t member);
 /* Addresses of a subnet that are free and in no block, and those in a member's blocks (owner 0: in
  * all blocks of members). O(pools of the subnet). */
 void model_reserve_usage(const struct model *model, const Pxe__Subnet *subnet, uint64_t owner,

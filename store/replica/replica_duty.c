@@ -3,6 +3,7 @@
  */
 #include "store/replica/replica_impl.h"
 
+#include "store/leader/duty_agree.h"
 #include "store/leader/duty_conf.h"
 #include "store/leader/duty_reserve.h"
 #include "store/leader/duty_rollout.h"
@@ -95,7 +96,7 @@ static void duty_do_reserve(
 			r->settle_ms = r->now_ms;
 	}
 	if (r->agreements == 0) {
-		duty_reserve_agree(view, r->agree_ms, commands);
+		duty_agree(view, r->agree_ms, commands);
 		if (duty_propose(r, commands, &r->agreements) > 0)
 			r->agree_ms = r->now_ms;
 	}

@@ -28,7 +28,7 @@ def cells(jobs: str) -> list[str]:
 
 
 SIM = ["sim/cluster", "sim/scenario", "sim/wrong_scenario"]
-LEASES = [*SIM, *lab("dhcp clients chaos failover rack load newcomers relay ipv6_dhcp pair")]
+LEASES = [*SIM, *lab("dhcp clients chaos failover rack load newcomers relay ipv6_dhcp pair retention")]
 CLUSTER = [*SIM, *lab("nodes failover operator chaos pair")]
 UPGRADE = lab("upgrade golden")
 INSTALLS = lab("install_states erase stops disarm assurances")

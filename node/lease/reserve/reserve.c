@@ -1,9 +1,11 @@
 #include "node/lease/reserve/reserve_impl.h"
 
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/rule/field/rule.h"
 #include "proto/rule/machine/derived_ip.h"
+#include "store/model/lookup/lookup_ended.h"
 #include "store/model/lookup/lookup_ip6.h"
 #include "store/model/lookup/lookup_link.h"
 #include "store/model/state/levels.h"
@@ -185,6 +187,17 @@ static bool offer_fixed(const struct reserve *reserve, const struct reserve_ask 
 				  reserve_rule_fixed_ms(reserve, ask, ip), asked_s, ret_grant);
 }
 
+static bool offer_retained(const struct reserve *reserve, const struct reserve_ask *ask,
+	uint32_t asked_s, struct reserve_grant *ret_grant)
+{
+	struct lease lease;
+	return model_subnet_assigns(ask->view->model, ask->subnet, ask->who) &&
+	       model_ended_lease_of_client(ask->view->model, ask->subnet->name, ask->client.bytes,
+		       ask->client.count, &lease) &&
+	       fill_grant(ask, RESERVE_BINDING, lease.ip,
+		       reserve_rule_binding_ms(reserve, ask, lease.ip), asked_s, ret_grant);
+}
+
 /* A subnet has pools or derived addresses, never both. */
 static bool offer_new(const struct reserve *reserve, const struct reserve_ask *ask,
 	ipaddr wanted_ip, uint32_t asked_s, struct reserve_grant *ret_grant)
@@ -205,15 +218,14 @@ static bool offer_on_link(struct reserve *reserve, struct reserve_ask *ask, ipad
 {
 	const Pxe__Subnet *subnets[MODEL_LINK_SUBNETS_MAX];
 	size_t count = model_link_subnets(ask->view->model, ask->subnet, subnets);
-	for (unsigned source = RESERVE_BINDING; source <= RESERVE_OWN; source++) {
+	bool (*const sources[])(const struct reserve *, const struct reserve_ask *, uint32_t,
+		struct reserve_grant *) = {offer_binding, offer_fixed, offer_retained};
+	for (size_t source = 0; source <= ARRAY_COUNT(sources); source++) {
 		for (size_t i = 0; i < count; i++) {
 			ask->subnet = subnets[i];
-			if ((source == RESERVE_BINDING &&
-				    offer_binding(reserve, ask, asked_s, ret_grant)) ||
-				(source == RESERVE_FIXED &&
-					offer_fixed(reserve, ask, asked_s, ret_grant)) ||
-				(source == RESERVE_OWN &&
-					offer_new(reserve, ask, wanted_ip, asked_s, ret_grant)))
+			if (source < ARRAY_COUNT(sources)
+					? sources[source](reserve, ask, asked_s, ret_grant)
+					: offer_new(reserve, ask, wanted_ip, asked_s, ret_grant))
 				return true;
 		}
 	}
@@ -380,9 +392,11 @@ static struct reserve_entry *enter_grant(
 		grant->source == RESERVE_OWN ? reserve_rule_block(ask->view, ip)->serial : 0);
 	reserve_table_set_stranger(&reserve->table, entry,
 		grant->source == RESERVE_DERIVED && reserve_rule_is_stranger(reserve, ask, ip));
-	/* The entry must keep the lease from ending, also if the state is newer than its promise [R11]. */
+	/* At feature level 7, a lease ends by the stamp, which may be newer than its promise [R11]. */
 	struct lease lease;
-	if (grant->source == RESERVE_BINDING && model_lease_of_ip(ask->view->model, ip, &lease) &&
+	if (grant->source == RESERVE_BINDING &&
+		!state_level_is(ask->view->model, STATE_LEVEL_ENDED_LEASES) &&
+		model_lease_of_ip(ask->view->model, ip, &lease) &&
 		lease.promised_ms < entry->state_ms)
 		entry->state_ms = lease.promised_ms;
 	if (entry->state_ms < reserve->oldest_ms)

@@ -8,7 +8,8 @@
  * Four sources, in this order:
  *   BINDING [R3]  a lease that is known as committed is extended up to its `promised`, less what
  *                 our clock may be off; only while the time is known [R8]. So is a firm offer [R10].
- *                 A node of a pair extends it without that limit, and without a clock [R11]
+ *                 A server that shares it extends it without that limit and without a clock, also
+ *                 after it has expired [R11]
  *   FIXED   [R5]  the address that a reservation gives this machine, for at most MCLT
  *   OWN     [R1]  an address of our own blocks, for at most MCLT
  *   DERIVED       an IPv6 address that is derived from the client's identity, for at most MCLT
@@ -120,7 +121,7 @@ bool reserve_knows(const struct reserve *reserve, const struct reserve_view *vie
  * taken the lease over, and lets it expire like any other. */
 bool reserve_is_merging(const struct reserve *reserve, const Pxe__ClientInfo *who, ipaddr ip);
 
-/* Returns true if only the rule of a pair lets the client keep the address, because the committed
+/* Returns true if only the agreement of the servers lets the client keep the address, because the committed
  * promise has ended or the time is unknown [R11]. */
 bool reserve_is_past_promise(const struct reserve_view *view, ipaddr ip);
 

@@ -5,6 +5,7 @@
 #include "proto/msg/msg_ip.h"
 #include "proto/msg/msg_settings.h"
 #include "proto/rule/machine/derived_ip.h"
+#include "store/model/lookup/lookup_ended.h"
 #include "store/model/lookup/lookup_ip6.h"
 #include "store/model/state/agreement.h"
 #include "store/model/state/levels.h"
@@ -82,7 +83,10 @@ static bool is_taken(const struct reserve *reserve, const struct reserve_ask *as
 static bool find_binding(const struct reserve *reserve, const struct reserve_ask *ask, ipaddr ip,
 	struct lease *ret_lease)
 {
-	return model_lease_of_ip(ask->view->model, ip, ret_lease) &&
+	const struct model *model = ask->view->model;
+	return (model_lease_of_ip(model, ip, ret_lease) ||
+		       (model_retained_lease_of_ip(model, ip, ret_lease) &&
+			       model_pool_for(model, ask->subnet, ask->who, ip) != NULL)) &&
 	       is_lease_of(ret_lease, &ask->client) &&
 	       strcmp(ret_lease->subnet, ask->subnet->name) == 0 &&
 	       ip_is6(ip) == msg_subnet_is6(ask->subnet) && !is_taken(reserve, ask, ip);
@@ -105,22 +109,46 @@ uint64_t reserve_rule_promised_ms(
 		       : 0;
 }
 
-/* The cluster ends no lease beyond the stamp that this node has agreed to, which is at most the proposed
- * one and that of its oldest entry [R11]. An entry from before a release, or from before the end of an
- * offer, also keeps that from being settled. */
-static bool awaits_agreement(
+/* At feature level 7, the cluster ends no lease beyond the stamp that this node has agreed to, which is at
+ * most the proposed one and that of its oldest entry. */
+static bool is_shared_at_level7(
 	const struct reserve *reserve, const struct reserve_view *view, const struct lease *lease)
 {
-	const uint64_t since_ms = paired_since_ms(view);
 	const uint64_t proposed_ms = model_agreement(view->model)->proposed_ms;
 	const uint64_t agreed_ms =
 		reserve->oldest_ms < proposed_ms ? reserve->oldest_ms : proposed_ms;
-	if (since_ms == 0 || lease->promised_ms < since_ms || lease->promised_ms < agreed_ms)
+	return lease->promised_ms >= paired_since_ms(view) && lease->promised_ms >= agreed_ms;
+}
+
+/* Returns true if the lease cannot end without this node. After a recovery, the lost nodes may have passed
+ * on any address whose promise has ended. */
+static bool is_shared(
+	const struct reserve *reserve, const struct reserve_view *view, const struct lease *lease)
+{
+	const struct model *model = view->model;
+	const uint64_t stamp_ms = model_stamp_ms(model);
+	if (paired_since_ms(view) == 0)
+		return false;
+	if (!state_level_is(model, STATE_LEVEL_ENDED_LEASES))
+		return is_shared_at_level7(reserve, view, lease);
+	if (stamp_ms < model_unknown_until_ms(model) &&
+		(lease->promised_ms <= stamp_ms || lease->is_returning))
+		return false;
+	return agreement_member_shares(
+		agreement_find(model_agreement(model), view->self), lease->tenure_ms);
+}
+
+/* The cluster ends a shared lease only after this node has confirmed a later stamp [R11]. An entry from
+ * before a proposed end, a release or the end of an offer keeps that from being confirmed. */
+static bool awaits_agreement(
+	const struct reserve *reserve, const struct reserve_view *view, const struct lease *lease)
+{
+	if (!is_shared(reserve, view, lease))
 		return false;
 	/* An offer to the holder of a lease keeps that lease's promise, even if it is not firm. */
 	if (model_lease_is_extendable(view->model, lease) ||
-		(lease->state == PXE__LEASE_STATE__LEASE_OFFERED && lease->since_ms != 0 &&
-			lease->released_ms == 0))
+		(lease->state == PXE__LEASE_STATE__LEASE_OFFERED &&
+			(lease->is_returning || (lease->since_ms != 0 && lease->released_ms == 0))))
 		return true;
 	const struct reserve_entry *entry = reserve_table_entry(&reserve->table, lease->ip);
 	return entry != NULL && !entry->is_removing &&
@@ -154,8 +182,9 @@ bool reserve_is_past_promise(const struct reserve_view *view, ipaddr ip)
 {
 	struct lease lease;
 	return paired_since_ms(view) != 0 && model_host_of_ip(view->model, ip) == NULL &&
-	       model_lease_of_ip(view->model, ip, &lease) &&
-	       reserve_rule_left_ms(view, &lease) == 0;
+	       (model_lease_of_ip(view->model, ip, &lease)
+			       ? reserve_rule_left_ms(view, &lease) == 0
+			       : model_retained_lease_of_ip(view->model, ip, &lease));
 }
 
 /* Of an address that the configuration gives to this client alone. */
@@ -279,7 +308,7 @@ static uint64_t own_ms(const struct reserve *reserve, const struct reserve_ask *
 		return 0;
 	if (is_taken(reserve, ask, ip) || is_quarantined(view, ip))
 		return 0;
-	/* A lease that a pair has merged without this node's knowledge cannot end either [R11]. */
+	/* A lease that the cluster has merged without this node's knowledge cannot end either [R11]. */
 	if (entry == NULL || !entry->is_marked || paired_since_ms(view) != 0)
 		return mclt_ms;
 	/* The cluster has been told, or may have been: from when it takes it over it keeps the
@@ -370,6 +399,7 @@ ipaddr reserve_rule_pick(
 	const struct reserve *reserve, const struct reserve_ask *ask, ipaddr wanted_ip)
 {
 	const struct reserve_entry *entry = NULL;
+	struct lease previous;
 	const struct reserve_offered *offered = reserve_table_offered_to(
 		&reserve->table, &ask->client, reserve_link_of(ask->subnet), ask->view->boot_ms);
 	if (offered != NULL && reserve_rule_own_ms(reserve, ask, offered->ip) > 0)
@@ -377,6 +407,10 @@ ipaddr reserve_rule_pick(
 	while ((entry = reserve_table_entry_of(&reserve->table, &ask->client, entry)) != NULL)
 		if (reserve_rule_own_ms(reserve, ask, entry->ip) > 0)
 			return entry->ip;
+	if (model_ended_lease_of_client(ask->view->model, ask->subnet->name, ask->client.bytes,
+		    ask->client.count, &previous) &&
+		reserve_rule_own_ms(reserve, ask, previous.ip) > 0)
+		return previous.ip;
 	if (wanted_ip != 0 && reserve_rule_own_ms(reserve, ask, wanted_ip) > 0)
 		return wanted_ip;
 	return pick_by_hash(reserve, ask);

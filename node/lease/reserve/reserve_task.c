@@ -3,6 +3,7 @@
 #include "node/lease/reserve/reserve_impl.h"
 
 #include "proto/msg/msg_ip.h"
+#include "store/model/lookup/lookup_ended.h"
 #include "store/model/state/agreement.h"
 #include <assert.h>
 #include <string.h>
@@ -271,9 +272,11 @@ static uint64_t serial_to_tell(const struct reserve_view *view, const struct res
 {
 	struct lease lease;
 	if (entry->serial == 0 || is_still_ours(view, entry) ||
-		!model_lease_of_ip(view->model, entry->ip, &lease))
+		!(model_lease_of_ip(view->model, entry->ip, &lease) ||
+			(model_ended_lease_of_ip(view->model, entry->ip, &lease) &&
+				lease.promised_ms != 0)))
 		return entry->serial;
-	/* A node of a pair has renewed the lease whatever became of the merged one [R11]. */
+	/* A listed server has renewed the lease whatever became of the merged one [R11]. */
 	if (model_agreement(view->model)->count > 0)
 		return 0;
 	bool same = lease.state == PXE__LEASE_STATE__LEASE_BOUND &&

@@ -50,6 +50,13 @@ DIAG_VARIANT(pool_full, quarantine,
 DIAG_VARIANT(pool_full, status, ": see pxectl status");
 DIAG_CODE(pool_nearly_full, "A pool is at least 90 % used.", "; to list them all: pxectl doctor",
 	PAGE_POOL);
+DIAG_CODE(pool_blocked,
+	"A pool runs short, because expired leases cannot end while a server is down.",
+	". Start %s, or if it is permanently off, free them with: pxectl node remove %s --force",
+	"");
+DIAG_CODE(leases_not_retained,
+	"The last running server of this cluster would drop its leases from pools.",
+	". To keep them, run: pxectl cluster set retain-leases=yes", "");
 DIAG_CODE(fallback_pool_empty, "An isolated node had no address for a new machine.",
 	"; bring back the nodes that are down", "");
 DIAG_VARIANT(fallback_pool_empty, pair,

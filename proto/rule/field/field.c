@@ -408,6 +408,11 @@ static const struct field fields[] = {
 		.help = "each service address has a MAC address that moves with it, for machines "
 			"that send only one ARP request; port security must be off on the "
 			"nodes' switch ports"},
+	{OF(SETTINGS), "retain_leases", "retain_leases", "retain-leases", FIELD_TOGGLE,
+		YES_NO_OR(DEFAULT_RETAIN_LEASES), .level = 8,
+		.help = "the last running server keeps all machines, also with three or more voters; "
+			"while a server is down, the addresses of machines that have left stay "
+			"blocked"},
 	{OF(SETTINGS), "arming_limit_s", "arming_limit", "arming-limit", FIELD_SECONDS, 60,
 		365 * DAY_S, .level = 8, .usual = "none",
 		.help = "a one-time boot that erases a disk lapses if the machine has not started it "

@@ -72,6 +72,7 @@ static void doubt_lease(struct apply *a, struct lease_record *old, struct lease_
 	}
 	lease.state = OFFERED;
 	lease.since_ms = lease.released_ms = 0;
+	lease.returning = false;
 	lease.promised_ms = internal_max(lease.promised_ms, a->model->unknown_until_ms);
 	lease.expires_ms = lease.promised_ms;
 	mutate_put_lease(a, &lease);

@@ -32,6 +32,7 @@ void model_clear(struct model *model)
 	for (size_t i = 0; i < RECORD_KINDS; i++)
 		shelf_fini(&model->shelf[i]);
 	lease_table_fini(&model->leases);
+	ended_fini(&model->ended);
 	for (size_t i = 0; i < MODEL_REQUESTS_MAX; i++)
 		free(model->request_results[i]);
 	free(model->packed);
@@ -51,7 +52,10 @@ bool model_free_some(struct model *model, size_t max)
 {
 	assert(model != NULL && max > 0);
 	size_t left = max - internal_min(max, model->leases.count);
+	const size_t ended = internal_min(left, model->ended.table.count);
 	(void)lease_table_fini_some(&model->leases, max);
+	(void)lease_table_fini_some(&model->ended.table, ended);
+	left -= ended;
 	for (size_t i = 0; i < RECORD_KINDS; i++)
 		left -= shelf_fini_some(&model->shelf[i], left);
 	left -= shelf_fini_some(&model->machines.unknown, left);

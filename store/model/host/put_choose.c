@@ -186,15 +186,21 @@ static ipaddr choose_lease(const struct apply *a, const struct choose_scope *sco
 
 /* From the ends of the pools, in the order of their names: clients without a reservation are spread
  * over all of a pool, and people look for reserved addresses in one place. */
-static ipaddr choose_free(const struct apply *a, const struct choose_scope *scope)
+static ipaddr choose_free_as(
+	const struct apply *a, const struct choose_scope *scope, enum pool_use use)
 {
 	const struct pool_span *span;
 	for (size_t i = 0; (span = choose_next_pool(scope, &i)) != NULL; i++)
-		for (ipaddr ip = span->last; (ip = pool_map_previous(span, POOL_FREE, ip)) != 0;
-			ip--)
+		for (ipaddr ip = span->last; (ip = pool_map_previous(span, use, ip)) != 0; ip--)
 			if (!choose_is_used(a->choice, ip))
 				return ip;
 	return 0;
+}
+
+static ipaddr choose_free(const struct apply *a, const struct choose_scope *scope)
+{
+	const ipaddr ip = choose_free_as(a, scope, POOL_FREE);
+	return ip != 0 ? ip : choose_free_as(a, scope, POOL_REMEMBERED);
 }
 
 /* The node returns the address from its fallback pool, as it does for any new reservation. */

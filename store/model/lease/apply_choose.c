@@ -15,10 +15,9 @@
 static bool choose_reclaim(struct apply *a, const struct lease_asker *asker)
 {
 	struct lease_record *record;
-	while ((record = lease_table_first(&a->model->leases)) != NULL &&
-		internal_lease_has_ended(a->model, record, a->now_ms)) {
+	while ((record = apply_ended_next(a->model, a->now_ms)) != NULL) {
 		ipaddr ip = record->ip;
-		mutate_remove_lease(a, record);
+		apply_ended_retire(a, record);
 		if (ip >= asker->first && ip <= asker->last &&
 			pool_map_is_free(&a->model->pools, ip))
 			return true;
@@ -57,7 +56,7 @@ static bool choose_for_known_only(const struct apply *a, const struct lease_aske
 	for (size_t i = begin; i < end; i++) {
 		const struct pool_span *span = &a->model->pools.spans[i];
 		size += (uint64_t)(span->last - span->first) + 1;
-		free += span->count[POOL_FREE];
+		free += pool_span_free_count(span);
 	}
 	uint64_t most = size * (percent != 0 ? percent : DEFAULT_KNOWN_PERCENT) / 100;
 	uint64_t in_pools, held;
@@ -73,7 +72,7 @@ static bool choose_is_available(const struct apply *a, const struct lease_asker 
 {
 	return lease_asker_right_to(a, asker, ip) == LEASE_RIGHT_POOL &&
 	       !lease_asker_is_kept(a, asker, ip) &&
-	       !lease_asker_is_taken(a, asker, lease_table_find(&a->model->leases, ip));
+	       !lease_asker_is_taken(a, asker, internal_lease_at(a->model, ip));
 }
 
 /* No other client can have it, so it is safe after a recovery, too. 0: all are unusable. */
@@ -102,29 +101,57 @@ static ipaddr choose_reclaimable(const struct apply *a, const struct lease_asker
 	return 0;
 }
 
-/* An address from the pools; 0: none. */
+/* Returns the remembered address that has been free the longest, or 0. */
+static ipaddr choose_oldest(
+	const struct apply *a, const struct lease_asker *asker, const struct pool_guard *guard)
+{
+	const struct pool_map *pools = &a->model->pools;
+	struct heap_walk walk = {0};
+	const struct heap_node *node;
+	size_t begin, end = pool_map_spans_in(pools, asker->first, asker->last, &begin);
+	for (size_t i = begin; i < end; i++)
+		if (pools->spans[i].ended.remembered.count > 0 &&
+			guard->admits(guard->ctx, pools->spans[i].pool))
+			heap_walk_add(&walk, &pools->spans[i].ended.remembered);
+	while ((node = heap_walk_next(&walk)) != NULL && guard->skips(guard->ctx, node->ip))
+		;
+	heap_walk_fini(&walk);
+	return node != NULL ? node->ip : 0;
+}
+
+/* An address from the pools; 0: none. Another client's previous address is the last choice. */
 static ipaddr choose_dynamic(struct apply *a, const struct lease_asker *asker, ipaddr wanted)
 {
 	if (lease_is_unknown_time(a) || choose_for_known_only(a, asker))
 		return 0;
-	if (choose_is_available(a, asker, wanted))
+	if (!choose_is_available(a, asker, wanted))
+		wanted = 0;
+	else if (lease_table_find(&a->model->ended.table, wanted) == NULL)
 		return wanted;
 	struct choose_guarded guarded = {a->model, asker};
 	struct pool_guard guard = {&guarded, choose_guard_admits, choose_guard_skips};
 	uint64_t hash = hash_mixed(asker->who->client.data, asker->who->client.len, 0);
-	ipaddr ip = pool_map_pick(&a->model->pools, asker->first, asker->last, hash, &guard);
-	if (ip == 0 && a->is_preview)
-		return choose_reclaimable(a, asker);
-	while (ip == 0 && choose_reclaim(a, asker))
+	ipaddr ip;
+	do {
 		ip = pool_map_pick(&a->model->pools, asker->first, asker->last, hash, &guard);
-	return ip;
+		if (ip == 0)
+			ip = wanted != 0 ? wanted : choose_oldest(a, asker, &guard);
+	} while (ip == 0 && !a->is_preview && choose_reclaim(a, asker));
+	return ip == 0 && a->is_preview ? choose_reclaimable(a, asker) : ip;
+}
+
+/* The address of the asker's ended lease in this subnet, if it may have that again; 0: none. */
+static ipaddr choose_previous(const struct apply *a, const struct lease_asker *asker)
+{
+	const struct lease_record *previous = lease_asker_previous(a, asker);
+	return previous != NULL && choose_is_available(a, asker, previous->ip) ? previous->ip : 0;
 }
 
 /* The asker's reserved address, if it can have it now; 0: none or taken (said in the detail). */
 static ipaddr choose_reserved(struct apply *a, const struct lease_asker *asker)
 {
 	ipaddr ip = model_reserved_ip(a->model, asker->subnet, asker->who);
-	struct lease_record *record = ip == 0 ? NULL : lease_table_find(&a->model->leases, ip);
+	struct lease_record *record = ip == 0 ? NULL : internal_lease_at(a->model, ip);
 	if (ip != 0 && lease_asker_is_kept(a, asker, ip)) {
 		internal_refuse(a, OK,
 			"reserved address %s of host %s is %s: "
@@ -211,6 +238,10 @@ static ipaddr choose(struct apply *a, struct lease_asker *asker, ipaddr wanted, 
 	}
 	for (size_t i = 0; ip == 0 && i < count; i++) {
 		lease_asker_look_at(asker, subnets[i]);
+		ip = choose_previous(a, asker);
+	}
+	for (size_t i = 0; ip == 0 && i < count; i++) {
+		lease_asker_look_at(asker, subnets[i]);
 		if (!model_subnet_assigns(a->model, subnets[i], asker->who))
 			continue;
 		if (model_subnet_derives(a->model, subnets[i]))
@@ -261,7 +292,7 @@ ipaddr apply_choose_reserved(struct apply *a, const struct lease_asker *asker)
 		lease_asker_look_at(&at, subnets[i]);
 		ipaddr ip = model_reserved_ip(a->model, subnets[i], asker->who);
 		if (ip != 0 && !lease_asker_is_kept(a, &at, ip) &&
-			!lease_asker_is_taken(a, &at, lease_table_find(&a->model->leases, ip)))
+			!lease_asker_is_taken(a, &at, internal_lease_at(a->model, ip)))
 			return ip;
 	}
 	return 0;
@@ -269,11 +300,14 @@ ipaddr apply_choose_reserved(struct apply *a, const struct lease_asker *asker)
 
 Pxe__Verdict apply_choose_none(struct apply *a, const struct lease_asker *asker)
 {
-	size_t begin, size = 0;
+	size_t begin, size = 0, retained = 0;
 	size_t end = pool_map_spans_in(&a->model->pools, asker->first, asker->last, &begin);
-	for (size_t i = begin; i < end; i++)
-		size += (size_t)(a->model->pools.spans[i].last - a->model->pools.spans[i].first) +
-			1;
+	for (size_t i = begin; i < end; i++) {
+		const struct ended_pool *ended = &a->model->pools.spans[i].ended;
+		size += pool_span_size(&a->model->pools.spans[i]);
+		retained += ended->retained.plain.count + ended->retained.with_tenure.count +
+			    ended->ending_count;
+	}
 	const char *name = asker->subnet->name;
 	uint64_t in_pools, held;
 	if (model_subnet_derives(a->model, asker->subnet))
@@ -298,6 +332,11 @@ Pxe__Verdict apply_choose_none(struct apply *a, const struct lease_asker *asker)
 			"the remaining pool addresses of subnet %s are kept for declared hosts: "
 			"run pxectl host add, or add a pool",
 			name);
+	if (retained > 0)
+		return internal_refuse_as(a, PXE__VERDICT__VERDICT_POOL_FULL, CODE_ONLY(pool_full),
+			"subnet %s has no free address, and %zu of expired leases are blocked until "
+			"every server has confirmed their end: see pxectl status",
+			name, retained);
 	model_reserve_usage(a->model, asker->subnet, 0, &in_pools, &held);
 	if (held > 0)
 		return internal_refuse_as(a, PXE__VERDICT__VERDICT_POOL_FULL, CODE_ONLY(pool_full),

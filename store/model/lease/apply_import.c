@@ -95,8 +95,8 @@ static Pxe__Verdict import_check_others(struct apply *a, const Pxe__ClientInfo *
 		return internal_refuse_as(a, PXE__VERDICT__VERDICT_IN_USE,
 			CODE_ONLY(address_leased),
 			"address %s is leased to another client in this cluster", TEXT_IP(ip));
-	const struct lease_record *own =
-		internal_lease_of_client(a->model, subnet->name, who->client.data, who->client.len);
+	const struct lease_record *own = internal_lease_of_client(
+		&a->model->leases, subnet->name, who->client.data, who->client.len);
 	if (own != NULL && own->ip != ip && a->now_ms < own->expires_ms &&
 		!import_replaces(a, subnet, own, lease))
 		return internal_refuse(
@@ -177,8 +177,8 @@ static void import_make_way(struct apply *a, const struct import_subject *subjec
 	if (record != NULL && !internal_lease_has_ended(a->model, record, a->now_ms) &&
 		!internal_lease_is_of(a->model, record, &subject->who))
 		mutate_remove_lease(a, record);
-	const struct lease_record *own = internal_lease_of_client(
-		a->model, subject->subnet->name, subject->who.client.data, subject->who.client.len);
+	const struct lease_record *own = internal_lease_of_client(&a->model->leases,
+		subject->subnet->name, subject->who.client.data, subject->who.client.len);
 	if (own != NULL && own->ip != ip && a->now_ms < own->expires_ms)
 		mutate_remove_lease(a, lease_table_find(&a->model->leases, own->ip));
 }
@@ -195,6 +195,9 @@ static void import_keep(struct apply *a, const struct import_subject *subject)
 	lease.started_ms = a->now_ms;
 	lease.since_ms = a->now_ms;
 	lease.released_ms = 0;
+	lease.tenure_ms =
+		internal_lease_tenure_ms(a->model, internal_lease_at(a->model, ip), a->now_ms);
+	lease.returning = false;
 	lease.uuid = (ProtobufCBinaryData){0, NULL};
 	lease.node = (uint32_t)a->command->origin;
 	lease.promised_ms = internal_after(lease.expires_ms, model_mclt_ms(a->model));

@@ -5,7 +5,7 @@
  * GRACE and FREE follow from the time (lease_state_at()). A record that was ever bound to its
  * client (since_ms) is another client's only MODEL_REST_MS after its promise ended [R4] [R9]; one
  * that was only offered, when the offer ran out, or for a firm offer when that is settled [R10];
- * one in quarantine, when that ends. In a pair, each of these also waits for the agreed stamp [R11].
+ * one in quarantine, when that ends. An expired lease may then be retained [R11]: see apply_ended.c.
  *
  * The same machine is one client: several hardware addresses that one host declares share its IPv4
  * lease [P6].
@@ -43,7 +43,7 @@ static struct lease_record *lease_write(struct apply *a, Pxe__Lease *lease)
 }
 
 /* The lease of `ip` for the asker to build on: its machine's own as it is, else a fresh one. Of a
- * lease that ended, and was not yet swept, only what is known of the client is kept. */
+ * lease that ended, only what is known of the client is kept. */
 static Pxe__Lease lease_draft(struct apply *a, const struct lease_asker *asker,
 	struct lease_record *record, ipaddr ip, uint8_t ip_bytes[IP_BYTES_MAX])
 {
@@ -51,8 +51,11 @@ static Pxe__Lease lease_draft(struct apply *a, const struct lease_asker *asker,
 	Pxe__Lease lease = PXE__LEASE__INIT;
 	if (record != NULL && lease_asker_is_mine(a, asker, record))
 		lease = lease_record_view(record, ip_bytes);
-	if (record != NULL && internal_lease_has_ended(a->model, record, a->now_ms))
+	if (record != NULL &&
+		(ended_is_record(record) || internal_lease_has_ended(a->model, record, a->now_ms)))
 		lease.since_ms = lease.promised_ms = lease.released_ms = 0;
+	lease.tenure_ms = internal_lease_tenure_ms(a->model, record, a->now_ms);
+	lease.returning = false;
 	lease.ip = msg_ip_field(ip, ip_bytes);
 	lease.client = who->client;
 	lease.mac = who->mac;
@@ -66,12 +69,19 @@ static Pxe__Lease lease_draft(struct apply *a, const struct lease_asker *asker,
 	return lease;
 }
 
+/* Returns true if only an ended lease remains of the record when its client gives it up. */
+static bool lease_ends_at_once(const struct lease_record *record)
+{
+	return lease_binds_nobody(record) ||
+	       (record->state == OFFERED && record->is_returning && !lease_is_firm_offer(record));
+}
+
 /* An offer that nobody waits for any more: gone, or back to the grace that it had. A firm offer
  * expires now. Returns what is left of it. */
 static struct lease_record *lease_withdraw(struct apply *a, struct lease_record *record)
 {
-	if (lease_binds_nobody(record)) {
-		mutate_remove_lease(a, record);
+	if (lease_ends_at_once(record)) {
+		apply_ended_retire(a, record);
 		return NULL;
 	}
 	uint8_t ip_bytes[IP_BYTES_MAX];
@@ -115,14 +125,12 @@ static void lease_withdraw_others(struct apply *a, const struct lease_asker *ask
 
 static bool lease_room_below(struct apply *a, size_t limit)
 {
-	struct lease_record *first = lease_table_first(&a->model->leases);
 	if (a->model->leases.count < limit)
 		return true;
-	if (!internal_lease_has_ended(a->model, first, a->now_ms))
-		return false;
-	if (!a->is_preview)
-		mutate_remove_lease(a, first);
-	return true;
+	struct lease_record *first = apply_ended_next(a->model, a->now_ms);
+	if (first != NULL && !a->is_preview)
+		apply_ended_retire(a, first);
+	return first != NULL;
 }
 
 bool apply_lease_make_room(struct apply *a)
@@ -192,7 +200,7 @@ static void lease_make_firm(
  */
 static struct lease_record *lease_hold(struct apply *a, const struct lease_asker *asker, ipaddr ip)
 {
-	struct lease_record *record = lease_table_find(&a->model->leases, ip);
+	struct lease_record *record = internal_lease_at(a->model, ip);
 	bool is_mine = record != NULL && lease_asker_is_mine(a, asker, record);
 	if (is_mine && lease_is_live(a, record, BOUND))
 		return record;
@@ -206,6 +214,10 @@ static struct lease_record *lease_hold(struct apply *a, const struct lease_asker
 	lease.expires_ms = internal_max(old_ms, internal_after(a->now_ms, hold_ms));
 	lease.promised_ms = internal_max(lease.promised_ms, lease.expires_ms);
 	lease.started_ms = a->now_ms;
+	lease.returning =
+		is_mine && lease.since_ms == 0 &&
+		state_level_is(a->model, STATE_LEVEL_ENDED_LEASES) &&
+		(ended_is_record(record) || record->since_ms != 0 || record->is_returning);
 	if (model_offers_are_firm(a->model))
 		lease_make_firm(a, asker, ip, &lease);
 	return lease_write(a, &lease);
@@ -316,7 +328,7 @@ static struct lease_record *lease_grant(
 {
 	uint64_t mclt_ms = model_mclt_ms(a->model);
 	uint64_t time_ms = lease_time_ms(a, asker, ip, bind);
-	struct lease_record *record = lease_table_find(&a->model->leases, ip);
+	struct lease_record *record = internal_lease_at(a->model, ip);
 	uint8_t ip_bytes[IP_BYTES_MAX];
 	Pxe__Lease lease = lease_draft(a, asker, record, ip, ip_bytes);
 	lease.state = BOUND;
@@ -438,7 +450,7 @@ static Pxe__Verdict lease_bind(struct apply *a, struct lease_asker asker, const 
 	if (model_is_relay_address(asker.who, ip))
 		return internal_refuse(a, PXE__VERDICT__VERDICT_IN_USE,
 			"address %s is in use by a relay: exclude it from its pool", TEXT_IP(ip));
-	struct lease_record *record = lease_table_find(&a->model->leases, ip);
+	struct lease_record *record = internal_lease_at(a->model, ip);
 	/* After a recovery an old offer says nothing: those who are gone may have passed it on. */
 	if (lease_asker_is_taken(a, &asker, record) && lease_is_passed_on(a, record))
 		return lease_kept_for_now(a, ip);
@@ -471,7 +483,7 @@ static Pxe__Verdict lease_bind(struct apply *a, struct lease_asker asker, const 
 		return PXE__VERDICT__VERDICT_RESERVE; /* the detail says what will come */
 	if (verdict != OK)
 		return verdict;
-	if (record == NULL && lease_make_room_for(a, &asker, ip) != OK)
+	if ((record == NULL || ended_is_record(record)) && lease_make_room_for(a, &asker, ip) != OK)
 		return PXE__VERDICT__VERDICT_LIMIT;
 	if (*ret_renewed)
 		own = lease_grant(a, &asker, ip, bind);
@@ -581,8 +593,8 @@ Pxe__Verdict apply_lease_release(struct apply *a, const Pxe__Release *release)
 	if (verdict != OK)
 		return verdict;
 	internal_lease_copy(record, &a->result->lease);
-	if (lease_binds_nobody(record))
-		mutate_remove_lease(a, record);
+	if (lease_ends_at_once(record))
+		apply_ended_retire(a, record);
 	else
 		internal_lease_copy(lease_end(a, record), &a->result->lease);
 	return OK;
@@ -636,6 +648,7 @@ struct lease_record *apply_lease_quarantine(
 		!internal_lease_has_ended(a->model, old, a->now_ms)) {
 		/* Whoever does not know of this may still extend the lease, or acknowledge it. */
 		lease.promised_ms = old->promised_ms;
+		lease.tenure_ms = internal_lease_tenure_ms(a->model, old, a->now_ms);
 		lease.released_ms = old->released_ms;
 		if (lease.released_ms == 0 && state_level_is(a->model, STATE_LEVEL_DATED_DECLINE))
 			lease.released_ms = a->now_ms;
@@ -665,7 +678,7 @@ Pxe__Verdict apply_lease_decline(struct apply *a, const Pxe__Decline *decline)
 	if (lease_table_find(&a->model->leases, ip) == NULL && lease_make_room(a) != OK)
 		return PXE__VERDICT__VERDICT_LIMIT;
 	internal_lease_copy(apply_lease_quarantine(a, ip, model_subnet_of(a->model, ip)->name,
-				    lease_table_find(&a->model->leases, ip)),
+				    internal_lease_at(a->model, ip)),
 		&a->result->lease);
 	return OK;
 }
@@ -682,8 +695,7 @@ static const Pxe__Token *lease_due_token(const struct model *model, uint64_t now
 
 bool model_sweep_due(const struct model *model, uint64_t now_ms)
 {
-	const struct lease_record *first = lease_table_first(&model->leases);
-	return (first != NULL && internal_lease_has_ended(model, first, now_ms)) ||
+	return apply_ended_next(model, now_ms) != NULL || apply_ended_excess(model) != NULL ||
 	       apply_reserve_sweep_due(model, now_ms) || apply_image_sweep_due(model, now_ms) ||
 	       lease_due_token(model, now_ms) != NULL;
 }
@@ -694,11 +706,10 @@ Pxe__Verdict apply_lease_sweep(struct apply *a, const Pxe__Sweep *sweep)
 	if (left > LEASE_SWEEP_MAX)
 		left = LEASE_SWEEP_MAX;
 	struct lease_record *record;
-	while (left > 0 && (record = lease_table_first(&a->model->leases)) != NULL &&
-		internal_lease_has_ended(a->model, record, a->now_ms)) {
+	for (; left > 0 && (record = apply_ended_excess(a->model)) != NULL; left--)
 		mutate_remove_lease(a, record);
-		left--;
-	}
+	for (; left > 0 && (record = apply_ended_next(a->model, a->now_ms)) != NULL; left--)
+		apply_ended_retire(a, record);
 	left -= apply_reserve_sweep(a, left);
 	left -= apply_image_sweep(a, left);
 	const Pxe__Token *token;

@@ -49,6 +49,18 @@ static bool merge_is_derived(const struct merge_entry *entry)
 	return derived_ip_is_of(entry->ip, client.data, client.len);
 }
 
+/* The node may continue to extend the lease without learning of this merge, so it shares the lease even
+ * if it is still absent [R11]. */
+static uint64_t merge_tenure_ms(const struct apply *a, const struct merge_entry *entry)
+{
+	const struct agreement_member *node =
+		agreement_find(&a->model->agreement, a->command->origin);
+	const uint64_t tenure_ms = internal_lease_tenure_ms(
+		a->model, internal_lease_at(a->model, entry->ip), a->now_ms);
+	return node != NULL && node->absent_ms != 0 ? internal_min(tenure_ms, node->absent_ms)
+						    : tenure_ms;
+}
+
 /* ---- what becomes of an entry ---- */
 
 /* The lease of a client to whom the cluster has not leased the address. */
@@ -78,6 +90,7 @@ static void merge_new_lease(struct apply *a, const struct merge_entry *entry)
 	uint64_t latest_ms = entry->told->expires_ms != 0 ? lease.expires_ms : a->now_ms;
 	lease.started_ms = latest_ms > mclt_ms ? latest_ms - mclt_ms : 1;
 	lease.since_ms = lease.started_ms;
+	lease.tenure_ms = merge_tenure_ms(a, entry);
 	lease.node = (uint32_t)a->command->origin;
 	apply_lease_make_room(a);
 	mutate_put_lease(a, &lease);
@@ -114,6 +127,8 @@ static void merge_extended(struct apply *a, const struct merge_entry *entry)
 	lease.promised_ms =
 		internal_max(internal_max(lease.promised_ms, entry->promised_ms), lease.expires_ms);
 	lease.released_ms = 0;
+	lease.tenure_ms = merge_tenure_ms(a, entry);
+	lease.returning = false;
 	if (lease.since_ms == 0)
 		lease.since_ms = internal_max(lease.started_ms, 1);
 	if (state_level_is(a->model, STATE_LEVEL_MERGED_ANEW))
@@ -147,7 +162,7 @@ static void merge_over_quarantine(struct apply *a, struct merge_entry *entry)
 
 static void merge_declined(struct apply *a, const struct merge_entry *entry)
 {
-	if (entry->record == NULL)
+	if (entry->record == NULL || ended_is_record(entry->record))
 		apply_lease_make_room(a);
 	apply_lease_quarantine(a, entry->ip, merge_subnet(a, entry), entry->record);
 }
@@ -242,7 +257,10 @@ static enum merge_outcome merge_known(struct apply *a, struct merge_entry *entry
 {
 	if (entry->block != NULL)
 		return merge_conflict(a, entry);
-	if (entry->record != NULL && entry->record->state == PXE__LEASE_STATE__LEASE_DECLINED) {
+	/* A retained quarantine has no client either. */
+	if (entry->record != NULL &&
+		(entry->record->state == PXE__LEASE_STATE__LEASE_DECLINED ||
+			(ended_is_record(entry->record) && entry->record->client_bytes == 0))) {
 		if (!entry->told->declined)
 			merge_over_quarantine(a, entry);
 		return MERGE_DONE;
@@ -257,7 +275,7 @@ static enum merge_outcome merge_known(struct apply *a, struct merge_entry *entry
 		return MERGE_STALE;
 	if (entry->told->declined)
 		merge_declined_known(a, entry);
-	else if (entry->record != NULL)
+	else if (entry->record != NULL && !ended_is_record(entry->record))
 		merge_extended(a, entry);
 	else
 		merge_new_lease(a, entry);
@@ -272,7 +290,7 @@ static enum merge_outcome merge_judge(struct apply *a, const Pxe__IsolatedLease 
 		.ip = msg_ip_get(told->ip),
 		.promised_ms = internal_after(a->now_ms, model_mclt_bound_ms(a->model))};
 	entry.block = model_block_of(a->model, entry.ip);
-	entry.record = lease_table_find(&a->model->leases, entry.ip);
+	entry.record = internal_lease_at(a->model, entry.ip);
 	if (entry.record != NULL && internal_lease_has_ended(a->model, entry.record, a->now_ms))
 		entry.record = NULL;
 	return told->serial != 0 ? merge_reserve(a, &entry) : merge_known(a, &entry);

@@ -4,11 +4,13 @@
  *     ^                |
  *     '---- return ----'---- owner removed by force, and its leases are over [R7] ---> free
  *
- * No lease record stands for an address that is in a block, and no address is in two. A bit of a
+ * No lease but a remembered one stands for an address that is in a block, and no address is in two. A bit of a
  * block is cleared only by its owner's own word, or when the owner can have no lease running any
  * more; so whatever old state another node acts on, it never leases the address, and the owner's
  * own old state is made good by its journal [R2].
  */
+#include "proto/base/array.h"
+#include "store/model/lookup/lookup_ended.h"
 #include "store/model/lookup/usage.h"
 #include "store/model/update/mutate.h"
 
@@ -76,6 +78,30 @@ static void reserve_give_span(
 	}
 }
 
+static int reserve_order_ips(const void *a, const void *b)
+{
+	const ipaddr one = *(const ipaddr *)a, other = *(const ipaddr *)b;
+	return (one > other) - (one < other);
+}
+
+/* Gives the addresses that have been free the longest. A block lies within one pool. */
+static void reserve_give_remembered(
+	struct apply *a, struct reserve_gift *gift, const Pxe__Subnet *subnet)
+{
+	ipaddr ips[RESERVE_GIVE_MAX];
+	const size_t count =
+		model_oldest_remembered(a->model, subnet, &(struct model_age){0}, ips, gift->left);
+	ARRAY_SORT(ips, count, reserve_order_ips);
+	for (size_t i = 0; i < count;) {
+		const ipaddr first_ip = ips[i] - ips[i] % MODEL_BLOCK_IPS;
+		const ipaddr last_ip = pool_map_span_of(&a->model->pools, ips[i])->last;
+		uint64_t mask = 0;
+		for (; i < count && ips[i] - first_ip < MODEL_BLOCK_IPS && ips[i] <= last_ip; i++)
+			mask |= UINT64_C(1) << (unsigned)(ips[i] - first_ip);
+		reserve_give_window(a, gift, first_ip, mask);
+	}
+}
+
 static void reserve_give_subnet(
 	struct apply *a, struct reserve_gift *gift, const Pxe__Subnet *subnet)
 {
@@ -126,6 +152,8 @@ Pxe__Verdict apply_reserve_give(struct apply *a, const Pxe__ReserveGive *give)
 	uint32_t count = give->count < RESERVE_GIVE_MAX ? give->count : RESERVE_GIVE_MAX;
 	struct reserve_gift gift = {.owner = give->owner, .subnet = subnet->name, .left = count};
 	reserve_give_subnet(a, &gift, subnet);
+	if (gift.left == count)
+		reserve_give_remembered(a, &gift, subnet);
 	if (gift.left == count)
 		return internal_refuse(a, PXE__VERDICT__VERDICT_POOL_FULL,
 			"no address of subnet %s is free", subnet->name);

@@ -146,21 +146,6 @@ Pxe__Verdict apply_settle(struct apply *a, const Pxe__Settle *settle)
 	return OK;
 }
 
-Pxe__Verdict apply_agree(struct apply *a, const Pxe__Agree *agree)
-{
-	if (agree->n_pair != 0 && (agree->n_pair != 2 || agree->pair[0] == agree->pair[1]))
-		return internal_refuse(a, INVALID, "a pair must have two members");
-	for (size_t i = 0; i < agree->n_pair; i++) {
-		const Pxe__Member *member = model_member(a->model, agree->pair[i]);
-		if (member == NULL || member->forced)
-			return internal_refuse(
-				a, CONFLICT, "a member of the pair has been removed");
-	}
-	agreement_step(&a->model->agreement, agree, a->now_ms);
-	mutate_put_clock(a);
-	return OK;
-}
-
 uint64_t model_unsettled_ms(const struct model *model)
 {
 	uint64_t oldest = UINT64_MAX;

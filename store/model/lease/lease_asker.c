@@ -123,16 +123,15 @@ bool lease_is_firm_offer(const struct lease_record *record)
 
 bool lease_binds_nobody(const struct lease_record *record)
 {
-	if (record->state == PXE__LEASE_STATE__LEASE_DECLINED)
-		return record->promised_ms == 0;
-	return record->state == OFFERED && record->since_ms == 0 && !lease_is_firm_offer(record);
+	return !internal_lease_binds(record);
 }
 
 bool lease_is_passed_on(const struct apply *a, const struct lease_record *record)
 {
 	return lease_is_unknown_time(a) &&
-	       (record->free_at_ms <= a->now_ms || lease_binds_nobody(record) ||
-		       lease_is_firm_offer(record));
+	       (ended_is_record(record) || record->free_at_ms <= a->now_ms ||
+		       lease_binds_nobody(record) ||
+		       (record->state == OFFERED && record->since_ms == 0));
 }
 
 enum lease_right lease_asker_right_to(
@@ -172,19 +171,20 @@ static size_t lease_sibling(
 	return mac.len + 1;
 }
 
-struct lease_record *lease_asker_own(const struct apply *a, const struct lease_asker *asker)
+static struct lease_record *lease_newest(
+	const struct apply *a, const struct lease_table *table, const struct lease_asker *asker)
 {
 	const char *subnet = asker->subnet->name;
 	ProtobufCBinaryData client = asker->who->client;
 	struct lease_record *best =
-		internal_lease_of_client(a->model, subnet, client.data, client.len);
+		internal_lease_of_client(table, subnet, client.data, client.len);
 	size_t ports = asker->machine == NULL || ip_is6(asker->first) ? 0 : asker->machine->n_mac;
 	for (size_t i = 0; i < ports; i++) {
 		uint8_t sibling[MODEL_CLIENT_MAX];
 		size_t bytes = lease_sibling(asker, i, sibling);
 		struct lease_record *other = NULL;
 		if (bytes > 0)
-			other = internal_lease_of_client(a->model, subnet, sibling, bytes);
+			other = internal_lease_of_client(table, subnet, sibling, bytes);
 		if (other != NULL && (best == NULL || other->started_ms > best->started_ms))
 			best = other;
 	}
@@ -192,4 +192,15 @@ struct lease_record *lease_asker_own(const struct apply *a, const struct lease_a
 	if (best == NULL || !ip_same_family(best->ip, asker->first))
 		return NULL;
 	return lease_is_passed_on(a, best) ? NULL : best;
+}
+
+struct lease_record *lease_asker_own(const struct apply *a, const struct lease_asker *asker)
+{
+	return lease_newest(a, &a->model->leases, asker);
+}
+
+struct lease_record *lease_asker_previous(const struct apply *a, const struct lease_asker *asker)
+{
+	return a->model->ended.table.count > 0 ? lease_newest(a, &a->model->ended.table, asker)
+					       : NULL;
 }

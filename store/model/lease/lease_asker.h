@@ -44,6 +44,8 @@ enum lease_right lease_asker_right_to(
 	const struct apply *a, const struct lease_asker *asker, ipaddr ip);
 /* The lease of the asker's machine in the subnet that was granted last; NULL: none. */
 struct lease_record *lease_asker_own(const struct apply *a, const struct lease_asker *asker);
+/* The same among the ended leases. */
+struct lease_record *lease_asker_previous(const struct apply *a, const struct lease_asker *asker);
 
 bool lease_is_client(const struct lease_record *record, ProtobufCBinaryData client);
 /* In this state, and not over. */

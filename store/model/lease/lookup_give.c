@@ -1,5 +1,6 @@
 /* store/model/lease/lookup_give.c: how many addresses of a subnet each member holds for itself, and is to
  * hold. Pure. */
+#include "store/model/lookup/lookup_ended.h"
 #include "store/model/state/internal.h"
 
 /* With that default, the most that one of three or more voters holds: the others keep the quorum
@@ -16,13 +17,8 @@ static uint64_t lookup_held(const struct model *model, const Pxe__Subnet *subnet
 void model_reserve_usage(const struct model *model, const Pxe__Subnet *subnet, uint64_t owner,
 	uint64_t *ret_free, uint64_t *ret_held)
 {
-	ipaddr first, last;
-	size_t begin;
-	internal_subnet_range(subnet, &first, &last);
-	size_t end = pool_map_spans_in(&model->pools, first, last, &begin);
-	*ret_free = 0;
-	for (size_t i = begin; i < end; i++)
-		*ret_free += model->pools.spans[i].count[POOL_FREE];
+	const struct model_free count = model_free_of(model, subnet);
+	*ret_free = count.unused + count.remembered;
 	*ret_held = lookup_held(model, subnet, owner);
 }
 
@@ -61,7 +57,9 @@ static uint64_t lookup_pair_target(uint64_t addresses)
 	return internal_max(addresses * 3 / 8, internal_min((addresses + 2) / 3, most));
 }
 
-uint64_t model_reserve_target(const struct model *model, const Pxe__Subnet *subnet, uint64_t member)
+/* `free` is the number of addresses outside the fallback pools that count. */
+static uint64_t lookup_target(
+	const struct model *model, const Pxe__Subnet *subnet, uint64_t member, uint64_t free)
 {
 	const struct shelf *members = &model->shelf[RECORD_MEMBER];
 	/* While leases are out that nobody knows, the node's own block is all that it can lease. */
@@ -69,13 +67,13 @@ uint64_t model_reserve_target(const struct model *model, const Pxe__Subnet *subn
 		return lookup_held(model, subnet, member);
 	if (!lookup_has_reserve(model_member(model, member)) || members->count < 2)
 		return 0;
-	uint64_t sharers = 0, free, held;
+	const uint64_t held = lookup_held(model, subnet, 0);
+	uint64_t sharers = 0;
 	for (size_t i = 0; i < members->count; i++)
 		sharers += lookup_has_reserve((const Pxe__Member *)members->records[i]->message);
 	const Pxe__Settings *settings = model_settings(model);
 	bool is_default = settings == NULL || settings->reserve_percent == 0;
 	uint32_t percent = is_default ? DEFAULT_RESERVE_PERCENT : settings->reserve_percent;
-	model_reserve_usage(model, subnet, 0, &free, &held);
 	if (sharers == 2 && lookup_is_default_pair(model))
 		return lookup_pair_target(free + held);
 	uint64_t target = (free + held) * percent / 100 / sharers;
@@ -87,6 +85,25 @@ uint64_t model_reserve_target(const struct model *model, const Pxe__Subnet *subn
 	/* A dead member's addresses count in `held`, and it cannot return them. This bound is above
 	 * the share while all members follow their targets. */
 	return internal_min(target, (free + lookup_held(model, subnet, member)) * percent / 100);
+}
+
+uint64_t model_reserve_target(const struct model *model, const Pxe__Subnet *subnet, uint64_t member)
+{
+	const struct model_free count = model_free_of(model, subnet);
+	return lookup_target(model, subnet, member, count.unused + count.remembered);
+}
+
+/* A machine cannot get its previous address from a fallback pool. So while the subnet has an unused
+ * address, fallback pools grow only to their share of those. */
+uint64_t model_reserve_lack(const struct model *model, const Pxe__Subnet *subnet, uint64_t member)
+{
+	const struct model_free count = model_free_of(model, subnet);
+	const uint64_t free = count.unused > 0 ? count.unused : count.remembered;
+	const uint64_t target = lookup_target(model, subnet, member, free);
+	const uint64_t held = lookup_held(model, subnet, member);
+	uint64_t least, most;
+	model_reserve_limits(model, target, &least, &most);
+	return held < least ? internal_min(target - held, free) : 0;
 }
 
 void model_reserve_limits(

@@ -94,8 +94,9 @@ bool model_is_fixed_to(
 		return false;
 	/* An offer or a lease that was there before the reservation may go on: who does not know
 	 * better leaves it alone, whatever its own clock says. */
-	const struct lease_record *record = lease_table_find(&model->leases, ip);
-	if (record != NULL && !internal_lease_is_of(model, record, who))
+	const struct lease_record *record = internal_lease_at(model, ip);
+	if (record != NULL && (!ended_is_record(record) || ended_is_retained(record)) &&
+		!internal_lease_is_of(model, record, who))
 		return false;
 	return model_block_of(model, ip) == NULL && internal_hold_admits(model, ip, who);
 }

@@ -256,6 +256,8 @@ void internal_lease_copy(const struct lease_record *record, struct lease *ret_le
 		.started_ms = record->started_ms,
 		.since_ms = record->since_ms,
 		.released_ms = record->released_ms,
+		.tenure_ms = record->tenure_ms,
+		.is_returning = record->is_returning,
 		.client_len = record->client_bytes,
 	};
 	if (record->mac_bytes <= sizeof(ret_lease->mac)) {
@@ -291,7 +293,12 @@ Pxe__LeaseState model_lease_state(
 	const Pxe__LeaseState state = lease_state_at(lease, now_ms);
 	if (state != PXE__LEASE_STATE__LEASE_FREE || lease->since_ms == 0)
 		return state;
-	const uint64_t horizon_ms = agreement_horizon_ms(&model->agreement, now_ms);
+	if (state_level_is(model, STATE_LEVEL_ENDED_LEASES))
+		return lease->state != state &&
+				       agreement_is_shared(&model->agreement, lease->tenure_ms)
+			       ? PXE__LEASE_STATE__LEASE_GRACE
+			       : state;
+	const uint64_t horizon_ms = internal_horizon_ms(model, now_ms);
 	return lease_state_at(lease, horizon_ms) == state ? state : PXE__LEASE_STATE__LEASE_GRACE;
 }
 
@@ -319,13 +326,13 @@ bool model_lease_of_ip(const struct model *model, ipaddr ip, struct lease *ret_l
 	return true;
 }
 
-struct lease_record *internal_lease_of_client(
-	const struct model *model, const char *subnet, const uint8_t *client, size_t client_bytes)
+struct lease_record *internal_lease_of_client(const struct lease_table *table, const char *subnet,
+	const uint8_t *client, size_t client_bytes)
 {
 	struct lease_record *best = NULL, *next;
 	size_t cursor = 0;
-	while ((next = lease_table_next_of_client(
-			&model->leases, subnet, client, client_bytes, &cursor)) != NULL) {
+	while ((next = lease_table_next_of_client(table, subnet, client, client_bytes, &cursor)) !=
+		NULL) {
 		if (next->state == PXE__LEASE_STATE__LEASE_DECLINED)
 			continue;
 		if (best == NULL || next->started_ms > best->started_ms ||
@@ -339,7 +346,7 @@ bool model_lease_of_client(const struct model *model, const char *subnet, const 
 	size_t client_bytes, struct lease *ret_lease)
 {
 	const struct lease_record *record =
-		internal_lease_of_client(model, subnet, client, client_bytes);
+		internal_lease_of_client(&model->leases, subnet, client, client_bytes);
 	if (record == NULL)
 		return false;
 	internal_lease_copy(record, ret_lease);
@@ -376,14 +383,15 @@ ipaddr internal_host_ip_in(const Pxe__Host *host, ipaddr first, ipaddr last)
 static uint64_t *lookup_count_over(const struct model *model, uint64_t now_ms)
 {
 	const struct pool_map *pools = &model->pools;
-	now_ms = agreement_horizon_ms(&model->agreement, now_ms);
+	now_ms = internal_horizon_ms(model, now_ms);
 	uint64_t *over = mem_calloc(pools->span_count + 1, sizeof(*over));
 	uint64_t until_ms = internal_after(now_ms, MODEL_REST_MS);
 	const struct lease_record *record;
 	size_t cursor = 0;
 	while ((record = lease_table_next_free(&model->leases, until_ms, &cursor)) != NULL) {
 		const struct pool_span *span = pool_map_span_of(pools, record->ip);
-		if (span == NULL || !pool_map_is(span, record->ip, POOL_LEASED))
+		if (span == NULL || !pool_map_is(span, record->ip, POOL_LEASED) ||
+			internal_lease_is_shared(model, record))
 			continue;
 		struct lease lease;
 		bool is_over = record->free_at_ms <= now_ms;
@@ -394,6 +402,19 @@ static uint64_t *lookup_count_over(const struct model *model, uint64_t now_ms)
 		over[span - pools->spans] += is_over ? 1 : 0;
 	}
 	return over;
+}
+
+static uint64_t lookup_count_blocked(
+	const struct model *model, const struct ended_retained *retained)
+{
+	if (!agreement_has_absent(&model->agreement))
+		return 0;
+	uint64_t count = retained->plain.count;
+	for (size_t i = 0; i < retained->with_tenure.count; i++)
+		count += agreement_blocker(&model->agreement,
+				 lease_record_of_released(retained->with_tenure.nodes[i])
+					 ->tenure_ms) != NULL;
+	return count;
 }
 
 size_t model_pool_uses(
@@ -414,6 +435,7 @@ size_t model_pool_uses(
 		ret_uses[i].used = span->count[POOL_RESERVED] + span->count[POOL_LEASED] -
 				   over[span - model->pools.spans];
 		ret_uses[i].reserve = span->in_blocks;
+		ret_uses[i].retained = lookup_count_blocked(model, &span->ended.retained);
 	}
 	free(over);
 	return count;
@@ -494,10 +516,14 @@ void internal_visit_lease(struct lease_record *record, const struct model_sink *
 
 static void lookup_visit_leases(const struct model *model, const struct model_sink *visitor)
 {
-	struct lease_record **sorted = lease_table_sorted(&model->leases);
-	for (size_t i = 0; i < model->leases.count; i++)
-		internal_visit_lease(sorted[i], visitor);
-	free(sorted);
+	struct lease_order *order = lease_order_new(&model->leases, &model->ended.table);
+	while (lease_order_step(order))
+		;
+	for (struct lease_record *record; (record = lease_order_take(order)) != NULL;) {
+		internal_visit_lease(record, visitor);
+		lease_record_let_go(record);
+	}
+	lease_order_free(order);
 }
 
 void model_each_record(const struct model *model, const struct model_sink *visitor)

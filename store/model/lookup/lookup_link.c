@@ -75,7 +75,7 @@ struct model_link_room model_link_room(
 			if (!internal_pool_admits(model, subnets[i], who, span->pool))
 				continue;
 			room.has_pool = true;
-			room.free += span->count[POOL_FREE] + span->count[POOL_KEPT];
+			room.free += pool_span_free_count(span) + span->count[POOL_KEPT];
 		}
 	}
 	return room;
@@ -95,7 +95,7 @@ const Pxe__Pool *model_next_usable_pool(const struct model *model, const Pxe__Su
 	for (; at < end; at++) {
 		const struct pool_span *span = &model->pools.spans[at];
 
-		if (span->count[POOL_FREE] > 0 &&
+		if (pool_span_free_count(span) > 0 &&
 			internal_pool_admits(model, subnet, who, span->pool))
 			return span->pool;
 	}

@@ -19,6 +19,32 @@ static bool wait_hold_admits(
 	       (host->uuid.len > 0 && internal_same_bytes(hold->uuid, host->uuid));
 }
 
+static void wait_add_retained(
+	const struct model *model, const Pxe__Host *host, ipaddr ip, struct model_wait *wait)
+{
+	const struct lease_record *record = lease_table_find(&model->ended.table, ip);
+	const struct agreement_member *blocker =
+		ended_is_retained(record) ? agreement_blocker(&model->agreement, record->tenure_ms)
+					  : NULL;
+
+	if (blocker == NULL || internal_machine_of_lease(model, record) == host)
+		return;
+	wait->absent = blocker->id;
+	wait->until_ms = internal_max(wait->until_ms, blocker->until_ms);
+}
+
+static void wait_each_unwanted(const struct model *model, const struct heap *heap,
+	void (*visit)(void *ctx, const Pxe__Host *host, ipaddr ip), void *ctx)
+{
+	for (size_t i = 0; i < heap->count; i++) {
+		const ipaddr ip = heap->nodes[i]->ip;
+		const Pxe__Host *host = model_host_of_ip(model, ip);
+
+		if (host != NULL && !model_is_on_hold(model, ip))
+			visit(ctx, host, ip);
+	}
+}
+
 struct model_wait model_wait_of(const struct model *model, const Pxe__Host *host, ipaddr ip)
 {
 	const Pxe__Block *block = model_block_of(model, ip);
@@ -29,6 +55,7 @@ struct model_wait model_wait_of(const struct model *model, const Pxe__Host *host
 
 	if (block != NULL && block->free_at_ms == 0)
 		wait.owner = block->owner;
+	wait_add_retained(model, host, ip, &wait);
 	(void)model_lease_of_ip(model, ip, &lease);
 	while ((hold = reserve_map_next_hold(&model->reserves, ip, &cursor)) != NULL) {
 		if (wait_hold_admits(hold, host, (ProtobufCBinaryData){lease.mac_len, lease.mac}))
@@ -59,6 +86,8 @@ void model_each_waiting(const struct model *model,
 			visit(ctx, host, ip);
 		previous_ip = ip;
 	}
+	wait_each_unwanted(model, &model->ended.unwanted.plain, visit, ctx);
+	wait_each_unwanted(model, &model->ended.unwanted.with_tenure, visit, ctx);
 	for (size_t i = 0; (block = internal_at(model, RECORD_BLOCK, i)) != NULL; i++) {
 		uint64_t unusable = block->mask & ~model_block_usable(model, block, &leased);
 
@@ -82,8 +111,11 @@ static bool wait_is_from_pool(const struct model *model, ipaddr ip)
 	       model_host_of_ip(model, ip) == NULL;
 }
 
-struct model_promises model_pool_promises(const struct model *model)
+struct model_promises model_pool_promises(const struct model *model, uint64_t member)
 {
+	const struct agreement_member *listed = agreement_find(&model->agreement, member);
+	const bool retains = state_level_is(model, STATE_LEVEL_ENDED_LEASES) && listed != NULL &&
+			     listed->until_ms == 0;
 	struct model_promises promises = {0, 0};
 
 	for (size_t i = 0; i < model->leases.count; i++) {
@@ -94,6 +126,7 @@ struct model_promises model_pool_promises(const struct model *model)
 		if ((!is_first && record->promised_ms <= promises.last_ms) ||
 			record->state != PXE__LEASE_STATE__LEASE_BOUND ||
 			record->released_ms != 0 || record->expires_ms <= model->stamp_ms ||
+			(retains && agreement_member_shares(listed, record->tenure_ms)) ||
 			record->promised_ms == UINT64_MAX || !wait_is_from_pool(model, record->ip))
 			continue;
 		promises.first_ms = is_first ? record->promised_ms : promises.first_ms;

@@ -26,7 +26,7 @@ struct still *still_empty_new(void)
 struct still *still_of_leases_new(const struct model *model)
 {
 	struct still *still = still_empty_new();
-	still->leases = lease_order_new(&model->leases);
+	still->leases = lease_order_new(&model->leases, NULL);
 	return still;
 }
 
@@ -72,8 +72,9 @@ void still_add(struct still *still, const struct model *model, struct still_part
 
 struct still *still_new(const struct model *model)
 {
-	struct still *still = still_of_leases_new(model);
+	struct still *still = still_empty_new();
 	size_t count = 1;
+	still->leases = lease_order_new(&model->leases, &model->ended.table);
 	for (size_t kind = 0; kind < RECORD_KINDS; kind++)
 		count += model->shelf[kind].count;
 	still->others.records = mem_alloc(count * sizeof(struct shelf_record *));

@@ -13,8 +13,8 @@ static bool has_lease(const struct model *model, const Pxe__Subnet *subnet, cons
 		if (host->mac[i].len == 0 || host->mac[i].len > MAC_BYTES_MAX)
 			continue;
 		memcpy(client + 1, host->mac[i].data, host->mac[i].len);
-		if (internal_lease_of_client(model, subnet->name, client, 1 + host->mac[i].len) !=
-			NULL)
+		if (internal_lease_of_client(
+			    &model->leases, subnet->name, client, 1 + host->mac[i].len) != NULL)
 			return true;
 	}
 	return false;
@@ -60,7 +60,7 @@ static size_t *count_of(struct model *model, const Pxe__Lease *lease)
 {
 	const ProtobufCBinaryData client = lease->client;
 
-	if (lease->state == PXE__LEASE_STATE__LEASE_DECLINED || client.len < 2 ||
+	if ((lease->state != OFFERED && lease->state != BOUND) || client.len < 2 ||
 		client.len > 1 + MAC_BYTES_MAX || client.data[0] != HTYPE_ETHERNET)
 		return NULL;
 	const Pxe__Subnet *subnet = model_subnet(model, lease->subnet);

@@ -37,11 +37,12 @@
 #define OFFERED   PXE__LEASE_STATE__LEASE_OFFERED
 #define BOUND     PXE__LEASE_STATE__LEASE_BOUND
 
-/* Pools are derived. Records of leases are in `leases`, all others on the shelf of their kind.
+/* Pools are derived. Records of leases are in `leases` or `ended`, all others on the shelf of their kind.
  * Nothing may point into the struct itself: model_swap() moves it. */
 struct model {
 	struct shelf shelf[RECORD_KINDS];
 	struct lease_table leases;
+	struct ended ended;
 	struct pool_map pools;
 	struct reserve_map reserves;
 	struct machine_map machines;
@@ -110,17 +111,65 @@ Pxe__Verdict internal_refuse(struct apply *a, Pxe__Verdict verdict, const char *
 Pxe__Verdict internal_refuse_as(struct apply *a, Pxe__Verdict verdict, struct diag_advice advice,
 	const char *format, ...) __attribute__((format(printf, 4, 5)));
 
-/* Returns true if another client may get the record's address at now_ms [R4] [R11]. */
+/* Returns the record of the address, which may be an ended lease, or NULL. */
+static inline struct lease_record *internal_lease_at(const struct model *model, ipaddr ip)
+{
+	struct lease_record *record = lease_table_find(&model->leases, ip);
+	return record != NULL ? record : lease_table_find(&model->ended.table, ip);
+}
+
+/* Leases have expired up to this time. Only a pair at feature level 7 is behind the clock. */
+static inline uint64_t internal_horizon_ms(const struct model *model, uint64_t now_ms)
+{
+	const struct agreement *agreement = &model->agreement;
+	return agreement->count > 0 && model->level < STATE_LEVEL_ENDED_LEASES &&
+			       agreement->agreed_ms < now_ms
+		       ? agreement->agreed_ms
+		       : now_ms;
+}
+
+/* Returns true if the record promises its address to a client, or has done so. */
+static inline bool internal_lease_binds(const struct lease_record *record)
+{
+	if (record->state == OFFERED)
+		return record->since_ms != 0 || record->released_ms != 0 || record->is_returning;
+	return record->state == BOUND || record->promised_ms != 0;
+}
+
+/* Returns true if an isolated server may be extending the lease without a limit [R11]. */
+static inline bool internal_lease_is_shared(
+	const struct model *model, const struct lease_record *record)
+{
+	return model->level >= STATE_LEVEL_ENDED_LEASES && internal_lease_binds(record) &&
+	       agreement_is_shared(&model->agreement, record->tenure_ms);
+}
+
+/* Lease.tenure_ms for a lease that replaces `old`, which may be NULL. Every server that shares the old
+ * one must share the new one. */
+static inline uint64_t internal_lease_tenure_ms(
+	const struct model *model, const struct lease_record *old, uint64_t now_ms)
+{
+	if (old != NULL && internal_lease_is_shared(model, old))
+		return old->tenure_ms;
+	return agreement_has_absent(&model->agreement) ? now_ms : 0;
+}
+
+/* Returns true if another client may get the record's address at now_ms [R4] [R11]. After a recovery,
+ * a retained address may have passed to a client that is still renewing it. */
 static inline bool internal_lease_has_ended(
 	const struct model *model, const struct lease_record *record, uint64_t now_ms)
 {
-	return record->free_at_ms <= agreement_horizon_ms(&model->agreement, now_ms);
+	if (ended_is_record(record))
+		return !ended_is_retained(record) || now_ms < model->unknown_until_ms;
+	return record->free_at_ms <= internal_horizon_ms(model, now_ms) &&
+	       !internal_lease_is_shared(model, record);
 }
 
-/* How long that is away. A lease that only waits for the agreement of a pair has a second left. */
+/* How long that is away. A lease that only waits for the agreement of the servers has a second left. */
 static inline uint64_t internal_lease_left_ms(const struct lease_record *record, uint64_t now_ms)
 {
-	return record->free_at_ms > now_ms ? record->free_at_ms - now_ms : 1000;
+	return !ended_is_record(record) && record->free_at_ms > now_ms ? record->free_at_ms - now_ms
+								       : 1000;
 }
 
 static inline uint64_t internal_min(uint64_t a, uint64_t b)
@@ -237,8 +286,8 @@ bool internal_pool_excludes(const Pxe__Pool *pool, ipaddr ip);
 
 void internal_lease_copy(const struct lease_record *record, struct lease *ret_lease);
 /* The client's lease of a subnet that was granted last, declined ones left out; NULL: none. */
-struct lease_record *internal_lease_of_client(
-	const struct model *model, const char *subnet, const uint8_t *client, size_t client_bytes);
+struct lease_record *internal_lease_of_client(const struct lease_table *table, const char *subnet,
+	const uint8_t *client, size_t client_bytes);
 
 /* The lease is this client's, or that of the machine that the client belongs to by a host's
  * hardware addresses. An IPv6 lease is one client's alone: on a second port of the machine the address
@@ -350,7 +399,14 @@ void apply_reserve_drop_all(struct apply *a);
 uint32_t apply_reserve_sweep(struct apply *a, uint32_t max);
 bool apply_reserve_sweep_due(const struct model *model, uint64_t now_ms);
 Pxe__Verdict apply_merge(struct apply *a, const Pxe__Merge *merge);
+/* apply_ended.c */
 Pxe__Verdict apply_agree(struct apply *a, const Pxe__Agree *agree);
+/* Returns the lease that expired first, if it is due for apply_ended_retire(); otherwise NULL. */
+struct lease_record *apply_ended_next(const struct model *model, uint64_t now_ms);
+/* Makes an ended lease of an expired one, or removes it. */
+void apply_ended_retire(struct apply *a, struct lease_record *record);
+/* Returns the remembered lease that is to be forgotten, because there are too many; otherwise NULL. */
+struct lease_record *apply_ended_excess(const struct model *model);
 Pxe__Verdict apply_known(struct apply *a, const Pxe__LeasesKnown *known);
 /* apply_time.c */
 Pxe__Verdict apply_time_correct(struct apply *a, const Pxe__TimeCorrect *correct);

@@ -27,16 +27,18 @@ struct lease_order {
 	size_t begin[257];
 };
 
-struct lease_order *lease_order_new(const struct lease_table *leases)
+struct lease_order *lease_order_new(
+	const struct lease_table *leases, const struct lease_table *more)
 {
 	struct lease_order *order = mem_calloc(1, sizeof *order);
 
-	order->count = leases->count;
+	order->count = leases->count + (more != NULL ? more->count : 0);
 	order->held = mem_alloc((order->count + 1) * sizeof(struct lease_record *));
 	order->places = mem_alloc((order->count + 1) * sizeof *order->places);
 	order->spare = mem_alloc((order->count + 1) * sizeof *order->spare);
 	for (size_t i = 0; i < order->count; i++) {
-		order->held[i] = lease_table_at(leases, i);
+		order->held[i] = i < leases->count ? lease_table_at(leases, i)
+						   : lease_table_at(more, i - leases->count);
 		assert(order->held[i]->holders < UINT8_MAX);
 		order->held[i]->holders++;
 	}
@@ -130,7 +132,7 @@ struct lease_record **lease_table_sorted(const struct lease_table *leases)
 		return NULL;
 
 	struct lease_record **sorted = mem_alloc(leases->count * sizeof(struct lease_record *));
-	struct lease_order *order = lease_order_new(leases);
+	struct lease_order *order = lease_order_new(leases, NULL);
 
 	while (lease_order_step(order))
 		;

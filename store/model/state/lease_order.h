@@ -9,8 +9,9 @@
 
 struct lease_order;
 
-/* Holds all records: each stays as it is, whatever becomes of the table. */
-struct lease_order *lease_order_new(const struct lease_table *leases);
+/* Holds all records: each stays as it is, whatever becomes of the tables. `more` may be NULL. */
+struct lease_order *lease_order_new(
+	const struct lease_table *leases, const struct lease_table *more);
 /* NULL is allowed. */
 void lease_order_free(struct lease_order *order);
 /* The records that were not taken yet. */

@@ -80,6 +80,8 @@ Pxe__Lease lease_record_view(struct lease_record *record, uint8_t ip_bytes[IP_BY
 	lease.since_ms = record->since_ms;
 	lease.node = record->node;
 	lease.released_ms = record->released_ms;
+	lease.tenure_ms = record->tenure_ms;
+	lease.returning = record->is_returning;
 	return lease;
 }
 
@@ -97,9 +99,12 @@ static uint8_t lease_length(size_t bytes)
 }
 
 /* What was only offered is bound by no promise; what is in quarantine, by the promise to the client
- * that had it before, if there was one. */
+ * that had it before, if there was one. Ended leases are in the order in which they are forgotten. */
 static uint64_t lease_free_at(const Pxe__Lease *lease)
 {
+	if (lease->state == PXE__LEASE_STATE__LEASE_FREE)
+		return internal_after(
+			lease->expires_ms, lease->promised_ms != 0 ? UINT64_MAX / 2 : 0);
 	if (lease->state == OFFERED && lease->since_ms == 0 && lease->released_ms == 0)
 		return lease->expires_ms;
 	uint64_t rested_ms = internal_after(lease->promised_ms, MODEL_REST_MS);
@@ -136,6 +141,8 @@ static struct lease_record *lease_record_new(const Pxe__Lease *lease)
 	record->since_ms = lease->since_ms;
 	record->node = lease->node;
 	record->released_ms = lease->released_ms;
+	record->tenure_ms = lease->tenure_ms;
+	record->is_returning = lease->returning;
 	record->free_at_ms = lease_free_at(lease);
 	record->holders = 1;
 	return record;
@@ -242,6 +249,16 @@ static struct lease_record *lease_of_node(struct heap_node *node, size_t offset)
 	return node == NULL ? NULL : (struct lease_record *)(void *)((uint8_t *)node - offset);
 }
 
+struct lease_record *lease_record_of_freeing(struct heap_node *node)
+{
+	return lease_of_node(node, offsetof(struct lease_record, freeing));
+}
+
+struct lease_record *lease_record_of_released(struct heap_node *node)
+{
+	return lease_of_node(node, offsetof(struct lease_record, released));
+}
+
 struct lease_record *lease_table_at(const struct lease_table *leases, size_t at)
 {
 	assert(at < leases->count);
@@ -257,20 +274,18 @@ struct lease_record *lease_table_at(const struct lease_table *leases, size_t at)
 
 struct lease_record *lease_table_first(const struct lease_table *leases)
 {
-	return lease_of_node(heap_first(&leases->freeing), offsetof(struct lease_record, freeing));
+	return lease_record_of_freeing(heap_first(&leases->freeing));
 }
 
 struct lease_record *lease_table_next_free(
 	const struct lease_table *leases, uint64_t until_ms, size_t *cursor)
 {
-	return lease_of_node(heap_next_until(&leases->freeing, until_ms, cursor),
-		offsetof(struct lease_record, freeing));
+	return lease_record_of_freeing(heap_next_until(&leases->freeing, until_ms, cursor));
 }
 
 struct lease_record *lease_table_first_released(const struct lease_table *leases)
 {
-	return lease_of_node(
-		heap_first(&leases->released), offsetof(struct lease_record, released));
+	return lease_record_of_released(heap_first(&leases->released));
 }
 
 bool lease_table_fini_some(struct lease_table *leases, size_t max)

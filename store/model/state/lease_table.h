@@ -22,13 +22,17 @@ struct lease_record {
 	uint64_t expires_ms, promised_ms, started_ms, since_ms;
 	/* Not 0: given up then, but promised_ms stands until that is settled. */
 	uint64_t released_ms;
-	uint64_t free_at_ms;       /* from then on another client may get the address [R4] [R9] */
-	ipaddr ip;                 /* host order */
-	struct heap_node freeing;  /* in the table's `freeing`, by free_at_ms */
-	struct heap_node released; /* in `released` while released_ms is not 0 */
+	uint64_t tenure_ms;
+	uint64_t free_at_ms;      /* from then on another client may get the address [R4] [R9] */
+	ipaddr ip;                /* host order */
+	struct heap_node freeing; /* in the table's `freeing`, by free_at_ms */
+	/* In `released` while released_ms is not 0. Otherwise, an ended lease may be in a queue. */
+	struct heap_node released;
 	uint32_t node;
 	uint8_t state; /* Pxe__LeaseState */
 	uint8_t client_bytes, mac_bytes, client_id_bytes, uuid_bytes, hostname_bytes, subnet_bytes;
+	bool is_returning;
+	uint8_t queue;   /* enum ended_queue */
 	uint8_t holders; /* the table, while it has it, and each lease_order */
 	uint8_t bytes[];
 };
@@ -70,6 +74,10 @@ struct lease_record *lease_table_next_free(
 	const struct lease_table *leases, uint64_t until_ms, size_t *cursor);
 /* The record that was given up first, of those that wait to be settled; NULL: none. */
 struct lease_record *lease_table_first_released(const struct lease_table *leases);
+
+/* The records of the nodes of their heaps. These return NULL for NULL. */
+struct lease_record *lease_record_of_freeing(struct heap_node *node);
+struct lease_record *lease_record_of_released(struct heap_node *node);
 
 /* The last holder's frees the record. */
 void lease_record_let_go(struct lease_record *record);

@@ -4,10 +4,17 @@
 #include <stdlib.h>
 #include <string.h>
 
+void pool_span_fini(struct pool_span *span)
+{
+	free(span->bits[0]);
+	heap_fini(&span->ended.remembered);
+	ended_retained_fini(&span->ended.retained);
+}
+
 void pool_map_fini(struct pool_map *map)
 {
 	for (size_t i = 0; i < map->span_count; i++)
-		free(map->spans[i].bits[0]);
+		pool_span_fini(&map->spans[i]);
 	for (size_t i = 0; i < map->subnet_count; i++)
 		free(map->subnets[i].held.share);
 	free(map->spans);
@@ -74,7 +81,8 @@ size_t pool_map_spans_in(const struct pool_map *map, ipaddr first, ipaddr last, 
 bool pool_map_is_free(const struct pool_map *map, ipaddr ip)
 {
 	const struct pool_span *span = pool_map_span_of(map, ip);
-	return span != NULL && pool_map_is(span, ip, POOL_FREE);
+	return span != NULL &&
+	       (pool_map_is(span, ip, POOL_FREE) || pool_map_is(span, ip, POOL_REMEMBERED));
 }
 
 ipaddr pool_map_previous(const struct pool_span *span, enum pool_use use, ipaddr from)

@@ -8,6 +8,7 @@
 
 #include "proto/base/ip.h"
 #include "proto/msg/records.pb-c.h"
+#include "store/model/state/ended.h"
 #include "store/model/state/held_count.h"
 #include <stdbool.h>
 #include <stddef.h>
@@ -15,10 +16,11 @@
 
 /* Each address of a pool is one of these. */
 enum pool_use {
-	POOL_FREE,     /* may be given out now */
-	POOL_KEPT,     /* in a block or under a hold */
-	POOL_LEASED,   /* has a lease record, which may have run out */
-	POOL_RESERVED, /* for a host, leased or not */
+	POOL_FREE,       /* may be given out now, and no earlier client is known */
+	POOL_REMEMBERED, /* may be given out now, but has an ended lease */
+	POOL_KEPT,       /* in a block, under a hold, or retained for its last client */
+	POOL_LEASED,     /* has a lease record, which may have run out */
+	POOL_RESERVED,   /* for a host, leased or not */
 	POOL_USES,
 	POOL_NEVER = POOL_USES /* excluded, or internal_never_leased(): goes to no client */
 };
@@ -30,6 +32,7 @@ struct pool_span {
 	uint64_t *bits[POOL_USES]; /* bit i: address first + i; one block of memory, at [0] */
 	size_t count[POOL_USES];
 	uint64_t in_blocks; /* of its addresses, whatever else they are */
+	struct ended_pool ended;
 };
 
 /* Of the first `examined` hosts, `count` are waiting: see waiting_hosts.h. */
@@ -63,10 +66,16 @@ struct pool_map {
 };
 
 void pool_map_fini(struct pool_map *map);
+void pool_span_fini(struct pool_span *span);
 
 static inline size_t pool_span_size(const struct pool_span *span)
 {
 	return (size_t)(span->last - span->first) + 1;
+}
+
+static inline size_t pool_span_free_count(const struct pool_span *span)
+{
+	return span->count[POOL_FREE] + span->count[POOL_REMEMBERED];
 }
 
 static inline bool pool_map_is(const struct pool_span *span, ipaddr ip, enum pool_use use)
@@ -89,6 +98,7 @@ uint64_t pool_map_window(const struct pool_span *span, ipaddr window_ip, enum po
 /* The same of all pools of a subnet. */
 uint64_t pool_map_window_of(
 	const struct pool_map *map, const char *subnet, ipaddr window_ip, enum pool_use use);
+/* Returns true for POOL_FREE and POOL_REMEMBERED. The searches below find only the first. */
 bool pool_map_is_free(const struct pool_map *map, ipaddr ip);
 /* The lowest free address of a span at or after `from`; 0: none. */
 ipaddr pool_map_next_free(const struct pool_span *span, ipaddr from);

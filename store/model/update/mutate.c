@@ -323,27 +323,42 @@ static void mutate_digest_lease(
 	mutate_notify(sink, key, key_bytes, value.data, value.len);
 }
 
+/* Takes the record out of its table. The caller becomes its holder. */
+static void mutate_take_lease(struct model *model, struct lease_record *record)
+{
+	record->holders++;
+	if (ended_is_record(record))
+		pool_fill_dequeue(model, record);
+	lease_table_remove(ended_is_record(record) ? &model->ended.table : &model->leases, record);
+}
+
 struct lease_record *mutate_put_lease(struct apply *a, const Pxe__Lease *lease)
 {
 	struct model *model = a->model;
 	uint8_t ip_bytes[IP_BYTES_MAX];
 	assert(model->undo == NULL);
-	struct lease_record *old = lease_table_find(&model->leases, msg_ip_get(lease->ip));
+	const bool has_ended = lease->state == PXE__LEASE_STATE__LEASE_FREE;
+	struct lease_record *old = internal_lease_at(model, msg_ip_get(lease->ip));
+	const bool stays_leased = old != NULL && !ended_is_record(old) && !has_ended;
 	Pxe__Lease before;
+	waiting_hosts_before_lease(model, lease);
 	if (old != NULL) {
-		old->holders++;
 		before = lease_record_view(old, ip_bytes);
 		mutate_digest_lease(model, &before, false, NULL);
+		if (stays_leased)
+			old->holders++;
+		else
+			mutate_take_lease(model, old);
 	}
 	mutate_digest_lease(model, lease, true, a->sink);
-	waiting_hosts_before_lease(model, lease);
-	struct lease_record *record = lease_table_set(&model->leases, lease);
+	struct lease_record *record =
+		lease_table_set(has_ended ? &model->ended.table : &model->leases, lease);
 	if (old != NULL) {
 		waiting_hosts_after_lease(model, &before);
 		lease_record_let_go(old);
-	} else {
-		pool_fill_on_ip(model, record->ip);
 	}
+	if (!stays_leased)
+		pool_fill_on_ip(model, record->ip);
 	return record;
 }
 
@@ -357,8 +372,7 @@ void mutate_remove_lease(struct apply *a, struct lease_record *record)
 	mutate_digest_lease(model, &lease, false, NULL);
 	size_t key_bytes = record_key(RECORD_LEASE, lease.ip.data, lease.ip.len, key);
 	mutate_notify_removed(a->sink, key, key_bytes);
-	record->holders++;
-	lease_table_remove(&model->leases, record);
+	mutate_take_lease(model, record);
 	waiting_hosts_after_lease(model, &lease);
 	lease_record_let_go(record);
 	pool_fill_on_ip(model, ip);
@@ -412,7 +426,8 @@ static bool mutate_lease_is_sound(const Pxe__Lease *lease)
 	       strlen(lease->hostname) <= MODEL_NAME_MAX &&
 	       strlen(lease->subnet) <= MODEL_NAME_MAX &&
 	       (lease->state == OFFERED || lease->state == BOUND ||
-		       lease->state == PXE__LEASE_STATE__LEASE_DECLINED);
+		       lease->state == PXE__LEASE_STATE__LEASE_DECLINED ||
+		       lease->state == PXE__LEASE_STATE__LEASE_FREE);
 }
 
 static bool mutate_is_sound(enum record_kind kind, const ProtobufCMessage *message)

@@ -9,7 +9,7 @@
 #define POOL_FILL_LEASES_PER_LOOK 8
 
 struct fill {
-	const struct model *model;
+	struct model *model;
 	struct pool_span *span;
 	const Pxe__Subnet *subnet; /* NULL: there is none, as while records are loaded */
 	uint32_t last_bit;
@@ -41,7 +41,7 @@ static void pool_fill_free_and_kept(struct fill *fill)
 		uint64_t rest = model_window_bits((uint32_t)word * 64, 0, fill->last_bit) &
 				~span->bits[POOL_LEASED][word];
 		span->bits[POOL_FREE][word] = span->bits[POOL_KEPT][word] = rest;
-		span->bits[POOL_RESERVED][word] = 0;
+		span->bits[POOL_RESERVED][word] = span->bits[POOL_REMEMBERED][word] = 0;
 	}
 	const Pxe__Block *block;
 	for (ipaddr window = span->first / MODEL_BLOCK_IPS; window <= span->last / MODEL_BLOCK_IPS;
@@ -94,9 +94,9 @@ static void pool_bit_set(struct pool_span *span, size_t bit, enum pool_use now)
 }
 
 static enum pool_use pool_use_of(const struct model *model, const struct pool_span *span,
-	const Pxe__Subnet *subnet, ipaddr ip)
+	const Pxe__Subnet *subnet, ipaddr ip, const struct lease_record *ended)
 {
-	bool is_leased = lease_table_find(&model->leases, ip) != NULL;
+	bool is_leased = ended == NULL && lease_table_find(&model->leases, ip) != NULL;
 	if (!is_leased && (subnet == NULL || internal_pool_excludes(span->pool, ip) ||
 				  internal_never_leased(model, subnet, ip)))
 		return POOL_NEVER;
@@ -104,16 +104,40 @@ static enum pool_use pool_use_of(const struct model *model, const struct pool_sp
 		return POOL_RESERVED;
 	if (is_leased)
 		return POOL_LEASED;
-	if (model_block_of(model, ip) != NULL || reserve_map_has_hold(&model->reserves, ip))
+	if (ended_is_retained(ended) || model_block_of(model, ip) != NULL ||
+		reserve_map_has_hold(&model->reserves, ip))
 		return POOL_KEPT;
-	return POOL_FREE;
+	return ended != NULL ? POOL_REMEMBERED : POOL_FREE;
+}
+
+static enum ended_queue pool_queue_of(const struct lease_record *ended, enum pool_use use)
+{
+	if (!ended_is_retained(ended))
+		return use == POOL_REMEMBERED ? ENDED_QUEUE_REMEMBERED : ENDED_QUEUE_NONE;
+	if (ended->released_ms != 0)
+		return use == POOL_KEPT ? ENDED_QUEUE_ENDING : ENDED_QUEUE_NONE;
+	return use == POOL_KEPT ? ENDED_QUEUE_RETAINED : ENDED_QUEUE_UNWANTED;
+}
+
+/* `span` is NULL for an address outside the pools. */
+static void pool_fill_queue(
+	struct model *model, struct pool_span *span, struct lease_record *ended, enum pool_use use)
+{
+	struct ended_pool *pool = span != NULL ? &span->ended : NULL;
+	if (ended == NULL || ended->queue == pool_queue_of(ended, use))
+		return;
+	ended_dequeue(&model->ended, pool, ended);
+	ended_enqueue(&model->ended, pool, ended, pool_queue_of(ended, use));
 }
 
 void pool_fill_one(
-	const struct model *model, struct pool_span *span, const Pxe__Subnet *subnet, ipaddr ip)
+	struct model *model, struct pool_span *span, const Pxe__Subnet *subnet, ipaddr ip)
 {
 	assert(ip >= span->first && ip <= span->last);
-	pool_bit_set(span, (uint32_t)(ip - span->first), pool_use_of(model, span, subnet, ip));
+	struct lease_record *ended = lease_table_find(&model->ended.table, ip);
+	const enum pool_use use = pool_use_of(model, span, subnet, ip, ended);
+	pool_bit_set(span, (uint32_t)(ip - span->first), use);
+	pool_fill_queue(model, span, ended, use);
 }
 
 /* Never stops a visit. */
@@ -156,8 +180,31 @@ static void pool_fill_judge_exceptions(struct fill *fill)
 
 /* ---- the whole ---- */
 
+static void pool_fill_each(struct fill *fill, const struct lease_table *table,
+	void (*visit)(struct fill *fill, struct lease_record *record))
+{
+	const struct pool_span *span = fill->span;
+	const bool is_small = span->last - span->first < table->count / POOL_FILL_LEASES_PER_LOOK;
+	for (size_t i = 0; i < (is_small ? pool_span_size(span) : table->count); i++) {
+		struct lease_record *record = is_small ? lease_table_find(table, span->first + i)
+						       : lease_table_at(table, i);
+		if (record != NULL && record->ip >= span->first && record->ip <= span->last)
+			visit(fill, record);
+	}
+}
+
+static void pool_fill_ended(struct fill *fill, struct lease_record *record)
+{
+	pool_fill_one(fill->model, fill->span, fill->subnet, record->ip);
+}
+
+static void pool_fill_outside(struct fill *fill, struct lease_record *record)
+{
+	pool_fill_queue(fill->model, fill->span, record, POOL_NEVER);
+}
+
 /* Leased addresses stay leased, whatever the configuration says. */
-static void pool_fill_again(const struct model *model, struct pool_span *span)
+static void pool_fill_again(struct model *model, struct pool_span *span)
 {
 	const Pxe__Pool *pool = span->pool;
 	struct fill fill = {.model = model,
@@ -173,38 +220,43 @@ static void pool_fill_again(const struct model *model, struct pool_span *span)
 		pool_fill_never(&fill, span->first, span->last);
 	pool_fill_count(&fill);
 	pool_fill_judge_exceptions(&fill);
+	pool_fill_each(&fill, &model->ended.table, pool_fill_ended);
 }
 
-static void pool_fill_leased(struct pool_span *span, const struct lease_record *record)
+static void pool_fill_leased(struct fill *fill, struct lease_record *record)
 {
-	if (record == NULL || record->ip < span->first || record->ip > span->last)
-		return;
-	uint32_t bit = (uint32_t)(record->ip - span->first);
-	span->bits[POOL_LEASED][bit / 64] |= UINT64_C(1) << (bit % 64);
+	uint32_t bit = (uint32_t)(record->ip - fill->span->first);
+	fill->span->bits[POOL_LEASED][bit / 64] |= UINT64_C(1) << (bit % 64);
 }
 
 /* For a span whose bits are all 0. */
-static void pool_fill_new(const struct model *model, struct pool_span *span)
+static void pool_fill_new(struct model *model, struct pool_span *span)
 {
-	const struct lease_table *leases = &model->leases;
-	if (span->last - span->first < leases->count / POOL_FILL_LEASES_PER_LOOK)
-		for (ipaddr ip = span->first; ip <= span->last; ip++)
-			pool_fill_leased(span, lease_table_find(leases, ip));
-	else
-		for (size_t i = 0; i < leases->count; i++)
-			pool_fill_leased(span, lease_table_at(leases, i));
+	pool_fill_each(&(struct fill){.span = span}, &model->leases, pool_fill_leased);
 	pool_fill_again(model, span);
 }
 
 /* ---- changes of records ---- */
 
-void pool_fill_on_ip(struct model *model, ipaddr ip)
+static struct pool_span *pool_fill_span_of(struct model *model, ipaddr ip)
 {
 	const struct pool_span *found = pool_map_span_of(&model->pools, ip);
-	if (found == NULL)
-		return;
-	struct pool_span *span = &model->pools.spans[found - model->pools.spans];
-	pool_fill_one(model, span, model_subnet(model, span->pool->subnet), ip);
+	return found != NULL ? &model->pools.spans[found - model->pools.spans] : NULL;
+}
+
+void pool_fill_on_ip(struct model *model, ipaddr ip)
+{
+	struct pool_span *span = pool_fill_span_of(model, ip);
+	if (span != NULL)
+		pool_fill_one(model, span, model_subnet(model, span->pool->subnet), ip);
+	else
+		pool_fill_queue(model, NULL, lease_table_find(&model->ended.table, ip), POOL_NEVER);
+}
+
+void pool_fill_dequeue(struct model *model, struct lease_record *ended)
+{
+	struct pool_span *span = pool_fill_span_of(model, ended->ip);
+	ended_dequeue(&model->ended, span != NULL ? &span->ended : NULL, ended);
 }
 
 static void pool_subnet_drop(struct pool_map *map, const Pxe__Subnet *subnet)
@@ -242,15 +294,18 @@ void pool_fill_on_subnet(struct model *model, const Pxe__Subnet *old, const Pxe_
 			pool_fill_again(model, &map->spans[i]);
 }
 
-static void pool_span_drop(struct pool_map *map, const Pxe__Pool *pool)
+static void pool_span_drop(struct model *model, const Pxe__Pool *pool)
 {
+	struct pool_map *map = &model->pools;
 	size_t at = 0;
 	while (at < map->span_count && map->spans[at].pool != pool)
 		at++;
 	if (at == map->span_count)
 		return;
 	map->address_count -= pool_span_size(&map->spans[at]);
-	free(map->spans[at].bits[0]);
+	pool_fill_each(&(struct fill){.model = model, .span = &map->spans[at]}, &model->ended.table,
+		pool_fill_outside);
+	pool_span_fini(&map->spans[at]);
 	ARRAY_REMOVE(map->spans, map->span_count, at);
 }
 
@@ -297,7 +352,7 @@ void pool_fill_on_pool(struct model *model, const Pxe__Pool *old, const Pxe__Poo
 		return;
 	}
 	if (old != NULL)
-		pool_span_drop(&model->pools, old);
+		pool_span_drop(model, old);
 	if (now != NULL)
 		pool_fill_new(model, pool_span_insert(model, now));
 }

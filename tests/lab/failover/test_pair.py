@@ -9,7 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 from conftest import ROOT
 from limits_site import AT_ONCE, LARGE, ScriptedRelay, mac_of
-from pair_site import POOL_SIZE, SUBNETS, boot, renew_now, two_servers, wait_renewals
+from pair_site import POOL_SIZE, SUBNETS, boot, renew_now, servers, wait_renewals
 
 from lab import PATIENCE, PREFIX, LabError, wait_for
 
@@ -21,7 +21,7 @@ NO_QUORUM, REFUSED = 4, 9
 
 @pytest.fixture
 def pair():
-    with two_servers() as made:
+    with servers(2) as made:
         yield made
 
 

@@ -25,7 +25,7 @@ foreach(mode rollout rollout6 rollouttwo rollouttwo6)
   add_test(NAME sim/cluster/more_${mode} COMMAND cluster_sim --mode ${mode} --seeds 11-30 --keep-going CONFIGURATIONS full)
   set_tests_properties(sim/cluster/more_${mode} PROPERTIES TIMEOUT 3600 LABELS "sim;full")
 endforeach()
-foreach(mode identity stops eraseupgrade rolloutupgrade secretsupgrade faults switches rolloutbooted stopsbooted plans rolloutparallel pair
+foreach(mode identity stops eraseupgrade rolloutupgrade secretsupgrade faults switches rolloutbooted stopsbooted plans rolloutparallel pair outage
     snapshots damage damageapart damageerase damageupgrade)
   add_test(NAME sim/cluster/${mode} COMMAND cluster_sim --mode ${mode} --seeds 1-5 --keep-going)
   set_tests_properties(sim/cluster/${mode} PROPERTIES TIMEOUT 3600 LABELS sim)
@@ -57,7 +57,7 @@ wrong_scenario(false_expectation "false_expectation.txt:4: c2: expected ACK c1.i
 wrong_scenario(no_answer "no_answer.txt:4: c1: expected ACK within 5s. no answer came")
 wrong_scenario(duplicate "duplicate address .P1.: 10.1.3.80: client 1 holds it")
 
-# The rules of a pair, checked with Spin.
+# The rule R11, checked with Spin.
 add_test(NAME sim/pair_model COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/../pair/check.py CONFIGURATIONS full)
 set_tests_properties(sim/pair_model PROPERTIES TIMEOUT 3600 LABELS "sim;full")
 

@@ -17,11 +17,12 @@ struct sim_options {
 	bool has_fleet;                 /* the clients are the network cards of sim_fleet.h */
 	bool has_sightings;             /* nodes run node/link/observed, as they do with a fleet */
 	bool has_first_boot;            /* installed systems report their first boot */
-	bool has_plans;     /* variables choose the fleet's disks, and rollouts plan them */
-	bool has_targets;   /* the fleet's disks and cards change, and installers vary */
-	bool is_parallel;   /* rollouts keep a number of hosts active */
-	uint32_t level;     /* of the state, and that the first nodes know; 0: the highest */
-	unsigned pool_size; /* addresses of each subnet's pool */
+	bool has_plans;      /* variables choose the fleet's disks, and rollouts plan them */
+	bool has_targets;    /* the fleet's disks and cards change, and installers vary */
+	bool retains_leases; /* the setting retain-leases, if the feature level has it */
+	bool is_parallel;    /* rollouts keep a number of hosts active */
+	uint32_t level;      /* of the state, and that the first nodes know; 0: the highest */
+	unsigned pool_size;  /* addresses of each subnet's pool */
 	uint32_t lease_s, mclt_s, offer_s, decline_s, reserve_percent;
 	uint64_t chaos_us;
 	uint64_t heal_us;     /* within which all must be well after the end of the chaos */

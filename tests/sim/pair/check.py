@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Checks pair.pml with Spin: the rules must hold in every state, and each variant that omits one of them must violate the invariant."""
+"""Checks the models with Spin: the rules must hold in every state, and each variant that omits one of them must violate the invariant."""
 
 import re
 import subprocess
@@ -7,17 +7,22 @@ import sys
 import tempfile
 from pathlib import Path
 
-MODEL = Path(__file__).resolve().with_name("pair.pml")
-PARTS = ("FALLBACK", "DISK", "MEMBERS")
-# DISK and MEMBERS together have too many states for an exhaustive search. The simulator combines them.
-EXHAUSTED = (("DISK",), ("MEMBERS",), ("FALLBACK", "DISK"), ("FALLBACK", "MEMBERS"))
+# For each model: the parts with which bugs are planted, and the combinations that are searched exhaustively. All parts together have too many
+# states for that. The simulator combines them.
+MODELS = {
+    "pair.pml": ("FALLBACK DISK MEMBERS", ["DISK", "MEMBERS", "FALLBACK DISK", "FALLBACK MEMBERS"]),
+    "retention.pml": ("SERVERS=2 END=2 DISK MEMBERS CLIENT",
+                      ["SERVERS=1 END=4 DISK MEMBERS CLIENT", "SERVERS=2 END=2 MEMBERS CLIENT", "SERVERS=2 END=2 DISK CLIENT", "SERVERS=3 END=2"]),
+}
+PARTS = ("FALLBACK", "DISK", "MEMBERS", "CLIENT")
 
 
-def explore(bug: int, parts: tuple[str, ...]) -> tuple[int, bool]:
+def explore(model: Path, bug: int, parts: str) -> tuple[int, bool]:
     """Returns the number of states, and whether the invariant was violated."""
+    defines = [f"-D{word}" for word in parts.split()] + [f"-D{part}=0" for part in PARTS if part not in parts.split()]
     with tempfile.TemporaryDirectory() as folder:
         search = ["-O1", "-DBFS"] if bug else ["-O2"]
-        for command in (["spin", f"-DBUG={bug}", *(f"-D{part}={int(part in parts)}" for part in PARTS), "-a", str(MODEL)],
+        for command in (["spin", f"-DBUG={bug}", *defines, "-a", str(model)],
                         ["gcc", "-w", "-DSAFETY", "-DNOREDUCE", "-DMEMLIM=8192", *search, "-o", "pan", "pan.c"]):
             subprocess.run(command, cwd=folder, check=True)
         output = subprocess.run(["./pan", "-n", "-w25", "-m1000000"], cwd=folder, check=True, text=True, capture_output=True).stdout
@@ -28,15 +33,20 @@ def explore(bug: int, parts: tuple[str, ...]) -> tuple[int, bool]:
     return int(float(states[1])), is_violated
 
 
-def main() -> int:
-    bugs = re.findall(r"^#define (\w{9,}) +(\d+)$", MODEL.read_text(encoding="utf-8"), re.M)
+def check(model: Path, with_bugs: str, exhausted: list[str]) -> bool:
+    bugs = re.findall(r"^#define (\w{9,}) +(\d+)$", model.read_text(encoding="utf-8"), re.M)
     is_right = bool(bugs)
-    runs = [(name, int(number), PARTS) for name, number in bugs]
-    for name, number, parts in [*runs, *((f"the rules with {' and '.join(parts)}", 0, parts) for parts in EXHAUSTED)]:
-        states, is_violated = explore(number, parts)
-        print(f"{name.lower().replace('_', ' ')}: {'violated' if is_violated else 'never violated'} in {states} states", flush=True)
+    runs = [(name.lower().replace("_", " "), int(number), with_bugs) for name, number in bugs]
+    for name, number, parts in [*runs, *((f"the rules with {parts}", 0, parts) for parts in exhausted)]:
+        states, is_violated = explore(model, number, parts)
+        print(f"{model.name}: {name}: {'violated' if is_violated else 'never violated'} in {states} states", flush=True)
         is_right &= is_violated == (number != 0)
-    return 0 if is_right else 1
+    return is_right
+
+
+def main() -> int:
+    results = [check(Path(__file__).resolve().with_name(name), *MODELS[name]) for name in sys.argv[1:] or MODELS]
+    return 0 if all(results) else 1
 
 
 if __name__ == "__main__":

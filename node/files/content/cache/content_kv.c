@@ -110,9 +110,10 @@ const Pxe__Machine *content_kv_identify(
 const Pxe__Lease *content_kv_lease(struct content_kv *state, ipaddr ip)
 {
 	uint8_t bytes[IP_BYTES_MAX];
-
-	return (const Pxe__Lease *)get(
+	const Pxe__Lease *lease = (const Pxe__Lease *)get(
 		state, &pxe__lease__descriptor, RECORD_LEASE, bytes, ip_write(ip, bytes));
+
+	return lease != NULL && lease->state != PXE__LEASE_STATE__LEASE_FREE ? lease : NULL;
 }
 
 size_t content_kv_mac_of_ip(struct content_kv *state, ipaddr ip, uint8_t ret_mac[16])

@@ -6,6 +6,7 @@
 #include "proto/diag/codes/address.h"
 #include "proto/diag/codes/general.h"
 #include "proto/msg/msg_ip.h"
+#include "store/model/lookup/lookup_ended.h"
 #include "store/model/lookup/lookup_ip6.h"
 #include "store/model/lookup/lookup_link.h"
 #include "store/model/lookup/lookup_once.h"
@@ -117,6 +118,7 @@ bool dhcp_lease_is_unknown(const struct dhcp_step *step, ipaddr ip)
 	const struct model *model = step->view->model;
 	struct lease lease;
 	return !model_lease_of_ip(model, ip, &lease) && model_host_of_ip(model, ip) == NULL &&
+	       dhcp_step_previous_ip(step) != ip &&
 	       model_reserved_ip(model, step->subnet, &step->who) == 0;
 }
 
@@ -169,7 +171,9 @@ static bool may_have_expired(const struct dhcp_step *step, ipaddr ip)
 	struct lease lease;
 	if (!view->others_suffice || model_reserved_ip(view->model, step->subnet, &step->who) == ip)
 		return false;
-	return (model_lease_of_ip(view->model, ip, &lease) && dhcp_step_is_clients(step, &lease)) ||
+	return ((model_lease_of_ip(view->model, ip, &lease) ||
+			model_retained_lease_of_ip(view->model, ip, &lease)) &&
+		       dhcp_step_is_clients(step, &lease)) ||
 	       dhcp_reserve_is_merging(step, ip);
 }
 
@@ -294,6 +298,8 @@ static void refuse_isolated(struct dhcp_step *step)
 /* To a client for whom our state holds nothing that may be offered as it is. */
 static void offer_new(struct dhcp_step *step)
 {
+	if (dhcp_wait_for_reserved(step))
+		return;
 	if (!step->view->isolated)
 		dhcp_propose_offer(step);
 	else if ((dhcp_step_is_known(step) || dhcp_pace_admit(step)) && !dhcp_reserve_offer(step))

@@ -12,6 +12,7 @@
 #include "proto/diag/codes/network.h"
 #include "proto/msg/msg_address.h"
 #include "proto/msg/msg_ip.h"
+#include "store/model/lookup/lookup_ended.h"
 #include "store/model/lookup/lookup_ip6.h"
 #include "store/model/lookup/lookup_link.h"
 #include <assert.h>
@@ -145,6 +146,18 @@ static bool is_better(
 	bool runs = lease_state_at(lease, now_ms) == PXE__LEASE_STATE__LEASE_BOUND;
 	bool other_runs = lease_state_at(than, now_ms) == PXE__LEASE_STATE__LEASE_BOUND;
 	return runs != other_runs ? runs : lease->started_ms > than->started_ms;
+}
+
+ipaddr dhcp_step_previous_ip(const struct dhcp_step *step)
+{
+	const Pxe__Subnet *subnet[MODEL_LINK_SUBNETS_MAX];
+	const size_t count = model_link_subnets(step->view->model, step->subnet, subnet);
+	struct lease lease;
+	for (size_t i = 0; i < count; i++)
+		if (model_ended_lease_of_client(step->view->model, subnet[i]->name,
+			    step->request->client, step->request->client_bytes, &lease))
+			return lease.ip;
+	return 0;
 }
 
 bool dhcp_step_lease(const struct dhcp_step *step, struct lease *ret_lease)

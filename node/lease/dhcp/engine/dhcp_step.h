@@ -222,6 +222,8 @@ static inline bool dhcp_step_is_vacant(const struct dhcp_step *step, ipaddr ip)
 const Pxe__Subnet *dhcp_step_subnet_of(const struct dhcp_step *step, ipaddr ip);
 /* The client's lease on its link, in any stored state. */
 bool dhcp_step_lease(const struct dhcp_step *step, struct lease *ret_lease);
+/* The address of the client's ended lease on its link; 0: none. */
+ipaddr dhcp_step_previous_ip(const struct dhcp_step *step);
 /* Nobody made this client up: an operator declared the machine, or the cluster has given it an
  * address. */
 bool dhcp_step_is_known(const struct dhcp_step *step);
@@ -295,6 +297,9 @@ void dhcp_wait_drop_other_extension(struct dhcp_step *step, ipaddr ip);
 /* The pools have no free address, and live nodes are about to return some of their reserves.
  * true: the DISCOVER is queued until then, so that the client need not retransmit [P3]. */
 bool dhcp_wait_for_returns(struct dhcp_step *step);
+/* Returns true if the DISCOVER waits, because the servers are about to end another machine's expired lease
+ * of the client's reserved address. */
+bool dhcp_wait_for_reserved(struct dhcp_step *step);
 
 /* ---- dhcp_pace.c: what is answered later, or not so often */
 /* The answer to this DISCOVER is to wait: it will. */

@@ -5,19 +5,22 @@
  * that is taken by then costs the client one ARP probe, and nothing else. */
 #include "node/lease/dhcp/engine/dhcp_step.h"
 
-/* It is free, or its last lease is long enough over. */
+#include "store/model/lookup/lookup_ended.h"
+
+/* It is free and no other client's previous address, or its last lease is long enough over. */
 static bool is_available(const struct dhcp_step *step, ipaddr ip)
 {
+	const struct model *model = step->view->model;
 	struct lease lease;
-	return model_is_free(step->view->model, ip) ||
-	       (model_lease_of_ip(step->view->model, ip, &lease) &&
+	return (model_is_free(model, ip) && !model_ended_lease_of_ip(model, ip, &lease)) ||
+	       (model_lease_of_ip(model, ip, &lease) &&
 		       lease_state_at(&lease, step->view->now_ms) == PXE__LEASE_STATE__LEASE_FREE);
 }
 
 static bool has_address(const struct dhcp_step *step)
 {
 	struct lease lease;
-	return dhcp_step_lease(step, &lease) ||
+	return dhcp_step_lease(step, &lease) || dhcp_step_previous_ip(step) != 0 ||
 	       model_reserved_ip(step->view->model, step->subnet, &step->who) != 0;
 }
 

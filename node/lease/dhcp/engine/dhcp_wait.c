@@ -6,11 +6,14 @@
  *
  * And requests that an isolated node answers by its own clock, which may have been paused.
  *
- * And DISCOVERs that find the pools empty while nodes return addresses of their reserves. */
+ * And DISCOVERs that find the pools empty while nodes return addresses of their reserves, or agree on
+ * the end of expired leases. */
 #include "node/lease/dhcp/engine/dhcp_step.h"
 
 #include "node/lease/dhcp/protocol/dhcp_boot.h"
 #include "proto/diag/codes/general.h"
+#include "store/model/lookup/lookup_ended.h"
+#include "store/model/lookup/lookup_link.h"
 
 #include <assert.h>
 
@@ -200,16 +203,41 @@ static bool are_returns_due(const struct dhcp_view *view, const Pxe__Subnet *lin
 	return are_due;
 }
 
-bool dhcp_wait_for_returns(struct dhcp_step *step)
+static bool are_ends_due(const struct dhcp_view *view, const Pxe__Subnet *link)
+{
+	const Pxe__Subnet *subnet[MODEL_LINK_SUBNETS_MAX];
+	const size_t count = model_link_subnets(view->model, link, subnet);
+	for (size_t i = 0; i < count; i++)
+		if (model_frees_soon(view->model, subnet[i]))
+			return true;
+	return false;
+}
+
+static bool wait_for_address(struct dhcp_step *step)
 {
 	const struct dhcp_view *view = step->view;
 	const struct dhcp_hold *waiting = &step->engine->waiting;
 	uint64_t due_ms = view->boot_ms + DHCP_RETRY_MS;
 	/* A flood of unknown clients must leave room for requests that wait for other reasons. */
 	if (!view->has_quorum || waiting->count >= waiting->capacity / 2 ||
-		(step->give_up_ms != 0 && due_ms >= step->give_up_ms) ||
-		!are_returns_due(view, step->subnet))
+		(step->give_up_ms != 0 && due_ms >= step->give_up_ms))
 		return false;
 	dhcp_wait_hold(step, due_ms);
 	return true;
+}
+
+bool dhcp_wait_for_returns(struct dhcp_step *step)
+{
+	return (are_returns_due(step->view, step->subnet) ||
+		       are_ends_due(step->view, step->subnet)) &&
+	       wait_for_address(step);
+}
+
+bool dhcp_wait_for_reserved(struct dhcp_step *step)
+{
+	const struct model *model = step->view->model;
+	return step->host != NULL &&
+	       model_frees_reserved_soon(model,
+		       model_link_reserved_ip(model, step->subnet, &step->who), &step->who) &&
+	       wait_for_address(step);
 }

@@ -169,7 +169,8 @@ static void append_lease(struct list *list, const Pxe__Lease *stored)
 		.expires_ms = stored->expires_ms,
 		.promised_ms = stored->promised_ms,
 		.started_ms = stored->started_ms,
-		.since_ms = stored->since_ms};
+		.since_ms = stored->since_ms,
+		.tenure_ms = stored->tenure_ms};
 
 	shown.state = model_lease_state(admin_model(list->admin), &facts, list->tail.now_ms);
 	if (admin_alone_replaces(list->alone, stored))

@@ -6,7 +6,7 @@
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/diag/codes/general.h"
-#include "store/model/state/agreement.h"
+#include "store/model/lookup/lookup_agreement.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -85,7 +85,7 @@ const Pxe__Member *admin_partner(const struct model *model, uint64_t self)
 	const Pxe__Member *own = model_member(model, self);
 
 	return own != NULL && own->role == PXE__MEMBER_ROLE__MEMBER_FULL
-		       ? model_member(model, agreement_partner(model_agreement(model), self))
+		       ? model_member(model, model_partner(model, self))
 		       : NULL;
 }
 

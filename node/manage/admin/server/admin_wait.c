@@ -38,9 +38,10 @@ bool admin_wait_of_reservation(
 	const struct admin_waits *waits, const Pxe__Host *host, ipaddr ip, struct diag *ret_diag)
 {
 	const struct model_wait wait = model_wait_of(waits->model, host, ip);
-	const Pxe__Member *down = wait.for_all && waits->down_count > 0
-					  ? waits->down[0]
-					  : wait_find_down(waits, wait.owner);
+	const Pxe__Member *down =
+		wait.for_all && waits->down_count > 0
+			? waits->down[0]
+			: wait_find_down(waits, wait.absent != 0 ? wait.absent : wait.owner);
 	char then[64];
 
 	if (down != NULL) {
@@ -50,8 +51,9 @@ bool admin_wait_of_reservation(
 			ABOUT("host", host->name, CODE(waits_for_node, down->name, then)),
 			"host %s waits for its reserved address %s, because %s is down and %s",
 			host->name, TEXT_IP(ip), down->name,
-			wait.for_all ? "may still lease it to the former machine"
-				     : "has it in its fallback pool");
+			wait.for_all || wait.absent != 0
+				? "may still lease it to the former machine"
+				: "has it in its fallback pool");
 		return true;
 	}
 	if (wait.until_ms <= waits->now_ms)
@@ -68,6 +70,8 @@ bool admin_wait_of_expiry(const struct admin_waits *waits, struct diag *ret_diag
 {
 	const struct agreement *agreement = model_agreement(waits->model);
 
+	if (state_level_is(waits->model, STATE_LEVEL_ENDED_LEASES))
+		return false;
 	for (unsigned i = 0; i < agreement->count; i++) {
 		const Pxe__Member *down = wait_find_down(waits, agreement->member[i].id);
 

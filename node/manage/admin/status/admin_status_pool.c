@@ -2,10 +2,14 @@
 #include "node/manage/admin/status/admin_status_impl.h"
 
 #include "proto/base/mem.h"
+#include "proto/diag/codes/address.h"
 #include "proto/msg/msg_ip.h"
+#include "store/model/state/agreement.h"
 
 #include <stdlib.h>
 #include <string.h>
+
+#define POOL_LOW_PART 4 /* a pool that has less than this part left may run out */
 
 const struct dhcp_service *admin_status_dhcp(const struct status *status)
 {
@@ -121,7 +125,7 @@ static void count_in_isolation(struct status *status, const struct dhcp_service 
 	}
 }
 
-static void count_with_quorum(struct status *status)
+static void count_with_quorum(struct status *status, const struct model_pool_use *uses)
 {
 	const bool is_unknown = status->message.unknown_until_ms > status->message.cluster_ms;
 
@@ -129,16 +133,18 @@ static void count_with_quorum(struct status *status)
 	for (size_t i = 0; !is_unknown && i < status->message.n_pools; i++) {
 		Pxe__PoolStatus *pool = &status->pools[i];
 
-		pool->available += pool->size - at_most(pool->used + pool->reserve, pool->size);
+		pool->available +=
+			pool->size -
+			at_most(pool->used + pool->reserve + uses[i].retained, pool->size);
 	}
 }
 
-static void count_available(struct status *status)
+static void count_available(struct status *status, const struct model_pool_use *uses)
 {
 	const struct dhcp_service *dhcp = admin_status_dhcp(status);
 
 	if (status->view.has_quorum)
-		count_with_quorum(status);
+		count_with_quorum(status, uses);
 	else if (dhcp != NULL && !status->view.diverged && !admin_is_removed(status->admin))
 		count_in_isolation(status, dhcp);
 	for (size_t i = 0; i < status->message.n_pools; i++) {
@@ -148,6 +154,30 @@ static void count_available(struct status *status)
 		pool->available = at_most(pool->available, unused);
 		pool->blocked = unused - pool->available;
 	}
+}
+
+/* Warns of the pool with the fewest addresses left, among those that an absent server is filling up. */
+static void warn_of_retained(struct status *status, const struct model_pool_use *uses)
+{
+	const struct model *model = admin_model(status->admin);
+	const struct agreement_member *absent = agreement_blocker(model_agreement(model), 0);
+	const Pxe__Member *member = absent != NULL ? model_member(model, absent->id) : NULL;
+	const Pxe__PoolStatus *worst = NULL;
+
+	for (size_t i = 0; member != NULL && !member->forced && i < status->message.n_pools; i++) {
+		const Pxe__PoolStatus *pool = &status->pools[i];
+
+		if (uses[i].retained > 0 && pool->available * POOL_LOW_PART < pool->size &&
+			(worst == NULL || pool->available < worst->available))
+			worst = pool;
+	}
+	if (worst != NULL)
+		admin_status_warn(status,
+			ABOUT("pool", worst->name, CODE(pool_blocked, member->name, member->name)),
+			"pool %s has room for %llu more machines; %llu addresses of expired leases stay "
+			"blocked while %s is down",
+			worst->name, (unsigned long long)worst->available,
+			(unsigned long long)uses[worst - status->pools].retained, member->name);
 }
 
 void admin_status_add_pools(struct status *status)
@@ -168,6 +198,8 @@ void admin_status_add_pools(struct status *status)
 		status->pool_list[i] = shown;
 	}
 	status->message.n_pools = count;
+	count_available(status, uses);
+	if (status->view.has_quorum)
+		warn_of_retained(status, uses);
 	free(uses);
-	count_available(status);
 }

@@ -85,7 +85,7 @@ static struct model_promises wait_promises(struct status *status)
 	struct admin *admin = status->admin;
 
 	if (admin->promises_index != status->view.applied) {
-		admin->promises = model_pool_promises(admin_model(admin));
+		admin->promises = model_pool_promises(admin_model(admin), status->view.self);
 		admin->promises_index = status->view.applied;
 	}
 	return admin->promises;

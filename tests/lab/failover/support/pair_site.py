@@ -1,4 +1,4 @@
-"""Two servers with clocks that a test sets, and machines that run real DHCP clients, on the servers' segment and behind ISC's relay."""
+"""Two or more servers with clocks that a test sets, and machines that run real DHCP clients, on the servers' segment and behind ISC's relay."""
 
 import contextlib
 import os
@@ -134,7 +134,7 @@ class Pair:
 
     def __init__(self, lab: Lab, stack: contextlib.ExitStack) -> None:
         self.lab, self.stack = lab, stack
-        self.first, self.second = lab.nodes
+        self.first, self.second = lab.nodes[:2]
         self.clocks = {node: Clock(node) for node in lab.nodes}
         self.numbers = iter(range(1, 1 << 16))
         self.router: Any = None
@@ -258,10 +258,10 @@ class Pair:
 
 
 @contextlib.contextmanager
-def two_servers() -> Iterator[Pair]:
+def servers(count: int) -> Iterator[Pair]:
     name = f"pxp{os.getpid()}"
     try:
-        lab = make_lab(name, 2)
+        lab = make_lab(name, count)
         with contextlib.ExitStack() as stack:
             yield Pair(lab, stack)
         finish(lab)

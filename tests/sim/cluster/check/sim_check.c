@@ -483,7 +483,18 @@ static bool has_other_port(const struct sim *sim, const struct sim_client *clien
 	return false;
 }
 
-/* A node of a pair renews every lease that it has granted, or that the cluster had granted a second
+/* A server that was absent need not renew the leases that began meanwhile. */
+static bool is_from_absence(const struct sim_node *node, ipaddr ip)
+{
+	const struct model *model = replica_model(node->replica);
+	const struct agreement_member *listed = agreement_find(model_agreement(model), node->id);
+	struct lease lease;
+
+	return listed->absent_ms != 0 && model_lease_of_ip(model, ip, &lease) &&
+	       lease.tenure_ms > listed->absent_ms;
+}
+
+/* A listed server renews every lease that it has granted, or that the cluster had granted a second
  * before the node was last up to date. That holds however long ago this was [P3]. */
 void sim_check_renewal(
 	struct sim *sim, struct sim_node *node, struct sim_client *client, bool is_refused)
@@ -493,13 +504,14 @@ void sim_check_renewal(
 	if ((client->state != SIM_CLIENT_RENEW && client->state != SIM_CLIENT_REBIND) ||
 		client->known_ip != client->ip || (client->known_by >> node->at & 1) == 0 ||
 		!sim_check_holds(sim, client, client->ip) || !is_isolated(node) || node->leaving ||
-		agreement_paired_ms(model_agreement(replica_model(node->replica)), node->id) == 0)
+		agreement_paired_ms(model_agreement(replica_model(node->replica)), node->id) == 0 ||
+		is_from_absence(node, client->ip))
 		return;
 	sim->counts.pair_renewals += !is_refused;
 	if (is_refused && !address->touched && address->declined_us == 0 && !sim->forgets &&
 		sim->counts.reverts == 0 && !node->former && !has_other_port(sim, client))
 		fail(sim, SIM_LOST_LEASE, client, client->ip,
-			"node %u of a pair does not renew the lease of client %u", node->at + 1,
+			"isolated node %u does not renew the lease of client %u", node->at + 1,
 			client->at);
 }
 

@@ -78,6 +78,8 @@ static void read_head(struct words *words)
 			options->offer_s = words_seconds(words);
 		else if (strcmp(name, "decline") == 0)
 			options->decline_s = words_seconds(words);
+		else if (strcmp(name, "retain-leases") == 0)
+			options->retains_leases = words_number(words, 0, 1) == 1;
 		else if (strcmp(name, "reserve") == 0)
 			options->reserve_percent = words_number(words, 0, 100);
 		else if (strcmp(name, "service") == 0)
@@ -89,7 +91,7 @@ static void read_head(struct words *words)
 		else
 			words_complain(words,
 				"'%s' is none of nodes, witnesses, pool, lease, mclt, offer, "
-				"decline, reserve, service, arp, seed, at, after",
+				"decline, reserve, retain-leases, service, arp, seed, at, after",
 				name);
 	}
 }

@@ -418,11 +418,17 @@ static const struct mode modes[] = {
 			CLIENTS,
 			LINKS}},
 	{"targets", 1, 3, 0, 0, 0, 0, 0, false, {ERASE}},
+	{"outage", 2, 5, 1, 0, 0, 0, 0, false,
+		{.peer_repeat_permille = 10,
+			.peer_delay_ms = 4,
+			.segment_repeat_permille = 20,
+			.segment_delay_ms = 10,
+			.drift_ppm = 200}},
 };
 /* A mode's number is part of its seed, so the modes from `secrets` on are numbered after all others,
  * each followed by its twin. The last ones have no twin. */
 #define LATER_MODES 8
-#define LAST_MODES  18
+#define LAST_MODES  19
 #define MODES       (sizeof modes / sizeof modes[0] - LATER_MODES - LAST_MODES)
 #define SECRETS     (2 * MODES - 1)
 #define IDENTITY    (SECRETS + 2 * (size_t)LATER_MODES)
@@ -469,6 +475,7 @@ static const struct script {
 	{"damage", damage_options, run_damage},
 	{"damageerase", sim_erase_options, run_erase},
 	{"targets", sim_fleet_target_options, run_targets},
+	{"outage", sim_outage_options, sim_outage_run},
 };
 
 /* The IPv4 modes are followed by one with IPv6 for each of them, except `upgrade`: its feature level
@@ -574,6 +581,7 @@ void sim_mode_options(
 		/* Damage may wait for the next scan, and then blocks addresses for an MCLT. */
 		.heal_us = m->chaos.damage > 0 ? 3 * HEAL_US : HEAL_US,
 		.check_answers = m->check_answers,
+		.retains_leases = seed % 4 >= 2,
 		.has_first_boot = strstr(m->name, "booted") != NULL,
 		.has_plans = strcmp(m->name, "plans") == 0,
 		.has_targets = strcmp(m->name, "targets") == 0,

@@ -34,6 +34,10 @@ void sim_switch_run(struct sim *sim);
 /* The node adds a service address that it did not have. */
 void sim_switch_on_has(const struct sim_node *node, unsigned number);
 
+/* ---- sim_outage.c: as in sim_rack.c */
+void sim_outage_options(struct sim *sim, struct sim_options *options);
+void sim_outage_run(struct sim *sim);
+
 /* ---- sim_pair.c */
 void sim_pair_options(struct sim *sim, struct sim_options *options); /* overrides some */
 void sim_pair_setup(struct sim *sim);                                /* after sim_setup() */

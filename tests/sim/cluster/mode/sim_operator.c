@@ -382,6 +382,13 @@ void sim_operator_settings(struct sim *sim)
 		settings.mclt_s = sim_between(sim, 3, 15);
 	else
 		settings.reserve_percent = sim_between(sim, 1, 90);
+	if (what == 2 && settings.reserve_percent % 2 == 0 &&
+		state_level_is(replica_model(node->replica), STATE_LEVEL_ENDED_LEASES)) {
+		settings.retain_leases = settings.retain_leases == PXE__TOGGLE__TOGGLE_YES
+						 ? PXE__TOGGLE__TOGGLE_NO
+						 : PXE__TOGGLE__TOGGLE_YES;
+		put.level = STATE_LEVEL_ENDED_LEASES;
+	}
 	if (settings.lease_s > sim->lease_max_s)
 		sim->lease_max_s = settings.lease_s;
 	put.object_case = PXE__PUT__OBJECT_SETTINGS;

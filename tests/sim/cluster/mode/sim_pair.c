@@ -6,7 +6,7 @@
 #include "tests/sim/cluster/sim_event.h"
 #include "tests/sim/cluster/sim_setup.h"
 
-#include "store/model/state/agreement.h"
+#include "store/model/lookup/lookup_agreement.h"
 
 void sim_pair_options(struct sim *sim, struct sim_options *options)
 {
@@ -21,8 +21,7 @@ static bool is_unpaired(struct sim *sim, void *ctx)
 {
 	(void)ctx;
 	for (unsigned i = 0; i < sim->node_count; i++)
-		if (agreement_partner(model_agreement(replica_model(sim->node[i].replica)),
-			    sim->node[i].id) == 0)
+		if (model_partner(replica_model(sim->node[i].replica), sim->node[i].id) == 0)
 			return true;
 	return false;
 }

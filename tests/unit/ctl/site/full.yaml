@@ -26,6 +26,7 @@ cluster:
   syslog: true
   http_takeover: false
   service_mac: true
+  retain_leases: true
   boot_interface_only: true
   firewall_check: false
   tftp_blksize: 1024

@@ -267,7 +267,7 @@ static void each_address_is_in_the_stripes_of_one_node(void **state)
 	const Pxe__Subnet *subnet = model_subnet(cluster->node[0].model, "lab");
 	size_t found_by[POOL_IPS] = {0};
 	for (size_t node = 1; node <= NODES; node++) {
-		struct dhcp_stripes stripes = {{0}};
+		struct dhcp_stripes stripes = {.cursor = {0}};
 		for (unsigned i = 0; i < POOL_IPS; i++) {
 			uint32_t ip =
 				dhcp_stripe_next(&stripes, &cluster->node[node - 1].view, subnet);

@@ -1,7 +1,8 @@
-/* What an isolated node of a pair leases, and when the cluster ends a pair's lease [R11]. */
+/* What an isolated node of a pair leases, and when the cluster ends a pair's lease, at feature level 7
+ * [R11]. reserve_retained_test.c has the later levels. */
 #include "tests/unit/node/lease/reserve/reserve_rig.h"
 
-#include "store/model/state/agreement.h"
+#include "store/model/state/internal.h"
 
 #define YEAR_MS (365 * 86400000ull)
 
@@ -23,6 +24,7 @@ static void agree(struct node *node, bool is_pair, bool proposes, uint64_t agree
 static int pair_setup(void **state)
 {
 	node_setup(state);
+	((struct node *)*state)->rig.model->level = STATE_LEVEL_PAIRS;
 	agree(*state, true, false, 0);
 	return 0;
 }

@@ -30,6 +30,7 @@ static void assert_as_judged(struct model *model, size_t seen[POOL_USES + 1])
 			seen[filled]++;
 		}
 		assert_memory_equal(count, span->count, sizeof(span->count));
+		assert_int_equal(span->ended.remembered.count, count[POOL_REMEMBERED]);
 	}
 }
 
@@ -74,6 +75,10 @@ static void populate(struct kit *kit, uint64_t *seed)
 	assert_int_equal(kit_join(kit, 2, PXE__MEMBER_ROLE__MEMBER_FULL), 2);
 	assert_int_equal(kit_subnet(kit, "lab", "10.0.0.0", 21, "10.0.0.1"), V(OK));
 	assert_int_equal(kit_pool(kit, "all", "lab", "10.0.0.0", "10.0.7.255"), V(OK));
+	for (unsigned n = 301; n <= 500; n++)
+		(void)kit_bind(kit, n, any_ip(seed), 0, true);
+	kit_at(kit, 86400000);
+	assert_int_equal(kit_sweep(kit, 1000), V(OK));
 	for (unsigned n = 1; n <= 300; n++)
 		(void)kit_bind(kit, n, any_ip(seed), 0, true);
 	for (unsigned n = 1; n <= 40; n++) {

@@ -21,7 +21,7 @@ static void check_fields(const ProtobufCMessageDescriptor *type)
 		"followed_until given joined last level_at mounted newest next now permitted power "
 		"problem promised published read released removing repaired reported serials_lost "
 		"runs_until seen served since stamp started state superseded system unknown_until "
-		"until uuid ";
+		"tenure until uuid ";
 
 	for (unsigned i = 0; i < type->n_fields; i++) {
 		const ProtobufCFieldDescriptor *field = &type->fields[i];

@@ -1,6 +1,7 @@
 /* A change of membership makes the cluster unhealthy only if a node fails meanwhile [P11]. */
 #include "node/manage/admin/server/admin_wait.h"
 #include "node/manage/admin/status/admin_node_state.h"
+#include "store/model/state/internal.h"
 #include "tests/unit/store/model/model_kit.h"
 
 static void make_view(struct replica_view *view)
@@ -86,6 +87,7 @@ static void a_former_partner_that_delays_expiry_is_named(void **state)
 	struct kit kit;
 	struct diag line;
 	kit_init_three(&kit);
+	kit.model->level = STATE_LEVEL_PAIRS;
 	assert_false(expiry_waits(&kit, 3, &line));
 	list_pair(&kit, 2);
 	list_pair(&kit, 0);

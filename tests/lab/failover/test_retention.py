@@ -1,0 +1,116 @@
+"""Three servers keep their machines' addresses through nights and failures, as deploy/docs/leases.md describes."""
+
+import pytest
+from pair_site import POOL_SIZE, SUBNETS, boot, renew_now, servers
+
+from lab import wait_for
+
+NIGHT, YEAR = 12 * 3600, 365 * 86400
+MCLT = 600  # the default
+
+
+@pytest.fixture
+def site():
+    with servers(3) as made:
+        yield made
+
+
+@pytest.fixture
+def lab(site):
+    return site.lab
+
+
+def spend(site, seconds, computers=()):
+    """The machines are off until every running node has swept their leases."""
+    for each in computers:
+        each.switch_off()
+    site.let_pass(seconds)
+    for node in site.lab.living():
+        wait_for("the leases to end", lambda n=node: not int(n.own_status()["leases"]))
+
+
+def lose(site, node):
+    wait_for("the fallback pools", lambda: all(int(each["reserve_free"]) for each in site.first.own_status()["nodes"]))
+    site.lab.wait_equal()
+    site.power_off(node)
+    wait_for("a quorum without it", lambda: site.first.pxectl("cluster", "set", "offer=30s", check=False).returncode == 0)
+
+
+def warnings(node):
+    return {warning["code"] for warning in node.status()["diagnostics"]}
+
+
+@pytest.mark.full
+def test_machines_get_their_addresses_again_after_a_year(site, lab):
+    site.form(list(SUBNETS))
+    computers = [site.computer(subnet) for subnet in SUBNETS]
+    before, others = boot(computers), site.lease_new("lab", 19)
+    spend(site, YEAR, computers)
+    assert not site.first.json("lease", "list")["leases"] and site.pool(site.first, "lab")["used"] == 0
+    assert not set(site.lease_new("lab", 1).values()) & {*before.values(), *others.values()}
+    assert site.lease("lab", list(others)[::-1]) == others
+    assert boot(computers) == before
+
+
+@pytest.mark.full
+@pytest.mark.promise("P3")
+def test_the_last_server_keeps_running_and_sleeping_machines(site, lab):
+    site.form(list(SUBNETS))
+    sleepers = [site.computer(subnet) for subnet in SUBNETS]
+    asleep = boot(sleepers)
+    spend(site, NIGHT, sleepers)
+    runner = site.computer("lab")
+    running = boot([runner])
+    lose(site, lab.nodes[2])
+    site.power_off(site.second)
+    site.wait_isolated(site.first)
+    site.let_pass(YEAR)
+    assert renew_now([runner]) == running
+    assert "leases_ending" not in warnings(site.first)
+
+    site.first.kill()
+    site.clocks[site.first].step(0, synchronised=False)
+    site.first.start()
+    assert boot([*sleepers, runner]) == asleep | running
+    site.clocks[site.first].step(0, synchronised=True)
+    for node in lab.nodes[1:]:
+        site.power_on(node)
+    site.wait_merged()
+    assert boot([*sleepers, runner]) == asleep | running
+
+
+@pytest.mark.full
+def test_a_quarter_of_a_pool_turns_over_beside_a_dead_server(site, lab):
+    site.form()
+    for wave in range(10):
+        if wave == 5:
+            lose(site, lab.nodes[2])
+        site.lease_new("lab", POOL_SIZE // 4)
+        spend(site, NIGHT)
+
+
+@pytest.mark.full
+def test_health_names_the_command_that_frees_a_blocked_pool(site, lab):
+    site.form()
+    site.lease_new("lab", POOL_SIZE - 4)
+    dead = lab.nodes[2]
+    lose(site, dead)
+    spend(site, NIGHT)
+    wait_for("the warning", lambda: "pool_blocked" in warnings(site.first))
+    assert f"pxectl node remove {dead.name} --force" in site.first.pxectl("health", check=False).stderr
+    assert site.pool(site.first, "lab")["blocked"] >= POOL_SIZE - 4
+
+    site.first.pxectl("node", "remove", dead.name, "--force", "--yes")
+    site.let_pass(MCLT + 10)
+    wait_for("the addresses", lambda: site.pool(site.first, "lab")["available"] == POOL_SIZE)
+    site.lease_new("lab", POOL_SIZE - 4)
+
+
+@pytest.mark.full
+def test_without_the_setting_a_dead_server_blocks_no_lease(site, lab):
+    site.form(settings=["retain-leases=default"])
+    assert "retain-leases=yes" in site.first.pxectl("doctor", check=False).stdout
+    site.lease_new("lab", POOL_SIZE - 4)
+    lose(site, lab.nodes[2])
+    spend(site, NIGHT)
+    site.lease_new("lab", POOL_SIZE - 4)

@@ -1,0 +1,231 @@
+/* The mode `outage`: what the machines of a site experience through nights and failures of servers [P3].
+ *
+ * The first clients are the site's machines. Each must have the same address whenever it is on: after a
+ * night, after a power cut, and while all servers but one are down. The others are visitors, which take
+ * an address and leave. One run in four is a stream of visitors beside a dead server instead.
+ */
+#include "tests/sim/cluster/fault/sim_fault.h"
+#include "tests/sim/cluster/mode/sim_mode.h"
+#include "tests/sim/cluster/node/sim_net.h"
+#include "tests/sim/cluster/sim.h"
+#include "tests/sim/cluster/sim_trace.h"
+
+#include "proto/base/text.h"
+
+#define MACHINES_MAX 16
+#define VISITORS     2 /* of a site */
+#define BOOT_US      (25 * (uint64_t)SIM_S)
+#define STREAM_POOL  24
+#define STREAM_WAVES 10 /* of a quarter of that pool */
+
+struct site {
+	struct sim *sim;
+	unsigned count; /* of machines */
+	ipaddr home[MACHINES_MAX];
+	bool runs[MACHINES_MAX]; /* it has booted, and is on */
+};
+
+static bool is_stream(const struct sim_options *options)
+{
+	return options->seed % 4 == 0;
+}
+
+/* These pools are so full that they give up some of the expired leases, which the last server then lacks. */
+static bool is_crowded(const struct sim_options *options)
+{
+	return options->seed % 8 == 1;
+}
+
+void sim_outage_options(struct sim *sim, struct sim_options *options)
+{
+	options->lease_s = 20;
+	options->mclt_s = sim_between(sim, 15, 20);
+	options->offer_s = 5;
+	options->hosts = options->reserve_percent = 0;
+	options->retains_leases = options->seed % 16 != 1;
+	options->clients = sim_between(sim, 4, MACHINES_MAX) + VISITORS;
+	options->pool_size = is_crowded(options) ? options->clients + 6 : 2 * options->clients;
+	options->ipv6 = sim_chance(sim, 300) && !is_stream(options);
+	if (!is_stream(options))
+		return;
+	options->witnesses = options->nodes == 2;
+	options->subnets = 1;
+	options->pool_size = STREAM_POOL;
+	options->clients = STREAM_WAVES * STREAM_POOL / 4;
+}
+
+/* Long enough for any lease to expire and be swept. */
+static uint64_t night_us(const struct sim *sim)
+{
+	return (sim->options.lease_s + sim->options.mclt_s + MODEL_REST_MS / 1000 + 4) *
+	       (uint64_t)SIM_S;
+}
+
+static void check_machines(struct site *site)
+{
+	struct sim *sim = site->sim;
+
+	for (unsigned i = 0; i < site->count; i++) {
+		const struct sim_client *client = &sim->client[i];
+		const bool is_bound = sim_client_is_bound(sim, client);
+
+		if (is_bound && site->home[i] == 0)
+			site->home[i] = client->ip;
+		if (is_bound ? client->ip == site->home[i] : !site->runs[i]) {
+			site->runs[i] = is_bound;
+			continue;
+		}
+		sim->failed_client = (int)i;
+		sim->failed_ip = site->home[i];
+		sim_fail(sim, is_bound ? SIM_OTHER_ADDRESS : SIM_LOST_LEASE,
+			"machine %u had %s, and now has %s", i, TEXT_IP(site->home[i]),
+			is_bound ? TEXT_IP(client->ip) : "no address");
+	}
+}
+
+static void pass(struct site *site, uint64_t for_us)
+{
+	struct sim *sim = site->sim;
+
+	for (const uint64_t until_us = sim->now_us + for_us; sim->now_us < until_us;) {
+		sim_run_until(sim, sim->now_us + 250 * SIM_MS);
+		check_machines(site);
+	}
+}
+
+static void boot(struct site *site, unsigned first, unsigned count)
+{
+	struct sim *sim = site->sim;
+	const uint64_t until_us = sim->now_us + BOOT_US;
+
+	for (unsigned i = first; i < first + count; i++)
+		sim_client_on(sim, &sim->client[i], 1 + sim_random(sim, 2 * SIM_S));
+	for (unsigned i = first; i < first + count; i++) {
+		while (!sim_client_is_bound(sim, &sim->client[i]) && sim->now_us < until_us)
+			pass(site, 1);
+		if (!sim_client_is_bound(sim, &sim->client[i])) {
+			sim->failed_client = (int)i;
+			sim_fail(sim, SIM_NO_ANSWER, "client %u does not boot", i);
+		}
+	}
+	pass(site, 2 * SIM_S);
+}
+
+static void switch_off(struct site *site, unsigned first, unsigned count, unsigned permille)
+{
+	for (unsigned i = first; i < first + count; i++) {
+		if (!sim_chance(site->sim, permille))
+			continue;
+		sim_client_off(site->sim, &site->sim->client[i]);
+		if (i < site->count)
+			site->runs[i] = false;
+	}
+}
+
+static void cut_power(struct site *site)
+{
+	switch_off(site, 0, site->count, 1000);
+	for (unsigned i = 0; i < site->sim->node_count; i++)
+		if (site->sim->node[i].up)
+			sim_node_crash(&site->sim->node[i], true, 0, "power cut");
+	sim_takeover_on_blow(site->sim, UINT32_MAX);
+}
+
+static void spend_night(struct site *site)
+{
+	struct sim *sim = site->sim;
+
+	sim_trace(sim, SIM_TRACE_PHASE, -1, -1, 0, 0, "a night begins");
+	switch_off(site, 0, site->count, sim_chance(sim, 500) ? 1000 : 600);
+	if (sim_chance(sim, 300)) {
+		cut_power(site);
+		pass(site, night_us(sim));
+		for (unsigned i = 0; i < sim->node_count; i++)
+			sim_node_start(&sim->node[i], NULL);
+		sim_takeover_unquiet(sim, sim->now_us);
+	}
+	pass(site, night_us(sim));
+}
+
+static void fail_node(struct sim_node *node)
+{
+	sim_node_crash(node, true, 0, "it fails");
+	sim_takeover_unquiet(node->sim, node->sim->now_us);
+}
+
+/* The servers fail together or one by one, and the last one may restart without a clock. */
+static void lose_servers(struct site *site)
+{
+	struct sim *sim = site->sim;
+	struct sim_node *last = &sim->node[sim_random(sim, sim->options.nodes)];
+
+	sim_trace(sim, SIM_TRACE_PHASE, -1, -1, 0, 0, "the outage begins");
+	for (unsigned i = 0; i < sim->node_count; i++) {
+		if (&sim->node[i] != last)
+			fail_node(&sim->node[i]);
+		if (sim_chance(sim, 400))
+			pass(site, sim_between(sim, 5, 60) * (uint64_t)SIM_S);
+	}
+	if (sim_chance(sim, 500)) {
+		cut_power(site);
+		pass(site, night_us(sim));
+		sim_node_set_wall(last, 0, false);
+		sim_node_start(last, NULL);
+		sim_takeover_unquiet(sim, sim->now_us);
+	}
+	pass(site, 5 * SIM_S);
+	boot(site, 0, site->count);
+	pass(site, 2 * night_us(sim));
+}
+
+static void run_site(struct site *site)
+{
+	struct sim *sim = site->sim;
+
+	site->count = sim->client_count - VISITORS;
+	boot(site, 0, site->count);
+	spend_night(site);
+	if (!is_crowded(&sim->options)) {
+		boot(site, site->count, VISITORS);
+		switch_off(site, site->count, VISITORS, 1000);
+	}
+	boot(site, 0, site->count);
+	if (is_crowded(&sim->options))
+		return;
+	if (sim_chance(sim, 600))
+		spend_night(site);
+	lose_servers(site);
+	sim_heal(sim);
+	pass(site, night_us(sim));
+}
+
+/* Each wave takes a quarter of the pool. A server dies after any number of them. */
+static void run_stream(struct site *site)
+{
+	struct sim *sim = site->sim;
+	const unsigned wave = STREAM_POOL / 4, fatal = sim_random(sim, STREAM_WAVES - 3);
+
+	for (unsigned i = 0; i < STREAM_WAVES; i++) {
+		if (i == fatal) {
+			fail_node(&sim->node[sim_random(sim, sim->options.nodes)]);
+			pass(site, 5 * SIM_S);
+		}
+		boot(site, i * wave, wave);
+		switch_off(site, i * wave, wave, 1000);
+		pass(site, night_us(sim));
+	}
+}
+
+void sim_outage_run(struct sim *sim)
+{
+	struct site site = {.sim = sim};
+
+	sim->link_answers = sim_chance(sim, 500);
+	for (unsigned i = 0; i < sim->client_count; i++)
+		sim->client[i].strays = false;
+	pass(&site, 3 * SIM_S);
+	if (is_stream(&sim->options))
+		run_stream(&site);
+	else
+		run_site(&site);
+}

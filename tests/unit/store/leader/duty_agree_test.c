@@ -1,0 +1,385 @@
+/* Ended leases, as the leader's duty and the model handle them together [R11]. The pool has ten addresses. */
+#include "store/leader/duty_agree.h"
+#include "store/model/lookup/lookup_ended.h"
+#include "store/model/lookup/lookup_wait.h"
+#include "store/model/update/mutate.h"
+#include "tests/unit/store/leader/sight.h"
+
+#define IP(n)    (0x0a000000u + (n))
+#define NIGHT_MS 40000000
+
+static void pass(struct sight *sight, uint64_t ms)
+{
+	sight_at(sight, sight->kit.now_ms - KIT_START_MS + ms);
+}
+
+/* Runs the duty until it proposes nothing. The members in `lagging` confirm no stamp. */
+static void lead_with(struct sight *sight, uint64_t lagging)
+{
+	for (unsigned round = 0; round < 20; round++) {
+		Pxe__Command command;
+		pass(sight, 10);
+		if (lagging != 0)
+			sight->status[lagging - 1].settled_ms = 1;
+		sight->commands.count = 0;
+		duty_agree(&sight->view, 0, &sight->commands);
+		if (sight->commands.count == 0)
+			return;
+		duty_pack(&sight->commands.command[0], &command);
+		assert_int_equal(kit_apply(&sight->kit, &command), V(OK));
+	}
+	assert_int_not_equal(lagging, 0);
+}
+
+static void lead(struct sight *sight)
+{
+	lead_with(sight, 0);
+}
+
+static void set_retention(struct sight *sight, Pxe__Toggle toggle)
+{
+	Pxe__Settings settings = *model_settings(sight->kit.model);
+	Pxe__Put put = PXE__PUT__INIT;
+	settings.retain_leases = toggle;
+	put.object_case = PXE__PUT__OBJECT_SETTINGS;
+	put.settings = &settings;
+	put.level = state_level_max();
+	assert_int_equal(kit_put(&sight->kit, &put), V(OK));
+	lead(sight);
+}
+
+static void begin(struct sight *sight, Pxe__Toggle toggle)
+{
+	sight_init(sight);
+	set_retention(sight, toggle);
+}
+
+/* Returns 0 if the client gets no offer. */
+static ipaddr lease(struct sight *sight, unsigned client)
+{
+	pass(sight, 1000);
+	if (kit_offer(&sight->kit, client, 0) != V(OK))
+		return 0;
+	const ipaddr ip = sight->kit.result.lease.ip;
+	assert_int_equal(kit_bind(&sight->kit, client, ip, 0, true), V(OK));
+	return ip;
+}
+
+/* Client n gets the address 9 + n. */
+static void fill(struct sight *sight, unsigned count)
+{
+	for (unsigned n = 1; n <= count; n++) {
+		pass(sight, 1000);
+		assert_int_equal(kit_bind(&sight->kit, n, IP(9 + n), 0, true), V(OK));
+	}
+}
+
+static void expire(struct sight *sight)
+{
+	pass(sight, NIGHT_MS);
+	assert_int_equal(kit_sweep(&sight->kit, 100), V(OK));
+}
+
+static void spend_night(struct sight *sight)
+{
+	expire(sight);
+	lead(sight);
+}
+
+static bool is_free(const struct sight *sight, unsigned n)
+{
+	return model_is_free(sight->kit.model, IP(n));
+}
+
+static void lose(struct sight *sight, uint64_t id)
+{
+	sight_peer(sight, id)->live = false;
+	lead(sight);
+}
+
+static void machines_return_to_their_addresses(void **state)
+{
+	(void)state;
+	for (Pxe__Toggle toggle = 0; toggle <= PXE__TOGGLE__TOGGLE_YES; toggle++) {
+		struct sight sight;
+		begin(&sight, toggle);
+		fill(&sight, 10);
+		spend_night(&sight);
+		assert_int_equal(model_lease_count(sight.kit.model), 0);
+		assert_int_equal(kit_pool_use(&sight.kit, "lab-1").used, 0);
+		for (unsigned n = 10; n >= 1; n--)
+			assert_int_equal(lease(&sight, n), IP(9 + n));
+		sight_fini(&sight);
+	}
+}
+
+static void new_machines_get_unused_addresses_and_then_the_oldest(void **state)
+{
+	struct sight sight;
+	(void)state;
+	begin(&sight, PXE__TOGGLE__TOGGLE_NO);
+	fill(&sight, 8);
+	spend_night(&sight);
+	assert_int_equal(kit_offer(&sight.kit, 20, IP(12)), V(OK));
+	assert_true(sight.kit.result.lease.ip >= IP(18));
+	assert_true(lease(&sight, 21) >= IP(18));
+	assert_int_equal(lease(&sight, 22), IP(10));
+	assert_int_equal(lease(&sight, 23), IP(11));
+	assert_int_equal(lease(&sight, 1), IP(12));
+	sight_fini(&sight);
+}
+
+static void an_offer_that_is_not_requested_keeps_the_memory(void **state)
+{
+	struct sight sight;
+	(void)state;
+	begin(&sight, PXE__TOGGLE__TOGGLE_YES);
+	fill(&sight, 3);
+	spend_night(&sight);
+	assert_int_equal(kit_offer(&sight.kit, 2, 0), V(OK));
+	spend_night(&sight);
+	assert_false(is_free(&sight, 11));
+	assert_int_equal(lease(&sight, 2), IP(11));
+	sight_fini(&sight);
+}
+
+static void fallback_pools_take_remembered_addresses_last(void **state)
+{
+	struct sight sight;
+	(void)state;
+	begin(&sight, PXE__TOGGLE__TOGGLE_NO);
+	fill(&sight, 9);
+	spend_night(&sight);
+	assert_int_equal(kit_give(&sight.kit, 1, 3), V(OK));
+	assert_int_equal(model_reserve_held(sight.kit.model, 1), 1);
+	assert_int_equal(kit_give(&sight.kit, 2, 2), V(OK));
+	assert_true(!is_free(&sight, 10) && !is_free(&sight, 11) && is_free(&sight, 12));
+	sight_fini(&sight);
+}
+
+static void only_a_short_pool_ends_its_oldest_leases(void **state)
+{
+	struct sight sight;
+	(void)state;
+	begin(&sight, PXE__TOGGLE__TOGGLE_YES);
+	fill(&sight, 6);
+	spend_night(&sight);
+	assert_false(is_free(&sight, 10));
+	assert_true(lease(&sight, 20) >= IP(16));
+	lead(&sight);
+	assert_true(is_free(&sight, 10));
+	assert_false(is_free(&sight, 11));
+	sight_fini(&sight);
+}
+
+static void an_end_waits_for_every_present_server(void **state)
+{
+	struct sight sight;
+	(void)state;
+	begin(&sight, PXE__TOGGLE__TOGGLE_YES);
+	fill(&sight, 10);
+	expire(&sight);
+	lead_with(&sight, 3);
+	assert_int_equal(lease(&sight, 20), 0);
+	assert_int_equal(kit_bind(&sight.kit, 20, IP(10), 0, true), V(IN_USE));
+	lead(&sight);
+	assert_int_equal(lease(&sight, 20), IP(10));
+	sight_fini(&sight);
+}
+
+static void the_end_of_a_server_that_never_confirms_is_cancelled(void **state)
+{
+	struct sight sight;
+	struct lease ended;
+	(void)state;
+	begin(&sight, PXE__TOGGLE__TOGGLE_YES);
+	fill(&sight, 10);
+	expire(&sight);
+	lead_with(&sight, 3);
+	pass(&sight, 6000);
+	lead_with(&sight, 3);
+	assert_true(model_retained_lease_of_ip(sight.kit.model, IP(10), &ended));
+	assert_int_equal(ended.released_ms, 0);
+	assert_int_equal(kit_pool_use(&sight.kit, "lab-1").retained, 10);
+	sight_fini(&sight);
+}
+
+static void later_leases_end_without_an_absent_server(void **state)
+{
+	struct sight sight;
+	(void)state;
+	begin(&sight, PXE__TOGGLE__TOGGLE_YES);
+	fill(&sight, 6);
+	lose(&sight, 3);
+	for (unsigned n = 20; n < 60; n++) {
+		assert_true(lease(&sight, n) >= IP(16));
+		if (n % 2 == 0)
+			spend_night(&sight);
+	}
+	assert_int_equal(kit_pool_use(&sight.kit, "lab-1").retained, 6);
+	sight_fini(&sight);
+}
+
+static void a_machine_that_returns_meanwhile_is_still_shared(void **state)
+{
+	struct sight sight;
+	(void)state;
+	begin(&sight, PXE__TOGGLE__TOGGLE_YES);
+	fill(&sight, 10);
+	lose(&sight, 3);
+	spend_night(&sight);
+	assert_int_equal(lease(&sight, 1), IP(10));
+	assert_int_equal(kit_bind(&sight.kit, 2, IP(11), 0, true), V(OK));
+	assert_int_equal(kit_decline(&sight.kit, 2, IP(11), false), V(OK));
+	assert_int_equal(kit_decline(&sight.kit, 0, IP(12), true), V(OK));
+	spend_night(&sight);
+	assert_int_equal(lease(&sight, 20), 0);
+	sight_peer(&sight, 3)->live = true;
+	lead(&sight);
+	assert_int_not_equal(lease(&sight, 20), 0);
+	sight_fini(&sight);
+}
+
+static void a_forced_removal_frees_the_addresses_after_the_mclt(void **state)
+{
+	struct sight sight;
+	(void)state;
+	begin(&sight, PXE__TOGGLE__TOGGLE_YES);
+	fill(&sight, 10);
+	lose(&sight, 3);
+	spend_night(&sight);
+	assert_int_equal(kit_leave(&sight.kit, "pxe3", true), V(OK));
+	pass(&sight, model_mclt_ms(sight.kit.model));
+	lead(&sight);
+	assert_false(is_free(&sight, 10));
+	pass(&sight, MODEL_REST_MS);
+	lead(&sight);
+	assert_true(is_free(&sight, 10));
+	sight_fini(&sight);
+}
+
+static void the_setting_is_off_when_every_server_knows(void **state)
+{
+	struct sight sight;
+	(void)state;
+	begin(&sight, PXE__TOGGLE__TOGGLE_YES);
+	fill(&sight, 10);
+	lose(&sight, 3);
+	set_retention(&sight, PXE__TOGGLE__TOGGLE_NO);
+	spend_night(&sight);
+	assert_false(is_free(&sight, 10));
+	sight_peer(&sight, 3)->live = true;
+	lead(&sight);
+	assert_int_equal(model_agreement(sight.kit.model)->count, 0);
+	assert_true(is_free(&sight, 10));
+	sight_fini(&sight);
+}
+
+static void a_reservation_ends_the_lease_unless_a_server_is_absent(void **state)
+{
+	struct sight sight;
+	(void)state;
+	begin(&sight, PXE__TOGGLE__TOGGLE_YES);
+	fill(&sight, 2);
+	spend_night(&sight);
+	assert_int_equal(kit_host(&sight.kit, "a", 20, 0, "10.0.0.10"), V(OK));
+	lead(&sight);
+	assert_int_equal(lease(&sight, 20), IP(10));
+	lose(&sight, 3);
+	assert_int_equal(kit_host(&sight.kit, "b", 21, 0, "10.0.0.11"), V(OK));
+	lead(&sight);
+	assert_int_not_equal(lease(&sight, 21), IP(11));
+	assert_int_equal(
+		model_wait_of(sight.kit.model, model_host(sight.kit.model, "b"), IP(11)).absent, 3);
+	sight_fini(&sight);
+}
+
+static void ended_leases_do_not_keep_a_subnet(void **state)
+{
+	struct sight sight;
+	(void)state;
+	begin(&sight, PXE__TOGGLE__TOGGLE_YES);
+	fill(&sight, 5);
+	spend_night(&sight);
+	assert_int_equal(
+		kit_delete(&sight.kit, PXE__OBJECT_KIND__OBJECT_POOL, "lab-1", false), V(OK));
+	assert_int_equal(
+		kit_delete(&sight.kit, PXE__OBJECT_KIND__OBJECT_SUBNET, "lab", false), V(OK));
+	lead(&sight);
+	assert_int_equal(sight.kit.model->ended.table.count, 0);
+	sight_fini(&sight);
+}
+
+static void a_loaded_state_ends_the_same_leases(void **state)
+{
+	struct sight sight;
+	ipaddr due[2][10];
+	(void)state;
+	begin(&sight, PXE__TOGGLE__TOGGLE_YES);
+	fill(&sight, 9);
+	expire(&sight);
+	struct model *loaded = kit_load(&sight.kit.disk);
+	assert_int_equal(model_due_ends(sight.kit.model, due[0], 10), 3);
+	assert_int_equal(model_due_ends(loaded, due[1], 10), 3);
+	assert_memory_equal(due[0], due[1], 3 * sizeof(ipaddr));
+	model_free(loaded);
+	sight_fini(&sight);
+}
+
+/* The records are put directly, because the kit would take minutes to lease that many addresses. */
+static void the_oldest_ended_leases_are_forgotten_first(void **state)
+{
+	(void)state;
+	for (uint64_t promised_ms = 0; promised_ms <= 1; promised_ms++) {
+		struct sight sight;
+		struct lease ended;
+		begin(&sight, PXE__TOGGLE__TOGGLE_YES);
+		assert_int_equal(
+			kit_subnet(&sight.kit, "big", "10.16.0.0", 12, "10.16.0.1"), V(OK));
+		assert_int_equal(
+			kit_pool(&sight.kit, "big", "big", "10.16.1.1", "10.31.0.0"), V(OK));
+		sight.kit.sink = (struct model_sink){0};
+		sight.kit.model->skips_digest = true;
+		for (uint32_t i = 0; i < MODEL_LEASES_MAX + 2; i++) {
+			uint8_t ip[4];
+			Pxe__Lease lease = PXE__LEASE__INIT;
+			msg_ip4_put(0x0a100101u + 2 * i - (i % 128 == 127), ip);
+			lease.ip = lease.client = kit_bytes(ip, sizeof ip);
+			lease.subnet = (char *)(uintptr_t) "big";
+			lease.expires_ms = 1 + i;
+			lease.promised_ms = promised_ms;
+			mutate_put_lease(&(struct apply){.model = sight.kit.model}, &lease);
+		}
+		lead(&sight);
+		expire(&sight);
+		assert_int_equal(sight.kit.model->ended.table.count, MODEL_LEASES_MAX);
+		assert_false(model_ended_lease_of_ip(sight.kit.model, 0x0a100103u, &ended));
+		assert_true(model_ended_lease_of_ip(sight.kit.model, 0x0a100105u, &ended));
+		model_free(sight.kit.model);
+		kit_disk_fini(&sight.kit.disk);
+	}
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(machines_return_to_their_addresses),
+		cmocka_unit_test(new_machines_get_unused_addresses_and_then_the_oldest),
+		cmocka_unit_test(an_offer_that_is_not_requested_keeps_the_memory),
+		cmocka_unit_test(fallback_pools_take_remembered_addresses_last),
+		cmocka_unit_test(only_a_short_pool_ends_its_oldest_leases),
+		cmocka_unit_test(an_end_waits_for_every_present_server),
+		cmocka_unit_test(the_end_of_a_server_that_never_confirms_is_cancelled),
+		cmocka_unit_test(later_leases_end_without_an_absent_server),
+		cmocka_unit_test(a_machine_that_returns_meanwhile_is_still_shared),
+		cmocka_unit_test(a_forced_removal_frees_the_addresses_after_the_mclt),
+		cmocka_unit_test(the_setting_is_off_when_every_server_knows),
+		cmocka_unit_test(a_reservation_ends_the_lease_unless_a_server_is_absent),
+		cmocka_unit_test(ended_leases_do_not_keep_a_subnet),
+		cmocka_unit_test(a_loaded_state_ends_the_same_leases),
+		cmocka_unit_test(the_oldest_ended_leases_are_forgotten_first),
+	};
+	if (sodium_init() < 0)
+		return 1;
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
