@@ -60,7 +60,11 @@ static void note_quorum(struct ctl *ctl, const Pxe__Status *status, const char *
 	const char *are = strchr(down, ',') != NULL ? " are down already" : " is down already";
 	if (strcmp(status->health, "no quorum") == 0)
 		return; /* the refusal of the change explains that */
-	if (left < voters / 2 + 1) {
+	const char *sole_voter = drain_sole_voter(status, name);
+	if (sole_voter != NULL && down[0] == '\0') {
+		ctl_hint(ctl, "%s is the only voter until %s is undrained, so changes continue",
+			sole_voter, name);
+	} else if (left < voters / 2 + 1) {
 		ctl_hint(ctl,
 			"%s%s%sonce %s stops, %u of %u voters are left, which is not a "
 			"quorum. Until it is back,\n"
@@ -302,7 +306,7 @@ const struct command drain_commands[] = {
 		"continued, such as one by HTTPS, delays the drain for as long as it advances. "
 		"The command shows its progress and ends when the node can be stopped "
 		"safely, or with exit code 1 if that is not the case after --timeout. The node "
-		"keeps its vote.",
+		"keeps its vote, except in a pair, where the other node then accepts changes alone.",
 		"  pxectl node drain pxe1\n  pxectl node drain pxe1 --timeout 2m",
 		OPTIONS(node_drain_options), cmd_node_drain},
 	{0},

@@ -2,6 +2,7 @@
 #include "ctl/cluster/cmd_node.h"
 #include "ctl/cli/ctl_report.h"
 #include "ctl/client/client.h"
+#include "ctl/cluster/drain.h"
 #include "ctl/object/objects.h"
 #include "proto/base/clock.h"
 #include "proto/base/ip_port.h"
@@ -53,6 +54,28 @@ static const char *is_so(const Pxe__NodeStatus *node, Pxe__MemberMode mode)
 									     : NULL;
 }
 
+/* The pair tolerates the failure of either node only once both vote again. */
+static void wait_for_vote(struct ctl *ctl, const char *name)
+{
+	uint64_t start_ms = clock_now_ms();
+	size_t mark = client_mark(ctl);
+	const Pxe__Status *status;
+
+	while (clock_now_ms() - start_ms < NODE_LEAD_MS &&
+		client_try_status(ctl, NULL, NODE_QUERY_MS, &status) == CTL_OK) {
+		const Pxe__NodeStatus *node = client_status_node(status, name);
+
+		if (node == NULL || strcmp(node->raft_role, "learner") != 0)
+			return;
+		if (strcmp(node->state, "down") == 0)
+			break;
+		client_release(ctl, mark);
+		clock_sleep_ms(NODE_STEP_MS);
+	}
+	ctl_hint(ctl, "%s votes again once it runs and has caught up; see: pxectl health --wait",
+		name);
+}
+
 static int set_and_tell(
 	struct ctl *ctl, const struct invocation *in, Pxe__MemberMode mode, const char *words)
 {
@@ -71,7 +94,13 @@ static int set_and_tell(
 		words = "demoted, but it still votes";
 	set.name = (char *)(uintptr_t)name; /* only read */
 	set.mode = mode;
-	return objects_change(ctl, &set.base, "node", name, words);
+	const bool regains_vote = mode == PXE__MEMBER_MODE__MEMBER_MODE_UNDRAIN &&
+				  drain_sole_voter(status, name) != NULL;
+
+	result = objects_change(ctl, &set.base, "node", name, words);
+	if (result == CTL_OK && regains_vote)
+		wait_for_vote(ctl, name);
+	return result;
 }
 
 static int cmd_node_promote(struct ctl *ctl, const struct invocation *in)

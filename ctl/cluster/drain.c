@@ -56,6 +56,23 @@ bool drain_has_heir(const Pxe__Status *status, const char *name, char ret_why[DR
 	return false;
 }
 
+const char *drain_sole_voter(const Pxe__Status *status, const char *name)
+{
+	const Pxe__NodeStatus *self = client_status_node(status, name), *partner = NULL;
+
+	if (self == NULL || self->standby || status->level < STATE_LEVEL_DRAINED_VOTES)
+		return NULL;
+	for (size_t i = 0; i < status->n_nodes; i++) {
+		const Pxe__NodeStatus *node = status->nodes[i];
+		if (node == self || node->standby || strcmp(node->state, "removing") == 0)
+			continue;
+		if (partner != NULL)
+			return NULL;
+		partner = node;
+	}
+	return partner != NULL && !partner->witness && !partner->draining ? partner->name : NULL;
+}
+
 bool drain_breaks_with(
 	const Pxe__Status *status, const char *name, char ret_names[DRAIN_TEXT_BYTES])
 {
@@ -127,6 +144,9 @@ bool drain_is_safe(
 
 	if (moves && strcmp(status->leader, name) == 0)
 		strbuf_printf(&text, "it is the leader");
+	else if (moves && drain_sole_voter(status, name) != NULL &&
+		 strcmp(self->raft_role, "learner") != 0)
+		strbuf_printf(&text, "it still has its vote");
 	if (moves && self != NULL && self->n_held_ip > 0)
 		strbuf_item(
 			&text, "; ", "it owns %s", show_ips(self->held_ip, self->n_held_ip, ips));

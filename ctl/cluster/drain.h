@@ -13,6 +13,9 @@
  * hold these? When not, ret_why says of each other node why: "pxe2 is down, pxe3 drains". */
 bool drain_has_heir(const Pxe__Status *status, const char *name, char ret_why[DRAIN_TEXT_BYTES]);
 
+/* The node that is the only voter while `name` is drained, as in a pair; NULL if `name` keeps its vote. */
+const char *drain_sole_voter(const Pxe__Status *status, const char *name);
+
 /* Is there a majority without `name`, but none if the other nodes that drain are stopped, too? Then
  * ret_names are these: "pxe2, pxe3"; else it is "". */
 bool drain_breaks_with(

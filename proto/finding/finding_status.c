@@ -25,7 +25,7 @@ static const char *quorum_remedy(const Pxe__Status *status, char ret_text[REMEDY
 	for (size_t i = 0; i < status->n_nodes; i++)
 		if (status->nodes[i]->rolled_back || status->nodes[i]->healing)
 			return ""; /* the problem of the kind "rollback" has it */
-	if (status->partner[0] != '\0' && status->n_nodes == 2) {
+	if (status->partner[0] != '\0' && status->n_nodes == 2 && status->voters == 2) {
 		snprintf(ret_text, REMEDY_BYTES,
 			". Restore the other node or the link to it. Only if it is permanently lost, "
 			"run: pxectl node remove %.63s --force",
@@ -78,7 +78,11 @@ static void check_quorum(struct check *check)
 		check->list->item[check->list->count - 1].heading_bytes = strlen(heading);
 	if (finding_is_out(status) || !check->has_quorum)
 		return;
-	if (voters == 1)
+	if (voters == 1 && status->n_nodes > 1)
+		check_add(check, FOR_DOCTOR, FINDING_WARN, CODE(one_voter),
+			"one voter: losing it stops changes, and requires a recovery if it does not "
+			"return; undrain or promote another node");
+	else if (voters == 1)
 		check_add(check, FOR_DOCTOR, FINDING_WARN, CODE(one_voter),
 			"one voter: losing it loses everything; to add nodes: pxectl cluster token create");
 	else if (voters == 2)

@@ -43,7 +43,7 @@ static bool conf_may_lead(const struct duty_view *view, uint64_t id, enum duty_h
 		return false;
 	if (wanted == DUTY_HEIR_ANY)
 		return true;
-	return !member->removing && !member->standby &&
+	return !member->removing && model_member_votes(view->model, member) &&
 	       (wanted == DUTY_HEIR_SERVES ||
 		       (!member->draining && !(status != NULL && status->short_of_room)));
 }
@@ -152,6 +152,14 @@ static bool conf_awaits_results(const struct duty_view *view)
 	return voters <= 2 && is_held;
 }
 
+/* One of two voters acts as if no quorum could exist without it. A drained server stops that when it
+ * applies the drain, and the same status says whether it still holds results [P10]. */
+static bool conf_knows_of_drain(const struct duty_view *view, uint64_t id)
+{
+	const struct duty_peer *peer = duty_peer(view, id);
+	return peer != NULL && peer->status != NULL && peer->status->applied >= view->members_index;
+}
+
 static void conf_demote(const struct duty_view *view, struct duty_conf_step *step)
 {
 	const struct raft_conf *conf = view->conf;
@@ -160,14 +168,16 @@ static void conf_demote(const struct duty_view *view, struct duty_conf_step *ste
 	for (unsigned i = 0; i < conf->count && !step->has_next; i++) {
 		const Pxe__Member *member = model_member(view->model, conf->member[i].id);
 		struct raft_conf next = *conf;
-		if (member == NULL || !member->standby || !conf->member[i].voter)
+		if (member == NULL || model_member_votes(view->model, member) ||
+			!conf->member[i].voter)
 			continue;
 		if (member->id == view->self) {
 			step->is_in_the_way = true;
 			continue;
 		}
 		next.member[i].voter = false;
-		if (conf_is_alive(view, &next))
+		if (conf_is_alive(view, &next) &&
+			(member->standby || conf_knows_of_drain(view, member->id)))
 			conf_set_next(step, &next);
 	}
 }
@@ -183,7 +193,8 @@ static void conf_promote(const struct duty_view *view, struct duty_conf_step *st
 		const Pxe__Member *member = model_member(view->model, conf->member[i].id);
 		if (conf->member[i].voter || raft == NULL || raft->in_snapshot ||
 			raft->match == 0 || raft->match + CONF_CAUGHT_UP < view->last ||
-			!peer->live || member == NULL || member->standby || member->removing)
+			!peer->live || member == NULL || member->removing ||
+			!model_member_votes(view->model, member))
 			continue;
 		struct raft_conf next = *conf;
 		next.member[i].voter = true;

@@ -4,6 +4,7 @@
  *   in the model, not in the configuration      -> learner
  *   learner, caught up and live, not standby    -> voter
  *   voter, standby                              -> learner
+ *   the drained server of a pair                -> as a standby, once it has applied the drain
  *   removing by force, or gone from the model   -> out, heard or not [R7]
  *   removing                                    -> out once it owns no addresses, its journal is
  *                                                  empty and it knows that it is being removed

@@ -105,8 +105,8 @@ bool replica_is_sole_partner(const struct replica *r, const struct replica_membe
 	uint64_t index;
 	const struct raft_conf *conf = raft_conf_in_force(&r->raft, &index);
 	/* The partner commits this node's removal or demotion alone, and everything after it. */
-	if (self == NULL || self->removing || self->standby || raft_is_owing(&r->raft) ||
-		r->sunk.torn)
+	if (self == NULL || self->removing || !model_member_votes(r->model, self) ||
+		raft_is_owing(&r->raft) || r->sunk.torn)
 		return false;
 	return raft_conf_is_voter(conf, member->id) && base_votes_only_with(r, conf, member) &&
 	       (index <= r->raft.commit || base_votes_only_with(r, &r->raft.conf[0].conf, member));

@@ -13,16 +13,19 @@
 #include <assert.h>
 #include <stdlib.h>
 
-static bool pair_changes_members(const struct kv_entry *entry)
+/* A drained node also loses its vote when the feature level is raised. */
+static bool pair_changes_members(const struct kv_entry *entry, bool is_drained)
 {
 	if (entry->type != RAFT_DATA)
 		return false;
 	Pxe__Batch *batch = pxe__batch__unpack(NULL, entry->payload_bytes, entry->payload);
 	bool changes = batch == NULL;
 	for (size_t i = 0; !changes && i < batch->n_commands; i++)
-		changes = batch->commands[i]->op_case == PXE__COMMAND__OP_MEMBER_REMOVE ||
-			  batch->commands[i]->op_case == PXE__COMMAND__OP_MEMBER_SET ||
-			  batch->commands[i]->op_case == PXE__COMMAND__OP_MEMBER_JOIN;
+		changes =
+			batch->commands[i]->op_case == PXE__COMMAND__OP_MEMBER_REMOVE ||
+			batch->commands[i]->op_case == PXE__COMMAND__OP_MEMBER_SET ||
+			batch->commands[i]->op_case == PXE__COMMAND__OP_MEMBER_JOIN ||
+			(is_drained && batch->commands[i]->op_case == PXE__COMMAND__OP_LEVEL_RAISE);
 	pxe__batch__free_unpacked(batch, NULL);
 	return changes;
 }
@@ -31,13 +34,13 @@ static bool pair_changes_members(const struct kv_entry *entry)
  * everything after it. That command would be in this node's log, but possibly not in its state. */
 static bool pair_may_have_ended(struct replica *r, const Pxe__Member *self)
 {
-	bool may = self->removing || self->standby;
+	bool may = self->removing || !model_member_votes(r->model, self);
 	for (uint64_t index = r->applied.index + 1; !may && index <= r->raft.last; index++) {
 		struct kv_entry entry;
 		bool copied;
 		if (!replica_disk_entry(r, index, &entry, &copied))
 			return true;
-		may = pair_changes_members(&entry);
+		may = pair_changes_members(&entry, self->draining);
 		if (copied)
 			kv_entry_fini(&entry);
 	}

@@ -21,6 +21,8 @@ void replica_sight(const struct replica *r, struct duty_view *ret_view, Pxe__Pee
 		.conf = raft_conf_in_force(&r->raft, NULL),
 		.term = r->raft.term,
 		.last = r->raft.last,
+		.members_index =
+			r->applied.members_changed ? r->applied.index : r->roster.changed_index,
 		.election_ms = r->raft.config.election_ms,
 		.peer = {{.id = r->config.self,
 			.live = true,

@@ -162,6 +162,16 @@ static bool is_outdated(const struct machines_result *entry)
 	       (end.once_ms != entry->once_ms || end.attempt != entry->attempt);
 }
 
+/* The partner of a node that is to lose its vote commits that change alone, and everything after it. */
+static bool is_in_every_quorum(
+	const struct machines_results *results, const struct replica_view *view)
+{
+	const Pxe__Member *self = model_member(model_of(results), view->self);
+
+	return !replica_others_suffice(view) &&
+	       (self == NULL || model_member_votes(model_of(results), self));
+}
+
 /* Only a node that every quorum needs can be sure that the boot has not ended. */
 static bool is_assumed(const struct machines_results *results, const Pxe__BootEnd *end)
 {
@@ -171,7 +181,7 @@ static bool is_assumed(const struct machines_results *results, const Pxe__BootEn
 	replica_get_view(replica, &view);
 	if (end->kind == END(OK) && end->once_ms != 0)
 		return false;
-	return replica_others_suffice(&view) ||
+	return !is_in_every_quorum(results, &view) ||
 	       !once_expects_report(
 		       model_once(model_of(results), end->host), replica_now_ms(replica));
 }
@@ -241,7 +251,7 @@ static bool may_acknowledge_alone(const struct machines_results *results)
 	replica_get_view(results->config->replica, &view);
 	if (view.member_count == 0 || model_settings(model_of(results)) == NULL)
 		return false; /* It has just joined, and does not know the other members yet. */
-	return !replica_others_suffice(&view) && !view.left_behind && !view.diverged &&
+	return is_in_every_quorum(results, &view) && !view.left_behind && !view.diverged &&
 	       (view.time_known || view.applied == view.last);
 }
 
@@ -423,7 +433,7 @@ static uint64_t arrival_ms(struct machines_results *results)
 
 	watch_quorum(results, &view);
 	if (results->resumed_ms == 0 || now_ms > results->resumed_ms + MACHINES_PACE_MS ||
-		!replica_others_suffice(&view))
+		is_in_every_quorum(results, &view))
 		return cluster_ms;
 	return cluster_ms > now_ms - results->paused_ms ? cluster_ms - (now_ms - results->paused_ms)
 							: 1;

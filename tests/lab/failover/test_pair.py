@@ -358,6 +358,68 @@ def test_a_dead_server_is_declared_dead_and_replaced(pair, lab, files, declare_d
 # ---- maintenance
 
 
+def votes(node):
+    return {row["name"]: row["raft_role"] != "learner" for row in node.own_status()["nodes"]}
+
+
+@pytest.mark.full
+def test_changes_continue_while_a_drained_server_is_off(pair, lab):
+    pair.form()
+    away = lab.leader()
+    [staying] = [node for node in lab.nodes if node is not away]
+    for drained, other in ((away, staying), (staying, away)):
+        assert other.json("node", "drain", drained.name)["safe_to_stop"]
+        other.pxectl("health")
+        pair.power_off(drained)
+        other.pxectl("host", "add", f"without-{drained.name}", "--mac", pair.new_mac())
+        pair.power_on(drained)
+        other.pxectl("health", "--wait")
+        assert votes(other) == {drained.name: False, other.name: True}
+        other.pxectl("node", "undrain", drained.name)
+        assert all(votes(other).values())
+        drained.pxectl("--node", drained.name, "host", "show", f"without-{drained.name}")
+    lab.wait_equal()
+
+
+@pytest.mark.full
+@pytest.mark.promise("P3")
+@pytest.mark.parametrize("returns", [True, False], ids=["it returns", "it is lost"])
+def test_a_drained_server_keeps_all_machines_when_the_remaining_one_dies(pair, lab, returns):
+    pair.form(["lab", "far"])
+    remaining, drained = lab.nodes
+    computers = [pair.computer("lab"), pair.computer("far")]
+    before = boot(computers)
+    pair.wait_prepared()
+    remaining.pxectl("node", "drain", drained.name)
+    pair.power_off(drained)
+    unknown = pair.lease_new("far", 2)
+    pair.power_off(remaining)
+    pair.power_on(drained)
+    pair.wait_isolated(drained)
+    for seconds in (HOUR + MCLT + MARGIN, WEEK):
+        pair.let_pass(seconds)
+        assert boot(computers) == before
+    newcomers = pair.lease_new("far", 2)
+    assert not set(newcomers.values()) & {*before.values(), *unknown.values()}
+
+    # It lacks the changes since its stop, so it cannot continue as the survivor of a pair does.
+    refusal = drained.pxectl("node", "remove", remaining.name, "--force", "--yes", check=False)
+    assert refusal.returncode == NO_QUORUM
+    for advice in (refusal.stderr, drained.pxectl("doctor", check=False).stdout):
+        assert "cluster recover" in advice and "node remove" not in advice
+    if returns:
+        pair.power_on(remaining)
+        remaining.pxectl("health", "--wait")
+        remaining.pxectl("node", "undrain", drained.name)
+        pair.wait_merged()
+    else:
+        recover(pair, drained)
+        drained.pxectl("host", "add", "n01", "--mac", pair.new_mac())
+    assert boot(computers[:1]).items() <= before.items()
+    if returns:
+        assert boot(computers) == before and pair.lease("far", list(newcomers)) == newcomers
+
+
 @pytest.mark.full
 def test_a_server_is_a_host_of_its_own_cluster(pair, lab):
     def reserve(node, mac, **more):

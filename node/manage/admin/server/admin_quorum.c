@@ -134,7 +134,7 @@ char *admin_quorum_advice(const struct replica_view *view, const struct model *m
 	}
 	const Pxe__Member *partner = admin_partner(model, view->self);
 
-	if (partner != NULL && view->member_count == 2) {
+	if (partner != NULL && view->member_count == 2 && voters == 2) {
 		strbuf_printf(&text,
 			"bring back %s, or the link to it; only if it is permanently lost, run: "
 			"pxectl node remove %s --force",

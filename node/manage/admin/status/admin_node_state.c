@@ -229,7 +229,7 @@ static enum node_state state_of(struct subject *subject, const Pxe__Member *memb
 		set_remedy(subject, "Check its disk and network");
 		return NODE_BEHIND;
 	}
-	if (!seen->voter && !member->standby)
+	if (!seen->voter && model_member_votes(subject->model, member))
 		return NODE_JOINING;
 	if (member->draining)
 		return NODE_DRAINING;

@@ -49,7 +49,7 @@ export function drainQuestion(node) {
 	return {
 		title: `Drain ${node.name}`, yes: `Drain ${node.name}`, danger: true,
 		text: others > 0 ? `${count(others, "other node")} ${others === 1 ? "takes" : "take"} over its service addresses and new machines; transfers in progress finish first. ` +
-			`It keeps its vote. ${node.sole_copy ? `Do not stop it yet, because it has the only copy of ${node.sole_copy}.` : "Do this before you stop it."}` :
+			`It keeps its vote, except in a pair. ${node.sole_copy ? `Do not stop it yet, because it has the only copy of ${node.sole_copy}.` : "Do this before you stop it."}` :
 			"No other node is serving, so machines would get no reply.",
 		run: async () => {
 			await ask(`/nodes/${encodeURIComponent(node.name)}/drain`, {method: "POST"});

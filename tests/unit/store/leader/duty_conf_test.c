@@ -49,6 +49,34 @@ static void a_new_member_learns_first_and_votes_when_it_has_caught_up(void **sta
 	sight_fini(&sight);
 }
 
+static void only_the_drained_server_of_a_pair_gives_up_its_vote(void **state)
+{
+	(void)state;
+	struct sight sight;
+	sight_init(&sight);
+	sight.view.members_index = SIGHT_LAST;
+	sight.status[1].applied = SIGHT_LAST;
+	assert_int_equal(kit_mode(&sight.kit, "pxe2", PXE__MEMBER_MODE__MEMBER_MODE_DRAIN), V(OK));
+	struct duty_conf_step step = look(&sight);
+	expect_nothing(&sight, &step);
+	assert_int_equal(kit_mode(&sight.kit, "pxe3", PXE__MEMBER_MODE__MEMBER_MODE_DEMOTE), V(OK));
+	sight.conf.member[2].voter = false;
+	sight.status[1].applied = SIGHT_LAST - 1; /* it may still acknowledge results alone */
+	step = look(&sight);
+	expect_nothing(&sight, &step);
+	sight.status[1].applied = SIGHT_LAST;
+	step = look(&sight);
+	expect_next(&step, "1 2l 3l");
+	sight.conf = step.next;
+	step = look(&sight);
+	expect_nothing(&sight, &step);
+	assert_int_equal(
+		kit_mode(&sight.kit, "pxe2", PXE__MEMBER_MODE__MEMBER_MODE_UNDRAIN), V(OK));
+	step = look(&sight);
+	expect_next(&step, "1 2 3l");
+	sight_fini(&sight);
+}
+
 static void a_standby_keeps_its_vote_while_that_is_needed(void **state)
 {
 	(void)state;
@@ -183,6 +211,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_new_member_learns_first_and_votes_when_it_has_caught_up),
+		cmocka_unit_test(only_the_drained_server_of_a_pair_gives_up_its_vote),
 		cmocka_unit_test(a_standby_keeps_its_vote_while_that_is_needed),
 		cmocka_unit_test(one_that_leaves_goes_when_it_owes_nothing_and_then_its_record),
 		cmocka_unit_test(one_with_the_only_key_of_the_secrets_stays_until_it_has_shared_it),
