@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #define PROBE_RETRY_MS   500u
-#define PROBE_STEADY_MS  1000u /* while it answers, or is silent */
+#define PROBE_STEADY_MS  1100u /* while it answers, or is silent */
 #define PROBE_RARE_MS    5000u
 #define PROBE_MISSING    2u /* unanswered probes; one is always under way */
 #define PROBE_ANONYMOUS  3u /* a neighbour that never answered is probed without a sender */

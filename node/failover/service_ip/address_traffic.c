@@ -7,7 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#define QUIET_MS    1200u /* another node, or else the gateway, is heard at least once a second */
+#define QUIET_MS    1300u /* another node, or else the gateway, is heard about once a second */
 #define PROBE_MS    250u
 #define FRAMES_MAX  64u   /* read in one step */
 #define QUEUE_BYTES 16384 /* the kernel drops the rest of a flood early */

@@ -10,7 +10,7 @@ static const unsigned announce_ms[HOLD_ANNOUNCES] = {0, HOLD_PACE_MS, 1000, 2000
 
 struct effects {
 	struct hold_effect *list;
-	size_t count;
+	size_t count, arp_count;
 };
 
 static void tell(
@@ -31,8 +31,10 @@ static void send_probe(struct effects *effects, struct hold_slot *slot, unsigned
 {
 	tell(effects, HOLD_PROBE, slot, number);
 	effects->list[effects->count - 1].is_claim_only = is_claim_only;
-	if (!is_claim_only)
-		slot->arp_ms = now_ms;
+	if (is_claim_only)
+		return;
+	slot->arp_ms = now_ms;
+	effects->arp_count++;
 }
 
 static bool is_address(const struct hold_slot *slot, const uint8_t *ip, size_t ip_bytes)
@@ -205,7 +207,10 @@ static void probe_step(struct hold_slot *slot, unsigned number, const struct hol
 		slot->rounds += slot->probes++ == 0;
 		slot->probed_ms = input->now_ms;
 		slot->due_ms = input->now_ms + HOLD_PROBE_MS;
-		send_probe(effects, slot, number, slot->probes % 2 == 0, input->now_ms);
+		/* The first probe uses ARP, and so does the last for two addresses at a time. */
+		bool uses_arp = slot->probes == 1 ||
+				(slot->probes == HOLD_PROBES && effects->arp_count < 2);
+		send_probe(effects, slot, number, !uses_arp, input->now_ms);
 	} else {
 		add(slot, number, input, effects);
 	}

@@ -167,14 +167,14 @@ def test_a_returning_node_does_not_sweep_downloads_that_have_ended():
         reader = Reader(machine, [("first", 0, len(FILES["first"]))])
         saved(lab.nodes, [reader])
         old = continuation.covered(lab)
-        with rules(machine.run, "inet", "input", "meta l4proto tcp ct state != established drop"), contextlib.ExitStack() as stack:
+        with contextlib.ExitStack() as stack:
             with lost(lab, old, "power"):
                 holder(lab, continuation.SERVICE, other_than=old)
                 speed_up(lab, machine.name)
                 assert outcomes([reader]) == ["whole"]
-                machine.run("nft", "add", "rule", "inet", "fault", "c", "meta l4proto tcp drop")
+                time.sleep(40)  # the owner forgets the connection
+                stack.enter_context(rules(machine.run, "inet", "input", "meta l4proto tcp drop"))
                 frames = stack.enter_context(recording(lab))
-                time.sleep(32)  # the owner forgets the connection
             lab.wait_healthy()
             time.sleep(5)
         probes = [frame for frame in frames if frame.data[23] == socket.IPPROTO_TCP and frame.data[34:38] == reader.ports]

@@ -752,7 +752,7 @@ static void an_isolated_node_that_takes_three_addresses_sends_few_arp_packets(vo
 		}
 		for (unsigned i = 0; i < 20; i++)
 			sum += sent[i];
-		assert_in_range(sum, at < 300 ? 0 : 3, at < 300 ? 9 : 3);
+		assert_in_range(sum, at < 300 ? 0 : 3, at < 300 ? 8 : 3);
 	}
 	assert_int_equal(replies, 3 * HOLD_ANNOUNCES / 2);
 }
