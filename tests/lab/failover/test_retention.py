@@ -24,16 +24,22 @@ def spend(site, seconds, computers=()):
     """The machines are off until every running node has swept their leases."""
     for each in computers:
         each.switch_off()
-    site.let_pass(seconds)
+    for _ in range(2):  # a node that still queues a request when the clocks skip answers it afterwards
+        site.wait_merged()
+        site.let_pass(seconds)
+        change(site)
     for node in site.lab.living():
         wait_for("the leases to end", lambda n=node: not int(n.own_status()["leases"]))
 
 
+def change(site):
+    wait_for("a quorum", lambda: site.first.pxectl("cluster", "set", "offer=30s", check=False).returncode == 0)
+
+
 def lose(site, node):
-    wait_for("the fallback pools", lambda: all(int(each["reserve_free"]) for each in site.first.own_status()["nodes"]))
     site.lab.wait_equal()
     site.power_off(node)
-    wait_for("a quorum without it", lambda: site.first.pxectl("cluster", "set", "offer=30s", check=False).returncode == 0)
+    change(site)
 
 
 def warnings(node):
