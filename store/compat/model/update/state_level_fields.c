@@ -173,6 +173,7 @@ static const struct state_level_item items[] = {
 	{&pxe__once_target__descriptor, "rule", 8, false, NULL},
 	{&pxe__once_target__descriptor, "replanned_revision", 8, false, NULL},
 	{&pxe__machine__descriptor, "last_disk", 8, false, NULL},
+	{&pxe__member__descriptor, "other_segment", 8, false, NULL},
 	{&pxe__lease__descriptor, "tenure_ms", 8, false, NULL},
 	{&pxe__lease__descriptor, "returning", 8, false, NULL},
 	{&pxe__paired_member__descriptor, "absent_ms", 8, false, NULL},
