@@ -7,7 +7,7 @@ Three nodes on a virtual segment; one after the other is hit: kill -9 of the lea
 cut. Whoever is hit is the one that answers a third of the clients. A client's wait is from its first DISCOVER to its ACK; it
 asks again after 1, 2 and 4 s as firmware does. Of each hit the longest wait of the clients that began around it counts; printed
 are, for each kind, the median and the longest of these, and how many clients gave up.
-Exit code 1 if any did, or waited for a second.
+Exit code 1 if any did, or waited for 1.6 s, which is the longest election timeout and one repeated round of votes.
 """
 
 import argparse
@@ -28,7 +28,7 @@ from lab import Lab, remove, wait_for  # noqa: E402
 from loss import Loss  # noqa: E402
 from newcomers import Newcomers  # noqa: E402
 
-LIMIT_MS = 1000
+LIMIT_MS = 1600
 KINDS = [(act, role) for act in ("kill", "stop", "cut") for role in ("leader", "follower")]
 DOWN_S = 2.5
 BEFORE_S = 0.5
