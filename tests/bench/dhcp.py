@@ -10,6 +10,7 @@ measured, each time with clients that nobody has seen:
 
   new-50, new-250        50 and 250 in flight; without ARP probes and the limit on unknown clients (Kea has neither)
   default-50, default-250  the same with the settings that a cluster has
+  reused-50              as new-50, in a pool of 65 000 addresses that other clients have all leased before; not for Kea or IPv6
   renew-50               leases that run, renewed through the log
   storm                  2 000 clients within one second
 
@@ -51,6 +52,7 @@ HOOKS = "/usr/lib/x86_64-linux-gnu/kea/hooks"
 RENEW_LEASE_S = 24  # a renewal within the first quarter needs no log
 RENEW_CLIENTS = 4000
 STORM_CLIENTS = 2000
+REUSED_POOL, REUSED_CLIENTS = "10.72.0.1-10.72.255.254", 65024
 SERVERS_MAX = 3
 CORES = sorted(os.sched_getaffinity(0))
 POOL = "10.64.0.1-10.71.255.254"
@@ -69,6 +71,7 @@ WHAT: dict[str, tuple[list[str], list[str]]] = {
     "default-250": (["--in-flight", "250"], DEFAULTS),
     "renew-50": (["--in-flight", "50", "--clients", str(RENEW_CLIENTS), "--renew-after", str(RENEW_LEASE_S // 4 + 2)], UNLIMITED),
     "storm": (["--clients", str(STORM_CLIENTS), "--within", "1000"], DEFAULTS),
+    "reused-50": (["--in-flight", "50"], UNLIMITED),  # the last, because it moves the pool
 }
 
 
@@ -93,7 +96,7 @@ class Servers:
             wait_for("a link-local address", lambda n=node: "fe80" in n.exec("ip", "-6", "addr", "show", "dev", "eth0", "-tentative").stdout)
 
     def takes(self, what: str) -> bool:
-        return True
+        return not what.startswith("reused")
 
     def prepare(self, settings: list[str]) -> None:
         """Before a measurement."""
@@ -171,7 +174,24 @@ class Ours(Servers):
         return [{lease["ip"]: lease["mac"] for lease in node.json("--node", node.name, "lease", "list")["leases"] if lease["state"] == "LEASE_BOUND"}
                 for node in self.lab.nodes]
 
+    def takes(self, what: str) -> bool:
+        return not (self.ipv6 and what.startswith("reused"))
+
+    def use_whole_pool(self) -> None:
+        """Moves the pool, and lets clients lease each of its addresses for some seconds."""
+        first = self.lab.nodes[0]
+        first.pxectl("pool", "set", "big", "--range", REUSED_POOL)
+        first.pxectl("cluster", "set", "mclt=10s", *UNLIMITED)
+        first.pxectl("subnet", "set", "big", "--lease", "30s")
+        self.client.run(self.lab.bin / "tests" / "storm" / "pxe_load", "--interface", "eth0", "--seconds", "30", "--first", "900000000",
+                        "--in-flight", "250", "--clients", str(REUSED_CLIENTS), timeout=150)
+        wait_for("the leases to end", lambda: not any(int(pool["used"]) for pool in first.status()["pools"]), every=1)
+        first.pxectl("cluster", "set", "mclt=10m")
+        time.sleep(5)  # the fallback pools are filled again
+
     def measure(self, what: str, seconds: int) -> dict[str, Any]:
+        if what.startswith("reused"):
+            self.use_whole_pool()
         if what.startswith("renew"):
             self.lab.nodes[0].pxectl("subnet", "set", "big", "--lease", f"{RENEW_LEASE_S}s")
         return super().measure(what, seconds)
@@ -252,7 +272,7 @@ class Bare(Servers):
         self.servers.insert(0, self.start(first, *duties, *peers))
 
     def takes(self, what: str) -> bool:
-        return not what.startswith("renew") and (not self.probes or WHAT[what][1] is DEFAULTS)
+        return not what.startswith(("renew", "reused")) and (not self.probes or WHAT[what][1] is DEFAULTS)
 
     def start(self, node: Any, *arguments: str) -> subprocess.Popen[bytes]:
         return subprocess.Popen(["ip", "netns", "exec", node.ns, self.lab.bin / "tests" / "storm" / "pxe_bare", "--interface", "eth0",
