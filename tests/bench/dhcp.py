@@ -185,7 +185,7 @@ class Ours(Servers):
         first.pxectl("subnet", "set", "big", "--lease", "30s")
         self.client.run(self.lab.bin / "tests" / "storm" / "pxe_load", "--interface", "eth0", "--seconds", "30", "--first", "900000000",
                         "--in-flight", "250", "--clients", str(REUSED_CLIENTS), timeout=150)
-        wait_for("the leases to end", lambda: not any(int(pool["used"]) for pool in first.status()["pools"]), every=1)
+        wait_for("the leases to end", lambda: int(first.status()["leases"]) < REUSED_CLIENTS // 100, every=1)
         first.pxectl("cluster", "set", "mclt=10m")
         time.sleep(5)  # the fallback pools are filled again
 
