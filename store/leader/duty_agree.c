@@ -136,7 +136,9 @@ void duty_agree(const struct duty_view *view, uint64_t agree_ms, struct duty_com
 		!duty_agree_awaits_merges(view) && model_due_ends(view->model, &ip, 1) > 0;
 	const bool may_repeat = agree_ms == 0 || view->now_ms - agree_ms >= DUTY_AGREE_MS;
 	const bool lacks_stamp = awaited_ms != UINT64_MAX && duty_lacks_stamp(view, awaited_ms);
+	/* Clients may be waiting for an end, so its first newer stamp is not delayed. */
 	if (agree->agreed_ms > awaited_ms ||
+		(model_stamp_ms(view->model) == awaited_ms && view->cluster_ms > awaited_ms) ||
 		(may_repeat &&
 			(agree->proposes || lacks_stamp || agree_changes_members(view, agree))))
 		(void)duty_put(commands, &command);

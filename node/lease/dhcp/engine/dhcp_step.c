@@ -179,7 +179,8 @@ bool dhcp_step_lease(const struct dhcp_step *step, struct lease *ret_lease)
 bool dhcp_step_is_known(const struct dhcp_step *step)
 {
 	struct lease lease;
-	return step->host != NULL || dhcp_step_lease(step, &lease);
+	return step->host != NULL || dhcp_step_lease(step, &lease) ||
+	       dhcp_step_previous_ip(step) != 0;
 }
 
 bool dhcp_step_is_confirmed(const struct dhcp_step *step)

@@ -203,14 +203,19 @@ static bool are_returns_due(const struct dhcp_view *view, const Pxe__Subnet *lin
 	return are_due;
 }
 
+/* No subnet of the link has a free address, and the servers are about to end expired leases. */
 static bool are_ends_due(const struct dhcp_view *view, const Pxe__Subnet *link)
 {
 	const Pxe__Subnet *subnet[MODEL_LINK_SUBNETS_MAX];
 	const size_t count = model_link_subnets(view->model, link, subnet);
-	for (size_t i = 0; i < count; i++)
-		if (model_frees_soon(view->model, subnet[i]))
-			return true;
-	return false;
+	bool are_due = false;
+	for (size_t i = 0; i < count; i++) {
+		const struct model_free free = model_free_of(view->model, subnet[i]);
+		if (free.unused + free.remembered > 0)
+			return false;
+		are_due = are_due || model_frees_soon(view->model, subnet[i]);
+	}
+	return are_due;
 }
 
 static bool wait_for_address(struct dhcp_step *step)
