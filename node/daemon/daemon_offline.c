@@ -447,7 +447,8 @@ static int restore_into(struct offline *offline, struct restoring *restoring,
 	offline->longest = restoring->longest;
 	if (offline->longest.mclt_s == 0)
 		offline->longest.mclt_s = OFFLINE_MCLT_S;
-	unknown = unknown_s(offline, restoring->created_ms, wall_ms);
+	/* The cluster may have granted leases until now, however old the backup is. */
+	unknown = unknown_s(offline, wall_ms, wall_ms);
 	result = replica_offline_restore(offline->kv, restoring->record, restoring->count, self,
 		wall_ms, unknown, &id, ret_error, error_bytes);
 	if (result == 0 && id != self->id) {
