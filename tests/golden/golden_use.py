@@ -70,8 +70,8 @@ def rollouts(site: Site) -> Iterator[str]:
     yield from expect("the hosts of the running rollout", states(), ["ARMED", "WAITING"])
     for host in ("rolled3", "rolled4"):
         site.wait_armed(host)
-        if "vmlinuz" not in site.script(host):
-            yield f"the rollout does not start the installation of {host}"
+        # HTTP serves from the database, which gets the arming a moment after `boot show` has it.
+        wait_for(f"the installer of {host}", lambda name=host: "vmlinuz" in site.script(name))
         yield from expect(f"the permit of {host}", site.report(host, PERMIT), "granted\n")
         site.report(host, "status=ok")
     wait_for("the rollout to finish", lambda: states() == ["DONE", "DONE"])
