@@ -255,7 +255,6 @@ struct restoring {
 	const Pxe__Settings *settings; /* take the place of the backup's */
 	struct replica_offline_record *record;
 	size_t count;
-	uint64_t created_ms;
 	uint32_t level;
 	bool silent; /* see struct node_start */
 	bool failed; /* a record could not be unpacked */
@@ -265,7 +264,6 @@ static bool on_header(void *ctx, const Pxe__BackupHeader *header)
 {
 	struct restoring *restoring = ctx;
 
-	restoring->created_ms = header->created_ms;
 	restoring->level = header->level;
 	return true;
 }
