@@ -95,6 +95,13 @@ static Pxe__Verdict import_check_others(struct apply *a, const Pxe__ClientInfo *
 		return internal_refuse_as(a, PXE__VERDICT__VERDICT_IN_USE,
 			CODE_ONLY(address_leased),
 			"address %s is leased to another client in this cluster", TEXT_IP(ip));
+	record = lease_table_find(&a->model->ended.table, ip);
+	if (ended_is_retained(record) && !internal_lease_is_of(a->model, record, who) &&
+		agreement_blocker(&a->model->agreement, record->tenure_ms) != NULL)
+		return internal_refuse_as(a, PXE__VERDICT__VERDICT_IN_USE,
+			CODE_ONLY(address_leased),
+			"a server that is down may still lease address %s to another client: see pxectl status",
+			TEXT_IP(ip));
 	const struct lease_record *own = internal_lease_of_client(
 		&a->model->leases, subnet->name, who->client.data, who->client.len);
 	if (own != NULL && own->ip != ip && a->now_ms < own->expires_ms &&
