@@ -152,7 +152,7 @@ Pxe__Verdict apply_reserve_give(struct apply *a, const Pxe__ReserveGive *give)
 	uint32_t count = give->count < RESERVE_GIVE_MAX ? give->count : RESERVE_GIVE_MAX;
 	struct reserve_gift gift = {.owner = give->owner, .subnet = subnet->name, .left = count};
 	reserve_give_subnet(a, &gift, subnet);
-	if (gift.left == count)
+	if (gift.left > 0)
 		reserve_give_remembered(a, &gift, subnet);
 	if (gift.left == count)
 		return internal_refuse(a, PXE__VERDICT__VERDICT_POOL_FULL,

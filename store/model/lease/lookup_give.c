@@ -94,13 +94,16 @@ uint64_t model_reserve_target(const struct model *model, const Pxe__Subnet *subn
 }
 
 /* A machine cannot get its previous address from a fallback pool. So while the subnet has an unused
- * address, fallback pools grow only to their share of those. */
+ * address, fallback pools grow only to their share of those, or to a third of their target. */
 uint64_t model_reserve_lack(const struct model *model, const Pxe__Subnet *subnet, uint64_t member)
 {
 	const struct model_free count = model_free_of(model, subnet);
-	const uint64_t free = count.unused > 0 ? count.unused : count.remembered;
-	const uint64_t target = lookup_target(model, subnet, member, free);
+	const uint64_t free = count.unused + count.remembered;
 	const uint64_t held = lookup_held(model, subnet, member);
+	uint64_t target = lookup_target(model, subnet, member, free);
+	if (count.unused > 0 && count.remembered > 0)
+		target = internal_max(
+			lookup_target(model, subnet, member, count.unused), target / 3);
 	uint64_t least, most;
 	model_reserve_limits(model, target, &least, &most);
 	return held < least ? internal_min(target - held, free) : 0;

@@ -151,9 +151,22 @@ static void fallback_pools_take_remembered_addresses_last(void **state)
 	fill(&sight, 9);
 	spend_night(&sight);
 	assert_int_equal(kit_give(&sight.kit, 1, 3), V(OK));
-	assert_int_equal(model_reserve_held(sight.kit.model, 1), 1);
-	assert_int_equal(kit_give(&sight.kit, 2, 2), V(OK));
-	assert_true(!is_free(&sight, 10) && !is_free(&sight, 11) && is_free(&sight, 12));
+	assert_true(!is_free(&sight, 19) && !is_free(&sight, 10) && !is_free(&sight, 11) &&
+		    is_free(&sight, 12));
+	sight_fini(&sight);
+}
+
+static void a_last_unused_address_does_not_keep_fallback_pools_empty(void **state)
+{
+	struct sight sight;
+	(void)state;
+	begin(&sight, PXE__TOGGLE__TOGGLE_NO);
+	assert_int_equal(kit_mode(&sight.kit, "pxe3", PXE__MEMBER_MODE__MEMBER_MODE_DEMOTE), V(OK));
+	assert_int_equal(kit_pool(&sight.kit, "lab-1", "lab", "10.0.0.10", "10.0.0.109"), V(OK));
+	fill(&sight, 99);
+	spend_night(&sight);
+	assert_in_range(
+		model_reserve_lack(sight.kit.model, model_subnet(sight.kit.model, "lab"), 1), 1, 5);
 	sight_fini(&sight);
 }
 
@@ -294,6 +307,32 @@ static void a_reservation_ends_the_lease_unless_a_server_is_absent(void **state)
 	sight_fini(&sight);
 }
 
+static void an_import_does_not_replace_a_lease_of_an_absent_server(void **state)
+{
+	struct sight sight;
+	struct kit_who who;
+	uint8_t ip[4] = {10, 0, 0, 10};
+	Pxe__Lease imported = PXE__LEASE__INIT;
+	Pxe__LeaseImport import = PXE__LEASE_IMPORT__INIT;
+	Pxe__Command command = PXE__COMMAND__INIT;
+	(void)state;
+	begin(&sight, PXE__TOGGLE__TOGGLE_YES);
+	fill(&sight, 2);
+	spend_night(&sight);
+	lose(&sight, 3);
+	imported.ip = kit_bytes(ip, sizeof ip);
+	imported.mac = kit_who(20, &who)->mac;
+	imported.expires_ms = sight.kit.now_ms + 60000;
+	import.lease = &imported;
+	command.op_case = PXE__COMMAND__OP_LEASE_IMPORT;
+	command.lease_import = &import;
+	assert_int_equal(kit_apply(&sight.kit, &command), V(IN_USE));
+	sight_peer(&sight, 3)->live = true;
+	lead(&sight);
+	assert_int_equal(kit_apply(&sight.kit, &command), V(OK));
+	sight_fini(&sight);
+}
+
 static void ended_leases_do_not_keep_a_subnet(void **state)
 {
 	struct sight sight;
@@ -367,6 +406,8 @@ int main(void)
 		cmocka_unit_test(new_machines_get_unused_addresses_and_then_the_oldest),
 		cmocka_unit_test(an_offer_that_is_not_requested_keeps_the_memory),
 		cmocka_unit_test(fallback_pools_take_remembered_addresses_last),
+		cmocka_unit_test(a_last_unused_address_does_not_keep_fallback_pools_empty),
+		cmocka_unit_test(an_import_does_not_replace_a_lease_of_an_absent_server),
 		cmocka_unit_test(only_a_short_pool_ends_its_oldest_leases),
 		cmocka_unit_test(an_end_waits_for_every_present_server),
 		cmocka_unit_test(the_end_of_a_server_that_never_confirms_is_cancelled),
