@@ -62,6 +62,7 @@ struct finding_facts {
 		*short_of_room;   /* nodes: the space reserved for the database is nearly used up */
 	const bool *link_full;    /* pools: it is in use, and all pools on its link are full */
 	const bool *impostor;     /* foreign: it uses this cluster's server identifier */
+	bool retains_leases;      /* the responding node extends leases without a limit [R11] */
 	uint32_t unmerged_leases; /* running leases in the responding node's journal */
 };
 

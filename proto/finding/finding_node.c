@@ -74,7 +74,7 @@ static void check_isolated(struct check *check, const Pxe__NodeStatus *node, con
 		return;
 	}
 	text_duration_short(check->facts->mclt_ms, mclt);
-	if (check->status->partner[0] != '\0')
+	if (check->facts->retains_leases)
 		snprintf(extends, sizeof extends, "known machines keep their addresses");
 	else if (node->extends_leases || strcmp(node->name, check->status->node) != 0)
 		snprintf(extends, sizeof extends,

@@ -638,12 +638,14 @@ uint32_t dhcp_service_count_leases(const struct dhcp_service *service)
 
 void dhcp_service_count_fallback(const struct dhcp_service *service,
 	void (*count)(void *ctx, ipaddr ip, int addresses),
-	void (*count_returned)(void *ctx, ipaddr ip), void *ctx)
+	void (*count_returned)(void *ctx, ipaddr ip), void (*count_retained)(void *ctx, ipaddr ip),
+	void *ctx)
 {
 	struct reserve_view view;
 	get_reserve_view(service, &view);
 	reserve_count_free(service->reserve, &view, count, ctx);
 	reserve_count_returned(service->reserve, &view, count_returned, ctx);
+	reserve_count_retained(service->reserve, &view, count_retained, ctx);
 }
 
 uint64_t dhcp_service_counter(const struct dhcp_service *service, bool is6, enum dhcp_count count)

@@ -103,10 +103,11 @@ void dhcp_service_get_isolation_briefly(
 	const struct dhcp_service *service, struct dhcp_isolation *ret_isolation);
 /* The journal's leases that still run. It visits each entry. */
 uint32_t dhcp_service_count_leases(const struct dhcp_service *service);
-/* See reserve_count_free() and reserve_count_returned(). */
+/* See reserve_count_free(), reserve_count_returned() and reserve_count_retained(). */
 void dhcp_service_count_fallback(const struct dhcp_service *service,
 	void (*count)(void *ctx, ipaddr ip, int addresses),
-	void (*count_returned)(void *ctx, ipaddr ip), void *ctx);
+	void (*count_returned)(void *ctx, ipaddr ip), void (*count_retained)(void *ctx, ipaddr ip),
+	void *ctx);
 uint64_t dhcp_service_counter(const struct dhcp_service *service, bool is6, enum dhcp_count count);
 
 #endif

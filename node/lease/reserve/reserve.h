@@ -164,5 +164,8 @@ void reserve_count_free(const struct reserve *reserve, const struct reserve_view
 /* The addresses that this node has given up, and that the state still assigns to its fallback pool. */
 void reserve_count_returned(const struct reserve *reserve, const struct reserve_view *view,
 	void (*count)(void *ctx, ipaddr ip), void *ctx);
+/* The retained addresses that this node has leased again, which the state does not count as used. */
+void reserve_count_retained(const struct reserve *reserve, const struct reserve_view *view,
+	void (*count)(void *ctx, ipaddr ip), void *ctx);
 
 #endif

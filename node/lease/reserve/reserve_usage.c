@@ -2,6 +2,7 @@
 #include "node/lease/reserve/reserve_impl.h"
 
 #include "proto/msg/msg_ip.h"
+#include "store/model/lookup/lookup_ended.h"
 
 /* The blocks of a larger fallback pool take too long to examine. An address of it that the
  * configuration no longer permits then counts as free until it is returned. */
@@ -115,5 +116,16 @@ void reserve_count_returned(const struct reserve *reserve, const struct reserve_
 	for (; entry != NULL && entry->serial != 0; entry = TAILQ_NEXT(entry, link))
 		if (entry->kind == PXE__JOURNAL_KIND__JOURNAL_RETURNED &&
 			reserve_rule_block(view, entry->ip) != NULL)
+			count(ctx, entry->ip);
+}
+
+void reserve_count_retained(const struct reserve *reserve, const struct reserve_view *view,
+	void (*count)(void *ctx, ipaddr ip), void *ctx)
+{
+	const struct reserve_entry *entry = TAILQ_FIRST(&reserve->table.entries);
+	struct lease lease;
+	for (; entry != NULL; entry = TAILQ_NEXT(entry, link))
+		if (entry->serial == 0 &&
+			model_retained_lease_of_ip(view->model, entry->ip, &lease))
 			count(ctx, entry->ip);
 }

@@ -334,8 +334,8 @@ Pxe__Verdict apply_choose_none(struct apply *a, const struct lease_asker *asker)
 			name);
 	if (retained > 0)
 		return internal_refuse_as(a, PXE__VERDICT__VERDICT_POOL_FULL, CODE_ONLY(pool_full),
-			"subnet %s has no free address, and %zu of expired leases are blocked until "
-			"every server has confirmed their end: see pxectl status",
+			"subnet %s has no free address, and those of %zu expired leases are blocked "
+			"until every server has confirmed their end: see pxectl status",
 			name, retained);
 	model_reserve_usage(a->model, asker->subnet, 0, &in_pools, &held);
 	if (held > 0)

@@ -78,6 +78,8 @@ def test_the_last_server_keeps_running_and_sleeping_machines(site, lab):
     site.clocks[site.first].step(0, synchronised=False)
     site.first.start()
     assert boot([*sleepers, runner]) == asleep | running
+    assert site.pool(site.first, "lab")["used"] == 2
+    assert "known machines keep their addresses" in site.first.pxectl("status", check=False).stdout
     site.clocks[site.first].step(0, synchronised=True)
     for node in lab.nodes[1:]:
         site.power_on(node)
@@ -91,6 +93,7 @@ def test_a_quarter_of_a_pool_turns_over_beside_a_dead_server(site, lab):
     for wave in range(10):
         if wave == 5:
             lose(site, lab.nodes[2])
+            wait_for("the cluster to count it as absent", lambda: site.pool(site.first, "lab")["blocked"] > POOL_SIZE // 2)
         site.lease_new("lab", POOL_SIZE // 4)
         spend(site, NIGHT)
 

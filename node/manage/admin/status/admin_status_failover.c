@@ -18,6 +18,7 @@
 #include "store/leader/duty_place.h"
 #include "store/model/lookup/lookup_copies.h"
 #include "store/model/lookup/lookup_interface.h"
+#include "store/model/state/agreement.h"
 #include "store/model/state/levels.h"
 
 #include <stdio.h>
@@ -315,7 +316,7 @@ static Pxe__Diagnostic *failover_check_quorum(const struct failover *all)
 {
 	struct failover_remedy remedy = {
 		"add a third server, or a witness", "pxectl cluster token create --witness"};
-	const bool is_pair = all->status->partner[0] != '\0';
+	const bool retains = agreement_paired_ms(model_agreement(all->model), all->view->self) != 0;
 	bool survives = true, has_faulty = false;
 
 	for (size_t i = 0; i < all->status->n_nodes; i++) {
@@ -332,9 +333,8 @@ static Pxe__Diagnostic *failover_check_quorum(const struct failover *all)
 		return NULL;
 	return diagnostic_new(CODE(failover_partial, remedy.command),
 		"%s survive one node, but changes stop%s; %s",
-		all->has_leases && is_pair ? "leases and boots" : "boots",
-
-		all->has_leases && !is_pair ? " and leases last only for a limited time" : "",
+		all->has_leases && retains ? "leases and boots" : "boots",
+		all->has_leases && !retains ? " and leases last only for a limited time" : "",
 		remedy.action);
 }
 

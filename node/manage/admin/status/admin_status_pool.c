@@ -111,11 +111,19 @@ static void release_returned(void *ctx, ipaddr ip)
 	}
 }
 
+static void use_retained(void *ctx, ipaddr ip)
+{
+	Pxe__PoolStatus *pool = find_pool(ctx, ip);
+
+	if (pool != NULL)
+		pool->used++;
+}
+
 /* The state does not have the leases that this node has granted in isolation. */
 static void count_in_isolation(struct status *status, const struct dhcp_service *dhcp)
 {
 	model_each_block(admin_model(status->admin), status->view.self, use_own_block, status);
-	dhcp_service_count_fallback(dhcp, add_available, release_returned, status);
+	dhcp_service_count_fallback(dhcp, add_available, release_returned, use_retained, status);
 	for (size_t i = 0; i < status->message.n_pools; i++) {
 		Pxe__PoolStatus *pool = &status->pools[i];
 

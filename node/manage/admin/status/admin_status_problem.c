@@ -15,6 +15,7 @@
 #include "proto/rule/kind.h"
 #include "proto/rule/variable/private_key.h"
 #include "store/model/lookup/lookup_link.h"
+#include "store/model/state/agreement.h"
 #include "store/model/state/census.h"
 #include "store/model/state/levels.h"
 
@@ -476,6 +477,8 @@ void admin_status_add_findings(struct status *status)
 	const struct dhcp_service *dhcp = admin_status_dhcp(status);
 	const struct finding_facts facts = {model_mclt_ms(admin_model(status->admin)),
 		short_of_room, link_full, impostor,
+		agreement_paired_ms(
+			model_agreement(admin_model(status->admin)), status->view.self) != 0,
 		dhcp != NULL ? dhcp_service_count_leases(dhcp) : 0};
 	struct findings list = {.count = 0};
 

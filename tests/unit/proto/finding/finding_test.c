@@ -253,7 +253,7 @@ static void facts_refine_the_warnings_of_a_status(void **state)
 {
 	struct site *s = *state;
 	bool short_of_room[3] = {false}, link_full = false, impostor = false;
-	const struct finding_facts facts = {60000, short_of_room, &link_full, &impostor, 0};
+	const struct finding_facts facts = {60000, short_of_room, &link_full, &impostor, false, 0};
 
 	s->pool.used = 100;
 	assert_int_equal(count_in(s, FOR_STATUS, &facts), 1);
