@@ -1,13 +1,16 @@
 #include "node/failover/service_ip/address_traffic.h"
 
 #include "node/link/packet/packet_neighbour.h"
+#include "proto/base/array.h"
 #include "proto/msg/msg_settings.h"
 
+#include <linux/if_packet.h>
 #include <net/ethernet.h>
 #include <string.h>
 #include <unistd.h>
 
 #define QUIET_MS    1300u /* another node, or else the gateway, is heard about once a second */
+#define UNICAST_MS  500u  /* of silence, after which unicast IP is read */
 #define PROBE_MS    250u
 #define FRAMES_MAX  64u   /* read in one step */
 #define QUEUE_BYTES 16384 /* the kernel drops the rest of a flood early */
@@ -31,6 +34,41 @@ static void follow_link(struct address_traffic *traffic, int interface_index)
 			traffic->fd, SOL_SOCKET, SO_RCVBUF, &queue_bytes, sizeof queue_bytes);
 }
 
+#define LOAD(field)              BPF_STMT(BPF_LD | BPF_W | BPF_ABS, (uint32_t)(SKF_AD_OFF + (field)))
+#define IF_EQUAL(value, yes, no) BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, value, yes, no)
+#define VLAN_ID_MASK             0x0fff
+
+/* A frame to a virtual MAC address is PACKET_OTHERHOST. */
+static void set_filter(struct address_traffic *traffic, bool reads_unicast)
+{
+	static const struct sock_filter unicast[] = {
+		LOAD(SKF_AD_PKTTYPE),
+		IF_EQUAL(PACKET_OUTGOING, 0, 1),
+		BPF_STMT(BPF_RET | BPF_K, 0),
+		IF_EQUAL(PACKET_HOST, 1, 0),
+		IF_EQUAL(PACKET_OTHERHOST, 0, 8),
+		LOAD(SKF_AD_PROTOCOL),
+		IF_EQUAL(ETHERTYPE_IP, 1, 0),
+		IF_EQUAL(ETHERTYPE_IPV6, 0, 5),
+		LOAD(SKF_AD_VLAN_TAG_PRESENT),
+		IF_EQUAL(0, 2, 0),
+		LOAD(SKF_AD_VLAN_TAG),
+		BPF_JUMP(BPF_JMP | BPF_JSET | BPF_K, VLAN_ID_MASK, 1, 0),
+		BPF_STMT(BPF_RET | BPF_K, NEIGHBOUR_BYTES_MAX),
+	};
+	struct sock_filter code[ARRAY_COUNT(unicast) + PACKET_FILTER_MAX];
+	const size_t first = reads_unicast ? ARRAY_COUNT(unicast) : 0;
+	struct packet_filter others;
+
+	packet_filter_forwarded(&others);
+	memcpy(code, unicast, sizeof unicast);
+	memcpy(code + first, others.code, others.count * sizeof *code);
+	const struct sock_fprog program = {(unsigned short)(first + others.count), code};
+
+	if (setsockopt(traffic->fd, SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof program) == 0)
+		traffic->reads_unicast = reads_unicast;
+}
+
 static void remember(struct address_traffic *traffic, const struct neighbour_message *message)
 {
 	struct address_traffic_host *host = traffic->host;
@@ -51,7 +89,10 @@ static void receive(struct address_traffic *traffic, uint64_t now_ms)
 	bool more = true;
 
 	for (unsigned i = 0; i < FRAMES_MAX && more; i++) {
-		if (packet_receive(traffic->fd, body, sizeof body, &frame, &more) <= 0)
+		int result = packet_receive(traffic->fd, body, sizeof body, &frame, &more);
+		if (result == 0 && more && traffic->reads_unicast) /* to another MAC address */
+			traffic->heard_ms = now_ms;
+		if (result <= 0)
 			continue;
 		traffic->heard_ms = frame.age_ms < now_ms ? now_ms - frame.age_ms : 1;
 		traffic->next = 0;
@@ -71,7 +112,11 @@ uint64_t address_traffic_step(
 	receive(traffic, now_ms);
 	if (!link->is_up)
 		traffic->heard_ms = 0;
-	return traffic->heard_ms == 0 ? UINT64_MAX : now_ms - traffic->heard_ms;
+	const uint64_t silent_ms = traffic->heard_ms == 0 ? UINT64_MAX : now_ms - traffic->heard_ms;
+
+	if (traffic->reads_unicast != (silent_ms >= UNICAST_MS))
+		set_filter(traffic, !traffic->reads_unicast);
+	return silent_ms;
 }
 
 /* A request without a sender can look like a conflict (RFC 5227 §2.1.1, RFC 4862 §5.4.3). The owner of

@@ -2,7 +2,8 @@
  *
  * A port that spanning tree blocks has a link, and so has one that receives nothing. A quiet segment
  * looks the same, so the hosts that were heard last are probed, one at a time. They include the
- * machines that have looked up a service address.
+ * machines that have looked up a service address. Unicast IP counts too, but it is read only after a
+ * silence, because a download would fill the socket.
  *
  * Edge: packet sockets; nothing blocks.
  */
@@ -18,6 +19,7 @@ struct address_traffic {
 	int fd, interface_index; /* fd is negative at the start */
 	uint64_t heard_ms;       /* 0: nothing since the link came up */
 	uint64_t probed_ms;
+	bool reads_unicast;
 	unsigned next; /* the host to probe */
 	struct address_traffic_host {
 		ipaddr ip;

@@ -160,6 +160,23 @@ def test_the_survivor_of_a_silent_segment_serves_the_next_machine():
             assert all(lab.holders(ip) == [last] for ip in SERVICE[:2]) and "released" not in last.logged()
 
 
+def test_the_survivor_keeps_its_address_while_it_hears_only_a_download():
+    with servers(2) as lab:
+        form(lab)
+        dead, last = lab.nodes
+        ip = next(ip for ip in SERVICE[:2] if holder(lab, ip) is last)
+        continuation.push(lab, "big", {"file": bytes(3 << 20)})
+        machine = continuation.new_machine(lab)
+        machine.run("ip", "neigh", "add", ip, "dev", "eth0", "lladdr", last.exec("cat", "/sys/class/net/eth0/address").stdout.strip())
+        last.exec("ip", "neigh", "add", f"{PREFIX}.201", "dev", "eth0", "lladdr", machine.mac)
+        slow_down(lab, machine.name)
+        last.mark_log()
+        with rules(lab.sw, "bridge", "forward", "iifname gw drop", f"iifname {machine.name} ether type != ip drop"), lost(lab, dead, "power"):
+            machine.run("curl", "-fsS", "--max-time", "60", "-o", "/dev/null", f"http://{ip}/big/file")
+            last.wait_logged("is isolated")
+            assert "released" not in last.logged()
+
+
 def test_a_returning_node_does_not_sweep_downloads_that_have_ended():
     with continuation.cluster() as lab:
         machine = continuation.new_machine(lab)
