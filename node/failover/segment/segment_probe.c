@@ -10,9 +10,11 @@
 #define PROBE_RETRY_MS   500u
 #define PROBE_STEADY_MS  1100u /* while it answers, or is silent */
 #define PROBE_RARE_MS    5000u
-#define PROBE_MISSING    2u /* unanswered probes; one is always under way */
-#define PROBE_ANONYMOUS  3u /* a neighbour that never answered is probed without a sender */
-#define PROBE_DOUBTFUL   4u /* the host no longer counts as answering */
+#define PROBE_DELAY_MS   1200u /* at most, while the interface sends other ARP packets */
+#define PROBE_BUSY_ARP   3u    /* packets in the last second */
+#define PROBE_MISSING    2u    /* unanswered probes; one is always under way */
+#define PROBE_ANONYMOUS  3u    /* a neighbour that never answered is probed without a sender */
+#define PROBE_DOUBTFUL   4u    /* the host no longer counts as answering */
 #define PROBE_SILENT     6u
 #define PROBE_FRAMES_MAX 512u /* read in one step */
 
@@ -128,6 +130,18 @@ static uint64_t interval_ms(const struct segment_target *target)
 	return target->unanswered % PROBE_SILENT == 0 ? PROBE_STEADY_MS : PROBE_RETRY_MS;
 }
 
+/* A routine probe of a node, and the reply that it causes, can wait until service addresses have
+ * moved. A repeated probe cannot, nor can that of a router, whose reply may allow a takeover. */
+static bool postpone(
+	struct segment_target *target, const struct packet_neighbour *socket, uint64_t now_ms)
+{
+	if (target->due_since_ms == 0)
+		target->due_since_ms = now_ms;
+	return !socket->is6 && target->host.has_mac && target->unanswered == 0 &&
+	       now_ms - target->due_since_ms < PROBE_DELAY_MS &&
+	       packet_neighbour_recent_arp(socket->interface_index) >= PROBE_BUSY_ARP;
+}
+
 void segment_probe_step(struct segment_probe *probe, const struct address_link *link, ipaddr own_ip,
 	uint64_t now_ms)
 {
@@ -139,8 +153,10 @@ void segment_probe_step(struct segment_probe *probe, const struct address_link *
 		struct segment_target *target = &probe->target[i];
 		struct packet_neighbour *socket = &probe->socket[ip_is6(target->host.ip)];
 		follow_link(socket, link);
-		if (socket->fd < 0 || now_ms - target->probed_ms < interval_ms(target))
+		if (socket->fd < 0 || now_ms - target->probed_ms < interval_ms(target) ||
+			postpone(target, socket, now_ms))
 			continue;
+		target->due_since_ms = 0;
 		send_requests(socket, target, own_ip);
 		target->unanswered += target->unanswered < PROBE_SILENT;
 		target->probed_ms = now_ms;

@@ -29,6 +29,7 @@ struct segment_target {
 	bool has_answered;
 	bool needs_no_sender; /* its last reply was to 0.0.0.0, or came from another MAC address */
 	uint64_t probed_ms;
+	uint64_t due_since_ms; /* a probe has been postponed since then; 0: none */
 };
 
 struct segment_probe {

@@ -1,5 +1,8 @@
 #include "node/link/packet/packet_neighbour.h"
 
+#include "proto/base/array.h"
+#include "proto/base/clock.h"
+
 #include <errno.h>
 #include <net/if.h>
 #include <string.h>
@@ -72,11 +75,35 @@ void packet_neighbour_follow(
 		socket->interface_index = interface_index;
 }
 
+static _Thread_local struct {
+	struct {
+		int interface_index;
+		uint64_t at_ms;
+	} packet[32];
+	size_t count;
+} sent_arp;
+
+unsigned packet_neighbour_recent_arp(int interface_index)
+{
+	const uint64_t now_ms = clock_now_ms();
+	unsigned count = 0;
+
+	for (size_t i = 0; i < ARRAY_COUNT(sent_arp.packet); i++)
+		count += sent_arp.packet[i].interface_index == interface_index &&
+			 now_ms - sent_arp.packet[i].at_ms < 1000;
+	return count;
+}
+
 int packet_neighbour_send(const struct packet_neighbour *socket, const uint8_t *to,
 	const struct neighbour_message *message)
 {
 	uint8_t body[NEIGHBOUR_BYTES_MAX], group[ARP_MAC_BYTES];
 	size_t bytes = neighbour_encode(message, body, group);
+	if (!socket->is6) {
+		size_t at = sent_arp.count++ % ARRAY_COUNT(sent_arp.packet);
+		sent_arp.packet[at].interface_index = socket->interface_index;
+		sent_arp.packet[at].at_ms = clock_now_ms();
+	}
 	return packet_send(socket->fd, socket->interface_index, neighbour_ethertype(socket->is6),
 		to != NULL ? to : group, body, bytes);
 }

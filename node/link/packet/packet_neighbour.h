@@ -28,6 +28,9 @@ void packet_neighbour_follow(
 /* `to` is a MAC address, or NULL for all hosts that the message concerns. 0 or a negative errno. */
 int packet_neighbour_send(const struct packet_neighbour *socket, const uint8_t *to,
 	const struct neighbour_message *message);
+/* The ARP packets that this thread has sent on the interface in the last second, counted up to 32.
+ * Switches limit their rate, so a sender that can wait leaves room for those that cannot. */
+unsigned packet_neighbour_recent_arp(int interface_index);
 /* Reads at most `max_frames`, and calls `visit` for each valid message. */
 void packet_neighbour_receive(const struct packet_neighbour *socket, unsigned max_frames,
 	void (*visit)(void *ctx, const struct neighbour_message *message), void *ctx);

@@ -177,6 +177,21 @@ def test_the_survivor_keeps_its_address_while_it_hears_only_a_download():
             assert "released" not in last.logged()
 
 
+def test_nodes_probe_each_other_after_they_have_taken_their_addresses(capsys):
+    with servers(3) as lab:
+        form(lab)
+        wait_owned(lab, lab.nodes)
+        with recording(lab) as frames:
+            with rules(lab.sw, "bridge", "forward", "drop"):
+                wait_for("the addresses to be released", lambda: not any(lab.holders(ip) for ip in SERVICE))
+                time.sleep(2)
+            wait_owned(lab, lab.nodes)
+    for node in lab.nodes:
+        peak = busiest_second([frame for frame in arp(frames) if frame.node == node.name])
+        tell(capsys, f"{node.name}: at most {len(peak)} ARP packets a second")
+        assert len(peak) <= PEAK_ARP, describe(peak)
+
+
 def test_a_returning_node_does_not_sweep_downloads_that_have_ended():
     with continuation.cluster() as lab:
         machine = continuation.new_machine(lab)
