@@ -273,7 +273,7 @@ static int cmd_cluster_init(struct ctl *ctl, const struct invocation *in)
 		(unsigned)conf.http_port, (unsigned)conf.tftp_port);
 	if (ip_is6(conf.serve_ip))
 		ctl_note(ctl, "  the node's address is IPv6, so it does not serve IPv4 clients");
-	service_note(ctl, conf.interface, service, service_count);
+	service_note(ctl, &conf, NULL, conf.interface, service, service_count);
 	result = choose_mode(ctl, in, &conf, &settings.dhcp);
 	struct host_check check = host_check_of(&conf, false);
 

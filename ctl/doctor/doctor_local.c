@@ -17,7 +17,6 @@
 #include "proto/host/port_holder.h"
 #include "proto/msg/msg_address.h"
 #include "proto/msg/msg_ip.h"
-#include "proto/msg/service_mac.h"
 #include "proto/rule/field/defaults.h"
 
 #include <errno.h>
@@ -379,23 +378,6 @@ static void check_segment(struct doctor *doctor)
 
 /* ---- service addresses */
 
-static bool is_nodes(const struct doctor *doctor, const struct neighbour_answer *answer)
-{
-	const Pxe__Status *status = doctor->status;
-	const uint8_t *mac = answer->mac;
-	uint8_t own[SERVICE_MAC_BYTES];
-
-	service_mac(doctor->conf->cluster_id, sizeof doctor->conf->cluster_id, answer->ip, own);
-	if (memcmp(own, mac, sizeof own) == 0)
-		return true;
-	for (size_t i = 0; i < status->n_nodes; i++) {
-		const ProtobufCBinaryData *link = &status->nodes[i]->link_mac;
-		if (link->len == 6 && memcmp(link->data, mac, 6) == 0)
-			return true;
-	}
-	return false;
-}
-
 /* This node's own pxed is not heard by its own probe; a stranger is. */
 static void check_strangers(struct doctor *doctor, const ipaddr *ips, size_t count)
 {
@@ -407,7 +389,7 @@ static void check_strangers(struct doctor *doctor, const ipaddr *ips, size_t cou
 	if (answered < 0)
 		tell_not_probed(doctor, "service", "probe the service addresses by ARP", answered);
 	for (int i = 0; i < answered; i++) {
-		if (!is_nodes(doctor, &answers[i])) {
+		if (!service_answer_is_from_node(doctor->conf, doctor->status, &answers[i])) {
 			snprintf(what, sizeof what, "service %s", TEXT_IP(answers[i].ip));
 			finding_add(&doctor->list, FINDING_BAD, what, CODE(address_conflict),
 				"address conflict: %s uses it and is not a node; give that device another address",
@@ -430,7 +412,9 @@ static void check_service(struct doctor *doctor)
 	}
 	if (count == 0)
 		return;
-	for (size_t i = 0; i < count; i++) {
+	const Pxe__NodeStatus *own = own_node(doctor);
+
+	for (size_t i = 0; i < count && (own == NULL || !own->remote); i++) {
 		if (!service_is_near(doctor->conf->interface, ips[i])) {
 			snprintf(what, sizeof what, "service %s", TEXT_IP(ips[i]));
 			finding_add(&doctor->list, FINDING_WARN, what, CODE_ONLY(service_outside),

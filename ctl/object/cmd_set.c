@@ -143,6 +143,7 @@ static void probe_services(
 {
 	char error[NODE_CONF_ERROR_BYTES];
 	const Pxe__ObjectList *subnets;
+	const Pxe__Status *status;
 	ipaddr on_boot[SERVICE_NOTE_MAX];
 	struct node_conf conf;
 	uint32_t probed = 0;
@@ -155,6 +156,8 @@ static void probe_services(
 		return;
 	if (client_try_objects(ctl, KIND(SUBNET), "", &subnets) != CTL_OK)
 		subnets = NULL;
+	if (client_try_status(ctl, NULL, ctl->timeout_ms, &status) != CTL_OK)
+		status = NULL;
 	for (size_t i = 0; probed >> i != 0; i++) {
 		const ipaddr ip = msg_ip_get(settings->service_ip[i]);
 		const char *interface = msg_interface_of(subnets, ip);
@@ -162,11 +165,11 @@ static void probe_services(
 		if ((probed >> i & 1u) == 0)
 			continue;
 		if (interface != NULL)
-			service_note(ctl, interface, &ip, 1);
+			service_note(ctl, &conf, status, interface, &ip, 1);
 		else
 			on_boot[count++] = ip;
 	}
-	service_note(ctl, conf.interface, on_boot, count);
+	service_note(ctl, &conf, status, conf.interface, on_boot, count);
 }
 
 /* Change what was read, tell what this machine sees of it, write. */

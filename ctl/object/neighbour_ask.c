@@ -11,7 +11,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#define ASK_GAP_MS 200u /* ARP inspection shuts down a port that sends bursts */
+#define ASK_GAP_MS    200u  /* ARP inspection shuts down a port that sends bursts */
+#define ASK_REPEAT_MS 2000u /* the second round takes at most this long */
 
 static int add_answer(struct neighbour_answer answers[NEIGHBOUR_ASK_MAX], int count, ipaddr ip,
 	const uint8_t mac[ARP_MAC_BYTES])
@@ -112,4 +113,14 @@ int neighbour_ask(const char *interface, const ipaddr *ips, size_t count, unsign
 		if (query.socket[i].fd >= 0)
 			close(query.socket[i].fd);
 	return result < 0 ? result : query.answered;
+}
+
+int neighbour_ask_twice(const char *interface, const ipaddr *ips, size_t count,
+	struct neighbour_answer ret_answers[NEIGHBOUR_ASK_MAX])
+{
+	const unsigned round_ms = (unsigned)count * ASK_GAP_MS;
+	const unsigned wait_ms =
+		MAX(NEIGHBOUR_ASK_WAIT_MS, round_ms + MIN(round_ms, ASK_REPEAT_MS));
+
+	return neighbour_ask(interface, ips, count, wait_ms, ret_answers);
 }

@@ -20,5 +20,8 @@ struct neighbour_answer {
  * answer for each pair of address and machine, at most NEIGHBOUR_ASK_MAX. Their number, or negative errno. Blocks. */
 int neighbour_ask(const char *interface, const ipaddr *ips, size_t count, unsigned wait_ms,
 	struct neighbour_answer ret_answers[NEIGHBOUR_ASK_MAX]);
+/* The same with a second probe for the first ten addresses, so that one lost frame hides no machine. */
+int neighbour_ask_twice(const char *interface, const ipaddr *ips, size_t count,
+	struct neighbour_answer ret_answers[NEIGHBOUR_ASK_MAX]);
 
 #endif

@@ -5,7 +5,9 @@
 #include "ctl/object/objects.h"
 #include "proto/base/net.h"
 #include "proto/base/text.h"
+#include "proto/cred/node_conf.h"
 #include "proto/msg/msg_ip.h"
+#include "proto/msg/service_mac.h"
 
 #include <assert.h>
 #include <ifaddrs.h>
@@ -43,7 +45,25 @@ bool service_is_near(const char *interface, ipaddr ip)
 	return near || (ip_is6(ip) && !has_network);
 }
 
-void service_note(const struct ctl *ctl, const char *interface, const ipaddr *ips, size_t count)
+bool service_answer_is_from_node(const struct node_conf *conf, const Pxe__Status *status,
+	const struct neighbour_answer *answer)
+{
+	const uint8_t *mac = answer->mac;
+	uint8_t own[SERVICE_MAC_BYTES];
+
+	service_mac(conf->cluster_id, sizeof conf->cluster_id, answer->ip, own);
+	if (memcmp(own, mac, sizeof own) == 0)
+		return true;
+	for (size_t i = 0; i < status->n_nodes; i++) {
+		const ProtobufCBinaryData *link = &status->nodes[i]->link_mac;
+		if (link->len == 6 && memcmp(link->data, mac, 6) == 0)
+			return true;
+	}
+	return false;
+}
+
+void service_note(const struct ctl *ctl, const struct node_conf *conf, const Pxe__Status *status,
+	const char *interface, const ipaddr *ips, size_t count)
 {
 	struct neighbour_answer answers[NEIGHBOUR_ASK_MAX];
 	int answered;
@@ -60,8 +80,10 @@ void service_note(const struct ctl *ctl, const char *interface, const ipaddr *ip
 				TEXT_IP(ips[i]), interface);
 		}
 	}
-	answered = neighbour_ask(interface, ips, count, NEIGHBOUR_ASK_WAIT_MS, answers);
+	answered = neighbour_ask_twice(interface, ips, count, answers);
 	for (int i = 0; i < answered; i++) {
+		if (status != NULL && service_answer_is_from_node(conf, status, &answers[i]))
+			continue;
 		ctl_hint(ctl,
 			"%s is in use by %s: no node takes it while that device responds; "
 			"change the device's address, or choose another service address",

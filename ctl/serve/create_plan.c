@@ -100,8 +100,7 @@ static int probe_block(const struct ctl *ctl, const struct create_plan *plan)
 
 	for (unsigned i = 0; i < plan->nodes; i++)
 		ips[i] = plan->first + i;
-	const int count = neighbour_ask(
-		plan->network.interface, ips, plan->nodes, NEIGHBOUR_ASK_WAIT_MS, answers);
+	const int count = neighbour_ask_twice(plan->network.interface, ips, plan->nodes, answers);
 
 	if (count < 0)
 		return ctl_fail(ctl, CTL_REFUSED, "cannot send an ARP probe on %s: %s",

@@ -58,6 +58,8 @@ def test_a_cluster_may_begin_with_service_addresses(fresh):
         assert said in done and not (node.conf / "node.yaml").exists(), done
     machine = fresh.client("taken", "52:54:00:79:0f:02")
     fresh.sw("ip", "-n", machine.ns, "addr", "add", f"{PREFIX}.6/24", "dev", "eth0")
+    lose_first_probe = f"arp daddr ip {PREFIX}.6 numgen inc mod 2 0 drop"
+    machine.run("nft", f"table arp lossy {{ chain c {{ type filter hook input priority 0; {lose_first_probe}; }}; }}")
     said = init(node, "--service", f"{PREFIX}.5,{PREFIX}.6,10.99.0.1", "--dhcp", "on")
     assert f"{PREFIX}.6 is in use by {machine.mac}:" in said and "10.99.0.1 is in no network of eth0" in said, said
     assert f"{PREFIX}.5" not in said.replace("cluster ports", "")

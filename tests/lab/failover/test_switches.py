@@ -192,6 +192,14 @@ def test_nodes_probe_each_other_after_they_have_taken_their_addresses(capsys):
         assert len(peak) <= PEAK_ARP, describe(peak)
 
 
+def test_an_address_that_a_node_still_has_is_not_called_in_use():
+    with servers(2) as lab:
+        form(lab)
+        first, second = lab.nodes
+        second.exec("ip", "address", "add", f"{SERVICE[2]}/32", "dev", "eth0")  # as just after its removal
+        assert "is in use by" not in first.pxectl("cluster", "set", "service=" + ",".join(SERVICE)).stderr
+
+
 def test_a_returning_node_does_not_sweep_downloads_that_have_ended():
     with continuation.cluster() as lab:
         machine = continuation.new_machine(lab)
