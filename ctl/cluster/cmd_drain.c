@@ -22,6 +22,7 @@
 /* What was told of the way. */
 struct drain {
 	struct ctl *ctl;
+	const char *outcome; /* for machines, if no node takes over */
 	const char *name;
 	bool forced, waits, led;
 	uint64_t delay_ms;           /* before it could begin */
@@ -125,6 +126,18 @@ static int wait_for_downloads(struct drain *drain)
 		drain->name);
 }
 
+/* What machines can expect when no node takes over from this one. */
+static const char *outcome_without(const Pxe__Status *status, const char *name)
+{
+	for (size_t i = 0; i < status->n_nodes; i++) {
+		const Pxe__NodeStatus *node = status->nodes[i];
+		if (node->remote && node_class_of(node).serves && !node->draining &&
+			strcmp(node->name, name) != 0)
+			return "get an answer only through a DHCP relay to a remote node";
+	}
+	return "get no answer";
+}
+
 static int begin(struct drain *drain)
 {
 	struct ctl *ctl = drain->ctl;
@@ -137,12 +150,13 @@ static int begin(struct drain *drain)
 
 	if (result != CTL_OK)
 		return result;
+	drain->outcome = outcome_without(status, drain->name);
 	if (!drain->forced && !drain_has_heir(status, drain->name, why)) {
 		return ctl_fail(ctl, CTL_REFUSED,
 			"no other node can take over from %s: %s. Start or add a node; or, if it is "
-			"acceptable that machines get no answer once it stops: pxectl node drain "
+			"acceptable that machines %s once it stops: pxectl node drain "
 			"%s --force",
-			drain->name, why, drain->name);
+			drain->name, why, drain->outcome, drain->name);
 	}
 	note_quorum(ctl, status, drain->name);
 	remember(drain, status);
@@ -244,7 +258,8 @@ static void print_safe(const struct drain *drain)
 	char text[2 * DRAIN_TEXT_BYTES] = "it is safe to stop it";
 
 	if (drain->alone) {
-		snprintf(text, sizeof text, "it may be stopped, but machines then get no answer");
+		snprintf(text, sizeof text, "it may be stopped, but machines then %s",
+			drain->outcome);
 	} else if (drain->sole_copy[0] != '\0') {
 		snprintf(text, sizeof text, "it may be stopped, but it has the only copy of %.80s",
 			drain->sole_copy);

@@ -101,6 +101,7 @@ def test_the_remote_node_is_healthy_and_serves_alone(files):
             assert (health.stdout, health.stderr) == ("healthy\n", "")
             assert failover(node)["code"] == "failover_full" and lab.away.name in failover(node)["text"]
         assert lab.home[0].pxectl("doctor", check=False).returncode == 0
+        assert "not in any subnet" not in lab.away.pxectl("doctor", check=False).stdout
         assert boot_server(lab) in SERVICE
         lose_first_building(lab)
         wait_for("the remote node to be isolated", lambda: row_of(lab.away, lab.away).get("isolated"))
@@ -110,6 +111,14 @@ def test_the_remote_node_is_healthy_and_serves_alone(files):
             node.start()
         wait_held(lab, SERVICE, lab.home)
         lab.wait_healthy()
+
+
+def test_draining_the_first_building_names_the_remote_node(files):
+    with buildings(3, files) as lab:
+        first, second = lab.home
+        first.pxectl("node", "drain", first.name)
+        assert "only through a DHCP relay to a remote node" in second.pxectl("node", "drain", second.name, check=False).stderr
+        first.pxectl("node", "undrain", first.name)
 
 
 def test_faults_in_the_first_building_are_still_found(files):
