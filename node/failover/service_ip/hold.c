@@ -4,7 +4,8 @@
 #include <string.h>
 #include <sys/param.h>
 
-#define HOLD_KERNEL_MS (1000u * HOLD_LIFETIME_S + HOLD_LATE_MS)
+#define HOLD_KERNEL_MS   (1000u * HOLD_LIFETIME_S + HOLD_LATE_MS)
+#define HOLD_ARP_LATE_MS (HOLD_WAIT_MS - HOLD_RENEW_MS - 2 * HOLD_CLOCK_MS)
 
 static const unsigned announce_ms[HOLD_ANNOUNCES] = {0, HOLD_PACE_MS, 1000, 2000};
 
@@ -216,6 +217,14 @@ static void probe_step(struct hold_slot *slot, unsigned number, const struct hol
 	}
 }
 
+/* A holder's probes use ARP once a second. All addresses are renewed together, so only two do so in
+ * one step, unless a node has asked or a pair's other node could soon consider it free. */
+static bool is_arp_due(const struct hold_slot *slot, uint64_t now_ms, const struct effects *effects)
+{
+	bool can_wait = effects->arp_count >= 2 && !slot->challenged && !slot->queried;
+	return now_ms - slot->arp_ms >= (can_wait ? HOLD_ARP_LATE_MS : 1000);
+}
+
 /* What the kernel may have dropped already does not wait for the next renewal. */
 static void keep(struct hold_slot *slot, unsigned number, const struct hold_input *input,
 	bool renew, struct effects *effects)
@@ -224,8 +233,8 @@ static void keep(struct hold_slot *slot, unsigned number, const struct hold_inpu
 		add(slot, number, input, effects);
 	if (slot->challenged || (slot->queried && input->holders_confirm) ||
 		(renew && !is_entitled(slot)))
-		send_probe(
-			effects, slot, number, input->now_ms - slot->arp_ms < 1000, input->now_ms);
+		send_probe(effects, slot, number, !is_arp_due(slot, input->now_ms, effects),
+			input->now_ms);
 	if (slot->challenged) { /* the other holder's clients must update their ARP caches */
 		slot->added_ms = input->now_ms;
 		slot->announces = 0;

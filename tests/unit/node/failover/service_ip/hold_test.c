@@ -757,6 +757,30 @@ static void an_isolated_node_that_takes_three_addresses_sends_few_arp_packets(vo
 	assert_int_equal(replies, 3 * HOLD_ANNOUNCES / 2);
 }
 
+static void an_isolated_node_spreads_the_arp_probes_of_eight_addresses(void **state)
+{
+	struct node *node = *state;
+	unsigned last_ms[8] = {0};
+	node->input.fresh_age_ms = UINT64_MAX;
+	for (unsigned i = 0; i < 8; i++)
+		set_place(node, i, 7, false);
+	for (unsigned ms = 0; ms < 20000; ms += 50) {
+		unsigned sent = 0;
+		step(node, 50);
+		for (size_t i = 0; i < node->count; i++) {
+			if (node->effects[i].op == HOLD_PROBE && !node->effects[i].is_claim_only) {
+				last_ms[node->effects[i].slot] = ms;
+				sent++;
+			}
+		}
+		if (ms < 10000)
+			continue;
+		assert_in_range(sent, 0, 2);
+		for (unsigned i = 0; i < 8; i++)
+			assert_in_range(ms - last_ms[i], 0, 1000);
+	}
+}
+
 #define HOLD_TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -774,6 +798,7 @@ int main(void)
 		HOLD_TEST(nothing_is_taken_on_a_silent_link),
 		HOLD_TEST(a_node_that_hears_nothing_releases_its_address_until_a_frame_arrives),
 		HOLD_TEST(an_isolated_node_that_takes_three_addresses_sends_few_arp_packets),
+		HOLD_TEST(an_isolated_node_spreads_the_arp_probes_of_eight_addresses),
 		HOLD_TEST(the_leader_gets_time_to_assign_an_address_to_its_stand_in),
 		HOLD_TEST(it_asks_again_while_a_member_answers),
 		HOLD_TEST(a_stranger_is_told_once_and_not_fought),
