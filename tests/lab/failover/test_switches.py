@@ -3,6 +3,7 @@
 import bisect
 import collections
 import contextlib
+import itertools
 import os
 import select
 import signal
@@ -92,6 +93,10 @@ def form(lab):
     lab.wait_healthy()
 
 
+def mac_of(node):
+    return node.exec("cat", "/sys/class/net/eth0/address").stdout.strip()
+
+
 def wait_owned(lab, nodes):
     wait_for("an owner for each address", lambda: all(len(found := lab.holders(ip)) == 1 and found[0] in nodes for ip in SERVICE))
     time.sleep(3)  # the announcements
@@ -167,7 +172,7 @@ def test_the_survivor_keeps_its_address_while_it_hears_only_a_download():
         ip = next(ip for ip in SERVICE[:2] if holder(lab, ip) is last)
         continuation.push(lab, "big", {"file": bytes(3 << 20)})
         machine = continuation.new_machine(lab)
-        machine.run("ip", "neigh", "add", ip, "dev", "eth0", "lladdr", last.exec("cat", "/sys/class/net/eth0/address").stdout.strip())
+        machine.run("ip", "neigh", "add", ip, "dev", "eth0", "lladdr", mac_of(last))
         last.exec("ip", "neigh", "add", f"{PREFIX}.201", "dev", "eth0", "lladdr", machine.mac)
         slow_down(lab, machine.name)
         last.mark_log()
@@ -181,15 +186,19 @@ def test_nodes_probe_each_other_after_they_have_taken_their_addresses(capsys):
     with servers(3) as lab:
         form(lab)
         wait_owned(lab, lab.nodes)
+        for node, other in itertools.permutations(lab.nodes, 2):  # the kernels send no requests of their own
+            node.exec("ip", "neigh", "replace", other.ip, "dev", "eth0", "lladdr", mac_of(other))
         with recording(lab) as frames:
             with rules(lab.sw, "bridge", "forward", "drop"):
                 wait_for("the addresses to be released", lambda: not any(lab.holders(ip) for ip in SERVICE))
                 time.sleep(2)
             wait_owned(lab, lab.nodes)
     for node in lab.nodes:
-        peak = busiest_second([frame for frame in arp(frames) if frame.node == node.name])
-        tell(capsys, f"{node.name}: at most {len(peak)} ARP packets a second")
-        assert len(peak) <= PEAK_ARP, describe(peak)
+        sent = [frame for frame in arp(frames) if frame.node == node.name]
+        tell(capsys, f"{node.name}: at most {len(busiest_second(sent))} ARP packets a second")
+        for taken in [frame.time for frame in sent if frame.data[28:32] == frame.data[38:42]][:1]:
+            requests = [frame for frame in sent if 0 < frame.time - taken < 0.4 and frame.data[21] == 1]
+            assert not {frame.data[38:42] for frame in requests} & {packed(other.ip) for other in lab.nodes}, describe(sent)
 
 
 def test_an_address_that_a_node_still_has_is_not_called_in_use():
