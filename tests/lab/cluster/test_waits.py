@@ -259,6 +259,7 @@ def test_a_removal_and_a_demotion_name_the_server_that_they_wait_for():
 def test_an_isolated_server_says_when_it_drops_leases():
     with cluster() as site:
         alone, *others = site.lab.nodes
+        alone.pxectl("cluster", "set", "retain-leases=no")
         alone.pxectl("subnet", "set", "lab", "--lease", "20s")
         reserved, pooled = site.host(), site.machine()
         assert reserved.client.udhcpc()
