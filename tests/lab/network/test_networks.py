@@ -240,6 +240,7 @@ def test_a_node_that_moves_to_another_vlan_gives_up_its_service_addresses(lab):
         refused = others[0].pxectl("node", "promote", moved.name, check=False)
         assert refused.returncode == 9 and "is not on the segment" in refused.stderr
         ip(lab.switch, "link", "set", moved.port, "master", "br0")
+        ip(moved.ns, "neigh", "flush", f"{PREFIX}.1")  # the router has answered for it with its MAC address in the other VLAN
         wait_for("the cluster to be healthy", lambda: others[0].pxectl("health", check=False).returncode == 0)
         others[0].pxectl("node", "promote", moved.name)
         lab.wait_serving()
