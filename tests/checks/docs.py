@@ -27,6 +27,7 @@ SUPPORT = MANUAL / "support.md"
 MODES = MANUAL / "modes.md"
 PHASES = MANUAL / "boot-status.md"
 WORDS_MAX = 1800  # of one page without its diagrams, as wc -w counts them
+README_WORDS_MAX = 1299
 LOOKUP_PAGES = ("changelog.md", "codes.md", "figures.md", "metrics.md", "pxectl*.md", "settings.md", "support.md", "upgrade.md")  # may be longer
 PRODUCT = ("proto", "store", "node", "ctl", "deploy/pages")
 SOURCE_DIRECTORIES = ("proto/", "store/", "node/", "ctl/", "deploy/", "tests/")
@@ -200,6 +201,8 @@ def unlisted_pages() -> Iterator[str]:
 
 
 def excess_words() -> Iterator[str]:
+    if (words := len((ROOT / "README.md").read_text().split())) > README_WORDS_MAX:
+        yield f"README.md has {words} words, and may have {README_WORDS_MAX}: move details to the manual"
     for page in sorted(MANUAL.glob("*.md")):
         words = len(re.sub(r"(?s)```mermaid.*?```", "", page.read_text()).split())
         if words > WORDS_MAX and not any(map(page.match, LOOKUP_PAGES)):
