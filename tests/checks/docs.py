@@ -1,11 +1,13 @@
 #!/usr/bin/env python3
 """Checks the README and the manual against the product: every `pxectl` command and option exists, every link and source path resolves, the
 generated pages are current, no page of the manual is longer than WORDS_MAX, and neither the pages nor the product's messages use the
-phrases in DIALECT. Every page is at most two links from the index, only HISTORY_PAGES mention earlier releases, and PUBLISHED_LINKS resolve.
+phrases in DIALECT. Every page is at most two links from the index, only HISTORY_PAGES mention earlier releases, and PUBLISHED_LINKS and
+RELEASED_LINKS resolve.
 
     tests/checks/docs.py build/dev              prints a line for each problem, and exits with 1 if there is any
     tests/checks/docs.py build/dev --write      first regenerates the reference pages, the tables of systems.md, support.md and modes.md,
                                          the diagram of boot-status.md, and the options of Ansible's host module
+    tests/checks/docs.py build/dev --record-links      for a release: adds the manual's pages and anchors to RELEASED_LINKS
 """
 
 import contextlib
@@ -40,6 +42,7 @@ HISTORY_PAGES = ("changelog.md", "upgrade.md")
 # The pages and anchors that a message or a packaged file names. Never remove one that was released: its copies stay in use.
 PUBLISHED_LINKS = ("ansible.md", "changelog.md", "containers.md", "index.md", "names.md", "names.md#adding-a-name", "recipe-format.md",
                    "recipe-unattended.md", "recipes.md", "systems.md")
+RELEASED_LINKS = ROOT / "tests" / "checks" / "released_links.txt"  # a line for each released page, with its anchors
 PACKAGED = ("deploy/ansible/*", "deploy/debian/*", "deploy/examples/*", "deploy/pages/pxed.8", "deploy/systemd/*", "deploy/systems/*")
 
 # Phrases that are not standard technical English, and what to write instead.
@@ -109,8 +112,9 @@ def wrong_commands(page: Path, pxectl: Path) -> Iterator[str]:
 
 
 def anchors(text: str) -> set[str]:
+    """Those of the titles, and those that were left behind for sections that have moved."""
     titles = re.findall(r"^#+ (.*)", text, re.MULTILINE)
-    return {re.sub(r"[^\w -]", "", title.lower()).replace(" ", "-") for title in titles}
+    return {re.sub(r"[^\w -]", "", title.lower()).replace(" ", "-") for title in titles} | set(re.findall(r'<a id="([\w-]+)"></a>', text))
 
 
 def resolves(file: Path, anchor: str) -> bool:
@@ -190,6 +194,26 @@ def wrong_published_links() -> Iterator[str]:
         for link in re.findall(r"(?:^|\s|\.\./docs/|manual/)([a-z][a-z0-9-]*\.md\b(?:#[\w-]+)?)", text):
             if link not in PUBLISHED_LINKS:
                 yield f"{path.relative_to(ROOT)} names {link}: add it to PUBLISHED_LINKS in tests/checks/docs.py"
+
+
+def released_links() -> dict[str, set[str]]:
+    return {page: set(names) for page, *names in map(str.split, RELEASED_LINKS.read_text().splitlines())}
+
+
+def record_links() -> None:
+    links = released_links()
+    for page in MANUAL.glob("*.md"):
+        links.setdefault(page.name, set()).update(anchors(page.read_text()))
+    RELEASED_LINKS.write_text("".join(" ".join([page, *sorted(names)]) + "\n" for page, names in sorted(links.items())))
+
+
+def lost_links(links: dict[str, set[str]], manual: Path) -> Iterator[str]:
+    for name, released in links.items():
+        if not (manual / name).exists():
+            yield f"deploy/docs/{name} was released: keep a page that says where its content is"
+            continue
+        for anchor in sorted(released - anchors((manual / name).read_text())):
+            yield f'deploy/docs/{name}#{anchor} was released: put <a id="{anchor}"></a> at its content, or at a link to it'
 
 
 def unlisted_pages() -> Iterator[str]:
@@ -286,7 +310,10 @@ def main() -> int:
             page.write_text(text)
         if not page.exists() or page.read_text() != text:
             wrong.append(f"{page.relative_to(ROOT)} is not what the program prints: tests/checks/docs.py {sys.argv[1]} --write")
-    wrong += [*wrong_wording(), *misplaced_history(), *wrong_published_links(), *unlisted_pages(), *excess_words()]
+    wrong += [*wrong_wording(), *misplaced_history(), *wrong_published_links(), *lost_links(released_links(), MANUAL)]
+    wrong += [*unlisted_pages(), *excess_words()]
+    if "--record-links" in sys.argv:
+        record_links()
     paths = source_paths()
     for page in files("*.md"):
         wrong += wrong_links(page)
