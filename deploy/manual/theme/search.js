@@ -1,10 +1,23 @@
 // Lists the sections of the manual that contain all words of the query. Words are compared as
-// substrings, so that options, codes and console messages such as PXE-E51 are found.
+// substrings, so that options, codes and console messages such as PXE-E51 are found. Only a match at
+// the start of a word raises a section's rank, so that "ip" does not favour "recipe" and "script".
 
 /** @typedef {{location: string, title: string, text: string}} Section */
 
 const RESULTS_MAX = 40;
 const EXCERPT_LENGTH = 220;
+
+/**
+ * Counts the occurrences of the term that no letter precedes.
+ * @param {string} text
+ * @param {string} term
+ */
+function countWordStarts(text, term) {
+	let count = 0;
+	for (let at = text.indexOf(term); at >= 0; at = text.indexOf(term, at + 1))
+		count += /[a-z]/.test(text.charAt(at - 1)) ? 0 : 1;
+	return count;
+}
 
 /**
  * Returns 0 unless the section has all words. Titles and the whole phrase count most.
@@ -17,10 +30,10 @@ function relevance(section, words) {
 	if (!words.every((word) => text.includes(word)))
 		return 0;
 	const terms = [...words, words.join(" ")];
-	const inTitle = terms.filter((term) => title.includes(term)).length;
-	const counts = terms.map((term) => text.split(term).length - 1);
+	const inTitle = terms.filter((term) => countWordStarts(title, term) > 0).length;
+	const counts = terms.map((term) => countWordStarts(text, term));
 	const inText = counts.reduce((sum, count) => sum + count / (count + 1 + text.length / 1000), 0);
-	return 2 * inTitle + inText + (text.includes(words.join(" ")) ? 1 : 0);
+	return 1 + 2 * inTitle + inText + (counts[words.length] > 0 ? 1 : 0);
 }
 
 /**

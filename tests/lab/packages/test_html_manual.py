@@ -12,6 +12,16 @@ from lab import run, wait_for
 
 pytestmark = pytest.mark.full
 
+# What operators type, and the sections that must be among the first four results.
+SEARCHES = {
+    "ufw": {"requirements.html#ports-and-the-firewall"},
+    "firewall": {"requirements.html#ports-and-the-firewall"},
+    "static ip": {"addresses.html#reserve-an-address", "host-network.html#the-installed-systems-network"},
+    "change ip": {"node-failures.html#change-the-ip-address-of-a-node", "addresses.html#change-or-remove-a-reservation"},
+    "start over": {"node-failures.html#start-over-with-a-new-cluster"},
+    "not serving": {"node-failures.html#a-node-is-not-serving"},
+}
+
 
 @pytest.fixture(scope="module")
 def site(tmp_path_factory):
@@ -60,6 +70,8 @@ def test_a_reader_navigates_and_searches(site, tmp_path):
         assert "troubleshooting.html#causes" in search("pxe-e53")
         assert "pxectl-rollout.html#rollout-resume" in search("--retry-failed")
         assert search("<b>no-such-word (") == []
+        for words, sections in SEARCHES.items():
+            assert sections <= set(search(words)[:4]), words
         search("replace card")
         assert click("main a") == "Replace a network card or a machine"
         assert browser.complaints == []
