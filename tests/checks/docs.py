@@ -30,14 +30,14 @@ MODES = MANUAL / "modes.md"
 PHASES = MANUAL / "boot-status.md"
 WORDS_MAX = 1800  # of one page without its diagrams, as wc -w counts them
 README_WORDS_MAX = 1299
-LOOKUP_PAGES = ("changelog.md", "codes.md", "figures.md", "metrics.md", "pxectl*.md", "settings.md", "support.md", "upgrade.md")  # may be longer
+LOOKUP_PAGES = ("changelog.md", "codes.md", "figures.md", "metrics.md", "pxectl*.md", "settings.md", "support.md", "upgrade-older.md")  # may be longer
 PRODUCT = ("proto", "store", "node", "ctl", "deploy/pages")
 SOURCE_DIRECTORIES = ("proto/", "store/", "node/", "ctl/", "deploy/", "tests/")
 SOURCE_SUFFIXES = (".c", ".h", ".js", ".proto", ".py")
 FROZEN = ROOT / "store" / "compat" / "model" / "state" / "legacy_text.c"  # texts that older releases stored, which must not change
 STATUS = {"whole": "tested", "start": "simulated", "answers": "simulated", "not": "untested"}  # by the key `tried` of a recipe
 
-HISTORY_PAGES = ("changelog.md", "upgrade.md")
+HISTORY_PAGES = ("changelog.md", "upgrade.md", "upgrade-older.md")
 
 # The pages and anchors that a message or a packaged file names. Never remove one that was released: its copies stay in use.
 PUBLISHED_LINKS = ("ansible.md", "changelog.md", "containers.md", "index.md", "names.md", "names.md#adding-a-name", "recipe-format.md",
