@@ -183,6 +183,14 @@ def misplaced_history() -> Iterator[str]:
                 yield f'{page.relative_to(ROOT)}:{line}: "{words}": describe the present version, and move the rest to upgrade.md'
 
 
+def wrong_changelog() -> Iterator[str]:
+    """The first three releases have only a summary."""
+    lists = (MANUAL / "changelog.md").read_text().partition("\n## 0.3.0")[0].partition("\n## ")[2]
+    for line in lists.splitlines()[1:]:
+        if not re.fullmatch(r"|## [\d.]+|Not released yet\.|Features:|Improvements:|Fixes:|- .*", line):
+            yield f'deploy/docs/changelog.md: "{line[:40]}": write each change as one line under Features, Improvements or Fixes'
+
+
 def wrong_published_links() -> Iterator[str]:
     for link in PUBLISHED_LINKS:
         name, _, anchor = link.partition("#")
@@ -311,7 +319,7 @@ def main() -> int:
         if not page.exists() or page.read_text() != text:
             wrong.append(f"{page.relative_to(ROOT)} is not what the program prints: tests/checks/docs.py {sys.argv[1]} --write")
     wrong += [*wrong_wording(), *misplaced_history(), *wrong_published_links(), *lost_links(released_links(), MANUAL)]
-    wrong += [*unlisted_pages(), *excess_words()]
+    wrong += [*wrong_changelog(), *unlisted_pages(), *excess_words()]
     if "--record-links" in sys.argv:
         record_links()
     paths = source_paths()
