@@ -5,7 +5,7 @@ phrases in DIALECT. Every page is at most two links from the index, only HISTORY
 RELEASED_LINKS resolve.
 
     tests/checks/docs.py build/dev              prints a line for each problem, and exits with 1 if there is any
-    tests/checks/docs.py build/dev --write      first regenerates the reference pages, the tables of systems.md, support.md and modes.md,
+    tests/checks/docs.py build/dev --write      first regenerates the reference pages, the tables of systems.md, support.md and the lab's matrix,
                                          the diagram of boot-status.md, and the options of Ansible's host module
     tests/checks/docs.py build/dev --record-links      for a release: adds the manual's pages and anchors to RELEASED_LINKS
 """
@@ -26,7 +26,7 @@ ROOT = Path(__file__).resolve().parents[2]
 MANUAL = ROOT / "deploy" / "docs"
 SYSTEMS = MANUAL / "systems.md"
 SUPPORT = MANUAL / "support.md"
-MODES = MANUAL / "modes.md"
+MODES = ROOT / "tests" / "lab" / "matrix" / "README.md"
 PHASES = MANUAL / "boot-status.md"
 WORDS_MAX = 1800  # of one page without its diagrams, as wc -w counts them
 README_WORDS_MAX = 1299
@@ -287,7 +287,7 @@ def modes_page() -> str:
     has_refusal = any(mode in kinds for _, mode in matrix["REFUSED"])
     identities = jobs_in(kinds) if has_refusal else f"Every job works with each of these: {'; '.join(kinds.values())}.\n"
     return (MODES.read_text().partition("-->")[0] + "-->\n\n" + jobs_in(matrix["MODES"]) + "\n"
-            + "".join(f"{number}. {reason}\n" for number, reason in enumerate(reasons, 1))
+            + "".join(f"{number}. {reason}\n" for number, reason in enumerate(reasons, 1)).replace("](", "](../../../deploy/docs/")
             + "\n## Kinds of identity\n\n" + identities)
 
 
