@@ -7,15 +7,26 @@ from typing import Any
 ENTRY = re.compile(r"(?m)^- \[([^]]+)\]\(([\w-]+\.md)\)")
 
 
-def sections(page: Path) -> dict[str, str]:
-    return dict(re.findall(r"(?ms)^## ([^\n]+)\n(.*?)(?=^## |\Z)", page.read_text(encoding="utf-8")))
+def sections(text: str, mark: str = "##") -> dict[str, str]:
+    return dict(re.findall(rf"(?ms)^{mark} ([^\n]+)\n(.*?)(?=^{mark} |\Z)", text))
 
 
-def outline(manual: Path) -> dict[str, dict[str, list[str]]]:
-    """The parts of the index with their entries. Each entry has its own page, and then those that this page lists under "Further pages"."""
+def outline(manual: Path) -> dict[str, dict[str, dict[str, list[str]]]]:
+    """The parts of the index, their chapters, and the entries of those. Each entry has its own page, and then those that this page lists under
+    "Further pages", unless they are entries of the index too."""
+    index = (manual / "index.md").read_text(encoding="utf-8")
+    entries = {name for _, name in ENTRY.findall(index)}
+
     def pages(name: str) -> list[str]:
-        return [name, *(further for _, further in ENTRY.findall(sections(manual / name).get("Further pages", "")))]
-    return {part: {title: pages(name) for title, name in ENTRY.findall(text)} for part, text in sections(manual / "index.md").items()}
+        listed = ENTRY.findall(sections((manual / name).read_text(encoding="utf-8")).get("Further pages", ""))
+        return [name, *(further for _, further in listed if further not in entries)]
+    return {part: {chapter: {title: pages(name) for title, name in ENTRY.findall(items)} for chapter, items in sections(text, "###").items()}
+            for part, text in sections(index).items()}
+
+
+def navigation(node: Any) -> Any:
+    """MkDocs takes a list with one dictionary for each title."""
+    return [{title: navigation(below)} for title, below in node.items()] if isinstance(node, dict) else node
 
 
 def anchor(title: str, separator: str) -> str:
@@ -24,8 +35,7 @@ def anchor(title: str, separator: str) -> str:
 
 
 def on_config(config: Any) -> None:
-    parts = outline(Path(config["docs_dir"]))
-    config["nav"] = ["index.md", *({part: [{title: pages} for title, pages in entries.items()]} for part, entries in parts.items())]
+    config["nav"] = ["index.md", *navigation(outline(Path(config["docs_dir"])))]
     config["mdx_configs"]["toc"]["slugify"] = anchor
 
 

@@ -30,6 +30,7 @@ MODES = ROOT / "tests" / "lab" / "matrix" / "README.md"
 PHASES = MANUAL / "boot-status.md"
 WORDS_MAX = 1800  # of one page without its diagrams, as wc -w counts them
 README_WORDS_MAX = 1299
+GUIDE_PAGES_MAX = 27
 LOOKUP_PAGES = ("changelog.md", "codes.md", "figures.md", "metrics.md", "pxectl*.md", "settings.md", "support.md", "upgrade-older.md")  # may be longer
 PRODUCT = ("proto", "store", "node", "ctl", "deploy/pages")
 SOURCE_DIRECTORIES = ("proto/", "store/", "node/", "ctl/", "deploy/", "tests/")
@@ -226,7 +227,10 @@ def lost_links(links: dict[str, set[str]], manual: Path) -> Iterator[str]:
 
 def unlisted_pages() -> Iterator[str]:
     parts = runpy.run_path(str(ROOT / "deploy" / "manual" / "hooks.py"))["outline"](MANUAL)
-    listed = ["index.md", *(page for entries in parts.values() for pages in entries.values() for page in pages)]
+    pages = {part: [page for entries in chapters.values() for entry in entries.values() for page in entry] for part, chapters in parts.items()}
+    listed = ["index.md", *(page for part in pages.values() for page in part)]
+    if len(pages["Guide"]) > GUIDE_PAGES_MAX:
+        yield f'the guide has {len(pages["Guide"])} pages, and may have {GUIDE_PAGES_MAX}: list the others in another part of index.md'
     for page in sorted(MANUAL.glob("*.md")):
         if listed.count(page.name) != 1:
             yield f'{page.relative_to(ROOT)} must begin exactly one list item, in index.md or under an entry\'s "Further pages"'

@@ -208,8 +208,8 @@ JOBS = {f"{job.__name__.replace('_', '-')}.md": job
 
 
 def test_each_daily_job_has_a_test_and_starts_with_its_commands():
-    entries = page_text("index.md").partition("## Daily jobs")[2].partition("##")[0]
-    assert re.findall(r"(?m)^- \[.*?\]\((.*?)\)", entries) == list(JOBS)
+    entries = "".join(page_text("index.md").partition(title)[2].partition("##")[0] for title in ("### Daily jobs", "### Installation jobs"))
+    assert sorted(re.findall(r"(?m)^- \[.*?\]\((.*?)\)", entries)) == sorted(JOBS)
     for page in JOBS:
         assert len(re.split(r"\n    \w+\$ ", page_text(page))[0].split()) <= INTRODUCTION_WORDS_MAX, page
 
