@@ -31,7 +31,8 @@ PHASES = MANUAL / "boot-status.md"
 WORDS_MAX = 1800  # of one page without its diagrams, as wc -w counts them
 README_WORDS_MAX = 1299
 GUIDE_PAGES_MAX = 27
-LOOKUP_PAGES = ("changelog.md", "codes.md", "figures.md", "metrics.md", "pxectl*.md", "settings.md", "support.md", "upgrade-older.md")  # may be longer
+# These may be longer.
+LOOKUP_PAGES = ("changelog.md", "codes.md", "figures.md", "metrics.md", "pxectl*.md", "settings.md", "support.md", "upgrade-older.md")
 PRODUCT = ("proto", "store", "node", "ctl", "deploy/pages")
 SOURCE_DIRECTORIES = ("proto/", "store/", "node/", "ctl/", "deploy/", "tests/")
 SOURCE_SUFFIXES = (".c", ".h", ".js", ".proto", ".py")
