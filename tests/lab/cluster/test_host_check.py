@@ -203,6 +203,7 @@ def test_nodes_do_not_contest_the_address_of_a_neighbour(lab, files):
     tools = Tools(second)
     tools.network_manager("ipv4.method manual ipv4.addresses 10.20.0.12/22")
     succeed(second, join_command(create_pair(first, files)))
+    succeed(first, "pxectl cluster set service-mac=yes")
     spawn(["ip", "netns", "exec", third.ns, "busybox", "ping", "-q", "-i", "0.05", "10.20.3.255"], stdout=DEVNULL)  # keeps the segment busy
     mac = first.exec("cat", "/sys/class/net/eth1/address").stdout.strip()
     rules = [f"iifname {first.port} arp operation request arp daddr ip 10.20.0.12 ether saddr {card} {mac} arp saddr ip {sender} 0.0.0.0 counter"
