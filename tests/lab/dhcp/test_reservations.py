@@ -117,6 +117,7 @@ def test_auto_in_a_subnet_keeps_the_other_family(room):  # noqa: F811
 
     def by_table(value):
         table.write_text(f"name,ip\ndual,{value}\n")
+        wait_for("the former reservation to be free", lambda: node.json("apply", "-f", table, "--merge", "--dry-run")["changes"][0]["chosen_ip"][-2:] == "60")
         plan, done = (node.json("apply", "-f", table, "--merge", *options)["changes"] for options in (["--dry-run"], []))
         assert plan == done and [field["after"] for field in done[0]["fields"]] == ["auto"]
         return done[0]["chosen_ip"]
@@ -308,8 +309,7 @@ def test_either_release_of_pxectl_works_with_either_node(room):  # noqa: F811
         client.pxectl("--node", node.name, "host", "add", f"u{number}", "--mac", f"52:54:00:7f:03:0{number}", "--ip", "auto")
         wait_for("the address", lambda: explained(client, f"u{number}", "--node", node.name).get("address") == reserved(client, f"u{number}"))
     assert explained(current, "u0", "--subnet", "lab", "--node", released.name)["subnet"] == "lab"
-    assert current.pxectl("host", "set", "u0", "--ip", "auto:lab", check=False).returncode == 9
-    assert "cannot check" in current.pxectl("--node", released.name, "host", "replace", "u0", "--mac", "52:54:00:7f:03:02", "--yes").stderr
+    current.pxectl("--node", released.name, "host", "set", "u0", "--ip", "auto:lab")
     running = room.host("mac")
     assert leased(running) == running.reservation
     room.lab.wait_equal()

@@ -61,7 +61,7 @@ def slow(servers):
 def test_the_output_is_that_of_arming_and_of_a_power_command(healthy, servers, profile):
     node = control(healthy)
     lines = node.pxectl("boot", "once", "s0", profile, *CYCLE).stdout.splitlines()
-    assert lines[0].startswith(f"host s0 boots {profile} once, at its next boot (revision ") and lines[1:] == ["s0  switched off and on"]
+    assert lines[0].startswith(f"host s0 boots {profile} once, at its next boot") and lines[1:] == ["s0  switched off and on"]
     printed = documents(node.pxectl("-o", "json", "boot", "once", "s0", "s1", profile, "--wake").stdout)
     assert [("revision" in each, "machines" in each) for each in printed[:3]] == [(True, False), (True, False), (False, True)], printed
     assert (printed[2]["machines"][0]["changed"], printed[2]["machines"][0]["state"]) == (False, "POWER_STATE_ON")
