@@ -26,10 +26,11 @@
 #include <string.h>
 #include <sys/param.h>
 
-#define PROBE_ROUNDS_MAX 16
-#define PROBE_ROUND_IPS  1024
-#define PROBE_SPARE_IPS  16 /* for each chosen address; it doubles with each round */
-#define PROBE_SCAN_IPS   4096
+#define PROBE_ROUNDS_MAX  16
+#define PROBE_ROUND_IPS   1024
+#define PROBE_SPARE_IPS   16 /* for each chosen address; it doubles with each round */
+#define PROBE_PENDING_IPS 4  /* for each pending request, which may have to skip devices too */
+#define PROBE_SCAN_IPS    4096
 /* A large site file is many requests. One with this many hosts uses the results of earlier ones. */
 #define PROBE_BULK_HOSTS 32
 #define PROBE_KEPT_MS    5000
@@ -366,7 +367,7 @@ static void add_spares(struct probe_round *round, const struct model *model, siz
 {
 	const size_t chosen = round->count;
 	const size_t spares = (hosts * PROBE_SPARE_IPS << round->client.probe_rounds) +
-			      round->admin->pending_count;
+			      PROBE_PENDING_IPS * round->admin->pending_count;
 	const Pxe__Pool *previous = NULL;
 
 	ARRAY_SORT(round->targets, round->count, compare_targets);
