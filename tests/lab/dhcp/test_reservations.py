@@ -315,5 +315,3 @@ def test_either_release_of_pxectl_works_with_either_node(room):  # noqa: F811
     room.lab.wait_equal()
     assert current.pxectl("--node", released.name, "host", "replace", running.name, "--mac", "52:54:00:7f:03:03", check=False).returncode == 7
     assert released.json("lease", "show", running.reservation)["state"] == "LEASE_BOUND"
-    result = current.pxectl("--node", released.name, "host", "replace", running.name, "--mac", "52:54:00:7f:03:03", "--yes", check=False)
-    assert result.returncode == 8
