@@ -117,7 +117,8 @@ def test_auto_in_a_subnet_keeps_the_other_family(room):  # noqa: F811
 
     def by_table(value):
         table.write_text(f"name,ip\ndual,{value}\n")
-        wait_for("the former reservation to be free", lambda: node.json("apply", "-f", table, "--merge", "--dry-run")["changes"][0]["chosen_ip"][-2:] == "60")
+        wait_for("the former reservation to be free",
+                 lambda: node.json("apply", "-f", table, "--merge", "--dry-run")["changes"][0]["chosen_ip"][-2:] == "60")
         plan, done = (node.json("apply", "-f", table, "--merge", *options)["changes"] for options in (["--dry-run"], []))
         assert plan == done and [field["after"] for field in done[0]["fields"]] == ["auto"]
         return done[0]["chosen_ip"]
