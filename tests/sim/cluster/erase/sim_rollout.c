@@ -562,7 +562,8 @@ static void install_all(struct sim *sim)
 	const uint64_t until_us = sim->now_us + SETTLE_US;
 
 	/* A follower may acknowledge the start before the leader has applied it. */
-	while (shown == NULL && rollout->is_started && sim->now_us < until_us)
+	while ((shown == NULL || shown->state == ROLLOUT_STATE(DRAFT)) && rollout->is_started &&
+		sim->now_us < until_us)
 		shown = sim_rollout_show(settle(sim), rollout);
 	if (shown == NULL || shown->state != ROLLOUT_STATE(DONE))
 		sim_fail(sim, SIM_STUCK,
