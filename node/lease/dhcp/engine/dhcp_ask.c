@@ -228,7 +228,14 @@ bool dhcp_ask_before_extending(struct dhcp_step *step, ipaddr ip)
 	bool is_free = is_probed(step, ip) &&
 		       (!step->view->others_suffice ||
 			       probed_slot(step->engine, ip)->at_ms > step->input->received_ms);
-	return (stage == DHCP_STAGE_SELECTING || stage == DHCP_STAGE_INIT_REBOOT) &&
-	       toggle_is_on(model_settings(step->view->model)->probe, DEFAULT_PROBE) &&
-	       is_in_reach(step, ip) && !is_free && ask(step, ip);
+	if ((stage != DHCP_STAGE_SELECTING && stage != DHCP_STAGE_INIT_REBOOT) ||
+		!toggle_is_on(model_settings(step->view->model)->probe, DEFAULT_PROBE) ||
+		!is_in_reach(step, ip) || is_free)
+		return false;
+	if (step->probed_ip != ip)
+		return ask(step, ip);
+	/* A probe that could not be sent ends at once, and so would the next one. The client's
+	 * retransmission starts a new probe. */
+	dhcp_step_drop(step, DHCP_COUNT_DROP_NO_QUORUM);
+	return true;
 }

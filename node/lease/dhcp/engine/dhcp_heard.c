@@ -120,6 +120,7 @@ static void end_probe(
 	dhcp_hold_remove(&step->engine->probing, held);
 	if (!dhcp_step_resume(step, held))
 		return;
+	step->probed_ip = ip;
 	bool is_extension = step->view->isolated && step->request->stage != DHCP_STAGE_DISCOVER;
 	if (is_fallback && step->subnet != NULL)
 		conclude_fallback(step, ip, heard);

@@ -163,6 +163,7 @@ struct dhcp_step {
 	uint64_t arrival_ms;     /* cluster time at which the request came */
 	uint64_t give_up_ms;     /* as in struct dhcp_held */
 	bool was_proposed;       /* and its event was told then */
+	ipaddr probed_ip;        /* the address whose probe has just ended; 0: none */
 	bool merged;             /* as in struct dhcp_held */
 	uint32_t rounds;         /* as in struct dhcp_held */
 	bool is_confirmed;       /* the state was the newest after the request had come */
