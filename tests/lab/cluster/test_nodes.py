@@ -235,7 +235,7 @@ def test_an_isolated_node_says_what_it_may_do(lab, client):
         row = wait_for("pxe3 to go on alone", told)
         assert int(row["reserve_held"]) == held and 0 < int(row["reserve_free"]) <= held
         shown = alone.pxectl("--node", alone.name, "status").stdout
-        assert "fallback addresses left" in shown and "isolated for" in shown and "extended, at most" in shown
+        assert "fallback addresses left" in shown and "isolated for" in shown and "known machines keep their addresses" in shown
         assert "is to be answered" not in shown
         shown = first.pxectl("status").stdout
         assert f"{alone.name} is down and holds {held} addresses in its fallback pool" in shown

@@ -60,6 +60,8 @@ def test_it_follows_the_members(lab):
     one.pxectl("node", "promote", "pxe3")
     expect(lab, "full")
     three.kill()
+    expect(lab, "partial", "leases and boots survive one node, but changes stop; pxe3 is down")
+    one.pxectl("cluster", "set", "retain-leases=no")
     expect(lab, "partial", "limited time", "pxe3 is down")
     one.pxectl("cluster", "set", "dhcp=proxy")
     expect(lab, "partial", "boots survive one node, but changes stop; pxe3 is down")
