@@ -156,7 +156,9 @@ def test_the_remedies_of_a_restore_work_with_the_backup_of_a_release(lab):
     assert level_of(node) == level
     end_the_wait(node)
     apply_serials(node, notes, level)
-    if "ERASES A DISK" in notes:
+    if "ERASES A DISK" in notes and level >= 7:
+        assert "usual profiles that erase a disk are withheld" in notes
+    elif "ERASES A DISK" in notes:
         node.pxectl("cluster", "upgrade", "--yes")
         node.pxectl(*re.search(r"pxectl (cluster set hold-installers=yes)", notes)[1].split())
 
