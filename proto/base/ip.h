@@ -36,6 +36,14 @@ static inline bool ip_same_family(ipaddr a, ipaddr b)
 	return ip_is6(a) == ip_is6(b);
 }
 
+/* Compares two ipaddr, for qsort() and bsearch(). */
+static inline int ip_compare(const void *a, const void *b)
+{
+	const ipaddr one = *(const ipaddr *)a, other = *(const ipaddr *)b;
+
+	return (one > other) - (one < other);
+}
+
 /* For code that handles IPv4 only. 0 for an IPv6 address. */
 static inline uint32_t ip_v4(ipaddr ip)
 {

@@ -40,17 +40,10 @@ static void take_hosts(struct taken *taken, const struct free_ip_from *from)
 			take_host(taken, (const Pxe__Host *)(const void *)from->planned[i]);
 }
 
-static int compare_ips(const void *a, const void *b)
-{
-	ipaddr x = *(const ipaddr *)a, y = *(const ipaddr *)b;
-
-	return (x > y) - (x < y);
-}
-
 static bool is_taken(const struct taken *taken, ipaddr ip)
 {
 	return taken->count > 0 &&
-	       bsearch(&ip, taken->ips, taken->count, sizeof ip, compare_ips) != NULL;
+	       bsearch(&ip, taken->ips, taken->count, sizeof ip, ip_compare) != NULL;
 }
 
 static void take_cluster(struct taken *taken, const Pxe__Settings *settings)
@@ -90,7 +83,7 @@ static void collect(const struct free_ip_from *from, struct taken *taken)
 		else if (object->descriptor == &pxe__subnet__descriptor)
 			take_gateway(taken, (const Pxe__Subnet *)(const void *)object);
 	}
-	ARRAY_SORT(taken->ips, taken->count, compare_ips);
+	ARRAY_SORT(taken->ips, taken->count, ip_compare);
 }
 
 /* Where the search for the next free address goes on: pools as they will be, from their ends. */
@@ -173,7 +166,7 @@ static void collect_leases(const struct free_ip_from *from, struct leased *lease
 		leased->leases[i] = from->leases->leases[i];
 	qsort(leased->leases, leased->count, sizeof(Pxe__Lease *), by_mac);
 	take_hosts(&leased->reserved, from);
-	ARRAY_SORT(leased->reserved.ips, leased->reserved.count, compare_ips);
+	ARRAY_SORT(leased->reserved.ips, leased->reserved.count, ip_compare);
 }
 
 /* What the machine has now, unless it is reserved for another one. */

@@ -193,13 +193,6 @@ bool http_connections_are_short(struct http_connections *connections, uint64_t n
 	return are_short;
 }
 
-static int compare_ips(const void *a, const void *b)
-{
-	ipaddr left = *(const ipaddr *)a, right = *(const ipaddr *)b;
-
-	return left < right ? -1 : left > right;
-}
-
 ipaddr http_connections_most(struct http_connections *connections, size_t *ret_count)
 {
 	ipaddr *ips, most = 0;
@@ -214,7 +207,7 @@ ipaddr http_connections_most(struct http_connections *connections, size_t *ret_c
 	pthread_mutex_unlock(&connections->list.lock);
 	if (ips == NULL)
 		return 0;
-	qsort(ips, count, sizeof *ips, compare_ips);
+	qsort(ips, count, sizeof *ips, ip_compare);
 	for (size_t i = 0; i < count; i++) {
 		run = i > 0 && ips[i] == ips[i - 1] ? run + 1 : 1;
 		if (run > *ret_count) {

@@ -31,12 +31,6 @@ struct choose_scope {
 	const Pxe__Subnet *subnet, *link; /* NULL: any */
 };
 
-static int choose_compare_ips(const void *a, const void *b)
-{
-	const ipaddr x = *(const ipaddr *)a, y = *(const ipaddr *)b;
-	return (x > y) - (x < y);
-}
-
 /* One Put of a set has the used addresses for all. */
 static struct put_choice *choose_begin(const Pxe__Command *command, const Pxe__Put *put)
 {
@@ -48,14 +42,13 @@ static struct put_choice *choose_begin(const Pxe__Command *command, const Pxe__P
 	struct put_choice *choice = mem_calloc(1, sizeof *choice + put->n_used_ip * sizeof(ipaddr));
 	for (size_t i = 0; i < put->n_used_ip; i++)
 		choice->used[choice->used_count++] = msg_ip_get(put->used_ip[i]);
-	qsort(choice->used, choice->used_count, sizeof(ipaddr), choose_compare_ips);
+	qsort(choice->used, choice->used_count, sizeof(ipaddr), ip_compare);
 	return choice;
 }
 
 static bool choose_is_used(const struct put_choice *choice, ipaddr ip)
 {
-	return bsearch(&ip, choice->used, choice->used_count, sizeof ip, choose_compare_ips) !=
-	       NULL;
+	return bsearch(&ip, choice->used, choice->used_count, sizeof ip, ip_compare) != NULL;
 }
 
 static bool choose_may_have(const struct apply *a, ipaddr ip)

@@ -72,7 +72,7 @@ static Pxe__Lease lease_draft(struct apply *a, const struct lease_asker *asker,
 /* Returns true if only an ended lease remains of the record when its client gives it up. */
 static bool lease_ends_at_once(const struct lease_record *record)
 {
-	return lease_binds_nobody(record) ||
+	return !internal_lease_binds(record) ||
 	       (record->state == OFFERED && record->is_returning && !lease_is_firm_offer(record));
 }
 
@@ -644,7 +644,7 @@ struct lease_record *apply_lease_quarantine(
 	lease.state = PXE__LEASE_STATE__LEASE_DECLINED;
 	lease.started_ms = a->now_ms;
 	lease.expires_ms = internal_after(a->now_ms, model_quarantine_ms(a->model));
-	if (old != NULL && !lease_binds_nobody(old) &&
+	if (old != NULL && internal_lease_binds(old) &&
 		!internal_lease_has_ended(a->model, old, a->now_ms)) {
 		/* Whoever does not know of this may still extend the lease, or acknowledge it. */
 		lease.promised_ms = old->promised_ms;

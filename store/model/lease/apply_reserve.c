@@ -78,12 +78,6 @@ static void reserve_give_span(
 	}
 }
 
-static int reserve_order_ips(const void *a, const void *b)
-{
-	const ipaddr one = *(const ipaddr *)a, other = *(const ipaddr *)b;
-	return (one > other) - (one < other);
-}
-
 /* Gives the addresses that have been free the longest. A block lies within one pool. */
 static void reserve_give_remembered(
 	struct apply *a, struct reserve_gift *gift, const Pxe__Subnet *subnet)
@@ -91,7 +85,7 @@ static void reserve_give_remembered(
 	ipaddr ips[RESERVE_GIVE_MAX];
 	const size_t count =
 		model_oldest_remembered(a->model, subnet, &(struct model_age){0}, ips, gift->left);
-	ARRAY_SORT(ips, count, reserve_order_ips);
+	ARRAY_SORT(ips, count, ip_compare);
 	for (size_t i = 0; i < count;) {
 		const ipaddr first_ip = ips[i] - ips[i] % MODEL_BLOCK_IPS;
 		const ipaddr last_ip = pool_map_span_of(&a->model->pools, ips[i])->last;

@@ -121,16 +121,11 @@ bool lease_is_firm_offer(const struct lease_record *record)
 	return record->state == OFFERED && record->since_ms == 0 && record->released_ms != 0;
 }
 
-bool lease_binds_nobody(const struct lease_record *record)
-{
-	return !internal_lease_binds(record);
-}
-
 bool lease_is_passed_on(const struct apply *a, const struct lease_record *record)
 {
 	return lease_is_unknown_time(a) &&
 	       (ended_is_record(record) || record->free_at_ms <= a->now_ms ||
-		       lease_binds_nobody(record) ||
+		       !internal_lease_binds(record) ||
 		       (record->state == OFFERED && record->since_ms == 0));
 }
 

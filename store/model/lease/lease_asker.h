@@ -52,8 +52,6 @@ bool lease_is_client(const struct lease_record *record, ProtobufCBinaryData clie
 bool lease_is_live(const struct apply *a, const struct lease_record *record, uint8_t state);
 /* Since a recovery, leases that this state does not know may run. */
 bool lease_is_unknown_time(const struct apply *a);
-/* No client was ever told that it may use the address, or none whose promise still stands. */
-bool lease_binds_nobody(const struct lease_record *record);
 /* An offer that only an isolated node can have acknowledged. Its promise stands until the state is
  * settled past released_ms, the end of the offer [R10]. */
 bool lease_is_firm_offer(const struct lease_record *record);
