@@ -40,11 +40,23 @@ uint32_t daemon_offline_unknown_s(
 	return left_s > UINT32_MAX ? UINT32_MAX : (uint32_t)left_s;
 }
 
-/* ---- the longest lease that the settings and subnets allow */
+/* ---- the longest lease that any scope allows */
 
 struct longest {
 	uint32_t lease_s, mclt_s;
 };
+
+/* Returns 0 if the message has no such field. */
+static uint32_t seconds_in(const ProtobufCMessage *message, const char *name)
+{
+	const ProtobufCFieldDescriptor *field =
+		protobuf_c_message_descriptor_get_field_by_name(message->descriptor, name);
+	uint32_t seconds = 0;
+
+	if (field != NULL)
+		memcpy(&seconds, (const char *)message + field->offset, sizeof seconds);
+	return seconds;
+}
 
 static void raise_to(uint32_t *seconds, uint32_t value)
 {
@@ -54,21 +66,20 @@ static void raise_to(uint32_t *seconds, uint32_t value)
 static void look_at_record(struct longest *longest, const uint8_t *key, size_t key_bytes,
 	const uint8_t *value, size_t bytes)
 {
-	if (key_bytes == 1 && key[0] == RECORD_SETTINGS) {
-		Pxe__Settings *settings = pxe__settings__unpack(NULL, bytes, value);
-		if (settings != NULL) {
-			raise_to(&longest->lease_s, settings->lease_s);
-			longest->mclt_s = settings->mclt_s;
-			pxe__settings__free_unpacked(settings, NULL);
-		}
-	} else if (key_bytes > 1 && key[0] == RECORD_SUBNET) {
-		Pxe__Subnet *subnet = pxe__subnet__unpack(NULL, bytes, value);
-		if (subnet != NULL) {
-			raise_to(&longest->lease_s, subnet->lease_s);
-			raise_to(&longest->lease_s, subnet->lease_max_s);
-			pxe__subnet__free_unpacked(subnet, NULL);
-		}
-	}
+	static const uint8_t scopes[] = {
+		RECORD_SETTINGS, RECORD_SUBNET, RECORD_POOL, RECORD_GROUP, RECORD_HOST};
+
+	if (key_bytes == 0 || memchr(scopes, key[0], sizeof scopes) == NULL)
+		return;
+	ProtobufCMessage *scope =
+		protobuf_c_message_unpack(record_type_of(key[0]).descriptor, NULL, bytes, value);
+
+	if (scope == NULL)
+		return;
+	raise_to(&longest->lease_s, seconds_in(scope, "lease_s"));
+	raise_to(&longest->lease_s, seconds_in(scope, "lease_max_s"));
+	raise_to(&longest->mclt_s, seconds_in(scope, "mclt_s"));
+	protobuf_c_message_free_unpacked(scope, NULL);
 }
 
 /* ---- this node's disk */

@@ -143,6 +143,7 @@ def test_the_uptime_of_its_host_does_not_shorten_the_wait_after_a_restore(lab):
     set_clocks(lab.nodes, -3 * DAY, True)
     lab.form()
     add_pool(node)
+    node.pxectl("host", "add", "printer", "--mac", "52:54:00:6c:00:01", "--lease", "2d")
     node.pxectl("backup", "create", lab.dir / "backup.pxb")
     node.kill(signal.SIGTERM)
     node.wipe()
@@ -152,7 +153,7 @@ def test_the_uptime_of_its_host_does_not_shorten_the_wait_after_a_restore(lab):
     node.start()
     wait_time(lab, 0)
     status = node.status()
-    assert int(status["unknown_until_ms"]) - int(status["cluster_ms"]) > (3600 - NEAR) * 1000
+    assert int(status["unknown_until_ms"]) - int(status["cluster_ms"]) > (2 * DAY - NEAR) * 1000, "the longest lease is a host's"
 
 
 @pytest.mark.full
