@@ -113,6 +113,16 @@ static void check_retention(struct doctor *doctor, const Pxe__Settings *settings
 		status->level >= STATE_LEVEL_ENDED_LEASES)
 		finding_add(&doctor->list, FINDING_NOTE, "leases", CODE(leases_not_retained),
 			"if only one server is left, it drops the machines that have addresses from pools");
+	const bool retains =
+		settings->retain_leases == PXE__TOGGLE__TOGGLE_YES || status->voters == 2;
+
+	for (size_t i = 0; retains && status->n_nodes > 1 && i < status->n_pools; i++)
+		if (status->pools[i]->used * 3 > status->pools[i]->size * 2)
+			finding_add(&doctor->list, FINDING_NOTE, "leases",
+				CODE(pool_too_full_to_retain),
+				"pool %s is more than two thirds full. If only one server is left, machines "
+				"that were switched off may get no address",
+				status->pools[i]->name);
 }
 
 void doctor_network(struct doctor *doctor)

@@ -57,6 +57,9 @@ DIAG_CODE(pool_blocked,
 DIAG_CODE(leases_not_retained,
 	"The last running server of this cluster would drop its leases from pools.",
 	". To keep them, run: pxectl cluster set retain-leases=yes", "");
+DIAG_CODE(pool_too_full_to_retain,
+	"A pool is too full for the last running server to keep the address of every machine.",
+	". Make the pool half as large again as the number of its machines", "");
 DIAG_CODE(fallback_pool_empty, "An isolated node had no address for a new machine.",
 	"; bring back the nodes that are down", "");
 DIAG_VARIANT(fallback_pool_empty, pair,

@@ -101,7 +101,9 @@ def test_a_quarter_of_a_pool_turns_over_beside_a_dead_server(site, lab):
 @pytest.mark.full
 def test_health_names_the_command_that_frees_a_blocked_pool(site, lab):
     site.form()
+    assert "two thirds full" not in site.first.pxectl("doctor", check=False).stdout
     site.lease_new("lab", POOL_SIZE - 4)
+    assert "pool lab is more than two thirds full" in site.first.pxectl("doctor", check=False).stdout
     dead = lab.nodes[2]
     lose(site, dead)
     spend(site, NIGHT)
