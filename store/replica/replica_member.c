@@ -198,7 +198,7 @@ void replica_set_status(struct replica *r, const Pxe__PeerStatus *status)
 	r->status.segment_unheard = status->segment_unheard;
 	r->status.barred_slots = status->barred_slots;
 	r->status.lacks_address = status->lacks_address;
-	r->status.remote = status->remote;
+	r->status.is_routed = status->is_routed;
 	r->status.link_silent = status->link_silent;
 	r->status.lost_frame_bytes = status->lost_frame_bytes;
 	r->status.lost_frame_peer = status->lost_frame_peer;

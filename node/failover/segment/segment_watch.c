@@ -401,7 +401,7 @@ void segment_watch_fill_status(const struct segment_watch *watch, Pxe__PeerStatu
 	status->segment_unheard = watch->report.unheard;
 	status->barred_slots = watch->report.barred_slots;
 	status->lacks_address = watch->report.lacks_address;
-	status->remote = watch->report.is_remote;
+	status->is_routed = watch->report.is_remote;
 	status->ip6_disabled = watch->ip6.is_disabled;
 	status->unrouted_subnet = watch->ip6.unrouted_subnet;
 }

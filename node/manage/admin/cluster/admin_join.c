@@ -113,7 +113,7 @@ static void answer_survey(
 		if (seen->status.link_mac.len == 0 || admin_segment_describe(model, &view, seen->id,
 							      text) == ADMIN_SEGMENT_PROBLEM)
 			continue;
-		if (seen->status.remote && admin_segment_is_off(model, &seen->status))
+		if (seen->status.is_routed && admin_segment_is_off(model, &seen->status))
 			continue;
 		pxe__neighbour__init(neighbour);
 		neighbour->name = member->name;

@@ -42,7 +42,7 @@ uint64_t admin_segment_separated_from(const struct replica_view *view, uint64_t 
 	for (unsigned i = 0; i < view->member_count; i++) {
 		const struct replica_member_view *member = &view->member[i];
 		other = replica_status_on(member, interface);
-		if (member->live && !other->remote && other->segment_unheard == id &&
+		if (member->live && !other->is_routed && other->segment_unheard == id &&
 			other->barred_slots == 0)
 			return member->id;
 	}
@@ -250,7 +250,7 @@ enum admin_segment admin_segment_describe(const struct model *model,
 			member->name);
 		return has_service ? ADMIN_SEGMENT_PROBLEM : ADMIN_SEGMENT_WARNING;
 	}
-	if (status->remote)
+	if (status->is_routed)
 		return describe_port6(member, status, ret_text) != ADMIN_SEGMENT_OK
 			       ? ADMIN_SEGMENT_PROBLEM
 			       : describe_remote(model, member, status, ret_text);

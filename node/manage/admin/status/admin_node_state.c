@@ -269,7 +269,7 @@ void admin_node_state_fill(const struct model *model, const struct replica_view 
 	node->bad_links = texts->bad_links;
 	node->healing = seen->live && seen->status.healing;
 	node->rolled_back = admin_is_rolled_back(seen) && !node->healing;
-	node->remote = seen->status.remote && admin_segment_is_off(model, &seen->status);
+	node->remote = seen->status.is_routed && admin_segment_is_off(model, &seen->status);
 	node->lag_ms = seen->lag_ms;
 	node->state = (char *)(uintptr_t)node_state_name(state_of(&subject, member, is_removed));
 }
