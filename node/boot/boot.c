@@ -220,7 +220,8 @@ static bool decide_own_ipxe(const struct boot_source *source, const struct boot_
 }
 
 /* iPXE gets its script, unless the profile names a file for iPXE, or has nothing but another program
- * for it to start. */
+ * for it to start. That may be the site's own iPXE. Once that runs, it follows its built-in script,
+ * and if it has none, the cluster's script ends the loop. */
 static void decide_ipxe(const struct boot_source *source, const struct boot_choice *choice,
 	const struct boot_client *client, const char *base, struct boot_decision *decision)
 {
@@ -250,7 +251,8 @@ static void decide_ipxe(const struct boot_source *source, const struct boot_choi
 	}
 	if (!boot_loader_find(source, choice, client->arch, &loader, &problem))
 		decide_none(decision, DIAG_AS(&problem));
-	else if (loader.remote || !boot_is_ipxe_file(loader.path))
+	else if (loader.remote || !boot_is_ipxe_file(loader.path) ||
+		 (loader.own && !client->is_chainloaded))
 		decide_loader(source, choice, client, &loader, decision);
 }
 

@@ -118,7 +118,7 @@ const char *boot_arch_name(uint16_t arch, char buffer[32]);
  * that no other firmware can start, such as memtest: for UEFI it is then the profile's own program,
  * if it has one that is not there to start the kernel. */
 const char *boot_choice_kernel(const struct boot_choice *choice, uint16_t arch);
-/* Is this program iPXE again, by its name? Giving it to an iPXE would go round for ever. */
+/* Is this program iPXE, by its name? Without a built-in script, it would load itself for ever. */
 bool boot_is_ipxe_file(const char *path);
 
 /* Is the choice a one-time boot with secrets? */

@@ -362,9 +362,12 @@ static void put_loader(const struct boot_script_work *script, struct strbuf *out
 		boot_script_problem(out, boot_script_fatal(script, &error));
 		return;
 	}
-	if (file == NULL && !loader.remote && boot_is_ipxe_file(loader.path)) {
+	/* DHCP sends an iPXE here only if it is that loader itself, but a menu sends any iPXE. */
+	if (file == NULL && !loader.remote && boot_is_ipxe_file(loader.path) &&
+		!(loader.own && script->choice.origin == BOOT_ORIGIN_MENU)) {
 		diag_set(&error, CODE_ONLY(profile_empty),
-			"profile %.63s has only iPXE as its boot loader: add a kernel or a script",
+			"iPXE is running, and profile %.63s has nothing else to start: add a kernel or a "
+			"script, or build a script into that iPXE",
 			script->choice.profile_name);
 		boot_script_problem(out, boot_script_fatal(script, &error));
 		return;

@@ -1,5 +1,6 @@
 #include "node/lease/dhcp/tables/dhcp_chainload.h"
 
+#include "node/boot/boot_choice.h"
 #include "proto/base/hash.h"
 
 #include <string.h>
@@ -25,8 +26,10 @@ bool dhcp_chainload_loops(struct dhcp_chainloads *chainloads, const struct dhcp_
 	uint64_t key = hash_mixed(decision->profile, strlen(decision->profile), client);
 	struct dhcp_chainload *last = &chainloads->slot[client % DHCP_CHAINLOAD_SLOTS];
 
-	if (!(request->is_limited || request->no_menu) || request->is_chainloaded ||
-		decision->kind != BOOT_LOADER) {
+	const bool may_loop = request->is_limited || request->no_menu ||
+			      (request->is_ipxe && boot_is_ipxe_file(decision->loader));
+
+	if (!may_loop || request->is_chainloaded || decision->kind != BOOT_LOADER) {
 		if (last->key == key)
 			*last = (struct dhcp_chainload){0};
 		return false;

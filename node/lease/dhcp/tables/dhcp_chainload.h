@@ -1,7 +1,8 @@
-/* node/lease/dhcp/tables/dhcp_chainload.h: ends the loop of a limited iPXE that is sent to itself. Pure.
+/* node/lease/dhcp/tables/dhcp_chainload.h: ends the loop of an iPXE that is sent to itself. Pure.
  *
  * An iPXE that lacks a feature gets the cluster's iPXE. If the operator's build lacks it too, that
- * one must not get itself again. A chainloaded iPXE inherits its address, and therefore sets the
+ * one must not get itself again, and neither must a profile's own iPXE that has no script built in.
+ * A chainloaded iPXE inherits its address, and therefore sets the
  * broadcast flag. gPXE and UEFI builds before 2021 do not, so their requests are the same as a
  * ROM's, and only the repetition shows the loop.
  *

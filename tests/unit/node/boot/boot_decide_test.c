@@ -36,7 +36,7 @@ static void test_decisions(void **state)
 		{"02 uefi-x64-http http", "http http://10.0.0.1:8080/syslinux/shimx64.efi"},
 		{"02 uefi-arm64 rom", "none profile vendor has no boot loader for uefi-arm64"},
 		{"0d bios rom", "loader syslinux@9f86d081884c7d65/my/ipxe.pxe"},
-		{"0d bios ipxe", "script http://10.0.0.1:8080/boot/52-54-00-aa-00-0d.ipxe?arch=0"},
+		{"0d bios ipxe", "loader syslinux@9f86d081884c7d65/my/ipxe.pxe"},
 		/* where the profile comes from */
 		{"05 bios rom @10.0.0.1", "loader pxelinux.0"},
 		{"ff bios rom @10.0.0.1", "loader pxelinux.0"},
@@ -174,6 +174,8 @@ static void test_own_ipxe_comes_first_and_ends_the_loop(void **state)
 		{"01 bios rom", true, false, BOOT_LOADER, "ipxe/undionly.kpxe"},
 		{"01 uefi-x64 ipxe", true, false, BOOT_SCRIPT,
 			"http://10.0.0.2/boot/52-54-00-aa-00-01.ipxe?arch=7"},
+		{"0d bios ipxe", false, true, BOOT_SCRIPT,
+			"http://10.0.0.2/boot/52-54-00-aa-00-0d.ipxe?arch=0"},
 		{"13 bios ipxe", true, false, BOOT_NONE, ""}, /* its loader is no undionly */
 	};
 	struct boot_client client;

@@ -239,7 +239,7 @@ static void test_scripts_that_cannot_be_made_say_why(void **state)
 	expect_problem(
 		"01 bios ipxe", "hash", "kernel arguments contain '#b', which iPXE cannot pass on");
 	expect_problem("01 bios ipxe", "unpublished", "image staged has no published version yet");
-	expect_problem("01 bios ipxe", "again", "has only iPXE as its boot loader");
+	expect_problem("01 bios ipxe", "again", "has nothing else to start");
 	expect_problem("01 bios ipxe", "gone", "does not exist");
 	expect_problem("ff bios ipxe", "gone", "unknown machine");
 	expect_problem("01 bios ipxe", "disk", "Booting from the local disk");
