@@ -20,13 +20,19 @@ static const struct old_rules rules = {
 
 /* ---- blocks */
 
-/* The scope of the block around, of one of the kinds up to `kind`; NULL: the global one. */
-static struct old_scope *scope_around(const struct dhcpd *dd, enum dhcpd_kind kind)
+/* The scope of the block around, of one of the kinds up to `kind`; NULL: the global one. For the
+ * hosts that are declared in it, a pool is a group. */
+static struct old_scope *scope_around(struct dhcpd *dd, enum dhcpd_kind kind)
 {
-	for (const struct dhcpd_block *at = dd->block; at->kind != DHCPD_ROOT; at = at->outer)
-		if (at->kind == kind || at->kind == DHCPD_GROUP)
-			return at->scope;
-	return NULL;
+	const struct dhcpd_block *at = dd->block;
+	const struct old_scope *pool = NULL;
+
+	for (; at->kind != DHCPD_ROOT && at->kind != kind && at->kind != DHCPD_GROUP;
+		at = at->outer)
+		pool = at->kind == DHCPD_POOL ? at->scope : pool;
+	struct old_scope *around = at->kind != DHCPD_ROOT ? at->scope : NULL;
+
+	return pool != NULL ? dhcpd_pool_group(dd, pool, around) : around;
 }
 
 static struct dhcpd_block *open_block(
@@ -481,6 +487,7 @@ static bool read_family(struct old *old, const struct import_source *sources, si
 	}
 	dhcpd_end_expressions(dd);
 	dhcpd_end_spaces(dd);
+	dhcpd_end_pools(dd);
 	dhcpd_limit_leases(old);
 	dhcpd_check_unknown(old);
 	if (!dd->ignores_client_id && !old->is_ip6 && old->first[OLD_POOL] != NULL)

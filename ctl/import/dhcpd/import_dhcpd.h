@@ -9,6 +9,7 @@
  *   import_dhcpd_option.c  values of options
  *   import_dhcpd_compute.c values that are expressions
  *   import_dhcpd_space.c   where the options of a space are sent
+ *   import_dhcpd_pool.c    hosts that are declared inside a pool
  *   import_dhcpd_lease.c   limits of lease times, and who is an unknown client
  */
 #ifndef CTL_IMPORT_DHCPD_IMPORT_DHCPD_H
@@ -207,5 +208,11 @@ void dhcpd_on_space(struct dhcpd *dd);
 /* The newest value of the current scope is an option of this space. */
 void dhcpd_space_value(struct dhcpd *dd, struct dhcpd_space *space);
 void dhcpd_end_spaces(struct dhcpd *dd);
+
+/* Returns the group of the hosts that are declared in the pool. It is made inside `around`. */
+struct old_scope *dhcpd_pool_group(
+	struct dhcpd *dd, const struct old_scope *pool, struct old_scope *around);
+/* Gives these groups the values of their pools, which must be final. */
+void dhcpd_end_pools(struct dhcpd *dd);
 
 #endif
