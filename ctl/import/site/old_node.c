@@ -19,6 +19,7 @@ void old_node_subnet(struct old_site *site, struct old_scope *subnet)
 		if (at->level == OLD_NETWORK)
 			yaml_set(site->tree, subnet->node, "shared_network",
 				import_clean_name(site->im, at->name));
+	old_place(subnet->node, subnet->at);
 }
 
 struct old_scope *old_node_subnet_of(

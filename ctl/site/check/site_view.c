@@ -36,6 +36,8 @@ const char *site_place(const struct yaml_node *node, char ret_text[SITE_PLACE_BY
 {
 	if (node == NULL)
 		snprintf(ret_text, SITE_PLACE_BYTES, " (in the cluster)");
+	else if (node->file == NULL) /* An importer has made it. */
+		ret_text[0] = '\0';
 	else
 		snprintf(ret_text, SITE_PLACE_BYTES, " (%s:%u)", node->file, node->line);
 	return ret_text;
