@@ -6,8 +6,7 @@
  *   doctor_ruleset.c  its saved firewall
  *   doctor_frames.c   large frames between the only node and its gateway
  *   proto/finding     the cluster as a node reports it
- *   doctor_network.c  the nodes' segments, and the interfaces that boot content is served on
- *   doctor_subnets.c  subnets that neither an interface nor a relay reaches
+ *   doctor_network.c  the nodes' segments and subnets, and the interfaces that serve boot content
  *   doctor_pools.c    a device that answers ARP for a whole pool
  *   doctor_load.c     neighbour tables, kernels, and nodes without a service address
  *   doctor_fetch.c    boot loaders, from each node as a machine would load them
@@ -53,7 +52,6 @@ void doctor_host(struct doctor *doctor, bool serves);
 void doctor_ruleset(struct doctor *doctor);
 void doctor_frames(struct doctor *doctor, long mtu);
 void doctor_network(struct doctor *doctor);
-void doctor_subnets(struct doctor *doctor);
 void doctor_pools(struct doctor *doctor);
 void doctor_fetch(struct doctor *doctor);
 void doctor_profiles(struct doctor *doctor);

@@ -2,6 +2,7 @@
 
 #include "ctl/client/client.h"
 #include "ctl/doctor/doctor_load.h"
+#include "ctl/object/subnet_reach.h"
 #include "proto/compat/features.h"
 #include "proto/diag/codes/address.h"
 #include "proto/diag/codes/cluster.h"
@@ -10,6 +11,7 @@
 #include "proto/msg/msg_address.h"
 #include "proto/msg/msg_settings.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 /* The node has judged how serious each is. finding_list() reports the problems. */
@@ -25,6 +27,26 @@ static void check_segments(struct doctor *doctor)
 		if (is_warning || severity == PXE__SEGMENT_SEVERITY__SEGMENT_NOTE)
 			finding_add(&doctor->list, is_warning ? FINDING_WARN : FINDING_NOTE,
 				"segment", CODE(node_off_segment), "%s", text);
+	}
+}
+
+/* With dhcp=off, no relay can show, and another server may be meant to serve the subnet. */
+static void check_subnets(struct doctor *doctor)
+{
+	struct subnet_reach reach = {.count = 0};
+	char what[80];
+
+	if (doctor->subnets != NULL)
+		subnet_reach_find(doctor->ctl, doctor->status, doctor->subnets, &reach);
+	for (size_t i = 0; i < reach.count; i++) {
+		const bool is_waiting = subnet_reach_is_waiting(doctor->status, reach.unreached[i]);
+		char *text = subnet_reach_text(&reach.unreached[i], 1);
+
+		snprintf(what, sizeof what, "subnet %s", reach.unreached[i]->name);
+		finding_add(&doctor->list, is_waiting ? FINDING_NOTE : FINDING_WARN, what,
+			CODE(subnet_unserved), "%s%s",
+			is_waiting ? "before you turn DHCP on: " : "", text);
+		free(text);
 	}
 }
 
@@ -130,7 +152,7 @@ void doctor_network(struct doctor *doctor)
 	const Pxe__ObjectList *list;
 
 	check_segments(doctor);
-	doctor_subnets(doctor);
+	check_subnets(doctor);
 	doctor_pools(doctor);
 	check_load(doctor);
 	if (client_objects(doctor->ctl, PXE__OBJECT_KIND__OBJECT_SETTINGS, "", &list) == CTL_OK &&

@@ -8,6 +8,7 @@
 #include "ctl/object/objects.h"
 #include "ctl/object/service_note.h"
 #include "ctl/object/show_field.h"
+#include "ctl/object/subnet_reach.h"
 #include "proto/msg/msg_copy.h"
 #include "proto/value/value.h"
 
@@ -191,6 +192,7 @@ static int change_and_put(struct ctl *ctl, const struct invocation *in, const Px
 	if (result == CTL_OK) {
 		change_review_print(ctl);
 		old_review_settings(ctl, list->settings, settings);
+		subnet_reach_note_change(ctl, &list->settings->base, &settings->base);
 	}
 	pxe__settings__free_unpacked(settings, NULL);
 	return result;

@@ -11,6 +11,7 @@
 #include "ctl/object/dhcp_note.h"
 #include "ctl/object/edit.h"
 #include "ctl/object/object_show.h"
+#include "ctl/object/subnet_reach.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
@@ -357,8 +358,10 @@ static int set_once(struct ctl *ctl, const struct kind *kind, const struct invoc
 	const bool is_sent = result == CTL_OK;
 	if (is_sent)
 		result = objects_put(ctl, object, subnet, revision, &done, error);
-	if (result == CTL_OK)
+	if (result == CTL_OK) {
 		(void)print_put(ctl, in, before, object, &done);
+		subnet_reach_note_change(ctl, before, object);
+	}
 	protobuf_c_message_free_unpacked(object, NULL);
 	if (result == CTL_OK || !is_sent)
 		return result;

@@ -3,6 +3,7 @@
 #include "ctl/cli/ctl_report.h"
 #include "ctl/compat/object/old_review.h"
 #include "ctl/object/dhcp_note.h"
+#include "ctl/object/subnet_reach.h"
 #include "ctl/site/apply/site_apply.h"
 #include "ctl/site/apply/site_armed.h"
 #include "ctl/site/apply/site_confirm.h"
@@ -748,6 +749,10 @@ static int apply(struct run *run, bool dry_run)
 		tell_success(run);
 	else
 		tell_refusal(run, result);
+	for (size_t i = 0; i < run->plan.count && result == CTL_OK; i++)
+		if (run->plan.steps[i].step != SITE_MAKE_WAY)
+			subnet_reach_note_change(
+				run->ctl, run->plan.steps[i].before, run->plan.steps[i].after);
 	fflush(out);
 	ctl_release_signals(run->ctl, &signals);
 	return result;

@@ -78,7 +78,7 @@ def test_a_client_behind_a_relay_gets_an_address_of_its_subnet(healthy, dhcrelay
     bound = far.udhcpc()
     assert bound, "no lease through the relay"
     assert bound["ip"].startswith("10.78.0.1") and bound["router"] == FAR_ROUTER and asking.got(bound["lease"], 600)
-    assert "no node serves an interface in 10.78." not in healthy.nodes[0].pxectl("doctor", check=False).stdout
+    wait_for("doctor to know the relay", lambda: "an interface in 10.78." not in healthy.nodes[0].pxectl("doctor", check=False).stdout)
     # the same address again, whoever of the nodes is dead
     for node in healthy.nodes:
         node.kill()
