@@ -6,7 +6,9 @@
 #include "ctl/cli/table.h"
 #include "ctl/client/client.h"
 #include "ctl/import/compare/import_offer.h"
+#include "ctl/import/compare/import_servers.h"
 #include "ctl/import/compare/import_trees.h"
+#include "ctl/object/subnet_reach.h"
 #include "proto/base/array.h"
 #include "proto/base/text.h"
 #include "proto/diag/codes/site.h"
@@ -167,6 +169,7 @@ static void check_spellings(struct compare *compare, const struct old_traits *tr
 	probe->ctl = compare->ctl;
 	probe->old = probe->rows.old = compare->old;
 	probe->rows.trees = &compare->trees;
+	probe->rows.servers = compare->rows.servers;
 	(void)old_client_each(compare->old, traits, check_spelling, probe);
 	free(probe->rows.told);
 	compare->has_exceptions = probe->differing > 0;
@@ -367,6 +370,10 @@ static void conclude(const struct compare *compare)
 			machines, machines == 1 ? "machine" : "machines", compare->differing,
 			compare->has_exceptions ? ", apart from the clients in the warnings above"
 						: "");
+	ctl_note(compare->ctl,
+		"this covers the DHCPv4 replies%s. It does not cover DNS, the files of a web server, or "
+		"whether requests reach the nodes",
+		compare->trees.root != NULL ? " and the TFTP files" : ", but not the TFTP files");
 	if (old->ip6 != NULL)
 		ctl_note(compare->ctl,
 			"only DHCPv4 was compared, not the IPv6 part of the configuration");
@@ -389,6 +396,8 @@ int import_compare(struct ctl *ctl, struct old *old, const char *const *machines
 		return compare->result;
 	import_trees_open(ctl, old, &compare->trees);
 	compare->rows.trees = &compare->trees;
+	if (compare->trees.result == CTL_OK)
+		compare->rows.servers = import_servers_open(&compare->trees);
 	compare->result = compare->trees.result;
 	if (count == 0 && compare->result == CTL_OK)
 		compare_all(compare);
@@ -397,6 +406,8 @@ int import_compare(struct ctl *ctl, struct old *old, const char *const *machines
 	if (compare->result == CTL_OK) {
 		show(compare, count > 0);
 		check_vendor_echo(compare);
+		import_servers_report(compare->rows.servers);
+		subnet_reach_warn(ctl);
 		conclude(compare);
 		advise(compare, cluster);
 	}

@@ -1,5 +1,6 @@
 #include "ctl/import/compare/import_offer.h"
 
+#include "ctl/import/compare/import_servers.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
@@ -221,6 +222,8 @@ void import_offer_compare(struct import_rows *rows, const struct import_question
 	old_load_of(rows->old, &answer, question->arch, &pair.load);
 	compare_replies(&pair, preview);
 	import_offer_root(&pair);
+	if (pair.offer != NULL)
+		import_servers_search_reply(rows->servers, pair.offer, preview->script);
 	if (rows->kinds++ == 0)
 		rows->first_kind_end = rows->count;
 }

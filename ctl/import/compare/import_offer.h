@@ -20,12 +20,14 @@ struct import_question {
 	size_t size;
 };
 
+struct import_servers;
 struct import_trees;
 
 /* The rows of all clients so far, in the import's memory. */
 struct import_rows {
 	struct old *old;
 	struct import_trees *trees;
+	struct import_servers *servers;
 	bool keeps_all;           /* also rows without a difference */
 	struct import_told *told; /* a heap array, which the caller frees */
 	size_t count, machines;
@@ -57,6 +59,7 @@ struct import_pair {
 /* One value of both replies; NULL: that reply has none. The texts are copied. */
 void import_offer_row(
 	const struct import_pair *pair, const char *name, const char *old, const char *new);
+void import_offer_told(const struct import_pair *pair, struct import_told told);
 /* The same, whatever the first kind has; names_kind: "boots, bios". */
 void import_offer_add(const struct import_pair *pair, struct import_told told, bool names_kind);
 void import_offer_options(const struct import_pair *pair);

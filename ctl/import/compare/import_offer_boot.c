@@ -2,6 +2,7 @@
 #include "ctl/import/compare/import_offer.h"
 
 #include "ctl/import/common/import_boot.h"
+#include "ctl/import/compare/import_servers.h"
 #include "proto/base/text.h"
 #include "proto/wire/dhcp/dhcp4.h"
 #include "proto/wire/dhcp/dhcp4_names.h"
@@ -9,7 +10,8 @@
 
 #include <string.h>
 
-#define TEXT_BYTES 1024
+#define TEXT_BYTES   1024
+#define SCRIPT_ERROR "\n# error: "
 
 static const char *old_boots(const struct import_pair *pair, char ret_text[TEXT_BYTES])
 {
@@ -56,13 +58,19 @@ static bool has_menu(const struct dhcp4_message *offer)
 static const char *new_boots(
 	const struct import_pair *pair, const Pxe__DhcpPreview *preview, char ret_text[TEXT_BYTES])
 {
+	const char *error = pair->load.menu != NULL ? strstr(preview->script, SCRIPT_ERROR) : NULL;
 	char file[TEXT_BYTES / 2];
 
 	snprintf(file, sizeof file, "%s", pair->offer->header.file);
 	if (file[0] == '\0' && old_kind_is_pxe(pair->question->arch))
 		dhcp4_string(pair->offer, DHCP4_BOOT_FILE, file, sizeof file);
-	if ((old_is_same_text(pair->load.menu, preview->profile) && preview->problem[0] == '\0') ||
-		(file[0] == '\0' && has_menu(pair->offer)))
+	if (error != NULL)
+		snprintf(ret_text, TEXT_BYTES, "nothing: %.*s",
+			(int)strcspn(error + strlen(SCRIPT_ERROR), "\n"),
+			error + strlen(SCRIPT_ERROR));
+	else if ((old_is_same_text(pair->load.menu, preview->profile) &&
+			 preview->problem[0] == '\0') ||
+		 (file[0] == '\0' && has_menu(pair->offer)))
 		snprintf(ret_text, TEXT_BYTES, "profile %s", preview->profile);
 	else if (preview->script[0] != '\0')
 		return script_target(preview, ret_text);
@@ -154,7 +162,10 @@ void import_offer_boot(const struct import_pair *pair, const Pxe__DhcpPreview *p
 
 	if (is_raspberry_as_bios(pair))
 		return;
-	told.is_harmless = import_told_differs(&told) && is_equivalent(pair, preview, told.new);
+	told.is_harmless =
+		import_told_differs(&told) &&
+		(is_equivalent(pair, preview, told.new) ||
+			import_servers_is_moved(pair->rows->servers, told.old, told.new));
 	if (import_told_differs(&told) && preview->problem[0] != '\0')
 		told.new = import_text(pair->rows->old->im, "%s: %s", told.new, preview->problem);
 	import_offer_add(pair, told, true);

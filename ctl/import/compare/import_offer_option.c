@@ -2,6 +2,8 @@
  * by one, in any order. */
 #include "ctl/import/compare/import_offer.h"
 
+#include "ctl/import/common/import_boot.h"
+#include "ctl/import/compare/import_servers.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/wire/dhcp/dhcp4.h"
@@ -30,6 +32,39 @@ static const char *text_of(const struct dhcp4_value_option *option, struct dhcp4
 	return ret_text;
 }
 
+/* Is it a change that the import's report asks for? The cluster cannot replace a router. */
+static bool is_resolved(const struct import_pair *pair, unsigned code, struct import_told told)
+{
+	const char *root = pair->rows->old->tftp_root;
+	struct import_servers *servers = pair->rows->servers;
+	const bool is_path = code == DHCP4_BOOT_FILE || code == OLD_PXELINUX_CONFIG ||
+			     code == OLD_PXELINUX_PREFIX;
+
+	if (told.old == NULL || told.new == NULL || code == DHCP4_ROUTERS)
+		return false;
+	if (is_path && import_boot_path(root, told.old) != import_boot_path(NULL, told.old))
+		return strcmp(import_boot_path(root, told.old), import_boot_path(NULL, told.new)) ==
+		       0;
+	return (code == DHCP4_DNS_SERVERS && import_servers_is_old(servers, told.old)) ||
+	       import_servers_is_moved(servers, told.old, told.new);
+}
+
+/* The operator has chosen what replaces the old server, and nothing can confirm that choice. */
+static void accept_successor(const struct import_pair *pair, struct import_told *told)
+{
+	const struct import_trees *trees = pair->rows->trees;
+	bool *is_noted = import_get(trees->old->im, "successor",
+		import_text(trees->old->im, "%s %s", told->value, told->new), sizeof *is_noted);
+
+	told->is_harmless = true;
+	if (!*is_noted)
+		ctl_note(trees->ctl, "%s: accepted %s instead of %s. Check that this is intended",
+			told->value, told->new,
+			strcmp(told->old, OWN_ADDRESS) == 0 ? "the old server's own address"
+							    : told->old);
+	*is_noted = true;
+}
+
 static void compare(const struct import_pair *pair, struct import_option name,
 	struct dhcp4_bytes old, struct dhcp4_bytes new)
 {
@@ -37,9 +72,14 @@ static void compare(const struct import_pair *pair, struct import_option name,
 		.enterprise = name.enterprise,
 		.code = (uint8_t)name.code};
 	char key[DHCP4_VALUE_NAME_BYTES], old_text[TEXT_BYTES], new_text[TEXT_BYTES];
+	const unsigned code = name.space == IMPORT_DHCP ? name.code : 0;
+	struct import_told told = {.value = dhcp4_value_format_name(&option, key),
+		.old = text_of(&option, old, old_text),
+		.new = text_of(&option, new, new_text)};
 
-	import_offer_row(pair, dhcp4_value_format_name(&option, key),
-		text_of(&option, old, old_text), text_of(&option, new, new_text));
+	if (import_told_differs(&told) && is_resolved(pair, code, told))
+		accept_successor(pair, &told);
+	import_offer_told(pair, told);
 }
 
 static struct dhcp4_bytes sent(
@@ -87,9 +127,13 @@ static void compare_old(const struct import_pair *pair, const struct old_value *
 		return;
 	if (value->text != NULL) { /* old_say_own_ip() */
 		const struct dhcp4_value_option option = {.code = (uint8_t)code};
+		struct import_told told = {.value = dhcp4_value_format_name(&option, name),
+			.old = OWN_ADDRESS,
+			.new = text_of(&option, new, text)};
 
-		import_offer_row(pair, dhcp4_value_format_name(&option, name), OWN_ADDRESS,
-			text_of(&option, new, text));
+		if (told.new != NULL)
+			accept_successor(pair, &told);
+		import_offer_told(pair, told);
 		return;
 	}
 	compare(pair, value->option, old, code == DHCP4_IPXE ? without_own_parts(old, new) : new);

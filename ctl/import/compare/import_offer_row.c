@@ -30,18 +30,22 @@ void import_offer_add(const struct import_pair *pair, struct import_told told, b
 }
 
 /* Further kinds get a row only where they are not like the first. */
-void import_offer_row(
-	const struct import_pair *pair, const char *name, const char *old, const char *new)
+void import_offer_told(const struct import_pair *pair, struct import_told told)
 {
 	const struct import_rows *rows = pair->rows;
 
-	if (old == NULL && new == NULL)
+	if (told.old == NULL && told.new == NULL)
 		return;
 	for (size_t i = rows->first; rows->kinds > 0 && i < rows->first_kind_end; i++)
-		if (strcmp(rows->told[i].value, name) == 0 &&
-			old_is_same_text(rows->told[i].old, old) &&
-			old_is_same_text(rows->told[i].new, new))
+		if (strcmp(rows->told[i].value, told.value) == 0 &&
+			old_is_same_text(rows->told[i].old, told.old) &&
+			old_is_same_text(rows->told[i].new, told.new))
 			return;
-	import_offer_add(
-		pair, (struct import_told){.value = name, .old = old, .new = new}, rows->kinds > 0);
+	import_offer_add(pair, told, rows->kinds > 0);
+}
+
+void import_offer_row(
+	const struct import_pair *pair, const char *name, const char *old, const char *new)
+{
+	import_offer_told(pair, (struct import_told){.value = name, .old = old, .new = new});
 }

@@ -2,6 +2,7 @@
 
 #include "ctl/image/transfer/image_fetch.h"
 #include "ctl/import/common/import_boot.h"
+#include "proto/base/file.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
 #include "proto/codec/content_ref.h"
@@ -10,13 +11,11 @@
 #include "proto/diag/codes/site.h"
 #include "proto/wording/event_text.h"
 
-#include <ctype.h>
 #include <errno.h>
 #include <string.h>
 
 #define NAMED_MAX   20         /* differing files that are named */
 #define ASKED_BYTES (1u << 20) /* a larger file is not a configuration */
-#define TEXT_BYTES  65536      /* of a configuration that are searched */
 
 void import_trees_open(struct ctl *ctl, struct old *old, struct import_trees *ret_trees)
 {
@@ -26,10 +25,8 @@ void import_trees_open(struct ctl *ctl, struct old *old, struct import_trees *re
 	*trees = (struct import_trees){.ctl = ctl,
 		.old = old,
 		.directory = import_boot_directory(old->im, old->tftp_root)};
-	/* The cluster may have the site's own iPXE from an earlier import. */
-	if (old->replaces_ipxe)
-		trees->result = image_lists_load(ctl, &trees->lists);
-	if (!import_boot_has_image(old->im))
+	trees->result = image_lists_load(ctl, &trees->lists);
+	if (trees->result != CTL_OK || !import_boot_has_image(old->im))
 		return;
 	if (trees->directory != NULL)
 		trees->root = import_root_open(old, trees->directory);
@@ -40,8 +37,6 @@ void import_trees_open(struct ctl *ctl, struct old *old, struct import_trees *re
 		ctl_note(ctl,
 			"the old TFTP server's files cannot be read here, and are not compared. "
 			"Name a copy of them with --tftp-root DIR");
-	if (trees->result == CTL_OK)
-		trees->result = image_lists_load(ctl, &trees->lists);
 }
 
 struct tree_check {
@@ -144,7 +139,7 @@ static const char *find_difference(struct import_trees *trees, const struct impo
 	return text;
 }
 
-static struct import_tree *load_tree(struct import_trees *trees, const char *reference)
+struct import_tree *import_trees_load(struct import_trees *trees, const char *reference)
 {
 	struct import *im = trees->old->im;
 	struct import_tree *tree = import_get(im, "compared tree", reference, sizeof *tree);
@@ -171,12 +166,15 @@ static struct import_tree *load_tree(struct import_trees *trees, const char *ref
 
 const struct import_tree *import_trees_image(struct import_trees *trees, const char *reference)
 {
-	struct import_tree *tree = load_tree(trees, reference);
+	struct import_tree *tree = import_trees_load(trees, reference);
 
-	if (!tree->is_compared && tree->version != NULL && trees->result == CTL_OK &&
-		trees->root != NULL)
+	if (tree->is_compared || tree->version == NULL || trees->result != CTL_OK)
+		return tree;
+	if (trees->root != NULL)
 		tree->difference = find_difference(trees, tree);
 	tree->is_compared = true;
+	tree->next = trees->compared;
+	trees->compared = tree;
 	return tree;
 }
 
@@ -186,16 +184,18 @@ const Pxe__ImageFile *import_trees_file(
 	char path[CONTENT_PATH_MAX];
 	struct content_ref ref;
 
-	if (tree->version == NULL || content_ref_normalise(name, true, path) != 0)
+	if (content_ref_normalise(name, true, path) != 0)
 		return NULL;
-	const Pxe__ImageFile *file = file_choice_find(tree->sorted, tree->version->n_files, path);
+	const Pxe__ImageFile *file =
+		tree->version != NULL ? file_choice_find(tree->sorted, tree->version->n_files, path)
+				      : NULL;
 
 	/* A node takes a name that the tree lacks as IMAGE/PATH. */
 	if (file != NULL || !content_ref_parse(path, &ref) ||
 		image_lists_image(&trees->lists, ref.image) == NULL)
 		return file;
 	path[strcspn(path, "/")] = '\0';
-	tree = load_tree(trees, path);
+	tree = import_trees_load(trees, path);
 	if (tree->version == NULL)
 		return NULL;
 	return file_choice_find(tree->sorted, tree->version->n_files, ref.file);
@@ -206,49 +206,66 @@ bool import_trees_differs(const Pxe__ImageFile *file, const uint8_t sha256[32])
 	return file->sha256.len != 32 || memcmp(file->sha256.data, sha256, 32) != 0;
 }
 
-static bool has_word(const char *text, const char *word)
+static bool has_files_below(const struct import_tree *tree, const char *path)
 {
-	for (const char *at = text; word[0] != '\0' && (at = strstr(at, word)) != NULL; at++)
-		if ((at == text || !isalnum((unsigned char)at[-1])) &&
-			!isalnum((unsigned char)at[strlen(word)]))
+	const size_t bytes = strlen(path);
+
+	for (size_t i = 0; tree->version != NULL && i < tree->version->n_files; i++)
+		if (bytes == 0 || (strncasecmp(tree->sorted[i].path, path, bytes) == 0 &&
+					  tree->sorted[i].path[bytes] == '/'))
 			return true;
 	return false;
 }
 
-static void check_words(const struct import_trees *trees, const char *path, const char *text)
+bool import_trees_has_directory(struct import_trees *trees, const char *name)
 {
-	const char *root = trees->old->tftp_root;
+	char path[CONTENT_PATH_MAX];
+	struct content_ref ref;
 
-	for (const struct old_names *at = trees->old->replaced; at != NULL; at = at->next)
-		if (strcmp(at->name, "none") != 0 && has_word(text, at->name))
-			ctl_caution(trees->ctl, CODE(import_old_reference),
-				"%s contains the old server's address %s. Machines still depend on "
-				"that server for whatever they load from there",
-				path, at->name);
-	if (root != NULL && strlen(root) > 1 && strstr(text, root) != NULL)
-		ctl_caution(trees->ctl, CODE(import_old_reference),
-			"%s contains the path of the old TFTP root. The cluster serves files only "
-			"under names that are relative to it",
-			path);
+	if (content_ref_normalise(name, true, path) != 0)
+		return false;
+	if (has_files_below(import_trees_load(trees, IMPORT_BOOT_IMAGE), path))
+		return true;
+	if (content_ref_parse_folder(path, &ref) != 0)
+		return false;
+	path[strcspn(path, "/")] = '\0';
+	return has_files_below(import_trees_load(trees, path), ref.file);
 }
 
-void import_trees_check_text(struct import_trees *trees, const Pxe__ImageFile *file)
+/* Reading the old root spares a request for each file. */
+static char *read_from_root(const struct import_trees *trees, const Pxe__ImageFile *file)
 {
-	size_t bytes = file->bytes < TEXT_BYTES ? (size_t)file->bytes : TEXT_BYTES;
-	bool *is_checked =
-		import_get(trees->old->im, "checked text", file->path, sizeof *is_checked);
+	const uint8_t *sha256 =
+		trees->root != NULL ? import_root_find(trees->root, file->path) : NULL;
+	char *text;
+	size_t bytes;
+
+	if (sha256 == NULL || import_trees_differs(file, sha256) ||
+		file_read(import_text(trees->old->im, "%s/%s", trees->directory, file->path),
+			ASKED_BYTES, &text, &bytes) != 0)
+		return NULL;
+	return text;
+}
+
+char *import_trees_read_text(struct import_trees *trees, const Pxe__ImageFile *file)
+{
 	char error[IMAGE_FETCH_PEEK_ERROR_BYTES];
 
-	if (*is_checked || bytes == 0 || trees->is_unreachable)
-		return;
-	*is_checked = true;
-	char *text = mem_calloc(bytes + 1, 1);
-	trees->is_unreachable =
-		!image_fetch_peek(trees->ctl, trees->lists.members, file, text, bytes, error);
-	if (trees->is_unreachable)
-		ctl_note(trees->ctl,
-			"configurations are not searched for the old server's address: %s", error);
-	else
-		check_words(trees, file->path, text);
+	if (file->bytes == 0 || file->bytes > ASKED_BYTES)
+		return NULL;
+	char *text = read_from_root(trees, file);
+
+	if (text == NULL && !trees->is_unreachable) {
+		text = mem_calloc(file->bytes + 1, 1);
+		trees->is_unreachable = !image_fetch_peek(
+			trees->ctl, trees->lists.members, file, text, file->bytes, error);
+		if (trees->is_unreachable)
+			ctl_note(trees->ctl,
+				"some files are not searched for the old server's address: %s",
+				error);
+	}
+	if (text != NULL && strlen(text) == file->bytes)
+		return text;
 	free(text);
+	return NULL;
 }

@@ -187,8 +187,12 @@ static void say_value(struct dnsmasq *dn, const struct dnsmasq_option *option)
 			dnsmasq_note(dn, line,
 				"this line has no effect: dnsmasq sends its own address by default");
 		else {
-			old_mark_unevaluated(dn->old, line->at,
-				"0.0.0.0 stands for dnsmasq's own address, which is unknown");
+			if (bytes.size == 0 && option->tags.count == 0 && option->vendor == NULL)
+				old_say_own_ip(
+					dn->old, dn->old->global, line->at, option->option.code);
+			else
+				old_mark_unevaluated(dn->old, line->at,
+					"0.0.0.0 stands for dnsmasq's own address, which is unknown");
 			old_look(dn->old, dn->old->global, line->at,
 				"option %u was dnsmasq's own address; set the intended address",
 				option->option.code);

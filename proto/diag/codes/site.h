@@ -25,6 +25,8 @@ DIAG_CODE(applied_partly, "Only some of the changes were applied.",
 DIAG_VARIANT(applied_partly, unknown, ". To list those that remain: pxectl diff");
 DIAG_CODE(import_incomplete,
 	"A part of the old server's configuration or files was not imported as it was.", "", "");
-DIAG_CODE(import_old_reference, "An imported file refers to the old server.", "", "");
+DIAG_CODE(import_old_reference,
+	"An imported file or setting refers to the old server, or to a file that only it has.", "",
+	"");
 
 #endif

@@ -162,7 +162,8 @@ def compared(question, old, new, answers, text):
 def test_machines_hear_what_they_heard_before(lab, path):
     text = path.read_text()
     allowed = {what: line for line, words in enumerate(text.splitlines(), 1) for what in " ".join(re.findall(r"told: (.*)", words)).split()}
-    new = Imported(lab, path)
+    (copy := lab.dir / path.name).write_text(text.replace("/srv/tftp", "/absent/tftp"))  # This host may have a TFTP root of its own.
+    new = Imported(lab, copy)
     try:
         assert not new.compared()
         with OldServer(path.suffix[1:], path, f"{OLD}/24") as old:
@@ -267,7 +268,7 @@ def compare_host(new, code, *options):
 def test_compare_follows_a_loader_to_its_configuration(lab, tmp_path, lines, kind, names):
     new = import_tree(lab, tmp_path, lines, names)
     values, warnings = compare_host(new, 0)
-    assert values[f"configuration, {kind}"] == names[0] and f"{names[0]} contains the old server's address" in warnings
+    assert values[f"configuration, {kind}"] == names[0] and f"the old server, {OLD}," in warnings and f"  {names[0]}: {OLD}\n" in warnings
     (tmp_path / "root" / names[0]).write_text("changed")
     assert compare_host(new, 1)[0][f"configuration, {kind}"] == f"{names[0]}, with other bytes"
 
