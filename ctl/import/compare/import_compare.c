@@ -410,6 +410,7 @@ int import_compare(struct ctl *ctl, struct old *old, const char *const *machines
 		subnet_reach_warn(ctl);
 		conclude(compare);
 		advise(compare, cluster);
+		compare->result = compare->trees.result;
 	}
 	free(compare->rows.told);
 	return compare->result != CTL_OK ? compare->result

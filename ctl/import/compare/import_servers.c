@@ -164,11 +164,11 @@ static const char *find_url(const char *word, struct url *ret_url)
 static void search_later(
 	struct import_servers *servers, const Pxe__ImageFile *file, const char *name)
 {
-	char key[2 * 32 + 1];
-	struct named_file *named = import_get(servers->im, "searched file",
-		text_hex_format(file->sha256.data, file->sha256.len < 32 ? file->sha256.len : 32,
-			key, sizeof key),
-		sizeof *named);
+	char key[32];
+
+	/* The copies of a file's record share its path. */
+	snprintf(key, sizeof key, "%p", (const void *)file->path);
+	struct named_file *named = import_get(servers->im, "searched file", key, sizeof *named);
 
 	if (named->file != NULL)
 		return;
