@@ -201,6 +201,10 @@ const struct command dns_commands[] = {
 	{"dns", "status", "", 0, 0,
 		"show which machine names are missing from DNS, and how to fix that",
 		"Names are sent to the DNS server that is set with 'cluster set dns-update=IP'. "
+		"If the site has none, run dnsmasq or CoreDNS on every node, and give machines the service "
+		"addresses as DNS servers: 'cluster set hosts-file=yes' keeps the names in "
+		"/run/pxecluster/machines.hosts. The manual's page \"DNS\" has the steps; this command "
+		"does not check that file. "
 		"Exit code 1: something needs your attention.",
 		"  pxectl dns status --all", OPTIONS(dns_status_options), cmd_dns_status},
 	{"dns", "key set", "FILE", 1, 1, "set the key that signs updates for the DNS server",

@@ -2,6 +2,7 @@
 #include "node/daemon/daemon_impl.h"
 
 #include <errno.h>
+#include <libgen.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <string.h>
@@ -54,4 +55,15 @@ int daemon_dns_open(struct daemon *daemon)
 		.key = get_key};
 
 	return dns_service_open(&config, &daemon->dns);
+}
+
+/* Other users can read the socket's directory, but not the data directory. */
+int daemon_dns_open_hosts(struct daemon *daemon)
+{
+	char socket_path[NODE_CONF_PATH_BYTES];
+
+	snprintf(socket_path, sizeof socket_path, "%s", daemon->conf.socket_path);
+	daemon->dns_hosts = dns_hosts_open(&daemon->loop, daemon->replica,
+		dhcp_server_service(daemon->dhcp), dirname(socket_path));
+	return 0;
 }

@@ -54,6 +54,7 @@
 #include "node/link/mtu/mtu.h"
 #include "node/manage/admin/server/admin.h"
 #include "node/manage/api/api.h"
+#include "node/outbound/dns/dns_hosts.h"
 #include "node/outbound/dns/dns_service.h"
 #include "node/outbound/power/power.h"
 #include "node/outbound/webhook/hook_service.h"
@@ -157,6 +158,7 @@ struct daemon {
 	struct timeline_service *timelines;
 	struct syslog_server *syslog;
 	struct dns_service *dns;
+	struct dns_hosts *dns_hosts;
 	struct power *power;
 	struct hook_service *hooks;
 	struct dhcp_server *dhcp;
@@ -212,6 +214,7 @@ void daemon_move_record_server(struct daemon *daemon, const struct replica_view 
 int daemon_network_open_addresses(struct daemon *daemon);
 int daemon_network_open_segment(struct daemon *daemon);
 int daemon_dns_open(struct daemon *daemon);
+int daemon_dns_open_hosts(struct daemon *daemon);
 int daemon_interfaces_open(struct daemon *daemon);
 void daemon_interfaces_close(struct daemon *daemon);
 /* An additional interface that is served; NULL: none. */

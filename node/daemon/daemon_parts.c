@@ -375,6 +375,7 @@ DEFINE_CLOSE(admin, admin_close)
 DEFINE_CLOSE(power, power_close)
 DEFINE_CLOSE(dhcp, dhcp_server_close)
 DEFINE_CLOSE(dns, dns_service_close)
+DEFINE_CLOSE(dns_hosts, dns_hosts_close)
 DEFINE_CLOSE(tftp, tftp_server_close)
 DEFINE_CLOSE(transfers, daemon_transfers_close)
 DEFINE_CLOSE(nfs, nfs_server_close)
@@ -466,6 +467,7 @@ static const struct part {
 	{NULL, FULL_NODES, open_dhcp, 5, {close_listeners, close_dhcp, stop_reach}},
 	{NULL, FULL_NODES, daemon_interfaces_open, 4, {daemon_interfaces_close}},
 	{"DNS updates", ALL_NODES, daemon_dns_open, 6, {close_dns}},
+	{"the hosts file", FULL_NODES, daemon_dns_open_hosts, 4, {close_dns_hosts}},
 	{"webhooks", ALL_NODES, open_hooks, 3, {close_hooks}},
 	{NULL, ALL_NODES, open_admin, 4, {close_admin, close_power}},
 	{NULL, ALL_NODES, open_api, 2, {close_api}},

@@ -67,6 +67,8 @@ static void on_record(void *ctx, const uint8_t *key, size_t key_bytes)
 	daemon_https_on_record(daemon->https, key, key_bytes);
 	if (daemon->dns != NULL)
 		dns_service_on_record(daemon->dns, key, key_bytes);
+	if (daemon->dns_hosts != NULL)
+		dns_hosts_on_record(daemon->dns_hosts, key, key_bytes);
 	/* One that drains says at once whether answers from its service addresses are on their way.
 	 */
 	if (daemon->dhcp != NULL && (key_bytes == 0 || key[0] == RECORD_MEMBER))

@@ -253,6 +253,8 @@ enum state_level {
 	STATE_LEVEL_ENDED_LEASES = 8,
 	/* Member.other_segment. */
 	STATE_LEVEL_REMOTE_NODES = 8,
+	/* Settings.hosts_file. */
+	STATE_LEVEL_HOSTS_FILE = 8,
 };
 
 #endif

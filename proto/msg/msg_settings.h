@@ -25,6 +25,12 @@ static inline bool msg_is_service_ip(const Pxe__Settings *settings, ipaddr ip)
 	return false;
 }
 
+/* Do machines' names go to a DNS server, by updates or by the hosts file? `settings` may be NULL. */
+static inline bool msg_publishes_names(const Pxe__Settings *settings)
+{
+	return settings != NULL && (settings->dns_update_ip.len > 0 || settings->hosts_file);
+}
+
 /* The address at which the member serves clients of a family; 0: none. */
 static inline ipaddr msg_member_ip(const Pxe__Member *member, bool is6)
 {

@@ -18,7 +18,7 @@
 
 #define OPTION_TEXT_BYTES 4096
 #define OPTION_NAMES_MAX  1024
-#define KEYS_MAX          40
+#define KEYS_MAX          64
 
 _Static_assert((int)DHCP4_VALUE_VENDOR == (int)PXE__OPTION_SPACE__OPTION_VENDOR &&
 		       (int)DHCP4_VALUE_VIVSO == (int)PXE__OPTION_SPACE__OPTION_VIVSO &&

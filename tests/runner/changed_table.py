@@ -153,7 +153,7 @@ ROWS: dict[str, list[str]] = {
     "node/daemon/daemon_admission": lab("queue full_ports"),
     "node/daemon/daemon_advert": lab("ipv6_adverts"),
     "node/daemon/daemon_{counters,status,turns}": HEALTH,
-    "node/daemon/daemon_dns": lab("dns ipv6_dns"),
+    "node/daemon/daemon_dns": lab("dns dns_hosts ipv6_dns"),
     "node/daemon/{daemon_end,start_pause}": lab("durable errors unit"),
     "node/daemon/daemon_events": lab("seeing webhook storm_reports"),
     "node/daemon/daemon_gather": lab("load storm"),

@@ -353,7 +353,8 @@ static void end_all(struct dnsmasq *dn, struct import_at start)
 	if (dn->first_dns != NULL && !dn->no_dns) {
 		dnsmasq_left_out(dn, dn->first_dns,
 			"%s and other DNS options: the cluster is not a DNS server. If clients "
-			"use dnsmasq for DNS, keep it running without its dhcp-range lines",
+			"use dnsmasq for DNS, run it with these options on every node, and set "
+			"hosts_file: true; see pxectl help dns",
 			dn->first_dns->key);
 		import_mark_harmless(dn->im);
 	}

@@ -293,6 +293,8 @@ void dnsmasq_check_ranges(struct dnsmasq *dn)
 
 /* --- what it tells by itself --- */
 
+#define HOSTS_FILE_ADVICE " (for machines' names, see hosts-file in pxectl help dns)"
+
 static bool is_told(const struct dnsmasq *dn, const struct old_scope *subnet,
 	const struct old_answer *answer, unsigned code)
 {
@@ -309,7 +311,7 @@ static void tell_itself6(
 			return;
 	if (!dn->no_dns && !is_told(dn, subnet, answer, 23))
 		old_look(dn->old, subnet, subnet->at,
-			"dnsmasq sent its own address as DNS server; set dns:");
+			"dnsmasq sent its own address as DNS server; set dns:" HOSTS_FILE_ADVICE);
 }
 
 void dnsmasq_tell_itself(struct dnsmasq *dn)
@@ -336,13 +338,15 @@ void dnsmasq_tell_itself(struct dnsmasq *dn)
 				old_say_own_ip(dn->old, at, at->at, 3);
 			if (dns)
 				old_say_own_ip(dn->old, at, at->at, 6);
-			old_look(dn->old, at, at->at, "dnsmasq sent its own address as %s; set %s",
+			old_look(dn->old, at, at->at,
+				"dnsmasq sent its own address as %s; set %s%s",
 				!dns      ? "gateway"
 				: !router ? "DNS server"
 					  : "gateway and DNS server",
 				!dns      ? "gateway:"
 				: !router ? "dns:"
-					  : "gateway: and dns:");
+					  : "gateway: and dns:",
+				dns ? HOSTS_FILE_ADVICE : "");
 			continue;
 		}
 		struct old_cond *inside = old_inside(dn->old, at);
@@ -352,7 +356,7 @@ void dnsmasq_tell_itself(struct dnsmasq *dn)
 			continue;
 		old_say_u32(dn->old, dn->old->global, at->at, inside, 6, ip);
 		old_look(dn->old, at, at->at,
-			"dnsmasq was this subnet's DNS server, and dns: still points to it. Keep "
-			"it running for DNS, or set another server");
+			"dnsmasq was this subnet's DNS server, and dns: still points to it; set "
+			"the service addresses or another server" HOSTS_FILE_ADVICE);
 	}
 }

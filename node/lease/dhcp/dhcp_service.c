@@ -45,6 +45,8 @@ struct dhcp_service {
 	SLIST_HEAD(, dhcp_errand) free_errands;
 	unsigned journal_count; /* as last told to the replica */
 	uint64_t journal_oldest_ms;
+	void (*on_entry)(void *ctx, ipaddr ip); /* dhcp_service_watch_journal() */
+	void *on_entry_ctx;
 	size_t writing_first, writing_count;
 	struct dhcp_writing writing[DHCP_PENDING_MAX]; /* a ring, by number */
 	struct dhcp_view view;
@@ -215,6 +217,8 @@ static uint64_t write_entry(struct dhcp_service *service, const struct reserve_w
 	uint64_t number = replica_journal_put(service->config.replica, write->key, write->key_bytes,
 		write->value, write->value_bytes);
 	reserve_on_written(service->reserve, number);
+	if (service->on_entry != NULL)
+		service->on_entry(service->on_entry_ctx, ip_read(write->key, write->key_bytes));
 	tell_journal_state(service);
 	return number;
 }
@@ -634,6 +638,22 @@ uint32_t dhcp_service_count_leases(const struct dhcp_service *service)
 	get_reserve_view(service, &view);
 	reserve_usage(service->reserve, &view, &total, &free_count, &leased);
 	return leased;
+}
+
+bool dhcp_service_lease_of_ip(
+	const struct dhcp_service *service, ipaddr ip, Pxe__ClientInfo *ret_who)
+{
+	return reserve_lease_of_ip(service->reserve, replica_model(service->config.replica),
+		boot_ms(service), ip, ret_who);
+}
+
+void dhcp_service_watch_journal(
+	struct dhcp_service *service, void (*on_entry)(void *ctx, ipaddr ip), void *ctx)
+{
+	service->on_entry = on_entry;
+	service->on_entry_ctx = ctx;
+	if (on_entry != NULL)
+		reserve_each_ip(service->reserve, on_entry, ctx);
 }
 
 void dhcp_service_count_fallback(const struct dhcp_service *service,

@@ -103,6 +103,13 @@ void dhcp_service_get_isolation_briefly(
 	const struct dhcp_service *service, struct dhcp_isolation *ret_isolation);
 /* The journal's leases that still run. It visits each entry. */
 uint32_t dhcp_service_count_leases(const struct dhcp_service *service);
+/* See reserve_lease_of_ip(). */
+bool dhcp_service_lease_of_ip(
+	const struct dhcp_service *service, ipaddr ip, Pxe__ClientInfo *ret_who);
+/* Reports the address of each journal entry: now, and whenever one is written or removed. The callback
+ * must not call the service. NULL ends the reports. */
+void dhcp_service_watch_journal(
+	struct dhcp_service *service, void (*on_entry)(void *ctx, ipaddr ip), void *ctx);
 /* See reserve_count_free(), reserve_count_returned() and reserve_count_retained(). */
 void dhcp_service_count_fallback(const struct dhcp_service *service,
 	void (*count)(void *ctx, ipaddr ip, int addresses),

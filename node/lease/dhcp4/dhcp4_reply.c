@@ -8,6 +8,7 @@
 #include "proto/base/array.h"
 #include "proto/base/text.h"
 #include "proto/diag/codes/boot.h"
+#include "proto/msg/msg_settings.h"
 #include "proto/wire/dhcp/dhcp4_build.h"
 #include <assert.h>
 #include <stdio.h>
@@ -164,7 +165,7 @@ static void put_plain_boot(const struct dhcp4_plan *plan, struct dhcp4_builder *
 static void put_fqdn(const struct dhcp4_plan *plan, struct dhcp4_builder *builder)
 {
 	const Pxe__Settings *settings = model_settings(plan->view->model);
-	uint8_t flags = settings != NULL && settings->dns_update_ip.len > 0 ? FQDN_S : FQDN_N;
+	uint8_t flags = msg_publishes_names(settings) ? FQDN_S : FQDN_N;
 	const uint8_t *asked;
 	uint8_t answer[UINT8_MAX];
 	size_t size;

@@ -5,6 +5,7 @@
 #include "node/boot/boot_url.h"
 #include "node/lease/dhcp/protocol/dhcp_boot.h"
 #include "node/lease/dhcp6/dhcp6_options.h"
+#include "proto/msg/msg_settings.h"
 #include <stdio.h>
 #include <string.h>
 
@@ -235,7 +236,7 @@ static void put_fqdn(
 	const struct dhcp_step *step, const struct dhcp_plan *plan, struct dhcp6_builder *builder)
 {
 	struct dhcp6_bytes options = dhcp6_step_request(step)->message.options;
-	bool registers = model_settings(step->view->model)->dns_update_ip.len > 0 && plan->ip != 0;
+	bool registers = msg_publishes_names(model_settings(step->view->model)) && plan->ip != 0;
 	uint8_t asked = 0, flags = registers ? DHCP6_FQDN_S : DHCP6_FQDN_N;
 	char own[DHCP4_DOMAIN_BYTES] = "", complete[DHCP4_DOMAIN_BYTES];
 	const char *name = own;

@@ -567,6 +567,26 @@ bool reserve_is_merging(const struct reserve *reserve, const Pxe__ClientInfo *wh
 
 /* ---- what there is */
 
+bool reserve_lease_of_ip(const struct reserve *reserve, const struct model *model, uint64_t boot_ms,
+	ipaddr ip, Pxe__ClientInfo *ret_who)
+{
+	const struct reserve_entry *entry = reserve_table_entry(&reserve->table, ip);
+	if (entry == NULL || entry->is_removing ||
+		entry->kind != PXE__JOURNAL_KIND__JOURNAL_LEASE ||
+		boot_ms >= reserve_rule_over_ms(
+				   reserve, &(struct reserve_view){.model = model}, entry))
+		return false;
+	reserve_entry_who(entry, ret_who);
+	return true;
+}
+
+void reserve_each_ip(const struct reserve *reserve, void (*visit)(void *ctx, ipaddr ip), void *ctx)
+{
+	const struct reserve_entry *entry = TAILQ_FIRST(&reserve->table.entries);
+	for (; entry != NULL; entry = TAILQ_NEXT(entry, link))
+		visit(ctx, entry->ip);
+}
+
 void reserve_state(const struct reserve *reserve, unsigned *ret_count, uint64_t *ret_oldest_ms)
 {
 	*ret_count = (unsigned)reserve->table.entry_count;

@@ -151,6 +151,12 @@ void reserve_on_refused(struct reserve *reserve);
 void reserve_on_written(struct reserve *reserve, uint64_t number);
 void reserve_on_durable(struct reserve *reserve, uint64_t durable);
 
+/* Returns true if the journal has a running lease of the address. *ret_who borrows from the table. */
+bool reserve_lease_of_ip(const struct reserve *reserve, const struct model *model, uint64_t boot_ms,
+	ipaddr ip, Pxe__ClientInfo *ret_who);
+/* The addresses of all entries. */
+void reserve_each_ip(const struct reserve *reserve, void (*visit)(void *ctx, ipaddr ip), void *ctx);
+
 /* Entries that the cluster does not know, or whose removal is not durable, and the oldest state on
  * which one was decided (UINT64_MAX: none): replica_journal_state(). */
 void reserve_state(const struct reserve *reserve, unsigned *ret_count, uint64_t *ret_oldest_ms);

@@ -5,6 +5,7 @@
 #include "proto/msg/msg_ip.h"
 #include "proto/rule/field/defaults.h"
 #include "store/model/state/census.h"
+#include "store/model/state/host_of.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -31,13 +32,14 @@ static uint32_t ttl_of(const Pxe__Settings *settings, const Pxe__Subnet *subnet)
 }
 
 /* `text` is a host's name, or what a machine calls itself. */
-static void make_name(struct dns_called *called, const char *text, const char *stored_domain)
+static void make_name(
+	struct dns_called *called, const char *text, const char *stored_domain, bool may_be_bare)
 {
 	bool declared = called->rank == DNS_DECLARED;
 	char domain[DHCP4_DOMAIN_BYTES];
 	bool is_valid = dns_label_domain(stored_domain, domain);
 
-	if (stored_domain[0] == '\0')
+	if (stored_domain[0] == '\0' && !may_be_bare)
 		return;
 	dns_label(text, domain, declared, called->label);
 	if (called->label[0] == '\0') {
@@ -45,6 +47,10 @@ static void make_name(struct dns_called *called, const char *text, const char *s
 			snprintf(called->label, sizeof called->label, "%s", text);
 			called->denial = DNS_DENIED_SERVICE;
 		}
+	} else if (stored_domain[0] == '\0') {
+		/* Without a domain to add, a host keeps the one that it was declared with. */
+		if (!declared || strchr(text, '.') == NULL || !dns_label_domain(text, called->name))
+			snprintf(called->name, sizeof called->name, "%s", called->label);
 	} else if (!is_valid || strlen(called->label) + strlen(domain) + 2 > sizeof called->name) {
 		called->denial = DNS_DENIED_DOMAIN;
 	} else {
@@ -83,31 +89,46 @@ static bool is_nameless(const Pxe__Settings *settings, const Pxe__Host *host)
 	return false;
 }
 
-bool dns_called(const struct model *model, ipaddr ip, uint64_t now_ms, struct dns_called *ret)
+/* `host` may be NULL. `rank` is that of the lease, whose client calls itself `own_name`. */
+static struct dns_called name_machine(const struct model *model, const Pxe__Subnet *subnet,
+	const Pxe__Host *host, const char *own_name, uint64_t rank, bool may_be_bare)
 {
 	const Pxe__Settings *settings = model_settings(model);
+	const char *domain = subnet->domain[0] != '\0' ? subnet->domain : settings->domain;
+	struct dns_called called = {.rank = rank, .ttl_s = ttl_of(settings, subnet)};
+	const char *text = own_name;
+
+	if (host != NULL && !is_nameless(settings, host)) {
+		called.rank = DNS_DECLARED;
+		text = host->hostname[0] != '\0' ? host->hostname : host->name;
+	}
+	if (text[0] != '\0')
+		make_name(&called, text, domain, may_be_bare);
+	return called;
+}
+
+static bool name_address(const struct model *model, ipaddr ip, uint64_t now_ms, bool may_be_bare,
+	struct dns_called *ret)
+{
 	const Pxe__Subnet *subnet = model_subnet_of(model, ip);
 	const Pxe__Host *host = model_host_of_ip(model, ip);
-	const char *domain;
 	struct lease lease;
 	bool leased = model_lease_of_ip(model, ip, &lease);
 
 	*ret = (struct dns_called){.rank = DNS_DECLARED};
-	if (settings == NULL || subnet == NULL || (!leased && host == NULL))
+	if (model_settings(model) == NULL || subnet == NULL || (!leased && host == NULL))
 		return leased || host != NULL;
-	domain = subnet->domain[0] != '\0' ? subnet->domain : settings->domain;
-	ret->ttl_s = ttl_of(settings, subnet);
 	if (leased && is_held(model, &lease, now_ms))
-		host = model_host_of_lease(model, ip);
+		*ret = name_machine(model, subnet, model_host_of_lease(model, ip), lease.hostname,
+			lease.since_ms, may_be_bare);
 	else
-		leased = false;
-	if (host != NULL && !is_nameless(settings, host)) {
-		make_name(ret, host->hostname[0] != '\0' ? host->hostname : host->name, domain);
-	} else if (leased) {
-		ret->rank = lease.since_ms;
-		make_name(ret, lease.hostname, domain);
-	}
+		*ret = name_machine(model, subnet, host, "", DNS_DECLARED, may_be_bare);
 	return true;
+}
+
+bool dns_called(const struct model *model, ipaddr ip, uint64_t now_ms, struct dns_called *ret)
+{
+	return name_address(model, ip, now_ms, false, ret);
 }
 
 /* ---- names that an unknown client may not take */
@@ -215,7 +236,7 @@ void dns_look(struct dns_plan *plan, const struct model *model, ipaddr ip, uint6
 	struct dns_called called;
 	ipaddr holder = ip;
 
-	if (!dns_called(model, ip, now_ms, &called)) {
+	if (!name_address(model, ip, now_ms, plan->has_bare_names, &called)) {
 		dns_plan_drop(plan, ip, now_s);
 		return;
 	}
@@ -230,4 +251,31 @@ void dns_look(struct dns_plan *plan, const struct model *model, ipaddr ip, uint6
 	if (!dns_address_holds(dns_plan_address(plan, ip), &holder) && holder != ip &&
 		has_moved(model, ip, holder))
 		dns_plan_take(plan, ip, now_s);
+}
+
+bool dns_look_isolated(struct dns_plan *plan, const struct model *model, ipaddr ip,
+	const Pxe__ClientInfo *who, uint64_t now_ms)
+{
+	const Pxe__Subnet *subnet = model_subnet_of(model, ip);
+	const uint32_t now_s = (uint32_t)(now_ms / 1000);
+	ipaddr holder = ip;
+	struct lease old;
+
+	if (subnet == NULL)
+		return false;
+	struct dns_called called =
+		name_machine(model, subnet, model_host_of(model, subnet, who, NULL), who->hostname,
+			now_ms, plan->has_bare_names);
+
+	if (called.rank != DNS_DECLARED && called.name[0] != '\0')
+		protect_names(plan, model, ip, &called, now_s);
+	if (called.name[0] == '\0')
+		return false;
+	dns_plan_set(plan, ip, called.name, called.rank, called.ttl_s, now_s);
+	/* The node could not extend the machine's committed lease, and has given it another address. */
+	if (!dns_address_holds(dns_plan_address(plan, ip), &holder) &&
+		model_lease_of_ip(model, holder, &old) && old.client_len == who->client.len &&
+		memcmp(old.client, who->client.data, old.client_len) == 0)
+		dns_plan_take(plan, ip, now_s);
+	return true;
 }

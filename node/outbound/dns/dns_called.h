@@ -28,5 +28,9 @@ bool dns_called(const struct model *model, ipaddr ip, uint64_t now_ms, struct dn
  * node, or a machine that has it in the other address family. Of a lease that ended before the plan knew its name nothing is removed:
  * a plan is filled with the state as of its own time first, model_stamp_ms(). */
 void dns_look(struct dns_plan *plan, const struct model *model, ipaddr ip, uint64_t now_ms);
+/* The same for a lease that this node has granted without a quorum. Returns false, and changes nothing,
+ * if the lease gives the address no name. */
+bool dns_look_isolated(struct dns_plan *plan, const struct model *model, ipaddr ip,
+	const Pxe__ClientInfo *who, uint64_t now_ms);
 
 #endif

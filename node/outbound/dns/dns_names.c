@@ -402,6 +402,23 @@ void dns_plan_take(struct dns_plan *plan, ipaddr ip, uint32_t now_s)
 	dns_plan_touch(plan, &holder->entry, now_s);
 }
 
+size_t dns_plan_accept(struct dns_plan *plan, size_t max, uint32_t now_s)
+{
+	struct dns_entry *entry;
+	size_t count = 0;
+
+	for (; count < max && (entry = plan->list[DNS_CHANGED].first) != NULL; count++) {
+		if (dns_entry_is_doubtful(entry))
+			dns_plan_resolve(plan, entry, NULL, 0, now_s);
+		entry->maybe = dns_plan_is_wanted(entry);
+		dns_history_clear(entry);
+		dns_plan_count_gone(plan, entry);
+		if (!dns_plan_free_unused(plan, entry))
+			dns_plan_move(plan, entry, DNS_QUIET, now_s);
+	}
+	return count;
+}
+
 void dns_plan_filled(struct dns_plan *plan)
 {
 	plan->filled = true;

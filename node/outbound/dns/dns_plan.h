@@ -141,6 +141,7 @@ struct dns_plan {
 	struct hash_table addresses, names, zones;
 	struct dns_queue list[DNS_LISTS];
 	bool filled;          /* the state was read once: who has a name keeps it */
+	bool has_bare_names;  /* a machine in a subnet without a domain is named by its label */
 	bool follows;         /* we do not lead */
 	bool scan_due;        /* a name changed hands, which may change a DNS_DENIED_MACHINE */
 	size_t to_check;      /* of those that are RIGHT, the first so many are due now */
@@ -193,6 +194,9 @@ void dns_plan_follow(struct dns_plan *plan, uint32_t now_s);
 void dns_plan_settle(struct dns_plan *plan, uint32_t from_s, uint32_t until_s, uint32_t now_s);
 /* All that was removed before is done. */
 uint32_t dns_plan_done_s(const struct dns_plan *plan, uint32_t now_s);
+
+/* For a plan that no name server follows: marks up to `max` changed entries as done. Returns how many. */
+size_t dns_plan_accept(struct dns_plan *plan, size_t max, uint32_t now_s);
 
 /* The next entry that is due; NULL: none. It is UNDER_WAY until one of the next two calls. */
 struct dns_entry *dns_plan_next(struct dns_plan *plan, uint32_t now_s);

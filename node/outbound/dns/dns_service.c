@@ -4,9 +4,9 @@
 #include "node/outbound/dns/dns_called.h"
 #include "node/outbound/dns/dns_exchange.h"
 #include "node/outbound/dns/dns_explain.h"
+#include "node/outbound/dns/dns_follow.h"
 #include "node/outbound/dns/dns_link.h"
 #include "node/outbound/dns/dns_memory.h"
-#include "proto/base/array.h"
 #include "proto/base/backoff.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
@@ -22,8 +22,6 @@
 
 #define TICK_MS      100
 #define BUSY_TICK_MS 25  /* while there are addresses to look at */
-#define SLICE        500 /* addresses looked at in a turn: some milliseconds */
-#define CHANGED_MAX  (1u << 20)
 #define CHECKS_PER_S 100 /* addresses that requests may have compared, on average */
 #define ANSWER_MS    10000
 #define IDLE_MS      5000  /* servers close connections that are idle for longer */
@@ -36,18 +34,12 @@ struct dns_service {
 	struct dns_service_config config;
 	uv_timer_t tick;
 	struct dns_plan plan;
+	struct dns_follow follow;
 	struct dns_memory *memory;
 	ipaddr server_ip; /* 0: off */
 	bool leads, troubled;
 	bool has_logged_probes; /* once for each DNS server */
 	bool has_time; /* all names of the stored state are in the plan, and a leader was heard */
-
-	ipaddr *changed; /* addresses to be looked at; some may be there twice */
-	size_t changed_count;
-	bool list_due, scan_due; /* all that the state has anew; all addresses that are known */
-	bool lists;
-	struct model_ips list;
-	size_t scan_at;
 
 	struct dns_link *link;
 	struct dns_exchange exchange;
@@ -83,98 +75,20 @@ static uint32_t now_s(const struct dns_service *service)
 
 /* ---- what the state says */
 
-static void look(struct dns_service *service, ipaddr ip)
+static void look(void *ctx, ipaddr ip)
 {
+	struct dns_service *service = ctx;
+
 	dns_look(&service->plan, model_of(service), ip, now_ms_of(service));
-}
-
-static void note(struct dns_service *service, ipaddr ip)
-{
-	if (service->changed_count < CHANGED_MAX) {
-		ARRAY_PUSH(service->changed, service->changed_count, ip);
-	} else { /* check all addresses later instead */
-		service->changed_count = 0;
-		service->list_due = true;
-	}
-}
-
-/* Of the state's addresses, the next ones. */
-static void list(struct dns_service *service, size_t max)
-{
-	ipaddr ips[SLICE];
-	size_t count = model_next_ips(model_of(service), &service->list, ips, max);
-
-	for (size_t i = 0; i < count; i++)
-		look(service, ips[i]);
-	service->lists = count > 0;
-}
-
-/* Addresses keep their place in the table, so a scan meets each that is there all the time; a new
- * one is looked at when it comes. */
-static void scan(struct dns_service *service, size_t max)
-{
-	const struct hash_table *table = &service->plan.addresses;
-
-	for (size_t i = 0; i < max && service->scan_at < table->node_end; i++) {
-		const struct dns_address *address = table->nodes[service->scan_at++].item;
-		if (address != NULL)
-			look(service, address->ip);
-	}
-	if (service->scan_at >= table->node_end)
-		service->scan_at = SIZE_MAX;
-}
-
-static void follow_state(struct dns_service *service)
-{
-	size_t left = SLICE;
-
-	if (service->list_due) {
-		service->list_due = false;
-		service->scan_due = true; /* what is not there any more */
-		service->lists = true;
-		service->list = (struct model_ips){0};
-	}
-	for (; left > 0 && service->changed_count > 0; left--)
-		look(service, service->changed[--service->changed_count]);
-	if (service->scan_at == SIZE_MAX && (service->scan_due || service->plan.scan_due)) {
-		service->scan_due = service->plan.scan_due = false;
-		service->scan_at = 0;
-	}
-	if (left == 0)
-		return;
-	if (service->lists)
-		list(service, left);
-	else if (service->scan_at != SIZE_MAX)
-		scan(service, left);
-}
-
-/* A Settle can remove the mark of a release before the next tick. The lease then resembles one that
- * ran out, which keeps its name, so a released lease is looked at immediately. */
-static void note_address(struct dns_service *service, ipaddr ip)
-{
-	struct lease lease;
-
-	if (model_lease_of_ip(model_of(service), ip, &lease) && lease.since_ms != 0 &&
-		lease.released_ms != 0)
-		look(service, ip);
-	else
-		note(service, ip);
 }
 
 void dns_service_on_record(struct dns_service *service, const uint8_t *key, size_t key_bytes)
 {
 	if (service->server_ip == 0)
 		return;
-	if (key_bytes == 0)
-		service->list_due = true;
-	else if ((key[0] == RECORD_LEASE || key[0] == RECORD_HOST_IP) &&
-		 ip_read(key + 1, key_bytes - 1) != 0)
-		note_address(service, ip_read(key + 1, key_bytes - 1));
-	else if (key[0] == RECORD_SECRET || key[0] == RECORD_VAULT)
+	if (key_bytes > 0 && (key[0] == RECORD_SECRET || key[0] == RECORD_VAULT))
 		service->key_due = true;
-	else if (key[0] == RECORD_HOST || key[0] == RECORD_SUBNET || key[0] == RECORD_SETTINGS ||
-		 key[0] == RECORD_MEMBER)
-		service->scan_due = true;
+	dns_follow_on_record(&service->follow, model_of(service), key, key_bytes);
 }
 
 /* ---- the connection */
@@ -452,12 +366,6 @@ static void change_role(struct dns_service *service, bool leads)
 	dns_plan_follow(&service->plan, now_s(service));
 }
 
-static bool is_up_to_date(const struct dns_service *service)
-{
-	return service->changed_count == 0 && !service->list_due && !service->lists &&
-	       !service->scan_due && service->scan_at == SIZE_MAX;
-}
-
 void dns_service_tell(const struct dns_service *service, Pxe__PeerStatus *status)
 {
 	if (service->server_ip == 0 || !service->leads)
@@ -491,44 +399,14 @@ static void follow_level(struct dns_service *service)
 	memcpy(cluster->id, model_settings(model)->cluster_id.data, sizeof cluster->id);
 }
 
-struct old_plan {
-	uv_work_t work;
-	struct dns_plan plan;
-};
-
-static void release_plan(uv_work_t *work)
-{
-	dns_plan_fini(&((struct old_plan *)work->data)->plan);
-}
-
-static void on_plan_released(uv_work_t *work, int status)
-{
-	(void)status;
-	free(work->data);
-}
-
-/* A worker frees the entries, because there may be hundreds of thousands. */
-static void drop_plan(struct dns_service *service)
-{
-	struct old_plan *old = mem_calloc(1, sizeof *old);
-
-	old->work.data = old;
-	old->plan = service->plan;
-	dns_plan_init(&service->plan);
-	if (uv_queue_work(service->config.loop, &old->work, release_plan, on_plan_released) != 0)
-		abort(); /* it fails only without a function */
-}
-
 static void turn_off(struct dns_service *service)
 {
 	hang_up(service);
 	clear_problem(service);
-	drop_plan(service);
-	service->changed_count = 0;
-	service->list_due = service->lists = service->scan_due = service->leads = false;
+	dns_follow_stop(&service->follow, service->config.loop);
+	service->leads = false;
 	service->has_time = service->has_logged_probes = false;
 	forget_key_results(service);
-	service->scan_at = SIZE_MAX;
 }
 
 static void follow_settings(struct dns_service *service)
@@ -543,7 +421,7 @@ static void follow_settings(struct dns_service *service)
 	service->server_ip = ip;
 	if (ip == 0)
 		return;
-	service->list_due = true;
+	service->follow.list_due = true;
 	dns_memory_recall(service->memory, &service->plan, now_s(service));
 }
 
@@ -551,11 +429,11 @@ static void follow_settings(struct dns_service *service)
  * since, while no node ran. */
 static void take_time(struct dns_service *service, const struct replica_view *view)
 {
-	if (service->has_time || !view->has_quorum || !is_up_to_date(service))
+	if (service->has_time || !view->has_quorum || !dns_follow_is_up_to_date(&service->follow))
 		return;
 	service->has_time = true;
 	service->from_ms = now_ms_of(service);
-	service->list_due = true;
+	service->follow.list_due = true;
 	dns_plan_filled(&service->plan);
 	dns_plan_follow(&service->plan, now_s(service));
 }
@@ -570,8 +448,8 @@ static void on_tick(uv_timer_t *timer)
 	follow_settings(service);
 	if (service->server_ip == 0)
 		return;
-	follow_state(service);
-	if (!is_up_to_date(service))
+	dns_follow_step(&service->follow, model_of(service));
+	if (!dns_follow_is_up_to_date(&service->follow))
 		(void)uv_timer_start(timer, on_tick, BUSY_TICK_MS, TICK_MS);
 	take_time(service, &view);
 	if (!service->has_time)
@@ -582,9 +460,9 @@ static void on_tick(uv_timer_t *timer)
 		follow_leader(service, &view);
 	take_new_key(service);
 	watch_link(service);
-	if (service->leads || (view.has_quorum && is_up_to_date(service)))
+	if (service->leads || (view.has_quorum && dns_follow_is_up_to_date(&service->follow)))
 		send_more(service);
-	if (service->leads && is_up_to_date(service) &&
+	if (service->leads && dns_follow_is_up_to_date(&service->follow) &&
 		dns_plan_done_s(&service->plan, now_s(service)) > SETTLE_MS / 1000)
 		service->until_ms =
 			(uint64_t)dns_plan_done_s(&service->plan, now_s(service)) * 1000 -
@@ -597,7 +475,7 @@ int dns_service_open(const struct dns_service_config *config, struct dns_service
 	struct dns_service *service = mem_calloc(1, sizeof *service);
 
 	service->config = *config;
-	service->scan_at = SIZE_MAX;
+	service->follow = (struct dns_follow){.plan = &service->plan, .look = look, .ctx = service};
 	dns_plan_init(&service->plan);
 	dns_exchange_init(&service->exchange, &service->plan, (uint16_t)uv_hrtime());
 	service->memory = dns_memory_new(config->loop, config->directory);
@@ -626,7 +504,7 @@ void dns_service_get_report(const struct dns_service *service, struct dns_report
 		.leads = service->leads,
 		.has_key = service->has_key,
 		.key_is_doubtful = service->key_is_rejected && !service->key_is_known,
-		.is_behind = !is_up_to_date(service) || service->key_due,
+		.is_behind = !dns_follow_is_up_to_date(&service->follow) || service->key_due,
 		.plan = &service->plan};
 	if (service->has_key)
 		snprintf(ret_report->key, sizeof ret_report->key, "%s", service->key.name);
@@ -645,8 +523,7 @@ void dns_service_close(struct dns_service *service)
 {
 	hang_up(service);
 	dns_memory_free(service->memory, &service->plan);
-	dns_plan_fini(&service->plan);
-	free(service->changed);
+	dns_follow_fini(&service->follow);
 	explicit_bzero(&service->key, sizeof service->key);
 	uv_close((uv_handle_t *)&service->tick, on_closed);
 }

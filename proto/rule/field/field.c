@@ -42,6 +42,9 @@ static const struct field fields[] = {
 		.help = "DNS servers for subnets that do not set any; or none"},
 	{OF(SETTINGS), "dns_update_ip", "dns_update", "dns-update", FIELD_IP, .level = 2,
 		.help = "DNS server that receives updates for hosts and leases; or none"},
+	{OF(SETTINGS), "hosts_file", "hosts_file", "hosts-file", FIELD_BOOL, .level = 8,
+		.help = "each node writes the names of hosts and leases to "
+			"/run/pxecluster/machines.hosts, for a local dnsmasq or CoreDNS"},
 
 	/* ---- subnets */
 	{OF(SUBNET), "network_ip", "cidr", "cidr", FIELD_CIDR, .min = 8, .max = 30, .needed = true,

@@ -6,6 +6,7 @@
 #include "proto/diag/codes/address.h"
 #include "proto/diag/codes/general.h"
 #include "proto/msg/msg_ip.h"
+#include "proto/msg/msg_settings.h"
 #include "store/model/lookup/lookup_ended.h"
 #include "store/model/lookup/lookup_ip6.h"
 #include "store/model/lookup/lookup_link.h"
@@ -57,7 +58,7 @@ static bool has_new_name(const struct dhcp_step *step, const struct lease *lease
 {
 	const Pxe__Settings *settings = model_settings(step->view->model);
 	const char *name = step->request->hostname;
-	return settings != NULL && settings->dns_update_ip.len > 0 && rule_is_name(name) &&
+	return msg_publishes_names(settings) && rule_is_name(name) &&
 	       strcmp(name, lease->hostname) != 0;
 }
 

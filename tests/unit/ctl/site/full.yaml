@@ -7,6 +7,7 @@ cluster:
   domain: lab.example.org
   dns: [10.20.0.2, 10.20.0.3]
   dns_update: 10.20.0.2
+  hosts_file: true
   boot: {bios: rescue, uefi-x64-http: debian12, default: local}
   lease: 1h
   lease_min: 10m

@@ -1,0 +1,96 @@
+#include "node/outbound/dns/dns_hosts_text.h"
+
+#include "proto/base/array.h"
+#include "proto/base/mem.h"
+#include "proto/base/strbuf.h"
+#include "proto/base/text.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+struct dns_hosts_line {
+	ipaddr ip;
+	uint64_t rank;
+	size_t label_bytes; /* of the name's first label, which is its short form */
+	char name[];
+};
+
+bool dns_hosts_copy_more(struct dns_hosts_copy *copy, const struct dns_plan *plan, size_t max)
+{
+	const struct hash_table *table = &plan->addresses;
+
+	for (size_t i = 0; i < max && copy->next < table->node_end; i++) {
+		const struct dns_address *address = table->nodes[copy->next++].item;
+
+		if (address == NULL || !dns_address_holds(address, NULL))
+			continue;
+		const char *name = address->name->text;
+		struct dns_hosts_line *line = mem_alloc(sizeof *line + strlen(name) + 1);
+
+		*line = (struct dns_hosts_line){address->ip, address->rank, strcspn(name, ".")};
+		memcpy(line->name, name, strlen(name) + 1);
+		ARRAY_PUSH(copy->lines, copy->count, line);
+	}
+	return copy->next >= table->node_end;
+}
+
+static int compare_labels(const struct dns_hosts_line *one, const struct dns_hosts_line *other)
+{
+	const size_t a = one->label_bytes, b = other->label_bytes;
+	const int order = memcmp(one->name, other->name, a < b ? a : b);
+
+	return order != 0 ? order : (a > b) - (a < b);
+}
+
+/* Of the lines with one short name, those of declared hosts come first, and then the oldest lease. */
+static int compare_hosts_lines(const void *left, const void *right)
+{
+	const struct dns_hosts_line *one = *(struct dns_hosts_line *const *)left;
+	const struct dns_hosts_line *other = *(struct dns_hosts_line *const *)right;
+	const int order = compare_labels(one, other);
+
+	if (order != 0)
+		return order;
+	if (one->rank != other->rank)
+		return one->rank < other->rank ? -1 : 1;
+	return (one->ip > other->ip) - (one->ip < other->ip);
+}
+
+/* `first` is the first line with the same short name. An unknown client in another domain does not share it. */
+static void put_hosts_line(
+	struct strbuf *text, const struct dns_hosts_line *line, const struct dns_hosts_line *first)
+{
+	const bool has_domain = line->name[line->label_bytes] != '\0';
+	const bool has_short = line->rank == DNS_DECLARED || strcmp(line->name, first->name) == 0;
+
+	if (has_domain && has_short)
+		strbuf_printf(text, "%s %s %.*s\n", TEXT_IP(line->ip), line->name,
+			(int)line->label_bytes, line->name);
+	else if (has_domain || has_short)
+		strbuf_printf(text, "%s %s\n", TEXT_IP(line->ip), line->name);
+}
+
+char *dns_hosts_text(struct dns_hosts_copy *copy)
+{
+	struct strbuf text = {0};
+
+	if (copy->count > 0)
+		qsort(copy->lines, copy->count, sizeof(struct dns_hosts_line *),
+			compare_hosts_lines);
+	strbuf_add(&text, "# pxed replaces this file whenever a name changes.\n");
+	for (size_t i = 0, first = 0; i < copy->count; i++) {
+		if (compare_labels(copy->lines[i], copy->lines[first]) != 0)
+			first = i;
+		put_hosts_line(&text, copy->lines[i], copy->lines[first]);
+	}
+	dns_hosts_copy_fini(copy);
+	return strbuf_take(&text);
+}
+
+void dns_hosts_copy_fini(struct dns_hosts_copy *copy)
+{
+	for (size_t i = 0; i < copy->count; i++)
+		free(copy->lines[i]);
+	free(copy->lines);
+	*copy = (struct dns_hosts_copy){0};
+}

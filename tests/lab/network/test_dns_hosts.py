@@ -1,0 +1,238 @@
+"""The hosts file, with a real dnsmasq on every node that is set up as deploy/docs/dns.md says."""
+
+import contextlib
+import os
+import re
+import signal
+import subprocess
+import threading
+import time
+
+import pytest
+from conftest import ROOT, finish, make_lab
+
+from lab import PATIENCE, PREFIX, remove, spawn, wait_for
+from limits_site import SMALL, ScriptedRelay, ip_of, mac_of, name_of, relay_of
+
+pytestmark = pytest.mark.full
+
+ZONE = "lab.example"
+SERVICE = [f"{PREFIX}.5", f"{PREFIX}.6"]
+DB = f"{PREFIX}.50"
+
+
+def hosts_file(node):
+    return node.dir / "run" / "machines.hosts"
+
+
+def version(node):
+    with contextlib.suppress(FileNotFoundError):
+        status = hosts_file(node).stat()
+        return status.st_ino, status.st_mtime_ns
+    return None
+
+
+@contextlib.contextmanager
+def dnsmasq(node):
+    """It runs as an unprivileged user. The lab has no systemd, so a thread does the work of pxecluster-dnsmasq.path."""
+    text = re.search(r"```dnsmasq\n(.*?)```", (ROOT / "deploy/docs/dns.md").read_text(), re.S)[1]
+    watched = re.search(r"PathChanged=(.*)", (ROOT / "deploy/examples/pxecluster-dnsmasq.path").read_text())[1]
+    conf, log, stop = node.dir / "dnsmasq.conf", node.dir / "dnsmasq.log", threading.Event()
+    conf.write_text(text.replace(watched, str(hosts_file(node))))
+    first = version(node)
+    with open(log, "wb") as out:
+        process = spawn(["ip", "netns", "exec", node.ns, "dnsmasq", "-k", f"--conf-file={conf}", "--user=nobody", "--log-facility=-", "--pid-file=",
+                         "--no-resolv", "--no-hosts"], stdout=subprocess.DEVNULL, stderr=out)
+    wait_for("dnsmasq to start", lambda: "started, " in log.read_text())
+
+    def reload(loaded):
+        while not stop.wait(0.02):
+            if (now := version(node)) != loaded:
+                loaded = now
+                process.send_signal(signal.SIGHUP)
+    thread = threading.Thread(target=reload, args=[first])
+    thread.start()
+    try:
+        yield
+    finally:
+        stop.set()
+        thread.join()
+        process.kill()
+        process.wait()
+
+
+@contextlib.contextmanager
+def site(name, nodes):
+    try:
+        lab = make_lab(name, nodes)
+        lab.form()
+        node = lab.nodes[0]
+        node.pxectl("subnet", "add", "lab", f"{PREFIX}.0/24", "--lease", "10m")
+        node.pxectl("pool", "add", "lab", "--subnet", "lab", "--range", f"{PREFIX}.100-{PREFIX}.199")
+        node.pxectl("host", "add", "db1", "--mac", "52:54:00:dd:00:01", "--ip", DB)
+        node.pxectl("cluster", "set", "service=" + ",".join(SERVICE), "dns=" + ",".join(SERVICE), f"domain={ZONE}")
+        lab.numbers = iter(range(1, 200))
+        lab.reader = lab.client("reader", None)
+        lab.reader.run("ip", "addr", "add", f"{PREFIX}.3/24", "dev", "eth0")
+        with contextlib.ExitStack() as servers:
+            for node in lab.nodes:
+                servers.enter_context(dnsmasq(node))
+            yield lab
+        finish(lab)
+    finally:
+        remove(name)
+
+
+@pytest.fixture(scope="module")
+def lab():
+    with site(f"pxh{os.getpid()}", 3) as lab:
+        lab.nodes[0].pxectl("cluster", "set", "hosts-file=yes")
+        yield lab
+
+
+@pytest.fixture
+def single():
+    with site(f"pxs{os.getpid()}", 1) as lab:
+        yield lab
+
+
+def ask(lab, server, *question):
+    """None if the server does not respond."""
+    done = lab.reader.run("dig", "+short", "+tries=1", "+time=1", f"@{server}", *question, check=False)
+    return done.stdout.split() if done.returncode == 0 else None
+
+
+def wait_resolves(lab, label, ip, servers=None, domain=f".{ZONE}"):
+    for server in servers or [node.ip for node in lab.living()]:
+        wait_for(f"{label} to be {ip} at {server}", lambda: ask(lab, server, label + domain) == ask(lab, server, label) == [ip]
+                 and ask(lab, server, "-x", ip) == [f"{label}{domain}."])
+
+
+def wait_gone(lab, label):
+    for node in lab.living():
+        wait_for(f"{label} to go at {node.name}", lambda: ask(lab, node.ip, f"{label}.{ZONE}") == [])
+
+
+def lease_as(lab, name):
+    number = next(lab.numbers)
+    return lab.client(f"c{number}", f"52:54:00:79:00:{number:02x}").udhcpc("-x", f"hostname:{name}")["ip"]
+
+
+def test_names_follow_leases_and_hosts(lab, client):
+    node = lab.nodes[0]
+    ip = client.udhcpc("-x", "hostname:Ann_PC")["ip"]
+    wait_resolves(lab, "ann-pc", ip)
+    assert client.udhcpc("-x", "hostname:laptop")["ip"] == ip
+    wait_resolves(lab, "laptop", ip)
+    wait_gone(lab, "ann-pc")
+    node.pxectl("host", "add", "web1", "--mac", client.mac)
+    wait_resolves(lab, "web1", ip)
+    node.pxectl("host", "remove", "web1", "--yes")
+    wait_resolves(lab, "laptop", ip)
+    node.pxectl("lease", "release", ip, "--yes")
+    wait_gone(lab, "laptop")
+    assert len({hosts_file(node).read_text() for node in lab.nodes}) == 1
+
+
+def test_a_machine_takes_no_name_that_is_not_free(lab):
+    first = lease_as(lab, "twin")
+    refused = [lease_as(lab, name) for name in ("twin", "db1", f"DB1.{ZONE}", "pxe1", "wpad")]
+    odd = lease_as(lab, f"x\n{PREFIX}.9 db1 #")
+    wait_resolves(lab, "last", lease_as(lab, "last"))
+    wait_resolves(lab, "db1", DB)
+    wait_resolves(lab, "twin", first)
+    lines = dict(line.split(" ", 1) for line in hosts_file(lab.nodes[0]).read_text().splitlines()[1:])
+    assert not lines.keys() & {*refused, f"{PREFIX}.9"} and re.fullmatch(r"(x[a-z0-9-]*)\.lab\.example \1|", lines.get(odd, ""))
+    lab.nodes[0].pxectl("host", "add", "twin", "--mac", "52:54:00:dd:00:02", "--ip", f"{PREFIX}.51")
+    wait_resolves(lab, "twin", f"{PREFIX}.51")
+
+
+def test_names_resolve_at_a_service_address_while_nodes_die(healthy):
+    lab = healthy
+    ip = lease_as(lab, "before")
+    wait_resolves(lab, "before", ip, SERVICE)
+    for _ in range(2):
+        wait_for("an owner", lambda: len(lab.holders(SERVICE[0])) == 1)
+        owner = lab.holders(SERVICE[0])[0]
+        lab.sw("ip", "link", "set", owner.port, "down")  # its dnsmasq dies with it
+        owner.kill()
+        wait_for("the address to move", lambda: set(lab.holders(SERVICE[0])) & set(lab.living()))
+        wait_resolves(lab, "before", ip, SERVICE[:1])
+        wait_resolves(lab, "db1", DB, SERVICE[:1])
+        owner.exec("ip", "addr", "flush", "dev", "eth0", "to", f"{PREFIX}.4/30")
+
+    last = lab.living()[0]
+    isolated = lease_as(lab, "isolated")
+    lease_as(lab, "db1")
+    wait_resolves(lab, "isolated", isolated, SERVICE[:1])
+    last.kill()
+    hosts_file(last).unlink()  # as after a reboot
+    last.start()
+    wait_for("the file", hosts_file(last).exists)
+    for name, address in (("isolated", isolated), ("before", ip), ("db1", DB)):
+        wait_resolves(lab, name, address)
+
+    for node in lab.nodes:
+        lab.sw("ip", "link", "set", node.port, "up")
+        if not node.alive():
+            node.start()
+    wait_resolves(lab, "isolated", isolated)
+    wait_resolves(lab, "db1", DB)
+
+
+def test_names_need_no_domain_and_go_with_the_setting(lab):
+    node = lab.nodes[0]
+    node.pxectl("cluster", "set", "domain=none")
+    wait_resolves(lab, "db1", DB, domain="")
+    node.pxectl("host", "add", "mail", "--hostname", "smtp.example.org", "--mac", "52:54:00:dd:00:03", "--ip", f"{PREFIX}.52")
+    lease_as(lab, "smtp")
+    wait_resolves(lab, "bare", lease_as(lab, "bare"), domain="")
+    wait_resolves(lab, "smtp", f"{PREFIX}.52", domain=".example.org")
+    node.pxectl("cluster", "set", "hosts-file=no", f"domain={ZONE}")
+    wait_for("the files to go", lambda: not any(hosts_file(node).exists() for node in lab.nodes))
+    node.pxectl("cluster", "set", "hosts-file=yes")
+    wait_resolves(lab, "db1", DB)
+
+
+def test_a_failed_write_is_logged_and_retried(lab):
+    node = lab.nodes[0]
+    obstacle = hosts_file(node).with_suffix(".hosts.new")
+    obstacle.mkdir()
+    ip = lease_as(lab, "late")
+    node.wait_logged("the hosts file is out of date")
+    obstacle.rmdir()
+    wait_resolves(lab, "late", ip)
+
+
+@pytest.mark.release
+def test_dhcp_continues_while_100000_names_change(single):
+    """With -s, it prints how long the changes and the DHCP replies took."""
+    lab = single
+    node, count, relay = lab.nodes[0], 100_000 - 10, ScriptedRelay(lab)
+    subnets = "".join(f"- {{name: s{n}, cidr: {network}}}\n" for n, network in enumerate(SMALL))
+    (lab.dir / "many.csv").write_text("name,mac,ip\n" + "".join(f"{name_of(n)},{mac_of(n)},{ip_of(n)}\n" for n in range(count)))
+    (lab.dir / "many.yaml").write_text(f"version: 1\ninclude: [many.csv]\nsubnets:\n{subnets}")
+    node.pxectl("apply", "-f", lab.dir / "many.yaml", "--yes", timeout=10 * PATIENCE)
+
+    for setting in ("no", "yes"):
+        node.pxectl("cluster", "set", f"hosts-file={setting}")
+        if setting == "yes":
+            wait_resolves(lab, name_of(0), ip_of(0))
+        replies, changes = [], []
+        for number in range(count - 5, count):
+            before, name = version(node), f"renamed-{setting}{number}"
+            node.pxectl("host", "set", name_of(number), "--hostname", name)
+            start = time.monotonic()
+            while version(node) == before if setting == "yes" else time.monotonic() < start + 1:
+                sent, machine = time.monotonic(), len(replies)
+                offer = relay.exchange([{"op": "discover", "mac": mac_of(machine), "giaddr": relay_of(machine)}])[0]
+                assert offer["ip"] == ip_of(machine) and sent < start + PATIENCE
+                replies.append(time.monotonic() - sent)
+                time.sleep(0.01)
+            changes.append(time.monotonic() - start)
+            if setting == "yes":
+                wait_resolves(lab, name, ip_of(number))
+        replies.sort()
+        print(f"hosts-file={setting}: changes {' '.join(f'{s:.2f}' for s in changes)} s; offers: median {replies[len(replies) // 2] * 1000:.1f} ms, "
+              f"slowest {replies[-1] * 1000:.1f} ms")
+    relay.relay.close()
