@@ -65,5 +65,5 @@ void daemon_advert_tick(struct daemon *daemon, const struct replica_view *view)
 	follow_filter(daemon);
 	for (const struct daemon_interface *one = &daemon->boot; one != NULL; one = one->next)
 		advert_service_tick(one->advert, view,
-			!daemon->removed && !view->diverged && !view->left_behind);
+			!fitness_is(view->fitness, FITNESS_SUSPENDED | FITNESS_NO_FILES));
 }

@@ -44,7 +44,8 @@ void daemon_damage_save_state(const struct daemon *daemon)
 	size_t bytes = 0;
 
 	replica_get_view(daemon->replica, &view);
-	if (view.state_is_wrong || model_settings(replica_model(daemon->replica)) == NULL)
+	if (fitness_is(view.fitness, FITNESS_NO_FILES) ||
+		model_settings(replica_model(daemon->replica)) == NULL)
 		return;
 	snprintf(path, sizeof path, "%s/" DAMAGE_BACKUP_NAME, daemon->conf.data_dir);
 	if (damage_pack_backup(daemon->replica, &data, &bytes) &&

@@ -33,6 +33,7 @@
 #include "node/daemon/daemon_gather.h"
 #include "node/daemon/daemon_https.h"
 #include "node/daemon/daemon_interface.h"
+#include "node/daemon/daemon_removal.h"
 #include "node/daemon/daemon_transfers.h"
 #include "node/daemon/daemon_turns.h"
 #include "node/daemon/daemon_watch.h"
@@ -186,8 +187,8 @@ struct daemon {
 	struct dhcp_isolation alone; /* as last told in events */
 	bool was_alone;              /* and what it did is not merged yet */
 	uint32_t to_merge;           /* most entries that its journal held since */
-	bool removed;                /* from the cluster, as far as we can tell */
-	uint64_t refused_before;     /* daemon_removal_look() */
+	enum daemon_removal removal;
+	uint64_t refused_before; /* daemon_removal_look() */
 };
 
 /* Disk, keys, replica, peers. 0 or negative errno and a line in ret_error. */

@@ -82,7 +82,6 @@ void daemon_interface_open_addresses(struct daemon_interface *interface)
 		.on_change = daemon_status_send_now};
 
 	interface->addresses = address_open(&config);
-	address_set_removed(interface->addresses, daemon->removed);
 }
 
 void daemon_interface_close_addresses(struct daemon_interface *interface)
@@ -100,8 +99,7 @@ static void bar_addresses(const struct daemon_interface *interface)
 {
 	if (interface->addresses == NULL) /* it is closing */
 		return;
-	address_set_barred(interface->addresses, segment_watch_barred_slots(interface->segment),
-		daemon_interface_is_off(interface));
+	address_set_barred(interface->addresses, segment_watch_barred_slots(interface->segment));
 }
 
 static void on_segment(void *ctx)
@@ -109,8 +107,6 @@ static void on_segment(void *ctx)
 	const struct daemon_interface *interface = ctx;
 
 	bar_addresses(interface);
-	if (interface->dhcp != NULL)
-		dhcp_link_set_muted(interface->dhcp, reach_watch_stands_aside(interface->reach));
 	daemon_status_send_now(interface->daemon);
 }
 
@@ -181,7 +177,6 @@ int daemon_interface_open_dhcp(struct daemon_interface *interface, uint32_t ip4)
 	int rc = 0;
 
 	interface->dhcp = dhcp_link_new(daemon->dhcp, interface->additional);
-	dhcp_link_set_muted(interface->dhcp, reach_watch_stands_aside(interface->reach));
 	if (ip4 != 0)
 		rc = dhcp4_server_open(interface->dhcp, ip4, &interface->dhcp4, daemon->error,
 			sizeof daemon->error);

@@ -29,6 +29,7 @@ struct daemon_interface {
 	struct dhcp_link *dhcp;
 	struct dhcp4_server *dhcp4;
 	struct dhcp6_server *dhcp6;
+	bool stood_aside; /* as last logged */
 	/* Of an additional interface: */
 	unsigned index;
 	uint32_t ip4; /* DHCPv4 was last opened with this address, or that was tried; 0: none */
@@ -44,13 +45,6 @@ void daemon_interface_open_addresses(struct daemon_interface *interface);
 int daemon_interface_open_segment(struct daemon_interface *interface);
 /* Without DHCPv4 if `ip4` is 0. */
 int daemon_interface_open_dhcp(struct daemon_interface *interface, uint32_t ip4);
-
-/* Is the node on the wrong segment there, or does it stand aside? The segment must be open. */
-static inline bool daemon_interface_is_off(const struct daemon_interface *interface)
-{
-	return segment_watch_is_off(interface->segment) ||
-	       reach_watch_stands_aside(interface->reach);
-}
 
 /* In this order. Each is safe after a failure to open. */
 void daemon_interface_close_addresses(struct daemon_interface *interface);

@@ -38,11 +38,11 @@ static uint32_t fill_report(const struct daemon_interface *interface, Pxe__PeerS
 
 	fill_one(interface, report);
 	report->level_max = state_level_max();
-	report->serving = report->segment_weight != 0 && !daemon_interface_is_off(interface) &&
-			  (interface->dhcp4 != NULL ||
-				  model_subnet_on(model, interface->name, false) == NULL);
 	/* A service address also receives unicast DHCP requests. */
-	report->can_hold = report->can_hold && report->serving;
+	if (interface->dhcp4 == NULL && model_subnet_on(model, interface->name, false) != NULL)
+		report->conditions |= CONDITION_BIT(NO_INTERFACE);
+	report->can_hold =
+		report->can_hold && !fitness_is(fitness_of(report->conditions), FITNESS_NO_OWNER);
 	return report->can_hold ? ~segment_watch_barred_slots(interface->segment) : 0;
 }
 
@@ -62,6 +62,7 @@ void daemon_interfaces_fill_status(struct daemon *daemon, Pxe__PeerStatus *statu
 		pxe__peer_status__init(report);
 		report->interface = (char *)(uintptr_t)all.name[i];
 		report->is_boot_interface = strcmp(all.name[i], daemon->boot.name) == 0;
+		report->conditions = CONDITION_IF(interface == NULL, NO_INTERFACE);
 		uint32_t usable = interface != NULL ? fill_report(interface, report) : 0;
 		status->barred_additional_slots |= model_slots_on(model, all.name[i]) & ~usable;
 		status->can_hold_additional |= report->can_hold;

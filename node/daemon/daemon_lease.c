@@ -161,7 +161,7 @@ void daemon_lease_renew(struct daemon *daemon, const struct replica_view *view,
 
 	if (!view->has_quorum && !daemon->stopping && daemon->dhcp != NULL)
 		renew_in_journal(daemon, view, list, count);
-	if (!view->has_quorum || !view->fresh || view->diverged || daemon->stopping ||
+	if (!view->has_quorum || !view->fresh || replica_is_suspended(view) || daemon->stopping ||
 		daemon->renewals > 0)
 		return;
 	for (size_t i = 0; i < count && daemon->renewals < LEASES_AT_ONCE; i++) {

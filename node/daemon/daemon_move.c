@@ -52,7 +52,8 @@ void daemon_move_tick(struct daemon *daemon, const struct replica_view *view)
 	uint8_t serve_ip[IP_BYTES_MAX];
 
 	if (daemon->ticks < daemon->move_due_tick || daemon->stopping || !view->fresh ||
-		view->diverged || !replica_move_is_accepted(daemon->replica) || self->removing)
+		replica_is_suspended(view) || !replica_move_is_accepted(daemon->replica) ||
+		self->removing)
 		return;
 	Pxe__Member member = *self;
 
@@ -156,7 +157,7 @@ void daemon_move_record_server(struct daemon *daemon, const struct replica_view 
 	Pxe__Member member = PXE__MEMBER__INIT;
 
 	if (daemon->ticks < daemon->server_due_tick || daemon->stopping || !view->has_quorum ||
-		view->diverged || !state_level_is(model, STATE_LEVEL_SERVERS) ||
+		replica_is_suspended(view) || !state_level_is(model, STATE_LEVEL_SERVERS) ||
 		!replica_move_is_accepted(daemon->replica) || server.self->removing)
 		return;
 	daemon->server_due_tick = daemon->ticks + SERVER_TICKS;

@@ -86,6 +86,23 @@ void daemon_news_announce_start(struct daemon *daemon, const struct replica_view
 	sd_notify(0, "READY=1");
 }
 
+static void log_standing_aside(struct daemon *daemon, const struct replica_view *now)
+{
+	for (struct daemon_interface *one = &daemon->boot; one != NULL; one = one->next) {
+		const struct fitness own = replica_fitness_on(&now->member[0], one->additional);
+		const bool is_aside =
+			FITNESS_HAS(own, STANDS_ASIDE) || FITNESS_HAS(own, PORT_IN_USE);
+
+		if (is_aside && !one->stood_aside && !FITNESS_HAS(own, PORT_IN_USE))
+			log_warn(
+				"this node leaves the machines on %s to other nodes; see: pxectl status",
+				one->name);
+		if (one->stood_aside && !is_aside)
+			log_info("this node serves the machines on %s again", one->name);
+		one->stood_aside = is_aside;
+	}
+}
+
 void daemon_news_on_view(void *ctx)
 {
 	struct daemon *daemon = ctx;
@@ -112,9 +129,9 @@ void daemon_news_on_view(void *ctx)
 		daemon->quorum_lost_told = false;
 	}
 	daemon->had_quorum = daemon->had_quorum || now.has_quorum;
-	if (!daemon->seen_valid || daemon->seen.has_quorum != now.has_quorum ||
-		daemon->seen.diverged != now.diverged)
+	if (!daemon->seen_valid || daemon->seen.fitness.conditions != now.fitness.conditions)
 		daemon_status_send(daemon, &now);
+	log_standing_aside(daemon, &now);
 	daemon_status_update_content(daemon, &now);
 	daemon_news_announce_start(daemon, &now);
 	tell_members(daemon, &now);
@@ -141,20 +158,14 @@ void daemon_news_on_tick(struct daemon *daemon, const struct replica_view *now)
 	bool removed = removal == DAEMON_REMOVAL_SURE;
 	if (daemon_removal_dials(now))
 		dial_the_silent(daemon, now);
-	if (daemon->dhcp != NULL)
-		dhcp_service_set_removed(
-			dhcp_server_service(daemon->dhcp), removal != DAEMON_REMOVAL_NONE);
-	for (const struct daemon_interface *one = &daemon->boot; one != NULL; one = one->next)
-		if (one->addresses != NULL)
-			address_set_removed(one->addresses, removed);
-	if (removed && !daemon->removed) {
+	if (removed && daemon->removal != removal) {
 		events_alarm(daemon->events, CODE_NAME(node_removed), 0, "%.63s " FINDING_REMOVED,
 			daemon->conf.name);
 	}
-	daemon->removed = removed;
-	if (removed || now->left_behind || now->withdrawn || now->has_quorum ||
-		now->member[0].status.is_fenced_copy || now->no_quorum_ms < DAEMON_NO_QUORUM_MS ||
-		daemon->quorum_lost_told)
+	daemon->removal = removal;
+	if (removed || now->left_behind || FITNESS_HAS(now->fitness, WITHDRAWN) ||
+		now->has_quorum || now->member[0].status.is_fenced_copy ||
+		now->no_quorum_ms < DAEMON_NO_QUORUM_MS || daemon->quorum_lost_told)
 		return;
 	events_printf(daemon->events, PXE__EVENT_KIND__EVENT_QUORUM_LOST, 0,
 		"%s has no quorum: changes are blocked until a majority of the voters is "
@@ -203,8 +214,8 @@ void daemon_news_on_isolation(struct daemon *daemon, const struct replica_view *
 	if (daemon->dhcp != NULL)
 		dhcp_service_get_isolation_briefly(dhcp_server_service(daemon->dhcp), &isolation);
 	/* One whose state is not the right one serves nothing, alone or not. */
-	if (isolation.isolated && !daemon->alone.isolated && !daemon->removed && !now->diverged &&
-		!reach_is_busy(&daemon->busy) && !is_leaving(daemon, now->self)) {
+	if (isolation.isolated && !daemon->alone.isolated &&
+		!fitness_is(now->fitness, FITNESS_NO_DHCP) && !is_leaving(daemon, now->self)) {
 		daemon_status_get_isolation(daemon, &isolation);
 		tell_alone(daemon, now, &isolation);
 		daemon->was_alone = true;

@@ -298,7 +298,7 @@ static bool is_removed(void *ctx)
 {
 	const struct daemon *daemon = ctx;
 
-	return daemon->removed;
+	return daemon->removal == DAEMON_REMOVAL_SURE;
 }
 
 static int open_admin(struct daemon *daemon)

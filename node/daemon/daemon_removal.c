@@ -47,6 +47,12 @@ enum daemon_removal daemon_removal_look(const struct replica_view *view, const s
 	return is_refused ? DAEMON_REMOVAL_MAYBE : DAEMON_REMOVAL_NONE;
 }
 
+uint64_t daemon_removal_conditions(enum daemon_removal removal)
+{
+	return CONDITION_IF(removal == DAEMON_REMOVAL_MAYBE, KEY_REFUSED) |
+	       CONDITION_IF(removal == DAEMON_REMOVAL_SURE, REMOVED);
+}
+
 bool daemon_removal_dials(const struct replica_view *view)
 {
 	return !view->has_quorum && view->no_quorum_ms / 1000 % DIAL_S == DIAL_AT_S;

@@ -23,6 +23,7 @@ enum daemon_removal {
  * quorum; 0 at first, then only this function's. */
 enum daemon_removal daemon_removal_look(const struct replica_view *view, const struct model *model,
 	uint64_t dials_refused, uint64_t *refused_before);
+uint64_t daemon_removal_conditions(enum daemon_removal removal);
 /* Are members that are silent to be dialed anew at this look? A connection of before our removal
  * stands, and leads nowhere: a new one tells. */
 bool daemon_removal_dials(const struct replica_view *view);

@@ -34,16 +34,8 @@ void daemon_status_get_isolation(void *ctx, struct dhcp_isolation *ret_isolation
 		return;
 	dhcp_service_get_isolation(dhcp_server_service(daemon->dhcp), ret_isolation);
 	replica_get_view(daemon->replica, &view);
-	if (view.withdrawn || reach_is_busy(&daemon->busy)) /* it serves nothing */
+	if (FITNESS_HAS(view.fitness, WITHDRAWN) || FITNESS_HAS(view.fitness, PORT_IN_USE))
 		ret_isolation->isolated = false;
-}
-
-/* Others take the clients of a node that drains. */
-static bool is_draining(const struct daemon *daemon)
-{
-	const Pxe__Member *self = model_member(replica_model(daemon->replica), daemon->conf.id);
-
-	return self != NULL && self->draining;
 }
 
 /* Answers and transfers from service addresses that are under way. */
@@ -96,9 +88,7 @@ void daemon_status_send(struct daemon *daemon, const struct replica_view *view)
 		dns_service_tell(daemon->dns, &status);
 	if (daemon->boot.dhcp6 != NULL) { /* it opens last, and not if DHCPv4 has failed to */
 		daemon_status_get_isolation(daemon, &isolation);
-		status.serving = view->has_quorum && !view->diverged && !daemon->stopping &&
-				 !is_draining(daemon) && !is_moving(daemon, view) &&
-				 !daemon_interface_is_off(&daemon->boot);
+		status.conditions = CONDITION_IF(is_moving(daemon, view), ADDRESS_CHANGED);
 		status.dhcp_per_s = dhcp_server_rate(daemon->dhcp);
 		status.isolated = isolation.isolated;
 		status.reserve_free = isolation.reserve_free;
@@ -127,6 +117,7 @@ void daemon_status_send(struct daemon *daemon, const struct replica_view *view)
 	status.free_bytes = daemon->watch.space.free_bytes;
 	status.disk_full = daemon->watch.space.is_full;
 	status.stopping = daemon->stopping;
+	status.conditions |= daemon_removal_conditions(daemon->removal);
 	if (daemon->puller != NULL) {
 		struct image_puller_stats images;
 		image_puller_get_stats(daemon->puller, &images);
@@ -154,7 +145,7 @@ static void add_live(struct content_nodes *nodes, const struct model_interfaces 
 	for (size_t i = 0; i < additional->count; i++) {
 		struct content_interface *interface = &nodes->interfaces[i];
 		snprintf(interface->name, sizeof interface->name, "%s", additional->name[i]);
-		if (!replica_status_on(member, interface->name)->serving)
+		if (!fitness_takes_machines(replica_fitness_on(member, interface->name)))
 			interface->absent |= 1u << nodes->live_count;
 	}
 	nodes->live[nodes->live_count++] = member->id;
@@ -164,21 +155,17 @@ void daemon_status_update_content(struct daemon *daemon, const struct replica_vi
 {
 	struct content_nodes nodes = {.live_count = 0};
 	struct model_interfaces additional = model_interfaces(replica_model(daemon->replica));
-	struct dhcp_isolation isolation = {.isolated = false};
 
 	daemon_https_get_tls(daemon->https, view, &daemon->tls);
 	if (daemon->content == NULL)
 		return;
 	request_context_set_fenced(
-		daemon->requests, view->starting || view->state_is_wrong || daemon->removed);
+		daemon->requests, view->starting || fitness_is(view->fitness, FITNESS_NO_FILES));
 	nodes.tls = daemon->tls;
-	if (daemon->dhcp != NULL)
-		dhcp_service_get_isolation_briefly(dhcp_server_service(daemon->dhcp), &isolation);
-	nodes.isolated = isolation.isolated;
+	nodes.isolated = FITNESS_HAS(view->fitness, ISOLATED);
 	for (unsigned i = 0; i < view->member_count; i++) {
 		const struct replica_member_view *member = &view->member[i];
-		if (member->live && (member->status.serving || member->status.isolated) &&
-			!member->status.stopping)
+		if (member->live && fitness_takes_machines(member->fitness))
 			add_live(&nodes, &additional, member);
 	}
 	content_source_set_nodes(daemon->content, &nodes);

@@ -120,9 +120,8 @@ void daemon_steer_tick(struct daemon *daemon, const struct replica_view *view)
 
 		nodes[count++] = (struct steer_node){.id = seen->id,
 			.incarnation = runs ? status->incarnation : 0,
-			.serves = runs && seen->live && (status->serving || status->isolated),
-			.has_fault =
-				runs && status->serve_fault != PXE__SERVE_FAULT__SERVE_FAULT_NONE,
+			.serves = runs && seen->live && fitness_takes_machines(seen->fitness),
+			.has_fault = runs && fitness_is(seen->fitness, FITNESS_AVOIDED),
 			.owns_address = status->held_slots != 0,
 			.is_excused = is_blind || status->saturated || status->overload != 0};
 	}

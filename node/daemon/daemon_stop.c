@@ -27,20 +27,6 @@ static uint64_t waited_ms(const struct daemon *daemon)
 	return uv_now((uv_loop_t *)(uintptr_t)&daemon->loop) - daemon->stop_since_ms;
 }
 
-/* Is there a node that could take a service address? One that drains does if nobody else can. */
-static bool has_heir(const struct daemon *daemon, const struct replica_view *view)
-{
-	for (unsigned i = 0; i < view->member_count; i++) {
-		const struct replica_member_view *other = &view->member[i];
-		const Pxe__Member *member = model_member(replica_model(daemon->replica), other->id);
-		if (other->id != view->self && other->live &&
-			(other->status.can_hold || other->status.can_hold_additional) &&
-			!other->status.stopping && member != NULL && !member->removing)
-			return true;
-	}
-	return false;
-}
-
 /* Files and scripts that are under way. Those of TFTP count while blocks are acknowledged: its
  * clients leave without a word. */
 static uint64_t running(struct daemon *daemon)
@@ -75,7 +61,7 @@ static const char *waits_for(struct daemon *daemon)
 	replica_get_view(daemon->replica, &view);
 	if (view.is_leader && ms < STOP_LEADER_MS)
 		return "another leader";
-	if (view.member[0].status.held_slots != 0 && has_heir(daemon, &view) && ms < STOP_MOVE_MS)
+	if (view.member[0].status.held_slots != 0 && replica_has_heir(&view) && ms < STOP_MOVE_MS)
 		return "another node to take over the service addresses";
 	return transfers > 0 && ms < STOP_FINISH_MS && !do_reads_hang()
 		       ? "running transfers to finish"
@@ -94,7 +80,7 @@ static bool reset_downloads(struct daemon *daemon)
 	replica_get_view(daemon->replica, &view);
 	if (daemon->http != NULL)
 		http_server_get_stats(daemon->http, &http);
-	if (http.active_service == 0 || has_heir(daemon, &view))
+	if (http.active_service == 0 || replica_has_heir(&view))
 		return false;
 	for (size_t i = 0; i < count; i++) {
 		address_tickle_on_closing(daemon->tickle, msg_ip_get(places[i]->ip));

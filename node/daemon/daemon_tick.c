@@ -1,6 +1,7 @@
 #include "node/daemon/daemon_impl.h"
 #include "node/daemon/daemon_steer.h"
 #include "node/log/log.h"
+#include "node/manage/admin/status/admin_conditions.h"
 #include "proto/base/clock.h"
 #include "store/model/state/record.h"
 #include "store/transport/timer_grid.h"
@@ -31,19 +32,18 @@ static void finish_start(struct daemon *daemon)
 
 static void tell_service_manager(const struct daemon *daemon, const struct replica_view *view)
 {
-	char text[160];
+	char text[400], conditions[NODE_CONDITIONS_BYTES];
+	Pxe__NodeStatus node = PXE__NODE_STATUS__INIT;
+	struct admin_conditions storage;
 
-	snprintf(text, sizeof text, "WATCHDOG=1\nSTATUS=%s, applied %llu%s",
+	admin_conditions_fill(replica_model(daemon->replica), &view->member[0], &storage, &node);
+	snprintf(text, sizeof text, "WATCHDOG=1\nSTATUS=%s, applied %llu%s%s%s",
 		view->is_leader    ? "leader"
 		: view->has_quorum ? "follower"
 				   : "no quorum",
 		(unsigned long long)view->applied,
-		view->left_behind ? ", LEFT BEHIND by a recovery: fenced, not serving"
-		: view->member[0].status.is_fenced_copy ? ", CLONE: fenced, not serving"
-		: view->withdrawn                       ? ", STALLED: not serving"
-		: view->diverged                        ? ", STATE DIFFERS: not serving"
-		: reach_is_busy(&daemon->busy)          ? ", PORT IN USE: not serving"
-							: "");
+		node_is_out_of_service(&node) ? ", OUT OF SERVICE" : "",
+		node.n_conditions > 0 ? ": " : "", node_conditions_text(&node, conditions));
 	sd_notify(0, text);
 }
 

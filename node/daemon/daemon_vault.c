@@ -44,7 +44,8 @@ void daemon_vault_tick(struct daemon *daemon)
 	struct cluster_key own;
 
 	replica_get_view(daemon->replica, &view);
-	if (daemon->vault_busy || daemon->stopping || !view.has_quorum || view.diverged)
+	if (daemon->vault_busy || daemon->stopping || !view.has_quorum ||
+		replica_is_suspended(&view))
 		return;
 	command = vault_next(
 		daemon->vault, view.leader, daemon->vault_news, sizeof daemon->vault_news);

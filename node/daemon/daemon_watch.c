@@ -115,17 +115,18 @@ static void report_change(struct daemon *daemon)
 	Pxe__NodeFault fault = view.member[0].status.fault;
 	struct admin_fault_text text = admin_fault_text(fault);
 
-	if (fault == watch->told_fault && view.withdrawn == watch->told_withdrawn)
+	if (fault == watch->told_fault &&
+		FITNESS_HAS(view.fitness, WITHDRAWN) == watch->told_withdrawn)
 		return;
 	watch->told_fault = fault;
-	watch->told_withdrawn = view.withdrawn;
+	watch->told_withdrawn = FITNESS_HAS(view.fitness, WITHDRAWN);
 	if (fault == PXE__NODE_FAULT__NODE_FAULT_NONE)
 		log_info("this node is no longer stalled");
 	else
 		events_alarm(daemon->events, CODE_NAME(node_faulty), 0,
 			"%.40s is stalled%s: %s. %s", daemon->conf.name,
-			view.withdrawn ? " and out of service"
-				       : ", and no other node can take over",
+			FITNESS_HAS(view.fitness, WITHDRAWN) ? " and out of service"
+							     : ", and no other node can take over",
 			text.cause, text.remedy);
 }
 

@@ -255,6 +255,8 @@ enum state_level {
 	STATE_LEVEL_REMOTE_NODES = 8,
 	/* Settings.hosts_file. */
 	STATE_LEVEL_HOSTS_FILE = 8,
+	/* A node that knows this level sends its conditions, whatever the level of the state is. */
+	STATE_LEVEL_CONDITIONS = 8,
 };
 
 #endif

@@ -85,5 +85,7 @@ char *finding_service_state(const Pxe__Status *status, const Pxe__ServiceAddress
 	char *ret_text, size_t bytes);
 /* Does the node's clock differ from the cluster's time by enough to report it? */
 bool finding_clock_is_off(const Pxe__NodeStatus *node);
+/* Adds a warning with all conditions of each node that has a fault. */
+void finding_conditions(const Pxe__Status *status, struct findings *list);
 
 #endif

@@ -225,6 +225,21 @@ void check_node(struct check *check, size_t index)
 		check->list->count = first + 1;
 }
 
+void finding_conditions(const Pxe__Status *status, struct findings *list)
+{
+	char conditions[NODE_CONDITIONS_BYTES];
+
+	for (size_t i = 0; i < status->n_nodes && !finding_is_out(status); i++) {
+		const Pxe__NodeStatus *node = status->nodes[i];
+
+		if (node_has_fault(node))
+			finding_add(list, FINDING_WARN, "conditions",
+				ABOUT("node", node->name, CODE(node_conditions)),
+				"node %s has these conditions: %s", node->name,
+				node_conditions_text(node, conditions));
+	}
+}
+
 void check_node_service(struct check *check, const Pxe__NodeStatus *node)
 {
 	Pxe__ServiceMacLack lack = node->service_mac_lack;

@@ -306,6 +306,8 @@ static void check_nodes(struct check *check)
 {
 	for (size_t i = 0; i < check->status->n_nodes; i++)
 		check_node(check, i);
+	if (check->report == FOR_DOCTOR)
+		finding_conditions(check->status, check->list);
 	check_versions(check);
 	check_service(check);
 	check_adverts(check);

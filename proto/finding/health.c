@@ -65,6 +65,7 @@ void health_warnings(const Pxe__Status *status, struct findings *warnings)
 
 	if (sole_copy != NULL)
 		finding_add(warnings, FINDING_WARN, "images", CODE(sole_copy), "%s", sole_copy);
+	finding_conditions(status, warnings);
 	/* A repair takes seconds, so monitoring would otherwise never hear of a failing disk. */
 	add_warnings(status, CODE_NAME(state_repaired), FINDING_WARN, warnings);
 	add_warnings(status, CODE_NAME(pool_blocked), FINDING_WARN, warnings);

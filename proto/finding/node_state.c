@@ -1,6 +1,7 @@
 #include "proto/finding/node_state.h"
 
 #include "proto/base/array.h"
+#include "proto/base/strbuf.h"
 
 #include <string.h>
 
@@ -22,6 +23,35 @@ struct node_class node_class_of(const Pxe__NodeStatus *node)
 		if (strcmp(classes[i].name, node->state) == 0)
 			return classes[i];
 	return (struct node_class){.name = node->state};
+}
+
+char *node_conditions_text(const Pxe__NodeStatus *node, char ret_text[NODE_CONDITIONS_BYTES])
+{
+	struct strbuf text = strbuf_over(ret_text, NODE_CONDITIONS_BYTES);
+
+	for (size_t i = 0; i < node->n_conditions; i++) {
+		const Pxe__NodeCondition *one = node->conditions[i];
+
+		strbuf_item(&text, ", ", "%s%s%s", one->code,
+			one->interface[0] != '\0' ? " on " : "", one->interface);
+	}
+	return ret_text;
+}
+
+bool node_has_fault(const Pxe__NodeStatus *node)
+{
+	for (size_t i = 0; i < node->n_conditions; i++)
+		if (node->conditions[i]->fault)
+			return true;
+	return false;
+}
+
+bool node_is_out_of_service(const Pxe__NodeStatus *node)
+{
+	for (size_t i = 0; i < node->n_conditions; i++)
+		if (node->conditions[i]->out_of_service)
+			return true;
+	return false;
 }
 
 bool node_commits_without(const Pxe__NodeStatus *node, const char *without)

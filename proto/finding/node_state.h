@@ -41,6 +41,13 @@ struct node_class {
 const char *node_state_name(enum node_state state);
 /* A state of a later release, which this one does not know, is good for nothing. */
 struct node_class node_class_of(const Pxe__NodeStatus *node);
+#define NODE_CONDITIONS_BYTES 200
+/* Returns the codes of its conditions, such as "firewall, stands_aside on vlan30", or "". */
+char *node_conditions_text(const Pxe__NodeStatus *node, char ret_text[NODE_CONDITIONS_BYTES]);
+/* These return true if that is so for one of its conditions. */
+bool node_has_fault(const Pxe__NodeStatus *node);
+bool node_is_out_of_service(const Pxe__NodeStatus *node);
+
 /* Does this node help to commit a change while the node `without` is stopped? */
 bool node_commits_without(const Pxe__NodeStatus *node, const char *without);
 /* Is that true of a majority of all voters? */

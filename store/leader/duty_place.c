@@ -73,10 +73,17 @@ static struct duty_leaving *place_leaving(
 	return slot;
 }
 
-static bool place_is_leaving(const struct duty_view *view, const Pxe__Member *member)
+static struct fitness place_fitness(const struct duty_view *view, const Pxe__Member *member)
 {
 	const Pxe__PeerStatus *status = place_status(view, member->id);
-	return member->draining || member->removing || (status != NULL && status->stopping);
+
+	return fitness_of(
+		(status != NULL ? status->conditions : 0) | fitness_conditions_of_member(member));
+}
+
+static bool place_is_leaving(const struct duty_view *view, const Pxe__Member *member)
+{
+	return fitness_is(place_fitness(view, member), FITNESS_DRAINS | FITNESS_ENDS);
 }
 
 /* Who has left, or stays after all. */
@@ -93,7 +100,8 @@ static enum place_ability place_ability_of(
 	struct duty_place *place, const struct duty_view *view, const Pxe__Member *member)
 {
 	const Pxe__PeerStatus *status = place_status(view, member->id);
-	if (member->role != PXE__MEMBER_ROLE__MEMBER_FULL)
+	const struct fitness fitness = place_fitness(view, member);
+	if (FITNESS_HAS(fitness, WITNESS))
 		return PLACE_CANNOT;
 	if (status == NULL)
 		return place_is_unheard(view, member->id) ? PLACE_FINISHES : PLACE_CANNOT;
@@ -104,19 +112,24 @@ static enum place_ability place_ability_of(
 	const struct duty_leaving *leaving = place_leaving(place, view, member->id);
 	uint64_t left_ms = leaving == NULL ? UINT64_MAX : view->now_ms - leaving->since_ms;
 	/* One that stops says both at once; what one that drains said last may be of before. */
-	bool is_old_word = !status->stopping && left_ms < PLACE_SAY_MS;
+	bool is_old_word = !FITNESS_HAS(fitness, STOPPING) && left_ms < PLACE_SAY_MS;
 	bool is_busy = left_ms < PLACE_FINISH_MS && (status->busy > 0 || is_old_word);
 	/* Only a drain has the time to wait for downloads that the move would break. */
-	bool is_needed = status->fragile > 0 && !status->stopping && !member->removing;
+	bool is_needed = status->fragile > 0 && !fitness_is(fitness, FITNESS_ENDS);
 	bool may_finish = place_can_hold(status) && (is_busy || is_needed);
 	return may_finish ? PLACE_FINISHES : PLACE_CANNOT;
+}
+
+bool duty_place_can_inherit(const Pxe__PeerStatus *status, struct fitness fitness)
+{
+	return place_can_hold(status) && !FITNESS_HAS(fitness, WITNESS) &&
+	       !fitness_is(fitness, FITNESS_ENDS);
 }
 
 static bool place_is_last_resort(const struct duty_view *view, const Pxe__Member *member)
 {
 	const Pxe__PeerStatus *status = place_status(view, member->id);
-	return member->role == PXE__MEMBER_ROLE__MEMBER_FULL && !member->removing &&
-	       status != NULL && place_can_hold(status) && !status->stopping;
+	return status != NULL && duty_place_can_inherit(status, place_fitness(view, member));
 }
 
 /* If nobody can. The time that one who drains has to finish begins when somebody else can. */

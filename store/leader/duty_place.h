@@ -24,6 +24,7 @@
 #ifndef STORE_DUTY_PLACE_H
 #define STORE_DUTY_PLACE_H
 
+#include "store/fitness/fitness.h"
 #include "store/leader/duty.h"
 
 /* A member that drains or stops. */
@@ -43,6 +44,8 @@ struct duty_place {
 	uint64_t calm_since_ms;
 };
 
+/* Can the member be given service addresses, if only as a last resort? */
+bool duty_place_can_inherit(const Pxe__PeerStatus *status, struct fitness fitness);
 /* By its status, is the member unable to own this service address? */
 bool duty_place_is_barred(const struct model *model, const Pxe__Member *member,
 	const Pxe__PeerStatus *status, const Pxe__Place *place);

@@ -18,6 +18,7 @@
 #include "proto/msg/peer.pb-c.h"
 #include "store/kv/kv.h"
 #include "store/leader/duty_level.h"
+#include "store/leader/duty_place.h"
 #include "store/model/model.h"
 #include "store/replica/replica_interfaces.h"
 #include "store/transport/transport.h"
@@ -128,6 +129,7 @@ struct replica_member_view {
 	/* Newest; link_mac, version, ended and the lists are borrowed until the next turn, other bytes
 	 * are empty. */
 	Pxe__PeerStatus status;
+	struct fitness fitness;                      /* on its boot interface, as of that status */
 	const struct replica_interfaces *interfaces; /* borrowed likewise; may be NULL */
 	uint64_t match;                              /* leader only: replicated up to here */
 	uint8_t digest[32];
@@ -153,10 +155,17 @@ static inline const Pxe__PeerStatus *replica_status_on(
 				    : replica_interfaces_find(member->interfaces, interface);
 }
 
+static inline struct fitness replica_fitness_on(
+	const struct replica_member_view *member, const char *interface)
+{
+	return replica_interfaces_fitness(member->interfaces, interface, member->fitness);
+}
+
 struct replica_view {
 	uint64_t self, leader; /* leader 0: unknown */
 	uint64_t term, commit, applied, last;
-	bool is_leader; /* and an entry of its own term is committed */
+	uint64_t running_ms; /* since the replica was opened */
+	bool is_leader;      /* and an entry of its own term is committed */
 	/* Leader known and heard from (or we lead with fresh contact to a majority). */
 	bool has_quorum;
 	uint64_t no_quorum_ms; /* for how long it has been without; 0 with */
@@ -170,12 +179,9 @@ struct replica_view {
 	uint64_t word_ms;
 	/* Has applied all that the leader had committed so long ago; UINT64_MAX: not known. */
 	uint64_t fresh_age_ms;
-	/* It serves nothing: its state is not that of the others, or one of the next two is true. */
-	bool diverged;
-	bool withdrawn;      /* it has a fault, and another node can serve [P11] */
-	bool left_behind;    /* for a recovery went on without this node */
+	struct fitness fitness; /* of this node, on its boot interface */
+	bool left_behind;       /* for a recovery went on without this node */
 	bool starting;       /* for about a second, it waits to hear whether it was rolled back */
-	bool state_is_wrong; /* `diverged` for another reason than `withdrawn` */
 	bool cannot_commit;  /* no quorum: its disk, or its followers' disks, store nothing */
 	bool writes_stall;   /* this node's own disk confirms writes late or never */
 	bool refusing;       /* the leader refuses what adds to the state: disks are nearly full */
@@ -185,6 +191,25 @@ struct replica_view {
 	unsigned member_count;
 	struct replica_member_view member[MODEL_MEMBERS_MAX];
 };
+
+/* Must this node do no work for the cluster, because its state is wrong or it has withdrawn? */
+static inline bool replica_is_suspended(const struct replica_view *view)
+{
+	return fitness_is(view->fitness, FITNESS_SUSPENDED);
+}
+
+/* Could another node take this one's service addresses if it stopped? A drained node could. */
+static inline bool replica_has_heir(const struct replica_view *view)
+{
+	for (unsigned i = 0; i < view->member_count; i++) {
+		const struct replica_member_view *other = &view->member[i];
+
+		if (other->id != view->self && other->live &&
+			duty_place_can_inherit(&other->status, other->fitness))
+			return true;
+	}
+	return false;
+}
 
 /* Can the other voters form a quorum without this node? */
 static inline bool replica_others_suffice(const struct replica_view *view)
@@ -274,13 +299,9 @@ void replica_get_level(const struct replica *replica, struct duty_level *ret_lev
 /* This node's reports on its additional interfaces; they are copied, and sent with its status. */
 void replica_set_interfaces(struct replica *replica, Pxe__PeerStatus *const *reports, size_t count);
 
-/* Fill what we tell the others about ourselves (serving, dhcp_per_s, boots, free_bytes, stopping,
- * isolated, reserve_free, held_slots, can_hold, behind, busy, unfiltered, service_mac_lack,
- * link_mac, dns_from_ms, dns_until_ms, dns_trouble, disk_full, segment_*, barred_slots,
- * lacks_address, ip6_disabled, unrouted_subnet; copied).
- * place_serial is told as it is applied at this moment: held_slots must follow no older placement
- * than that.
- * Leaves at once if something changed that others wait for. */
+/* Sets this node's status, which is copied. The replica adds the fields that it knows itself, and its own
+ * conditions to those of the host's detectors. place_serial is sent as it is applied at this moment, so
+ * held_slots must follow no older placement. A change that others wait for is sent at once. */
 void replica_set_status(struct replica *replica, const Pxe__PeerStatus *status);
 
 /* ---- nodes that are half alive [P11] */
@@ -293,7 +314,7 @@ struct replica_signs {
 	bool has_read_errors;
 };
 /* To be called every REPLICA_CHECK_MS. Writes to an idle disk, measures the progress of disk, links
- * and members, and withdraws this node from service or returns it: see replica_progress.c. */
+ * and members, and sets the conditions of a stalled node: see replica_progress.c. */
 void replica_check_progress(struct replica *replica, const struct replica_signs *signs);
 
 /* ---- the node's own journal: durable, not replicated [R2] */

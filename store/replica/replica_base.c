@@ -134,7 +134,7 @@ bool replica_is_mute(const struct replica *r)
 bool replica_is_withheld(const struct replica *r, const Pxe__Envelope *envelope)
 {
 	const bool cannot_write =
-		r->progress.is_withdrawn && r->progress.fault == PXE__NODE_FAULT__NODE_FAULT_WRITES;
+		replica_is_withdrawn(r) && r->progress.fault == PXE__NODE_FAULT__NODE_FAULT_WRITES;
 	return (cannot_write || r->sunk.torn || r->heal.stage == REPLICA_HEAL_EMPTY) &&
 	       (envelope->body_case == PXE__ENVELOPE__BODY_RAFT ||
 		       envelope->body_case == PXE__ENVELOPE__BODY_SNAPSHOT_CHUNK);

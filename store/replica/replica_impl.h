@@ -48,7 +48,8 @@
  *   replica_read_index.c   was our state the newest after a request came?
  *   replica_served.c       waiting until all nodes serve a change
  *   replica_links.c        members that are not heard, lose packets or lag
- *   replica_progress.c     this node's faults, and its withdrawal from service
+ *   replica_progress.c     detects that this node is stalled
+ *   replica_fitness.c      the conditions of all nodes, and whether this one yields
  *   replica_pair.c         the survivor of a pair takes over
  *   replica_view.c         what the user may see
  *
@@ -333,7 +334,7 @@ struct replica_progress {
 	uint64_t awake_ms; /* the process has run without a pause since then */
 	struct replica_symptom writes, reads, read_errors, descriptors;
 	Pxe__NodeFault fault;
-	bool is_withdrawn;
+	uint64_t conditions;
 	uint32_t write_ms; /* PeerStatus.write_ms */
 	uint64_t commit,
 		commit_ms; /* leader: its commit index, and since when entries wait there */
@@ -561,6 +562,11 @@ struct replica {
 	struct replica_roster roster;
 	struct duty_place place;
 	Pxe__PeerStatus status; /* set by the user; without pointers */
+	bool has_status;
+	bool had_quorum;         /* in this process */
+	bool is_suspended;       /* FITNESS_SUSPENDED, at the last step */
+	uint64_t decided;        /* by fitness_decide(), on the boot interface */
+	uint64_t fitness_digest; /* of this node's conditions on all interfaces */
 	char version[32];
 	uint8_t link_mac[16];
 	struct replica_interfaces interfaces;
@@ -594,9 +600,9 @@ struct replica {
 	struct upgrade_risks risks; /* of the last complete search */
 	uint64_t risks_ms;          /* when that ended */
 	struct {
-		uint64_t leader, term;
+		uint64_t leader, term, fitness_digest;
 		uint32_t live;
-		bool is_leader, quorum, diverged, starting;
+		bool is_leader, quorum, starting;
 	} seen; /* what on_view was last told of */
 	char alarm[REPLICA_ALARMS_MAX][256];
 	const char *alarm_code[REPLICA_ALARMS_MAX];
@@ -805,7 +811,8 @@ void replica_install_on_durable(struct replica *r);
 void replica_install_fini(struct replica *r);
 
 /* replica_member.c */
-void replica_member_own_status(const struct replica *r, Pxe__PeerStatus *status); /* no clocks */
+struct fitness replica_member_own_status(
+	const struct replica *r, bool has_quorum, Pxe__PeerStatus *status); /* no clocks */
 void replica_member_connect(struct replica *r); /* peers follow the model's members */
 /* False: it does not count. */
 bool replica_member_on_status(
@@ -1007,6 +1014,20 @@ void replica_links_check(struct replica *r);
 bool replica_links_hear(const struct replica *r, const struct replica_member *member);
 bool replica_links_are_all_lossy(const struct replica *r); /* and there are at least two */
 uint64_t replica_lag_ms(const struct replica *r, const struct replica_lag *lag, uint64_t applied);
+
+/* replica_fitness.c */
+/* For how long this node has had no quorum, which must be the case. */
+uint64_t replica_no_quorum_ms(const struct replica *r);
+/* Returns this node's fitness on its boot interface, and writes it into the status. */
+struct fitness replica_fitness_fill_status(
+	const struct replica *r, bool has_quorum, Pxe__PeerStatus *status);
+/* Call it when the member's status and its reports on interfaces are stored. */
+void replica_fitness_on_status(const struct replica *r, struct replica_member *member);
+struct fitness replica_fitness_of_member(
+	const struct replica *r, const struct replica_member *member);
+/* Call it whenever a condition of any node may have changed. */
+void replica_fitness_step(struct replica *r);
+bool replica_is_withdrawn(const struct replica *r);
 
 /* replica_view.c */
 void replica_view_tick(struct replica *r);

@@ -38,3 +38,14 @@ const Pxe__PeerStatus *replica_interfaces_find(
 			return &interfaces->item[i].status;
 	return &empty;
 }
+
+struct fitness replica_interfaces_fitness(
+	const struct replica_interfaces *interfaces, const char *name, struct fitness boot)
+{
+	if (name[0] == '\0')
+		return boot;
+	const Pxe__PeerStatus *report = replica_interfaces_find(interfaces, name);
+
+	return fitness_of((boot.conditions & CONDITIONS_OF_NODE) |
+			  (report != &empty ? report->conditions : CONDITION_BIT(NO_INTERFACE)));
+}

@@ -5,6 +5,7 @@
 
 #include "proto/msg/msg_interface.h"
 #include "proto/msg/peer.pb-c.h"
+#include "store/fitness/fitness.h"
 
 /* All zero: empty. It points into itself, so it must not be moved. */
 struct replica_interfaces {
@@ -22,5 +23,8 @@ void replica_interfaces_set(
 /* An empty report, whose `interface` is "", if there is none. `interfaces` may be NULL. */
 const Pxe__PeerStatus *replica_interfaces_find(
 	const struct replica_interfaces *interfaces, const char *name);
+/* The member's fitness on an interface, given that on its boot interface, whose name is "". */
+struct fitness replica_interfaces_fitness(
+	const struct replica_interfaces *interfaces, const char *name, struct fitness boot);
 
 #endif

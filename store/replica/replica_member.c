@@ -153,95 +153,34 @@ void replica_set_status(struct replica *r, const Pxe__PeerStatus *status)
 {
 	assert(r != NULL && status != NULL);
 	uint64_t place_serial = model_place_serial(r->model);
-	if (status->stopping != r->status.stopping || status->serving != r->status.serving ||
-		status->isolated != r->status.isolated ||
-		status->https_port != r->status.https_port ||
-		status->held_slots != r->status.held_slots ||
-		status->segment_evidence != r->status.segment_evidence ||
-		status->barred_slots != r->status.barred_slots ||
-		status->barred_additional_slots != r->status.barred_additional_slots ||
-		status->can_hold != r->status.can_hold || place_serial != r->status.place_serial)
+	const Pxe__PeerStatus last = r->status;
+
+	if (status->stopping != last.stopping || status->isolated != last.isolated ||
+		status->https_port != last.https_port || status->held_slots != last.held_slots ||
+		status->segment_evidence != last.segment_evidence ||
+		status->barred_slots != last.barred_slots ||
+		status->barred_additional_slots != last.barred_additional_slots ||
+		status->can_hold != last.can_hold || place_serial != last.place_serial)
 		r->status_due = true;
 	snprintf(r->version, sizeof r->version, "%s",
 		status->version == NULL ? "" : status->version);
-	r->status.serving = status->serving;
-	r->status.dhcp_per_s = status->dhcp_per_s;
-	r->status.boots = status->boots;
-	r->status.free_bytes = status->free_bytes;
-	r->status.disk_full = status->disk_full;
-	r->status.stopping = status->stopping;
-	r->status.isolated = status->isolated;
-	r->status.reserve_free = status->reserve_free;
-	r->status.images_need = status->images_need;
-	r->status.images_room = status->images_room;
-	r->status.images_inodes = status->images_inodes;
-	r->status.images_errno = status->images_errno;
-	r->status.images_unfetched = status->images_unfetched;
-	r->status.held_slots = status->held_slots;
+	r->status = *status;
+	r->has_status = true;
 	r->status.place_serial = place_serial;
-	r->status.can_hold = status->can_hold;
-	r->status.can_hold_additional = status->can_hold_additional;
-	r->status.barred_additional_slots = status->barred_additional_slots;
-	r->status.busy = status->busy;
-	r->status.downloads = status->downloads;
-	r->status.waiting = status->waiting;
-	r->status.saturated = status->saturated;
-	r->status.backlog_bytes = status->backlog_bytes;
-	r->status.capacity_bytes_per_s = status->capacity_bytes_per_s;
-	r->status.fragile = status->fragile;
-	r->status.unfiltered = status->unfiltered;
-	r->status.behind = status->behind;
-	r->status.service_mac_lack = status->service_mac_lack;
-	r->status.segment_weight = status->segment_weight;
-	r->status.segment_evidence = status->segment_evidence;
-	r->status.unserved_port6 = status->unserved_port6;
-	r->status.segment_unheard = status->segment_unheard;
-	r->status.barred_slots = status->barred_slots;
-	r->status.lacks_address = status->lacks_address;
-	r->status.is_routed = status->is_routed;
-	r->status.link_silent = status->link_silent;
-	r->status.lost_frame_bytes = status->lost_frame_bytes;
-	r->status.lost_frame_peer = status->lost_frame_peer;
-	r->status.lost_frame_suspect = status->lost_frame_suspect;
-	r->status.firewall_ports = status->firewall_ports;
-	r->status.firewall_source = status->firewall_source;
-	r->status.firewall_ports6 = status->firewall_ports6;
-	r->status.unconnected_peer = status->unconnected_peer;
-	r->status.unconnected_is_deaf = status->unconnected_is_deaf;
-	r->status.beacons_unheard = status->beacons_unheard;
-	r->status.service_probes_passed = status->service_probes_passed;
-	r->status.service_probes_failed = status->service_probes_failed;
-	r->status.own_probes_passed = status->own_probes_passed;
-	r->status.own_probes_failed = status->own_probes_failed;
-	r->status.pathless_subnet = status->pathless_subnet;
-	r->status.has_path_for = status->has_path_for;
-	r->status.serve_fault = status->serve_fault;
-	r->status.failed_probes = status->failed_probes;
-	r->status.busy_tftp_port = status->busy_tftp_port;
-	r->status.busy_http_port = status->busy_http_port;
-	r->status.advert_state = status->advert_state;
-	r->status.advert_link = status->advert_link;
-	r->status.adverts_unheard = status->adverts_unheard;
-	r->status.router = status->router;
-	r->status.router_traits = status->router_traits;
-	r->status.other_router = status->other_router;
-	r->status.other_router_traits = status->other_router_traits;
-	r->status.dhcp6_relayed = status->dhcp6_relayed;
-	r->status.ip6_disabled = status->ip6_disabled;
-	r->status.unrouted_subnet = status->unrouted_subnet;
-	r->status.kernel_lacks = status->kernel_lacks;
-	r->status.neighbours_max = status->neighbours_max;
-	r->status.neighbours6_max = status->neighbours6_max;
-	r->status.https_port = status->https_port;
-	r->status.https_fault = status->https_fault;
-	r->status.dns_from_ms = status->dns_from_ms;
-	r->status.dns_until_ms = status->dns_until_ms;
-	r->status.dns_trouble = status->dns_trouble;
-	if (status->link_mac.len <= sizeof r->link_mac) {
-		r->status.link_mac = (ProtobufCBinaryData){status->link_mac.len, r->link_mac};
-		if (status->link_mac.len > 0)
-			memcpy(r->link_mac, status->link_mac.data, status->link_mac.len);
+	r->status.link_mac = (ProtobufCBinaryData){0, r->link_mac};
+	if (status->link_mac.len > 0 && status->link_mac.len <= sizeof r->link_mac) {
+		r->status.link_mac.len = status->link_mac.len;
+		memcpy(r->link_mac, status->link_mac.data, status->link_mac.len);
 	}
+	/* These have functions of their own, or are the replica's. */
+	r->status.overload = last.overload;
+	r->status.holds_results = last.holds_results;
+	r->status.serving_copy_mac = last.serving_copy_mac;
+	r->status.fenced_copy_mac = last.fenced_copy_mac;
+	r->status.is_fenced_copy = last.is_fenced_copy;
+	r->status.left_epoch = last.left_epoch;
+	r->status.wall_synchronised = last.wall_synchronised;
+	replica_fitness_step(r);
 }
 
 void replica_set_overload(struct replica *r, uint32_t overload)
@@ -249,7 +188,8 @@ void replica_set_overload(struct replica *r, uint32_t overload)
 	r->status.overload = overload;
 }
 
-void replica_member_own_status(const struct replica *r, Pxe__PeerStatus *status)
+struct fitness replica_member_own_status(
+	const struct replica *r, bool has_quorum, Pxe__PeerStatus *status)
 {
 	*status = r->status;
 	status->version = (char *)r->version;
@@ -275,8 +215,7 @@ void replica_member_own_status(const struct replica *r, Pxe__PeerStatus *status)
 	status->n_unheard = r->progress.unheard.count;
 	status->lossy = (uint64_t *)r->progress.lossy.id;
 	status->n_lossy = r->progress.lossy.count;
-	/* Nodes of every release take over from one that says it is stopping. */
-	status->stopping = status->stopping || r->progress.is_withdrawn;
+	return replica_fitness_fill_status(r, has_quorum, status);
 }
 
 static void member_fill_status(struct replica *r, Pxe__PeerStatus *status)
@@ -285,7 +224,7 @@ static void member_fill_status(struct replica *r, Pxe__PeerStatus *status)
 	/* Two system calls: once a status, not for each view. */
 	uint64_t wall_ms = replica_clock_own_ms(r);
 	uint64_t heading_ms = cluster_time_heading(&r->time, r->now_ms);
-	replica_member_own_status(r, status);
+	(void)replica_member_own_status(r, replica_fresh_has_quorum(r), status);
 	status->wall_ms = wall_ms;
 	status->cluster_ms = r->time.known ? heading_ms : 0;
 	status->least_ms = r->time.known ? 0 : heading_ms;
@@ -343,6 +282,7 @@ void replica_tell_end(struct replica *r, const char *why)
 	status.ended = event_text_clean(why, text, sizeof text);
 	status.stopping = true;
 	status.serving = false;
+	status.conditions |= CONDITION_BIT(STOPPING);
 	for (unsigned i = 0; i < REPLICA_MEMBERS; i++)
 		if (r->member[i].id != 0)
 			member_tell(r, &r->member[i], &status);

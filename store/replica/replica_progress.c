@@ -1,15 +1,11 @@
 /* store/replica/replica_progress.c: a node that runs but makes no progress counts as failed [P11].
  *
- *            a symptom lasts REPLICA_STALL_MS            another node can serve
- *   SOUND -----------------------------------> FAULTY <------------------------> WITHDRAWN
- *     ^                                           |        no other node can          |
- *     +---------- no symptom for PROGRESS_RECOVER_MS ---------------------------------+
+ * A symptom that lasts REPLICA_STALL_MS becomes a condition, which ends after PROGRESS_RECOVER_MS without
+ * the symptom. fitness_decide() says whether the node withdraws. If all nodes share one slow storage
+ * system, none does, because slow service is better than none.
  *
- * FAULTY only reports its fault. It is the last resort, as when all nodes share one slow storage
- * system, and slow service is better than none.
- *
- * WITHDRAWN answers no DHCP, owns no service address and does not lead. If the fault is in its
- * writes, it also neither sends nor accepts Raft messages. To Raft and to the lease rules that is a
+ * A node that has withdrawn answers no DHCP, owns no service address and does not lead. If the fault is
+ * in its writes, it also neither sends nor accepts Raft messages. To Raft and to the lease rules that is a
  * partition, so they need no new argument [P1]: the others elect a leader, or, if they are no
  * majority, are isolated. With any other fault it keeps its vote.
  */
@@ -110,24 +106,18 @@ static void progress_probe(struct replica *r)
 
 /* ---- consequences */
 
-/* With or without a quorum. */
-static bool progress_can_serve(const struct replica *r, const struct replica_member *member)
+/* Even a node that serves machines worse than this one may be a better leader. */
+static bool progress_has_better_leader(const struct replica *r)
 {
-	const Pxe__Member *record = model_member(r->model, member->id);
-	const Pxe__PeerStatus *status = &member->status;
+	for (unsigned i = 0; i < REPLICA_MEMBERS; i++) {
+		if (!r->member[i].live)
+			continue;
+		const struct fitness other = replica_fitness_of_member(r, &r->member[i]);
 
-	return replica_links_hear(r, member) && member->has_status && record != NULL &&
-	       record->role == PXE__MEMBER_ROLE__MEMBER_FULL && !record->removing &&
-	       status->fault == PXE__NODE_FAULT__NODE_FAULT_NONE && !status->stopping &&
-	       !status->differs && status->owed == 0 && status->applied > 0 &&
-	       status->barred_slots == 0;
-}
-
-static bool progress_has_heir(const struct replica *r)
-{
-	for (unsigned i = 0; i < REPLICA_MEMBERS; i++)
-		if (progress_can_serve(r, &r->member[i]))
+		if (!FITNESS_HAS(other, WITNESS) &&
+			!fitness_is(other, FITNESS_STALLED | FITNESS_SUSPENDED | FITNESS_ENDS))
 			return true;
+	}
 	return false;
 }
 
@@ -143,6 +133,20 @@ static bool progress_is_recovering(const struct replica *r, Pxe__NodeFault fault
 		if (symptoms[i]->is_fault && symptoms[i]->seen_ms == r->now_ms)
 			return false;
 	return fault != PXE__NODE_FAULT__NODE_FAULT_NETWORK;
+}
+
+static uint64_t progress_conditions(const struct replica *r)
+{
+	const struct replica_progress *progress = &r->progress;
+
+	if (progress->fault != PXE__NODE_FAULT__NODE_FAULT_NONE && !replica_is_withdrawn(r) &&
+		progress_is_recovering(r, progress->fault))
+		return CONDITION_BIT(RECOVERING);
+	return CONDITION_IF(progress->writes.is_fault, WRITES_STALL) |
+	       CONDITION_IF(progress->reads.is_fault, READS_HANG) |
+	       CONDITION_IF(progress->read_errors.is_fault, READ_ERRORS) |
+	       CONDITION_IF(progress->descriptors.is_fault, NO_DESCRIPTORS) |
+	       CONDITION_IF(progress->fault == PXE__NODE_FAULT__NODE_FAULT_NETWORK, PACKET_LOSS);
 }
 
 /* This covers the stalls after which no node withdraws: that of a last resort, and that of a node
@@ -183,15 +187,12 @@ void replica_check_progress(struct replica *r, const struct replica_signs *signs
 	progress->checked_ms = r->now_ms;
 	replica_links_check(r);
 
-	Pxe__NodeFault fault = progress_find_fault(r, signs);
-	bool is_withdrawn = fault != PXE__NODE_FAULT__NODE_FAULT_NONE && progress_has_heir(r) &&
-			    (progress->is_withdrawn || !progress_is_recovering(r, fault));
-
-	if (fault != progress->fault || is_withdrawn != progress->is_withdrawn)
-		r->status_due = true;
-	progress->fault = fault;
-	progress->is_withdrawn = is_withdrawn;
-	if (is_withdrawn && r->raft.role == RAFT_LEADER)
+	progress->fault = progress_find_fault(r, signs);
+	progress->conditions = progress_conditions(r);
+	replica_fitness_step(r);
+	if (r->raft.role == RAFT_LEADER &&
+		fitness_is(fitness_of(progress->conditions), FITNESS_YIELDS) &&
+		(replica_is_withdrawn(r) || progress_has_better_leader(r)))
 		replica_duty_hand_over(r, DUTY_HEIR_ANY);
 	progress_check_commits(r);
 	progress_time_votes(r);

@@ -40,7 +40,7 @@ enum replica_outcome replica_propose(struct replica *r, Pxe__Command *command, u
 	if (r->closing || r->raft.leader == 0 || r->sunk.is_replaced)
 		return REPLICA_NO_QUORUM;
 	/* A follower whose writes hang starts no election, so it remembers a leader that is gone. */
-	if (r->progress.is_withdrawn && !replica_fresh_has_quorum(r))
+	if (replica_is_withdrawn(r) && !replica_fresh_has_quorum(r))
 		return REPLICA_NO_QUORUM;
 	if (replica_room_refuses(r, command))
 		return REPLICA_NO_SPACE;

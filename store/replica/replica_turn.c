@@ -45,6 +45,7 @@ void replica_on_message(void *replica, uint64_t from, const Pxe__Envelope *envel
 		replica_receipt_hold(member, envelope);
 		replica_interfaces_set(
 			&member->interfaces, envelope->interfaces, envelope->n_interfaces);
+		replica_fitness_on_status(r, member);
 		replica_read_index_on_status(r, member);
 		break;
 	case PXE__ENVELOPE__BODY_ROSTER: replica_roster_on_message(r, envelope->roster); break;

@@ -15,15 +15,15 @@ static void view_fill_conf(const struct replica *r, struct replica_member_view *
 	}
 }
 
-static void view_fill_self(
-	const struct replica *r, uint64_t real_ms, struct replica_member_view *view)
+static void view_fill_self(const struct replica *r, bool has_quorum, uint64_t real_ms,
+	struct replica_member_view *view)
 {
 	const struct replica_digest *digest = replica_newest_digest(r);
 	memset(view, 0, sizeof *view);
 	view->id = r->config.self;
 	view->live = view->is_steady = true;
 	view->lag_ms = replica_lag_ms(r, &r->progress.lag, r->applied.index);
-	replica_member_own_status(r, &view->status);
+	view->fitness = replica_member_own_status(r, has_quorum, &view->status);
 	view->interfaces = &r->interfaces;
 	view->match = r->raft.stored;
 	view->status.wall_ms = r->config.env->now_wall_ms(r->config.env->ctx);
@@ -46,6 +46,7 @@ static void view_fill_member(const struct replica *r, const struct replica_membe
 		member->status.wall_ms <= CLUSTER_TIME_MAX_MS)
 		view->clock_offset_ms = (int64_t)(member->status.wall_ms + age_ms - real_ms);
 	view->live = member->live;
+	view->fitness = replica_fitness_of_member(r, member);
 	view->lag_ms = replica_lag_ms(r, &member->lag, member->status.applied);
 	view->is_steady = member->link.heard_since_ms != 0 &&
 			  r->now_ms - member->link.heard_since_ms >= REPLICA_SILENCE_MS;
@@ -62,21 +63,9 @@ static void view_fill_member(const struct replica *r, const struct replica_membe
 	memcpy(view->digest, member->digest, sizeof view->digest);
 }
 
-static bool view_state_is_wrong(const struct replica *r)
-{
-	return replica_repair_is_silent(r) || replica_former_is_left(r) ||
-	       replica_rollback_is_silent(r);
-}
-
-static bool view_is_silent(const struct replica *r)
-{
-	return r->progress.is_withdrawn || view_state_is_wrong(r);
-}
-
 void replica_get_view(const struct replica *r, struct replica_view *ret_view)
 {
 	assert(r != NULL && ret_view != NULL);
-	uint64_t now_ms = r->config.env->now_boot_ms(r->config.env->ctx);
 	/* This runs for each packet, and most of the array of members stays unused. */
 	memset(ret_view, 0, offsetof(struct replica_view, member));
 	ret_view->self = r->config.self;
@@ -84,16 +73,14 @@ void replica_get_view(const struct replica *r, struct replica_view *ret_view)
 	ret_view->term = r->raft.term;
 	ret_view->commit = r->raft.commit;
 	ret_view->applied = r->applied.index;
+	ret_view->running_ms = r->now_ms - r->opened_ms;
 	ret_view->last = r->raft.last;
 	ret_view->is_leader = replica_leads(r);
 	ret_view->has_quorum = replica_fresh_has_quorum(r);
 	ret_view->fresh = replica_is_fresh(r);
 	ret_view->fresh_age_ms = replica_fresh_age_ms(r);
 	ret_view->word_ms = replica_read_index_ms(r);
-	ret_view->diverged = view_is_silent(r);
-	ret_view->withdrawn = r->progress.is_withdrawn;
 	ret_view->starting = r->receipts.is_awaited;
-	ret_view->state_is_wrong = view_state_is_wrong(r);
 	ret_view->cannot_commit = replica_fresh_cannot_commit(r);
 	ret_view->writes_stall = r->progress.writes.is_fault;
 	ret_view->left_behind = replica_former_is_left(r);
@@ -102,12 +89,12 @@ void replica_get_view(const struct replica *r, struct replica_view *ret_view)
 	ret_view->healing = r->heal.stage != REPLICA_HEAL_SOUND;
 	ret_view->dropped = r->dropped;
 	ret_view->time_known = replica_clock_known(r, &ret_view->time_error_ms);
-	/* The tick notes when it was lost; a process that was stopped may not have ticked yet. */
 	if (!ret_view->has_quorum)
-		ret_view->no_quorum_ms =
-			r->no_quorum_since_ms == 0 ? 1 : now_ms - r->no_quorum_since_ms + 1;
+		ret_view->no_quorum_ms = replica_no_quorum_ms(r);
 	uint64_t real_ms = replica_real_ms(r);
-	view_fill_self(r, real_ms, &ret_view->member[ret_view->member_count++]);
+	view_fill_self(
+		r, ret_view->has_quorum, real_ms, &ret_view->member[ret_view->member_count++]);
+	ret_view->fitness = ret_view->member[0].fitness;
 	for (unsigned i = 0; i < REPLICA_MEMBERS && ret_view->member_count < MODEL_MEMBERS_MAX;
 		i++) {
 		if (r->member[i].id != 0)
@@ -131,17 +118,17 @@ bool replica_view_changed(struct replica *r)
 	for (unsigned i = 0; i < REPLICA_MEMBERS; i++)
 		live |= (uint32_t)(r->member[i].live ? 1u << i : 0u);
 	bool is_leader = replica_leads(r), quorum = replica_fresh_has_quorum(r);
-	bool silent = view_is_silent(r);
+	replica_fitness_step(r);
 	bool changed = r->seen.leader != r->raft.leader || r->seen.term != r->raft.term ||
 		       r->seen.live != live || r->seen.is_leader != is_leader ||
-		       r->seen.quorum != quorum || r->seen.diverged != silent ||
+		       r->seen.quorum != quorum || r->seen.fitness_digest != r->fitness_digest ||
 		       r->seen.starting != r->receipts.is_awaited || r->applied.members_changed;
 	r->seen.leader = r->raft.leader;
 	r->seen.term = r->raft.term;
 	r->seen.live = live;
 	r->seen.is_leader = is_leader;
 	r->seen.quorum = quorum;
-	r->seen.diverged = silent;
+	r->seen.fitness_digest = r->fitness_digest;
 	r->seen.starting = r->receipts.is_awaited;
 	return changed;
 }

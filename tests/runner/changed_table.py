@@ -106,6 +106,7 @@ ROWS: dict[str, list[str]] = {
     "proto/yaml/": ["corpus/site", "unit/ctl/site/", *lab("site refused")],
 
     "store/blob/": [*IMAGES, *lab("push_power")],
+    "store/fitness/": ["unit/store/replica/", "unit/store/leader/", *SIM, *lab("fitness drain faults_node faults_network faults_outcome")],
     "store/kv/": ["unit/store/replica/", *lab("healing durable golden backup moved")],
     "store/leader/": [*CLUSTER, *lab("drain time")],
     "store/model/": ["unit/node/", "unit/store/plan/", "unit/store/leader/", "golden/", "corpus/command", *SIM, *lab("config site golden differ")],

@@ -113,7 +113,7 @@ function(unit_tests top)
 endfunction()
 
 foreach(folder proto/base proto/wire proto/template proto/download proto/msg proto/rule proto/cred proto/finding proto/host
-    store/raft store/plan store/leader store/kv store/transport store/replica store/blob node node/agent ctl)
+    store/raft store/fitness store/plan store/leader store/kv store/transport store/replica store/blob node node/agent ctl)
   cmake_path(GET folder FILENAME library)
   unit_tests(${folder} pxe_${library})
 endforeach()

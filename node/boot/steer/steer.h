@@ -27,7 +27,7 @@ struct steer_node {
 	uint64_t id;
 	uint64_t incarnation; /* of its process; 0: it does not run */
 	bool serves;          /* it takes machines now */
-	bool has_fault;       /* it has one that it knows itself (PeerStatus.serve_fault) */
+	bool has_fault;       /* it has one that it knows itself (FITNESS_AVOIDED) */
 	bool owns_address;
 	bool is_excused; /* what fails now says nothing about it, as when events are missed */
 };

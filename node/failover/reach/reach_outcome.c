@@ -104,6 +104,21 @@ static void judge_probes(struct reach_outcome *outcome, const struct reach_evide
 	}
 }
 
+static uint64_t probe_conditions(const struct reach_outcome *outcome)
+{
+	if (outcome->failed == 0)
+		return 0;
+	if (outcome->rounds >= pause_rounds(outcome))
+		return CONDITION_BIT(ON_TRIAL);
+	if (outcome->probe_fault == PXE__SERVE_FAULT__SERVE_FAULT_ENSLAVED)
+		return CONDITION_BIT(ENSLAVED);
+	if ((outcome->failed & reach_kinds_of_family(false)) == 0)
+		return CONDITION_BIT(PROBES_FAIL_IP6);
+	return outcome->probe_fault == PXE__SERVE_FAULT__SERVE_FAULT_SERVICE_ADDRESS
+		       ? CONDITION_BIT(ADDRESS_FILTER)
+		       : CONDITION_BIT(PROBES_FAIL);
+}
+
 void reach_outcome_step(struct reach_outcome *outcome, const struct reach_evidence *evidence)
 {
 	judge_probes(outcome, evidence);
@@ -115,7 +130,8 @@ void reach_outcome_step(struct reach_outcome *outcome, const struct reach_eviden
 	const bool lacks_path = outcome->pathless_rounds == REACH_CONFIRM_ROUNDS;
 
 	outcome->fault = lacks_path ? evidence->path_fault : outcome->probe_fault;
-	outcome->stands_aside = (lacks_path && evidence->substitute_has_path) ||
-				((outcome->failed & evidence->substitute_kinds) != 0 &&
-					outcome->rounds < pause_rounds(outcome));
+	outcome->conditions =
+		probe_conditions(outcome) |
+		CONDITION_IF(outcome->fault == PXE__SERVE_FAULT__SERVE_FAULT_NO_ROUTE, NO_ROUTE) |
+		CONDITION_IF(outcome->fault == PXE__SERVE_FAULT__SERVE_FAULT_RP_FILTER, RP_FILTER);
 }

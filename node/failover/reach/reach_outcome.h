@@ -5,7 +5,7 @@
  *     ^                                            |       probes fail again          |
  *     +--------- probes pass, or prove to be wrong +----------------------------------+
  *
- * FAULTY stands aside while there is a substitute. It then has no service address at which a probe
+ * FAULTY stands aside while there is a better node. It then has no service address at which a probe
  * could pass. Unless its own address shows the fault too, it must therefore take one again ON TRIAL.
  * The fault is reported in both states, and machines are sent to other nodes.
  */
@@ -13,6 +13,7 @@
 #define NODE_FAILOVER_REACH_REACH_OUTCOME_H
 
 #include "proto/msg/peer.pb-c.h"
+#include "store/fitness/fitness.h"
 
 #include <stdbool.h>
 
@@ -47,19 +48,18 @@ struct reach_seen {
 struct reach_evidence {
 	struct reach_seen seen;
 	struct reach_result elsewhere; /* at any other node */
-	unsigned substitute_kinds;     /* pass at a node that can take over */
 	unsigned refuted; /* machines get through in these ways, whatever the probes say */
 	unsigned missed;  /* a machine has failed in their family, and succeeded elsewhere */
 	bool is_excused;  /* the port is full, or another finding explains failed probes */
 	bool is_enslaved;
 	Pxe__ServeFault path_fault; /* concerning PeerStatus.pathless_subnet */
-	bool other_has_path, substitute_has_path;
+	bool other_has_path;
 };
 
 /* All zero at the start. */
 struct reach_outcome {
 	Pxe__ServeFault fault;
-	bool stands_aside;
+	uint64_t conditions;
 	bool is_passing; /* it is probed, and no probe fails */
 	unsigned failed; /* PeerStatus.failed_probes */
 	Pxe__ServeFault probe_fault;

@@ -22,8 +22,8 @@ static uint64_t confirmed_peer(const struct reach_sign *sign)
 static bool has_only_beacons(
 	const struct reach_peer *peer, const struct replica_member_view *member, uint64_t now_ms)
 {
-	return peer->heard_ms != 0 && now_ms - peer->heard_ms < RECENT_MS && peer->said.is_fit &&
-	       member->heard_ms_ago >= REPLICA_SILENCE_MS;
+	return peer->heard_ms != 0 && now_ms - peer->heard_ms < RECENT_MS &&
+	       peer->said.rank < FITNESS_IMPAIRED && member->heard_ms_ago >= REPLICA_SILENCE_MS;
 }
 
 /* Releases that do not state write_ms send no beacons. A split segment has a finding of its own. */
@@ -35,14 +35,29 @@ static bool has_no_beacons(
 	       member->status.segment_unheard == 0;
 }
 
+/* A beacon counts only if it is clearly newer than the status, because it is read up to a round late. */
+static void note_rank(struct reach_paths *paths, const struct reach_peer *peer,
+	const struct replica_member_view *member, uint64_t now_ms)
+{
+	const uint32_t rank = peer->said.rank < FITNESS_FENCED ? peer->said.rank : FITNESS_FENCED;
+
+	if (reach_peer_is_heard(peer, now_ms) &&
+		now_ms - peer->heard_ms + 3 * REACH_ROUND_MS / 2 < member->heard_ms_ago &&
+		(paths->beacon_rank == 0 || 1 + rank < paths->beacon_rank))
+		paths->beacon_rank = 1 + rank;
+}
+
 void reach_paths_step(struct reach_paths *paths, const struct reach_peers *peers,
 	const struct replica_view *view, uint64_t now_ms)
 {
 	uint64_t only_beacons = 0, no_beacons = 0;
 
+	paths->beacon_rank = 0;
 	for (unsigned i = 0; i < view->member_count; i++) {
 		const struct reach_peer *peer = reach_peers_find(peers, view->member[i].id);
 
+		if (peer != NULL)
+			note_rank(paths, peer, &view->member[i], now_ms);
 		if (peer != NULL && has_only_beacons(peer, &view->member[i], now_ms)) {
 			only_beacons = peer->id;
 			paths->is_deaf = peer->said.sent_bytes[NODE_SIZE_STANDARD] == 0;
@@ -58,5 +73,6 @@ void reach_paths_fill_status(const struct reach_paths *paths, Pxe__PeerStatus *s
 {
 	status->unconnected_peer = confirmed_peer(&paths->only_beacons);
 	status->unconnected_is_deaf = status->unconnected_peer != 0 && paths->is_deaf;
+	status->beacon_rank = paths->beacon_rank;
 	status->beacons_unheard = confirmed_peer(&paths->no_beacons);
 }

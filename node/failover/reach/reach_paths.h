@@ -17,13 +17,14 @@ struct reach_sign {
 /* All zero at the start. */
 struct reach_paths {
 	struct reach_sign only_beacons, no_beacons;
-	bool is_deaf; /* the peer of `only_beacons` receives none from this node */
+	bool is_deaf;         /* the peer of `only_beacons` receives none from this node */
+	uint32_t beacon_rank; /* as in PeerStatus */
 };
 
 /* Call it in each round. */
 void reach_paths_step(struct reach_paths *paths, const struct reach_peers *peers,
 	const struct replica_view *view, uint64_t now_ms);
-/* Fills unconnected_* and beacons_unheard. */
+/* Fills unconnected_*, beacon_rank and beacons_unheard. */
 void reach_paths_fill_status(const struct reach_paths *paths, Pxe__PeerStatus *status);
 
 #endif

@@ -131,7 +131,6 @@ struct reach_verdict reach_peers_judge(
 	for (size_t i = 0; i < peers->count; i++) {
 		const struct reach_peer *peer = &peers->peer[i];
 
-		verdict.has_substitute |= reach_peer_is_heard(peer, now_ms) && peer->said.is_fit;
 		for (unsigned size = 0; size < NODE_SIZES; size++)
 			if (missed_of(peer, size, now_ms) < MISSED_UNKNOWN &&
 				peer->said.sent_bytes[size] > verdict.proven_bytes)

@@ -35,7 +35,6 @@ struct reach_verdict {
 	uint16_t doubted_bytes;      /* the smallest size that is lost, or may soon be; 0: none */
 	uint16_t lost_bytes;         /* 0: none */
 	uint64_t lost_peer, suspect; /* members; 0: none, or not known */
-	bool has_substitute;         /* a peer says that it can serve machines */
 };
 
 /* These are the other serving members from now on. */

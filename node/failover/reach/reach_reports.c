@@ -1,26 +1,11 @@
 #include "node/failover/reach/reach_reports.h"
 
-#include "store/model/lookup/lookup_interface.h"
-
 #include <assert.h>
 
 _Static_assert(MODEL_MEMBERS_MAX <= 64 / REACH_KIND_BITS, "the results fit into PeerStatus");
 
-bool reach_reports_can_take_over(
-	const struct replica_member_view *member, const char *additional, bool needs_addresses)
-{
-	const Pxe__PeerStatus *status = replica_status_on(member, additional);
-
-	return member->status.serving && status->serving &&
-	       (status->can_hold || !needs_addresses) &&
-	       member->status.fault == PXE__NODE_FAULT__NODE_FAULT_NONE &&
-	       status->serve_fault == PXE__SERVE_FAULT__SERVE_FAULT_NONE &&
-	       (status->firewall_ports | status->firewall_ports6) == 0 &&
-	       status->lost_frame_suspect != member->id;
-}
-
-static struct reach_member read_member(const struct model *model, const struct replica_view *view,
-	const char *additional, const Pxe__Member *record)
+static struct reach_member read_member(
+	const struct replica_view *view, const char *additional, const Pxe__Member *record)
 {
 	struct reach_member member = {.record = record};
 
@@ -35,8 +20,6 @@ static struct reach_member read_member(const struct model *model, const struct r
 			continue;
 		member.status = status->segment_unheard == 0 ? status : NULL;
 		member.is_saturated = seen->status.saturated;
-		member.can_take_over = reach_reports_can_take_over(
-			seen, additional, model_slots_on(model, additional) != 0);
 	}
 	return member;
 }
@@ -81,7 +64,7 @@ void reach_reports_read(const struct model *model, const struct replica_view *vi
 	ret_reports->is_separated =
 		replica_status_on(&view->member[0], additional)->segment_unheard != 0;
 	for (size_t i = 0; i < count; i++) {
-		ret_reports->member[i] = read_member(model, view, additional, records[i]);
+		ret_reports->member[i] = read_member(view, additional, records[i]);
 		if (records[i]->id == view->self && ret_reports->member[i].status != NULL)
 			ret_reports->self = i;
 	}
@@ -105,10 +88,6 @@ struct reach_evidence reach_reports_sum(const struct reach_reports *reports)
 		evidence.elsewhere.passed |= result.passed;
 		evidence.elsewhere.failed |= result.failed;
 		evidence.other_has_path |= has_path;
-		if (other->can_take_over) {
-			evidence.substitute_kinds |= result.passed;
-			evidence.substitute_has_path |= has_path;
-		}
 	}
 	return evidence;
 }

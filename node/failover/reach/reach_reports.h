@@ -12,8 +12,7 @@ struct reach_member {
 	const Pxe__Member *record;
 	/* NULL unless it takes part: it runs, serves files, and is on the others' segment. */
 	const Pxe__PeerStatus *status;
-	bool can_take_over; /* as far as it knows itself */
-	bool is_saturated;  /* its full port may lose its own probes */
+	bool is_saturated; /* its full port may lose its own probes */
 	struct reach_seen seen;
 };
 
@@ -27,9 +26,6 @@ struct reach_reports {
 
 void reach_reports_read(const struct model *model, const struct replica_view *view,
 	const char *additional, struct reach_reports *ret_reports);
-/* Would machines fare well at this member, by its own status? */
-bool reach_reports_can_take_over(
-	const struct replica_member_view *member, const char *additional, bool needs_addresses);
 /* Fills what the reports say; this node must take part. */
 struct reach_evidence reach_reports_sum(const struct reach_reports *reports);
 

@@ -105,7 +105,6 @@ static void examine_host(struct reach_serve *serve, const struct reach_scene *sc
 static void pause_tests(
 	struct reach_serve *serve, const struct reach_scene *scene, struct address_netlink *netlink)
 {
-	const bool was_known = serve->outcome.fault != PXE__SERVE_FAULT__SERVE_FAULT_NONE;
 	struct address_usage usage = {0};
 
 	reach_prober_reset(&serve->prober);
@@ -116,9 +115,7 @@ static void pause_tests(
 		!usage.is_enslaved)
 		return;
 	serve->outcome.fault = PXE__SERVE_FAULT__SERVE_FAULT_ENSLAVED;
-	/* In the first round, this node's own status does not show the fault yet. */
-	for (size_t i = 0; was_known && i < scene->reports.count; i++)
-		serve->outcome.stands_aside |= scene->reports.member[i].can_take_over;
+	serve->outcome.conditions = CONDITION_BIT(ENSLAVED);
 }
 
 bool reach_serve_step(struct reach_serve *serve, const struct reach_scene *scene,
@@ -126,7 +123,7 @@ bool reach_serve_step(struct reach_serve *serve, const struct reach_scene *scene
 {
 	const struct reach_prober_results results = serve->prober.results;
 	const struct reach_routes routes = serve->routes;
-	const Pxe__ServeFault fault = serve->outcome.fault;
+	const uint64_t conditions = serve->outcome.conditions;
 
 	if (scene->reports.self < scene->reports.count && scene->reports.count > 1) {
 		struct reach_evidence evidence = reach_reports_sum(&scene->reports);
@@ -145,7 +142,8 @@ bool reach_serve_step(struct reach_serve *serve, const struct reach_scene *scene
 	serve->loaded = serve->missed = 0;
 	return memcmp(&results, &serve->prober.results, sizeof results) != 0 ||
 	       routes.pathless_subnet != serve->routes.pathless_subnet ||
-	       routes.has_path_for != serve->routes.has_path_for || fault != serve->outcome.fault;
+	       routes.has_path_for != serve->routes.has_path_for ||
+	       conditions != serve->outcome.conditions;
 }
 
 void reach_serve_fill_status(const struct reach_serve *serve, Pxe__PeerStatus *status)
@@ -156,6 +154,7 @@ void reach_serve_fill_status(const struct reach_serve *serve, Pxe__PeerStatus *s
 	status->own_probes_failed = serve->prober.results.own_failed;
 	status->pathless_subnet = serve->routes.pathless_subnet;
 	status->has_path_for = serve->routes.has_path_for;
+	status->conditions |= serve->outcome.conditions;
 	status->serve_fault = serve->outcome.fault;
 	status->failed_probes = serve->outcome.failed;
 }

@@ -42,14 +42,13 @@ struct reach_watch {
 	struct reach_paths paths;
 	struct reach_serve serve;
 	uint64_t closed_ports, closed_ports6;
-	bool stands_aside;
 };
 
 /* What one round knows about the cluster. */
 struct round {
 	const struct model *model;
 	uint64_t now_ms, cluster, self;
-	bool can_serve; /* unless one of the tests fails */
+	struct fitness fitness;
 	ipaddr own_ip, gateway_ip;
 };
 
@@ -74,11 +73,7 @@ static struct round begin_round(struct reach_watch *watch, const struct replica_
 				model_main_ip_on(round.model, members[i], watch->config.additional);
 		else if (members[i]->role == PXE__MEMBER_ROLE__MEMBER_FULL)
 			peers[peer_count++] = members[i]->id;
-	round.can_serve =
-		!view->diverged && !view->left_behind && round.own_ip != 0 &&
-		!reach_is_busy(watch->config.busy) &&
-		view->member[0].status.fault == PXE__NODE_FAULT__NODE_FAULT_NONE &&
-		!replica_status_on(&view->member[0], watch->config.additional)->lacks_address;
+	round.fitness = replica_fitness_on(&view->member[0], watch->config.additional);
 	reach_peers_set(&watch->peers, peers, peer_count);
 	for (unsigned i = 0; i < view->member_count; i++)
 		if (view->member[i].live && view->member[i].status.saturated)
@@ -125,10 +120,14 @@ static void receive_beacons(struct reach_watch *watch, const struct round *round
 			reach_peers_on_beacon(&watch->peers, &beacon, frame.mac, round->now_ms);
 }
 
-static bool has_fault(const struct reach_watch *watch, const struct round *round)
+static uint64_t own_conditions(const struct reach_watch *watch)
 {
-	return (watch->closed_ports | watch->closed_ports6) != 0 ||
-	       (watch->verdict.suspect != 0 && watch->verdict.suspect == round->self);
+	const uint64_t suspect = watch->verdict.suspect;
+
+	return CONDITION_IF(watch->closed_ports != 0, FIREWALL) |
+	       CONDITION_IF(watch->closed_ports == 0 && watch->closed_ports6 != 0, FIREWALL_IP6) |
+	       CONDITION_IF(suspect != 0 && suspect != watch->verdict.lost_peer, FRAMES_LOST) |
+	       CONDITION_IF(reach_is_busy(watch->config.busy), PORT_IN_USE);
 }
 
 /* The small beacon for a peer that is not heard is a broadcast, which also finds a new MAC address. */
@@ -137,8 +136,7 @@ static void send_beacons(const struct reach_watch *watch, const struct round *ro
 	uint8_t body[REACH_BYTES_MAX] = {0};
 	struct node_beacon beacon = {.cluster = round->cluster,
 		.from = round->self,
-		.is_fit = round->can_serve && !has_fault(watch, round) &&
-			  watch->serve.outcome.fault == PXE__SERVE_FAULT__SERVE_FAULT_NONE,
+		.rank = (uint8_t)round->fitness.rank,
 		.mtu = (uint16_t)(watch->link.mtu < REACH_BYTES_MAX ? watch->link.mtu
 								    : REACH_BYTES_MAX),
 		.proven_bytes = watch->verdict.proven_bytes};
@@ -216,8 +214,11 @@ static bool test_service(
 	struct reach_watch *watch, const struct round *round, const struct replica_view *view)
 {
 	const Pxe__ServeFault last = watch->serve.outcome.fault;
-	const bool is_explained = has_fault(watch, round) || watch->verdict.doubted_bytes != 0 ||
-				  view->member[0].status.n_lossy > 0 || !round->can_serve;
+	const bool is_explained = own_conditions(watch) != 0 || watch->verdict.doubted_bytes != 0 ||
+				  view->member[0].status.n_lossy > 0 || round->own_ip == 0 ||
+				  fitness_is(round->fitness, FITNESS_SUSPENDED | FITNESS_STALLED) ||
+				  FITNESS_HAS(round->fitness, NO_ADDRESS) ||
+				  FITNESS_HAS(round->fitness, NO_INTERFACE);
 	struct reach_scene scene = {.loop = watch->config.loop,
 		.model = round->model,
 		.additional = watch->config.additional,
@@ -247,7 +248,7 @@ static void on_timer(uv_timer_t *timer)
 	timer_grid_align(timer, on_timer);
 	replica_get_view(watch->config.replica, &view);
 	const struct round round = begin_round(watch, &view);
-	const bool stood_aside = watch->stands_aside;
+	const uint32_t beacon_rank = watch->paths.beacon_rank;
 
 	follow_link(watch);
 	bool has_changed = test_frames(watch, &round);
@@ -255,17 +256,9 @@ static void on_timer(uv_timer_t *timer)
 	reach_paths_step(&watch->paths, &watch->peers, &view, round.now_ms);
 	has_changed = test_firewall(watch, &round) || has_changed;
 	has_changed = test_service(watch, &round, &view) || has_changed;
-	watch->stands_aside = (has_fault(watch, &round) && watch->verdict.has_substitute) ||
-			      watch->serve.outcome.stands_aside ||
-			      reach_is_busy(watch->config.busy);
 	send_beacons(watch, &round);
 	watch->rounds++;
-	if (watch->stands_aside && !stood_aside)
-		log_warn("this node leaves the machines on %s to other nodes; see: pxectl status",
-			watch->config.interface);
-	if (stood_aside && !watch->stands_aside)
-		log_info("this node serves the machines on %s again", watch->config.interface);
-	if (has_changed || watch->stands_aside != stood_aside)
+	if (has_changed || watch->paths.beacon_rank != beacon_rank)
 		watch->config.on_change(watch->config.ctx);
 }
 
@@ -288,6 +281,7 @@ void reach_watch_on_event(struct reach_watch *watch, const Pxe__Event *event, bo
 
 void reach_watch_fill_status(const struct reach_watch *watch, Pxe__PeerStatus *status)
 {
+	status->conditions |= own_conditions(watch);
 	status->lost_frame_bytes = watch->verdict.lost_bytes;
 	status->lost_frame_peer = watch->verdict.lost_peer;
 	status->lost_frame_suspect = watch->verdict.suspect;
@@ -308,11 +302,6 @@ bool reach_watch_hears(const struct reach_watch *watch, uint64_t member)
 	return peer != NULL && uv_now(watch->config.loop) - peer->heard_ms <= 2 * REACH_ROUND_MS;
 }
 
-bool reach_watch_stands_aside(const struct reach_watch *watch)
-{
-	return watch->stands_aside;
-}
-
 int reach_watch_open(const struct reach_watch_config *config, struct reach_watch **ret_watch)
 {
 	assert(config->loop != NULL && config->replica != NULL && config->on_change != NULL);
@@ -324,7 +313,6 @@ int reach_watch_open(const struct reach_watch_config *config, struct reach_watch
 		return result;
 	}
 	watch->config = *config;
-	watch->stands_aside = reach_is_busy(config->busy);
 	watch->fd = watch->echo.fd = -1;
 	reach_firewall_init(&watch->firewall);
 	reach_serve_init(&watch->serve);

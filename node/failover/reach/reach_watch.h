@@ -2,16 +2,11 @@
  * interface? A node that runs but cannot be reached must harm them no more than one that is off.
  *
  *   the host's firewall (reach_firewall.h) ----\
- *   beacons of other nodes (reach_peers.h) -----> PeerStatus, alarms, "stand aside"
+ *   beacons of other nodes (reach_peers.h) -----> conditions, PeerStatus, alarms
  *   the gateway's echo (reach_echo.h) ---------/
  *   probes and routes (reach_serve.h) --------/
  *
- * A node stands aside while its firewall closes a port or its switch port drops large frames, and
- * another node says that it has neither fault. The beacons carry that, because either fault may also
- * stop replication. It also stands aside by the verdict of reach_outcome.h.
- *
- * While another program has its TFTP or HTTP port, it stands aside even without a substitute, because
- * its replies would send machines to that program.
+ * The beacons also carry the sender's rank, because a firewall or a loss of frames may stop replication.
  *
  * Edge: a timer of the loop, twice a second. Without CAP_NET_RAW it finds nothing.
  */
@@ -56,12 +51,11 @@ __attribute__((warn_unused_result)) int reach_watch_open(
 /* An event of this node about a machine on this interface. With has_failed_here, it is another
  * node's, which has sent the file that the machine did not get from this one. */
 void reach_watch_on_event(struct reach_watch *watch, const Pxe__Event *event, bool has_failed_here);
-/* Fills lost_frame_*, firewall_*, busy_*_port, and the fields of reach_paths.h and reach_serve.h. */
+/* Fills lost_frame_*, firewall_*, busy_*_port, and the fields of reach_paths.h and reach_serve.h,
+ * and adds to the conditions. */
 void reach_watch_fill_status(const struct reach_watch *watch, Pxe__PeerStatus *status);
 /* Did a beacon of this member arrive in the last two rounds? */
 bool reach_watch_hears(const struct reach_watch *watch, uint64_t member);
-/* Must the node leave the machines and the service addresses of this interface to other nodes? */
-bool reach_watch_stands_aside(const struct reach_watch *watch);
 /* Memory goes when the loop has run once more. NULL is allowed. */
 /* Ends the tests and removes their table; the last results remain. NULL is allowed. */
 void reach_watch_stop(struct reach_watch *watch);

@@ -119,18 +119,6 @@ static uint64_t judge_slot(const struct segment_input *input, const struct segme
 	return winner->id;
 }
 
-/* Can a peer that has its own address take this one? */
-static bool has_substitute(const struct segment_input *input, unsigned slot)
-{
-	for (size_t i = 0; i < input->peer_count; i++) {
-		const struct segment_peer *peer = &input->peer[i];
-		if (peer->report.weight != 0 && !peer->report.lacks_address &&
-			!is_barred(peer, slot))
-			return true;
-	}
-	return false;
-}
-
 static bool is_apart(const struct segment_input *input, uint64_t id)
 {
 	for (size_t i = 0; i < input->peer_count; i++)
@@ -180,8 +168,7 @@ struct segment_report segment_verdict(
 					(evidence_of(input->evidence, slot) & SEGMENT_ON_LINK) == 0;
 		if (winner != 0 && !is_apart(input, winner))
 			report.unheard = winner;
-		if (winner != 0 || is_foreign ||
-			(input->lacks_address && has_substitute(input, slot)))
+		if (winner != 0 || is_foreign)
 			report.barred_slots |= 1u << slot;
 	}
 	if (report.is_remote)

@@ -43,7 +43,7 @@ struct segment_watch {
 	struct segment_probe probe;
 	struct segment_memory memory;
 	struct segment_report report;
-	bool is_off;
+	uint64_t conditions;
 	struct segment_ip6 ip6;
 	struct segment_publish *publish; /* NULL on an additional interface */
 	uint32_t ip6_slots;              /* of the IPv6 service addresses */
@@ -323,6 +323,23 @@ static bool is_barred_from_all(const struct segment_input *input, uint32_t barre
 	return barred_slots != 0;
 }
 
+static uint64_t conditions_of(const struct segment_watch *watch, const struct segment_round *round,
+	const struct segment_report *report)
+{
+	const bool is_additional = round->additional[0] != '\0';
+	uint64_t conditions = CONDITION_IF(
+		!round->input.has_link && (is_additional || watch->link.has_mac), NO_LINK);
+
+	/* Without its address on an additional interface, the node has no route to the clients. */
+	if (report->lacks_address)
+		conditions |=
+			is_additional ? CONDITION_BIT(NO_INTERFACE) : CONDITION_BIT(NO_ADDRESS);
+	if (!is_barred_from_all(&round->input, report->barred_slots))
+		return conditions | CONDITION_IF(report->barred_slots != 0, SPLIT_SEGMENT);
+	return conditions |
+	       (report->is_remote ? CONDITION_BIT(REMOTE) : CONDITION_BIT(OFF_SEGMENT));
+}
+
 static bool are_same_losses(const struct segment_loss *a, const struct segment_loss *b)
 {
 	for (unsigned slot = 0; slot < MODEL_SERVICE_MAX; slot++)
@@ -339,10 +356,8 @@ static bool decide(struct segment_watch *watch, const struct segment_round *roun
 
 	memcpy(before, watch->memory.loss, sizeof before);
 	struct segment_report report = segment_verdict(&round->input, &watch->memory);
-	/* Without its address on an additional interface, the node has no route to the clients. */
-	bool is_off = is_barred_from_all(&round->input, report.barred_slots) ||
-		      (report.lacks_address && round->additional[0] != '\0');
-	bool has_changed = !is_same(&report, &watch->report) || is_off != watch->is_off ||
+	const uint64_t conditions = conditions_of(watch, round, &report);
+	bool has_changed = !is_same(&report, &watch->report) || conditions != watch->conditions ||
 			   (watch->ip6.is_disabled && round->ip6_slots != watch->ip6_slots);
 
 	if (!are_same_losses(before, watch->memory.loss))
@@ -350,7 +365,7 @@ static bool decide(struct segment_watch *watch, const struct segment_round *roun
 			watch->config.data_dir, watch->config.interface, watch->memory.loss);
 	log_changes(watch, round, &report);
 	watch->report = report;
-	watch->is_off = is_off;
+	watch->conditions = conditions;
 	watch->ip6_slots = round->ip6_slots;
 	return has_changed;
 }
@@ -396,6 +411,7 @@ static void on_timer(uv_timer_t *timer)
 
 void segment_watch_fill_status(const struct segment_watch *watch, Pxe__PeerStatus *status)
 {
+	status->conditions |= watch->conditions;
 	status->segment_weight = watch->report.weight;
 	status->segment_evidence = watch->report.evidence;
 	status->segment_unheard = watch->report.unheard;
@@ -414,11 +430,6 @@ uint32_t segment_watch_barred_slots(const struct segment_watch *watch)
 bool segment_watch_has_address(const struct segment_watch *watch, ipaddr ip)
 {
 	return watch->scan.own_ip == ip && watch->scan.has_own_ip;
-}
-
-bool segment_watch_is_off(const struct segment_watch *watch)
-{
-	return watch->is_off;
 }
 
 int segment_watch_open(const struct segment_watch_config *config, struct segment_watch **ret_watch)

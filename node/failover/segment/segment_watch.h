@@ -34,14 +34,12 @@ __attribute__((warn_unused_result)) int segment_watch_open(
 	const struct segment_watch_config *config, struct segment_watch **ret_watch);
 /* Decides at once; for when the service addresses have changed. */
 void segment_watch_refresh(struct segment_watch *watch);
-/* Fills segment_*, barred_slots, lacks_address, remote, ip6_disabled and unrouted_subnet. */
+/* Fills segment_*, barred_slots, lacks_address, is_routed, ip6_disabled and unrouted_subnet, and
+ * adds to the conditions. */
 void segment_watch_fill_status(const struct segment_watch *watch, Pxe__PeerStatus *status);
 /* Service addresses (bit: Place.slot) that this node must not hold: those of another segment, and
  * those of IPv6 while it is disabled. */
 uint32_t segment_watch_barred_slots(const struct segment_watch *watch);
-/* There are service addresses, and all belong on another segment, or the node lacks its address on
- * this additional interface: it is to take no clients there. */
-bool segment_watch_is_off(const struct segment_watch *watch);
 /* Is it the node's published address, and does the interface have it? */
 bool segment_watch_has_address(const struct segment_watch *watch, ipaddr ip);
 /* Memory goes when the loop has run once more. NULL is allowed. */

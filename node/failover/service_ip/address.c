@@ -22,19 +22,13 @@
 static bool can_hold_any(const struct address_service *service)
 {
 	return service->lack[0] == '\0' && service->link.is_up && service->input.may_hold &&
-	       service->silent_ms != UINT64_MAX && !service->closing && !service->removed &&
-	       !service->is_all_barred && address_now_ms() >= service->broken_until_ms;
+	       service->silent_ms != UINT64_MAX && !service->closing &&
+	       address_now_ms() >= service->broken_until_ms;
 }
 
-void address_set_removed(struct address_service *service, bool removed)
-{
-	service->removed = removed;
-}
-
-void address_set_barred(struct address_service *service, uint32_t slots, bool is_all)
+void address_set_barred(struct address_service *service, uint32_t slots)
 {
 	service->barred_slots = slots;
-	service->is_all_barred = is_all;
 }
 
 uint32_t address_held_slots(const struct address_service *service)
@@ -74,7 +68,8 @@ static void take_input(struct address_service *service)
 	struct replica_view view;
 	uint64_t before_ms = address_now_ms(); /* see hold_input_of() */
 	replica_get_view(service->config.replica, &view);
-	hold_input_of(replica_model(service->config.replica), &view, &service->input);
+	hold_input_of(replica_model(service->config.replica), &view, service->config.additional,
+		&service->input);
 	uint32_t slots =
 		model_slots_on(replica_model(service->config.replica), service->config.additional);
 	for (unsigned i = 0; i < HOLD_SLOTS_MAX; i++)
@@ -162,6 +157,10 @@ void address_fill_status(struct address_service *service, Pxe__PeerStatus *statu
 	status->unfiltered = service->unfiltered;
 	status->link_silent = service->listed_count > 0 && service->silent_ms == UINT64_MAX &&
 			      address_now_ms() - service->link_since_ms >= ADDRESS_SILENT_MS;
+	if (status->link_silent ||
+		(service->listed_count > 0 &&
+			(service->lack[0] != '\0' || address_now_ms() < service->broken_until_ms)))
+		status->conditions |= CONDITION_BIT(NO_SERVICE_ADDRESS);
 	status->service_mac_lack = address_macs_lack(service->macs);
 	if (service->link.has_mac)
 		status->link_mac = (ProtobufCBinaryData){ARP_MAC_BYTES, service->link.mac};

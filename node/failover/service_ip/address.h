@@ -52,13 +52,10 @@ void address_on_record(struct address_service *service, const uint8_t *key, size
  * unprocessed. Here and in the next function, `service` may be NULL. */
 uint32_t address_held_slots(const struct address_service *service);
 /* Fills held_slots, can_hold, behind, unfiltered, link_silent, service_mac_lack and link_mac
- * (borrowed). */
+ * (borrowed), and adds to the conditions. */
 void address_fill_status(struct address_service *service, Pxe__PeerStatus *status);
-/* A node that was removed from the cluster holds no address, from its next look on. */
-void address_set_removed(struct address_service *service, bool removed);
-/* The addresses that this node must not hold (bit: Place.slot), from its next look on, and whether
- * that is all of them. */
-void address_set_barred(struct address_service *service, uint32_t slots, bool is_all);
+/* The addresses that this node must not hold (bit: Place.slot), from its next look on. */
+void address_set_barred(struct address_service *service, uint32_t slots);
 /* How often this node has had one added to its interface since it started. */
 uint64_t address_taken(const struct address_service *service);
 

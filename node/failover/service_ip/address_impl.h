@@ -51,9 +51,8 @@ struct address_service {
 	uint64_t missed_ms;       /* there was no interface by the name, then; 0: there is one */
 	uint64_t broken_until_ms; /* the kernel refused an address */
 	char lack[ADDRESS_WHY_BYTES];
-	bool lack_told, unfiltered, closing, removed;
+	bool lack_told, unfiltered, closing;
 	uint32_t barred_slots;
-	bool is_all_barred;
 	uint32_t told_slots; /* to the others */
 	bool told_can_hold, told_behind;
 	uint64_t told_serial;

@@ -80,8 +80,8 @@ static void fill_place(const struct model *model, const struct replica_view *vie
 		is_new ? all_are_clear(model, view, place) : maybe_are_clear(view, place);
 }
 
-void hold_input_of(
-	const struct model *model, const struct replica_view *view, struct hold_input *ret_input)
+void hold_input_of(const struct model *model, const struct replica_view *view,
+	const char *additional, struct hold_input *ret_input)
 {
 	assert(model != NULL && view != NULL && ret_input != NULL);
 	const Pxe__Member *self = model_member(model, view->self);
@@ -92,8 +92,9 @@ void hold_input_of(
 		.holders_confirm = state_level_is(model, STATE_LEVEL_ADDRESS_MOVES),
 		.is_pair =
 			view->member_count == 2 && view->member[0].voter && view->member[1].voter,
-		.may_hold = self != NULL && self->role == PXE__MEMBER_ROLE__MEMBER_FULL &&
-			    !view->diverged};
+		.may_hold = self != NULL &&
+			    !fitness_is(replica_fitness_on(&view->member[0], additional),
+				    FITNESS_NO_OWNER)};
 	for (size_t i = 0; i < count; i++)
 		if (places[i]->slot < HOLD_SLOTS_MAX &&
 			(places[i]->ip.len == 4 || places[i]->ip.len == 16))

@@ -11,10 +11,10 @@
 #include "store/replica/replica.h"
 
 /* Fills all but now_ms, which the caller takes before it asks for the view: what stands still
- * between the two then makes the view older, never younger. may_hold says what the state says: a
- * full member whose state is sound; the caller adds what it knows of the machine. */
-void hold_input_of(
-	const struct model *model, const struct replica_view *view, struct hold_input *ret_input);
+ * between the two then makes the view older, never younger. may_hold follows from the node's
+ * fitness on the interface; the caller adds what it knows of the machine. */
+void hold_input_of(const struct model *model, const struct replica_view *view,
+	const char *additional, struct hold_input *ret_input);
 
 /* What this node may tell the others that it holds (PeerStatus.held_slots): `slots`, of
  * hold_slots(), if the last look was at the newest placements (looked_serial); else it swears to no

@@ -33,7 +33,6 @@ struct dhcp_link {
 	struct dhcp_listener listener[DHCP_FAMILIES]; /* ctx NULL: none */
 	struct dhcp_probe *probe[DHCP_FAMILIES];      /* NULL: addresses cannot be probed */
 	struct dhcp_probe *echo[DHCP_FAMILIES];       /* NULL until a relayed client needs it */
-	bool is_muted;
 	uint64_t followed_ms;
 	struct complaint no_send[DHCP_FAMILIES];
 	struct dhcp_link *next;
@@ -104,11 +103,6 @@ static void on_event(void *ctx, const struct event *event)
 	events_post(server->config.events, event);
 }
 
-void dhcp_link_set_muted(struct dhcp_link *link, bool is_muted)
-{
-	link->is_muted = is_muted;
-}
-
 static void stay_busy(struct dhcp_server *server)
 {
 	server->busy_ticks = BUSY_TICKS;
@@ -120,8 +114,6 @@ static void stay_busy(struct dhcp_server *server)
 
 void dhcp_link_on_packets(struct dhcp_link *link, struct dhcp_input *input, size_t count)
 {
-	if (link->is_muted)
-		return;
 	for (size_t i = 0; i < count; i++)
 		memcpy(input[i].interface, link->interface, sizeof link->interface);
 	stay_busy(link->server);

@@ -59,8 +59,6 @@ const struct dhcp_server_config *dhcp_link_config(const struct dhcp_link *link);
 
 /* `listener` is copied; NULL removes the family's listener. */
 void dhcp_link_listen(struct dhcp_link *link, bool is6, const struct dhcp_listener *listener);
-/* A muted link ignores all requests, because its replies could send machines to this node. */
-void dhcp_link_set_muted(struct dhcp_link *link, bool is_muted);
 /* Sets the `interface` of each input. */
 void dhcp_link_on_packets(struct dhcp_link *link, struct dhcp_input *input, size_t count);
 

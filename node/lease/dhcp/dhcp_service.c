@@ -15,8 +15,6 @@
 #define PROPOSALS_MAX   4096 /* told to the replica and not yet decided */
 #define SERVICE_ASK_MAX 128  /* addresses pre-probed in one turn of the loop */
 #define UNASKED_MS      1000 /* what nobody waits for is not tried for longer: it grows stale */
-#define ISOLATED_MS     200 /* without a quorum that this process had; its loss took some time, too */
-#define STARTED_MS      2000 /* without one since the start of the process */
 
 /* A proposal on its way through the log. */
 struct dhcp_errand {
@@ -36,9 +34,7 @@ struct dhcp_service {
 	struct dhcp_engine *engine;
 	struct reserve *reserve;
 	bool closing;
-	bool removed; /* dhcp_service_set_removed() */
 	bool is_held;
-	bool had_quorum; /* in this process */
 	bool view_is_current;
 	bool task_out; /* a merge or a return is proposed */
 	size_t errands_out;
@@ -72,35 +68,32 @@ static const struct replica_member_view *member_view(
 	return NULL;
 }
 
-/* Only who has a state can know that it has no quorum. */
-static bool is_isolated(const struct dhcp_service *service, const struct replica_view *view)
-{
-	const struct model *model = replica_model(service->config.replica);
-	return !view->has_quorum && !service->removed && model_settings(model) != NULL &&
-	       view->no_quorum_ms >= (service->had_quorum ? ISOLATED_MS : STARTED_MS);
-}
-
-/* Does the member answer DHCP now, as it told us itself? Who has the quorum does not count on those
- * without. */
+/* Does this node take the member into account when it decides which one answers a client? */
 static bool is_live(const struct dhcp_service *service, const Pxe__Member *member)
 {
 	const struct replica_member_view *seen = member_view(&service->replica_view, member->id);
-	if (member->role != PXE__MEMBER_ROLE__MEMBER_FULL || member->removing)
-		return false;
 	if (member->id == service->config.self)
-		return true;
-	return seen != NULL && seen->live && seen->status.serving && !seen->status.stopping &&
-	       !member->draining && !(service->replica_view.has_quorum && seen->status.isolated);
+		return service->view.silence == DHCP_COUNT_NONE;
+	return seen != NULL && seen->live && fitness_takes_share(seen->fitness);
 }
 
-/* Of a live member: if we drain, all others come before us; if we have no quorum, who may have it
- * does. */
-static bool makes_us_last(
-	const struct dhcp_service *service, const struct dhcp_view *view, const Pxe__Member *member)
+/* The conditions of an interface count when a request arrives on it. */
+static enum dhcp_count silence_of(const struct dhcp_service *service)
 {
-	if (member->id == service->config.self)
-		return member->draining;
-	return view->isolated && !member_view(&service->replica_view, member->id)->status.isolated;
+	const struct fitness node =
+		fitness_of(service->replica_view.fitness.conditions & CONDITIONS_OF_NODE);
+	if (service->is_held)
+		return DHCP_COUNT_DROP_OFF;
+	if (!fitness_is(node, FITNESS_NO_DHCP))
+		return DHCP_COUNT_NONE;
+	return fitness_is(node, FITNESS_SUSPENDED) ? DHCP_COUNT_DROP_DIVERGED
+						   : DHCP_COUNT_DROP_NOT_SERVING;
+}
+
+static bool stands_aside(const struct dhcp_service *service, const char *interface)
+{
+	return FITNESS_HAS(
+		replica_fitness_on(&service->replica_view.member[0], interface), STANDS_ASIDE);
 }
 
 /* Of a live member. If it ranked first, its clients would get a reply only when they retransmit. */
@@ -125,8 +118,6 @@ static void find_live(const struct dhcp_service *service, struct dhcp_view *view
 			member_view(&service->replica_view, members[i]->id);
 		view->interfaces[view->live_count] = seen != NULL ? seen->interfaces : NULL;
 		view->live[view->live_count++] = members[i]->id;
-		if (makes_us_last(service, view, members[i]))
-			view->last = true;
 	}
 }
 
@@ -151,19 +142,19 @@ static const struct dhcp_view *refresh_view(struct dhcp_service *service)
 	struct dhcp_view *view = &service->view;
 	const struct replica_view *seen = &service->replica_view;
 	replica_get_view(service->config.replica, &service->replica_view);
-	service->had_quorum = service->had_quorum || seen->has_quorum;
 	*view = (struct dhcp_view){
 		.has_quorum = seen->has_quorum,
 		.sightings = observed_sightings(service->config.observed),
 		.fresh = seen->fresh,
 		.word_ms = seen->word_ms,
 		.refusing = seen->refusing,
-		.isolated = is_isolated(service, seen),
+		.isolated = FITNESS_HAS(seen->fitness, ISOLATED),
+		.waiting = FITNESS_HAS(seen->fitness, NO_QUORUM),
+		.last = FITNESS_HAS(seen->fitness, ISOLATED) ||
+			fitness_is(seen->fitness, FITNESS_DRAINS),
 		.writes_stall = seen->writes_stall,
 		.others_suffice = replica_others_suffice(seen),
-		.diverged = seen->diverged,
-		.removed = service->removed && !seen->has_quorum,
-		.is_held = service->is_held,
+		.silence = silence_of(service),
 		.self = service->config.self,
 		.leader = seen->has_quorum && state_level_is(replica_model(service->config.replica),
 						      STATE_LEVEL_FIRST_OFFERS)
@@ -180,8 +171,6 @@ static const struct dhcp_view *refresh_view(struct dhcp_service *service)
 	view->model = view->reserve_view.model;
 	view->now_ms = view->reserve_view.now_ms;
 	view->boot_ms = view->reserve_view.boot_ms;
-	view->waiting = !view->has_quorum && !view->isolated && !view->removed &&
-			model_settings(view->model) != NULL;
 	find_live(service, view);
 	service->view_is_current = true;
 	return view;
@@ -379,7 +368,8 @@ static void do_duties(struct dhcp_service *service)
 {
 	struct reserve_task task;
 	const struct dhcp_view *view = current_view(service);
-	if (!view->has_quorum || !view->fresh || view->diverged || service->task_out)
+	if (!view->has_quorum || !view->fresh || replica_is_suspended(&service->replica_view) ||
+		service->task_out)
 		return;
 	do {
 		reserve_next_task(service->reserve, &view->reserve_view, &task);
@@ -410,6 +400,8 @@ void dhcp_service_on_packets(
 	assert(!service->closing);
 	const struct dhcp_view *view = refresh_view(service);
 	for (size_t i = 0; i < count; i++) {
+		if (stands_aside(service, input[i].interface))
+			continue;
 		dhcp_engine_on_packet(service->engine, view, &input[i], &service->effects);
 		run_effects(service);
 	}
@@ -467,7 +459,7 @@ bool dhcp_service_extend(struct dhcp_service *service, ipaddr ip, const Pxe__Cli
 {
 	const struct dhcp_view *view = current_view(service);
 	struct reserve_write write;
-	if (!view->isolated || view->diverged || view->is_held ||
+	if (!view->isolated || replica_is_suspended(&service->replica_view) || service->is_held ||
 		!reserve_extend(service->reserve, &view->reserve_view, ip, holder, &write))
 		return false;
 	(void)write_entry(service, &write);
@@ -579,12 +571,6 @@ void dhcp_service_close(struct dhcp_service *service)
 	free_when_done(service);
 }
 
-void dhcp_service_set_removed(struct dhcp_service *service, bool removed)
-{
-	service->view_is_current = service->view_is_current && service->removed == removed;
-	service->removed = removed;
-}
-
 void dhcp_service_set_held(struct dhcp_service *service, bool is_held)
 {
 	service->view_is_current = false;
@@ -600,7 +586,7 @@ void dhcp_service_get_isolation_briefly(
 	uint64_t oldest_ms;
 	replica_get_view(service->config.replica, &view);
 	*ret_isolation = (struct dhcp_isolation){
-		.isolated = is_isolated(service, &view),
+		.isolated = FITNESS_HAS(view.fitness, ISOLATED),
 		.since_ms = view.has_quorum ? 0 : view.no_quorum_ms,
 		.extends_bindings =
 			view.time_known ||

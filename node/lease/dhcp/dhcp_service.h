@@ -89,9 +89,6 @@ void dhcp_service_tick(struct dhcp_service *service);
 /* The turn of the loop is over: what was looked up for it is forgotten. */
 void dhcp_service_turn_end(struct dhcp_service *service);
 
-/* The others do not take this node for a member any more (or may not: they refuse its key). What it
- * could lease alone may be others' by now [R7]: without the quorum it answers nobody. */
-void dhcp_service_set_removed(struct dhcp_service *service, bool removed);
 /* While it is held, the node drops all DHCP messages, whatever the settings are. */
 void dhcp_service_set_held(struct dhcp_service *service, bool is_held);
 

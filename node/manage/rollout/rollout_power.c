@@ -292,7 +292,7 @@ void rollout_power_tick(struct rollout_power *power)
 		if (job->stage == WAITING && now_ms > job->asked_ms + WAIT_MS)
 			answer(power, job, false);
 	replica_get_view(power->config.replica, &view);
-	if (!view.has_quorum || view.diverged || view.left_behind)
+	if (!view.has_quorum || replica_is_suspended(&view))
 		return;
 	for (struct job *job = power->jobs; job < end; job++)
 		job->is_wanted = false;

@@ -455,7 +455,7 @@ static void on_tick(uv_timer_t *timer)
 	if (!service->has_time)
 		return;
 	follow_level(service);
-	change_role(service, view.is_leader && !view.diverged);
+	change_role(service, view.is_leader && !replica_is_suspended(&view));
 	if (!service->leads)
 		follow_leader(service, &view);
 	take_new_key(service);

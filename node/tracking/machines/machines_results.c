@@ -251,7 +251,7 @@ static bool may_acknowledge_alone(const struct machines_results *results)
 	replica_get_view(results->config->replica, &view);
 	if (view.member_count == 0 || model_settings(model_of(results)) == NULL)
 		return false; /* It has just joined, and does not know the other members yet. */
-	return is_in_every_quorum(results, &view) && !view.left_behind && !view.diverged &&
+	return is_in_every_quorum(results, &view) && !replica_is_suspended(&view) &&
 	       (view.time_known || view.applied == view.last);
 }
 

@@ -25,6 +25,7 @@ DIAG_CODE(node_faulty, "A node is stalled, behind or half connected, and the cau
 DIAG_CODE(node_not_ready, "A node is in another state than ok.", "", "");
 DIAG_CODE(node_isolated, "A node serves without a quorum.", "", "");
 DIAG_CODE(node_not_serving, "A node does not serve machines.", "", "");
+DIAG_CODE(node_conditions, "A fault affects whether a node serves machines.", "", "");
 DIAG_CODE(node_behind, "A node lags behind the others.", "", "");
 DIAG_CODE(node_waits_for_port, "Another program has a node's TFTP or HTTP port.", "", "");
 DIAG_CODE(node_needs_own_dhcp, "A node leases its address, and the cluster is the DHCP server.", "",

@@ -4,6 +4,8 @@
 #include <string.h>
 
 #define MAGIC 0x70786563u
+/* Releases before 0.8.0 send and read only whether the rank is at least this good. */
+#define RANK_CAN_SERVE 1u
 
 struct cursor_writer node_frame_begin(enum node_frame_kind kind, uint8_t body[NODE_FRAME_BYTES])
 {
@@ -60,13 +62,14 @@ void node_beacon_encode(const struct node_beacon *beacon, uint8_t ret_body[NODE_
 	cursor_put_u64(&writer, beacon->from);
 	cursor_put_u64(&writer, beacon->to);
 	cursor_put_u8(&writer, beacon->size);
-	cursor_put_u8(&writer, beacon->is_fit);
+	cursor_put_u8(&writer, beacon->rank <= RANK_CAN_SERVE);
 	cursor_put_u16(&writer, beacon->mtu);
 	cursor_put_u16(&writer, beacon->proven_bytes);
 	for (size_t i = 0; i < NODE_SIZES; i++) {
 		cursor_put_u16(&writer, beacon->sent_bytes[i]);
 		cursor_put_u8(&writer, beacon->missed[i]);
 	}
+	cursor_put_u8(&writer, (uint8_t)(beacon->rank + 1));
 	assert(!writer.failed);
 }
 
@@ -81,7 +84,8 @@ bool node_beacon_decode(const uint8_t *body, size_t bytes, struct node_beacon *r
 	beacon.from = cursor_u64(&reader);
 	beacon.to = cursor_u64(&reader);
 	beacon.size = cursor_u8(&reader);
-	beacon.is_fit = cursor_u8(&reader) != 0;
+	const bool can_serve = cursor_u8(&reader) != 0;
+
 	beacon.mtu = cursor_u16(&reader);
 	beacon.proven_bytes = cursor_u16(&reader);
 	for (size_t i = 0; i < NODE_SIZES; i++) {
@@ -90,6 +94,9 @@ bool node_beacon_decode(const uint8_t *body, size_t bytes, struct node_beacon *r
 	}
 	if (reader.failed || beacon.size > NODE_SIZES)
 		return false;
+	const uint8_t stated = cursor_u8(&reader);
+
+	beacon.rank = stated == 0 && can_serve ? RANK_CAN_SERVE : (uint8_t)(stated - 1);
 	*ret_beacon = beacon;
 	return true;
 }

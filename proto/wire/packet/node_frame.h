@@ -35,7 +35,7 @@ struct node_beacon {
 	uint64_t cluster;  /* the beginning of the cluster's id */
 	uint64_t from, to; /* members */
 	uint8_t size;      /* enum node_size; NODE_SIZES: the small one */
-	bool is_fit;       /* the sender can serve machines */
+	uint8_t rank; /* enum fitness_rank of the sender; UINT8_MAX: it only says that it is not fit */
 	uint16_t mtu;
 	uint16_t proven_bytes; /* frames of this size pass the sender's port in both directions */
 	uint16_t sent_bytes[NODE_SIZES]; /* in this round; 0: none */

@@ -51,16 +51,7 @@ void dhcp_step_drop(struct dhcp_step *step, enum dhcp_count count)
 
 enum dhcp_count dhcp_step_gate(const struct dhcp_view *view)
 {
-	const Pxe__Settings *settings = model_settings(view->model);
-	if (settings == NULL || view->is_held)
-		return DHCP_COUNT_DROP_OFF;
-	if (view->diverged)
-		return DHCP_COUNT_DROP_DIVERGED;
-	const Pxe__Member *self = model_member(view->model, view->self);
-	if (view->removed ||
-		(self != NULL && (self->role != PXE__MEMBER_ROLE__MEMBER_FULL || self->removing)))
-		return DHCP_COUNT_DROP_NOT_SERVING;
-	return DHCP_COUNT_NONE;
+	return model_settings(view->model) == NULL ? DHCP_COUNT_DROP_OFF : view->silence;
 }
 
 /* Who is it, where is it, and is it to be answered by this cluster? */

@@ -53,7 +53,7 @@ enum dhcp_count {
 	DHCP_COUNT_DROP_ISOLATED,     /* without the quorum there is nothing for the client */
 	/* The address stays its client's: only the log can tell all. */
 	DHCP_COUNT_DROP_ISOLATED_RELEASE,
-	DHCP_COUNT_DROP_NOT_SERVING, /* a witness, or being removed */
+	DHCP_COUNT_DROP_NOT_SERVING, /* FITNESS_NO_DHCP */
 	DHCP_COUNT_DROP_NO_SUBNET,
 	DHCP_COUNT_DROP_IGNORED,      /* the host is set to be ignored */
 	DHCP_COUNT_DROP_OTHER_SERVER, /* the client chose another server */

@@ -8,6 +8,7 @@
 
 #include "node/boot/boot.h"
 #include "node/boot/boot_tls.h"
+#include "node/lease/dhcp/protocol/dhcp_count.h"
 #include "node/lease/reserve/reserve.h"
 #include "store/model/lookup/lookup_interface.h"
 #include "store/model/model.h"
@@ -50,12 +51,10 @@ struct dhcp_view {
 	bool writes_stall;         /* this node's disk confirms writes late or never */
 	bool others_suffice;       /* the other voters can form a quorum without this node */
 	bool waiting;              /* no quorum, and not isolated yet: requests are held [P3] */
-	bool diverged;             /* our state is not the others': silence */
-	bool removed;              /* the others refuse us, and there is no quorum: silence */
-	bool is_held;              /* dhcp_service_set_held(): silence */
-	uint64_t self;             /* member id */
-	uint64_t leader;           /* member id; 0: unknown */
-	uint32_t serve_ip;         /* our IPv4 address for TFTP, HTTP and raw answers */
+	enum dhcp_count silence; /* not DHCP_COUNT_NONE: all requests are dropped for this reason */
+	uint64_t self;           /* member id */
+	uint64_t leader;         /* member id; 0: unknown */
+	uint32_t serve_ip;       /* our IPv4 address for TFTP, HTTP and raw answers */
 	uint16_t http_port;
 	const struct boot_inspector *inspector; /* borrowed; may be NULL */
 	const struct boot_tls *tls;             /* borrowed; NULL: no HTTPS */

@@ -279,7 +279,7 @@ static void reply_elsewhere(struct rows *rows)
 	replica_get_view(admin->config.replica, &view);
 	const Pxe__Member *leader = model_member(admin_model(admin), view.leader);
 
-	if (view.leader == view.self && view.has_quorum && !view.diverged) {
+	if (view.leader == view.self && view.has_quorum && !replica_is_suspended(&view)) {
 		rows->status.checking = 1; /* the service is still reading the state */
 	} else if (leader == NULL || view.leader == view.self) {
 		admin_reply_no_quorum(admin, &rows->client);

@@ -403,7 +403,7 @@ static bool serves_without_quorum(const struct admin *admin)
 	struct replica_view view;
 
 	replica_get_view(admin->config.replica, &view);
-	return !view.has_quorum && !view.state_is_wrong && !admin_is_removed(admin);
+	return !view.has_quorum && !fitness_is(view.fitness, FITNESS_NO_FILES);
 }
 
 /* Takes the record over. */

@@ -65,7 +65,7 @@ char *admin_quorum_line(const struct replica_view *view, const struct model *mod
 	struct strbuf text = strbuf_over(ret_text, text_bytes);
 	unsigned live, voters = count_voters(view, &live);
 
-	if (view->withdrawn) {
+	if (FITNESS_HAS(view->fitness, WITHDRAWN)) {
 		char buffer[32];
 
 		strbuf_printf(&text, "no quorum at %s, which is stalled",
@@ -110,7 +110,7 @@ char *admin_quorum_advice(const struct replica_view *view, const struct model *m
 	struct strbuf text = strbuf_over(ret_text, text_bytes);
 	unsigned live, voters = count_voters(view, &live), missing;
 
-	if (view->withdrawn) {
+	if (FITNESS_HAS(view->fitness, WITHDRAWN)) {
 		strbuf_add(&text, "this node is stalled and out of service; use another node. "
 				  "For the cause: pxectl health");
 		return ret_text;
@@ -197,7 +197,7 @@ void admin_reply_no_quorum(struct admin *admin, const struct admin_client *clien
 		return;
 	admin_isolation(admin, &own);
 	replica_get_view(admin->config.replica, &view);
-	if (own.isolated && !view.diverged)
+	if (own.isolated && !replica_is_suspended(&view))
 		snprintf(isolated, sizeof isolated,
 			"\n  This node serves in isolation, with %" PRIu32
 			" fallback addresses left for new machines",

@@ -14,6 +14,7 @@ static const struct {
 	const ProtobufCMessageDescriptor *type;
 	const char *name;
 } exceptions[] = {
+	{&pxe__node_status__descriptor, "running_ms"},
 	{&pxe__node_status__descriptor, "silent_ms"},
 	{&pxe__node_status__descriptor, "isolated_ms"},
 	{&pxe__node_status__descriptor, "lag_ms"},

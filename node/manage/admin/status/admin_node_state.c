@@ -215,7 +215,7 @@ static enum node_state state_of(struct subject *subject, const Pxe__Member *memb
 		set_remedy(subject, "It catches up as soon as the cluster has a leader");
 		return NODE_NOT_SERVING;
 	}
-	if (status->is_fenced_copy || (status->busy_tftp_port | status->busy_http_port) != 0)
+	if (FITNESS_HAS(seen->fitness, CLONE) || FITNESS_HAS(seen->fitness, PORT_IN_USE))
 		return NODE_NOT_SERVING;
 	if (subject->node->isolated && status->owed == 0)
 		return NODE_ISOLATED;
@@ -233,7 +233,9 @@ static enum node_state state_of(struct subject *subject, const Pxe__Member *memb
 		return NODE_JOINING;
 	if (member->draining)
 		return NODE_DRAINING;
-	const bool is_ready = status->serving || subject->node->remote;
+	const bool is_ready =
+		subject->node->remote ||
+		(fitness_takes_machines(seen->fitness) && !FITNESS_HAS(seen->fitness, ISOLATED));
 
 	if (member->standby && is_ready)
 		return NODE_STANDBY;
@@ -271,5 +273,6 @@ void admin_node_state_fill(const struct model *model, const struct replica_view 
 	node->rolled_back = admin_is_rolled_back(seen) && !node->healing;
 	node->remote = seen->status.is_routed && admin_segment_is_off(model, &seen->status);
 	node->lag_ms = seen->lag_ms;
+	admin_conditions_fill(model, seen, &texts->conditions, node);
 	node->state = (char *)(uintptr_t)node_state_name(state_of(&subject, member, is_removed));
 }

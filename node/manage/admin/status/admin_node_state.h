@@ -6,16 +6,16 @@
 #ifndef NODE_MANAGE_ADMIN_STATUS_ADMIN_NODE_STATE_H
 #define NODE_MANAGE_ADMIN_STATUS_ADMIN_NODE_STATE_H
 
-#include "proto/finding/node_state.h"
-#include "store/replica/replica.h"
+#include "node/manage/admin/status/admin_conditions.h"
 
 /* What a NodeStatus borrows, besides the names in the model. */
 struct admin_node_texts {
 	char cause[240];
 	char *bad_links[MODEL_MEMBERS_MAX];
+	struct admin_conditions conditions;
 };
 
-/* Sets name, raft_role, state, cause, remedy, lag_ms, bad_links and disk_stalled of `node`, whose
+/* Sets name, raft_role, state, cause, remedy, lag_ms, bad_links, disk_stalled and the conditions of `node`, whose
  * `isolated` must be set already.
  * `seen` is one of view->member, and has a record in the model. `is_removed`: it is
  * this node, and the others have removed it. */

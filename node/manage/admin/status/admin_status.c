@@ -192,8 +192,8 @@ static bool can_another_own(const struct status *status, uint64_t id, ProtobufCB
 	for (unsigned i = 0; place != NULL && i < status->view.member_count; i++) {
 		const struct replica_member_view *other = &status->view.member[i];
 		const Pxe__Member *member = model_member(model, other->id);
-		if (other->id != id && other->live && !other->status.stopping && member != NULL &&
-			!member->draining && !member->removing &&
+		if (other->id != id && other->live && member != NULL &&
+			!fitness_is(other->fitness, FITNESS_DRAINS | FITNESS_ENDS) &&
 			!duty_place_is_barred(model, member, &other->status, place))
 			return true;
 	}
@@ -226,6 +226,18 @@ static void add_held(struct status *status, const struct replica_member_view *vi
 	node->repaired_ms = view->status.repaired_ms;
 	node->link_mac = view->status.link_mac;
 	node->clock_unsynchronised = !view->status.wall_synchronised;
+}
+
+/* A node's own view lacks PeerStatus.life_ms. */
+static uint64_t running_ms(const struct status *status, const struct replica_member_view *view)
+{
+	const uint64_t life_ms = view->status.life_ms;
+
+	if (view->id == status->view.self)
+		return status->view.running_ms;
+	return life_ms != 0 && life_ms < status->message.cluster_ms
+		       ? status->message.cluster_ms - life_ms
+		       : 0;
 }
 
 static void add_node(struct status *status, unsigned i)
@@ -268,6 +280,7 @@ static void add_node(struct status *status, unsigned i)
 	node->silent_ms = view->live ? 0 : view->heard_ms_ago;
 	node->ended = view->live ? node->ended : view->status.ended;
 	node->free_bytes = view->status.free_bytes;
+	node->running_ms = view->live ? running_ms(status, view) : 0;
 	node->digest_sha256 =
 		(ProtobufCBinaryData){sizeof view->digest, (uint8_t *)(uintptr_t)view->digest};
 	node->digest_index = view->digest_index;
@@ -400,9 +413,10 @@ static void fill_head(struct status *status)
 			status->message.dns_trouble =
 				settings != NULL && status->view.member[i].status.dns_trouble;
 		status->message.voters += status->view.member[i].voter;
-		status->message.voters_up +=
-			status->view.member[i].voter && status->view.member[i].live &&
-			!(status->view.member[i].id == status->view.self && status->view.withdrawn);
+		status->message.voters_up += status->view.member[i].voter &&
+					     status->view.member[i].live &&
+					     !(status->view.member[i].id == status->view.self &&
+						     FITNESS_HAS(status->view.fitness, WITHDRAWN));
 	}
 	if (settings != NULL) {
 		status->message.cluster = settings->cluster;
@@ -453,7 +467,7 @@ static char *health_of_nodes(const struct status *status)
 	for (size_t i = 0; i < status->service.count; i++)
 		if (status->service.problem[i][0] != '\0')
 			return degraded;
-	return status->view.diverged || status->view.refusing ? degraded : healthy;
+	return replica_is_suspended(&status->view) || status->view.refusing ? degraded : healthy;
 }
 
 static int compare_members(const void *a, const void *b)
@@ -505,6 +519,9 @@ static void fill(struct status *status)
 	report_copy_faults(status);
 	const bool awaits_copy = warn_of_sole_images(status);
 	admin_status_find_problems(status);
+	for (size_t i = 0; i < status->message.n_nodes; i++)
+		admin_conditions_find_successor(&status->view, &status->message,
+			&status->node_texts[i].conditions, &status->nodes[i]);
 	admin_status_warn_of_https(status, model_settings(model));
 	admin_status_add_findings(status);
 	warn_of_images(status);

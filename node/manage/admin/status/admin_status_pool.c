@@ -153,7 +153,8 @@ static void count_available(struct status *status, const struct model_pool_use *
 
 	if (status->view.has_quorum)
 		count_with_quorum(status, uses);
-	else if (dhcp != NULL && !status->view.diverged && !admin_is_removed(status->admin))
+	else if (dhcp != NULL && !replica_is_suspended(&status->view) &&
+		 !admin_is_removed(status->admin))
 		count_in_isolation(status, dhcp);
 	for (size_t i = 0; i < status->message.n_pools; i++) {
 		Pxe__PoolStatus *pool = &status->pools[i];

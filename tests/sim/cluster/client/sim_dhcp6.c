@@ -131,8 +131,8 @@ static bool is_in_service(const struct sim_node *node, const struct sim_client *
 	struct replica_view view;
 
 	replica_get_view(node->replica, &view);
-	return self != NULL && node->removal == DAEMON_REMOVAL_NONE && !node->leaving &&
-	       !node->former && !view.diverged && !view.left_behind &&
+	return self != NULL && !node->leaving && !node->former &&
+	       !fitness_is(view.fitness, FITNESS_NO_DHCP) &&
 	       model_subnet_of(model, sim_ip(node->sim, client->subnet, 1)) != NULL;
 }
 

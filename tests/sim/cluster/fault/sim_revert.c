@@ -78,7 +78,7 @@ void sim_clone(struct sim *sim, const struct sim_node *node)
 	replica_turn_end(copy.replica);
 	replica_get_view(copy.replica, &view);
 	sim->counts.clones++;
-	if ((has_others || keeps_address) && !view.diverged)
+	if ((has_others || keeps_address) && !replica_is_suspended(&view))
 		sim_fail(sim, SIM_TWO_HOLDERS, "a copy of node %u on another machine serves",
 			node->at + 1);
 	replica_close(copy.replica);
@@ -97,7 +97,7 @@ static bool all_is_well(struct sim *sim)
 		if (!sim_node_runs(&sim->node[i]) || sim->node[i].leaving)
 			return false;
 		replica_get_view(sim->node[i].replica, &view);
-		if (!view.has_quorum || !view.fresh || view.diverged)
+		if (!view.has_quorum || !view.fresh || replica_is_suspended(&view))
 			return false;
 		for (unsigned k = 0; k < view.member_count; k++)
 			if (!view.member[k].live)

@@ -236,8 +236,8 @@ static void expect_out_of_service(struct sim_node *node, enum fault fault)
 	if (sim->options.nodes == 1)
 		return;
 	replica_get_view(node->replica, &view);
-	if (fault <= FAULT_READS &&
-		(!view.withdrawn || sim_address_any(node) || sim_node_leader(sim) == node))
+	if (fault <= FAULT_READS && (!FITNESS_HAS(view.fitness, WITHDRAWN) ||
+					    sim_address_any(node) || sim_node_leader(sim) == node))
 		sim_fail(sim, SIM_HALF_ALIVE, "node %u is still in service: %s", node->at + 1,
 			fault_names[fault]);
 	expect_lease(sim, "beside one faulty node");
@@ -253,7 +253,7 @@ static void expect_sound_heir(struct sim *sim)
 		struct replica_view view;
 
 		replica_get_view(replica, &view);
-		has_withdrawn |= view.withdrawn;
+		has_withdrawn |= FITNESS_HAS(view.fitness, WITHDRAWN);
 		has_sound |= !replica_has_fault(&view.member[0]) &&
 			     model_member(replica_model(replica), view.self)->role ==
 				     PXE__MEMBER_ROLE__MEMBER_FULL;

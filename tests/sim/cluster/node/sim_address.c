@@ -507,10 +507,9 @@ static void look(struct sim_node *node)
 	for (unsigned round = 0; round < ROUNDS; round++) {
 		uint64_t before_ms = node->env.now_boot_ms(node);
 		replica_get_view(node->replica, &view);
-		hold_input_of(replica_model(node->replica), &view, &input);
+		hold_input_of(replica_model(node->replica), &view, "", &input);
 		input.now_ms = before_ms;
-		input.may_hold =
-			input.may_hold && !node->closing && node->removal != DAEMON_REMOVAL_SURE;
+		input.may_hold = input.may_hold && !node->closing;
 		input.silent_ms = is_blocked(node) ? UINT64_MAX : 0;
 		node->can_hold = input.may_hold && !is_blocked(node);
 		node->looked_serial = model_place_serial(replica_model(node->replica));

@@ -63,6 +63,5 @@ void sim_dial_look(struct sim_node *node)
 		&view, replica_model(node->replica), node->dials_refused, &node->refused_before);
 	if (daemon_removal_dials(&view))
 		dial_the_silent(node, &view);
-	if (node->service != NULL)
-		dhcp_service_set_removed(node->service, node->removal != DAEMON_REMOVAL_NONE);
+	sim_node_tell_status(node);
 }

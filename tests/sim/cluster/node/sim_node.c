@@ -455,27 +455,12 @@ static void stop_now(struct sim_node *node)
 		post(node, SIM_EVENT_START, restart_us);
 }
 
-/* Is there one that could take its service addresses? */
-static bool has_heir(const struct sim_node *node)
+bool sim_node_stop_on(struct sim_node *node)
 {
-	const struct model *model = replica_model(node->replica);
 	struct replica_view view;
 
 	replica_get_view(node->replica, &view);
-	for (unsigned i = 0; i < view.member_count; i++) {
-		const struct replica_member_view *other = &view.member[i];
-		const Pxe__Member *member = model_member(model, other->id);
-		if (other->id != view.self && other->live && other->status.can_hold &&
-			!other->status.stopping && member != NULL && !member->draining &&
-			!member->removing)
-			return true;
-	}
-	return false;
-}
-
-bool sim_node_stop_on(struct sim_node *node)
-{
-	bool waits = sim_address_told(node) != 0 && has_heir(node) &&
+	bool waits = sim_address_told(node) != 0 && replica_has_heir(&view) &&
 		     node->sim->now_us - node->stop_since_us < STOP_MOVE_US;
 
 	if (!waits)
@@ -584,21 +569,6 @@ void sim_node_turn(struct sim_node *node)
 	post(node, SIM_EVENT_TURN, sim_random(node->sim, TURN_US));
 }
 
-/* Could this node answer a client now, with quorum or isolated? */
-static bool can_serve(const struct sim_node *node, bool isolated)
-{
-	const struct model *model = replica_model(node->replica);
-	const Pxe__Settings *settings = model_settings(model);
-	struct replica_view view;
-
-	replica_get_view(node->replica, &view);
-	const Pxe__Member *self = model_member(model, view.self);
-	if (settings == NULL || settings->dhcp == PXE__DHCP_MODE__DHCP_OFF || self == NULL ||
-		self->role != PXE__MEMBER_ROLE__MEMBER_FULL || self->removing)
-		return false;
-	return !view.diverged && (view.has_quorum || isolated);
-}
-
 void sim_node_tell_status(struct sim_node *node)
 {
 	Pxe__PeerStatus status = PXE__PEER_STATUS__INIT;
@@ -606,7 +576,6 @@ void sim_node_tell_status(struct sim_node *node)
 
 	if (node->service != NULL) {
 		dhcp_service_get_isolation(node->service, &isolation);
-		status.serving = can_serve(node, isolation.isolated) && !node->stopping;
 		status.isolated = isolation.isolated;
 		status.reserve_free = isolation.reserve_free;
 	}
@@ -616,6 +585,7 @@ void sim_node_tell_status(struct sim_node *node)
 	status.behind = hold_is_behind(&node->hold, node->env.now_boot_ms(node));
 	status.busy = status.held_slots != 0 && node->sim->now_us < node->busy_until_us;
 	status.stopping = node->stopping;
+	status.conditions = daemon_removal_conditions(node->removal);
 	status.link_mac = (ProtobufCBinaryData){.len = sizeof mac, .data = mac};
 	status.free_bytes = kv_room_bytes(node->kv);
 	replica_set_status(node->replica, &status);

@@ -132,7 +132,7 @@ static void a_drain_waits_for_downloads_that_cannot_be_continued(void **state)
 	assert_int_equal(
 		kit_mode(&watch.sight.kit, "pxe2", PXE__MEMBER_MODE__MEMBER_MODE_DRAIN), V(OK));
 	assert_int_equal(pass(&watch, 400000), 0);
-	watch.sight.status[1].stopping = true;
+	watch.sight.status[1].conditions = CONDITION_BIT(STOPPING);
 	assert_int_equal(pass(&watch, 200), 1);
 	assert_int_equal(held_by(&watch, 2), 0);
 	sight_fini(&watch.sight);

@@ -56,7 +56,7 @@ static void only_a_reply_to_this_start_ends_the_silence(void **state)
 	Pxe__PeerStatus own;
 
 	(void)state;
-	replica_member_own_status(r, &own);
+	(void)replica_member_own_status(r, true, &own);
 	state_debt(r, own.empty_nonce + 1);
 	assert_int_equal(r->heal.stage, REPLICA_HEAL_EMPTY);
 	state_debt(r, own.empty_nonce);
@@ -74,7 +74,7 @@ static bool has_healed_in_silence(struct cluster *cluster, void *ctx)
 	replica_get_view(ctx, &view);
 	if (!view.member[0].status.healing)
 		return true;
-	assert_true(view.diverged);
+	assert_true(replica_is_suspended(&view));
 	assert_true(view.member[0].status.holds_results);
 	assert_int_equal(view.member[0].status.settled_ms, 0);
 	return false;

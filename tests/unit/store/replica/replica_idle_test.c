@@ -59,12 +59,14 @@ static void it_tests_a_disk_that_has_had_no_write_for_seconds(void **state)
 	struct replica *r = idle_follower();
 
 	(void)state;
+	r->model = model_new();
 	r->tickets.submitted_ms = r->now_ms;
 	replica_check_progress(r, &signs);
 	assert_false(r->tickets.queued);
 	r->tickets.submitted_ms -= 3000;
 	replica_check_progress(r, &signs);
 	assert_true(r->tickets.queued && r->tickets.urgent);
+	model_free(r->model);
 }
 
 static void it_wakes_when_a_member_stops_or_returns(void **state)

@@ -89,7 +89,7 @@ static bool is_left(struct cluster *cluster, void *ctx)
 	struct replica_view view;
 	(void)cluster;
 	replica_get_view(node->replica, &view);
-	return view.left_behind && view.diverged;
+	return view.left_behind && replica_is_suspended(&view);
 }
 
 static void test_the_survivor_of_three_goes_on_alone(void **state)

@@ -47,7 +47,7 @@ static bool is_repaired(struct cluster *cluster, void *ctx)
 	struct replica_view view;
 	(void)cluster;
 	replica_get_view(node->replica, &view);
-	return node->replica->repair.last_ms != 0 && !view.diverged;
+	return node->replica->repair.last_ms != 0 && !replica_is_suspended(&view);
 }
 
 static bool is_off(struct cluster *cluster, void *ctx)
@@ -61,7 +61,7 @@ static bool serves(const struct cluster_node *node)
 {
 	struct replica_view view;
 	replica_get_view(node->replica, &view);
-	return !view.diverged;
+	return !replica_is_suspended(&view);
 }
 
 static void open_three(struct cluster *cluster)

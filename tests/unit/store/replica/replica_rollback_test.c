@@ -41,7 +41,7 @@ static bool is_silent(struct cluster *cluster, void *ctx)
 	struct replica_view view;
 	(void)cluster;
 	replica_get_view(((struct cluster_node *)ctx)->replica, &view);
-	return view.diverged;
+	return replica_is_suspended(&view);
 }
 
 static bool serves(struct cluster *cluster, void *ctx)

@@ -1,8 +1,6 @@
 /* A node judges itself by the probes of the others. */
 #include "node/failover/reach/reach_reports.h"
 
-#include "proto/base/array.h"
-
 #include <setjmp.h>
 #include <stdarg.h>
 
@@ -15,18 +13,17 @@ static const struct reach_result passes = {.passed = REACH_ALL}, fails = {REACH_
 
 static struct reach_evidence beside_sound_node(struct reach_result service, struct reach_result own)
 {
-	return (struct reach_evidence){.seen = {.service = service, .own = own},
-		.elsewhere = passes,
-		.substitute_kinds = REACH_ALL};
+	return (struct reach_evidence){
+		.seen = {.service = service, .own = own}, .elsewhere = passes};
 }
 
 static void expect(struct reach_outcome *outcome, struct reach_evidence evidence, unsigned rounds,
-	Pxe__ServeFault fault, bool stands_aside)
+	Pxe__ServeFault fault, bool yields)
 {
 	while (rounds-- > 0)
 		reach_outcome_step(outcome, &evidence);
 	assert_int_equal(outcome->fault, fault);
-	assert_int_equal(outcome->stands_aside, stands_aside);
+	assert_int_equal(fitness_is(fitness_of(outcome->conditions), FITNESS_YIELDS), yields);
 }
 
 static void a_node_returns_when_its_own_address_serves_again(void **state)
@@ -98,33 +95,7 @@ static void a_missing_route_counts_only_if_another_node_has_it(void **state)
 	struct reach_evidence evidence = {.path_fault = FAULT(NO_ROUTE)};
 	expect(&outcome, evidence, 100, FAULT(NONE), false);
 	evidence.other_has_path = true;
-	expect(&outcome, evidence, REACH_CONFIRM_ROUNDS, FAULT(NO_ROUTE), false);
-	evidence.substitute_has_path = true;
-	expect(&outcome, evidence, 1, FAULT(NO_ROUTE), true);
-}
-
-static void a_faulty_peer_is_no_substitute(void **state)
-{
-	(void)state;
-	struct replica_member_view peer[7];
-	for (size_t i = 0; i < ARRAY_COUNT(peer); i++)
-		peer[i] = (struct replica_member_view){
-			.id = 2, .status = {.serving = true, .can_hold = true, .has_path_for = 1}};
-	peer[1].status.serving = false;
-	peer[2].status.can_hold = false;
-	peer[3].status.fault = PXE__NODE_FAULT__NODE_FAULT_READ_ERRORS;
-	peer[4].status.serve_fault = FAULT(NO_ROUTE);
-	peer[5].status.firewall_ports6 = 69;
-	peer[6].status.lost_frame_suspect = 2;
-	for (size_t i = 0; i < ARRAY_COUNT(peer); i++) {
-		struct reach_reports reports = {.count = 2};
-		reports.member[1] = (struct reach_member){.status = &peer[i].status,
-			.can_take_over = reach_reports_can_take_over(&peer[i], "", true),
-			.seen.service = passes};
-		const struct reach_evidence evidence = reach_reports_sum(&reports);
-		assert_int_equal(evidence.substitute_kinds, i == 0 ? REACH_ALL : 0);
-		assert_int_equal(evidence.substitute_has_path, i == 0);
-	}
+	expect(&outcome, evidence, REACH_CONFIRM_ROUNDS, FAULT(NO_ROUTE), true);
 }
 
 int main(void)
@@ -135,7 +106,6 @@ int main(void)
 		cmocka_unit_test(probes_that_prove_nothing_cause_no_finding),
 		cmocka_unit_test(only_a_machine_shows_that_a_port_is_closed_to_all),
 		cmocka_unit_test(a_missing_route_counts_only_if_another_node_has_it),
-		cmocka_unit_test(a_faulty_peer_is_no_substitute),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

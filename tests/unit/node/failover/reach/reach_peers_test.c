@@ -10,7 +10,7 @@
 
 struct node {
 	uint16_t mtu, port_mtu;
-	bool reaches_gateway, is_fit;
+	bool reaches_gateway;
 	struct reach_peers peers;
 	struct reach_verdict verdict;
 };
@@ -41,10 +41,8 @@ static void send_round(struct segment *segment, unsigned from, const struct reac
 {
 	const struct node *sender = &segment->node[from];
 	struct node *receiver = &segment->node[peer->id - 1];
-	struct node_beacon beacon = {.from = from + 1,
-		.is_fit = sender->is_fit,
-		.mtu = sender->mtu,
-		.proven_bytes = sender->verdict.proven_bytes};
+	struct node_beacon beacon = {
+		.from = from + 1, .mtu = sender->mtu, .proven_bytes = sender->verdict.proven_bytes};
 	const uint8_t mac[6] = {2};
 	reach_peer_address(peer, segment->now_ms, &beacon);
 	for (beacon.size = 0; beacon.size <= NODE_SIZES; beacon.size++) {
@@ -121,19 +119,6 @@ static void different_mtus_and_a_dead_peer_are_no_finding(void **state)
 	expect(&segment, 0, 0);
 }
 
-static void only_a_fit_peer_that_is_heard_is_a_substitute(void **state)
-{
-	(void)state;
-	struct segment segment = segment_of(2, 1500);
-	segment.node[1].is_fit = true;
-	run_10_s(&segment);
-	assert_true(segment.node[0].verdict.has_substitute);
-	assert_false(segment.node[1].verdict.has_substitute);
-	segment.node[1].port_mtu = 0;
-	run_10_s(&segment);
-	assert_false(segment.node[0].verdict.has_substitute);
-}
-
 static void full_ports_neither_cause_a_finding_nor_end_one(void **state)
 {
 	(void)state;
@@ -153,7 +138,6 @@ int main(void)
 		cmocka_unit_test(three_nodes_agree_on_the_port_and_on_its_repair),
 		cmocka_unit_test(two_nodes_need_the_gateway_to_find_the_port),
 		cmocka_unit_test(different_mtus_and_a_dead_peer_are_no_finding),
-		cmocka_unit_test(only_a_fit_peer_that_is_heard_is_a_substitute),
 		cmocka_unit_test(full_ports_neither_cause_a_finding_nor_end_one),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);

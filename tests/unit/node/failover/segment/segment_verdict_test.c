@@ -17,7 +17,7 @@ struct node {
 	struct segment_report report;
 	uint32_t evidence;
 	char segment; /* 0: not a member */
-	bool is_down, is_drained, lacks_link, lacks_address;
+	bool is_down, is_drained, lacks_link;
 };
 
 static void decide(struct node nodes[NODES], size_t self, size_t addresses)
@@ -27,7 +27,6 @@ static void decide(struct node nodes[NODES], size_t self, size_t addresses)
 		.self = self + 1,
 		.has_link = !node->lacks_link,
 		.is_drained = node->is_drained,
-		.lacks_address = node->lacks_address,
 		.evidence = node->evidence};
 
 	for (uint32_t slot = 0; slot < addresses; slot++)
@@ -39,7 +38,7 @@ static void decide(struct node nodes[NODES], size_t self, size_t addresses)
 		peer->id = i + 1;
 		if (!nodes[i].is_down)
 			peer->report = nodes[i].report;
-		if (!nodes[i].is_down && !nodes[i].lacks_address)
+		if (!nodes[i].is_down)
 			peer->contact = nodes[i].segment == node->segment ? SEGMENT_ANSWERS
 									  : SEGMENT_SILENT;
 	}
@@ -179,16 +178,6 @@ static void a_loss_ends_with_new_evidence_contact_or_the_winners_removal(void **
 	}
 }
 
-static void a_node_without_its_address_is_the_last_resort(void **state)
-{
-	struct node nodes[NODES] = {{.segment = 'a', .lacks_address = true}, {.segment = 'a'}};
-
-	(void)state;
-	expect(nodes, 1, "10-");
-	nodes[1].lacks_address = true;
-	expect(nodes, 1, "00-");
-}
-
 static void a_peer_that_notices_no_split_takes_nothing_away(void **state)
 {
 	struct segment_memory memory = {0};
@@ -277,7 +266,6 @@ int main(void)
 		cmocka_unit_test(each_address_stays_on_its_own_segment),
 		cmocka_unit_test(a_loss_on_evidence_outlasts_the_winner_and_its_gateway),
 		cmocka_unit_test(a_loss_ends_with_new_evidence_contact_or_the_winners_removal),
-		cmocka_unit_test(a_node_without_its_address_is_the_last_resort),
 		cmocka_unit_test(a_peer_that_notices_no_split_takes_nothing_away),
 		cmocka_unit_test(a_node_yields_after_a_delay_but_a_new_address_at_once),
 		cmocka_unit_test(a_remote_node_owns_only_addresses_of_its_networks_even_alone),

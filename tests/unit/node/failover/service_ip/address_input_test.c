@@ -76,7 +76,7 @@ static void say(struct rig *rig, uint64_t id, uint32_t held_slots)
 
 static void look(struct rig *rig)
 {
-	hold_input_of(rig->model, &rig->view, &rig->input);
+	hold_input_of(rig->model, &rig->view, "", &rig->input);
 }
 
 static void join(struct rig *rig, const char *name, uint64_t id, Pxe__MemberRole role)
@@ -224,7 +224,7 @@ static void a_dead_holder_does_not_serve_its_address(void **state)
 static void a_node_whose_state_differs_may_hold_nothing(void **state)
 {
 	struct rig *rig = *state;
-	rig->view.diverged = true;
+	rig->view.member[0].fitness = fitness_of(CONDITION_BIT(STATE_DIFFERS));
 	look(rig);
 	assert_false(rig->input.may_hold);
 }
@@ -232,10 +232,12 @@ static void a_node_whose_state_differs_may_hold_nothing(void **state)
 static void who_is_no_full_member_may_hold_nothing(void **state)
 {
 	struct rig *rig = *state;
-	rig->view.self = 4;
+	rig->view.self = 9;
 	look(rig);
 	assert_false(rig->input.may_hold);
-	rig->view.self = 9;
+	rig->view.self = 4;
+	rig->view.member[0].fitness =
+		fitness_of(fitness_conditions_of_member(model_member(rig->model, 4)));
 	look(rig);
 	assert_false(rig->input.may_hold);
 }

@@ -626,23 +626,6 @@ static void since_a_recovery_the_reserve_is_asked_for_too(void **state) /* [P1] 
 	assert_int_equal(model_block_of(rig->model, rig->reply.header.yiaddr)->owner, 1);
 }
 
-static void a_node_that_is_being_removed_is_silent(void **state)
-{
-	struct node *node = *state;
-	struct model_result result;
-	char name[] = "pxe1";
-	Pxe__Command command = PXE__COMMAND__INIT;
-	Pxe__MemberRemove remove = PXE__MEMBER_REMOVE__INIT;
-	remove.name = name;
-	command.op_case = PXE__COMMAND__OP_MEMBER_REMOVE;
-	command.member_remove = &remove;
-	assert_int_equal(rig_apply(&node->rig, &command, &result), PXE__VERDICT__VERDICT_OK);
-	struct ask ask = {.type = DHCP4_DISCOVER, .client = 5};
-	rig_send(&node->rig, &ask);
-	expect_nothing(node);
-	assert_int_equal(rig_count(&node->rig, DHCP_COUNT_DROP_NOT_SERVING), 1);
-}
-
 static void a_removed_node_answers_nobody(void **state) /* [R7] */
 {
 	struct node *node = *state;
@@ -652,7 +635,7 @@ static void a_removed_node_answers_nobody(void **state) /* [R7] */
 	uint32_t ip = discover(node, &ask);
 	take(node, &ask, ip);
 	node->rig.view.isolated = false;
-	node->rig.view.removed = true;
+	node->rig.view.silence = DHCP_COUNT_DROP_NOT_SERVING;
 	uint64_t dropped = rig_count(&node->rig, DHCP_COUNT_DROP_NOT_SERVING);
 	ask.xid = 8;
 	rig_send(&node->rig, &ask); /* not even what it gave itself */
@@ -694,7 +677,6 @@ int main(void)
 		TEST(one_that_went_to_our_reserve_since_its_offer_is_leased),
 		TEST(one_that_the_client_is_not_to_have_any_more_is_not_leased),
 		TEST(since_a_recovery_the_reserve_is_asked_for_too),
-		TEST(a_node_that_is_being_removed_is_silent),
 	};
 	if (sodium_init() < 0)
 		return 1;

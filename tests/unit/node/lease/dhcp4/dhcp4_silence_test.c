@@ -69,7 +69,7 @@ static void diverged_node_is_silent(void **state)
 {
 	struct rig *rig = *state;
 	rig_lease(rig, 1);
-	rig->view.diverged = true;
+	rig->view.silence = DHCP_COUNT_DROP_DIVERGED;
 	struct ask ask = {.type = DHCP4_DISCOVER, .client = 1, .xid = 6};
 	rig_send(rig, &ask);
 	rig_expect_silence(rig);
@@ -81,7 +81,7 @@ static void diverged_while_a_proposal_was_under_way_is_silent(void **state)
 	struct rig *rig = *state;
 	struct ask ask = {.type = DHCP4_DISCOVER, .client = 1};
 	rig_send(rig, &ask);
-	rig->view.diverged = true;
+	rig->view.silence = DHCP_COUNT_DROP_DIVERGED;
 	rig_commit(rig);
 	rig_expect_silence(rig);
 	assert_int_equal(dhcp_engine_pending(rig->engine), 0);
