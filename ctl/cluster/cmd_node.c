@@ -17,6 +17,9 @@
 #define NODE_STEP_MS  250u
 #define NODE_QUERY_MS 2000u
 #define NODE_LEAD_MS  10000u /* how long another leader is waited for */
+/* A node's tests of its firewall, its switch port and its routes take so long after its start. */
+#define NODE_TESTED_MS 8000u
+#define NODE_RETURN_MS 12000u /* how long an undrained node is waited for */
 
 int cmd_node_status(struct ctl *ctl, const char *name, const Pxe__Status **ret_status)
 {
@@ -46,34 +49,10 @@ bool cmd_node_warn_of_wait(const struct ctl *ctl, const Pxe__Status *status, con
 /* Nothing to do? In words; NULL: there is. */
 static const char *is_so(const Pxe__NodeStatus *node, Pxe__MemberMode mode)
 {
-	if (mode == PXE__MEMBER_MODE__MEMBER_MODE_UNDRAIN && !node->draining)
-		return "is not draining";
 	if (mode == PXE__MEMBER_MODE__MEMBER_MODE_PROMOTE && !node->standby)
 		return node->witness ? "is a witness and already votes" : "was not demoted";
 	return mode == PXE__MEMBER_MODE__MEMBER_MODE_DEMOTE && node->standby ? "is already demoted"
 									     : NULL;
-}
-
-/* The pair tolerates the failure of either node only once both vote again. */
-static void wait_for_vote(struct ctl *ctl, const char *name)
-{
-	uint64_t start_ms = clock_now_ms();
-	size_t mark = client_mark(ctl);
-	const Pxe__Status *status;
-
-	while (clock_now_ms() - start_ms < NODE_LEAD_MS &&
-		client_try_status(ctl, NULL, NODE_QUERY_MS, &status) == CTL_OK) {
-		const Pxe__NodeStatus *node = client_status_node(status, name);
-
-		if (node == NULL || strcmp(node->raft_role, "learner") != 0)
-			return;
-		if (strcmp(node->state, "down") == 0)
-			break;
-		client_release(ctl, mark);
-		clock_sleep_ms(NODE_STEP_MS);
-	}
-	ctl_hint(ctl, "%s votes again once it runs and has caught up; see: pxectl health --wait",
-		name);
 }
 
 static int set_and_tell(
@@ -94,13 +73,7 @@ static int set_and_tell(
 		words = "demoted, but it still votes";
 	set.name = (char *)(uintptr_t)name; /* only read */
 	set.mode = mode;
-	const bool regains_vote = mode == PXE__MEMBER_MODE__MEMBER_MODE_UNDRAIN &&
-				  drain_sole_voter(status, name) != NULL;
-
-	result = objects_change(ctl, &set.base, "node", name, words);
-	if (result == CTL_OK && regains_vote)
-		wait_for_vote(ctl, name);
-	return result;
+	return objects_change(ctl, &set.base, "node", name, words);
 }
 
 static int cmd_node_promote(struct ctl *ctl, const struct invocation *in)
@@ -115,9 +88,101 @@ static int cmd_node_demote(struct ctl *ctl, const struct invocation *in)
 		"demoted: it still serves machines, but no longer votes");
 }
 
+/* ---- undrain */
+
+/* A node before 0.8.0 reports only a state. */
+static bool serves(const Pxe__NodeStatus *node)
+{
+	return node->rank[0] == '\0' || node->remote ? node_class_of(node).serves
+						     : node->in_service;
+}
+
+/* The pair tolerates the failure of either node only once both vote again. */
+static bool has_returned(const Pxe__NodeStatus *node, bool needs_vote)
+{
+	const bool is_tested = node->rank[0] == '\0' || node->running_ms >= NODE_TESTED_MS;
+
+	if (strcmp(node->state, "down") == 0)
+		return true;
+	return !node->draining && is_tested && (serves(node) || node_is_out_of_service(node)) &&
+	       (!needs_vote || strcmp(node->raft_role, "learner") != 0);
+}
+
+/* Returns the node's last status, or NULL if no node answers. */
+static const Pxe__NodeStatus *wait_for_return(struct ctl *ctl, const char *name, bool needs_vote)
+{
+	const uint64_t start_ms = clock_now_ms();
+	const size_t mark = client_mark(ctl);
+	const Pxe__Status *status;
+
+	while (client_try_status(ctl, NULL, NODE_QUERY_MS, &status) == CTL_OK) {
+		const Pxe__NodeStatus *node = client_status_node(status, name);
+
+		if (node == NULL || has_returned(node, needs_vote) ||
+			clock_now_ms() - start_ms >= NODE_RETURN_MS)
+			return node;
+		client_release(ctl, mark);
+		clock_sleep_ms(NODE_STEP_MS);
+	}
+	return NULL;
+}
+
+/* An operator may undrain a node before starting it, so one that is down is no error. */
+static int report_return(
+	struct ctl *ctl, const char *name, const Pxe__NodeStatus *node, uint64_t revision)
+{
+	char conditions[NODE_CONDITIONS_BYTES];
+
+	if (node == NULL || strcmp(node->state, "down") == 0)
+		return objects_print_done(ctl, "node", name,
+			node == NULL
+				? "is no longer drained; to see whether it serves: pxectl status"
+				: "is no longer drained, but it is down",
+			revision, "");
+	node_conditions_text(node, conditions);
+	if (!serves(node))
+		return ctl_fail_as(ctl, CTL_NO, ABOUT("node", name, CODE(node_not_serving)),
+			"node %s is no longer drained, but it does not serve clients (%s). For the "
+			"cause and the remedy, run: pxectl health",
+			name, conditions[0] != '\0' ? conditions : node->state);
+	if (node_has_fault(node))
+		ctl_warn(ctl, NULL, ABOUT("node", name, CODE(node_conditions)),
+			"node %s has these conditions: %s; see: pxectl health", name, conditions);
+	return objects_print_done(ctl, "node", name, "serves clients again", revision, "");
+}
+
 static int cmd_node_undrain(struct ctl *ctl, const struct invocation *in)
 {
-	return set_and_tell(ctl, in, PXE__MEMBER_MODE__MEMBER_MODE_UNDRAIN, "serves clients again");
+	const char *name = in->args[0];
+	const Pxe__Status *status;
+	Pxe__MemberSet set = PXE__MEMBER_SET__INIT;
+	Pxe__Command command = client_command(&set.base);
+	struct client_done done;
+	int result = cmd_node_status(ctl, name, &status);
+
+	if (result != CTL_OK)
+		return result;
+	const Pxe__NodeStatus *node = client_status_node(status, name);
+	const bool needs_vote = drain_sole_voter(status, name) != NULL;
+
+	if (!node->draining && strcmp(status->health, "no quorum") != 0)
+		return objects_print_done(ctl, "node", name,
+			serves(node) || node->witness
+				? "is not draining"
+				: "is not draining, but does not serve clients",
+			status->revision, "nothing to do");
+	set.name = (char *)(uintptr_t)name; /* only read */
+	set.mode = PXE__MEMBER_MODE__MEMBER_MODE_UNDRAIN;
+	result = client_change(ctl, &command, &done);
+	if (result != CTL_OK)
+		return result;
+	node = wait_for_return(ctl, name, needs_vote);
+	result = report_return(ctl, name, node, done.revision);
+	if (needs_vote && (node == NULL || strcmp(node->raft_role, "learner") == 0))
+		ctl_hint(ctl,
+			"%s votes again once it runs and has caught up; see: pxectl health --wait",
+			name);
+	return result;
 }
 
 /* ---- leadership */
@@ -265,8 +330,10 @@ static const struct command_option node_set_options[] = {
 };
 
 const struct command node_commands[] = {
-	{"node", "undrain", "NAME", 1, 1, "return a drained node to service", NULL, NULL,
-		NO_OPTIONS, cmd_node_undrain},
+	{"node", "undrain", "NAME", 1, 1, "return a drained node to service",
+		"The command waits until a node that has just started has tested its firewall and its routes. "
+		"It exits with 1 if the node runs but does not serve; the node is then no longer drained.",
+		NULL, NO_OPTIONS, cmd_node_undrain},
 	{"node", "step-down", "NAME", 1, 1, "transfer leadership to another node", NULL, NULL,
 		NO_OPTIONS, cmd_node_step_down},
 	{"node", "promote", "NAME", 1, 1, "make a demoted node a voter again", NULL, NULL,

@@ -5,6 +5,7 @@
 
 #include "proto/base/array.h"
 #include "proto/finding/finding.h"
+#include "proto/finding/node_state.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/wording/server_names.h"
 
@@ -76,6 +77,20 @@ static void print_head(const struct ctl *ctl, const Pxe__Status *status)
 		status->leader[0] == '\0' ? "none" : status->leader,
 		status->server_ip.len == 0 ? "-" : show_ip(&status->server_ip, ip),
 		status->dhcp[0] == '\0' ? "-" : status->dhcp, status->revision, epoch);
+}
+
+/* The table already shows a witness or a drained node that has no other condition. */
+static void print_conditions(const struct ctl *ctl, const Pxe__Status *status)
+{
+	char text[NODE_CONDITIONS_BYTES];
+
+	for (size_t i = 0; i < status->n_nodes; i++) {
+		const Pxe__NodeStatus *node = status->nodes[i];
+
+		if (node->n_conditions > 1 || node_has_fault(node))
+			fprintf(ctl->out, "CONDITIONS %s: %s\n", node->name,
+				node_conditions_text(node, text));
+	}
 }
 
 static void print_load(const struct ctl *ctl, const Pxe__Status *status)
@@ -166,6 +181,7 @@ static int cmd_status(struct ctl *ctl, const struct invocation *in)
 	} else {
 		print_head(ctl, status);
 		print_nodes(ctl, status);
+		print_conditions(ctl, status);
 		print_service(ctl, status);
 		print_load(ctl, status);
 		print_pools(ctl, status);

@@ -2,58 +2,23 @@
 
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
+#include "ctl/compat/cluster/drain_level7.h"
 #include "proto/base/strbuf.h"
-#include "proto/base/text.h"
 #include "proto/compat/features.h"
 #include "proto/finding/node_state.h"
-#include "proto/msg/msg_ip.h"
 
 #include <inttypes.h>
 #include <string.h>
 
-/* NULL: it can. */
-static const char *why_not(const Pxe__NodeStatus *node, bool needs_address)
-{
-	if (strcmp(node->state, "down") == 0)
-		return "is down";
-	if (strcmp(node->state, "stalled") == 0)
-		return "is stalled";
-	if (node->witness)
-		return "is a witness";
-	if (node->draining || strcmp(node->state, "removing") == 0)
-		return node->draining ? "is draining" : "is being removed";
-	if (strcmp(node->state, "stopping") == 0)
-		return "is stopping";
-	if (!node_class_of(node).serves)
-		return "is not serving";
-	return needs_address && !node->can_hold ? "cannot own service addresses" : NULL;
-}
-
 bool drain_has_heir(const Pxe__Status *status, const char *name, char ret_why[DRAIN_TEXT_BYTES])
 {
 	const Pxe__NodeStatus *self = client_status_node(status, name);
-	bool needs_address = self != NULL && self->n_held_ip > 0;
-	struct strbuf text = strbuf_over(ret_why, DRAIN_TEXT_BYTES);
+	struct strbuf why = strbuf_over(ret_why, DRAIN_TEXT_BYTES);
 
-	for (size_t i = 0; i < status->n_nodes; i++) {
-		const Pxe__NodeStatus *node = status->nodes[i];
-		const char *why = why_not(node, needs_address);
-		if (node == self)
-			continue;
-		if (why != NULL)
-			strbuf_item(&text, ", ", "%.60s %s", node->name, why);
-		else if (self != NULL && self->sole_subnet[0] != '\0')
-			strbuf_item(&text, ", ", "%.60s cannot serve subnet %.63s", node->name,
-				self->sole_subnet);
-		else if (self != NULL && self->sole_ip.len > 0)
-			strbuf_item(&text, ", ", "%.60s cannot own %s", node->name,
-				TEXT_IP(msg_ip_get(self->sole_ip)));
-		else
-			return true;
-	}
-	if (ret_why[0] == '\0')
-		strbuf_printf(&text, "there is no other node");
-	return false;
+	if (self == NULL || self->rank[0] == '\0')
+		return drain_level7_has_heir(status, self, &why);
+	strbuf_add(&why, self->no_successor);
+	return why.bytes == 0;
 }
 
 const char *drain_sole_voter(const Pxe__Status *status, const char *name)

@@ -35,22 +35,25 @@ struct nodes {
 
 static enum canvas_look node_look(const Pxe__NodeStatus *node)
 {
-	if (node->differs || !node_class_of(node).serves)
+	if (node->differs || !node_class_of(node).serves || node_is_out_of_service(node))
 		return LOOK_BAD;
-	return strcmp(node->state, "ok") == 0 ? LOOK_GOOD : LOOK_WARN;
+	return strcmp(node->state, "ok") == 0 && !node_has_fault(node) ? LOOK_GOOD : LOOK_WARN;
 }
 
 static void fill_node(const Pxe__NodeStatus *node, char cell[COL_COUNT][SHOW_BYTES])
 {
 	bool is_down = strcmp(node->state, "down") == 0;
 	const char *host = server_names_differ(node->name, node->host_name) ? node->host_name : "";
-	char text[SHOW_BYTES];
+	char text[SHOW_BYTES], conditions[NODE_CONDITIONS_BYTES];
 
 	snprintf(cell[COL_NODE], SHOW_BYTES, "%.60s%s%.*s%s%s", node->name,
 		host[0] != '\0' ? " on " : "", (int)strcspn(host, "."), host,
 		is_down || strcmp(node->raft_role, "voter") == 0 ? "" : " ",
 		is_down || strcmp(node->raft_role, "voter") == 0 ? "" : node->raft_role);
-	if (strcmp(node->state, "ok") == 0)
+	if (node_has_fault(node))
+		snprintf(cell[COL_STATE], SHOW_BYTES, "%.48s",
+			node_conditions_text(node, conditions));
+	else if (strcmp(node->state, "ok") == 0)
 		snprintf(cell[COL_STATE], SHOW_BYTES, "%s", node->witness ? "voting" : "serving");
 	else
 		finding_node_state(node, cell[COL_STATE], SHOW_BYTES);

@@ -3,7 +3,7 @@
 import {drawAudit} from "./audit.js";
 import {h, patch, rowsInView} from "./base/draw.js";
 import {ownRemedy, splitWarnings} from "./base/messages.js";
-import {canonical, capitalised, clock, count, duration, judge, list, macSpellings, OUT_OF_SERVICE, size} from "./base/words.js";
+import {canonical, capitalised, clock, count, duration, faultsOf, judge, list, macSpellings, OUT_OF_SERVICE, size} from "./base/words.js";
 import {drawGraphs} from "./boots/graphs.js";
 import {BOOT_KINDS, bootKind, hasStopped, isUnderWay, readBoot, scaleOf, STAGES} from "./boots/stages.js";
 import {drawPanel, panelOf} from "./boots/story.js";
@@ -157,12 +157,14 @@ function drawVerdict(status) {
 /* ---- nodes, pools, images */
 
 /** @param {Api.NodeStatus} node */
-export const nodeLevel = (node) => (node.state === "ok" ? "good" : OUT_OF_SERVICE.includes(node.state) || node.differs ? "bad" : "warn");
+export const nodeLevel = (node) => (node.state === "ok" && !faultsOf(node) ? "good" : OUT_OF_SERVICE.includes(node.state) || node.differs ? "bad" : "warn");
 
 /** @param {Api.NodeStatus} node */
 export function nodeState(node) {
 	if (node.state === "down")
 		return `down for ${duration(node.silent_ms)}`;
+	if (faultsOf(node))
+		return `${node.state === "ok" ? "faulty" : node.state} (${faultsOf(node)})`;
 	if (node.state === "ok" && (node.saturated || node.waiting > 0))
 		return `${node.saturated ? "saturated" : "serving"}, ${node.waiting} waiting`;
 	return node.state === "ok" ? "serving" : node.state === "isolated" && node.isolated_ms ? `isolated for ${duration(node.isolated_ms)}` : node.state;

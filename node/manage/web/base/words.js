@@ -82,6 +82,13 @@ const PROBLEMS = {boot: "some machines cannot boot", pool: "a pool is full", rec
 /* The states of proto/finding/node_state.h in which a node does not serve. */
 export const OUT_OF_SERVICE = ["down", "not serving", "stalled", "removed"];
 
+/** The codes of its conditions if one of them is a fault, or else "". Nodes before 0.8.0 send none.
+ * @param {Api.NodeStatus} node */
+export function faultsOf(node) {
+	const all = node.conditions || [];
+	return all.some((one) => one.fault) ? all.map((one) => (one.interface ? `${one.code} on ${one.interface}` : one.code)).join(", ") : "";
+}
+
 /** How the cluster is: {level: good, warn or bad; text}.
  * @param {Api.Status} status */
 export function judge(status) {

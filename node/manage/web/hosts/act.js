@@ -1,6 +1,6 @@
 /* Questions about one machine, lease or node. */
 
-import {count} from "../base/words.js";
+import {faultsOf} from "../base/words.js";
 import {drawFields} from "../forms/form.js";
 import {nameField} from "../forms/objects.js";
 import {question} from "../forms/question.js";
@@ -45,12 +45,12 @@ export const syslogQuestion = () => ({
 /* ---- of nodes */
 
 export function drainQuestion(node) {
-	const others = seen.status.nodes.filter((one) => one.name !== node.name && one.state === "ok" && !one.witness).length;
+	const afterwards = node.sole_copy ? `Do not stop it yet, because it has the only copy of ${node.sole_copy}.` : "Do this before you stop it.";
 	return {
 		title: `Drain ${node.name}`, yes: `Drain ${node.name}`, danger: true,
-		text: others > 0 ? `${count(others, "other node")} ${others === 1 ? "takes" : "take"} over its service addresses and new machines; transfers in progress finish first. ` +
-			`It keeps its vote, except in a pair. ${node.sole_copy ? `Do not stop it yet, because it has the only copy of ${node.sole_copy}.` : "Do this before you stop it."}` :
-			"No other node is serving, so machines would get no reply.",
+		text: node.no_successor ? `No other node can take over: ${node.no_successor}. Machines may get no reply once ${node.name} stops.` :
+			`${node.rank ? "Another node takes" : "If another node serves, it takes"} over its service addresses and new machines; transfers in progress finish first. ` +
+			`It keeps its vote, except in a pair. ${afterwards}`,
 		run: async () => {
 			await ask(`/nodes/${encodeURIComponent(node.name)}/drain`, {method: "POST"});
 			return `${node.name} is draining.`;
@@ -59,9 +59,11 @@ export function drainQuestion(node) {
 }
 
 export const undrainQuestion = (node) => ({
-	title: `Undrain ${node.name}`, yes: "Undrain", text: "The node serves machines and owns service addresses again.",
+	title: `Undrain ${node.name}`, yes: "Undrain",
+	text: faultsOf(node) ? `The node may not serve machines, because it has these conditions: ${faultsOf(node)}.`
+		: "The node takes machines and service addresses again as soon as it can.",
 	run: async () => {
 		await ask(`/nodes/${encodeURIComponent(node.name)}/undrain`, {method: "POST"});
-		return `${node.name} is serving again.`;
+		return `${node.name} is no longer drained.`;
 	},
 });
