@@ -48,6 +48,18 @@ groups:
           description: >-
             The node runs but cannot work, usually because its disk hangs. The other nodes have taken over, if they can. `pxectl health` names the cause.
 
+      - alert: PxeNodeOutOfService
+        expr: max by (cluster, node) (pxecluster_node_condition{out_of_service="true"}) == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            {{ $labels.cluster }}: node {{ $labels.node }} runs, but is out of service
+            {{- with printf "pxecluster_node_info{cluster=%q,node=%q,host_name!=''}" $labels.cluster $labels.node | query }}
+            (server {{ . | first | label "host_name" }}){{ end }}
+          description: >-
+            Machines do not boot from this node, so it cannot take over from another one. `pxectl status` shows its conditions, and what to do.
+
       - alert: PxeNodeHalfConnected
         expr: max by (cluster, node) (pxecluster_node_bad_links) > 0
         for: 5m

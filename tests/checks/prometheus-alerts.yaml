@@ -67,6 +67,14 @@ tests:
       - {expr: 'count(ALERTS{alertname="PxeNodeStalled",alertstate="firing",node="pxe1"})', eval_time: 15m, exp_samples: [{labels: '{}', value: 1}]}
       - {expr: 'count(ALERTS{alertname="PxeNodeHalfConnected",alertstate="firing",node="pxe3"})', eval_time: 20m, exp_samples: [{labels: '{}', value: 1}]}
 
+  # One node's firewall is closed, and another node is only drained.
+  - interval: 1m
+    input_series:
+      - {series: 'pxecluster_node_condition{cluster="lab",instance="pxe2",node="pxe1",condition="firewall",out_of_service="true"}', values: "_x10 1x20"}
+      - {series: 'pxecluster_node_condition{cluster="lab",instance="pxe2",node="pxe3",condition="draining",out_of_service="false"}', values: "1x30"}
+    promql_expr_test:
+      - {expr: 'count by (node) (ALERTS{alertname="PxeNodeOutOfService",alertstate="firing"})', eval_time: 20m, exp_samples: [{labels: '{node="pxe1"}', value: 1}]}
+
   # All voters are apart; the nodes still answer.
   - interval: 1m
     input_series:

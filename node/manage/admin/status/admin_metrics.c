@@ -135,6 +135,23 @@ static void put_self(FILE *out, const Pxe__Status *status)
 	put_gauge(out, "disk_free_bytes", "Free space in the data directory.", self->free_bytes);
 }
 
+static void put_conditions(FILE *out, const Pxe__Status *status)
+{
+	put_head(out, "node_condition", "gauge",
+		"1 for each condition that affects whether a running node serves machines.");
+	for (size_t i = 0; i < status->n_nodes; i++) {
+		const Pxe__NodeStatus *node = status->nodes[i];
+
+		for (size_t k = 0; k < node->n_conditions; k++)
+			put_sample(out, "node_condition",
+				LABELS("node", node->name, "condition", node->conditions[k]->code,
+					"interface", node->conditions[k]->interface,
+					"out_of_service",
+					node->conditions[k]->out_of_service ? "true" : "false"),
+				1);
+	}
+}
+
 static void put_nodes(FILE *out, const Pxe__Status *status)
 {
 	static const struct metric metrics[] = {
@@ -160,6 +177,7 @@ static void put_nodes(FILE *out, const Pxe__Status *status)
 			put_sample(out, metrics[m].name, LABELS("node", node->name), values[m]);
 		}
 	}
+	put_conditions(out, status);
 	put_head(out, "node_info", "gauge",
 		"Always 1; the host name of the node's server, if it is known.");
 	for (size_t i = 0; i < status->n_nodes; i++)
