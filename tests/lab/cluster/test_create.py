@@ -25,7 +25,7 @@ CREATE = f"pxectl cluster create --addresses {BLOCK}"
 ROUTER = "10.20.0.1"
 # The options, the finding after the last join, and the beginning of a machine's address.
 LAYOUTS = {"three": ("", "any one node may fail", "10.20.0.2"),
-           "pair": ("--nodes 2", "leases and boots survive one node, but changes stop", "10.20.0.2"),
+           "pair": ("--nodes 2", "if a node fails, leases and boots will continue, but changes will stop", "10.20.0.2"),
            "router": ("", "any one node may fail", "10.20.1.")}
 
 
@@ -78,7 +78,7 @@ def cluster(lab, layout, system):
         assert ("proxy mode" in created) == (layout == "router") and ("witness" in created) == (layout == "pair"), created
         joined = [succeed(node, command) for node, command in zip(lab.nodes[1:], re.findall(r"sudo pxectl cluster join .*", created))]
         print(created, *joined)
-        assert "but changes stop" in joined[0] and f"FAILOVER {finding}" in joined[-1], joined
+        assert "but changes will stop" in joined[0] and f"FAILOVER {finding}" in joined[-1], joined
         yield
 
 

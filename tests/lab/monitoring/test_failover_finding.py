@@ -60,11 +60,11 @@ def test_it_follows_the_members(lab):
     one.pxectl("node", "promote", "pxe3")
     expect(lab, "full")
     three.kill()
-    expect(lab, "partial", "leases and boots survive one node, but changes stop; pxe3 is down")
+    expect(lab, "partial", "if another node fails, leases and boots will continue, but changes will stop; pxe3 is down")
     one.pxectl("cluster", "set", "retain-leases=no")
     expect(lab, "partial", "limited time", "pxe3 is down")
     one.pxectl("cluster", "set", "dhcp=proxy")
-    expect(lab, "partial", "boots survive one node, but changes stop; pxe3 is down")
+    expect(lab, "partial", "if another node fails, boots will continue, but changes will stop; pxe3 is down")
     three.start()
     lab.join(four)
     expect(lab, "full")
@@ -99,7 +99,7 @@ def test_each_family_and_interface_needs_an_address_that_two_nodes_can_own(lab):
     for node in lab.nodes[1:3]:
         lab.join(node)
     one.pxectl("cluster", "set", "service=none")
-    expect(lab, "none", "a boot fails with its node", "service=ADDRESS")
+    expect(lab, "none", "a boot would fail with its node", "service=ADDRESS")
     one.pxectl("health", "--wait")
     one.pxectl("cluster", "set", f"service={PREFIX}.1")  # the router's address
     expect(lab, "none", f"no node owns {PREFIX}.1")

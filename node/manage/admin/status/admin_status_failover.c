@@ -49,9 +49,8 @@ static bool failover_is(const Pxe__NodeStatus *node, enum node_state state)
 
 static bool failover_is_server(const Pxe__NodeStatus *node)
 {
-	return !node->witness && node_class_of(node).serves && !node->draining &&
-	       !node->off_segment && !failover_is(node, NODE_JOINING) &&
-	       !failover_is(node, NODE_REMOVING) && !failover_is(node, NODE_STOPPING);
+	return (node->in_service || (node->remote && node_class_of(node).serves)) &&
+	       !node->draining && !failover_is(node, NODE_JOINING);
 }
 
 /* Says how a member that is missing as a server, or else as a voter, can become one. */
@@ -70,6 +69,8 @@ static struct failover_remedy failover_restore(const Pxe__NodeStatus *node, bool
 		action = "let it vote";
 		snprintf(remedy.command, sizeof remedy.command, "pxectl node promote %s",
 			node->name);
+	} else if (as_server && node_has_fault(node) && node_class_of(node).is_healthy) {
+		state = "faulty";
 	} else if (node_class_of(node).is_healthy) {
 		state = "catching up";
 		action = "wait for it";
@@ -96,11 +97,11 @@ static Pxe__Diagnostic *failover_check_servers(const struct failover *all)
 	/* An isolated node sends machines to its own address. */
 	if (all->server_count > 1)
 		return diagnostic_new(CODE(failover_none, FAILOVER_SEE_CAUSE),
-			"none: %s has no quorum, so a boot fails with its node; restore the quorum",
+			"none: %s has no quorum, so a boot would fail with its node; restore the quorum",
 			all->status->node);
 	if (all->server_count == 1 && all->remote != NULL && all->view->has_quorum)
 		return diagnostic_new(CODE(failover_none, remedy.command),
-			"none: a running boot fails with %s, because the remote node %s takes over only new ones; %s",
+			"none: a running boot would fail with %s, because the remote node %s takes over only new ones; %s",
 			all->servers[0]->name, all->remote->name, remedy.action);
 	const Pxe__NodeStatus *last = all->server_count == 1 ? all->servers[0] : all->remote;
 
@@ -153,7 +154,7 @@ static Pxe__Diagnostic *failover_lacks_address(
 		interface[0] != '\0' ? " on " : "", interface);
 	if (unowned != 0)
 		return diagnostic_new(CODE(failover_none, FAILOVER_SEE_CAUSE),
-			"none: %s fails with its node, because no node owns %s; if that lasts, find the cause",
+			"none: %s would fail with its node, because no node owns %s; if that lasts, find the cause",
 			boot, TEXT_IP(unowned));
 	/* The setting replaces the list, so the command must repeat it. */
 	for (size_t i = 0; i < all->status->n_service; i++)
@@ -162,9 +163,9 @@ static Pxe__Diagnostic *failover_lacks_address(
 		present.overflowed ? "PRESENT_ADDRESSES," : text);
 	if (all->status->n_service == 0)
 		return diagnostic_new(CODE(failover_none, command),
-			"none: a boot fails with its node; set unused addresses as service addresses");
+			"none: a boot would fail with its node; set unused addresses as service addresses");
 	return diagnostic_new(CODE(failover_none, command),
-		"none: %s fails with its node; add an unused IPv%d address of %s as a service address",
+		"none: %s would fail with its node; add an unused IPv%d address of %s as a service address",
 		boot, is6 ? 6 : 4, interface[0] != '\0' ? "that segment" : "the nodes' segment");
 }
 
@@ -219,7 +220,7 @@ static Pxe__Diagnostic *failover_check_ports(const struct failover *all)
 
 		if (other->http_port != first->http_port)
 			return diagnostic_new(CODE_ONLY(failover_none),
-				"none: a download fails with its node, because %s has HTTP port %u and %s has %u; "
+				"none: a download would fail with its node, because %s has HTTP port %u and %s has %u; "
 				"give all nodes the same port",
 				first->name, first->http_port, other->name, other->http_port);
 	}
@@ -275,14 +276,14 @@ static Pxe__Diagnostic *failover_check_macs(const struct failover *all)
 		return NULL;
 	if (!toggle_is_on(model_settings(all->model)->service_mac, DEFAULT_SERVICE_MAC))
 		return diagnostic_new(CODE(failover_none, "pxectl cluster set service-mac=yes"),
-			"none: a GRUB boot of %s %s fails with its node; if the nodes' switch ports have no "
+			"none: a GRUB boot of %s %s would fail with its node; if the nodes' switch ports have no "
 			"port security, turn on service-mac",
 			kind, name);
 	for (size_t i = 0; i < all->server_count; i++)
 		if (all->servers[i]->service_mac_lack !=
 			PXE__SERVICE_MAC_LACK__SERVICE_MAC_LACK_NONE)
 			return diagnostic_new(CODE(failover_none, FAILOVER_SEE_CAUSE),
-				"none: a GRUB boot of %s %s fails with its node, because service-mac is not in "
+				"none: a GRUB boot of %s %s would fail with its node, because service-mac is not in "
 				"effect on %s; find the cause",
 				kind, name, all->servers[i]->name);
 	return NULL;
@@ -332,9 +333,10 @@ static Pxe__Diagnostic *failover_check_quorum(const struct failover *all)
 	if (survives)
 		return NULL;
 	return diagnostic_new(CODE(failover_partial, remedy.command),
-		"%s survive one node, but changes stop%s; %s",
+		"if %s node fails, %s will continue, but changes will stop%s; %s",
+		has_faulty ? "another" : "a",
 		all->has_leases && retains ? "leases and boots" : "boots",
-		all->has_leases && !retains ? " and leases last only for a limited time" : "",
+		all->has_leases && !retains ? " and leases will last only for a limited time" : "",
 		remedy.action);
 }
 
