@@ -1,0 +1,117 @@
+"""[P11] Two servers with a fault or a drain each: the one that can serve more machines does, and all reports agree on why."""
+
+import contextlib
+import re
+import signal
+import socket
+from concurrent.futures import ThreadPoolExecutor
+
+import half_alive
+import pytest
+import routed
+from fabric import rules
+from rawclient import RawClient
+from routed import ROUTER, Rack, addresses_of
+from test_faults_network import health
+from test_faults_node import owned
+from test_faults_outcome import lost_route, outgoing, wait_probed
+from test_service import spread
+
+from lab import PATIENCE, wait_for
+
+pytestmark = [pytest.mark.full, pytest.mark.promise("P11")]
+
+
+@pytest.fixture(scope="module")
+def cluster():
+    with routed.cluster(2) as made:
+        spread(made, made.service, again=True)
+        yield made
+
+
+@pytest.fixture
+def pair(cluster):
+    cluster.wait_healthy()
+    wait_for("no condition", lambda: not any(conditions(cluster.nodes[0], node) for node in cluster.nodes))
+    return cluster
+
+
+def conditions(asked, node):
+    shown, = (one for one in asked.json("status")["nodes"] if one["name"] == node.name)
+    return [one["code"] for one in shown["conditions"]]
+
+
+def wait_conditions(node, *codes):
+    wait_for(f"{node.name} to have {codes}", lambda: set(conditions(node, node)) == set(codes))
+
+
+@contextlib.contextmanager
+def drained(node):
+    node.pxectl("node", "drain", node.name, "--force", "--no-wait")
+    yield
+    node.pxectl("node", "undrain", node.name, check=False)
+
+
+def firewall(node):
+    return rules(node.exec, "inet", "input", "udp dport { 67, 69, 4011 } drop", "tcp dport 80 drop")
+
+
+FAULTS = {"draining": drained, "no_route": lost_route(ROUTER), "firewall": firewall,
+          "probes_fail": outgoing("meta nfproto ipv4 udp length > 1000")}
+
+
+@pytest.mark.parametrize("worse, better, is_far", [("no_route", "draining", True), ("probes_fail", "draining", True),
+                                                   ("firewall", "no_route", False)])
+def test_the_better_of_two_faulty_nodes_serves(pair, worse, better, is_far):
+    odd, other = pair.nodes
+    wait_probed(odd, 2)
+    with FAULTS[better](other), FAULTS[worse](odd):
+        wait_conditions(odd, worse, "stands_aside")
+        wait_conditions(other, better, *["last_resort"] * (better == "draining"))
+        wait_for("its addresses", lambda: addresses_of(other) >= set(pair.service))
+        rack = Rack(pair, is_far=is_far)
+        for _ in range(3):
+            assert rack.boots(rack.new_mac())
+
+
+def test_all_reports_show_the_same_conditions_and_undrain_does_not_claim_success(pair):
+    other, node = pair.nodes
+    other.pxectl("node", "drain", node.name)
+    node.kill(signal.SIGTERM)
+    node.environment["NOTIFY_SOCKET"] = str(node.conf / "notify")
+    with firewall(node), socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as systemd, ThreadPoolExecutor() as threads:
+        systemd.bind(node.environment["NOTIFY_SOCKET"])
+        (node.conf / "notify").chmod(0o666)
+        systemd.settimeout(PATIENCE)
+        node.start()
+        reader = threads.submit(wait_for, "systemd's status line", lambda: (
+            b"OUT OF SERVICE: firewall, stands_aside" in systemd.recv(999)), every=0.01)
+        other.pxectl("health", "--wait")
+        done = other.pxectl("node", "undrain", node.name, check=False)
+        assert done.returncode == 1 and "does not serve clients (firewall" in done.stderr, done
+        assert reader.result()
+        systemd.close()
+        wait_for("the other node to know", lambda: conditions(other, node) == ["firewall", "stands_aside"])
+        assert f"CONDITIONS {node.name}: firewall, stands_aside" in other.pxectl("status").stdout
+        assert f"node {node.name} has these conditions: firewall, stands_aside" in health(other)["warnings"]
+        assert "these conditions: firewall, stands_aside" in other.pxectl("doctor", check=False).stdout
+        sample = rf'pxecluster_node_condition{{node="{node.name}",condition="(\w+)",interface="",out_of_service="true"}} 1'
+        wait_for("the metric", lambda: re.findall(sample, other.exec("curl", "-s", "--noproxy", "*", f"http://{other.ip}/metrics").stdout)
+                 == ["firewall", "stands_aside"])
+        done = other.pxectl("node", "drain", other.name, check=False)
+        assert done.returncode == 9 and f"{node.name} is not serving (firewall, stands_aside)" in done.stderr, done
+    other.pxectl("node", "drain", node.name)
+    wait_conditions(node, "draining")
+    assert "serves clients again" in other.pxectl("node", "undrain", node.name).stdout
+
+
+def test_a_node_with_a_slow_disk_does_not_yield_to_a_closed_firewall():
+    with half_alive.cluster(2) as site, contextlib.closing(RawClient(site.lab.client("raw", "52:54:00:7f:01:01"))) as raw:
+        slow, closed = site.lab.nodes
+        site.lab.wait_healthy()
+        with firewall(closed), half_alive.slow_syncs(slow):
+            wait_for("the slow node to report it", lambda: "writes_stall" in conditions(slow, slow))
+            wait_for("its addresses", lambda: owned(site, slow) == set(site.services))
+            offer = wait_for("an offer", lambda: raw.discover(wait=0.5))
+            assert wait_for("the reply", lambda: raw.request(tries=5, requested=offer["ip"], server=offer["server"]))["type"] == "ack"
+            assert "withdrawn" not in conditions(slow, slow)
