@@ -5,7 +5,7 @@ phrases in DIALECT. Every page is at most two links from the index, only HISTORY
 RELEASED_LINKS resolve.
 
     tests/checks/docs.py build/dev              prints a line for each problem, and exits with 1 if there is any
-    tests/checks/docs.py build/dev --write      first regenerates the reference pages, the tables of systems.md, support.md and the lab's matrix,
+    tests/checks/docs.py build/dev --write      first regenerates the reference pages, the tables of systems.md, support.md, conditions.md and the lab's matrix,
                                          the diagram of boot-status.md, and the options of Ansible's host module
     tests/checks/docs.py build/dev --record-links      for a release: adds the manual's pages and anchors to RELEASED_LINKS
 """
@@ -28,6 +28,10 @@ SYSTEMS = MANUAL / "systems.md"
 SUPPORT = MANUAL / "support.md"
 MODES = ROOT / "tests" / "lab" / "matrix" / "README.md"
 PHASES = MANUAL / "boot-status.md"
+CONDITIONS = MANUAL / "conditions.md"
+# What a condition does to its node; the first of its effects counts.
+EFFECTS = {"BAD_STATE": "serves nothing", "OUT": "serves nothing", "YIELDS": "yields", "NO_DHCP": "answers no DHCP", "ENDS": "hands over",
+           "DRAINS": "comes last", "ABSENT": "is passed over", "LAST": "comes last", "AVOIDED": "is avoided"}
 WORDS_MAX = 1800  # of one page without its diagrams, as wc -w counts them
 README_WORDS_MAX = 1299
 GUIDE_PAGES_MAX = 27
@@ -198,7 +202,7 @@ def wrong_published_links() -> Iterator[str]:
         name, _, anchor = link.partition("#")
         if not resolves(MANUAL / name, anchor):
             yield f"nothing is at deploy/docs/{link}, which messages or packages name"
-    texts = [(path, text) for path, _, text in messages() if path.name != "reference.c"]  # its texts are pages of the manual
+    texts = [(path, text) for path, _, text in messages() if path.name not in ("reference.c", "conditions.h")]  # their texts are pages of the manual
     texts += [(path, path.read_text(errors="replace")) for pattern in PACKAGED for path in files(pattern)]
     for path, text in texts:
         for link in re.findall(r"(?:^|\s|\.\./docs/|manual/)([a-z][a-z0-9-]*\.md\b(?:#[\w-]+)?)", text):
@@ -308,6 +312,16 @@ def phases_page(build: Path) -> str:
     return before + start + diagram + rest[rest.index("```"):]
 
 
+def conditions_page() -> str:
+    """The page with a row for each one of store/fitness/conditions.h."""
+    source = " ".join((ROOT / "store/fitness/conditions.h").read_text().split())
+    table = "| condition | rank | meaning | effect |\n|---|---|---|---|\n"
+    for code, rank, effects, meaning, page in re.findall(r'CONDITION\( ?\w+, \d+, "(\w+)", (\w+), ([\w| ]+), "([^"]+)", "([^"]*)"\)', source):
+        effect = next((text for name, text in EFFECTS.items() if f"FITNESS_{name}" in effects.split()), "continues")
+        table += f"| {f'[`{code}`]({page})' if page else f'`{code}`'} | {rank.lower()} | {meaning} | {effect} |\n"
+    return CONDITIONS.read_text().partition("| condition |")[0] + table
+
+
 def reference_pages(build: Path) -> list[tuple[Path, str]]:
     output = subprocess.run([build / "deploy" / "reference"], text=True, capture_output=True, check=True).stdout
     return [(MANUAL / name, text) for name, text in re.findall(r"\f(.*)\n([^\f]*)", output)]
@@ -318,7 +332,7 @@ def main() -> int:
     wrong = []
     recipes = shipped_recipes(build / "ctl" / "pxectl")
     for page, text in (*reference_pages(build), (SYSTEMS, systems_page(recipes)), (SUPPORT, support_page(recipes)), (MODES, modes_page()),
-                       (PHASES, phases_page(build)), ansible_page(build)):
+                       (PHASES, phases_page(build)), (CONDITIONS, conditions_page()), ansible_page(build)):
         if "--write" in sys.argv:
             page.write_text(text)
         if not page.exists() or page.read_text() != text:
