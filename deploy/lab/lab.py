@@ -681,10 +681,10 @@ class Lab:
         """Whether a living node runs programs that deploy/build-release has built."""
         return any((Path(node.bin) / "commit").exists() for node in self.living())
 
-    def holders(self, ip):
+    def holders(self, ip, interface="eth0"):
         """The nodes whose interface has the address; that of a dead daemon keeps it for a second."""
         return [node for node in self.nodes
-                if f" {ip}/" in run("ip", "-n", node.ns, "-o", "addr", "show", "dev", "eth0").stdout]
+                if f" {ip}/" in run("ip", "-n", node.ns, "-o", "addr", "show", "dev", interface).stdout]
 
     @contextlib.contextmanager
     def receiving(self, *counters, nodes=None):

@@ -255,7 +255,7 @@ ROWS: dict[str, list[str]] = {
     "ctl/import/compare/import_{root,trees}": lab("generated_trees"),
     "ctl/image/windows/": lab("windows"),
     "ctl/import/": ["corpus/import", *lab("import imported_site ipv6_import moving lease_files omapi whole_boots old_server"),
-                    *lab("generated_configurations below_another_tool left_behind")],
+                    *lab("generated_configurations below_another_tool left_behind whole_site")],
     "ctl/lease/": lab("lease_files import dhcp unknown_outcome"),
     "ctl/object/": [*lab("config commands many_hosts errors list_changes other_servers profile_iso variables warnings"), *script("objects")],
     "ctl/serve/cmd_create": lab("create readme"),

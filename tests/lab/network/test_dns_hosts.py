@@ -33,12 +33,12 @@ def version(node):
 
 
 @contextlib.contextmanager
-def dnsmasq(node):
+def dnsmasq(node, interface="eth0"):
     """It runs as an unprivileged user. The lab has no systemd, so a thread does the work of pxecluster-dnsmasq.path."""
     text = re.search(r"```dnsmasq\n(.*?)```", (ROOT / "deploy/docs/dns.md").read_text(), re.S)[1]
     watched = re.search(r"PathChanged=(.*)", (ROOT / "deploy/examples/pxecluster-dnsmasq.path").read_text())[1]
     conf, log, stop = node.dir / "dnsmasq.conf", node.dir / "dnsmasq.log", threading.Event()
-    conf.write_text(text.replace(watched, str(hosts_file(node))))
+    conf.write_text(text.replace(watched, str(hosts_file(node))).replace("=eth0", f"={interface}"))
     first = version(node)
     with open(log, "wb") as out:
         process = spawn(["ip", "netns", "exec", node.ns, "dnsmasq", "-k", f"--conf-file={conf}", "--user=nobody", "--log-facility=-", "--pid-file=",

@@ -21,8 +21,8 @@ enable-tftp
 
 
 class MovedSite:
-    def __init__(self, lab: Lab) -> None:
-        self.lab = lab
+    def __init__(self, lab: Lab, interface: str = "eth0") -> None:
+        self.lab, self.interface = lab, interface  # the nodes' interface on which machines boot
         self.root, self.conf, self.leases = lab.dir / "tftproot", lab.dir / "dnsmasq.conf", lab.dir / "dnsmasq.leases"
         self.root.mkdir()
         self.leases.touch()
@@ -61,7 +61,7 @@ class MovedSite:
         def kill() -> None:
             while not ended.wait(0.05):
                 if transfer := next((each for each in wire.transfers if len(each.blocks) == block), None):
-                    lab.holders(transfer.server)[0].kill()
+                    lab.holders(transfer.server, self.interface)[0].kill()
                     print(f"The node was killed in {transfer.name}.")
                     break
             lab.sw("nft", "delete table bridge blocks")
