@@ -354,7 +354,7 @@ static void end_all(struct dnsmasq *dn, struct import_at start)
 		dnsmasq_left_out(dn, dn->first_dns,
 			"%s and other DNS options: the cluster is not a DNS server. If clients "
 			"use dnsmasq for DNS, run it with these options on every node, and set "
-			"hosts_file: true; see pxectl help dns",
+			"hosts_file: true; see pxectl help dns status",
 			dn->first_dns->key);
 		import_mark_harmless(dn->im);
 	}

@@ -293,7 +293,7 @@ void dnsmasq_check_ranges(struct dnsmasq *dn)
 
 /* --- what it tells by itself --- */
 
-#define HOSTS_FILE_ADVICE " (for machines' names, see hosts-file in pxectl help dns)"
+#define HOSTS_FILE_ADVICE " (for machines' names, see hosts-file in pxectl help dns status)"
 
 static bool is_told(const struct dnsmasq *dn, const struct old_scope *subnet,
 	const struct old_answer *answer, unsigned code)
