@@ -117,6 +117,12 @@ DIAG_VARIANT(
 DIAG_CODE(prefix_differs, "The prefix length of an address is not that of its subnet.", "", "");
 DIAG_CODE(gateway_outside, "The gateway is outside the subnet.",
 	"; correct it unless this is intended", "");
+DIAG_CODE(option_not_for_pxe, "Option 66 or 67 does not direct PXE clients.",
+	"; for them, use a profile instead: pxectl profile add NAME --loader ARCH=FILE --next-server IP",
+	"");
+DIAG_CODE(option_hides_gateway,
+	"Option 121 has no default route, and makes clients ignore the gateway.",
+	"; add 'default via %s' to the option", "");
 DIAG_CODE(lease_short, "The lease time is too short for many clients.",
 	"; write %us or more, such as 1h", "");
 DIAG_CODE(lease_refused, "A client gets no lease for another reason.", "", "");

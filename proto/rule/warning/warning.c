@@ -47,6 +47,7 @@ static const struct {
 	[WARNING_SHIM_UNUSED] = {"shim_unused", NOTE},
 	[WARNING_ARGS_COPIED] = {"args_copied", WARNING},
 	[WARNING_FIRST_BOOT_INVALID] = {"first_boot_invalid", WARNING},
+	[WARNING_OPTION_EFFECT] = {"option_effect", WARNING},
 	[WARNING_ERASING_PROFILE] = {"erasing_profile", WARNING},
 	[WARNING_MATCH_EMPTY] = {"match_empty", WARNING},
 	[WARNING_UNLOCK] = {"unlock", WARNING},

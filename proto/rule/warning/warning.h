@@ -55,6 +55,7 @@ enum warning_kind {
 	WARNING_SHIM_UNUSED,
 	WARNING_ARGS_COPIED,
 	WARNING_FIRST_BOOT_INVALID,
+	WARNING_OPTION_EFFECT,
 	/* The following are effects of a change, which warning_check() does not report. */
 	WARNING_ERASING_PROFILE,
 	WARNING_MATCH_EMPTY,

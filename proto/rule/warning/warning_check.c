@@ -137,6 +137,7 @@ void warning_check(const struct warning_check *check, const ProtobufCMessage *ob
 	check_literal_secrets(check, object);
 	warning_check_first_boot(check, object);
 	warning_check_more_args(check, object);
+	warning_check_options(check, object);
 	switch ((int)kind_of_type(object->descriptor)->id) {
 	case KIND(GROUP): check_group(check, record); break;
 	case KIND(SUBNET): warning_check_subnet(check, record); break;

@@ -46,6 +46,8 @@ void warning_check_settings(const struct warning_check *check, const Pxe__Settin
 /* warning_args.c */
 void warning_check_args(const struct warning_check *check, const Pxe__Profile *profile);
 void warning_check_more_args(const struct warning_check *check, const ProtobufCMessage *object);
+/* warning_options.c */
+void warning_check_options(const struct warning_check *check, const ProtobufCMessage *object);
 /* warning_profile.c */
 void warning_check_profile(const struct warning_check *check, const Pxe__Profile *profile);
 /* warning_values.c */

@@ -25,6 +25,14 @@ CASES = [
     ("group", {"vars": {"pw": "{{secret.pw}}"}}, [("variable_unset", "vars", 0, "values are not expanded")]),
     ("group", {"lease": "5s"}, [("lease_short", "lease_s", 0, "a lease of 5s")]),
     ("group", {"match": {"mac": ["52:54:*", "52:54:00"]}}, [("mac_pattern", "match.mac", 1, "'52:54:00' cannot match")]),
+    ("subnet", {"options": {"66": "10.77.0.2", "67": "pxelinux.0"}},
+     [("option_effect", "options", 0, "next-server of their profile"), ("option_effect", "options", 1, "boot file of their profile")]),
+    ("group", {"match": {"vendor_class": ["PXE*"]}, "options": {"66": "10.77.0.2"}}, [("option_effect", "options", 0, "option 66")]),
+    ("group", {"match": {"vendor_class": ["Polycom*"]}, "options": {"66": "10.77.0.2"}}, []),
+    ("subnet", {"gateway": "10.99.0.1", "options": {"121": "10.0.0.0/9 via 10.99.0.2"}}, [("option_effect", "options", 0, "no default route")]),
+    ("subnet", {"gateway": "10.99.0.1", "options": {"121": "10.0.0.0/9 via 10.99.0.2, default via 10.99.0.1"}}, []),
+    ("subnet", {"options": {"121": "10.0.0.0/9 via 10.99.0.2"}}, []),
+    ("group", {"options": {"121": "10.0.0.0/24 via 10.77.0.2"}}, [("option_effect", "options", 0, "no default route")]),
     ("subnet", {"gateway": "10.97.0.1"}, [("gateway_outside", "gateway_ip", 0, "is outside 10.99.0.0/24")]),
     ("profile", {"kernel": "vmlinux", "initrd": ["initrd.img", "extra.img"]},
      [("file_missing", "kernel", 0, "has no file 'vmlinux'"), ("file_missing", "initrd", 1, "has no file 'extra.img'")]),
@@ -53,7 +61,7 @@ def options(form):
         if isinstance(value, dict):
             values = [f"{name}={item}" for name, items in value.items() for item in ([items] if isinstance(items, str) else items)]
         for one in values:
-            words += [one] if key == "cidr" else ["--var" if key == "vars" else f"--{key}", one]
+            words += [one] if key == "cidr" else [f"--{key[:-1]}" if key in ("vars", "options") else f"--{key}", one]
     return words
 
 
