@@ -360,8 +360,7 @@ static bool is_by_ip6(const Pxe__Event *event)
 
 static bool is_firmware_start(const Pxe__Event *event)
 {
-	return event->kind == PXE__EVENT_KIND__EVENT_DHCP_DISCOVER && event->arch != 0 &&
-	       !event->facts->by_ipxe;
+	return timeline_event_opens_exchange(event) && event->arch != 0 && !event->facts->by_ipxe;
 }
 
 /* UEFI tries PXEv6 when PXEv4 has failed or its boot loader has exited, or the other way round. */
@@ -442,10 +441,17 @@ static bool begins(const struct timeline *timeline, const struct timeline_boot *
 	if (event->kind == EVENT_KIND(DHCP_DISCOVER))
 		return boot == NULL || event->at_ms > boot->newest_ms + TIMELINE_AGAIN_MS ||
 		       restarts(timeline, boot, event);
+	/* While DHCP is off, the event may be a REQUEST, which a transfer follows at once. */
+	if (boot != NULL && timeline_event_opens_exchange(event) &&
+		event->at_ms > boot->newest_ms + TIMELINE_SKEW_MS &&
+		((boot->verdict.ended && event->facts->to_other_server) ||
+			restarts(timeline, boot, event)))
+		return true;
 	if (boot != NULL)
 		return begins_without_discover(boot, event, traits);
 	if (timeline_event_is_dhcp(event->kind))
-		return event->kind != EVENT_KIND(DHCP_OBSERVED) && !event->facts->to_other_server;
+		return timeline_event_opens_exchange(event) ||
+		       (event->kind != EVENT_KIND(DHCP_OBSERVED) && !event->facts->to_other_server);
 	/* A template may be a custom script, or the answers of an installer. */
 	if (timeline_event_is_download(event))
 		return event->stage == EVENT_STAGE(TEMPLATE);
@@ -571,8 +577,9 @@ static void follow(struct timeline *timeline, struct timeline_boot *boot, const 
 		boot->arch = event->arch;
 	if (event->kind == EVENT_KIND(DHCP_REQUEST) && event->code[0] != '\0')
 		event_text_clean(event->text, boot->obstacle, sizeof boot->obstacle);
-	/* What a DISCOVER or REQUEST asks for is a wish. */
+	/* What a DISCOVER or REQUEST asks for is a wish, unless another server has offered it. */
 	if (timeline_event_is_reply(event->kind) || event->kind == EVENT_KIND(DHCP_OBSERVED) ||
+		(event->kind == EVENT_KIND(DHCP_IGNORED) && event->facts->to_other_server) ||
 		!timeline_event_is_dhcp(event->kind))
 		learn_ip(timeline, boot, msg_ip_get(event->ip));
 	timeline_verdict_take(&boot->verdict, event, traits, has_gap(timeline, boot));

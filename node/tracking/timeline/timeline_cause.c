@@ -24,7 +24,7 @@ static const struct timeline_cause causes[] = {
 	/* With DHCP off, another server may still send the machine to the cluster. */
 	ROW(DHCP_OFF, NOTHING, EARLY,
 		"DHCP is off, so the cluster did not reply",
-		"turn it on for the cluster and the subnet, as a proxy if there is another DHCP server; see: pxectl cluster set --help"),
+		"turn it on for the cluster and the subnet, as a proxy if there is another DHCP server; if that server is to name the cluster, check its next-server and boot file; see: pxectl cluster set --help"),
 	ROW(IGNORED, NOTHING, BRIEF,
 		"the machine is excluded from network boot: %s",
 		"change that setting; " EXPLAIN),

@@ -20,6 +20,12 @@ bool timeline_event_is_refusal(Pxe__EventKind kind)
 	return kind == EVENT_KIND(DHCP_REFUSED) || kind == EVENT_KIND(DHCP_IGNORED);
 }
 
+bool timeline_event_opens_exchange(const Pxe__Event *event)
+{
+	return event->kind == EVENT_KIND(DHCP_DISCOVER) ||
+	       (event->kind == EVENT_KIND(DHCP_IGNORED) && event->cause == BOOT_CAUSE(DHCP_OFF));
+}
+
 bool timeline_event_is_dhcp(Pxe__EventKind kind)
 {
 	return (kind >= EVENT_KIND(DHCP_DISCOVER) && kind <= EVENT_KIND(DHCP_REFUSED)) ||

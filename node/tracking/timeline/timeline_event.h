@@ -33,6 +33,8 @@ enum timeline_trait {
 	TIMELINE_CUSTOM = 16,  /* the node does not know which files the machine will request */
 	TIMELINE_NEEDS_INITRD = 32, /* an initrd must follow the kernel */
 	TIMELINE_HANDS_OVER = 64, /* after this event, the machine needs nothing from the cluster */
+	TIMELINE_UNHEARD =
+		128, /* DHCP is off in its subnet, so no event will show its system's request */
 };
 
 /* `profile` is the one that the event names, or NULL if that is built in or does not exist. */
@@ -44,6 +46,8 @@ Pxe__BootCause timeline_event_cause_of_traits(unsigned traits);
 const char *timeline_event_detail(const Pxe__Event *event);
 
 bool timeline_event_is_dhcp(Pxe__EventKind kind);
+/* A DISCOVER, or what a node reports instead while its DHCP is off. */
+bool timeline_event_opens_exchange(const Pxe__Event *event);
 /* An OFFER or ACK, also of the proxy. */
 bool timeline_event_is_reply(Pxe__EventKind kind);
 bool timeline_event_is_refusal(Pxe__EventKind kind);

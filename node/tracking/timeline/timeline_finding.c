@@ -97,10 +97,12 @@ static bool reopens_exchange(const struct timeline_finding *finding, const Pxe__
 {
 	const bool has_script =
 		finding->rank == TIMELINE_RANK_SCRIPT || finding->cause == BOOT_CAUSE(QUEUED);
+	/* While DHCP is off, the event may be a REQUEST, which a transfer follows at once. */
+	const bool may_be_late = has_script || event->kind == EVENT_KIND(DHCP_IGNORED);
 
-	return event->kind == EVENT_KIND(DHCP_DISCOVER) && event->facts->by_ipxe &&
+	return timeline_event_opens_exchange(event) && event->facts->by_ipxe &&
 	       finding->cause != BOOT_CAUSE(LOADER_LOOP) && finding->rank <= TIMELINE_RANK_SCRIPT &&
-	       (!has_script ||
+	       (!may_be_late ||
 		       timeline_event_began_ms(event) > finding->since_ms + TIMELINE_SKEW_MS);
 }
 

@@ -11,6 +11,7 @@
 #include "proto/msg/msg_ip.h"
 #include "proto/rule/field/rule.h"
 #include "store/model/once/once.h"
+#include "store/model/state/levels.h"
 #include "store/transport/timer_grid.h"
 
 #include <assert.h>
@@ -95,8 +96,14 @@ static bool is_kept(const Pxe__Event *event)
 
 static unsigned traits_of(const struct timeline_service *service, const Pxe__Event *event)
 {
-	return timeline_event_traits(
-		event, model_profile(replica_model(service->config.replica), event->profile));
+	const struct model *model = replica_model(service->config.replica);
+	const ipaddr ip = msg_ip_get(event->ip);
+	const bool is_unheard =
+		ip != 0 && !timeline_event_is_dhcp(event->kind) &&
+		model_dhcp_mode(model, model_subnet_of(model, ip)) == PXE__DHCP_MODE__DHCP_OFF;
+
+	return timeline_event_traits(event, model_profile(model, event->profile)) |
+	       (is_unheard ? TIMELINE_UNHEARD : 0);
 }
 
 /* Passes the number of gaps to the timeline, and returns it. */

@@ -40,8 +40,13 @@ static void conclude(struct timeline_verdict *verdict, Pxe__BootCause cause)
 
 static Pxe__BootCause cause_of_silence(const struct timeline_verdict *verdict)
 {
-	return verdict->finding.transfers > 0 ? BOOT_CAUSE(TRANSFER_UNFINISHED)
-					      : verdict->finding.cause;
+	const Pxe__BootCause cause = verdict->finding.cause;
+
+	if (verdict->finding.transfers > 0)
+		return BOOT_CAUSE(TRANSFER_UNFINISHED);
+	return cause == BOOT_CAUSE(SYSTEM_SILENT) && (verdict->traits & TIMELINE_UNHEARD) != 0
+		       ? BOOT_CAUSE(HANDED_OVER)
+		       : cause;
 }
 
 /* These follow from the configuration, so no missed event could contradict them. */

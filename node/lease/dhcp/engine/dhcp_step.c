@@ -474,17 +474,25 @@ void dhcp_step_report_ignored(struct dhcp_step *step, enum dhcp_count count)
 	const struct dhcp_request *request = step->request;
 	const bool is_off =
 		count == DHCP_COUNT_DROP_OFF && dhcp_step_gate(step->view) == DHCP_COUNT_NONE;
-	if (count == DHCP_COUNT_DROP_OTHER_SERVER && request->stage == DHCP_STAGE_SELECTING &&
-		(request->is_pxe || request->is_http))
+	const bool selects = request->stage == DHCP_STAGE_SELECTING;
+
+	if (!request->is_pxe && !request->is_http)
+		return;
+	if (count == DHCP_COUNT_DROP_OTHER_SERVER && selects)
 		dhcp_step_event(step, PXE__EVENT_KIND__EVENT_DHCP_REQUEST, 0, "to another server");
-	if (request->stage != DHCP_STAGE_DISCOVER || (!request->is_pxe && !request->is_http) ||
-		(!is_off && count != DHCP_COUNT_DROP_IGNORED) ||
-		!is_news(step, PXE__VERDICT__VERDICT_IGNORED))
+	/* The other server may send the machine to the cluster. The history then needs its address, to
+	 * attribute the transfers. */
+	if (!(is_off && selects && step->is_for_other) &&
+		(request->stage != DHCP_STAGE_DISCOVER ||
+			(!is_off && count != DHCP_COUNT_DROP_IGNORED) ||
+			!is_news(step, PXE__VERDICT__VERDICT_IGNORED)))
 		return;
 	struct diag why;
 
 	diag_set(&why, is_off ? CODE_ONLY(dhcp_off) : CODE(boot_ignored), "%s",
-		is_off ? "DHCP is off" : "its host or one of its groups is set to be ignored");
+		selects  ? "DHCP is off; the machine has accepted the offer of another server"
+		: is_off ? "DHCP is off"
+			 : "its host or one of its groups is set to be ignored");
 	dhcp_step_problem(step, PXE__EVENT_KIND__EVENT_DHCP_IGNORED, step->request->wanted_ip,
 		is_off ? PXE__BOOT_CAUSE__BOOT_CAUSE_DHCP_OFF : PXE__BOOT_CAUSE__BOOT_CAUSE_IGNORED,
 		&why);

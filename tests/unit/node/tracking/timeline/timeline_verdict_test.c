@@ -48,6 +48,7 @@ static const struct move moves[] = {
 	MOVE('i', DHCP_DISCOVER, NONE, "iPXE", .arch = 0),
 	MOVE('J', DHCP_DISCOVER, NONE, "iPXE", .took_ms = 900),
 	MOVE('r', DHCP_REFUSED, NONE, "full", .cause = BOOT_CAUSE(NO_ADDRESS)),
+	MOVE('0', DHCP_IGNORED, NONE, "DHCP is off", .arch = BIOS, .cause = BOOT_CAUSE(DHCP_OFF)),
 	MOVE('y', DHCP_NAK, NONE, "in use", .arch = 0),
 	MOVE('n', DHCP_OFFER, NONE, "no profile", .cause = BOOT_CAUSE(NO_PROFILE)),
 	MOVE('N', DHCP_OFFER, NONE, "an old node's reason", .arch = 0),
@@ -338,6 +339,12 @@ static const struct story {
 	STORY("UoaskIS![fT,;", PLAIN, 1, UP, SYSTEM_UP, 0),
 	STORY("Ud.![fT,;", 0, 1, TO_DISK, LOCAL_DISK, 0),
 	STORY("Uoa,![fT,;", PLAIN, 1, STALLED, LOADER_NOT_REQUESTED, 1),
+	/* DHCP is off, and another server may name the cluster. */
+	STORY("00,", PLAIN | TIMELINE_UNHEARD, 1, NOTHING, DHCP_OFF, 0),
+	STORY("00lskI,;", PLAIN | TIMELINE_UNHEARD, 1, HANDED_OVER, HANDED_OVER, 0),
+	STORY("00lskI,00lskI", PLAIN | TIMELINE_UNHEARD, 2, HANDED_OVER, HANDED_OVER, 0),
+	STORY("00lsk,", PLAIN | TIMELINE_UNHEARD, 1, STALLED, INITRD_NOT_REQUESTED, 1),
+	STORY("00lskI,;+", INSTALL | TIMELINE_UNHEARD, 1, INSTALLED, INSTALLED, 0),
 	/* These may be boots whose DHCP the node has not seen. */
 	STORY("t,", CUSTOM, 1, STALLED, LOADER_STOPPED, 1),
 	STORY("H,", CUSTOM, 1, STALLED, LOADER_STOPPED, 1),
