@@ -57,13 +57,27 @@ int daemon_dns_open(struct daemon *daemon)
 	return dns_service_open(&config, &daemon->dns);
 }
 
+static bool journal_lease_of_ip(void *journal, ipaddr ip, Pxe__ClientInfo *ret_who)
+{
+	return dhcp_service_lease_of_ip(journal, ip, ret_who);
+}
+
+static void watch_journal(void *journal, void (*on_entry)(void *ctx, ipaddr ip), void *ctx)
+{
+	dhcp_service_watch_journal(journal, on_entry, ctx);
+}
+
 /* Other users can read the socket's directory, but not the data directory. */
 int daemon_dns_open_hosts(struct daemon *daemon)
 {
 	char socket_path[NODE_CONF_PATH_BYTES];
 
 	snprintf(socket_path, sizeof socket_path, "%s", daemon->conf.socket_path);
-	daemon->dns_hosts = dns_hosts_open(&daemon->loop, daemon->replica,
-		dhcp_server_service(daemon->dhcp), dirname(socket_path));
+	daemon->dns_hosts = dns_hosts_open(&(struct dns_hosts_config){.loop = &daemon->loop,
+		.replica = daemon->replica,
+		.directory = dirname(socket_path),
+		.journal = dhcp_server_service(daemon->dhcp),
+		.lease_of_ip = journal_lease_of_ip,
+		.watch_journal = watch_journal});
 	return 0;
 }

@@ -20,8 +20,7 @@
 
 struct dns_hosts {
 	uv_timer_t tick;
-	struct replica *replica;
-	struct dhcp_service *dhcp;
+	struct dns_hosts_config config;
 	char *path;
 	bool is_on;
 	bool is_stale; /* the file may differ from the plan, or exist although the setting is off */
@@ -97,10 +96,10 @@ static void start_writing(struct dns_hosts *hosts)
 static void look_for_hosts(void *ctx, ipaddr ip)
 {
 	struct dns_hosts *hosts = ctx;
-	const struct model *model = replica_model(hosts->replica);
+	const struct model *model = replica_model(hosts->config.replica);
 	Pxe__ClientInfo who;
 
-	if (!dhcp_service_lease_of_ip(hosts->dhcp, ip, &who) ||
+	if (!hosts->config.lease_of_ip(hosts->config.journal, ip, &who) ||
 		!dns_look_isolated(&hosts->plan, model, ip, &who, model_stamp_ms(model)))
 		dns_look(&hosts->plan, model, ip, model_stamp_ms(model));
 }
@@ -113,7 +112,8 @@ static void on_journal_entry(void *ctx, ipaddr ip)
 void dns_hosts_on_record(struct dns_hosts *hosts, const uint8_t *key, size_t key_bytes)
 {
 	if (hosts->is_on)
-		dns_follow_on_record(&hosts->follow, replica_model(hosts->replica), key, key_bytes);
+		dns_follow_on_record(
+			&hosts->follow, replica_model(hosts->config.replica), key, key_bytes);
 }
 
 static void switch_hosts(struct dns_hosts *hosts, bool is_on)
@@ -123,7 +123,7 @@ static void switch_hosts(struct dns_hosts *hosts, bool is_on)
 	dns_follow_stop(&hosts->follow, hosts->tick.loop);
 	hosts->plan.has_bare_names = true;
 	hosts->follow.list_due = is_on;
-	dhcp_service_watch_journal(hosts->dhcp, is_on ? on_journal_entry : NULL, hosts);
+	hosts->config.watch_journal(hosts->config.journal, is_on ? on_journal_entry : NULL, hosts);
 }
 
 /* Returns true if work is left. */
@@ -132,10 +132,10 @@ static bool follow_names(struct dns_hosts *hosts, const struct model *model)
 	const uint64_t now_ms = uv_now(hosts->tick.loop);
 
 	if (now_ms - hosts->scanned_ms >= HOSTS_RESCAN_MS) {
-		struct dhcp_isolation isolation;
+		struct replica_view view;
 
-		dhcp_service_get_isolation_briefly(hosts->dhcp, &isolation);
-		hosts->follow.scan_due = hosts->follow.scan_due || isolation.isolated;
+		replica_get_view(hosts->config.replica, &view);
+		hosts->follow.scan_due = hosts->follow.scan_due || !view.has_quorum;
 		hosts->scanned_ms = now_ms;
 	}
 	dns_follow_step(&hosts->follow, model);
@@ -152,7 +152,7 @@ static bool follow_names(struct dns_hosts *hosts, const struct model *model)
  * work is left. */
 static bool step_hosts(struct dns_hosts *hosts)
 {
-	const struct model *model = replica_model(hosts->replica);
+	const struct model *model = replica_model(hosts->config.replica);
 	const Pxe__Settings *settings = model_settings(model);
 
 	if (hosts->is_copying) {
@@ -180,19 +180,17 @@ static void on_hosts_tick(uv_timer_t *timer)
 	(void)uv_timer_start(timer, on_hosts_tick, HOSTS_BUSY_TICK_MS, HOSTS_TICK_MS);
 }
 
-struct dns_hosts *dns_hosts_open(
-	uv_loop_t *loop, struct replica *replica, struct dhcp_service *dhcp, const char *directory)
+struct dns_hosts *dns_hosts_open(const struct dns_hosts_config *config)
 {
 	struct dns_hosts *hosts = mem_calloc(1, sizeof *hosts);
 
-	hosts->replica = replica;
-	hosts->dhcp = dhcp;
-	hosts->path = mem_printf("%s/" DNS_HOSTS_FILE, directory);
+	hosts->config = *config;
+	hosts->path = mem_printf("%s/" DNS_HOSTS_FILE, config->directory);
 	hosts->is_stale = true;
 	hosts->follow =
 		(struct dns_follow){.plan = &hosts->plan, .look = look_for_hosts, .ctx = hosts};
 	dns_plan_init(&hosts->plan);
-	uv_timer_init(loop, &hosts->tick);
+	uv_timer_init(config->loop, &hosts->tick);
 	hosts->tick.data = hosts->work.data = hosts;
 	(void)uv_timer_start(&hosts->tick, on_hosts_tick, 0, HOSTS_TICK_MS);
 	return hosts;
@@ -209,7 +207,7 @@ static void on_hosts_closed(uv_handle_t *handle)
 
 void dns_hosts_close(struct dns_hosts *hosts)
 {
-	dhcp_service_watch_journal(hosts->dhcp, NULL, NULL);
+	hosts->config.watch_journal(hosts->config.journal, NULL, NULL);
 	dns_follow_fini(&hosts->follow);
 	uv_close((uv_handle_t *)&hosts->tick, on_hosts_closed);
 }

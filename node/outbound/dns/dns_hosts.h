@@ -7,15 +7,24 @@
 #ifndef NODE_OUTBOUND_DNS_DNS_HOSTS_H
 #define NODE_OUTBOUND_DNS_DNS_HOSTS_H
 
-#include "node/lease/dhcp/dhcp_service.h"
+#include "proto/base/ip.h"
+#include "store/replica/replica.h"
 
 #define DNS_HOSTS_FILE "machines.hosts"
 
 struct dns_hosts;
 
-/* The replica and the DHCP service are borrowed until dns_hosts_close(). */
-struct dns_hosts *dns_hosts_open(
-	uv_loop_t *loop, struct replica *replica, struct dhcp_service *dhcp, const char *directory);
+struct dns_hosts_config {
+	uv_loop_t *loop;
+	struct replica *replica; /* borrowed */
+	const char *directory;   /* copied */
+	/* The node's journal, as in dhcp_service.h. It must outlive dns_hosts_close(). */
+	void *journal;
+	bool (*lease_of_ip)(void *journal, ipaddr ip, Pxe__ClientInfo *ret_who);
+	void (*watch_journal)(void *journal, void (*on_entry)(void *ctx, ipaddr ip), void *ctx);
+};
+
+struct dns_hosts *dns_hosts_open(const struct dns_hosts_config *config);
 /* From replica_config.on_record. */
 void dns_hosts_on_record(struct dns_hosts *hosts, const uint8_t *key, size_t key_bytes);
 /* The file stays, so that names resolve during a restart. */
