@@ -151,8 +151,3 @@ void replica_fitness_step(struct replica *r)
 	r->status_due = true;
 	replica_wake(r);
 }
-
-bool replica_is_withdrawn(const struct replica *r)
-{
-	return (r->decided & CONDITION_BIT(WITHDRAWN)) != 0;
-}

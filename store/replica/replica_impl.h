@@ -44,12 +44,12 @@
  *   replica_install.c      follower: such a state
  *   replica_receive.c      peers' messages -> core
  *   replica_duty.c         leader: carries out its duties
+ *   replica_links.c        members that are not heard, lose packets or lag
+ *   replica_fitness.c      the conditions of all nodes, and whether this one yields
  *   replica_member.c       members known, peers connected, liveness, statuses
  *   replica_read_index.c   was our state the newest after a request came?
  *   replica_served.c       waiting until all nodes serve a change
- *   replica_links.c        members that are not heard, lose packets or lag
  *   replica_progress.c     detects that this node is stalled
- *   replica_fitness.c      the conditions of all nodes, and whether this one yields
  *   replica_pair.c         the survivor of a pair takes over
  *   replica_view.c         what the user may see
  *
@@ -612,6 +612,11 @@ struct replica {
 
 /* ---- the bottom: what all parts use */
 
+static inline bool replica_is_withdrawn(const struct replica *r)
+{
+	return (r->decided & CONDITION_BIT(WITHDRAWN)) != 0;
+}
+
 /* replica_bytes.c */
 struct replica_conf_view {
 	Pxe__Configuration message;
@@ -1027,7 +1032,6 @@ struct fitness replica_fitness_of_member(
 	const struct replica *r, const struct replica_member *member);
 /* Call it whenever a condition of any node may have changed. */
 void replica_fitness_step(struct replica *r);
-bool replica_is_withdrawn(const struct replica *r);
 
 /* replica_view.c */
 void replica_view_tick(struct replica *r);
