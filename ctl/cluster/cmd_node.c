@@ -19,7 +19,8 @@
 #define NODE_LEAD_MS  10000u /* how long another leader is waited for */
 /* A node's tests of its firewall, its switch port and its routes take so long after its start. */
 #define NODE_TESTED_MS 8000u
-#define NODE_RETURN_MS 12000u /* how long an undrained node is waited for */
+#define NODE_HEARD_MS  3000u  /* a node that has just started may still be reported as down */
+#define NODE_RETURN_MS 15000u /* how long an undrained node is waited for */
 
 int cmd_node_status(struct ctl *ctl, const char *name, const Pxe__Status **ret_status)
 {
@@ -98,12 +99,12 @@ static bool serves(const Pxe__NodeStatus *node)
 }
 
 /* The pair tolerates the failure of either node only once both vote again. */
-static bool has_returned(const Pxe__NodeStatus *node, bool needs_vote)
+static bool has_returned(const Pxe__NodeStatus *node, bool needs_vote, uint64_t waited_ms)
 {
 	const bool is_tested = node->rank[0] == '\0' || node->running_ms >= NODE_TESTED_MS;
 
 	if (strcmp(node->state, "down") == 0)
-		return true;
+		return waited_ms >= NODE_HEARD_MS;
 	return !node->draining && is_tested && (serves(node) || node_is_out_of_service(node)) &&
 	       (!needs_vote || strcmp(node->raft_role, "learner") != 0);
 }
@@ -117,14 +118,26 @@ static const Pxe__NodeStatus *wait_for_return(struct ctl *ctl, const char *name,
 
 	while (client_try_status(ctl, NULL, NODE_QUERY_MS, &status) == CTL_OK) {
 		const Pxe__NodeStatus *node = client_status_node(status, name);
+		const uint64_t waited_ms = clock_now_ms() - start_ms;
 
-		if (node == NULL || has_returned(node, needs_vote) ||
-			clock_now_ms() - start_ms >= NODE_RETURN_MS)
+		if (node == NULL || has_returned(node, needs_vote, waited_ms) ||
+			waited_ms >= NODE_RETURN_MS)
 			return node;
 		client_release(ctl, mark);
 		clock_sleep_ms(NODE_STEP_MS);
 	}
 	return NULL;
+}
+
+static void warn_if_not_serving(const struct ctl *ctl, const Pxe__NodeStatus *node)
+{
+	char conditions[NODE_CONDITIONS_BYTES];
+
+	node_conditions_text(node, conditions);
+	if (!node->witness && !serves(node))
+		ctl_warn(ctl, NULL, ABOUT("node", node->name, CODE(node_not_serving)),
+			"node %s does not serve clients (%s); see: pxectl health", node->name,
+			conditions[0] != '\0' ? conditions : node->state);
 }
 
 /* An operator may undrain a node before starting it, so one that is down is no error. */
@@ -133,12 +146,14 @@ static int report_return(
 {
 	char conditions[NODE_CONDITIONS_BYTES];
 
-	if (node == NULL || strcmp(node->state, "down") == 0)
+	if (node == NULL)
 		return objects_print_done(ctl, "node", name,
-			node == NULL
-				? "is no longer drained; to see whether it serves: pxectl status"
-				: "is no longer drained, but it is down",
-			revision, "");
+			"is no longer drained; to see whether it serves: pxectl status", revision,
+			"");
+	if (strcmp(node->state, "down") == 0) {
+		warn_if_not_serving(ctl, node);
+		return objects_print_done(ctl, "node", name, "is no longer drained", revision, "");
+	}
 	node_conditions_text(node, conditions);
 	if (!serves(node))
 		return ctl_fail_as(ctl, CTL_NO, ABOUT("node", name, CODE(node_not_serving)),
@@ -165,12 +180,11 @@ static int cmd_node_undrain(struct ctl *ctl, const struct invocation *in)
 	const Pxe__NodeStatus *node = client_status_node(status, name);
 	const bool needs_vote = drain_sole_voter(status, name) != NULL;
 
-	if (!node->draining && strcmp(status->health, "no quorum") != 0)
-		return objects_print_done(ctl, "node", name,
-			serves(node) || node->witness
-				? "is not draining"
-				: "is not draining, but does not serve clients",
-			status->revision, "nothing to do");
+	if (!node->draining && strcmp(status->health, "no quorum") != 0) {
+		warn_if_not_serving(ctl, node);
+		return objects_print_done(
+			ctl, "node", name, "is not draining", status->revision, "nothing to do");
+	}
 	set.name = (char *)(uintptr_t)name; /* only read */
 	set.mode = PXE__MEMBER_MODE__MEMBER_MODE_UNDRAIN;
 	result = client_change(ctl, &command, &done);

@@ -105,6 +105,20 @@ def test_all_reports_show_the_same_conditions_and_undrain_does_not_claim_success
     assert "serves clients again" in other.pxectl("node", "undrain", node.name).stdout
 
 
+def test_undrain_waits_for_a_node_that_is_just_starting_and_warns_of_one_that_is_down(pair):
+    other, node = pair.nodes
+    other.pxectl("node", "drain", node.name)
+    node.kill(signal.SIGTERM)
+    wait_for("it to be down", lambda: "down for" in other.pxectl("status").stdout)
+    for _ in ("drained", "no longer drained"):
+        assert "does not serve clients (down)" in str(other.json("node", "undrain", node.name)["warnings"])
+    other.pxectl("node", "drain", node.name, "--no-wait")
+    with firewall(node):
+        node.start(wait=False)
+        done = other.pxectl("node", "undrain", node.name, check=False)
+        assert done.returncode == 1 and "does not serve clients (firewall" in done.stderr, done
+
+
 def test_a_node_with_a_slow_disk_does_not_yield_to_a_closed_firewall():
     with half_alive.cluster(2) as site, contextlib.closing(RawClient(site.lab.client("raw", "52:54:00:7f:01:01"))) as raw:
         slow, closed = site.lab.nodes
