@@ -71,7 +71,7 @@ CONDITION(FIREWALL, 32, "firewall", FAILING, FITNESS_YIELDS,
 	"Its firewall blocks DHCP, TFTP or HTTP.", "requirements.md#ports")
 CONDITION(FIREWALL_IP6, 33, "firewall_ip6", IMPAIRED, FITNESS_YIELDS,
 	"Its firewall blocks DHCP, TFTP or HTTP only in IPv6.", "requirements.md#ports")
-CONDITION(FRAMES_LOST, 34, "frames_lost", FAILING, FITNESS_YIELDS,
+CONDITION(FRAMES_LOST, 34, "frames_lost", FAILING, FITNESS_YIELDS | FITNESS_NO_LEAD,
 	"Its switch port drops large frames.", "unreachable-nodes.md")
 CONDITION(NO_ROUTE, 35, "no_route", IMPAIRED, FITNESS_YIELDS | FITNESS_AVOIDED,
 	"It lacks a route to a subnet that another node reaches.", "unreachable-nodes.md")
@@ -121,7 +121,7 @@ CONDITION(LAST_RESORT, 25, "last_resort", FIT, FITNESS_PLANNED,
 CONDITION(UNAVAILABLE, 26, "unavailable", BACKUP, FITNESS_ABSENT,
 	"It runs an older daemon, which states no reason why it does not serve.", "upgrade.md")
 CONDITION(NO_SUBSTITUTE, 27, "no_substitute", FAILING, 0,
-	"It runs an older daemon, which may leave its machines even to a worse node.",
-	"upgrade.md")
+	"It runs an older daemon, which may leave its machines even to a worse node.", "upgrade.md")
 CONDITION(UNKNOWN, 28, "unknown", FAILING, FITNESS_ABSENT,
-	"It runs a newer daemon, and has a condition that the reporting node does not know.", "upgrade.md")
+	"It runs a newer daemon, and has a condition that the reporting node does not know.",
+	"upgrade.md")

@@ -36,6 +36,7 @@ enum fitness_effect {
 	FITNESS_SUSPENDED = 1 << 9, /* it does no work for the cluster, such as DNS updates */
 	FITNESS_STALLED = 1 << 10,  /* it should not lead, and yields on all interfaces at once */
 	FITNESS_PLANNED = 1 << 11,  /* the condition is not a fault */
+	FITNESS_NO_LEAD = 1 << 12, /* it misses messages, so it leaves leadership to another node */
 	FITNESS_OUT = FITNESS_ABSENT | FITNESS_NO_DHCP | FITNESS_NO_OWNER,
 	FITNESS_BAD_STATE = FITNESS_OUT | FITNESS_NO_FILES | FITNESS_SUSPENDED,
 };

@@ -1,6 +1,7 @@
 /* store/leader/duty_conf.c: the steps of the configuration. Pure. */
 #include "store/leader/duty_conf.h"
 
+#include "store/fitness/fitness.h"
 #include "store/model/lookup/lookup_copies.h"
 
 #include <assert.h>
@@ -34,6 +35,16 @@ static void conf_set_next(struct duty_conf_step *step, const struct raft_conf *n
 
 /* ---- handing over */
 
+static bool conf_should_not_lead(const struct duty_view *view, const Pxe__Member *member)
+{
+	const struct duty_peer *peer = duty_peer(view, member->id);
+	const uint64_t reported =
+		peer != NULL && peer->status != NULL ? peer->status->conditions : 0;
+
+	return fitness_is(fitness_of(reported | fitness_conditions_of_member(member)),
+		FITNESS_DRAINS | FITNESS_NO_LEAD);
+}
+
 static bool conf_may_lead(const struct duty_view *view, uint64_t id, enum duty_heir wanted)
 {
 	const Pxe__Member *member = model_member(view->model, id);
@@ -44,8 +55,8 @@ static bool conf_may_lead(const struct duty_view *view, uint64_t id, enum duty_h
 	if (wanted == DUTY_HEIR_ANY)
 		return true;
 	return !member->removing && model_member_votes(view->model, member) &&
-	       (wanted == DUTY_HEIR_SERVES ||
-		       (!member->draining && !(status != NULL && status->short_of_room)));
+	       (wanted == DUTY_HEIR_SERVES || (!conf_should_not_lead(view, member) &&
+						      !(status != NULL && status->short_of_room)));
 }
 
 uint64_t duty_conf_heir(const struct duty_view *view, enum duty_heir wanted)
@@ -234,5 +245,5 @@ void duty_conf(const struct duty_view *view, uint64_t gone_ms, struct duty_conf_
 	if (gone_ms == 0 || view->now_ms - gone_ms >= CONF_GONE_MS)
 		conf_drop_record(view, member, count, commands);
 	const Pxe__Member *self = model_member(view->model, view->self);
-	ret_step->is_draining = self != NULL && self->draining;
+	ret_step->should_hand_over = self != NULL && conf_should_not_lead(view, self);
 }

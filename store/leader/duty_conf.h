@@ -24,7 +24,7 @@ struct duty_conf_step {
 	bool is_in_the_way; /* we are: hand over, to whoever can lead */
 	bool has_next;      /* the configuration is to become `next` */
 	struct raft_conf next;
-	bool is_draining; /* we are: hand over, to one that leads well */
+	bool should_hand_over; /* to a DUTY_HEIR_GOOD, because this node is drained or loses frames */
 };
 
 /* Only while the configuration in force is committed, and applied here. gone_ms: when the last
@@ -32,7 +32,7 @@ struct duty_conf_step {
 void duty_conf(const struct duty_view *view, uint64_t gone_ms, struct duty_conf_step *ret_step,
 	struct duty_commands *commands);
 enum duty_heir {
-	DUTY_HEIR_GOOD,   /* serves, is not drained, and has room */
+	DUTY_HEIR_GOOD,   /* serves, is not drained, loses no frames, and has room */
 	DUTY_HEIR_SERVES, /* also one that is drained or short of room */
 	/* Also a standby, or one that is to leave: it hands the lead on, in another term. */
 	DUTY_HEIR_ANY,

@@ -74,7 +74,7 @@ static void duty_do_conf(struct replica *r, struct duty_commands *commands)
 	if (commands->count > 0)
 		r->gone_ms = r->now_ms;
 	duty_propose(r, commands, NULL);
-	if (step.is_draining)
+	if (step.should_hand_over)
 		replica_duty_hand_over(r, DUTY_HEIR_GOOD);
 }
 

@@ -119,6 +119,17 @@ def test_undrain_waits_for_a_node_that_is_just_starting_and_warns_of_one_that_is
         assert done.returncode == 1 and "does not serve clients (firewall" in done.stderr, done
 
 
+def test_a_leader_that_loses_frames_hands_over(pair):
+    """It would otherwise miss the other nodes' statuses under load, and take their service addresses away."""
+    odd = pair.leader()
+    with rules(pair.sw, "bridge", "forward", *(f"{side} {odd.port} meta length > 1200 drop" for side in ("iifname", "oifname"))):
+        wait_conditions(odd, "frames_lost", "stands_aside")
+        wait_for("another leader", lambda: odd.json("status")["leader"] not in ("", odd.name))
+        rack = Rack(pair)
+        for _ in range(5):
+            assert rack.boots(rack.new_mac())
+
+
 def test_a_node_with_a_slow_disk_does_not_yield_to_a_closed_firewall():
     with half_alive.cluster(2) as site, contextlib.closing(RawClient(site.lab.client("raw", "52:54:00:7f:01:01"))) as raw:
         slow, closed = site.lab.nodes

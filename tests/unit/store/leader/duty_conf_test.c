@@ -24,7 +24,7 @@ static void expect_next(const struct duty_conf_step *step, const char *expected)
 
 static void expect_nothing(const struct sight *sight, const struct duty_conf_step *step)
 {
-	assert_false(step->has_next || step->is_in_the_way || step->is_draining);
+	assert_false(step->has_next || step->is_in_the_way || step->should_hand_over);
 	assert_int_equal(sight->commands.count, 0);
 }
 
@@ -179,7 +179,7 @@ static void a_leader_that_is_to_go_or_drains_hands_over(void **state)
 	sight_init(&sight);
 	assert_int_equal(kit_mode(&sight.kit, "pxe1", PXE__MEMBER_MODE__MEMBER_MODE_DRAIN), V(OK));
 	struct duty_conf_step step = look(&sight);
-	assert_true(step.is_draining && !step.is_in_the_way && !step.has_next);
+	assert_true(step.should_hand_over && !step.is_in_the_way && !step.has_next);
 	assert_int_equal(kit_leave(&sight.kit, "pxe1", false), V(OK));
 	step = look(&sight);
 	assert_true(step.is_in_the_way && !step.has_next);
