@@ -119,8 +119,16 @@ static const Pxe__NodeStatus *wait_for_return(struct ctl *ctl, const char *name,
 	while (client_try_status(ctl, NULL, NODE_QUERY_MS, &status) == CTL_OK) {
 		const Pxe__NodeStatus *node = client_status_node(status, name);
 		const uint64_t waited_ms = clock_now_ms() - start_ms;
+		bool is_known = true;
 
-		if (node == NULL || has_returned(node, needs_vote, waited_ms) ||
+		/* A node before 0.8.0 does not report for how long an upgraded one has run. */
+		if (node != NULL && node->rank[0] == '\0' && strcmp(node->state, "down") != 0) {
+			if (client_try_status(ctl, name, NODE_QUERY_MS, &status) == CTL_OK)
+				node = client_status_node(status, name);
+			else
+				is_known = waited_ms >= NODE_TESTED_MS;
+		}
+		if (node == NULL || (is_known && has_returned(node, needs_vote, waited_ms)) ||
 			waited_ms >= NODE_RETURN_MS)
 			return node;
 		client_release(ctl, mark);
