@@ -14,12 +14,14 @@ static struct reach_member read_member(
 		const Pxe__PeerStatus *status = replica_status_on(seen, additional);
 
 		if (seen->id != record->id || record->role != PXE__MEMBER_ROLE__MEMBER_FULL ||
-			seen->heard_ms_ago >= REPLICA_SILENCE_MS || seen->status.stopping ||
-			status->segment_weight == 0 || status->lacks_address ||
+			seen->heard_ms_ago >= REPLICA_SILENCE_MS ||
+			FITNESS_HAS(seen->fitness, STOPPING) || status->segment_weight == 0 ||
+			status->lacks_address ||
 			(status->busy_tftp_port | status->busy_http_port) != 0)
 			continue;
 		member.status = status->segment_unheard == 0 ? status : NULL;
-		member.is_saturated = seen->status.saturated;
+		member.loses_probes =
+			seen->status.saturated || fitness_is(seen->fitness, FITNESS_STALLED);
 	}
 	return member;
 }
@@ -44,7 +46,7 @@ static struct reach_seen read_probes(const struct reach_reports *reports, size_t
 		seen.is_doubted |=
 			kinds_in(status->service_probes_failed | status->own_probes_failed,
 				member) != 0;
-		if (reports->member[i].is_saturated)
+		if (reports->member[i].loses_probes)
 			continue;
 		seen.service.failed |= kinds_in(status->service_probes_failed, member);
 		seen.own.failed |= kinds_in(status->own_probes_failed, member);

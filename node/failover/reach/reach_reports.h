@@ -12,7 +12,7 @@ struct reach_member {
 	const Pxe__Member *record;
 	/* NULL unless it takes part: it runs, serves files, and is on the others' segment. */
 	const Pxe__PeerStatus *status;
-	bool is_saturated; /* its full port may lose its own probes */
+	bool loses_probes; /* its port is full or it is stalled, so its own probes may fail anywhere */
 	struct reach_seen seen;
 };
 

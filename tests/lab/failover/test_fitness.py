@@ -10,10 +10,8 @@ import half_alive
 import pytest
 import routed
 from fabric import rules
-from rawclient import RawClient
 from routed import ROUTER, Rack, addresses_of
 from test_faults_network import health
-from test_faults_node import owned
 from test_faults_outcome import lost_route, outgoing, wait_probed
 from test_service import spread
 
@@ -24,7 +22,7 @@ pytestmark = [pytest.mark.full, pytest.mark.promise("P11")]
 
 @pytest.fixture(scope="module")
 def cluster():
-    with routed.cluster(2) as made:
+    with routed.cluster(2, half_alive.add_disk) as made:
         spread(made, made.service, again=True)
         yield made
 
@@ -130,13 +128,14 @@ def test_a_leader_that_loses_frames_hands_over(pair):
             assert rack.boots(rack.new_mac())
 
 
-def test_a_node_with_a_slow_disk_does_not_yield_to_a_closed_firewall():
-    with half_alive.cluster(2) as site, contextlib.closing(RawClient(site.lab.client("raw", "52:54:00:7f:01:01"))) as raw:
-        slow, closed = site.lab.nodes
-        site.lab.wait_healthy()
-        with firewall(closed), half_alive.slow_syncs(slow):
-            wait_for("the slow node to report it", lambda: "writes_stall" in conditions(slow, slow))
-            wait_for("its addresses", lambda: owned(site, slow) == set(site.services))
-            offer = wait_for("an offer", lambda: raw.discover(wait=0.5))
-            assert wait_for("the reply", lambda: raw.request(tries=5, requested=offer["ip"], server=offer["server"]))["type"] == "ack"
-            assert "withdrawn" not in conditions(slow, slow)
+@pytest.mark.parametrize("fault", ["firewall", "no_route"])
+def test_a_node_with_a_slow_disk_returns_for_one_that_is_no_better(pair, fault):
+    slow, other = pair.nodes
+    with half_alive.slow_syncs(slow):
+        wait_for("it to withdraw", lambda: "withdrawn" in conditions(other, slow))
+        with FAULTS[fault](other):
+            wait_for("the other fault", lambda: fault in conditions(other, other))
+            wait_for("it to return", lambda: "withdrawn" not in conditions(other, slow))
+            rack = Rack(pair, is_far=True, blocked=[other.ip, *pair.service])  # a try that is sent to the other node is lost
+            mac = rack.new_mac()
+            wait_for("a boot at the speed of that disk", lambda: rack.boots(mac))

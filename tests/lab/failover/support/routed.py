@@ -51,7 +51,7 @@ def configure(lab):
 
 
 @contextlib.contextmanager
-def cluster(size):
+def cluster(size, add_disk=None):
     name = f"pxo{os.getpid()}"
     try:
         lab = make_lab(name, size)
@@ -59,6 +59,8 @@ def cluster(size):
         lab.numbers = itertools.count(1)
         lab.service = [f"{prefix}{21 + i}" for prefix in (f"{PREFIX}.", PREFIX6) for i in range(size)]
         with contextlib.ExitStack() as stack:
+            for node in lab.nodes if add_disk else ():
+                add_disk(node, stack)
             add_router(lab, stack)
             lab.form()
             configure(lab)
