@@ -49,6 +49,7 @@ HISTORY_PAGES = ("changelog.md", "upgrade.md", "upgrade-older.md")
 PUBLISHED_LINKS = ("ansible.md", "changelog.md", "containers.md", "index.md", "names.md", "names.md#adding-a-name", "recipe-format.md",
                    "recipe-unattended.md", "recipes.md", "systems.md")
 RELEASED_LINKS = ROOT / "tests" / "checks" / "released_links.txt"  # a line for each released page, with its anchors
+MOVED = "\n\nThis page has moved.\n"  # marks a released page that only says where its content is, and that the index does not list
 PACKAGED = ("deploy/ansible/*", "deploy/debian/*", "deploy/examples/*", "deploy/pages/pxed.8", "deploy/systemd/*", "deploy/systems/*")
 
 # Phrases that are not standard technical English, and what to write instead.
@@ -237,7 +238,7 @@ def unlisted_pages() -> Iterator[str]:
     if len(pages["Guide"]) > GUIDE_PAGES_MAX:
         yield f'the guide has {len(pages["Guide"])} pages, and may have {GUIDE_PAGES_MAX}: list the others in another part of index.md'
     for page in sorted(MANUAL.glob("*.md")):
-        if listed.count(page.name) != 1:
+        if listed.count(page.name) != 1 and MOVED not in page.read_text():
             yield f'{page.relative_to(ROOT)} must begin exactly one list item, in index.md or under an entry\'s "Further pages"'
 
 

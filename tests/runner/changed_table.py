@@ -278,7 +278,7 @@ ROWS: dict[str, list[str]] = {
     "deploy/{demo,lab/demo.py}": ["deploy/demo"],
     "deploy/docs/": lab("html_manual"),
     "deploy/docs/{index,addresses,machines,replacing,choose-boot,site-file,install-machine,rollouts}.md": lab("daily_jobs html_manual"),
-    "deploy/docs/{customise,special-boots,web-page,networks,groups,profiles,one-time-boots,templates}.md": lab("daily_jobs html_manual"),
+    "deploy/docs/{customise,special-boots,web-page,networks,groups,profiles,disk-protection,templates}.md": lab("daily_jobs html_manual"),
     "deploy/docs/tutorial.md": lab("tutorial page_tutorial"),
     "deploy/docs/rack.md": lab("rack_page bonds_boot"),
     "deploy/examples/": lab("prometheus site ansible netbox"),

@@ -223,7 +223,7 @@ def test_the_commands_do_the_job(operator, page):
 def test_the_commands_of_further_pages_are_accepted(operator):
     make_tree(operator.home / "netboot", {"vmlinuz": b"kernel", "initrd.img": b"initrd"})
     operator.run(f"pxectl image push debian12 netboot && pxectl host add n07 --mac {N07} --ip auto && pxectl host add db1 --mac d4:be:d9:00:10:01")
-    for page in ("networks", "groups", "profiles", "one-time-boots", "templates"):
+    for page in ("networks", "groups", "profiles", "disk-protection", "templates"):
         for _, command in commands(f"deploy/docs/{page}.md"):
             done = typed(operator.node, command)
             assert done.returncode == (7 if " add lab " in command else 0), done  # the tutorial has made that subnet and pool
