@@ -2,7 +2,7 @@
 """Checks the README and the manual against the product: every `pxectl` command and option exists, every link and source path resolves, the
 generated pages are current, no page of the manual is longer than WORDS_MAX, and neither the pages nor the product's messages use the
 phrases in DIALECT. Every page is at most two links from the index, only HISTORY_PAGES mention earlier releases, and PUBLISHED_LINKS and
-RELEASED_LINKS resolve.
+RELEASED_LINKS resolve. The tables of KINDS list the kinds that the product reports.
 
     tests/checks/docs.py build/dev              prints a line for each problem, and exits with 1 if there is any
     tests/checks/docs.py build/dev --write      first regenerates the reference pages, the tables of systems.md, support.md, conditions.md and the lab's matrix,
@@ -51,6 +51,13 @@ PUBLISHED_LINKS = ("ansible.md", "changelog.md", "containers.md", "index.md", "n
 RELEASED_LINKS = ROOT / "tests" / "checks" / "released_links.txt"  # a line for each released page, with its anchors
 MOVED = "\n\nThis page has moved.\n"  # marks a released page that only says where its content is, and that the index does not list
 PACKAGED = ("deploy/ansible/*", "deploy/debian/*", "deploy/examples/*", "deploy/pages/pxed.8", "deploy/systemd/*", "deploy/systems/*")
+
+# The pages whose tables list kinds, and the C source that precedes such a kind.
+KINDS = {
+    "change-warnings.md": (r"\[WARNING_\w+\] = \{", r"\b(?:ctl_warn|warn_as|admin_status_advise)\(\s*[\w>-]+,\s*",
+                           r"\bctl_print_remarks?\(\s*[\w>-]+, \w+,\s*", r"report_remark\)\{\.kind = ", r"\.warning_kind = "),
+    "monitoring.md": (r"\badmin_status_problem\(\s*[\w>-]+,\s*", r"\.problem_kind = "),
+}
 
 # Phrases that are not standard technical English, and what to write instead.
 DIALECT = {
@@ -188,6 +195,21 @@ def misplaced_history() -> Iterator[str]:
         if page.name not in HISTORY_PAGES:
             for line, words in history(page.read_text(), earlier):
                 yield f'{page.relative_to(ROOT)}:{line}: "{words}": describe the present version, and move the rest to upgrade.md'
+
+
+def wrong_kinds() -> Iterator[str]:
+    source = "".join(path.read_text() for path in sorted({path for path, _, _ in messages()}))
+    macros = dict(re.findall(r'(?m)^#define (\w+) +"(\w+)"', source))
+    texts = {text for _, _, text in messages()}
+    for name, prefixes in KINDS.items():
+        tables = "".join(re.findall(r"(?m)^\| `?kind`? \|.*\n((?:\|.*\n)+)", (MANUAL / name).read_text()))
+        listed = {kind for cell in re.findall(r"(?m)^\|([^|]*)", tables) for kind in re.findall(r"`(\w+)`", cell)}
+        for prefix in prefixes:
+            reported = {literal or macros.get(macro, "") for literal, macro in re.findall(rf'{prefix}(?:"(\w+)"|(\w+))', source)} - {""}
+            if not reported:
+                yield f"no kind follows {prefix} in the source: correct KINDS in tests/checks/docs.py"
+            yield from (f"deploy/docs/{name} lacks the kind {kind}" for kind in sorted(reported - listed))
+        yield from (f"deploy/docs/{name} lists the kind {kind}, which the source does not have" for kind in sorted(listed - texts))
 
 
 def wrong_changelog() -> Iterator[str]:
@@ -339,7 +361,7 @@ def main() -> int:
         if not page.exists() or page.read_text() != text:
             wrong.append(f"{page.relative_to(ROOT)} is not what the program prints: tests/checks/docs.py {sys.argv[1]} --write")
     wrong += [*wrong_wording(), *misplaced_history(), *wrong_published_links(), *lost_links(released_links(), MANUAL)]
-    wrong += [*wrong_changelog(), *unlisted_pages(), *excess_words()]
+    wrong += [*wrong_kinds(), *wrong_changelog(), *unlisted_pages(), *excess_words()]
     if "--record-links" in sys.argv:
         record_links()
     paths = source_paths()
