@@ -5,8 +5,8 @@ phrases in DIALECT. Every page is at most two links from the index, only HISTORY
 RELEASED_LINKS resolve. The tables of KINDS list the kinds that the product reports.
 
     tests/checks/docs.py build/dev              prints a line for each problem, and exits with 1 if there is any
-    tests/checks/docs.py build/dev --write      first regenerates the reference pages, the tables of systems.md, support.md, conditions.md and the lab's matrix,
-                                         the diagram of boot-status.md, and the options of Ansible's host module
+    tests/checks/docs.py build/dev --write      first regenerates the reference pages, the tables of systems.md, support.md, conditions.md
+                                         and the lab's matrix, the diagram of boot-status.md, and the options of Ansible's host module
     tests/checks/docs.py build/dev --record-links      for a release: adds the manual's pages and anchors to RELEASED_LINKS
 """
 
@@ -46,8 +46,8 @@ STATUS = {"whole": "tested", "start": "simulated", "answers": "simulated", "not"
 HISTORY_PAGES = ("changelog.md", "upgrade.md", "upgrade-older.md")
 
 # The pages and anchors that a message or a packaged file names. Never remove one that was released: its copies stay in use.
-PUBLISHED_LINKS = ("ansible.md", "changelog.md", "containers.md", "index.md", "names.md", "names.md#adding-a-name", "recipe-format.md",
-                   "recipe-unattended.md", "recipes.md", "systems.md")
+PUBLISHED_LINKS = ("ansible.md", "changelog.md", "containers.md", "index.md", "install-machine.md#checks-before-the-erasure", "names.md",
+                   "names.md#adding-a-name", "recipe-format.md", "recipe-unattended.md", "recipes.md", "systems.md")
 RELEASED_LINKS = ROOT / "tests" / "checks" / "released_links.txt"  # a line for each released page, with its anchors
 MOVED = "\n\nThis page has moved.\n"  # marks a released page that only says where its content is, and that the index does not list
 PACKAGED = ("deploy/ansible/*", "deploy/debian/*", "deploy/examples/*", "deploy/pages/pxed.8", "deploy/systemd/*", "deploy/systems/*")
