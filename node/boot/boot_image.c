@@ -4,13 +4,13 @@
 #include "proto/base/array.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
+#include "proto/codec/file_choice.h"
 #include "proto/diag/codes/boot.h"
 #include "proto/diag/codes/image.h"
 #include "proto/msg/msg_image.h"
 
 #include <stdio.h>
 #include <string.h>
-#include <strings.h>
 
 /* "NAME@DIGITS" -> NAME and DIGITS; false if it is not of that form. */
 static bool split_reference(const char *text, struct boot_image *image, const char **ret_pin)
@@ -138,21 +138,16 @@ int boot_image_file(const struct boot_image *image, const char *path, uint64_t *
 {
 	const Pxe__ImageVersion *version = image->version;
 	const struct boot_lists *lists = &image->lists;
-	size_t folded = 0;
 
 	if (version == NULL)
 		return -1;
 	if (version->list_files != 0)
 		return lists->has != NULL ? lists->has(lists->ctx, version, path, ret_bytes) : -1;
-	for (size_t i = 0; i < version->n_files; i++) {
-		if (strcasecmp(version->files[i]->path, path) != 0)
-			continue;
-		*ret_bytes = version->files[i]->bytes;
-		if (strcmp(version->files[i]->path, path) == 0)
-			return 1;
-		folded++;
-	}
-	return folded == 1;
+	const Pxe__ImageFile *file = file_choice_find(version, path);
+
+	if (file != NULL)
+		*ret_bytes = file->bytes;
+	return file != NULL;
 }
 
 int boot_image_look(const struct boot_image *image, const char *path)

@@ -1,6 +1,7 @@
 #include "proto/codec/file_choice.h"
 
-#include <stdlib.h>
+#include <ctype.h>
+#include <limits.h>
 #include <string.h>
 #include <strings.h>
 
@@ -13,31 +14,57 @@ bool file_choice_offer(struct file_choice *choice, const char *path)
 	return true;
 }
 
-static int compare_name(const void *name, const void *file)
+/* The first file from `low` on whose path is not below `bytes` of the prefix, followed by `next`. */
+static size_t seek_path(
+	const Pxe__ImageVersion *version, size_t low, const char *prefix, size_t bytes, int next)
 {
-	return strcasecmp(name, ((const Pxe__ImageFile *)file)->path);
+	for (size_t high = version->n_files; low < high;) {
+		const size_t middle = low + (high - low) / 2;
+		const char *path = version->files[middle]->path;
+		const int order = strncmp(path, prefix, bytes);
+
+		if (order < 0 || (order == 0 && (unsigned char)path[bytes] < next))
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return low;
 }
 
-static int compare_files(const void *a, const void *b)
+/* From a path that does not match, the search skips to the next one that has the name's letter, in either
+ * case, at the first position where the two differ. */
+static const Pxe__ImageFile *find_folded(const Pxe__ImageVersion *version, const char *name)
 {
-	return compare_name(((const Pxe__ImageFile *)a)->path, b);
+	const unsigned char *wanted = (const unsigned char *)name;
+	const Pxe__ImageFile *found = NULL;
+
+	for (size_t at = 0; at < version->n_files;) {
+		const Pxe__ImageFile *file = version->files[at];
+		const unsigned char *path = (const unsigned char *)file->path;
+		size_t same = 0;
+
+		while (wanted[same] != '\0' && tolower(path[same]) == tolower(wanted[same]))
+			same++;
+		if (wanted[same] == '\0' && path[same] == '\0') {
+			if (found != NULL)
+				return NULL;
+			found = file;
+		}
+		const int upper = toupper(wanted[same]), lower = tolower(wanted[same]);
+		const int next = path[same] < upper   ? upper
+				 : path[same] < lower ? lower
+						      : UCHAR_MAX + 1;
+
+		at = seek_path(version, at + 1, file->path, same, next);
+	}
+	return found;
 }
 
-void file_choice_sort(Pxe__ImageFile *files, size_t count)
+const Pxe__ImageFile *file_choice_find(const Pxe__ImageVersion *version, const char *name)
 {
-	qsort(files, count, sizeof *files, compare_files);
-}
+	const size_t at = seek_path(version, 0, name, strlen(name), 0);
 
-const Pxe__ImageFile *file_choice_find(const Pxe__ImageFile *files, size_t count, const char *name)
-{
-	const Pxe__ImageFile *at = bsearch(name, files, count, sizeof *files, compare_name);
-	struct file_choice choice = {.name = name};
-
-	if (at == NULL)
-		return NULL;
-	while (at > files && compare_name(name, at - 1) == 0)
-		at--;
-	while (at < files + count && file_choice_offer(&choice, at->path))
-		at++;
-	return choice.matches == 1 ? at - 1 : NULL;
+	if (at < version->n_files && strcmp(version->files[at]->path, name) == 0)
+		return version->files[at];
+	return find_folded(version, name);
 }

@@ -19,9 +19,8 @@ struct file_choice {
 /* Considers one path of the image, in any order. Returns true if it accepts the path. */
 bool file_choice_offer(struct file_choice *choice, const char *path);
 
-/* Sorts files for file_choice_find(). */
-void file_choice_sort(Pxe__ImageFile *files, size_t count);
-/* Returns the file that a normalised name means, or NULL. */
-const Pxe__ImageFile *file_choice_find(const Pxe__ImageFile *files, size_t count, const char *name);
+/* Returns the file of version->files that a normalised name means, or NULL. The files must be in the byte
+ * order of their paths, as the cluster stores them. */
+const Pxe__ImageFile *file_choice_find(const Pxe__ImageVersion *version, const char *name);
 
 #endif

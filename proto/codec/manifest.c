@@ -81,6 +81,9 @@ bool manifest_path_is_miscased(const char *path, const char *name)
 {
 	static const char *const tried[] = {"pxelinux.cfg/+([0-9a-f])", "pxelinux.cfg/default-*",
 		"grub.cfg-*", "autoexec.ipxe"};
+
+	if (strcmp(path, name) == 0)
+		return false;
 	const char *tail = strcasestr(name, "pxelinux.cfg/");
 
 	if (tail == NULL)

@@ -138,6 +138,21 @@ int kv_journal_each(struct kv *kv,
 /* One record: *ret_value is malloc'ed, the caller frees. 0 or -ENOENT. Any thread. */
 int kv_state_get(struct kv *kv, const uint8_t *key, size_t key_bytes, uint8_t **ret_value,
 	size_t *ret_bytes);
+/* Identifies a reader's copy of a state record, or its absence. All zero: there is no copy yet. */
+struct kv_stamp {
+	uint64_t transaction; /* in which it was last found to be current */
+	uint64_t value;       /* differs between the values of a key; 0: the key is absent */
+};
+/* Returns true if nothing has been written since, without reading the file. Any thread. */
+bool kv_stamp_is_current(const struct kv *kv, const struct kv_stamp *stamp);
+/* As kv_state_get(), and updates the stamp. Returns -EALREADY if the caller's copy is still right; the
+ * stored value is then neither verified nor copied. */
+int kv_state_get_changed(struct kv *kv, const uint8_t *key, size_t key_bytes,
+	struct kv_stamp *stamp, uint8_t **ret_value, size_t *ret_bytes);
+/* Visits the keys that begin with the prefix, at a cost that does not depend on the size of their values.
+ * false stops. Any thread. */
+void kv_state_each_key(struct kv *kv, const uint8_t *prefix, size_t prefix_bytes,
+	bool (*visit)(void *ctx, const uint8_t *key, size_t key_bytes), void *ctx);
 /* Like kv_state_each, limited to keys that begin with prefix. Any thread. */
 int kv_state_each_prefix(struct kv *kv, const uint8_t *prefix, size_t prefix_bytes,
 	bool (*visit)(void *ctx, const uint8_t *key, size_t key_bytes, const uint8_t *value,

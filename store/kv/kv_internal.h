@@ -19,6 +19,7 @@
 #define KV_KEY_MAX_BYTES 511         /* LMDB's limit */
 #define KV_READERS_KEPT  32
 #define KV_READERS_MAX   510
+#define KV_PROOFS        4096
 /* Of a log value: term (8, little endian), type (4, little endian), payload. */
 #define KV_HEAD_BYTES 12
 #define KV_META_BYTES 152 /* of one of LMDB's two meta pages: up to the end of the transaction id */
@@ -71,10 +72,14 @@ struct kv {
 	_Atomic uint64_t clears;        /* of the state; told before durable_ticket */
 	_Atomic uint64_t written_bytes; /* ever */
 	_Atomic uint64_t room_bytes;
+	_Atomic uint64_t newest_transaction;   /* set before any reader can see it; 0: none yet */
 	_Atomic uint64_t checksums_from;       /* transactions from this id on have checksums */
 	atomic_bool has_rescue, is_rescue_due; /* kv_scan() sets these too */
 	atomic_bool is_short;
 	atomic_bool failed;
+
+	/* atomic, any thread: the fingerprints of large records that were found intact (kv_read.c) */
+	_Atomic uint64_t proofs[KV_PROOFS];
 
 	/* under readers_lock: read transactions that are reset and wait for use */
 	uv_mutex_t readers_lock;

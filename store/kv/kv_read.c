@@ -5,8 +5,11 @@
  * reader table.
  *
  * A damaged key misleads the search for other keys too. A key therefore counts as absent only if the
- * records on both sides of the gap are intact.
+ * keys on both sides of the gap are intact. One checksum covers a key and its value, which may be an
+ * image's whole list of files. A large record that was found intact leaves a fingerprint of its key and
+ * checksum, and that proves the key from then on. A value is verified whenever it is handed out.
  */
+#include "proto/base/hash.h"
 #include "proto/base/little_endian.h"
 #include "proto/base/mem.h"
 #include "store/kv/kv_internal.h"
@@ -16,6 +19,8 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+
+#define LARGE_BYTES 2048 /* a smaller value costs about as much to verify as a fingerprint */
 
 typedef bool kv_visit_cb(
 	void *ctx, const uint8_t *key, size_t key_bytes, const uint8_t *value, size_t value_bytes);
@@ -62,15 +67,16 @@ void kv_read_close_all(struct kv *kv)
 	uv_mutex_unlock(&kv->readers_lock);
 }
 
-/* ---- a cursor that verifies each record that it passes */
+/* ---- a cursor that verifies each key that it passes */
 
 struct reader {
 	struct kv *kv;
 	MDB_txn *txn;
 	enum kv_table table;
 	MDB_cursor *cursor;
-	MDB_val key;
-	struct kv_record record; /* at the cursor */
+	MDB_val key, value; /* at the cursor */
+	struct kv_record
+		record; /* the same, once the value is verified; until then its key is NULL */
 };
 
 static struct reader reader_open(struct kv *kv, enum kv_table table)
@@ -97,14 +103,42 @@ static void reader_require(const struct reader *reader, bool is_intact)
 	kv_report_damage(reader->kv, why);
 }
 
+static const struct kv_record *reader_record(struct reader *reader)
+{
+	if (reader->record.key == NULL)
+		reader_require(reader, kv_verify_record(reader->kv, reader->txn, reader->table,
+					       &reader->key, &reader->value, &reader->record));
+	return &reader->record;
+}
+
+static uint64_t reader_checksum(const struct reader *reader)
+{
+	return kv_checksum_stored(reader->value.mv_data, reader->value.mv_size);
+}
+
+static void reader_prove_key(struct reader *reader)
+{
+	if (reader->value.mv_size < LARGE_BYTES || !kv_has_checksums(reader->kv, reader->txn)) {
+		(void)reader_record(reader);
+		return;
+	}
+	const uint64_t fingerprint = hash_mixed(
+		reader->key.mv_data, reader->key.mv_size, reader_checksum(reader) + reader->table);
+	_Atomic uint64_t *proof = &reader->kv->proofs[fingerprint % KV_PROOFS];
+
+	if (atomic_load(proof) != fingerprint) {
+		(void)reader_record(reader);
+		atomic_store(proof, fingerprint);
+	}
+}
+
 static bool reader_move(struct reader *reader, MDB_cursor_op step)
 {
-	MDB_val value;
-
-	if (!read_found(reader->kv, mdb_cursor_get(reader->cursor, &reader->key, &value, step)))
+	reader->record.key = NULL;
+	if (!read_found(
+		    reader->kv, mdb_cursor_get(reader->cursor, &reader->key, &reader->value, step)))
 		return false;
-	reader_require(reader, kv_verify_record(reader->kv, reader->txn, reader->table,
-				       &reader->key, &value, &reader->record));
+	reader_prove_key(reader);
 	return true;
 }
 
@@ -151,20 +185,46 @@ static bool reader_find(struct reader *reader, MDB_val key)
 	return reader_seek(reader, &key) && reader_compare(reader, &key) == 0;
 }
 
-static void reader_visit(struct reader *reader, const uint8_t *prefix, size_t prefix_bytes,
-	kv_visit_cb *visit, void *ctx)
+static bool reader_has_prefix(const struct reader *reader, MDB_val prefix)
 {
-	const struct kv_record *record = &reader->record;
-	MDB_val key = {prefix_bytes, (void *)(uintptr_t)prefix};
-	bool found =
-		prefix_bytes ? reader_seek(reader, &key) : reader_move_to_end(reader, MDB_FIRST);
+	return prefix.mv_size == 0 ||
+	       (reader->key.mv_size >= prefix.mv_size &&
+		       memcmp(reader->key.mv_data, prefix.mv_data, prefix.mv_size) == 0);
+}
 
-	while (found && record->key_bytes >= prefix_bytes &&
-		(!prefix_bytes || memcmp(record->key, prefix, prefix_bytes) == 0) &&
-		visit(ctx, record->key, record->key_bytes, record->value, record->value_bytes)) {
-		key = reader->key;
-		found = reader_move(reader, MDB_NEXT);
-		reader_require(reader, !found || reader_compare(reader, &key) > 0);
+/* These two move through the records whose keys begin with the prefix. */
+static bool reader_first(struct reader *reader, MDB_val prefix)
+{
+	const bool found = prefix.mv_size > 0 ? reader_seek(reader, &prefix)
+					      : reader_move_to_end(reader, MDB_FIRST);
+
+	return found && reader_has_prefix(reader, prefix);
+}
+
+static bool reader_next(struct reader *reader, MDB_val prefix)
+{
+	const MDB_val previous = reader->key;
+
+	if (!reader_move(reader, MDB_NEXT))
+		return false;
+	reader_require(reader, reader_compare(reader, &previous) > 0);
+	return reader_has_prefix(reader, prefix);
+}
+
+static MDB_val key_of(const uint8_t *key, size_t key_bytes)
+{
+	assert(key_bytes <= KV_KEY_MAX_BYTES);
+	return (MDB_val){key_bytes, (void *)(uintptr_t)key};
+}
+
+static void reader_visit(struct reader *reader, MDB_val prefix, kv_visit_cb *visit, void *ctx)
+{
+	for (bool found = reader_first(reader, prefix); found;
+		found = reader_next(reader, prefix)) {
+		const struct kv_record *record = reader_record(reader);
+
+		if (!visit(ctx, record->key, record->key_bytes, record->value, record->value_bytes))
+			return;
 	}
 }
 
@@ -182,7 +242,7 @@ int kv_log_get(struct kv *kv, uint64_t index, struct kv_entry *ret_entry)
 	const bool found = reader_find(&reader, (MDB_val){sizeof index, &index});
 
 	if (found) {
-		const uint8_t *value = reader.record.value;
+		const uint8_t *value = reader_record(&reader)->value;
 
 		reader_require(&reader, reader.record.value_bytes >= KV_HEAD_BYTES);
 		*ret_entry = (struct kv_entry){.index = index,
@@ -207,7 +267,7 @@ static uint64_t log_end(struct reader *reader, MDB_cursor_op end)
 	uint64_t index = 0;
 
 	if (reader_move_to_end(reader, end))
-		memcpy(&index, reader->record.key, sizeof index);
+		memcpy(&index, reader->key.mv_data, sizeof index);
 	return index;
 }
 
@@ -226,7 +286,7 @@ int kv_meta_get(struct kv *kv, const char *name, uint8_t *ret_value, size_t max,
 	struct reader reader = reader_open(kv, KV_META);
 	int error = reader_find(&reader, kv_name(name)) ? 0 : -ENOENT;
 
-	if (!error && reader.record.value_bytes > max)
+	if (!error && reader_record(&reader)->value_bytes > max)
 		error = -EMSGSIZE;
 	if (!error) {
 		if (reader.record.value_bytes)
@@ -237,28 +297,62 @@ int kv_meta_get(struct kv *kv, const char *name, uint8_t *ret_value, size_t max,
 	return error;
 }
 
+bool kv_stamp_is_current(const struct kv *kv, const struct kv_stamp *stamp)
+{
+	return stamp->transaction != 0 &&
+	       stamp->transaction == atomic_load(&kv->newest_transaction);
+}
+
+int kv_state_get_changed(struct kv *kv, const uint8_t *key, size_t key_bytes,
+	struct kv_stamp *stamp, uint8_t **ret_value, size_t *ret_bytes)
+{
+	assert(key_bytes > 0);
+	struct reader reader = reader_open(kv, KV_STATE);
+	struct kv_stamp now = {.transaction = mdb_txn_id(reader.txn)};
+	int error = reader_find(&reader, key_of(key, key_bytes)) ? 0 : -ENOENT;
+
+	/* Without checksums, each transaction counts as a change. The lowest bit says "present". */
+	if (error == 0)
+		now.value = 1 | (kv_has_checksums(kv, reader.txn) ? reader_checksum(&reader)
+								  : now.transaction << 1);
+	if (stamp->transaction != 0 && stamp->value == now.value)
+		error = -EALREADY;
+	if (error == 0) {
+		const struct kv_record *record = reader_record(&reader);
+
+		*ret_value = copy_value(record->value, record->value_bytes);
+		*ret_bytes = record->value_bytes;
+	}
+	*stamp = now;
+	reader_close(&reader);
+	return error;
+}
+
 int kv_state_get(
 	struct kv *kv, const uint8_t *key, size_t key_bytes, uint8_t **ret_value, size_t *ret_bytes)
 {
-	assert(key_bytes && key_bytes <= KV_KEY_MAX_BYTES);
-	struct reader reader = reader_open(kv, KV_STATE);
-	const bool found = reader_find(&reader, (MDB_val){key_bytes, (void *)(uintptr_t)key});
+	return kv_state_get_changed(
+		kv, key, key_bytes, &(struct kv_stamp){0}, ret_value, ret_bytes);
+}
 
-	if (found) {
-		*ret_value = copy_value(reader.record.value, reader.record.value_bytes);
-		*ret_bytes = reader.record.value_bytes;
-	}
+void kv_state_each_key(struct kv *kv, const uint8_t *prefix, size_t prefix_bytes,
+	bool (*visit)(void *ctx, const uint8_t *key, size_t key_bytes), void *ctx)
+{
+	const MDB_val wanted = key_of(prefix, prefix_bytes);
+	struct reader reader = reader_open(kv, KV_STATE);
+	bool found = reader_first(&reader, wanted);
+
+	while (found && visit(ctx, reader.key.mv_data, reader.key.mv_size))
+		found = reader_next(&reader, wanted);
 	reader_close(&reader);
-	return found ? 0 : -ENOENT;
 }
 
 int kv_state_each_prefix(
 	struct kv *kv, const uint8_t *prefix, size_t prefix_bytes, kv_visit_cb *visit, void *ctx)
 {
-	assert(prefix_bytes <= KV_KEY_MAX_BYTES);
 	struct reader reader = reader_open(kv, KV_STATE);
 
-	reader_visit(&reader, prefix, prefix_bytes, visit, ctx);
+	reader_visit(&reader, key_of(prefix, prefix_bytes), visit, ctx);
 	reader_close(&reader);
 	return 0;
 }
@@ -269,7 +363,7 @@ int kv_state_each_kind(
 	struct reader reader = reader_open(kv, KV_STATE);
 
 	for (size_t i = 0; i < count; i++)
-		reader_visit(&reader, &kinds[i], 1, visit, ctx);
+		reader_visit(&reader, key_of(&kinds[i], 1), visit, ctx);
 	reader_close(&reader);
 	return 0;
 }
@@ -283,7 +377,7 @@ int kv_journal_each(struct kv *kv, kv_visit_cb *visit, void *ctx)
 {
 	struct reader reader = reader_open(kv, KV_JOURNAL);
 
-	reader_visit(&reader, NULL, 0, visit, ctx);
+	reader_visit(&reader, key_of(NULL, 0), visit, ctx);
 	reader_close(&reader);
 	return 0;
 }

@@ -271,6 +271,7 @@ int kv_writer_commit(struct kv *kv, const struct kv_ops *work)
 		mdb_txn_abort(w.txn);
 		return error;
 	}
+	atomic_store(&kv->newest_transaction, mdb_txn_id(w.txn));
 	uv_mutex_lock(&kv->commit_lock);
 	error = mdb_txn_commit(w.txn);
 	uv_mutex_unlock(&kv->commit_lock);

@@ -157,10 +157,6 @@ struct import_tree *import_trees_load(struct import_trees *trees, const char *re
 		return tree;
 	}
 	trees->result = image_list_fill(trees->ctl, trees->lists.members, tree->version);
-	tree->sorted = import_alloc(im, (tree->version->n_files + 1) * sizeof *tree->sorted);
-	for (size_t i = 0; i < tree->version->n_files; i++)
-		tree->sorted[i] = *tree->version->files[i];
-	file_choice_sort(tree->sorted, tree->version->n_files);
 	return tree;
 }
 
@@ -187,8 +183,7 @@ const Pxe__ImageFile *import_trees_file(
 	if (content_ref_normalise(name, true, path) != 0)
 		return NULL;
 	const Pxe__ImageFile *file =
-		tree->version != NULL ? file_choice_find(tree->sorted, tree->version->n_files, path)
-				      : NULL;
+		tree->version != NULL ? file_choice_find(tree->version, path) : NULL;
 
 	/* A node takes a name that the tree lacks as IMAGE/PATH. */
 	if (file != NULL || !content_ref_parse(path, &ref) ||
@@ -198,7 +193,7 @@ const Pxe__ImageFile *import_trees_file(
 	tree = import_trees_load(trees, path);
 	if (tree->version == NULL)
 		return NULL;
-	return file_choice_find(tree->sorted, tree->version->n_files, ref.file);
+	return file_choice_find(tree->version, ref.file);
 }
 
 bool import_trees_differs(const Pxe__ImageFile *file, const uint8_t sha256[32])
@@ -211,8 +206,8 @@ static bool has_files_below(const struct import_tree *tree, const char *path)
 	const size_t bytes = strlen(path);
 
 	for (size_t i = 0; tree->version != NULL && i < tree->version->n_files; i++)
-		if (bytes == 0 || (strncasecmp(tree->sorted[i].path, path, bytes) == 0 &&
-					  tree->sorted[i].path[bytes] == '/'))
+		if (bytes == 0 || (strncasecmp(tree->version->files[i]->path, path, bytes) == 0 &&
+					  tree->version->files[i]->path[bytes] == '/'))
 			return true;
 	return false;
 }

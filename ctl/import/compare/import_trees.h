@@ -20,7 +20,6 @@ struct import_trees {
 
 struct import_tree {
 	Pxe__ImageVersion *version; /* NULL: the cluster has no such image */
-	Pxe__ImageFile *sorted;     /* its files, for file_choice_find() */
 	const char *difference;     /* from the old root; NULL: none. */
 	bool is_compared;
 	const struct import_tree *next; /* of the compared ones */

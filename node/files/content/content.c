@@ -3,7 +3,6 @@
 #include "node/files/content/cache/content_cache.h"
 #include "node/files/content/cache/content_inspector.h"
 #include "node/files/content/content_impl.h"
-#include "node/files/images/version_list.h"
 #include "proto/base/mem.h"
 
 #include <assert.h>
@@ -19,6 +18,7 @@ int content_source_open(
 	source = mem_calloc(1, sizeof *source);
 	pthread_mutex_init(&source->nodes_lock, NULL);
 	source->config = *config;
+	source->records = content_records_new(config->kv, CONTENT_RECORDS_BYTES);
 	source->cache = content_cache_new();
 	source->hot = content_hot_new(CONTENT_HOT_ALL_BYTES);
 	source->inspector = content_inspector_new(config->blobs);
@@ -34,6 +34,7 @@ void content_source_close(struct content_source *source)
 	if (source != NULL) {
 		blob_set_repair(source->config.blobs, NULL, NULL);
 		blob_store_close(source->config.blobs);
+		content_records_free(source->records);
 		content_cache_free(source->cache);
 		content_hot_free(source->hot);
 		content_inspector_free(source->inspector);
@@ -78,13 +79,12 @@ uint64_t content_source_self(const struct content_source *source)
 
 int content_source_read(struct content_source *source, struct content_kv *ret_state)
 {
-	return content_kv_init(ret_state, source->config.kv, source->settings);
+	return content_kv_init(ret_state, source->config.kv, source->settings, source->records);
 }
 
 void content_source_lookups(
 	struct content_source *source, struct content_kv *state, struct boot_source *ret_lookups)
 {
 	content_kv_boot_source(state, source->config.self, ret_lookups);
-	ret_lookups->lists = (struct boot_lists){
-		version_list_has, source->config.blobs, source->inspector, NULL};
+	ret_lookups->lists = (struct boot_lists){content_list_has, source, source->inspector, NULL};
 }

@@ -2,35 +2,35 @@
 #include "node/files/content/content_impl.h"
 
 #include "node/files/content/cache/content_cache.h"
+#include "node/files/images/version_list.h"
+#include "proto/codec/file_choice.h"
+#include "proto/codec/manifest.h"
 
 #include <errno.h>
+#include <string.h>
 
-/* The files of the version into the cache. 0: look there again, unless `file` says
- * what to do until their list is here. */
-static int know_files(struct content_source *source, struct content_kv *state,
-	const struct content_want *want, struct content_file *file)
+int content_list_has(
+	void *ctx, const Pxe__ImageVersion *version, const char *path, uint64_t *ret_bytes)
 {
-	const Pxe__ImageVersion *version = content_kv_version(state, want->image, file->digest);
+	struct content_source *source = ctx;
+	uint8_t sha256[32];
+	const int found =
+		content_cache_find(source->cache, version->digest.data, path, sha256, ret_bytes);
 
-	if (version == NULL)
-		return -ENOENT;
-	if (version->list_files != 0)
-		return content_know_list(source, state, version, want, file);
-	content_cache_add(source->cache, file->digest, version);
-	return 0;
+	return found >= 0 ? found > 0
+			  : version_list_has(source->config.blobs, version, path, ret_bytes);
 }
 
-int content_find_file(struct content_source *source, struct content_kv *state,
-	const struct content_want *want, struct content_file *file)
+static int find_in_list(struct content_source *source, struct content_kv *state,
+	const Pxe__ImageVersion *version, const struct content_want *want,
+	struct content_file *file)
 {
-	int found, err = content_kv_digest(state, want->image, want->pin, file->digest);
-
-	if (err != 0)
-		return err;
-	found = content_cache_find(
+	int found = content_cache_find(
 		source->cache, file->digest, want->file, file->sha256, &file->bytes);
+
 	if (found < 0) {
-		err = know_files(source, state, want, file);
+		const int err = content_know_list(source, state, version, want, file);
+
 		if (err != 0 || file->location != CONTENT_AT_DISK)
 			return err;
 		found = content_cache_find(
@@ -38,6 +38,29 @@ int content_find_file(struct content_source *source, struct content_kv *state,
 	}
 	file->is_miscased = found == 2;
 	return found > 0 ? 0 : -ENOENT;
+}
+
+int content_find_file(struct content_source *source, struct content_kv *state,
+	const struct content_want *want, struct content_file *file)
+{
+	const int err = content_kv_digest(state, want->image, want->pin, file->digest);
+
+	if (err != 0)
+		return err;
+	const Pxe__ImageVersion *version = content_kv_version(state, want->image, file->digest);
+
+	if (version == NULL)
+		return -ENOENT;
+	if (version->list_files != 0)
+		return find_in_list(source, state, version, want, file);
+	const Pxe__ImageFile *found = file_choice_find(version, want->file);
+
+	if (found == NULL || found->sha256.len != sizeof file->sha256)
+		return -ENOENT;
+	memcpy(file->sha256, found->sha256.data, sizeof file->sha256);
+	file->bytes = found->bytes;
+	file->is_miscased = manifest_path_is_miscased(found->path, want->file);
+	return 0;
 }
 
 int content_open_found(struct content_source *source, struct content_kv *state,

@@ -11,6 +11,7 @@
 
 struct content_source {
 	struct content_source_config config;
+	struct content_records *records;
 	struct content_cache *cache;
 	struct content_hot *hot;
 	struct boot_inspector *inspector;
@@ -25,6 +26,11 @@ struct content_source {
 /* The file of file->sha256 and ->bytes from this node's own disk. A small one is verified at once, and
  * a descriptor comes with its verifier [P7]. 0; -ENOENT: it is not here; -EIO: it is damaged, and the puller is notified. */
 int content_open_here(struct content_source *source, bool takes_bytes, struct content_file *file);
+
+/* ---- content_find.c */
+/* As version_list_has(), but by the index of the list if that is cached. */
+int content_list_has(
+	void *source, const Pxe__ImageVersion *version, const char *path, uint64_t *ret_bytes);
 
 /* ---- content_verify.c */
 blob_repair_fn content_repair;

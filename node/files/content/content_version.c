@@ -29,44 +29,23 @@ int content_version_find(struct content_source *source, const char *path,
 	return err;
 }
 
-struct digest_visit {
-	const uint8_t *digest;
-	size_t digest_bytes;
-	struct content_version *version;
-	bool found;
-};
-
-static bool visit_digest(
-	void *ctx, const uint8_t *key, size_t key_bytes, const uint8_t *value, size_t value_bytes)
-{
-	struct digest_visit *visit = ctx;
-	const uint8_t *digest = key + key_bytes - 32;
-	Pxe__ImageVersion *version;
-
-	/* One byte of kind, the image's name, and a zero byte stand before the digest. */
-	if (key_bytes < 34 || key_bytes - 34 >= sizeof visit->version->image ||
-		memcmp(digest, visit->digest, visit->digest_bytes) != 0)
-		return true;
-	version = pxe__image_version__unpack(NULL, value_bytes, value);
-	if (version != NULL && version->published) {
-		visit->found = true;
-		snprintf(visit->version->image, sizeof visit->version->image, "%s", version->image);
-		memcpy(visit->version->digest, digest, 32);
-	}
-	if (version != NULL)
-		pxe__image_version__free_unpacked(version, NULL);
-	return !visit->found;
-}
-
 int content_version_of_digest(struct content_source *source, const uint8_t *digest,
 	size_t digest_bytes, struct content_version *ret_version)
 {
-	const uint8_t kind = RECORD_IMAGE_VERSION;
-	struct digest_visit visit = {digest, digest_bytes, ret_version, false};
+	struct content_kv state;
 
 	assert(digest_bytes <= 32);
-	(void)kv_state_each_prefix(source->config.kv, &kind, 1, visit_digest, &visit);
-	return visit.found ? 0 : -ENOENT;
+	if (content_source_read(source, &state) != 0)
+		return -ENOENT;
+	const Pxe__ImageVersion *version =
+		content_kv_version_of_digest(&state, digest, digest_bytes);
+
+	if (version != NULL) {
+		snprintf(ret_version->image, sizeof ret_version->image, "%s", version->image);
+		memcpy(ret_version->digest, version->digest.data, 32);
+	}
+	content_kv_fini(&state);
+	return version != NULL ? 0 : -ENOENT;
 }
 
 struct image_visit {
@@ -136,25 +115,15 @@ Pxe__ImageVersion *content_version_load(
 	return loaded;
 }
 
-static bool visit_exists(
-	void *ctx, const uint8_t *key, size_t key_bytes, const uint8_t *value, size_t value_bytes)
-{
-	(void)key;
-	(void)key_bytes;
-	(void)value;
-	(void)value_bytes;
-	*(bool *)ctx = true;
-	return false;
-}
-
 bool content_version_exists(struct content_source *source, const struct content_version *version)
 {
 	uint8_t key[RECORD_KEY_MAX];
-	bool exists = false;
+	struct content_record *record =
+		content_records_get(source->records, &pxe__image_version__descriptor, key,
+			record_key_version(version->image, version->digest, key));
+	const bool exists = record != NULL;
 
-	/* The value, a long list, is not copied. */
-	(void)kv_state_each_prefix(source->config.kv, key,
-		record_key_version(version->image, version->digest, key), visit_exists, &exists);
+	content_record_release(record);
 	return exists;
 }
 

@@ -4,6 +4,7 @@
 #include "proto/base/sha256.h"
 #include "proto/base/suggest.h"
 #include "proto/base/text_set.h"
+#include "proto/codec/file_choice.h"
 #include "store/blob/blob_watch.h"
 
 #include <assert.h>
@@ -11,7 +12,6 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 #include <unistd.h>
 
 #define NEIGHBOURS_BYTES 32768
@@ -198,21 +198,13 @@ static int search(int fd, uint64_t bytes, const char *path, struct manifest_file
 static int search_record(
 	const Pxe__ImageVersion *version, const char *path, struct manifest_file *ret_file)
 {
-	size_t folded = 0;
+	const Pxe__ImageFile *file = file_choice_find(version, path);
 
-	for (size_t i = 0; i < version->n_files; i++) {
-		const Pxe__ImageFile *file = version->files[i];
-
-		if (strcasecmp(file->path, path) != 0 ||
-			file->sha256.len != sizeof ret_file->sha256)
-			continue;
-		*ret_file = (struct manifest_file){.bytes = file->bytes};
-		memcpy(ret_file->sha256, file->sha256.data, sizeof ret_file->sha256);
-		if (strcmp(file->path, path) == 0)
-			return 1;
-		folded++;
-	}
-	return folded == 1;
+	if (file == NULL || file->sha256.len != sizeof ret_file->sha256)
+		return 0;
+	*ret_file = (struct manifest_file){.bytes = file->bytes};
+	memcpy(ret_file->sha256, file->sha256.data, sizeof ret_file->sha256);
+	return 1;
 }
 
 static int search_blob(struct blob_store *blobs, const Pxe__ImageVersion *version, const char *path,

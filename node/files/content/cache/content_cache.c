@@ -2,8 +2,6 @@
 
 #include "node/files/content/cache/content_list.h"
 #include "proto/base/mem.h"
-#include "proto/codec/file_choice.h"
-#include "proto/codec/manifest.h"
 
 #include <errno.h>
 #include <pthread.h>
@@ -14,11 +12,9 @@
 
 struct cache_list {
 	uint8_t digest[32];
-	Pxe__ImageFile *files; /* sorted by file_choice_sort() */
-	size_t count;
-	struct content_list *large; /* instead of files */
-	struct relay *awaited;      /* instead of both; all NULL: this place is free */
-	uint64_t used;              /* tick of the last use */
+	struct content_list *large;
+	struct relay *awaited; /* instead; both NULL: this place is free */
+	uint64_t used;         /* tick of the last use */
 };
 
 struct content_cache {
@@ -40,11 +36,6 @@ struct content_cache *content_cache_new(void)
 
 static void list_fini(struct cache_list *list)
 {
-	for (size_t i = 0; i < list->count; i++) {
-		free(list->files[i].path);
-		free(list->files[i].sha256.data);
-	}
-	free(list->files);
 	content_list_close(list->large);
 	relay_close(list->awaited);
 	memset(list, 0, sizeof *list);
@@ -64,8 +55,7 @@ void content_cache_free(struct content_cache *cache)
 static struct cache_list *place_of(struct content_cache *cache, const uint8_t digest[32])
 {
 	for (size_t i = 0; i < CACHE_LISTS; i++)
-		if ((cache->list[i].files != NULL || cache->list[i].large != NULL ||
-			    cache->list[i].awaited != NULL) &&
+		if ((cache->list[i].large != NULL || cache->list[i].awaited != NULL) &&
 			memcmp(cache->list[i].digest, digest, 32) == 0)
 			return &cache->list[i];
 	return NULL;
@@ -82,7 +72,6 @@ static struct cache_list *list_of(struct content_cache *cache, const uint8_t dig
 int content_cache_find(struct content_cache *cache, const uint8_t digest[32], const char *path,
 	uint8_t ret_sha256[32], uint64_t *ret_bytes)
 {
-	const Pxe__ImageFile *file;
 	struct cache_list *list;
 	int found = -1;
 
@@ -91,39 +80,10 @@ int content_cache_find(struct content_cache *cache, const uint8_t digest[32], co
 	if (list != NULL) {
 		__atomic_store_n(&list->used, __atomic_add_fetch(&cache->tick, 1, __ATOMIC_RELAXED),
 			__ATOMIC_RELAXED);
-		if (list->large != NULL) {
-			found = content_list_find(list->large, path, ret_sha256, ret_bytes);
-			pthread_rwlock_unlock(&cache->lock);
-			return found;
-		}
-		file = file_choice_find(list->files, list->count, path);
-		found = file == NULL ? 0 : 1 + manifest_path_is_miscased(file->path, path);
-		if (file != NULL) {
-			memcpy(ret_sha256, file->sha256.data, 32);
-			*ret_bytes = file->bytes;
-		}
+		found = content_list_find(list->large, path, ret_sha256, ret_bytes);
 	}
 	pthread_rwlock_unlock(&cache->lock);
 	return found;
-}
-
-static void list_fill(
-	struct cache_list *list, const uint8_t digest[32], const Pxe__ImageVersion *version)
-{
-	memcpy(list->digest, digest, 32);
-	list->files = mem_calloc(version->n_files + 1, sizeof *list->files);
-	for (size_t i = 0; i < version->n_files; i++) {
-		const Pxe__ImageFile *from = version->files[i];
-		Pxe__ImageFile *file = &list->files[list->count];
-		if (from->sha256.len != 32)
-			continue;
-		file->path = mem_strdup(from->path);
-		file->bytes = from->bytes;
-		file->sha256 = (ProtobufCBinaryData){32, mem_alloc(32)};
-		memcpy(file->sha256.data, from->sha256.data, 32);
-		list->count++;
-	}
-	file_choice_sort(list->files, list->count);
 }
 
 /* Under the write lock: a place that is free now. */
@@ -139,19 +99,10 @@ static struct cache_list *make_place(struct content_cache *cache)
 	return place;
 }
 
-void content_cache_add(
-	struct content_cache *cache, const uint8_t digest[32], const Pxe__ImageVersion *version)
-{
-	pthread_rwlock_wrlock(&cache->lock);
-	if (list_of(cache, digest) == NULL)
-		list_fill(make_place(cache), digest, version);
-	pthread_rwlock_unlock(&cache->lock);
-}
-
 /* Is it here, and can be read? */
 static bool is_sound(const struct cache_list *list)
 {
-	return list != NULL && (list->large == NULL || !content_list_is_damaged(list->large));
+	return list != NULL && !content_list_is_damaged(list->large);
 }
 
 static bool is_there(struct content_cache *cache, const uint8_t digest[32])
@@ -233,7 +184,7 @@ int content_cache_fill(struct content_cache *cache, Pxe__ImageVersion *version)
 
 	pthread_rwlock_rdlock(&cache->lock);
 	list = list_of(cache, version->digest.data);
-	if (list != NULL && list->large != NULL)
+	if (list != NULL)
 		result = content_list_fill(list->large, version);
 	pthread_rwlock_unlock(&cache->lock);
 	return result;

@@ -1,5 +1,5 @@
-/* node/files/content/cache/content_cache.h: the file lists of versions, kept unpacked: a list never changes,
- * its name is its digest.
+/* node/files/content/cache/content_cache.h: the indexes of the file lists that are too large for their
+ * version's record. A list never changes; its name is its digest.
  *
  * Any thread. Whether a version may be seen is asked of the state each time; only its list is kept
  * here.
@@ -23,11 +23,8 @@ void content_cache_free(struct content_cache *cache);
  * list is not here; 2: as 1, but manifest_path_is_miscased() is true of the file. */
 int content_cache_find(struct content_cache *cache, const uint8_t digest[32], const char *path,
 	uint8_t ret_sha256[32], uint64_t *ret_bytes);
-/* Copies what it needs; the longest unused list makes room. */
-void content_cache_add(
-	struct content_cache *cache, const uint8_t digest[32], const Pxe__ImageVersion *version);
-/* The same of a version whose files stand in a list, which is read now, by one thread for all. 0,
- * or as content_list_open(). */
+/* Reads the list of a version, on one thread for all; the longest unused list makes room. 0, or as
+ * content_list_open(). */
 int content_cache_add_list(
 	struct content_cache *cache, struct blob_store *blobs, const Pxe__ImageVersion *version);
 /* The list of this digest is on its way by `relay`, a share of which is kept: when it is whole,

@@ -3,6 +3,7 @@
 #include "node/link/observed/observed.h"
 #include "proto/base/array.h"
 #include "proto/base/text.h"
+#include "proto/base/text_copy.h"
 #include "proto/msg/msg_copy.h"
 #include "proto/msg/msg_image.h"
 #include "proto/msg/msg_ip.h"
@@ -13,7 +14,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-int content_kv_init(struct content_kv *state, struct kv *kv, struct content_config *config)
+int content_kv_init(struct content_kv *state, struct kv *kv, struct content_config *config,
+	struct content_records *records)
 {
 	int err;
 
@@ -24,36 +26,36 @@ int content_kv_init(struct content_kv *state, struct kv *kv, struct content_conf
 	state->kv = kv;
 	state->config = config;
 	state->model = content_snapshot_model(state->snapshot);
-	state->objects = NULL;
-	state->object_count = 0;
+	state->records = records;
+	state->held = NULL;
+	state->held_count = 0;
 	return 0;
 }
 
 void content_kv_fini(struct content_kv *state)
 {
-	while (state->object_count > 0)
-		protobuf_c_message_free_unpacked(state->objects[--state->object_count], NULL);
-	free(state->objects);
+	while (state->held_count > 0)
+		content_record_release(state->held[--state->held_count]);
+	free(state->held);
 	content_config_release(state->config, state->snapshot);
 }
 
-static ProtobufCMessage *get_key(struct content_kv *state, const ProtobufCMessageDescriptor *type,
-	const uint8_t *key, size_t key_bytes)
+/* `record` may be NULL. */
+static const ProtobufCMessage *hold_record(struct content_kv *state, struct content_record *record)
 {
-	ProtobufCMessage *object;
-	uint8_t *value;
-	size_t bytes;
-
-	if (kv_state_get(state->kv, key, key_bytes, &value, &bytes) != 0)
+	if (record == NULL)
 		return NULL;
-	object = protobuf_c_message_unpack(type, NULL, bytes, value);
-	if (object != NULL)
-		ARRAY_PUSH(state->objects, state->object_count, object);
-	free(value);
-	return object;
+	ARRAY_PUSH(state->held, state->held_count, record);
+	return content_record_message(record);
 }
 
-static ProtobufCMessage *get(struct content_kv *state, const ProtobufCMessageDescriptor *type,
+static const ProtobufCMessage *get_key(struct content_kv *state,
+	const ProtobufCMessageDescriptor *type, const uint8_t *key, size_t key_bytes)
+{
+	return hold_record(state, content_records_get(state->records, type, key, key_bytes));
+}
+
+static const ProtobufCMessage *get(struct content_kv *state, const ProtobufCMessageDescriptor *type,
 	enum record_kind kind, const void *name, size_t name_bytes)
 {
 	uint8_t key[RECORD_KEY_MAX];
@@ -70,15 +72,6 @@ const Pxe__ImageVersion *content_kv_version(
 
 	if (strlen(image) > MODEL_NAME_MAX)
 		return NULL;
-	/* Versions are large, and a script may name one many times. */
-	for (size_t i = 0; i < state->object_count; i++) {
-		if (state->objects[i]->descriptor != &pxe__image_version__descriptor)
-			continue;
-		const Pxe__ImageVersion *read = (const Pxe__ImageVersion *)state->objects[i];
-		if (strcmp(read->image, image) == 0 && read->digest.len == 32 &&
-			memcmp(read->digest.data, digest, 32) == 0)
-			return read;
-	}
 	return (const Pxe__ImageVersion *)get_key(state, &pxe__image_version__descriptor, key,
 		record_key_version(image, digest, key));
 }
@@ -103,8 +96,7 @@ const Pxe__Machine *content_kv_identify(
 	pxe__identify__free_unpacked(sent, NULL);
 	if (copy == NULL)
 		return stored;
-	ARRAY_PUSH(state->objects, state->object_count, copy);
-	return (const Pxe__Machine *)copy;
+	return (const Pxe__Machine *)hold_record(state, content_record_new(copy));
 }
 
 const Pxe__Lease *content_kv_lease(struct content_kv *state, ipaddr ip)
@@ -143,47 +135,70 @@ size_t content_kv_mac_of_ip(struct content_kv *state, ipaddr ip, uint8_t ret_mac
 	return mac->len;
 }
 
-struct pin_visit {
+/* Finds the published versions whose digests begin with some digits. */
+struct version_search {
+	struct content_kv *state;
 	const char *digits;
-	uint8_t digest[32];
+	const Pxe__ImageVersion *first;
 	unsigned matches;
 };
 
-static bool visit_version(
-	void *ctx, const uint8_t *key, size_t key_bytes, const uint8_t *value, size_t value_bytes)
-{
-	struct pin_visit *visit = ctx;
-	char digits[65];
-	Pxe__ImageVersion *version;
-
-	if (key_bytes < 32)
-		return true;
-	text_hex_format(key + key_bytes - 32, 32, digits, sizeof digits);
-	if (strncmp(digits, visit->digits, strlen(visit->digits)) != 0)
-		return true;
-	version = pxe__image_version__unpack(NULL, value_bytes, value);
-	if (version != NULL && version->published) {
-		visit->matches++;
-		memcpy(visit->digest, key + key_bytes - 32, 32);
-	}
-	if (version != NULL)
-		pxe__image_version__free_unpacked(version, NULL);
-	return true;
-}
-
-static bool digest_begins(const ProtobufCBinaryData *digest, const char *digits)
+static bool digest_begins(const uint8_t digest[32], const char *digits)
 {
 	char text[65];
 
-	return digest->len == 32 && strncmp(text_hex_format(digest->data, 32, text, sizeof text),
-					    digits, strlen(digits)) == 0;
+	return strncmp(text_hex_format(digest, 32, text, sizeof text), digits, strlen(digits)) == 0;
+}
+
+static bool visit_version(void *ctx, const uint8_t *key, size_t key_bytes)
+{
+	struct version_search *search = ctx;
+
+	if (key_bytes < 32 || !digest_begins(key + key_bytes - 32, search->digits))
+		return true;
+	const Pxe__ImageVersion *version = (const Pxe__ImageVersion *)get_key(
+		search->state, &pxe__image_version__descriptor, key, key_bytes);
+
+	if (version != NULL && version->published && version->digest.len == 32 &&
+		search->matches++ == 0)
+		search->first = version;
+	return true;
+}
+
+const Pxe__ImageVersion *content_kv_version_of_digest(
+	struct content_kv *state, const uint8_t *digest, size_t digest_bytes)
+{
+	const uint8_t kind = RECORD_IMAGE_VERSION;
+	char digits[65];
+	struct version_search search = {.state = state,
+		.digits = text_hex_format(digest, digest_bytes, digits, sizeof digits)};
+
+	kv_state_each_key(state->kv, &kind, 1, visit_version, &search);
+	return search.first;
+}
+
+/* The only published version of the image whose digest begins with the pin, or NULL. */
+static const Pxe__ImageVersion *find_pinned_version(
+	struct content_kv *state, const char *image, const char *pin)
+{
+	struct version_search search = {.state = state, .digits = pin};
+	uint8_t prefix[RECORD_KEY_MAX], start[4];
+	size_t bytes = record_key(RECORD_IMAGE_VERSION, image, strlen(image) + 1, prefix), more;
+	char digits[2 * sizeof start + 1];
+
+	/* The first digits lead past the image's other versions. */
+	text_copy(digits, sizeof digits, pin);
+	if (text_hex_parse(digits, start, sizeof start, &more) == 0) {
+		memcpy(prefix + bytes, start, more);
+		bytes += more;
+	}
+	kv_state_each_key(state->kv, prefix, bytes, visit_version, &search);
+	return search.matches == 1 ? search.first : NULL;
 }
 
 int content_kv_digest(
 	struct content_kv *state, const char *name, const char *pin, uint8_t ret_digest[32])
 {
-	struct pin_visit visit = {pin, {0}, 0};
-	uint8_t prefix[RECORD_KEY_MAX];
 	const Pxe__Image *image;
 
 	image = model_image(state->model, name);
@@ -193,16 +208,16 @@ int content_kv_digest(
 	if (pin[0] == '\0' && served->len != 32)
 		return -ENOENT;
 	/* The current version needs no search, also when the pin has all its digits. */
-	if (pin[0] == '\0' || (strlen(pin) == 64 && digest_begins(served, pin))) {
+	if (pin[0] == '\0' ||
+		(strlen(pin) == 64 && served->len == 32 && digest_begins(served->data, pin))) {
 		memcpy(ret_digest, served->data, 32);
 		return 0;
 	}
-	(void)kv_state_each_prefix(state->kv, prefix,
-		record_key(RECORD_IMAGE_VERSION, name, strlen(name) + 1, prefix), visit_version,
-		&visit);
-	if (visit.matches != 1)
+	const Pxe__ImageVersion *version = find_pinned_version(state, name, pin);
+
+	if (version == NULL)
 		return -ENOENT;
-	memcpy(ret_digest, visit.digest, 32);
+	memcpy(ret_digest, version->digest.data, 32);
 	return 0;
 }
 

@@ -8,6 +8,7 @@
 
 #include "node/boot/boot.h"
 #include "node/files/content/cache/content_config.h"
+#include "node/files/content/cache/content_records.h"
 #include "store/kv/kv.h"
 #include "store/model/model.h"
 #include "store/model/state/record.h"
@@ -15,14 +16,16 @@
 struct content_kv {
 	struct kv *kv;
 	struct content_config *config;
+	struct content_records *records;
 	const struct content_snapshot *snapshot;
-	const struct model *model;  /* the snapshot's: no leases, versions, machines, once */
-	ProtobufCMessage **objects; /* all records that were read */
-	size_t object_count;
+	const struct model *model;    /* the snapshot's: no leases, versions, machines, once */
+	struct content_record **held; /* a share of each record that was read */
+	size_t held_count;
 };
 
 /* 0, or -EIO: nothing to fini. */
-int content_kv_init(struct content_kv *state, struct kv *kv, struct content_config *config);
+int content_kv_init(struct content_kv *state, struct kv *kv, struct content_config *config,
+	struct content_records *records);
 void content_kv_fini(struct content_kv *state);
 /* Lookups over the records; borrowed from `state`. self: the member that serves. */
 void content_kv_boot_source(
@@ -31,6 +34,9 @@ void content_kv_boot_source(
 /* Records as they are now, or NULL. */
 const Pxe__ImageVersion *content_kv_version(
 	struct content_kv *state, const char *image, const uint8_t digest[32]);
+/* The first published version, by its key, whose digest begins with these bytes. */
+const Pxe__ImageVersion *content_kv_version_of_digest(
+	struct content_kv *state, const uint8_t *digest, size_t digest_bytes);
 const Pxe__Lease *content_kv_lease(struct content_kv *state, ipaddr ip);
 const Pxe__Machine *content_kv_machine(
 	struct content_kv *state, const uint8_t *mac, size_t mac_bytes);

@@ -658,6 +658,40 @@ int kv_state_get(
 	return 0;
 }
 
+bool kv_stamp_is_current(const struct kv *kv, const struct kv_stamp *stamp)
+{
+	(void)kv, (void)stamp;
+	return false;
+}
+
+int kv_state_get_changed(struct kv *kv, const uint8_t *key, size_t key_bytes,
+	struct kv_stamp *stamp, uint8_t **ret_value, size_t *ret_bytes)
+{
+	(void)stamp;
+	return kv_state_get(kv, key, key_bytes, ret_value, ret_bytes);
+}
+
+struct key_visit {
+	bool (*visit)(void *ctx, const uint8_t *key, size_t key_bytes);
+	void *ctx;
+};
+
+static bool visit_key(
+	void *ctx, const uint8_t *key, size_t key_bytes, const uint8_t *value, size_t value_bytes)
+{
+	const struct key_visit *keys = ctx;
+
+	(void)value, (void)value_bytes;
+	return keys->visit(keys->ctx, key, key_bytes);
+}
+
+void kv_state_each_key(struct kv *kv, const uint8_t *prefix, size_t prefix_bytes,
+	bool (*visit)(void *ctx, const uint8_t *key, size_t key_bytes), void *ctx)
+{
+	(void)map_each(
+		kv, KV_STATE, prefix, prefix_bytes, visit_key, &(struct key_visit){visit, ctx});
+}
+
 /* The log is not visited, because the replica only counts its bytes. */
 void kv_scan(struct kv *kv, const struct kv_visitor *visitor)
 {

@@ -22,9 +22,11 @@
 #define REPORT    "/phone-home/52-54-00-aa-00-01"
 
 /* ---- one host and its profile; all images have the same files */
-static const char *const paths[] = {"linux", "initrd", "efi/boot.efi", "undionly.kpxe",
-	"shimx64.efi", "grubx64.efi", "snponly.efi", "snponly-arm64.efi", "snponly-shim.efi",
-	"snponly-arm64-shim.efi"};
+/* In byte order, as the cluster stores them. */
+static const char *const paths[] = {"efi/boot.efi", "grubx64.efi", "initrd", "linux", "shimx64.efi",
+	"snponly-arm64-shim.efi", "snponly-arm64.efi", "snponly-shim.efi", "snponly.efi",
+	"undionly.kpxe"};
+enum { ARM64_SHIM = 5 };
 static const char *const nodes[] = {"http://10.0.0.1", "http://10.0.0.2"};
 static Pxe__ImageFile file[ARRAY_COUNT(paths)], *files[ARRAY_COUNT(paths)];
 static Pxe__ImageVersion version;
@@ -204,7 +206,7 @@ static void test_signed_ipxe_is_preferred_where_the_image_has_it(void **state)
 	expect_file(DHCP4_ARCH_BIOS, "ipxe/undionly.kpxe");
 	expect_in(explained(X64), "second stage: ipxe/snponly.efi <shim>\n", true);
 	expect_in(explained(X64), "note:", false);
-	version.n_files--;
+	ARRAY_REMOVE(files, version.n_files, ARM64_SHIM);
 	expect_file(DHCP4_ARCH_UEFI_ARM64, "ipxe/snponly-arm64.efi");
 	expect_in(explained(DHCP4_ARCH_UEFI_ARM64), "note: image ipxe has no shim", true);
 

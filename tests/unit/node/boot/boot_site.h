@@ -30,7 +30,7 @@ static Pxe__Subnet subnet;
 static Pxe__Settings settings;
 static Pxe__ImageVersion version_ipxe;
 static Pxe__ImageFile file_bios, file_x64;
-static Pxe__ImageFile *ipxe_files[] = {&file_bios, &file_x64};
+static Pxe__ImageFile *ipxe_files[] = {&file_x64, &file_bios};
 static uint8_t digest[32] = {0x9f, 0x86, 0xd0, 0x81, 0x88, 0x4c, 0x7d, 0x65, 0x9a};
 static uint8_t uuid[16] = {0x4c, 0x4c, 0x45, 0x44, 0, 0x51, 0x35, 0x10, 0x80, 0x52, 0xb4, 0xc0,
 	0x4f, 0x4d, 0x31, 0x32};

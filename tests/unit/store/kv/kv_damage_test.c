@@ -215,6 +215,44 @@ static void damage_in_an_open_file_never_reads_as_absent(void **state)
 	assert_int_equal(read_after_flip(d, "meta", 25), DAMAGE_EXIT);
 }
 
+/* Reads a large record and misses a key behind it, flips a bit of the text, and then reads `key`. */
+static int read_again_after_flip(struct disk *d, const char *text, const char *key)
+{
+	const pid_t child = fork();
+	uint8_t *value;
+	size_t bytes;
+
+	if (child == 0) {
+		if (uv_loop_init(&d->f.loop) != 0 || disk_try_open(d) != 0 ||
+			kv_state_get(d->f.kv, (const uint8_t *)"~large", 6, &value, &bytes) != 0 ||
+			kv_state_get(d->f.kv, (const uint8_t *)"~later", 6, &value, &bytes) == 0)
+			_exit(1);
+		for (size_t at = 0; (at = disk_find(d, at + 1, text)) != 0;)
+			disk_flip(d, 8 * (at + strlen(text) - 1));
+		const int result =
+			kv_state_get(d->f.kv, (const uint8_t *)key, strlen(key), &value, &bytes);
+
+		_exit(result == -ENOENT ? 0 : WRONG_EXIT);
+	}
+	const int code = wait_for_exit(child);
+
+	disk_patch(d, 0, d->sound, d->bytes);
+	return code;
+}
+
+static void a_large_record_is_verified_when_it_is_read_and_not_when_it_is_passed(void **state)
+{
+	static const uint8_t value[100000] = "a list of files";
+	struct disk *d = *state;
+
+	kv_state_put(d->f.kv, (const uint8_t *)"~large", 6, value, sizeof value);
+	disk_close(d);
+	assert_int_equal(read_again_after_flip(d, "~large", "~large"), DAMAGE_EXIT);
+	assert_int_equal(read_again_after_flip(d, "~large", "~later"), DAMAGE_EXIT);
+	assert_int_equal(read_again_after_flip(d, "a list of files", "~large"), DAMAGE_EXIT);
+	assert_int_equal(read_again_after_flip(d, "a list of files", "~later"), 0);
+}
+
 static _Noreturn void convert_until_killed(struct disk *d, int ready_fd)
 {
 	if (uv_loop_init(&d->f.loop) != 0 || disk_try_open(d) != 0)
@@ -356,6 +394,7 @@ int main(void)
 		DISK_TEST(a_flipped_transaction_id_does_not_undo_a_commit),
 		DISK_TEST(an_older_value_with_its_checksum_is_refused),
 		DISK_TEST(damage_in_an_open_file_never_reads_as_absent),
+		DISK_TEST(a_large_record_is_verified_when_it_is_read_and_not_when_it_is_passed),
 		cmocka_unit_test_setup_teardown(
 			an_interrupted_conversion_loses_nothing, disk_make_old, disk_remove),
 		DISK_TEST(an_interrupted_rescue_is_repeated_and_keeps_the_damaged_file),

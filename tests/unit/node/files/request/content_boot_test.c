@@ -569,20 +569,20 @@ static void test_a_tftp_claim_is_made_once_and_told_once(void **state)
 static void test_one_request_reads_any_number_of_versions_and_each_once(void **state)
 {
 	struct fixture *f = *state;
-	struct content_config *config = content_config_new(f->kv);
 	struct content_kv records;
+	const Pxe__ImageVersion *read[100];
 	const uint8_t sha256[32] = {0};
 	uint8_t digests[100][32];
 
 	for (uint8_t i = 0; i < 100; i++)
 		fixture_version(f, "tiny", i, "vmlinuz", sha256, 1, true, 1, digests[i]);
 	fixture_sync(f);
-	assert_int_equal(content_kv_init(&records, f->kv, config), 0);
-	for (size_t i = 0; i < 200; i++)
-		assert_non_null(content_kv_version(&records, "tiny", digests[i % 100]));
-	assert_int_equal(records.object_count, 100);
+	assert_int_equal(content_source_read(f->content, &records), 0);
+	for (size_t i = 0; i < 100; i++)
+		assert_non_null(read[i] = content_kv_version(&records, "tiny", digests[i]));
+	for (size_t i = 0; i < 100; i++)
+		assert_ptr_equal(content_kv_version(&records, "tiny", digests[i]), read[i]);
 	content_kv_fini(&records);
-	content_config_free(config);
 }
 
 int main(void)

@@ -21,10 +21,10 @@ static void put_disc(struct fixture *f)
 	static const struct {
 		const char *path;
 		uint64_t bytes;
-	} table[] = {{"VMLINUZ", 100}, {"initrd.img", 101}, {"pve.iso", 0x1234567}, {"a=b", 4},
-		{"a", 4}, {"largest", UINT32_MAX}, {"huge", (uint64_t)UINT32_MAX + 1},
-		{"tool.img", sizeof stored}, {"EFI/BOOT/BOOTX64.EFI", sizeof stored},
-		{"EFI/BOOT/grub.cfg", sizeof stored}, {"boot/grub/grub.cfg", sizeof stored}};
+	} table[] = {{"EFI/BOOT/BOOTX64.EFI", sizeof stored}, {"EFI/BOOT/grub.cfg", sizeof stored},
+		{"VMLINUZ", 100}, {"a", 4}, {"a=b", 4}, {"boot/grub/grub.cfg", sizeof stored},
+		{"huge", (uint64_t)UINT32_MAX + 1}, {"initrd.img", 101}, {"largest", UINT32_MAX},
+		{"pve.iso", 0x1234567}, {"tool.img", sizeof stored}}; /* in byte order, as stored */
 	enum { COUNT = sizeof table / sizeof table[0] };
 	Pxe__ImageVersion version = PXE__IMAGE_VERSION__INIT;
 	Pxe__ImageFile file[COUNT], *files[COUNT];

@@ -1,5 +1,4 @@
 /* What a path means, hostile paths included, and what of the state may be seen [P7]. */
-#include "node/files/content/cache/content_cache.h"
 #include "node/files/request/common/content_path.h"
 #include "proto/codec/manifest.h"
 #include "tests/unit/node/files/content/content_fixture.h"
@@ -353,47 +352,6 @@ static void test_scripts_know_their_machine(void **state)
 		"Network boot: unknown machine");
 }
 
-static int cache_find(struct content_cache *cache, const char *path, uint64_t *ret_bytes)
-{
-	static const uint8_t digest[32] = {7};
-	uint8_t sha256[32];
-
-	return content_cache_find(cache, digest, path, sha256, ret_bytes);
-}
-
-/* FIELD 56: the name as it is, else the only one that differs in case. */
-static void test_case_is_forgiven_where_it_is_clear(void **state)
-{
-	static const uint8_t digest[32] = {7};
-	const char *names[] = {"Boot/BCD", "a/Readme", "a/README"};
-	uint8_t sha256[32] = {1};
-	Pxe__ImageFile file[3];
-	Pxe__ImageFile *files[3];
-	Pxe__ImageVersion version = PXE__IMAGE_VERSION__INIT;
-	struct content_cache *cache = content_cache_new();
-	uint64_t bytes = 0;
-
-	(void)state;
-	for (size_t i = 0; i < 3; i++) {
-		file[i] = (Pxe__ImageFile)PXE__IMAGE_FILE__INIT;
-		file[i].path = fixture_text(names[i]);
-		file[i].bytes = i + 1;
-		file[i].sha256 = (ProtobufCBinaryData){32, sha256};
-		files[i] = &file[i];
-	}
-	version.files = files;
-	version.n_files = 3;
-	assert_int_equal(cache_find(cache, "Boot/BCD", &bytes), -1);
-	content_cache_add(cache, digest, &version);
-	assert_int_equal(cache_find(cache, "boot/bcd", &bytes), 1);
-	assert_int_equal(bytes, 1);
-	assert_int_equal(cache_find(cache, "a/README", &bytes), 1);
-	assert_int_equal(bytes, 3);
-	assert_int_equal(cache_find(cache, "a/readme", &bytes), 0);
-	assert_int_equal(cache_find(cache, "a/read", &bytes), 0);
-	content_cache_free(cache);
-}
-
 /* FIELD 58, FIELD 59: a boot program's questions by bare names are about what its machine boots. */
 static void test_bare_names_are_of_the_machines_image(void **state)
 {
@@ -483,7 +441,6 @@ int main(void)
 			test_only_published_versions_are_seen, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_a_missing_blob_is_elsewhere, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_blobs_by_hash, setup, teardown),
-		cmocka_unit_test(test_case_is_forgiven_where_it_is_clear),
 		cmocka_unit_test_setup_teardown(
 			test_bare_names_are_of_the_machines_image, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_scripts_know_their_machine, setup, teardown),
