@@ -86,6 +86,8 @@ void daemon_status_send(struct daemon *daemon, const struct replica_view *view)
 	status.version = version;
 	if (daemon->dns != NULL)
 		dns_service_tell(daemon->dns, &status);
+	if (daemon->dns_hosts != NULL)
+		status.hosts_errno = (uint32_t)dns_hosts_errno(daemon->dns_hosts);
 	if (daemon->boot.dhcp6 != NULL) { /* it opens last, and not if DHCPv4 has failed to */
 		daemon_status_get_isolation(daemon, &isolation);
 		status.conditions = CONDITION_IF(is_moving(daemon, view), ADDRESS_CHANGED);

@@ -24,7 +24,8 @@ struct dns_hosts {
 	char *path;
 	bool is_on;
 	bool is_stale; /* the file may differ from the plan, or exist although the setting is off */
-	bool is_copying, is_writing, is_closed, has_failed;
+	bool is_copying, is_writing, is_closed;
+	int failure; /* see dns_hosts_errno() */
 	uint64_t written_ms, scanned_ms;
 	struct dns_plan plan;
 	struct dns_follow follow;
@@ -33,6 +34,7 @@ struct dns_hosts {
 	uv_work_t work;
 	struct dns_hosts_copy copy;
 	bool removes;
+	int result;
 	char error[256];
 };
 
@@ -42,7 +44,7 @@ static void write_hosts(uv_work_t *work)
 {
 	struct dns_hosts *hosts = work->data;
 
-	hosts->error[0] = '\0';
+	hosts->result = 0;
 	if (hosts->removes) {
 		(void)unlink(hosts->path);
 		return;
@@ -50,7 +52,8 @@ static void write_hosts(uv_work_t *work)
 	char *text = dns_hosts_text(&hosts->copy), *old = NULL;
 
 	if (file_read_text(hosts->path, strlen(text), &old, NULL, 0) != 0 || strcmp(text, old) != 0)
-		(void)file_replace_text(hosts->path, 0644, text, hosts->error, sizeof hosts->error);
+		hosts->result = file_replace_text(
+			hosts->path, 0644, text, hosts->error, sizeof hosts->error);
 	free(old);
 	free(text);
 }
@@ -65,21 +68,26 @@ static void free_hosts(struct dns_hosts *hosts)
 static void on_hosts_written(uv_work_t *work, int status)
 {
 	struct dns_hosts *hosts = work->data;
-	const bool has_failed = hosts->error[0] != '\0';
+	const bool has_failed = hosts->result != 0;
 	(void)status;
 
-	if (has_failed && !hosts->has_failed)
+	if (has_failed && hosts->failure == 0)
 		log_warn(
 			"the hosts file is out of date, so new names do not resolve on this node: %s",
 			hosts->error);
-	else if (!has_failed && hosts->has_failed && !hosts->removes)
+	else if (!has_failed && hosts->failure != 0 && !hosts->removes)
 		log_info("the hosts file is up to date again");
-	hosts->has_failed = has_failed;
+	hosts->failure = -hosts->result;
 	hosts->is_stale = hosts->is_stale || has_failed;
 	hosts->is_writing = false;
 	hosts->written_ms = uv_now(work->loop);
 	if (hosts->is_closed)
 		free_hosts(hosts);
+}
+
+int dns_hosts_errno(const struct dns_hosts *hosts)
+{
+	return hosts->failure;
 }
 
 static void start_writing(struct dns_hosts *hosts)

@@ -27,6 +27,8 @@ struct dns_hosts_config {
 struct dns_hosts *dns_hosts_open(const struct dns_hosts_config *config);
 /* From replica_config.on_record. */
 void dns_hosts_on_record(struct dns_hosts *hosts, const uint8_t *key, size_t key_bytes);
+/* Returns why the last write failed, or 0. */
+int dns_hosts_errno(const struct dns_hosts *hosts);
 /* The file stays, so that names resolve during a restart. */
 void dns_hosts_close(struct dns_hosts *hosts);
 

@@ -10,6 +10,7 @@ import time
 
 import pytest
 from conftest import ROOT, finish, make_lab
+from vlans import problems, wait_problem
 
 from lab import PATIENCE, PREFIX, remove, spawn, wait_for
 from limits_site import SMALL, ScriptedRelay, ip_of, mac_of, name_of, relay_of
@@ -42,7 +43,7 @@ def dnsmasq(node, interface="eth0"):
     first = version(node)
     with open(log, "wb") as out:
         process = spawn(["ip", "netns", "exec", node.ns, "dnsmasq", "-k", f"--conf-file={conf}", "--user=nobody", "--log-facility=-", "--pid-file=",
-                         "--no-resolv", "--no-hosts"], stdout=subprocess.DEVNULL, stderr=out)
+                         "--no-resolv"], stdout=subprocess.DEVNULL, stderr=out)
     wait_for("dnsmasq to start", lambda: "started, " in log.read_text())
 
     def reload(loaded):
@@ -134,6 +135,16 @@ def test_names_follow_leases_and_hosts(lab, client):
     assert len({hosts_file(node).read_text() for node in lab.nodes}) == 1
 
 
+def test_a_host_has_its_name_in_both_families(lab):
+    node = lab.nodes[0]
+    node.pxectl("subnet", "add", "six", "fd00:66::/64")
+    node.pxectl("host", "add", "dual", "--mac", "52:54:00:dd:00:06", "--ip", f"{PREFIX}.56,fd00:66::56")
+    wait_resolves(lab, "dual", f"{PREFIX}.56")
+    assert ask(lab, node.ip, f"dual.{ZONE}", "AAAA") == ["fd00:66::56"] and ask(lab, node.ip, "-x", "fd00:66::56") == [f"dual.{ZONE}."]
+    node.pxectl("host", "remove", "dual", "--yes")
+    node.pxectl("subnet", "remove", "six", "--yes")
+
+
 def test_a_machine_takes_no_name_that_is_not_free(lab):
     first = lease_as(lab, "twin")
     refused = [lease_as(lab, name) for name in ("twin", "db1", f"DB1.{ZONE}", "pxe1", "wpad")]
@@ -194,14 +205,18 @@ def test_names_need_no_domain_and_go_with_the_setting(lab):
     wait_resolves(lab, "db1", DB)
 
 
-def test_a_failed_write_is_logged_and_retried(lab):
+def test_a_failed_write_is_reported_and_retried(lab):
     node = lab.nodes[0]
     obstacle = hosts_file(node).with_suffix(".hosts.new")
     obstacle.mkdir()
     ip = lease_as(lab, "late")
     node.wait_logged("the hosts file is out of date")
+    problem = f"node {node.name} cannot write its hosts file"
+    wait_problem(lab.nodes[1], problem)
+    assert problem in lab.nodes[1].pxectl("doctor", check=False).stdout
     obstacle.rmdir()
     wait_resolves(lab, "late", ip)
+    wait_for("the problem to end", lambda: problem not in problems(lab.nodes[1]))
 
 
 @pytest.mark.release

@@ -9,6 +9,7 @@
 #include "proto/compat/features.h"
 #include "proto/diag/codes/cluster.h"
 #include "proto/diag/codes/image.h"
+#include "proto/diag/codes/network.h"
 #include "proto/finding/health.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/msg/msg_settings.h"
@@ -105,6 +106,20 @@ static void warn_of_images(struct status *status)
 				"%u images, including %s, are not on %s yet%s", status->missing[i],
 				status->missing_image[i], member->name, why);
 		}
+	}
+}
+
+static void report_stale_hosts_files(struct status *status)
+{
+	for (unsigned i = 0; i < status->view.member_count; i++) {
+		const struct replica_member_view *seen = &status->view.member[i];
+		const Pxe__Member *member = model_member(admin_model(status->admin), seen->id);
+
+		if (member != NULL && seen->live && seen->status.hosts_errno != 0)
+			admin_status_problem(status, "dns", CODE_ONLY(dns_names_missing),
+				"node %.63s cannot write its hosts file, so new names do not resolve there: %s. "
+				"Its log names the file; check the space and the permissions of that directory",
+				member->name, strerror((int)seen->status.hosts_errno));
 	}
 }
 
@@ -517,6 +532,7 @@ static void fill(struct status *status)
 	admin_status_warn_of_waits(status);
 	warn_of_lost_images(status);
 	report_copy_faults(status);
+	report_stale_hosts_files(status);
 	const bool awaits_copy = warn_of_sole_images(status);
 	admin_status_find_problems(status);
 	for (size_t i = 0; i < status->message.n_nodes; i++)
