@@ -61,6 +61,10 @@ static void script_query(
 		strbuf_item(query, "&", "boot=%s", client->boot);
 	if (is_told_by_url(choice))
 		strbuf_item(query, "&", "profile=%s", choice->profile_name);
+	/* Such a URL would look like a choice from a menu, which starts the profile's own iPXE again. */
+	if (is_told_by_url(choice) && client->is_chainloaded && choice->profile != NULL &&
+		!choice->local && !boot_choice_has_script(choice, client->arch))
+		strbuf_item(query, "&", "chained=1");
 	if (https_port_of(choice->settings) != 0 && !client->no_https)
 		strbuf_item(query, "&", BOOT_HTTPS_TRY);
 }

@@ -45,6 +45,10 @@ static void put_self(const struct boot_script_work *script, const char *first, s
 		strbuf_printf(out, "%carch=%u", next, client->arch);
 		next = '&';
 	}
+	if (client->is_chainloaded) {
+		strbuf_printf(out, "%cchained=1", next);
+		next = '&';
+	}
 	if (client->boot[0] != '\0') {
 		strbuf_printf(out, "%cboot=", next);
 		boot_url_path(out, client->boot);

@@ -364,7 +364,8 @@ static void put_loader(const struct boot_script_work *script, struct strbuf *out
 	}
 	/* DHCP sends an iPXE here only if it is that loader itself, but a menu sends any iPXE. */
 	if (file == NULL && !loader.remote && boot_is_ipxe_file(loader.path) &&
-		!(loader.own && script->choice.origin == BOOT_ORIGIN_MENU)) {
+		!(loader.own && script->choice.origin == BOOT_ORIGIN_MENU &&
+			!script->client->is_chainloaded)) {
 		diag_set(&error, CODE_ONLY(profile_empty),
 			"iPXE is running, and profile %.63s has nothing else to start: add a kernel or a "
 			"script, or build a script into that iPXE",

@@ -152,6 +152,7 @@ static void read_query(struct content_boot *boot)
 	}
 	if (content_query(query, "profile", client->profile, sizeof client->profile) == 0)
 		client->profile_is_chosen = true;
+	client->is_chainloaded = content_query(query, "chained", value, sizeof value) == 0;
 	if (content_query(query, "boot", value, sizeof value) == 0 &&
 		strlen(value) < sizeof client->boot &&
 		strspn(value, "0123456789abcdef") == strlen(value))

@@ -85,9 +85,9 @@ def answer_of(reply):
             "options": options}
 
 
-def discover(raw, question, server=None, tries=3, ack=False):
+def discover(raw, question, server=None, tries=3, ack=False, broadcast=False):
     """The answer to this question as a dict, or None for silence. raw: a RawClient; ack: take the offer, and return what is said then."""
-    said = message(question, server)
+    said = {**message(question, server), "broadcast": broadcast}
     how = "unicast" if "giaddr" in said else "discover"
     reply = raw.repeat(how, tries, type="discover", **said)
     if reply and ack:
