@@ -12,6 +12,8 @@
 #include "proto/base/array.h"
 #include "proto/base/text.h"
 #include "proto/diag/codes/site.h"
+#include "proto/msg/msg_address.h"
+#include "proto/msg/msg_host.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/value/identity.h"
 
@@ -190,6 +192,70 @@ static void check_vendor_echo(struct compare *compare)
 		"%s:%u: with vendor options, %s also echoed the client's option 60, and the cluster "
 		"does not. If a device other than PXE firmware needs it, set option 60 in its group",
 		value->at.file, value->at.line, old->server);
+}
+
+/* ---- addresses that the old server found in /etc/hosts */
+
+static bool lacks_address(const struct old_scope *host)
+{
+	return host != NULL && host->is_looked_up && host->range == NULL;
+}
+
+static size_t count_lacking_address(const struct old *old, const struct old_scope **ret_first)
+{
+	size_t count = 0;
+
+	for (const struct old_scope *at = old->first[OLD_HOST]; at != NULL; at = at->next)
+		if (lacks_address(at) && count++ == 0)
+			*ret_first = at;
+	return count;
+}
+
+static void adopt_reservations(struct old *old, const Pxe__Host *host)
+{
+	ipaddr ip;
+
+	for (size_t i = 0; i < host->n_mac + host->n_client_id; i++) {
+		const ProtobufCBinaryData id = msg_host_id(host, i);
+		struct old_scope *scope = old_host_of(
+			old, (struct old_field){i < host->n_mac ? 0 : 61, 0}, id.data, id.len);
+
+		if (!lacks_address(scope))
+			continue;
+		for (size_t k = 0; (ip = msg_host_ip(host, k)) != 0; k++)
+			if (!ip_is6(ip))
+				old_add_range(old, scope, ip, ip);
+	}
+}
+
+/* That file is not read, so the reservations that the operator has copied from it stand for it. */
+static int adopt_looked_up_addresses(struct ctl *ctl, struct old *old)
+{
+	const struct old_scope *first;
+	const size_t before = count_lacking_address(old, &first);
+	const Pxe__ObjectList *list;
+
+	if (before == 0)
+		return CTL_OK;
+	const int result = client_objects(ctl, PXE__OBJECT_KIND__OBJECT_HOST, NULL, &list);
+
+	if (result != CTL_OK)
+		return result;
+	for (size_t i = 0; i < list->n_hosts; i++)
+		adopt_reservations(old, list->hosts[i]);
+	const size_t left = count_lacking_address(old, &first);
+
+	if (left < before)
+		ctl_note(ctl,
+			"assumed that the addresses of %zu %s are those in the old server's /etc/hosts",
+			before - left, before - left == 1 ? "host" : "hosts");
+	if (left > 0)
+		ctl_caution(ctl, CODE(import_incomplete),
+			"%s:%u: %s has no reserved address%s. If the old server's /etc/hosts or addn-hosts "
+			"has such a host's name, it got that address: set ip: for it",
+			first->at.file, first->at.line, first->name,
+			left > 1 ? import_text(old->im, ", nor do %zu more", left - 1) : "");
+	return CTL_OK;
 }
 
 /* ---- which clients */
@@ -392,6 +458,8 @@ int import_compare(struct ctl *ctl, struct old *old, const char *const *machines
 			"the configuration defines no %s; nothing to compare",
 			old->ip6 != NULL ? "IPv4 subnet, and DHCPv6 is not compared" : "subnet");
 	compare->result = client_objects(ctl, PXE__OBJECT_KIND__OBJECT_SUBNET, NULL, &cluster);
+	if (compare->result == CTL_OK)
+		compare->result = adopt_looked_up_addresses(ctl, old);
 	if (compare->result != CTL_OK)
 		return compare->result;
 	import_trees_open(ctl, old, &compare->trees);

@@ -165,6 +165,9 @@ static void visit_line(const struct import_root_visitor *visitor, const char *co
 	const char *previous = "";
 	char *rest;
 
+	/* A path on GRUB's device (http,HOST) is not one of the TFTP root. */
+	for (char *url = line; (url = strstr(url, "(http")) != NULL;)
+		memset(url, ' ', strcspn(url, " \t"));
 	for (const char *word = strtok_r(line, SEPARATORS, &rest); word != NULL && word[0] != '#';
 		previous = word, word = strtok_r(NULL, SEPARATORS, &rest))
 		if (strpbrk(word, "/\\.") != NULL ||

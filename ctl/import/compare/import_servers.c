@@ -214,16 +214,19 @@ static bool is_moved_url(
 	       is_served(servers, new);
 }
 
-/* Returns the items of a list without the old server if `is_old`, and otherwise without the cluster. */
-static const char *other_hosts(
-	const struct import_servers *servers, const char *list, bool is_old, bool *ret_has_own)
+/* Returns the items of a list without those that only it has, and that are the old server if `is_old`,
+ * or else the cluster. */
+static const char *other_hosts(const struct import_servers *servers, const char *list,
+	const char *counterpart, bool is_old, bool *ret_has_own)
 {
-	const char *others = "";
+	const char *others = "", *kept = import_text(servers->im, " %s,", counterpart);
 
 	*ret_has_own = false;
 	for (const char *at = list; *at != '\0'; at += strspn(at, ", ")) {
 		const char *host = import_copy(servers->im, at, strcspn(at, ", "));
-		const bool is_own = is_old ? may_be_old(servers, host) : is_cluster(servers, host);
+		const bool is_own =
+			strstr(kept, import_text(servers->im, " %s,", host)) == NULL &&
+			(is_old ? may_be_old(servers, host) : is_cluster(servers, host));
 
 		at += strlen(host);
 		*ret_has_own |= is_own;
@@ -241,8 +244,8 @@ bool import_servers_is_moved(struct import_servers *servers, const char *old, co
 		return false;
 	if (find_url(old, &before) == old && find_url(new, &after) == new)
 		return is_moved_url(servers, &before, &after);
-	return strcmp(other_hosts(servers, old, true, &had_old),
-		       other_hosts(servers, new, false, &has_cluster)) == 0 &&
+	return strcmp(other_hosts(servers, old, new, true, &had_old),
+		       other_hosts(servers, new, old, false, &has_cluster)) == 0 &&
 	       had_old && has_cluster;
 }
 
@@ -305,6 +308,16 @@ static void search_word(
 		add_reference(servers, url.host, word, place);
 }
 
+/* Scripts and answer files also name a server apart from its URLs, as in `set server 10.0.0.2`. */
+static void search_bare_address(
+	struct import_servers *servers, const char *word, bool is_value, const char *place)
+{
+	const char *host = strncmp(word, "--server=", 9) == 0 ? word + 9 : is_value ? word : NULL;
+
+	if (host != NULL && may_be_old(servers, host) && !is_cluster(servers, host))
+		add_reference(servers, host, word, place);
+}
+
 static void search_text(struct import_servers *servers, char *text, const char *place)
 {
 	char *lines, *words;
@@ -314,9 +327,12 @@ static void search_text(struct import_servers *servers, char *text, const char *
 		const char *word = strtok_r(line, SEPARATORS, &words);
 		bool is_loaded = word != NULL &&
 				 fnmatch(LOADING_WORDS, word, FNM_EXTMATCH | FNM_CASEFOLD) == 0;
+		bool is_value = word != NULL && strcmp(word, "set") == 0;
 
 		for (; word != NULL && word[0] != '#'; word = strtok_r(NULL, SEPARATORS, &words)) {
 			search_word(servers, word, is_loaded, place);
+			search_bare_address(servers, word, is_value, place);
+			is_value |= strcmp(word, "mirror/http/hostname") == 0;
 			is_loaded |= word[strlen(word) - 1] == '='; /* A quoted value follows. */
 		}
 	}

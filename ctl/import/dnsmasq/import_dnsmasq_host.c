@@ -301,8 +301,9 @@ static void put_host(struct dnsmasq *dn, const struct dnsmasq_line *line, const 
 		put_name(dn, line, scope, host->name);
 	for (size_t i = 0; i < host->ip_count; i++)
 		old_add_range(dn->old, scope, host->ip[i], host->ip[i]);
-	if (host->ip_count == 0 && !dn->old->is_ip6 && host->name != NULL && !dn->no_dns &&
-		!dn->has_names++)
+	scope->is_looked_up |=
+		host->ip_count == 0 && !dn->old->is_ip6 && host->name != NULL && !dn->no_dns;
+	if (scope->is_looked_up && !dn->has_names++)
 		old_look(dn->old, dn->old->global, line->at,
 			"dnsmasq looked up hosts without an address by name in /etc/hosts; set "
 			"ip: for them");

@@ -116,8 +116,12 @@ static bool read_range4(
 	uint32_t first, last;
 
 	if (!read_ip(line, &at, &first)) {
-		dnsmasq_left_out(dn, line, "dhcp-range: '%s' is not an address",
-			at < line->count ? line->words[at] : "");
+		const char *word = at < line->count ? line->words[at] : "";
+
+		dnsmasq_left_out(dn, line, "dhcp-range: '%s' is not an address%s", word,
+			strchr(word, ',') != NULL
+				? ". Remove the quotes: they make it one word, which dnsmasq rejects too"
+				: "");
 		return false;
 	}
 	range->is_static = at < line->count && strcmp(line->words[at], "static") == 0;

@@ -184,7 +184,8 @@ struct old_scope {
 	const struct old_loads
 		*loads; /* what the `boot` of that node stands for; NULL: it has none */
 	const struct old_scope *derived; /* OLD_SUBNET: the pool that derived addresses replace */
-	bool is_twin;                    /* OLD_HOST: it shares the node with another one */
+	bool is_looked_up; /* OLD_HOST: without a range, it had the address of its name in /etc/hosts */
+	bool is_twin;      /* OLD_HOST: it shares the node with another one */
 };
 
 /* How the old server decides, as its manual and its answers say. */

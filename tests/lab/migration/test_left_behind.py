@@ -81,6 +81,37 @@ def test_the_comparison_passes_when_the_todos_are_resolved(lab, tmp_path):  # no
     assert "this covers the DHCPv4 replies and the TFTP files. It does not cover DNS" in report
 
 
+@pytest.mark.parametrize("addresses", [RANGE, "dhcp-range=10.77.0.0,static,255.255.255.0\n"], ids=["pool", "static"])
+def test_an_address_from_etc_hosts_is_asked_for_and_then_accepted(lab, tmp_path, addresses):  # noqa: F811
+    new = migrate(lab, tmp_path, f"{addresses}dhcp-option=3,10.77.0.254\ndhcp-option=6,10.77.0.254\ndhcp-host={ask.MAC},n07\n")
+    assert "n07 has no reserved address" in compare(new, 0)
+    new.node.pxectl("host", "set", "n07", "--ip", "10.77.0.31")
+    report = compare(new, 0)
+    assert "warning" not in report and "addresses of 1 host are those in the old server's /etc/hosts" in report, report
+
+
+def test_a_second_dns_server_stays_and_grub_loads_from_the_moved_web_root(lab, tmp_path):  # noqa: F811
+    new = migrate(lab, tmp_path, f"port=0\n{RANGE}dhcp-option=3,10.77.0.254\ndhcp-option=6,{OLD},10.77.0.3\ndhcp-boot=grubx64.efi\n",
+                  {"grubx64.efi": "file", "grub/grub.cfg": f"linux (http,{SERVICE})/www/vmlinuz\n"})
+    new.node.pxectl("image", "push", "www", make_tree(tmp_path / "www", {"vmlinuz": b"\0"}))
+    edit_site(new, (OLD, SERVICE))
+    assert f"accepted {SERVICE}, 10.77.0.3 instead" in compare(new, 0)
+
+
+def test_an_address_outside_a_url_is_listed(lab, tmp_path):  # noqa: F811
+    files = {"menu.ipxe": f"#!ipxe\nset server {OLD}\nchain http://${{server}}/a\n", "ks.cfg": f"network --gateway=10.77.0.254\nnfs --server={OLD}\n",
+             "preseed.cfg": f"d-i netcfg/get_gateway string 10.77.0.254\nd-i mirror/http/hostname string {OLD}\n"}
+    report = compare(migrate(lab, tmp_path, f"port=0\n{RANGE}dhcp-option=3,10.77.0.254\ndhcp-boot=menu.ipxe\n", files), 0)
+    for line in (f"depend on {OLD}", f"menu.ipxe: {OLD}", f"ks.cfg: --server={OLD}", f"preseed.cfg: {OLD}"):
+        assert line in report, report
+    assert "10.77.0.254" not in report
+
+
+def test_a_quoted_range_is_explained(lab, tmp_path):  # noqa: F811
+    (conf := tmp_path / "dnsmasq.conf").write_text('dhcp-range="10.77.0.100,10.77.0.150,12h"\n')
+    assert "Remove the quotes" in lab.nodes[0].pxectl("import", "dnsmasq", conf, check=False, settle=False).stderr
+
+
 def test_a_service_address_may_replace_the_old_server_but_nothing_else(lab, tmp_path):  # noqa: F811
     new = migrate(lab, tmp_path, f"listen-address={OLD}\n{RANGE}dhcp-option=3,10.77.0.254\ndhcp-option=150,{OLD}\n"
                                  "dhcp-option=42,10.77.0.9\ndhcp-option-force=210,ROOT/linux/\n")
@@ -119,14 +150,23 @@ def test_the_old_web_server_is_listed_until_its_files_have_moved(lab, tmp_path, 
     assert "warning" not in report, report
 
 
-@pytest.mark.parametrize("lines", ['pxe-service=x86PC,"Imaging",undionly.kpxe', ""], ids=["menu", "by-hand"])
-def test_an_ipxe_rom_gets_the_sites_own_ipxe(lab, tmp_path, lines):  # noqa: F811
+@pytest.mark.parametrize("way", ["menu", "subnet", "group"])
+def test_an_ipxe_rom_gets_the_sites_own_ipxe_once(lab, tmp_path, way):  # noqa: F811
+    lines = 'pxe-service=x86PC,"Imaging",undionly.kpxe' if way == "menu" else ""
     new = migrate(lab, tmp_path, f"port=0\n{RANGE}dhcp-option=3,10.77.0.254\n{lines}\n", {"undionly.kpxe": "file undionly.kpxe"})
     wait_for("the service address", lambda: lab.holders(SERVICE))
-    if not lines:
+    if way == "menu":
+        compare(new, 0)
+    else:
         new.node.pxectl("profile", "add", "own", "--image", "tftp", "--loader", "bios=undionly.kpxe")
-        new.node.pxectl("subnet", "set", "net-10.77.0.0", "--profile", "own")
-    with contextlib.closing(RawClient(lab.asker)) as new.raw:
-        server, name = program(new.ask(f"ipxe-bios mac={ask.MAC}", tries=10))
-    loaded = lab.asker.run("curl", "-sS", name if "://" in name else f"tftp://{server}/{name}").stdout
+        new.node.pxectl(*(("subnet", "set", "net-10.77.0.0") if way == "subnet" else ("group", "add", "pxe", "--match", "vendor-class=PXE*")),
+                        "--profile", "own")
+
+    def load(**how):
+        with contextlib.closing(RawClient(lab.asker)) as new.raw:
+            server, name = program(new.ask(f"ipxe-bios mac={ask.MAC}", tries=10, **how))
+        return lab.asker.run("curl", "-sS", name if "://" in name else f"tftp://{server}/{name}").stdout
+    loaded = load(broadcast=False)
     assert "undionly.kpxe" in loaded and "# error" not in loaded, loaded
+    # That iPXE has no script built in. It asks again, with the broadcast flag because it has inherited its address.
+    assert "has nothing else to start" in load(broadcast=True)
