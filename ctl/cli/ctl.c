@@ -162,6 +162,8 @@ static void print_remark(FILE *out, enum ctl_label label, const char *text)
 
 static void record_remark(const struct ctl *ctl, enum ctl_label label, struct report_remark remark)
 {
+	if (ctl_is_step(ctl) && label < ctl->excerpt->least)
+		return;
 	remark.text += strspn(remark.text, " \n");
 	if (remark.fact != NULL)
 		remark.fact += strspn(remark.fact, " \n");
@@ -171,11 +173,9 @@ static void record_remark(const struct ctl *ctl, enum ctl_label label, struct re
 
 void ctl_show_remark(const struct ctl *ctl, enum ctl_label label, const char *text)
 {
-	const struct ctl_excerpt *excerpt = ctl->excerpt;
-
 	print_remark(ctl->err, label, text);
-	if (excerpt != NULL && excerpt->source == ctl->err && label >= excerpt->least)
-		print_remark(excerpt->copy, label, text);
+	if (ctl_is_step(ctl) && label >= ctl->excerpt->least)
+		print_remark(ctl->excerpt->copy, label, text);
 }
 
 /* Frees the message. */
@@ -336,9 +336,11 @@ static enum ctl_exit confirm(const struct ctl *ctl, const struct report_remark *
 					report_part_text(question, CODE_NAME(other))));
 		return CTL_USAGE;
 	}
-	print_remark(ctl->err, CTL_PLAIN, question->text);
-	fputs("Continue? [y/N] ", ctl->err);
-	fflush(ctl->err);
+	FILE *terminal = ctl_is_step(ctl) ? stderr : ctl->err;
+
+	print_remark(terminal, CTL_PLAIN, question->text);
+	fputs("Continue? [y/N] ", terminal);
+	fflush(terminal);
 	if (wait_for_input() && fgets(answer, sizeof answer, stdin) != NULL &&
 		(strcasecmp(answer, "y\n") == 0 || strcasecmp(answer, "yes\n") == 0))
 		return CTL_OK;

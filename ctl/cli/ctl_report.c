@@ -125,7 +125,7 @@ void ctl_record_remark(const struct ctl *ctl, const char *list, const struct rep
 	struct ctl_report *report = ctl->report;
 	bool is_full;
 
-	if (!ctl_is_recording(ctl) || ctl->err != report->err)
+	if (!ctl_is_recording(ctl) || (ctl->err != report->err && !ctl_is_step(ctl)))
 		return;
 	pthread_mutex_lock(&report->lock);
 	is_full = json_array_size(json_object_get(report->report.json, list)) >= REMARKS_MAX;

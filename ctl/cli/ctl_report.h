@@ -7,7 +7,7 @@
  * lines and each_run() record by themselves.
  *
  * A step that redirects ctl->out or ctl->err is internal to its command: what it would print there is
- * not recorded either. Any thread may record. Functions that take a json_t take over the reference.
+ * not recorded either, except the errors and the ctl.excerpt of a step that has one. Any thread may record. Functions that take a json_t take over the reference.
  */
 #ifndef CTL_CLI_CTL_REPORT_H
 #define CTL_CLI_CTL_REPORT_H
@@ -37,6 +37,12 @@ int ctl_report_close(struct ctl *ctl, int code);
 void ctl_report_interrupt(const struct ctl *ctl);
 
 /* ---- for commands */
+
+/* Is this a step whose output is hidden, apart from its excerpt and its failure? */
+static inline bool ctl_is_step(const struct ctl *ctl)
+{
+	return ctl->excerpt != NULL && ctl->excerpt->source == ctl->err;
+}
 
 /* Does anything read the report? If not, a command need not build a large part. */
 bool ctl_is_recording(const struct ctl *ctl);
