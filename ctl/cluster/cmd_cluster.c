@@ -20,12 +20,32 @@
 #include <inttypes.h>
 #include <string.h>
 
+/* The option with which a new server gets the HTTP port of the others; empty for the default. */
+static char *http_port_option(struct ctl *ctl, char ret_text[SHOW_BYTES])
+{
+	const Pxe__ObjectList *list;
+
+	ret_text[0] = '\0';
+	if (client_try_objects(ctl, PXE__OBJECT_KIND__OBJECT_MEMBER, NULL, &list) != CTL_OK)
+		return ret_text;
+	for (size_t i = 0; i < list->n_members; i++) {
+		const Pxe__Member *member = list->members[i];
+
+		if (member->role != PXE__MEMBER_ROLE__MEMBER_FULL || member->removing)
+			continue;
+		if (member->http_port != 80)
+			snprintf(ret_text, SHOW_BYTES, " --http-port %" PRIu32, member->http_port);
+		break;
+	}
+	return ret_text;
+}
+
 static int cmd_cluster_token_create(struct ctl *ctl, const struct invocation *in)
 {
 	Pxe__TokenCreate create = PXE__TOKEN_CREATE__INIT;
 	const char *valid = command_text(in, "valid"), *for_name = command_text(in, "for"),
 		   *same = command_text(in, "name");
-	char name[64], text[SHOW_BYTES];
+	char name[64], text[SHOW_BYTES], port[SHOW_BYTES];
 	uint64_t ms = 3600000;
 	const Pxe__AdminReply *reply;
 	int result;
@@ -54,9 +74,10 @@ static int cmd_cluster_token_create(struct ctl *ctl, const struct invocation *in
 		fprintf(ctl->out, "%s\n", reply->token->token);
 		ctl_note(ctl,
 			"(single use, valid %s%s%s%s; on the new node: sudo pxectl cluster join "
-			"TOKEN)",
+			"TOKEN%s)",
 			text_duration_short(ms, text), name[0] == '\0' ? "" : ", for ", name,
-			command_flag(in, "witness") ? ", a witness" : "");
+			command_flag(in, "witness") ? ", a witness" : "",
+			command_flag(in, "witness") ? "" : http_port_option(ctl, port));
 	}
 	return result;
 }

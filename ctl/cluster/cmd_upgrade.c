@@ -78,7 +78,8 @@ char *cmd_upgrade_text(const Pxe__Status *status, char *ret_text, size_t bytes)
 	char held[UPGRADE_TEXT_BYTES], text[TEXT_DURATION_BYTES + 16];
 
 	ret_text[0] = '\0';
-	if (next == 0)
+	/* A new node has no state yet, so its level is not that of the cluster. */
+	if (next == 0 || status->cluster[0] == '\0')
 		return ret_text;
 	if (nodes_that_hold(status, held, sizeof held)[0] != '\0') {
 		snprintf(ret_text, bytes,

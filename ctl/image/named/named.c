@@ -79,11 +79,14 @@ int named_refuse_incomplete(
 
 static int refuse(const struct named *named, int result, const char *error)
 {
+	const bool is_plain = strncasecmp(named->download->base, "http:", strlen("http:")) == 0;
+	const char *advice =
+		is_plain ? ". Without internet access, use a proxy (http_proxy) or a mirror"
+			 : ". Without internet access, use a proxy (https_proxy) or a mirror";
+
 	return ctl_fail(named->ctl, (enum ctl_exit)result, "%s: %s\n  Nothing was stored%s",
 		named->download->name, error,
-		result == CTL_UNREACHABLE && named->mirror == NULL
-			? ". Without internet access, use a proxy (https_proxy) or a mirror"
-			: "");
+		result == CTL_UNREACHABLE && named->mirror == NULL ? advice : "");
 }
 
 static int read_list(struct named *named)

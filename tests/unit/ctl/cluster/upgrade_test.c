@@ -36,6 +36,7 @@ static const char *text_of(struct site *s, uint32_t next, size_t held_count)
 	}
 	s->status.nodes = s->nodes;
 	s->status.n_nodes = 2;
+	s->status.cluster = name[0];
 	s->status.level = 1;
 	s->status.level_next = next;
 	s->status.cluster_ms = 5 * HOUR_MS;
@@ -56,6 +57,8 @@ static void it_says_until_when_one_can_go_back(void **state)
 	s.status.cluster_ms = 27 * HOUR_MS;
 	assert_non_null(strstr(
 		cmd_upgrade_text(&s.status, s.text, sizeof s.text), "level 2 automatically soon"));
+	s.status.cluster = (char[]){""}; /* a new node that has no state yet */
+	assert_string_equal(cmd_upgrade_text(&s.status, s.text, sizeof s.text), "");
 }
 
 static void it_names_who_holds_it_back(void **state)
