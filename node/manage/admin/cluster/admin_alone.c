@@ -83,6 +83,11 @@ size_t admin_alone_count(const struct admin_alone *alone)
 	return alone == NULL ? 0 : alone->count;
 }
 
+ipaddr admin_alone_ip(const struct admin_alone *alone, size_t i)
+{
+	return alone->item[i].ip;
+}
+
 /* Returns the entry, to be freed, if it is a lease that may still run; else NULL. */
 static Pxe__JournalEntry *decode_lease(
 	const struct admin_alone *alone, const struct alone_item *item)

@@ -31,9 +31,10 @@ static bool has_page(const Pxe__ListQuery *query)
 	return query->after[0] != '\0' || query->limit != 0 || query->group[0] != '\0';
 }
 
+/* The `filter` of leases is a text to search for, and needs no selection. */
 static bool has_filter(const Pxe__ListQuery *query)
 {
-	return query->select != NULL || query->filter[0] != '\0';
+	return query->select != NULL || (query->filter[0] != '\0' && query->kind != KIND(LEASE));
 }
 
 static void add_removed(void *ctx, const uint8_t *name, size_t name_bytes)
@@ -124,6 +125,7 @@ static void list_init(struct list *list, struct admin *admin, const struct admin
 						       : kind_list_field(kind_of(query->kind))->id,
 		.pattern = query->name,
 		.tail = PXE__OBJECT_LIST__INIT,
+		.search = lease_search_of(query->filter),
 		.brief = query->brief,
 		.readers = query->readers && query->kind == KIND(IMAGE_VERSION)};
 	if (text_cidr_parse(list->pattern, &list->network, &list->prefix) != 0 &&
@@ -131,6 +133,8 @@ static void list_init(struct list *list, struct admin *admin, const struct admin
 		list->prefix = ip_bits(list->network);
 	if (text_hwaddr_parse(list->pattern, list->mac, &list->mac_bytes) != 0)
 		list->mac_bytes = 0;
+	if (query->kind != KIND(LEASE) || text_ip_parse(query->after, &list->after_ip) != 0)
+		list->after_ip = 0;
 	replica_get_view(admin->config.replica, &view);
 	tail->revision = model_revision(admin_model(admin));
 	tail->level = model_state_level(admin_model(admin));
@@ -285,11 +289,17 @@ static bool refuse_page(
 	struct admin *admin, const struct admin_client *client, const Pxe__ListQuery *query)
 {
 	bool has_group = query->group[0] != '\0';
+	ipaddr ip;
 
 	if (has_group && query->kind != KIND(HOST))
 		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
 			"only hosts can be filtered by group");
-	else if (has_page(query) && kind_of(query->kind)->columns == NULL)
+	else if (query->kind == KIND(LEASE) && query->after[0] != '\0' &&
+		 text_ip_parse(query->after, &ip) != 0)
+		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
+			"after: write the last address of the previous page");
+	else if (has_page(query) && kind_of(query->kind)->columns == NULL &&
+		 query->kind != KIND(LEASE))
 		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
 			"this list has no pages: remove after and limit");
 	else if (query->cursor[0] != '\0' && !recent_covers(record_kind_of_object(query->kind)))

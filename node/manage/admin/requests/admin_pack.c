@@ -160,6 +160,44 @@ static bool lease_matches(const struct list *list, const Pxe__Lease *lease)
 	       matches(list, mac) || calls_itself_so(list, lease->hostname);
 }
 
+static bool is_full(const struct list *list)
+{
+	return list->query->limit != 0 && list->count >= list->query->limit;
+}
+
+/* Returns true if the list wants the lease, and has got it. */
+static bool append_shown_lease(struct list *list, Pxe__Lease *shown)
+{
+	if (is_full(list) || msg_ip_get(shown->ip) <= list->after_ip || !lease_matches(list, shown))
+		return false;
+	shown->host = host_of(list, shown);
+	if (!lease_search_matches(&list->search, shown))
+		return false;
+	append_object(list, &shown->base);
+	return true;
+}
+
+static void append_unmerged(void *ctx, Pxe__Lease *lease)
+{
+	struct list *list = ctx;
+
+	list->tail.unmerged += append_shown_lease(list, lease);
+}
+
+/* The next page begins after the last address of this one, so the journal's leases cannot come last. */
+static void append_unmerged_below(struct list *list, ipaddr ip)
+{
+	for (; list->alone_at < admin_alone_count(list->alone) && !is_full(list);
+		list->alone_at++) {
+		const ipaddr next = admin_alone_ip(list->alone, list->alone_at);
+
+		if (next >= ip)
+			return;
+		if (next > list->after_ip)
+			admin_alone_visit(list->alone, list->alone_at, append_unmerged, list);
+	}
+}
+
 /* As it is now: what ran out is GRACE or not there; the state as stored changes only when it is
  * swept. */
 static void append_lease(struct list *list, const Pxe__Lease *stored)
@@ -172,13 +210,13 @@ static void append_lease(struct list *list, const Pxe__Lease *stored)
 		.since_ms = stored->since_ms,
 		.tenure_ms = stored->tenure_ms};
 
+	if (list->query->limit != 0)
+		append_unmerged_below(list, msg_ip_get(stored->ip));
 	shown.state = model_lease_state(admin_model(list->admin), &facts, list->tail.now_ms);
 	if (admin_alone_replaces(list->alone, stored))
 		return; /* as this node told the client is newer */
-	if (shown.state != PXE__LEASE_STATE__LEASE_FREE && lease_matches(list, stored)) {
-		shown.host = host_of(list, stored);
-		append_object(list, &shown.base);
-	}
+	if (shown.state != PXE__LEASE_STATE__LEASE_FREE)
+		(void)append_shown_lease(list, &shown);
 }
 
 /* By hardware address, address, host, or the name that it gives itself. */
@@ -321,7 +359,8 @@ bool admin_pack_object(void *ctx, const void *object)
 	if (list->query->group[0] != '\0' && !msg_host_names_group(object, list->query->group))
 		return true;
 	if (list->kind == KIND(LEASE)) {
-		append_lease(list, object);
+		if (msg_ip_get(((const Pxe__Lease *)object)->ip) > list->after_ip)
+			append_lease(list, object);
 	} else if (list->kind == KIND(TOKEN)) {
 		Pxe__Token token = *(const Pxe__Token *)object;
 		token.secret_hash.len = 0;
@@ -346,24 +385,15 @@ bool admin_pack_object(void *ctx, const void *object)
 	}
 	if (list->bytes >= PART_BYTES)
 		admin_pack_send(list, true);
-	return !list->failed && (list->query->limit == 0 || list->count < list->query->limit);
-}
-
-static void append_unmerged(void *ctx, Pxe__Lease *lease)
-{
-	struct list *list = ctx;
-
-	if (!lease_matches(list, lease))
-		return;
-	lease->host = host_of(list, lease);
-	append_object(list, &lease->base);
-	list->tail.unmerged++;
+	return !list->failed && !is_full(list);
 }
 
 bool admin_pack_alone(struct list *list)
 {
 	size_t count = admin_alone_count(list->alone), end = list->alone_at + ADMIN_PIECE_RECORDS;
 
+	if (is_full(list))
+		return false;
 	while (list->alone_at < count && list->alone_at < end && !list->failed) {
 		admin_alone_visit(list->alone, list->alone_at++, append_unmerged, list);
 		if (list->bytes >= PART_BYTES)

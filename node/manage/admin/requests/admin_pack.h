@@ -5,6 +5,7 @@
 
 #include "node/manage/admin/server/admin_cursor.h"
 #include "node/manage/admin/server/admin_impl.h"
+#include "node/manage/select/lease_search.h"
 #include "node/manage/select/selection.h"
 
 #define PART_BYTES         (256 * 1024)
@@ -36,8 +37,10 @@ struct list {
 	size_t sent_bytes;
 	struct admin_alone *alone; /* leases that this node gave alone; NULL: none */
 	size_t alone_at;           /* of those, the next to be looked at */
-	bool brief;                /* profiles without their texts */
-	bool readers;              /* versions of images with who reads from them */
+	ipaddr after_ip;           /* a page of leases has only higher addresses */
+	struct lease_search search;
+	bool brief;   /* profiles without their texts */
+	bool readers; /* versions of images with who reads from them */
 	bool failed;
 	struct selection *selection; /* NULL: the list has no filter */
 	bool is_selecting;

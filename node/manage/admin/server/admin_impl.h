@@ -472,6 +472,8 @@ void admin_long_drop(struct admin_pending *pending);
 struct admin_alone *admin_alone_new(const struct admin *admin, ipaddr only_ip, uint64_t now_ms);
 void admin_alone_free(struct admin_alone *alone);
 size_t admin_alone_count(const struct admin_alone *alone);
+/* The entries are in the order of their addresses. */
+ipaddr admin_alone_ip(const struct admin_alone *alone, size_t i);
 /* Returns true if the journal has a newer lease of the address. Call it for each lease of the state. */
 bool admin_alone_replaces(struct admin_alone *alone, const Pxe__Lease *stored);
 /* Afterwards, this visits entry i if it is a running lease that the state does not have. */

@@ -313,7 +313,7 @@ static bool applies_to(const struct api_route *route, const char *parameter)
 		return false;
 	if (strcmp(parameter, "group") == 0)
 		return route->kind == KIND(HOST);
-	return kind_of(route->kind)->columns != NULL ||
+	return kind_of(route->kind)->columns != NULL || route->kind == KIND(LEASE) ||
 	       (strcmp(parameter, "after") != 0 && strcmp(parameter, "limit") != 0);
 }
 
@@ -359,6 +359,9 @@ static json_t *parameters(const struct api_route *route, json_t *schemas)
 			param->help);
 	if (route->what == API_LIST && (route->kind == KIND(HOST) || route->kind == KIND(MACHINE)))
 		add_parameter(list, "query", "filter", text_type(), API_FILTER_HELP);
+	if (route->what == API_LIST && route->kind == KIND(LEASE))
+		add_parameter(list, "query", "filter", text_type(),
+			"a part of an address, a MAC address or a name, in any case");
 	if (api_route_has_form(route))
 		add_parameter(list, "query", "view",
 			json_pack("{s:s, s:[s]}", "type", "string", "enum", "form"),
