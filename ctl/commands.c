@@ -47,11 +47,12 @@ static const struct command own_commands[] = {
 		host_replace_commands, image_add_commands, image_commands, image_version_commands, \
 		import_commands, init_commands, join_commands, key_commands, lease_commands,       \
 		lease_import_commands, loaders_commands, machine_commands, node_commands,          \
-		object_commands, once_commands, option_commands, power_commands, profile_commands, \
-		profile_vars_commands, pull_commands, push_commands, recover_commands,             \
-		remove_commands, restore_commands, rollout_commands, secret_commands,              \
-		serve_commands, site_commands, status_commands, system_commands, top_commands,     \
-		upgrade_commands, webhook_commands
+		object_commands, once_commands, option_commands, page_commands, power_commands,    \
+		profile_commands, profile_vars_commands, pull_commands, push_commands,             \
+		recover_commands, remove_commands, restore_commands, rollout_commands,             \
+		secret_commands, serve_commands, site_commands, status_commands,                   \
+		system_add_commands, system_commands, top_commands, upgrade_commands,              \
+		webhook_commands
 typedef const struct command command_group[];
 extern command_group GROUPS;
 static const struct command *const groups[] = {own_commands, GROUPS};
@@ -68,8 +69,9 @@ static const struct {
 	{"watch", ""},
 	{"top", ""},
 	{"doctor", ""},
-	{"cluster", "create, init, adopt, token create, join, info, ca, set, upgrade, rotate-key, "
-		    "recover, known, serials-known"},
+	{"cluster",
+		"create, init, adopt, token create, join, page, info, ca, set, upgrade, rotate-key, "
+		"recover, known, serials-known"},
 	{"node", "list, remove, drain, undrain, set, step-down, promote, demote"},
 	{"subnet", OBJECT_VERBS},
 	{"pool", OBJECT_VERBS},
@@ -84,7 +86,7 @@ static const struct {
 	{"apply", ""},
 	{"export", ""},
 	{"import", "dnsmasq, dhcpd, kea"},
-	{"system", "list, check"},
+	{"system", "add, list, check"},
 	{"image", "push, add, list, show, tag, diff, pull, verify, gc, add-loaders, "
 		  "add-agent, remove"},
 	{"machine", "list, show, remove"},
@@ -106,11 +108,11 @@ static const struct command_topic topics[] = {
 	{"status", "quorum, nodes, pools and what needs attention"},
 	{"health, doctor", "find problems and suggest fixes"},
 	{"top, watch", "the cluster and its boots as they happen"},
-	{"cluster, node", "create a cluster, change it, add nodes"},
+	{"cluster, node", "create a cluster, add nodes, open the web page"},
 	{"subnet, pool", "networks, and the addresses that machines get"},
 	{"host, group", "declared machines and their shared settings"},
 	{"machine, lease", "machines that were seen, and their addresses"},
-	{"system, image, profile", "systems by name, boot files, and what boots"},
+	{"system, image, profile", "add a system, its files, and how it boots"},
 	{"boot, rollout", "what machines boot, and why; installations"},
 	{"secret", "passwords and tokens for one-time boots"},
 	{"apply, diff, validate, export", "keep the whole configuration in a file"},

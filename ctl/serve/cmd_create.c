@@ -35,6 +35,7 @@ struct create {
 	struct node_conf conf; /* of a new node, only the paths and ports are set */
 	bool is_resumed;
 	struct create_plan plan;
+	const char *gateway_advice; /* see serve_systems */
 	char *site_path, *unfinished_path;
 	json_t *tokens;
 };
@@ -105,6 +106,20 @@ static void create_warn_of_host(struct create *create)
 	host_check_warn(create->ctl, &check);
 }
 
+/* A system that is named gets the warning before the question. Files are recognised only after it. */
+static void create_warn_of_gateway(struct create *create)
+{
+	struct serve_systems systems = {.ctl = create->ctl,
+		.in = create->in,
+		.gateway_advice = "Otherwise, add --gateway ADDRESS"};
+
+	if (create->plan.is_proxy || create->plan.gateway != 0)
+		return;
+	serve_sources_warn_of_names(&systems);
+	if (systems.gateway_advice != NULL)
+		create->gateway_advice = "Otherwise, add a gateway to the site file, and apply it";
+}
+
 /* ---- the steps */
 
 static int create_write(struct create *create, const char *site)
@@ -148,7 +163,8 @@ static int create_check_cluster(const struct create *create)
 static int create_add_systems(const struct create *create)
 {
 	struct ctl *ctl = create->ctl;
-	struct serve_systems systems = {.ctl = ctl, .in = create->in};
+	struct serve_systems systems = {
+		.ctl = ctl, .in = create->in, .gateway_advice = create->gateway_advice};
 	int result =
 		serve_step_without_notes(ctl, create->in, COMMAND_WORDS("image", "add-loaders"));
 
@@ -251,6 +267,8 @@ static void create_report(const struct create *create, bool runs)
 		ctl_note(ctl,
 			"A witness on any small third host would also keep changes possible while one "
 			"server is down: pxectl cluster token create --witness");
+	ctl_next(ctl, "To add a system to boot:  sudo pxectl system add NAME|ISO|URL");
+	ctl_next(ctl, "To open the web page:     sudo pxectl cluster page");
 }
 
 static int create_run(struct create *create, const char *site)
@@ -286,6 +304,7 @@ static int create_confirm_and_run(struct create *create)
 	ctl->quiet = ctl->quiet && (ctl->yes || is_dry); /* a question needs its summary */
 	ctl_note(ctl, "%s", summary);
 	create_warn_of_host(create);
+	create_warn_of_gateway(create);
 	if (is_dry)
 		fputs(site, ctl->out);
 	else

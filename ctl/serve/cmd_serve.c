@@ -100,6 +100,8 @@ static int add_systems(const struct serve *serve, struct strbuf *summary)
 	struct serve_systems systems = {.ctl = serve->ctl, .in = serve->in};
 	int result = recipe_set_load(serve->ctl, NULL, &systems.recipes);
 
+	if (serve->network.has_range && serve_step_lacks_gateway(serve->ctl))
+		systems.gateway_advice = "Otherwise, add --gateway ADDRESS";
 	/* A kept node may have signed loaders, which the package's must not replace. */
 	if (result == CTL_OK && !serve_step_exists(serve->ctl, KIND(IMAGE), "ipxe"))
 		result = serve_step_without_notes(

@@ -75,11 +75,32 @@ static int add_named(struct serve_systems *systems, const char *name)
 	int result = named_open(systems->ctl, systems->in, name, CATALOG_INSTALLER, &named);
 
 	if (result == CTL_OK)
+		result = serve_system_check_name(systems, named.download->name);
+	if (result == CTL_OK)
 		result = named_fetch(&named);
 	if (result == CTL_OK)
 		result = serve_system_add_download(systems, named.file.path, named.list.origin);
 	named_close(&named, result);
 	return result;
+}
+
+void serve_sources_warn_of_names(struct serve_systems *systems)
+{
+	for (size_t i = 0; i < systems->in->arg_count; i++) {
+		const char *name = systems->in->args[i];
+		struct named named;
+
+		if (!catalog_is_name(name))
+			continue;
+		const int result =
+			named_open(systems->ctl, systems->in, name, CATALOG_INSTALLER, &named);
+		const struct recipe_set *set = &named.catalog.recipes;
+
+		for (size_t k = 0; result == CTL_OK && k < set->count; k++)
+			if (strcmp(set->recipes[k]->name, named.download->system) == 0)
+				serve_system_warn_of_gateway(systems, set->recipes[k], name);
+		named_close(&named, result);
+	}
 }
 
 /* ---- URLs */
@@ -145,6 +166,8 @@ static int locate(
 	decode_name(name);
 	*ret_path = mem_printf(
 		"%s/%.200s", directory, name[strspn(name, ".")] != '\0' ? name : "download");
+	if (result == CTL_OK && fnmatch("*.iso", name, FNM_CASEFOLD) == 0)
+		result = serve_system_check_name(systems, *ret_path);
 	free(directory);
 	free(url);
 	return result == CTL_OK ? download(systems->ctl, word, *ret_path) : result;
@@ -185,12 +208,12 @@ static int add_iso(struct serve_systems *systems, const char *path)
 	return serve_system_add(systems, &path, 1, false);
 }
 
-/* An ISO that cannot boot does not keep the rest of a collection from being served. */
+/* An ISO that cannot boot, or exists already, does not keep the rest of a collection from being added. */
 static int leave_out(const struct ctl *ctl, int result, const char *directory, const char *path)
 {
-	if (result != CTL_USAGE && result != CTL_NOT_FOUND)
+	if (result != CTL_USAGE && result != CTL_NOT_FOUND && result != CTL_CONFLICT)
 		return result;
-	fprintf(ctl->err, "warning: %s was left out\n", path + strlen(directory) + 1);
+	ctl_warn(ctl, NULL, NO_CODE, "%s was left out", path + strlen(directory) + 1);
 	return CTL_OK;
 }
 

@@ -84,6 +84,18 @@ bool serve_step_exists(struct ctl *ctl, Pxe__ObjectKind kind, const char *name)
 	return client_try_objects(ctl, kind, name, &list) == CTL_OK;
 }
 
+bool serve_step_lacks_gateway(struct ctl *ctl)
+{
+	const Pxe__ObjectList *list;
+
+	if (client_try_objects(ctl, KIND(SUBNET), NULL, &list) != CTL_OK)
+		return false;
+	for (size_t i = 0; i < list->n_subnets; i++)
+		if (list->subnets[i]->gateway_ip.len > 0)
+			return false;
+	return list->n_subnets > 0;
+}
+
 int serve_step_put(struct ctl *ctl, ProtobufCMessage *object)
 {
 	Pxe__Put put = PXE__PUT__INIT;

@@ -17,6 +17,8 @@ int serve_step_push(struct ctl *ctl, const char *image, struct image_file_at *fi
 	const Pxe__ImageOrigin *origin);
 /* False also if the node does not answer, which the next step reports. */
 bool serve_step_exists(struct ctl *ctl, Pxe__ObjectKind kind, const char *name);
+/* Does the cluster have subnets, but none with a gateway? */
+bool serve_step_lacks_gateway(struct ctl *ctl);
 /* Creates or replaces an object. Returns an exit code and prints the error. */
 int serve_step_put(struct ctl *ctl, ProtobufCMessage *object);
 

@@ -14,6 +14,8 @@
 #include "ctl/system/recipe_match.h"
 #include "proto/base/mem.h"
 #include "proto/codec/manifest.h"
+#include "proto/diag/codes/object.h"
+#include "proto/diag/codes/system.h"
 #include "proto/wording/event_text.h"
 
 #include <stdlib.h>
@@ -76,7 +78,8 @@ static bool is_taken(const struct serve_systems *all, const char *name)
 		if (strcmp(all->names[i].text, name) == 0)
 			return true;
 	return rule_is_builtin_profile(name) || manifest_name_is_taken(name) ||
-	       loader_image_find(name) != NULL || strcmp(name, SERVE_MENU_OLD_PROFILE) == 0;
+	       loader_image_find(name) != NULL || strcmp(name, SERVE_MENU_OLD_PROFILE) == 0 ||
+	       (all->keeps_objects && strcmp(name, IMAGE_TFTP_ROOT) == 0);
 }
 
 /* The unattended item of an earlier run stays only while it is asked for. */
@@ -86,8 +89,8 @@ static int remove_unattended(const struct system *system)
 	char *profile = mem_printf("%s" UNATTENDED_SUFFIX, system->name.text);
 	int result = CTL_OK;
 
-	if (!command_flag(all->in, "unattended") && !is_taken(all, profile) &&
-		serve_step_exists(all->ctl, KIND(PROFILE), profile))
+	if (!all->keeps_objects && !command_flag(all->in, "unattended") &&
+		!is_taken(all, profile) && serve_step_exists(all->ctl, KIND(PROFILE), profile))
 		result = serve_step(
 			all->ctl, all->in, COMMAND_WORDS("profile", "remove", profile, "--yes"));
 	free(profile);
@@ -96,15 +99,16 @@ static int remove_unattended(const struct system *system)
 
 /* Names keep only the ASCII part of a file's name, so different files of two runs may get the same.
  * The title tells them apart. */
-static bool is_kept_for_other_file(const struct system *system, const char *name)
+static bool is_kept_for_other_file(
+	const struct serve_systems *all, const char *path, const char *name)
 {
-	const char *file = basename(system->path), *at = file;
+	const char *file = basename(path), *at = file;
 	const Pxe__ObjectList *list;
 
 	while (*at != '\0' && (unsigned char)*at < 0x80)
 		at++;
-	if (*at == '\0' ||
-		client_try_objects(system->all->ctl, KIND(PROFILE), name, &list) != CTL_OK ||
+	if (*at == '\0' || all->name != NULL ||
+		client_try_objects(all->ctl, KIND(PROFILE), name, &list) != CTL_OK ||
 		list->n_profiles == 0)
 		return false;
 	const char *title = list->profiles[0]->title;
@@ -115,23 +119,54 @@ static bool is_kept_for_other_file(const struct system *system, const char *name
 	       (strncmp(title, clean, bytes) != 0 || (title[bytes] != '\0' && title[bytes] != ' '));
 }
 
-/* Chooses the name of the image and the profile. */
-static int push(struct system *system, struct image_file_at *files, size_t count)
+/* The name of the image and the profile. */
+static struct serve_name choose_name(const struct serve_systems *all, const char *path)
 {
-	struct serve_name name;
-	char stem[SERVE_FILE_STEM_BYTES];
+	struct serve_name name = {0};
+	char of_file[SERVE_FILE_STEM_BYTES];
+	const char *stem = all->name != NULL ? all->name : of_file;
 
-	serve_file_stem(system->path, stem);
+	serve_file_stem(path, of_file);
 	snprintf(name.text, sizeof name.text, "%s", stem);
 	for (unsigned number = 2;
-		is_taken(system->all, name.text) || is_kept_for_other_file(system, name.text);
-		number++)
-		snprintf(name.text, sizeof name.text, "%s-%u", stem, number);
-	system->name = name;
-	int result = remove_unattended(system);
+		is_taken(all, name.text) || is_kept_for_other_file(all, path, name.text); number++)
+		snprintf(name.text, sizeof name.text, "%.50s-%u", stem, number);
+	return name;
+}
 
+int serve_system_check_name(const struct serve_systems *systems, const char *path)
+{
+	static const Pxe__ObjectKind kinds[] = {KIND(PROFILE), KIND(IMAGE)};
+	const Pxe__ObjectList *list;
+
+	if (!systems->keeps_objects || command_flag(systems->in, "replace"))
+		return CTL_OK;
+	const struct serve_name name = choose_name(systems, path);
+
+	for (size_t i = 0; i < ARRAY_COUNT(kinds); i++) {
+		const int result = client_try_objects(systems->ctl, kinds[i], name.text, &list);
+
+		if (result == CTL_OK)
+			return ctl_fail_as(systems->ctl, CTL_CONFLICT,
+				diag_field("name", CODE_ONLY(object_exists)),
+				"%s %s already exists. Choose another --name, or update it with --replace",
+				kind_noun(kinds[i]), name.text);
+		if (result != CTL_NOT_FOUND)
+			return client_report(systems->ctl, result);
+	}
+	return CTL_OK;
+}
+
+static int push(struct system *system, struct image_file_at *files, size_t count)
+{
+	struct serve_systems *all = system->all;
+	int result = serve_system_check_name(all, system->path);
+
+	system->name = choose_name(all, system->path);
+	if (result == CTL_OK)
+		result = remove_unattended(system);
 	return result == CTL_OK
-		       ? serve_step_push(system->all->ctl, name.text, files, count, system->origin)
+		       ? serve_step_push(all->ctl, system->name.text, files, count, system->origin)
 		       : result;
 }
 
@@ -170,6 +205,24 @@ static void describe(const struct recipe_match *match, char *ret_text, size_t te
 		strbuf_printf(&out, " (release %s)", match->release);
 }
 
+void serve_system_warn_of_gateway(
+	struct serve_systems *systems, const struct recipe *recipe, const char *name)
+{
+	size_t iterator = 0;
+	const char *var;
+
+	if (systems->gateway_advice == NULL || recipe->online == NULL)
+		return;
+	while ((var = command_next(systems->in, "var", &iterator)) != NULL)
+		if (strncmp(var, recipe->online, strlen(recipe->online)) == 0 &&
+			var[strlen(recipe->online)] == '=')
+			return;
+	ctl_caution(systems->ctl, CODE_ONLY(recipe_needs_gateway),
+		"%s downloads its packages from the internet, but machines get no gateway, so it needs a mirror in their network. %s",
+		name, systems->gateway_advice);
+	systems->gateway_advice = NULL;
+}
+
 static int add_recognised(struct system *system, const struct recipe_match *match)
 {
 	const struct ctl *ctl = system->all->ctl;
@@ -197,6 +250,8 @@ static int add_recognised(struct system *system, const struct recipe_match *matc
 	if (result == CTL_OK && recipe->has_unattended &&
 		command_flag(system->all->in, "unattended"))
 		result = add_os(system, true);
+	if (result == CTL_OK)
+		serve_system_warn_of_gateway(system->all, recipe, basename(system->path));
 	return result;
 }
 
@@ -430,7 +485,7 @@ static int set_titles(struct system *system)
 		strbuf_printf(&out, " [%s]", system->name.text);
 	result = serve_menu_set_title(all->ctl, system->name.text, title);
 	unattended = mem_printf("%s" UNATTENDED_SUFFIX, system->name.text);
-	if (result == CTL_OK && !is_taken(all, unattended))
+	if (result == CTL_OK && !all->keeps_objects && !is_taken(all, unattended))
 		result = serve_menu_set_title(all->ctl, unattended, title);
 	free(unattended);
 	return result;
@@ -440,7 +495,8 @@ static int set_titles(struct system *system)
 static int add_sources(struct system system, const char *const *sources, size_t count)
 {
 	struct serve_systems *systems = system.all;
-	int result = CTL_OK;
+	/* This saves unpacking a system that would be refused. Loose files are named after their kernel. */
+	int result = system.is_loose ? CTL_OK : serve_system_check_name(systems, system.path);
 
 	for (size_t i = 0; i < count && result == CTL_OK; i++)
 		result = image_set_add(systems->ctl, &system.set, sources[i],

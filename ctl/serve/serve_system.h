@@ -1,4 +1,4 @@
-/* ctl/serve/serve_system.h: an image and a profile for one system that `pxectl serve` was given.
+/* ctl/serve/serve_system.h: an image and a profile for one system that a command was given.
  * Every host on the segment can read an image, so files are pushed only if they can be booted. */
 #ifndef CTL_SERVE_SERVE_SYSTEM_H
 #define CTL_SERVE_SERVE_SYSTEM_H
@@ -18,7 +18,19 @@ struct serve_systems {
 	struct recipe_set recipes;
 	struct serve_name *names; /* of the profiles that were added; heap */
 	size_t count;
+	const char *name; /* instead of a file's; may be NULL */
+	/* The cluster has the operator's own objects: no image or profile is removed, and one is replaced only
+	 * with --replace. */
+	bool keeps_objects;
+	/* If machines get no gateway, how to set one; otherwise NULL. Its warning resets it. */
+	const char *gateway_advice;
 };
+
+/* Fails with CTL_CONFLICT if a system from this file would replace an object that must be kept. */
+int serve_system_check_name(const struct serve_systems *systems, const char *path);
+/* Warns once if the system needs the internet, which machines cannot reach. */
+void serve_system_warn_of_gateway(
+	struct serve_systems *systems, const struct recipe *recipe, const char *name);
 
 /* `paths` is one ISO; with `is_loose`, single files that belong together.
  * Returns an exit code and prints the error. */

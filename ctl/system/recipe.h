@@ -105,6 +105,8 @@ struct recipe {
 	size_t var_count;
 
 	const char *note, *remedy, *obtain, *memory, *tried_text;
+	const char
+		*online; /* the variable that replaces a server on the internet, if it needs one */
 	uint32_t memory_mib; /* `memory` as a number; 0 if it is absent or not a size */
 	enum recipe_tried tried;
 	bool is_harmless; /* erases: no */

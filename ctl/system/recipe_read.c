@@ -328,6 +328,7 @@ static void read_boot(struct reader *reader, const struct yaml_node *root)
 	recipe->note = read_expandable(reader, root, "note");
 	recipe->obtain = recipe_yaml_text(yaml, root, "obtain");
 	recipe->memory = recipe_yaml_text(yaml, root, "memory");
+	recipe->online = recipe_yaml_text(yaml, root, "online");
 	recipe->memory_mib = mib_of(recipe->memory);
 	recipe->is_harmless = recipe_yaml_choice(yaml, root, "erases", WORDS("unknown", "no")) == 1;
 	recipe->tried = (enum recipe_tried)recipe_yaml_choice(
@@ -346,7 +347,7 @@ static void read_root(struct reader *reader, const struct yaml_node *root)
 			"initrd", "loaders", "chain", "secure_boot", "shim", "iso", "files",
 			"values", "args", "nfs_args", "templates", "seed", "unattended", "secrets",
 			"vars", "note", "remedy", "obtain", "memory", "erases", "tried",
-			"tried_text", "sources"));
+			"tried_text", "online", "sources"));
 	recipe->title = recipe_yaml_need(yaml, root, "title");
 	recipe->names = recipe_yaml_texts(yaml, root, "names");
 	recipe->sources = recipe_yaml_texts(yaml, root, "sources");

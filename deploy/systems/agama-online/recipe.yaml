@@ -36,6 +36,7 @@ note: >-
   product=SLES and registration_code. If Agama waits for the answer to a question, the
   installation fails at its time limit.
 memory: 3G
+online: repo_url
 tried: answers
 tried_text: "jsonnet evaluates the profile, and its scripts ran in a chroot, also with secrets and a made-up journal. The installer did not run."
 sources:

@@ -31,6 +31,7 @@ note: >-
   The repository must be that of the archive's release, which the archive does not state.
   Name the release (add-os alpine-3.22) or set the variable repo; the default is latest-stable.
 memory: 512M
+online: repo
 tried: not
 tried_text: "Only recognition and URLs were tested, with placeholder files."
 sources:

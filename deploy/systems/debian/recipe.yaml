@@ -61,7 +61,8 @@ obtain: >-
   Debian: apt install debian-installer-@{release}-netboot-amd64, then
   pxectl image push debian-@{release} /usr/lib/debian-installer/images/@{release}/amd64/text
 memory: 1G
-tried: whole
+online: mirror
+tried: start
 tried_text: >-
   Debian 12 was installed in QEMU up to the SSH login, under BIOS and UEFI. Stand-ins replaced the
   partitioner, grub-installer and finish-install; clock and time zone were not set. An installation

@@ -45,6 +45,14 @@ static const struct task_kind kinds[] = {
 	{"recipes", "profile add-os --list --output=json", "list recipes and their variables, as JSON", .members = {
 		OPTION("image", TASK_TEXT, "image", "only the recipe that recognises this image")}},
 	{"systems", "system list --output=json", "list the systems that can be named, as JSON", .members = {{0}}},
+	{"system-add", "system add", "add an image and a profile for each system; installers are interactive", .uses_disk = true, .members = {
+		OPTION("sources", TASK_SOURCES, NULL, "http or https URLs, or names of systems, such as debian:13"),
+		OPTION("upload", TASK_FILE, NULL, "the id of a complete upload of an ISO, an archive or a kernel"),
+		OPTION("name", TASK_TEXT, "name", "of the image and the profile"),
+		OPTION("replace", TASK_FLAG, "replace", "replace an image and a profile of that name"),
+		OPTION("args", TASK_TEXT, "args", "additional kernel arguments"),
+		OPTION("vars", TASK_MAP, "var", "variables for kernel arguments"),
+		MIRROR}},
 	{"profile-vars", "profile vars --output=json", "list the variables and secrets of a profile, as JSON", .members = {
 		ARGUMENT("name", TASK_TEXT, "the profile")}},
 	{"profile-add-os", "profile add-os", "add a profile for the system in an image", .uses_disk = true, .members = {
@@ -172,6 +180,19 @@ static bool is_web_url(const char *text)
 	       (strncasecmp(text, "http://", 7) == 0 || strncasecmp(text, "https://", 8) == 0);
 }
 
+static bool is_source(const json_t *value)
+{
+	return is_web_url(json_string_value(value)) || system_name_is(json_string_value(value));
+}
+
+static bool is_source_list(const json_t *value)
+{
+	for (size_t i = 0; i < json_array_size(value); i++)
+		if (!is_source(json_array_get(value, i)))
+			return false;
+	return is_list(value);
+}
+
 /* A task that takes a name runs in an empty directory, where only "." and ".." exist. */
 static bool is_name(const char *text)
 {
@@ -192,14 +213,13 @@ static const char *expected(const struct task_member *member, json_t *value)
 		return is_map(value) ? NULL : "an object of strings, without '=' in its names";
 	case TASK_URL: return is_web_url(json_string_value(value)) ? NULL : "an http or https URL";
 	case TASK_SOURCE:
-		return is_web_url(json_string_value(value)) ||
-				       system_name_is(json_string_value(value))
-			       ? NULL
-			       : "an http or https URL, or a system's name";
+		return is_source(value) ? NULL : "an http or https URL, or a system's name";
+	case TASK_SOURCES: return is_source_list(value) ? NULL : "an array of URLs or names";
 	case TASK_NAME: return is_name(json_string_value(value)) ? NULL : "a name, not a path";
 	case TASK_TEXT:
 	case TASK_SETTING:
 	case TASK_IMAGE:
+	case TASK_FILE:
 	case TASK_TABLE: break;
 	}
 	return json_is_string(value) ? NULL : "a string";

@@ -12,7 +12,7 @@
 #include <jansson.h>
 #include <stdbool.h>
 
-#define TASK_KINDS       20
+#define TASK_KINDS       21
 #define TASK_MEMBERS_MAX 17
 #define TASK_LIST_MAX    4096
 
@@ -24,10 +24,12 @@ enum task_type {
 	TASK_MAP,     /* of strings, passed as NAME=VALUE */
 	TASK_URL,     /* http or https */
 	TASK_SOURCE,  /* such a URL, or the name of a system */
+	TASK_SOURCES, /* a list of those */
 	TASK_NAME,    /* of an object or a system, where pxectl would also accept a path */
 	TASK_SETTING, /* a text, passed as the argument MEMBER=TEXT */
 	TASK_IMAGE,   /* the id of an upload, passed as a file: URL */
-	TASK_TABLE,   /* the id of an upload of CSV, passed by its name */
+	TASK_FILE,    /* the id of an upload, passed by its name */
+	TASK_TABLE,   /* the same for CSV */
 };
 
 struct task_member {

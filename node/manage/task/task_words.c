@@ -64,6 +64,7 @@ static void add_member(struct task_words *words, const struct task_member *membe
 			task_words_add(words, mem_strndup(prefix, strcspn(prefix, "=")));
 		break;
 	case TASK_LIST:
+	case TASK_SOURCES:
 		for (size_t i = 0; i < json_array_size(value); i++)
 			task_words_add(words, mem_printf("%s%s", prefix,
 						      json_string_value(json_array_get(value, i))));
@@ -76,6 +77,7 @@ static void add_member(struct task_words *words, const struct task_member *membe
 		}
 		break;
 	case TASK_IMAGE:
+	case TASK_FILE:
 	case TASK_TABLE:
 		assert(upload != NULL);
 		task_words_add(words,

@@ -297,7 +297,7 @@ static void set_subject(struct task *task, const struct task_order *order)
 		json_string_value(json_is_array(value) ? json_array_get(value, 0) : value);
 	struct strbuf subject = strbuf_over(task->subject, sizeof task->subject);
 
-	if (member->type == TASK_TABLE)
+	if (member->type == TASK_TABLE || value == NULL)
 		text = order->upload != NULL ? order->upload->file : NULL;
 	if (text != NULL)
 		strbuf_add(&subject, text);

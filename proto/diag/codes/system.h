@@ -31,6 +31,8 @@ DIAG_VARIANT(recipe_needs_iso, url,
 	". Push the ISO (pxectl image push %.*s FILE.iso) and repeat this command with "
 	"--replace, or name its URL: pxectl profile set %s --var iso_url=URL");
 DIAG_CODE(recipe_note, "The recipe has a note.", " %s", "");
+DIAG_CODE(recipe_needs_gateway, "The system downloads its packages, but machines get no gateway.",
+	"", "");
 DIAG_CODE(recipe_values, "Profiles contain values from an earlier version of the medium.",
 	": pxectl profile add-os NAME --replace", "");
 DIAG_CODE(recipe_by_nfs, "The system can be copied by NFS, which needs less memory.",

@@ -134,19 +134,19 @@ def replacing(operator):
 
 def choose_boot(operator):
     for name in ("rescue", "rescue-new"):
-        make_tree(operator.home / name, {"vmlinuz": name.encode(), "initrd.img": b"initrd"})
+        make_tree(operator.home / name, {"vmlinuz": b"MZ" + name.encode(), "initrd.img": b"070701"})  # `system add` goes by the content
     n07, dell = operator.machine(N07), operator.machine("d4:be:d9:00:10:01")
     operator.follow("boot explain")
-    assert n07.boot().kernel == b"rescue"
+    assert n07.boot().kernel == b"MZrescue"
     operator.follow("boot once")
-    assert n07.boot().kernel == b"rescue"
+    assert n07.boot().kernel == b"MZrescue"
     n07.start_system()
     operator.run("pxectl boot show n07 --wait")
     operator.follow("rescue-new")
     assert re.search(r"profile +local +host n07", operator.run("pxectl boot explain n07"))
-    assert dell.boot().kernel == b"rescue-new"
+    assert dell.boot().kernel == b"MZrescue-new"
     operator.follow()
-    assert dell.boot().kernel == b"rescue"
+    assert dell.boot().kernel == b"MZrescue"
 
 
 def site_file(operator):
@@ -196,7 +196,7 @@ def special_boots(operator):
 
 
 def web_page(operator):
-    token = re.search(r"pxe1\.\w+", operator.follow("key add"))[0]
+    token = re.search(r"pxe1\.\w+", operator.follow("cluster page"))[0]
     operator.follow()
     curl = f"curl -fsS --noproxy '*' --cacert lab-ca.pem -H 'Authorization: Bearer {token}' https://10.20.2.1:7443/"
     wait_for("the page", lambda: "<html" in typed(operator.node, curl).stdout)

@@ -70,7 +70,10 @@ def follow_the_readme(lab, tmp_path):
         if " join " in command:
             command = re.sub(r"pxe1\.\w+\.\.\.", tokens.pop(0), command)
         # A directory replaces the download.
+        command = command.replace("./rescue.iso", "./debian12 --name rescue")
         done = typed(nodes[name], command.replace("debian:13", "./debian12 --args console=ttyS0 --name lab --yes"), tmp_path)
+        if not re.search(" cluster (create|join) ", command):
+            continue
         tokens += re.findall(r"cluster join (\S+)", done.stdout)
         nodes[name].start()
         lab.wait_voters(nodes["pxe1"], [nodes[name]])

@@ -43,6 +43,7 @@ static json_t *type_schema(enum task_type type)
 	case TASK_FLAG: return json_pack("{s:s}", "type", "boolean");
 	case TASK_NUMBER: return json_pack("{s:s, s:i}", "type", "integer", "minimum", 0);
 	case TASK_LIST:
+	case TASK_SOURCES:
 		return json_pack("{s:s, s:{s:s}}", "type", "array", "items", "type", "string");
 	case TASK_MAP:
 		return json_pack("{s:s, s:{s:s}}", "type", "object", "additionalProperties", "type",
@@ -53,6 +54,7 @@ static json_t *type_schema(enum task_type type)
 	case TASK_NAME:
 	case TASK_SETTING:
 	case TASK_IMAGE:
+	case TASK_FILE:
 	case TASK_TABLE: break;
 	}
 	return json_pack("{s:s}", "type", "string");

@@ -291,6 +291,7 @@ json_t *api_spec_result(void)
 		{"recipes", "array", "of recipes; empty if none recognises the image", recipe},
 		{"vars", "array", "of profile-vars", profile_variable},
 		{"secrets", "array", "of profile-vars: the names of those that the profile uses", text},
+		{"profiles", "array", "that system-add has made", text},
 		{"systems", "array", "of systems", named_system},
 		{"system", "object", "that a recipe has recognised in a new image", recognised_system},
 		{"error_count", "integer", "of a table, including the errors that are not listed", NULL},
