@@ -37,6 +37,7 @@ addEventListener("hashchange", () => {
 	draw();
 	readStory();
 	soon.audit();
+	soon.leases(true);
 	soon.rollouts();
 });
 for (const kind of ["click", "focusin", "keydown"])

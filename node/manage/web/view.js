@@ -15,6 +15,7 @@ import {drawRollouts} from "./hosts/rollouts.js";
 import {drawImages, imageLink, imageState} from "./images/images.js";
 import {addLoadersButton, lacksIpxe, loaderImages, systemImages} from "./images/loaders.js";
 import {versionOf} from "./images/versions.js";
+import {drawLeases} from "./leases.js";
 import {drawFoundMachines, drawMachines} from "./machines/list.js";
 import {viewHash} from "./machines/list_view.js";
 import {listing} from "./machines/listing.js";
@@ -53,7 +54,8 @@ export const matches = (...texts) => !seen.find || texts.some((text) => text && 
 
 /* ---- the head */
 
-export const TABS = new Map([["overview", drawOverview], ["machines", drawMachines], ["installations", () => [drawRollouts(), drawInstallations()]], ["groups", () => drawObjects("groups")],
+export const TABS = new Map([["overview", drawOverview], ["machines", drawMachines], ["leases", drawLeases],
+	["installations", () => [drawRollouts(), drawInstallations()]], ["groups", () => drawObjects("groups")],
 	["subnets", () => [...["subnets", "pools"].map(drawObjects), drawService()]], ["profiles", () => drawObjects("profiles")], ["images", drawImages], ["audit", drawAudit]]);
 
 /** @param {string} tab */
@@ -80,6 +82,7 @@ function drawBar() {
 				seen.findIp = canonical(seen.find);
 				seen.findMacs = macSpellings(seen.find);
 				soon.machines(true);
+				soon.leases(true);
 				draw();
 			}}),
 		h("button", {key: "leave", onclick: leave, title: "Forget the token in this tab"}, "Sign out"));

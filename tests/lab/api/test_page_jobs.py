@@ -281,7 +281,7 @@ def test_a_system_is_added_by_its_name(healthy, node, client, user):
     with running(healthy.nodes[2], 8000, "busybox", "httpd", "-f", "-p", "8000", "-h", client.dir / mirror.base("fedora:45")):
         user.click("#images")
         for kind, image in (("", "fedora-45-arm64"), ("disk", "fedora-45-arm64-disk")):
-            user.click("Add a system")
+            user.click("Add by name")
             user.fill({"system": "fedora:45:arm64", "kind": kind, "mirror": f"http://{healthy.nodes[2].ip}:8000"})
             user.picture("system")
             user.click("Add")

@@ -15,6 +15,7 @@ import {baseNameOf, contentOf, withoutCredentials} from "./content.js";
 import {agentButton} from "./disk.js";
 import {addLoadersButton, drawImageUse, imageUse, lacksIpxe, loaderImages, loaderPurpose, systemImages} from "./loaders.js";
 import {profileQuestion} from "./recipe.js";
+import {addSystemQuestion} from "./system.js";
 import {versionNamed, versionOf} from "./versions.js";
 
 /** The form values that each image was added with in this tab, so that it can be added again. Passwords are not kept.
@@ -99,7 +100,7 @@ async function systemQuestion(values = {}) {
 		{name: "name", shape: "text", help: "If empty, the image is named after the system."},
 		{name: "mirror", shape: "text", help: "Optional: the URL of a copy of the publisher's files."}];
 	return {
-		title: "Add a system", text: "The node downloads it, and verifies it against its publisher's checksums.", fields, values,
+		title: "Add an image by name", text: "The node downloads it, and verifies it against its publisher's checksums.", fields, values,
 		yes: (draft) => (exists(draft) ? "Update" : "Add"),
 		body: (draft) => [drawFields(fields.map((field) => (field.name === "name" ? {...field, default: nameOf(draft)} : field)), draft),
 			downloadOf(draft)?.signed === false && h("p.soft", {}, "The publisher does not sign these checksums, so only HTTPS protects them."),
@@ -162,7 +163,8 @@ export function drawImages() {
 		return rows.length > 0 ? drawTable(id, imageColumns(id === "loader-rows"), rows, (image) => image.name) : drawEmpty(seen.images && all, hint);
 	};
 	return [drawSection("Images", seen.images && h("span.soft", {}, systemImages().length),
-		[agentButton(), act("operator", "Add a system", () => systemQuestion()), act("operator", "Add by URL", () => imageQuestion(true)), act("operator", "Upload an image", () => imageQuestion(false), ".main")],
+		[agentButton(), act("operator", "Add by name", () => systemQuestion()), act("operator", "Add by URL", () => imageQuestion(true)),
+			act("operator", "Upload an image", () => imageQuestion(false)), act("operator", "Add a system", () => addSystemQuestion(), ".main")],
 		drawRows("images-rows", systemImages(), "There are no images of systems yet.")),
 	drawSection("Boot loaders", h("span.soft", {}, "Machines load these first, to start a system."), addLoadersButton(),
 		lacksIpxe() && h("p.caution", {key: "missing"}, "The image ipxe is missing, so profiles without another boot loader cannot boot."),

@@ -9,6 +9,7 @@ import {readObjects} from "../forms/objects.js";
 import {say} from "../forms/question.js";
 import {isAwaited} from "../hosts/installations.js";
 import {isMoving, readRollouts, rollouts} from "../hosts/rollouts.js";
+import {readLeases} from "../leases.js";
 import {readMachines} from "../machines/listing.js";
 import {resumeTasks} from "../tasks/work.js";
 import {draw, nowMs, seen} from "../view.js";
@@ -151,6 +152,7 @@ export const soon = {
 	boots: gentle(readBoots, 700, 10000),
 	bootNames: gentle(readBootNames, 5000, 60000),
 	machines: gentle(readMachines, 1000, 60000),
+	leases: gentle(readLeases, 3000, 60000),
 	images: gentle(readImages, 2000, 60000),
 	story: gentle(readStory, 1500, 10000),
 	once: gentle(readOnce, 1000, 10000),
@@ -177,6 +179,7 @@ function onEvent(kind, event) {
 		soon.status();
 	if (kind === "change") {
 		soon.machines();
+		soon.leases();
 		soon.story();
 		soon.bootNames();
 		soon.images();
@@ -188,6 +191,7 @@ function onEvent(kind, event) {
 	if (kind !== "machine" && kind !== "power")
 		return;
 	soon.boots();
+	soon.leases();
 	soon.activity();
 	if (event.kind === "EVENT_BOOT_ONCE" || event.kind === "EVENT_PHONE_HOME")
 		soon.once();

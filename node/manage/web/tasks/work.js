@@ -39,7 +39,7 @@ const PART_BYTES = 4 << 20, PART_MS = 120000, PATIENCE_MS = 60000, NOTICE_MS = 6
 /** @type {Set<Work>} */
 const works = new Set();
 let workCount = 0;
-const BACKGROUND_TASKS = /^(image-|boot-|power-|host-remove)/;
+const BACKGROUND_TASKS = /^(image-|system-add|boot-|power-|host-remove)/;
 
 /** @param {Work} work @returns {Remark[]} */
 const remarksOfWork = (work) => (work.result ? remarksOf(work.result) : work.remarks || []);
