@@ -244,7 +244,7 @@ def test_hosts_are_listed_in_pages_and_by_group(healthy, tools):
     pages = [names(f"group=paged&limit=2&consistent&after={after}") for after in ("", "p1", "p10", "p2")]
     assert pages == [["P3", "p1"], ["p1-a", "p10"], ["p2"], []]
     assert names("name=p1*&after=p1-b") == ["p10", "p11"]
-    assert [viewer.curl(node, path)[0] for path in ("/hosts?group=missing", "/pools?group=paged", "/leases?limit=1")] == [404, 400, 400]
+    assert [viewer.curl(node, path)[0] for path in ("/hosts?group=missing", "/pools?group=paged", "/leases?after=x")] == [404, 400, 400]
 
 
 @pytest.mark.full
@@ -490,3 +490,20 @@ def test_the_examples_of_its_page_run_as_they_stand(healthy, tmp_path):
         assert done.returncode in (0, 28) and '"error"' not in done.stdout, (command, done)
         if "curl" in command:
             assert done.stdout.startswith(("{", "retry:")), (command, done)
+
+
+@pytest.mark.full
+def test_pages_of_leases_include_those_that_an_isolated_node_has_granted(healthy, tools):
+    node, viewer, others = healthy.nodes[0], tools["viewer"], healthy.nodes[1:]
+    file = healthy.dir / "paged.leases"
+    file.write_text("".join(f"0 52:54:00:6f:01:{n:02x} 10.77.0.{n} * *\n" for n in (20, 250)))
+    node.pxectl("lease", "import", "--from", "dnsmasq", file)
+    for other in others:
+        other.kill()
+    wait_for("the loss of the quorum", lambda: viewer.get(node, "/leases")["stale"])
+    alone = wait_for("a fallback lease", healthy.client("alone", "52:54:00:6f:01:01").udhcpc)["ip"]
+    paged = [""]
+    while page := viewer.get(node, f"/leases?limit=1&after={paged[-1]}")["leases"]:
+        paged += [lease["ip"] for lease in page]
+    listed = [lease["ip"] for lease in viewer.get(node, "/leases")["leases"]]
+    assert paged[1:] == sorted(listed, key=lambda ip: int(ip.split(".")[3])) and alone in paged[:-1]

@@ -72,7 +72,7 @@ def test_all_lists_select_the_same_hosts(rack, tools):  # noqa: F811
     for path in ("/hosts", "/machines", "/resolved-hosts", "/prometheus/targets", "/inventory"):
         for query, status in (("", 400), ("+", 400), ("r1&filter=r2", 400), ("phase!=faild", 400), ("profile!=usaul", 404), ("first+10.29.0.8", 404)):
             assert tool.curl(rack, f"{path}?filter={query}")[0] == status, (path, query)
-    assert tool.curl(rack, "/leases?filter=r1")[0] == tool.curl(rack, "/inventory?sort=nmae")[0] == 400
+    assert tool.curl(rack, "/pools?filter=r1")[0] == tool.curl(rack, "/inventory?sort=nmae")[0] == 400
     assert [host["name"] for host in tool.get(rack, "/hosts?filter=@rack&after=r12&limit=2")["hosts"]] == ["r2", "r3"]
     page = tool.get(rack, "/inventory?filter=@rack&offset=1&limit=9&counts=locked")
     assert ([row["name"] for row in page["rows"]], page["total"]) == ([f"r{number}" for number in range(2, 11)], 12)
