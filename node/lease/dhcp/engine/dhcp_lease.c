@@ -53,12 +53,13 @@ static bool find_known_binding(const struct dhcp_step *step, struct lease *ret_l
 	return true;
 }
 
-/* Does the machine call itself otherwise than before, where names go to DNS? */
+/* A system requests the lease that its firmware got a moment ago, and is the first to send a name. Unless
+ * DNS needs that name, a retransmission skips the commit, because the other nodes' disks may have stalled. */
 static bool has_new_name(const struct dhcp_step *step, const struct lease *lease)
 {
 	const Pxe__Settings *settings = model_settings(step->view->model);
 	const char *name = step->request->hostname;
-	return msg_publishes_names(settings) && rule_is_name(name) &&
+	return (!step->is_repeat || msg_publishes_names(settings)) && rule_is_name(name) &&
 	       strcmp(name, lease->hostname) != 0;
 }
 

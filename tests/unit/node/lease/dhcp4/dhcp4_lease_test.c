@@ -60,6 +60,21 @@ static void request_repeated_in_the_first_quarter_is_acked_without_the_log(void 
 	assert_int_equal(rig_u32(rig, DHCP4_LEASE_SECONDS), RIG_LEASE_S);
 }
 
+static void a_new_name_is_committed_but_a_retransmission_does_not_wait(void **state)
+{
+	struct rig *rig = *state;
+	struct ask ask = {.type = DHCP4_REQUEST, .client = 1, .server = RIG_SERVER_IP};
+	ask.requested = rig_lease(rig, 1);
+	ask_text(&ask, DHCP4_HOST_NAME, "n07");
+	rig_pass(rig, 2000);
+	ask.xid = 6;
+	rig_send(rig, &ask);
+	assert_true(rig->effects.has_proposal);
+	rig_pass(rig, 2000);
+	rig_send(rig, &ask);
+	rig_expect_reply(rig, DHCP4_ACK);
+}
+
 /* Else DNS would not hear of it before the lease is renewed. */
 static void a_new_name_goes_to_the_log_where_names_go_to_dns(void **state)
 {
@@ -71,9 +86,6 @@ static void a_new_name_goes_to_the_log_where_names_go_to_dns(void **state)
 	ask.requested = rig_lease(rig, 1);
 	ask_text(&ask, DHCP4_HOST_NAME, "n07");
 	rig_pass(rig, 2000);
-	ask.xid = 6;
-	rig_send(rig, &ask);
-	assert_false(rig->effects.has_proposal);
 	settings.dns_update_ip = (ProtobufCBinaryData){4, server_ip};
 	put.object_case = PXE__PUT__OBJECT_SETTINGS;
 	put.settings = &settings;
@@ -282,6 +294,7 @@ int main(void)
 		TEST(selecting_binds_through_the_log),
 		TEST(selecting_another_server_gets_silence),
 		TEST(request_repeated_in_the_first_quarter_is_acked_without_the_log),
+		TEST(a_new_name_is_committed_but_a_retransmission_does_not_wait),
 		TEST(a_new_name_goes_to_the_log_where_names_go_to_dns),
 		TEST(request_in_the_first_quarter_needs_fresh_state),
 		TEST(ack_counts_from_the_arrival_of_the_request),
