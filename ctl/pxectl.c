@@ -1,4 +1,5 @@
 /* pxectl: parses the command line and runs the command. */
+#include "ctl/boot/host_words.h"
 #include "ctl/cli/var_file.h"
 #include "ctl/client/client.h"
 #include "ctl/commands.h"
@@ -63,6 +64,8 @@ int main(int argc, char **argv)
 		result = opened;
 	if (result == CTL_OK && !in.help)
 		result = var_file_expand(&ctl, &in, &arguments);
+	if (result == CTL_OK && !in.help)
+		result = host_words_expand(&ctl, &in, &arguments);
 	if (result == CTL_OK && in.help)
 		commands_help(&ctl, in.args[0], in.command);
 	else if (result == CTL_OK)

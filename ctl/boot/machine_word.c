@@ -200,21 +200,29 @@ bool machine_word_warn_unknown(struct ctl *ctl, const char *word)
 	return true;
 }
 
-/* Of the machines that are bound to a host without a MAC address, the one that was seen last. */
+const Pxe__Machine *machine_word_newest(const Pxe__ObjectList *seen, const char *host)
+{
+	const Pxe__Machine *newest = NULL;
+
+	for (size_t i = 0; i < seen->n_machines; i++)
+		if (strcmp(seen->machines[i]->host, host) == 0 &&
+			seen->machines[i]->mac.len <= 16 &&
+			(newest == NULL || seen->machines[i]->last_ms > newest->last_ms))
+			newest = seen->machines[i];
+	return newest;
+}
+
+/* For a host without a MAC address. */
 static int find_bound(
 	struct ctl *ctl, const Pxe__Host *host, uint8_t ret_mac[16], size_t *ret_mac_bytes)
 {
 	const Pxe__ObjectList *seen;
-	const Pxe__Machine *newest = NULL;
-	int result = client_objects(ctl, PXE__OBJECT_KIND__OBJECT_MACHINE, "", &seen);
+	const int result = client_objects(ctl, PXE__OBJECT_KIND__OBJECT_MACHINE, "", &seen);
 
-	for (size_t i = 0; result == CTL_OK && i < seen->n_machines; i++)
-		if (strcmp(seen->machines[i]->host, host->name) == 0 &&
-			seen->machines[i]->mac.len <= 16 &&
-			(newest == NULL || seen->machines[i]->last_ms > newest->last_ms))
-			newest = seen->machines[i];
 	if (result != CTL_OK)
 		return result;
+	const Pxe__Machine *newest = machine_word_newest(seen, host->name);
+
 	if (newest == NULL)
 		return ctl_fail(ctl, CTL_USAGE,
 			"host %s is declared without a MAC address, and no machine has been seen as that "

@@ -23,6 +23,8 @@ int machine_word_check(struct ctl *ctl, const char *word);
  * returns the exit code. */
 int machine_word_mac(struct ctl *ctl, const char *word, uint8_t ret_mac[16], size_t *ret_mac_bytes,
 	size_t *ret_cards);
+/* Of the machines that are bound to this host, returns the one that was seen last, or NULL. */
+const Pxe__Machine *machine_word_newest(const Pxe__ObjectList *seen, const char *host);
 /* Warns and returns true if the word is a name or a pattern that no host has. */
 bool machine_word_warn_unknown(struct ctl *ctl, const char *word);
 /* Indexes hosts by their MAC addresses. The table borrows them; release it with hash_table_fini(). */

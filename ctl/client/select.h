@@ -14,9 +14,9 @@
 #define SELECT_CONDITIONS_HELP                                                                     \
 	" Conditions such as phase=failed, locked=no or group!=db narrow the selection: see pxectl host list --help."
 #define SELECT_HELP                                                                                \
-	"Select hosts by name, range (n[01-16]), pattern (n0*), or @GROUP for the hosts that name this group." SELECT_CONDITIONS_HELP
+	"Select hosts by name, MAC address, range (n[01-16]), pattern (n0*), or @GROUP for the hosts that name this group." SELECT_CONDITIONS_HELP
 #define SELECT_LIST_HELP                                                                           \
-	"Select hosts by name, range (n[01-16]), pattern (n0*), or @GROUP for the hosts that name or match this group."
+	"Select hosts by name, MAC address, range (n[01-16]), pattern (n0*), or @GROUP for the hosts that name or match this group."
 #define SELECT_MATCHING_HELP SELECT_LIST_HELP SELECT_CONDITIONS_HELP
 
 struct select_names {

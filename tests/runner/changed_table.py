@@ -234,6 +234,7 @@ ROWS: dict[str, list[str]] = {
     "ctl/access/": lab("keys api losses page_second_day"),
     "ctl/backup/": ["corpus/backup", *lab("backup* nodes golden losses"), *cells("backup"), *script("backups")],
     "ctl/boot/": [*lab("install_states waiting_hosts views disarm seeing"), *script("boots")],
+    "ctl/boot/host_words": lab("host_words"),
     "ctl/boot/{cmd_machine,machine_}": [*lab("commands adopt_levels identity"), *script("machines")],
     "ctl/boot/{cmd_power,power_}": POWER,
     "ctl/{boot/cmd_rollout,boot/rollout_,boot/wait_loop,client/rollout_}": [*ROLLOUTS, *lab("rollout_upgrade views"), *script("rollouts")],
