@@ -96,8 +96,8 @@ struct dhcp_probe {
 static int send_on_link(struct dhcp_probe *probe, ipaddr ip)
 {
 	struct neighbour_message message = neighbour_probe(probe->link.mac, ip);
-	if (probe->link.is6)
-		message.sender_ip = ip6_link_local(probe->link.mac);
+	message.sender_ip =
+		probe->link.is6 ? ip6_link_local(probe->link.mac) : probe->config.sender_ip;
 	return packet_neighbour_send(&probe->link, NULL, &message);
 }
 

@@ -72,6 +72,9 @@ struct dhcp_probe_config {
 	const char *interface;
 	bool is6;
 	bool is_echo; /* every answer then has the broadcast address as its MAC address */
+	/* IPv4: the sender of ordinary ARP requests, which are then sent instead of probes. A machine that is
+	 * checking its own address would take a probe for a conflict (RFC 5227 §2.1.1). */
+	ipaddr sender_ip;
 	struct dhcp_probe_counts *counts; /* borrowed until closed; shared by all interfaces */
 	void *ctx;
 	/* The sender address of each message that is heard, also while nothing is probed. */

@@ -84,8 +84,9 @@ DIAG_CODE(address_off_link, "The host has no reservation on the link of its mach
 	"Move the machine, or change the host's address.");
 DIAG_VARIANT(address_off_link, several,
 	". Move the machine, or add an address to the list: pxectl host set %s --ip IP,IP");
-DIAG_CODE(address_not_assigned, "Another DHCP server has given the host a different address.",
+DIAG_CODE(address_not_assigned, "Another DHCP server assigns the addresses of the host's subnet.",
 	". Reserve the address on that server too", "");
+DIAG_VARIANT(address_not_assigned, all, ". Make the same reservations on the other DHCP server");
 DIAG_CODE(address_unprobed, "The node could not check whether a device uses an automatic address.",
 	"; exclude devices with static addresses from the pool", "");
 DIAG_CODE(subnet_assumed, "An automatic address was chosen for a machine whose link is not known.",
@@ -114,6 +115,8 @@ DIAG_VARIANT(
 	address_conflict, quarantine, ". Remove that device, then run: pxectl lease release %s");
 DIAG_VARIANT(
 	address_conflict, running, ". Switch it off or disconnect it, then repeat the command");
+DIAG_VARIANT(address_conflict, reserved,
+	". Unless that is the host's own machine, reserve another address or readdress that device");
 DIAG_CODE(prefix_differs, "The prefix length of an address is not that of its subnet.", "", "");
 DIAG_CODE(gateway_outside, "The gateway is outside the subnet.",
 	"; correct it unless this is intended", "");

@@ -66,6 +66,7 @@ static const struct {
 	[WARNING_VARIABLE_UNDECLARED] = {"variable_undeclared", WARNING},
 	[WARNING_CLUSTER] = {"cluster", WARNING},
 	[WARNING_CARD_TAKEN] = {"card_taken", WARNING},
+	[WARNING_ADDRESS_UNUSABLE] = {"address_unusable", WARNING},
 	[WARNING_SUBNET_ASSUMED] = {"subnet_assumed", WARNING},
 };
 

@@ -204,3 +204,11 @@ def test_a_removal_warns_that_the_lock_is_gone(node, tools):  # noqa: F811
     [warning] = printed(node.pxectl("--yes", "host", "remove", "db[2-4]"))
     assert warning.startswith("host db2 was locked by group precious")
     assert "warning: group precious was locked" in node.pxectl("--yes", "group", "remove", "precious").stderr
+
+
+def test_the_api_warns_of_a_reserved_address_that_a_device_uses(node, tools, client):  # noqa: F811
+    client.run("ip", "addr", "add", "10.77.0.61/24", "dev", "eth0")
+    paths = Paths(node, tools["operator"], None, "host", {"ip": ["10.77.0.61"]})
+    for way in (paths.form_post, paths.form_patch):
+        assert [client.mac in warning for warning in way()] == [True]
+        node.pxectl("host", "remove", "w")

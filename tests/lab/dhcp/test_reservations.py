@@ -294,6 +294,39 @@ def test_addresses_that_are_used_without_a_lease_are_not_given_away(room):  # no
         assert reserved(node, "beside") == f"{PREFIX}.47"
 
 
+def check_each_way_warns(room, tmp_path, ips, code, words):  # noqa: F811
+    """Each way of making a reservation uses one of the addresses."""
+    node, site = room.node, tmp_path / "site.yaml"
+    site.write_text(f"version: 1\nhosts:\n  - {{name: way2, mac: '52:54:00:7f:05:02', ip: '{ips[2]}'}}\n")
+    node.pxectl("host", "add", "way1", "--mac", "52:54:00:7f:05:01")
+    ways = [("host", "add", "way0", "--mac", "52:54:00:7f:05:00", "--ip", ips[0]), ("host", "set", "way1", "--ip", ips[1]), ("apply", "-f", site),
+            ("host", "adopt", "way3", "--mac", "52:54:00:7f:05:03", "--ip", ips[3])]
+    assert words in node.pxectl("diff", "-f", site, check=False).stderr
+    for number, way in enumerate(ways):
+        done = node.pxectl(*way)
+        assert done.stderr.count(words) == 1, (way, done.stderr)
+        assert code in explained(node, f"way{number}")["codes"]
+    assert codes(node.json("host", "set", "way0", "--var", "rack=7")).count(code) == 0
+
+
+@modes("one")
+def test_a_reservation_of_a_running_devices_address_gets_a_warning(room, tmp_path):  # noqa: F811
+    node, ips = room.node, [f"{PREFIX}.{number}" for number in range(51, 56)]
+    device = add_device(room, *ips)
+    check_each_way_warns(room, tmp_path, ips, "address_conflict", f"the device {device.mac} answers")
+    assert codes(node.json("host", "add", "itself", "--mac", device.mac, "--ip", ips[4])) == []
+    assert "address_conflict" not in explained(node, "itself")["codes"]
+    assert "address_not_assigned" in codes(node.json("subnet", "set", "lab", "--dhcp", "proxy"))
+    node.pxectl("subnet", "set", "lab", "--dhcp", "on")
+    switch_off(device)
+    assert "address_conflict" not in explained(node, "way0")["codes"]
+
+
+@modes("proxy")
+def test_a_reservation_in_proxy_mode_gets_a_warning(room, tmp_path):  # noqa: F811
+    check_each_way_warns(room, tmp_path, [f"{PREFIX}.{number}" for number in range(51, 55)], "address_not_assigned", "it is a DHCP proxy")
+
+
 @modes("proxy")
 def test_explain_shows_the_address_from_another_server(room):  # noqa: F811
     node, machine = room.node, room.host("mac", ip=f"{PREFIX}.45")

@@ -180,13 +180,16 @@ static void observe_address(
 	const ipaddr reserved = forecast->reserved_ip;
 
 	client->ip = reserved == 0 && msg_subnet_has(forecast->link, leased) ? leased : reserved;
-	if (model_dhcp_mode(model, forecast->link) != PXE__DHCP_MODE__DHCP_PROXY ||
-		seen == reserved || seen == leased ||
-		!model_is_same_link(forecast->link, model_subnet_of(model, seen)))
+	if (model_dhcp_mode(model, forecast->link) != PXE__DHCP_MODE__DHCP_PROXY)
 		return;
+	if (seen == leased || !model_is_same_link(forecast->link, model_subnet_of(model, seen))) {
+		if (reserved != 0 && dhcp_obstacle_of_proxy(model, reserved, &forecast->obstacle))
+			client->ip_from = "only if the other DHCP server assigns it";
+		return;
+	}
 	client->ip = seen;
 	client->ip_from = "another DHCP server, as last seen";
-	if (reserved != 0)
+	if (reserved != 0 && reserved != seen)
 		diag_set(&forecast->obstacle, CODE(address_not_assigned),
 			"the host reserves %s, but another DHCP server gave the machine %s",
 			TEXT_IP(reserved), TEXT_IP(seen));
@@ -283,6 +286,7 @@ static void forecast_request(struct dhcp_forecast *forecast, struct boot_client 
 			   model_dhcp_mode(model, forecast->link) == PXE__DHCP_MODE__DHCP_ON;
 
 	client->ip = forecast->pool_ip = 0;
+	client->ip_from = NULL;
 	forecast->pools[0] = '\0';
 	forecast->obstacle.code = NULL;
 	client->subnet_ip = forecast->link_ip;

@@ -78,6 +78,21 @@ bool dhcp_obstacle_of_reservation(const struct model *model, const Pxe__Subnet *
 	return blocked.ip != 0 || off_link != 0;
 }
 
+/* With static addressing, an installer writes the reserved address into the system. */
+bool dhcp_obstacle_of_proxy(const struct model *model, ipaddr ip, struct diag *ret_why)
+{
+	const Pxe__Subnet *subnet = model_subnet_of(model, ip);
+
+	if (subnet == NULL || model_dhcp_mode(model, subnet) != PXE__DHCP_MODE__DHCP_PROXY ||
+		subnet->addressing == PXE__SUBNET_ADDRESSING__SUBNET_ADDRESSING_STATIC)
+		return false;
+	diag_set(ret_why, CODE(address_not_assigned),
+		"the cluster does not assign the reserved address %s: it is a DHCP proxy in subnet %s, "
+		"where another DHCP server assigns all addresses",
+		TEXT_IP(ip), subnet->name);
+	return true;
+}
+
 static const char *verdict_text(Pxe__Verdict verdict)
 {
 	switch ((unsigned)verdict) {

@@ -11,6 +11,7 @@
 #include "node/lease/dhcp4/dhcp4_preview.h"
 #include "node/lease/dhcp4/dhcp4_protocol.h"
 #include "node/lease/dhcp6/dhcp6_protocol.h"
+#include "node/manage/admin/review/admin_probe.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
@@ -318,6 +319,17 @@ static void explain_dhcp(const struct admin_waits *waits, struct dhcp_forecast *
 		forecast->as_if_on, explanation);
 }
 
+static void explain_conflict(
+	const struct admin *admin, ipaddr reserved_ip, Pxe__BootExplanation *explanation)
+{
+	const Pxe__Host *host = model_host_of_ip(admin_model(admin), reserved_ip);
+	struct diag why;
+
+	if (host != NULL &&
+		admin_probe_conflict(admin, admin_model(admin), host, reserved_ip, &why))
+		boot_explain_problem(explanation, "probe", DIAG_AS(&why));
+}
+
 static void reply_previews(
 	struct admin *admin, const struct admin_client *client, const Pxe__BootExplainQuery *query)
 {
@@ -336,8 +348,9 @@ static void reply_previews(
 }
 
 static void reply_explanation(
-	struct admin *admin, const struct admin_client *client, const Pxe__BootExplainQuery *query)
+	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request)
 {
+	const Pxe__BootExplainQuery *query = request->boot_explain;
 	Pxe__BootExplanation *explanation;
 	const Pxe__Member *self = admin_self(admin);
 	char urls[BASE_URLS_MAX][BOOT_URL_BASE_BYTES];
@@ -362,6 +375,13 @@ static void reply_explanation(
 	source.tls = admin->config.tls;
 	source.lists = admin->config.lists;
 	if (!locate(admin, client, query, &forecast, &who))
+		return;
+	/* An import compares thousands of machines as if DHCP were on. */
+	const bool probes =
+		forecast.reserved_ip != 0 && !forecast.as_if_on && query->render[0] == '\0';
+
+	if (probes && admin_probe_defers_reserved(
+			      client, request, reply_explanation, forecast.reserved_ip))
 		return;
 	bool is6 = boot_client_is6(&who);
 	boot_levels_of_model(waits.model, &who, &levels);
@@ -390,6 +410,8 @@ static void reply_explanation(
 	}
 	explanation = boot_explain(&source, &who, server.ip, server.http_port, url_list, url_count);
 	explain_dhcp(&waits, &forecast, who, explanation);
+	if (probes)
+		explain_conflict(admin, forecast.reserved_ip, explanation);
 	if (!forecast.knows_traits)
 		explain_unrecorded(waits.model, &who, user_class.len > 0, explanation);
 	if (rendered != NULL)
@@ -407,5 +429,5 @@ void admin_on_boot_explain(
 	if (query->n_discovers > 0)
 		reply_previews(admin, client, query);
 	else
-		reply_explanation(admin, client, query);
+		reply_explanation(admin, client, request);
 }

@@ -251,6 +251,15 @@ static bool is_fully_reviewed(const Pxe__Changes *changes, const struct model_re
 	return true;
 }
 
+static bool defers(const struct admin_client *client, const Pxe__AdminRequest *request,
+	admin_handler *handler, const struct model *model, bool is_preview)
+{
+	const Pxe__Changes *changes = request->trial->changes;
+
+	return admin_probe_defers_review(client, request, handler, model, changes) ||
+	       (is_preview && admin_probe_defers(client, request, handler, model, changes));
+}
+
 /* The node must be up to date, or it could miss that a profile has begun to erase disks. */
 static void try_in_place(
 	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request)
@@ -264,8 +273,7 @@ static void try_in_place(
 		admin_changes_reply_outdated(admin, client, set.if_revision);
 		return;
 	}
-	if (query->is_preview &&
-		admin_probe_defers(client, request, try_in_place, admin_model(admin), &set))
+	if (defers(client, request, try_in_place, admin_model(admin), query->is_preview))
 		return;
 	struct model *model = tentative_begin(&tentative, admin_model(admin));
 	struct admin_review *review = admin_review_new(admin, model, scope_of(query->is_preview));
@@ -332,8 +340,8 @@ static void continue_trial(
 	(*link)->used_ms = uv_now(admin->config.loop);
 	if (query->changes != NULL) {
 		if (!admin_changes_refuse(admin, client, request, query->changes) &&
-			!((*link)->is_preview && admin_probe_defers(client, request, continue_trial,
-							 (*link)->copy, query->changes)))
+			!defers(client, request, continue_trial, (*link)->copy,
+				(*link)->is_preview))
 			try_step(*link, client, query->changes);
 	} else if (query->reviews && (*link)->review != NULL) {
 		continue_review(link, client);

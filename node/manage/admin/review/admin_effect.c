@@ -1,5 +1,6 @@
 #include "node/manage/admin/review/admin_effect.h"
 
+#include "node/lease/dhcp/protocol/dhcp_obstacle.h"
 #include "node/manage/admin/cluster/admin_authority.h"
 #include "node/manage/admin/cluster/admin_segment.h"
 #include "node/manage/admin/server/admin_once.h"
@@ -17,6 +18,7 @@
 #include "proto/rule/field/defaults.h"
 #include "proto/rule/kind.h"
 #include "proto/rule/warning/warning_cluster.h"
+#include "store/model/state/levels.h"
 
 /* ---- locks */
 
@@ -176,6 +178,50 @@ static void warn_of_other_segments(const struct admin *admin, const struct warni
 				text) != ADMIN_SEGMENT_OK)
 			warning_add(check, WARNING_CLUSTER, "service_ip", 0,
 				CODE_ONLY(node_off_segment), WARNING_OTHER_SEGMENT, text);
+}
+
+struct proxied_count {
+	const struct model *model;
+	const Pxe__Subnet *subnet; /* NULL: those that have the cluster's mode */
+	size_t count;
+};
+
+static bool count_proxied(void *ctx, const void *host)
+{
+	struct proxied_count *proxied = ctx;
+	struct diag why;
+	ipaddr ip;
+
+	for (size_t i = 0; (ip = msg_host_ip(host, i)) != 0; i++) {
+		const Pxe__Subnet *subnet = model_subnet_of(proxied->model, ip);
+
+		proxied->count +=
+			dhcp_obstacle_of_proxy(proxied->model, ip, &why) &&
+			(proxied->subnet != NULL
+					? strcmp(subnet->name, proxied->subnet->name) == 0
+					: subnet->dhcp != PXE__SUBNET_DHCP__SUBNET_DHCP_PROXY);
+	}
+	return true;
+}
+
+void admin_effect_check_proxy(const struct model *model, const ProtobufCMessage *before,
+	const struct warning_check *check)
+{
+	const bool is_subnet = before->descriptor == &pxe__subnet__descriptor;
+	struct proxied_count proxied = {model, is_subnet ? (const void *)before : NULL, 0};
+	const Pxe__DhcpMode old_mode = is_subnet ? model_dhcp_mode(model, proxied.subnet)
+						 : ((const Pxe__Settings *)before)->dhcp;
+	const Pxe__Subnet *after = is_subnet ? model_subnet(model, proxied.subnet->name) : NULL;
+
+	if (old_mode != PXE__DHCP_MODE__DHCP_ON ||
+		model_dhcp_mode(model, after) != PXE__DHCP_MODE__DHCP_PROXY)
+		return;
+	model_each(model, KIND(HOST), count_proxied, &proxied);
+	if (proxied.count > 0)
+		warning_add(check, WARNING_ADDRESS_UNUSABLE, "dhcp", 0,
+			CODE(address_not_assigned__all),
+			"as a DHCP proxy, the cluster no longer assigns %zu reserved address%s",
+			proxied.count, proxied.count == 1 ? "" : "es");
 }
 
 void admin_effect_check_settings(const struct admin *admin, const Pxe__Settings *before,

@@ -23,6 +23,10 @@ void admin_effect_check_group(
 /* For a subnet that is removed although it is in use. `subnet` may be NULL. It may read all hosts. */
 void admin_effect_check_subnet(
 	const struct model *model, const Pxe__Subnet *subnet, const struct warning_check *check);
+/* Warns of the reservations that lose their effect if a subnet or the settings, which are `before` the
+ * change, have turned from serving DHCP to proxy mode. It may read all hosts. */
+void admin_effect_check_proxy(const struct model *model, const ProtobufCMessage *before,
+	const struct warning_check *check);
 void admin_effect_check_settings(const struct admin *admin, const Pxe__Settings *before,
 	const Pxe__Settings *after, const struct warning_check *check);
 /* Returns true if one of the host's reservations waits for another server. */

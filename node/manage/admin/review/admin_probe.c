@@ -14,6 +14,7 @@
 #include "proto/value/edit_message.h"
 #include "store/model/apply/tentative.h"
 #include "store/model/host/put_choose.h"
+#include "store/model/lookup/lookup_binding.h"
 #include "store/model/lookup/lookup_ip6.h"
 #include "store/model/lookup/lookup_link.h"
 #include "store/model/state/host_of.h"
@@ -34,6 +35,8 @@
 /* A large site file is many requests. One with this many hosts uses the results of earlier ones. */
 #define PROBE_BULK_HOSTS 32
 #define PROBE_KEPT_MS    5000
+#define PROBE_TYPED_IPS                                                                            \
+	256 /* a request with more new reservations imports a site, and is not probed */
 
 struct probe_result {
 	ipaddr ip;
@@ -45,6 +48,7 @@ struct probe_result {
 struct probe_link {
 	char interface[MODEL_NAME_MAX + 1];
 	bool is6;
+	ipaddr sender_ip;
 	struct dhcp_probe *probe; /* NULL: the socket could not be opened */
 };
 
@@ -144,22 +148,24 @@ static void ignore_sender(void *ctx, ipaddr ip)
 	(void)ip;
 }
 
-static struct dhcp_probe *open_link(struct admin *admin, const char *interface, bool is6)
+static struct dhcp_probe *open_link(
+	struct admin *admin, const char *interface, bool is6, ipaddr sender_ip)
 {
 	if (admin->probes == NULL)
 		admin->probes = mem_calloc(1, sizeof *admin->probes);
 	struct admin_probes *probes = admin->probes;
-	struct probe_link link = {.is6 = is6};
+	struct probe_link link = {.is6 = is6, .sender_ip = sender_ip};
 	const struct dhcp_probe_config config = {.loop = admin->config.loop,
 		.interface = interface,
 		.is6 = is6,
+		.sender_ip = sender_ip,
 		.counts = &probes->counts,
 		.ctx = admin,
 		.on_sender = ignore_sender,
 		.on_verdict = on_probe_ended};
 
 	for (size_t i = 0; i < probes->link_count; i++)
-		if (probes->links[i].is6 == is6 &&
+		if (probes->links[i].is6 == is6 && probes->links[i].sender_ip == sender_ip &&
 			strcmp(probes->links[i].interface, interface) == 0)
 			return probes->links[i].probe;
 	snprintf(link.interface, sizeof link.interface, "%s", interface);
@@ -207,17 +213,24 @@ static struct probe_round begin_round(const struct admin_client *client, uint64_
 }
 
 /* It skips an address that has a result, or that this node cannot probe. */
-static void add_target(struct probe_round *round, const struct model *model, ipaddr ip)
+static void add_target_from(
+	struct probe_round *round, const struct model *model, ipaddr ip, ipaddr sender_ip)
 {
 	const char *interface = interface_for(round->admin, model, ip);
 
 	if (interface == NULL || round->count == PROBE_ROUND_IPS ||
 		find_result(round->admin->probes, ip, round->client.probe_since_ms) != NULL)
 		return;
-	const struct probe_target target = {ip, open_link(round->admin, interface, ip_is6(ip))};
+	const struct probe_target target = {
+		ip, open_link(round->admin, interface, ip_is6(ip), sender_ip)};
 
 	if (target.probe != NULL)
 		ARRAY_PUSH(round->targets, round->count, target);
+}
+
+static void add_target(struct probe_round *round, const struct model *model, ipaddr ip)
+{
+	add_target_from(round, model, ip, 0);
 }
 
 /* Returns false if no probe could be sent because the links are down. */
@@ -462,6 +475,121 @@ void admin_probe_warn(const struct admin *admin, const struct model *model, cons
 			subnet->name);
 }
 
+/* ---- addresses that the operator has chosen */
+
+/* A cluster whose DHCP is off may be waiting beside the old server, and sends nothing for a mere warning. */
+static void add_reserved(struct probe_round *round, const struct model *model, ipaddr ip)
+{
+	const Pxe__Subnet *subnet = model_subnet_of(model, ip);
+
+	if (interface_for(round->admin, model, ip) == NULL || msg_subnet_has_gateway(subnet, ip) ||
+		(model_dhcp_mode(model, subnet) == PXE__DHCP_MODE__DHCP_OFF &&
+			subnet->addressing != PXE__SUBNET_ADDRESSING__SUBNET_ADDRESSING_STATIC))
+		return;
+	const ipaddr own_ip = msg_member_ip_on(
+		model_member(model, round->admin->config.self), subnet->interface, false);
+
+	if (ip_is6(ip))
+		add_target(round, model, ip);
+	else if (own_ip != 0 && own_ip != ip)
+		add_target_from(round, model, ip, own_ip);
+}
+
+/* A warning is worth only one round. A fenced node would refuse the request after it. */
+static bool may_probe_to_warn(const struct admin_client *client, const struct model *model)
+{
+	return client->probe_rounds == 0 && model_settings(model) != NULL &&
+	       !admin_is_left_behind(client->door->admin);
+}
+
+static size_t list_new_ips(
+	const struct model *model, const Pxe__Changes *changes, ipaddr ret_ips[PROBE_TYPED_IPS])
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < changes->n_commands; i++) {
+		const Pxe__Command *command = changes->commands[i];
+
+		if (command->op_case != PXE__COMMAND__OP_PUT ||
+			command->put->object_case != PXE__PUT__OBJECT_HOST)
+			continue;
+		const Pxe__Host *before = model_host(model, command->put->host->name);
+		ipaddr ip;
+
+		for (size_t k = 0; (ip = msg_host_ip(command->put->host, k)) != 0; k++) {
+			if (before != NULL && msg_host_has_ip(before, ip))
+				continue;
+			if (count == PROBE_TYPED_IPS)
+				return 0;
+			ret_ips[count++] = ip;
+		}
+	}
+	return count;
+}
+
+bool admin_probe_defers_review(const struct admin_client *client, const Pxe__AdminRequest *request,
+	admin_handler *handler, const struct model *model, const Pxe__Changes *changes)
+{
+	ipaddr ips[PROBE_TYPED_IPS];
+	const size_t count =
+		may_probe_to_warn(client, model) ? list_new_ips(model, changes, ips) : 0;
+	Pxe__Changes set = *changes;
+	struct tentative tentative;
+	struct model_result result;
+
+	if (count == 0)
+		return false;
+	struct probe_round round = begin_round(client, 0);
+
+	/* The same changes may add the subnet. */
+	set.together = true;
+	set.if_revision = 0;
+	pxe__plan__free_unpacked(
+		plan_make(tentative_begin(&tentative, model), &set, NULL, &result), NULL);
+	for (size_t i = 0; i < count; i++)
+		add_reserved(&round, model, ips[i]);
+	tentative_revert(&tentative);
+	return end_round(&round, request, handler);
+}
+
+bool admin_probe_defers_reserved(const struct admin_client *client,
+	const Pxe__AdminRequest *request, admin_handler *handler, ipaddr ip)
+{
+	const struct model *model = admin_model(client->door->admin);
+	struct probe_round round = begin_round(client, 0);
+
+	if (may_probe_to_warn(client, model))
+		add_reserved(&round, model, ip);
+	return end_round(&round, request, handler);
+}
+
+/* A client that has a lease of the address is reported as such, and the host gets the address after it. */
+bool admin_probe_conflict(const struct admin *admin, const struct model *model,
+	const Pxe__Host *host, ipaddr ip, struct diag *ret_why)
+{
+	const uint64_t now_ms = uv_now(admin->config.loop);
+	struct probe_result *result =
+		find_result(admin->probes, ip, now_ms - MIN(now_ms, PROBE_KEPT_MS));
+	struct lease lease;
+
+	if (result == NULL || !result->is_used)
+		return false;
+	const ProtobufCBinaryData mac = {sizeof result->mac, result->mac};
+	const Pxe__Host *bound = model_bound_host_of_mac(model, mac.data, mac.len);
+
+	if (msg_host_has_mac(host, &mac) ||
+		(bound != NULL && strcmp(bound->name, host->name) == 0) ||
+		(model_lease_of_ip(model, ip, &lease) && lease.mac_len == mac.len &&
+			memcmp(lease.mac, mac.data, mac.len) == 0 &&
+			lease_state_at(&lease, replica_now_ms(admin->config.replica)) ==
+				PXE__LEASE_STATE__LEASE_BOUND))
+		return false;
+	diag_set(ret_why, CODE(address_conflict__reserved),
+		"the reserved address %s is in use: the device %s answers for it", TEXT_IP(ip),
+		TEXT_MAC(result->mac));
+	return true;
+}
+
 /* ---- the address of a replaced card [P1] */
 
 /* Returns true if the request waits, or was refused. Otherwise *ret_result borrows from the probes. */
@@ -515,6 +643,11 @@ bool admin_probe_defers_change(
 
 	if (command->op_case == PXE__COMMAND__OP_RELEASE)
 		return request->change->if_unused && defers_release(client, request, handler);
-	return admin_probe_defers(client, request, handler, admin_model(client->door->admin),
-		&(Pxe__Changes){.commands = &command, .n_commands = 1});
+	const struct model *model = admin_model(client->door->admin);
+	const Pxe__Changes changes = {.commands = &command, .n_commands = 1};
+
+	/* pxectl has had its warnings from a trial. */
+	return (admin_warnings_for(client).is_for_web &&
+		       admin_probe_defers_review(client, request, handler, model, &changes)) ||
+	       admin_probe_defers(client, request, handler, model, &changes);
 }

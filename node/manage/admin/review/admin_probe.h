@@ -16,7 +16,16 @@
  * Put.used_ip, so the commands must own their fields. */
 bool admin_probe_defers(const struct admin_client *client, const Pxe__AdminRequest *request,
 	admin_handler *handler, const struct model *model, const Pxe__Changes *changes);
-/* The same for a request with one Change. It also checks Change.if_unused. */
+/* For the addresses that `changes` would newly reserve by number, so that their review can warn. */
+bool admin_probe_defers_review(const struct admin_client *client, const Pxe__AdminRequest *request,
+	admin_handler *handler, const struct model *model, const Pxe__Changes *changes);
+/* The same for one address that is reserved already. */
+bool admin_probe_defers_reserved(const struct admin_client *client,
+	const Pxe__AdminRequest *request, admin_handler *handler, ipaddr ip);
+/* Returns true and fills *ret_why if a device other than the host's has just answered for the address. */
+bool admin_probe_conflict(const struct admin *admin, const struct model *model,
+	const Pxe__Host *host, ipaddr ip, struct diag *ret_why);
+/* Both of the first two, for a request with one Change. It also checks Change.if_unused. */
 bool admin_probe_defers_change(const struct admin_client *client, const Pxe__AdminRequest *request,
 	admin_handler *handler);
 /* Warns if the choice of the host's new address rests on an assumption. */

@@ -2,6 +2,7 @@
 
 #include "node/boot/boot_survey.h"
 #include "node/boot/check/boot_review.h"
+#include "node/lease/dhcp/protocol/dhcp_obstacle.h"
 #include "node/manage/admin/review/admin_arming.h"
 #include "node/manage/admin/review/admin_effect.h"
 #include "node/manage/admin/review/admin_probe.h"
@@ -329,6 +330,30 @@ static void survey_after(
 	boot_survey_clear(review->after);
 }
 
+static void check_new_addresses(const struct admin_review *review, const struct entry *entry,
+	const struct warning_check *check)
+{
+	const Pxe__Host *before = (const void *)entry->change.before;
+	const Pxe__Host *after = (const void *)entry->change.after;
+	struct diag why;
+	ipaddr ip;
+
+	for (size_t i = 0; (ip = msg_host_ip(after, i)) != 0; i++) {
+		const char *field = i == 0 ? "ip" : "more_ip";
+		const size_t index = i == 0 ? 0 : i - 1;
+
+		if (before != NULL && msg_host_has_ip(before, ip))
+			continue;
+		if (entry->change.chooses_ip)
+			admin_probe_warn(review->admin, review->model, after, ip,
+				entry->names_subnet, check);
+		else if (admin_probe_conflict(review->admin, review->model, after, ip, &why))
+			warning_add(check, WARNING_ADDRESS_UNUSABLE, field, index, DIAG_AS(&why));
+		if (dhcp_obstacle_of_proxy(review->model, ip, &why))
+			warning_add(check, WARNING_ADDRESS_UNUSABLE, field, index, DIAG_AS(&why));
+	}
+}
+
 static void check_entry(
 	struct admin_review *review, const struct admin_waits *waits, const struct entry *entry)
 {
@@ -339,12 +364,11 @@ static void check_entry(
 
 	if (kind == KIND(HOST) && before != NULL)
 		admin_effect_check_host(review->model, &entry->lock, before, after, &check);
-	for (size_t i = 0; kind == KIND(HOST) && after != NULL && entry->change.chooses_ip &&
-			   msg_host_ip(after, i) != 0;
-		i++)
-		if (before == NULL || !msg_host_has_ip(before, msg_host_ip(after, i)))
-			admin_probe_warn(review->admin, review->model, after, msg_host_ip(after, i),
-				entry->names_subnet, &check);
+	if (kind == KIND(HOST) && after != NULL)
+		check_new_addresses(review, entry, &check);
+	if ((kind == KIND(SUBNET) || kind == KIND(SETTINGS)) && before != NULL && after != NULL &&
+		review->scope != ADMIN_REVIEW_LOSSES)
+		admin_effect_check_proxy(review->model, before, &check);
 	if (kind == KIND(GROUP) && before != NULL)
 		admin_effect_check_group(before, after, &check);
 	if (kind == KIND(SUBNET) && entry->is_forced)
