@@ -15,6 +15,7 @@
 #include "proto/download/download.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/rule/field/https.h"
+#include "proto/rule/profile/nbp.h"
 #include "proto/wire/dhcp/dhcp4_names.h"
 #include "proto/wire/service/tftp.h"
 
@@ -234,10 +235,17 @@ static bool was_seen(const Pxe__ObjectList *machines, const char *arch)
 static void judge(
 	struct doctor *doctor, const char *arch, const struct answer *answer, bool is_seen)
 {
+	const bool is_file = answer->path[0] != '\0' && strchr(answer->path, ' ') == NULL;
+	const char *other =
+		is_file ? nbp_other_firmware(answer->path, (uint16_t)dhcp4_arch_parse(arch)) : NULL;
 	char what[48];
 
 	snprintf(what, sizeof what, "boot %s", arch);
-	if (answer->path[0] != '\0') {
+	if (other != NULL) {
+		finding_add(&doctor->list, FINDING_NOTE, what, CODE(unknown_boot_nothing),
+			"unknown machines get %s, which is likely a boot loader for %s",
+			answer->path, other);
+	} else if (answer->path[0] != '\0') {
 		finding_add(&doctor->list, FINDING_OK, what, CODE(ok), "%s", answer->path);
 	} else if (!answer->has_profile) {
 		finding_add(&doctor->list, FINDING_NOTE, what, CODE(unknown_boot_nothing),

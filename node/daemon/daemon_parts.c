@@ -232,13 +232,21 @@ static int open_https(struct daemon *daemon)
 	return 0;
 }
 
+static void on_first_nfs_read(void *daemon, ipaddr client_ip)
+{
+	post_event(daemon, &(struct event){.kind = PXE__EVENT_KIND__EVENT_NFS_READ,
+				   .stage = PXE__BOOT_STAGE__STAGE_SYSTEM,
+				   .ip = client_ip});
+}
+
 static int open_nfs(struct daemon *daemon)
 {
 	const struct nfs_server_config nfs = {.content = daemon->content,
 		.readers = daemon->readers,
 		.confine = daemon->confine,
 		.ctx = daemon,
-		.on_first_connection = on_first_connection};
+		.on_first_connection = on_first_connection,
+		.on_first_read = on_first_nfs_read};
 
 	return nfs_server_open(&nfs, &daemon->nfs);
 }

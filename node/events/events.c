@@ -100,6 +100,7 @@ static enum log_level level_of(Pxe__EventKind kind)
 		kind == PXE__EVENT_KIND__EVENT_MACHINE_NEW ||  /* anybody can make machines up */
 		kind == PXE__EVENT_KIND__EVENT_SYSLOG ||       /* in the history of its machine */
 		kind == PXE__EVENT_KIND__EVENT_QUEUED || kind == PXE__EVENT_KIND__EVENT_PROGRESS ||
+		kind == PXE__EVENT_KIND__EVENT_NFS_READ ||
 		kind == PXE__EVENT_KIND__EVENT_DHCP_IGNORED ||
 		kind == PXE__EVENT_KIND__EVENT_FILE_MISSING || /* boot loaders probe for many */
 		kind == PXE__EVENT_KIND__EVENT_TFTP_START ||

@@ -257,6 +257,8 @@ enum state_level {
 	STATE_LEVEL_HOSTS_FILE = 8,
 	/* A node that knows this level sends its conditions, whatever the level of the state is. */
 	STATE_LEVEL_CONDITIONS = 8,
+	/* Every node sends EVENT_NFS_READ, so the history can wait for it. */
+	STATE_LEVEL_NFS_EVENTS = 8,
 };
 
 #endif

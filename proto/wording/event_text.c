@@ -62,6 +62,7 @@ static const struct {
 	{PXE__EVENT_KIND__EVENT_POWER, "power"},
 	{PXE__EVENT_KIND__EVENT_QUEUED, "queued"},
 	{PXE__EVENT_KIND__EVENT_PROGRESS, "progress"},
+	{PXE__EVENT_KIND__EVENT_NFS_READ, "NFS read"},
 };
 
 const char *event_text_word(Pxe__EventKind kind)

@@ -143,6 +143,12 @@ void boot_explain_programs(const struct boot_source *source, Pxe__BootExplanatio
 			snprintf(
 				loader.from, sizeof loader.from, "profile %.63s", decision.profile);
 		boot_explain_line(explanation, "program", loader.from, "%s", decision.file);
+		const char *other = nbp_other_firmware(decision.file, stage.arch);
+
+		if (other != NULL)
+			boot_explain_line(explanation, "note", "its name",
+				"%s is likely a boot loader for %s, which this firmware cannot start",
+				decision.file, other);
 		if (decision.tree[0] != '\0')
 			boot_explain_line(explanation, "boot tree", loader.from,
 				"image %s; no configuration is generated", decision.tree);

@@ -15,7 +15,8 @@ static bool may_send_single(struct daemon *daemon, Pxe__EventKind kind)
 	if (exchange->single_second != second)
 		exchange->single_lines = exchange->single_others = 0;
 	exchange->single_second = second;
-	if (kind == PXE__EVENT_KIND__EVENT_QUEUED || kind == PXE__EVENT_KIND__EVENT_PROGRESS)
+	if (kind == PXE__EVENT_KIND__EVENT_QUEUED || kind == PXE__EVENT_KIND__EVENT_PROGRESS ||
+		kind == PXE__EVENT_KIND__EVENT_NFS_READ)
 		return false;
 	return kind >= PXE__EVENT_KIND__EVENT_NODE_LEADER || ++*sent <= SINGLE_PER_S;
 }

@@ -145,6 +145,8 @@ static int start_threads(struct nfs_server *server, const struct nfs_server_conf
 		struct worker *worker = &server->worker[i];
 		worker->desk.content = config->content;
 		worker->desk.readers = config->readers;
+		worker->desk.ctx = config->ctx;
+		worker->desk.on_first_read = config->on_first_read;
 		worker->desk.counters = &server->counters;
 		nfs_trees_source(server->trees, &worker->desk.source);
 		worker->server = server;

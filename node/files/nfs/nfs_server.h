@@ -36,6 +36,8 @@ struct nfs_server_config {
 	size_t places; /* for connections; 0: 4096 */
 	void *ctx;
 	void (*on_first_connection)(void *ctx); /* as in http_config */
+	/* A connection has requested the content of a file for the first time. Any thread; may be NULL. */
+	void (*on_first_read)(void *ctx, ipaddr client_ip);
 };
 
 struct nfs_server_stats {

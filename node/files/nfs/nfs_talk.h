@@ -32,6 +32,8 @@ struct nfs_desk {
 	struct nfs_source source;
 	struct nfs_counters *counters;
 	struct nfs_readers *readers; /* NULL: nobody wants to know */
+	void *ctx;                   /* this and the next: as in nfs_server_config */
+	void (*on_first_read)(void *ctx, ipaddr client_ip);
 	struct nfs_answer answer;
 };
 
@@ -41,6 +43,7 @@ struct nfs_talk {
 	uint8_t in[NFS_CALL_MAX];
 	size_t in_bytes;
 	uint64_t early_ms; /* since when its first call rests; 0: it does not */
+	bool has_read;     /* the content of a file */
 	/* What is being sent. */
 	uint8_t *head; /* own, on the heap, while it waits */
 	size_t head_bytes;

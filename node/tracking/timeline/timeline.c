@@ -350,7 +350,7 @@ static bool concerns_boots(const Pxe__Event *event)
 	return timeline_event_is_start(event->kind) || timeline_event_is_done(event->kind) ||
 	       timeline_event_is_failure(event->kind) || timeline_event_is_system(event->kind) ||
 	       event->kind == EVENT_KIND(FILE_MISSING) || event->kind == EVENT_KIND(QUEUED) ||
-	       event->kind == EVENT_KIND(PROGRESS);
+	       event->kind == EVENT_KIND(PROGRESS) || event->kind == EVENT_KIND(NFS_READ);
 }
 
 static bool is_by_ip6(const Pxe__Event *event)
@@ -608,7 +608,7 @@ static bool is_unrelated_system(const struct timeline_boot *boot, const Pxe__Eve
 	       event->at_ms > boot->verdict.finding.since_ms + TIMELINE_LATE_MS;
 }
 
-/* An initrd requests an address, which makes the boot "up", before it downloads its system. */
+/* An initrd requests an address, which may make the boot "up", before it downloads its system. */
 static bool is_takeover_of(const struct timeline_boot *boot, const Pxe__Event *event)
 {
 	return !boot->verdict.ended && event->facts->taken_over;

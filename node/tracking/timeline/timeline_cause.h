@@ -16,6 +16,10 @@
 #define BOOT_CAUSE(name) PXE__BOOT_CAUSE__BOOT_CAUSE_##name
 #define BOOT_STATE(name) PXE__BOOT_STATE__BOOT_##name
 
+/* The sentence of BOOT_CAUSE(HANDED_OVER) if a DHCP reply is the last that the cluster knows. */
+#define TIMELINE_SENT_ELSEWHERE                                                                    \
+	"the machine was sent to another server, so the cluster cannot see what it does next: %s"
+
 struct timeline_cause {
 	Pxe__BootCause code;
 	Pxe__BootState state; /* of a boot in which nothing else happens */

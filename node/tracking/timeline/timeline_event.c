@@ -1,6 +1,7 @@
 #include "node/tracking/timeline/timeline_event.h"
 
 #include "node/boot/boot_tree.h"
+#include "node/boot/check/boot_nfs.h"
 #include "node/tracking/timeline/timeline_cause.h"
 #include "proto/base/array.h"
 #include "proto/rule/profile/nbp.h"
@@ -66,6 +67,20 @@ bool timeline_event_is_download(const Pxe__Event *event)
 	return (event->kind == EVENT_KIND(HTTP_START) || event->kind == EVENT_KIND(HTTP_DONE)) &&
 	       timeline_event_rank(event) == TIMELINE_RANK_LOADER &&
 	       event->stage != EVENT_STAGE(LOADER) && !names_boot_program(event->facts->file);
+}
+
+/* The name of every root file system that live-boot or dracut downloads has this word. */
+#define ROOT_FILE_WORD "squashfs"
+
+bool timeline_event_is_about_root(const Pxe__Event *event)
+{
+	if (event->kind == EVENT_KIND(NFS_READ))
+		return true;
+	return (event->kind == EVENT_KIND(HTTP_START) || event->kind == EVENT_KIND(PROGRESS) ||
+		       event->kind == EVENT_KIND(HTTP_DONE) ||
+		       event->kind == EVENT_KIND(HTTP_FAILED)) &&
+	       event->stage != EVENT_STAGE(INITRD) &&
+	       strstr(event->facts->file, ROOT_FILE_WORD) != NULL;
 }
 
 bool timeline_event_is_system(Pxe__EventKind kind)
@@ -156,6 +171,26 @@ static bool hands_over(const Pxe__Profile *profile, const Pxe__Event *event)
 	       !boot_profile_has_script(profile);
 }
 
+static bool downloads_root(const char *args)
+{
+	static const char *const keys[] = {"fetch={{image_url}}/", "root=live:{{image_url}}/"};
+
+	for (size_t i = 0; i < ARRAY_COUNT(keys); i++) {
+		const char *at = strstr(args, keys[i]);
+
+		if (at != NULL && memmem(at, strcspn(at, " "), ROOT_FILE_WORD,
+					  strlen(ROOT_FILE_WORD)) != NULL)
+			return true;
+	}
+	return false;
+}
+
+static bool is_diskless(const Pxe__Profile *profile)
+{
+	return !has_own_script(profile) && boot_is_set(profile->args) &&
+	       (boot_nfs_is_needed(profile) || downloads_root(profile->args));
+}
+
 static unsigned traits_of_builtin(const char *name)
 {
 	if (strcmp(name, "local") == 0)
@@ -175,6 +210,8 @@ unsigned timeline_event_traits(const Pxe__Event *event, const Pxe__Profile *prof
 		return TIMELINE_LOCAL;
 	if (profile_job_of(profile)->installs)
 		traits |= TIMELINE_INSTALLS;
+	else if (is_diskless(profile))
+		traits |= TIMELINE_NEEDS_ROOT;
 	else if (hands_over(profile, event))
 		traits |= TIMELINE_HANDS_OVER;
 	if (profile->menu != NULL)

@@ -35,6 +35,7 @@ enum timeline_trait {
 	TIMELINE_HANDS_OVER = 64, /* after this event, the machine needs nothing from the cluster */
 	TIMELINE_UNHEARD =
 		128, /* DHCP is off in its subnet, so no event will show its system's request */
+	TIMELINE_NEEDS_ROOT = 256, /* its system reads its root file system from the cluster */
 };
 
 /* `profile` is the one that the event names, or NULL if that is built in or does not exist. */
@@ -57,6 +58,8 @@ bool timeline_event_is_done(Pxe__EventKind kind);
 bool timeline_event_is_failure(Pxe__EventKind kind);
 /* An HTTP transfer that any running system may request, such as a package or a template. */
 bool timeline_event_is_download(const Pxe__Event *event);
+/* A read by NFS, or any event of the download of a root file system. */
+bool timeline_event_is_about_root(const Pxe__Event *event);
 /* The booted system has requested an address, or sent a report. */
 bool timeline_event_is_system(Pxe__EventKind kind);
 /* The time of the request; the event of a transfer has that of its end. */

@@ -2,10 +2,12 @@
 
 #include "proto/base/array.h"
 #include "proto/base/hash.h"
+#include "proto/rule/profile/nbp.h"
 #include "proto/wire/dhcp/dhcp4_names.h"
 #include "proto/wording/event_text.h"
 
 #include <fnmatch.h>
+#include <stdio.h>
 #include <string.h>
 
 #define EXCHANGE(name) TIMELINE_EXCHANGE_##name
@@ -139,6 +141,26 @@ static bool file_name_has(const Pxe__Event *event, const char *word)
 	return strcasestr(basename(event->facts->file), word) != NULL;
 }
 
+static bool is_config(const Pxe__Event *event)
+{
+	return strcasestr(event->facts->file, "pxelinux.cfg/") != NULL ||
+	       (file_name_has(event, "grub.cfg") && !file_name_has(event, ".sig"));
+}
+
+/* If the event is the delivery of the firmware's boot file, and that is for other firmware, returns which. */
+static const char *other_firmware(const struct timeline_finding *finding, const Pxe__Event *event)
+{
+	const bool is_first =
+		finding->done_ms == 0 || finding->cause == BOOT_CAUSE(LOADER_MISMATCH);
+
+	return finding->is_pxe && !finding->by_ipxe && finding->rank == TIMELINE_RANK_LOADER &&
+			       event->kind == EVENT_KIND(TFTP_DONE) &&
+			       (event->stage == EVENT_STAGE(LOADER) ? is_first
+								    : finding->done_ms == 0)
+		       ? nbp_other_firmware(event->facts->file, finding->arch)
+		       : NULL;
+}
+
 static Pxe__BootCause cause_after_loader(struct timeline_finding *finding, const Pxe__Event *event)
 {
 	const uint32_t hash =
@@ -156,7 +178,8 @@ static Pxe__BootCause cause_after_loader(struct timeline_finding *finding, const
 		return BOOT_CAUSE(GRUB_PROXY);
 	if (finding->has_shim && file_name_has(event, ".efi"))
 		return BOOT_CAUSE(SHIM_STOPPED);
-	return finding->is_uefi && is_loader ? BOOT_CAUSE(SECURE_BOOT) : BOOT_CAUSE(LOADER_STOPPED);
+	return dhcp4_arch_is_uefi(finding->arch) && is_loader ? BOOT_CAUSE(SECURE_BOOT)
+							      : BOOT_CAUSE(LOADER_STOPPED);
 }
 
 static Pxe__BootCause cause_after_script(const Pxe__Event *event, unsigned traits)
@@ -189,6 +212,10 @@ static Pxe__BootCause cause_after_file(
 	const enum timeline_rank rank = timeline_event_rank(event);
 	const uint64_t began_ms = timeline_event_began_ms(event);
 
+	/* GRUB also loads lists and modules without a configuration. */
+	if (finding->cause == BOOT_CAUSE(CONFIG_MISSING) &&
+		(file_name_has(event, ".lst") || file_name_has(event, ".mod")))
+		return BOOT_CAUSE(NONE);
 	if ((traits & TIMELINE_HANDS_OVER) != 0)
 		return BOOT_CAUSE(HANDED_OVER);
 	if (rank >= TIMELINE_RANK_KERNEL)
@@ -235,8 +262,20 @@ static bool take_file(struct timeline_finding *finding, const Pxe__Event *event,
 		finding->transfers--;
 
 	const Pxe__BootCause cause = cause_after_file(finding, event, traits);
-	if (cause != BOOT_CAUSE(NONE))
+	const char *other = cause != BOOT_CAUSE(NONE) ? other_firmware(finding, event) : NULL;
+	char detail[TIMELINE_DETAIL_BYTES];
+
+	if (other != NULL) {
+		snprintf(detail, sizeof detail, "%.160s is for %s, but the machine has %s",
+			path_of(event), other,
+			finding->arch == DHCP4_ARCH_BIOS ? "a BIOS" : "UEFI");
+		find(finding, BOOT_CAUSE(LOADER_MISMATCH), detail);
+	} else if (cause != BOOT_CAUSE(NONE)) {
 		find(finding, cause, cause == BOOT_CAUSE(LOCAL_DISK) ? "" : path_of(event));
+	} else if (finding->cause == BOOT_CAUSE(HANDED_OVER)) {
+		find(finding, finding->cause, path_of(event));
+	}
+	finding->has_config = finding->has_config || is_config(event);
 	if (event->at_ms > finding->done_ms)
 		finding->done_ms = event->at_ms;
 	return !was_looping || finding->cause != BOOT_CAUSE(LOADER_LOOP);
@@ -276,18 +315,32 @@ static bool reads_tree(const struct timeline_finding *finding)
 
 static bool take_missing(struct timeline_finding *finding, const Pxe__Event *event)
 {
-	if (finding->rank >= TIMELINE_RANK_KERNEL ||
-		(is_idle(finding->cause) && !reads_tree(finding)) ||
-		finding->cause == BOOT_CAUSE(SCRIPT_ERROR) || event->at_ms < finding->since_ms)
+	char detail[TIMELINE_DETAIL_BYTES];
+
+	if (finding->cause == BOOT_CAUSE(SCRIPT_ERROR) || event->at_ms < finding->since_ms)
 		return false;
-	if (!is_optional(event->facts->file) && !finding->is_rpi) {
+	if (finding->cause == BOOT_CAUSE(HANDED_OVER) && finding->exchange == EXCHANGE(OVER)) {
+		snprintf(detail, sizeof detail, "%.200s, which does not exist", path_of(event));
+		find(finding, finding->cause, detail);
+	}
+	if (finding->rank >= TIMELINE_RANK_KERNEL ||
+		(is_idle(finding->cause) && !reads_tree(finding)))
+		return false;
+	if (is_config(event) && !finding->has_config && !finding->is_rpi &&
+		finding->rank == TIMELINE_RANK_LOADER) {
+		find(finding, BOOT_CAUSE(CONFIG_MISSING), path_of(event));
+	} else if (!is_optional(event->facts->file) && !finding->is_rpi) {
 		find(finding, BOOT_CAUSE(FILE_MISSING), path_of(event));
-		finding->exchange = EXCHANGE(OVER);
 	} else if (finding->cause == BOOT_CAUSE(SECURE_BOOT)) {
 		finding->cause = BOOT_CAUSE(LOADER_STOPPED); /* the request proves that it runs */
+		return true;
+	} else if (finding->cause == BOOT_CAUSE(LOADER_MISMATCH)) {
+		find(finding, BOOT_CAUSE(LOADER_STOPPED), "its boot loader");
+		return true;
 	} else {
 		return false;
 	}
+	finding->exchange = EXCHANGE(OVER);
 	return true;
 }
 
@@ -332,7 +385,7 @@ bool timeline_finding_take(
 
 	if (event->arch != 0) {
 		finding->is_pxe = true;
-		finding->is_uefi = dhcp4_arch_is_uefi((uint16_t)(event->arch - 1));
+		finding->arch = (uint16_t)(event->arch - 1);
 		finding->is_rpi = event->arch == 1u + DHCP4_ARCH_RPI;
 	}
 	if (timeline_event_is_dhcp(event->kind))

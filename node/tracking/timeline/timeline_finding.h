@@ -37,11 +37,13 @@ struct timeline_finding {
 	unsigned transfers;   /* in progress */
 	unsigned loads;       /* of the same file in a row, before any script */
 	uint32_t loaded_hash; /* of its path */
-	bool is_pxe, is_uefi, by_proxy;
-	bool is_rpi;   /* its firmware chooses its files itself, and probes for many (FIELD 58) */
-	bool by_ipxe;  /* the current exchange is iPXE's */
-	bool has_shim; /* shim was loaded */
-	bool has_menu; /* the built-in menu was shown */
+	uint16_t arch;        /* option 93, if is_pxe */
+	bool is_pxe, by_proxy;
+	bool is_rpi;     /* its firmware chooses its files itself, and probes for many (FIELD 58) */
+	bool has_config; /* GRUB or PXELINUX has found a configuration */
+	bool by_ipxe;    /* the current exchange is iPXE's */
+	bool has_shim;   /* shim was loaded */
+	bool has_menu;   /* the built-in menu was shown */
 };
 
 /* Returns true if the event is progress. `traits` are those of the event. */

@@ -3,6 +3,7 @@
 #include "proto/wording/event_text.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 void timeline_verdict_init(struct timeline_verdict *verdict)
 {
@@ -24,6 +25,17 @@ static bool has_system(const struct timeline_verdict *verdict)
 static bool installs(const struct timeline_verdict *verdict)
 {
 	return (verdict->traits & TIMELINE_INSTALLS) != 0;
+}
+
+static bool needs_root(const struct timeline_verdict *verdict)
+{
+	return (verdict->traits & TIMELINE_NEEDS_ROOT) != 0;
+}
+
+/* The initrd of a diskless system has requested an address. */
+static bool awaits_root(const struct timeline_verdict *verdict)
+{
+	return verdict->finding.cause == BOOT_CAUSE(ROOT_NOT_READ) && !has_system(verdict);
 }
 
 static void conclude(struct timeline_verdict *verdict, Pxe__BootCause cause)
@@ -84,6 +96,7 @@ static Pxe__BootCause cause_of_system(const struct timeline_verdict *verdict, bo
 		return BOOT_CAUSE(SYSTEM_UP);
 	if (((verdict->traits & TIMELINE_CUSTOM) != 0 || finding->is_rpi) &&
 		finding->rank > TIMELINE_RANK_ADDRESS && cause != BOOT_CAUSE(FILE_MISSING) &&
+		cause != BOOT_CAUSE(CONFIG_MISSING) && cause != BOOT_CAUSE(LOADER_MISMATCH) &&
 		timeline_cause_of(cause)->state == BOOT_STATE(STALLED))
 		return BOOT_CAUSE(SYSTEM_UNPROVEN);
 	return BOOT_CAUSE(NONE);
@@ -103,6 +116,16 @@ static void start_system(struct timeline_verdict *verdict, Pxe__BootCause cause,
 	}
 }
 
+static void await_root(struct timeline_verdict *verdict, uint64_t since_ms)
+{
+	struct timeline_finding *finding = &verdict->finding;
+
+	finding->cause = BOOT_CAUSE(ROOT_NOT_READ);
+	finding->since_ms = MAX(finding->since_ms, since_ms);
+	verdict->state = BOOT_STATE(RUNNING);
+	verdict->cause = finding->transfers > 0 ? BOOT_CAUSE(NONE) : finding->cause;
+}
+
 /* Returns true if the system that has requested an address counts as that of the profile. */
 static bool accept_system(struct timeline_verdict *verdict, bool has_gap)
 {
@@ -110,6 +133,10 @@ static bool accept_system(struct timeline_verdict *verdict, bool has_gap)
 
 	if (cause == BOOT_CAUSE(NONE))
 		return false;
+	if (needs_root(verdict)) {
+		await_root(verdict, verdict->system_ms);
+		return true;
+	}
 	start_system(verdict, cause, "", "");
 	verdict->finding.since_ms = verdict->system_ms;
 	return true;
@@ -117,7 +144,8 @@ static bool accept_system(struct timeline_verdict *verdict, bool has_gap)
 
 static bool has_doubtful_system(const struct timeline_verdict *verdict)
 {
-	return !verdict->ended && verdict->system_ms != 0 && !has_system(verdict);
+	return !verdict->ended && verdict->system_ms != 0 && !has_system(verdict) &&
+	       !awaits_root(verdict);
 }
 
 static void conclude_other_system(struct timeline_verdict *verdict)
@@ -181,6 +209,19 @@ static void take_request(struct timeline_verdict *verdict, const Pxe__Event *eve
 		conclude(verdict, cause);
 }
 
+static void take_root(struct timeline_verdict *verdict, const Pxe__Event *event, unsigned traits)
+{
+	if (event->kind == EVENT_KIND(NFS_READ) || event->kind == EVENT_KIND(HTTP_DONE)) {
+		verdict->has_root = true;
+		verdict->finding.since_ms = MAX(verdict->finding.since_ms, event->at_ms);
+	} else if (awaits_root(verdict)) {
+		verdict->finding.transfers = event->kind != EVENT_KIND(HTTP_FAILED);
+		await_root(verdict, event->at_ms);
+	} else {
+		take_request(verdict, event, traits);
+	}
+}
+
 void timeline_verdict_take(
 	struct timeline_verdict *verdict, const Pxe__Event *event, unsigned traits, bool has_gap)
 {
@@ -193,9 +234,16 @@ void timeline_verdict_take(
 			take_once_failure(verdict, event);
 	} else if (event->kind == EVENT_KIND(SYSTEM_UP)) {
 		verdict->system_ms = verdict->system_ms != 0 ? verdict->system_ms : event->at_ms;
-	} else if (!has_system(verdict)) {
+	} else if (!has_system(verdict) && needs_root(verdict) &&
+		   timeline_event_is_about_root(event)) {
+		take_root(verdict, event, traits);
+	} else if (!has_system(verdict) && !awaits_root(verdict)) {
 		take_request(verdict, event, traits);
 	}
+	/* An initrd with a static address sends no DHCP request. */
+	if (verdict->has_root && !verdict->ended && !has_system(verdict) &&
+		(verdict->finding.rank >= TIMELINE_RANK_KERNEL || awaits_root(verdict) || has_gap))
+		start_system(verdict, BOOT_CAUSE(ROOT_READ), "", "");
 	if (has_doubtful_system(verdict))
 		(void)accept_system(verdict, has_gap);
 }
@@ -247,12 +295,14 @@ bool timeline_verdict_advance(struct timeline_verdict *verdict, uint64_t now_ms,
 	return verdict->ended || verdict->state != before;
 }
 
-/* Firmware tries its next boot option at once after these, so a restart is no sign of a reset. */
+/* After these, firmware tries its next boot option or the machine restarts by itself, so a restart is no
+ * sign of a reset. */
 static bool explains_restart(Pxe__BootCause cause)
 {
 	return cause == BOOT_CAUSE(SECURE_BOOT) || cause == BOOT_CAUSE(SHIM_STOPPED) ||
 	       cause == BOOT_CAUSE(FILE_MISSING) || cause == BOOT_CAUSE(GRUB_PROXY) ||
-	       cause == BOOT_CAUSE(HTTPS_NOT_REQUESTED);
+	       cause == BOOT_CAUSE(HTTPS_NOT_REQUESTED) || cause == BOOT_CAUSE(LOADER_MISMATCH) ||
+	       cause == BOOT_CAUSE(CONFIG_MISSING) || cause == BOOT_CAUSE(ROOT_NOT_READ);
 }
 
 void timeline_verdict_end(struct timeline_verdict *verdict, bool has_gap)
@@ -282,7 +332,11 @@ static const struct timeline_cause *explanation_of(const struct timeline_verdict
 
 void timeline_verdict_why(const struct timeline_verdict *verdict, struct strbuf *out)
 {
-	timeline_cause_put(out, explanation_of(verdict)->why,
+	const struct timeline_cause *cause = explanation_of(verdict);
+	const bool has_no_file = cause->code == BOOT_CAUSE(HANDED_OVER) &&
+				 verdict->finding.exchange != TIMELINE_EXCHANGE_OVER;
+
+	timeline_cause_put(out, has_no_file ? TIMELINE_SENT_ELSEWHERE : cause->why,
 		verdict->finding.detail + verdict->finding.label_bytes);
 }
 

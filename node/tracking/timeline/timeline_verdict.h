@@ -3,6 +3,7 @@
  *   RUNNING --> FAILED, NOTHING, TO_DISK, REPLACED      the boot has ended at once
  *   RUNNING <-> STALLED, HANDED_OVER, UNKNOWN           silence; the machine may still go on
  *   those four --the profile's system starts--> UP --it reports--> REPORTED or FAILED
+ *   a diskless system stays RUNNING or STALLED until it has read its root
  *   an installation is INSTALLING instead of UP, until it is INSTALLED or FAILED
  *   REPORTED, INSTALLED --a failure within TIMELINE_LATE_FAILURE_MS--> FAILED
  *
@@ -27,6 +28,7 @@ struct timeline_verdict {
 	Pxe__BootCause stall; /* why it had stalled when its one-time boot failed; otherwise none */
 	bool ended;
 	bool has_result; /* a report of success or failure has arrived */
+	bool has_root;   /* the machine has read by NFS, or has downloaded a root file system */
 	unsigned traits; /* of the profile that the machine boots; the caller keeps them current */
 	uint64_t system_ms;              /* when a system first requested an address; 0: none has */
 	struct timeline_finding finding; /* after a report, its detail is the report's text */

@@ -1,5 +1,7 @@
 #include "proto/rule/profile/nbp.h"
 
+#include "proto/wire/dhcp/dhcp4_names.h"
+
 #include <string.h>
 
 bool nbp_is_client_kind(const char *name)
@@ -26,6 +28,16 @@ bool nbp_is_url(const char *file)
 bool nbp_is_remote(const Pxe__Profile *profile, const char *file)
 {
 	return profile->next_server_ip.len > 0 || nbp_is_url(file);
+}
+
+const char *nbp_other_firmware(const char *file, uint16_t arch)
+{
+	const bool is_efi = strcasestr(basename(file), ".efi") != NULL;
+
+	if (arch == DHCP4_ARCH_BIOS)
+		return is_efi ? "UEFI" : NULL;
+	/* HTTP Boot also starts disk images, and goes by the media type. */
+	return dhcp4_arch_is_uefi(arch) && !dhcp4_arch_is_http(arch) && !is_efi ? "a BIOS" : NULL;
 }
 
 static size_t count_remote(const Pxe__Profile *profile)

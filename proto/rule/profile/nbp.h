@@ -26,6 +26,10 @@ bool nbp_is_remote(const Pxe__Profile *profile, const char *file);
 bool nbp_has_remote(const Pxe__Profile *profile);
 bool nbp_has_local(const Pxe__Profile *profile);
 
+/* Judges by the name of a boot file. Returns the firmware that it is likely for, "a BIOS" or "UEFI", if
+ * that is not the firmware of this architecture (option 93), and otherwise NULL. */
+const char *nbp_other_firmware(const char *file, uint16_t arch);
+
 /* Does the profile set a next server or a server name? That alone makes a profile: its clients know
  * the name of their file. */
 bool nbp_names_server(const Pxe__Profile *profile);

@@ -99,6 +99,9 @@ class Scripted:
         spawn(self.client.isolated("curl", "-s", "-o", "/dev/null", "--noproxy", "*", "--limit-rate", "10k", f"http://{self.node.ip}/{path}"))
         wait_for("the download", lambda: "EVENT_HTTP_START" in str(boots(self.node, self.mac)))
 
+    def mount(self, path):
+        self.client.run("nfs-cp", f"nfs://{self.node.ip}/{path}", self.client.dir / "root")
+
     def report(self, query):
         return self.get(f"phone-home/{self.mac}?{query}")
 
@@ -155,12 +158,19 @@ CASES = {
     "no-ticket": Case("REQUEST_REFUSED", "FAILED", "requires the ticket", OS, lambda m: m.script().get(f"@seed/secret/{m.mac}/-")),
     "script-stops": Case("KERNEL_NOT_REQUESTED", "STALLED", "no kernel", OS, lambda m: m.script()),
     "exec-format": Case("INITRD_NOT_REQUESTED", "STALLED", "another architecture", OS, lambda m: m.script().get("os/vmlinuz")),
+    "no-root": Case("ROOT_NOT_READ", "STALLED", "has not read its root", profile("by-nfs"), lambda m: m.kernel().dhcp()),
+    "nfs-root": Case("ROOT_READ", "UP", "has read its root", profile("by-nfs"), lambda m: m.kernel().dhcp().mount("os/root.squashfs")),
+    "no-download": Case("ROOT_NOT_READ", "STALLED", "has not read its root", profile("by-http"), lambda m: m.kernel().dhcp()),
+    "http-root": Case("ROOT_READ", "UP", "has read its root", profile("by-http"), lambda m: m.kernel().dhcp().get("os/root.squashfs")),
+    "bios-loader": Case("LOADER_MISMATCH", "STALLED", "is for a BIOS, but the machine has UEFI", profile("tree"), lambda m: m.loader(UEFI).dhcp()),
+    "no-config": Case("CONFIG_MISSING", "STALLED", "pxelinux.cfg/default", profile("tree"),
+                      lambda m: m.loader(BIOS).get("pxelinux.cfg/default", scheme="tftp").dhcp()),
     "crash": Case("RESTARTED", "REPLACED", "likely reset", OS, lambda m: m.kernel().dhcp(*BIOS)),
     "failure": Case("FAILURE_REPORTED", "FAILED", "no disk", OS, lambda m: m.kernel().dhcp().report("status=failed&text=no+disk")),
     "time-limit": Case("ONCE_FAILED", "FAILED", "time limit of 5s", LOCAL, lambda m: m.install("hasty")),
     "disk": Case("LOCAL_DISK", "TO_DISK", "its disk", LOCAL, lambda m: m.dhcp(*UEFI).dhcp()),
     "menu-left": Case("MENU_LEFT", "TO_DISK", "left the boot menu", profile("menu"), lambda m: m.script().dhcp()),
-    "memtest": Case("HANDED_OVER", "HANDED_OVER", "all that it needs", profile("memtest"), lambda m: m.script().get("os/vmlinuz")),
+    "memtest": Case("HANDED_OVER", "HANDED_OVER", "last requested os/vmlinuz", profile("memtest"), lambda m: m.script().get("os/vmlinuz")),
     "works": Case("SYSTEM_UP", "UP", "has started", OS, lambda m: m.loader(BIOS).kernel().get("os/absent").dhcp()),
     "from-elsewhere": Case("SYSTEM_UNPROVEN", "UP", "the profile's script", profile("custom"), lambda m: m.script().dhcp()),
     "reports": Case("REPORTED", "REPORTED", "sent a report", OS, lambda m: m.kernel().report("status=ok")),
@@ -179,7 +189,7 @@ LATE_CASES = {
 def add_profiles(lab):
     node, files = lab.nodes[0], lab.dir / "os"
     files.mkdir()
-    for name in ("vmlinuz", "initrd.img"):
+    for name in ("vmlinuz", "initrd.img", "root.squashfs", "pxelinux.0"):
         (files / name).write_text(name * 500)
     (lab.dir / "answers").write_text("{{secret.password}}\n")
     node.pxectl("secret", "set", "password", "-", input="s3cret")
@@ -189,6 +199,8 @@ def add_profiles(lab):
     linux = ("--kernel", "vmlinuz", "--initrd", "initrd.img")
     for name, options in {"os": linux, "shim": (*linux, "--chain", "shim"), "erase": (*linux, "--erases", "yes"), "typo": ("--kernel", "vmlinux"),
                           "memtest": linux[:2], "uki": (*linux[:2], "--uki", "yes"), "custom": ("--script", lab.dir / "script"),
+                          "by-nfs": (*linux, "--args", "nfsroot={{root_server}}:/{{image}}"), "tree": ("--loader", "any=pxelinux.0"),
+                          "by-http": (*linux, "--args", "fetch={{image_url}}/root.squashfs"),
                           "hasty": (*linux, "--ends", "report", "--time-limit", "5s"), "patient": (*linux, "--ends", "report", "--time-limit", "7d"),
                           "secret": (*linux, "--seed", "answers", "--template", f"answers={lab.dir / 'answers'}")}.items():
         node.pxectl("profile", "add", name, "--image", "os", *options)

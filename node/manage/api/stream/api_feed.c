@@ -294,7 +294,8 @@ static const char *name_of(Pxe__EventKind kind)
 		return "change";
 	if (kind == PXE__EVENT_KIND__EVENT_POWER)
 		return "power";
-	if (kind == PXE__EVENT_KIND__EVENT_QUEUED || kind == PXE__EVENT_KIND__EVENT_PROGRESS)
+	if (kind == PXE__EVENT_KIND__EVENT_QUEUED || kind == PXE__EVENT_KIND__EVENT_PROGRESS ||
+		kind == PXE__EVENT_KIND__EVENT_NFS_READ)
 		return "machine";
 	return kind >= PXE__EVENT_KIND__EVENT_NODE_LEADER ? "cluster" : "machine";
 }

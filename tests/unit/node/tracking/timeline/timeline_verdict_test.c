@@ -91,6 +91,15 @@ static const struct move moves[] = {
 	MOVE('j', HTTP_DONE, FILE, "own/start.ipxe", .arch = 0),
 	MOVE('?', FILE_MISSING, NONE, "os/typo", .arch = 0),
 	MOVE('A', FILE_MISSING, NONE, "ipxe/autoexec.ipxe", .arch = 0),
+	MOVE('1', FILE_MISSING, NONE, "pxelinux.cfg/default", .arch = 0),
+	MOVE('2', TFTP_DONE, FILE, "pxelinux.cfg/0A", OS, .traits = TIMELINE_HANDS_OVER),
+	MOVE('3', FILE_MISSING, NONE, "grub/grub.cfg", .arch = 0),
+	MOVE('4', TFTP_DONE, FILE, "grub/command.lst", OS, .traits = TIMELINE_HANDS_OVER),
+	MOVE('V', NFS_READ, SYSTEM, "", .arch = 0),
+	MOVE('{', HTTP_START, FILE, "os/live/filesystem.squashfs", OS),
+	MOVE('}', HTTP_DONE, FILE, "os/live/filesystem.squashfs", OS),
+	MOVE('/', HTTP_FAILED, FILE, "os/live/filesystem.squashfs", OS),
+	MOVE('u', TFTP_DONE, LOADER, "ipxe/a.kpxe", OS),
 	MOVE('S', SYSTEM_UP, SYSTEM, "", .arch = 0),
 	MOVE('+', PHONE_HOME, NONE, "ok", .arch = 0),
 	MOVE('~', PHONE_HOME, NONE, "busy", .interim = true),
@@ -225,6 +234,7 @@ static struct boots boots_of(const struct timeline *timeline)
 #define PLAIN   TIMELINE_NEEDS_INITRD
 #define CUSTOM  TIMELINE_CUSTOM
 #define INSTALL (TIMELINE_INSTALLS | TIMELINE_NEEDS_INITRD)
+#define ROOT    (TIMELINE_NEEDS_ROOT | TIMELINE_NEEDS_INITRD)
 #define STORY(moves, traits, boots, state, cause, stopped)                                         \
 	{                                                                                          \
 		moves, traits, boots, BOOT_STATE(state), BOOT_CAUSE(cause), stopped                \
@@ -280,10 +290,10 @@ static const struct story {
 	STORY("UoalS.", PLAIN, 1, STALLED, SECURE_BOOT, 1),
 	STORY("UoalU.", PLAIN, 2, STALLED, SECURE_BOOT, 1),
 	STORY("UoalA,", PLAIN, 1, STALLED, LOADER_STOPPED, 1),
-	STORY("Boal,", PLAIN, 1, STALLED, LOADER_STOPPED, 1),
+	STORY("Boau,", PLAIN, 1, STALLED, LOADER_STOPPED, 1),
 	STORY("Uoaz,", PLAIN, 1, STALLED, SHIM_STOPPED, 1),
 	STORY("Upg,", PLAIN, 1, STALLED, GRUB_PROXY, 1), /* FIELD 46 */
-	STORY("Boalililil.il.il.il.", PLAIN, 1, FAILED, LOADER_LOOP, 1),
+	STORY("Boauiuiuiu.iu.iu.iu.", PLAIN, 1, FAILED, LOADER_LOOP, 1),
 	STORY("UoalioaL,", PLAIN, 1, STALLED, SCRIPT_NOT_REQUESTED, 1),
 	STORY("UoaesS.", PLAIN, 1, FAILED, SCRIPT_ERROR, 1),
 	STORY("UoasSf.", PLAIN, 1, STALLED, KERNEL_NOT_REQUESTED, 1),
@@ -322,6 +332,28 @@ static const struct story {
 	STORY("UoaskISG", INSTALL, 1, INSTALLING, NONE, 0),
 	STORY("Uoas,O", INSTALL, 1, FAILED, ONCE_FAILED, 1),
 	STORY("UoaskIS!", INSTALL, 1, UNKNOWN, NO_RESULT, 0),
+	/* A diskless system is up when it has read its root. */
+	STORY("UoaskIS", ROOT, 1, RUNNING, ROOT_NOT_READ, 0),
+	STORY("UoaskISf,S.", ROOT, 1, STALLED, ROOT_NOT_READ, 1),
+	STORY("UoaskIS.U.", ROOT, 2, STALLED, ROOT_NOT_READ, 1),
+	STORY("UoaskIS#,", ROOT, 1, UNKNOWN, EVENTS_MISSED, 0),
+	STORY("UoaskISV", ROOT, 1, UP, ROOT_READ, 0),
+	STORY("UoaskIS,VS;V", ROOT, 1, UP, ROOT_READ, 1),
+	STORY("UoaskIV", ROOT, 1, UP, ROOT_READ, 0),
+	STORY("UoaskIS{,,", ROOT, 1, RUNNING, NONE, 0),
+	STORY("UoaskIS{/,", ROOT, 1, STALLED, ROOT_NOT_READ, 1),
+	STORY("UoaskIS{/{,,}", ROOT, 1, UP, ROOT_READ, 0),
+	STORY("UoaskI{,}", ROOT, 1, UP, ROOT_READ, 0),
+	STORY("UoaV,", ROOT, 1, STALLED, LOADER_NOT_REQUESTED, 1),
+	STORY("V,", ROOT, 0, UNKNOWN, NONE, 0),
+	/* A boot loader for other firmware, and one without a configuration. */
+	STORY("Uoaq,", CUSTOM, 1, STALLED, LOADER_MISMATCH, 1),
+	STORY("UoaqqS.", CUSTOM, 1, STALLED, LOADER_MISMATCH, 1),
+	STORY("Boal,", PLAIN, 1, STALLED, LOADER_MISMATCH, 1),
+	STORY("Uoaq2,", CUSTOM, 1, HANDED_OVER, HANDED_OVER, 0),
+	STORY("Boaq1S.", CUSTOM, 1, STALLED, CONFIG_MISSING, 1),
+	STORY("Uoag34,", CUSTOM, 1, STALLED, CONFIG_MISSING, 1),
+	STORY("Boaq121,", CUSTOM, 1, HANDED_OVER, HANDED_OVER, 0),
 	/* The cause decides, whatever the text. Only the events of old nodes have none. */
 	STORY("Uc.", 0, 1, TO_DISK, LOCAL_DISK, 0),
 	STORY("UC.", 0, 1, TO_DISK, LOCAL_DISK, 0),
@@ -471,7 +503,7 @@ static void every_stop_of_a_story_stalls_an_armed_host(void **state)
 	(void)state;
 	for (const struct story *story = stories; story < stories + ARRAY_COUNT(stories); story++) {
 		snprintf(armed, sizeof armed, "|%s", story->moves);
-		if (story->traits != CUSTOM && story->boots == 1 &&
+		if (story->traits != CUSTOM && story->traits != ROOT && story->boots == 1 &&
 			story->cause != BOOT_CAUSE(ONCE_FAILED) &&
 			(story->state == BOOT_STATE(STALLED) ||
 				story->state == BOOT_STATE(NOTHING) ||
@@ -505,8 +537,8 @@ static void a_stall_lasts_until_the_machine_gets_further(void **state)
 	SUMMARY("|UoalUoali", ARMED, NONE);
 	SUMMARY("|Uoal,,,i", ARMED, NONE);
 	SUMMARY("|Ur,Uo", ARMED, NONE);
-	SUMMARY("|BoalBo.", ARMED, NONE);
-	SUMMARY("|BoalBoalBo", STALLED, RESTARTED);
+	SUMMARY("|BoauBo.", ARMED, NONE);
+	SUMMARY("|BoauBoauBo", STALLED, RESTARTED);
 	SUMMARY("|Uoa^s(;>", RUNNING, NONE);
 	SUMMARY("|Uoa^skI;+", RUNNING, NONE);
 	SUMMARY("|Uoa^sk,S.", STALLED, INITRD_NOT_REQUESTED);
@@ -587,7 +619,7 @@ static void check_sequence(struct run *run, unsigned seed)
 
 static void every_boot_ends_and_then_survives_later_events_and_a_restart(void **state)
 {
-	static const unsigned traits[] = {PLAIN, CUSTOM, INSTALL};
+	static const unsigned traits[] = {PLAIN, CUSTOM, INSTALL, ROOT};
 
 	(void)state;
 	for (unsigned first = 0; first < SEQUENCES; first += 50) {
