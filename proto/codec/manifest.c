@@ -39,9 +39,9 @@ int manifest_path_normalise(
 	if (strnlen(path, 2 * path_bytes) == 2 * path_bytes)
 		return -EINVAL;
 	while (*path != '\0') {
-		size_t bytes = strcspn(path, "/\\");
-		for (size_t i = 0; i < bytes; i++)
-			if ((unsigned char)path[i] < ' ' || path[i] == 0x7f)
+		size_t bytes = 0;
+		for (; path[bytes] != '\0' && path[bytes] != '/' && path[bytes] != '\\'; bytes++)
+			if ((unsigned char)path[bytes] < ' ' || path[bytes] == 0x7f)
 				return -EINVAL;
 		if (bytes == 2 && memcmp(path, "..", 2) == 0) {
 			if (!allows_parents || used == 0)

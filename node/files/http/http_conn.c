@@ -27,8 +27,9 @@ enum step { STEP_ON, STEP_WAITS, STEP_OVER };
 /* For the next event. */
 static enum step wait_for_more(struct http_conn *conn)
 {
-	if (conn->in_bytes == 0) {
-		free(conn->in);
+	if (conn->in_bytes == 0 && conn->in != NULL) {
+		free(conn->worker->spare_in);
+		conn->worker->spare_in = conn->in;
 		conn->in = NULL;
 	}
 	return STEP_WAITS;
@@ -73,8 +74,11 @@ static enum step receive(struct http_conn *conn, uint64_t now_ms)
 
 	if (conn->is_dry)
 		return wait_for_more(conn);
-	if (conn->in == NULL)
-		conn->in = malloc(IN_BYTES);
+	if (conn->in == NULL) {
+		conn->in =
+			conn->worker->spare_in != NULL ? conn->worker->spare_in : malloc(IN_BYTES);
+		conn->worker->spare_in = NULL;
+	}
 	if (conn->in == NULL)
 		return STEP_OVER;
 	if (conn->tls != NULL && conn->state != HTTP_CONN_DRAIN) /* which discards all */

@@ -118,6 +118,7 @@ struct http_conn {
 	struct http_server *server;
 	struct http_worker *worker;
 	int fd;
+	int interface_index;  /* on which it arrived; 0: not known yet */
 	struct http_tls *tls; /* NULL: plain HTTP. It is lent to the handshake threads */
 	struct http_handshake handshake;
 	struct http_connection *listed;
@@ -158,8 +159,9 @@ struct http_worker {
 	pthread_t thread;
 	int epoll, bell;
 	LIST_HEAD(, http_conn) all;
-	LIST_HEAD(, http_conn) due;                /* they have more to do in the next iteration */
-	bool has_downloads;                        /* some connection may need to be polled */
+	LIST_HEAD(, http_conn) due; /* they have more to do in the next iteration */
+	char *spare_in;             /* for the next connection that reads; may be NULL */
+	bool has_downloads;         /* some connection may need to be polled */
 	_Atomic uint32_t fragile, fragile_service; /* as in http_stats */
 	pthread_mutex_t lock;                      /* of the next three */
 	SLIST_HEAD(, http_adoption) adoptions;

@@ -1,20 +1,20 @@
 #include "node/files/http/http_reply.h"
 
 #include "proto/base/mem.h"
+#include "proto/base/strbuf.h"
 #include "store/blob/blob_watch.h"
 
 #include <assert.h>
 #include <errno.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/uio.h>
 #include <time.h>
 #include <unistd.h>
 
-#define HEAD_BYTES       1024
+#define HEAD_BYTES       192         /* without the answer's own headers */
 #define SMALL_BYTES      (96u << 10) /* below this one read and one send beat sendfile */
 #define PIECE_BYTES      (2u << 20)  /* of one sendfile */
 #define PAGE_BYTES       4096u
@@ -63,28 +63,47 @@ static const char *date_now(void)
 	return text;
 }
 
-/* The head, in a buffer with room for a body behind it. */
+static void add_number(struct strbuf *text, uint64_t number)
+{
+	char digits[20];
+	size_t first = sizeof digits;
+
+	do
+		digits[--first] = (char)('0' + number % 10);
+	while ((number /= 10) > 0);
+	strbuf_add_bytes(text, digits + first, sizeof digits - first);
+}
+
+/* The head, in a buffer with room for a body behind it. snprintf() would take a fifth of the
+ * instructions of a small request. */
 static void begin(
 	struct http_reply *reply, const struct http_reply_head *head, size_t further_bytes)
 {
-	size_t lines_bytes = head->lines != NULL ? strlen(head->lines) : 0;
-	size_t room = HEAD_BYTES + lines_bytes + further_bytes;
-	char length[48] = "";
+	const char *lines = head->lines != NULL ? head->lines : "";
+	const size_t room = HEAD_BYTES + strlen(lines);
 
 	assert(reply->text == NULL && reply->body == HTTP_BODY_NONE);
+	reply->text = mem_alloc(room + further_bytes);
+	struct strbuf text = strbuf_over(reply->text, room);
+
+	strbuf_add(&text, "HTTP/1.1 ");
+	add_number(&text, head->status);
+	strbuf_add_char(&text, ' ');
+	strbuf_add(&text, reason_of(head->status));
+	strbuf_add(&text, "\r\nDate: ");
+	strbuf_add(&text, date_now());
+	strbuf_add(&text, head->closes  ? "\r\nConnection: close\r\n"
+			  : head->keeps ? "\r\nConnection: Keep-Alive\r\n"
+					: "\r\n");
 	if (head->has_length) {
-		snprintf(length, sizeof length, "Content-Length: %llu\r\n",
-			(unsigned long long)head->length);
+		strbuf_add(&text, "Content-Length: ");
+		add_number(&text, head->length);
+		strbuf_add(&text, "\r\n");
 	}
-	reply->text = mem_alloc(room);
-	reply->text_bytes =
-		(size_t)snprintf(reply->text, room, "HTTP/1.1 %u %s\r\nDate: %s\r\n%s%s%s\r\n",
-			head->status, reason_of(head->status), date_now(),
-			head->closes  ? "Connection: close\r\n"
-			: head->keeps ? "Connection: Keep-Alive\r\n"
-				      : "",
-			length, head->lines != NULL ? head->lines : "");
-	assert(reply->text_bytes + further_bytes <= room);
+	strbuf_add(&text, lines);
+	strbuf_add(&text, "\r\n");
+	assert(!text.overflowed);
+	reply->text_bytes = text.bytes;
 }
 
 void http_reply_text(struct http_reply *reply, const struct http_reply_head *head, const char *text,

@@ -5,6 +5,7 @@
 #include "node/files/request/common/content_path.h"
 #include "node/link/confine/confine.h"
 #include "proto/base/clock.h"
+#include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/base/version.h"
 #include "proto/download/download_queue.h"
@@ -201,6 +202,13 @@ static bool begin_file(struct http_conn *conn, const struct http_reply_head *hea
 	return http_reply_file(&conn->reply, head, fd, &content->file.verifier, offset, length);
 }
 
+static void add_header(struct strbuf *lines, const char *name, const char *value)
+{
+	strbuf_add(lines, name);
+	strbuf_add(lines, value);
+	strbuf_add(lines, "\r\n");
+}
+
 static void answer_file(
 	struct http_conn *conn, struct content *content, const struct content_request *asked)
 {
@@ -208,7 +216,8 @@ static void answer_file(
 	struct http_request *request = &conn->request;
 	enum http_range range = HTTP_RANGE_WHOLE;
 	uint64_t offset = 0, length = content->bytes;
-	char etag[HTTP_ETAG_BYTES], part[100] = "", lines[HTTP_LINES_BYTES];
+	char etag[HTTP_ETAG_BYTES], text[HTTP_LINES_BYTES];
+	struct strbuf lines = strbuf_over(text, sizeof text);
 	struct http_reply_head head;
 
 	etag_of(content, etag);
@@ -224,15 +233,16 @@ static void answer_file(
 	}
 	if (!request->is_head && defer_file(conn, content, asked, length))
 		return;
+	add_header(&lines, "Content-Type: ", content->media_type);
+	add_header(&lines, "ETag: ", etag);
+	strbuf_add(&lines, "Accept-Ranges: bytes\r\n");
+	add_header(&lines, "Cache-Control: ", cache_control_of(conn, content));
 	if (range == HTTP_RANGE_PART) {
-		snprintf(part, sizeof part, "Content-Range: bytes %llu-%llu/%llu\r\n",
+		strbuf_printf(&lines, "Content-Range: bytes %llu-%llu/%llu\r\n",
 			(unsigned long long)offset, (unsigned long long)(offset + length - 1),
 			(unsigned long long)content->bytes);
 	}
-	snprintf(lines, sizeof lines,
-		"Content-Type: %s\r\nETag: %s\r\nAccept-Ranges: bytes\r\nCache-Control: %s\r\n%s",
-		content->media_type, etag, cache_control_of(conn, content), part);
-	head = head_of(request, range == HTTP_RANGE_PART ? 206 : 200, lines, length);
+	head = head_of(request, range == HTTP_RANGE_PART ? 206 : 200, text, length);
 	if (!begin_file(conn, &head, content, offset, length)) {
 		content_suspect(request_context_content(server->requests), content->sha256);
 		answer_error(conn, -EIO);
@@ -387,6 +397,21 @@ static const char *uri_of(const struct http_request *request)
 	return uri + strcspn(uri, "/?");
 }
 
+/* The settings may change during a connection, but its interface does not. A rebuilt socket does not
+ * know its interface, but the first owner has checked that. */
+static bool is_on_served_interface(struct http_conn *conn)
+{
+	const struct tcp_connection *ends = &conn->listed->entry.ends;
+
+	if (conn->listed->is_adopted)
+		return true;
+	if (conn->interface_index == 0)
+		conn->interface_index =
+			confine_interface_of_connection(conn->fd, ip_is6(ends->local_ip));
+	return confine_admits(conn->server->confine, CONFINE_HTTP, conn->interface_index,
+		ends->client_ip, ends->local_ip);
+}
+
 static void answer_path(struct http_conn *conn, const char *uri)
 {
 	const struct http_request *request = &conn->request;
@@ -414,9 +439,7 @@ static void answer_path(struct http_conn *conn, const char *uri)
 		answer_metrics(conn);
 		return;
 	}
-	/* A rebuilt socket does not know its interface, but the first owner has checked that. */
-	if (!conn->listed->is_adopted &&
-		!confine_admits_connection(conn->server->confine, CONFINE_HTTP, conn->fd, ends)) {
+	if (!is_on_served_interface(conn)) {
 		answer_text(conn, 403, CONFINE_REFUSAL "\n", "");
 		return;
 	}

@@ -360,6 +360,7 @@ static void free_worker(struct http_worker *worker)
 		close(worker->epoll);
 	if (worker->bell >= 0)
 		close(worker->bell);
+	free(worker->spare_in);
 	pthread_mutex_destroy(&worker->lock);
 }
 

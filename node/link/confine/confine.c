@@ -176,8 +176,7 @@ bool confine_admits(struct confine *confine, enum confine_protocol protocol, int
 	return false;
 }
 
-/* The interface on which the connection's handshake arrived; 0 if the kernel does not say. */
-static int interface_of_connection(int fd, bool is6)
+int confine_interface_of_connection(int fd, bool is6)
 {
 	_Alignas(struct cmsghdr) uint8_t control[PACKET_INFO_BYTES];
 	int level = is6 ? IPPROTO_IPV6 : IPPROTO_IP;
@@ -198,7 +197,7 @@ bool confine_admits_connection(struct confine *confine, enum confine_protocol pr
 	if (confine == NULL || !atomic_load(&confine->is_on))
 		return true;
 	return confine_admits(confine, protocol,
-		interface_of_connection(fd, ip_is6(ends->local_ip)), ends->client_ip,
+		confine_interface_of_connection(fd, ip_is6(ends->local_ip)), ends->client_ip,
 		ends->local_ip);
 }
 

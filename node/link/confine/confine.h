@@ -38,7 +38,9 @@ void confine_follow(struct confine *confine, const struct model *model);
  * protocol. `confine` may be NULL, which admits all. */
 bool confine_admits(struct confine *confine, enum confine_protocol protocol, int interface_index,
 	ipaddr client_ip, ipaddr local_ip);
-/* The same for an accepted TCP connection. */
+/* The interface on which a TCP connection's handshake arrived; 0 if the kernel does not say. */
+int confine_interface_of_connection(int fd, bool is6);
+/* As confine_admits(), for an accepted TCP connection. */
 bool confine_admits_connection(struct confine *confine, enum confine_protocol protocol, int fd,
 	const struct tcp_connection *ends);
 /* Of the service address's interface; 0 if it does not exist, or `confine` is NULL. */

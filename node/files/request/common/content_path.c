@@ -247,17 +247,22 @@ static bool parse_initrd(const char *text, struct content_path *path)
 
 int content_path_parse(const char *path, struct content_path *ret_path)
 {
-	bool (*const parsers[])(const char *text, struct content_path *path) = {parse_script,
-		parse_phone_home, parse_template, parse_blob, parse_initrd, parse_seed,
-		parse_hardware, parse_failed, parse_file};
+	static const struct {
+		const char *initials; /* of the names that it accepts; NULL: any */
+		bool (*parse)(const char *text, struct content_path *path);
+	} parsers[] = {{"aAbB", parse_script}, {"bBpP", parse_phone_home}, {"t", parse_template},
+		{"b", parse_blob}, {"@", parse_initrd}, {"@", parse_seed}, {"@", parse_hardware},
+		{"@", parse_failed}, {NULL, parse_file}};
 	char text[CONTENT_PATH_MAX];
 	int err = content_path_normalise(path, text);
 
 	if (err != 0)
 		return err;
 	for (size_t i = 0; i < ARRAY_COUNT(parsers); i++) {
+		if (parsers[i].initials != NULL && strchr(parsers[i].initials, text[0]) == NULL)
+			continue;
 		memset(ret_path, 0, sizeof *ret_path);
-		if (parsers[i](text, ret_path))
+		if (parsers[i].parse(text, ret_path))
 			return 0;
 	}
 	return -ENOENT;
@@ -408,12 +413,10 @@ const char *content_media_type(const char *path)
 		{".html", "text/html"},
 		{".xml", "application/xml"},
 	};
-	size_t bytes = strlen(path);
+	const char *extension = strrchr(path, '.');
 
-	for (size_t i = 0; i < ARRAY_COUNT(table); i++) {
-		size_t tail = strlen(table[i].extension);
-		if (bytes > tail && strcasecmp(path + bytes - tail, table[i].extension) == 0)
+	for (size_t i = 0; extension != NULL && extension != path && i < ARRAY_COUNT(table); i++)
+		if (strcasecmp(extension, table[i].extension) == 0)
 			return table[i].type;
-	}
 	return "application/octet-stream";
 }

@@ -6,6 +6,7 @@
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
+#include "proto/base/text_copy.h"
 #include "proto/diag/codes/general.h"
 #include "proto/msg/msg_copy.h"
 #include "proto/msg/msg_ip.h"
@@ -121,9 +122,8 @@ void content_boot_read_machine(struct content_boot *boot)
 		memcpy(client->uuid, machine->uuid.data, sizeof client->uuid);
 	}
 	if (client->vendor_class[0] == '\0')
-		snprintf(client->vendor_class, sizeof client->vendor_class, "%s",
-			machine->vendor_class);
-	snprintf(client->last_profile, sizeof client->last_profile, "%s", machine->profile);
+		text_copy(client->vendor_class, sizeof client->vendor_class, machine->vendor_class);
+	text_copy(client->last_profile, sizeof client->last_profile, machine->profile);
 	client->machine = machine;
 	client->last_boot_ms = machine->boot_ms;
 	read_other_ip(boot, machine);
@@ -137,6 +137,8 @@ static void read_query(struct content_boot *boot)
 	uint64_t number;
 	int32_t arch;
 
+	if (query == NULL)
+		return;
 	if (content_query(query, "uuid", value, sizeof value) == 0)
 		client->has_uuid = text_uuid_parse(value, client->uuid) == 0;
 	if (content_query(query, "arch", value, sizeof value) == 0) {
@@ -272,9 +274,9 @@ void content_boot_name(const struct content_boot *boot, struct content *content)
 {
 	memcpy(content->mac, boot->client.mac, sizeof content->mac);
 	content->mac_bytes = boot->client.mac_bytes;
-	snprintf(content->host, sizeof content->host, "%s",
+	text_copy(content->host, sizeof content->host,
 		boot->choice.host != NULL ? boot->choice.host->name : "");
-	snprintf(content->profile, sizeof content->profile, "%s",
+	text_copy(content->profile, sizeof content->profile,
 		boot->choice.profile_name != NULL ? boot->choice.profile_name : "");
 }
 

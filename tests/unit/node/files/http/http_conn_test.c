@@ -231,6 +231,7 @@ static void connect_pair(int ends[2])
 /* A connection without a thread: the test says when it goes on, and what time it is. */
 struct lone {
 	struct http_server server;
+	struct http_worker worker;
 	struct http_connection listed;
 	struct http_conn conn;
 	int client;
@@ -244,8 +245,10 @@ static struct lone *lone_open(struct site *s, const char *request, uint64_t now_
 	connect_pair(ends);
 	lone->client = ends[1];
 	lone->listed = (struct http_connection){.entry.ends = {.local_ip = 7}, .fd = ends[0]};
-	lone->conn =
-		(struct http_conn){.server = &lone->server, .listed = &lone->listed, .fd = ends[0]};
+	lone->conn = (struct http_conn){.server = &lone->server,
+		.worker = &lone->worker,
+		.listed = &lone->listed,
+		.fd = ends[0]};
 	lone->server.requests = s->f->requests;
 	http_connections_init(&lone->server.connections, 1);
 	assert_true(http_connections_opened(&lone->server.connections, &lone->listed, now_ms));
@@ -261,6 +264,7 @@ static void lone_close(struct lone *lone)
 	http_connections_fini(&lone->server.connections);
 	close(lone->conn.fd);
 	close(lone->client);
+	free(lone->worker.spare_in);
 	free(lone);
 }
 
