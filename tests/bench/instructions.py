@@ -22,12 +22,14 @@ from typing import Any
 
 from dhcp import ROOT, UNLIMITED, Ours
 
-from lab import LabError, remove, run
+from lab import LabError, remove
+
+sys.path.insert(0, str(ROOT / "tests" / "lab" / "load" / "support"))
+
+import callgrind  # noqa: E402
 
 LAB = f"pxbinst{os.getpid()}"
 WARM_LEASES, SLOW_LEASES, SLOW_MS = 200, 30, 15000
-# callgrind would count each byte of a `rep stosb` or `rep movsb` as an instruction.
-NO_REP = "glibc.cpu.x86_rep_stosb_threshold=1000000000:glibc.cpu.x86_rep_movsb_threshold=1000000000"
 
 
 class InMemory(Ours):
@@ -45,12 +47,8 @@ def lease(ours: Ours, count: int, *pace: object) -> None:
 def control(lab: Any, command: str) -> float:
     """Returns the time at which all nodes have carried it out."""
     for node in lab.nodes:
-        run("vgdb", f"--vgdb-prefix={node.dir}/vgdb", f"--pid={node.process.pid}", "--max-invoke-ms=0", command)
+        callgrind.control(node, command)
     return time.monotonic()
-
-
-def total(profile: str) -> int:
-    return int(Path(profile).read_text(encoding="utf-8").rpartition("\ntotals:")[2].split()[0])
 
 
 def measure(build: Path, options: argparse.Namespace) -> list[float]:
@@ -60,10 +58,7 @@ def measure(build: Path, options: argparse.Namespace) -> list[float]:
     lab = ours.lab
     profiles = [f"{options.keep or lab.dir}/{build.name}-{node.name}" for node in lab.nodes]
     for node, profile in zip(lab.nodes, profiles):
-        node.kill(signal.SIGTERM)
-        node.sandbox = ["valgrind", "--tool=callgrind", "--fair-sched=yes", f"--callgrind-out-file={profile}", f"--vgdb-prefix={node.dir}/vgdb"]
-        node.environment["GLIBC_TUNABLES"] = NO_REP
-        node.start(wait=False)
+        callgrind.restart(node, profile)
     lab.wait_serving()
     lease(ours, WARM_LEASES, "--in-flight", options.in_flight)
     began = control(lab, "zero")
@@ -71,7 +66,7 @@ def measure(build: Path, options: argparse.Namespace) -> list[float]:
     ended = control(lab, "dump")
     lease(ours, SLOW_LEASES, "--within", SLOW_MS)
     scale = (ended - began) / (control(lab, "dump") - ended)
-    totals = [(total(f"{profile}.1"), total(f"{profile}.2")) for profile in profiles]
+    totals = [(callgrind.total(f"{profile}.1"), callgrind.total(f"{profile}.2")) for profile in profiles]
     print(f"{build}: the leases took {ended - began:.1f} s; instructions of the two runs: {totals}", file=sys.stderr)
     return sorted(((fast - scale * slow) / (options.leases - scale * SLOW_LEASES) for fast, slow in totals), reverse=True)
 

@@ -179,7 +179,7 @@ ROWS: dict[str, list[str]] = {
     "node/failover/service_ip/": [*SIM, *lab("service* switches ipv6_service* takeover drain boot_storm matrix_failover:[default-")],
     "node/failover/takeover/": lab("continuation* drain retry matrix_failover:[default-"),
     "node/files/admission/": lab("queue full_ports idle_port storm"),
-    "node/files/content/": ["corpus/content", "unit/node/files/request/", *lab("damage personal boot_trees faults_storage"), *cells("kernel")],
+    "node/files/content/": ["corpus/content", "unit/node/files/request/", *lab("damage personal boot_trees faults_storage instructions"), *cells("kernel")],
     "node/files/http/": lab("queue cache https_server continuation places drain damage personal hostile ipv6_content downloads"),
     "node/files/images/": [*IMAGES, *lab("push_power push_upgrade readers"), *cells("images")],
     "node/files/nfs/": ["corpus/nfs", *lab("nfs readers root_boot last_node_boot damage ipv6_content")],

@@ -25,6 +25,7 @@ BASE, NEW_TESTS, SOURCES, SLOW, SLOWEST = range(5)
 ALLOWANCE_S = 1500
 OTHERS = {"runner": NEW_TESTS, "long unit tests": SLOW, "deploy/demo": SLOWEST}  # jobs of --full that a change may select
 SANITIZED = ["unit tests+asan", "corpora+asan"]
+COUNTS = "test_instructions"  # any source of the daemon can make a request cost more
 SUITES = {"raft": "store/raft/", "cluster": ""}  # of planted bugs, with the folder that their file names start from
 
 
@@ -104,9 +105,10 @@ def ranked(candidates: list[Candidate], weights: dict[str, float], allowance_s: 
 
 
 def lab_jobs(jobs: Sequence[Job], changes: Sequence[Change], planned: set[str]) -> tuple[list[Job], list[Job]]:
-    """The jobs to run and those left out. Tests that are new or have changed always run."""
+    """The jobs to run and those left out. Tests that are new or have changed always run, and so do the counts of instructions."""
     edits = {change.path: changed_tests(change) for change in changes if is_lab_test(change.path)}
     written = {(ROOT / path, function) for path, (functions, _) in edits.items() for function in functions}
+    counts = any(change.path.startswith(("proto/", "store/", "node/")) and change.path.endswith(".c") for change in changes)
     changes = [change for change in changes if change.path not in edits or edits[change.path][1]]
     sources: dict[str, set[str]] = {}  # of each pattern
     for change in changes:
@@ -115,7 +117,7 @@ def lab_jobs(jobs: Sequence[Job], changes: Sequence[Change], planned: set[str]) 
     own, candidates = [], []
     for job in jobs:
         tests = [(test, name) for test, name in lab_tests(job) if name not in planned]
-        if names := {name for test, name in tests if (test.file, test.name.partition("[")[0]) in written}:
+        if names := {name for test, name in tests if (test.file, test.name.partition("[")[0]) in written or (counts and test.file.stem == COUNTS)}:
             own.append(part_of(job, names, SLOW if job.lane == "machines" else NEW_TESTS))
         found = {name: {path for pattern, paths in sources.items() if matches(name, pattern) for path in paths
                         if not needs_another_build(test) or path.startswith("tests/") or ("/compat/" in path and path.endswith(".c"))}

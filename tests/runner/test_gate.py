@@ -38,6 +38,11 @@ def test_the_short_run_stands_for_the_build_system_and_the_shared_lab_code(lab, 
     assert SHORT in patterns_for([Change(path)]) and beyond_the_short_run(lab, path) == []
 
 
+@pytest.mark.parametrize("path", ["proto/base/hash.c", "store/kv/kv_read.c", "node/log/log.c"])
+def test_any_source_of_the_daemon_selects_the_counts_of_instructions(lab, path):
+    assert f"lab/{gate.COUNTS}" in {job.name for job in beyond_the_short_run(lab, path)}
+
+
 def test_no_source_file_alone_exceeds_the_allowance(lab):
     jobs = [job for job in plan(lab, lab[:1], Tier.FULL) if job.stage == "lab"]
     short = set(names_in(job for job in plan(lab, lab[:1], Tier.SHORT) if job.stage == "lab"))
