@@ -231,7 +231,7 @@ static void adopt_reservations(struct old *old, const Pxe__Host *host)
 /* That file is not read, so the reservations that the operator has copied from it stand for it. */
 static int adopt_looked_up_addresses(struct ctl *ctl, struct old *old)
 {
-	const struct old_scope *first;
+	const struct old_scope *first = NULL;
 	const size_t before = count_lacking_address(old, &first);
 	const Pxe__ObjectList *list;
 
