@@ -207,8 +207,8 @@ def test_a_removal_warns_that_the_lock_is_gone(node, tools):  # noqa: F811
 
 
 def test_the_api_warns_of_a_reserved_address_that_a_device_uses(node, tools, client):  # noqa: F811
-    client.run("ip", "addr", "add", "10.77.0.61/24", "dev", "eth0")
-    paths = Paths(node, tools["operator"], None, "host", {"ip": ["10.77.0.61"]})
+    client.run("ip", "addr", "add", "10.77.0.67/24", "dev", "eth0")
+    paths = Paths(node, tools["operator"], None, "host", {"ip": ["10.77.0.67"]})
     for way in (paths.form_post, paths.form_patch):
         assert [client.mac in warning for warning in way()] == [True]
         node.pxectl("host", "remove", "w")

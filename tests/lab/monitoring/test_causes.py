@@ -81,6 +81,10 @@ class Scripted:
             self.client.run("curl", "-s", "-o", "/dev/null", "--noproxy", "*", f"{scheme}://{self.node.ip}/{path}")
         return self
 
+    def miss(self, path):
+        assert self.client.run("curl", "-s", "--noproxy", "*", f"tftp://{self.node.ip}/{path}", check=False).returncode == 68
+        return self
+
     def loader(self, firmware):
         return self.dhcp(*firmware).get(self.bound["boot_file"], scheme="tftp")
 
@@ -164,7 +168,7 @@ CASES = {
     "http-root": Case("ROOT_READ", "UP", "has read its root", profile("by-http"), lambda m: m.kernel().dhcp().get("os/root.squashfs")),
     "bios-loader": Case("LOADER_MISMATCH", "STALLED", "is for a BIOS, but the machine has UEFI", profile("tree"), lambda m: m.loader(UEFI).dhcp()),
     "no-config": Case("CONFIG_MISSING", "STALLED", "pxelinux.cfg/default", profile("tree"),
-                      lambda m: m.loader(BIOS).get("pxelinux.cfg/default", scheme="tftp").dhcp()),
+                      lambda m: m.loader(BIOS).miss("pxelinux.cfg/default").dhcp()),
     "crash": Case("RESTARTED", "REPLACED", "likely reset", OS, lambda m: m.kernel().dhcp(*BIOS)),
     "failure": Case("FAILURE_REPORTED", "FAILED", "no disk", OS, lambda m: m.kernel().dhcp().report("status=failed&text=no+disk")),
     "time-limit": Case("ONCE_FAILED", "FAILED", "time limit of 5s", LOCAL, lambda m: m.install("hasty")),
