@@ -4,7 +4,7 @@ usage: sudo /usr/bin/python3 tests/bench/costs.py [--files 10,4096,200000] [--ho
 
 tests/lab/load/support/request_costs.py has the method.
 
---keep DIR: keeps the profiles there, for callgrind_annotate. profile.N-01 is the event loop in the Nth batch, whose kind is in the line "desc: Trigger".
+--keep DIR: keeps the profiles there, for callgrind_annotate. profile.N-01 is the event loop in the Nth batch, which its line "Trigger" names.
 --record: measures what the gate checks, and stores it as the figures of this compiler and build type.
 """
 

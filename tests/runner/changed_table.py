@@ -107,7 +107,7 @@ ROWS: dict[str, list[str]] = {
 
     "store/blob/": [*IMAGES, *lab("push_power")],
     "store/fitness/": ["unit/store/replica/", "unit/store/leader/", *SIM, *lab("fitness drain faults_node faults_network faults_outcome")],
-    "store/kv/": ["unit/store/replica/", *lab("healing durable golden backup moved")],
+    "store/kv/": ["unit/store/replica/", *lab("healing durable golden backup moved instructions")],
     "store/leader/": [*CLUSTER, *lab("drain time")],
     "store/model/": ["unit/node/", "unit/store/plan/", "unit/store/leader/", "golden/", "corpus/command", *SIM, *lab("config site golden differ")],
     "store/model/state_level": ["golden/", *SIM, *UPGRADE],
@@ -179,7 +179,7 @@ ROWS: dict[str, list[str]] = {
     "node/failover/service_ip/": [*SIM, *lab("service* switches ipv6_service* takeover drain boot_storm matrix_failover:[default-")],
     "node/failover/takeover/": lab("continuation* drain retry matrix_failover:[default-"),
     "node/files/admission/": lab("queue full_ports idle_port storm"),
-    "node/files/content/": ["corpus/content", "unit/node/files/request/", *lab("damage personal boot_trees faults_storage instructions"), *cells("kernel")],
+    "node/files/content/": ["corpus/content", "unit/node/files/request/", *lab("damage personal boot_trees faults_storage"), *cells("kernel")],
     "node/files/http/": lab("queue cache https_server continuation places drain damage personal hostile ipv6_content downloads"),
     "node/files/images/": [*IMAGES, *lab("push_power push_upgrade readers"), *cells("images")],
     "node/files/nfs/": ["corpus/nfs", *lab("nfs readers root_boot last_node_boot damage ipv6_content")],

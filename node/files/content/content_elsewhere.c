@@ -97,7 +97,7 @@ size_t content_find_sources(struct content_source *source, struct relay_want *re
 	size_t live_count = 0;
 
 	ret_want->base_url_count = 0;
-	if (content_source_read(source, &state) != 0)
+	if (content_kv_init(&state, source->config.kv, source->settings, source->records) != 0)
 		return 0;
 	size_t count = peers_of(source, &state, NULL, peers);
 	content_kv_fini(&state);

@@ -1,7 +1,7 @@
 """The instructions that each kind of request costs a single node.
 
-Requests are sent one at a time, in short batches. Background work only ever adds to a batch, so the cheapest batch counts, and a busy computer changes
-little. The client is a declared host, whose profile has the image from which it loads a file of 4 KiB.
+Requests are sent one at a time, in short batches. Background work only ever adds to a batch, so the cheapest batch counts, and a busy computer
+changes little. The client is a declared host, whose profile has the image from which it loads a file of 4 KiB.
 
 A lease is counted on all threads. A file is counted without the event loop, which only reports it: that cost would hide a loss in serving it.
 """
