@@ -14,6 +14,12 @@ measured, each time with clients that nobody has seen:
   renew-50               leases that run, renewed through the log
   storm                  2 000 clients within one second
 
+In the following cases, 5 000 known machines return after a power cut. Each begins with a DISCOVER, and must get its previous address. IPv4 only.
+
+  running-50, running-250  their leases still run, but are past the first quarter, so that each needs a commit; default settings
+  ended-50, ended-250      their leases have ended; without ARP probes
+  ended-storm              the same with default settings, within one second. Each machine waits 200 ms for the probe of its address
+
 --ipv6: the same for DHCPv6, beside Kea's DHCPv6 pair. Each client has its own MAC address and DUID, and uses all four messages. They share one
 link-local address, because the kernel's neighbour table would otherwise limit the servers. Our subnet has derived addresses, Kea's has a
 pool. After each measurement of new leases, every server must have every lease that a client got, and the addresses must be distinct.
@@ -53,6 +59,10 @@ RENEW_LEASE_S = 24  # a renewal within the first quarter needs no log
 RENEW_CLIENTS = 4000
 STORM_CLIENTS = 2000
 REUSED_POOL, REUSED_CLIENTS = "10.72.0.1-10.72.255.254", 65024
+RETURNING_CLIENTS = 5000
+RETURNING = ("running", "ended")
+OUTAGE_S = 26  # enough for the shortest lease, the shortest MCLT and the rest time of its address
+LEASE_BEFORE_S = {"running": 4 * OUTAGE_S, "ended": 10}
 SERVERS_MAX = 3
 CORES = sorted(os.sched_getaffinity(0))
 POOL = "10.64.0.1-10.71.255.254"
@@ -71,6 +81,11 @@ WHAT: dict[str, tuple[list[str], list[str]]] = {
     "default-250": (["--in-flight", "250"], DEFAULTS),
     "renew-50": (["--in-flight", "50", "--clients", str(RENEW_CLIENTS), "--renew-after", str(RENEW_LEASE_S // 4 + 2)], UNLIMITED),
     "storm": (["--clients", str(STORM_CLIENTS), "--within", "1000"], DEFAULTS),
+    "running-50": (["--in-flight", "50"], DEFAULTS),
+    "running-250": (["--in-flight", "250"], DEFAULTS),
+    "ended-50": (["--in-flight", "50"], UNLIMITED),
+    "ended-250": (["--in-flight", "250"], UNLIMITED),
+    "ended-storm": (["--within", "1000"], DEFAULTS),
     "reused-50": (["--in-flight", "50"], UNLIMITED),  # the last, because it moves the pool
 }
 
@@ -89,6 +104,8 @@ class Servers:
             node.exec("ip", "addr", "add", f"{node.ip}/12", "dev", "eth0")
         self.client = self.lab.client("load", "52:54:00:7e:00:01")
         self.next_client = 0
+        self.first_returning: dict[str, int] = {}
+        self.power_returns_at = 0.0
         self.ipv6 = ipv6
         for node in self.lab.nodes if ipv6 else ():
             node.exec("ip", "addr", "add", f"{node.ip6}/64", "dev", "eth0", "nodad")
@@ -96,9 +113,9 @@ class Servers:
             wait_for("a link-local address", lambda n=node: "fe80" in n.exec("ip", "-6", "addr", "show", "dev", "eth0", "-tentative").stdout)
 
     def takes(self, what: str) -> bool:
-        return not what.startswith("reused")
+        return not what.startswith("reused") and not (self.ipv6 and what.startswith(RETURNING))
 
-    def prepare(self, settings: list[str]) -> None:
+    def prepare(self, settings: list[str], lease_s: int = 3600) -> None:
         """Before a measurement."""
 
     def pids(self) -> list[int]:
@@ -124,21 +141,45 @@ class Servers:
             run("taskset", "--all-tasks", "--cpu-list", "--pid", core, pid)
         os.sched_setaffinity(0, CORES[SERVERS_MAX:])
 
+    def run_clients(self, first: int, seconds: int, *arguments: object) -> dict[str, Any]:
+        done = self.client.run(self.lab.bin / "tests" / "storm" / "pxe_load", "--interface", "eth0", "--seconds", seconds, "--first", first,
+                               *arguments, timeout=seconds + 120)
+        row: dict[str, Any] = json.loads(done.stdout)
+        return row
+
+    def new_clients(self) -> int:
+        """Returns the first number of a range of clients that no server has seen."""
+        self.next_client += 1000000
+        return self.next_client - 1000000
+
+    def cut_power(self, whats: list[str]) -> None:
+        """Gives the machines of these cases their leases. They all share one outage."""
+        for what in filter(self.takes, whats):
+            lease_s = LEASE_BEFORE_S[what.partition("-")[0]]
+            self.prepare([*UNLIMITED, "mclt=10s"], lease_s)
+            self.first_returning[what] = self.new_clients()
+            self.run_clients(self.first_returning[what], 60, "--clients", RETURNING_CLIENTS, "--lease", lease_s, "--leases", self.client.dir / what)
+            self.power_returns_at = time.monotonic() + OUTAGE_S
+        self.prepare(["mclt=10m"])
+
     def measure(self, what: str, seconds: int) -> dict[str, Any]:
         arguments, settings = WHAT[what]
-        self.prepare(settings)
+        self.prepare(settings, RENEW_LEASE_S if what.startswith("renew") else 3600)
         file = self.client.dir / "leases"
+        returns = what.startswith(RETURNING)
+        if returns:
+            time.sleep(max(0, self.power_returns_at - time.monotonic()))
+            arguments, seconds = [*arguments, "--clients", str(RETURNING_CLIENTS), "--leases", str(file)], 60
         if self.ipv6:
             arguments = [*arguments, "--ipv6", "--leases", str(file)]
         before = {pid: cpu_seconds(pid) for pid in self.pids()}
-        done = self.client.run(self.lab.bin / "tests" / "storm" / "pxe_load", "--interface", "eth0", "--seconds", str(seconds),
-                               "--first", str(self.next_client), *arguments, timeout=seconds + 120)
-        row = json.loads(done.stdout)
-        self.next_client += 1000000
+        row = self.run_clients(self.first_returning[what] if returns else self.new_clients(), seconds, *arguments)
         count = max(row["acked"], 1) * (2 if what.startswith("renew") else 1)
         row["cpu_us"] = [(cpu_seconds(pid) - then) * 1e6 / count for pid, then in before.items()]
         if self.ipv6 and not what.startswith("renew"):
             self.check(file, row["acked"])
+        if returns and file.read_bytes() != (self.client.dir / what).read_bytes():
+            raise LabError(f"{self.title}: in {what}, not every machine got its previous address: {row}")
         return row
 
 
@@ -159,10 +200,10 @@ class Ours(Servers):
         if not ipv6:
             first.pxectl("pool", "add", "big", "--subnet", "big", "--range", pool)
 
-    def prepare(self, settings: list[str]) -> None:
+    def prepare(self, settings: list[str], lease_s: int = 3600) -> None:
         first = self.lab.nodes[0]
         first.pxectl("cluster", "set", *settings)
-        first.pxectl("subnet", "set", "big", "--lease", "1h")
+        first.pxectl("subnet", "set", "big", "--lease", f"{lease_s}s")
         self.lab.wait_equal()
 
     def pids(self) -> list[int]:
@@ -175,7 +216,7 @@ class Ours(Servers):
                 for node in self.lab.nodes]
 
     def takes(self, what: str) -> bool:
-        return not (self.ipv6 and what.startswith("reused"))
+        return not (self.ipv6 and what.startswith(("reused", *RETURNING)))
 
     def use_whole_pool(self) -> None:
         """Moves the pool, and lets clients lease each of its addresses for some seconds."""
@@ -183,8 +224,7 @@ class Ours(Servers):
         first.pxectl("pool", "set", "big", "--range", REUSED_POOL)
         first.pxectl("cluster", "set", "mclt=10s", *UNLIMITED)
         first.pxectl("subnet", "set", "big", "--lease", "30s")
-        self.client.run(self.lab.bin / "tests" / "storm" / "pxe_load", "--interface", "eth0", "--seconds", "30", "--first", "900000000",
-                        "--in-flight", "250", "--clients", str(REUSED_CLIENTS), timeout=150)
+        self.run_clients(900000000, 30, "--in-flight", 250, "--clients", REUSED_CLIENTS)
         wait_for("the leases to end", lambda: int(first.status()["leases"]) < REUSED_CLIENTS // 100, every=1)
         first.pxectl("cluster", "set", "mclt=10m")
         time.sleep(5)  # the fallback pools are filled again
@@ -192,8 +232,6 @@ class Ours(Servers):
     def measure(self, what: str, seconds: int) -> dict[str, Any]:
         if what.startswith("reused"):
             self.use_whole_pool()
-        if what.startswith("renew"):
-            self.lab.nodes[0].pxectl("subnet", "set", "big", "--lease", f"{RENEW_LEASE_S}s")
         return super().measure(what, seconds)
 
 
@@ -241,7 +279,7 @@ class Kea(Servers):
             "multi-threading": {"enable-multi-threading": True, "thread-pool-size": threads, "packet-queue-size": 64},
             "hooks-libraries": [{"library": f"{HOOKS}/libdhcp_lease_cmds.so"},
                                 {"library": f"{HOOKS}/libdhcp_ha.so", "parameters": {"high-availability": [relationship]}}],
-            "valid-lifetime": 3600,
+            "valid-lifetime": 3600, "min-valid-lifetime": 10, "max-valid-lifetime": 3600,
             **({"preferred-lifetime": 3600} if self.ipv6 else {}),
             f"subnet{version}": [{"id": 1, "subnet": subnet, "interface": "eth0", "pools": [{"pool": pool}]}],
             # The HA library logs its state changes, for which the start waits, and nothing per lease.
@@ -272,7 +310,7 @@ class Bare(Servers):
         self.servers.insert(0, self.start(first, *duties, *peers))
 
     def takes(self, what: str) -> bool:
-        return not what.startswith(("renew", "reused")) and (not self.probes or WHAT[what][1] is DEFAULTS)
+        return not what.startswith(("renew", "reused", *RETURNING)) and (not self.probes or WHAT[what][1] is DEFAULTS)
 
     def start(self, node: Any, *arguments: str) -> subprocess.Popen[bytes]:
         return subprocess.Popen(["ip", "netns", "exec", node.ns, self.lab.bin / "tests" / "storm" / "pxe_bare", "--interface", "eth0",
@@ -327,12 +365,15 @@ def close_servers() -> None:
 
 def bench(options: argparse.Namespace) -> None:
     whats = options.what.split(",")
+    returning = [what for what in whats if what.startswith(RETURNING)]
     found: dict[tuple[str, str], list[dict[str, Any]]] = {}
     for number in range(options.rounds):
         servers = open_servers(options)  # new ones: a round makes 100 000 leases
         for each in servers if len(CORES) > SERVERS_MAX else ():
             each.pin()
         for what in whats:
+            for each in servers if returning and what == returning[0] else ():
+                each.cut_power(returning)
             for each in (each for each in servers if each.takes(what)):
                 row = each.measure(what, options.seconds)
                 found.setdefault((what, each.title), []).append(row)

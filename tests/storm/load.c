@@ -2,7 +2,7 @@
  * one begins. How many leases a second are that, and how long does a client wait?
  *
  *     pxe_load --interface eth0 [--in-flight 50] [--clients N] [--seconds 5] [--within MS]
- *              [--renew-after SECONDS] [--first N] [--ipv6] [--leases FILE]
+ *              [--renew-after SECONDS] [--first N] [--lease SECONDS] [--ipv6] [--leases FILE]
  *
  * Runs in a network namespace of its own, as root. Clients have numbers, from --first on, and
  * hardware addresses made of them. It ends after --seconds, or when --clients are through. --within:
@@ -11,7 +11,7 @@
  * JSON object; exit code 0, or 2 if it could not begin.
  *
  * --ipv6: the clients use DHCPv6, without rapid commit; see STORM_LINK_IP6. --leases: writes a line
- * "MAC ADDRESS" for each client that got a lease.
+ * "MAC ADDRESS" for each client that got a lease. --lease: the lease time that DHCPv4 clients request.
  */
 #include "proto/base/text.h"
 #include "proto/wire/dhcp/dhcp4_build.h"
@@ -36,7 +36,7 @@
 struct load_options {
 	const char *interface, *leases;
 	bool ipv6;
-	uint64_t in_flight, clients, seconds, within_ms, renew_after_s, first;
+	uint64_t in_flight, clients, seconds, within_ms, renew_after_s, first, lease_s;
 };
 
 /* One client on its way: DISCOVER, OFFER, REQUEST, ACK; or REQUEST, ACK. In DHCPv6: SOLICIT,
@@ -71,7 +71,8 @@ static int usage(const char *wrong)
 	fprintf(stderr,
 		"pxe_load: %s\n"
 		"usage: pxe_load --interface NAME [--in-flight N] [--clients N] [--seconds N] "
-		"[--within MS] [--renew-after SECONDS] [--first N] [--ipv6] [--leases FILE]\n",
+		"[--within MS] [--renew-after SECONDS] [--first N] [--lease SECONDS] [--ipv6] "
+		"[--leases FILE]\n",
 		wrong);
 	return 2;
 }
@@ -85,7 +86,8 @@ static int read_options(int argc, char **argv, struct load_options *options)
 		{"seconds", required_argument, NULL, 's'}, {"within", required_argument, NULL, 'w'},
 		{"renew-after", required_argument, NULL, 'r'},
 		{"first", required_argument, NULL, 'f'}, {"ipv6", no_argument, NULL, '6'},
-		{"leases", required_argument, NULL, 'l'}, {NULL, 0, NULL, 0}};
+		{"leases", required_argument, NULL, 'l'}, {"lease", required_argument, NULL, 't'},
+		{NULL, 0, NULL, 0}};
 	int code, err = 0;
 
 	*options =
@@ -101,6 +103,7 @@ static int read_options(int argc, char **argv, struct load_options *options)
 		case 'w': err = text_u64_parse(optarg, 60000, &options->within_ms); break;
 		case 'r': err = text_u64_parse(optarg, 3600, &options->renew_after_s); break;
 		case 'f': err = text_u64_parse(optarg, UINT32_MAX / 2, &options->first); break;
+		case 't': err = text_u64_parse(optarg, UINT32_MAX, &options->lease_s); break;
 		default: return usage("an option that is not known");
 		}
 	}
@@ -210,6 +213,7 @@ static void begin(struct load *load, struct load_slot *slot)
 	load->begun++;
 	slot->client = (struct storm_dhcp_client){.who = STORM_DHCP_SYSTEM,
 		.xid = ++load->xids * LOAD_SLOTS_MAX + (uint32_t)(slot - load->slot),
+		.lease_s = (uint32_t)load->options.lease_s,
 		.ip = ip_v4(load->ip[number])};
 	mac_of(load, number, slot->client.mac);
 	slot->ip6 = load->ip[number];

@@ -54,6 +54,8 @@ size_t storm_dhcp_encode(const struct storm_dhcp_client *client, enum dhcp4_type
 	dhcp4_build_u8(&builder, DHCP4_MESSAGE_TYPE, (uint8_t)type);
 	dhcp4_build_u16(&builder, DHCP4_MAX_MESSAGE_BYTES, 1472);
 	dhcp4_build_option(&builder, DHCP4_PARAMETER_LIST, wanted, sizeof wanted);
+	if (client->lease_s != 0)
+		dhcp4_build_u32(&builder, DHCP4_LEASE_SECONDS, client->lease_s);
 	if (type == DHCP4_REQUEST) {
 		dhcp4_build_ip4(&builder, DHCP4_REQUESTED_ADDRESS, client->ip);
 		dhcp4_build_ip4(&builder, DHCP4_SERVER_ID, client->server);

@@ -18,6 +18,7 @@ struct storm_dhcp_client {
 	enum storm_dhcp_who who;
 	uint32_t xid;
 	uint16_t secs;
+	uint32_t lease_s; /* to request; 0: any */
 	/* REQUEST, from the OFFER */
 	uint32_t ip;
 	uint32_t server;
