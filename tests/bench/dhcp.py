@@ -105,6 +105,7 @@ class Servers:
         self.client = self.lab.client("load", "52:54:00:7e:00:01")
         self.next_client = 0
         self.first_returning: dict[str, int] = {}
+        self.first_expiry: dict[str, float] = {}
         self.power_returns_at = 0.0
         self.ipv6 = ipv6
         for node in self.lab.nodes if ipv6 else ():
@@ -158,6 +159,7 @@ class Servers:
             lease_s = LEASE_BEFORE_S[what.partition("-")[0]]
             self.prepare([*UNLIMITED, "mclt=10s"], lease_s)
             self.first_returning[what] = self.new_clients()
+            self.first_expiry[what] = time.monotonic() + lease_s
             self.run_clients(self.first_returning[what], 60, "--clients", RETURNING_CLIENTS, "--lease", lease_s, "--leases", self.client.dir / what)
             self.power_returns_at = time.monotonic() + OUTAGE_S
         self.prepare(["mclt=10m"])
@@ -178,6 +180,8 @@ class Servers:
         row["cpu_us"] = [(cpu_seconds(pid) - then) * 1e6 / count for pid, then in before.items()]
         if self.ipv6 and not what.startswith("renew"):
             self.check(file, row["acked"])
+        if what.startswith("running") and time.monotonic() > self.first_expiry[what]:
+            raise LabError(f"{self.title}: the leases of {what} expired before the machines had returned; measure fewer cases at once")
         if returns and file.read_bytes() != (self.client.dir / what).read_bytes():
             raise LabError(f"{self.title}: in {what}, not every machine got its previous address: {row}")
         return row
