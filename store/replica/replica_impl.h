@@ -168,7 +168,9 @@ struct replica_tickets {
 struct replica_write_behind {
 	uint8_t *records; /* head, key, value */
 	size_t used;
-	bool waits; /* something was applied, since then: */
+	size_t newest
+		[1024]; /* by the hash of a key: 1 + the offset of the last such record; 0: none */
+	bool waits;     /* something was applied, since then: */
 	uint64_t since_ms;
 };
 

@@ -10,6 +10,9 @@
  */
 #include "store/replica/replica_impl.h"
 
+#include "proto/base/array.h"
+#include "proto/base/hash.h"
+
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -19,13 +22,39 @@ struct behind_head {
 	uint32_t value_bytes;
 	uint16_t key_bytes;
 	bool remove;
+	bool is_replaced; /* a later record has the same key */
 };
+
+/* Each command rewrites the window of its proposer, and a lease soon follows its offer. Only the last
+ * version needs to be stored. A collision in the table only costs a write. */
+static void behind_replace(
+	struct replica_write_behind *behind, const uint8_t *key, size_t key_bytes)
+{
+	size_t *newest =
+		&behind->newest[hash_mixed(key, key_bytes, 0) % ARRAY_COUNT(behind->newest)];
+	struct behind_head head;
+	if (*newest != 0) {
+		uint8_t *at = behind->records + *newest - 1;
+		memcpy(&head, at, sizeof head);
+		head.is_replaced = head.key_bytes == key_bytes &&
+				   memcmp(at + sizeof head, key, key_bytes) == 0;
+		memcpy(at, &head, sizeof head);
+	}
+	*newest = behind->used + 1;
+}
+
+static void behind_clear(struct replica_write_behind *behind)
+{
+	behind->used = 0;
+	memset(behind->newest, 0, sizeof behind->newest);
+}
 
 static void behind_push(
 	struct replica *r, const struct behind_head *head, const uint8_t *key, const uint8_t *value)
 {
 	struct replica_write_behind *behind = &r->behind;
 	size_t bytes = sizeof *head + head->key_bytes + head->value_bytes;
+	behind_replace(behind, key, head->key_bytes);
 	behind->records = array_reserve(behind->records, behind->used + bytes, 1);
 	uint8_t *at = behind->records + behind->used;
 	memcpy(at, head, sizeof *head);
@@ -65,6 +94,8 @@ static void behind_give(struct replica *r)
 		memcpy(&head, behind->records + at, sizeof head);
 		at += sizeof head;
 		const uint8_t *key = behind->records + at;
+		if (head.is_replaced)
+			continue;
 		if (head.remove)
 			kv_state_remove(r->kv, key, head.key_bytes);
 		else
@@ -73,7 +104,7 @@ static void behind_give(struct replica *r)
 	}
 	if (behind->used > REPLICA_BEHIND_BYTES / 2) /* its capacity may be twice that */
 		replica_write_behind_fini(r);
-	behind->used = 0;
+	behind_clear(behind);
 }
 
 void replica_write_behind_flush(struct replica *r)
@@ -98,12 +129,12 @@ void replica_write_behind_turn_end(struct replica *r)
 void replica_write_behind_drop(struct replica *r)
 {
 	r->behind.waits = false;
-	r->behind.used = 0;
+	behind_clear(&r->behind);
 }
 
 void replica_write_behind_fini(struct replica *r)
 {
 	free(r->behind.records);
 	r->behind.records = NULL;
-	r->behind.used = 0;
+	behind_clear(&r->behind);
 }
