@@ -89,9 +89,12 @@ uint64_t model_place_serial(const struct model *model)
 
 const Pxe__Member *model_member(const struct model *model, uint64_t id)
 {
-	uint8_t key[RECORD_KEY_MAX];
-	size_t bytes = record_key_u64(RECORD_MEMBER, id, key);
-	return internal_find(model, RECORD_MEMBER, key + 1, bytes - 1);
+	/* There are few, and each view of the cluster looks them all up. */
+	const Pxe__Member *member;
+	for (size_t i = 0; (member = internal_at(model, RECORD_MEMBER, i)) != NULL; i++)
+		if (member->id == id)
+			break;
+	return member;
 }
 
 bool model_member_votes(const struct model *model, const Pxe__Member *member)
