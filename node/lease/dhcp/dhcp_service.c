@@ -466,25 +466,22 @@ bool dhcp_service_extend(struct dhcp_service *service, ipaddr ip, const Pxe__Cli
 	return true;
 }
 
-static void answer_who_waits(struct dhcp_service *service)
-{
-	const struct dhcp_view *view = refresh_view(service);
-	while (dhcp_engine_tick(service->engine, view, &service->effects))
-		run_effects(service);
-}
-
 void dhcp_service_on_word(struct dhcp_service *service)
 {
 	if (service->closing)
 		return;
-	answer_who_waits(service);
+	const struct dhcp_view *view = refresh_view(service);
+	while (dhcp_engine_answer_waiting(service->engine, view, &service->effects))
+		run_effects(service);
 	tell_journal_state(service);
 }
 
 void dhcp_service_tick(struct dhcp_service *service)
 {
 	assert(!service->closing);
-	answer_who_waits(service);
+	const struct dhcp_view *view = refresh_view(service);
+	while (dhcp_engine_tick(service->engine, view, &service->effects))
+		run_effects(service);
 	preprobe(service);
 	do_duties(service);
 	tell_journal_state(service);

@@ -82,9 +82,10 @@ static struct dhcp_held *find_stranded(struct dhcp_engine *engine)
 	return held;
 }
 
-static bool answer_waiting(
+bool dhcp_engine_answer_waiting(
 	struct dhcp_engine *engine, const struct dhcp_view *view, struct dhcp_effects *effects)
 {
+	dhcp_step_clear_effects(effects);
 	struct dhcp_hold *waiting = &engine->waiting;
 	struct dhcp_held *next, *stranded = view->isolated ? find_stranded(engine) : NULL;
 	if (stranded != NULL) {
@@ -118,8 +119,7 @@ static struct dhcp_held *sweep_at(struct dhcp_engine *engine)
 bool dhcp_engine_tick(
 	struct dhcp_engine *engine, const struct dhcp_view *view, struct dhcp_effects *ret_effects)
 {
-	dhcp_step_clear_effects(ret_effects);
-	if (answer_waiting(engine, view, ret_effects) ||
+	if (dhcp_engine_answer_waiting(engine, view, ret_effects) ||
 		dhcp_heard_tick(engine, view, ret_effects) ||
 		answer_delayed(engine, view, ret_effects) ||
 		dhcp_propose_again(engine, view, ret_effects))

@@ -165,6 +165,10 @@ bool dhcp_engine_preprobe(
 bool dhcp_engine_tick(
 	struct dhcp_engine *engine, const struct dhcp_view *view, struct dhcp_effects *ret_effects);
 
+/* The part of dhcp_engine_tick() that a read-index confirmation can advance. */
+bool dhcp_engine_answer_waiting(
+	struct dhcp_engine *engine, const struct dhcp_view *view, struct dhcp_effects *effects);
+
 /* The stamp of the oldest state on which an answer was given that the log may not know of yet;
  * UINT64_MAX: none. Nothing newer may be settled (dhcp_acked.h). */
 uint64_t dhcp_engine_oldest_state_ms(const struct dhcp_engine *engine);
