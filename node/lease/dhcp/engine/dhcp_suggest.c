@@ -30,12 +30,10 @@ ipaddr dhcp_suggest_address(struct dhcp_step *step)
 	ipaddr ip = step->request->wanted_ip;
 	if (step->is6) /* listed IPv6 pools are rare: no stripes, and no probes in advance */
 		return ip;
-	bool is_new = !has_address(step);
-	if (ip != 0 && (!is_new || is_available(step, ip)))
+	if (has_address(step) || (ip != 0 && is_available(step, ip)))
 		return ip;
-	ip = is_new ? dhcp_preprobe_take(&step->engine->preprobe, view, step->subnet,
-			      dhcp_ask_echo_interface(step))
-		    : 0;
+	ip = dhcp_preprobe_take(
+		&step->engine->preprobe, view, step->subnet, dhcp_ask_echo_interface(step));
 	return ip != 0 ? ip : dhcp_stripe_next(&step->engine->stripes, view, step->subnet);
 }
 
