@@ -94,7 +94,7 @@ static bool is_our_turn(struct dhcp_step *step, uint64_t first, unsigned *ret_ra
 static uint64_t first_responder(const struct dhcp_step *step)
 {
 	const struct dhcp_view *view = step->view;
-	if (!dhcp_lease_is_for_log(step))
+	if (!dhcp_lease_is_for_leader(step))
 		return dhcp_suggest_responder(step);
 	bool spreads = state_level_is(view->model, STATE_LEVEL_FIRM_OFFERS) &&
 		       dhcp_boot_names_responder(view, step->request);

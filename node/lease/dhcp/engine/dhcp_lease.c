@@ -39,7 +39,10 @@ static bool find_known_binding(const struct dhcp_step *step, struct lease *ret_l
 {
 	uint64_t now_ms = step->view->now_ms;
 	struct lease lease;
-	if (!step->view->fresh || !dhcp_step_lease(step, &lease) ||
+	/* A busy leader often has yet to apply a commit. It will have done so after defer_offer(). */
+	const bool catches_up = step->view->self == step->view->leader &&
+				!dhcp_step_is_confirmed(step) && !step->was_proposed;
+	if ((!step->view->fresh && !catches_up) || !dhcp_step_lease(step, &lease) ||
 		dhcp_declined_is(step, lease.ip))
 		return false;
 	Pxe__LeaseState state = lease_state_at(&lease, now_ms);
@@ -145,19 +148,31 @@ bool dhcp_lease_is_mistaken(const struct dhcp_step *step, ipaddr ip)
 	       !dhcp_reserve_knows(step, ip);
 }
 
+/* An OFFER of a running lease needs no commit, but a read-index confirmation, which costs a follower far
+ * more messages. After a DECLINE, the DISCOVER must go to the node that has queued it. */
+static bool discovers_own_lease(const struct dhcp_step *step)
+{
+	struct lease lease;
+	return !step->is6 && state_level_is(step->view->model, STATE_LEVEL_ENDED_LEASES) &&
+	       dhcp_step_lease(step, &lease) && lease.since_ms != 0 &&
+	       !dhcp_declined_is(step, lease.ip);
+}
+
 /* A lease that was granted a moment ago may not be known to all: then the leader answers, too, and
  * so does another node that cannot tell. The leader is not fresh each time that it has yet to apply
  * what was committed: who waits for it then waits for nobody else. */
-bool dhcp_lease_is_for_log(const struct dhcp_step *step)
+bool dhcp_lease_is_for_leader(const struct dhcp_step *step)
 {
 	const struct dhcp_request *request = step->request;
 	bool leads = step->view->self == step->view->leader;
 	struct lease lease;
-	if (step->subnet == NULL || step->is_leaseless || (!step->view->fresh && !leads) ||
-		(request->stage != DHCP_STAGE_SELECTING &&
-			request->stage != DHCP_STAGE_INIT_REBOOT &&
-			request->stage != DHCP_STAGE_REBINDING &&
-			!(step->is6 && request->stage == DHCP_STAGE_RENEWING)))
+	if (step->subnet == NULL || step->is_leaseless || (!step->view->fresh && !leads))
+		return false;
+	if (request->stage == DHCP_STAGE_DISCOVER)
+		return discovers_own_lease(step);
+	if (request->stage != DHCP_STAGE_SELECTING && request->stage != DHCP_STAGE_INIT_REBOOT &&
+		request->stage != DHCP_STAGE_REBINDING &&
+		!(step->is6 && request->stage == DHCP_STAGE_RENEWING))
 		return false;
 	ipaddr ip = requested_address(step);
 	return !is_known_lease(step, ip, &lease) ||

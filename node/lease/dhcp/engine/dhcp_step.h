@@ -381,8 +381,8 @@ bool dhcp_propose_again(
 	struct dhcp_engine *engine, const struct dhcp_view *view, struct dhcp_effects *ret_effects);
 
 /* ---- dhcp_suggest.c */
-/* For Offer.wanted_ip: the address that the client requests if it can have that, else a free one of
- * our stripes; 0: any. */
+/* For Offer.wanted_ip: the address that the client requests if it can have that, else for a new client
+ * a free one of our stripes; 0: any. */
 ipaddr dhcp_suggest_address(struct dhcp_step *step);
 /* The member that answers first; 0: by rank. Nodes of 0.2.0 leave a DISCOVER that requests a free
  * address to the owner of its stripe, so at their level all nodes must. */
@@ -391,9 +391,9 @@ uint64_t dhcp_suggest_responder(const struct dhcp_step *step);
 /* ---- dhcp_lease.c */
 /* Answer at once, or propose. */
 void dhcp_lease_answer(struct dhcp_step *step);
-/* Will the answer be the log's? Nodes ask this to agree on who gives it; where one is wrong, since
+/* Is the leader to answer? Nodes evaluate this to agree on the responder; where one is wrong, since
  * its state is older than the others', the client's repetition is answered by all. */
-bool dhcp_lease_is_for_log(const struct dhcp_step *step);
+bool dhcp_lease_is_for_leader(const struct dhcp_step *step);
 /* The OFFER of what the log, or our state, holds for the client, now that nothing stands against
  * it. */
 void dhcp_lease_offer(struct dhcp_step *step, ipaddr ip);

@@ -86,6 +86,38 @@ static void without_a_later_confirmation_the_log_decides(void **state)
 	rig_expect_reply(rig, DHCP4_ACK);
 }
 
+static void a_leader_that_has_yet_to_apply_offers_a_running_lease_without_a_commit(void **state)
+{
+	struct rig *rig = *state;
+	const uint32_t ip = rig_lease(rig, 1);
+	rig->view.leader = rig->view.self;
+	rig->view.fresh = false;
+	rig->view.word_ms = 0;
+	discover(rig, 1);
+	rig_expect_silence(rig);
+	assert_true(rig->effects.wants_word);
+	rig->view.fresh = true;
+	rig->view.word_ms = rig->view.boot_ms + 1;
+	assert_true(tick_after(rig, 1));
+	rig_expect_reply(rig, DHCP4_OFFER);
+	assert_int_equal(rig->reply.header.yiaddr, ip);
+	assert_false(rig->effects.has_proposal);
+}
+
+static void a_leader_that_stays_behind_offers_nothing_from_its_state(void **state) /* [R9] */
+{
+	struct rig *rig = *state;
+	(void)rig_lease(rig, 1);
+	rig->view.leader = rig->view.self;
+	rig->view.fresh = false;
+	rig->view.word_ms = 0;
+	discover(rig, 1);
+	rig->view.word_ms = rig->view.boot_ms + 1;
+	assert_true(tick_after(rig, 1));
+	assert_false(rig->effects.has_reply);
+	assert_true(rig->effects.has_proposal);
+}
+
 static void a_request_that_waited_for_the_quorum_still_needs_a_confirmation(void **state)
 {
 	struct rig *rig = *state;
@@ -245,6 +277,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(a_confirmation_from_after_the_request_releases_the_ack),
 		TEST(without_a_later_confirmation_the_log_decides),
+		TEST(a_leader_that_has_yet_to_apply_offers_a_running_lease_without_a_commit),
+		TEST(a_leader_that_stays_behind_offers_nothing_from_its_state),
 		TEST(a_request_that_waited_for_the_quorum_still_needs_a_confirmation),
 		TEST(a_request_waits_for_the_quorum_for_a_limited_time),
 		TEST(a_proposal_that_fails_is_repeated_until_the_first_deadline),

@@ -398,6 +398,34 @@ static void the_leader_answers_what_the_log_decides_also_when_it_is_behind_itsel
 	}
 }
 
+static void the_leader_offers_a_running_lease_unless_it_was_declined(void **state)
+{
+	struct cluster *cluster = *state;
+	for (unsigned client = 1; client <= 20; client++) {
+		const size_t first = node_of_rank(cluster, client, 0);
+		for (size_t i = 0; i < NODES; i++)
+			cluster->node[i].view.leader = 0;
+		const uint32_t ip = rig_lease(&cluster->node[first], client);
+		for (size_t i = 0; i < NODES; i++)
+			cluster->node[i].view.leader = 2;
+		pass(cluster, DHCP_REPEAT_MS);
+		struct ask ask = {.type = DHCP4_DISCOVER, .client = client, .xid = 7};
+		size_t offered = 0;
+		assert_int_equal(broadcast(cluster, &ask, &offered), 1);
+		assert_int_equal(offered, 1);
+		assert_int_equal(cluster->node[1].reply.header.yiaddr, ip);
+		/* The DECLINE is not committed, so the lease still runs. */
+		const struct ask decline = {
+			.type = DHCP4_DECLINE, .client = client, .xid = 8, .requested = ip};
+		ask.xid = 9;
+		for (size_t i = 0; i < NODES; i++) {
+			rig_send(&cluster->node[i], &decline);
+			rig_send(&cluster->node[i], &ask);
+			assert_int_equal(cluster->node[i].effects.has_proposal, i == first);
+		}
+	}
+}
+
 /* Only one node gets each REQUEST, since the nodes share their state here. */
 static void a_client_that_boots_from_its_responder_goes_by_its_own_rank(void **state)
 {
@@ -457,6 +485,7 @@ int main(void)
 		TEST(one_client_takes_one_deferred_place),
 		TEST(the_leader_answers_what_the_log_decides_also_when_it_is_behind_itself),
 		cmocka_unit_test(ranks_of_a_client_are_a_permutation_on_any_set_of_members),
+		TEST(the_leader_offers_a_running_lease_unless_it_was_declined),
 		TEST(a_client_that_boots_from_its_responder_goes_by_its_own_rank),
 		cmocka_unit_test(what_the_log_decides_is_the_leaders),
 		cmocka_unit_test(when_a_member_goes_only_its_own_clients_move),
