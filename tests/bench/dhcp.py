@@ -189,6 +189,7 @@ class Servers:
 
 class Ours(Servers):
     title = "pxecluster, 3 nodes"
+    leases_after_outage = 0
 
     def __init__(self, build: str | None, name: str = "pxbench", pool: str = POOL, ipv6: bool = False, nodes: int = 3,
                  programs: Path | None = None) -> None:
@@ -222,6 +223,11 @@ class Ours(Servers):
     def takes(self, what: str) -> bool:
         return not (self.ipv6 and what.startswith(("reused", *RETURNING)))
 
+    def cut_power(self, whats: list[str]) -> None:
+        running = sum(what.startswith("running") for what in whats)
+        self.leases_after_outage = int(self.lab.nodes[0].status()["leases"]) + running * RETURNING_CLIENTS
+        super().cut_power(whats)
+
     def use_whole_pool(self) -> None:
         """Moves the pool, and lets clients lease each of its addresses for some seconds."""
         first = self.lab.nodes[0]
@@ -236,6 +242,10 @@ class Ours(Servers):
     def measure(self, what: str, seconds: int) -> dict[str, Any]:
         if what.startswith("reused"):
             self.use_whole_pool()
+        if what.startswith("ended"):
+            # The leader retires expired leases gradually. Until then, their addresses would not be probed.
+            wait_for("the leases to end", lambda: int(self.lab.nodes[0].status()["leases"]) <= self.leases_after_outage, every=1)
+            self.leases_after_outage += RETURNING_CLIENTS
         return super().measure(what, seconds)
 
 
