@@ -72,6 +72,8 @@ CLIENTS_IP6 = "fe80::4c"  # STORM_LINK_IP6
 
 DEFAULTS = ["probe=default", "unknown-per-s=none"]
 UNLIMITED = ["probe=no", "unknown-per-s=100000"]
+# A lease does not end before its offer and its MCLT have.
+SHORT_TIMES, USUAL_TIMES = ["mclt=10s", "offer=10s"], ["mclt=10m", "offer=60s"]
 
 # what: (arguments of pxe_load, settings of our cluster)
 WHAT: dict[str, tuple[list[str], list[str]]] = {
@@ -157,12 +159,12 @@ class Servers:
         """Gives the machines of these cases their leases. They all share one outage."""
         for what in filter(self.takes, whats):
             lease_s = LEASE_BEFORE_S[what.partition("-")[0]]
-            self.prepare([*UNLIMITED, "mclt=10s"], lease_s)
+            self.prepare(UNLIMITED + SHORT_TIMES, lease_s)
             self.first_returning[what] = self.new_clients()
             self.first_expiry[what] = time.monotonic() + lease_s
             self.run_clients(self.first_returning[what], 60, "--clients", RETURNING_CLIENTS, "--lease", lease_s, "--leases", self.client.dir / what)
             self.power_returns_at = time.monotonic() + OUTAGE_S
-        self.prepare(["mclt=10m"])
+        self.prepare(USUAL_TIMES)
 
     def measure(self, what: str, seconds: int) -> dict[str, Any]:
         arguments, settings = WHAT[what]
@@ -189,7 +191,7 @@ class Servers:
 
 class Ours(Servers):
     title = "pxecluster, 3 nodes"
-    leases_after_outage = 0
+    leases_to_keep = 0  # when the short ones have ended
 
     def __init__(self, build: str | None, name: str = "pxbench", pool: str = POOL, ipv6: bool = False, nodes: int = 3,
                  programs: Path | None = None) -> None:
@@ -223,29 +225,29 @@ class Ours(Servers):
     def takes(self, what: str) -> bool:
         return not (self.ipv6 and what.startswith(("reused", *RETURNING)))
 
+    def count_leases(self) -> int:
+        return int(self.lab.nodes[0].status()["leases"])
+
     def cut_power(self, whats: list[str]) -> None:
         running = sum(what.startswith("running") for what in whats)
-        self.leases_after_outage = int(self.lab.nodes[0].status()["leases"]) + running * RETURNING_CLIENTS
+        self.leases_to_keep = self.count_leases() + running * RETURNING_CLIENTS
         super().cut_power(whats)
 
     def use_whole_pool(self) -> None:
         """Moves the pool, and lets clients lease each of its addresses for some seconds."""
-        first = self.lab.nodes[0]
-        first.pxectl("pool", "set", "big", "--range", REUSED_POOL)
-        first.pxectl("cluster", "set", "mclt=10s", *UNLIMITED)
-        first.pxectl("subnet", "set", "big", "--lease", "30s")
-        self.run_clients(900000000, 30, "--in-flight", 250, "--clients", REUSED_CLIENTS)
-        wait_for("the leases to end", lambda: int(first.status()["leases"]) < REUSED_CLIENTS // 100, every=1)
-        first.pxectl("cluster", "set", "mclt=10m")
-        time.sleep(5)  # the fallback pools are filled again
+        self.lab.nodes[0].pxectl("pool", "set", "big", "--range", REUSED_POOL)
+        self.leases_to_keep = self.count_leases()
+        self.prepare(UNLIMITED + SHORT_TIMES, 10)
+        self.run_clients(self.new_clients(), 30, "--in-flight", 250, "--clients", REUSED_CLIENTS)
+        self.prepare(USUAL_TIMES)
 
     def measure(self, what: str, seconds: int) -> dict[str, Any]:
+        if what.startswith(("ended", "reused")):
+            # The leader retires expired leases gradually. Until then, their addresses are neither free nor probed.
+            wait_for("the leases to end", lambda: self.count_leases() <= self.leases_to_keep, every=1)
+            self.leases_to_keep += RETURNING_CLIENTS
         if what.startswith("reused"):
-            self.use_whole_pool()
-        if what.startswith("ended"):
-            # The leader retires expired leases gradually. Until then, their addresses would not be probed.
-            wait_for("the leases to end", lambda: int(self.lab.nodes[0].status()["leases"]) <= self.leases_after_outage, every=1)
-            self.leases_after_outage += RETURNING_CLIENTS
+            time.sleep(5)  # the fallback pools are filled again
         return super().measure(what, seconds)
 
 
@@ -388,6 +390,9 @@ def bench(options: argparse.Namespace) -> None:
         for what in whats:
             for each in servers if returning and what == returning[0] else ():
                 each.cut_power(returning)
+            for each in servers:
+                if isinstance(each, Ours) and what.startswith("reused") and each.takes(what):
+                    each.use_whole_pool()
             for each in (each for each in servers if each.takes(what)):
                 row = each.measure(what, options.seconds)
                 found.setdefault((what, each.title), []).append(row)
