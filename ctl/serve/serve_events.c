@@ -185,7 +185,8 @@ static void describe_step(const struct serve_events *events, struct serve_events
 		strbuf_add(out, "gets no boot file: ");
 		add_fact(event, out);
 	} else if (event->kind == EVENT(SYSTEM_UP)) {
-		strbuf_add(out, boot->installs ? "the installer has started" : "system is up");
+		strbuf_add(
+			out, boot->installs ? "the installer has started" : "system has started");
 	} else if (event->kind == EVENT(PHONE_HOME)) {
 		describe_report(boot, event, out);
 	}

@@ -41,7 +41,7 @@ static const struct {
 	{PXE__EVENT_KIND__EVENT_BOOT_ONCE, "one-time boot"},
 	{PXE__EVENT_KIND__EVENT_MACHINE_NEW, "new machine"},
 	{PXE__EVENT_KIND__EVENT_BOOT_STALLED, "boot STALLED"},
-	{PXE__EVENT_KIND__EVENT_SYSTEM_UP, "system is up"},
+	{PXE__EVENT_KIND__EVENT_SYSTEM_UP, "system has started"},
 	{PXE__EVENT_KIND__EVENT_TEMPLATE_FAILED, "template failed"},
 	{PXE__EVENT_KIND__EVENT_NODE_LEADER, "leader"},
 	{PXE__EVENT_KIND__EVENT_NODE_UP, "node up"},

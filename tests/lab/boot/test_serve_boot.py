@@ -81,7 +81,7 @@ def test_debians_installer_reaches_its_mirror(lab, mirror, firmware):
     with serving(lab.nodes[0], NETBOOT, "--args", f"{FAST} {answers}") as server:
         with booting(server, firmware, 1, memory=1024, screen=True) as machine:
             wait_for("the first download", was_asked, timeout=BOOT_S)
-        expect_terminal(server, machine, rf"boots text - Debian .*\(release {RELEASE}", "the kernel linux", "the initrd initrd.gz", "system is up")
+        expect_terminal(server, machine, rf"boots text - Debian .*\(release {RELEASE}", "the kernel linux", "the initrd initrd.gz", "system has started")
         assert "preseed" not in server.events() and "ERASES" not in server.messages()
         assert server.newest_boot()["state"] == "BOOT_UP" and server.newest_boot()["profile"] == "text"
 
@@ -99,8 +99,8 @@ def test_debians_installer_boots_by_its_name(lab, mirror, tmp_path, monkeypatch)
                  "--args", f"{FAST} {answers}") as server:
         assert f"verified by the signature of Test publisher <key@example.org> (key {key.fingerprint})" in server.messages()
         with booting(server, "bios", 1, memory=1024, screen=True) as machine:
-            wait_for("the installer to request an address", lambda: "system is up" in server.events(), timeout=BOOT_S)
-        expect_terminal(server, machine, r"boots debian:12 - Debian .*\(release 12", "the kernel linux", "the initrd initrd.gz", "system is up")
+            wait_for("the installer to request an address", lambda: "system has started" in server.events(), timeout=BOOT_S)
+        expect_terminal(server, machine, r"boots debian:12 - Debian .*\(release 12", "the kernel linux", "the initrd initrd.gz", "system has started")
         assert server.newest_boot()["profile"] == "debian-12"
 
 
@@ -112,7 +112,7 @@ def test_debians_unattended_installer_gets_its_answers(lab, tmp_path, firmware):
             wait_for("a file that only the answers name", lambda: "debian.sh" in server.events(), timeout=BOOT_S)
         assert shows(machine, "ERASES A DISK: text - Debian")
         expect_terminal(server, machine, "boots text - Debian .*, unattended", "the initrd initrd.gz", "the installer has started", "preseed.cfg")
-        assert "system is up" not in server.events() and server.newest_boot()["profile"] == "text-unattended"
+        assert "system has started" not in server.events() and server.newest_boot()["profile"] == "text-unattended"
 
 
 @pytest.mark.parametrize("firmware, sign", [("bios", "Memtest86+ v"), ("uefi", "set_screen_info() failed")], ids=["bios", "uefi"])

@@ -63,7 +63,7 @@ export function list(words) {
 }
 
 /* "EVENT_TFTP_DONE" as "TFTP done". */
-const KIND_WORDS = {EVENT_SYSLOG: "log", EVENT_SYSTEM_UP: "system is up", EVENT_NFS_READ: "NFS read", EVENT_PHONE_HOME: "system report", EVENT_SCRIPT: "boot script",
+const KIND_WORDS = {EVENT_SYSLOG: "log", EVENT_SYSTEM_UP: "system has started", EVENT_NFS_READ: "NFS read", EVENT_PHONE_HOME: "system report", EVENT_SCRIPT: "boot script",
 	EVENT_MACHINE_NEW: "first seen", EVENT_DHCP_PROXY: "PXE offer", EVENT_DHCP_OBSERVED: "address",
 	EVENT_TFTP_DONE: "TFTP", EVENT_HTTP_DONE: "HTTP"};
 export function kindWords(kind) {
