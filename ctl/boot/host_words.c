@@ -117,12 +117,25 @@ static int expand_word(struct host_lookup *lookup, const struct command *command
 		"no host has the MAC address %s", *word);
 }
 
+/* Nodes do not know the spelling 5254.00aa.0001, which is also a valid name. */
+static void respell_word(struct ctl *ctl, struct arena *arena, const char **word)
+{
+	const Pxe__ObjectList *named;
+	uint8_t mac[6];
+
+	if (strchr(*word, '.') != NULL && text_mac_parse(*word, mac) == 0 &&
+		client_try_objects(ctl, KIND(HOST), *word, &named) != CTL_OK)
+		*word = arena_copy(arena, TEXT_MAC(mac), TEXT_MAC_BYTES - 1);
+}
+
 int host_words_expand(struct ctl *ctl, struct invocation *in, struct arena *arena)
 {
 	struct host_lookup lookup = {.ctl = ctl, .arena = arena};
 	const size_t count = count_host_arguments(in);
 	int result = CTL_OK;
 
+	for (size_t i = 0; i < in->arg_count && strstr(in->command->args, "MAC") != NULL; i++)
+		respell_word(ctl, arena, &in->args[i]);
 	for (size_t i = 0; result == CTL_OK && i < count; i++)
 		result = expand_word(&lookup, in->command, &in->args[i]);
 	for (size_t i = 0; result == CTL_OK && i < in->given_count; i++)

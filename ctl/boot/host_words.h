@@ -7,8 +7,8 @@
 #include "proto/base/arena.h"
 
 /* Replaces MAC addresses by the names of their hosts wherever the command's synopsis has HOST, or the
- * NAME of an existing host. The new texts are in `arena`. Returns CTL_OK, or an exit code after printing
- * the error. */
+ * NAME of an existing host. Where it has MAC, an address with dots gets colons. The new texts are in
+ * `arena`. Returns CTL_OK, or an exit code after printing the error. */
 int host_words_expand(struct ctl *ctl, struct invocation *in, struct arena *arena);
 
 #endif

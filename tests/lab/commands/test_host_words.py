@@ -5,6 +5,8 @@ import re
 
 import pytest
 
+from lab import wait_for
+
 pytestmark = pytest.mark.full
 
 MAC, SECOND, UNKNOWN = "52:54:00:c5:00:01", "52:54:00:c5:00:02", "52:54:00:c5:00:99"
@@ -37,6 +39,15 @@ def test_a_mac_address_in_any_spelling_stands_for_its_host(lab):
     assert node.pxectl("host", "remove", "db3", MAC, "--yes", check=False).returncode != 0
     node.pxectl("host", "remove", "52:54:00:c5:00:03", "52:54:00:c5:00:04", "--yes")
     assert "db" not in node.pxectl("-o", "name", "host", "list").stdout
+
+
+def test_a_machine_is_found_by_the_spelling_of_a_switch(lab):
+    node, machine, dotted = lab.nodes[0], lab.client("dotted", "52:54:00:c5:00:07"), "5254.00C5.0007"
+    machine.udhcpc("-V", "PXEClient:Arch:00000:UNDI:002001", "-x", "93:0000")["ip"]
+    wait_for("its record", lambda: node.pxectl("machine", "show", machine.mac, check=False).returncode == 0)
+    for words in ("lease show", "lease list", "machine show", "machine list", "boot history"):
+        assert machine.mac in node.pxectl(*words.split(), dotted).stdout, words
+    node.pxectl("machine", "remove", dotted)
 
 
 def test_a_name_that_looks_like_a_mac_address_takes_precedence(lab):
