@@ -116,7 +116,8 @@ export function judge(status) {
 	if (status.no_space)
 		why.push("the disks are nearly full");
 	const problems = status.problems || []; // nodes before 0.3.0 send none
-	why.push(...new Set(problems.map((problem) => PROBLEMS[problem.kind] || problem.text)));
+	/* The notes below the headline have the whole text. */
+	why.push(...new Set(problems.map((problem) => PROBLEMS[problem.kind] || problem.text.split(". ")[0])));
 	const what = status.health === "degraded" ? "is degraded" : isAlone ? "has no quorum" : `is ${status.health}`;
 	const then = isAlone ? " Nothing can be changed now." : up.length > 0 ? ` ${count(up.length, "node is", "nodes are")} still serving.` : "";
 	return {level: status.health !== "degraded" || lost.length > 0 || status.no_space || problems.length > 0 ? "bad" : "warn",
