@@ -1,5 +1,6 @@
 #include "ctl/object/change_review.h"
 
+#include "ctl/cli/ctl_report.h"
 #include "ctl/client/client.h"
 #include "ctl/client/review_print.h"
 #include "ctl/compat/object/old_review.h"
@@ -55,9 +56,15 @@ int change_review_take(struct ctl *ctl, const Pxe__Review *review)
 	memory->is_plural = true;
 	if (review != NULL)
 		append(memory->pending, review);
-	const char *question = print(ctl, review_needs_confirmation);
+	const bool asks = isatty(STDIN_FILENO);
+	struct ctl shown = *ctl;
 
-	return question != NULL && isatty(STDIN_FILENO) ? (int)ctl_confirm(ctl, question) : CTL_OK;
+	/* A hidden step would print the reasons for the question only after the answer. */
+	if (asks && ctl_is_step(ctl))
+		shown.err = stderr;
+	const char *question = print(&shown, review_needs_confirmation);
+
+	return question != NULL && asks ? (int)ctl_confirm(ctl, question) : CTL_OK;
 }
 
 /* ---- the trial */

@@ -33,9 +33,12 @@ static void system_add_report(const struct serve_systems *systems, bool menu_is_
 		ctl_next(ctl,
 			"To show the menu on machines without a profile:  pxectl cluster set profile=menu menu-timeout=" SERVE_MENU_TIMEOUT);
 	ctl_next(ctl, "To boot it once on a declared host:  pxectl boot once HOST %s", profile);
-	ctl_next(ctl,
-		"To boot it always on a new host:  pxectl host add HOST --mac MAC --profile %s",
-		profile);
+	if (serve_system_erases(systems))
+		ctl_note(ctl, "With these kernel arguments, it ERASES A DISK without asking.");
+	else
+		ctl_next(ctl,
+			"To boot it always on a new host:  pxectl host add HOST --mac MAC --profile %s",
+			profile);
 }
 
 static int system_add_all(struct serve_systems *systems)

@@ -16,6 +16,7 @@
 #include "proto/codec/manifest.h"
 #include "proto/diag/codes/object.h"
 #include "proto/diag/codes/system.h"
+#include "proto/rule/profile/erases.h"
 #include "proto/wording/event_text.h"
 
 #include <stdlib.h>
@@ -33,6 +34,7 @@ struct system {
 	const Pxe__ImageOrigin *origin; /* NULL unless it was named */
 	struct image_set set;
 	struct serve_name name;
+	bool has_replaced;               /* an image that existed was pushed */
 	char recognised[RULE_TITLE_MAX]; /* the system, for the menu; "": none */
 };
 
@@ -134,23 +136,51 @@ static struct serve_name choose_name(const struct serve_systems *all, const char
 	return name;
 }
 
+bool serve_system_erases(const struct serve_systems *systems)
+{
+	const char *args = command_text(systems->in, "args");
+
+	return args != NULL && erases_sign_in(args) != NULL;
+}
+
+/* Machines may boot that profile. Its image is replaced first, so a question would come too late. */
+static int check_replacement(const struct serve_systems *systems, const char *name)
+{
+	const Pxe__ObjectList *list;
+
+	if (!serve_system_erases(systems))
+		return CTL_OK;
+	const int result = client_try_objects(systems->ctl, KIND(PROFILE), name, &list);
+
+	if (result != CTL_OK)
+		return result == CTL_NOT_FOUND ? CTL_OK : client_report(systems->ctl, result);
+	if (list->n_profiles == 0 || erases_of(list->profiles[0], NULL).erases == ERASES(YES))
+		return CTL_OK;
+	return ctl_fail_as(systems->ctl, CTL_CONFLICT, diag_field("name", CODE_ONLY(object_exists)),
+		"these kernel arguments would make the existing profile %s erase the disk of every machine that boots it. Choose another name",
+		name);
+}
+
 int serve_system_check_name(const struct serve_systems *systems, const char *path)
 {
 	static const Pxe__ObjectKind kinds[] = {KIND(PROFILE), KIND(IMAGE)};
 	const Pxe__ObjectList *list;
 
-	if (!systems->keeps_objects || command_flag(systems->in, "replace"))
+	if (!systems->keeps_objects)
 		return CTL_OK;
 	const struct serve_name name = choose_name(systems, path);
 
+	if (command_flag(systems->in, "replace"))
+		return check_replacement(systems, name.text);
 	for (size_t i = 0; i < ARRAY_COUNT(kinds); i++) {
 		const int result = client_try_objects(systems->ctl, kinds[i], name.text, &list);
+		struct ctl with_remedies = *systems->ctl;
 
+		with_remedies.omits_remedies = false;
 		if (result == CTL_OK)
-			return ctl_fail_as(systems->ctl, CTL_CONFLICT,
-				diag_field("name", CODE_ONLY(object_exists)),
-				"%s %s already exists. Choose another --name, or update it with --replace",
-				kind_noun(kinds[i]), name.text);
+			return ctl_fail_as(&with_remedies, CTL_CONFLICT,
+				diag_field("name", CODE(object_exists__added)),
+				"%s %s already exists", kind_noun(kinds[i]), name.text);
 		if (result != CTL_NOT_FOUND)
 			return client_report(systems->ctl, result);
 	}
@@ -165,9 +195,14 @@ static int push(struct system *system, struct image_file_at *files, size_t count
 	system->name = choose_name(all, system->path);
 	if (result == CTL_OK)
 		result = remove_unattended(system);
-	return result == CTL_OK
-		       ? serve_step_push(all->ctl, system->name.text, files, count, system->origin)
-		       : result;
+	if (result != CTL_OK)
+		return result;
+	const bool replaces =
+		all->keeps_objects && serve_step_exists(all->ctl, KIND(IMAGE), system->name.text);
+
+	result = serve_step_push(all->ctl, system->name.text, files, count, system->origin);
+	system->has_replaced = replaces && result == CTL_OK;
+	return result;
 }
 
 /* ---- a system that a recipe recognises */
@@ -503,6 +538,10 @@ static int add_sources(struct system system, const char *const *sources, size_t 
 			system.is_loose ? IMAGE_UNPACK_NEVER : IMAGE_UNPACK_BY_CONTENT, NULL, 0);
 	if (result == CTL_OK)
 		result = add_set(&system);
+	if (result != CTL_OK && system.has_replaced)
+		ctl_warn(systems->ctl, NULL, NO_CODE,
+			"image %s has already been replaced, so its profile may not boot. For its earlier versions, run: pxectl image show %s",
+			system.name.text, system.name.text);
 	if (result == CTL_OK)
 		result = set_titles(&system);
 	if (result == CTL_OK)

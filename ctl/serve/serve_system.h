@@ -26,6 +26,8 @@ struct serve_systems {
 	const char *gateway_advice;
 };
 
+/* Do the given kernel arguments start an unattended installer? */
+bool serve_system_erases(const struct serve_systems *systems);
 /* Fails with CTL_CONFLICT if a system from this file would replace an object that must be kept. */
 int serve_system_check_name(const struct serve_systems *systems, const char *path);
 /* Warns once if the system needs the internet, which machines cannot reach. */

@@ -245,7 +245,7 @@ static void note_replaced(const struct recipe_job *job, const Pxe__Profile *prof
 			ctl_hint(job->ctl, "template %s was %s", old->name,
 				text == NULL ? "removed" : "replaced");
 	}
-	if (strcmp(job->replaced->args, profile->args) != 0) {
+	if (job->replaced->args[0] != '\0' && strcmp(job->replaced->args, profile->args) != 0) {
 		ctl_hint(job->ctl,
 			"the kernel arguments were replaced; pass your own again with --args. They "
 			"were: %s",

@@ -7,6 +7,7 @@
 DIAG_CODE(invalid_value, "A value of the object is not valid.", "", "");
 DIAG_CODE(object_exists, "An object of this kind already has the name.",
 	": change it with set, or choose another name", "");
+DIAG_VARIANT(object_exists, added, ". Choose another --name, or update it with --replace");
 DIAG_VARIANT(object_exists, disk_image,
 	". To give it another disk image: pxectl image push %s FILE --disk");
 DIAG_VARIANT(

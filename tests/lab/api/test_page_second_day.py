@@ -84,7 +84,7 @@ def test_one_dialog_adds_a_system(lab, bootable, client, user):
     user.picture("add-system")
     user.click("Add")
     user.click("Try again…")
-    assert "already exists" in user.flaw("name")
+    assert "already exists" in (flaw := user.flaw("name")) and "--" not in flaw
     user.fill({"name": "rescue"})
     user.click("Add")
     assert "choose it in the menu" in user.finished("Add system rescue")
@@ -101,6 +101,13 @@ def test_one_dialog_adds_a_system(lab, bootable, client, user):
             user.picture(f"system-{state}")
             user.finished("Add system", state)
     assert "autoinstall" not in node.json("profile", "show", "ubuntu")["args"]
+
+
+def test_the_headline_leaves_a_remedy_to_the_notes(user):
+    problem = {"kind": "segment", "text": "the firewall of pxe1 drops HTTP from 10.77.0.9. Admit it. Then run doctor"}
+    status = f"{{...seen.status, health: 'degraded', problems: [{json.dumps(problem)}]}}"
+    headline = user.browser.js(f"import(document.querySelector('link[href$=\"words.js\"]').href).then(({{judge}}) => judge({status}).text)")
+    assert "drops HTTP from 10.77.0.9." in headline and "Admit" not in headline
 
 
 def test_a_lease_is_found_and_reserved(lab, client, user):

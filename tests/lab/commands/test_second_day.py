@@ -30,12 +30,16 @@ def test_a_system_is_added_in_one_command_and_replaces_nothing(lab, files, tmp_p
     succeed(node, f"pxectl image push taken {files}/initrd.img; pxectl profile add ubuntu-unattended --local")
     before = succeed(node, "pxectl export; pxectl image list -o name")
     for words, text in ((files, "profile tiny already exists"), (f"{files} --name taken", "image taken already exists"),
-                        ("debian:13 --name rescue", "--replace"), ("http://10.20.0.1:8000/tiny.iso", "--replace")):
+                        ("debian:13 --name rescue", "--replace"), ("http://10.20.0.1:8000/tiny.iso", "--replace"),
+                        (f"{files} --replace --args auto=true", "erase the disk")):
         done = typed(node, f"pxectl system add {words}")
         assert done.returncode == 7 and text in done.stdout, done.stdout
     assert succeed(node, "pxectl export; pxectl image list -o name") == before
     assert query(node, f"pxectl system add {files} --replace --args new=1")["profiles"] == ["tiny"]
     assert "new=1" in query(node, "pxectl profile show tiny")["args"]
+    for again in ("", "--replace"):
+        added = succeed(node, f"pxectl system add {files} --name wipe --args auto=true {again}")
+        assert "ERASES A DISK" in added and "host add" not in added
 
     (isos := tmp_path / "isos").mkdir()
     make_iso(tmp_path / "ubuntu.iso", UBUNTU)
@@ -48,6 +52,15 @@ def test_a_system_is_added_in_one_command_and_replaces_nothing(lab, files, tmp_p
         (isos / f"{name}.iso").symlink_to(tmp_path / "ubuntu.iso")
     report = query(node, f"pxectl system add {isos}")
     assert report["profiles"] == ["a", "b"] and "ubuntu.iso was left out" in json.dumps(report["warnings"])
+
+
+def test_a_question_follows_its_reason_and_a_refusal_names_what_has_changed(lab, files):  # noqa: F811
+    node = lab.nodes[2]
+    succeed(node, f"{CREATE} {files} --nodes 1 --yes")
+    succeed(node, "pxectl profile set tiny --erases no; pxectl host add db1 --mac 52:54:00:7e:00:03 --profile tiny --locked yes")
+    done = typed(node, f"echo n | script -qec 'pxectl system add {NETBOOT} --name tiny --replace' /dev/null")
+    assert done.returncode == 1, done.stdout
+    assert re.search(r"(?s)the lock of host db1 .*Continue\?.*image tiny has already been replaced", done.stdout), done.stdout
 
 
 def test_a_network_installer_without_a_gateway_gets_a_warning(lab):  # noqa: F811
