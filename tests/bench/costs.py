@@ -20,7 +20,7 @@ sys.path.insert(0, str(ROOT / "tests" / "lab"))
 import search_path  # noqa: E402, F401
 import request_costs  # noqa: E402
 from lab import LabError  # noqa: E402
-from request_costs import RECORDED_FILES, RECORDED_HOSTS  # noqa: E402
+from request_costs import RECORDED_FILES, RECORDED_HOSTS, RECORDED_SIZES  # noqa: E402
 
 
 def show(costs: dict[str, int], suffix: str = "") -> dict[str, int]:
@@ -44,18 +44,18 @@ def main() -> int:
     options = parser.parse_args()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(130))
     if options.record:
-        options.files, options.hosts = [RECORDED_FILES], RECORDED_HOSTS
+        options.files, options.hosts = RECORDED_SIZES, RECORDED_HOSTS
     if options.keep:
         options.keep.mkdir(parents=True, exist_ok=True)
     try:
         with request_costs.open_site(options.build, options.files, options.hosts, options.keep) as site:
-            costs = [show(site.count_files(files), f", {files} files") for files in options.files]
+            costs = {files: show(site.count_files(files), f", {files} files") for files in options.files}
             leases = show(site.count_leases())
     except LabError as error:
         print(f"bench: {error}", file=sys.stderr)
         return 1
     if options.record:
-        record(options.build, costs[0] | leases)
+        record(options.build, costs[RECORDED_FILES] | leases)
     return 0
 
 

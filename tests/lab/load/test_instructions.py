@@ -6,19 +6,18 @@ import pytest
 
 import request_costs
 from conftest import BUILD
-from request_costs import RECORDED_FILES
+from request_costs import FEW_FILES, MANY_FILES, RECORDED_FILES, RECORDED_SIZES
 
 pytestmark = pytest.mark.full
 
 TOLERANCE = 1.15
-FEW_FILES, MANY_FILES = 10, 10_000  # the list of so many is not in the version's record
 RECORD = "sudo /usr/bin/python3 tests/bench/costs.py --record"
 
 
 @pytest.fixture(scope="module")
 def site():
-    with request_costs.open_site(Path(BUILD), [FEW_FILES, RECORDED_FILES, MANY_FILES]) as site:
-        site.costs = {files: site.count_files(files) for files in (FEW_FILES, RECORDED_FILES, MANY_FILES)}
+    with request_costs.open_site(Path(BUILD), RECORDED_SIZES) as site:
+        site.costs = {files: site.count_files(files) for files in RECORDED_SIZES}
         yield site
 
 

@@ -21,7 +21,9 @@ from lab import PATIENCE, Client, Lab, LabError, run, wait_for
 from rawclient import RawClient
 
 RECORD = Path(__file__).resolve().parents[1] / "instructions.json"
-RECORDED_FILES, RECORDED_HOSTS = 4096, 100
+FEW_FILES, RECORDED_FILES, MANY_FILES = 10, 4096, 10_000  # the list of so many is not in the version's record
+# The gate's site. An NFS mount lists all images, so the figures are recorded with the same ones.
+RECORDED_SIZES, RECORDED_HOSTS = [FEW_FILES, RECORDED_FILES, MANY_FILES], 100
 BATCHES, BATCH = 5, 15  # too few for the node to combine their events
 IDLE_INSTRUCTIONS = 100_000  # between two dumps, without the event loop
 CLIENT_IP, POOL, POOL_NETWORK = "10.77.0.90", "10.77.1.1-10.77.1.254", "10.77.1.0/24"
