@@ -81,7 +81,8 @@ def test_debians_installer_reaches_its_mirror(lab, mirror, firmware):
     with serving(lab.nodes[0], NETBOOT, "--args", f"{FAST} {answers}") as server:
         with booting(server, firmware, 1, memory=1024, screen=True) as machine:
             wait_for("the first download", was_asked, timeout=BOOT_S)
-        expect_terminal(server, machine, rf"boots text - Debian .*\(release {RELEASE}", "the kernel linux", "the initrd initrd.gz", "system has started")
+        expect_terminal(server, machine, rf"boots text - Debian .*\(release {RELEASE}", "the kernel linux", "the initrd initrd.gz",
+                        "system has started")
         assert "preseed" not in server.events() and "ERASES" not in server.messages()
         assert server.newest_boot()["state"] == "BOOT_UP" and server.newest_boot()["profile"] == "text"
 

@@ -32,7 +32,9 @@ export function drawDoor(tag, keepsInput = false) {
 		h(keepsInput ? "h2" : "h1", {}, title),
 		keepsInput && h("p", {}, "Your input is kept, and returns when you have signed in."),
 		h("p.soft", {}, "An admin can create a token on a node: ", command),
-		!keepsInput && h("p.soft", {}, "For a link that signs you in, run: ", h("code", {}, "sudo pxectl cluster page")),
+		!keepsInput &&
+			h("p.soft", {},
+				"For a link that signs you in, run: ", h("code", {}, "sudo pxectl cluster page")),
 		h("label", {}, h("span", {}, "Token"), input),
 		talk.refusal && h("p.bad", {role: "alert"}, talk.refusal),
 		h("div.acts", {}, h("button.main", {type: "submit"}, "Sign in"), keepsInput && discard),
