@@ -2,7 +2,7 @@
  * that a worker reads. */
 #include "node/manage/admin/server/admin_impl.h"
 
-#include "node/compat/manage/admin/requests/admin_boot_cause.h"
+#include "node/compat/tracking/timeline/timeline_old_cause.h"
 #include "node/tracking/timeline/timeline_message.h"
 #include "node/tracking/timeline/timeline_service.h"
 #include "proto/base/mem.h"
@@ -71,7 +71,7 @@ static void fill(struct boot_part *part, const struct timeline_boot *boot)
 	if (host == NULL)
 		name_machine(admin_model(part->admin), &message->boot);
 	message->boot.state = admin_boot_state(message->boot.state, part->client.level);
-	message->boot.cause = admin_boot_cause(message->boot.cause, part->client.level);
+	message->boot.cause = timeline_old_cause(message->boot.cause, part->client.level);
 	part->boots[part->count++] = &message->boot;
 	part->piece_records += 1 + message->boot.n_steps;
 }
