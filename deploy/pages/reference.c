@@ -181,7 +181,10 @@ static char *sample_metrics(void)
 	Pxe__ServiceAddress service = PXE__SERVICE_ADDRESS__INIT;
 	Pxe__Problem problem = PXE__PROBLEM__INIT;
 	Pxe__Outage outage = PXE__OUTAGE__INIT;
+	Pxe__NodeCondition condition = PXE__NODE_CONDITION__INIT;
 
+	node.n_conditions = 1;
+	node.conditions = (Pxe__NodeCondition *[]){&condition};
 	status.n_nodes = status.n_pools = status.n_service = status.n_limits = 1;
 	problem.outage = &outage;
 	status.n_problems = 1;

@@ -142,13 +142,15 @@ static void put_conditions(FILE *out, const Pxe__Status *status)
 	for (size_t i = 0; i < status->n_nodes; i++) {
 		const Pxe__NodeStatus *node = status->nodes[i];
 
-		for (size_t k = 0; k < node->n_conditions; k++)
+		for (size_t k = 0; k < node->n_conditions; k++) {
+			const Pxe__NodeCondition *one = node->conditions[k];
+			const char *is_out = one->out_of_service ? "true" : "false";
+
 			put_sample(out, "node_condition",
-				LABELS("node", node->name, "condition", node->conditions[k]->code,
-					"interface", node->conditions[k]->interface,
-					"out_of_service",
-					node->conditions[k]->out_of_service ? "true" : "false"),
+				LABELS("node", node->name, "condition", one->code, "interface",
+					one->interface, "out_of_service", is_out),
 				1);
+		}
 	}
 }
 
