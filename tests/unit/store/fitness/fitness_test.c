@@ -2,6 +2,7 @@
 #include "store/compat/fitness/fitness_level7.h"
 
 #include "proto/base/array.h"
+#include "tests/unit/beside.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -102,13 +103,13 @@ static void if_any_node_can_serve_a_machine_one_does(void **state)
 
 static void the_decisions_are_those_of_the_table(void **state)
 {
-	char path[1024], line[1024];
+	char *path = beside("unit/store/fitness/decisions.txt"), line[1024];
 	uint64_t listed = 0;
 
 	(void)state;
-	snprintf(path, sizeof path, "%s/unit/store/fitness/decisions.txt", getenv("PXE_TESTS"));
 	FILE *table = fopen(path, "r");
 
+	free(path);
 	assert_non_null(table);
 	while (fgets(line, sizeof line, table) != NULL) {
 		if (line[0] == '#' || line[0] == '\n')
