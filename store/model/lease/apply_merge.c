@@ -217,6 +217,12 @@ static bool merge_may_run(const struct apply *a, const struct merge_entry *entry
 	if (entry->told->expires_ms > a->now_ms || merge_is_derived(entry) ||
 		(host != NULL && internal_has_bytes(host->mac, host->n_mac, mac)))
 		return true;
+	/* After a restore or a recovery, a node also extends leases that the state lacks. If it has
+	 * restarted since, it cannot say when they end. */
+	if (entry->told->expires_ms == 0 && state_level_is(a->model, STATE_LEVEL_ENDED_LEASES) &&
+		a->now_ms <
+			internal_after(a->model->unknown_until_ms, model_mclt_bound_ms(a->model)))
+		return true;
 	size_t cursor = 0;
 	const Pxe__Hold *hold;
 	while ((hold = reserve_map_next_hold(&a->model->reserves, entry->ip, &cursor)) != NULL)
