@@ -8,6 +8,8 @@
 #include <inttypes.h>
 #include <string.h>
 
+#define RETRANSMIT_MS 5000 /* by then a waiting client has sent its request again */
+
 /* What is still to be waited for; NULL: all is well. */
 static const char *missing(struct sim *sim, char *text, size_t text_bytes)
 {
@@ -131,11 +133,27 @@ static void trace_members(struct sim *sim)
 	}
 }
 
+/* After all voters were reverted, a new machine may wait until the unknown leases have ended. */
+static uint64_t unknown_end_us(struct sim *sim)
+{
+	const struct sim_node *leader = sim_node_leader(sim);
+
+	if (leader == NULL)
+		return 0;
+	const uint64_t until_ms =
+		model_unknown_until_ms(replica_model(leader->replica)) + RETRANSMIT_MS;
+	const uint64_t now_ms = replica_now_ms(leader->replica);
+
+	return until_ms > now_ms ? sim->now_us + (until_ms - now_ms) * SIM_MS : 0;
+}
+
 void sim_check_healed(struct sim *sim)
 {
 	struct healing healing = {.missing = NULL};
 
-	if (!sim_run_while(sim, sim->healed_us + sim->options.heal_us, is_healing, &healing)) {
+	if (!sim_run_while(sim, sim->healed_us + sim->options.heal_us, is_healing, &healing) &&
+		(healing.missing != NULL || sim->counts.reverts == 0 ||
+			!sim_run_while(sim, unknown_end_us(sim), is_healing, &healing))) {
 		trace_members(sim);
 		if (healing.missing != NULL)
 			sim_fail(sim, SIM_STUCK, "%" PRIu64 " ms after the chaos: %s",
