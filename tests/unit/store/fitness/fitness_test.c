@@ -41,7 +41,7 @@ static uint64_t conditions_named(const char *code)
 	return 0;
 }
 
-static struct fitness beside(uint64_t own, uint64_t other)
+static struct fitness decided(uint64_t own, uint64_t other)
 {
 	struct fitness_others others = FITNESS_NO_OTHERS;
 
@@ -51,7 +51,7 @@ static struct fitness beside(uint64_t own, uint64_t other)
 
 static bool yields(uint64_t own, uint64_t other)
 {
-	const struct fitness node = beside(own, other);
+	const struct fitness node = decided(own, other);
 
 	return FITNESS_HAS(node, WITHDRAWN) || FITNESS_HAS(node, STANDS_ASIDE);
 }
@@ -76,7 +76,7 @@ static void check_pair(size_t a, size_t b, uint64_t a_also, uint64_t b_also)
 {
 	const uint64_t first = conditions_named(facts[a].code) | a_also;
 	const uint64_t second = conditions_named(facts[b].code) | b_also;
-	const struct fitness one = beside(first, second), other = beside(second, first);
+	const struct fitness one = decided(first, second), other = decided(second, first);
 
 	if ((served(one, facts[a].boots) | served(other, facts[b].boots)) !=
 		(facts[a].boots | facts[b].boots))
@@ -139,11 +139,11 @@ static void a_drained_node_takes_machines_only_as_a_last_resort(void **state)
 	const uint64_t drained = CONDITION_BIT(DRAINING);
 
 	(void)state;
-	assert_false(fitness_takes_machines(beside(drained, 0)));
-	assert_false(fitness_takes_machines(beside(drained, CONDITION_BIT(NO_QUORUM))));
-	assert_true(fitness_takes_machines(beside(drained, CONDITION_BIT(NO_ROUTE))));
-	assert_true(fitness_takes_machines(beside(drained, CONDITION_BIT(ON_TRIAL))));
-	assert_true(fitness_takes_machines(beside(drained, CONDITION_BIT(WITNESS))));
+	assert_false(fitness_takes_machines(decided(drained, 0)));
+	assert_false(fitness_takes_machines(decided(drained, CONDITION_BIT(NO_QUORUM))));
+	assert_true(fitness_takes_machines(decided(drained, CONDITION_BIT(NO_ROUTE))));
+	assert_true(fitness_takes_machines(decided(drained, CONDITION_BIT(ON_TRIAL))));
+	assert_true(fitness_takes_machines(decided(drained, CONDITION_BIT(WITNESS))));
 }
 
 static void a_successor_is_no_worse_than_the_drained_node(void **state)
