@@ -80,6 +80,7 @@ def test_exactly_one_node_answers_a_first_discover_when_all_live(healthy, client
     raw = RawClient(client)
     try:
         raw.lease()
+        healthy.leader().wait_applied()  # the leader answers a client with a lease, and a node that lacks that lease may answer too
         raw.ask("send", type="discover", xid=4711)
         answers = [reply for reply in raw.ask("collect", seconds=1.5) if reply["xid"] == 4711]
         assert len(answers) == 1, answers
