@@ -56,9 +56,9 @@ void reach_watch_on_event(struct reach_watch *watch, const Pxe__Event *event, bo
 void reach_watch_fill_status(const struct reach_watch *watch, Pxe__PeerStatus *status);
 /* Did a beacon of this member arrive in the last two rounds? */
 bool reach_watch_hears(const struct reach_watch *watch, uint64_t member);
-/* Memory goes when the loop has run once more. NULL is allowed. */
 /* Ends the tests and removes their table; the last results remain. NULL is allowed. */
 void reach_watch_stop(struct reach_watch *watch);
+/* The memory is freed after the next iteration of the loop. NULL is allowed. */
 void reach_watch_close(struct reach_watch *watch);
 
 #endif

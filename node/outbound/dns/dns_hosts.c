@@ -156,8 +156,8 @@ static bool follow_names(struct dns_hosts *hosts, const struct model *model)
 	return count == HOSTS_SLICE || !dns_follow_is_up_to_date(&hosts->follow);
 }
 
-/* The plan stands still while it is copied, so that a name that moves appears exactly once. Returns true if
- * work is left. */
+/* The plan does not change while it is copied, so that a name that moves appears exactly once. Returns
+ * true if work is left. */
 static bool step_hosts(struct dns_hosts *hosts)
 {
 	const struct model *model = replica_model(hosts->config.replica);
