@@ -3,6 +3,7 @@
 #include "ctl/cli/ctl_report.h"
 #include "ctl/client/review_print.h"
 #include "ctl/site/check/site_warnings.h"
+#include "ctl/site/read/site_impl.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/msg/msg_ip.h"

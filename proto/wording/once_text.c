@@ -3,6 +3,7 @@
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 
+#include <stdio.h>
 #include <string.h>
 
 const char *once_text_state(Pxe__OnceState state, bool is_installation)
