@@ -1,7 +1,7 @@
 # pxecluster: redundant PXE boot servers that act as one.
 # One library per directory, so that the dependency rule (proto <- store <- node, ctl -> proto) is what links.
 cmake_minimum_required(VERSION 3.25)
-project(pxecluster VERSION 0.8.0 LANGUAGES C)
+project(pxecluster VERSION 0.9.0 LANGUAGES C)
 
 set(CMAKE_C_STANDARD 11)
 set(CMAKE_C_STANDARD_REQUIRED ON)

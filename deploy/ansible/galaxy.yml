@@ -1,6 +1,6 @@
 namespace: pxecluster
 name: pxe
-version: 0.8.0
+version: 0.9.0
 readme: README.md
 authors: [pxecluster]
 description: Hosts, groups, profiles and one-time boots of a pxecluster
