@@ -14,6 +14,7 @@ foreach(simulator raft_sim cluster_sim)
   target_compile_options(${simulator} PRIVATE $<$<CONFIG:Quick>:-O1>)
 endforeach()
 add_subdirectory(golden)
+add_subdirectory(golden/cuts)
 # Sources and directories have an order: none calls or includes one above it.
 if(NOT PXE_SANITIZE)
   add_test(NAME circles COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/checks/circles.py ${PROJECT_BINARY_DIR})
