@@ -7,7 +7,7 @@ import subprocess
 import time
 from pathlib import Path
 
-from golden_make_boots import record_boots
+from golden_make_boots import lapsed_arming, record_boots
 from golden_shown import BUILD, lab_name, shown, start_alone
 from golden_site import BOUND_CLIENT_ID, BOUND_MAC, CREDENTIALS, SECRETS, Site
 from lab import Lab, Node, run, wait_for
@@ -66,6 +66,14 @@ def configure(lab: Lab) -> None:
     for line in REFUSED.split("\n")[1:-1]:
         if one.pxectl(*line.split(), check=False).returncode == 0:
             raise SystemExit(f"this was to be refused: pxectl {line}")
+
+
+def declare_server(lab: Lab) -> None:
+    """The second node's server is a host of its own cluster."""
+    one, two = lab.nodes
+    mac = two.exec("cat", "/sys/class/net/eth0/address").stdout.strip()
+    wait_for("the node to report its card", lambda: mac in json.dumps(one.json("status")))
+    one.pxectl("host", "add", "server", "--mac", mac, "--ip", two.ip, "--locked", "yes")
 
 
 def add_by_name(lab: Lab) -> None:
@@ -136,10 +144,20 @@ def lease(site: Site, raws: dict[str, RawClient]) -> dict[str, dict]:
     return bound
 
 
+def back_up(lab: Lab) -> None:
+    """Only the backup has an arming limit, because the armings of the nodes must last for ever."""
+    one = lab.nodes[0]
+    one.pxectl("cluster", "set", "arming-limit=365d")
+    one.pxectl("backup", "create", lab.dir / "golden.pxb")
+    one.pxectl("cluster", "set", "arming-limit=none")
+
+
 def leave_unsettled(lab: Lab, absent: Node, raw: RawClient, ack: dict) -> None:
     """Holds and a released lease stay until every member knows of them. The absent member never does."""
     one = lab.nodes[0]
-    lab.enrol(absent)
+    token = one.pxectl("cluster", "token", "create", "--for", absent.name).stdout.split()[0]
+    absent.pxectl("cluster", "join", token, "--other-segment", "--name", absent.name, "--interface", "eth0",
+                  "--data", absent.dir / "data", "--socket", absent.dir / "run" / "api.sock", "--no-start")
     one.pxectl("host", "set", "n05", "--ip", "10.77.0.26,2001:db8:77::26")
     raw.ask("send", type="release", ciaddr=ack["ip"], server=ack["server"])
     wait_for("the release", lambda: int(one.dump_state()[ack["ip"], raw.mac]["released_ms"]))
@@ -161,6 +179,8 @@ def record(lab: Lab) -> None:
     site = Site(lab)
     lab.form("golden")
     configure(lab)
+    lapsed_arming(site)
+    declare_server(lab)
     add_by_name(lab)
     store_credentials(site)
     raws = {name: RawClient(lab.client(name, mac)) for name, mac in CLIENTS.items()}
@@ -168,7 +188,7 @@ def record(lab: Lab) -> None:
     boot(lab, raws)
     record_boots(site)
     lab.wait_equal()
-    lab.nodes[0].pxectl("backup", "create", lab.dir / "golden.pxb")
+    back_up(lab)
     leave_unsettled(lab, absent, raws["u1"], bound["u1"])
     fill_journal(site, raws["u4"])
     for raw in raws.values():

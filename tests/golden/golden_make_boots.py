@@ -5,7 +5,7 @@ import json
 from golden_site import ADOPTED_MACS, DISK_IMAGE, PERMIT, REMOVED_MAC, Site
 from controllers import Redfish
 from disk_images import MIB, push_placeholder_agent
-from lab import run, wait_for
+from lab import PATIENCE, run, wait_for
 from ssh_keys import KEY
 
 HARDWARE = {"vendor": "Acme", "model": "R1", "serial": "SN1", "cpu": "Acme 9000", "cpu_sockets": 2, "cpu_threads": 32, "memory_bytes": 64 << 30,
@@ -14,6 +14,7 @@ HARDWARE = {"vendor": "Acme", "model": "R1", "serial": "SN1", "cpu": "Acme 9000"
                       {"name": "sdb", "bytes": 10**11, "type": "ssd", "path": "/dev/disk/by-id/small"},
                       {"name": "sdc", "bytes": 10**9, "type": "usb", "removable": True}]}
 NIC = {"name": "eth0", "driver": "e1000", "link": True, "speed_mbps": 1000, "switch_name": "leaf7", "switch_port": "Eth1/9"}
+DISKS = "disks=480000000000:S1,960000000000:S2"
 UNKNOWN_MAC = "52:54:00:bb:00:06"
 MEDIUM_IP = "10.77.0.41"  # reserved for the host from-medium
 
@@ -136,7 +137,7 @@ def targets(site: Site) -> None:
     site.node.pxectl("boot", "once", "targeted", "cloud")
     site.node.pxectl("boot", "once", "listed-disks", "promised")
     site.script("listed-disks")
-    site.report("listed-disks", f"{PERMIT}&disks=480000000000:S1,960000000000:S2")
+    site.report("listed-disks", f"{PERMIT}&{DISKS}")
 
 
 def served_answers(site: Site) -> None:
@@ -154,6 +155,53 @@ def superseded_try(site: Site) -> None:
     site.report("superseded", PERMIT)
     site.node.pxectl("boot", "once", "superseded", "promised")
     site.node.pxectl("host", "set", "superseded", "--var", "level=changed")
+
+
+def lapsed_arming(site: Site) -> None:
+    """The limit applies to all armings, so no other installation may be armed yet, and the limit must not stay."""
+    site.node.pxectl("boot", "cancel", "cancelled")  # site.yaml has armed it
+    site.node.pxectl("cluster", "set", "arming-limit=1m")
+    site.node.pxectl("boot", "once", "lapsed", "promised")
+    wait_for("the arming to lapse", lambda: site.node.json("boot", "show", "lapsed")["state"] == "ONCE_FAILED", timeout=60 + PATIENCE, every=1)
+    site.node.pxectl("cluster", "set", "arming-limit=none")
+
+
+def disk_plans(site: Site) -> None:
+    """The disk of a last installation, and a plan that has followed its variable."""
+    site.lease4(site.machine, site.mac("reinstalled"))
+    send_inventory(site, site.mac("replanned"))
+    site.node.pxectl("boot", "once", "reinstalled", "replanned", "cloud")
+    site.node.pxectl("host", "set", "replanned", "--var", "disk=/dev/disk/by-id/small")
+    site.script("reinstalled")
+    site.report("reinstalled", f"{PERMIT}&{DISKS}")
+    site.report("reinstalled", "status=ok")
+    site.wait_once("reinstalled", "DONE")
+
+
+def refused_permit(site: Site) -> None:
+    """The second try asks for another disk than the first."""
+    site.node.pxectl("boot", "once", "refused", "promised")
+    site.script("refused")
+    site.report("refused", f"{PERMIT}&{DISKS}")
+    site.script("refused")
+    site.report("refused", f"status=permit&boot_id=2&disk=sda&bytes=960000000000&serial=S2&{DISKS}")
+    site.wait_once("refused", "FAILED")
+
+
+def kept_try(site: Site) -> None:
+    """The command is repeated while the installer is loading."""
+    site.node.pxectl("boot", "once", "kept-try", "promised")
+    site.script("kept-try")
+    site.node.pxectl("boot", "once", "kept-try", "promised")
+
+
+def boot_to_disk(site: Site) -> None:
+    site.node.pxectl("boot", "once", "back-on-disk", "promised")
+    site.script("back-on-disk")
+    site.report("back-on-disk", PERMIT)
+    site.report("back-on-disk", "status=ok")
+    site.wait_once("back-on-disk", "DONE")
+    site.script("back-on-disk")
 
 
 def usual_installers(site: Site) -> None:
@@ -178,7 +226,10 @@ def record_boots(site: Site) -> None:
     targets(site)
     served_answers(site)
     superseded_try(site)
+    disk_plans(site)
+    refused_permit(site)
+    kept_try(site)
+    boot_to_disk(site)
     usual_installers(site)
-    site.node.pxectl("boot", "cancel", "cancelled")
     site.wait_once("timed-out", "FAILED")
     wait_for("the silent machine to stall", lambda: site.status("stalled") == "STALLED", every=1)

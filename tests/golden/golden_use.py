@@ -159,6 +159,33 @@ def earlier_installers(site: Site) -> Iterator[str]:
         yield from expect(f"whether {host} is installed after its report", "vmlinuz" in site.script(host), is_installed_again)
 
 
+def disk_plans(site: Site) -> Iterator[str]:
+    """A reinstallation is planned for the disk of the last one, and a changed plan gets its permit."""
+    site.node.pxectl("boot", "once", "reinstalled", "cloud")
+    yield from expect("the disk of the reinstallation", site.node.json("boot", "show", "reinstalled")["planned_disk"]["serial"], "S1")
+    site.script("replanned")
+    query = "status=permit&boot_id=1&disk=sdb&bytes=100000000000&disks=100000000000:,1000000000000:D1"
+    yield from expect("the permit for the changed plan", site.report("replanned", query), "granted\n")
+
+
+def kept_try(site: Site) -> Iterator[str]:
+    yield from expect("the permit of the installer that was loading", site.report("kept-try", PERMIT), "granted\n")
+
+
+def ended_armings(site: Site) -> Iterator[str]:
+    for host in ("lapsed", "refused", "back-on-disk"):
+        if "vmlinuz" in site.script(host):
+            yield f"host {host} is installed"
+
+
+def names(site: Site) -> Iterator[str]:
+    """The hosts file, and the filters for lists."""
+    file = site.node.dir / "run" / "machines.hosts"
+    wait_for("the hosts file", lambda: file.exists() and "10.77.0.22" in file.read_text())
+    site.node.pxectl("host", "set", "lapsed", "--profile", "listing")
+    yield from expect("the list in a template", site.node.pxectl("boot", "explain", "lapsed", "--render", "packages").stdout.split(), ["a", "b"])
+
+
 def tasks(site: Site) -> Iterator[str]:
     """A retry of the stored task gets the first attempt's result, and does not cancel a later boot."""
     one, two = site.lab.nodes
@@ -233,6 +260,6 @@ def check_use(site: Site) -> list[str]:
     version = tuple(map(int, re.findall(r"\d+", (site.lab.dir / "expect" / "version").read_text())[:3]))
     since = {(0, 7, 0): (held_installers, targets, cancels, earlier_installers),  # first, because the hold would refuse usual installers
              (0, 4, 0): (permits, locks, rollouts, tasks), (0, 5, 0): (bindings, first_boots, woken_host),
-             (0, 6, 0): (parallel_rollout, stalls, usual_installers, inventory_cards)}
+             (0, 6, 0): (parallel_rollout, stalls, usual_installers, inventory_cards), (0, 8, 0): (disk_plans, kept_try, ended_armings, names)}
     added = [check for first, checks in since.items() if version >= first for check in checks]
     return [text for check in (journal, addresses, *added, installations, secrets, inventory, disk_image, credentials) for text in check(site)]

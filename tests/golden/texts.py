@@ -7,6 +7,7 @@ From level 3 on, Once.text is stored in its current wording, so both wordings of
 From level 4 on, a rollout stores why it could not arm a host. Those refusals are marked `verbatim`: legacy_text.c cannot map them.
 From level 6 on, it also stores why a host is not ready, which may be a bar to erasure, and the audit log describes each permitted disk.
 From level 7 on, a boot that is disarmed because of another machine stores that refusal.
+From level 8 on, a boot stores why its permit was refused.
 Lower a number only when places are merged, and never edit a text.
 """
 import re
