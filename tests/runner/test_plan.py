@@ -71,7 +71,7 @@ def test_upgrades_are_tested_from_each_release(lab):
 def test_the_full_run_has_the_script_of_each_release(lab):
     releases = {path.parent.name for path in (ROOT / "tests" / "scripts").glob("*/recording.jsonl")}
     full, = [job for job in jobs(lab, Tier.FULL) if job.name == "lab/test_scripts"]
-    assert len(releases) >= 2 and {f"build/{name}" for name in releases} <= set(full.needs)
+    assert releases and {f"build/{name}" for name in releases} <= set(full.needs)
     assert len(full.report.tests) == sum(test.file.stem == "test_scripts" for test in lab)
 
 

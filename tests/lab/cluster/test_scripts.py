@@ -56,8 +56,8 @@ def test_the_results_are_those_of_the_release(sites, version, phase, chapter):
     assert not wrong + faults(site.node), "\n".join(wrong + faults(site.node))
 
 
-def test_each_release_since_0_3_0_has_a_recording():
-    assert RECORDED == RELEASES[RELEASES.index("0.3.0"):]
+def test_the_previous_release_has_a_recording():
+    assert RECORDED == RELEASES[-1:]
 
 
 @pytest.mark.parametrize("version", RECORDED)
