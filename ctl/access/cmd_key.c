@@ -246,13 +246,7 @@ static void tell_token(struct ctl *ctl, const struct token *token, const char *n
 static int check_level(
 	const struct ctl *ctl, const Pxe__ObjectList *info, Pxe__KeyRole role, uint64_t expires_ms)
 {
-	if (info->level >= STATE_LEVEL_ROLES ||
-		(role == PXE__KEY_ROLE__KEY_ADMIN && expires_ms == 0))
-		return CTL_OK;
-	return ctl_fail_as(ctl, CTL_CONFLICT, CODE(level_too_low),
-		"roles and expiry are not available until the upgrade is finished. Wait for it "
-		"(see: pxectl status),\n"
-		"  or add a key with --role admin and without --expires");
+	return CTL_OK;
 }
 
 static int cmd_key_add(struct ctl *ctl, const struct invocation *in)

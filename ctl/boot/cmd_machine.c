@@ -162,8 +162,6 @@ static int cmd_machine_list(struct ctl *ctl, const struct invocation *in)
 			      : read_machines(ctl, in, &machines);
 
 	/* From this level on, each node names the hosts of its machines. */
-	if (result == CTL_OK && machines->level < STATE_LEVEL_PERMITS)
-		result = client_objects(ctl, PXE__OBJECT_KIND__OBJECT_HOST, "", &hosts);
 	if (result != CTL_OK)
 		return result;
 	struct hash_table index = machine_word_index(hosts);

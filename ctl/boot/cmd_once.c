@@ -8,12 +8,9 @@
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
 #include "ctl/client/select.h"
-#include "ctl/compat/boot/old_cancel.h"
-#include "ctl/compat/boot/once_level4_loop.h"
 #include "ctl/compat/boot/once_level4_replies.h"
 #include "ctl/object/hosts_change.h"
 
-#include "ctl/compat/client/old_next_boots.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/diag/codes/once.h"
@@ -142,8 +139,6 @@ static int arm_together(
 	if (result == CTL_OK)
 		result = is_rollout ? rollout_together_run(ctl, names, order)
 				    : once_arm_all(ctl, names, order);
-	if (result == CTL_OK && order->switches_power && !is_rollout)
-		result = once_level4_loop_switch(ctl, names, order, NULL);
 	return result == CTL_OK && order->waits ? once_wait(ctl, names, order->profile) : result;
 }
 
@@ -153,12 +148,9 @@ static int run(struct ctl *ctl, const struct select_names *names, const struct o
 	const Pxe__RolloutOptions *options = &start->options;
 	const uint32_t level = order->level;
 
-	start->options.together = start->is_together && level >= STATE_LEVEL_ROLLOUTS_TOGETHER;
+	start->options.together = start->is_together;
 	if (start->is_together && !start->is_dry_run)
 		return arm_together(ctl, names, order);
-	if (level < STATE_LEVEL_ROLLOUTS && !start->is_dry_run && options->followed &&
-		!options->until_booted && options->time_limit_s == 0 && options->parallel == 0)
-		return once_level4_loop_batches(ctl, names, order);
 	return rollout_start_run(ctl, names, start);
 }
 
@@ -345,8 +337,6 @@ static int show_host(struct ctl *ctl, const struct invocation *in, const char *h
 	const Pxe__ObjectList *hosts, *boots;
 	int result = client_objects_with(ctl, KIND(HOST), host, CLIENT_STATUS, &hosts);
 
-	if (result == CTL_OK)
-		result = old_next_boots_add(ctl, hosts);
 	if (result != CTL_OK)
 		return result;
 	const Pxe__NextBoot *next = client_list_next_boot(hosts, host);
@@ -409,7 +399,7 @@ static const struct command_option boot_once_options[] = {
 
 static int cmd_boot_cancel(struct ctl *ctl, const struct invocation *in)
 {
-	return hosts_change_run(ctl, in, HOSTS_ACTION(CANCEL), old_cancel_plan);
+	return hosts_change_run(ctl, in, HOSTS_ACTION(CANCEL));
 }
 
 static const struct command_option boot_cancel_options[] = {

@@ -84,7 +84,7 @@ static int cmd_rollout_list(struct ctl *ctl, const struct invocation *in)
 	if (accept_stale(ctl, result))
 		result = rollout_list(ctl, &list);
 	if (result != CTL_OK)
-		return once_level4_report(ctl, result);
+		return client_report(ctl, result);
 	if (ctl->format == CTL_JSON)
 		return ctl_print_json(ctl, &list->base);
 	if (ctl->format == CTL_NAME) {
@@ -126,7 +126,7 @@ static int cmd_rollout_show(struct ctl *ctl, const struct invocation *in)
 	if (result == CTL_OK)
 		print_rollout(ctl, &copy);
 	rollout_copy_fini(&copy);
-	return once_level4_report(ctl, result);
+	return client_report(ctl, result);
 }
 
 /* ---- changing */
@@ -163,7 +163,7 @@ static int stop(struct ctl *ctl, const struct invocation *in, Pxe__RolloutAction
 	int result = read_number(ctl, in, &number);
 
 	if (result == CTL_OK)
-		result = once_level4_report(ctl, rollout_change(ctl, number, action));
+		result = client_report(ctl, rollout_change(ctl, number, action));
 	if (result == CTL_OK)
 		(void)show_effect(ctl, number);
 	return result;
@@ -240,7 +240,7 @@ static int confirm_retry(struct ctl *ctl, struct rollout_copy *copy)
 	int result = confirm_failed(ctl, copy);
 
 	if (result == CTL_OK)
-		result = once_level4_report(ctl, rollout_copy_update(ctl, copy));
+		result = client_report(ctl, rollout_copy_update(ctl, copy));
 	if (result == CTL_OK && copy->rollout->retryable > named)
 		result = ctl_fail(ctl, CTL_CONFLICT,
 			"further hosts have failed meanwhile. Nothing was changed; run the command again");
@@ -257,7 +257,7 @@ static int plan_retry(struct ctl *ctl, Pxe__RolloutChange *change)
 	result = rollout_copy_update(ctl, &copy);
 	if (result == CTL_OK)
 		result = rollout_read_replan(ctl, change->number, &change->replan);
-	result = once_level4_report(ctl, result);
+	result = client_report(ctl, result);
 	if (result == CTL_OK && copy.rollout->state != ROLLOUT_STATE(CANCELLED)) {
 		warn_of_taken_out(ctl, &copy);
 		warn_of_disks(ctl, change->replan);
@@ -291,7 +291,7 @@ static int cmd_rollout_resume(struct ctl *ctl, const struct invocation *in)
 	if (result == CTL_OK && change.retry_failed)
 		result = plan_retry(ctl, &change);
 	if (result == CTL_OK)
-		result = once_level4_report(ctl, rollout_change_send(ctl, &change));
+		result = client_report(ctl, rollout_change_send(ctl, &change));
 	if (result != CTL_OK)
 		return result;
 	if (command_flag(in, "wait")) {

@@ -203,11 +203,9 @@ static int declare(struct ctl *ctl, const struct invocation *in, const struct ad
 			strcmp(in->given[i].option, "serial") != 0 &&
 			strcmp(in->given[i].option, "port") != 0)
 			give(&host, in->given[i].option, in->given[i].value);
-	for (size_t i = 1; i < ids->mac_count && adoption->hosts->level >= STATE_LEVEL_BINDINGS;
-		i++) {
+	for (size_t i = 1; i < ids->mac_count; i++) {
 		give(&host, "mac", ids->mac[i]);
-		if (adoption->hosts->level >= STATE_LEVEL_INVENTORY_CARDS)
-			give(&host, "inventory-mac", ids->mac[i]);
+		give(&host, "inventory-mac", ids->mac[i]);
 	}
 	if (ids->has_other_uuid)
 		give(&host, "uuid", "none");
@@ -253,10 +251,6 @@ int machine_adopt(struct ctl *ctl, const struct invocation *in)
 	hash_table_fini(&adoption.index);
 	if (result == CTL_OK)
 		result = declare(ctl, in, &adoption, &ids);
-	if (result == CTL_OK && ids.mac_count > 1 && hosts->level < STATE_LEVEL_BINDINGS)
-		ctl_hint(ctl,
-			"the other cards of its inventory remain unknown machines, which a lock does "
-			"not cover. To declare them, run pxectl cluster upgrade and adopt the machine again");
 	if (result == CTL_OK && machine != NULL && !machine->hardware->requested)
 		ctl_hint(ctl,
 			"to use its inventory in groups and templates, run: pxectl boot once %s inspect",

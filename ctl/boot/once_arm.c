@@ -6,7 +6,6 @@
 #include "ctl/client/each.h"
 #include "ctl/client/select.h"
 #include "ctl/compat/boot/old_once_plan.h"
-#include "ctl/compat/client/old_reply.h"
 #include "ctl/object/objects.h"
 #include "proto/codec/diagnostic.h"
 #include "proto/compat/features.h"
@@ -105,11 +104,10 @@ static int read_plan(struct ctl *ctl, const struct select_names *names,
 	Pxe__RolloutPlan *plan;
 
 	options.profile = order->profile;
-	options.together = order->level >= STATE_LEVEL_ROLLOUTS_TOGETHER;
+	options.together = true;
 	options.again = !finds_repeats;
 	/* A cluster that has no room for a rollout refuses the plan, but still arms single hosts. */
-	if (order->level < STATE_LEVEL_LINKS ||
-		rollout_start_try_plan(ctl, names, &options, &plan) != CTL_OK)
+	if (rollout_start_try_plan(ctl, names, &options, &plan) != CTL_OK)
 		return old_once_plan(ctl, names, options, is_interactive(ctl), ret_plan);
 	*ret_plan = msg_copy(&plan->base);
 	return plan->n_hosts == names->count ? CTL_OK : client_malformed(ctl);
@@ -161,8 +159,8 @@ static int check_locks(
 		const Pxe__HostLock *lock = plan->hosts[i]->lock;
 
 		if (lock != NULL && refuses && lock->erases == ERASES(YES)) {
-			Pxe__ObjectKind kind;
-			const char *name = old_reply_locked_object(lock, &kind);
+			Pxe__ObjectKind kind = lock->by_kind;
+			const char *name = lock->by_name;
 
 			fprintf(ctl->err,
 				"%s is locked: to unlock it, run pxectl %s set %s --locked no\n",
@@ -286,7 +284,7 @@ int once_arm_check(struct ctl *ctl, const struct select_names *names, const stru
 		result = confirm_erasure(ctl, names, order);
 	if (result == CTL_OK && order->switches_power)
 		result = once_arm_check_power(ctl, names, &order->power);
-	if (result == CTL_OK && shows_plan && order->level >= STATE_LEVEL_TARGETS)
+	if (result == CTL_OK && shows_plan)
 		result = check_unchanged(ctl, names, order, plan);
 	pxe__rollout_plan__free_unpacked(plan, NULL);
 	return result;

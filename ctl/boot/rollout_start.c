@@ -157,14 +157,12 @@ static int check(struct ctl *ctl, const struct select_names *names,
 	int result = send_start(ctl, request, &plan);
 
 	if (result != CTL_OK) {
-		result = once_level4_report(ctl, result);
+		result = client_report(ctl, result);
 		if (start->is_together && !start->options.together &&
 			(result == CTL_USAGE || result == CTL_REFUSED))
 			ctl_note(ctl, "--dry-run checks the hosts as for a rollout");
 		return result;
 	}
-	if (start->is_together && !start->options.together)
-		once_level4_forget_batches(plan);
 	if (start->is_dry_run) {
 		print_plan(ctl, plan, ctl->out);
 		ctl_record(ctl, json_pack("{s:o}", "check", report_part_message(&plan->base)));
@@ -209,7 +207,7 @@ static int send_real_start(
 			"the cluster did not confirm the request, so it is unknown whether the rollout "
 			"has started. Before you run the command again, see: pxectl rollout list");
 	if (result != CTL_OK)
-		return once_level4_report(ctl, result);
+		return client_report(ctl, result);
 	return plan->rollout != NULL ? CTL_OK : client_malformed(ctl);
 }
 

@@ -333,7 +333,7 @@ int rollout_wait(struct ctl *ctl, uint64_t number, enum rollout_wait_role role)
 		.limit_ms = ctl->timeout_ms};
 
 	ctl->timeout_ms = ROLLOUT_REQUEST_MS;
-	int result = once_level4_report(ctl, wait_loop_run(ctl, &loop));
+	int result = client_report(ctl, wait_loop_run(ctl, &loop));
 
 	if (result == CTL_OK && waiter.keeps)
 		leave(&waiter);

@@ -1,6 +1,5 @@
 #include "ctl/client/client_impl.h"
 
-#include "ctl/compat/client/old_status.h"
 #include "proto/base/array.h"
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
@@ -390,8 +389,6 @@ int client_try_status(
 	result = client_try_request(ctl, &query.base, PXE__ADMIN_REPLY__BODY_STATE, &reply);
 	ctl->node = saved_node;
 	ctl->timeout_ms = saved_ms;
-	if (result == CTL_OK)
-		old_status_convert(reply->state);
 	*ret_status = result == CTL_OK ? reply->state : NULL;
 	return result;
 }

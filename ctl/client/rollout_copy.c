@@ -245,13 +245,6 @@ const struct rollout_pending_host *rollout_pending_find(
 	return found;
 }
 
-uint64_t rollout_pending_waits(const struct rollout_pending *pending, const char *host)
-{
-	const struct rollout_pending_host *found = rollout_pending_find(pending, host);
-
-	return found != NULL && found->state == ROLLOUT_HOST(WAITING) ? found->number : 0;
-}
-
 void rollout_pending_fini(struct rollout_pending *pending)
 {
 	for (size_t i = 0; i < pending->count; i++)

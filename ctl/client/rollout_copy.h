@@ -60,8 +60,6 @@ int rollout_pending_read(struct ctl *ctl, bool with_retries, struct rollout_pend
 /* A rollout in which the host is waiting comes first. NULL: it is in none. */
 const struct rollout_pending_host *rollout_pending_find(
 	const struct rollout_pending *pending, const char *host);
-/* The number of a rollout in which the host is waiting; 0: none. */
-uint64_t rollout_pending_waits(const struct rollout_pending *pending, const char *host);
 void rollout_pending_fini(struct rollout_pending *pending);
 
 #endif

@@ -2,7 +2,7 @@
 
 #include "ctl/client/client.h"
 #include "ctl/client/client_select.h"
-#include "ctl/compat/client/old_select.h"
+#include "proto/filter/filter.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/diag/codes/filter.h"
@@ -91,29 +91,6 @@ static void copy_names(struct request *request, char *const *names, size_t count
 		ARRAY_PUSH(request->names.name, request->names.count, mem_strdup(names[i]));
 }
 
-static int select_for_old_node(
-	struct ctl *ctl, struct request *request, const struct filter *filter)
-{
-	struct old_select old = {.ctl = ctl,
-		.hosts = (Pxe__ObjectList *)(uintptr_t)request->list, /* only this request has it */
-		.use = request->select.use,
-		.notes = PXE__SELECTED__INIT};
-
-	if (filter->condition_count > 0 || request->query.kind != KIND(HOST))
-		return ctl_fail_as(ctl, CTL_REFUSED, CODE(filter_unsupported),
-			"%s is older than 0.6.0, and cannot evaluate this filter",
-			client_answered(ctl));
-	int result = old_select_run(&old, filter);
-
-	if (result == CTL_OK && old.error.problem != FILTER_OK)
-		result = refuse(ctl, &old.error);
-	if (result == CTL_OK)
-		copy_names(request, old.names.texts, old.names.count);
-	select_print_notes(ctl, &old.notes);
-	old_select_fini(&old);
-	return result;
-}
-
 static int run(struct ctl *ctl, struct request *request)
 {
 	struct filter filter = {0};
@@ -122,9 +99,7 @@ static int run(struct ctl *ctl, struct request *request)
 			     ? client_report(ctl, try_send(ctl, request))
 			     : refuse(ctl, &error);
 
-	if (result == CTL_OK && request->selected == NULL)
-		result = select_for_old_node(ctl, request, &filter);
-	else if (result == CTL_OK)
+	if (result == CTL_OK)
 		copy_names(request, request->selected->names, request->selected->n_names);
 	select_print_notes(ctl, request->selected);
 	filter_fini(&filter);
@@ -147,12 +122,6 @@ int select_ask(struct ctl *ctl, const char *const *words, size_t word_count,
 	struct select_names *ret_names)
 {
 	return request_names(ctl, USE(INTERRUPT), words, word_count, ret_names);
-}
-
-int select_ask_matching(struct ctl *ctl, const char *const *words, size_t word_count,
-	struct select_names *ret_names)
-{
-	return request_names(ctl, USE(CHANGE), words, word_count, ret_names);
 }
 
 int select_list(struct ctl *ctl, Pxe__ObjectKind kind, const char *const *words, size_t word_count,
@@ -190,9 +159,7 @@ int select_unknown_members(struct ctl *ctl, const char *group, const Pxe__Object
 
 	free(term);
 	*ret_machines = request.list;
-	return result == CTL_OK && request.selected == NULL
-		       ? old_select_unknown(ctl, group, ret_machines)
-		       : result;
+	return result;
 }
 
 int select_try_locks(struct ctl *ctl, const struct select_names *names, const char *profile,

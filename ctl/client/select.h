@@ -28,9 +28,6 @@ struct select_names {
  * there is no such host. Warns of hosts that are left out because they only match a group. */
 int select_ask(struct ctl *ctl, const char *const *words, size_t word_count,
 	struct select_names *ret_names);
-/* The same, but a group also means the hosts that fit its match rules. */
-int select_ask_matching(struct ctl *ctl, const char *const *words, size_t word_count,
-	struct select_names *ret_names);
 /* Lists hosts with their locks, or machines. It is no error if there is none. The client owns the list. */
 int select_list(struct ctl *ctl, Pxe__ObjectKind kind, const char *const *words, size_t word_count,
 	const Pxe__ObjectList **ret_list);

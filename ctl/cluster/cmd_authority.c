@@ -136,10 +136,6 @@ static int check_level(struct ctl *ctl)
 	const Pxe__Status *status;
 	int result = client_status(ctl, &status);
 
-	if (result == CTL_OK && status->level < STATE_LEVEL_TRUST)
-		return ctl_fail(ctl, CTL_REFUSED,
-			"HTTPS for machines needs feature level %d; upgrade all nodes first",
-			STATE_LEVEL_TRUST);
 	return result;
 }
 

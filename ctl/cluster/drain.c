@@ -2,7 +2,6 @@
 
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
-#include "ctl/compat/cluster/drain_level7.h"
 #include "proto/base/strbuf.h"
 #include "proto/compat/features.h"
 #include "proto/finding/node_state.h"
@@ -15,8 +14,8 @@ bool drain_has_heir(const Pxe__Status *status, const char *name, char ret_why[DR
 	const Pxe__NodeStatus *self = client_status_node(status, name);
 	struct strbuf why = strbuf_over(ret_why, DRAIN_TEXT_BYTES);
 
-	if (self == NULL || self->rank[0] == '\0')
-		return drain_level7_has_heir(status, self, &why);
+	if (self == NULL)
+		return true;
 	strbuf_add(&why, self->no_successor);
 	return why.bytes == 0;
 }
@@ -25,7 +24,7 @@ const char *drain_sole_voter(const Pxe__Status *status, const char *name)
 {
 	const Pxe__NodeStatus *self = client_status_node(status, name), *partner = NULL;
 
-	if (self == NULL || self->standby || status->level < STATE_LEVEL_DRAINED_VOTES)
+	if (self == NULL || self->standby)
 		return NULL;
 	for (size_t i = 0; i < status->n_nodes; i++) {
 		const Pxe__NodeStatus *node = status->nodes[i];
@@ -88,7 +87,7 @@ bool drain_may_break_downloads(const Pxe__Status *status, const char *name)
 
 	for (size_t i = 0; i < status->n_nodes; i++) {
 		uint32_t level = status->nodes[i]->level_max;
-		has_old_node = has_old_node || (level != 0 && level < STATE_LEVEL_TAKEOVER);
+		has_old_node = has_old_node;
 	}
 	return has_old_node && self != NULL && !self->draining && self->n_held_ip > 0;
 }

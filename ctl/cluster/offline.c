@@ -247,10 +247,4 @@ void offline_tell_steps(struct ctl *ctl, const struct offline_info *info)
 	ctl_note(ctl,
 		"  Join tokens are void, and all keys are refused, because some may have been revoked since.\n"
 		"  On this node, check pxectl key list, then run pxectl key confirm NAME or pxectl key revoke NAME.");
-	if (info->level > 0 && info->level < STATE_LEVEL_PERMITS)
-		ctl_note(ctl,
-			"  The cluster is at the feature level of %s. Before you %slock hosts or "
-			"apply once serials, run: pxectl cluster upgrade",
-			rule_level_release((uint32_t)info->level),
-			info->level < STATE_LEVEL_KNOWN ? "end the wait of new machines, " : "");
 }

@@ -74,9 +74,7 @@ static void check_interfaces(struct doctor *doctor, Pxe__Toggle boot_interface_o
 			"HTTP, TFTP and NFS serve images and answer files on every interface of the "
 			"nodes. To confine them%s: pxectl cluster set boot-interface-only=yes (or "
 			"=no, which silences this note)",
-			doctor->status->level < STATE_LEVEL_CONFINEMENT
-				? ", once the upgrade is finished"
-				: "");
+			"");
 	}
 }
 
@@ -138,8 +136,7 @@ static void check_retention(struct doctor *doctor, const Pxe__Settings *settings
 	const Pxe__Status *status = doctor->status;
 
 	if (settings->retain_leases == PXE__TOGGLE__TOGGLE_UNSET && status->voters > 2 &&
-		status->n_pools > 0 && settings->dhcp == PXE__DHCP_MODE__DHCP_ON &&
-		status->level >= STATE_LEVEL_ENDED_LEASES)
+		status->n_pools > 0 && settings->dhcp == PXE__DHCP_MODE__DHCP_ON)
 		finding_add(&doctor->list, FINDING_NOTE, "leases", CODE(leases_not_retained),
 			"if only one server is left, it drops the machines that have addresses from pools");
 	const bool retains = doctor_retains_leases(doctor);

@@ -2,7 +2,6 @@
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
 #include "ctl/client/config.h"
-#include "ctl/compat/client/old_reply.h"
 #include "ctl/compat/doctor/doctor_old_answers.h"
 #include "ctl/doctor/doctor.h"
 #include "ctl/image/transfer/image_needs.h"
@@ -47,7 +46,7 @@ static void on_missing_file(void *ctx, const char *user, const char *profile, co
 	struct doctor *doctor = ctx;
 
 	for (size_t i = 0; profile != NULL && i < doctor->status->n_problems; i++)
-		if (old_reply_is_about_profile(doctor->status->problems[i], profile))
+		if (strcmp(doctor->status->problems[i]->profile, profile) == 0)
 			return;
 	finding_add(&doctor->list, FINDING_WARN, "images", CODE_ONLY(file_missing), "%s: %s", user,
 		text);

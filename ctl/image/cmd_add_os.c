@@ -236,18 +236,14 @@ static int read_settings(struct add_os *add)
 
 	if (result != CTL_OK)
 		return result;
-	add->job.cluster_knows_shim = settings->level >= STATE_LEVEL_TRUST;
-	add->job.cluster_knows_accepts =
-		settings->level >= field_by_json(OF(PROFILE), "accepts")->level;
+	add->job.cluster_knows_shim = true;
+	add->job.cluster_knows_accepts = true;
 	add->job.cluster_level = settings->level;
-	add->cluster_knows_permit = settings->level >= STATE_LEVEL_FACTS;
-	add->job.cluster_knows_erases = settings->level >= STATE_LEVEL_ERASES;
-	add->job.cluster_knows_memory =
-		settings->level >= field_by_json(OF(PROFILE), "memory_mib")->level;
+	add->cluster_knows_permit = true;
+	add->job.cluster_knows_erases = true;
+	add->job.cluster_knows_memory = true;
 	return recipe_memory_choose_way(&add->job, command_text(add->in, "by"),
-		settings->settings != NULL &&
-			settings->level >= field_by_json(OF(SETTINGS), "nfs")->level &&
-			toggle_is_on(settings->settings->nfs, DEFAULT_NFS));
+		settings->settings != NULL && toggle_is_on(settings->settings->nfs, DEFAULT_NFS));
 }
 
 /* An interactive installer stays undeclared, because a host's arguments can make it unattended. */

@@ -4,7 +4,6 @@
 #include "ctl/cli/progress.h"
 #include "ctl/client/client.h"
 
-#include "ctl/compat/client/old_reply.h"
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
@@ -160,7 +159,7 @@ static int on_answer(
 	struct parcel *parcels = &sender->parcels[flight->first];
 	size_t refused_before = sender->sent->refused, known = 0;
 
-	if (old_reply_is_busy(reply)) {
+	if (reply->refusal != NULL && reply->refusal->cause == PXE__REFUSAL_CAUSE__REFUSAL_BUSY) {
 		sender->hindrance = HINDRANCE_BUSY;
 		snprintf(sender->busy, sizeof sender->busy, "%s", reply->message);
 		return CTL_OK;
@@ -259,9 +258,8 @@ static int send_once(struct sender *sender, struct lease_list *list)
 
 	if (result != CTL_OK)
 		return result;
-	bool takes_many = sender->is_trial || cluster->level > 1;
-	sender->per_request = takes_many ? RULE_IMPORT_MAX : 1;
-	sender->window = takes_many ? SEND_WINDOW : SEND_WINDOW_SINGLE;
+	sender->per_request = RULE_IMPORT_MAX;
+	sender->window = SEND_WINDOW;
 	if (sender->parcels == NULL)
 		choose_parcels(sender, list, cluster);
 	client_release(sender->ctl, mark);

@@ -3,7 +3,6 @@
 #include "ctl/cli/ctl_report.h"
 #include "ctl/client/client.h"
 #include "ctl/client/review_print.h"
-#include "ctl/compat/object/old_review.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/diag/codes/cluster.h"
@@ -105,16 +104,6 @@ static int request_trial(
 			.on_reply = on_reply, .on_refused = take_reply, .ctx = trial});
 }
 
-/* Returns true if the node's lists would be no more current than its trial. */
-static bool lacks_current_state(const struct ctl *ctl, int result)
-{
-	const Pxe__Refusal *refusal = client_refusal(ctl);
-
-	return result == CTL_UNREACHABLE || result == CTL_NO_QUORUM ||
-	       (result == CTL_REFUSED && refusal != NULL &&
-		       strcmp(refusal->code, CODE_NAME(node_behind)) == 0);
-}
-
 /* The commit may reach another node than the trial, so no change is sent without a review. */
 static int confirm(struct ctl *ctl, const Pxe__Command *const *commands, size_t count,
 	const struct command_profile *images)
@@ -129,9 +118,7 @@ static int confirm(struct ctl *ctl, const Pxe__Command *const *commands, size_t 
 		result = request_trial(ctl, commands + i, count - i, &trial);
 	if (!trial.is_reviewed) {
 		pxe__review__free_unpacked(trial.review, NULL);
-		result = lacks_current_state(ctl, result)
-				 ? client_report(ctl, result)
-				 : old_review(ctl, commands, count, images, &trial.review);
+		result = client_report(ctl, result);
 		if (result != CTL_OK)
 			return result;
 	}

@@ -1,6 +1,5 @@
 /* host set. One host by its name is changed like any other object. */
 #include "ctl/client/select.h"
-#include "ctl/compat/object/old_hosts.h"
 #include "ctl/object/hosts_change.h"
 #include "ctl/object/objects.h"
 
@@ -8,7 +7,7 @@ static int cmd_host_set(struct ctl *ctl, const struct invocation *in)
 {
 	if (in->given_count == 0 || (in->arg_count == 1 && select_is_plain(in->args[0])))
 		return objects_set(ctl, in);
-	return hosts_change_run(ctl, in, HOSTS_ACTION(SET), old_hosts_plan_set);
+	return hosts_change_run(ctl, in, HOSTS_ACTION(SET));
 }
 
 static const struct command_option options[] = {

@@ -12,7 +12,6 @@
 #include "proto/msg/msg_copy.h"
 #include "proto/value/value.h"
 
-#include "ctl/compat/object/old_review.h"
 #include "ctl/object/change_review.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
@@ -191,7 +190,6 @@ static int change_and_put(struct ctl *ctl, const struct invocation *in, const Px
 	}
 	if (result == CTL_OK) {
 		change_review_print(ctl);
-		old_review_settings(ctl, list->settings, settings);
 		subnet_reach_note_change(ctl, &list->settings->base, &settings->base);
 	}
 	pxe__settings__free_unpacked(settings, NULL);

@@ -26,8 +26,6 @@ struct run {
 	const struct invocation *in;
 	Pxe__HostsAction action;
 	struct hosts_job *job;
-	old_planner *plan_for_old;
-	struct old_plan old; /* it has no plan if the node makes them */
 };
 
 /* ---- confirmation */
@@ -58,8 +56,6 @@ static int confirm(void *ctx, const Pxe__HostsPlan *plan, bool differs)
 	const struct run *run = ctx;
 	int result = CTL_OK;
 
-	if (run->old.plan != NULL)
-		return CTL_OK;
 	if (run->action == HOSTS_ACTION(REMOVE) &&
 		!select_are_plain(run->in->args, run->in->arg_count))
 		result = confirm_hosts(run->ctl, plan, "removed");
@@ -178,42 +174,13 @@ static Pxe__AdminReply *exchange(
 	return reply;
 }
 
-static void drop_old_plan(struct run *run)
-{
-	pxe__hosts_plan__free_unpacked(run->old.plan, NULL);
-	pxe__changes__free_unpacked(run->old.changes, NULL);
-	run->old = (struct old_plan){0};
-}
-
-static int plan_here(struct run *run)
-{
-	Pxe__AdminReply reply = PXE__ADMIN_REPLY__INIT;
-	const size_t mark = client_mark(run->ctl);
-
-	reply.body_case = PXE__ADMIN_REPLY__BODY_HOSTS_PLAN;
-	reply.hosts_plan = run->old.plan = edit_new(&pxe__hosts_plan__descriptor);
-	reply.hosts_plan->review = edit_new(&pxe__review__descriptor);
-	run->ctl->reads_newest = true;
-	const int result = run->plan_for_old(run->ctl, run->in, &run->old);
-
-	client_release(run->ctl, mark);
-	if (result == CTL_OK)
-		hosts_job_take(run->job, &reply);
-	return result;
-}
-
 /* Returns CTL_OK unless it has printed an error that the job does not know of. */
 static int request_plan(struct run *run, const ProtobufCMessage *body)
 {
 	Pxe__AdminReply *reply = exchange(run->ctl, body, (struct client_call){0});
-	const bool is_old =
-		reply->level < STATE_LEVEL_HOSTS_CHANGES && (int)reply->status != CTL_NO_QUORUM;
-
-	drop_old_plan(run);
-	if (!is_old)
-		hosts_job_take(run->job, reply);
+	hosts_job_take(run->job, reply);
 	pxe__admin_reply__free_unpacked(reply, NULL);
-	return is_old ? plan_here(run) : CTL_OK;
+	return CTL_OK;
 }
 
 static void send_change(const struct run *run, const ProtobufCMessage *body)
@@ -227,8 +194,7 @@ static void send_change(const struct run *run, const ProtobufCMessage *body)
 		each_hold_signals(NULL);
 	}
 	ctl_record_subject(run->ctl, hosts_job_host(run->job));
-	Pxe__AdminReply *reply =
-		exchange(run->ctl, run->old.changes != NULL ? &run->old.changes->base : body, call);
+	Pxe__AdminReply *reply = exchange(run->ctl, body, call);
 
 	ctl_record_subject(run->ctl, NULL);
 	hosts_job_take(run->job, reply);
@@ -279,10 +245,9 @@ static void print_addresses(struct ctl *ctl, const Pxe__HostsPlan *plan)
 	}
 }
 
-int hosts_change_run(struct ctl *ctl, const struct invocation *in, Pxe__HostsAction action,
-	old_planner *for_old_nodes)
+int hosts_change_run(struct ctl *ctl, const struct invocation *in, Pxe__HostsAction action)
 {
-	struct run run = {.ctl = ctl, .in = in, .action = action, .plan_for_old = for_old_nodes};
+	struct run run = {.ctl = ctl, .in = in, .action = action};
 	const ProtobufCMessage *body;
 	int result = CTL_OK;
 	sigset_t signals;
@@ -300,7 +265,6 @@ int hosts_change_run(struct ctl *ctl, const struct invocation *in, Pxe__HostsAct
 		edit_auto_subnet(command_text(in, "ip")) != NULL)
 		print_addresses(ctl, hosts_job_plan(run.job));
 	hosts_job_free(run.job);
-	drop_old_plan(&run);
 	ctl_release_signals(ctl, &signals);
 	return result;
 }

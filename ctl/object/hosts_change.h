@@ -2,12 +2,11 @@
 #ifndef CTL_OBJECT_HOSTS_CHANGE_H
 #define CTL_OBJECT_HOSTS_CHANGE_H
 
-#include "ctl/compat/object/old_hosts.h"
+#include "ctl/cli/command.h"
 #include "proto/patch/hosts_job.h"
 
 /* The arguments are the selectors. Blocks, prints the result, and returns the exit code. If some node
  * may not know the request, `for_old_nodes` makes the plan. */
-int hosts_change_run(struct ctl *ctl, const struct invocation *in, Pxe__HostsAction action,
-	old_planner *for_old_nodes);
+int hosts_change_run(struct ctl *ctl, const struct invocation *in, Pxe__HostsAction action);
 
 #endif

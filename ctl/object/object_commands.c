@@ -1,6 +1,5 @@
 /* The commands that ctl/object/objects.h implements for every kind of object. */
 #include "ctl/client/select.h"
-#include "ctl/compat/object/old_hosts.h"
 #include "ctl/object/hosts_change.h"
 #include "ctl/object/objects.h"
 #include "proto/base/array.h"
@@ -8,7 +7,7 @@
 
 static int cmd_host_remove(struct ctl *ctl, const struct invocation *in)
 {
-	return hosts_change_run(ctl, in, HOSTS_ACTION(REMOVE), old_hosts_plan_removal);
+	return hosts_change_run(ctl, in, HOSTS_ACTION(REMOVE));
 }
 
 static const struct command_option profile_show_options[] = {

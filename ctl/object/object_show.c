@@ -1,7 +1,6 @@
 #include "ctl/object/object_show.h"
 
 #include "ctl/client/client.h"
-#include "ctl/compat/client/old_next_boots.h"
 #include "ctl/object/show_derived.h"
 #include "ctl/object/show_field.h"
 #include "proto/base/mem.h"
@@ -260,8 +259,6 @@ static int show_host(struct ctl *ctl, const struct kind *kind, const Pxe__Host *
 	char text[NEXT_BOOT_BYTES];
 	int result = client_objects_with(ctl, KIND(HOST), host->name, CLIENT_STATUS, &list);
 
-	if (result == CTL_OK)
-		result = old_next_boots_add(ctl, list);
 	if (result != CTL_OK)
 		return result;
 	const Pxe__NextBoot *next = client_list_next_boot(list, host->name);

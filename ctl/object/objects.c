@@ -4,9 +4,6 @@
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
 #include "ctl/client/each.h"
-#include "ctl/compat/client/old_next_boots.h"
-#include "ctl/compat/object/free_ip.h"
-#include "ctl/compat/object/old_review.h"
 #include "ctl/object/change_review.h"
 #include "ctl/object/dhcp_note.h"
 #include "ctl/object/edit.h"
@@ -59,10 +56,7 @@ int objects_print_list(struct ctl *ctl, const struct invocation *in, const Pxe__
 	const struct kind *kind = kind_of_noun(in->command->noun);
 	size_t count;
 	ProtobufCMessage *const *objects = kind_objects(list, kind->id, &count);
-	const int result = ctl->format != CTL_NAME ? old_next_boots_add(ctl, list) : CTL_OK;
 
-	if (result != CTL_OK)
-		return result;
 	if (ctl->format == CTL_JSON)
 		return objects_print_json(ctl, list, kind->id);
 	if (ctl->format == CTL_NAME) {
@@ -170,11 +164,6 @@ static int choose_ip(struct ctl *ctl, const char *subnet, Pxe__Host *host)
 
 	edit_set_bytes(&host->ip, NULL, 0);
 	edit_clear_bytes(&host->more_ip, &host->n_more_ip);
-	if (result == CTL_OK && subnet[0] != '\0' && settings->level < STATE_LEVEL_LINKS)
-		result = ctl_fail_as(
-			ctl, CTL_REFUSED, CODE_ONLY(level_too_low), OBJECTS_AUTO_NEEDS_UPGRADE);
-	if (result == CTL_OK && settings->level < STATE_LEVEL_CHOOSES)
-		result = free_ip_choose(ctl, settings, host);
 	client_release(ctl, mark);
 	return result;
 }
@@ -295,8 +284,6 @@ static int create_subnet(struct ctl *ctl, const struct invocation *in, Pxe__Subn
 {
 	int result = create(ctl, in, &subnet->base);
 
-	if (result == CTL_USAGE)
-		old_review_refused_subnet(ctl, subnet);
 	return result;
 }
 

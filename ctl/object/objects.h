@@ -29,10 +29,6 @@ int objects_confirm_removal(
 int objects_print_list(struct ctl *ctl, const struct invocation *in, const Pxe__ObjectList *list);
 /* {"hosts": [...], "revision": 18343, "stale": false, "as_of_ms": ...} on out. */
 int objects_print_json(const struct ctl *ctl, const Pxe__ObjectList *list, Pxe__ObjectKind kind);
-#define OBJECTS_IP6_NEEDS_UPGRADE                                                                  \
-	"IPv6 needs feature level 3: upgrade all nodes, then run pxectl cluster upgrade"
-#define OBJECTS_AUTO_NEEDS_UPGRADE                                                                 \
-	"auto:SUBNET needs feature level 7: upgrade all nodes, then run pxectl cluster upgrade"
 #define OBJECTS_CREATE      UINT64_MAX
 #define OBJECTS_ERROR_BYTES 1024
 /* Replaces an object if the cluster is still at `if_revision`; with OBJECTS_CREATE, creates it. Unless

@@ -20,11 +20,9 @@ int serve_menu_prepare(struct ctl *ctl, const struct invocation *in)
 		return result;
 	const bool has_timeout = list->settings->menu_timeout_s > 0;
 
-	result = serve_old_node_raise_level(ctl, in, list->settings->hold_level);
-	if (result == CTL_OK)
-		result = serve_step(ctl, in,
-			COMMAND_WORDS("cluster", "set", "profile=menu",
-				has_timeout ? NULL : TIMEOUT_SETTING));
+	result = serve_step(ctl, in,
+		COMMAND_WORDS(
+			"cluster", "set", "profile=menu", has_timeout ? NULL : TIMEOUT_SETTING));
 	return result == CTL_OK ? serve_old_node_remove_menu(ctl, in) : result;
 }
 

@@ -1,7 +1,6 @@
 /* validate, diff, apply, export: the site file. */
 #include "ctl/cli/command.h"
 #include "ctl/cli/ctl_report.h"
-#include "ctl/compat/object/old_review.h"
 #include "ctl/object/dhcp_note.h"
 #include "ctl/object/subnet_reach.h"
 #include "ctl/site/apply/site_apply.h"
@@ -387,16 +386,11 @@ static void note_steps(struct run *run)
 	if (!has_steps(run) || run->has_announced)
 		return;
 	run->has_announced = true;
-	if (run->plan.level < STATE_LEVEL_SETS)
-		ctl_warn(run->ctl, "steps", CODE(steps),
-			"the cluster is at feature level 1, so the changes are applied in several "
-			"steps, one at a time. An interruption leaves the earlier ones applied");
-	else
-		ctl_warn(run->ctl, "steps", CODE(steps),
-			"the changes do not fit into one commit, so they are applied in %zu steps, "
-			"after the cluster has validated all of them. An interruption leaves the "
-			"earlier steps applied",
-			run->commits);
+	ctl_warn(run->ctl, "steps", CODE(steps),
+		"the changes do not fit into one commit, so they are applied in %zu steps, "
+		"after the cluster has validated all of them. An interruption leaves the "
+		"earlier steps applied",
+		run->commits);
 }
 
 /* Does the operator see the plan's text on standard output? */
@@ -578,17 +572,6 @@ static int make_changes(struct run *run, const sigset_t *signals)
 	}
 }
 
-static void note_settings(const struct run *run)
-{
-	for (size_t i = 0; i < run->plan.count; i++) {
-		const struct site_step *step = &run->plan.steps[i];
-
-		if (step->kind == KIND(SETTINGS) && step->step == SITE_CHANGE)
-			old_review_settings(
-				run->ctl, (const void *)step->before, (const void *)step->after);
-	}
-}
-
 /* The nodes choose automatic addresses in the commit, so only the stored hosts have them. */
 static void report_addresses(const struct run *run)
 {
@@ -630,7 +613,7 @@ static void tell_success(const struct run *run)
 	record_applied(run, revision);
 	note_serials(run);
 	site_serials_confirm(run->ctl, run->site, &run->have, run->merge);
-	note_settings(run);
+	(void)0;
 	print_sum(run, run->ctl->out);
 	fprintf(run->ctl->out, " (revision %" PRIu64 ")\n", revision);
 }

@@ -36,7 +36,7 @@ static int add_templates(
 		text = recipe_profile_expand(job, source->text);
 		if (text == NULL)
 			return CTL_NOT_FOUND;
-		char *adapted = recipe_filter_downgrade(text, job->cluster_level);
+		char *adapted = recipe_filter_downgrade(text, 8);
 
 		free(text);
 		text = adapted;

@@ -361,7 +361,7 @@ static bool begin_visit(struct visit *visit, struct boot_survey *survey, const s
 {
 	const Pxe__Settings *settings = model_settings(model);
 
-	if (settings == NULL || !state_level_is(model, STATE_LEVEL_ERASES))
+	if (settings == NULL)
 		return false;
 	visit->survey = survey;
 	visit->model = model;

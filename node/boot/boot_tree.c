@@ -196,8 +196,7 @@ static bool is_identified_by_lease(
 bool boot_tree_keeps_names(const struct boot_source *source, const struct boot_client *client,
 	const struct boot_choice *choice)
 {
-	if (!boot_tree_is_profile(choice->profile) ||
-		(source->state_level != 0 && source->state_level < STATE_LEVEL_TREES))
+	if (!boot_tree_is_profile(choice->profile))
 		return false;
 	/* The file server still attributes requests to a one-time boot that has no try left. */
 	if (!choice->is_once && once_is_under_way(choice->once))

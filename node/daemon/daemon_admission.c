@@ -60,14 +60,13 @@ void daemon_admission_tick(struct daemon *daemon)
 		if (view.is_leader && member->live && member->lag_ms >= REPLICA_CHECK_MS / 2)
 			cluster.has_lagging_follower = true;
 		/* A node of an earlier release reports no backlog, and would attract every machine. */
-		if (member->id != view.self && member->status.level_max >= STATE_LEVEL_QUEUES)
+		if (member->id != view.self)
 			cluster.peers[i] = (struct admission_peer){member->id,
 				member->status.backlog_bytes, member->status.capacity_bytes_per_s};
 	}
 	admission_tick(admission, &cluster, clock_now_ms());
 	if (admission_get_load(admission).backlog_bytes != view.member[0].status.backlog_bytes)
 		daemon_status_send(daemon, &view);
-	if (daemon->watch.checks % (WAITING_REPORT_MS / REPLICA_CHECK_MS) == 0 &&
-		state_level_is(model, STATE_LEVEL_QUEUES))
+	if (daemon->watch.checks % (WAITING_REPORT_MS / REPLICA_CHECK_MS) == 0)
 		extend_time_limits(daemon, admission);
 }

@@ -1,6 +1,5 @@
 #include "node/daemon/daemon_events.h"
 
-#include "node/compat/daemon/daemon_old_events.h"
 #include "node/daemon/daemon_impl.h"
 #include "proto/compat/features.h"
 
@@ -26,7 +25,6 @@ static void send_batch(void *ctx, const Pxe__Events *batch, size_t count)
 {
 	struct daemon *daemon = ctx;
 	struct daemon_events *exchange = &daemon->exchange;
-	struct older_members older = {.daemon = daemon};
 	uint64_t reached[MODEL_MEMBERS_MAX] = {0};
 	struct replica_view view;
 
@@ -35,9 +33,7 @@ static void send_batch(void *ctx, const Pxe__Events *batch, size_t count)
 		const struct replica_member_view *member = &view.member[i];
 		if (member->id == view.self || (!member->live && member->heard_ms_ago >= SILENT_MS))
 			continue;
-		if (member->status.level_max < STATE_LEVEL_EVENT_BATCHES) {
-			older.id[older.count++] = member->id;
-		} else if (replica_send_events(daemon->replica, member->id, batch)) {
+		if (replica_send_events(daemon->replica, member->id, batch)) {
 			reached[i] = member->id;
 		} else if (member->live && was_reached(exchange, member->id)) {
 			reached[i] = member->id;
@@ -45,7 +41,6 @@ static void send_batch(void *ctx, const Pxe__Events *batch, size_t count)
 		}
 	}
 	memcpy(exchange->reached, reached, sizeof reached);
-	daemon_old_events_send(&older, batch);
 }
 
 static void on_foreign(void *ctx, const Pxe__Event *event)

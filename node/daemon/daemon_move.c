@@ -157,8 +157,8 @@ void daemon_move_record_server(struct daemon *daemon, const struct replica_view 
 	Pxe__Member member = PXE__MEMBER__INIT;
 
 	if (daemon->ticks < daemon->server_due_tick || daemon->stopping || !view->has_quorum ||
-		replica_is_suspended(view) || !state_level_is(model, STATE_LEVEL_SERVERS) ||
-		!replica_move_is_accepted(daemon->replica) || server.self->removing)
+		replica_is_suspended(view) || !replica_move_is_accepted(daemon->replica) ||
+		server.self->removing)
 		return;
 	daemon->server_due_tick = daemon->ticks + SERVER_TICKS;
 	inspect_server(&server);

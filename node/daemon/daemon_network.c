@@ -181,8 +181,7 @@ bool daemon_network_wants_nfs(const struct daemon *daemon)
 	const Pxe__Settings *settings = model_settings(model);
 
 	/* Below that level nobody could turn it off, nor keep the versions that are read. */
-	return state_level_is(model, STATE_LEVEL_READ) && settings != NULL &&
-	       toggle_is_on(settings->nfs, DEFAULT_NFS);
+	return settings != NULL && toggle_is_on(settings->nfs, DEFAULT_NFS);
 }
 
 void daemon_network_on_record(struct daemon *daemon, const uint8_t *key, size_t key_bytes)

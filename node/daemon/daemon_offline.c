@@ -187,8 +187,7 @@ static uint64_t trusted_wall_ms(uint32_t level)
 {
 	const struct replica_env *env = replica_env_system();
 
-	return level < STATE_LEVEL_REAL_TIME || env->wall_synchronised(env->ctx) ? clock_wall_ms()
-										 : 0;
+	return env->wall_synchronised(env->ctx) ? clock_wall_ms() : 0;
 }
 
 static uint32_t unknown_s(const struct offline *offline, uint64_t known_ms, uint64_t wall_ms)
@@ -438,7 +437,7 @@ static int check_installers(const struct offline *offline, struct restoring *res
 	const size_t count = list_installers(restoring, blobs);
 
 	blob_store_close(blobs);
-	if (count > 0 && restoring->level >= STATE_LEVEL_HELD_INSTALLERS)
+	if (count > 0)
 		hold_installers(restoring);
 	fprintf(out, "installers %zu\n", count);
 	return 0;

@@ -22,8 +22,7 @@ void daemon_reads_tell(struct daemon *daemon, const struct replica_view *view)
 	Pxe__Command command = PXE__COMMAND__INIT;
 	Pxe__Seen seen = PXE__SEEN__INIT;
 
-	if (reads->count > 0 || !view->has_quorum || view->refusing ||
-		!state_level_is(replica_model(daemon->replica), STATE_LEVEL_READ))
+	if (reads->count > 0 || !view->has_quorum || view->refusing)
 		return;
 	reads->told_s = daemon->ticks;
 	reads->count = nfs_server_get_read(daemon->nfs, reads->told_s, reads->digest);

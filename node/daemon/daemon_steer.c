@@ -105,8 +105,7 @@ void daemon_steer_tick(struct daemon *daemon, const struct replica_view *view)
 
 	if (daemon->steer == NULL)
 		return;
-	const bool is_blind = events_gaps(daemon->events) != daemon->steer_gaps ||
-			      !state_level_is(model, STATE_LEVEL_REACH_PROBES);
+	const bool is_blind = events_gaps(daemon->events) != daemon->steer_gaps;
 
 	daemon->steer_gaps = events_gaps(daemon->events);
 	for (unsigned i = 0; i < view->member_count; i++) {

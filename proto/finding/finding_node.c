@@ -142,9 +142,7 @@ static void check_clock(struct check *check, const Pxe__NodeStatus *node)
 		"the clock of node %s is %s %s the cluster's time. Synchronise the nodes' clocks%s: the "
 		"cluster's time follows when most of them agree",
 		node->name, TEXT_DURATION_SHORT((uint64_t)llabs(node->clock_offset_ms)),
-		node->clock_offset_ms > 0 ? "ahead of" : "behind",
-		check->status->level < STATE_LEVEL_REAL_TIME ? " and finish the upgrade to 0.4.0"
-							     : "");
+		node->clock_offset_ms > 0 ? "ahead of" : "behind", "");
 }
 
 static void check_serving(struct check *check, const Pxe__NodeStatus *node, const char *state)

@@ -5,7 +5,6 @@
 /* In Status.level_held_by. The second is followed by names of hosts. pxectl before 0.6.0 recognises
  * them by their wording. */
 #define UPGRADE_HOLD_SETTING "hold-upgrade=yes"
-#define UPGRADE_HOLD_HOSTS   "hosts could be erased: "
 
 /* In Status.warning_kinds, for each such host. The first means that its machine was last seen in a subnet
  * in which it would get a profile that is known to erase. */

@@ -22,16 +22,6 @@ static inline bool msg_key_is_suspended_by_expiry(const Pxe__Operator *key)
 	return key->expires_ms >= MSG_KEY_NEVER_S && key->expires_ms <= MSG_KEY_MAX_S;
 }
 
-static inline void msg_key_suspend_by_expiry(Pxe__Operator *key)
-{
-	const uint64_t seconds = key->expires_ms / 1000;
-
-	if (key->expires_ms == 0)
-		key->expires_ms = MSG_KEY_NEVER_S;
-	else if (key->expires_ms > MSG_KEY_MAX_S)
-		key->expires_ms = seconds < MSG_KEY_MAX_S ? seconds : MSG_KEY_MAX_S;
-}
-
 /* Returns the key as level 5 would store it. The result borrows from `key`. */
 static inline Pxe__Operator msg_key_decode(const Pxe__Operator *key)
 {

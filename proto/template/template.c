@@ -341,12 +341,6 @@ int template_check(
 	return check(text, true, ret_place, ret_error, error_bytes);
 }
 
-int template_check_without_filters(
-	const char *text, struct template_place *ret_place, char *ret_error, size_t error_bytes)
-{
-	return check(text, false, ret_place, ret_error, error_bytes);
-}
-
 void template_each_name(const char *text,
 	bool (*visit)(void *ctx, const char *name, struct template_place place, bool section),
 	void *ctx)
@@ -389,29 +383,6 @@ bool template_has_name(const char *text, const char *name, bool or_section)
 
 	template_each_name(text, find_name, &search);
 	return search.is_found;
-}
-
-static bool has_filter(const char *text, bool (*is_wanted)(template_filter_cb *filter))
-{
-	char error[128];
-	struct scanner scanner;
-	struct token token;
-
-	scanner_init(&scanner, text, error, sizeof error);
-	while (scan(&scanner, &token) == 0 && token.tag != TAG_NONE)
-		if (is_wanted(token.filter))
-			return true;
-	return false;
-}
-
-bool template_has_list_filter(const char *text)
-{
-	return has_filter(text, template_filter_is_for_lists);
-}
-
-bool template_has_item_filter(const char *text)
-{
-	return has_filter(text, template_filter_is_for_items);
 }
 
 bool template_is_true(const char *value)

@@ -36,9 +36,6 @@ struct template_place {
  * place, in ret_error. */
 int template_check(
 	const char *text, struct template_place *ret_place, char *ret_error, size_t error_bytes);
-/* The same check for state levels that have no filters. */
-int template_check_without_filters(
-	const char *text, struct template_place *ret_place, char *ret_error, size_t error_bytes);
 
 /* Every name that the text uses, in order; `section`: only asked whether it is set. False stops.
  * The text must be sound. */
@@ -61,11 +58,6 @@ extern const char template_uncertain[];
  * heap. `values` decides the sections, and `shows_uncertain` those that it cannot. */
 char *template_outline(
 	const char *text, const struct template_values *values, bool shows_uncertain);
-
-/* Whether the text uses a filter that needs STATE_LEVEL_LIST_FILTERS. The text must be sound. */
-bool template_has_list_filter(const char *text);
-/* The same for STATE_LEVEL_ITEM_FILTERS. */
-bool template_has_item_filter(const char *text);
 
 /* Whether {{#x}} is filled in if x has this value. NULL: x is not defined. */
 bool template_is_true(const char *value);

@@ -189,16 +189,6 @@ template_filter_cb *template_filter_find(const char *name, size_t name_bytes)
 	return NULL;
 }
 
-bool template_filter_is_for_lists(template_filter_cb *filter)
-{
-	return filter == put_spaces || filter == put_commas || filter == put_sh_list;
-}
-
-bool template_filter_is_for_items(template_filter_cb *filter)
-{
-	return filter == put_item_lines || filter == put_item_array;
-}
-
 /* Debian's installer continues a line after a final backslash. */
 static bool adds_lines(const char *value)
 {

@@ -15,11 +15,6 @@ typedef void template_filter_cb(const char *value, struct strbuf *out);
 /* Returns NULL if there is no such filter. `name` need not be NUL-terminated. */
 template_filter_cb *template_filter_find(const char *name, size_t name_bytes);
 
-/* Whether it is spaces, commas or sh_list, which came with 0.5.0. `filter` may be NULL. */
-bool template_filter_is_for_lists(template_filter_cb *filter);
-/* Whether it is item_lines or item_array, which came with 0.8.0. `filter` may be NULL. */
-bool template_filter_is_for_items(template_filter_cb *filter);
-
 /* Why the filter's language cannot hold `value`, without quoting it; NULL: it can. `filter` may be
  * NULL. `line` is the text that precedes the value on its line; it matters only if the value has
  * a line end. */

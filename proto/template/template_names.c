@@ -72,22 +72,6 @@ static const struct template_name names[] = {
 	{"hw.bmc_ip", "IPv4 address of the BMC"},
 };
 
-/* Those that 0.1.0 does not have. */
-static const struct {
-	const char *name;
-	uint32_t level;
-} later[] = {
-	{"image", 2},
-	{"root_server", 2},
-	{"iso_url", 3},
-	{"ip4", 3},
-	{"ip6", 3},
-	{"once", 3},
-	{"disk_image", 3},
-	{"permit_url", 4},
-	{"planned_serial", STATE_LEVEL_LAST_DISKS},
-};
-
 const struct template_name *template_name_at(size_t index)
 {
 	return index < ARRAY_COUNT(names) ? &names[index] : NULL;
@@ -139,14 +123,4 @@ bool template_name_is_of_system(const char *name)
 {
 	return (name_after("installed.", name) != NULL || name_after("network.", name) != NULL) &&
 	       template_name_is_known(name);
-}
-
-uint32_t template_name_level(const char *name)
-{
-	if (template_name_is_of_system(name))
-		return STATE_LEVEL_SYSTEM_NAMES;
-	for (size_t i = 0; i < ARRAY_COUNT(later); i++)
-		if (strcmp(later[i].name, name) == 0)
-			return later[i].level;
-	return template_name_fact(name) != NULL ? 3 : 1;
 }

@@ -23,8 +23,6 @@ struct template_name {
 const struct template_name *template_name_at(size_t index);
 /* One of them, or "vars." and a variable's name (letters, digits and '_', at most 63 bytes). */
 bool template_name_is_known(const char *name);
-/* The level of the state that brought the name (proto/rule/rule_level.h). */
-uint32_t template_name_level(const char *name);
 /* Is it a known name of the form "installed.NAME" or "network.NAME"? */
 bool template_name_is_of_system(const char *name);
 /* FACT of "hw.FACT"; NULL for any other name. */

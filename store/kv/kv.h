@@ -86,7 +86,6 @@ void kv_meta_put(struct kv *kv, const char *name, const uint8_t *value, size_t b
 /* The format of all that the file holds: programs that do not know it refuse the file when they
  * open it. Costs nothing when it is that already. */
 #define KV_FORMAT_1 1u
-#define KV_FORMAT_2 2u /* a state above level 1, which the first release would read wrongly */
 #define KV_FORMAT_3 3u /* with checksums; all values are converted at once, and never back */
 void kv_set_format(struct kv *kv, uint32_t format);
 /* Stores the "meta" records for kv_config.rescues in a file outside LMDB. An empty block removes that

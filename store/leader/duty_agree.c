@@ -1,7 +1,6 @@
 #include "store/leader/duty_agree.h"
 
 #include "proto/rule/field/defaults.h"
-#include "store/compat/leader/duty_agree_level7.h"
 #include "store/model/lookup/lookup_agreement.h"
 #include "store/model/lookup/lookup_ended.h"
 #include "store/model/state_level.h"
@@ -29,7 +28,7 @@ bool duty_agree_awaits_merges(const struct duty_view *view)
 {
 	const struct agreement *agreement = model_agreement(view->model);
 	const uint64_t led_ms = view->now_ms - view->lead_since_ms;
-	if (led_ms >= AGREE_MERGING_MS || !state_level_is(view->model, STATE_LEVEL_ENDED_LEASES))
+	if (led_ms >= AGREE_MERGING_MS)
 		return false;
 	for (unsigned i = 0; i < agreement->count; i++) {
 		const Pxe__PeerStatus *report = duty_report(view, agreement->member[i].id);
@@ -106,10 +105,6 @@ static bool agree_changes_members(const struct duty_view *view, const Pxe__Agree
 void duty_agree(const struct duty_view *view, uint64_t agree_ms, struct duty_commands *commands)
 {
 	assert(view != NULL && commands != NULL);
-	if (!state_level_is(view->model, STATE_LEVEL_ENDED_LEASES)) {
-		duty_agree_level7(view, agree_ms, commands);
-		return;
-	}
 	const Pxe__Member *member[MODEL_MEMBERS_MAX];
 	const size_t count = model_members(view->model, member, MODEL_MEMBERS_MAX);
 	const uint64_t awaited_ms = agree_awaited_ms(view);

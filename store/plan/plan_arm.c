@@ -92,8 +92,7 @@ static Pxe__RolloutProblem find_problem(const struct model *model, struct plan_f
 	const struct diag *note = &arming->disk.note;
 	struct diag cause;
 
-	if (lock->name != NULL && arming->effect.is_by_file &&
-		state_level_is(model, STATE_LEVEL_ERASES)) {
+	if (lock->name != NULL && arming->effect.is_by_file) {
 		diag_set(&arming->refusal, CODE(locked__image, kind_noun(lock->kind), lock->name),
 			"profile %s erases a disk by an answer file in an image, and %s is locked",
 			request.once->profile, lock->text);

@@ -51,8 +51,7 @@ static void load_boots(struct model *model, const Pxe__ObjectList *list)
 			(void)load_record(model, RECORD_DETACHED_ONCE, &list->detached[i]->base);
 	for (size_t i = 0; i < list->n_known_hosts; i++)
 		(void)load_record(model, RECORD_KNOWN_HOST, &list->known_hosts[i]->base);
-	if (state_level_is(model, STATE_LEVEL_PERMITS))
-		model->serials_lost_ms = list->serials_lost_ms;
+	model->serials_lost_ms = list->serials_lost_ms;
 }
 
 /* A list shows the state of a lease at its time, which the model derives from the lease's times. */

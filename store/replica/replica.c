@@ -15,7 +15,6 @@ void replica_unmake(struct replica *r)
 	replica_write_behind_fini(r);
 	replica_member_fini(r);
 	replica_former_fini(r);
-	upgrade_search_fini(&r->risk_search);
 	replica_log_fini(&r->log);
 	free(r->tickets.slot);
 	free(r->held);

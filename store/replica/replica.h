@@ -343,7 +343,6 @@ uint64_t replica_incarnation(const struct replica *replica);
 
 /* Best effort, to one member. False: the queue to that member is full. */
 bool replica_send_events(struct replica *replica, uint64_t to, const Pxe__Events *events);
-bool replica_send_event(struct replica *replica, uint64_t to, const Pxe__Event *event);
 #define REPLICA_TRANSFERS_MAX     256
 #define REPLICA_TRANSFER_TEXT_MAX 65536
 /* Best effort, to all live members that serve; at most REPLICA_TRANSFERS_MAX. */

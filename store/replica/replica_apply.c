@@ -148,9 +148,8 @@ static void apply_digest(struct replica *r)
 /* The same entries on every node; those of the first release do not compare at them. */
 static bool apply_begins_period(const struct replica *r)
 {
-	return model_state_level(r->model) > STATE_LEVEL_FIRST &&
-	       model_stamp_ms(r->model) / REPLICA_DIGEST_MS !=
-		       r->applied.stamp_ms / REPLICA_DIGEST_MS;
+	return model_stamp_ms(r->model) / REPLICA_DIGEST_MS !=
+	       r->applied.stamp_ms / REPLICA_DIGEST_MS;
 }
 
 bool replica_apply_next(struct replica *r)

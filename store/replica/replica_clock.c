@@ -65,8 +65,7 @@ void replica_clock_boot(struct replica *r)
  * take ten times as long as the difference. */
 static bool clock_is_far_ahead(const struct replica *r, uint64_t leader_ms)
 {
-	return state_level_is(r->model, STATE_LEVEL_REAL_TIME) &&
-	       leader_ms <= CLUSTER_TIME_MAX_MS &&
+	return leader_ms <= CLUSTER_TIME_MAX_MS &&
 	       cluster_time_now(&r->time, r->now_ms) >
 		       leader_ms + CLUSTER_TIME_SKEW_MS + REPLICA_FRESH_MS;
 }
@@ -383,8 +382,6 @@ uint64_t replica_clock_resume_ms(const struct replica *r)
 	if (r->time.known)
 		return 0;
 	uint64_t claimed_ms = clock_claimed_ms(r, wall_ms, right_ms);
-	if (!state_level_is(r->model, STATE_LEVEL_REAL_TIME))
-		return claimed_ms;
 	uint64_t proven_ms = clock_proven_ms(r, wall_ms, right_ms);
 	if (claimed_ms == 0)
 		claimed_ms = replica_clock_of_wall_ms(r, wall_ms);
@@ -418,7 +415,5 @@ uint64_t replica_real_ms(const struct replica *r)
 
 uint64_t replica_date_ms(const struct replica *r)
 {
-	return r->time.known && state_level_is(r->model, STATE_LEVEL_REAL_TIME)
-		       ? replica_real_ms(r)
-		       : r->config.env->now_wall_ms(r->config.env->ctx);
+	return r->time.known ? replica_real_ms(r) : r->config.env->now_wall_ms(r->config.env->ctx);
 }

@@ -185,10 +185,7 @@ void replica_disk_put_facts(struct kv *kv, uint64_t index, uint64_t term,
 	const struct replica_conf_at *conf, uint32_t level, const uint8_t digest[DIGEST_BYTES])
 {
 	uint8_t bytes[REPLICA_DIGEST_FACT_BYTES];
-	if (level >= STATE_LEVEL_HEALING)
-		kv_set_format(kv, KV_FORMAT_3);
-	else
-		kv_set_format(kv, level == STATE_LEVEL_FIRST ? KV_FORMAT_1 : KV_FORMAT_2);
+	kv_set_format(kv, KV_FORMAT_3);
 	disk_put_fact(kv, "applied", index, term, conf);
 	replica_u64_put(bytes, index);
 	memcpy(bytes + 8, digest, DIGEST_BYTES);

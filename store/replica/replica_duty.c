@@ -109,8 +109,6 @@ static void duty_do_level(
 		(r->level_ms != 0 && r->now_ms - r->level_ms < REPLICA_LEVEL_MS))
 		return;
 	r->level_ms = r->now_ms;
-	if (!replica_risk_is_excluded(r))
-		return;
 	duty_level_raise(view, r->config.level_max, commands);
 	duty_propose(r, commands, NULL);
 }

@@ -73,15 +73,7 @@ struct fitness replica_fitness_fill_status(
 
 void replica_fitness_on_status(const struct replica *r, struct replica_member *member)
 {
-	if (member->status.level_max >= STATE_LEVEL_CONDITIONS)
-		return;
-	member->status.conditions =
-		fitness_level7_of_node(&member->status, model_member(r->model, member->id));
-	for (size_t i = 0; i < member->interfaces.count; i++) {
-		Pxe__PeerStatus *report = member->interfaces.list[i];
-
-		report->conditions = fitness_level7_of_interface(report);
-	}
+	return;
 }
 
 struct fitness replica_fitness_of_member(

@@ -88,8 +88,7 @@ static void rescue_update(struct replica *r)
 		.level = model_state_level(r->model)};
 	const struct raft_conf *conf = raft_conf_in_force(&r->raft, &version.conf_index);
 
-	if (memcmp(&version, &r->heal.rescue, sizeof version) == 0 ||
-		!state_level_is(r->model, STATE_LEVEL_HEALING))
+	if (memcmp(&version, &r->heal.rescue, sizeof version) == 0)
 		return;
 	r->heal.rescue = version;
 	/* No other node is sure to have what the only voter has committed. */
@@ -188,8 +187,7 @@ static void heal_report_journal(struct replica *r)
 
 void replica_heal_tick(struct replica *r)
 {
-	if (r->journal.is_lost && !r->heal.is_reporting && r->applied.index >= r->raft.owed &&
-		state_level_is(r->model, STATE_LEVEL_HEALING))
+	if (r->journal.is_lost && !r->heal.is_reporting && r->applied.index >= r->raft.owed)
 		heal_report_journal(r);
 	rescue_update(r);
 }

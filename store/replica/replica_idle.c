@@ -33,7 +33,7 @@ static bool idle_has_work(const struct replica *r)
 	return r->now_ms - r->behind.since_ms < IDLE_AFTER_MS || r->applied.index != r->raft.last ||
 	       r->proposals.outstanding > 0 || r->served.count > 0 || r->status_due ||
 	       r->install.active || r->raft.transfer_to != 0 || r->is_suspended ||
-	       r->risk_search.stage != UPGRADE_IDLE || !idle_status_is_calm(&r->status);
+	       !idle_status_is_calm(&r->status);
 }
 
 bool replica_is_idle(const struct replica *r)

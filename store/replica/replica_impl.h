@@ -64,7 +64,6 @@
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/msg/msg_copy.h"
-#include "store/compat/model/upgrade/upgrade_risk.h"
 #include "store/leader/duty_conf.h"
 #include "store/leader/duty_place.h"
 #include "store/model/state/digest.h"
@@ -598,9 +597,7 @@ struct replica {
 	uint32_t unfit_level;
 	bool unfit_told;
 	uint64_t level_ms; /* leader: when it last looked whether the level can be raised */
-	struct upgrade_search risk_search;
-	struct upgrade_risks risks; /* of the last complete search */
-	uint64_t risks_ms;          /* when that ended */
+	uint64_t risks_ms; /* when that ended */
 	struct {
 		uint64_t leader, term, fitness_digest;
 		uint32_t live;
@@ -863,11 +860,6 @@ void replica_level_refusal(
 /* May the batch be applied here, as far as levels go? If not, nothing is any more. */
 bool replica_level_admits(struct replica *r, const Pxe__Batch *batch);
 void replica_level_tell_unfit(struct replica *r); /* callback, once */
-
-/* replica_risk.c */
-void replica_risk_tick(struct replica *r);
-/* Is it known that raising the level now puts no host at risk? Begins a search if necessary. */
-bool replica_risk_is_excluded(struct replica *r);
 
 /* replica_former.c */
 /* Offline, before the state is replaced: its other members. */

@@ -211,7 +211,7 @@ static bool install_may_match(const struct replica_install *install)
 	if (install->loaded_bytes < install->records.used_bytes)
 		return true;
 	if (!install->has_digest)
-		return !state_level_is(install->model, STATE_LEVEL_HEALING);
+		return false;
 	model_digest(install->model, digest);
 	return memcmp(digest, install->digest, sizeof digest) == 0;
 }

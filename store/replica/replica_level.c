@@ -35,15 +35,6 @@ static uint32_t level_of_batch(const Pxe__Batch *batch)
 	return level;
 }
 
-/* The database is about to get checksums, which would vouch for earlier damage too. The digest still
- * reveals that in the state. Nothing can verify the log, so it is dropped as soon as it is applied. */
-static void level_distrust_disk(struct replica *r)
-{
-	r->scan.due_ms = r->now_ms;
-	r->tickets.unchecked = r->raft.last;
-	replica_disk_put_u64(r->kv, "unchecked", r->tickets.unchecked);
-}
-
 bool replica_level_admits(struct replica *r, const Pxe__Batch *batch)
 {
 	uint32_t level = level_of_batch(batch);
@@ -54,8 +45,6 @@ bool replica_level_admits(struct replica *r, const Pxe__Batch *batch)
 		replica_wake(r);
 		return false;
 	}
-	if (level >= STATE_LEVEL_HEALING && !state_level_is(r->model, STATE_LEVEL_HEALING))
-		level_distrust_disk(r);
 	if (r->config.on_level != NULL)
 		r->config.on_level(r->config.ctx, level);
 	return true;

@@ -52,9 +52,8 @@ const Pxe__Member *replica_partner(struct replica *r)
 	const Pxe__Member *member[MODEL_MEMBERS_MAX];
 	assert(r != NULL);
 	if (model_members(r->model, member, MODEL_MEMBERS_MAX) != 2 ||
-		!state_level_is(r->model, STATE_LEVEL_PAIRS) || !raft_is_sound_pair(&r->raft) ||
-		replica_former_is_left(r) || replica_rollback_is_silent(r) ||
-		replica_repair_is_silent(r))
+		!raft_is_sound_pair(&r->raft) || replica_former_is_left(r) ||
+		replica_rollback_is_silent(r) || replica_repair_is_silent(r))
 		return NULL;
 	const Pxe__Member *self = model_member(r->model, r->config.self);
 	if (self == NULL || self->role != PXE__MEMBER_ROLE__MEMBER_FULL ||

@@ -221,7 +221,7 @@ void replica_repair_done(struct replica *r)
 static bool repair_leader_can(const struct replica *r)
 {
 	const struct replica_member *leader = replica_find_member(r, r->raft.leader);
-	return leader != NULL && leader->has_status && leader->status.level_max > STATE_LEVEL_FIRST;
+	return leader != NULL && leader->has_status;
 }
 
 bool replica_repair_waits(const struct replica *r)

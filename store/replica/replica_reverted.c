@@ -15,8 +15,7 @@ static bool reverted_prevent_majority(const struct replica *r)
 {
 	const struct raft_conf *conf = raft_conf_in_force(&r->raft, NULL);
 	unsigned sound = 1;
-	if (!state_level_is(r->model, STATE_LEVEL_REVERTED_VOTERS) ||
-		!raft_conf_is_voter(conf, r->config.self))
+	if (!raft_conf_is_voter(conf, r->config.self))
 		return false;
 	for (unsigned i = 0; i < conf->count; i++) {
 		const struct replica_member *member = replica_find_member(r, conf->member[i].id);

@@ -85,10 +85,8 @@ void replica_rollback_on_had(struct replica *r, uint64_t index)
 	replica_raft_drain(r);
 	replica_disk_put_u64(r->kv, "owed", index);
 	/* It may also have forgotten leases that it granted in isolation (replica_heal.c). */
-	if (state_level_is(r->model, STATE_LEVEL_HEALING)) {
-		r->journal.is_lost = true;
-		replica_disk_put_u64(r->kv, "journal_lost", 1);
-	}
+	r->journal.is_lost = true;
+	replica_disk_put_u64(r->kv, "journal_lost", 1);
 	r->tickets.queued = r->tickets.urgent = r->status_due = true;
 	replica_wake(r);
 }
@@ -97,8 +95,7 @@ void replica_rollback_on_had(struct replica *r, uint64_t index)
  * counts beyond the sender's own log, so even a wrong one ends when this node has caught up. */
 void replica_rollback_on_claim(struct replica *r, uint64_t from, uint64_t index, uint64_t last)
 {
-	if (index <= last &&
-		(from == r->raft.leader || !state_level_is(r->model, STATE_LEVEL_RECEIPTS)))
+	if (index <= last && (from == r->raft.leader))
 		replica_rollback_on_had(r, index);
 }
 

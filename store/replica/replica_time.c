@@ -49,8 +49,7 @@ static size_t time_samples(
 				member->status.least_ms == 0 ? 0 : member->status.least_ms + age_ms,
 			.synchronised = member->status.wall_synchronised,
 		};
-		if (time_is_superseded(r, &member->status) &&
-			state_level_is(r->model, STATE_LEVEL_REAL_TIME)) {
+		if (time_is_superseded(r, &member->status)) {
 			sample->resume_ms =
 				sample->cluster_ms != 0 ? sample->cluster_ms : sample->resume_ms;
 			sample->cluster_ms = sample->least_ms = 0;
@@ -64,7 +63,7 @@ static void time_drop_superseded(struct replica *r)
 {
 	uint64_t index = r->raft.last;
 
-	if (r->clock.term >= r->raft.term || !state_level_is(r->model, STATE_LEVEL_REAL_TIME))
+	if (r->clock.term >= r->raft.term)
 		return;
 	while (index > 0 && raft_term_at(&r->raft, index) == r->raft.term)
 		index--;
@@ -98,8 +97,7 @@ void replica_time_lead(struct replica *r)
 	case CLUSTER_TIME_DISAGREED:
 		/* With offsets, it also means only that the nodes have measured different parts of
 		 * an outage. The status reports clocks that differ. */
-		if (state_level_is(r->model, STATE_LEVEL_REAL_TIME))
-			break;
+		break;
 		replica_alarm(r, CODE_NAME(clock_differs),
 			"the nodes' clocks differ by more than %u ms, "
 			"so cluster time resumes from the earliest: synchronise the clocks",
@@ -114,8 +112,6 @@ void replica_time_lead(struct replica *r)
 bool replica_time_correction(struct replica *r, int64_t *ret_offset_ms)
 {
 	struct cluster_time_sample sample[CLUSTER_TIME_SAMPLES_MAX];
-	if (!state_level_is(r->model, STATE_LEVEL_REAL_TIME))
-		return false;
 	size_t count = time_samples(r, sample, CLUSTER_TIME_SAMPLES_MAX);
 	size_t majority = raft_conf_majority(raft_conf_in_force(&r->raft, NULL));
 	uint64_t wall_ms = cluster_time_agreed_ms(sample, count, majority);

@@ -155,12 +155,3 @@ bool replica_send_events(struct replica *r, uint64_t to, const Pxe__Events *even
 	envelope.events = (Pxe__Events *)events;
 	return try_send(r, to, &envelope);
 }
-
-bool replica_send_event(struct replica *r, uint64_t to, const Pxe__Event *event)
-{
-	Pxe__Envelope envelope = PXE__ENVELOPE__INIT;
-	assert(r != NULL && event != NULL);
-	envelope.body_case = PXE__ENVELOPE__BODY_EVENT;
-	envelope.event = (Pxe__Event *)event;
-	return try_send(r, to, &envelope);
-}

@@ -102,7 +102,6 @@ void replica_tick(struct replica *r)
 	replica_install_tick(r);
 	if (r->raft.role == RAFT_LEADER && !r->time_ready)
 		replica_time_lead(r);
-	replica_risk_tick(r);
 	replica_duty_tick(r);
 	replica_room_tick(r);
 	replica_member_tick(r);

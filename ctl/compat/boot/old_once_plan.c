@@ -11,30 +11,6 @@
 
 #include <string.h>
 
-static const Pxe__Profile *find_profile(void *profiles, const char *name)
-{
-	return (const void *)kind_find(profiles, KIND(PROFILE), name);
-}
-
-/* Below STATE_LEVEL_ERASES, the node does not say what the profile does to a locked host. */
-static int complete_locks(struct ctl *ctl, const Pxe__ObjectList *hosts, const char *profile)
-{
-	const Pxe__ObjectList *profiles;
-	const int result = client_objects(ctl, KIND(PROFILE), NULL, &profiles);
-
-	if (result != CTL_OK)
-		return result;
-	const struct erases_context context = {
-		.level = hosts->level, .items = {(void *)(uintptr_t)profiles, find_profile}};
-	const Pxe__Profile *found = find_profile(context.items.ctx, profile);
-	const bool erases = found != NULL && erases_of(found, &context).erases == ERASES(YES);
-
-	for (size_t i = 0; i < hosts->n_locks; i++)
-		if (hosts->locks[i]->erases != ERASES(YES))
-			hosts->locks[i]->erases = erases ? ERASES(YES) : ERASES(NO);
-	return CTL_OK;
-}
-
 /* A missing host has no lock. Arming it reports the error. */
 static int add_locks(struct ctl *ctl, const struct select_names *names, const char *profile,
 	Pxe__RolloutPlan *plan)
@@ -44,8 +20,6 @@ static int add_locks(struct ctl *ctl, const struct select_names *names, const ch
 
 	if (result != CTL_OK)
 		return result == CTL_NOT_FOUND ? CTL_OK : client_report(ctl, result);
-	if (hosts->n_locks > 0 && hosts->level < STATE_LEVEL_ERASES)
-		result = complete_locks(ctl, hosts, profile);
 	for (size_t i = 0; i < names->count; i++) {
 		const Pxe__HostLock *lock = client_list_find_lock(hosts, names->name[i]);
 

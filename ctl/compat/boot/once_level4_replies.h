@@ -6,10 +6,6 @@
 #include "proto/compat/features.h"
 #include "proto/msg/rollout_names.h"
 
-/* As client_report(), but explains a cluster that is too old for rollouts. */
-int once_level4_report(struct ctl *ctl, int result);
-/* For a dry run of a command that arms all hosts at once, so that no host has to wait for a batch. */
-void once_level4_forget_batches(Pxe__RolloutPlan *plan);
 /* The members `changed` and `state`, from the text of a rollout's power command that is done. */
 Pxe__PowerResult once_level4_power_result(const char *text);
 

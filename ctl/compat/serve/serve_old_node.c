@@ -9,36 +9,6 @@
 
 #include <string.h>
 
-static int refuse_for_hosts(const struct ctl *ctl, bool may_confirm)
-{
-	return ctl_fail(ctl, CTL_CONFLICT,
-		"the menu requires this version's format, but converting the --data directory could "
-		"erase the hosts above. Serve it with the earlier version, and correct them%s",
-		may_confirm ? ", or add --yes to convert it anyway" : "");
-}
-
-int serve_old_node_raise_level(struct ctl *ctl, const struct invocation *in, bool is_held)
-{
-	const Pxe__Status *status;
-	int result = client_status(ctl, &status);
-
-	if (result != CTL_OK || status->level >= STATE_LEVEL_MENU_DEFAULT)
-		return result;
-	if (is_held && !ctl->yes)
-		return ctl_fail(ctl, CTL_CONFLICT,
-			"the --data directory has hold-upgrade set, but the menu requires this "
-			"version's format. Add --yes to convert it; older versions cannot use it afterwards");
-	const enum cmd_upgrade_risk risk = cmd_upgrade_warn(ctl, status);
-
-	if (risk == CMD_UPGRADE_ERASES || (risk == CMD_UPGRADE_MAY_ERASE && !ctl->yes))
-		return refuse_for_hosts(ctl, risk == CMD_UPGRADE_MAY_ERASE);
-	result = serve_step(ctl, in, COMMAND_WORDS("cluster", "upgrade", "--yes"));
-	if (result == CTL_OK)
-		ctl_hint(ctl,
-			"the --data directory was converted; older versions can no longer use it");
-	return result;
-}
-
 /* The new name is shorter, so it fits. */
 static bool rename_profile(char *name)
 {

@@ -8,8 +8,6 @@
 /* The profile in which release 0.3.0 kept a menu script. */
 #define SERVE_MENU_OLD_PROFILE "serve-menu"
 
-/* Raises the feature level if the built-in menu requires that. `is_held`: hold-upgrade is set. */
-int serve_old_node_raise_level(struct ctl *ctl, const struct invocation *in, bool is_held);
 /* Replaces SERVE_MENU_OLD_PROFILE by the built-in menu. */
 int serve_old_node_remove_menu(struct ctl *ctl, const struct invocation *in);
 

@@ -6,31 +6,6 @@
 #include <stdio.h>
 #include <string.h>
 
-/* The length of the section that begins at `at` with `opening`; 0: there is none. */
-static size_t section_bytes(const char *at, const char *opening)
-{
-	char closing[64];
-
-	if (strncmp(at, opening, strlen(opening)) != 0)
-		return 0;
-	snprintf(closing, sizeof closing, "{{/%.*s}}", (int)strcspn(at + 3, "}"), at + 3);
-	const char *end = strstr(at, closing);
-
-	if (end == NULL)
-		return 0;
-	end += strlen(closing);
-	/* A tag that is alone on its line takes the line with it. */
-	return (size_t)(end - at) + (*end == '\n' && *(end - strlen(closing) - 1) == '\n');
-}
-
-/* The same for a section that needs a filter for items. Debian's section of this name needs none. */
-static size_t packages_bytes(const char *at)
-{
-	const size_t bytes = section_bytes(at, "{{#vars.packages}}");
-
-	return memmem(at, bytes, "|item_", strlen("|item_")) != NULL ? bytes : 0;
-}
-
 char *recipe_filter_downgrade(const char *text, uint32_t level)
 {
 	static const struct {
@@ -39,13 +14,8 @@ char *recipe_filter_downgrade(const char *text, uint32_t level)
 	struct strbuf out = {0};
 
 	while (*text != '\0') {
-		size_t i = level < STATE_LEVEL_LIST_FILTERS ? 0 : ARRAY_COUNT(filters);
-		const size_t unknown =
-			(level < STATE_LEVEL_SYSTEM_NAMES ? section_bytes(text, "{{#installed.")
-							  : 0) +
-			(level < STATE_LEVEL_LAST_DISKS ? section_bytes(text, "{{#planned_serial}}")
-							: 0) +
-			(level < STATE_LEVEL_ITEM_FILTERS ? packages_bytes(text) : 0);
+		size_t i = ARRAY_COUNT(filters);
+		const size_t unknown = (0) + (0) + (0);
 
 		if (unknown > 0) {
 			text += unknown;

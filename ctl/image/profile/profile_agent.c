@@ -130,7 +130,7 @@ static void add_job(Pxe__Profile *profile, uint32_t level)
 	char *older = recipe_filter_downgrade(text, STATE_LEVEL_FIRST);
 
 	add_template(profile, AGENT_JOB, older);
-	for (size_t i = 0; level >= STATE_LEVEL_LAST_DISKS && i < profile->n_templates; i++)
+	for (size_t i = 0; i < profile->n_templates; i++)
 		if (strcmp(profile->templates[i]->text, older) == 0)
 			edit_set_text(&profile->templates[i]->text, text);
 	free(older);
@@ -176,7 +176,7 @@ static int add_cloud_data(struct ctl *ctl, bool renews, Pxe__Profile *profile)
 	if (renews)
 		add_job(profile, settings->level);
 	add_template(profile, "meta-data", older);
-	if (renews && settings->level >= STATE_LEVEL_SYSTEM_NAMES) {
+	if (renews) {
 		for (size_t i = 0; i < profile->n_templates; i++)
 			if (strcmp(profile->templates[i]->text, older) == 0)
 				edit_set_text(&profile->templates[i]->text, meta_data);
@@ -193,7 +193,7 @@ static int adapt_network_config(struct ctl *ctl, const char *file, Pxe__Profile 
 	const Pxe__ObjectList *settings;
 	int result = client_objects(ctl, PXE__OBJECT_KIND__OBJECT_SETTINGS, "", &settings);
 
-	if (result != CTL_OK || settings->level < STATE_LEVEL_UNNAMED_CARDS)
+	if (result != CTL_OK)
 		return result;
 	result = named_current_version(ctl, profile->disk_image, &version);
 	const char *system =
@@ -234,7 +234,7 @@ static int declare_erasing(struct ctl *ctl, Pxe__Profile *profile)
 	const Pxe__ObjectList *settings;
 	int result = client_objects(ctl, PXE__OBJECT_KIND__OBJECT_SETTINGS, "", &settings);
 
-	if (result == CTL_OK && settings->level >= STATE_LEVEL_ERASES)
+	if (result == CTL_OK)
 		profile->erases = ERASES(YES);
 	return result;
 }
@@ -245,7 +245,7 @@ static int add_meta_data_rules(struct ctl *ctl, Pxe__Profile *profile)
 	const Pxe__ObjectList *settings;
 	int result = client_objects(ctl, PXE__OBJECT_KIND__OBJECT_SETTINGS, "", &settings);
 
-	if (result == CTL_OK && settings->level >= field_by_json(OF(PROFILE), "accepts")->level) {
+	if (result == CTL_OK) {
 		recipe_rules_add(profile, HOST_NAME_RULE, HOST_NAME_DNS);
 		recipe_rules_add(profile, LOGIN_RULE, LOGIN_RULE_TEXT);
 	}

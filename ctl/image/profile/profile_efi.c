@@ -152,7 +152,7 @@ int profile_efi_inspect(struct ctl *ctl, const struct invocation *in, Pxe__Profi
 		image_ref_parse(profile->image, &ref, error, sizeof error) != 0)
 		return CTL_OK;
 	result = image_lists_load_one(ctl, ref.name, &lists);
-	if (result != CTL_OK || lists.images->level < STATE_LEVEL_TRUST)
+	if (result != CTL_OK)
 		return result;
 	result = client_objects(ctl, PXE__OBJECT_KIND__OBJECT_MEMBER, "", &lists.members);
 	if (result != CTL_OK)

@@ -34,7 +34,7 @@ void image_live_begin(struct ctl *ctl, const char *image, struct image_live *liv
 
 	live->result = client_try_objects(ctl, PXE__OBJECT_KIND__OBJECT_IMAGE, pattern, &list);
 	free(pattern);
-	if (live->result != CTL_OK || list->level < STATE_LEVEL_ORDERED_PUSHES)
+	if (live->result != CTL_OK)
 		return;
 	pxe__push_order__init(&live->order);
 	const Pxe__Image *known = image_lists_image(&(struct image_lists){.images = list}, image);

@@ -8,7 +8,6 @@
 #include "ctl/cli/ctl_report.h"
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
-#include "ctl/compat/client/old_reply.h"
 #include "ctl/image/media/key_scan.h"
 #include "ctl/image/transfer/image_guard.h"
 #include "ctl/image/transfer/image_list.h"
@@ -67,12 +66,6 @@ static bool keep_missing(void *ctx, const Pxe__AdminReply *reply)
 static void tell_old_node(void *ctx, const Pxe__AdminReply *reply)
 {
 	const struct push *push = ctx;
-
-	if (push->list != NULL && old_reply_lacks_lists(reply)) {
-		ctl_note(push->ctl,
-			"the node runs version 0.1.0, which accepts at most %d files; upgrade it",
-			MANIFEST_FILES_MAX);
-	}
 }
 
 static int ask_missing(struct push *push, uint64_t list_at)
@@ -342,7 +335,7 @@ static int attach_origin(
 	const Pxe__ObjectList *settings;
 	int result = client_objects(ctl, PXE__OBJECT_KIND__OBJECT_SETTINGS, "", &settings);
 
-	if (result == CTL_OK && settings->level >= STATE_LEVEL_ORIGINS)
+	if (result == CTL_OK)
 		version->origin = msg_copy(&origin->base);
 	else if (result == CTL_OK)
 		ctl_hint(ctl, "the cluster stores how an image was verified only from feature "

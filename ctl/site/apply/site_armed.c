@@ -128,8 +128,7 @@ void site_armed_warn(struct ctl *ctl, const struct site *site, const struct site
 
 	if (have->once == NULL)
 		return;
-	if (have->level >= STATE_LEVEL_PERMITS &&
-		rollout_pending_read(ctl, false, &survey.pending) != CTL_OK)
+	if (rollout_pending_read(ctl, false, &survey.pending) != CTL_OK)
 		ctl_warn(ctl, "still_armed", CODE(not_checked),
 			"the rollouts could not be read, so hosts of the file may be waiting in one: %s",
 			client_error(ctl));

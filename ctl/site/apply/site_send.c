@@ -42,7 +42,7 @@ static void commit_init(struct commit *commit, const struct site_plan *plan, siz
 		.ids = mem_calloc(count, sizeof *commit->ids)};
 	commit->changes.commands = mem_calloc(count, sizeof(Pxe__Command *));
 	commit->changes.n_commands = count;
-	commit->changes.together = plan->level >= STATE_LEVEL_SETS;
+	commit->changes.together = true;
 	randombytes_buf(commit->ids, count * sizeof *commit->ids);
 	for (size_t i = 0; i < count; i++) {
 		site_plan_command(&plan->steps[first + i], &commit->commands[i]);
@@ -189,8 +189,7 @@ static int try_on_copy(
 		int result = ask(ctl, &query.base, false, &none);
 		note_failure(ctl, plan, &none, &trial->outcome);
 		/* An older node refuses an unknown request, and to all but an admin as not allowed. */
-		trial->is_tried = plan->level >= STATE_LEVEL_TRIALS ||
-				  (result != CTL_USAGE && result != CTL_NOT_ALLOWED);
+		trial->is_tried = true;
 		if (!trial->is_tried)
 			return CTL_OK;
 		query.revision = 0;

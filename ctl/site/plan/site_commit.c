@@ -36,7 +36,7 @@ bool site_commit_fits(const struct site_have *have, const struct site_plan *plan
 	size_t bytes = 0, wide = 0, subnets = 0;
 	size_t ranges = have->list[KIND(SUBNET)]->n_subnets + have->list[KIND(POOL)]->n_pools;
 
-	if (have->level < STATE_LEVEL_SETS || plan->count > MODEL_SET_MAX)
+	if (plan->count > MODEL_SET_MAX)
 		return false;
 	for (size_t i = 0; i < plan->count; i++) {
 		const struct site_step *step = &plan->steps[i];
@@ -46,8 +46,7 @@ bool site_commit_fits(const struct site_have *have, const struct site_plan *plan
 		subnets += step->kind == KIND(SUBNET);
 		ranges += step->kind == KIND(SUBNET) && step->step == SITE_ADD;
 	}
-	return bytes <= COMMIT_BYTES_MAX && subnets * ranges <= COMMIT_PAIRS_MAX &&
-	       (have->level >= STATE_LEVEL_WIDE_SETS || wide <= MODEL_SET_WIDE_MAX);
+	return bytes <= COMMIT_BYTES_MAX && subnets * ranges <= COMMIT_PAIRS_MAX;
 }
 
 static size_t cost_of(const struct site_step *step)

@@ -2,7 +2,6 @@
 #include "ctl/site/plan/site_plan.h"
 
 #include "ctl/client/client.h"
-#include "ctl/compat/site/plan/site_auto.h"
 #include "ctl/object/objects.h"
 #include "ctl/site/plan/site_cards.h"
 #include "ctl/site/plan/site_commit.h"
@@ -77,13 +76,6 @@ static bool moves_subnet(const struct site *site, const struct site_have *have)
 /* A node of an earlier version would refuse the subnet as malformed. */
 static void check_level(struct site *site, const struct site_have *have)
 {
-	for (size_t i = 0; have->level < STATE_LEVEL_IP6 && i < site_count(site); i++) {
-		const struct site_object *object = site_at(site, i);
-		if (object->kind == KIND(SUBNET) &&
-			msg_subnet_is6((const Pxe__Subnet *)(const void *)object->message))
-			site_error(site, site_key_node(object, "cidr"), "%s",
-				OBJECTS_IP6_NEEDS_UPGRADE);
-	}
 }
 
 /* All lists; *ret_moved: somebody changed something meanwhile. */
@@ -205,8 +197,6 @@ static void keep_addresses(struct site *site, const struct site_have *have,
 	const Pxe__Subnet *subnet =
 		(const void *)site_plan_find(have, KIND(SUBNET), object->ip_subnet);
 
-	if (names_subnet && have->level < STATE_LEVEL_LINKS)
-		site_error(site, site_key_node(object, "ip"), OBJECTS_AUTO_NEEDS_UPGRADE);
 	if (before == NULL || (names_subnet && (subnet == NULL || !msg_host_is_in(before, subnet))))
 		return;
 	edit_set_bytes(&after->ip, before->ip.data, before->ip.len);
@@ -460,17 +450,7 @@ void site_plan_rest_fini(struct site_rest *rest)
 static void check_old_level(
 	struct site *site, const struct site_have *have, bool arms_all, struct site_plan *plan)
 {
-	if (plan->armed == 0 || have->level >= STATE_LEVEL_PERMITS || arms_all)
-		return;
-	if (have->once != NULL && have->once->serials_lost_ms != 0)
-		site_error(site, NULL,
-			"the cluster was restored or recovered, so the once serials of this file may have "
-			"run already. To record them without arming, first run: pxectl cluster upgrade. To "
-			"arm them, add --arm-after-restore");
-	else if (have->list[KIND(SETTINGS)]->settings->epoch > 1)
-		strbuf_add(&plan->risks,
-			"if this cluster was restored or recovered recently, serials that ran in "
-			"the time that it has lost are armed again. To prevent that, upgrade it first\n");
+	return;
 }
 
 /* ---- the trial on pxectl's own model */
@@ -586,10 +566,7 @@ void site_plan_make(
 	check_level(site, have);
 	ret_plan->level = have->level;
 	if (!ret_plan->together) {
-		if (have->level < STATE_LEVEL_LINKS)
-			site_auto_choose(site, have, ret_plan);
-		else
-			choose_last(ret_plan, written);
+		choose_last(ret_plan, written);
 		site_way_check(site, have, ret_plan);
 		site_way_make(ret_plan);
 	}

@@ -27,8 +27,7 @@ struct site_have {
 /* May the cluster have lost serials in a restore or a recovery? */
 static inline bool site_have_doubts(const struct site_have *have)
 {
-	return have->level >= STATE_LEVEL_PERMITS && have->once != NULL &&
-	       have->once->serials_lost_ms != 0;
+	return have->once != NULL && have->once->serials_lost_ms != 0;
 }
 
 enum site_step_kind { SITE_ADD, SITE_CHANGE, SITE_REMOVE, SITE_ARM, SITE_MAKE_WAY };

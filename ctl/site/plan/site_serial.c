@@ -134,8 +134,7 @@ static struct plan_former find_former(
 {
 	struct plan_former former = {0}, highest = {0};
 
-	while (state_level_is(state, STATE_LEVEL_PERMITS) &&
-		plan_state_next_former(state, host, &former))
+	while (plan_state_next_former(state, host, &former))
 		if (former.once != NULL && former.once->serial >= serial) {
 			highest = former;
 			serial = former.once->serial;
@@ -162,8 +161,7 @@ static void add_serial(const struct site_serials *serials, const struct site_obj
 				.kind = KIND(HOST),
 				.name = object->name,
 				.object = object,
-				.serial_is_new =
-					is_new && serials->have->level >= STATE_LEVEL_PERMITS});
+				.serial_is_new = is_new});
 }
 
 void site_serials_add(const struct site *site, const struct site_have *have, bool arms_all,

@@ -267,8 +267,6 @@ static bool is_of_once(const struct boot_source *source, const struct boot_clien
 {
 	if (!choice->is_once || once_is_open(choice->once))
 		return choice->is_once;
-	if (source->state_level < STATE_LEVEL_PHASES)
-		return false;
 	if (once_may_run(choice->once))
 		return true;
 	struct boot_client without_once = *client;

@@ -115,8 +115,7 @@ bool reach_plan_is_enabled(const struct model *model)
 {
 	const Pxe__Settings *settings = model_settings(model);
 
-	return settings != NULL && state_level_is(model, STATE_LEVEL_ADDRESS_MOVES) &&
-	       toggle_is_on(settings->firewall_check, DEFAULT_FIREWALL_CHECK);
+	return settings != NULL && toggle_is_on(settings->firewall_check, DEFAULT_FIREWALL_CHECK);
 }
 
 /* ---- the plan */

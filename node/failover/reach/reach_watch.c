@@ -227,8 +227,7 @@ static bool test_service(
 	Pxe__PeerStatus status = PXE__PEER_STATUS__INIT;
 	char text[REACH_TEXT_BYTES];
 
-	if (reach_plan_is_enabled(round->model) &&
-		state_level_is(round->model, STATE_LEVEL_REACH_PROBES))
+	if (reach_plan_is_enabled(round->model))
 		reach_reports_read(round->model, view, scene.additional, &scene.reports);
 	if (!reach_serve_step(&watch->serve, &scene, watch->netlink, is_explained))
 		return false;

@@ -185,8 +185,8 @@ void segment_publish_step(struct segment_publish *publish, uint64_t now_ms)
 		address_netlink_each(publish->netlink, on_address, publish) < 0)
 		return;
 	/* An update may repeat the member's other addresses, so the state must be up to date. */
-	bool may_propose = view.fresh_age_ms <= FRESH_MS && !replica_is_suspended(&view) &&
-			   !self->removing && state_level_is(model, STATE_LEVEL_IP6);
+	bool may_propose =
+		view.fresh_age_ms <= FRESH_MS && !replica_is_suspended(&view) && !self->removing;
 
 	for (size_t i = 0; i < publish->targets.count; i++) {
 		struct target *target = &publish->targets.item[i];

@@ -153,8 +153,7 @@ static void add_host(struct segment_round *round, ipaddr ip, const uint8_t *mac,
 /* Nodes before 0.3.0 publish no weight; can_hold shows that they have a link. */
 static bool can_answer(const Pxe__PeerStatus *status)
 {
-	bool has_link = status->level_max >= STATE_LEVEL_SEGMENTS ? status->segment_weight != 0
-								  : status->can_hold;
+	bool has_link = status->segment_weight != 0;
 
 	return has_link && !status->lacks_address && status->link_mac.len == ARP_MAC_BYTES;
 }

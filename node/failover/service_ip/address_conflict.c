@@ -47,9 +47,6 @@ void address_conflict_on_claim(void *ctx, ipaddr ip, const uint8_t mac[ARP_MAC_B
 					  ? HOLD_FROM_NODE
 					  : sender_of(service, mac);
 	hold_on_arp(&service->hold, bytes, size, sender, address_now_ms());
-	if (sender != HOLD_FROM_FOREIGN_HOST && service->hold.slot[slot].state == HOLD_HELD &&
-		!state_level_is(replica_model(service->config.replica), STATE_LEVEL_ADDRESS_CLAIMS))
-		hold_on_probe(&service->hold, bytes, size, old_claim, address_now_ms());
 }
 
 bool address_conflict_on_probe(struct address_service *service, ipaddr ip,
@@ -63,8 +60,7 @@ bool address_conflict_on_probe(struct address_service *service, ipaddr ip,
 			(ip_is6(ip) || sender_of(service, mac) == HOLD_FROM_FOREIGN_HOST)))
 		return false;
 	/* No such old node is left. The probe comes from a tool on a node, such as pxectl doctor. */
-	if (claim == NULL &&
-		state_level_is(replica_model(service->config.replica), STATE_LEVEL_ADDRESS_CLAIMS))
+	if (claim == NULL)
 		return false;
 	if (claim != NULL && claim->holding)
 		memcpy(service->slot[slot].rival, mac, ARP_MAC_BYTES);

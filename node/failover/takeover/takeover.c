@@ -22,17 +22,11 @@
 /* A socket and a file for each of some thousand downloads. */
 #define DESCRIPTORS 16384
 
-/* Below that level, some node may not know the records, and the setting cannot be changed. */
-static bool is_known_to_all(const struct takeover *takeover)
-{
-	return state_level_is(replica_model(takeover->config.replica), STATE_LEVEL_TAKEOVER);
-}
-
 void takeover_follow_settings(struct takeover *takeover)
 {
 	const Pxe__Settings *settings = model_settings(replica_model(takeover->config.replica));
 
-	takeover->is_able = takeover->can_repair && is_known_to_all(takeover) && settings != NULL &&
+	takeover->is_able = takeover->can_repair && settings != NULL &&
 			    toggle_is_on(settings->http_takeover, DEFAULT_HTTP_TAKEOVER);
 }
 
@@ -63,8 +57,7 @@ static void on_tick(uv_timer_t *timer)
 	if (now_ms - takeover->swept_ms >= SWEEP_MS || uv_timer_get_repeat(timer) == SWEEP_MS) {
 		takeover->swept_ms = now_ms;
 		takeover_follow_settings(takeover);
-		if (is_known_to_all(takeover))
-			takeover_peers_greet(takeover);
+		takeover_peers_greet(takeover);
 		sweep(takeover, now_ms);
 	}
 	int64_t until_ms = takeover_now_ms() + BUDGET_MS;
@@ -142,8 +135,7 @@ void takeover_on_held(struct takeover *takeover, ipaddr ip)
 
 	if (address != NULL) {
 		address->is_held = true;
-		if (is_known_to_all(takeover))
-			takeover_peers_greet(takeover); /* to know who has had the address */
+		takeover_peers_greet(takeover); /* to know who has had the address */
 		(void)takeover_adopt_step(takeover, address, BUDGET_MS);
 	}
 	pthread_mutex_unlock(&takeover->lock);

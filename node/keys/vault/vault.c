@@ -93,8 +93,6 @@ int vault_seal(struct vault *vault, const char *name, const void *data, size_t b
 	const struct model *model = vault->config.model(vault->config.ctx);
 	const struct vault_keys *keys = look(vault);
 
-	if (!state_level_is(model, STATE_LEVEL_VAULT))
-		return -EOPNOTSUPP;
 	if (bytes > VAULT_SECRET_MAX)
 		return -EMSGSIZE;
 	if (keys->count == 0)
@@ -275,7 +273,7 @@ Pxe__Command *vault_next(struct vault *vault, uint64_t leader, char *ret_text, s
 	bool leads = leader == vault->config.self;
 
 	ret_text[0] = '\0';
-	if (!state_level_is(model, STATE_LEVEL_VAULT) || self == NULL)
+	if (self == NULL)
 		return NULL;
 	if (self->removing)
 		return next_of_leaving(model, keys, self);

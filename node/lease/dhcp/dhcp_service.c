@@ -156,10 +156,7 @@ static const struct dhcp_view *refresh_view(struct dhcp_service *service)
 		.others_suffice = replica_others_suffice(seen),
 		.silence = silence_of(service),
 		.self = service->config.self,
-		.leader = seen->has_quorum && state_level_is(replica_model(service->config.replica),
-						      STATE_LEVEL_FIRST_OFFERS)
-				  ? seen->leader
-				  : 0,
+		.leader = seen->has_quorum ? seen->leader : 0,
 		.serve_ip = ip_v4(service->config.serve_ip),
 		.http_port = service->config.http_port,
 		.inspector = service->config.inspector,

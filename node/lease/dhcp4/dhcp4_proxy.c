@@ -91,8 +91,7 @@ static const char *event_text_of(const struct dhcp_step *step, const struct boot
 		return "boot menu";
 	if (dhcp_boot_has_file(boot))
 		return boot->file;
-	if (boot->kind == BOOT_LOCAL && (boot->cancels || boot->why.text[0] != '\0') &&
-		state_level_is(step->view->model, STATE_LEVEL_PHASES))
+	if (boot->kind == BOOT_LOCAL && (boot->cancels || boot->why.text[0] != '\0'))
 		return boot->why.text;
 	return "none";
 }

@@ -21,7 +21,7 @@
 /* Until the level is raised, the node may go back to a release that reads no longer journal. */
 uint64_t reserve_entries_max(const struct model *model)
 {
-	return state_level_is(model, STATE_LEVEL_PAIRS) ? RULE_LEASES_MAX : 16384;
+	return RULE_LEASES_MAX;
 }
 
 struct reserve *reserve_new(uint64_t boot_ms)
@@ -394,11 +394,6 @@ static struct reserve_entry *enter_grant(
 		grant->source == RESERVE_DERIVED && reserve_rule_is_stranger(reserve, ask, ip));
 	/* At feature level 7, a lease ends by the stamp, which may be newer than its promise [R11]. */
 	struct lease lease;
-	if (grant->source == RESERVE_BINDING &&
-		!state_level_is(ask->view->model, STATE_LEVEL_ENDED_LEASES) &&
-		model_lease_of_ip(ask->view->model, ip, &lease) &&
-		lease.promised_ms < entry->state_ms)
-		entry->state_ms = lease.promised_ms;
 	if (entry->state_ms < reserve->oldest_ms)
 		reserve->oldest_ms = entry->state_ms;
 	struct reserve_offered *offered =

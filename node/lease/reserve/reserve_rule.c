@@ -66,9 +66,7 @@ static bool is_taken(const struct reserve *reserve, const struct reserve_ask *as
 	if (entry == NULL || entry->is_removing)
 		return false;
 	/* Earlier releases propose the merge of a quarantine without marking its entry. */
-	if (entry->kind == PXE__JOURNAL_KIND__JOURNAL_RETURNED ||
-		(entry->kind == PXE__JOURNAL_KIND__JOURNAL_DECLINED &&
-			!state_level_is(ask->view->model, STATE_LEVEL_PAIRS)))
+	if (entry->kind == PXE__JOURNAL_KIND__JOURNAL_RETURNED)
 		return true;
 	if (entry->kind == PXE__JOURNAL_KIND__JOURNAL_LEASE &&
 		reserve_same_client(&entry->client, &ask->client))
@@ -109,17 +107,6 @@ uint64_t reserve_rule_promised_ms(
 		       : 0;
 }
 
-/* At feature level 7, the cluster ends no lease beyond the stamp that this node has agreed to, which is at
- * most the proposed one and that of its oldest entry. */
-static bool is_shared_at_level7(
-	const struct reserve *reserve, const struct reserve_view *view, const struct lease *lease)
-{
-	const uint64_t proposed_ms = model_agreement(view->model)->proposed_ms;
-	const uint64_t agreed_ms =
-		reserve->oldest_ms < proposed_ms ? reserve->oldest_ms : proposed_ms;
-	return lease->promised_ms >= paired_since_ms(view) && lease->promised_ms >= agreed_ms;
-}
-
 /* Returns true if the lease cannot end without this node. After a recovery, the lost nodes may have passed
  * on any address whose promise has ended. */
 static bool is_shared(
@@ -129,8 +116,6 @@ static bool is_shared(
 	const uint64_t stamp_ms = model_stamp_ms(model);
 	if (paired_since_ms(view) == 0)
 		return false;
-	if (!state_level_is(model, STATE_LEVEL_ENDED_LEASES))
-		return is_shared_at_level7(reserve, view, lease);
 	if (stamp_ms < model_unknown_until_ms(model) &&
 		(lease->promised_ms <= stamp_ms || lease->is_returning))
 		return false;

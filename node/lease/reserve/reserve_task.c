@@ -30,7 +30,7 @@ static bool is_previous_address(const struct reserve_view *view, const struct re
 {
 	struct lease lease;
 	return entry->kind == PXE__JOURNAL_KIND__JOURNAL_LEASE && !entry->is_old &&
-	       view->time_known && state_level_is(view->model, STATE_LEVEL_ENDED_LEASES) &&
+	       view->time_known &&
 	       !model_lease_of_client(view->model, entry->subnet, entry->client.bytes,
 		       entry->client.count, &lease);
 }

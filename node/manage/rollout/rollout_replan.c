@@ -62,7 +62,7 @@ Pxe__RolloutReplan *rollout_replan(const struct model *model, uint64_t number)
 	const Pxe__RolloutReplan empty = PXE__ROLLOUT_REPLAN__INIT;
 	const Pxe__Rollout *rollout = model_rollout(model, number);
 
-	if (rollout == NULL || !state_level_is(model, STATE_LEVEL_READY_HOSTS))
+	if (rollout == NULL)
 		return NULL;
 	Pxe__RolloutReplan *plan = msg_copy(&empty.base);
 	size_t left =

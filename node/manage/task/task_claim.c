@@ -98,8 +98,6 @@ static void request(struct task_claim *claim, struct replica *replica, uint64_t 
 		claim->deadline_ms = now_ms + ELECTION_MS;
 	if (claim->is_lookup) {
 		claim->state = TASK_CLAIM_NOT_FOUND;
-	} else if (!state_level_is(replica_model(replica), STATE_LEVEL_TASKS)) {
-		claim->state = TASK_CLAIM_NONE;
 	} else if (now_ms >= claim->deadline_ms) {
 		claim->state = TASK_CLAIM_NO_QUORUM;
 	} else if (claim->proposed_ms == 0 && propose_claim(claim, replica)) {

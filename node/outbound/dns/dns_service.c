@@ -388,7 +388,7 @@ static void follow_level(struct dns_service *service)
 {
 	const struct model *model = model_of(service);
 	struct dns_cluster *cluster = &service->exchange.cluster;
-	bool record_marks = state_level_is(model, STATE_LEVEL_DNS_MARKS);
+	bool record_marks = true;
 
 	if (service->leads && record_marks != cluster->record_marks) {
 		hang_up(service);

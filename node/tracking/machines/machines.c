@@ -202,12 +202,7 @@ static void claim_again(struct machines *machines, const struct event *event, co
 static const char *stored_host(
 	const struct model *model, const Pxe__Machine *machine, const Pxe__Host *host)
 {
-	if (state_level_is(model, STATE_LEVEL_BINDINGS))
-		return machine != NULL ? machine->host : "";
-	return host != NULL && host->n_mac == 0 && host->n_client_id + host->n_circuit_id > 0 &&
-			       state_level_is(model, STATE_LEVEL_ROOM_FOR_HOSTS)
-		       ? host->name
-		       : "";
+	return machine != NULL ? machine->host : "";
 }
 
 /* Several nodes and relays serve one link, so the stored address stays while its subnet does. */
@@ -217,8 +212,7 @@ static ipaddr stored_link_ip(
 	const ipaddr ip = event->arrival_ip;
 	const Pxe__Subnet *link = ip != 0 ? model_subnet_of(model, ip) : NULL;
 
-	if (!state_level_is(model, STATE_LEVEL_LINKS) ||
-		(link != NULL && link->vlan != 0 && event->stage == PXE__BOOT_STAGE__STAGE_SYSTEM))
+	if ((link != NULL && link->vlan != 0 && event->stage == PXE__BOOT_STAGE__STAGE_SYSTEM))
 		return 0;
 	if (machine == NULL || ip == 0)
 		return ip;
@@ -238,12 +232,7 @@ static bool note_event(struct machines *machines, const struct event *event, con
 
 	text_copy(stored.host, sizeof stored.host, stored_host(model, machine, host));
 	stored.arrival_ip = stored_link_ip(model, machine, event);
-	if (!state_level_is(model, STATE_LEVEL_LINKS))
-		stored.traits.bytes = 0;
 	/* Earlier feature levels take every stored vendor class for that of the firmware. */
-	if (!state_level_is(model, STATE_LEVEL_RESOLVED) &&
-		(event->arch == 0 || event->stage == PXE__BOOT_STAGE__STAGE_SYSTEM))
-		stored.vendor_class[0] = '\0';
 	/* The steps of one boot are not to use up the allowance for new machines. */
 	bool was_proposed = machine == NULL &&
 			    machines_inventory_sees_boots(&machines->inventory, now_ms) &&

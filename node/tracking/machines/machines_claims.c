@@ -98,11 +98,6 @@ static bool is_read_barrier(const struct content_claim *claim)
 	return is_op(claim, PXE__COMMAND__OP__NOT_SET);
 }
 
-static bool has_permits(const struct machines_claims *claims)
-{
-	return state_level_is(model_of(claims), STATE_LEVEL_PERMITS);
-}
-
 static void free_task(struct task *task)
 {
 	pxe__command__free_unpacked(task->claim.command, NULL);
@@ -459,28 +454,23 @@ static void propose_claim(struct task *task)
 
 	claim.host = give.host = task->claim.host;
 	claim.boot = give.boot = task->claim.boot;
-	if (task->claim.ip != 0 && state_level_is(model_of(claims), STATE_LEVEL_TRUST))
+	if (task->claim.ip != 0)
 		claim.ip = give.ip = msg_ip_field(task->claim.ip, ip);
 	claim.image = task->claim.image;
 	give.armed_ms = task->claim.armed_ms;
 	give.by = task->claim.by;
-	if (has_permits(claims)) {
-		claim.mac = (ProtobufCBinaryData){task->claim.mac_bytes, task->claim.mac};
-		claim.usual_profile = task->claim.usual_profile;
-		claim.armed_ms = task->claim.once_ms;
-		claim.requested_ms = replica_now_ms(claims->config->replica);
-		claim.identify = sighting_identifiers(observed_sightings(claims->config->observed),
-			task->claim.mac, task->claim.mac_bytes, claim.requested_ms);
-	}
-	if (state_level_is(model_of(claims), STATE_LEVEL_PHASES)) {
-		claim.item = task->claim.item;
-		claim.reports_first_boot = task->claim.reports_first_boot;
-	}
-	claim.erases = task->claim.erases && state_level_is(model_of(claims), STATE_LEVEL_LINKS);
+	claim.mac = (ProtobufCBinaryData){task->claim.mac_bytes, task->claim.mac};
+	claim.usual_profile = task->claim.usual_profile;
+	claim.armed_ms = task->claim.once_ms;
+	claim.requested_ms = replica_now_ms(claims->config->replica);
+	claim.identify = sighting_identifiers(observed_sightings(claims->config->observed),
+		task->claim.mac, task->claim.mac_bytes, claim.requested_ms);
+	claim.item = task->claim.item;
+	claim.reports_first_boot = task->claim.reports_first_boot;
+	claim.erases = task->claim.erases;
 	claim.for_answers = task->claim.for_answers;
 	claim.by_installer = task->claim.by_installer;
-	task->is_confirmation =
-		is_op(&task->claim, PXE__COMMAND__OP_BOOT_PERMIT) && !has_permits(claims);
+	task->is_confirmation = false;
 	if (task->is_confirmation) {
 		command.op_case = PXE__COMMAND__OP_SWEEP;
 		command.sweep = &sweep;

@@ -54,19 +54,9 @@ static const struct model *model_of(const struct machines_results *results)
 	return replica_model(results->config->replica);
 }
 
-static bool has_permits(const struct machines_results *results)
-{
-	return state_level_is(model_of(results), STATE_LEVEL_PERMITS);
-}
-
 static bool is_result(Pxe__BootEndKind kind)
 {
 	return kind == END(OK) || kind == END(ADDRESS) || kind == END(FAILED);
-}
-
-static bool has_tokens(const struct machines_results *results)
-{
-	return state_level_is(model_of(results), STATE_LEVEL_PHASES);
 }
 
 static const Pxe__BootEnd *find_queued(
@@ -145,12 +135,6 @@ static Pxe__BootEnd with_token(const struct machines_result *entry)
 	return end;
 }
 
-static Pxe__BootEnd without_token(const struct machines_result *entry)
-{
-	return machines_results_level4_end(
-		model_of(entry->results), *entry->end, corrected_arrival_ms(entry));
-}
-
 /* Would the entry be proposed differently by now? */
 static bool is_outdated(const struct machines_result *entry)
 {
@@ -158,8 +142,7 @@ static bool is_outdated(const struct machines_result *entry)
 		return true;
 	const Pxe__BootEnd end = with_token(entry);
 
-	return has_tokens(entry->results) &&
-	       (end.once_ms != entry->once_ms || end.attempt != entry->attempt);
+	return (end.once_ms != entry->once_ms || end.attempt != entry->attempt);
 }
 
 /* The partner of a node that is to lose its vote commits that change alone, and everything after it. */
@@ -268,9 +251,9 @@ static void write_journal(struct machines_result *entry)
 	struct machines_results *results = entry->results;
 	const uint64_t parts[] = {replica_incarnation(results->config->replica), ++results->serial};
 
-	if (entry->has_key || !has_permits(results))
+	if (entry->has_key)
 		return;
-	const Pxe__BootEnd end = has_tokens(results) ? *entry->end : without_token(entry);
+	const Pxe__BootEnd end = *entry->end;
 	ProtobufCBinaryData packed = msg_pack(&end.base);
 	entry->key[0] = 'r';
 	memcpy(entry->key + 1, parts, sizeof parts);
@@ -331,7 +314,7 @@ static bool may_acknowledge(const struct machines_result *entry, Pxe__Verdict ve
 		return verdict != PXE__VERDICT__VERDICT_CONFLICT;
 	/* A boot that was armed again during its try still waits for the result of that try. */
 	return verdict != PXE__VERDICT__VERDICT_STALE ||
-	       (has_tokens(entry->results) && !once_is_under_way(once) &&
+	       (!once_is_under_way(once) &&
 		       !(once_is_open(once) && once_expects_report(once, now_ms)));
 }
 
@@ -343,8 +326,7 @@ static bool leaves_host_armed(const struct machines_result *entry, Pxe__Verdict 
 
 	return entry->end->kind == END(OK) && entry->end->once_ms == 0 &&
 	       verdict != PXE__VERDICT__VERDICT_OK && once_phase(once) == ONCE_PHASE(ARMED) &&
-	       once->erases == PXE__ERASES__ERASES_YES && may_acknowledge(entry, verdict) &&
-	       state_level_is(model_of(entry->results), STATE_LEVEL_FACTS);
+	       once->erases == PXE__ERASES__ERASES_YES && may_acknowledge(entry, verdict);
 }
 
 static void on_ended(void *ctx, enum replica_outcome outcome, const struct model_result *result)
@@ -380,7 +362,7 @@ static void propose(struct machines_result *entry)
 {
 	const struct machines_config *config = entry->results->config;
 	Pxe__Command command = PXE__COMMAND__INIT;
-	Pxe__BootEnd end = has_tokens(entry->results) ? with_token(entry) : without_token(entry);
+	Pxe__BootEnd end = with_token(entry);
 
 	/* The installed system follows the success of its installer. */
 	if (end.kind == END(SYSTEM) && find_queued(entry->results, end.host, END(OK)) != NULL)
@@ -522,7 +504,7 @@ static void queue_end(struct machines_results *results, const Pxe__Once *once,
 		return;
 	end.once_ms = once_is_under_way(once) ? once->armed_ms : once_last_try(once).armed_ms;
 	/* A result was inferred from this record, so it must not end a later boot. */
-	if (once->secrets || (is_result(kind) && has_permits(results))) {
+	if (once->secrets || (is_result(kind))) {
 		end.armed_ms = once->armed_ms;
 		end.boot = once->boot;
 	}
@@ -560,8 +542,7 @@ static bool leaves_installer(
 	const ProtobufCBinaryData mac = {event->mac_bytes, (uint8_t *)(uintptr_t)event->mac};
 
 	if (event->kind != PXE__EVENT_KIND__EVENT_DHCP_DISCOVER || event->arch == 0 ||
-		event->stage == PXE__BOOT_STAGE__STAGE_SYSTEM ||
-		!state_level_is(model, STATE_LEVEL_DISK_BOOTS))
+		event->stage == PXE__BOOT_STAGE__STAGE_SYSTEM)
 		return false;
 	const Pxe__Once *once = model_once(model, host->name);
 	const uint64_t now_ms = replica_now_ms(results->config->replica);
@@ -592,7 +573,7 @@ void machines_results_on_event(
 		named.armed_ms = copy.ticket.armed_ms;
 		named.boot = copy.ticket.boot;
 		once = &named;
-	} else if (success != NULL && once_is_under_way(once) && has_tokens(results)) {
+	} else if (success != NULL && once_is_under_way(once)) {
 		/* The success waits for the quorum, but the machine goes on. */
 		named = once_published(once);
 		named.phase = ONCE_PHASE(SUCCEEDED);

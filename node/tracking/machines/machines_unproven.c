@@ -37,8 +37,7 @@ bool machines_unproven_is(
 	const struct model *model, const Pxe__Once *once, const struct event *event)
 {
 	if (!once_is_under_way(once) || once_ends(once) != PXE__ENDS__ENDS_ADDRESS ||
-		once->boot[0] != '\0' || once->progress[0] != '\0' ||
-		!state_level_is(model, STATE_LEVEL_PERMITS))
+		once->boot[0] != '\0' || once->progress[0] != '\0')
 		return false;
 	const Pxe__Machine *machine = model_machine_seen(model, event->mac, event->mac_bytes);
 

@@ -81,8 +81,7 @@ void timeline_propose(const struct timeline *timeline, struct replica *replica, 
 	struct replica_view view;
 
 	replica_get_view(replica, &view);
-	if (!view.has_quorum || !state_level_is(model, STATE_LEVEL_FINDINGS) ||
-		!has_open_boots(model))
+	if (!view.has_quorum || !has_open_boots(model))
 		return;
 	struct batch *batch = mem_calloc(1, sizeof *batch);
 

@@ -101,8 +101,7 @@ static unsigned traits_of(const struct timeline_service *service, const Pxe__Eve
 	const bool is_unheard =
 		ip != 0 && !timeline_event_is_dhcp(event->kind) &&
 		model_dhcp_mode(model, model_subnet_of(model, ip)) == PXE__DHCP_MODE__DHCP_OFF;
-	const unsigned unusable =
-		state_level_is(model, STATE_LEVEL_NFS_EVENTS) ? 0 : TIMELINE_NEEDS_ROOT;
+	const unsigned unusable = 0;
 
 	return (timeline_event_traits(event, model_profile(model, event->profile)) & ~unusable) |
 	       (is_unheard ? TIMELINE_UNHEARD : 0);

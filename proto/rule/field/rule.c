@@ -79,15 +79,6 @@ bool rule_name(struct rule *rule, const char *what, const char *name)
 	return true;
 }
 
-bool rule_has_level(struct rule *rule, uint32_t level, const char *what)
-{
-	if (rule->level == 0 || rule->level >= level)
-		return true;
-	snprintf(rule->newer, sizeof rule->newer, "%s", what);
-	rule->newer_level = level;
-	return false;
-}
-
 bool rule_text(struct rule *rule, const char *what, const char *text, size_t max, bool multiline)
 {
 	size_t bytes = strlen(text);
@@ -167,7 +158,7 @@ bool rule_ip4(struct rule *rule, const char *what, ProtobufCBinaryData bytes)
 bool rule_ip(struct rule *rule, const char *what, ProtobufCBinaryData bytes)
 {
 	ipaddr ip = msg_ip_get(bytes);
-	if (bytes.len == IP_BYTES_MAX && rule_has_level(rule, STATE_LEVEL_IP6, "an IPv6 address"))
+	if (bytes.len == IP_BYTES_MAX)
 		return ip != 0 ? rule_unicast(rule, what, ip)
 			       : rule_refuse(rule,
 					 "%s is :: or an IPv4-mapped address: give a unicast address",

@@ -41,8 +41,7 @@
 #define RULE_TEXT_BYTES          240    /* of what is told of a flaw */
 #define RULE_HOSTS_MAX           100000 /* of a cluster, as all below */
 #define RULE_LEASES_MAX          300000
-#define RULE_LEASES_MAX_LEVEL_2  200000 /* below STATE_LEVEL_IP6 */
-#define RULE_IMPORT_MAX          512    /* leases of another server in one command */
+#define RULE_IMPORT_MAX          512 /* leases of another server in one command */
 #define RULE_SUBNETS_MAX         1024
 #define RULE_POOLS_MAX           4096
 #define RULE_PROFILES_MAX        4096
@@ -67,9 +66,6 @@ struct rule {
 	/* Maps a text to the wording that the state stores (store/compat/model/state/legacy_text.h); may be NULL. */
 	const char *(*wording)(const char *text);
 };
-
-/* Does the state have this level? If not, records that `what` needs it. */
-bool rule_has_level(struct rule *rule, uint32_t level, const char *what);
 
 /* The checks of the kind table, each for the message of its name. They report one error per value. */
 bool rule_subnet(struct rule *rule, const void *object);

@@ -57,9 +57,8 @@ static struct erases_answer answer_without_items(
 	if (loads_nothing(profile))
 		return answer_with(ERASES(NO), "it loads no system");
 	/* The agent ignores the arguments that a host has for its installer. */
-	if (context->level == 0 || context->level >= STATE_LEVEL_ERASES)
-		sign = erases_guess(
-			profile, job->erases == ERASES(NO) ? &(struct erases_context){0} : context);
+	sign = erases_guess(
+		profile, job->erases == ERASES(NO) ? &(struct erases_context){0} : context);
 	if (sign != NULL)
 		return answer_with(ERASES(YES), "guessed from %s", sign);
 	return job->erases == ERASES(NO) ? answer_with(ERASES(NO), "it %s", job->words)

@@ -149,8 +149,7 @@ static void check_erasing(struct review *review, const struct review_change *cha
 		return;
 	erasing_check(review->erasing, change->before, change->after, on_erasing, &review->sink);
 	/* Below that level, the operator could not follow the advice. */
-	if (review->after.level < STATE_LEVEL_ERASES ||
-		!warning_is_wanted(&review->sink, WARNING_LOCK_UNCOVERED) ||
+	if (!warning_is_wanted(&review->sink, WARNING_LOCK_UNCOVERED) ||
 		!erasing_is_locked(&review->after, change->after))
 		return;
 	if (review->locks == NULL)

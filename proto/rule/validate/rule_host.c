@@ -134,9 +134,7 @@ static void rule_reservations(struct rule *rule, const Pxe__Host *host)
 static void rule_bmc(struct rule *rule, const Pxe__Host *host)
 {
 	struct bmc bmc = {.ip6 = 0};
-	const char *flaw = rule_reads_later_fields(rule) ? bmc_parse(host->bmc, &bmc) : NULL;
-	if (bmc.ip6 != 0 && !rule_has_level(rule, STATE_LEVEL_IP6, "a BMC with an IPv6 address"))
-		flaw = "has an IPv6 address: upgrade all nodes, then run pxectl cluster upgrade";
+	const char *flaw = bmc_parse(host->bmc, &bmc);
 	if (flaw != NULL)
 		rule_refuse(rule_at(rule, "bmc", 0), "bmc of host %s %s", host->name, flaw);
 }

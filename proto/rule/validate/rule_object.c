@@ -17,24 +17,13 @@ void rule_level(struct rule *rule, const struct rule_level *level)
 	rule_vars(rule_at(rule, "vars", 0), level->what, level->vars, level->var_count);
 }
 
-/* At the first level nodes of 0.1.0 carry fields along that they do not know, whatever they say. */
-bool rule_reads_later_fields(const struct rule *rule)
-{
-	return rule->level != 1;
-}
-
-bool rule_knows_ip6(const struct rule *rule)
-{
-	return rule->level == 0 || rule->level >= STATE_LEVEL_IP6;
-}
-
 /* What came after the first level, whose refusals are stored with words of their own. Fields above
  * the state's level are not checked: older nodes do not read them, and all must reach one verdict. */
 void rule_later_fields(
 	struct rule *rule, const char *what, unsigned of, const ProtobufCMessage *message)
 {
 	const struct field *field = NULL;
-	while (rule_reads_later_fields(rule) && (field = field_next(of, field)) != NULL)
+	while ((field = field_next(of, field)) != NULL)
 		if (field->level > 1 && (rule->level == 0 || field->level <= rule->level))
 			rule_field(rule, what, message, field);
 }

@@ -33,8 +33,6 @@ struct rule_level {
 
 bool rule_is_same(ProtobufCBinaryData a, ProtobufCBinaryData b);
 void rule_level(struct rule *rule, const struct rule_level *level);
-bool rule_reads_later_fields(const struct rule *rule);
-bool rule_knows_ip6(const struct rule *rule);
 void rule_later_fields(
 	struct rule *rule, const char *what, unsigned of, const ProtobufCMessage *message);
 

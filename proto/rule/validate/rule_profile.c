@@ -39,11 +39,9 @@ static bool rule_template_name(
 	char tag[sizeof names->rule->newer];
 	(void)section;
 	snprintf(tag, sizeof tag, "{{%.40s}}", name);
-	if (template_name_is_known(name) &&
-		rule_has_level(names->rule, template_name_level(name), tag))
+	if (template_name_is_known(name))
 		return true;
-	bool is_secret = template_name_secret(name) != NULL &&
-			 rule_has_level(names->rule, STATE_LEVEL_TRUST, tag);
+	bool is_secret = template_name_secret(name) != NULL;
 	if (is_secret && names->is_seed)
 		return true;
 	names->is_good = false;
@@ -64,24 +62,8 @@ static bool rule_template(struct rule *rule, const char *what, const char *text,
 	struct template_place place;
 	struct rule_names names = {.rule = rule, .what = what, .is_seed = is_seed, .is_good = true};
 	int err = template_check(text, &place, error, sizeof(error));
-	if (rule->level != 0 && rule->level < STATE_LEVEL_QUOTING) {
-		bool is_valid_later = err == 0;
-		err = template_check_without_filters(text, &place, error, sizeof(error));
-		if (err != 0 && is_valid_later)
-			rule_has_level(rule, STATE_LEVEL_QUOTING, "a template filter");
-	}
 	if (err != 0)
 		return rule_refuse(rule, "%s, line %u: %s", what, place.line, error);
-	if (template_has_list_filter(text) &&
-		!rule_has_level(rule, STATE_LEVEL_LIST_FILTERS, "a template filter for lists"))
-		return rule_refuse(rule,
-			"%s uses the filter spaces, commas or sh_list: finish the upgrade first",
-			what);
-	if (template_has_item_filter(text) &&
-		!rule_has_level(rule, STATE_LEVEL_ITEM_FILTERS, "a template filter for items"))
-		return rule_refuse(rule,
-			"%s uses the filter item_lines or item_array: finish the upgrade first",
-			what);
 	template_each_name(text, rule_template_name, &names);
 	return names.is_good;
 }
@@ -200,16 +182,8 @@ static void rule_profile_files(struct rule *rule, const Pxe__Profile *profile)
 	rule_loaders(rule_at(rule, "loaders", 0), profile, profile->loaders, profile->n_loaders);
 }
 
-/* Older nodes do not read the fields about other servers, and all must reach the same verdict. */
-static bool rule_reads_servers(const struct rule *rule)
-{
-	return rule->level == 0 || rule->level >= STATE_LEVEL_OTHER_SERVERS;
-}
-
 static void rule_profile_servers(struct rule *rule, const Pxe__Profile *profile)
 {
-	if (!rule_reads_servers(rule))
-		return;
 	if (profile->next_server_ip.len > 0)
 		rule_ip4(
 			rule_at(rule, "next_server_ip", 0), "next server", profile->next_server_ip);
@@ -219,10 +193,8 @@ static void rule_profile_servers(struct rule *rule, const Pxe__Profile *profile)
 
 static const char *rule_profile_flaw(const struct rule *rule, const Pxe__Profile *profile)
 {
-	bool has_loaders =
-		rule_reads_servers(rule) ? nbp_has_local(profile) : profile->n_loaders > 0;
-	bool has_server =
-		rule_reads_servers(rule) && (nbp_has_remote(profile) || nbp_names_server(profile));
+	bool has_loaders = nbp_has_local(profile);
+	bool has_server = (nbp_has_remote(profile) || nbp_names_server(profile));
 	bool has_kernel = profile->kernel[0] != '\0', has_script = profile->script[0] != '\0';
 	bool has_other = profile->grub_script[0] != '\0' || profile->pxelinux_script[0] != '\0';
 	bool has_files = has_kernel || has_loaders || profile->iso[0] != '\0';
@@ -233,8 +205,7 @@ static const char *rule_profile_flaw(const struct rule *rule, const Pxe__Profile
 	if (has_files && profile->image[0] == '\0')
 		return "names files but no image that holds them: add the image";
 	if (!has_files && !has_script && !has_other && profile->ends == PXE__ENDS__ENDS_INVENTORY &&
-		!has_server && !profile->local && profile->menu == NULL &&
-		(rule->level == 0 || rule->level > STATE_LEVEL_TRUST))
+		!has_server && !profile->local && profile->menu == NULL)
 		return "is an inspection without the agent's kernel: pxectl image add-agent creates "
 		       "the agent and the profile inspect";
 	if (!has_files && !has_server && !has_script && !has_other && !profile->local &&
@@ -260,8 +231,6 @@ static void rule_profile_disk(struct rule *rule, const Pxe__Profile *profile, co
 static void rule_profile_end(struct rule *rule, const Pxe__Profile *profile, const char *what)
 {
 	/* Older nodes do not read these fields, and all must reach the same verdict. */
-	if (rule->level != 0 && rule->level < field_by_json(OF(PROFILE), "ends")->level)
-		return;
 	if ((unsigned)profile->ends > PXE__ENDS__ENDS_INVENTORY)
 		rule_refuse(rule_at(rule, "ends", 0),
 			"%s has an unknown value for 'ends': use address, report or inventory",
@@ -279,8 +248,6 @@ static void rule_profile_end(struct rule *rule, const Pxe__Profile *profile, con
 
 static void rule_profile_erases(struct rule *rule, const Pxe__Profile *profile, const char *what)
 {
-	if (rule->level != 0 && rule->level < STATE_LEVEL_ERASES)
-		return;
 	if ((unsigned)profile->erases > ERASES(YES))
 		rule_refuse(rule_at(rule, "erases", 0),
 			"%s has an unknown value for 'erases': use yes, no or unknown", what);
@@ -300,8 +267,7 @@ static void rule_profile_chain(struct rule *rule, const Pxe__Profile *profile, c
 	if (profile->chain >= PXE__CHAIN__CHAIN_DEFAULT &&
 		profile->chain <= PXE__CHAIN__CHAIN_PXELINUX)
 		return;
-	if (profile->chain == PXE__CHAIN__CHAIN_WIMBOOT &&
-		rule_has_level(rule, STATE_LEVEL_TRUST, "chain wimboot"))
+	if (profile->chain == PXE__CHAIN__CHAIN_WIMBOOT)
 		return;
 	rule_refuse(rule_at(rule, "chain", 0),
 		"chain %d of %s is not known: use ipxe, grub, shim, pxelinux or default",
@@ -326,12 +292,9 @@ bool rule_profile(struct rule *rule, const void *object)
 	rule_profile_trust(rule, profile);
 	rule_profile_end(rule, profile, what);
 	rule_profile_erases(rule, profile, what);
-	if (rule->level == 0 || rule->level >= STATE_LEVEL_MENU_DEFAULT)
-		rule_text(
-			rule_at(rule, "title", 0), "title", profile->title, RULE_TITLE_MAX, false);
+	rule_text(rule_at(rule, "title", 0), "title", profile->title, RULE_TITLE_MAX, false);
 	rule_vars(rule_at(rule, "vars", 0), what, profile->vars, profile->n_vars);
-	if (rule->level == 0 || rule->level >= field_by_json(OF(PROFILE), "accepts")->level)
-		rule_vars(rule_at(rule, "accepts", 0), what, profile->accepts, profile->n_accepts);
+	rule_vars(rule_at(rule, "accepts", 0), what, profile->accepts, profile->n_accepts);
 	rule_owner(rule_at(rule, "owner", 0), profile->owner);
 	rule_menu(rule_at(rule, "menu", 0), profile);
 	if (flaw != NULL)

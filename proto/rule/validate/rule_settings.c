@@ -69,8 +69,6 @@ static void rule_https_port(struct rule *rule, const Pxe__Settings *settings)
 {
 	uint32_t port = settings->https_port != 0 ? settings->https_port : DEFAULT_HTTPS_PORT;
 	const char *user = rule_port_user(settings, port);
-	if (rule->level != 0 && rule->level < STATE_LEVEL_TRUST)
-		return;
 	if (user != NULL &&
 		(settings->https_port != 0 || toggle_is_on(settings->https, DEFAULT_HTTPS)))
 		rule_refuse(rule_at(rule, "https_port", 0),
@@ -81,8 +79,6 @@ static void rule_builtin_menu(struct rule *rule, const Pxe__Settings *settings)
 {
 	const char *name = settings->menu_default;
 
-	if (rule->level != 0 && rule->level < STATE_LEVEL_MENU_DEFAULT)
-		return;
 	if (rule_is_builtin_profile(name) && strcmp(name, "local") != 0)
 		rule_refuse(rule_at(rule, "menu_default", 0),
 			"menu-default %s is not an item of the menu: use local or a profile", name);

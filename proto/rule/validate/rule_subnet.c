@@ -64,8 +64,7 @@ static bool rule_gateway(struct rule *rule, const Pxe__Subnet *subnet, ProtobufC
 	ipaddr last = ip_last(first, subnet->prefix_len);
 	if (ip > first && ip < last)
 		return true;
-	if (ip != first && ip != last &&
-		rule_has_level(rule, STATE_LEVEL_OTHER_SERVERS, "a gateway outside its subnet"))
+	if (ip != first && ip != last)
 		return true;
 	return rule_refuse(rule, "gateway %s is not a host address of %s: correct one of them",
 		TEXT_IP(ip), TEXT_CIDR(first, subnet->prefix_len));
@@ -75,8 +74,7 @@ static void rule_gateways(struct rule *rule, const Pxe__Subnet *subnet)
 {
 	if (subnet->gateway_ip.len > 0)
 		rule_gateway(rule_at(rule, "gateway_ip", 0), subnet, subnet->gateway_ip);
-	if (subnet->n_more_gateway_ip == 0 ||
-		!rule_has_level(rule, STATE_LEVEL_OTHER_SERVERS, "more-gateways"))
+	if (subnet->n_more_gateway_ip == 0)
 		return;
 	if (subnet->gateway_ip.len == 0)
 		rule_refuse(rule_at(rule, "more_gateway_ip", 0),
@@ -130,8 +128,6 @@ static void rule_subnet_link(struct rule *rule, const char *what, const Pxe__Sub
 /* T1 < T2 < the lease (RFC 2131 §4.4.5). */
 static void rule_renewal(struct rule *rule, const Pxe__Subnet *subnet)
 {
-	if (!rule_reads_later_fields(rule))
-		return;
 	uint32_t last = subnet->rebind_s != 0 ? subnet->rebind_s : subnet->renew_s;
 	if (subnet->renew_s != 0 && subnet->rebind_s != 0 && subnet->renew_s >= subnet->rebind_s)
 		rule_refuse(rule_at(rule, "renew_s", 0),
@@ -160,8 +156,7 @@ static bool rule_no_own_options(struct rule *rule, const Pxe__Subnet *subnet)
 {
 	for (size_t i = 0; i < subnet->n_options; i++) {
 		const Pxe__Option *option = subnet->options[i];
-		if (!rule_is_own_option(option) ||
-			(rule_option_is6(option) && !rule_knows_ip6(rule)))
+		if (!rule_is_own_option(option))
 			continue;
 		return rule_refuse(rule_at(rule, "options", i),
 			"option %u of subnet %s is set by the server itself, from the subnet's own "
@@ -258,7 +253,7 @@ bool rule_subnet(struct rule *rule, const void *object)
 	rule_no_own_options(rule, subnet);
 	rule_level(rule, &level);
 	rule_owner(rule_at(rule, "owner", 0), subnet->owner);
-	if (rule->flaws == before && rule_knows_ip6(rule))
+	if (rule->flaws == before)
 		rule_subnet_family(rule, what, subnet);
 	return rule->flaws == before;
 }

@@ -83,8 +83,7 @@ static bool rule_option(
 {
 	const Pxe__Option *option = options[index];
 	rule->index = index;
-	bool is6 =
-		rule_option_is6(option) && rule_has_level(rule, STATE_LEVEL_IP6, "a DHCPv6 option");
+	bool is6 = rule_option_is6(option);
 	size_t max = is6 || option->space == PXE__OPTION_SPACE__OPTION_DHCP ? RULE_OPTION_BYTES_MAX
 									    : 250;
 	if (is6 ? !rule_option6_code(rule, what, option) : !rule_option_code(rule, what, option))
@@ -195,8 +194,7 @@ bool rule_domain(struct rule *rule, const char *what, const char *domain)
 		strspn(domain,
 			"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.") ==
 			bytes)
-		return (rule->level != 0 && rule->level < STATE_LEVEL_LABELS) ||
-		       rule_labels(rule, what, domain);
+		return rule_labels(rule, what, domain);
 	return rule_refuse(rule, "the domain of %s is not a domain name", what);
 }
 
@@ -264,8 +262,7 @@ bool rule_is_variable_name(const char *name)
 
 static bool rule_var_value(struct rule *rule, const char *value)
 {
-	bool is_long = (strlen(value) > RULE_VAR_LINE_MAX || strpbrk(value, "\t\r\n") != NULL) &&
-		       rule_has_level(rule, STATE_LEVEL_QUOTING, "a long or multi-line variable");
+	bool is_long = (strlen(value) > RULE_VAR_LINE_MAX || strpbrk(value, "\t\r\n") != NULL);
 	return rule_text(rule, "value of a variable", value,
 		is_long ? RULE_VAR_BYTES_MAX : RULE_VAR_LINE_MAX, is_long);
 }
@@ -307,9 +304,8 @@ static bool rule_loader_file(
 {
 	/* Only noted, so that a node does not propose it: older nodes accept any name here. */
 	if (profile != NULL && nbp_is_client_kind(loader->arch))
-		rule_has_level(rule, STATE_LEVEL_OTHER_SERVERS, "a loader for 'any' or 'ipxe'");
-	if (profile == NULL || loader->path[0] == '\0' || !nbp_is_remote(profile, loader->path) ||
-		!rule_has_level(rule, STATE_LEVEL_OTHER_SERVERS, "a loader on another server"))
+		true;
+	if (profile == NULL || loader->path[0] == '\0' || !nbp_is_remote(profile, loader->path))
 		return rule_path(rule, "loader", loader->path);
 	if (nbp_is_url(loader->path) && strchr(loader->path, ' ') != NULL)
 		return rule_refuse(rule, "the URL of a loader has a space: write %%20");

@@ -5,10 +5,6 @@
 #include "proto/msg/peer.pb-c.h"
 #include "store/fitness/fitness.h"
 
-/* Translates the status of such a node, whose `member` may be NULL. */
-uint64_t fitness_level7_of_node(const Pxe__PeerStatus *status, const Pxe__Member *member);
-/* Translates its report on an additional interface. */
-uint64_t fitness_level7_of_interface(const Pxe__PeerStatus *report);
 /* Sets the fields by which such a node learns whether this one serves. */
 void fitness_level7_fill_status(struct fitness own, Pxe__PeerStatus *status);
 

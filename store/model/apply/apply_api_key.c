@@ -150,8 +150,6 @@ Pxe__Verdict apply_api_key_end(struct apply *a, const Pxe__ApiKeyEnd *end)
 
 void apply_api_key_on_removal(struct apply *a)
 {
-	if (!state_level_is(a->model, STATE_LEVEL_VAULT))
-		return;
 	Pxe__ApiKeys *keys = api_key_copy(a->model);
 	keys->known_outside = true;
 	mutate_put(a, RECORD_API_KEYS, &keys->base);

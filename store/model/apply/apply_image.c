@@ -128,12 +128,12 @@ static Pxe__Verdict image_check_room(struct apply *a, const char *name)
 /* One whose files stand in a blob, which the node that takes a push has read. */
 static bool image_has_list(const struct apply *a, const Pxe__ImageVersion *version)
 {
-	return version->list_files != 0 && state_level_is(a->model, STATE_LEVEL_LISTS);
+	return version->list_files != 0;
 }
 
 static bool image_has_origin(const struct apply *a, const Pxe__ImageVersion *version)
 {
-	return version->origin != NULL && state_level_is(a->model, STATE_LEVEL_ORIGINS);
+	return version->origin != NULL;
 }
 
 static Pxe__Verdict image_check_list(struct apply *a, const Pxe__ImageVersion *version)
@@ -216,8 +216,7 @@ static void image_choose_fallback(
 	const struct model *model, Pxe__Image *image, const Pxe__ImageVersion *next)
 {
 	image->serves_fallback = false;
-	if (!state_level_is(model, STATE_LEVEL_COPIED_IMAGES) || next->n_holders == 0 ||
-		image_has_majority(model, next) ||
+	if (next->n_holders == 0 || image_has_majority(model, next) ||
 		internal_same_bytes(image->fallback_digest, next->digest))
 		message_set_data(&image->fallback_digest, NULL, 0);
 	else if (image->fallback_digest.len == 0)
@@ -384,15 +383,13 @@ static Pxe__Verdict image_stage_checked(struct apply *a, Pxe__ImageVersion *vers
 	Pxe__Verdict verdict = image_check_room(a, version->image);
 	if (verdict != OK)
 		return verdict;
-	if (known != NULL && (!image_same_files(known, version) ||
-				     (state_level_is(a->model, STATE_LEVEL_LISTS) &&
-					     !image_same_list(known, version))))
+	if (known != NULL &&
+		(!image_same_files(known, version) || (!image_same_list(known, version))))
 		return internal_refuse(a, INVALID,
 			"image %s has another file list under this digest: "
 			"compute the digest again",
 			version->image);
-	const Pxe__PushOrder *order =
-		state_level_is(a->model, STATE_LEVEL_ORDERED_PUSHES) ? version->order : NULL;
+	const Pxe__PushOrder *order = version->order;
 	if (image_is_overtaken(image, order, version->digest))
 		return internal_refuse(a, CONFLICT,
 			"another push has changed image %s since this one began", version->image);
@@ -442,8 +439,8 @@ static Pxe__Verdict image_stage_again(struct apply *a, const Pxe__ImageVersion *
 
 Pxe__Verdict apply_image_stage(struct apply *a, const Pxe__ImageStage *stage)
 {
-	if (state_level_is(a->model, STATE_LEVEL_ORDERED_PUSHES) && stage->version != NULL &&
-		stage->version->order != NULL && stage->version->order->is_repeat)
+	if (stage->version != NULL && stage->version->order != NULL &&
+		stage->version->order->is_repeat)
 		return image_stage_again(a, stage->version);
 	Pxe__Verdict verdict = image_check(a, stage->version);
 	if (verdict != OK)

@@ -11,10 +11,7 @@ static void withdraw_keys_and_tokens(struct apply *a)
 	for (size_t i = 0; (stored = internal_at(a->model, RECORD_OPERATOR, i)) != NULL; i++) {
 		Pxe__Operator *key = msg_copy(&stored->base);
 
-		if (state_level_is(a->model, STATE_LEVEL_SUSPENDED_KEYS))
-			key->suspended = true;
-		else
-			msg_key_suspend_by_expiry(key);
+		key->suspended = true;
 		mutate_put(a, RECORD_OPERATOR, &key->base);
 	}
 	while ((token = internal_at(a->model, RECORD_TOKEN, 0)) != NULL)
@@ -23,14 +20,10 @@ static void withdraw_keys_and_tokens(struct apply *a)
 
 void apply_keys_on_loss(struct apply *a)
 {
-	if (state_level_is(a->model, STATE_LEVEL_SUSPENDED_KEYS))
-		withdraw_keys_and_tokens(a);
+	withdraw_keys_and_tokens(a);
 }
 
 void apply_keys_on_loss_offline(struct model *model, const struct model_sink *sink)
 {
 	struct apply a = {.model = model, .sink = sink, .now_ms = model->stamp_ms};
-
-	if (!state_level_is(model, STATE_LEVEL_SUSPENDED_KEYS))
-		withdraw_keys_and_tokens(&a);
 }

@@ -74,8 +74,7 @@ static Pxe__Verdict member_check_token(struct apply *a, const Pxe__MemberJoin *j
 static bool member_has_reserved(const struct model *model, const Pxe__Member *member, ipaddr ip)
 {
 	const Pxe__Host *host = model_host_of_ip(model, ip);
-	return host != NULL && state_level_is(model, STATE_LEVEL_SERVER_HOSTS) &&
-	       msg_member_is_host(member, host);
+	return host != NULL && msg_member_is_host(member, host);
 }
 
 /* The address that clients use must be no other member's, and not reserved for another machine. */
@@ -108,7 +107,7 @@ static Pxe__Verdict member_check_serve_ip(
 
 static Pxe__Verdict member_check_serve_ip6(struct apply *a, const Pxe__Member *member, uint64_t id)
 {
-	if (member->serve_ip6.len == 0 || !state_level_is(a->model, STATE_LEVEL_IP6))
+	if (member->serve_ip6.len == 0)
 		return OK;
 	if (member->serve_ip6.len != IP_BYTES_MAX || member->serve_ip.len != 4)
 		return internal_refuse(a, INVALID,
@@ -256,8 +255,7 @@ static Pxe__Verdict member_update_server(
 static void member_move_server_ip(struct apply *a, const Pxe__Member *old, const Pxe__Member *now)
 {
 	const Pxe__Settings *settings = model_settings(a->model);
-	if (!state_level_is(a->model, STATE_LEVEL_SERVER_IP_FOLLOWS) || now->serve_ip.len != 4 ||
-		old->serve_ip.len != 4 ||
+	if (now->serve_ip.len != 4 || old->serve_ip.len != 4 ||
 		!internal_same_bytes(settings->server_ip, old->serve_ip) ||
 		internal_same_bytes(old->serve_ip, now->serve_ip))
 		return;
@@ -273,17 +271,16 @@ Pxe__Verdict apply_member_update(struct apply *a, const Pxe__MemberUpdate *updat
 	if (old == NULL)
 		return internal_refuse_as(
 			a, NOT_FOUND, CODE_ONLY(object_not_found), "there is no such node");
-	if (update->server != NULL && state_level_is(a->model, STATE_LEVEL_SERVERS))
+	if (update->server != NULL)
 		return member_update_server(a, old, update->server);
-	if (update->interface_address != NULL && state_level_is(a->model, STATE_LEVEL_INTERFACES))
+	if (update->interface_address != NULL)
 		return member_update_interface(a, old, update);
 	Pxe__Member *member = msg_copy(&old->base);
 	message_set_string(&member->peer_address, given->peer_address);
 	message_set_string(&member->api_address, given->api_address);
 	message_set_string(&member->join_address, given->join_address);
 	message_set_data(&member->serve_ip, given->serve_ip.data, given->serve_ip.len);
-	if (state_level_is(a->model, STATE_LEVEL_IP6))
-		message_set_data(&member->serve_ip6, given->serve_ip6.data, given->serve_ip6.len);
+	message_set_data(&member->serve_ip6, given->serve_ip6.data, given->serve_ip6.len);
 	member->http_port = given->http_port;
 	Pxe__Verdict verdict = member_check_addresses(a, member, member->id);
 	ProtobufCBinaryData before = msg_pack(&old->base);
@@ -613,7 +610,7 @@ static Pxe__Verdict member_continue_reverted(struct apply *a)
 Pxe__Verdict apply_recover(struct apply *a, const Pxe__Recover *recover)
 {
 	struct model *model = a->model;
-	if (recover->was_reverted && state_level_is(model, STATE_LEVEL_REVERTED_VOTERS))
+	if (recover->was_reverted)
 		return member_continue_reverted(a);
 	Pxe__Verdict verdict = member_may_recover(a, recover);
 	if (verdict != OK)
@@ -633,7 +630,7 @@ Pxe__Verdict apply_recover(struct apply *a, const Pxe__Recover *recover)
 	settings->next_member_id = internal_after(settings->next_member_id, MEMBER_IDS_SKIPPED);
 	model->serial = internal_after(model->serial, MEMBER_SERIALS_SKIPPED);
 	mutate_put(a, RECORD_SETTINGS, &settings->base);
-	if (state_level_is(model, STATE_LEVEL_RESTORED) && recover->drop_blocks)
+	if (recover->drop_blocks)
 		model->restored_ms = a->now_ms;
 	else if (a->now_ms >= model->unknown_until_ms)
 		model->restored_ms = 0;

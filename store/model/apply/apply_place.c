@@ -57,7 +57,7 @@ static void place_move(struct apply *a, const Pxe__Place *old, uint64_t holder)
 {
 	Pxe__Place draft = place_draft(old);
 	uint64_t moved_ms[PLACE_MOVES_KEPT];
-	if (old->holder != 0 && state_level_is(a->model, STATE_LEVEL_ADDRESS_MOVES))
+	if (old->holder != 0)
 		place_record_move(a, &draft, moved_ms);
 	place_forget(&draft, holder);
 	if (old->holder != 0) {

@@ -220,12 +220,6 @@ static Pxe__Verdict set_check_part(
 			"change %zu affects the same object as change %zu: combine them",
 			part->index + 1, twin->index + 1);
 	*wide += set_is(part, SET_PUT, RECORD_SUBNET) || part->turn == SET_REMOVE_LAST;
-	if (*wide > MODEL_SET_WIDE_MAX && !state_level_is(a->model, STATE_LEVEL_WIDE_SETS) &&
-		!set_is_whole_site(a))
-		return internal_refuse(a, PXE__VERDICT__VERDICT_LIMIT,
-			"more than %d changes of subnets and removals of groups "
-			"and profiles: apply them in several steps",
-			MODEL_SET_WIDE_MAX);
 	return set_admit(a, part);
 }
 

@@ -127,8 +127,7 @@ static struct put_user delete_scope_user(const struct model *model, const char *
 static struct put_user delete_cluster_user(const struct model *model, const char *profile)
 {
 	const Pxe__Settings *settings = model_settings(model);
-	if (settings != NULL && state_level_is(model, STATE_LEVEL_MENU_DEFAULT) &&
-		strcmp(settings->menu_default, profile) == 0)
+	if (settings != NULL && strcmp(settings->menu_default, profile) == 0)
 		return (struct put_user){"the cluster's", KIND(SETTINGS), "menu-default"};
 	if (settings != NULL &&
 		delete_boots(settings->profile, settings->profiles, settings->n_profiles, profile))
@@ -322,7 +321,7 @@ Pxe__Verdict delete_host(struct apply *a, const Pxe__Delete *remove)
 	const Pxe__Host *host = model_host(a->model, remove->name);
 	struct model_lock lock;
 
-	if (remove->unless_locked && state_level_is(a->model, STATE_LEVEL_HOSTS_CHANGES) &&
+	if (remove->unless_locked &&
 		model_find_lock(a->model, host, (ProtobufCBinaryData){0, NULL}, &lock))
 		return check_cause(a, REFUSAL(LOCKED), lock.kind, lock.name,
 			internal_refuse_as(a, CONFLICT, CODE(locked_meanwhile),

@@ -92,7 +92,7 @@ void model_bootstrap(struct model *model, const Pxe__Settings *settings, const P
 	own->next_member_id = 2;
 	model->stamp_ms = stamp_ms;
 	model->revision = 1;
-	model->level = level == STATE_LEVEL_FIRST ? 0 : level;
+	model->level = level;
 	struct apply a = {.model = model, .sink = sink, .now_ms = stamp_ms};
 	mutate_put(&a, RECORD_SETTINGS, &own->base);
 	mutate_put(&a, RECORD_MEMBER, &member->base);
@@ -134,7 +134,7 @@ bool model_command_is_sound(const Pxe__Command *command)
 static bool model_admits(struct apply *a)
 {
 	struct state_level_flaw flaw;
-	if (!state_level_is(a->model, STATE_LEVEL_ADMITS) || model_is_of_nodes(a->command) ||
+	if (model_is_of_nodes(a->command) ||
 		state_level_admits(
 			&state_level_table, model_state_level(a->model), &a->command->base, &flaw))
 		return true;
@@ -143,37 +143,6 @@ static bool model_admits(struct apply *a)
 		"upgrade all nodes first",
 		model_state_level(a->model), flaw.what);
 	return false;
-}
-
-/* Below its level a command is refused, exactly as by the versions that do not know it. */
-static bool model_has_op(const struct model *model, const Pxe__Command *command)
-{
-	switch ((int)command->op_case) {
-	case PXE__COMMAND__OP_CHANGE_SET: return state_level_is(model, STATE_LEVEL_SETS);
-	case PXE__COMMAND__OP_HOST_RENAME: return state_level_is(model, STATE_LEVEL_RENAMES);
-	case PXE__COMMAND__OP_HARDWARE_REPORT: return state_level_is(model, STATE_LEVEL_HARDWARE);
-	case PXE__COMMAND__OP_BOOT_GIVE: return state_level_is(model, STATE_LEVEL_SECRETS);
-	case PXE__COMMAND__OP_SERIALS_KNOWN:
-	case PXE__COMMAND__OP_BOOT_PERMIT: return state_level_is(model, STATE_LEVEL_PERMITS);
-	case PXE__COMMAND__OP_IDENTIFY: return state_level_is(model, STATE_LEVEL_BINDINGS);
-	case PXE__COMMAND__OP_TASK_RECORD: return state_level_is(model, STATE_LEVEL_TASKS);
-	case PXE__COMMAND__OP_TIME_CORRECT: return state_level_is(model, STATE_LEVEL_REAL_TIME);
-	case PXE__COMMAND__OP_AGREE:
-	case PXE__COMMAND__OP_TAKE_OVER: return state_level_is(model, STATE_LEVEL_PAIRS);
-	case PXE__COMMAND__OP_JOURNAL_LOST: return state_level_is(model, STATE_LEVEL_HEALING);
-	case PXE__COMMAND__OP_ROLLOUT_ADD:
-	case PXE__COMMAND__OP_ROLLOUT_CHANGE:
-	case PXE__COMMAND__OP_ROLLOUT_STEP:
-	case PXE__COMMAND__OP_ROLLOUT_SWITCH: return state_level_is(model, STATE_LEVEL_ROLLOUTS);
-	case PXE__COMMAND__OP_LEASES_KNOWN: return state_level_is(model, STATE_LEVEL_KNOWN);
-	case PXE__COMMAND__OP_API_KEY_CHANGE:
-	case PXE__COMMAND__OP_API_KEY_END:
-	case PXE__COMMAND__OP_VAULT_KEY:
-	case PXE__COMMAND__OP_VAULT_SHARE:
-	case PXE__COMMAND__OP_SECRET_PUT:
-	case PXE__COMMAND__OP_SECRET_REMOVE: return state_level_is(model, STATE_LEVEL_VAULT);
-	default: return true;
-	}
 }
 
 static Pxe__Verdict model_apply_op(struct apply *a)
@@ -186,8 +155,7 @@ static Pxe__Verdict model_apply_op(struct apply *a)
 			a, INVALID, "the command is malformed: one of its fields has no number");
 	if (!model_admits(a))
 		return PXE__VERDICT__VERDICT_UNSUPPORTED;
-	Pxe__Command__OpCase op =
-		model_has_op(a->model, command) ? command->op_case : PXE__COMMAND__OP__NOT_SET;
+	Pxe__Command__OpCase op = command->op_case;
 	switch (op) {
 	case PXE__COMMAND__OP_OFFER: return apply_lease_offer(a, command->offer);
 	case PXE__COMMAND__OP_BIND: return apply_lease_bind(a, command->bind);

@@ -89,8 +89,7 @@ static Pxe__Verdict object_put_profile(struct apply *a, const Pxe__Put *put)
 	struct rule rule = check_rule(a);
 	if (!rule_profile(&rule, profile))
 		return INVALID;
-	if (state_level_is(a->model, STATE_LEVEL_ARGS_AS_WRITTEN) &&
-		!rule_profile_args(&rule, profile))
+	if (!rule_profile_args(&rule, profile))
 		return check_field(a, "args", INVALID);
 	Pxe__Verdict verdict = put_admit(a, put, MODEL_PROFILES_MAX, "profile", profile->name);
 	if (verdict != OK)
@@ -98,8 +97,7 @@ static Pxe__Verdict object_put_profile(struct apply *a, const Pxe__Put *put)
 	if (!a->in_set && !object_check_profile(a, profile))
 		return INVALID;
 	mutate_put(a, RECORD_PROFILE, msg_copy(&profile->base));
-	if (state_level_is(a->model, STATE_LEVEL_ERASES))
-		object_tell_boots(a, profile->name);
+	object_tell_boots(a, profile->name);
 	return OK;
 }
 
@@ -182,9 +180,6 @@ Pxe__Verdict apply_put(struct apply *a, const Pxe__Put *put)
 static Pxe__Verdict object_not_found(struct apply *a, const char *what, const char *name)
 {
 	/* The frozen wording takes the argument of the remedy too. */
-	if (!rule_is_name(name) && internal_stores_detail(a))
-		return internal_refuse_as(a, NOT_FOUND, CODE_ONLY(object_not_found),
-			"the %s name is not valid: see pxectl %s list", what, what);
 	if (!rule_is_name(name))
 		return internal_refuse_as(a, NOT_FOUND, CODE(object_not_found, what),
 			"the %s name is not valid", what);

@@ -32,7 +32,7 @@ static Pxe__Verdict put_check_own_ip(struct apply *a, const char *what, ipaddr i
 			host->name, host->name);
 	const Pxe__Block *block = model_block_of(a->model, ip);
 	const Pxe__Member *owner = block != NULL ? model_member(a->model, block->owner) : NULL;
-	if (owner != NULL && !owner->forced && state_level_is(a->model, STATE_LEVEL_NAMED_OWNERS))
+	if (owner != NULL && !owner->forced)
 		return internal_refuse_as(a, CONFLICT, CODE(address_in_fallback_pool),
 			"%s %s is in the fallback pool of a node: exclude it from its pool, "
 			"then retry. Node %s must be running to return it",
@@ -117,8 +117,6 @@ static bool put_check_menu_default(struct apply *a, const char *name, const char
 {
 	const Pxe__Profile *profile = model_profile(a->model, name);
 
-	if (!state_level_is(a->model, STATE_LEVEL_MENU_DEFAULT))
-		return true;
 	if (!check_boot_refs(a, "menu-default", name, NULL, 0))
 		return false;
 	/* A default that became an installation later does not block other changes. */
@@ -180,8 +178,7 @@ Pxe__Verdict put_operator(struct apply *a, const Pxe__Put *put)
 	const Pxe__Operator *operator_ = put->operator_key;
 	if (!check_name(a, "key name", operator_->name))
 		return INVALID;
-	if (put_old(a, put) != NULL && put->precondition == PXE__PRECONDITION__PUT_CREATE &&
-		state_level_is(a->model, STATE_LEVEL_ROLES))
+	if (put_old(a, put) != NULL && put->precondition == PXE__PRECONDITION__PUT_CREATE)
 		return internal_refuse_as(a, PXE__VERDICT__VERDICT_EXISTS, CODE_ONLY(object_exists),
 			"key %s exists: revoke it first, or choose another name", operator_->name);
 	Pxe__Verdict verdict = put_admit(a, put, MODEL_OPERATORS_MAX, "key", operator_->name);
@@ -193,7 +190,7 @@ Pxe__Verdict put_operator(struct apply *a, const Pxe__Put *put)
 	if (same != NULL && strcmp(same->name, operator_->name) != 0)
 		return internal_refuse_as(a, CONFLICT, CODE(key_in_use),
 			"this key is known as %s already: pxectl key list", same->name);
-	if (state_level_is(a->model, STATE_LEVEL_ROLES) && operator_->expires_ms != 0 &&
+	if (operator_->expires_ms != 0 &&
 		operator_->expires_ms <= real_time_of(&a->model->real_time, a->now_ms))
 		return internal_refuse(a, INVALID,
 			"the expiry time of key %s is in the past: choose a later one",

@@ -235,13 +235,6 @@ Pxe__Verdict put_subnet(struct apply *a, const Pxe__Put *put)
 	if (verdict != OK)
 		return verdict;
 	const Pxe__Host *host = model_host_of_ip(a->model, msg_ip_get(subnet->gateway_ip));
-	if (subnet->gateway_ip.len != 0 && host != NULL &&
-		!state_level_is(a->model, STATE_LEVEL_GATEWAYS))
-		return check_field(a, "gateway_ip",
-			check_cause(a, REFUSAL(CLASH), KIND(HOST), host->name,
-				internal_refuse_as(a, CONFLICT, CODE(address_reserved, host->name),
-					"the gateway of subnet %s is reserved for host %s",
-					subnet->name, host->name)));
 	if (strcmp(old != NULL ? old->shared_network : "", subnet->shared_network) != 0)
 		host_machines_on_link_change(a);
 	mutate_put(a, RECORD_SUBNET, msg_copy(&subnet->base));

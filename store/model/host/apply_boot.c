@@ -30,8 +30,7 @@
 
 bool once_installs(const struct model *model, const Pxe__Profile *profile)
 {
-	return profile_job_of(profile)->installs &&
-	       state_level_is(model, STATE_LEVEL_INSTALLATIONS);
+	return profile_job_of(profile)->installs;
 }
 
 /* How often to try when nobody said: the disk, a program of its own and a kernel without an initrd,
@@ -65,8 +64,7 @@ Pxe__Verdict once_check_host(struct apply *a, const char *name)
 /* The profile itself or one in its menu, if that cannot be booted once; else NULL. */
 static const Pxe__Profile *boot_find_unseen(const struct model *model, const Pxe__Profile *profile)
 {
-	if (!nbp_allows_once(profile) &&
-		!(state_level_is(model, STATE_LEVEL_TREES) && nbp_allows_once_by_script(profile)))
+	if (!nbp_allows_once(profile) && !(nbp_allows_once_by_script(profile)))
 		return profile;
 	for (size_t i = 0; profile->menu != NULL && i < profile->menu->n_items; i++) {
 		const Pxe__Profile *item = model_profile(model, profile->menu->items[i]->profile);
@@ -81,7 +79,7 @@ static Pxe__Verdict boot_check_profile(struct apply *a, const char *name)
 	if (!check_profile_ref(a, "profile to boot once", name))
 		return INVALID;
 	const Pxe__Profile *profile = model_profile(a->model, name);
-	if (profile == NULL || !state_level_is(a->model, STATE_LEVEL_OTHER_SERVERS))
+	if (profile == NULL)
 		return OK;
 	const Pxe__Profile *unseen = boot_find_unseen(a->model, profile);
 	if (unseen == NULL)
@@ -140,7 +138,7 @@ static Pxe__Verdict boot_check_uuid(struct apply *a, const Pxe__Host *host)
 static Pxe__Verdict boot_check_erasure(
 	struct apply *a, const Pxe__Host *host, const Pxe__Profile *profile)
 {
-	if (!once_has_permits(a) || !model_may_erase(a->model, host, profile))
+	if (!model_may_erase(a->model, host, profile))
 		return OK;
 	if (once_check_lock(a, host, (ProtobufCBinaryData){0, NULL}, profile->name) != OK)
 		return CONFLICT;
@@ -160,9 +158,7 @@ static uint64_t boot_lapses_ms(const struct model *model, uint64_t armed_ms)
 {
 	const uint64_t limit_s = model_settings(model)->arming_limit_s;
 
-	return limit_s != 0 && state_level_is(model, STATE_LEVEL_ARMING_LIMIT)
-		       ? internal_after(armed_ms, 1000 * limit_s)
-		       : 0;
+	return limit_s != 0 ? internal_after(armed_ms, 1000 * limit_s) : 0;
 }
 
 void once_follow_arming_limit(struct apply *a)
@@ -230,8 +226,7 @@ static void boot_set_target(const struct model *model, const Pxe__Host *host,
 		has_waited ? rollout->started_ms : UINT64_MAX);
 	if (has_waited)
 		boot_inherit_uuid(entry->boot, draft->target);
-	if (state_level_is(model, STATE_LEVEL_LAST_DISKS))
-		draft->target->rule = boot_disk_rule_hash(model, host, profile);
+	draft->target->rule = boot_disk_rule_hash(model, host, profile);
 	if (draft->planned_disk == NULL &&
 		(draft->target->n_disks > 0 || last_disk_of_host(model, host) != NULL)) {
 		boot_disk_predict(model, host, profile, &disk);
@@ -262,10 +257,8 @@ Pxe__Verdict once_arm(struct apply *a, const Pxe__BootOnce *once, const struct o
 	draft.serial = once->serial != 0 ? once->serial : old != NULL ? old->serial : 0;
 	draft.tries_max = boot_tries(a->model, once, profile);
 	draft.armed_ms = a->now_ms;
-	if (once_has_permits(a)) {
-		draft.mac = host->mac;
-		draft.n_mac = host->n_mac;
-	}
+	draft.mac = host->mac;
+	draft.n_mac = host->n_mac;
 	struct once_event event = model_once_event(a->model, old, ONCE_ON_ARM);
 	event.other = &draft;
 	event.is_plain = origin->is_plain;
@@ -275,7 +268,7 @@ Pxe__Verdict once_arm(struct apply *a, const Pxe__BootOnce *once, const struct o
 	if (event.load.erases == ERASES(YES))
 		draft.lapses_ms = boot_lapses_ms(a->model, a->now_ms);
 	rollout_on_arming(a, once->host, origin->rollout, event.load.erases);
-	if (event.load.erases != ERASES(NO) && state_level_is(a->model, STATE_LEVEL_TARGETS))
+	if (event.load.erases != ERASES(NO))
 		boot_set_target(a->model, host, profile, &draft);
 	verdict = once_apply(a, old, &event);
 	pxe__once_target__free_unpacked(draft.target, NULL);
@@ -333,13 +326,11 @@ Pxe__Verdict apply_boot_cancel(struct apply *a, const Pxe__BootCancel *cancel)
 	if (!check_name(a, "host", cancel->host))
 		return INVALID;
 	bool is_held = model_rollout_holding(a->model, cancel->host) != NULL;
-	if (is_held || state_level_is(a->model, STATE_LEVEL_TAKEN_OUT))
-		rollout_withdraw(
-			a, cancel->host, ROLLOUT_CAUSE(CANCELLED), "was cancelled before its turn");
+	rollout_withdraw(
+		a, cancel->host, ROLLOUT_CAUSE(CANCELLED), "was cancelled before its turn");
 	if (once_stop(a, model_once(a->model, cancel->host), ONCE_STOP(CANCEL), NULL) || is_held)
 		return OK;
-	if (state_level_is(a->model, STATE_LEVEL_UNKNOWN_CANCEL) &&
-		model_host(a->model, cancel->host) == NULL)
+	if (model_host(a->model, cancel->host) == NULL)
 		return internal_refuse_as(a, NOT_FOUND,
 			ABOUT("host", cancel->host, CODE(not_armed)),
 			"there is no host %s: see pxectl host list", cancel->host);
@@ -369,7 +360,6 @@ static Pxe__Verdict boot_end_named(struct apply *a, const Pxe__BootEnd *end)
 		return INVALID;
 	if (end->kind == PXE__BOOT_END_KIND__BOOT_END_NONE ||
 		(size_t)end->kind >= ARRAY_COUNT(kinds) ||
-		!state_level_is(a->model, kinds[end->kind].level) ||
 		(kinds[end->kind].event == ONCE_ON_FIRST_BOOT && end->first_boot == NULL))
 		return internal_refuse(
 			a, INVALID, "the result of a boot must be success or failure");
@@ -391,7 +381,7 @@ static void boot_note_halt(struct apply *a, const Pxe__Host *host, const Pxe__Bo
 	const Pxe__Once *once = model_once(a->model, host->name);
 	const uint64_t halted_ms = internal_min(end->arrived_ms, a->now_ms);
 
-	if (!state_level_is(a->model, STATE_LEVEL_DISK_BOOTS) || once_is_open(once))
+	if (once_is_open(once))
 		return;
 	if (end->kind == PXE__BOOT_END_KIND__BOOT_END_RESTART)
 		once_note_halt(a, host, halted_ms, model_usual_is_disk(a->model, host, end->mac));
@@ -405,7 +395,7 @@ static void boot_note_halt(struct apply *a, const Pxe__Host *host, const Pxe__Bo
 /* The node that received the report may not know which host the machine is. */
 Pxe__Verdict apply_boot_end(struct apply *a, const Pxe__BootEnd *end)
 {
-	if (end->mac.len == 0 || !once_has_permits(a))
+	if (end->mac.len == 0)
 		return boot_end_named(a, end);
 	const Pxe__Host *host = model_once_host(a->model, end->mac, end->host);
 	if (host != NULL)

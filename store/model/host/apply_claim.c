@@ -46,7 +46,7 @@ static Pxe__Verdict boot_check_claimant(
 /* The claiming node may not have the machine's binding yet. It then repeats its choice. */
 static bool boot_is_bound_as_claimed(const struct apply *a, const Pxe__BootClaim *claim)
 {
-	if (!state_level_is(a->model, STATE_LEVEL_BINDINGS) || claim->mac.len == 0 ||
+	if (claim->mac.len == 0 ||
 		model_host_of_mac(a->model, claim->mac.data, claim->mac.len) != NULL)
 		return true;
 	const Pxe__Machine *machine = model_machine_seen(a->model, claim->mac.data, claim->mac.len);
@@ -74,7 +74,7 @@ static Pxe__Verdict boot_check_bar(struct apply *a, const Pxe__Host *host, const
 static bool boot_has_own_host(const struct apply *a, const Pxe__Host *host, ProtobufCBinaryData mac)
 {
 	const Pxe__Host *own = model_host_of_mac(a->model, mac.data, mac.len);
-	return own != NULL && own != host && state_level_is(a->model, STATE_LEVEL_BINDINGS);
+	return own != NULL && own != host;
 }
 
 /* The claiming node may have mistaken the machine for this host. A claim from just before the level
@@ -83,7 +83,7 @@ static Pxe__Verdict boot_check_machine(struct apply *a, const Pxe__Once *once,
 	const Pxe__BootClaim *claim, const Pxe__Profile *profile)
 {
 	const Pxe__Host *host = model_host(a->model, once->host);
-	if (!once_has_permits(a) || !model_may_erase(a->model, host, profile))
+	if (!model_may_erase(a->model, host, profile))
 		return OK;
 	if (claim->mac.len > 0 && (!model_once_admits_mac(once, host, claim->mac) ||
 					  boot_has_own_host(a, host, claim->mac)))
@@ -135,7 +135,7 @@ static bool boot_claim_is_late(
 {
 	uint64_t newest_ms = once->claimed_ms;
 
-	if (!once_has_permits(a) || claim->requested_ms == 0 || !once_is_under_way(once) ||
+	if (claim->requested_ms == 0 || !once_is_under_way(once) ||
 		once_is_of_boot(once, claim->boot, a->now_ms))
 		return false;
 	if (once->n_erasures > 0)
@@ -150,7 +150,7 @@ static bool boot_erases_as_requested(const struct model *model, const Pxe__Host 
 {
 	struct erases_context context = model_erases_context(model);
 	struct model_levels levels;
-	if (profile == NULL || !state_level_is(model, STATE_LEVEL_LINKS))
+	if (profile == NULL)
 		return false;
 	(void)model_resolve_request(model, host, claim->mac, claim->ip, &levels);
 	model_erases_set_machine(&context, &levels);
@@ -194,13 +194,12 @@ static Pxe__Verdict boot_claim(struct apply *a, const Pxe__Once *once, const Pxe
 	char reason[ONCE_REASON_BYTES];
 	if (is_start && event.load.erases == ERASES(YES) &&
 		event.load.asks_permit != PXE__TOGGLE__TOGGLE_YES &&
-		state_level_is(a->model, STATE_LEVEL_TARGETS) &&
 		!target_admits_card(a->model, once, claim->mac, reason))
 		return once_refuse_machine(a, once, claim->mac, reason);
 	event.node = a->command->origin;
 	/* A host without MAC addresses may match several machines. */
-	event.pins_mac = once_has_permits(a) && once->n_mac == 0 && host->n_mac == 0 &&
-			 claim->mac.len > 0 && claim->mac.len <= 16;
+	event.pins_mac =
+		once->n_mac == 0 && host->n_mac == 0 && claim->mac.len > 0 && claim->mac.len <= 16;
 	verdict = once_apply(a, once, &event);
 	if (verdict == OK && is_start) {
 		boot_forget_detached(a, claim->mac);
@@ -212,9 +211,9 @@ static Pxe__Verdict boot_claim(struct apply *a, const Pxe__Once *once, const Pxe
 Pxe__Verdict apply_boot_claim(struct apply *a, const Pxe__BootClaim *claim)
 {
 	struct rule rule = check_rule(a);
-	if (claim->identify != NULL && state_level_is(a->model, STATE_LEVEL_BINDINGS))
+	if (claim->identify != NULL)
 		(void)apply_seen_identify(a, claim->identify);
-	if (claim->usual_profile[0] != '\0' && once_has_permits(a))
+	if (claim->usual_profile[0] != '\0')
 		return boot_claim_usual(a, claim);
 	if (!check_name(a, "host", claim->host) ||
 		(claim->image[0] != '\0' &&
@@ -228,7 +227,7 @@ Pxe__Verdict apply_boot_claim(struct apply *a, const Pxe__BootClaim *claim)
 		return internal_refuse_as(a, CONFLICT, ABOUT("host", claim->host, CODE(not_armed)),
 			"host %s has no armed one-time boot", claim->host);
 	/* The machine may have given up on this claim long ago, and run another system by now. */
-	if (once_has_permits(a) && claim->armed_ms != 0 && claim->armed_ms != once->armed_ms)
+	if (claim->armed_ms != 0 && claim->armed_ms != once->armed_ms)
 		return internal_refuse(
 			a, CONFLICT, "host %s was armed again after this request", claim->host);
 	return boot_claim(a, once, claim);

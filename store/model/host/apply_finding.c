@@ -40,8 +40,6 @@ static void store_finding(struct apply *a, const Pxe__Once *once, Pxe__OnceFindi
 	char why[ONCE_FINDING_WHY_BYTES];
 	Pxe__Once next = *once;
 
-	if (!state_level_is(a->model, STATE_LEVEL_FINDINGS))
-		return;
 	finding.why = event_text_clean(finding.why, why, sizeof why);
 	/* The clock of one node must not keep later findings out. */
 	finding.seen_ms = internal_min(finding.seen_ms, a->now_ms);

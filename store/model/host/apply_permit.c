@@ -78,8 +78,8 @@ static void remember_disk(struct apply *a, const Pxe__Host *host, const Pxe__Onc
 	Pxe__LastDisk last = PXE__LAST_DISK__INIT;
 	struct boot_disk choice;
 
-	if (!state_level_is(a->model, STATE_LEVEL_LAST_DISKS) || host == NULL || card == NULL ||
-		permit->n_present == 0 || !disk_is_identified(permit->disk) ||
+	if (host == NULL || card == NULL || permit->n_present == 0 ||
+		!disk_is_identified(permit->disk) ||
 		!boot_disk_of_request(a->model, host, profile, permit, NULL, &choice) ||
 		choice.rule == NULL || !follows_rule(once, &choice, permit->disk))
 		return;
@@ -104,8 +104,7 @@ static void permit_usual(struct apply *a, const Pxe__BootPermit *permit, const P
 	Pxe__BootClaim claim = PXE__BOOT_CLAIM__INIT;
 
 	audit(a, permit, host, profile, permit->disk);
-	if (!state_level_is(a->model, STATE_LEVEL_FACTS) || host == NULL || card == NULL ||
-		strcmp(card->profile, profile) != 0 ||
+	if (host == NULL || card == NULL || strcmp(card->profile, profile) != 0 ||
 		model_usual_writer(a->model, host, a->now_ms) != NULL)
 		return;
 	claim.mac = permit->mac;
@@ -148,8 +147,7 @@ static Pxe__Verdict decide(struct apply *a, const Pxe__Host *host, const Pxe__Bo
 	char reason[MODEL_BAR_BYTES];
 
 	model_permit_judge(a->model, permit, a->now_ms, &outcome);
-	if (outcome.row != NULL && (outcome.verdict == OK || outcome.next != NULL) &&
-		state_level_is(a->model, STATE_LEVEL_TARGETS)) {
+	if (outcome.row != NULL && (outcome.verdict == OK || outcome.next != NULL)) {
 		target_check_permit(a->model, once, permit, &outcome);
 		if (outcome.code != NULL &&
 			strcmp(outcome.code, CODE_NAME(permit_other_machine)) == 0)
@@ -161,8 +159,7 @@ static Pxe__Verdict decide(struct apply *a, const Pxe__Host *host, const Pxe__Bo
 		remember_disk(a, host, once, model_once_profile(a->model, once), permit);
 	if (once != NULL && next != NULL && next->n_erasures > once->n_erasures)
 		audit(a, permit, host, next->profile, next->erasures[next->n_erasures - 1]->disk);
-	else if (outcome.verdict == OK && outcome.row == NULL &&
-		 state_level_is(a->model, STATE_LEVEL_RESOLVED)) {
+	else if (outcome.verdict == OK && outcome.row == NULL) {
 		permit_usual(a, permit, host);
 		remember_disk(a, host, NULL,
 			rule_is_name(permit->profile) ? model_profile(a->model, permit->profile)
@@ -171,7 +168,7 @@ static Pxe__Verdict decide(struct apply *a, const Pxe__Host *host, const Pxe__Bo
 	} else if (outcome.verdict != OK && next == NULL &&
 		   model_permit_meets_lock(a->model, permit, reason))
 		once_machine_stop_refused(a, once, reason);
-	if (host != NULL && state_level_is(a->model, STATE_LEVEL_FACTS))
+	if (host != NULL)
 		note_usual_verdict(a, host, outcome.verdict == OK);
 	return once_store(a, &outcome, NULL);
 }
@@ -210,7 +207,7 @@ Pxe__Verdict apply_boot_permit(struct apply *a, const Pxe__BootPermit *permit)
 	const Pxe__Host *host = model_once_host(a->model, permit->mac, permit->host);
 	const Pxe__Verdict verdict = decide(a, host, permit);
 
-	if (verdict != OK && host != NULL && state_level_is(a->model, STATE_LEVEL_FINAL_REFUSALS))
+	if (verdict != OK && host != NULL)
 		fail_refused_try(a, model_once(a->model, host->name), permit);
 	return verdict;
 }

@@ -53,7 +53,7 @@ static void note_power_off(struct apply *a, const char *name, uint64_t asked_ms)
 {
 	const Pxe__Host *host = model_host(a->model, name);
 
-	if (host != NULL && state_level_is(a->model, STATE_LEVEL_FACTS))
+	if (host != NULL)
 		once_note_halt(a, host, asked_ms, true);
 }
 
@@ -80,10 +80,8 @@ static Pxe__Verdict apply_result(struct apply *a, const Pxe__HostPower *power)
 	result->at_ms = power->result->at_ms;
 	result->text = result_text(power->result->text);
 	result->note = result_text(power->result->note);
-	if (state_level_is(a->model, STATE_LEVEL_POWER_CODES)) {
-		result->code = result_text(power->result->code);
-		result->fact = result_text(power->result->fact);
-	}
+	result->code = result_text(power->result->code);
+	result->fact = result_text(power->result->fact);
 	if (power->action == PXE__POWER_ACTION__POWER_OFF &&
 		result->status == PXE__ADMIN_STATUS__ADMIN_OK &&
 		result->state == PXE__POWER_STATE__POWER_STATE_OFF)
@@ -107,7 +105,7 @@ Pxe__Verdict once_check_reset(struct apply *a, const char *host)
 
 Pxe__Verdict apply_host_power(struct apply *a, const Pxe__HostPower *power)
 {
-	if (power->result != NULL && state_level_is(a->model, STATE_LEVEL_POWER_RESULTS))
+	if (power->result != NULL)
 		return apply_result(a, power);
 	if (!check_name(a, "host", power->host))
 		return INVALID;

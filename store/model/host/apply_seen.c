@@ -30,22 +30,6 @@ static bool seen_is_plain(const char *text)
 
 /* ---- room ---- */
 
-/* Below STATE_LEVEL_ROOM_FOR_HOSTS, declared machines count against the limit too. If all are
- * declared, only another declared one finds room. */
-static bool seen_make_shared_room(struct apply *a, const Pxe__Machine *newcomer)
-{
-	if (a->model->shelf[RECORD_MACHINE].count < MODEL_MACHINES_MAX)
-		return true;
-	const Pxe__Machine *oldest = machine_map_oldest(a->model);
-	if (oldest == NULL && internal_machine_is_declared(a->model, newcomer))
-		oldest = machine_map_oldest_declared(a->model);
-	/* A requested inventory may decide what a host boots. */
-	if (oldest == NULL || hardware_trusted(oldest, true) != NULL)
-		return false;
-	mutate_remove_same(a, RECORD_MACHINE, &oldest->base);
-	return true;
-}
-
 /* Any number of machines can claim the UUID of a host, so the total is bounded too. */
 static bool seen_is_full(const struct model *model)
 {
@@ -61,8 +45,6 @@ static bool seen_is_full(const struct model *model)
  * the limit, so a newcomer displaces up to two. */
 static bool seen_make_room(struct apply *a, const Pxe__Machine *newcomer)
 {
-	if (!state_level_is(a->model, STATE_LEVEL_ROOM_FOR_HOSTS))
-		return seen_make_shared_room(a, newcomer);
 	if (model_host_of_mac(a->model, newcomer->mac.data, newcomer->mac.len) != NULL)
 		return true;
 	bool is_unknown = !internal_machine_is_declared(a->model, newcomer);
@@ -90,18 +72,16 @@ static void seen_merge_text(char **field, const char *text, bool is_good)
 static void seen_merge_identity(
 	const struct apply *a, Pxe__Machine *machine, const Pxe__Machine *news)
 {
-	bool has_bindings = state_level_is(a->model, STATE_LEVEL_BINDINGS);
-
-	if (news->uuid.len == 16 && (!has_bindings || machine->uuid.len == 0)) {
+	if (news->uuid.len == 16 && (machine->uuid.len == 0)) {
 		message_set_data(&machine->uuid, news->uuid.data, 16);
-		machine->uuid_ms = has_bindings ? a->now_ms : 0;
+		machine->uuid_ms = a->now_ms;
 	}
 	if (news->has_arch && news->arch <= UINT16_MAX) {
 		machine->has_arch = true;
 		machine->arch = news->arch;
 	}
 	/* The class of a system does not replace that of the firmware. */
-	if (news->has_arch || !machine->has_arch || !state_level_is(a->model, STATE_LEVEL_RESOLVED))
+	if (news->has_arch || !machine->has_arch)
 		seen_merge_text(&machine->vendor_class, news->vendor_class,
 			seen_is_plain(news->vendor_class));
 	seen_merge_text(&machine->hostname, news->hostname, rule_is_name(news->hostname));
@@ -128,17 +108,15 @@ static void seen_merge(struct apply *a, Pxe__Machine *machine, const Pxe__Machin
 		message_set_data(&machine->ip, news->ip.data, 4);
 	if (ip_is6(internal_ip(a->model, news->ip6)))
 		message_set_data(&machine->ip6, news->ip6.data, news->ip6.len);
-	if (state_level_is(a->model, STATE_LEVEL_LINKS) && news->link_ip.len == 4)
+	if (news->link_ip.len == 4)
 		message_set_data(&machine->link_ip, news->link_ip.data, 4);
-	if (state_level_is(a->model, STATE_LEVEL_LINKS) && ip_is6(msg_ip_get(news->link_ip6)))
+	if (ip_is6(msg_ip_get(news->link_ip6)))
 		message_set_data(&machine->link_ip6, news->link_ip6.data, news->link_ip6.len);
-	for (size_t i = 0; state_level_is(a->model, STATE_LEVEL_LINKS) && i < news->n_traits; i++)
+	for (size_t i = 0; i < news->n_traits; i++)
 		seen_merge_traits(machine, news->traits[i]);
 	/* Each IPv4 address comes with the host that DHCP has recognised, or with none. */
-	if (state_level_is(a->model, STATE_LEVEL_ROOM_FOR_HOSTS) &&
-		(news->ip.len == 4 || news->host[0] != '\0') &&
-		!(state_level_is(a->model, STATE_LEVEL_BINDINGS) &&
-			model_names_locked_host(a->model, machine)))
+	if ((news->ip.len == 4 || news->host[0] != '\0') &&
+		!(model_names_locked_host(a->model, machine)))
 		message_set_string(&machine->host, rule_is_name(news->host) ? news->host : "");
 	seen_merge_text(&machine->subnet, news->subnet, rule_is_name(news->subnet));
 	machine->last_ms = internal_max(machine->last_ms, last_ms != 0 ? last_ms : a->now_ms);
@@ -181,12 +159,10 @@ Pxe__Verdict apply_seen(struct apply *a, const Pxe__Seen *seen)
 	}
 	for (size_t i = 0; i < seen->n_machines; i++)
 		seen_keep(a, seen->machines[i]);
-	if (state_level_is(a->model, STATE_LEVEL_READ))
-		for (size_t i = 0; i < seen->n_read; i++)
-			internal_image_was_read(a, seen->read[i]);
-	if (state_level_is(a->model, STATE_LEVEL_QUEUES))
-		for (size_t i = 0; i < seen->n_waiting && i < WAITING_HOSTS_MAX; i++)
-			apply_waiting(a, seen->waiting[i]);
+	for (size_t i = 0; i < seen->n_read; i++)
+		internal_image_was_read(a, seen->read[i]);
+	for (size_t i = 0; i < seen->n_waiting && i < WAITING_HOSTS_MAX; i++)
+		apply_waiting(a, seen->waiting[i]);
 	for (size_t i = 0; i < seen->n_boots && i < ONCE_FINDINGS_MAX; i++)
 		apply_finding(a, seen->boots[i]);
 	return OK;
@@ -234,8 +210,7 @@ Pxe__Verdict apply_seen_identify(struct apply *a, const Pxe__Identify *sent)
 
 void apply_seen_usual_claim(struct apply *a, const Pxe__Host *host, const Pxe__BootClaim *claim)
 {
-	if (!state_level_is(a->model, STATE_LEVEL_RESOLVED) || claim->mac.len == 0 ||
-		claim->mac.len > 16)
+	if (claim->mac.len == 0 || claim->mac.len > 16)
 		return;
 	const Pxe__Machine *old = model_machine_seen(a->model, claim->mac.data, claim->mac.len);
 	Pxe__Machine draft = old != NULL ? *old : (Pxe__Machine)PXE__MACHINE__INIT;
@@ -255,7 +230,7 @@ bool apply_seen_usual_result(struct apply *a, const Pxe__Host *host, const Pxe__
 {
 	bool has_ended = false;
 
-	if (!state_level_is(a->model, STATE_LEVEL_FACTS) || end->once_ms != 0 || end->is_waiting ||
+	if (end->once_ms != 0 || end->is_waiting ||
 		(end->kind != PXE__BOOT_END_KIND__BOOT_END_OK &&
 			end->kind != PXE__BOOT_END_KIND__BOOT_END_FAILED))
 		return false;

@@ -20,8 +20,6 @@ static void forget_all(struct apply *a)
 
 void apply_serial_on_loss(struct apply *a)
 {
-	if (!state_level_is(a->model, STATE_LEVEL_PERMITS))
-		return;
 	forget_all(a);
 	a->model->serials_lost_ms = internal_max(a->now_ms, a->model->serials_lost_ms + 1);
 }
@@ -44,8 +42,7 @@ void apply_serial_on_stated(struct apply *a, const char *host)
 
 	known.host = (char *)(uintptr_t)host; /* only read */
 	known.has_serial = true;
-	if (state_level_is(a->model, STATE_LEVEL_PERMITS))
-		note_host(a, &known);
+	note_host(a, &known);
 }
 
 void apply_serial_move_host(struct apply *a, const char *host, const char *name)

@@ -79,8 +79,7 @@ void host_machines_on_change(struct apply *a, const Pxe__Host *old, const Pxe__H
 	struct changes changes = {.model = a->model, .host = old};
 	char lock[MODEL_LOCK_BYTES];
 
-	if (!state_level_is(a->model, STATE_LEVEL_BINDINGS) ||
-		keeps_identifiers(a->model, old, next) ||
+	if (keeps_identifiers(a->model, old, next) ||
 		!model_is_locked(a->model, old, (ProtobufCBinaryData){0, NULL}, lock))
 		return;
 	model_each_machine_near(a->model, old, name_host, &changes);
@@ -103,8 +102,6 @@ void host_machines_on_link_change(struct apply *a)
 	struct changes changes = {.model = a->model};
 	const Pxe__Machine *machine;
 
-	if (!state_level_is(a->model, STATE_LEVEL_BINDINGS))
-		return;
 	for (size_t i = 0; (machine = internal_at(a->model, RECORD_MACHINE, i)) != NULL; i++)
 		name_locked_port(&changes, machine, "");
 	store(a, &changes);
@@ -115,8 +112,6 @@ void host_machines_on_circuits(struct apply *a, const Pxe__Host *next)
 	struct changes changes = {.model = a->model};
 	const Pxe__Machine *machine;
 
-	if (!state_level_is(a->model, STATE_LEVEL_BINDINGS))
-		return;
 	for (size_t i = 0; i < next->n_circuit_id; i++) {
 		size_t cursor = 0;
 
@@ -151,8 +146,6 @@ void host_machines_on_declare(struct apply *a, const Pxe__Host *next)
 {
 	struct changes changes = {.model = a->model, .host = next};
 
-	if (!state_level_is(a->model, STATE_LEVEL_RESOLVED))
-		return;
 	for (size_t i = 0; i < next->n_mac; i++)
 		forget_former_host(&changes,
 			model_machine_seen(a->model, next->mac[i].data, next->mac[i].len));
@@ -166,8 +159,7 @@ void host_machines_on_rename(struct apply *a, const Pxe__Host *old, const char *
 	const Pxe__Machine *machine;
 	char lock[MODEL_LOCK_BYTES];
 
-	if (!state_level_is(a->model, STATE_LEVEL_BINDINGS) ||
-		!model_is_locked(a->model, old, (ProtobufCBinaryData){0, NULL}, lock))
+	if (!model_is_locked(a->model, old, (ProtobufCBinaryData){0, NULL}, lock))
 		return;
 	for (size_t i = 0; (machine = internal_at(a->model, RECORD_MACHINE, i)) != NULL; i++)
 		if (strcmp(machine->host, old->name) == 0)

@@ -33,8 +33,6 @@ static void put_stopped(struct apply *a, const Pxe__Once *once, const char *text
 ProtobufCBinaryData once_machine_id(const struct model *model, const Pxe__Host *host, size_t index,
 	uint8_t room[MSG_CIRCUIT_KEY_MAX])
 {
-	if (!state_level_is(model, STATE_LEVEL_BINDINGS))
-		return msg_host_id(host, index);
 	return msg_circuit_host_id(host, index, model_subnet_of(model, msg_ip_get(host->ip)), room);
 }
 
@@ -68,8 +66,7 @@ void once_machine_note_claim(struct apply *a, const char *host)
 {
 	const Pxe__Once *once = model_once(a->model, host);
 
-	if (once_has_permits(a) && once != NULL && once->n_mac == 1 &&
-		model_host(a->model, host)->n_mac == 0 &&
+	if (once != NULL && once->n_mac == 1 && model_host(a->model, host)->n_mac == 0 &&
 		once_has_installer(once, model_once_event(a->model, once, ONCE_ON_NOTE).erases))
 		detach(a, once, once->mac[0], ONCE_ON_NOTE);
 }
@@ -98,9 +95,7 @@ static void lose_machine(struct apply *a, const Pxe__Once *once)
 
 	apply_serial_move_host(a, once->host, NULL);
 	draft.n_mac = 0;
-	if (once_is_open(once) || once_may_run(once) || once->n_mac > 0 ||
-		state_level_is(a->model, STATE_LEVEL_PHASES))
-		put_stopped(a, &draft, FOR_MACHINE, a->model->revision + 1);
+	put_stopped(a, &draft, FOR_MACHINE, a->model->revision + 1);
 }
 
 /* A rollout would arm every network card that the host has at its turn, so a new one counts. */
@@ -122,7 +117,7 @@ void once_machine_leave(struct apply *a, const Pxe__Host *old, const Pxe__Host *
 	uint8_t room[MSG_CIRCUIT_KEY_MAX];
 
 	leave_rollouts(a, old, next);
-	if (once == NULL || !once_has_permits(a))
+	if (once == NULL)
 		return;
 	bool is_lost = next == NULL || model_once_loses_machine(a->model, once, old, next);
 	for (size_t i = 0; i < old->n_mac; i++)
@@ -196,7 +191,7 @@ static void adopt(struct apply *a, const Pxe__Host *host, ProtobufCBinaryData id
 /* `revision` is as in struct once_event. */
 static void note_change(struct apply *a, const Pxe__Once *once, uint64_t revision)
 {
-	if (!once_is_open(once) || !state_level_is(a->model, STATE_LEVEL_PHASES))
+	if (!once_is_open(once))
 		return;
 	const Pxe__Profile *profile = model_once_profile(a->model, once);
 	const char *name = profile != NULL ? profile->name : once->profile;
@@ -244,8 +239,6 @@ void once_machine_join(struct apply *a, const Pxe__Host *host, bool is_new)
 {
 	uint8_t room[MSG_CIRCUIT_KEY_MAX];
 
-	if (!once_has_permits(a))
-		return;
 	for (size_t i = 0; i < msg_host_id_count(host); i++) {
 		ProtobufCBinaryData scoped = once_machine_id(a->model, host, i, room);
 
@@ -278,8 +271,6 @@ void once_machine_on_lock(struct apply *a, const Pxe__Host *host)
 {
 	const Pxe__Once *once;
 
-	if (!once_has_permits(a))
-		return;
 	rollout_on_lock(a, host != NULL ? host->name : NULL);
 	if (host != NULL)
 		stop_if_locked(a, model_once(a->model, host->name));
@@ -294,8 +285,7 @@ void once_machine_stop_refused(struct apply *a, const Pxe__Once *once, const cha
 
 	event.cause = ONCE_STOP(LOCK);
 	event.text = reason;
-	if (state_level_is(a->model, STATE_LEVEL_RESOLVED) &&
-		(once_is_open(once) || once_may_erase_late(once, a->now_ms)))
+	if ((once_is_open(once) || once_may_erase_late(once, a->now_ms)))
 		(void)once_notify(a, once, &event);
 }
 
@@ -318,7 +308,7 @@ void once_machine_on_start(struct apply *a, const Pxe__Host *host, ProtobufCBina
 {
 	char reason[MODEL_BAR_BYTES];
 
-	if (host == NULL || !state_level_is(a->model, STATE_LEVEL_RESOLVED))
+	if (host == NULL)
 		return;
 	stop_if_card_is_locked(a, host, mac);
 	if (model_bars_only_by_lock(a->model, host, mac, reason))
@@ -340,8 +330,7 @@ static void resolve_again(struct apply *a, const Pxe__Once *once, uint64_t revis
 
 void once_machine_on_card(struct apply *a, ProtobufCBinaryData mac)
 {
-	if (!state_level_is(a->model, STATE_LEVEL_RESOLVED) ||
-		internal_at(a->model, RECORD_GROUP, 0) == NULL)
+	if (internal_at(a->model, RECORD_GROUP, 0) == NULL)
 		return;
 	const Pxe__Host *host = model_once_host(a->model, mac, "");
 
@@ -378,7 +367,7 @@ void once_machine_on_scopes(struct apply *a)
 	const Pxe__Once *once;
 
 	/* Hosts are changed by the thousand, and each concerns only its own boot. */
-	if (!state_level_is(a->model, STATE_LEVEL_RESOLVED) || concerns_only_hosts(a->command))
+	if (concerns_only_hosts(a->command))
 		return;
 	for (size_t i = 0; (once = internal_at(a->model, RECORD_ONCE, i)) != NULL; i++) {
 		resolve_again(a, once, a->model->revision);

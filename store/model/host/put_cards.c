@@ -52,9 +52,7 @@ static Pxe__Verdict check_card(
 {
 	const ProtobufCBinaryData mac = host->mac[index];
 
-	if (!state_level_is(a->model, STATE_LEVEL_INVENTORY_CARDS) ||
-		!msg_cards_is_from_inventory(owner, mac) ||
-		msg_cards_is_from_inventory(host, mac)) {
+	if (!msg_cards_is_from_inventory(owner, mac) || msg_cards_is_from_inventory(host, mac)) {
 		internal_refuse_as(a, CONFLICT, CODE(mac_in_use, owner->name),
 			"mac %s belongs to host %s", TEXT_HWADDR(mac.data, mac.len), owner->name);
 		return check_unique(a, "mac", index,

@@ -67,7 +67,7 @@ static struct choose_scope choose_scope_of(
 	struct choose_scope scope = {.model = model,
 		.host = host,
 		.is6 = is6,
-		.ignores_groups = !state_level_is(model, STATE_LEVEL_LINKS),
+		.ignores_groups = false,
 		.subnet = subnet};
 	if (scope.ignores_groups)
 		return scope;
@@ -134,7 +134,7 @@ const Pxe__Subnet *put_choose_other_subnet(const struct model *model, const Pxe_
 		choose_widen(choose_scope_of(model, host, NULL, ip_is6(ip)));
 	const Pxe__Subnet *own = model_subnet_of(model, ip), *other;
 	const struct pool_span *span;
-	if (scope.link != NULL || !state_level_is(model, STATE_LEVEL_LINKS))
+	if (scope.link != NULL)
 		return NULL;
 	for (size_t i = 0; (span = choose_next_pool(&scope, &i)) != NULL; i++)
 		if (!model_is_same_link(own, model_subnet_of(model, span->first)))
@@ -311,7 +311,7 @@ static Pxe__Verdict choose_address(struct apply *a, const Pxe__Subnet *subnet, P
 		ip = choose_lease(a, &scope);
 	}
 	ip = ip != 0 ? ip : choose_new(a, &scope);
-	if (ip == 0 && subnet == NULL && state_level_is(a->model, STATE_LEVEL_LINKS))
+	if (ip == 0 && subnet == NULL)
 		ip = choose_elsewhere(a, &scope);
 	if (ip == 0)
 		return check_field(a, "ip", choose_refuse(a, &scope));
@@ -343,8 +343,7 @@ static bool choose_as_it_is(const struct apply *a, const Pxe__Subnet *subnet, Px
 Pxe__Verdict put_host_choose(struct apply *a, const Pxe__Put *put)
 {
 	struct rule rule = check_rule(a);
-	if (!put->choose_ip || !state_level_is(a->model, STATE_LEVEL_CHOOSES) ||
-		put->host->ip.len != 0 || put->host->n_more_ip != 0)
+	if (!put->choose_ip || put->host->ip.len != 0 || put->host->n_more_ip != 0)
 		return put_host(a, put);
 	if (!rule_host(&rule, put->host)) /* before any of it is believed */
 		return INVALID;

@@ -12,7 +12,7 @@ static size_t scope_count(const struct model *model, const Pxe__Host *host)
 {
 	const size_t count = host->n_remote_id > 0 ? host->n_remote_id : reservation_count(host);
 
-	return state_level_is(model, STATE_LEVEL_BINDINGS) && count > 0 ? count : 1;
+	return count > 0 ? count : 1;
 }
 
 size_t put_circuit_key_count(const struct model *model, const Pxe__Host *host)
@@ -23,8 +23,7 @@ size_t put_circuit_key_count(const struct model *model, const Pxe__Host *host)
 /* The reservation that is the scope of this key; empty if it has another scope. */
 static ProtobufCBinaryData ip_at(const struct model *model, const Pxe__Host *host, size_t index)
 {
-	if (!state_level_is(model, STATE_LEVEL_BINDINGS) || host->n_remote_id > 0 ||
-		reservation_count(host) == 0)
+	if (host->n_remote_id > 0 || reservation_count(host) == 0)
 		return (ProtobufCBinaryData){0, NULL};
 	return internal_host_ip(host, index / host->n_circuit_id + (host->ip.len == 0));
 }
@@ -35,8 +34,6 @@ static ProtobufCBinaryData key_at(const struct model *model, const Pxe__Host *ho
 	const ProtobufCBinaryData circuit_id = host->circuit_id[index % host->n_circuit_id];
 	const ProtobufCBinaryData ip = ip_at(model, host, index);
 
-	if (!state_level_is(model, STATE_LEVEL_BINDINGS))
-		return circuit_id;
 	if (host->n_remote_id > 0)
 		return msg_circuit_key(circuit_id, MSG_CIRCUIT_REMOTE_ID,
 			host->remote_id[index / host->n_circuit_id], room);

@@ -35,7 +35,7 @@ static Pxe__Verdict put_check_ids(struct apply *a, const Pxe__Host *host)
 	}
 	if (other == NULL)
 		return OK;
-	if (is_circuit && state_level_is(a->model, STATE_LEVEL_BINDINGS))
+	if (is_circuit)
 		return check_unique(a, "circuit_id", index,
 			check_cause(a, REFUSAL(CLASH), KIND(HOST), other->name,
 				internal_refuse_as(a, CONFLICT, CODE(circuit_in_use),
@@ -117,7 +117,7 @@ static bool put_is_for_server(const struct model *model, const Pxe__Host *host, 
 {
 	const Pxe__Member *member = model_member_of_ip(model, ip);
 	const Pxe__Settings *settings = model_settings(model);
-	if (settings == NULL || !state_level_is(model, STATE_LEVEL_SERVER_HOSTS))
+	if (settings == NULL)
 		return false;
 	if (member != NULL)
 		return msg_member_is_host(member, host);

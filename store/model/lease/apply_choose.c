@@ -205,7 +205,7 @@ static void choose_running_first(const struct apply *a, const struct lease_asker
 {
 	struct lease_asker at = *asker;
 	size_t running = 0;
-	if (count < 2 || !state_level_is(a->model, STATE_LEVEL_RUNNING_FIRST))
+	if (count < 2)
 		return;
 	for (size_t i = 0; i < count; i++) {
 		const Pxe__Subnet *subnet = subnets[i];

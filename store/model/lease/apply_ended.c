@@ -2,7 +2,6 @@
  * store/model/state/ended.h has the phases, and agreement.h the servers that must confirm an end. */
 #include "proto/base/mem.h"
 #include "proto/rule/machine/derived_ip.h"
-#include "store/compat/model/state/agreement_level7.h"
 #include "store/model/lookup/lookup_agreement.h"
 #include "store/model/lookup/lookup_ended.h"
 #include "store/model/update/mutate.h"
@@ -54,7 +53,7 @@ static void ended_free(struct apply *a, struct lease_record *record)
 /* No other client can get a derived address, so it is not retained. */
 void apply_ended_retire(struct apply *a, struct lease_record *record)
 {
-	if (!state_level_is(a->model, STATE_LEVEL_ENDED_LEASES) || !internal_lease_binds(record))
+	if (!internal_lease_binds(record))
 		mutate_remove_lease(a, record);
 	else if (internal_lease_is_shared(a->model, record) &&
 		 (model_pool_of(a->model, record->ip) != NULL ||
@@ -91,25 +90,8 @@ static void ended_propose(struct apply *a)
 	free(ips);
 }
 
-static Pxe__Verdict ended_agree_level7(struct apply *a, const Pxe__Agree *agree)
-{
-	if (agree->n_pair != 0 && (agree->n_pair != 2 || agree->pair[0] == agree->pair[1]))
-		return internal_refuse(a, INVALID, "a pair must have two members");
-	for (size_t i = 0; i < agree->n_pair; i++) {
-		const Pxe__Member *member = model_member(a->model, agree->pair[i]);
-		if (member == NULL || member->forced)
-			return internal_refuse(
-				a, CONFLICT, "a member of the pair has been removed");
-	}
-	agreement_level7_step(&a->model->agreement, agree, a->now_ms);
-	mutate_put_clock(a);
-	return OK;
-}
-
 Pxe__Verdict apply_agree(struct apply *a, const Pxe__Agree *agree)
 {
-	if (!state_level_is(a->model, STATE_LEVEL_ENDED_LEASES))
-		return ended_agree_level7(a, agree);
 	if (agree->n_pair != 0 || agree->agreed_ms > a->now_ms || a->now_ms == 0)
 		return internal_refuse(
 			a, INVALID, "the agreement has a pair, or a stamp in the future");

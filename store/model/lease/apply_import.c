@@ -79,8 +79,7 @@ static Pxe__Verdict import_check_place(
 static bool import_replaces(const struct apply *a, const Pxe__Subnet *subnet,
 	const struct lease_record *record, const Pxe__Lease *lease)
 {
-	return state_level_is(a->model, STATE_LEVEL_IMPORTS) &&
-	       model_dhcp_mode(a->model, subnet) != PXE__DHCP_MODE__DHCP_ON &&
+	return model_dhcp_mode(a->model, subnet) != PXE__DHCP_MODE__DHCP_ON &&
 	       record->state == BOUND && record->expires_ms < lease->expires_ms;
 }
 
@@ -131,8 +130,7 @@ static size_t import_client(const struct model *model, struct import_subject *su
 			is_by_id ? MODEL_BY_CLIENT_ID : 0, lease->client_id, subject->client);
 	subject->client[0] = IMPORT_HTYPE_ETHERNET;
 	if (is_by_id && lease->client_id.len >= MODEL_CLIENT_ID_LEAST &&
-		lease->client_id.len < MODEL_CLIENT_MAX &&
-		state_level_is(model, STATE_LEVEL_IMPORTS)) {
+		lease->client_id.len < MODEL_CLIENT_MAX) {
 		id = lease->client_id;
 		subject->client[0] = MODEL_BY_CLIENT_ID;
 	}
@@ -243,7 +241,7 @@ static Pxe__Verdict import_several(struct apply *a, const Pxe__LeaseImport *impo
 
 Pxe__Verdict apply_lease_import(struct apply *a, const Pxe__LeaseImport *import)
 {
-	if (import->n_leases > 0 && state_level_is(a->model, STATE_LEVEL_IMPORTS))
+	if (import->n_leases > 0)
 		return import_several(a, import);
 	if (import->lease == NULL)
 		return internal_refuse(a, INVALID, "the command holds no lease");

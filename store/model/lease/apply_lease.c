@@ -216,7 +216,6 @@ static struct lease_record *lease_hold(struct apply *a, const struct lease_asker
 	lease.started_ms = a->now_ms;
 	lease.returning =
 		is_mine && lease.since_ms == 0 &&
-		state_level_is(a->model, STATE_LEVEL_ENDED_LEASES) &&
 		(ended_is_record(record) || record->since_ms != 0 || record->is_returning);
 	if (model_offers_are_firm(a->model))
 		lease_make_firm(a, asker, ip, &lease);
@@ -355,8 +354,7 @@ static struct lease_record *lease_end(struct apply *a, struct lease_record *reco
 		lease.released_ms = a->now_ms;
 	/* An operator ends the quarantine, and what was promised to who declined the address. */
 	if (lease.state == PXE__LEASE_STATE__LEASE_DECLINED && lease.released_ms == 0 &&
-		lease.promised_ms > a->now_ms &&
-		state_level_is(a->model, STATE_LEVEL_DATED_DECLINE))
+		lease.promised_ms > a->now_ms)
 		lease.released_ms = a->now_ms;
 	lease.expires_ms = internal_min(lease.expires_ms, a->now_ms);
 	return lease_write(a, &lease);
@@ -419,8 +417,7 @@ static bool lease_is_declined_unheard(const struct apply *a, const struct lease_
 {
 	bool is_reserved = model_host_of_ip(a->model, record->ip) != NULL ||
 			   reserve_map_has_hold(&a->model->reserves, record->ip);
-	return state_level_is(a->model, STATE_LEVEL_DATED_DECLINE) &&
-	       record->state == PXE__LEASE_STATE__LEASE_DECLINED &&
+	return record->state == PXE__LEASE_STATE__LEASE_DECLINED &&
 	       (record->released_ms != 0 || record->promised_ms > a->now_ms ||
 		       (is_reserved && record->started_ms >= a->model->settled_ms));
 }
@@ -464,8 +461,7 @@ static Pxe__Verdict lease_bind(struct apply *a, struct lease_asker asker, const 
 	}
 	if (ip >= asker.first && ip <= asker.last && lease_asker_is_kept(a, &asker, ip)) {
 		/* The client has chosen a node's own offer, and so declined ours (RFC 2131 §3.1). */
-		if (bind->create && model_block_of(a->model, ip) != NULL &&
-			state_level_is(a->model, STATE_LEVEL_FALLBACK_CHOSEN))
+		if (bind->create && model_block_of(a->model, ip) != NULL)
 			lease_withdraw_others(a, &asker, ip);
 		return lease_kept_for_now(a, ip);
 	}
@@ -489,7 +485,6 @@ static Pxe__Verdict lease_bind(struct apply *a, struct lease_asker asker, const 
 		own = lease_grant(a, &asker, ip, bind);
 	/* An IPv6 client may go on using its old address beside the new one. */
 	if (bind->create && !bind->bootp && !ip_is6(ip) &&
-		state_level_is(a->model, STATE_LEVEL_MOVES) &&
 		lease_asker_right_to(a, &asker, ip) == LEASE_RIGHT_RESERVED) {
 		lease_give_back_others(a, &asker, ip);
 		own = lease_table_find(&a->model->leases, ip);
@@ -544,8 +539,7 @@ static Pxe__Verdict lease_bind_any(struct apply *a, const Pxe__Bind *bind)
 Pxe__Verdict apply_lease_bind(struct apply *a, const Pxe__Bind *bind)
 {
 	Pxe__Verdict verdict = lease_bind_any(a, bind);
-	if (verdict == OK || verdict == INVALID || bind->create || bind->who == NULL ||
-		!state_level_is(a->model, STATE_LEVEL_PHASES))
+	if (verdict == OK || verdict == INVALID || bind->create || bind->who == NULL)
 		return verdict;
 	struct lease_record *record = lease_table_find(&a->model->leases, msg_ip_get(bind->ip));
 	if (record != NULL && record->state == BOUND && record->released_ms != 0 &&
@@ -630,9 +624,7 @@ static Pxe__Verdict lease_may_decline(struct apply *a, const Pxe__Decline *decli
 	if (!lease_is_client(record, decline->client))
 		return internal_refuse(a, PXE__VERDICT__VERDICT_IN_USE,
 			"address %s is not leased to this client", text);
-	if (state_level_is(a->model, STATE_LEVEL_DATED_DECLINE))
-		return lease_is_meant(a, record, decline->as_of_ms, decline->arrived_ms, "decline");
-	return OK;
+	return lease_is_meant(a, record, decline->as_of_ms, decline->arrived_ms, "decline");
 }
 
 struct lease_record *apply_lease_quarantine(
@@ -650,13 +642,12 @@ struct lease_record *apply_lease_quarantine(
 		lease.promised_ms = old->promised_ms;
 		lease.tenure_ms = internal_lease_tenure_ms(a->model, old, a->now_ms);
 		lease.released_ms = old->released_ms;
-		if (lease.released_ms == 0 && state_level_is(a->model, STATE_LEVEL_DATED_DECLINE))
+		if (lease.released_ms == 0)
 			lease.released_ms = a->now_ms;
 		if (lease_is_firm_offer(old))
 			lease.released_ms = internal_min(lease.released_ms, a->now_ms);
 	}
-	if (model_host_of_ip(a->model, ip) != NULL &&
-		state_level_is(a->model, STATE_LEVEL_DATED_DECLINE)) {
+	if (model_host_of_ip(a->model, ip) != NULL) {
 		/* A node that does not know of this gives its machine the reserved address. */
 		lease.promised_ms = internal_max(lease.promised_ms,
 			internal_after(a->now_ms, model_mclt_bound_ms(a->model)));

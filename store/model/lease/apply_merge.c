@@ -131,8 +131,7 @@ static void merge_extended(struct apply *a, const struct merge_entry *entry)
 	lease.returning = false;
 	if (lease.since_ms == 0)
 		lease.since_ms = internal_max(lease.started_ms, 1);
-	if (state_level_is(a->model, STATE_LEVEL_MERGED_ANEW))
-		lease.started_ms = internal_max(lease.started_ms, merge_told_at(a, entry));
+	lease.started_ms = internal_max(lease.started_ms, merge_told_at(a, entry));
 	lease.node = (uint32_t)a->command->origin;
 	mutate_put_lease(a, &lease);
 }
@@ -152,7 +151,7 @@ static void merge_into_quarantine(struct apply *a, const struct merge_entry *ent
 static void merge_over_quarantine(struct apply *a, struct merge_entry *entry)
 {
 	bool is_over = entry->told->expires_ms != 0 && entry->told->expires_ms <= a->now_ms;
-	if (!state_level_is(a->model, STATE_LEVEL_DATED_DECLINE) || is_over) {
+	if (is_over) {
 		merge_into_quarantine(a, entry);
 		return;
 	}
@@ -172,9 +171,8 @@ static void merge_declined(struct apply *a, const struct merge_entry *entry)
 static void merge_declined_known(struct apply *a, const struct merge_entry *entry)
 {
 	const struct lease_record *record = entry->record;
-	bool keeps_offers = state_level_is(a->model, STATE_LEVEL_MERGE_KEEPS_OFFERS);
 	if (record != NULL && a->now_ms < record->expires_ms &&
-		(record->state == BOUND || (keeps_offers && record->state == OFFERED)))
+		(record->state == BOUND || (record->state == OFFERED)))
 		return;
 	merge_declined(a, entry);
 }
@@ -219,9 +217,8 @@ static bool merge_may_run(const struct apply *a, const struct merge_entry *entry
 		return true;
 	/* After a restore or a recovery, a node also extends leases that the state lacks. If it has
 	 * restarted since, it cannot say when they end. */
-	if (entry->told->expires_ms == 0 && state_level_is(a->model, STATE_LEVEL_ENDED_LEASES) &&
-		a->now_ms <
-			internal_after(a->model->unknown_until_ms, model_mclt_bound_ms(a->model)))
+	if (entry->told->expires_ms == 0 && a->now_ms < internal_after(a->model->unknown_until_ms,
+								model_mclt_bound_ms(a->model)))
 		return true;
 	size_t cursor = 0;
 	const Pxe__Hold *hold;
@@ -245,7 +242,7 @@ static bool merge_is_same_machine(const struct apply *a, const struct merge_entr
 {
 	if (internal_lease_is_of(a->model, entry->record, entry->told->who))
 		return true;
-	if (ip_is6(entry->ip) || !state_level_is(a->model, STATE_LEVEL_BINDINGS))
+	if (ip_is6(entry->ip))
 		return false;
 	const Pxe__ClientInfo lessee = internal_client_of_lease(entry->record);
 	const Pxe__Hold *hold;

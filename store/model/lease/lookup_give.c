@@ -38,15 +38,14 @@ static size_t lookup_voters(const struct model *model)
 
 bool model_offers_are_firm(const struct model *model)
 {
-	return state_level_is(model, STATE_LEVEL_FIRM_OFFERS) && lookup_voters(model) == 2;
+	return lookup_voters(model) == 2;
 }
 
 /* The survivor of a pair has only its fallback pool for as long as the outage lasts. */
 static bool lookup_is_default_pair(const struct model *model)
 {
 	const Pxe__Settings *settings = model_settings(model);
-	return state_level_is(model, STATE_LEVEL_PAIRS) && settings != NULL &&
-	       settings->reserve_percent == 0 && lookup_voters(model) == 2;
+	return settings != NULL && settings->reserve_percent == 0 && lookup_voters(model) == 2;
 }
 
 /* Three eighths, which leaves room to refill before a third is reached. A small pool rounds up to a
@@ -77,8 +76,6 @@ static uint64_t lookup_target(
 	if (sharers == 2 && lookup_is_default_pair(model))
 		return lookup_pair_target(free + held);
 	uint64_t target = (free + held) * percent / 100 / sharers;
-	if (!state_level_is(model, STATE_LEVEL_USABLE_POOLS))
-		return target;
 	if (is_default && lookup_voters(model) >= 3)
 		target = internal_min(target,
 			internal_max((free + held) * DEFAULT_RESERVE_MEMBER_PERCENT / 100, 1));

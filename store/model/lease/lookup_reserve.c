@@ -120,10 +120,7 @@ uint64_t model_restored_ms(const struct model *model)
 {
 	if (model->stamp_ms >= model->unknown_until_ms)
 		return 0;
-	if (state_level_is(model, STATE_LEVEL_RESTORED))
-		return model->restored_ms;
-	/* The state does not say it; but one that is restored has no blocks, and gets none. */
-	return model->shelf[RECORD_BLOCK].count == 0 ? UINT64_MAX : 0;
+	return model->restored_ms;
 }
 
 uint64_t model_merge_conflicts(const struct model *model)

@@ -99,8 +99,7 @@ const Pxe__Member *model_member(const struct model *model, uint64_t id)
 
 bool model_member_votes(const struct model *model, const Pxe__Member *member)
 {
-	if (member->standby || !member->draining ||
-		!state_level_is(model, STATE_LEVEL_DRAINED_VOTES))
+	if (member->standby || !member->draining)
 		return !member->standby;
 	const Pxe__Member *other, *partner = NULL;
 	for (size_t i = 0; (other = internal_at(model, RECORD_MEMBER, i)) != NULL; i++) {
@@ -185,7 +184,7 @@ const Pxe__Host *model_host_of_mac(const struct model *model, const uint8_t *mac
 
 const Pxe__Host *model_host_of_uuid(const struct model *model, const uint8_t uuid[16])
 {
-	if (state_level_is(model, STATE_LEVEL_UUID_IS_NO_MACHINE) && msg_uuid_is_common(uuid))
+	if (msg_uuid_is_common(uuid))
 		return NULL;
 	return lookup_host_by(model, RECORD_HOST_UUID, uuid, 16);
 }
@@ -296,20 +295,15 @@ Pxe__LeaseState model_lease_state(
 	const Pxe__LeaseState state = lease_state_at(lease, now_ms);
 	if (state != PXE__LEASE_STATE__LEASE_FREE || lease->since_ms == 0)
 		return state;
-	if (state_level_is(model, STATE_LEVEL_ENDED_LEASES))
-		return lease->state != state &&
-				       agreement_is_shared(&model->agreement, lease->tenure_ms)
-			       ? PXE__LEASE_STATE__LEASE_GRACE
-			       : state;
-	const uint64_t horizon_ms = internal_horizon_ms(model, now_ms);
-	return lease_state_at(lease, horizon_ms) == state ? state : PXE__LEASE_STATE__LEASE_GRACE;
+	return lease->state != state && agreement_is_shared(&model->agreement, lease->tenure_ms)
+		       ? PXE__LEASE_STATE__LEASE_GRACE
+		       : state;
 }
 
 bool model_lease_is_extendable(const struct model *model, const struct lease *lease)
 {
 	if (lease->state == OFFERED) {
-		if (!state_level_is(model, STATE_LEVEL_FIRM_OFFERS) ||
-			lease->promised_ms <= lease->expires_ms)
+		if (lease->promised_ms <= lease->expires_ms)
 			return false;
 		/* After a recovery, the lost nodes may have given the address to another client. */
 		if (lease->since_ms == 0)

@@ -1,6 +1,5 @@
 #include "store/model/lookup/lookup_agreement.h"
 
-#include "store/compat/model/state/agreement_level7.h"
 #include "store/model/state/internal.h"
 
 static bool is_off(const struct model *model, uint64_t id)
@@ -59,8 +58,6 @@ uint64_t model_partner(const struct model *model, uint64_t id)
 		voters++;
 		partner = member->id != id ? member->id : partner;
 	}
-	if (!state_level_is(model, STATE_LEVEL_ENDED_LEASES))
-		return agreement_level7_partner(&model->agreement, id);
 	member = model_member(model, id);
 	return voters == 2 && agreement_paired_ms(&model->agreement, id) != 0 && member != NULL &&
 			       !member->standby

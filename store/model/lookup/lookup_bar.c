@@ -170,8 +170,6 @@ bool model_card_has_moved(const Pxe__Machine *machine)
 
 bool model_card_is_at_home(const struct model *model, const Pxe__Machine *card)
 {
-	if (!state_level_is(model, STATE_LEVEL_RETURNED_CARDS))
-		return false;
 	for (size_t i = 0; i < card->n_former; i++)
 		if (msg_uuid_is_distinct(card->former[i]->uuid))
 			return is_same_uuid(card->former[i]->uuid, card->uuid);
@@ -192,9 +190,7 @@ static bool bars_by_other_card(const struct inquiry *inquiry)
 	const Pxe__Machine *card = inquiry->machine;
 	const Pxe__Host *host = inquiry->host;
 
-	if (card->n_former == 0 || !is_declared_by_mac(inquiry) ||
-		msg_uuid_is_distinct(host->uuid) ||
-		!state_level_is(inquiry->model, STATE_LEVEL_TARGETS))
+	if (card->n_former == 0 || !is_declared_by_mac(inquiry) || msg_uuid_is_distinct(host->uuid))
 		return false;
 	for (size_t i = 0; i < host->n_mac; i++) {
 		const Pxe__Machine *other =
@@ -474,9 +470,8 @@ static bool bars(const struct model *model, const Pxe__Host *host, const Pxe__Ma
 	uint64_t armed_ms, char ret_reason[MODEL_BAR_BYTES])
 {
 	ret_reason[0] = '\0';
-	return machine != NULL && state_level_is(model, STATE_LEVEL_BINDINGS) &&
-	       finds_bar(&(struct inquiry){model, host, machine, model_binding_of(machine),
-		       armed_ms, ret_reason, false});
+	return machine != NULL && finds_bar(&(struct inquiry){model, host, machine,
+					  model_binding_of(machine), armed_ms, ret_reason, false});
 }
 
 bool model_bars(const struct model *model, const Pxe__Host *host, const Pxe__Machine *machine,
@@ -503,8 +498,7 @@ bool model_bars_only_by_lock(const struct model *model, const Pxe__Host *host,
 	const Pxe__Once *once = host != NULL ? model_once(model, host->name) : NULL;
 	char reason[MODEL_BAR_BYTES];
 
-	if (!state_level_is(model, STATE_LEVEL_RESOLVED) || !once_is_open(once) ||
-		once_stop_cause(once) != ONCE_STOP(NONE) ||
+	if (!once_is_open(once) || once_stop_cause(once) != ONCE_STOP(NONE) ||
 		!model_once_admits_mac(once, host, mac) ||
 		!model_bars_mac(model, host, mac, once, reason) ||
 		!model_once_may_erase(model, once))
@@ -523,7 +517,7 @@ bool model_arming_lifts_bar(const struct model *model, const Pxe__Host *host)
 {
 	char reason[MODEL_BAR_BYTES];
 
-	for (size_t i = 0; state_level_is(model, STATE_LEVEL_BINDINGS) && i < host->n_mac; i++) {
+	for (size_t i = 0; i < host->n_mac; i++) {
 		const Pxe__Machine *machine =
 			model_machine_seen(model, host->mac[i].data, host->mac[i].len);
 

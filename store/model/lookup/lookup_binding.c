@@ -84,7 +84,7 @@ const Pxe__Host *model_bound_host_of_mac(
 {
 	const Pxe__Host *host = model_host_of_mac(model, mac, mac_bytes);
 
-	if (host != NULL || mac_bytes == 0 || !state_level_is(model, STATE_LEVEL_BINDINGS))
+	if (host != NULL || mac_bytes == 0)
 		return host;
 	return model_bound_host(model, model_machine_seen(model, mac, mac_bytes));
 }
@@ -254,9 +254,7 @@ static void take_port(const struct model *model, const Pxe__Identify *sent, Pxe_
 	const Pxe__Host *old = model_host_of_port(model, *port);
 	const Pxe__Host *now = model_host_of_port(model, sent->port);
 	/* A group may match by the remote ID alone. */
-	const bool is_named =
-		sent->port->circuit_id.len > 0 ||
-		(sent->port->remote_id.len > 0 && state_level_is(model, STATE_LEVEL_RESOLVED));
+	const bool is_named = sent->port->circuit_id.len > 0 || (sent->port->remote_id.len > 0);
 
 	/* Redundant relays may report one port under two names. */
 	if (old != NULL && old == now && !sent->firmware)

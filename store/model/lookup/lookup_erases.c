@@ -45,17 +45,13 @@ struct erases_answer model_erases(const struct model *model, struct erases_conte
 	struct erases_answer answer = erases_of(profile, &context);
 	struct model_levels levels;
 
-	if (host == NULL || (answer.erases == ERASES(NO) && profile->menu == NULL) ||
-		!state_level_is(model, STATE_LEVEL_ERASES))
+	if (host == NULL || (answer.erases == ERASES(NO) && profile->menu == NULL))
 		return answer;
 	for (size_t i = 0; answer.erases != ERASES(YES) && (i == 0 || i < host->n_mac); i++) {
 		struct resolve_query query = {.host = host};
 
 		query.mac = i < host->n_mac ? host->mac[i] : query.mac;
-		if (state_level_is(model, STATE_LEVEL_RESOLVED))
-			(void)model_resolve(model, &query, &levels);
-		else
-			lookup_level5_for_erasure(model, host, query.mac, &levels);
+		(void)model_resolve(model, &query, &levels);
 		model_erases_set_machine(&context, &levels);
 		answer = erases_of(profile, &context);
 	}

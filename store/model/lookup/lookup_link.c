@@ -23,8 +23,7 @@ bool model_subnet_assigns(
 	const struct model *model, const Pxe__Subnet *subnet, const Pxe__ClientInfo *who)
 {
 	return !msg_subnet_is6(subnet) || msg_subnet_leases_ip6(subnet) ||
-	       (who->has_arch && internal_subnet_leases(subnet)) ||
-	       !state_level_is(model, STATE_LEVEL_LINK_MODE);
+	       (who->has_arch && internal_subnet_leases(subnet));
 }
 
 bool model_link_derives(const struct model *model, const Pxe__Subnet *subnet)

@@ -207,8 +207,6 @@ Pxe__Toggle model_asks_permit(const struct model_levels *levels, const Pxe__Prof
 static bool has_promise(
 	const struct model *model, const struct model_levels *levels, const Pxe__Profile *profile)
 {
-	if (!state_level_is(model, STATE_LEVEL_FACTS))
-		return true;
 	/* The agent ignores the arguments that a host has for its installer. */
 	for (size_t i = 0; profile->disk_image[0] == '\0' && i < levels->count; i++)
 		if (!erasing_args_keep_answers(levels->level[i].more_args))
@@ -255,13 +253,9 @@ struct once_load model_once_load(const struct model *model, const Pxe__Host *hos
 					 : DEFAULT_TIME_LIMIT_H * 3600;
 	struct once_load load = {name, .job = job->name, .time_limit_ms = 1000 * limit_s};
 
-	if (state_level_is(model, job->installs ? STATE_LEVEL_INSTALLATIONS : STATE_LEVEL_HARDWARE))
-		load.ends = job->ends;
-	if (!state_level_is(model, STATE_LEVEL_PHASES))
-		return load;
+	load.ends = job->ends;
 	load.erases = model_once_erases(model, host, name, profile);
-	if (!state_level_is(model, STATE_LEVEL_RESOLVED) ||
-		is_unchanged_since_level5(model, host, profile, by)) {
+	if (is_unchanged_since_level5(model, host, profile, by)) {
 		load.hash = hash_profile(model, hash_host_of_level5(host), profile);
 		load.asks_permit = is_menu ? load.asks_permit : erasing_permit_forecast(profile);
 	} else if (by != NULL) {

@@ -66,21 +66,15 @@ static bool is_in_group(const struct model *model, const Pxe__Group *group, cons
 {
 	if (group->match == NULL)
 		return host != NULL && msg_host_names_group(host, group->name);
-	const bool is_resolved = state_level_is(model, STATE_LEVEL_RESOLVED);
 	const struct resolved card =
-		mac.len > 0 || is_resolved
-			? model_resolve(
-				  model, &(struct resolve_query){.host = host, .mac = mac}, NULL)
-			: (struct resolved){.machine = NULL};
+		model_resolve(model, &(struct resolve_query){.host = host, .mac = mac}, NULL);
 	const Pxe__Machine *machine = card.machine;
-	const Pxe__ClientInfo who =
-		is_resolved ? card.who : match_facts_of(host, machine, mac, false);
+	const Pxe__ClientInfo who = card.who;
 	const Pxe__Subnet *const subnets[] = {
 		host != NULL && host->ip.len > 0 ? model_subnet_of(model, msg_ip_get(host->ip))
 						 : NULL,
 		machine != NULL ? model_subnet(model, machine->subnet) : NULL,
-		machine != NULL && is_resolved ? model_subnet_of(model, msg_ip_get(machine->ip6))
-					       : NULL,
+		machine != NULL ? model_subnet_of(model, msg_ip_get(machine->ip6)) : NULL,
 	};
 
 	for (size_t i = 0; i < ARRAY_COUNT(subnets); i++)

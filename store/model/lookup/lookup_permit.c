@@ -49,9 +49,8 @@ static bool is_locked(const struct hearing *hearing, struct model_lock *ret_lock
 	for (size_t i = 0; i < permit->n_own_mac; i++) {
 		const Pxe__Host *owner = model_once_host(hearing->model, permit->own_mac[i], "");
 
-		if ((owner != NULL || state_level_is(hearing->model, STATE_LEVEL_RESOLVED)) &&
-			model_find_lock(hearing->model, owner != NULL ? owner : hearing->host,
-				permit->own_mac[i], ret_lock))
+		if (model_find_lock(hearing->model, owner != NULL ? owner : hearing->host,
+			    permit->own_mac[i], ret_lock))
 			return true;
 	}
 	return model_find_lock(hearing->model, hearing->host, permit->mac, ret_lock);
@@ -79,8 +78,7 @@ static const Pxe__Host *find_other_owner(const struct hearing *hearing)
 	const Pxe__Machine *card =
 		model_machine_seen(hearing->model, permit->mac.data, permit->mac.len);
 
-	if (!state_level_is(hearing->model, STATE_LEVEL_RESOLVED) || hearing->host == NULL ||
-		card == NULL || !model_card_has_moved(card) ||
+	if (hearing->host == NULL || card == NULL || !model_card_has_moved(card) ||
 		model_card_is_at_home(hearing->model, card) ||
 		(msg_uuid_is_distinct(hearing->host->uuid) && msg_uuid_is_distinct(card->uuid)))
 		return NULL;
@@ -181,7 +179,7 @@ void model_permit_judge(const struct model *model, const Pxe__BootPermit *permit
 		refuse(&hearing, CODE_NAME(permit_other_boot),
 			"the one-time boot that started this installer was cancelled or has ended: to "
 			"install, run pxectl boot once and restart the machine");
-	else if (state_level_is(model, STATE_LEVEL_RESOLVED))
+	else
 		judge_usual(&hearing);
 }
 

@@ -132,8 +132,7 @@ static Pxe__ClientInfo confirmed_facts(
 {
 	const Pxe__Binding *binding = card->machine->binding;
 	const Pxe__RelayPort *port = query->is6 ? binding->port6 : binding->port;
-	const bool sees_firmware = state_level_is(model, STATE_LEVEL_RESOLVED) &&
-				   model_dhcp_mode(model, card->subnet) != PXE__DHCP_MODE__DHCP_OFF;
+	const bool sees_firmware = model_dhcp_mode(model, card->subnet) != PXE__DHCP_MODE__DHCP_OFF;
 	Pxe__ClientInfo who = card->who;
 
 	if (!sees_firmware || binding->is_id_of_system)

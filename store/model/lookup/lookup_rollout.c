@@ -54,8 +54,7 @@ const Pxe__Profile *model_rollout_profile(const struct model *model, uint64_t nu
 
 bool model_rollout_is_unpinned(const struct model *model, uint64_t number)
 {
-	return number == 0 || (state_level_is(model, STATE_LEVEL_UNPINNED) &&
-				      model_rollout_profile(model, number) == NULL);
+	return number == 0 || (model_rollout_profile(model, number) == NULL);
 }
 
 /* ---- hosts */
@@ -165,14 +164,13 @@ const Pxe__Rollout *model_rollout_awaiting(const struct model *model, const char
 
 const Pxe__Rollout *model_rollout_holding(const struct model *model, const char *host)
 {
-	return find_arming(model, host, state_level_is(model, STATE_LEVEL_TAKEN_OUT));
+	return find_arming(model, host, true);
 }
 
 bool model_rollout_outlasts(
 	const struct model *model, const Pxe__Rollout *rollout, Pxe__Erases erases)
 {
-	return state_level_is(model, STATE_LEVEL_TAKEN_OUT) && rollout->erases &&
-	       !rollout->options->together && erases == PXE__ERASES__ERASES_NO;
+	return rollout->erases && !rollout->options->together && erases == PXE__ERASES__ERASES_NO;
 }
 
 /* ---- what is due */

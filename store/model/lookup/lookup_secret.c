@@ -67,9 +67,7 @@ static enum lessee lessee_of(
 /* Without bindings, a host that is declared by a relay port looks undeclared. */
 static bool is_another_machine(const struct model *model, const Pxe__Host *host, enum lessee lessee)
 {
-	return lessee == LESSEE_OTHER_HOST ||
-	       (lessee == LESSEE_UNDECLARED &&
-		       (host->n_circuit_id == 0 || state_level_is(model, STATE_LEVEL_BINDINGS)));
+	return lessee == LESSEE_OTHER_HOST || (lessee == LESSEE_UNDECLARED);
 }
 
 static bool is_slaac_of(const struct model *model, const Pxe__Host *host, ipaddr ip)
@@ -142,9 +140,6 @@ const char *model_host_why_no_ip(const struct model *model, const Pxe__Host *hos
 {
 	if (host->ip.len > 0 || host->n_more_ip > 0)
 		return NULL;
-	if (host->n_mac == 0 && host->uuid.len == 0 && host->n_client_id == 0 &&
-		!state_level_is(model, STATE_LEVEL_BINDINGS))
-		return "it is identified only by a relay port";
 	if (!any_subnet_ties_addresses(model))
 		return "the cluster leases no addresses (proxy mode, or DHCP is off)";
 	if (was_seen_only_elsewhere(model, host))

@@ -40,8 +40,6 @@ bool model_may_be_recently_recovered(const struct model *model, uint64_t now_ms)
 
 uint64_t model_serials_lost_ms(const struct model *model)
 {
-	if (!state_level_is(model, STATE_LEVEL_PERMITS))
-		return model_may_be_recently_recovered(model, model->stamp_ms) ? model->kept_ms : 0;
 	return model->serials_lost_ms;
 }
 

@@ -328,7 +328,7 @@ bool model_may_be_writing(const struct model *model, const char *host, uint64_t 
 	const Pxe__Once *once = model_once(model, host);
 	const Pxe__Host *declared = model_host(model, host);
 
-	if (!state_level_is(model, STATE_LEVEL_FACTS) || declared == NULL)
+	if (declared == NULL)
 		return false;
 	if (model_usual_writer(model, declared, now_ms) != NULL)
 		return true;

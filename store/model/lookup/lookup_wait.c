@@ -114,8 +114,7 @@ static bool wait_is_from_pool(const struct model *model, ipaddr ip)
 struct model_promises model_pool_promises(const struct model *model, uint64_t member)
 {
 	const struct agreement_member *listed = agreement_find(&model->agreement, member);
-	const bool retains = state_level_is(model, STATE_LEVEL_ENDED_LEASES) && listed != NULL &&
-			     listed->until_ms == 0;
+	const bool retains = listed != NULL && listed->until_ms == 0;
 	struct model_promises promises = {0, 0};
 
 	for (size_t i = 0; i < model->leases.count; i++) {

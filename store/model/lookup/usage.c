@@ -74,8 +74,6 @@ static struct usage records(const struct model *model, enum record_kind kind, ui
 
 struct usage usage_of(const struct model *model, enum usage_kind kind)
 {
-	const bool is_old = !state_level_is(model, STATE_LEVEL_ROOM_FOR_HOSTS);
-
 	switch (kind) {
 	case USAGE_NONE: break;
 	case USAGE_MEMBERS: return records(model, RECORD_MEMBER, MODEL_MEMBERS_MAX);
@@ -106,17 +104,14 @@ struct usage usage_of(const struct model *model, enum usage_kind kind)
 					      usage_link_subnets(model, true)),
 			MODEL_LINK_SUBNETS_MAX};
 	case USAGE_UNKNOWN_MACHINES:
-		return (struct usage){
-			machine_map_unknown_count(model), is_old ? 0 : MODEL_MACHINES_MAX};
+		return (struct usage){machine_map_unknown_count(model), MODEL_MACHINES_MAX};
 	case USAGE_UNREQUESTED_INVENTORIES:
 		return (struct usage){model->machines.unrequested, MACHINE_UNREQUESTED_MAX};
 	case USAGE_VAR_SECRETS:
 		return (struct usage){
 			secret_map_count(model, MODEL_VAR_SECRET_PREFIX), USAGE_VAR_SECRETS_MAX};
-	case USAGE_OLD_MACHINES:
-		return records(model, RECORD_MACHINE, is_old ? MODEL_MACHINES_MAX : 0);
-	case USAGE_OLD_SECRETS:
-		return records(model, RECORD_SECRET, is_old ? MODEL_SECRETS_MAX : 0);
+	case USAGE_OLD_MACHINES: return records(model, RECORD_MACHINE, 0);
+	case USAGE_OLD_SECRETS: return records(model, RECORD_SECRET, 0);
 	}
 	return (struct usage){0, 0};
 }

@@ -2,7 +2,6 @@
 
 #include "proto/msg/msg_copy.h"
 #include "store/compat/model/once/once_level4.h"
-#include "store/compat/model/once/once_level7.h"
 #include "store/model/once/once_table.h"
 #include "store/model/state_level.h"
 
@@ -53,19 +52,15 @@ static bool has_proceeded(const struct once_draft *d)
 /* An installer outlives a stop and a new arming. A failed boot has none, unless a recovery has failed it. */
 static void note_running_installer(struct once_draft *d)
 {
-	if (d->event->level >= STATE_LEVEL_FACTS && once_is_under_way(d->old) &&
-		!once_is_under_way(&d->once) && d->last.end == TRY_END(NONE) &&
+	if (once_is_under_way(d->old) && !once_is_under_way(&d->once) &&
+		d->last.end == TRY_END(NONE) &&
 		(d->once.phase != ONCE_PHASE(FAILED) || d->once.stop == ONCE_STOP(RECOVERY)))
 		d->last.runs_until_ms = once_runs_until_ms(d->old);
 }
 
 static const struct once_row *find_row(const struct once_draft *d)
 {
-	const struct once_row *row = once_level7_row(d);
-
-	if (row != NULL)
-		return row;
-	for (row = once_table; row < once_table + once_table_count; row++)
+	for (const struct once_row *row = once_table; row < once_table + once_table_count; row++)
 		if (row->event == d->event->kind && (row->from & (1u << d->once.phase)) != 0 &&
 			(row->guard == NULL || row->guard(d)))
 			return row;
@@ -105,7 +100,7 @@ void once_step(const Pxe__Once *once, const struct once_event *event, uint64_t n
 	*ret_outcome = (struct once_outcome){.verdict = PXE__VERDICT__VERDICT_OK};
 	if (once != NULL)
 		d.once = *once;
-	const bool is_drafted = event->level < STATE_LEVEL_PHASES ? once_level4_step(&d) : step(&d);
+	const bool is_drafted = step(&d);
 
 	if (is_drafted && !ret_outcome->is_removed &&
 		(once == NULL || !msg_equal(&once->base, &d.once.base)))

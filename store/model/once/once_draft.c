@@ -3,7 +3,6 @@
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/wording/event_text.h"
-#include "store/compat/model/state/legacy_text.h"
 #include "store/model/state/internal.h"
 #include "store/model/state_level.h"
 
@@ -19,8 +18,7 @@ void once_draft_refuse(struct once_draft *d, Pxe__Verdict verdict, const char *f
 	va_list args;
 
 	va_start(args, format);
-	vsnprintf(d->outcome->reason, sizeof d->outcome->reason,
-		d->event->has_legacy_refusals ? legacy_text(format) : format, args);
+	vsnprintf(d->outcome->reason, sizeof d->outcome->reason, format, args);
 	va_end(args);
 	d->outcome->verdict = verdict;
 }
@@ -32,8 +30,7 @@ void once_draft_end(struct once_draft *d, const char *format, ...)
 	va_list args;
 
 	va_start(args, format);
-	vsnprintf(d->text, sizeof d->text,
-		d->event->level < STATE_LEVEL_PLAIN_TEXTS ? legacy_text(format) : format, args);
+	vsnprintf(d->text, sizeof d->text, format, args);
 	va_end(args);
 	d->once.text = d->text;
 	d->once.ended_ms = d->now_ms;
@@ -139,10 +136,8 @@ void once_draft_load(struct once_draft *d)
 
 	d->last.profile = (char *)(uintptr_t)load->profile; /* only read */
 	d->last.profile_hash = load->hash;
-	if (d->event->level >= STATE_LEVEL_RESOLVED) {
-		d->last.mac = d->event->claim->mac;
-		d->last.ip = d->event->claim->ip;
-	}
+	d->last.mac = d->event->claim->mac;
+	d->last.ip = d->event->claim->ip;
 	d->last.erases = load->erases;
 	d->last.asks_permit = load->asks_permit;
 	d->last.expects_permit = load->expects_permit;
@@ -276,11 +271,9 @@ void once_draft_add_permit(struct once_draft *d, bool is_next_try)
 	d->disk.name = clean(permit->disk->name, d->name);
 	d->disk.model = clean(permit->disk->model, d->model);
 	d->disk.serial = clean(permit->disk->serial, d->serial);
-	if (d->event->level >= STATE_LEVEL_TARGETS) {
-		d->disk.path = permit->disk->path;
-		d->disk.type = permit->disk->type;
-		d->disk.removable = permit->disk->removable;
-	}
+	d->disk.path = permit->disk->path;
+	d->disk.type = permit->disk->type;
+	d->disk.removable = permit->disk->removable;
 	d->last.runs_until_ms = 0;
 	pxe__erasure__init(&d->erasure);
 	d->erasure.attempt = once->tries;

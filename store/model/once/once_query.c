@@ -33,8 +33,7 @@ bool once_keeps_try(const Pxe__Once *once, const struct once_event *arming, uint
 {
 	const Pxe__OnceTry last = once_last_try(once);
 
-	return arming->level >= STATE_LEVEL_KEPT_TRIES && once_is_under_way(once) &&
-	       once_try_expects_permit(last) && once->n_erasures == 0 &&
+	return once_is_under_way(once) && once_try_expects_permit(last) && once->n_erasures == 0 &&
 	       last.profile_hash == arming->load.hash &&
 	       strcmp(once->profile, arming->load.profile) == 0 && once->stop == ONCE_STOP(NONE) &&
 	       !once->secrets && !once_is_late(once, now_ms) &&
@@ -162,10 +161,7 @@ bool once_answers_begin_try(const Pxe__Once *once, uint32_t level, uint64_t now_
 	const bool is_first =
 		awaits_installer(once, now_ms) && !may_be_earlier_installer(once, now_ms);
 
-	if (level >= STATE_LEVEL_UNCOUNTED_ANSWERS)
-		return is_first && once_is_installation(once);
-	return is_first || (once_is_under_way(once) && once_last_try(once).by_answers &&
-				   now_ms >= internal_after(once->claimed_ms, ONCE_SAME_BOOT_MS));
+	return is_first && once_is_installation(once);
 }
 
 bool once_answers_end_loading(const Pxe__Once *once)

@@ -103,8 +103,7 @@ static void inherit(struct once_draft *d)
 	if (once_is_under_way(&d->once) || msg_equal(&brought.base, &d->last.base) ||
 		(d->last.armed_ms != 0 && !once_has_installer(other, d->event->other_erases)))
 		return;
-	if (d->event->level >= STATE_LEVEL_FACTS)
-		brought.runs_until_ms = once_runs_until_ms(other);
+	brought.runs_until_ms = once_runs_until_ms(other);
 	d->last = brought;
 	d->last.superseded = true;
 	d->last.superseded_ms = 0;
@@ -304,8 +303,7 @@ static void note_change(struct once_draft *d)
 	if (load->hash == d->last.profile_hash)
 		return;
 	d->last.profile_hash = 0;
-	if (d->event->level >= STATE_LEVEL_FACTS && d->last.armed_ms != 0 && !d->last.superseded &&
-		!once_is_under_way(&d->once))
+	if (d->last.armed_ms != 0 && !d->last.superseded && !once_is_under_way(&d->once))
 		d->last.superseded_ms = d->now_ms;
 	d->last.superseded = !once_is_under_way(&d->once);
 	once_draft_blend(&d->last, load->erases, load->asks_permit, load->expects_permit);

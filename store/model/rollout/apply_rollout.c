@@ -21,7 +21,7 @@ static const Pxe__Rollout *create(struct apply *a, const Pxe__RolloutAdd *add)
 	char who[MODEL_ASKER_MAX + 1];
 
 	rollout.number = pinned.number = ++a->model->last_rollout;
-	if (!add->options->together || !state_level_is(a->model, STATE_LEVEL_UNPINNED))
+	if (!add->options->together)
 		pinned.profile = rollout_pin(a->model, profile);
 	event_text_clean(add->who, who, sizeof who);
 	rollout.options = add->options;
@@ -166,10 +166,7 @@ static void clear_stop(Pxe__Rollout *rollout)
 
 static bool needs_old_profile(const struct model *model, const Pxe__Rollout *rollout)
 {
-	if (state_level_is(model, STATE_LEVEL_NARROW_GUARDS))
-		return rollout->erases && rollout_has_old_answers(model, rollout);
-	return state_level_is(model, STATE_LEVEL_PHASES) &&
-	       model_rollout_is_outdated(model, rollout);
+	return rollout->erases && rollout_has_old_answers(model, rollout);
 }
 
 /* A failed host that is not listed keeps its plan, and fails again if its rule has left it. */
@@ -219,10 +216,8 @@ static Pxe__Verdict resume(struct apply *a, Pxe__Rollout *rollout, const Pxe__Ro
 				ABOUT("profile", rollout->options->profile,
 					CODE(profile_changed, rollout->number)),
 				"%s of profile %s have changed since rollout %" PRIu64 " started",
-				state_level_is(a->model, STATE_LEVEL_NARROW_GUARDS)
-					? "the answers or the disk rule"
-					: "the settings or the images",
-				rollout->options->profile, rollout->number);
+				"the answers or the disk rule", rollout->options->profile,
+				rollout->number);
 		rollout->run++;
 		rollout->failures = 0;
 	}

@@ -37,8 +37,7 @@ static bool assign(
 	host->power_node = a->command->origin;
 	host->power_incarnation = a->command->incarnation;
 	host->power_ms = a->now_ms;
-	if (state_level_is(a->model, STATE_LEVEL_PHASES))
-		host->held_until_ms = internal_after(a->now_ms, ROLLOUT_HOLD_MS);
+	host->held_until_ms = internal_after(a->now_ms, ROLLOUT_HOLD_MS);
 	return true;
 }
 

@@ -47,14 +47,8 @@ static void arm(struct apply *a, Pxe__Rollout *rollout, const Pxe__RolloutHost *
 	host.erasures = old->erasures;
 	host.n_erasures = old->n_erasures;
 	/* Level 5 discards the plan after any change of the variable. */
-	if (state_level_is(a->model, STATE_LEVEL_READY_HOSTS) ||
-		(old->planned_disk != NULL &&
-			old->planned_rule ==
-				rollout_disk_hash(rollout_disk_value(a->model,
-					model_host(a->model, old->host), origin.profile)))) {
-		host.planned_disk = request.planned_disk = old->planned_disk;
-		host.planned_rule = old->planned_rule;
-	}
+	host.planned_disk = request.planned_disk = old->planned_disk;
+	host.planned_rule = old->planned_rule;
 	request.profile = options->profile;
 	request.tries = options->tries;
 	if (once_check_host(a, old->host) != OK || check_unpinned(a, rollout) != OK ||

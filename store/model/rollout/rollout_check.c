@@ -125,8 +125,7 @@ static Pxe__OncePhase phase_by_hand(
 {
 	const Pxe__Once *once = model_once(model, host->host);
 
-	if (once == NULL || !state_level_is(model, STATE_LEVEL_TAKEN_OUT) ||
-		!model_rollout_is_unpinned(model, once->rollout) ||
+	if (once == NULL || !model_rollout_is_unpinned(model, once->rollout) ||
 		once->armed_ms <= rollout->started_ms || rollout->options->together ||
 		strcmp(once->profile, rollout->options->profile) != 0)
 		return ONCE_PHASE(NONE);
@@ -249,9 +248,7 @@ static bool check_repeat(
 
 			if (progress == NULL)
 				continue;
-			const bool needs_again =
-				!state_level_is(a->model, STATE_LEVEL_NARROW_GUARDS) ||
-				endangers_disk(a->model, options, other, host);
+			const bool needs_again = endangers_disk(a->model, options, other, host);
 
 			if (!needs_again && !is_in_use(a, options, total, other, host))
 				continue;
@@ -276,9 +273,7 @@ Pxe__RolloutProblem rollout_check_host(struct apply *a, const Pxe__RolloutOption
 		internal_refuse_as(a, CONFLICT, CODE(barred), "%s is barred: %s", name, reason);
 		return ROLLOUT_PROBLEM(BOOT);
 	}
-	if (state_level_is(a->model, STATE_LEVEL_PHASES)
-			? !check_repeat(a, options, total, name)
-			: !rollout_check_level4_repeat(a, options, name))
+	if (!check_repeat(a, options, total, name))
 		return ROLLOUT_PROBLEM(ROLLOUT);
 	if (options->power_cycle && !options->again && once_check_reset(a, name) != OK)
 		return ROLLOUT_PROBLEM(ROLLOUT);

@@ -102,8 +102,7 @@ static void disarm_hosts(struct apply *a, Pxe__Rollout *rollout)
 		Pxe__RolloutHost host = *old;
 
 		/* A host that has been touched ends as its boot does, but gets no further try. */
-		if (waits_again ||
-			(is_final_stop(rollout) && state_level_is(a->model, STATE_LEVEL_PHASES)))
+		if (waits_again || (is_final_stop(rollout)))
 			(void)disarm(a, old, ONCE_STOP(ROLLOUT), rollout->reason);
 		if (!waits_again || once_is_open(model_rollout_boot_of(a->model, old)))
 			continue;
@@ -283,7 +282,7 @@ static bool is_change(
 	if (state == old->state || rollout_host_is_active(old->state))
 		return state != old->state;
 	if (old->state == ROLLOUT_HOST(WITHDRAWN))
-		return state == ROLLOUT_HOST(DONE) && state_level_is(model, STATE_LEVEL_TAKEN_OUT);
+		return state == ROLLOUT_HOST(DONE);
 	if (old->state == ROLLOUT_HOST(DONE))
 		return state == ROLLOUT_HOST(FAILED);
 	return old->state == ROLLOUT_HOST(FAILED) &&
@@ -380,7 +379,7 @@ static const Pxe__RolloutHost *note_erasures(
 	const Pxe__Once *once = model_rollout_boot_of(a->model, old);
 	Pxe__Erasure unasked = PXE__ERASURE__INIT;
 
-	if (once == NULL || !state_level_is(a->model, STATE_LEVEL_PHASES))
+	if (once == NULL)
 		return old;
 	Pxe__RolloutHost *host = msg_copy(&old->base);
 	for (size_t i = 0; i < once->n_erasures; i++)

@@ -52,8 +52,7 @@ bool rollout_try_asks_permit(
 {
 	/* Even a pinned profile may ask on some hosts only. */
 	return model_rollout_is_unpinned(model, rollout->number) ||
-			       (once != NULL && once->last_try != NULL &&
-				       state_level_is(model, STATE_LEVEL_RESOLVED))
+			       (once != NULL && once->last_try != NULL)
 		       ? once_try_expects_permit(once_last_try(once))
 		       : rollout->asks_permit;
 }
@@ -107,10 +106,7 @@ const char *rollout_disk_value(
 
 	if (host == NULL || host->n_mac == 0)
 		return NULL;
-	if (state_level_is(model, STATE_LEVEL_RESOLVED))
-		(void)model_resolve(model, &(struct resolve_query){.host = host}, &levels);
-	else
-		lookup_level5_for_disk(model, host, &levels);
+	(void)model_resolve(model, &(struct resolve_query){.host = host}, &levels);
 	return model_var_of_levels(&levels, profile, "disk", &level);
 }
 
@@ -143,8 +139,7 @@ uint64_t model_rollout_declared_rule(const struct model *model, const Pxe__Rollo
 	const Pxe__Profile *profile = model_rollout_profile(model, entry->number);
 	const Pxe__Host *host = model_host(model, entry->host);
 
-	if (!state_level_is(model, STATE_LEVEL_READY_HOSTS) || host == NULL || profile == NULL ||
-		model_rollout_is_unpinned(model, entry->number) ||
+	if (host == NULL || profile == NULL || model_rollout_is_unpinned(model, entry->number) ||
 		!rollout_names_variable(profile, "disk"))
 		return 0;
 	return rollout_disk_hash(declared_disk_value(model, host, profile));

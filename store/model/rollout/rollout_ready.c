@@ -93,8 +93,7 @@ bool rollout_may_replan(const Pxe__Rollout *rollout, const Pxe__RolloutHost *ent
 bool rollout_gets_no_permit(const struct model *model, const Pxe__Host *host,
 	const Pxe__Profile *profile, const Pxe__Once *once, char ret_text[ROLLOUT_TEXT_BYTES])
 {
-	return state_level_is(model, STATE_LEVEL_READY_HOSTS) &&
-	       model_permit_forecast(model, host, once, ret_text) != PERMIT_REFUSAL_NONE &&
+	return model_permit_forecast(model, host, once, ret_text) != PERMIT_REFUSAL_NONE &&
 	       model_may_erase(model, host, profile);
 }
 
@@ -129,7 +128,7 @@ bool rollout_is_unready(const struct model *model, const Pxe__Rollout *rollout,
 	const Pxe__Once *once = model_rollout_boot_of(model, entry);
 	const Pxe__Profile *profile = rollout_profile_now(model, rollout);
 
-	if (host == NULL || !state_level_is(model, STATE_LEVEL_READY_HOSTS))
+	if (host == NULL)
 		return false;
 	if (!rollout_host_is_active(entry->state))
 		return runs_other_boot(model, entry, ret_text) ||

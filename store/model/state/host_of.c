@@ -105,8 +105,6 @@ const Pxe__Host *model_host_of_circuit(const struct model *model, const Pxe__Sub
 {
 	uint8_t room[MSG_CIRCUIT_KEY_MAX];
 
-	if (!state_level_is(model, STATE_LEVEL_BINDINGS))
-		return internal_host_by(model, RECORD_HOST_CIRCUIT, circuit_id);
 	if (circuit_id.len == 0 || circuit_id.len > MSG_CIRCUIT_IDS_MAX ||
 		model->shelf[RECORD_HOST_CIRCUIT].count == 0)
 		return NULL;
@@ -137,8 +135,8 @@ static bool reserves_on_link(
 /* A scope that only becomes narrower cannot select another machine. */
 bool model_circuit_moves(const struct model *model, const Pxe__Host *old, const Pxe__Host *next)
 {
-	if (!state_level_is(model, STATE_LEVEL_BINDINGS) || old->n_circuit_id == 0 ||
-		old->n_remote_id > 0 || (old->ip.len == 0 && old->n_more_ip == 0))
+	if (old->n_circuit_id == 0 || old->n_remote_id > 0 ||
+		(old->ip.len == 0 && old->n_more_ip == 0))
 		return false;
 	for (size_t i = 0; i < internal_host_ips(next); i++) {
 		ipaddr ip = msg_ip_get(internal_host_ip(next, i));
@@ -159,16 +157,14 @@ static bool is_made_of_uuid(ProtobufCBinaryData client_id)
 
 const Pxe__Host *model_host_of_client_id(const struct model *model, ProtobufCBinaryData client_id)
 {
-	if (state_level_is(model, STATE_LEVEL_UUID_IS_NO_MACHINE) && is_made_of_uuid(client_id) &&
-		msg_uuid_is_common(client_id.data + 1))
+	if (is_made_of_uuid(client_id) && msg_uuid_is_common(client_id.data + 1))
 		return NULL;
 	return internal_host_by(model, RECORD_HOST_CLIENT_ID, client_id);
 }
 
 bool model_is_by_client_id(const struct model *model, const Pxe__ClientInfo *who)
 {
-	return who->client.len > 0 && who->client.data[0] == MODEL_BY_CLIENT_ID &&
-	       state_level_is(model, STATE_LEVEL_IDENTIFY);
+	return who->client.len > 0 && who->client.data[0] == MODEL_BY_CLIENT_ID;
 }
 
 const Pxe__Host *model_host_of(const struct model *model, const Pxe__Subnet *link,
@@ -206,10 +202,8 @@ const Pxe__Host *model_machine_of(const struct model *model, const Pxe__ClientIn
 
 	machine.circuit_id = no_bytes;
 	machine.host = (char *)(uintptr_t)protobuf_c_empty_string;
-	if (state_level_is(model, STATE_LEVEL_UUID_IS_NO_MACHINE)) {
-		machine.uuid = no_bytes;
-		if (is_made_of_uuid(machine.client_id))
-			machine.client_id = no_bytes;
-	}
+	machine.uuid = no_bytes;
+	if (is_made_of_uuid(machine.client_id))
+		machine.client_id = no_bytes;
 	return model_host_of(model, NULL, &machine, NULL);
 }

@@ -3,31 +3,14 @@
 #include "proto/base/text_copy.h"
 #include "proto/msg/msg_interface.h"
 #include "proto/rule/kind.h"
-#include "store/compat/model/state/legacy_text.h"
 #include <assert.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
-bool internal_stores_detail(const struct apply *a)
-{
-	return a->command != NULL && a->command->request_id.len == 16 &&
-	       !state_level_is(a->model, STATE_LEVEL_QUIET_REFUSALS);
-}
-
 const char *internal_wording(const struct apply *a, const char *text)
 {
-	return internal_stores_detail(a) ? legacy_text(text) : text;
-}
-
-/* Returns the frozen format of the fact and its remedy, which are mapped together, or NULL. */
-__attribute__((format_arg(1))) static const char *frozen_format(
-	const char *format, const char *tail)
-{
-	char whole[2 * DIAG_TEXT_BYTES];
-
-	snprintf(whole, sizeof whole, "%s%s", format, tail);
-	return legacy_text_find(whole);
+	return text;
 }
 
 __attribute__((format(printf, 3, 0))) static void write_refusal(
@@ -40,12 +23,7 @@ __attribute__((format(printf, 3, 0))) static void write_refusal(
 	char *detail = a->result->detail;
 	char fact[sizeof a->result->detail]; /* an argument may be the earlier detail */
 
-	if (internal_stores_detail(a) && frozen_format(format, tail) != NULL) {
-		vsnprintf(fact, sizeof fact, frozen_format(format, tail), arguments);
-		tail = "";
-	} else {
-		vsnprintf(fact, sizeof fact, format, arguments);
-	}
+	vsnprintf(fact, sizeof fact, format, arguments);
 	const size_t fact_bytes = strlen(fact);
 
 	text_copy(detail, capacity, fact);
@@ -82,12 +60,12 @@ Pxe__Verdict internal_refuse_as(
 
 ipaddr internal_ip(const struct model *model, ProtobufCBinaryData field)
 {
-	return field.len == 4 || state_level_is(model, STATE_LEVEL_IP6) ? msg_ip_get(field) : 0;
+	return msg_ip_get(field);
 }
 
 size_t internal_leases_max(const struct model *model)
 {
-	return state_level_is(model, STATE_LEVEL_IP6) ? RULE_LEASES_MAX : RULE_LEASES_MAX_LEVEL_2;
+	return RULE_LEASES_MAX;
 }
 
 bool internal_is_elsewhere(const struct model *model, ipaddr ip, const Pxe__Subnet *subnet)
@@ -99,7 +77,7 @@ bool internal_is_elsewhere(const struct model *model, ipaddr ip, const Pxe__Subn
 static bool internal_find_gateway(const struct model *model, const Pxe__Subnet *subnet,
 	bool (*is_it)(void *ctx, ipaddr ip), void *ctx)
 {
-	size_t more = state_level_is(model, STATE_LEVEL_GATEWAYS) ? subnet->n_more_gateway_ip : 0;
+	size_t more = subnet->n_more_gateway_ip;
 	if (is_it(ctx, msg_ip_get(subnet->gateway_ip)))
 		return true;
 	for (size_t i = 0; i < more; i++)
@@ -163,8 +141,7 @@ const char *internal_ip_of_cluster(const struct model *model, const Pxe__Subnet 
 const char *internal_why_not_reserved(
 	const struct model *model, const Pxe__Subnet *subnet, ipaddr ip)
 {
-	return internal_find_special_ip(
-		model, subnet, !state_level_is(model, STATE_LEVEL_GATEWAYS), internal_is_ip, &ip);
+	return internal_find_special_ip(model, subnet, false, internal_is_ip, &ip);
 }
 
 bool internal_is_other_server(const struct model *model, const Pxe__Host *host, ipaddr ip)
@@ -172,8 +149,7 @@ bool internal_is_other_server(const struct model *model, const Pxe__Host *host, 
 	const Pxe__Member *member;
 	for (size_t i = 0; (member = internal_at(model, RECORD_MEMBER, i)) != NULL; i++)
 		if (msg_member_has_ip(member, ip))
-			return state_level_is(model, STATE_LEVEL_SERVER_HOSTS) &&
-			       !msg_member_is_host(member, host);
+			return !msg_member_is_host(member, host);
 	return false;
 }
 

@@ -97,8 +97,6 @@ struct apply {
 	size_t changed_boot_count;
 };
 
-/* Is the reason for refusing this command stored in the state? Then its wording is frozen. */
-bool internal_stores_detail(const struct apply *a);
 /* A phrase that becomes part of a refusal: frozen (legacy_text.h) if that is stored.
  * internal_refuse() does this for its format. */
 const char *internal_wording(const struct apply *a, const char *text)
@@ -122,10 +120,7 @@ static inline struct lease_record *internal_lease_at(const struct model *model, 
 static inline uint64_t internal_horizon_ms(const struct model *model, uint64_t now_ms)
 {
 	const struct agreement *agreement = &model->agreement;
-	return agreement->count > 0 && model->level < STATE_LEVEL_ENDED_LEASES &&
-			       agreement->agreed_ms < now_ms
-		       ? agreement->agreed_ms
-		       : now_ms;
+	return now_ms;
 }
 
 /* Returns true if the record promises its address to a client, or has done so. */
@@ -140,7 +135,7 @@ static inline bool internal_lease_binds(const struct lease_record *record)
 static inline bool internal_lease_is_shared(
 	const struct model *model, const struct lease_record *record)
 {
-	return model->level >= STATE_LEVEL_ENDED_LEASES && internal_lease_binds(record) &&
+	return internal_lease_binds(record) &&
 	       agreement_is_shared(&model->agreement, record->tenure_ms);
 }
 

@@ -290,14 +290,6 @@ void model_levels_of_machine(const struct model *model, const Pxe__Subnet *subne
 	model_levels_fill(ret_levels, model, subnet, who, machine, ip);
 }
 
-void model_levels_of_host(const struct model *model, const Pxe__Subnet *subnet,
-	const Pxe__ClientInfo *who, const Pxe__Host *host, struct model_levels *ret_levels)
-{
-	ret_levels->host = host;
-	ret_levels->host_by = MODEL_HOST_BY_BINDING;
-	model_levels_fill(ret_levels, model, subnet, who, NULL, 0);
-}
-
 const struct model_level *model_bond_of_levels(const struct model_levels *levels)
 {
 	for (size_t i = levels->count; i-- > 0;)

@@ -57,10 +57,6 @@ void model_levels_of_machine(const struct model *model, const Pxe__Subnet *subne
 	const Pxe__ClientInfo *who, const Pxe__Machine *machine, ipaddr ip,
 	struct model_levels *ret_levels);
 
-/* The same for a declared host, whatever `who` would select, and without a pool. */
-void model_levels_of_host(const struct model *model, const Pxe__Subnet *subnet,
-	const Pxe__ClientInfo *who, const Pxe__Host *host, struct model_levels *ret_levels);
-
 /* The common part of these, for model_resolve(). The caller has set `host` and `host_by`. */
 void model_levels_fill(struct model_levels *levels, const struct model *model,
 	const Pxe__Subnet *subnet, const Pxe__ClientInfo *who, const Pxe__Machine *machine,

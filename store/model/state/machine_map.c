@@ -178,18 +178,6 @@ const Pxe__Machine *machine_map_oldest(const struct model *model)
 	return first_of(model, &model->machines.unknown);
 }
 
-const Pxe__Machine *machine_map_oldest_declared(struct model *model)
-{
-	const Pxe__Machine *machine;
-
-	if (!model->machines.has_declared) {
-		model->machines.has_declared = true;
-		for (size_t i = 0; (machine = internal_at(model, RECORD_MACHINE, i)) != NULL; i++)
-			classify(model, machine);
-	}
-	return first_of(model, &model->machines.declared);
-}
-
 size_t machine_map_unknown_count(const struct model *model)
 {
 	size_t count = model->machines.unknown.count;

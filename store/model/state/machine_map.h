@@ -34,8 +34,6 @@ void machine_map_on_identity(struct model *model, const uint8_t *key, size_t key
 
 /* The unknown machine that was not seen for longest; NULL if there is none. */
 const Pxe__Machine *machine_map_oldest(const struct model *model);
-/* The same of the declared machines. The first call indexes all of them. */
-const Pxe__Machine *machine_map_oldest_declared(struct model *model);
 /* The unknown machines that count against MODEL_MACHINES_MAX. Hosts that have a client identifier or
  * a circuit are not recognised here, so each of these identities makes room for one more. */
 size_t machine_map_unknown_count(const struct model *model);

@@ -349,8 +349,7 @@ static ProtobufCBinaryData common_uuid(
 
 bool target_binds_uuid(const struct model *model, const Pxe__Host *host)
 {
-	return !state_level_is(model, STATE_LEVEL_UNBOUND_UUIDS) ||
-	       model_host_inventory(model, host) != NULL;
+	return model_host_inventory(model, host) != NULL;
 }
 
 Pxe__OnceTarget *target_new(
@@ -370,8 +369,7 @@ Pxe__OnceTarget *target_new(
 
 Pxe__Once *target_replan(const struct model *model, const Pxe__Once *once, uint64_t revision)
 {
-	if (!state_level_is(model, STATE_LEVEL_LAST_DISKS) || !once_is_open(once) ||
-		once->target == NULL || once->n_erasures > 0)
+	if (!once_is_open(once) || once->target == NULL || once->n_erasures > 0)
 		return NULL;
 	Pxe__Hardware inventory = PXE__HARDWARE__INIT;
 	Pxe__OnceTarget target = *once->target;

@@ -147,12 +147,10 @@ static Pxe__Verdict vault_check_room(struct apply *a, const char *name)
 {
 	static const char login[] = MODEL_POWER_SECRET_PREFIX;
 	size_t count = a->model->shelf[RECORD_SECRET].count;
-	if (state_level_is(a->model, STATE_LEVEL_ROOM_FOR_HOSTS)) {
-		if (strncmp(name, login, sizeof login - 1) != 0)
-			count -= secret_map_count(a->model, login);
-		else if (model_host(a->model, name + sizeof login - 1) != NULL)
-			return OK;
-	}
+	if (strncmp(name, login, sizeof login - 1) != 0)
+		count -= secret_map_count(a->model, login);
+	else if (model_host(a->model, name + sizeof login - 1) != NULL)
+		return OK;
 	if (count < MODEL_SECRETS_MAX)
 		return OK;
 	return internal_refuse_as(a, PXE__VERDICT__VERDICT_LIMIT, CODE_ONLY(limit_reached),
@@ -165,8 +163,7 @@ static Pxe__Verdict vault_admit(struct apply *a, const Pxe__SecretPut *put, bool
 	const char *name = put->secret->name;
 	int kind_bytes = (int)strcspn(name, "/");
 	const char *host = model_var_secret_host(name);
-	if (host != NULL && host[0] != '\0' && model_host(a->model, host) == NULL &&
-		state_level_is(a->model, STATE_LEVEL_SECRETS))
+	if (host != NULL && host[0] != '\0' && model_host(a->model, host) == NULL)
 		return internal_refuse_as(a, NOT_FOUND,
 			ABOUT("host", host, CODE_ONLY(object_not_found)),
 			"there is no host %s: see pxectl host list", host);
@@ -243,8 +240,7 @@ static const Pxe__Secret *vault_find_of_host(const struct model *model, const ch
 void apply_secret_move_host(struct apply *a, const char *host, const char *new_host)
 {
 	const Pxe__Secret *secret;
-	while (state_level_is(a->model, STATE_LEVEL_SECRETS) &&
-		(secret = vault_find_of_host(a->model, host)) != NULL) {
+	while ((secret = vault_find_of_host(a->model, host)) != NULL) {
 		char name[MODEL_VAR_SECRET_BYTES];
 		Pxe__Secret moved = *secret;
 		moved.name = name;

@@ -2,7 +2,6 @@
 
 #include "proto/base/text.h"
 #include "proto/diag/codes/object.h"
-#include "store/compat/model/state/legacy_text.h"
 #include "store/model/state/levels.h"
 #include "store/model/trial.h"
 #include "store/model/update/check_secret.h"
@@ -22,7 +21,7 @@ struct rule check_rule(struct apply *a)
 	return (struct rule){.on_flaw = check_on_flaw,
 		.ctx = a,
 		.level = model_state_level(a->model),
-		.wording = internal_stores_detail(a) ? legacy_text : NULL};
+		.wording = NULL};
 }
 
 Pxe__Verdict check_field(struct apply *a, const char *field, Pxe__Verdict verdict)

@@ -13,8 +13,7 @@
 
 bool check_secret_is_used(const struct model *model, const Pxe__Profile *profile)
 {
-	return profile != NULL && state_level_is(model, STATE_LEVEL_SECRETS) &&
-	       rule_profile_uses_secrets(profile);
+	return profile != NULL && rule_profile_uses_secrets(profile);
 }
 
 bool check_secret_absent(struct apply *a, const char *profile)
@@ -121,8 +120,6 @@ static bool check_open_boots(struct apply *a, const Pxe__Profile *profile)
 
 bool check_secret_profile(struct apply *a, const Pxe__Profile *profile)
 {
-	if (!state_level_is(a->model, STATE_LEVEL_SECRETS))
-		return true;
 	if (profile->secrets_by == PXE__SECRETS_BY__SECRETS_BY_HTTPS &&
 		!has_https(model_settings(a->model))) {
 		internal_refuse_as(a, INVALID,
@@ -151,8 +148,6 @@ static bool check_https_port(struct apply *a, const Pxe__Settings *settings)
 bool check_secret_settings(struct apply *a, const Pxe__Settings *settings)
 {
 	const Pxe__Profile *profile;
-	if (!state_level_is(a->model, STATE_LEVEL_SECRETS))
-		return true;
 	if (has_https(settings))
 		return check_https_port(a, settings);
 	for (size_t i = 0; (profile = internal_at(a->model, RECORD_PROFILE, i)) != NULL; i++) {

@@ -131,15 +131,14 @@ static void dedup_changes(const Pxe__Asker *asker, Pxe__Asker *kept)
 
 static Pxe__Asker *dedup_asker(const struct apply *a, const Pxe__Asker *asker)
 {
-	if (asker == NULL || !state_level_is(a->model, STATE_LEVEL_AUDIT))
+	if (asker == NULL)
 		return NULL;
 	Pxe__Asker *kept = mem_alloc(sizeof(*kept));
 	pxe__asker__init(kept);
 	kept->who = dedup_text(asker->who, MODEL_ASKER_MAX);
 	kept->from = dedup_text(asker->from, MODEL_ASKER_MAX);
 	kept->what = dedup_text(asker->what, MODEL_ASKED_MAX);
-	if (state_level_is(a->model, STATE_LEVEL_AUDIT_VALUES))
-		dedup_changes(asker, kept);
+	dedup_changes(asker, kept);
 	return kept;
 }
 
@@ -154,8 +153,7 @@ static void dedup_store(struct apply *a, const uint8_t id[16], const Pxe__Asker 
 	pxe__request_outcome__init(outcome);
 	outcome->request_id = message_data(id, 16);
 	outcome->verdict = (uint32_t)a->result->verdict;
-	bool quiet = !internal_stores_detail(a);
-	outcome->detail = mem_strdup(quiet ? "" : a->result->detail);
+	outcome->detail = mem_strdup("");
 	dedup_keep_result(model, a->result);
 	outcome->revision = a->result->revision;
 	outcome->at_ms = a->now_ms;

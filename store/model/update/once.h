@@ -6,11 +6,6 @@
 #include "store/model/lookup/lookup_once.h"
 #include "store/model/update/mutate.h"
 
-static inline bool once_has_permits(const struct apply *a)
-{
-	return state_level_is(a->model, STATE_LEVEL_PERMITS);
-}
-
 /* ---- once_store.c */
 /* Stores the outcome for the host of `once`, which may be NULL unless the record is removed. Returns
  * the verdict, and sets the reason of a refusal. */

@@ -35,8 +35,7 @@ Pxe__Verdict put_admit(
 ProtobufCMessage *put_keep_old(const struct apply *a, const Pxe__Put *put)
 {
 	uint32_t writer = put->level == 0 ? STATE_LEVEL_FIRST : put->level;
-	if (!state_level_is(a->model, STATE_LEVEL_KEEPS) || put_message(put) == NULL ||
-		writer >= model_state_level(a->model))
+	if (put_message(put) == NULL || writer >= model_state_level(a->model))
 		return NULL;
 	const ProtobufCMessage *old = put_old(a, put);
 	ProtobufCMessage *whole =

@@ -72,7 +72,7 @@ static bool case_is_from_site_file(const ProtobufCMessage *old, const ProtobufCM
 
 Pxe__Verdict put_check_case(struct apply *a, const Pxe__Put *put)
 {
-	if (!state_level_is(a->model, STATE_LEVEL_ONE_SPELLING) || put_message(put) == NULL)
+	if (put_message(put) == NULL)
 		return OK;
 	const ProtobufCMessage *old = put_old(a, put);
 	if (case_is_from_site_file(old, put_message(put)))

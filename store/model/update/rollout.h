@@ -70,9 +70,6 @@ Pxe__RolloutProblem rollout_check_host(struct apply *a, const Pxe__RolloutOption
 	const Pxe__Profile *profile, const char *name, uint32_t position, size_t total);
 
 /* ---- rollout_check_level4.c */
-/* False, with the reason, if an earlier rollout has dealt with the host. */
-bool rollout_check_level4_repeat(
-	struct apply *a, const Pxe__RolloutOptions *options, const char *name);
 
 /* ---- rollout_follow.c */
 /* Pauses the rollout if it is open, and disarms the hosts that this kind of stop disarms. */

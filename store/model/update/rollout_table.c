@@ -92,8 +92,7 @@ static bool may_be_retried(
 	if (host->state == ROLLOUT_HOST(FAILED) ||
 		(rollout_host_is_active(host->state) && cause == ROLLOUT_CAUSE(CHANGED)))
 		return true;
-	return state_level_is(a->model, STATE_LEVEL_TAKEN_OUT) &&
-	       cause != ROLLOUT_CAUSE(REPLACED) &&
+	return cause != ROLLOUT_CAUSE(REPLACED) &&
 	       (once_awaits_system(once) || once_may_still_fail(once, a->now_ms));
 }
 
@@ -101,9 +100,8 @@ static bool may_be_retried(
 static bool may_arm_again(const struct apply *a, const Pxe__Rollout *rollout)
 {
 	return rollout_may_continue(rollout) ||
-	       (state_level_is(a->model, STATE_LEVEL_TAKEN_OUT) &&
-		       (rollout->state == ROLLOUT_STATE(DONE) ||
-			       rollout->state == ROLLOUT_STATE(FAILED)) &&
+	       ((rollout->state == ROLLOUT_STATE(DONE) ||
+			rollout->state == ROLLOUT_STATE(FAILED)) &&
 		       a->now_ms < internal_after(rollout->changed_ms, ONCE_MAY_FAIL_MS));
 }
 
@@ -175,8 +173,7 @@ void rollout_on_report(struct apply *a, const char *host)
 	const Pxe__Rollout *rollout;
 	const Pxe__RolloutHost *entry;
 
-	if (!last.superseded || last.end != TRY_END(SUCCESS) ||
-		!state_level_is(a->model, STATE_LEVEL_TAKEN_OUT))
+	if (!last.superseded || last.end != TRY_END(SUCCESS))
 		return;
 	for (size_t i = 0; (rollout = model_rollout_at(a->model, i)) != NULL; i++) {
 		struct model_rollout_hosts hosts =
@@ -212,10 +209,7 @@ void rollout_on_lock(struct apply *a, const char *host)
 		const uint64_t number = rollout->number;
 		struct model_rollout_hosts hosts = model_rollout_hosts(a->model, number, host);
 		while ((entry = model_rollout_next(&hosts)) != NULL)
-			if (state_level_is(a->model, STATE_LEVEL_TAKEN_OUT) ||
-				entry->state == ROLLOUT_HOST(WAITING) ||
-				entry->state == ROLLOUT_HOST(FAILED))
-				withdraw_if_locked(a, number, entry->host);
+			withdraw_if_locked(a, number, entry->host);
 	}
 }
 

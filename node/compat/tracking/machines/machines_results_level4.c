@@ -8,23 +8,6 @@
 #include <stdio.h>
 #include <string.h>
 
-Pxe__BootEnd machines_results_level4_end(
-	const struct model *model, Pxe__BootEnd end, uint64_t arrived_ms)
-{
-	end.once_ms = end.attempt = 0;
-	end.is_assumed = end.is_waiting = false;
-	end.arrived_ms = arrived_ms;
-	if (end.kind == PXE__BOOT_END_KIND__BOOT_END_ADDRESS)
-		end.kind = PXE__BOOT_END_KIND__BOOT_END_OK;
-	if (end.kind == PXE__BOOT_END_KIND__BOOT_END_RESTART)
-		end.kind = PXE__BOOT_END_KIND__BOOT_END_SILENT;
-	if (!state_level_is(model, STATE_LEVEL_PERMITS)) {
-		end.mac = (ProtobufCBinaryData){0, NULL};
-		end.latest_ms = 0;
-	}
-	return end;
-}
-
 /* The other nodes may have ended the installation without this one, and the machine may run another
  * system by now. BootEnd.arrived_ms cannot rule that out, because it is the earliest possible time. */
 uint64_t machines_results_level4_latest_ms(const struct replica *replica)
@@ -43,11 +26,7 @@ bool machines_results_level4_follow_rename(
 	const Pxe__Host *host = model_once_host(model, end->mac, "");
 	const Pxe__Once *once = host != NULL ? model_once(model, host->name) : NULL;
 
-	if (state_level_is(model, STATE_LEVEL_PERMITS) || once == NULL ||
-		once->armed_ms != armed_ms || strcmp(once->host, end->host) == 0)
-		return false;
-	message_set_string(&end->host, once->host);
-	return true;
+	return false;
 }
 
 struct model_result machines_results_level4_permit(
@@ -56,11 +35,5 @@ struct model_result machines_results_level4_permit(
 	struct model_result result = {.verdict = PXE__VERDICT__VERDICT_CONFLICT};
 	struct once_outcome outcome;
 
-	if (state_level_is(replica_model(replica), STATE_LEVEL_PERMITS))
-		return result;
-	model_permit_judge(replica_model(replica), permit, replica_now_ms(replica), &outcome);
-	pxe__once__free_unpacked(outcome.next, NULL);
-	result.verdict = outcome.verdict;
-	snprintf(result.detail, sizeof result.detail, "%s", outcome.reason);
 	return result;
 }

@@ -5,9 +5,6 @@
 
 #include "store/replica/replica.h"
 
-/* The report without what the feature level does not have. */
-Pxe__BootEnd machines_results_level4_end(
-	const struct model *model, Pxe__BootEnd end, uint64_t arrived_ms);
 /* BootEnd.latest_ms of a report that arrives now. */
 uint64_t machines_results_level4_latest_ms(const struct replica *replica);
 /* Returns true, and updates `end`, which is on the heap, if the host that was armed at `armed_ms` was

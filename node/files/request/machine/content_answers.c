@@ -41,8 +41,7 @@ static bool is_barred(const struct content_boot *boot, const Pxe__Template *temp
 {
 	const struct boot_choice *choice = &boot->choice;
 
-	if ((choice->is_locked || choice->is_held || choice->bar[0] != '\0') &&
-		state_level_is(boot->state->model, STATE_LEVEL_ERASES))
+	if ((choice->is_locked || choice->is_held || choice->bar[0] != '\0'))
 		return erases_is_answer_file(choice->profile, template) &&
 		       boot_erases_is_barred(&boot->source, &boot->client, choice, choice->profile);
 	return (choice->is_locked || has_ended(choice) || has_earlier_installer(choice)) &&
@@ -273,8 +272,7 @@ bool content_answers_claim(const struct content_boot *boot, const Pxe__Template 
 	const uint64_t now_ms = boot->client.now_ms;
 
 	if (!boot->choice.is_once || once->erases != ERASES(YES) ||
-		!atomic_load(&boot->owner->is_replica) ||
-		!state_level_is(boot->state->model, STATE_LEVEL_FACTS))
+		!atomic_load(&boot->owner->is_replica))
 		return false;
 	const bool by_installer =
 		(once_answers_begin_try(once, model_state_level(boot->state->model), now_ms) ||

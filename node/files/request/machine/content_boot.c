@@ -91,8 +91,7 @@ static const Pxe__Machine *follow_uuid(struct content_boot *boot, const Pxe__Mac
 	Pxe__Identify sent = PXE__IDENTIFY__INIT;
 
 	sent.uuid = (ProtobufCBinaryData){client->has_uuid ? sizeof client->uuid : 0, client->uuid};
-	if (machine == NULL || !model_uuids_differ(machine->uuid, sent.uuid) ||
-		!state_level_is(boot->state->model, STATE_LEVEL_BINDINGS))
+	if (machine == NULL || !model_uuids_differ(machine->uuid, sent.uuid))
 		return machine;
 	sent.mac = machine->mac;
 	sent.firmware = true;
@@ -473,8 +472,7 @@ bool content_boot_erases(const struct content_boot *boot)
 	const Pxe__PxeMenu *menu = choice->profile != NULL ? choice->profile->menu : NULL;
 	bool is_found = false;
 
-	if (choice->is_once || choice->bars_erasure ||
-		!state_level_is(boot->state->model, STATE_LEVEL_PERMITS))
+	if (choice->is_once || choice->bars_erasure)
 		return false;
 	if (!boot->embeds_items)
 		return choice->erases;

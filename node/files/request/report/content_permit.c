@@ -117,11 +117,9 @@ static void read_request(
 	permit->once_ms = boot->once_ms;
 	permit->armed_ms = content->ticket.armed_ms;
 	permit->boot = content->ticket.boot;
-	if (boot->client.subnet_ip != 0 && state_level_is(boot->state->model, STATE_LEVEL_RESOLVED))
+	if (boot->client.subnet_ip != 0)
 		permit->ip = msg_ip_field(boot->client.subnet_ip, ret_asked->ip);
 	read_macs(boot, ret_asked);
-	if (!state_level_is(boot->state->model, STATE_LEVEL_TARGETS))
-		return;
 	content_report_value(boot->query, "link", ret_asked->path, sizeof ret_asked->path);
 	hardware_clean_text(ret_asked->path);
 	disk->path = ret_asked->path;

@@ -227,7 +227,7 @@ static void propose_first_boot(const struct content_boot *boot, struct content *
  * whichever try is under way. */
 void content_report_first_boot(const struct content_boot *boot, struct content *content)
 {
-	if (!boot->request->claim_tried && state_level_is(boot->state->model, STATE_LEVEL_PHASES))
+	if (!boot->request->claim_tried)
 		propose_first_boot(boot, content);
 	else if (is_committed(boot->request))
 		content_set_text(content, mem_strdup("ok\n"), PXE__BOOT_STAGE__STAGE_FILE);

@@ -19,7 +19,6 @@ static bool has_binding(const struct dhcp_step *step)
 
 	return request->mac_bytes > 0 && step->subnet != NULL &&
 	       request->stage != DHCP_STAGE_RELEASE && request->stage != DHCP_STAGE_DECLINE &&
-	       state_level_is(step->view->model, STATE_LEVEL_BINDINGS) &&
 	       (!request->is_system || !model_is_by_client_id(step->view->model, &step->who));
 }
 

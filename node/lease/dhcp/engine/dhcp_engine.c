@@ -96,8 +96,7 @@ static uint64_t first_responder(const struct dhcp_step *step)
 	const struct dhcp_view *view = step->view;
 	if (!dhcp_lease_is_for_leader(step))
 		return dhcp_suggest_responder(step);
-	bool spreads = state_level_is(view->model, STATE_LEVEL_FIRM_OFFERS) &&
-		       dhcp_boot_names_responder(view, step->request);
+	bool spreads = dhcp_boot_names_responder(view, step->request);
 	return spreads ? 0 : view->leader;
 }
 

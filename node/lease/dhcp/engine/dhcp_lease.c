@@ -153,8 +153,7 @@ bool dhcp_lease_is_mistaken(const struct dhcp_step *step, ipaddr ip)
 static bool discovers_own_lease(const struct dhcp_step *step)
 {
 	struct lease lease;
-	return !step->is6 && state_level_is(step->view->model, STATE_LEVEL_ENDED_LEASES) &&
-	       dhcp_step_lease(step, &lease) && lease.since_ms != 0 &&
+	return !step->is6 && dhcp_step_lease(step, &lease) && lease.since_ms != 0 &&
 	       !dhcp_declined_is(step, lease.ip);
 }
 
@@ -213,9 +212,8 @@ static bool declines_committed_offer(const struct dhcp_step *step, ipaddr ip)
 	const struct dhcp_view *view = step->view;
 	struct lease lease;
 	return view->has_quorum && !step->is6 && step->request->stage == DHCP_STAGE_SELECTING &&
-	       !step->is_repeat && state_level_is(view->model, STATE_LEVEL_FALLBACK_CHOSEN) &&
-	       !dhcp_step_is_unknown_time(step) && model_block_of(view->model, ip) != NULL &&
-	       dhcp_step_lease(step, &lease) &&
+	       !step->is_repeat && !dhcp_step_is_unknown_time(step) &&
+	       model_block_of(view->model, ip) != NULL && dhcp_step_lease(step, &lease) &&
 	       lease_state_at(&lease, view->now_ms) == PXE__LEASE_STATE__LEASE_OFFERED;
 }
 

@@ -261,10 +261,8 @@ void dhcp_propose_decline(struct dhcp_step *step)
 	}
 	dhcp_acked_forget(&step->engine->acked, step->view, step->request->wanted_ip);
 	struct dhcp_proposal *proposal = begin_decline(step, 0, step->request->wanted_ip);
-	if (state_level_is(step->view->model, STATE_LEVEL_DATED_DECLINE)) {
-		proposal->decline.as_of_ms = started_ms(step);
-		proposal->decline.arrived_ms = declined_ms(step);
-	}
+	proposal->decline.as_of_ms = started_ms(step);
+	proposal->decline.arrived_ms = declined_ms(step);
 	dhcp_step_event(step, PXE__EVENT_KIND__EVENT_DHCP_DECLINE, step->request->wanted_ip,
 		"the client found the address in use");
 }

@@ -60,8 +60,7 @@ void dhcp_relay_resolve(struct dhcp_step *step)
 {
 	const struct dhcp_relays *relays = &step->engine->relays;
 	const struct dhcp_request *request = step->request;
-	if (step->subnet == NULL || step->is_leaseless || !request->is_relayed ||
-		!state_level_is(step->view->model, STATE_LEVEL_RELAY_ADDRESSES))
+	if (step->subnet == NULL || step->is_leaseless || !request->is_relayed)
 		return;
 	if (request->relay_ip != 0)
 		withhold(step, request->relay_ip);

@@ -41,10 +41,7 @@ uint64_t dhcp_suggest_responder(const struct dhcp_step *step)
 {
 	const struct model *model = step->view->model;
 	ipaddr ip = step->request->wanted_ip;
-	if (step->request->stage != DHCP_STAGE_DISCOVER || ip == 0 ||
-		model_state_level(model) != STATE_LEVEL_FIRST_OFFERS || !model_is_free(model, ip))
-		return 0;
-	return dhcp_stripe_owner(step->view, ip_v4(ip));
+	return 0;
 }
 
 bool dhcp_engine_preprobe(

@@ -27,9 +27,8 @@ bool dhcp_acked_add(struct dhcp_acked *acked, const struct dhcp_view *view, ipad
 static bool is_lost(const struct dhcp_view *view, const struct dhcp_acked_lease *acked)
 {
 	struct lease lease;
-	bool by_decline = state_level_is(view->model, STATE_LEVEL_DATED_DECLINE);
 	return model_lease_of_ip(view->model, acked->ip, &lease) &&
-	       ((by_decline && lease.state == PXE__LEASE_STATE__LEASE_DECLINED) ||
+	       ((lease.state == PXE__LEASE_STATE__LEASE_DECLINED) ||
 		       (lease.client_len == acked->client_bytes &&
 			       memcmp(lease.client, acked->client, acked->client_bytes) == 0)) &&
 	       lease.released_ms != 0 && lease.released_ms <= acked->told_ms + DHCP_ACKED_STAMP_MS;

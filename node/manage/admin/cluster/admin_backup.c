@@ -102,7 +102,7 @@ static void bar_first_release(const struct model *model, struct backup_writer *w
 {
 	const uint8_t key = RECORD_API_KEYS;
 
-	if (model_state_level(model) > STATE_LEVEL_FIRST && model_api_keys(model) == NULL)
+	if (model_api_keys(model) == NULL)
 		backup_write_record(writer, &key, sizeof key, &key, 0);
 }
 
@@ -126,7 +126,7 @@ struct still *admin_backup_begin(const struct replica *replica, bool as_format_1
 	header.revision = model_revision(model);
 	header.index = view.applied;
 	header.stamp_ms = real_time_of(model_real_time(model), model_stamp_ms(model));
-	header.level = model_state_level(model) == STATE_LEVEL_FIRST ? 0 : model_state_level(model);
+	header.level = model_state_level(model);
 	header.created_ms = replica_date_ms(replica);
 	header.program = program;
 	if (self != NULL)

@@ -254,10 +254,9 @@ static void propose_join(
 	server.cards = cards;
 	server.n_cards = 1;
 	member.server = NULL;
-	if (card.mac.len == 6 && state_level_is(admin_model(admin), STATE_LEVEL_SERVER_HOSTS))
+	if (card.mac.len == 6)
 		member.server = &server;
-	member.other_segment = request->other_segment &&
-			       state_level_is(admin_model(admin), STATE_LEVEL_REMOTE_NODES);
+	member.other_segment = request->other_segment;
 	join.token_id = request->token_id;
 	join.token_secret = request->token_secret;
 	join.member = &member;

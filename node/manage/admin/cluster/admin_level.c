@@ -10,7 +10,6 @@
 #include "proto/finding/upgrade_hold.h"
 #include "proto/rule/field/rule.h"
 #include "proto/rule/kind.h"
-#include "store/replica/replica_risk.h"
 
 #include <stdio.h>
 
@@ -42,23 +41,6 @@ static void add_held(
 	level->holds[level->held_count++] = hold;
 }
 
-/* The leader does not raise the level by itself while there are any. */
-static void add_hosts_at_risk(struct admin_level *level, const struct upgrade_risks *risks)
-{
-	if (risks->total == 0 || level->held_count == ARRAY_COUNT(level->list))
-		return;
-	char *text = level->held_by[level->held_count];
-	struct strbuf out = strbuf_over(text, sizeof level->held_by[0]);
-
-	strbuf_printf(&out, UPGRADE_HOLD_HOSTS "%s%s", risks->risk[0].is_group ? "@" : "",
-		risks->risk[0].host);
-	if (risks->total > 1)
-		strbuf_printf(&out, " and %zu more", risks->total - 1);
-	level->holds[level->held_count] = PXE__LEVEL_HOLD__LEVEL_HOLD_HOSTS;
-	level->list[level->held_count++] = text;
-	level->state.raise_at_ms = 0;
-}
-
 void admin_level_get(const struct admin *admin, struct admin_level *ret_level)
 {
 	struct replica_view view;
@@ -81,7 +63,6 @@ void admin_level_get(const struct admin *admin, struct admin_level *ret_level)
 		return;
 	if (ret_level->state.is_held)
 		add_held(ret_level, PXE__LEVEL_HOLD__LEVEL_HOLD_SETTING, UPGRADE_HOLD_SETTING, "");
-	add_hosts_at_risk(ret_level, replica_risks(admin->config.replica));
 }
 
 /* ---- what it does not let be done */

@@ -179,18 +179,13 @@ void admin_machine_authority_on_query(
 	const struct model *model = admin_model(admin);
 	const Pxe__AuthorityQuery *query = request->authority;
 
-	if (!query->renew) {
+	if (!query->renew)
 		show(admin, client);
-	} else if (admin_is_left_behind(admin) || model_settings(model) == NULL ||
-		   admin->config.vault == NULL) {
+	else if (admin_is_left_behind(admin) || model_settings(model) == NULL ||
+		 admin->config.vault == NULL)
 		admin_reply_no_quorum(admin, client);
-	} else if (!state_level_is(model, STATE_LEVEL_TRUST)) {
-		admin_reply_as(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED, CODE(level_too_low),
-			"the machine authority needs feature level %d; upgrade all nodes first",
-			STATE_LEVEL_TRUST);
-	} else {
+	else
 		replace(admin, client, request);
-	}
 	explicit_bzero(query->import_certificate, strlen(query->import_certificate));
 	explicit_bzero(query->import_key, strlen(query->import_key));
 }

@@ -243,8 +243,7 @@ enum admin_segment admin_segment_describe(const struct model *model,
 			member->name, TEXT_IP(msg_ip_get(member->serve_ip)));
 		return ADMIN_SEGMENT_PROBLEM;
 	}
-	if (status->level_max >= STATE_LEVEL_SEGMENTS && status->link_mac.len > 0 &&
-		status->segment_weight == 0) {
+	if (status->link_mac.len > 0 && status->segment_weight == 0) {
 		snprintf(ret_text, ADMIN_SEGMENT_BYTES,
 			"the boot interface of %.63s has no link. Check its cable and switch port",
 			member->name);

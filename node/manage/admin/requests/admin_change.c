@@ -80,36 +80,13 @@ const char *admin_refuse_change(
 	return NULL;
 }
 
-static bool only_records(const struct admin *admin, const Pxe__Command *command)
-{
-	return command->op_case == PXE__COMMAND__OP_BOOT_ONCE &&
-	       model_arming_of(admin_model(admin), command->boot_once) == MODEL_ARMING_RECORDS;
-}
-
-/* Below STATE_LEVEL_PERMITS, the model cannot record a serial without arming it. */
-static bool arms_in_doubt(const struct model *model, const Pxe__Command *command)
-{
-	return command->op_case == PXE__COMMAND__OP_BOOT_ONCE && command->boot_once->serial != 0 &&
-	       !state_level_is(model, STATE_LEVEL_PERMITS) && model_serials_lost_ms(model) != 0 &&
-	       model_arming_of(model, command->boot_once) == MODEL_ARMING_ARMS;
-}
-
 const char *admin_refuse_doubted_serial(const struct admin *admin,
 	const struct admin_client *client, const Pxe__AdminRequest *request,
 	const Pxe__Command *command)
 {
-	const bool has_checked =
-		client->door->kind != ADMIN_DOOR_WEB && request->level >= STATE_LEVEL_PERMITS;
+	const bool has_checked = client->door->kind != ADMIN_DOOR_WEB;
 
-	if (!has_checked && arms_in_doubt(admin_model(admin), command))
-		return "the cluster was restored or recovered, so this serial may have run already. To "
-		       "record it without arming, first run: pxectl cluster upgrade. To arm the host, "
-		       "send no serial";
-	if (request->level >= STATE_LEVEL_PERMITS || !only_records(admin, command))
-		return NULL;
-	return "the cluster was restored or recovered, so the serials of one-time boots in this file "
-	       "may have run already. Apply it once with a pxectl that is as new as the nodes, which "
-	       "records them without arming";
+	return NULL;
 }
 
 static bool may_disarm(const Pxe__Command *command)

@@ -351,12 +351,6 @@ static Pxe__AdminStatus refuse(const struct admin *admin, const struct admin_cli
 		diag_set(ret_refusal, NO_CODE, "a request must contain 1 to %zu changes", most);
 		return PXE__ADMIN_STATUS__ADMIN_INVALID;
 	}
-	if (changes->together && !state_level_is(admin_model(admin), STATE_LEVEL_SETS)) {
-		diag_set(ret_refusal, CODE(level_too_low),
-			"the cluster's feature level is too low for atomic sets of changes: "
-			"pxectl cluster upgrade");
-		return PXE__ADMIN_STATUS__ADMIN_REFUSED;
-	}
 	for (size_t i = 0; i < changes->n_commands; i++) {
 		const Pxe__Command *command = changes->commands[i];
 		const char *refusal = admin_refuse_change(admin, command, changes->if_revision);

@@ -173,14 +173,6 @@ void admin_on_webhook_add(
 	if (admin_refuse(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID, refusal))
 		return;
 	/* A leader of 0.2.0 would send nothing to a webhook with a group that it does not know. */
-	if (strstr(add->webhook->events, "power") != NULL &&
-		!state_level_is(admin_model(admin), STATE_LEVEL_POWER_GROUP)) {
-		admin_reply_as(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED, CODE(level_too_low),
-			"the group power requires the finished upgrade to %s (pxectl cluster upgrade); "
-			"the group machines includes its events",
-			state_level_release(STATE_LEVEL_POWER_GROUP));
-		return;
-	}
 	snprintf(target.url, sizeof target.url, "%s", add->webhook->url);
 	snprintf(target.events, sizeof target.events, "%s", add->webhook->events);
 	memcpy(target.secret, add->webhook->secret.data, sizeof target.secret);

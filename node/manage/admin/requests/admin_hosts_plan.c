@@ -143,7 +143,6 @@ static void describe_host(
 
 	if (action == HOSTS_ACTION(REMOVE)) {
 		planned->unless_locked =
-			model_state_level(model) >= STATE_LEVEL_HOSTS_CHANGES &&
 			(host == NULL || !model_find_lock(model, host,
 						 (ProtobufCBinaryData){0, NULL}, &lock));
 	} else if (action == HOSTS_ACTION(CANCEL)) {

@@ -417,8 +417,7 @@ static void propose(struct admin_pending *pending, const Pxe__AdminRequest *requ
 
 	power.host = pending->text;
 	power.action = pending->power.action;
-	power.again =
-		request->power->again && state_level_is(admin_model(admin), STATE_LEVEL_FACTS);
+	power.again = request->power->again;
 	command.op_case = PXE__COMMAND__OP_HOST_POWER;
 	command.host_power = &power;
 	refusal = admin_level_refuse(admin, &command, text, sizeof text);

@@ -35,8 +35,6 @@ static bool refuse(const struct admin *admin, const Pxe__Host *host, const Pxe__
 	if (admin->config.power == NULL || admin->config.vault == NULL)
 		diag_set(ret_refusal, CODE(power_unavailable),
 			"power control is not available on this node");
-	else if (!state_level_is(admin_model(admin), STATE_LEVEL_VAULT))
-		diag_set(ret_refusal, CODE(level_too_low), "%s", vault_error(-EOPNOTSUPP));
 	else if (login->user[0] != '\0' && host->bmc[0] == '\0')
 		diag_set(ret_refusal, CODE(bmc_missing, "NAME", ""), "the host has no BMC");
 	else if (login->user[0] == '-' ||

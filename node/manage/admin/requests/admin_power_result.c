@@ -20,11 +20,6 @@ static uint64_t now_ms(const struct admin_pending *pending)
 	return replica_now_ms(pending->admin->config.replica);
 }
 
-static bool keeps_results(const struct admin *admin)
-{
-	return state_level_is(admin_model(admin), STATE_LEVEL_POWER_RESULTS);
-}
-
 /* The message borrows its texts from `pending`. */
 static Pxe__PowerResult message_of(struct admin_pending *pending)
 {
@@ -48,8 +43,6 @@ static Pxe__PowerResult record_of(struct admin_pending *pending)
 {
 	Pxe__PowerResult record = message_of(pending);
 
-	if (!state_level_is(admin_model(pending->admin), STATE_LEVEL_POWER_CODES))
-		record.code = record.fact = (char *)(uintptr_t)protobuf_c_empty_string;
 	return record;
 }
 
@@ -101,10 +94,8 @@ static void store(struct admin_pending *pending)
 	power.ended_request_id =
 		(ProtobufCBinaryData){sizeof pending->request_id, pending->request_id};
 	power.result = &result;
-	if (state_level_is(admin_model(pending->admin), STATE_LEVEL_FACTS)) {
-		power.host = pending->text;
-		power.action = pending->power.action;
-	}
+	power.host = pending->text;
+	power.action = pending->power.action;
 	command.op_case = PXE__COMMAND__OP_HOST_POWER;
 	command.host_power = &power;
 	pending->kind = ADMIN_PENDING_POWER;
@@ -122,7 +113,7 @@ void admin_power_conclude(struct admin_pending *pending)
 		pending->on_switched(pending, &result);
 	else
 		reply(pending, &result);
-	if (pending->has_request_id && keeps_results(pending->admin))
+	if (pending->has_request_id)
 		store(pending);
 	else
 		admin_pending_free(pending);
@@ -154,7 +145,7 @@ static bool answer_retry(struct admin_pending *pending)
 		reply(pending, known->power);
 	else if (known != NULL && known->verdict != PXE__VERDICT__VERDICT_OK)
 		(void)admin_answer_known(admin, &pending->client, pending->request_id);
-	else if (keeps_results(admin) && admin_power_is_retry(admin, pending->request_id) &&
+	else if (admin_power_is_retry(admin, pending->request_id) &&
 		 now_ms(pending) < begun_ms + RESULT_WAIT_MS)
 		return false;
 	else

@@ -72,10 +72,8 @@ static void propose_part(struct start *start)
 	add.first = start->added;
 	add.hosts = request->hosts + add.first;
 	add.n_hosts = MIN(ROLLOUT_BATCH_MAX, add.total - add.first);
-	if (state_level_is(admin_model(start->admin), STATE_LEVEL_PHASES)) {
-		add.planned_disks = start->plan.planned->planned_disks + add.first;
-		add.n_planned_disks = add.n_hosts;
-	}
+	add.planned_disks = start->plan.planned->planned_disks + add.first;
+	add.n_planned_disks = add.n_hosts;
 	start->added += (uint32_t)add.n_hosts;
 	if (start->added < add.total)
 		pxe__command__init(&command);

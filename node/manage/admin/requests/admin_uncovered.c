@@ -58,8 +58,7 @@ void admin_uncovered_list(const struct model *model, struct boot_lists lists,
 
 	model_each(model, KIND(GROUP), note_lock, &has_lock);
 	/* Below that level, the operator could not follow the advice. */
-	if (has_lock && state_level_is(model, STATE_LEVEL_ERASES) &&
-		model_census(model)->open_profiles.entries.count > 0)
+	if (has_lock && model_census(model)->open_profiles.entries.count > 0)
 		model_each(model, KIND(ONCE), check_once, &search);
 }
 
@@ -69,8 +68,7 @@ void admin_uncovered_armed(const struct model *model, struct boot_lists lists,
 	struct text_set reported = {0};
 	struct search search = {model, lists, &reported, warn, ctx};
 
-	for (size_t i = 0; state_level_is(model, STATE_LEVEL_ERASES) && i < changes->n_commands;
-		i++)
+	for (size_t i = 0; i < changes->n_commands; i++)
 		if (changes->commands[i]->op_case == PXE__COMMAND__OP_BOOT_ONCE)
 			(void)check_once(
 				&search, model_once(model, changes->commands[i]->boot_once->host));

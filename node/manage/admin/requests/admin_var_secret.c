@@ -61,13 +61,7 @@ static bool refuse_level(struct admin *admin, const struct admin_client *client)
 	struct admin_level level;
 	char text[ADMIN_TEXT_BYTES];
 
-	if (state_level_is(admin_model(admin), STATE_LEVEL_SECRETS))
-		return false;
-	admin_level_get(admin, &level);
-	admin_level_flaw_text(
-		&flaw, &level, replica_now_ms(admin->config.replica), text, sizeof text);
-	return admin_refuse_as(
-		admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED, CODE(level_too_low), text);
+	return false;
 }
 
 void admin_on_secret_set(

@@ -122,8 +122,7 @@ static void warn_of_erasure(const struct model *model, struct boot_lists lists,
 	char reason[MODEL_BAR_BYTES];
 	struct diag diag;
 
-	if (effect.erases == ERASES(UNKNOWN) && effect.lock.name != NULL &&
-		state_level_is(model, STATE_LEVEL_ERASES)) {
+	if (effect.erases == ERASES(UNKNOWN) && effect.lock.name != NULL) {
 		erasing_lock_text(effect.lock.text, profile, &diag);
 		warning_add(check, WARNING_LOCK_UNCOVERED, "profile", 0, DIAG_AS(&diag));
 	}

@@ -435,8 +435,7 @@ bool admin_probe_defers(const struct admin_client *client, const Pxe__AdminReque
 
 	for (size_t i = 0; i < changes->n_commands; i++)
 		hosts += choosing_put(changes->commands[i]) != NULL;
-	if (hosts == 0 || model_settings(model) == NULL ||
-		!state_level_is(model, STATE_LEVEL_LINKS))
+	if (hosts == 0 || model_settings(model) == NULL)
 		return false;
 	struct probe_round round =
 		begin_round(client, hosts >= PROBE_BULK_HOSTS ? PROBE_KEPT_MS : 0);

@@ -44,8 +44,6 @@ void admin_audit(const struct admin *admin, const struct admin_client *client, c
 	Pxe__Command *command, struct admin_asked *ret_asked)
 {
 	command->asker = NULL; /* never as a client says it */
-	if (!state_level_is(admin_model(admin), STATE_LEVEL_AUDIT))
-		return;
 	fill(admin, client, what, ret_asked);
 	command->asker = &ret_asked->asker;
 	if (command->request_id.len != 0)

@@ -120,8 +120,6 @@ static Pxe__Erases erases_now(const struct model *model, const Pxe__Once *once)
 static Pxe__Cancelled judge(const struct model *model, const Pxe__Once *once)
 {
 	/* Earlier levels forget a cancelled boot, even if it had begun. */
-	if (!state_level_is(model, STATE_LEVEL_PERMITS))
-		return PXE__CANCELLED__CANCELLED_UNKNOWN;
 	const Pxe__Cancelled verdict =
 		once_judge_cancel(once, once != NULL && erases_now(model, once) != ERASES(NO));
 

@@ -110,7 +110,7 @@ void admin_rollback_advise(
 	} else if (view->member_count == 2 && voters.all == 2 && voters.rolled_back == 1) {
 		strbuf_add(text,
 			". A pair recovers from that within a minute, unless a node was removed or runs 0.5.0 or earlier. If it does not, stop");
-	} else if (voters.damaged == 0 && state_level_is(model, STATE_LEVEL_REVERTED_VOTERS)) {
+	} else if (voters.damaged == 0) {
 		strbuf_add(text,
 			". Once all nodes run, they elect the voter with the newest state within a minute. If they do not, stop");
 	} else {

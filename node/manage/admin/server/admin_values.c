@@ -292,7 +292,7 @@ struct admin_values *admin_values_attach(const struct model *model, Pxe__Command
 	struct admin_values *values;
 	struct yaml_tree *memory;
 
-	if (command->asker == NULL || !state_level_is(model, STATE_LEVEL_AUDIT_VALUES))
+	if (command->asker == NULL)
 		return NULL;
 	memory = yaml_tree_new();
 	values = yaml_tree_alloc(memory, sizeof *values);

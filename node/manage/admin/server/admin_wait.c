@@ -70,19 +70,6 @@ bool admin_wait_of_expiry(const struct admin_waits *waits, struct diag *ret_diag
 {
 	const struct agreement *agreement = model_agreement(waits->model);
 
-	if (state_level_is(waits->model, STATE_LEVEL_ENDED_LEASES))
-		return false;
-	for (unsigned i = 0; i < agreement->count; i++) {
-		const Pxe__Member *down = wait_find_down(waits, agreement->member[i].id);
-
-		if (down == NULL || agreement->member[i].until_ms == 0)
-			continue;
-		diag_set(ret_diag, CODE(waits_for_node, down->name, ""),
-			"expired leases are not freed, because %s is down and may still extend them "
-			"as one of a pair",
-			down->name);
-		return true;
-	}
 	return false;
 }
 

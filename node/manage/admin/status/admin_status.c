@@ -18,7 +18,6 @@
 #include "store/model/lookup/lookup_ip6.h"
 #include "store/model/state/levels.h"
 #include "store/model/state/real_time.h"
-#include "store/replica/replica_risk.h"
 #include "store/replica/replica_self.h"
 
 #include <stdio.h>
@@ -528,7 +527,6 @@ static void fill(struct status *status)
 	admin_status_fill_segments6(status);
 	admin_status_warn_of_settings(status, model_settings(model));
 	/* These are early, so that the limit on warnings never hides them. */
-	admin_status_warn_of_upgrade(status);
 	admin_status_warn_of_waits(status);
 	warn_of_lost_images(status);
 	report_copy_faults(status);
@@ -582,16 +580,13 @@ static void reply(struct admin *admin, const struct admin_client *client, const 
 
 	/* `health --wait` of an older pxectl knows only this word, and a problem must not stall the
 	 * upgrade that it waits in. It still gets the problems as warnings. */
-	if (shown.ready && client->level < STATE_LEVEL_PROBLEMS)
-		shown.health = healthy;
 	admin_reply_body(admin, client, &shown.base);
 }
 
 /* A status after a change must show whether the change has broken a profile, or put a host at risk. */
 static bool is_checked(struct admin *admin, uint64_t revision)
 {
-	return replica_risks_cover(admin->config.replica, revision) &&
-	       admin_boot_cache_covers(admin, revision);
+	return admin_boot_cache_covers(admin, revision);
 }
 
 void admin_on_status(

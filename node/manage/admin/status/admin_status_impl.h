@@ -85,7 +85,6 @@ void admin_status_add_findings(struct status *status);
 void admin_status_warn_of_settings(struct status *status, const Pxe__Settings *settings);
 void admin_status_warn_of_https(struct status *status, const Pxe__Settings *settings);
 void admin_status_warn_of_nodes(struct status *status);
-void admin_status_warn_of_upgrade(struct status *status);
 void admin_status_warn_of_waits(struct status *status);
 /* Call it after the nodes, service addresses and problems are filled in. The caller frees the result. */
 Pxe__Diagnostic *admin_status_failover(const struct status *status);

@@ -380,9 +380,7 @@ static void find_full_links(const struct status *status, bool ret_full[MODEL_POO
 static void find_in_recovery(struct status *status)
 {
 	const Pxe__Status *message = &status->message;
-	const char *first = state_level_is(admin_model(status->admin), STATE_LEVEL_KNOWN)
-				    ? ""
-				    : "pxectl cluster upgrade, then ";
+	const char *first = "";
 	bool leases = false, has_fallback = false;
 	char left[TEXT_DURATION_BYTES];
 

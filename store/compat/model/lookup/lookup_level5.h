@@ -5,13 +5,6 @@
 
 #include "store/model/state/levels.h"
 
-/* The host must have a MAC address. */
-void lookup_level5_for_disk(
-	const struct model *model, const Pxe__Host *host, struct model_levels *ret_levels);
-/* `mac` is empty for a host that has none. */
-void lookup_level5_for_erasure(const struct model *model, const Pxe__Host *host,
-	ProtobufCBinaryData mac, struct model_levels *ret_levels);
-
 /* Up to level 6, a permit is refused only for the other inventoried disks of a rollout's host. */
 bool lookup_level6_spares_disk(
 	const struct model *model, const Pxe__Once *once, const Pxe__BootPermit *permit);

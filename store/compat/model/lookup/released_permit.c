@@ -187,7 +187,7 @@ bool released_permit_is_promised(const Pxe__Profile *profile, uint32_t level)
 	for (size_t i = 0; i < ARRAY_COUNT(released); i++)
 		if (released[i] == found)
 			return true;
-	for (size_t i = 0; level >= STATE_LEVEL_RECIPES_0_8 && i < ARRAY_COUNT(released_0_8); i++)
+	for (size_t i = 0; i < ARRAY_COUNT(released_0_8); i++)
 		if (released_0_8[i] == found)
 			return true;
 	return false;

@@ -4,8 +4,6 @@
 
 #include "store/model/once/once_draft.h"
 
-/* Returns whether d->once is to be stored. */
-bool once_level4_step(struct once_draft *d);
 /* Gives a record of an earlier level the facts that the table needs. Whether its installer asks for a
  * permit remains unknown. */
 void once_level4_convert(struct once_draft *d);

@@ -267,7 +267,7 @@ bool state_level_find(const struct state_level_table *table, const void *of, con
 		table->has_fields ? field_by_json(field_of_type(of), name) : NULL;
 	const struct kind *kind = table->has_fields ? kind_named(of, name) : NULL;
 
-	if (kind != NULL && kind->level > STATE_LEVEL_FIRST) {
+	if (kind != NULL) {
 		*ret_item = (struct state_level_item){of, name, kind->level, false, kind->noun};
 		return true;
 	}
@@ -296,7 +296,7 @@ static bool admits_name(const struct state_level_table *table, uint32_t level, c
 	struct state_level_item item;
 
 	if (has_all_items(table, level) || !state_level_find(table, of, name, &item) ||
-		item.level <= level || (item.early && level == STATE_LEVEL_FIRST))
+		item.level <= level)
 		return true;
 	ret_flaw->level = item.level;
 	if (item.option != NULL)

@@ -5,13 +5,6 @@
 
 Pxe__BootState admin_boot_state(Pxe__BootState state, uint32_t level)
 {
-	if (state >= PXE__BOOT_STATE__BOOT_NOTHING && level < STATE_LEVEL_BOOT_CAUSES)
-		return state == PXE__BOOT_STATE__BOOT_NOTHING ? PXE__BOOT_STATE__BOOT_STALLED
-							      : PXE__BOOT_STATE__BOOT_RUNNING;
-	if (state == PXE__BOOT_STATE__BOOT_INSTALLING && level < STATE_LEVEL_INSTALLATIONS)
-		return PXE__BOOT_STATE__BOOT_RUNNING;
-	if (state == PXE__BOOT_STATE__BOOT_INSTALLED && level < STATE_LEVEL_INSTALLATIONS)
-		return PXE__BOOT_STATE__BOOT_REPORTED;
 	return state == PXE__BOOT_STATE__BOOT_TO_DISK && level < 2 ? PXE__BOOT_STATE__BOOT_RUNNING
 								   : state;
 }
