@@ -2,10 +2,10 @@
 
 #include "ctl/client/client.h"
 #include "ctl/client/client_select.h"
-#include "proto/filter/filter.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/diag/codes/filter.h"
+#include "proto/filter/filter.h"
 #include "proto/filter/filter_notes.h"
 #include "proto/rule/kind.h"
 

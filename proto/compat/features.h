@@ -17,7 +17,9 @@
 #ifndef PROTO_COMPAT_FEATURES_H
 #define PROTO_COMPAT_FEATURES_H
 
-enum state_level {
+#include "proto/rule/rule_level.h"
+
+enum {
 	STATE_LEVEL_FIRST = 1,
 	/* The words of a refusal are not stored: a version may say it better than the last. */
 	STATE_LEVEL_QUIET_REFUSALS = 2,

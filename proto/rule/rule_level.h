@@ -6,11 +6,20 @@
 
 #include <stdint.h>
 
+/* The feature levels, and what each one changes in `apply`. The first commit after a release raises
+ * STATE_LEVEL_MIN to the level of that release, and removes its names and their gates. */
+enum state_level {
+	/* The previous release. No command is applied to an older state (store/migrate). */
+	STATE_LEVEL_MIN = 8,
+	/* Every record has its current form. */
+	STATE_LEVEL_CURRENT_RECORDS = 9,
+};
+
 /* The highest one. */
 uint32_t rule_level_max(void);
 /* The release that brought a level; "a newer version" for one that this program does not know. */
 const char *rule_level_release(uint32_t level);
-/* What is to be installed to know it: "0.2.0 or newer". */
+/* What is to be installed to know it: "0.9.0 or newer". */
 const char *rule_level_needs(uint32_t level);
 
 #endif
