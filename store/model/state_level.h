@@ -35,4 +35,9 @@ struct model;
 /* Of the state; at least STATE_LEVEL_FIRST. */
 uint32_t model_state_level(const struct model *model);
 
+static inline bool state_level_is(const struct model *model, enum state_level level)
+{
+	return model_state_level(model) >= (uint32_t)level;
+}
+
 #endif

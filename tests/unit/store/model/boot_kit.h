@@ -32,8 +32,7 @@ KIT void put_profile(struct kit *kit, const char *name, Pxe__Ends ends, const ch
 	template.text = text(answers);
 	profile.name = profile.kernel = profile.image = text(name);
 	profile.ends = ends;
-	if (state_level_is(kit->model, STATE_LEVEL_FACTS))
-		profile.permit = text("always");
+	profile.permit = text("always");
 	profile.templates = templates;
 	profile.n_templates = 1;
 	put.object_case = PXE__PUT__OBJECT_PROFILE;

@@ -524,13 +524,13 @@ KIT Pxe__Verdict kit_merge(struct kit *kit, uint64_t owner, unsigned n, ipaddr i
 	return kit_apply(kit, &command);
 }
 
-/* From STATE_LEVEL_PHASES on, a report names the machine's newest try, as a node would make it. */
+/* A report names the machine's newest try, as a node would make it. */
 KIT Pxe__Verdict kit_boot_end(struct kit *kit, Pxe__BootEnd end)
 {
 	const Pxe__Host *host = model_once_host(kit->model, end.mac, end.host);
 	const Pxe__Once *once = host != NULL ? model_once(kit->model, host->name) : NULL;
 	Pxe__Command command = PXE__COMMAND__INIT;
-	if (model_state_level(kit->model) >= STATE_LEVEL_PHASES && end.once_ms == 0) {
+	if (end.once_ms == 0) {
 		end.once_ms = once_last_try(once).armed_ms;
 		end.attempt = once_last_try(once).number;
 	}
