@@ -21,7 +21,7 @@ LAYERS = {
     "proto/diag": [".", "codes"],
     "proto/wire": [".", "packet", "dhcp", "service disk"],
     "proto/rule": ["field", "machine profile", "variable", "validate", ".", "erasing warning", "review"],
-    "store": ["raft model fitness kv transport blob", "leader plan", "replica"],
+    "store": ["raft model fitness kv transport blob", "leader migrate plan", "replica"],
     "store/model": [".", "state", "once", "lookup", "update upgrade", "lease target", "host", "rollout", "apply"],
     "node": ["log boot background", "link events keys", "failover", "files lease outbound", "tracking", "manage", "daemon", "."],
     "node/boot": ["installed steer", ".", "vars", "script", "check", "explain"],

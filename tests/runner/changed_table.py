@@ -123,6 +123,7 @@ ROWS: dict[str, list[str]] = {
     "store/compat/model/lookup/released_permit": lab("released_permits"),
     "store/model/{once/,update/once_store}": ["golden/", *SIM, *INSTALLS, *lab("stops_cluster unused_armings")],
     "store/model/{rollout/,lookup/lookup_rollout,update/rollout_table}": ["golden/", *SIM, *ROLLOUTS, *lab("rollout_power")],
+    "store/migrate/": ["unit/store/", "golden/", *SIM, *lab("golden")],
     "store/plan/": ["unit/ctl/site/", "corpus/site", *lab("plans site site_steps serials review before_erasing")],
     "store/model/target/": ["golden/", *SIM, *lab("before_erasing variables recipe_values memory targets")],
     "store/raft/": ["sim/raft", "unit/store/replica/", *CLUSTER, *lab("durable")],

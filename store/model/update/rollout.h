@@ -20,8 +20,6 @@ bool rollout_try_asks_permit(
 	const struct model *model, const Pxe__Rollout *rollout, const Pxe__Once *once);
 bool rollout_try_erases_unasked(
 	const struct model *model, const Pxe__Rollout *rollout, const Pxe__Once *once);
-/* On reaching STATE_LEVEL_UNPINNED: hosts that are already armed together get the current profile too. */
-void rollout_unpin_together(struct apply *a);
 /* A pinned image version that no longer exists; NULL: none. */
 const char *rollout_lost_image(const struct model *model, const Pxe__Rollout *rollout);
 /* The value that the variable `disk` has for the host and the pinned profile; NULL: none. */
