@@ -121,8 +121,7 @@ static void leave_format_5(struct apply *a)
 
 		if (!rollout->options->together || pinned == NULL || profile == NULL ||
 			!(rollout_may_continue(rollout) || rollout->active > 0) ||
-			check_secret_is_used(a->model, pinned) !=
-				check_secret_is_used(a->model, profile))
+			check_secret_is_used(pinned) != check_secret_is_used(profile))
 			continue;
 		const bool has_changed = model_rollout_is_outdated(a->model, rollout);
 

@@ -12,7 +12,6 @@
 #include "proto/base/clock.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/version.h"
-#include "store/model/apply/apply_keys.h"
 #include "store/model/once/once.h"
 #include "store/model/state/record.h"
 #include "store/replica/replica_impl.h"
@@ -197,10 +196,7 @@ static int offline_apply(struct model *model, struct offline_recovery *recovery,
 	recovery->command.seq = 1;
 	recovery->command.op_case = PXE__COMMAND__OP_RECOVER;
 	recovery->command.recover = &recovery->recover;
-	int status = offline_apply_batch(model, recovery, 1, wall_ms, ret_error, error_bytes);
-	if (status == 0)
-		apply_keys_on_loss_offline(model, &offline_sink);
-	return status;
+	return offline_apply_batch(model, recovery, 1, wall_ms, ret_error, error_bytes);
 }
 
 /* ---- writing */

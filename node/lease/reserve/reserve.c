@@ -191,7 +191,7 @@ static bool offer_retained(const struct reserve *reserve, const struct reserve_a
 	uint32_t asked_s, struct reserve_grant *ret_grant)
 {
 	struct lease lease;
-	return model_subnet_assigns(ask->view->model, ask->subnet, ask->who) &&
+	return model_subnet_assigns(ask->subnet, ask->who) &&
 	       model_ended_lease_of_client(ask->view->model, ask->subnet->name, ask->client.bytes,
 		       ask->client.count, &lease) &&
 	       fill_grant(ask, RESERVE_BINDING, lease.ip,
@@ -202,7 +202,7 @@ static bool offer_retained(const struct reserve *reserve, const struct reserve_a
 static bool offer_new(const struct reserve *reserve, const struct reserve_ask *ask,
 	ipaddr wanted_ip, uint32_t asked_s, struct reserve_grant *ret_grant)
 {
-	if (!model_subnet_assigns(ask->view->model, ask->subnet, ask->who))
+	if (!model_subnet_assigns(ask->subnet, ask->who))
 		return false;
 	if (model_subnet_derives(ask->view->model, ask->subnet))
 		return grant_derived(reserve, ask, reserve_rule_derive(reserve, ask, wanted_ip),

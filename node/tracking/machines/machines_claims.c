@@ -392,8 +392,7 @@ static bool may_overtake_result(struct machines_claims *claims, const struct con
 		return false;
 	if (claim->for_answers &&
 		!(claim->by_installer &&
-			once_answers_begin_try(once, model_state_level(model_of(claims)),
-				replica_now_ms(claims->config->replica))))
+			once_answers_begin_try(once, replica_now_ms(claims->config->replica))))
 		return false;
 	/* The machine may run another system by now, whose result would count for this try. */
 	if (claim->command == NULL && machines_results_may_predate(claims->results, once->armed_ms))

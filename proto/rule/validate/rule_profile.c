@@ -191,7 +191,7 @@ static void rule_profile_servers(struct rule *rule, const Pxe__Profile *profile)
 		DHCP4_SNAME_BYTES - 1, false);
 }
 
-static const char *rule_profile_flaw(const struct rule *rule, const Pxe__Profile *profile)
+static const char *rule_profile_flaw(const Pxe__Profile *profile)
 {
 	bool has_loaders = nbp_has_local(profile);
 	bool has_server = (nbp_has_remote(profile) || nbp_names_server(profile));
@@ -278,7 +278,7 @@ bool rule_profile(struct rule *rule, const void *object)
 {
 	const Pxe__Profile *profile = object;
 	size_t before = rule->flaws;
-	const char *flaw = rule_profile_flaw(rule, profile);
+	const char *flaw = rule_profile_flaw(profile);
 	char what[RULE_NAME_MAX + 16];
 	if (!rule_name(rule_at(rule, "name", 0), "profile name", profile->name))
 		return false;

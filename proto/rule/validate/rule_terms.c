@@ -302,9 +302,6 @@ bool rule_vars(struct rule *rule, const char *what, Pxe__Variable *const *vars, 
 static bool rule_loader_file(
 	struct rule *rule, const Pxe__Profile *profile, const Pxe__Loader *loader)
 {
-	/* Only noted, so that a node does not propose it: older nodes accept any name here. */
-	if (profile != NULL && nbp_is_client_kind(loader->arch))
-		true;
 	if (profile == NULL || loader->path[0] == '\0' || !nbp_is_remote(profile, loader->path))
 		return rule_path(rule, "loader", loader->path);
 	if (nbp_is_url(loader->path) && strchr(loader->path, ' ') != NULL)

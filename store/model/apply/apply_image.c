@@ -125,17 +125,6 @@ static Pxe__Verdict image_check_room(struct apply *a, const char *name)
 		MODEL_IMAGES_MAX);
 }
 
-/* One whose files stand in a blob, which the node that takes a push has read. */
-static bool image_has_list(const struct apply *a, const Pxe__ImageVersion *version)
-{
-	return version->list_files != 0;
-}
-
-static bool image_has_origin(const struct apply *a, const Pxe__ImageVersion *version)
-{
-	return version->origin != NULL;
-}
-
 static Pxe__Verdict image_check_list(struct apply *a, const Pxe__ImageVersion *version)
 {
 	if (version->list_files > MANIFEST_MANY_MAX)
@@ -159,12 +148,12 @@ static Pxe__Verdict image_check(struct apply *a, const Pxe__ImageVersion *versio
 	if (version->digest.len != 32)
 		return internal_refuse(a, INVALID, "the digest of image %s has %zu bytes: give 32",
 			version->image, version->digest.len);
-	if (image_has_origin(a, version) &&
+	if (version->origin != NULL &&
 		pxe__image_origin__get_packed_size(version->origin) > IMAGE_ORIGIN_BYTES_MAX)
 		return internal_refuse(a, INVALID,
 			"the origin of image %s has more than %d bytes: use a shorter URL",
 			version->image, IMAGE_ORIGIN_BYTES_MAX);
-	if (image_has_list(a, version))
+	if (version->list_files != 0)
 		return image_check_list(a, version);
 	if (version->n_files == 0)
 		return internal_refuse(a, INVALID, "image %s has no files", version->image);
@@ -312,7 +301,7 @@ static bool image_same_files(const Pxe__ImageVersion *a, const Pxe__ImageVersion
 /* What only the cluster decides is set afresh. */
 static void image_reset(struct apply *a, Pxe__ImageVersion *version)
 {
-	if (!image_has_list(a, version))
+	if (version->list_files == 0)
 		version->bytes = 0;
 	for (size_t i = 0; i < version->n_files; i++)
 		version->bytes += version->files[i]->bytes;
@@ -384,7 +373,7 @@ static Pxe__Verdict image_stage_checked(struct apply *a, Pxe__ImageVersion *vers
 	if (verdict != OK)
 		return verdict;
 	if (known != NULL &&
-		(!image_same_files(known, version) || (!image_same_list(known, version))))
+		(!image_same_files(known, version) || !image_same_list(known, version)))
 		return internal_refuse(a, INVALID,
 			"image %s has another file list under this digest: "
 			"compute the digest again",
@@ -393,7 +382,7 @@ static Pxe__Verdict image_stage_checked(struct apply *a, Pxe__ImageVersion *vers
 	if (image_is_overtaken(image, order, version->digest))
 		return internal_refuse(a, CONFLICT,
 			"another push has changed image %s since this one began", version->image);
-	if (known != NULL && image_has_origin(a, version))
+	if (known != NULL && version->origin != NULL)
 		image_update_origin(a, known, version);
 	Pxe__Image *draft = image_draft(a, version->image);
 	image_mark_push(a, draft, order);

@@ -3,7 +3,7 @@
 #include "proto/msg/msg_key.h"
 #include "store/model/update/mutate.h"
 
-static void withdraw_keys_and_tokens(struct apply *a)
+void apply_keys_on_loss(struct apply *a)
 {
 	const Pxe__Operator *stored;
 	const Pxe__Token *token;
@@ -16,14 +16,4 @@ static void withdraw_keys_and_tokens(struct apply *a)
 	}
 	while ((token = internal_at(a->model, RECORD_TOKEN, 0)) != NULL)
 		mutate_remove_same(a, RECORD_TOKEN, &token->base);
-}
-
-void apply_keys_on_loss(struct apply *a)
-{
-	withdraw_keys_and_tokens(a);
-}
-
-void apply_keys_on_loss_offline(struct model *model, const struct model_sink *sink)
-{
-	struct apply a = {.model = model, .sink = sink, .now_ms = model->stamp_ms};
 }

@@ -266,7 +266,7 @@ static void set_make_way_for_host(struct apply *a, const struct set *set, const 
 	set_yield_ids(a, set, RECORD_HOST_MAC, host->mac, host->n_mac, host->name);
 	set_yield_ids(
 		a, set, RECORD_HOST_CLIENT_ID, host->client_id, host->n_client_id, host->name);
-	for (size_t i = 0; i < put_circuit_key_count(a->model, host); i++)
+	for (size_t i = 0; i < put_circuit_key_count(host); i++)
 		set_yield(a, set, put_circuit_rival_at(a->model, host, i), host->name, false);
 	if (host->uuid.len > 0)
 		set_yield_ids(a, set, RECORD_HOST_UUID, &host->uuid, 1, host->name);

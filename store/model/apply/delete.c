@@ -28,8 +28,7 @@ static size_t delete_count_leases(const struct apply *a, const char *subnet)
 	const struct tally_entry *all = tally_find(&leases->subnets, subnet, strlen(subnet));
 	const struct lease_record *ended;
 	size_t count = all != NULL ? all->count : 0, cursor = 0;
-	const uint64_t horizon_ms = internal_horizon_ms(a->model, a->now_ms);
-	while (count > 0 && (ended = lease_table_next_free(leases, horizon_ms, &cursor)) != NULL)
+	while (count > 0 && (ended = lease_table_next_free(leases, a->now_ms, &cursor)) != NULL)
 		count -= strcmp(lease_record_subnet(ended), subnet) == 0;
 	return count;
 }

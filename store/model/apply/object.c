@@ -44,7 +44,7 @@ static bool object_check_menu(struct apply *a, const Pxe__Profile *profile)
 
 static bool object_check_users(struct apply *a, const Pxe__Profile *profile)
 {
-	if (!check_secret_is_used(a->model, profile))
+	if (!check_secret_is_used(profile))
 		return true;
 	const struct put_user user = put_profile_user(a->model, profile->name);
 	if (user.phrase == NULL)

@@ -76,8 +76,7 @@ static Pxe__Verdict put_check_service_ip(struct apply *a, ProtobufCBinaryData by
 	const Pxe__Subnet *subnet = model_subnet_of(a->model, ip);
 	if (subnet != NULL) {
 		internal_subnet_range(subnet, &first, &last);
-		if (ip == first || (ip == last && !ip_is6(ip)) ||
-			internal_is_gateway(a->model, subnet, ip))
+		if (ip == first || (ip == last && !ip_is6(ip)) || internal_is_gateway(subnet, ip))
 			return internal_refuse_as(a, CONFLICT,
 				ABOUT("subnet", subnet->name, CODE_ONLY(address_special)),
 				"service address %s is the network, broadcast or gateway address "

@@ -144,8 +144,7 @@ static Pxe__Verdict put_check_service(
 	size_t count = model_places(a->model, places);
 	for (size_t i = 0; i < count; i++) {
 		ipaddr ip = msg_ip_get(places[i]->ip);
-		if (ip != first && (ip != last || ip_is6(ip)) &&
-			!internal_is_gateway(a->model, subnet, ip))
+		if (ip != first && (ip != last || ip_is6(ip)) && !internal_is_gateway(subnet, ip))
 			continue;
 		internal_refuse_as(a, CONFLICT,
 			ABOUT("subnet", subnet->name, CODE(service_in_subnet__special)),
@@ -234,7 +233,6 @@ Pxe__Verdict put_subnet(struct apply *a, const Pxe__Put *put)
 			check_item(a, "interface", 0, put_check_interface(a, subnet, first, last));
 	if (verdict != OK)
 		return verdict;
-	const Pxe__Host *host = model_host_of_ip(a->model, msg_ip_get(subnet->gateway_ip));
 	if (strcmp(old != NULL ? old->shared_network : "", subnet->shared_network) != 0)
 		host_machines_on_link_change(a);
 	mutate_put(a, RECORD_SUBNET, msg_copy(&subnet->base));

@@ -28,21 +28,15 @@
 
 /* ---- arming ---- */
 
-bool once_installs(const struct model *model, const Pxe__Profile *profile)
-{
-	return profile_job_of(profile)->installs;
-}
-
 /* How often to try when nobody said: the disk, a program of its own and a kernel without an initrd,
  * such as memtest, never tell that they run, so a second boot with them would be one too many. */
-static uint32_t boot_tries(
-	const struct model *model, const Pxe__BootOnce *once, const Pxe__Profile *profile)
+static uint32_t boot_tries(const Pxe__BootOnce *once, const Pxe__Profile *profile)
 {
 	if (once->tries != 0)
 		return once->tries;
 	if (profile == NULL)
 		return 1;
-	if (once_installs(model, profile))
+	if (profile_job_of(profile)->installs)
 		return ONCE_DEFAULT_TRIES;
 	return (profile->kernel[0] != '\0' && (profile->n_initrd > 0 || profile->uki)) ||
 			       profile->script[0] != '\0' || profile->grub_script[0] != '\0' ||
@@ -64,7 +58,7 @@ Pxe__Verdict once_check_host(struct apply *a, const char *name)
 /* The profile itself or one in its menu, if that cannot be booted once; else NULL. */
 static const Pxe__Profile *boot_find_unseen(const struct model *model, const Pxe__Profile *profile)
 {
-	if (!nbp_allows_once(profile) && !(nbp_allows_once_by_script(profile)))
+	if (!nbp_allows_once(profile) && !nbp_allows_once_by_script(profile))
 		return profile;
 	for (size_t i = 0; profile->menu != NULL && i < profile->menu->n_items; i++) {
 		const Pxe__Profile *item = model_profile(model, profile->menu->items[i]->profile);
@@ -148,8 +142,7 @@ static Pxe__Verdict boot_check_erasure(
 Pxe__Verdict once_check_arming(struct apply *a, const Pxe__Host *host, const Pxe__Profile *profile)
 {
 	Pxe__Verdict verdict = boot_check_erasure(a, host, profile);
-	if (verdict == OK && check_secret_is_used(a->model, profile) &&
-		!check_secret_boot(a, profile, host))
+	if (verdict == OK && check_secret_is_used(profile) && !check_secret_boot(a, profile, host))
 		return INVALID;
 	return verdict;
 }
@@ -247,7 +240,7 @@ Pxe__Verdict once_arm(struct apply *a, const Pxe__BootOnce *once, const struct o
 	if (verdict != OK)
 		return verdict;
 	Pxe__Once draft = PXE__ONCE__INIT;
-	draft.secrets = check_secret_is_used(a->model, profile);
+	draft.secrets = check_secret_is_used(profile);
 	draft.rollout = origin->rollout;
 	draft.rollout_position = origin->position;
 	draft.awaits_system = origin->awaits_system;
@@ -255,7 +248,7 @@ Pxe__Verdict once_arm(struct apply *a, const Pxe__BootOnce *once, const struct o
 	draft.profile = once->profile;
 	draft.planned_disk = once->planned_disk;
 	draft.serial = once->serial != 0 ? once->serial : old != NULL ? old->serial : 0;
-	draft.tries_max = boot_tries(a->model, once, profile);
+	draft.tries_max = boot_tries(once, profile);
 	draft.armed_ms = a->now_ms;
 	draft.mac = host->mac;
 	draft.n_mac = host->n_mac;
@@ -341,33 +334,28 @@ Pxe__Verdict apply_boot_cancel(struct apply *a, const Pxe__BootCancel *cancel)
 
 static Pxe__Verdict boot_end_named(struct apply *a, const Pxe__BootEnd *end)
 {
-	static const struct {
-		enum once_event_kind event;
-		enum state_level level;
-	} kinds[] = {
-		[PXE__BOOT_END_KIND__BOOT_END_OK] = {ONCE_ON_SUCCESS, STATE_LEVEL_FIRST},
-		[PXE__BOOT_END_KIND__BOOT_END_FAILED] = {ONCE_ON_FAILURE, STATE_LEVEL_FIRST},
-		[PXE__BOOT_END_KIND__BOOT_END_PROGRESS] = {ONCE_ON_PROGRESS,
-			STATE_LEVEL_INSTALLATIONS},
-		[PXE__BOOT_END_KIND__BOOT_END_SILENT] = {ONCE_ON_STOP, STATE_LEVEL_INSTALLATIONS},
-		[PXE__BOOT_END_KIND__BOOT_END_SYSTEM] = {ONCE_ON_SYSTEM, STATE_LEVEL_ROLLOUTS},
-		[PXE__BOOT_END_KIND__BOOT_END_ADDRESS] = {ONCE_ON_ADDRESS, STATE_LEVEL_PHASES},
-		[PXE__BOOT_END_KIND__BOOT_END_RESTART] = {ONCE_ON_RESTART, STATE_LEVEL_PHASES},
-		[PXE__BOOT_END_KIND__BOOT_END_FIRST_BOOT] = {ONCE_ON_FIRST_BOOT,
-			STATE_LEVEL_PHASES},
+	static const enum once_event_kind kinds[] = {
+		[PXE__BOOT_END_KIND__BOOT_END_OK] = ONCE_ON_SUCCESS,
+		[PXE__BOOT_END_KIND__BOOT_END_FAILED] = ONCE_ON_FAILURE,
+		[PXE__BOOT_END_KIND__BOOT_END_PROGRESS] = ONCE_ON_PROGRESS,
+		[PXE__BOOT_END_KIND__BOOT_END_SILENT] = ONCE_ON_STOP,
+		[PXE__BOOT_END_KIND__BOOT_END_SYSTEM] = ONCE_ON_SYSTEM,
+		[PXE__BOOT_END_KIND__BOOT_END_ADDRESS] = ONCE_ON_ADDRESS,
+		[PXE__BOOT_END_KIND__BOOT_END_RESTART] = ONCE_ON_RESTART,
+		[PXE__BOOT_END_KIND__BOOT_END_FIRST_BOOT] = ONCE_ON_FIRST_BOOT,
 	};
 	if (!check_name(a, "host", end->host))
 		return INVALID;
 	if (end->kind == PXE__BOOT_END_KIND__BOOT_END_NONE ||
 		(size_t)end->kind >= ARRAY_COUNT(kinds) ||
-		(kinds[end->kind].event == ONCE_ON_FIRST_BOOT && end->first_boot == NULL))
+		(kinds[end->kind] == ONCE_ON_FIRST_BOOT && end->first_boot == NULL))
 		return internal_refuse(
 			a, INVALID, "the result of a boot must be success or failure");
 	const Pxe__Once *once = model_once(a->model, end->host);
 	if (once == NULL)
 		return internal_refuse_as(a, NOT_FOUND, ABOUT("host", end->host, CODE(not_armed)),
 			"host %s has no one-time boot in progress", end->host);
-	struct once_event event = model_once_event(a->model, once, kinds[end->kind].event);
+	struct once_event event = model_once_event(a->model, once, kinds[end->kind]);
 	event.end = end;
 	event.cause = ONCE_STOP(TIME_LIMIT);
 	const Pxe__Verdict verdict = once_apply(a, once, &event);

@@ -28,7 +28,7 @@ static bool boot_is_number(const char *boot)
 static Pxe__Verdict boot_check_claimant(
 	struct apply *a, const Pxe__Once *once, const Pxe__BootClaim *claim)
 {
-	ipaddr ip = internal_ip(a->model, claim->ip);
+	ipaddr ip = msg_ip_get(claim->ip);
 	bool is_same_boot = once_is_of_boot(once, claim->boot, a->now_ms);
 	if (is_same_boot ? model_once_admits_ip(a->model, once, ip, a->now_ms)
 			 : model_ip_is_of_host(
@@ -167,10 +167,8 @@ static Pxe__Verdict boot_claim(struct apply *a, const Pxe__Once *once, const Pxe
 	const Pxe__Profile *profile =
 		item != NULL ? item : model_once_armed_profile(a->model, once);
 	/* Any address may request a template, which then says nothing about the machine. */
-	const bool is_start =
-		!claim->for_answers ||
-		(claim->by_installer &&
-			once_answers_begin_try(once, model_state_level(a->model), a->now_ms));
+	const bool is_start = !claim->for_answers ||
+			      (claim->by_installer && once_answers_begin_try(once, a->now_ms));
 	if (is_start && boot_claim_is_late(a, once, claim))
 		return internal_refuse(a, CONFLICT,
 			"this request is older than the current try of host %s", claim->host);

@@ -26,7 +26,7 @@ static Pxe__Verdict give_check_recipient(
 	struct apply *a, const Pxe__Once *once, const Pxe__BootGive *give)
 {
 	const Pxe__Profile *profile = model_once_profile(a->model, once);
-	ipaddr ip = internal_ip(a->model, give->ip);
+	ipaddr ip = msg_ip_get(give->ip);
 	bool is_admitted = model_once_admits_ip(a->model, once, ip, a->now_ms);
 	if (once->given_ms != 0 &&
 		(!is_admitted || a->now_ms >= internal_after(once->given_ms, MODEL_GIVE_AGAIN_MS)))

@@ -106,7 +106,7 @@ static void seen_merge(struct apply *a, Pxe__Machine *machine, const Pxe__Machin
 	seen_merge_identity(a, machine, news);
 	if (news->ip.len == 4)
 		message_set_data(&machine->ip, news->ip.data, 4);
-	if (ip_is6(internal_ip(a->model, news->ip6)))
+	if (ip_is6(msg_ip_get(news->ip6)))
 		message_set_data(&machine->ip6, news->ip6.data, news->ip6.len);
 	if (news->link_ip.len == 4)
 		message_set_data(&machine->link_ip, news->link_ip.data, 4);

@@ -64,14 +64,13 @@ static void name_host(void *ctx, const Pxe__Machine *machine)
 	}
 }
 
-static bool keeps_identifiers(
-	const struct model *model, const Pxe__Host *old, const Pxe__Host *next)
+static bool keeps_identifiers(const Pxe__Host *old, const Pxe__Host *next)
 {
 	for (size_t i = 0; i < old->n_client_id; i++)
 		if (!internal_has_bytes(next->client_id, next->n_client_id, old->client_id[i]))
 			return false;
 	return (old->uuid.len == 0 || internal_same_bytes(old->uuid, next->uuid)) &&
-	       (old->n_circuit_id == 0 || put_circuit_has_same_keys(model, old, next));
+	       (old->n_circuit_id == 0 || put_circuit_has_same_keys(old, next));
 }
 
 void host_machines_on_change(struct apply *a, const Pxe__Host *old, const Pxe__Host *next)
@@ -79,7 +78,7 @@ void host_machines_on_change(struct apply *a, const Pxe__Host *old, const Pxe__H
 	struct changes changes = {.model = a->model, .host = old};
 	char lock[MODEL_LOCK_BYTES];
 
-	if (keeps_identifiers(a->model, old, next) ||
+	if (keeps_identifiers(old, next) ||
 		!model_is_locked(a->model, old, (ProtobufCBinaryData){0, NULL}, lock))
 		return;
 	model_each_machine_near(a->model, old, name_host, &changes);

@@ -8,14 +8,13 @@
 
 #include "store/model/update/mutate.h"
 
-size_t put_circuit_key_count(const struct model *model, const Pxe__Host *host);
+size_t put_circuit_key_count(const Pxe__Host *host);
 /* Another host that matches where this key of `host` would; NULL: none. */
 const Pxe__Host *put_circuit_rival_at(
 	const struct model *model, const Pxe__Host *host, size_t index);
 
 /* Does `next` have every key of `host`? */
-bool put_circuit_has_same_keys(
-	const struct model *model, const Pxe__Host *host, const Pxe__Host *next);
+bool put_circuit_has_same_keys(const Pxe__Host *host, const Pxe__Host *next);
 
 void put_circuit_index(struct apply *a, const Pxe__Host *host);
 /* Removes the keys of `old` that `now` lacks. */

@@ -29,7 +29,7 @@ static Pxe__Verdict put_check_ids(struct apply *a, const Pxe__Host *host)
 		index = i;
 	}
 	bool is_circuit = other == NULL;
-	for (size_t i = 0; other == NULL && i < put_circuit_key_count(a->model, host); i++) {
+	for (size_t i = 0; other == NULL && i < put_circuit_key_count(host); i++) {
 		other = put_circuit_rival_at(a->model, host, i);
 		index = i % host->n_circuit_id;
 	}
@@ -288,7 +288,7 @@ void put_host_yield(struct apply *a, const Pxe__Host *host, const Pxe__Host *nex
 	less->n_circuit_id = put_common(
 		less->circuit_id, less->n_circuit_id, next->circuit_id, next->n_circuit_id);
 	/* The Put that follows indexes the circuits in their new scope. */
-	if (!put_circuit_has_same_keys(a->model, less, next))
+	if (!put_circuit_has_same_keys(less, next))
 		less->n_circuit_id = put_common(less->circuit_id, less->n_circuit_id, NULL, 0);
 	host_machines_on_change(a, host, next);
 	once_machine_leave(a, host, next);

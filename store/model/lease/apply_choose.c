@@ -158,11 +158,9 @@ static ipaddr choose_reserved(struct apply *a, const struct lease_asker *asker)
 			"the host gets a pool address until then",
 			TEXT_IP(ip), asker->host->name,
 			model_block_of(a->model, ip) != NULL
-				? internal_wording(
-					  a, "in a node's fallback pool until the node returns it")
-				: internal_wording(a,
-					  "blocked until all nodes know that its reservation "
-					  "changed"));
+				? "in a node's fallback pool until the node returns it"
+				: "blocked until all nodes know that its reservation "
+				  "changed");
 		return 0;
 	}
 	if (!lease_asker_is_taken(a, asker, record))
@@ -171,9 +169,8 @@ static ipaddr choose_reserved(struct apply *a, const struct lease_asker *asker)
 		"reserved address %s of host %s is %s for another %s: "
 		"the host gets a pool address until then",
 		TEXT_IP(ip), asker->host->name,
-		record->state == PXE__LEASE_STATE__LEASE_DECLINED
-			? "in quarantine"
-			: internal_wording(a, "leased to another client"),
+		record->state == PXE__LEASE_STATE__LEASE_DECLINED ? "in quarantine"
+								  : "leased to another client",
 		TEXT_DURATION_SHORT(internal_lease_left_ms(record, a->now_ms)));
 	return 0;
 }
@@ -242,7 +239,7 @@ static ipaddr choose(struct apply *a, struct lease_asker *asker, ipaddr wanted, 
 	}
 	for (size_t i = 0; ip == 0 && i < count; i++) {
 		lease_asker_look_at(asker, subnets[i]);
-		if (!model_subnet_assigns(a->model, subnets[i], asker->who))
+		if (!model_subnet_assigns(subnets[i], asker->who))
 			continue;
 		if (model_subnet_derives(a->model, subnets[i]))
 			ip = choose_derived(a, asker, wanted);

@@ -15,16 +15,14 @@
 struct lease_record *apply_ended_next(const struct model *model, uint64_t now_ms)
 {
 	struct lease_record *first = lease_table_first(&model->leases);
-	return first != NULL && first->free_at_ms <= internal_horizon_ms(model, now_ms) ? first
-											: NULL;
+	return first != NULL && first->free_at_ms <= now_ms ? first : NULL;
 }
 
 struct lease_record *apply_ended_excess(const struct model *model)
 {
 	struct lease_record *first = lease_table_first(&model->ended.table);
-	return model->ended.table.count > internal_leases_max(model) && !ended_is_retained(first)
-		       ? first
-		       : NULL;
+	return model->ended.table.count > MODEL_LEASES_MAX && !ended_is_retained(first) ? first
+											: NULL;
 }
 
 static void ended_write(

@@ -119,7 +119,7 @@ struct import_subject {
 };
 
 /* Returns the size of subject->client. */
-static size_t import_client(const struct model *model, struct import_subject *subject)
+static size_t import_client(struct import_subject *subject)
 {
 	const Pxe__Lease *lease = subject->lease;
 	ProtobufCBinaryData id = lease->mac;
@@ -139,11 +139,11 @@ static size_t import_client(const struct model *model, struct import_subject *su
 }
 
 /* subject->subnet is set. */
-static void import_identify(const struct model *model, struct import_subject *subject)
+static void import_identify(struct import_subject *subject)
 {
 	const Pxe__Lease *lease = subject->lease;
 	pxe__client_info__init(&subject->who);
-	subject->who.client = (ProtobufCBinaryData){import_client(model, subject), subject->client};
+	subject->who.client = (ProtobufCBinaryData){import_client(subject), subject->client};
 	subject->who.mac = lease->mac;
 	subject->who.client_id = lease->client_id;
 }
@@ -161,7 +161,7 @@ static Pxe__Verdict import_judge(
 		return internal_refuse_as(a, PXE__VERDICT__VERDICT_NO_SUBNET,
 			CODE_ONLY(subnet_missing),
 			"the address is in no subnet: pxectl subnet add");
-	import_identify(a->model, ret_subject);
+	import_identify(ret_subject);
 	verdict = import_check_place(a, &ret_subject->who, ret_subject->subnet, ip);
 	return verdict != OK
 		       ? verdict
@@ -171,8 +171,7 @@ static Pxe__Verdict import_judge(
 static Pxe__Verdict import_refuse_full(struct apply *a)
 {
 	return internal_refuse_as(a, PXE__VERDICT__VERDICT_LIMIT, CODE_ONLY(limit_reached),
-		"the cluster has reached its limit of %d leases",
-		(int)internal_leases_max(a->model));
+		"the cluster has reached its limit of %d leases", MODEL_LEASES_MAX);
 }
 
 /* What the lease replaces: another client's of the address, and the client's own elsewhere. */
@@ -261,7 +260,7 @@ bool model_import_is_known(const struct model *model, const Pxe__Lease *lease)
 	if (subject.subnet == NULL || record->state != BOUND || record->released_ms != 0 ||
 		record->expires_ms < lease->expires_ms)
 		return false;
-	import_identify(model, &subject);
+	import_identify(&subject);
 	const ProtobufCBinaryData own = {
 		record->client_bytes, (uint8_t *)(uintptr_t)lease_record_client(record)};
 	return internal_same_bytes(own, subject.who.client);
@@ -276,7 +275,7 @@ void model_import_judge(
 		.now_ms = model->stamp_ms};
 	*ret_result = (struct model_result){.revision = model->revision};
 	ret_result->verdict = import_judge(&a, lease, &subject);
-	if (ret_result->verdict == OK && model->leases.count >= internal_leases_max(model) &&
+	if (ret_result->verdict == OK && model->leases.count >= MODEL_LEASES_MAX &&
 		lease_table_find(&model->leases, msg_ip_get(lease->ip)) == NULL)
 		ret_result->verdict = import_refuse_full(&a);
 }

@@ -135,12 +135,12 @@ static bool lease_room_below(struct apply *a, size_t limit)
 
 bool apply_lease_make_room(struct apply *a)
 {
-	return lease_room_below(a, internal_leases_max(a->model));
+	return lease_room_below(a, MODEL_LEASES_MAX);
 }
 
 bool apply_lease_make_room_derived(struct apply *a)
 {
-	return lease_room_below(a, usage_derived_leases_max(a->model));
+	return lease_room_below(a, USAGE_DERIVED_LEASES_MAX);
 }
 
 static Pxe__Verdict lease_make_room(struct apply *a)
@@ -149,7 +149,7 @@ static Pxe__Verdict lease_make_room(struct apply *a)
 		return OK;
 	return internal_refuse_as(a, PXE__VERDICT__VERDICT_LIMIT, CODE_ONLY(limit_reached),
 		"the cluster has reached its limit of %d leases: shorten lease times",
-		(int)internal_leases_max(a->model));
+		MODEL_LEASES_MAX);
 }
 
 static Pxe__Verdict lease_make_room_for(struct apply *a, const struct lease_asker *asker, ipaddr ip)
@@ -159,9 +159,9 @@ static Pxe__Verdict lease_make_room_for(struct apply *a, const struct lease_aske
 	if (apply_lease_make_room_derived(a))
 		return OK;
 	return internal_refuse_as(a, PXE__VERDICT__VERDICT_LIMIT, CODE_ONLY(limit_reached),
-		"the cluster is near its limit of %zu leases, so only declared hosts get derived "
+		"the cluster is near its limit of %d leases, so only declared hosts get derived "
 		"addresses: shorten lease times, or run pxectl host add",
-		internal_leases_max(a->model));
+		MODEL_LEASES_MAX);
 }
 
 /* Does the field hold an address of this family? */
@@ -273,8 +273,7 @@ static Pxe__Verdict lease_judge(struct apply *a, const struct lease_asker *asker
 	Pxe__Verdict verdict = PXE__VERDICT__VERDICT_NOT_AVAILABLE;
 	if (own != NULL && lease_is_live(a, own, BOUND))
 		verdict = OK;
-	const char *not_renewed =
-		verdict == OK ? internal_wording(a, " (not renewed; the lease will expire)") : "";
+	const char *not_renewed = verdict == OK ? " (not renewed; the lease will expire)" : "";
 	if (right == LEASE_RIGHT_OTHERS)
 		return internal_refuse_as(a, verdict, CODE_ONLY(address_reserved),
 			"address %s is reserved for host %s%s", text,
@@ -309,7 +308,7 @@ static Pxe__Verdict lease_taken_by_other(
 	text_hwaddr_format(lease_record_mac(record), record->mac_bytes, mac);
 	return internal_refuse_as(a, PXE__VERDICT__VERDICT_IN_USE, CODE_ONLY(address_leased),
 		"address %s is kept for client %s for another %s", text,
-		record->mac_bytes > 0 ? mac : internal_wording(a, "without a MAC address"), left);
+		record->mac_bytes > 0 ? mac : "without a MAC address", left);
 }
 
 static uint64_t lease_time_ms(
@@ -571,7 +570,7 @@ static Pxe__Verdict lease_is_meant(struct apply *a, const struct lease_record *r
 
 Pxe__Verdict apply_lease_release(struct apply *a, const Pxe__Release *release)
 {
-	ipaddr ip = internal_ip(a->model, release->ip);
+	ipaddr ip = msg_ip_get(release->ip);
 	struct lease_record *record = lease_table_find(&a->model->leases, ip);
 	if (!lease_check_ip(a, release->ip, ip_is6(ip)))
 		return INVALID;
@@ -660,7 +659,7 @@ struct lease_record *apply_lease_quarantine(
 
 Pxe__Verdict apply_lease_decline(struct apply *a, const Pxe__Decline *decline)
 {
-	ipaddr ip = internal_ip(a->model, decline->ip);
+	ipaddr ip = msg_ip_get(decline->ip);
 	if (!lease_check_ip(a, decline->ip, ip_is6(ip)))
 		return INVALID;
 	Pxe__Verdict verdict = lease_may_decline(a, decline, ip);

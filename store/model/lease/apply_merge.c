@@ -27,10 +27,10 @@ struct merge_entry {
 	uint64_t kept_ms; /* the promise that a quarantine kept, which this lease ends; 0: none */
 };
 
-static bool merge_is_sound(const struct apply *a, const Pxe__IsolatedLease *told)
+static bool merge_is_sound(const Pxe__IsolatedLease *told)
 {
 	const Pxe__ClientInfo *who = told->who;
-	return internal_ip(a->model, told->ip) != 0 && who != NULL && who->client.len > 0 &&
+	return msg_ip_get(told->ip) != 0 && who != NULL && who->client.len > 0 &&
 	       who->client.len <= MODEL_CLIENT_MAX && who->mac.len <= 16;
 }
 
@@ -287,7 +287,7 @@ static enum merge_outcome merge_known(struct apply *a, struct merge_entry *entry
 
 static enum merge_outcome merge_judge(struct apply *a, const Pxe__IsolatedLease *told)
 {
-	if (!merge_is_sound(a, told))
+	if (!merge_is_sound(told))
 		return MERGE_STALE;
 	struct merge_entry entry = {.told = told,
 		.ip = msg_ip_get(told->ip),

@@ -117,8 +117,7 @@ static Pxe__Verdict reserve_may_own(struct apply *a, uint64_t owner)
 		return internal_refuse(a, NOT_FOUND, "there is no such node");
 	if (member->role != PXE__MEMBER_ROLE__MEMBER_FULL || member->removing)
 		return internal_refuse(a, CONFLICT, "%s %s: it needs no fallback pool",
-			member->name,
-			member->removing ? "is leaving" : internal_wording(a, "serves no clients"));
+			member->name, member->removing ? "is leaving" : "serves no clients");
 	if (a->model->shelf[RECORD_MEMBER].count < 2)
 		return internal_refuse(a, CONFLICT,
 			"%s is the only node: it needs no fallback pool", member->name);

@@ -139,7 +139,7 @@ enum lease_right lease_asker_right_to(
 		return reserved == asker->host && !internal_is_other_server(a->model, reserved, ip)
 			       ? LEASE_RIGHT_RESERVED
 			       : LEASE_RIGHT_OTHERS;
-	if (!model_subnet_assigns(a->model, asker->subnet, asker->who))
+	if (!model_subnet_assigns(asker->subnet, asker->who))
 		return LEASE_RIGHT_NONE;
 	if (model_is_derived_for(a->model, asker->subnet, asker->who, ip))
 		return LEASE_RIGHT_POOL;

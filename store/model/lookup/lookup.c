@@ -380,7 +380,6 @@ ipaddr internal_host_ip_in(const Pxe__Host *host, ipaddr first, ipaddr last)
 static uint64_t *lookup_count_over(const struct model *model, uint64_t now_ms)
 {
 	const struct pool_map *pools = &model->pools;
-	now_ms = internal_horizon_ms(model, now_ms);
 	uint64_t *over = mem_calloc(pools->span_count + 1, sizeof(*over));
 	uint64_t until_ms = internal_after(now_ms, MODEL_REST_MS);
 	const struct lease_record *record;

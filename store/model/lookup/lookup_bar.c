@@ -168,7 +168,7 @@ bool model_card_has_moved(const Pxe__Machine *machine)
 	return false;
 }
 
-bool model_card_is_at_home(const struct model *model, const Pxe__Machine *card)
+bool model_card_is_at_home(const Pxe__Machine *card)
 {
 	for (size_t i = 0; i < card->n_former; i++)
 		if (msg_uuid_is_distinct(card->former[i]->uuid))
@@ -216,7 +216,7 @@ static bool bar_for_uuid(const struct inquiry *inquiry, const char *owner, bool 
 			"If it is another machine, declare it by this MAC address and use pxectl boot once";
 	else if (!model_card_has_moved(inquiry->machine))
 		remedy = "If the boards only share a UUID, arm the host now with pxectl boot once";
-	else if (model_card_is_at_home(inquiry->model, inquiry->machine))
+	else if (model_card_is_at_home(inquiry->machine))
 		remedy =
 			"Start that host with its own card, or run pxectl machine remove for this card";
 	return bar(inquiry, "%s is in a machine with the UUID of %s%s. %s",
@@ -308,9 +308,8 @@ static bool bars_by_sharers(const struct inquiry *inquiry, const struct sharers 
 		if (bars_by_sharer(inquiry, other, &binding))
 			return true;
 		/* The other card has only visited this machine, and both are back in their own. */
-		if (is_declared_by_mac(inquiry) &&
-			model_card_is_at_home(inquiry->model, inquiry->machine) &&
-			model_card_is_at_home(inquiry->model, other) &&
+		if (is_declared_by_mac(inquiry) && model_card_is_at_home(inquiry->machine) &&
+			model_card_is_at_home(other) &&
 			model_uuids_differ(other->uuid, inquiry->machine->uuid))
 			continue;
 		for (size_t k = 0; k < other->n_former; k++)

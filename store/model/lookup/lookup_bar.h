@@ -41,7 +41,7 @@ bool model_card_has_moved(const Pxe__Machine *machine);
 /* Was the card in the machine of `other` before, and is it in another one now? */
 bool model_card_has_left(const Pxe__Machine *card, const Pxe__Machine *other);
 /* Is it in the first machine that it was seen in? Always false below STATE_LEVEL_RETURNED_CARDS. */
-bool model_card_is_at_home(const struct model *model, const Pxe__Machine *card);
+bool model_card_is_at_home(const Pxe__Machine *card);
 
 /* Would a lock of the host bar the card even as another host, because the host's inventory lists it? */
 bool model_inventory_covers(

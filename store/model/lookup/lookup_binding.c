@@ -118,7 +118,7 @@ const Pxe__Host *model_host_of_lessee(const struct model *model, const Pxe__Clie
 {
 	const Pxe__Host *host = model_host_of(model, NULL, who, NULL);
 
-	if (host != NULL || model_is_by_client_id(model, who))
+	if (host != NULL || model_is_by_client_id(who))
 		return host;
 	return model_bound_host_of_mac(model, who->mac.data, who->mac.len);
 }

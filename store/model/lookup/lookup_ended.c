@@ -121,12 +121,11 @@ static size_t ended_oldest_of_excess(const struct model *model, ipaddr *ret_ips,
 	const struct lease_table *table = &model->ended.table;
 	struct heap_walk walk = {0};
 	size_t count = 0;
-	if (table->count <= internal_leases_max(model) ||
-		!ended_is_retained(lease_table_first(table)) || table->released.count > 0 ||
-		agreement_has_absent(&model->agreement))
+	if (table->count <= MODEL_LEASES_MAX || !ended_is_retained(lease_table_first(table)) ||
+		table->released.count > 0 || agreement_has_absent(&model->agreement))
 		return 0;
 	heap_walk_add(&walk, &table->freeing);
-	while (count < internal_min(max, table->count - internal_leases_max(model)))
+	while (count < internal_min(max, table->count - MODEL_LEASES_MAX))
 		ret_ips[count++] = heap_walk_next(&walk)->ip;
 	heap_walk_fini(&walk);
 	return count;

@@ -1,7 +1,6 @@
 #include "store/model/lookup/lookup_erases.h"
 
 #include "proto/msg/msg_ip.h"
-#include "store/compat/model/lookup/lookup_level5.h"
 #include "store/model/lookup/lookup_resolve.h"
 #include "store/model/state_level.h"
 

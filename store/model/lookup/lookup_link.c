@@ -19,8 +19,7 @@ const Pxe__Subnet *model_link_subnet6(const struct model *model, const Pxe__Subn
 	return count > 1 && !internal_subnet_leases(subnet) ? subnets[1] : subnet;
 }
 
-bool model_subnet_assigns(
-	const struct model *model, const Pxe__Subnet *subnet, const Pxe__ClientInfo *who)
+bool model_subnet_assigns(const Pxe__Subnet *subnet, const Pxe__ClientInfo *who)
 {
 	return !msg_subnet_is6(subnet) || msg_subnet_leases_ip6(subnet) ||
 	       (who->has_arch && internal_subnet_leases(subnet));
@@ -64,7 +63,7 @@ struct model_link_room model_link_room(
 		ipaddr first, last;
 		size_t at;
 
-		if (!model_subnet_assigns(model, subnets[i], who))
+		if (!model_subnet_assigns(subnets[i], who))
 			continue;
 		internal_subnet_range(subnets[i], &first, &last);
 		for (size_t end = pool_map_spans_in(&model->pools, first, last, &at); at < end;

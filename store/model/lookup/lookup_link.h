@@ -13,8 +13,7 @@
 const Pxe__Subnet *model_link_subnet6(const struct model *model, const Pxe__Subnet *subnet);
 /* Does the subnet's mode allow the client a pool address or a derived one? A stateless subnet has
  * them only for boot firmware, which names its architecture. True for an IPv4 subnet. */
-bool model_subnet_assigns(
-	const struct model *model, const Pxe__Subnet *subnet, const Pxe__ClientInfo *who);
+bool model_subnet_assigns(const Pxe__Subnet *subnet, const Pxe__ClientInfo *who);
 /* Does a served subnet on the link of `subnet` have derived addresses? False for an IPv4 subnet. */
 bool model_link_derives(const struct model *model, const Pxe__Subnet *subnet);
 /* Is a node on the link of this IPv6 subnet, so that its clients need no relay? */

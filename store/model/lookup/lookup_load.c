@@ -204,21 +204,18 @@ Pxe__Toggle model_asks_permit(const struct model_levels *levels, const Pxe__Prof
 	return outline_asks(answers, true) ? PXE__TOGGLE__TOGGLE_UNSET : PXE__TOGGLE__TOGGLE_NO;
 }
 
-static bool has_promise(
-	const struct model *model, const struct model_levels *levels, const Pxe__Profile *profile)
+static bool has_promise(const struct model_levels *levels, const Pxe__Profile *profile)
 {
 	/* The agent ignores the arguments that a host has for its installer. */
 	for (size_t i = 0; profile->disk_image[0] == '\0' && i < levels->count; i++)
 		if (!erasing_args_keep_answers(levels->level[i].more_args))
 			return false;
-	return erasing_permit_is_promised(profile) ||
-	       released_permit_is_promised(profile, model_state_level(model));
+	return erasing_permit_is_promised(profile) || released_permit_is_promised(profile);
 }
 
-bool model_needs_permit(
-	const struct model *model, const struct model_levels *levels, const Pxe__Profile *profile)
+bool model_needs_permit(const struct model_levels *levels, const Pxe__Profile *profile)
 {
-	return profile != NULL && has_promise(model, levels, profile) &&
+	return profile != NULL && has_promise(levels, profile) &&
 	       model_asks_permit(levels, profile) == PXE__TOGGLE__TOGGLE_YES;
 }
 
@@ -264,7 +261,7 @@ struct once_load model_once_load(const struct model *model, const Pxe__Host *hos
 		load.asks_permit = is_menu ? load.asks_permit : model_asks_permit(&levels, profile);
 		load.expects_permit = profile != NULL &&
 				      load.asks_permit == PXE__TOGGLE__TOGGLE_YES &&
-				      !has_promise(model, &levels, profile);
+				      !has_promise(&levels, profile);
 		if (load.expects_permit)
 			load.asks_permit = PXE__TOGGLE__TOGGLE_UNSET;
 	} else {

@@ -10,7 +10,6 @@
 #include "proto/diag/codes/security.h"
 #include "proto/rule/kind.h"
 #include "proto/wording/once_text.h"
-#include "store/compat/model/lookup/lookup_level5.h"
 #include "store/model/lookup/lookup_bar.h"
 #include "store/model/lookup/lookup_permit.h"
 #include "store/model/lookup/lookup_usual.h"
@@ -79,7 +78,7 @@ static const Pxe__Host *find_other_owner(const struct hearing *hearing)
 		model_machine_seen(hearing->model, permit->mac.data, permit->mac.len);
 
 	if (hearing->host == NULL || card == NULL || !model_card_has_moved(card) ||
-		model_card_is_at_home(hearing->model, card) ||
+		model_card_is_at_home(card) ||
 		(msg_uuid_is_distinct(hearing->host->uuid) && msg_uuid_is_distinct(card->uuid)))
 		return NULL;
 	for (size_t i = 0; i < permit->n_own_mac; i++) {
@@ -107,7 +106,6 @@ static void judge_once(const struct hearing *hearing)
 	const Pxe__BootPermit *permit = hearing->permit;
 	const Pxe__Once *once = hearing->once;
 	struct once_event event = model_once_event(hearing->model, once, ONCE_ON_PERMIT);
-	char planned[ONCE_TEXT_DISK_BYTES];
 
 	event.permit = permit;
 	once_step(once, &event, hearing->now_ms, hearing->outcome);
@@ -124,10 +122,6 @@ static void judge_once(const struct hearing *hearing)
 		 (permit->armed_ms != once->armed_ms || strcmp(permit->boot, once->boot) != 0))
 		refuse(hearing, CODE_NAME(ticket_invalid),
 			"the request lacks the ticket of the current boot of host %s", once->host);
-	else if (lookup_level6_spares_disk(hearing->model, once, permit))
-		refuse(hearing, CODE_NAME(permit_other_disk),
-			"the plan named another disk, %.120s: check the disks, and inspect the host again",
-			once_text_disk(once->planned_disk, planned));
 }
 
 static void judge_usual(const struct hearing *hearing)

@@ -167,8 +167,7 @@ const Pxe__Rollout *model_rollout_holding(const struct model *model, const char 
 	return find_arming(model, host, true);
 }
 
-bool model_rollout_outlasts(
-	const struct model *model, const Pxe__Rollout *rollout, Pxe__Erases erases)
+bool model_rollout_outlasts(const Pxe__Rollout *rollout, Pxe__Erases erases)
 {
 	return rollout->erases && !rollout->options->together && erases == PXE__ERASES__ERASES_NO;
 }

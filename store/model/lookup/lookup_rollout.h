@@ -67,8 +67,7 @@ const Pxe__Rollout *model_rollout_awaiting(const struct model *model, const char
 /* The same, or one that could do so in a retry although the host has no open boot of it. */
 const Pxe__Rollout *model_rollout_holding(const struct model *model, const char *host);
 /* Does a failed host stay in the rollout if another boot with this effect is armed? */
-bool model_rollout_outlasts(
-	const struct model *model, const Pxe__Rollout *rollout, Pxe__Erases erases);
+bool model_rollout_outlasts(const Pxe__Rollout *rollout, Pxe__Erases erases);
 
 /* May it arm further hosts, now or after a resume? */
 bool rollout_may_continue(const Pxe__Rollout *rollout);

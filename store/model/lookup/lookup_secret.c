@@ -38,7 +38,7 @@ const Pxe__Secret *model_var_secret(const struct model *model, const char *name,
 
 /* ---- addresses ---- */
 
-enum lessee { LESSEE_NONE, LESSEE_HOST, LESSEE_UNDECLARED, LESSEE_OTHER_HOST };
+enum lessee { LESSEE_NONE, LESSEE_HOST, LESSEE_OTHER };
 
 static bool lease_is_in_use(
 	const struct model *model, const struct lease_record *record, uint64_t now_ms)
@@ -58,16 +58,7 @@ static enum lessee lessee_of(
 	if (record == NULL || !lease_is_in_use(model, record, now_ms))
 		return LESSEE_NONE;
 	Pxe__ClientInfo who = internal_client_of_lease(record);
-	const Pxe__Host *declared = model_host_of_lessee(model, &who);
-	return declared == NULL   ? LESSEE_UNDECLARED
-	       : declared == host ? LESSEE_HOST
-				  : LESSEE_OTHER_HOST;
-}
-
-/* Without bindings, a host that is declared by a relay port looks undeclared. */
-static bool is_another_machine(const struct model *model, const Pxe__Host *host, enum lessee lessee)
-{
-	return lessee == LESSEE_OTHER_HOST || (lessee == LESSEE_UNDECLARED);
+	return model_host_of_lessee(model, &who) == host ? LESSEE_HOST : LESSEE_OTHER;
 }
 
 static bool is_slaac_of(const struct model *model, const Pxe__Host *host, ipaddr ip)
@@ -84,10 +75,8 @@ bool model_ip_is_of_host(
 		return false;
 	enum lessee lessee = lessee_of(model, host, ip, now_ms);
 	const Pxe__Host *reserver = model_host_of_ip(model, ip);
-	if (lessee == LESSEE_HOST)
-		return true;
-	if (is_another_machine(model, host, lessee))
-		return false;
+	if (lessee != LESSEE_NONE)
+		return lessee == LESSEE_HOST;
 	return reserver != NULL ? reserver == host : is_slaac_of(model, host, ip);
 }
 
@@ -100,7 +89,7 @@ bool model_once_admits_ip(
 	if (once->given_ms != 0 && ip != msg_ip_get(once->given_ip))
 		return false;
 	if (ip == msg_ip_get(once->claimed_ip) || once->given_ms != 0)
-		return !is_another_machine(model, host, lessee_of(model, host, ip, now_ms));
+		return lessee_of(model, host, ip, now_ms) != LESSEE_OTHER;
 	return model_ip_is_of_host(model, host, ip, now_ms);
 }
 

@@ -32,11 +32,6 @@ size_t usage_link_subnets(const struct model *model, bool is6)
 	return most;
 }
 
-size_t usage_derived_leases_max(const struct model *model)
-{
-	return internal_leases_max(model) / 10 * 9;
-}
-
 static uint64_t count_rollouts(const struct model *model)
 {
 	const Pxe__Rollout *rollout;
@@ -91,10 +86,10 @@ struct usage usage_of(const struct model *model, enum usage_kind kind)
 	case USAGE_ROLLOUT_HOSTS:
 		return (struct usage){count_rollout_hosts(model), USAGE_ROLLOUT_HOSTS_MAX};
 	case USAGE_RECORD_BYTES: return (struct usage){model->record_bytes, USAGE_RECORD_BYTES_MAX};
-	case USAGE_LEASES: return (struct usage){model->leases.count, internal_leases_max(model)};
+	case USAGE_LEASES: return (struct usage){model->leases.count, MODEL_LEASES_MAX};
 	case USAGE_LEASES_WITH_DERIVED:
 		return (struct usage){model->leases.count,
-			some_subnet_derives(model) ? usage_derived_leases_max(model) : 0};
+			some_subnet_derives(model) ? USAGE_DERIVED_LEASES_MAX : 0};
 	case USAGE_POOL_ADDRESSES:
 		return (struct usage){model->pools.address_count, MODEL_POOLS_ADDRESSES_MAX};
 	case USAGE_INTERFACES:

@@ -45,7 +45,7 @@ struct usage {
 
 struct usage usage_of(const struct model *model, enum usage_kind kind);
 /* Unknown machines get derived addresses only while there are fewer leases. */
-size_t usage_derived_leases_max(const struct model *model);
+#define USAGE_DERIVED_LEASES_MAX (MODEL_LEASES_MAX / 10 * 9)
 /* The most subnets of one family that a link has. */
 size_t usage_link_subnets(const struct model *model, bool is6);
 

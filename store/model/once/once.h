@@ -146,7 +146,7 @@ bool once_may_run_detached(const Pxe__Once *once);
 /* May that be an installer which has not reported a result? `erases` is as in once_event. */
 bool once_has_installer(const Pxe__Once *once, bool erases);
 /* Is the machine's request for its answers recorded as the last try? Only level 7 counts that try. */
-bool once_answers_begin_try(const Pxe__Once *once, uint32_t level, uint64_t now_ms);
+bool once_answers_begin_try(const Pxe__Once *once, uint64_t now_ms);
 /* Does that request show that a try without a boot number has left its boot loader? */
 bool once_answers_end_loading(const Pxe__Once *once);
 /* Would answers be served that neither a try nor Once.served_ms accounts for? */

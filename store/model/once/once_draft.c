@@ -180,7 +180,7 @@ bool once_draft_may_be_medium(const struct once_draft *d)
 {
 	return d->event->claim->by_installer &&
 	       d->event->load.asks_permit == PXE__TOGGLE__TOGGLE_NO &&
-	       once_answers_begin_try(d->old, d->event->level, d->now_ms);
+	       once_answers_begin_try(d->old, d->now_ms);
 }
 
 /* The boot may state its number only now, after which no other boot is taken for it. Its next loader

@@ -156,7 +156,7 @@ static bool may_be_earlier_installer(const Pxe__Once *once, uint64_t now_ms)
 	       once_may_be_writing(once, now_ms);
 }
 
-bool once_answers_begin_try(const Pxe__Once *once, uint32_t level, uint64_t now_ms)
+bool once_answers_begin_try(const Pxe__Once *once, uint64_t now_ms)
 {
 	const bool is_first =
 		awaits_installer(once, now_ms) && !may_be_earlier_installer(once, now_ms);

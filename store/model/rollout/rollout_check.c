@@ -6,6 +6,7 @@
 #include "proto/diag/codes/object.h"
 #include "proto/diag/codes/once.h"
 #include "proto/msg/once_phase.h"
+#include "proto/rule/profile/profile_job.h"
 #include "store/model/lookup/usage.h"
 #include "store/model/update/check.h"
 #include "store/model/update/once.h"
@@ -59,7 +60,7 @@ static Pxe__Verdict check_profile(struct apply *a, const Pxe__RolloutOptions *op
 		return internal_refuse_as(a, INVALID,
 			CODE(rollout_needs_report, profile->name, profile->name),
 			"a rollout requires a profile that reports its result");
-	if (options->until_booted && !once_installs(a->model, profile))
+	if (options->until_booted && !profile_job_of(profile)->installs)
 		return check_field(a, "until_booted",
 			internal_refuse_as(a, INVALID,
 				ABOUT("profile", profile->name, CODE_ONLY(rollout_cannot_confirm)),

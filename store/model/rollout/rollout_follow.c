@@ -276,8 +276,7 @@ static void explain_withdrawal(const struct model *model, Pxe__RolloutHost *host
 
 /* A host that has ended changes only by a late report: a failure just after a success, a success that
  * had waited for the quorum, or an installed system that starts after the time limit. */
-static bool is_change(
-	const struct model *model, const Pxe__RolloutHost *old, Pxe__RolloutHostState state)
+static bool is_change(const Pxe__RolloutHost *old, Pxe__RolloutHostState state)
 {
 	if (state == old->state || rollout_host_is_active(old->state))
 		return state != old->state;
@@ -328,7 +327,7 @@ static void follow(struct apply *a, const Pxe__Rollout *stored, const Pxe__Rollo
 	char text[ROLLOUT_TEXT_BYTES] = "";
 
 	host.state = state_of(once);
-	if (!is_change(a->model, old, host.state)) {
+	if (!is_change(old, host.state)) {
 		if (host.state == old->state)
 			note_late_first_boot(a, stored, old, once);
 		return;

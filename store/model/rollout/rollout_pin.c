@@ -4,7 +4,6 @@
 #include "proto/base/hash.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_host.h"
-#include "store/compat/model/lookup/lookup_level5.h"
 #include "store/model/lookup/lookup_once.h"
 #include "store/model/lookup/lookup_resolve.h"
 #include "store/model/rollout/rollout_ready.h"

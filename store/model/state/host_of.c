@@ -162,7 +162,7 @@ const Pxe__Host *model_host_of_client_id(const struct model *model, ProtobufCBin
 	return internal_host_by(model, RECORD_HOST_CLIENT_ID, client_id);
 }
 
-bool model_is_by_client_id(const struct model *model, const Pxe__ClientInfo *who)
+bool model_is_by_client_id(const Pxe__ClientInfo *who)
 {
 	return who->client.len > 0 && who->client.data[0] == MODEL_BY_CLIENT_ID;
 }
@@ -173,7 +173,7 @@ const Pxe__Host *model_host_of(const struct model *model, const Pxe__Subnet *lin
 	const Pxe__Host *host = NULL;
 	enum model_host_by by = MODEL_HOST_BY_MAC;
 
-	if (!model_is_by_client_id(model, who))
+	if (!model_is_by_client_id(who))
 		host = model_host_of_mac(model, who->mac.data, who->mac.len);
 	if (host == NULL) {
 		host = model_host_of_client_id(model, who->client_id);

@@ -29,7 +29,7 @@ const Pxe__Host *model_host_of(const struct model *model, const Pxe__Subnet *lin
 const Pxe__Host *model_machine_of(const struct model *model, const Pxe__ClientInfo *who);
 
 /* Does the client's subnet tell clients with one MAC address apart by their identifiers? */
-bool model_is_by_client_id(const struct model *model, const Pxe__ClientInfo *who);
+bool model_is_by_client_id(const Pxe__ClientInfo *who);
 const Pxe__Host *model_host_of_client_id(const struct model *model, ProtobufCBinaryData client_id);
 
 /* The host at this port (proto/msg/msg_circuit.h). The narrowest scope takes precedence. */

@@ -8,11 +8,6 @@
 #include <stdio.h>
 #include <string.h>
 
-const char *internal_wording(const struct apply *a, const char *text)
-{
-	return text;
-}
-
 __attribute__((format(printf, 3, 0))) static void write_refusal(
 	struct apply *a, struct diag_advice advice, const char *format, va_list arguments)
 {
@@ -58,29 +53,18 @@ Pxe__Verdict internal_refuse_as(
 	return verdict;
 }
 
-ipaddr internal_ip(const struct model *model, ProtobufCBinaryData field)
-{
-	return msg_ip_get(field);
-}
-
-size_t internal_leases_max(const struct model *model)
-{
-	return RULE_LEASES_MAX;
-}
-
 bool internal_is_elsewhere(const struct model *model, ipaddr ip, const Pxe__Subnet *subnet)
 {
 	const Pxe__Subnet *at = model_subnet_of(model, ip);
 	return at != NULL && strcmp(at->name, subnet->name) != 0;
 }
 
-static bool internal_find_gateway(const struct model *model, const Pxe__Subnet *subnet,
-	bool (*is_it)(void *ctx, ipaddr ip), void *ctx)
+static bool internal_find_gateway(
+	const Pxe__Subnet *subnet, bool (*is_it)(void *ctx, ipaddr ip), void *ctx)
 {
-	size_t more = subnet->n_more_gateway_ip;
 	if (is_it(ctx, msg_ip_get(subnet->gateway_ip)))
 		return true;
-	for (size_t i = 0; i < more; i++)
+	for (size_t i = 0; i < subnet->n_more_gateway_ip; i++)
 		if (is_it(ctx, msg_ip_get(subnet->more_gateway_ip[i])))
 			return true;
 	return false;
@@ -104,7 +88,7 @@ static const char *internal_find_special_ip(const struct model *model, const Pxe
 		return "the network address of its subnet";
 	if (!ip_is6(last) && is_it(ctx, last))
 		return "the broadcast address of its subnet";
-	if (with_gateways && internal_find_gateway(model, subnet, is_it, ctx))
+	if (with_gateways && internal_find_gateway(subnet, is_it, ctx))
 		return "the gateway of its subnet";
 	const Pxe__Settings *settings = model_settings(model);
 	if (settings != NULL && is_it(ctx, msg_ip_get(settings->server_ip)))
@@ -153,9 +137,9 @@ bool internal_is_other_server(const struct model *model, const Pxe__Host *host, 
 	return false;
 }
 
-bool internal_is_gateway(const struct model *model, const Pxe__Subnet *subnet, ipaddr ip)
+bool internal_is_gateway(const Pxe__Subnet *subnet, ipaddr ip)
 {
-	return internal_find_gateway(model, subnet, internal_is_ip, &ip);
+	return internal_find_gateway(subnet, internal_is_ip, &ip);
 }
 
 bool internal_never_leased(const struct model *model, const Pxe__Subnet *subnet, ipaddr ip)

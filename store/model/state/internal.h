@@ -97,10 +97,6 @@ struct apply {
 	size_t changed_boot_count;
 };
 
-/* A phrase that becomes part of a refusal: frozen (legacy_text.h) if that is stored.
- * internal_refuse() does this for its format. */
-const char *internal_wording(const struct apply *a, const char *text)
-	__attribute__((format_arg(2)));
 /* Write result->detail and return the verdict. Text from outside may be printed only after it was
  * checked. */
 Pxe__Verdict internal_refuse(struct apply *a, Pxe__Verdict verdict, const char *format, ...)
@@ -114,13 +110,6 @@ static inline struct lease_record *internal_lease_at(const struct model *model, 
 {
 	struct lease_record *record = lease_table_find(&model->leases, ip);
 	return record != NULL ? record : lease_table_find(&model->ended.table, ip);
-}
-
-/* Leases have expired up to this time. Only a pair at feature level 7 is behind the clock. */
-static inline uint64_t internal_horizon_ms(const struct model *model, uint64_t now_ms)
-{
-	const struct agreement *agreement = &model->agreement;
-	return now_ms;
 }
 
 /* Returns true if the record promises its address to a client, or has done so. */
@@ -156,8 +145,7 @@ static inline bool internal_lease_has_ended(
 {
 	if (ended_is_record(record))
 		return !ended_is_retained(record) || now_ms < model->unknown_until_ms;
-	return record->free_at_ms <= internal_horizon_ms(model, now_ms) &&
-	       !internal_lease_is_shared(model, record);
+	return record->free_at_ms <= now_ms && !internal_lease_is_shared(model, record);
 }
 
 /* How long that is away. A lease that only waits for the agreement of the servers has a second left. */
@@ -213,9 +201,6 @@ size_t internal_index_of(const struct model *model, enum record_kind kind, const
 /* The stored message that has the same key as this one, or NULL. */
 const void *internal_find_same(
 	const struct model *model, enum record_kind kind, const ProtobufCMessage *message);
-/* The address in a field of a command that was not checked; 0: none at the state's level. */
-ipaddr internal_ip(const struct model *model, ProtobufCBinaryData field);
-size_t internal_leases_max(const struct model *model);
 void internal_subnet_range(const Pxe__Subnet *subnet, ipaddr *ret_first, ipaddr *ret_last);
 /* The address is in a subnet, and not in this one. */
 bool internal_is_elsewhere(const struct model *model, ipaddr ip, const Pxe__Subnet *subnet);
@@ -230,7 +215,7 @@ const char *internal_why_not_reserved(
 /* Is it the address of a node whose server is not this host? The host then must not get it, although
  * it may have reserved it before the node moved to other hardware [P1]. */
 bool internal_is_other_server(const struct model *model, const Pxe__Host *host, ipaddr ip);
-bool internal_is_gateway(const struct model *model, const Pxe__Subnet *subnet, ipaddr ip);
+bool internal_is_gateway(const Pxe__Subnet *subnet, ipaddr ip);
 /* As internal_ip_of_cluster(), of the first of all such addresses of which `is_it` says true. */
 const char *internal_find_ip_of_cluster(const struct model *model, const Pxe__Subnet *subnet,
 	bool (*is_it)(void *ctx, ipaddr ip), void *ctx);

@@ -124,7 +124,7 @@ static bool has_moved_since_inspection(const struct request *request)
 {
 	const Pxe__Machine *card = card_of(request->model, request->permit->mac);
 
-	return card->hardware != NULL && !model_card_is_at_home(request->model, card) &&
+	return card->hardware != NULL && !model_card_is_at_home(card) &&
 	       model_binding_of(card).since_ms > card->hardware->reported_ms;
 }
 
@@ -312,10 +312,9 @@ static void add_inventory(Pxe__OnceTarget *target, const Pxe__Hardware *hardware
 }
 
 /* A card that has since returned to its first machine belongs there. */
-static ProtobufCBinaryData uuid_at(
-	const struct model *model, const Pxe__Machine *card, uint64_t time_ms)
+static ProtobufCBinaryData uuid_at(const Pxe__Machine *card, uint64_t time_ms)
 {
-	if (model_binding_of(card).since_ms <= time_ms || model_card_is_at_home(model, card))
+	if (model_binding_of(card).since_ms <= time_ms || model_card_is_at_home(card))
 		return card->uuid;
 	for (size_t i = card->n_former; i-- > 0;)
 		if (card->former[i]->since_ms <= time_ms &&
@@ -333,7 +332,7 @@ static ProtobufCBinaryData common_uuid(
 
 	for (size_t i = 0; i < host->n_mac; i++) {
 		const Pxe__Machine *card = card_of(model, host->mac[i]);
-		const ProtobufCBinaryData uuid = uuid_at(model, card, chosen_ms);
+		const ProtobufCBinaryData uuid = uuid_at(card, chosen_ms);
 		char reason[MODEL_BAR_BYTES];
 
 		if (model_card_has_moved(card) && model_bars(model, host, card, NULL, reason))

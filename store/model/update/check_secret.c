@@ -11,14 +11,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-bool check_secret_is_used(const struct model *model, const Pxe__Profile *profile)
+bool check_secret_is_used(const Pxe__Profile *profile)
 {
 	return profile != NULL && rule_profile_uses_secrets(profile);
 }
 
 bool check_secret_absent(struct apply *a, const char *profile)
 {
-	if (!check_secret_is_used(a->model, model_profile(a->model, profile)))
+	if (!check_secret_is_used(model_profile(a->model, profile)))
 		return true;
 	internal_refuse_as(a, INVALID, ABOUT("profile", profile, CODE(secrets_need_once)),
 		"profile %s uses secrets, which only a one-time boot receives, so it cannot be a usual profile or a menu item",

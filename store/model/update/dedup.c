@@ -129,7 +129,7 @@ static void dedup_changes(const Pxe__Asker *asker, Pxe__Asker *kept)
 	}
 }
 
-static Pxe__Asker *dedup_asker(const struct apply *a, const Pxe__Asker *asker)
+static Pxe__Asker *dedup_asker(const Pxe__Asker *asker)
 {
 	if (asker == NULL)
 		return NULL;
@@ -159,7 +159,7 @@ static void dedup_store(struct apply *a, const uint8_t id[16], const Pxe__Asker 
 	outcome->at_ms = a->now_ms;
 	outcome->id = a->result->id;
 	outcome->number = model->request_next;
-	outcome->asker = dedup_asker(a, asker);
+	outcome->asker = dedup_asker(asker);
 	mutate_put(a, RECORD_REQUEST, &outcome->base);
 }
 

@@ -37,7 +37,6 @@ Pxe__Verdict once_check_arming(struct apply *a, const Pxe__Host *host, const Pxe
 Pxe__Verdict once_arm(struct apply *a, const Pxe__BootOnce *once, const struct once_origin *origin);
 /* After a change of the settings: gives the new limit to each unused arming that has not lapsed. */
 void once_follow_arming_limit(struct apply *a);
-bool once_installs(const struct model *model, const Pxe__Profile *profile);
 /* DENIED, with the remedy, if the machine is locked. `host` may be NULL and `mac` may be empty. */
 Pxe__Verdict once_check_lock(
 	struct apply *a, const Pxe__Host *host, ProtobufCBinaryData mac, const char *profile);

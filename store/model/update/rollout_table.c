@@ -162,7 +162,7 @@ void rollout_on_arming(struct apply *a, const char *host, uint64_t number, Pxe__
 	for (size_t i = 0; (rollout = model_rollout_at(a->model, i)) != NULL; i++)
 		if (rollout->number != number && rollout_may_continue(rollout) &&
 			(is_waiting(a->model, rollout, host) ||
-				!model_rollout_outlasts(a->model, rollout, erases)))
+				!model_rollout_outlasts(rollout, erases)))
 			withdraw_from(a, rollout, host, ROLLOUT_CAUSE(REPLACED),
 				"another one-time boot was armed before its turn");
 }

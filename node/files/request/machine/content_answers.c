@@ -67,7 +67,7 @@ static bool needs_permit(const struct content_boot *boot)
 	struct model_levels room;
 
 	return boot->choice.profile->disk_image[0] != '\0' ||
-	       model_needs_permit(boot->state->model,
+	       model_needs_permit(
 		       boot_levels(&boot->source, &boot->client, &room), boot->choice.profile);
 }
 
@@ -275,8 +275,7 @@ bool content_answers_claim(const struct content_boot *boot, const Pxe__Template 
 		!atomic_load(&boot->owner->is_replica))
 		return false;
 	const bool by_installer =
-		(once_answers_begin_try(once, model_state_level(boot->state->model), now_ms) ||
-			once_answers_end_loading(once)) &&
+		(once_answers_begin_try(once, now_ms) || once_answers_end_loading(once)) &&
 		shows_installer(boot, template);
 
 	if (!by_installer && (!once_answers_are_unrecorded(once, now_ms) || needs_permit(boot)))

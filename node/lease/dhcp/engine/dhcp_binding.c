@@ -19,7 +19,7 @@ static bool has_binding(const struct dhcp_step *step)
 
 	return request->mac_bytes > 0 && step->subnet != NULL &&
 	       request->stage != DHCP_STAGE_RELEASE && request->stage != DHCP_STAGE_DECLINE &&
-	       (!request->is_system || !model_is_by_client_id(step->view->model, &step->who));
+	       (!request->is_system || !model_is_by_client_id(&step->who));
 }
 
 /* A unicast may have been routed past the relay, so it says nothing about the port. */
@@ -101,7 +101,7 @@ void dhcp_binding_resolve(struct dhcp_step *step)
 	const Pxe__Machine *machine = &identity->draft.machine;
 
 	if ((machine->binding == NULL && machine->uuid.len == 0) ||
-		model_is_by_client_id(model, &step->who))
+		model_is_by_client_id(&step->who))
 		return;
 	const Pxe__Host *host =
 		model_host_of_request(model, step->subnet, machine, &identity->sent);

@@ -27,7 +27,7 @@ bool dhcp_lease_is_still_given(const struct dhcp_step *step, ipaddr ip)
 	if (model_host_of_ip(model, ip) != NULL || model_is_relay_address(&step->who, ip))
 		return false;
 	const Pxe__Subnet *subnet = dhcp_step_subnet_of(step, ip);
-	if (subnet == NULL || !model_subnet_assigns(model, subnet, &step->who))
+	if (subnet == NULL || !model_subnet_assigns(subnet, &step->who))
 		return false;
 	return (step->is6 && model_is_derived_for(model, subnet, &step->who, ip)) ||
 	       model_pool_for(model, subnet, &step->who, ip) != NULL;
@@ -301,7 +301,7 @@ static void refuse_isolated(struct dhcp_step *step)
 	struct dhcp_turned_away *last = &step->engine->turned_away;
 	struct diag why;
 
-	if (model_subnet_assigns(step->view->model, step->subnet, &step->who)) {
+	if (model_subnet_assigns(step->subnet, &step->who)) {
 		last->boot_ms = step->view->boot_ms;
 		snprintf(last->subnet, sizeof last->subnet, "%s", step->subnet->name);
 	}
@@ -489,7 +489,7 @@ static bool is_from_card(const struct dhcp_step *step, const Pxe__NodeCard *card
 		memcmp(card->mac.data, request->mac, card->mac.len) != 0)
 		return false;
 	return request->wanted_ip == msg_ip_get(card->ip) ||
-	       (card->leased && !model_is_by_client_id(model, &step->who) &&
+	       (card->leased && !model_is_by_client_id(&step->who) &&
 		       (step->host == NULL || !once_is_open(model_once(model, step->host->name))));
 }
 

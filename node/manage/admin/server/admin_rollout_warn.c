@@ -59,9 +59,8 @@ static void warn_of_turn(
 
 	if (rollout != NULL && host != NULL &&
 		model_arming_of(model, request) == MODEL_ARMING_ARMS &&
-		model_rollout_outlasts(model, rollout,
-			model_once_erases(model, host, request->profile,
-				model_profile(model, request->profile))))
+		model_rollout_outlasts(rollout, model_once_erases(model, host, request->profile,
+							model_profile(model, request->profile))))
 		warning_add(check, WARNING_ROLLOUT, "", 0,
 			ABOUT("host", host->name,
 				CODE(rollout_host_left, host->name, rollout->options->profile)),

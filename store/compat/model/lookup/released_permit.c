@@ -178,7 +178,7 @@ static uint64_t fingerprint(const Pxe__Profile *profile)
 	return sum;
 }
 
-bool released_permit_is_promised(const Pxe__Profile *profile, uint32_t level)
+bool released_permit_is_promised(const Pxe__Profile *profile)
 {
 	if (profile->permit[0] != '\0' || !boots_only_the_medium(profile))
 		return false;

@@ -10,7 +10,7 @@
 #include <stdint.h>
 
 /* Is it such a profile, does its recipe request a permit, and are its boot files, answers and
- * arguments unchanged? `level` is the cluster's feature level. */
-bool released_permit_is_promised(const Pxe__Profile *profile, uint32_t level);
+ * arguments unchanged? */
+bool released_permit_is_promised(const Pxe__Profile *profile);
 
 #endif

@@ -684,7 +684,7 @@ static void probe_uncounted_answers(const struct world *from)
 	Pxe__BootEnd end = PXE__BOOT_END__INIT;
 
 	served.level = STATE_LEVEL_UNCOUNTED_ANSWERS;
-	const bool gets_token = once_answers_begin_try(served.once, served.level, served.now_ms);
+	const bool gets_token = once_answers_begin_try(served.once, served.now_ms);
 
 	require(&served, request_answers(&served, true) && request_answers(&served, true),
 		"an armed host gets its answers");
@@ -793,7 +793,7 @@ static void probe_arming(const struct world *w)
 		return;
 	probe_uncounted_answers(w);
 	probe_answers(w, false);
-	if (once_answers_begin_try(w->once, STATE_LEVEL_FACTS, w->now_ms))
+	if (once_answers_begin_try(w->once, w->now_ms))
 		probe_answers(w, true);
 	if (w->ledger.armed == BLIND)
 		probe_unnumbered_boot(w);
