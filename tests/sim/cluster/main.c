@@ -105,7 +105,7 @@ static void parse(int argc, char **argv, struct arguments *ret)
 		case 'l': ret->list = optarg; break;
 		case 'e':
 			ret->level = (uint32_t)strtoul(optarg, NULL, 10);
-			if (ret->level == 0 || ret->level > state_level_max())
+			if (ret->level < STATE_LEVEL_MIN || ret->level > state_level_max())
 				usage();
 			break;
 		case 'o': ret->log = optarg; break;

@@ -19,7 +19,7 @@ struct sim_options {
 	bool has_first_boot;            /* installed systems report their first boot */
 	bool has_plans;      /* variables choose the fleet's disks, and rollouts plan them */
 	bool has_targets;    /* the fleet's disks and cards change, and installers vary */
-	bool retains_leases; /* the setting retain-leases, if the feature level has it */
+	bool retains_leases; /* the setting retain-leases */
 	bool is_parallel;    /* rollouts keep a number of hosts active */
 	uint32_t level;      /* of the state, and that the first nodes know; 0: the highest */
 	unsigned pool_size;  /* addresses of each subnet's pool */

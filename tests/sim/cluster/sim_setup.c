@@ -377,9 +377,7 @@ static void bootstrap(struct sim *sim)
 	settings.offer_s = sim->options.offer_s;
 	settings.decline_s = sim->options.decline_s;
 	settings.reserve_percent = sim->options.reserve_percent;
-	const uint32_t level = sim->options.level != 0 ? sim->options.level : sim->held_level;
-
-	if (sim->options.retains_leases && (level == 0 || level >= STATE_LEVEL_ENDED_LEASES))
+	if (sim->options.retains_leases)
 		settings.retain_leases = PXE__TOGGLE__TOGGLE_YES;
 	settings.next_member_id = 2;
 	settings.api_public_key = (ProtobufCBinaryData){.data = node->key, .len = 32};

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Checks the models with Spin: the rules must hold in every state, and each variant that omits one of them must violate the invariant."""
+"""Checks the model with Spin: the rules must hold in every state, and each variant that omits one of them must violate the invariant."""
 
 import re
 import subprocess
@@ -7,14 +7,12 @@ import sys
 import tempfile
 from pathlib import Path
 
-# For each model: the parts with which bugs are planted, and the combinations that are searched exhaustively. All parts together have too many
-# states for that. The simulator combines them.
-MODELS = {
-    "pair.pml": ("FALLBACK DISK MEMBERS", ["DISK", "MEMBERS", "FALLBACK DISK", "FALLBACK MEMBERS"]),
-    "retention.pml": ("SERVERS=2 END=2 DISK MEMBERS CLIENT",
-                      ["SERVERS=1 END=4 DISK MEMBERS CLIENT", "SERVERS=2 END=2 MEMBERS CLIENT", "SERVERS=2 END=2 DISK CLIENT", "SERVERS=3 END=2"]),
-}
-PARTS = ("FALLBACK", "DISK", "MEMBERS", "CLIENT")
+MODEL = Path(__file__).resolve().with_name("retention.pml")
+# The parts with which bugs are planted, and the combinations that are searched exhaustively. All parts together have too many states for
+# that. The simulator combines them.
+WITH_BUGS = "SERVERS=2 END=2 DISK MEMBERS CLIENT"
+EXHAUSTED = ["SERVERS=1 END=4 DISK MEMBERS CLIENT", "SERVERS=2 END=2 MEMBERS CLIENT", "SERVERS=2 END=2 DISK CLIENT", "SERVERS=3 END=2"]
+PARTS = ("DISK", "MEMBERS", "CLIENT")
 
 
 def explore(model: Path, bug: int, parts: str) -> tuple[int, bool]:
@@ -44,10 +42,5 @@ def check(model: Path, with_bugs: str, exhausted: list[str]) -> bool:
     return is_right
 
 
-def main() -> int:
-    results = [check(Path(__file__).resolve().with_name(name), *MODELS[name]) for name in sys.argv[1:] or MODELS]
-    return 0 if all(results) else 1
-
-
 if __name__ == "__main__":
-    sys.exit(main())
+    sys.exit(0 if check(MODEL, WITH_BUGS, EXHAUSTED) else 1)

@@ -1,4 +1,4 @@
-/* The rules by which leases end by agreement [R11] from feature level 8, as a model for Spin.
+/* The rules by which leases end by agreement [R11], as a model for Spin.
  *
  * It has one address, one client, the committed state, and SERVERS servers, each of which may act alone
  * at any moment on any earlier state. The majority may commit at any moment too, so the model covers

@@ -147,13 +147,9 @@ void sim_check_moved(struct sim *sim, const struct sim_client *client, ipaddr ip
 	}
 }
 
-/* At the first level nobody knows when a DECLINE came: it may end any later lease. */
 void sim_check_declined(struct sim *sim, ipaddr ip)
 {
-	struct sim_address *address = sim_address(sim, ip);
-
-	address->declined_us = sim->now_us + DECLINE_US;
-	address->touched = address->touched || sim->options.level == STATE_LEVEL_FIRST;
+	sim_address(sim, ip)->declined_us = sim->now_us + DECLINE_US;
 }
 
 /* May its client be refused it, although it was told that it has it? */

@@ -22,7 +22,7 @@
 
 enum sim_installer {
 	SIM_INSTALLER_PERMIT, /* asks for a permit, and repeats its report */
-	SIM_INSTALLER_REPORT, /* only reports, as those of 0.3.0 */
+	SIM_INSTALLER_REPORT, /* only reports, and asks for no permit */
 	SIM_INSTALLER_SILENT, /* does neither */
 	SIM_INSTALLERS,
 };

@@ -24,19 +24,6 @@ static struct sim_moment moment_of(const struct sim *sim, const struct model *mo
 	return (struct sim_moment){sim->now_us, model_stamp_ms(model)};
 }
 
-static bool has_phases(struct sim *sim)
-{
-	const struct sim_node *leader = sim_node_leader(sim);
-
-	return leader != NULL && state_level_is(replica_model(leader->replica), STATE_LEVEL_PHASES);
-}
-
-/* Until its upgrade is finished, a cluster keeps the faults of the earlier release. */
-static bool keeps_old_rules(const struct sim *sim, const struct model *model)
-{
-	return sim->options.level != 0 && !state_level_is(model, STATE_LEVEL_TAKEN_OUT);
-}
-
 /* ---- answers */
 
 static void note_stop(struct sim_rollout *rollout, struct sim_moment at, bool disarms)
@@ -149,14 +136,10 @@ void sim_rollout_on_site(
 			struct sim_rollout_host *host = &rollout->hosts[k];
 
 			host->was_locked |= (locked >> host->machine & 1) != 0;
-			if ((locked >> host->machine & 1) != 0 && host->locked.us == 0 &&
-				!keeps_old_rules(sim, model))
+			if ((locked >> host->machine & 1) != 0 && host->locked.us == 0)
 				host->locked = moment_of(sim, model);
-			if ((withdrawn >> host->machine & 1) == 0 || host->withdrawn.us != 0)
-				continue;
-			host->withdrawn = moment_of(sim, model);
-			host->may_be_retried =
-				rollout->options.until_booted && keeps_old_rules(sim, model);
+			if ((withdrawn >> host->machine & 1) != 0 && host->withdrawn.us == 0)
+				host->withdrawn = moment_of(sim, model);
 		}
 	}
 }
@@ -225,7 +208,7 @@ static void send_part(struct sim *sim, struct sim_rollout *rollout, unsigned fir
 	add.first = first;
 	add.hosts = hosts;
 	/* Every machine has the planned disk, and no inventory has another one. */
-	for (unsigned i = 0; rollout->has_phases && rollout->id[0] % 2 == 0 && i < add.n_hosts; i++)
+	for (unsigned i = 0; rollout->id[0] % 2 == 0 && i < add.n_hosts; i++)
 		disks[add.n_planned_disks++] = &disk;
 	add.planned_disks = disks;
 	disk.name = disk.serial = disk_name;
@@ -252,7 +235,7 @@ static void send_change(
 	change->number = rollout->number;
 	change->action = action;
 	change->retry_failed = retries;
-	change->old_profile = action == ROLLOUT_ACTION(RESUME) && has_phases(sim);
+	change->old_profile = action == ROLLOUT_ACTION(RESUME);
 	command.op_case = PXE__COMMAND__OP_ROLLOUT_CHANGE;
 	command.rollout_change = change;
 	snprintf(text, sizeof text, "edition %u: %s%s", rollout->edition,
@@ -286,7 +269,6 @@ static struct sim_rollout *new_draft(struct sim *sim, char *profile, unsigned ho
 	rollout->id[0] = sim_random64(sim);
 	rollout->id[1] = sim_random64(sim);
 	rollout->options.profile = profile;
-	rollout->has_phases = has_phases(sim);
 	rollouts->count++;
 	rollouts->draft = rollout;
 	return rollout;
@@ -311,11 +293,11 @@ static void draw_rollout(struct sim *sim)
 	options->followed = rollout->needs_client = rollout->has_client = sim_chance(sim, 350);
 	if (options->until_booted || sim_chance(sim, 600))
 		options->time_limit_s = sim_between(sim, 5, 12);
-	options->again = has_phases(sim) && sim_chance(sim, 500);
+	options->again = sim_chance(sim, 500);
 	if (sim->options.is_parallel) {
 		options->parallel = options->batch == 3 ? 3 : 2;
 		options->batch = 0;
-	} else if (has_phases(sim) && rollout_switches_power(options) && sim_chance(sim, 300)) {
+	} else if (rollout_switches_power(options) && sim_chance(sim, 300)) {
 		options->together = true;
 		/* It pins nothing, and the checks know a rollout by its edition. */
 		snprintf(rollout->own_profile, sizeof rollout->own_profile, "plain%u",
@@ -484,12 +466,6 @@ static const Pxe__Rollout *push_on(struct sim *sim, const struct model *model)
 		if (shown == NULL || (!rollout_is_open(shown) && shown->active == 0))
 			continue;
 		unfinished = shown;
-		/* A barred host stays armed there, so the operator gives up. */
-		if (keeps_old_rules(sim, model) && shown->state == ROLLOUT_STATE(RUNNING) &&
-			model_stamp_ms(model) > shown->changed_ms + SETTLE_US / SIM_MS / 3) {
-			send_change(sim, rollout, ROLLOUT_ACTION(CANCEL), false);
-			break;
-		}
 		if (shown->state == ROLLOUT_STATE(PAUSED) && rollout->lost_us == 0) {
 			send_change(sim, rollout, ROLLOUT_ACTION(RESUME), false);
 			break;
@@ -553,10 +529,10 @@ static void install_all(struct sim *sim)
 	rollout->options.batch = rollout->total;
 	rollout->options.power_cycle = true;
 	/* A late success may reopen a rollout that has just ended. */
-	rollout->options.again = has_phases(sim);
+	rollout->options.again = true;
 	sim->erase->stay_permille = 1000;
 	edit_profile(sim, last_profile, rollout->installer);
-	if (has_phases(sim) && sim_chance(sim, 500))
+	if (sim_chance(sim, 500))
 		crash_during_login(sim);
 	const Pxe__Rollout *shown = sim_rollout_show(settle(sim), rollout);
 	const uint64_t until_us = sim->now_us + SETTLE_US;

@@ -39,7 +39,6 @@ struct sim_rollout_host {
 	struct sim_moment added, withdrawn;
 	struct sim_moment locked; /* its attempt may finish, but none may follow */
 	bool was_locked;
-	bool may_be_retried; /* although it was withdrawn, as below feature level 6 */
 };
 
 /* What the operator has asked for, and was told. */
@@ -54,7 +53,6 @@ struct sim_rollout {
 	unsigned total, added;
 	uint64_t number;
 	bool is_started, is_cancelled;
-	bool has_phases; /* the cluster had feature level 5 before it started */
 	bool needs_client, has_client;
 	uint64_t kept_ms; /* of the client's newest command */
 	uint64_t lost_us; /* in a recovery or a restore; 0: it was not */

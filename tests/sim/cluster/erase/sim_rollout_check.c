@@ -169,8 +169,7 @@ static void check_stop(
 static void check_allowed(struct sim *sim, const struct sim_attempt *attempt)
 {
 	const struct sim_rollout *rollout = attempt->rollout;
-	const struct sim_moment withdrawn =
-		attempt->host->may_be_retried ? (struct sim_moment){0} : attempt->host->withdrawn;
+	const struct sim_moment withdrawn = attempt->host->withdrawn;
 	const struct sim_moment locked = attempt->host->locked;
 
 	require(sim, rollout->is_started, attempt, "was armed although the rollout did not start");

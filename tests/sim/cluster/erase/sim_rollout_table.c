@@ -108,7 +108,7 @@ static void check_erased(const struct row *row, const struct model *model)
 {
 	const struct sim_rollouts *rollouts = row->sim->erase->rollouts;
 
-	if (row->rollout->lost_us != 0 || !row->rollout->has_phases || lags(row->sim, model))
+	if (row->rollout->lost_us != 0 || lags(row->sim, model))
 		return;
 	for (unsigned i = 0; i < rollouts->attempt_count; i++)
 		require(row,

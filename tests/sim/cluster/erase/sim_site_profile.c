@@ -17,6 +17,7 @@ struct profile {
 static void fill_profile(struct sim *sim, const char *name, enum sim_installer installer,
 	unsigned edition, struct profile *ret)
 {
+	static char always[] = "always";
 	const char *url = installer == SIM_INSTALLER_PERMIT ? "{{permit_url}}" : "";
 	char mark[24] = "";
 
@@ -38,7 +39,7 @@ static void fill_profile(struct sim *sim, const char *name, enum sim_installer i
 	ret->profile.templates = ret->templates;
 	ret->profile.n_templates = 1;
 	if (installer == SIM_INSTALLER_PERMIT)
-		sim_http_promise_permit(sim, &ret->profile);
+		ret->profile.permit = always;
 	if (installer != SIM_INSTALLER_SILENT) {
 		ret->profile.ends = PXE__ENDS__ENDS_REPORT;
 		ret->profile.time_limit_s =

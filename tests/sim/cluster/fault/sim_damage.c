@@ -269,10 +269,7 @@ static void damage_strike(struct sim_node *node)
 	static const char *const kinds[] = {
 		"a flipped bit", "an older value", "a lost record", "an unreadable file"};
 	struct sim *sim = node->sim;
-	/* Below level 7, only the state has a digest. */
-	const bool has_choice = node->disk.has_checksums || sim->held_level != 0;
-	const enum kv_table table =
-		has_choice ? (enum kv_table)sim_random(sim, KV_TABLES) : KV_STATE;
+	const enum kv_table table = (enum kv_table)sim_random(sim, KV_TABLES);
 	struct sim_damage *sound = damage_pick(node, table);
 	char text[80];
 

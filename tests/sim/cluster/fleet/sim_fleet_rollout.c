@@ -126,9 +126,7 @@ static void note_plan(struct ledger_arming *arming, const Pxe__Disk *disk)
 static Pxe__RolloutReplan *plan_again(struct fleet_operator *op, struct rollout *rollout)
 {
 	const Pxe__RolloutReplan empty = PXE__ROLLOUT_REPLAN__INIT;
-	Pxe__RolloutReplan *plan = state_level_is(leader_model(op), STATE_LEVEL_READY_HOSTS)
-					   ? msg_copy(&empty.base)
-					   : NULL;
+	Pxe__RolloutReplan *plan = msg_copy(&empty.base);
 
 	for (unsigned i = 0; i < LEDGER_MACHINES; i++) {
 		const Pxe__RolloutHost *shown = show_host(op, leader_model(op), rollout, i);
@@ -141,8 +139,7 @@ static Pxe__RolloutReplan *plan_again(struct fleet_operator *op, struct rollout 
 		item.disk = plan_disk(op, i);
 		if (strtoul(item.disk->serial, NULL, 10) != rollout->newest[i]->planned_disk)
 			rollout->newest[i]->spared_disk = 0;
-		if (plan != NULL)
-			ARRAY_PUSH(plan->hosts, plan->n_hosts, msg_copy(&item.base));
+		ARRAY_PUSH(plan->hosts, plan->n_hosts, msg_copy(&item.base));
 	}
 	return plan;
 }

@@ -253,8 +253,10 @@ static void imitate_recipe(struct strbuf *args, struct strbuf *answers)
 static void promise_permit(const struct fleet *fleet, enum ledger_profile which,
 	Pxe__Profile *profile, char checksum[ERASING_CHECKSUM_BYTES])
 {
-	if (sim_http_promise_permit(fleet->sim, profile) &&
-		(is_recipe(fleet, which) || which == LEDGER_EDITED)) {
+	static char always[] = "always";
+
+	profile->permit = always;
+	if (is_recipe(fleet, which) || which == LEDGER_EDITED) {
 		erasing_permit_checksum(profile, checksum);
 		profile->permit = checksum;
 	}
@@ -292,7 +294,7 @@ static void add_profile(const struct fleet *fleet, struct changes *changes,
 		asks ? "permit {{permit_url}}\n" : "", reports ? "report {{phone_home}}\n" : "");
 	if (is_recipe(fleet, which))
 		imitate_recipe(&out, &text);
-	if (is_recipe(fleet, which) && fleet->ledger.has_last_disks)
+	if (is_recipe(fleet, which) && fleet->ledger.has_targets)
 		strbuf_add(&text,
 			"{{#planned_serial}}planned {{planned_serial}}{{/planned_serial}}\n");
 	template.text = answers;

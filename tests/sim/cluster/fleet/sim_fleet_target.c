@@ -33,7 +33,6 @@ void fleet_target_setup(struct fleet *fleet)
 	struct fleet_troubles *troubles = &fleet->troubles;
 
 	ledger->has_targets = true;
-	ledger->has_last_disks = sim->held_level == 0 || sim->held_level >= STATE_LEVEL_LAST_DISKS;
 	ledger->machine_count = FLEET_STRANGER + 2;
 	for (unsigned i = 0; i < ledger->machine_count; i++) {
 		ledger->machines[i].disks.count = 2;
@@ -186,7 +185,7 @@ void fleet_target_repair(struct fleet *fleet, unsigned at, struct ledger_host *h
 	struct ledger_machine *machine = &fleet->ledger.machines[at];
 
 	host->overrides_answers = false;
-	if (fleet->ledger.has_last_disks && (fleet->troubles.with_new_disk >> at & 1) != 0)
+	if ((fleet->troubles.with_new_disk >> at & 1) != 0)
 		choose_other_disk(&fleet->ledger, at, host);
 	machine->disks = (struct ledger_disks){2, {2 * at + 1, 2 * at + 2}};
 	if (sim_chance(fleet->sim, 500))

@@ -83,7 +83,7 @@ static bool moves_system(const struct ledger *ledger, const struct ledger_start 
 	const struct ledger_start *last = previous_installer(ledger, start);
 	const unsigned at = start->evidence.machine;
 
-	return ledger->has_last_disks && start->profile == LEDGER_PERMIT && last != NULL &&
+	return ledger->has_targets && start->profile == LEDGER_PERMIT && last != NULL &&
 	       has_permit(last) && last->arming != NULL && last->disk != start->disk &&
 	       has_disk(&ledger->machines[at].disks, last->disk) &&
 	       last->evidence.card == start->evidence.card &&
@@ -98,7 +98,7 @@ static bool keeps_system(const struct ledger *ledger, const struct ledger_start 
 	for (const struct ledger_start *last = start;
 		(last = previous_installer(ledger, last)) != NULL;)
 		if (last->disk == start->disk && last->answered_disk == start->answered_disk)
-			return ledger->has_last_disks;
+			return ledger->has_targets;
 	return false;
 }
 
@@ -134,7 +134,7 @@ static enum sim_rule judge_target(const struct ledger *ledger, const struct ledg
 	if (moves_system(ledger, start))
 		return SIM_RULE_MOVED_SYSTEM;
 	/* A change of the variable before the first permit changes the intent. */
-	for (unsigned disk = 1; disk <= 2 && ledger->has_last_disks; disk++)
+	for (unsigned disk = 1; disk <= 2 && ledger->has_targets; disk++)
 		if (ledger_site_may_select(ledger, arming->machine, disk,
 			    (struct ledger_interval){
 				    arming->time.from_us, start->permit.until_us}) &&

@@ -172,8 +172,7 @@ struct ledger {
 	struct sim *sim;
 	struct ledger_machine machines[LEDGER_MACHINES];
 	unsigned machine_count;
-	bool has_targets;    /* the rules `target/` apply */
-	bool has_last_disks; /* and the cluster keeps the disk of each installation */
+	bool has_targets;                                         /* the rules `target/` apply */
 	uint64_t uuid_sent_us[LEDGER_CARDS][LEDGER_MACHINES + 1]; /* first; 0: never */
 	uint32_t ids_sent[LEDGER_CARDS][LEDGER_MACHINES + 1];     /* bits, by the board's UUID */
 	unsigned crowd_uuid; /* dozens of other boards have it; 0: none */

@@ -441,6 +441,8 @@ static void run_identity(struct sim *sim);
 static void run_stops(struct sim *sim);
 static void run_targets(struct sim *sim);
 static void run_pair(struct sim *sim);
+static void upgrade_options(struct sim *sim, struct sim_options *options);
+static void run_plain(struct sim *sim);
 static void damage_options(struct sim *sim, struct sim_options *options);
 static void run_damage(struct sim *sim);
 
@@ -450,6 +452,7 @@ static const struct script {
 	void (*options)(struct sim *sim, struct sim_options *options);
 	void (*run)(struct sim *sim);
 } scripts[] = {
+	{"upgrade", upgrade_options, run_plain},
 	{"rack", sim_rack_options, sim_rack_run},
 	{"suspend", sim_suspend_options, sim_suspend_run},
 	{"secrets", sim_secret_options, run_secrets},
@@ -478,8 +481,8 @@ static const struct script {
 	{"outage", sim_outage_options, sim_outage_run},
 };
 
-/* The IPv4 modes are followed by one with IPv6 for each of them, except `upgrade`: its feature level
- * has no IPv6. */
+/* The IPv4 modes are followed by one with IPv6 for each of them, except `upgrade`, which has IPv6
+ * in some of its seeds. */
 static unsigned base_of(unsigned mode)
 {
 	if (mode < MODES)
@@ -586,9 +589,7 @@ void sim_mode_options(
 		.has_plans = strcmp(m->name, "plans") == 0,
 		.has_targets = strcmp(m->name, "targets") == 0,
 		.is_parallel = strcmp(m->name, "rolloutparallel") == 0,
-		.level = m->chaos.version == 0 ? 0
-			 : mode < MODES        ? STATE_LEVEL_FIRST
-					       : STATE_LEVEL_PERMITS,
+		.level = m->chaos.version == 0 ? 0 : STATE_LEVEL_MIN,
 	};
 	ret_options->witnesses = m->witnesses_max > 0 &&
 				 ((nodes == 2 && m->chaos.revert == 0) || sim_chance(sim, 200));
@@ -663,6 +664,16 @@ static void run_chaos(struct sim *sim, void (*act)(struct sim *sim))
 		sim_run_until(sim, sim->now_us + 200 * SIM_MS);
 		sim_disaster_take_over(sim);
 	}
+}
+
+static void upgrade_options(struct sim *sim, struct sim_options *options)
+{
+	options->ipv6 = sim_chance(sim, 300);
+}
+
+static void run_plain(struct sim *sim)
+{
+	run_chaos(sim, NULL);
 }
 
 static void run_pair(struct sim *sim)
@@ -744,7 +755,7 @@ void sim_mode_run(struct sim *sim)
 	if (script != NULL)
 		script->run(sim);
 	else
-		run_chaos(sim, NULL);
+		run_plain(sim);
 	sim_heal(sim);
 	sim_check_healed(sim);
 }

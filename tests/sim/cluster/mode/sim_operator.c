@@ -222,8 +222,8 @@ static void draw_host(struct sim *sim, unsigned serial)
 	sim_host_fill(sim, serial, &client, 1, ip, &host);
 	if (sim_chance(sim, 250))
 		sim_host_fill_ids(sim, &client, &host);
-	else if (sim->options.level != STATE_LEVEL_FIRST && sim_chance(sim, 250))
-		sim_host_fill_uuid(client, &host); /* the first level takes two boards for one */
+	else if (sim_chance(sim, 250))
+		sim_host_fill_uuid(client, &host);
 	if (ip != 0 && sim->options.subnets > 1 && sim_chance(sim, 400)) {
 		unsigned other = (subnet + 1) % sim->options.subnets;
 		ipaddr more_ip = sim_ip(sim, other, draw_place(sim));
@@ -382,12 +382,11 @@ void sim_operator_settings(struct sim *sim)
 		settings.mclt_s = sim_between(sim, 3, 15);
 	else
 		settings.reserve_percent = sim_between(sim, 1, 90);
-	if (what == 2 && settings.reserve_percent % 2 == 0 &&
-		state_level_is(replica_model(node->replica), STATE_LEVEL_ENDED_LEASES)) {
+	if (what == 2 && settings.reserve_percent % 2 == 0) {
 		settings.retain_leases = settings.retain_leases == PXE__TOGGLE__TOGGLE_YES
 						 ? PXE__TOGGLE__TOGGLE_NO
 						 : PXE__TOGGLE__TOGGLE_YES;
-		put.level = STATE_LEVEL_ENDED_LEASES;
+		put.level = state_level_max();
 	}
 	if (settings.lease_s > sim->lease_max_s)
 		sim->lease_max_s = settings.lease_s;

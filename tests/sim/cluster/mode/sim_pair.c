@@ -14,7 +14,7 @@ void sim_pair_options(struct sim *sim, struct sim_options *options)
 	options->mclt_s = sim_between(sim, 4, 10);
 	options->ipv6 = sim_chance(sim, 400);
 	if (sim_chance(sim, 150))
-		options->level = STATE_LEVEL_PAIRS - 1;
+		options->level = STATE_LEVEL_MIN;
 }
 
 static bool is_unpaired(struct sim *sim, void *ctx)
@@ -31,10 +31,9 @@ void sim_pair_setup(struct sim *sim)
 	if (sim->options.level != 0) {
 		sim->chaos.version = 30;
 		sim->chaos.raise = 20;
-	} else if (model_state_level(replica_model(sim->node[0].replica)) >= STATE_LEVEL_PAIRS &&
-		   !sim_run_while(sim, sim->now_us + SIM_S, is_unpaired, NULL)) {
-		sim_fail(sim, SIM_STUCK, "two voters do not become a pair");
 	}
+	if (!sim_run_while(sim, sim->now_us + SIM_S, is_unpaired, NULL))
+		sim_fail(sim, SIM_STUCK, "two voters do not become a pair");
 }
 
 static struct sim_node *pick_member(struct sim *sim, const struct model *model)

@@ -19,7 +19,6 @@
 #include "proto/msg/msg_ip.h"
 #include "proto/msg/once_phase.h"
 #include "store/model/once/once.h"
-#include "store/model/state_level.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -274,11 +273,6 @@ static void fetch(struct request *request)
 	propose(request, &command, on_given);
 }
 
-static bool has_level(const struct request *request, enum state_level level)
-{
-	return state_level_is(replica_model(request->node->replica), level);
-}
-
 static void report(struct request *request)
 {
 	static const Pxe__BootEndKind kinds[] = {PXE__BOOT_END_KIND__BOOT_END_OK,
@@ -299,13 +293,9 @@ static void report(struct request *request)
 	message.arrived_ms = replica_now_ms(request->node->replica) - sim_random(sim, 1500);
 	if (request->asker == ASKER_NO_TICKET && sim_chance(sim, 300))
 		message.armed_ms = 0;
-	if (has_level(request, STATE_LEVEL_PHASES)) {
-		message.once_ms = request->boot->armed_ms;
-		message.attempt = request->boot->attempt;
-		message.is_assumed = message.kind == PXE__BOOT_END_KIND__BOOT_END_FAILED;
-	} else if (message.kind == PXE__BOOT_END_KIND__BOOT_END_ADDRESS) {
-		message.kind = PXE__BOOT_END_KIND__BOOT_END_OK;
-	}
+	message.once_ms = request->boot->armed_ms;
+	message.attempt = request->boot->attempt;
+	message.is_assumed = message.kind == PXE__BOOT_END_KIND__BOOT_END_FAILED;
 	command.op_case = PXE__COMMAND__OP_BOOT_END;
 	command.boot_end = &message;
 	propose(request, &command, on_reported);
@@ -319,7 +309,7 @@ static void ask_permit(struct request *request)
 	Pxe__Disk disk = PXE__DISK__INIT;
 	char name[] = "sda", boot_id[24] = "";
 
-	if (request == NULL || !has_level(request, STATE_LEVEL_PERMITS))
+	if (request == NULL)
 		return;
 	struct sim *sim = request->node->sim;
 	if (sim_chance(sim, 900))
@@ -490,9 +480,8 @@ void sim_secret_act(struct sim *sim)
 
 void sim_secret_options(struct sim *sim, struct sim_options *options)
 {
+	(void)sim;
 	options->hosts = RESERVED_HOSTS;
-	if (options->level != 0 && sim_chance(sim, 400))
-		options->level = STATE_LEVEL_SECRETS;
 }
 
 static void put(struct sim *sim, Pxe__Put *object)

@@ -237,17 +237,6 @@ void sim_http_add_first_boot(Pxe__Profile *profile, struct sim_first_boot *room)
 	profile->n_vars = 1;
 }
 
-bool sim_http_promise_permit(const struct sim *sim, Pxe__Profile *profile)
-{
-	static char always[] = "always";
-	const uint32_t level = sim->options.level != 0 ? sim->options.level : sim->held_level;
-
-	if (level != 0 && level < STATE_LEVEL_FACTS)
-		return false;
-	profile->permit = always;
-	return true;
-}
-
 /* Those of a failed run may still be referred to by what it left behind. */
 void sim_http_reset(struct sim *sim)
 {

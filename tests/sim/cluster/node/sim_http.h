@@ -38,10 +38,6 @@ struct sim_first_boot {
 };
 void sim_http_add_first_boot(Pxe__Profile *profile, struct sim_first_boot *room);
 
-/* Declares that the profile's installer always requests a permit, unless the run begins at a feature
- * level that cannot store this. Returns whether it did. */
-bool sim_http_promise_permit(const struct sim *sim, Pxe__Profile *profile);
-
 /* The form that an installed system posts to SIM_FIRST_BOOT_QUERY. */
 #define SIM_FIRST_BOOT_QUERY "?status=first-boot"
 static inline const char *sim_http_first_boot_form(bool has_failed)

@@ -317,10 +317,8 @@ static void open_replica(struct sim_node *node, const struct replica_bootstrap *
 
 	if (status == -EBADMSG && node->damage != NULL)
 		status = try_replica(node, bootstrap, true, error);
-	/* A node that cannot heal refuses to start, and its operator puts a sound copy back. Without
-	 * checksums, a damaged feature level looks like a newer one. */
-	if (node->damage != NULL &&
-		(status == -ENOENT || (status == -EPROTONOSUPPORT && !node->disk.has_checksums))) {
+	/* A node that cannot heal refuses to start, and its operator puts a sound copy back. */
+	if (node->damage != NULL && status == -ENOENT) {
 		sim_trace(node->sim, SIM_TRACE_ALARM, (int)node->at, -1, 0, 0, error);
 		sim_damage_forget(node);
 		status = try_replica(node, bootstrap, false, error);
