@@ -2,7 +2,7 @@
 file(GLOB_RECURSE dirs RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} CONFIGURE_DEPENDS *.c)
 list(TRANSFORM dirs REPLACE "/.*" "")
 list(REMOVE_DUPLICATES dirs)
-list(FILTER dirs EXCLUDE REGEX "^(agent|compat|.*[.]c)$")
+list(FILTER dirs EXCLUDE REGEX "^(agent|.*[.]c)$")
 pxe_library(pxe_node DIRS ${dirs}
   LIBS pxe_replica pxe_plan pxe_blob pxe_wire pxe_msg pxe_cred pxe_value pxe_filter pxe_patch pxe_finding pxe_host pxe_download PkgConfig::MHD PkgConfig::SYSTEMD
   PkgConfig::MNL)

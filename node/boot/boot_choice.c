@@ -286,7 +286,7 @@ static bool recalls_withdrawn_boot(
 			       : source->profile(source->ctx, client->last_profile));
 }
 
-/* Before STATE_LEVEL_PHASES, only the machine's record has the item of a one-time menu. */
+/* If a stored one-time boot has no try, only the machine's record has the item of its menu. */
 static bool follows_unrecorded_menu(const struct boot_source *source, const Pxe__Once *once)
 {
 	return once_phase(once) == ONCE_PHASE(SUCCEEDED) && once->last_try == NULL &&

@@ -12,7 +12,6 @@
 #include "proto/wire/dhcp/dhcp4_menu.h"
 #include "store/model/lookup/lookup_resolve.h"
 #include "store/model/state/census.h"
-#include "store/model/state_level.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -356,7 +355,7 @@ static bool note_subnet(void *ctx, const void *object)
 	return true;
 }
 
-/* Returns false at a feature level that has neither guesses nor declarations. */
+/* Returns false if the node has no state yet. */
 static bool begin_visit(struct visit *visit, struct boot_survey *survey, const struct model *model)
 {
 	const Pxe__Settings *settings = model_settings(model);

@@ -2,7 +2,6 @@
 
 #include "node/boot/boot_erases.h"
 #include "proto/rule/profile/nbp.h"
-#include "store/model/state_level.h"
 
 #include <string.h>
 

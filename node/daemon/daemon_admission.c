@@ -4,7 +4,6 @@
 #include "node/files/admission/admission.h"
 #include "proto/base/clock.h"
 #include "store/model/host/apply_waiting.h"
-#include "store/model/state_level.h"
 
 #include <stdlib.h>
 
@@ -59,8 +58,8 @@ void daemon_admission_tick(struct daemon *daemon)
 			transport_get_link(daemon->transport, member->id).retransmitted;
 		if (view.is_leader && member->live && member->lag_ms >= REPLICA_CHECK_MS / 2)
 			cluster.has_lagging_follower = true;
-		/* A node of an earlier release reports no backlog, and would attract every machine. */
-		if (member->id != view.self)
+		/* A member that was never heard has no backlog, and would attract every machine. */
+		if (member->id != view.self && member->status.incarnation != 0)
 			cluster.peers[i] = (struct admission_peer){member->id,
 				member->status.backlog_bytes, member->status.capacity_bytes_per_s};
 	}

@@ -1,7 +1,6 @@
 #include "node/daemon/daemon_events.h"
 
 #include "node/daemon/daemon_impl.h"
-#include "proto/compat/features.h"
 
 #include <string.h>
 
@@ -66,14 +65,6 @@ void daemon_events_on_batch(void *ctx, uint64_t from, const Pxe__Events *batch)
 
 	if (daemon->exchange.peers != NULL)
 		events_peers_on_batch(daemon->exchange.peers, from, batch);
-}
-
-void daemon_events_on_single(void *ctx, uint64_t from, const Pxe__Event *event)
-{
-	const struct daemon *daemon = ctx;
-
-	if (daemon->exchange.peers != NULL)
-		events_peers_on_event(daemon->exchange.peers, from, event);
 }
 
 void daemon_events_tick(struct daemon *daemon, const struct replica_view *view)

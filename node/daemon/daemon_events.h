@@ -15,9 +15,6 @@ struct daemon_events {
 	struct events_peers *peers;
 	uint64_t reached[MODEL_MEMBERS_MAX]; /* live members whose queue has accepted a batch */
 	uint64_t unsent;
-	/* Events in one second to members before 0.4.0: lines that machines logged, and others. */
-	uint64_t single_second;
-	unsigned single_lines, single_others;
 };
 
 void daemon_events_open(struct daemon *daemon);
@@ -28,6 +25,5 @@ void daemon_events_close(struct daemon *daemon);
 /* Callbacks of the event queue and of the replica; ctx is the daemon. */
 void daemon_events_broadcast(void *ctx, const Pxe__Event *event);
 void daemon_events_on_batch(void *ctx, uint64_t from, const Pxe__Events *batch);
-void daemon_events_on_single(void *ctx, uint64_t from, const Pxe__Event *event);
 
 #endif

@@ -37,7 +37,7 @@ static uint32_t fill_report(const struct daemon_interface *interface, Pxe__PeerS
 	const struct model *model = replica_model(interface->daemon->replica);
 
 	fill_one(interface, report);
-	report->level_max = state_level_max();
+	report->level_max = state_level_max(); /* nodes of 0.8.0 read it */
 	/* A service address also receives unicast DHCP requests. */
 	if (interface->dhcp4 == NULL && model_subnet_on(model, interface->name, false) != NULL)
 		report->conditions |= CONDITION_BIT(NO_INTERFACE);

@@ -103,7 +103,7 @@ void daemon_level_keep(
 
 	kept->work.data = kept;
 	snprintf(kept->path, sizeof kept->path, "%s/before-level-%u.pxb", directory, level);
-	kept->records = admin_backup_begin(replica, false, &kept->writer, kept, on_bytes);
+	kept->records = admin_backup_begin(replica, &kept->writer, kept, on_bytes);
 	if (uv_queue_work(loop, &kept->work, pass, on_passed) != 0)
 		give_up(kept);
 }

@@ -9,7 +9,6 @@
 #include "node/log/log.h"
 #include "proto/msg/msg_copy.h"
 #include "proto/msg/msg_ip.h"
-#include "store/model/state_level.h"
 
 #include <ctype.h>
 #include <net/if.h>

@@ -180,7 +180,6 @@ bool daemon_network_wants_nfs(const struct daemon *daemon)
 	const struct model *model = replica_model(daemon->replica);
 	const Pxe__Settings *settings = model_settings(model);
 
-	/* Below that level nobody could turn it off, nor keep the versions that are read. */
 	return settings != NULL && toggle_is_on(settings->nfs, DEFAULT_NFS);
 }
 

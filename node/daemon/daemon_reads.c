@@ -2,8 +2,6 @@
  * is told of each at once, and again every hour for as long as it is read. */
 #include "node/daemon/daemon_impl.h"
 
-#include "store/model/state_level.h"
-
 static void on_told(void *ctx, enum replica_outcome outcome, const struct model_result *result)
 {
 	struct daemon *daemon = ctx;

@@ -213,7 +213,6 @@ static int open_replica(struct daemon *daemon, char *ret_error, size_t error_byt
 		.on_record = on_record,
 		.on_view = daemon_news_on_view,
 		.on_events = daemon_events_on_batch,
-		.on_event = daemon_events_on_single,
 		.on_connections = on_connections,
 		.on_continuations = on_continuations,
 		.on_readers = daemon_readers_on_told,

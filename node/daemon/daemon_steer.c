@@ -7,7 +7,6 @@
 #include "node/daemon/daemon_impl.h"
 #include "proto/msg/msg_ip.h"
 #include "store/model/lookup/lookup_interface.h"
-#include "store/model/state_level.h"
 
 static bool loads_kernel(const Pxe__Profile *profile)
 {
@@ -95,8 +94,7 @@ int daemon_steer_open(struct daemon *daemon)
 	return 0;
 }
 
-/* Nodes of earlier releases do not say where they send a machine. A short silence of a node is
- * excused, but does not end the findings about it. */
+/* A short silence of a node is excused, but does not end the findings about it. */
 void daemon_steer_tick(struct daemon *daemon, const struct replica_view *view)
 {
 	const struct model *model = replica_model(daemon->replica);

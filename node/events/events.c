@@ -14,7 +14,6 @@
  */
 #include "node/events/events.h"
 
-#include "node/compat/events/old_event.h"
 #include "node/events/event_facts.h"
 #include "node/events/events_downloads.h"
 #include "node/events/events_limit.h"
@@ -405,13 +404,10 @@ void events_post(struct events *events, const struct event *event)
 
 void events_deliver_foreign(struct events *events, const Pxe__Event *event)
 {
-	assert(events != NULL && event != NULL);
-	struct event_facts facts;
-	const Pxe__Event current = old_event_convert(event, &facts);
-
-	if (concerns_all(current.kind))
-		write_log(events, &current);
-	tell_watchers(events, &current);
+	assert(events != NULL && event != NULL && event->facts != NULL);
+	if (concerns_all(event->kind))
+		write_log(events, event);
+	tell_watchers(events, event);
 }
 
 uint64_t events_watch(struct events *events, events_watch_cb *on_event, void *ctx)

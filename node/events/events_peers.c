@@ -121,7 +121,8 @@ static bool take(void *ctx, const Pxe__Event *event)
 {
 	const struct events_peers *peers = ctx;
 
-	peers->config.on_event(peers->config.ctx, event);
+	if (event->facts != NULL)
+		peers->config.on_event(peers->config.ctx, event);
 	return true;
 }
 
@@ -134,15 +135,6 @@ void events_peers_on_batch(struct events_peers *peers, uint64_t from, const Pxe_
 	expect(peers, sender, batch->newest >= count ? batch->newest - count : 0);
 	sender->newest = batch->newest;
 	(void)event_bytes_each(batch->packed.data, batch->packed.len, take, peers);
-}
-
-void events_peers_on_event(struct events_peers *peers, uint64_t from, const Pxe__Event *event)
-{
-	struct sender *sender = find_sender(peers, from);
-
-	expect(peers, sender, event->number - 1);
-	sender->newest = event->number;
-	(void)take(peers, event);
 }
 
 uint64_t events_peers_missed(const struct events_peers *peers)

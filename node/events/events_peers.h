@@ -31,9 +31,8 @@ struct events_peers_config {
 struct events_peers *events_peers_open(const struct events_peers_config *config);
 /* Queues an event of this node. */
 void events_peers_add(struct events_peers *peers, const Pxe__Event *event);
-/* Messages from the member `from`. */
+/* A message from the member `from`. */
 void events_peers_on_batch(struct events_peers *peers, uint64_t from, const Pxe__Events *batch);
-void events_peers_on_event(struct events_peers *peers, uint64_t from, const Pxe__Event *event);
 /* Events of other nodes that did not arrive, since the first message of each. */
 uint64_t events_peers_missed(const struct events_peers *peers);
 /* Events of this node that it did not send because of the load. */

@@ -88,9 +88,8 @@ struct replica_config {
 	/* Role, leader, quorum or members' liveness changed; see replica_get_view(). May be NULL.
 	 */
 	void (*on_view)(void *ctx);
-	/* Events that another node sent; one before 0.4.0 sends them singly. May be NULL. */
+	/* Events that another node sent. May be NULL. */
 	void (*on_events)(void *ctx, uint64_t from, const Pxe__Events *events);
-	void (*on_event)(void *ctx, uint64_t from, const Pxe__Event *event);
 	/* Another member told of its TFTP transfers. May be NULL. */
 	void (*on_transfers)(void *ctx, uint64_t from, const Pxe__Transfers *transfers);
 	/* Another member told of its HTTP connections on service addresses. May be NULL. */

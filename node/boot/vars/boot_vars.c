@@ -278,7 +278,7 @@ static bool is_of_once(const struct boot_source *source, const struct boot_clien
 	return usual.profile_name == NULL || strcmp(usual.profile_name, choice->profile_name) != 0;
 }
 
-/* A ticket names the try too. Nodes of earlier releases cannot read a token. */
+/* A ticket names the try too. */
 static void fill_urls(struct boot_vars *vars)
 {
 	const Pxe__Profile *profile = vars->choice->profile;

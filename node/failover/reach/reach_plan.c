@@ -10,7 +10,6 @@
 #include "store/model/lookup/lookup_ip6.h"
 #include "store/model/state/census.h"
 #include "store/model/state/levels.h"
-#include "store/model/state_level.h"
 
 #include <netinet/in.h>
 #include <string.h>
@@ -110,7 +109,6 @@ static bool needs_tftp(const struct model *model)
 	return census->tftp_machines > 0 || census->http_machines == 0;
 }
 
-/* During an upgrade the setting cannot be changed yet, so a finding could not be dismissed. */
 bool reach_plan_is_enabled(const struct model *model)
 {
 	const Pxe__Settings *settings = model_settings(model);

@@ -16,7 +16,6 @@
 #include "proto/wire/service/fetch_probe.h"
 #include "proto/wording/reach_text.h"
 #include "store/model/lookup/lookup_interface.h"
-#include "store/model/state_level.h"
 #include "store/transport/timer_grid.h"
 
 #include <assert.h>

@@ -14,7 +14,6 @@
 #define NODE_FAILOVER_REACH_REACH_WATCH_H
 
 #include "node/events/events.h"
-#include "proto/compat/features.h"
 #include "store/replica/replica.h"
 
 #include <uv.h>

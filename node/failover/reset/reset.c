@@ -31,7 +31,7 @@
 
 /* The probes of a node that does not have the address. */
 #define BLIND_MS      1000
-#define BLIND_FEW     2u /* if it hears the owner, which then needs no help unless it is older */
+#define BLIND_FEW     2u /* if it hears the owner, which then needs no help */
 #define BLIND_ROUNDS  20u
 #define BLIND_REMOVED 3u /* the last owner's kernel keeps a removed address for these */
 

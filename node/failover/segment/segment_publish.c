@@ -5,7 +5,6 @@
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "store/model/lookup/lookup_interface.h"
-#include "store/model/state_level.h"
 
 #include <net/if.h>
 #include <stdio.h>

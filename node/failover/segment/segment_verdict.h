@@ -59,7 +59,7 @@ enum segment_contact {
 struct segment_peer {
 	uint64_t id;
 	enum segment_contact contact;
-	struct segment_report report; /* all zero: it is down, or older than 0.3.0 */
+	struct segment_report report; /* all zero: it is down */
 };
 
 struct segment_input {

@@ -10,7 +10,6 @@
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
 #include "store/model/lookup/lookup_interface.h"
-#include "store/model/state_level.h"
 #include "store/transport/timer_grid.h"
 
 #include <assert.h>
@@ -150,12 +149,10 @@ static void add_host(struct segment_round *round, ipaddr ip, const uint8_t *mac,
 		memcpy(host->mac, mac, ARP_MAC_BYTES);
 }
 
-/* Nodes before 0.3.0 publish no weight; can_hold shows that they have a link. */
 static bool can_answer(const Pxe__PeerStatus *status)
 {
-	bool has_link = status->segment_weight != 0;
-
-	return has_link && !status->lacks_address && status->link_mac.len == ARP_MAC_BYTES;
+	return status->segment_weight != 0 && !status->lacks_address &&
+	       status->link_mac.len == ARP_MAC_BYTES;
 }
 
 static void add_peer(struct segment_round *round, const Pxe__Member *member,

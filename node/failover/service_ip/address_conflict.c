@@ -6,7 +6,6 @@
 #include "proto/diag/codes/address.h"
 #include "proto/diag/codes/network.h"
 #include "proto/msg/service_mac.h"
-#include "store/model/state_level.h"
 
 #include <string.h>
 
@@ -30,10 +29,6 @@ static enum hold_sender sender_of(
 									: HOLD_FROM_FOREIGN_HOST;
 }
 
-/* Nodes of version 0.2.0 and older send no claim, and probe or hold only when they are entitled.
- * They have no IPv6 addresses. */
-static const struct hold_claim old_claim = {.rank = HOLD_RANK_ENTITLED};
-
 void address_conflict_on_claim(void *ctx, ipaddr ip, const uint8_t mac[ARP_MAC_BYTES])
 {
 	struct address_service *service = ctx;
@@ -55,17 +50,12 @@ bool address_conflict_on_probe(struct address_service *service, ipaddr ip,
 	uint8_t bytes[IP_BYTES_MAX];
 	size_t size = ip_write(ip, bytes);
 	unsigned slot;
-	if (address_link_place_of(service, ip, &slot) == NULL ||
-		(claim == NULL &&
-			(ip_is6(ip) || sender_of(service, mac) == HOLD_FROM_FOREIGN_HOST)))
+	/* A probe without a claim comes from another host, or from a tool such as pxectl doctor. */
+	if (claim == NULL || address_link_place_of(service, ip, &slot) == NULL)
 		return false;
-	/* No such old node is left. The probe comes from a tool on a node, such as pxectl doctor. */
-	if (claim == NULL)
-		return false;
-	if (claim != NULL && claim->holding)
+	if (claim->holding)
 		memcpy(service->slot[slot].rival, mac, ARP_MAC_BYTES);
-	hold_on_probe(
-		&service->hold, bytes, size, claim == NULL ? old_claim : *claim, address_now_ms());
+	hold_on_probe(&service->hold, bytes, size, *claim, address_now_ms());
 	return service->hold.slot[slot].state == HOLD_HELD && service->hold.slot[slot].outranked;
 }
 

@@ -194,8 +194,7 @@ static void probe_step(struct hold_slot *slot, unsigned number, const struct hol
 {
 	if (slot->answered) {
 		/* The holder's claim may have arrived before this step, with the reply. */
-		if (input->holders_confirm && slot->answered_member && slot->probes > 0 &&
-			slot->rival_ms < slot->probed_ms)
+		if (slot->answered_member && slot->probes > 0 && slot->rival_ms < slot->probed_ms)
 			slot->unconfirmed++;
 		probe_again(slot, number, input->now_ms, effects);
 		return;
@@ -231,8 +230,7 @@ static void keep(struct hold_slot *slot, unsigned number, const struct hold_inpu
 {
 	if (renew || !slot->there || input->now_ms >= slot->kernel_until_ms)
 		add(slot, number, input, effects);
-	if (slot->challenged || (slot->queried && input->holders_confirm) ||
-		(renew && !is_entitled(slot)))
+	if (slot->challenged || slot->queried || (renew && !is_entitled(slot)))
 		send_probe(effects, slot, number, !is_arp_due(slot, input->now_ms, effects),
 			input->now_ms);
 	if (slot->challenged) { /* the other holder's clients must update their ARP caches */
@@ -334,7 +332,7 @@ static void slot_step(struct hold *hold, unsigned number, const struct hold_inpu
 		set_address(slot, place->ip, place->ip_bytes);
 	if (slot->rival_ms == 0) /* earlier probes went unheard */
 		slot->rival_ms = now_ms;
-	slot->holder_would_probe = input->is_pair && input->holders_confirm && !place->served;
+	slot->holder_would_probe = input->is_pair && !place->served;
 	slot->rank = rank_of(input, place);
 	if (!is_entitled(slot) || slot->entitled_ms == 0)
 		slot->entitled_ms = is_entitled(slot) ? now_ms : 0;

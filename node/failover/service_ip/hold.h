@@ -119,7 +119,6 @@ struct hold_input {
 	uint64_t
 		fresh_age_ms; /* everything committed so long ago is applied; UINT64_MAX: unknown */
 	bool may_hold;        /* a full member, state sound, link up, interface may be changed */
-	bool holders_confirm; /* all nodes answer a probe for an address that they hold */
 	bool is_pair;         /* the members are two voters */
 	uint64_t
 		silent_ms; /* since the last frame on the link; UINT64_MAX: none since it came up */

@@ -1,7 +1,5 @@
 #include "node/failover/service_ip/hold_input.h"
 
-#include "store/model/state_level.h"
-
 #include <assert.h>
 #include <string.h>
 
@@ -89,7 +87,6 @@ void hold_input_of(const struct model *model, const struct replica_view *view,
 	size_t count = model_places(model, places);
 	*ret_input = (struct hold_input){.fresh_age_ms = view->fresh_age_ms,
 		.self = view->self,
-		.holders_confirm = true,
 		.is_pair =
 			view->member_count == 2 && view->member[0].voter && view->member[1].voter,
 		.may_hold = self != NULL &&

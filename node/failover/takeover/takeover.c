@@ -4,7 +4,6 @@
 #include "node/log/log.h"
 #include "proto/base/mem.h"
 #include "proto/rule/field/defaults.h"
-#include "store/model/state_level.h"
 #include "store/transport/timer_grid.h"
 
 #include <fcntl.h>

@@ -95,7 +95,7 @@ struct takeover {
 	unsigned closed_handles;
 	uint64_t process;
 	bool can_repair;
-	atomic_bool is_able; /* also by the setting and the feature level */
+	atomic_bool is_able; /* also by the setting */
 	atomic_bool has_had_address;
 	int64_t swept_ms;
 	size_t turn;                      /* selects the address that is served next */

@@ -90,7 +90,6 @@ static Pxe__Command *put_command(
 int vault_seal(struct vault *vault, const char *name, const void *data, size_t bytes,
 	Pxe__Command **ret_command)
 {
-	const struct model *model = vault->config.model(vault->config.ctx);
 	const struct vault_keys *keys = look(vault);
 
 	if (bytes > VAULT_SECRET_MAX)
@@ -133,9 +132,6 @@ const char *vault_error(int error)
 	case -ENOKEY:
 		return "the secret was restored from a backup, which does not contain its key: set it "
 		       "again";
-	case -EOPNOTSUPP:
-		return "the cluster cannot store secrets yet: run pxectl cluster upgrade when "
-		       "all nodes have this version";
 	case -EMSGSIZE: return "a secret may have at most 4096 bytes";
 	default: return strerror(-error);
 	}

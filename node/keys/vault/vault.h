@@ -56,8 +56,8 @@ struct vault *vault_new(const struct vault_config *config);
 void vault_free(struct vault *vault); /* NULL: nothing */
 
 /* The command that sets the secret; of the caller. Negative errno, to be told by vault_error():
- * -EAGAIN: this node has no data key yet; -EOPNOTSUPP: the cluster's level has no secrets;
- * -EMSGSIZE. Its verdict is CONFLICT when a node was removed at that moment: seal it again. */
+ * -EAGAIN: this node has no data key yet; -EMSGSIZE. Its verdict is CONFLICT when
+ * a node was removed at that moment: seal it again. */
 int vault_seal(struct vault *vault, const char *name, const void *data, size_t bytes,
 	Pxe__Command **ret_command);
 

@@ -6,7 +6,6 @@
 #include "node/lease/dhcp/protocol/dhcp_boot.h"
 #include "node/lease/dhcp4/dhcp4_pxe.h"
 #include "proto/base/text.h"
-#include "store/model/state_level.h"
 #include <stdio.h>
 #include <string.h>
 
@@ -83,9 +82,8 @@ static void follow(struct dhcp_step *step)
 		dhcp_step_event(step, PXE__EVENT_KIND__EVENT_SYSTEM_UP, ip, "");
 }
 
-/* As with dhcp=on, a machine that is sent to its disk has no text, or the reason. Nodes of 0.4.0
- * would report that boot as stalled, so this requires a feature level that they lack. */
-static const char *event_text_of(const struct dhcp_step *step, const struct boot_decision *boot)
+/* As with dhcp=on, a machine that is sent to its disk has no text, or the reason. */
+static const char *event_text_of(const struct boot_decision *boot)
 {
 	if (boot->kind == BOOT_MENU)
 		return "boot menu";
@@ -111,7 +109,7 @@ static void answer(struct dhcp_step *step, enum dhcp4_type type, enum dhcp4_mann
 		.manner = manner,
 	};
 	dhcp_send_choose_boot(step, step->request->wanted_ip);
-	const char *text = event_text_of(step, boot);
+	const char *text = event_text_of(boot);
 	if (boot->why.text[0] != '\0' && text != boot->why.text)
 		dhcp_step_no_boot_file(step, boot);
 	if (!dhcp_boot_directs(boot)) {

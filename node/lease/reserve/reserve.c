@@ -9,7 +9,6 @@
 #include "store/model/lookup/lookup_ip6.h"
 #include "store/model/lookup/lookup_link.h"
 #include "store/model/state/levels.h"
-#include "store/model/state_level.h"
 #include <assert.h>
 #include <errno.h>
 #include <stdio.h>
@@ -17,12 +16,6 @@
 #include <string.h>
 
 #define OVER_MS 1000 /* beyond a thousandth of the lease: clocks do not run alike */
-
-/* Until the level is raised, the node may go back to a release that reads no longer journal. */
-uint64_t reserve_entries_max(const struct model *model)
-{
-	return RULE_LEASES_MAX;
-}
 
 struct reserve *reserve_new(uint64_t boot_ms)
 {
@@ -65,7 +58,7 @@ int reserve_load(struct reserve *reserve, const uint8_t *value, size_t value_byt
 struct reserve_entry *reserve_add_entry(struct reserve *reserve, const struct reserve_view *view,
 	ipaddr ip, const struct reserve_client *client)
 {
-	if (reserve->table.entry_count >= reserve_entries_max(view->model))
+	if (reserve->table.entry_count >= RESERVE_ENTRIES_MAX)
 		return NULL;
 	struct reserve_entry *entry = reserve_table_add(&reserve->table, ip, client);
 	entry->state_ms = model_stamp_ms(view->model);
@@ -392,10 +385,6 @@ static struct reserve_entry *enter_grant(
 		grant->source == RESERVE_OWN ? reserve_rule_block(ask->view, ip)->serial : 0);
 	reserve_table_set_stranger(&reserve->table, entry,
 		grant->source == RESERVE_DERIVED && reserve_rule_is_stranger(reserve, ask, ip));
-	/* At feature level 7, a lease ends by the stamp, which may be newer than its promise [R11]. */
-	struct lease lease;
-	if (entry->state_ms < reserve->oldest_ms)
-		reserve->oldest_ms = entry->state_ms;
 	struct reserve_offered *offered =
 		reserve_table_offered(&reserve->table, ip, ask->view->boot_ms);
 	if (offered != NULL && reserve_same_client(&offered->client, &ask->client))

@@ -67,7 +67,7 @@ struct reserve_write {
 };
 
 /* The journal gets no further entry once it has this many. */
-uint64_t reserve_entries_max(const struct model *model);
+#define RESERVE_ENTRIES_MAX RULE_LEASES_MAX
 
 struct reserve *reserve_new(uint64_t boot_ms);
 void reserve_free(struct reserve *reserve);

@@ -10,7 +10,6 @@
 #include "store/model/state/agreement.h"
 #include "store/model/state/levels.h"
 #include "store/model/state/reserve_map.h"
-#include "store/model/state_level.h"
 #include <string.h>
 
 #define STRANGERS_MIN  2048 /* entries that they may have, however many leases the cluster has */
@@ -65,7 +64,6 @@ static bool is_taken(const struct reserve *reserve, const struct reserve_ask *as
 	const struct reserve_entry *entry = reserve_table_entry(&reserve->table, ip);
 	if (entry == NULL || entry->is_removing)
 		return false;
-	/* Earlier releases propose the merge of a quarantine without marking its entry. */
 	if (entry->kind == PXE__JOURNAL_KIND__JOURNAL_RETURNED)
 		return true;
 	if (entry->kind == PXE__JOURNAL_KIND__JOURNAL_LEASE &&
@@ -109,8 +107,7 @@ uint64_t reserve_rule_promised_ms(
 
 /* Returns true if the lease cannot end without this node. After a recovery, the lost nodes may have passed
  * on any address whose promise has ended. */
-static bool is_shared(
-	const struct reserve *reserve, const struct reserve_view *view, const struct lease *lease)
+static bool is_shared(const struct reserve_view *view, const struct lease *lease)
 {
 	const struct model *model = view->model;
 	const uint64_t stamp_ms = model_stamp_ms(model);
@@ -128,7 +125,7 @@ static bool is_shared(
 static bool awaits_agreement(
 	const struct reserve *reserve, const struct reserve_view *view, const struct lease *lease)
 {
-	if (!is_shared(reserve, view, lease))
+	if (!is_shared(view, lease))
 		return false;
 	/* An offer to the holder of a lease keeps that lease's promise, even if it is not firm. */
 	if (model_lease_is_extendable(view->model, lease) ||

@@ -5,7 +5,6 @@
 #include "proto/msg/msg_ip.h"
 #include "store/model/lookup/lookup_ended.h"
 #include "store/model/state/agreement.h"
-#include "store/model/state_level.h"
 #include <assert.h>
 #include <string.h>
 

@@ -33,7 +33,6 @@ struct job {
 	char fact[640];
 	uint64_t due_ms, asked_ms; /* cluster time: of the next proposal, and of WAITING */
 	bool is_wanted;            /* the state still has its command open */
-	bool is_held;              /* it was assigned at a level that commits the reset */
 };
 
 struct rollout_power {
@@ -95,7 +94,7 @@ void rollout_power_done(struct rollout_power *power, size_t index, Pxe__RolloutP
 
 	assert(job->stage >= PREPARING && job->stage <= REFUSED);
 	if (job->stage == REFUSED) {
-		report(job, job->is_held ? ROLLOUT_POWER(DUE) : ROLLOUT_POWER(FAILED),
+		report(job, ROLLOUT_POWER(DUE),
 			"the reset was not sent, because the host was no longer armed or the node was out of touch");
 		return;
 	}
@@ -107,7 +106,7 @@ void rollout_power_done(struct rollout_power *power, size_t index, Pxe__RolloutP
 		event_text_clean(result->text, job->result_text, sizeof job->result_text);
 	job->result.note = event_text_clean(result->note, job->note, sizeof job->note);
 	job->result.fact = event_text_clean(result->fact, job->fact, sizeof job->fact);
-	job->item.result = job->is_held ? &job->result : NULL;
+	job->item.result = &job->result;
 }
 
 /* ---- following the state */
@@ -150,14 +149,13 @@ static void decide(struct rollout_power *power, struct job *job, const Pxe__Roll
 		(rollout->state != ROLLOUT_STATE(RUNNING) && rollout_power_is_unsent(host)) ||
 		(is_allowed && now_ms > host->sending_ms + FRESH_MS))
 		answer(power, job, false);
-	else if (view->fresh && (is_allowed || !job->is_held))
+	else if (view->fresh && is_allowed)
 		answer(power, job, true);
 }
 
 static void follow_own(struct rollout_power *power, struct job *job, const Pxe__Rollout *rollout,
 	const Pxe__RolloutHost *host, const struct replica_view *view)
 {
-	job->is_held = host->held_until_ms != 0;
 	if (job->stage == ASKING && host->state != ROLLOUT_HOST(ARMED)) {
 		report(job, ROLLOUT_POWER(DONE), POWER_TEXT_NOT_NEEDED);
 	} else if (job->stage == ASKING) {
@@ -241,7 +239,6 @@ static void propose(struct rollout_power *power)
 
 	for (struct job *job = power->jobs; job < power->jobs + ROLLOUT_POWER_JOBS; job++) {
 		if (!job->is_wanted || job->stage == SENDING || job->stage == REFUSED ||
-			(!job->is_held && (job->stage == PREPARING || job->stage == WAITING)) ||
 			now_ms < job->due_ms)
 			continue;
 		job->due_ms = now_ms + (job->stage == PREPARING ? RENEW_MS : REPEAT_MS);

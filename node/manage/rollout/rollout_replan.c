@@ -4,7 +4,6 @@
 #include "proto/msg/msg_copy.h"
 #include "store/model/lookup/lookup_once.h"
 #include "store/model/rollout/rollout_ready.h"
-#include "store/model/state_level.h"
 #include "store/model/target/boot_disk.h"
 
 /* A failed host may also have got its first rule. */

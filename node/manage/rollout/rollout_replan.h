@@ -4,8 +4,7 @@
 
 #include "store/model/lookup/lookup_rollout.h"
 
-/* The hosts whose planned disks a retry would change, on the heap. NULL if there is no such rollout, or
- * if the feature level has no such plans. */
+/* The hosts whose planned disks a retry would change, on the heap. NULL if there is no such rollout. */
 Pxe__RolloutReplan *rollout_replan(const struct model *model, uint64_t number);
 
 #endif

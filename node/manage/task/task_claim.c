@@ -3,7 +3,6 @@
 #include "node/manage/task/task_ending.h"
 #include "proto/base/mem.h"
 #include "store/model/state/real_time.h"
-#include "store/model/state_level.h"
 #include "store/replica/replica.h"
 
 #include <stdio.h>

@@ -5,8 +5,7 @@
  *      |-----another attempt's record exists------> REPLAYED
  *      |-----that record has another body---------> OTHER_BODY
  *      |-----no record, and `is_lookup`-----------> NOT_FOUND
- *      |-----no commit in time--------------------> NO_QUORUM
- *      `-----the feature level is too low---------> NONE
+ *      `-----no commit in time--------------------> NO_QUORUM
  *
  * A task runs at most once, because it starts only after GRANTED. Each step compares the claim with the
  * model, so it does not depend on the outcome of a proposal. For the event loop; nothing blocks.
@@ -17,7 +16,7 @@
 #include "store/model/apply/task_record.h"
 
 enum task_claim_state {
-	TASK_CLAIM_NONE,
+	TASK_CLAIM_NONE, /* the task has no key */
 	TASK_CLAIM_PENDING,
 	TASK_CLAIM_GRANTED,
 	TASK_CLAIM_RECORDED,

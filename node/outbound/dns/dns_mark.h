@@ -4,7 +4,7 @@
  * A mark's digest covers the cluster's id and the name, so no other DHCP server makes the same one.
  * It has two forms:
  *
- *   name mark     the whole digest; one for a name. Releases up to 0.2.0 know only this form.
+ *   name mark     the whole digest; one for a name. Only releases up to 0.2.0 wrote this form.
  *   record mark   the last four bytes of the digest are replaced by a hash of one record;
  *                 one for each record that the cluster wrote.
  *

@@ -4,8 +4,7 @@
  *
  * A line each: a name whose A records are to go, a name followed by " AAAA", or an address whose PTR
  * record is to go. Further lines have the same form, followed by " = " and the history of an entry
- * whose removal or change is pending (dns_history.h). Older releases skip the lines that they do not
- * know.
+ * whose removal or change is pending (dns_history.h). 
  */
 #ifndef NODE_OUTBOUND_DNS_DNS_MEMORY_H
 #define NODE_OUTBOUND_DNS_DNS_MEMORY_H

@@ -103,10 +103,7 @@ void dns_records_wanted(const struct dns_entry *entry, const struct dns_cluster 
 {
 	*ret_wanted = (struct dns_records){.value_count = 0};
 	add_wanted_values(ret_wanted, entry);
-	if (cluster->record_marks)
-		dns_records_add_record_marks(ret_wanted, entry, cluster);
-	else if (ret_wanted->value_count > 0)
-		dns_records_add_name_mark(ret_wanted, entry, cluster);
+	dns_records_add_record_marks(ret_wanted, entry, cluster);
 }
 
 /* ---- what the name server has */

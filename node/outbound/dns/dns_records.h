@@ -11,7 +11,6 @@
 /* What the state of the cluster says about marks. */
 struct dns_cluster {
 	uint8_t id[16];
-	bool record_marks; /* every node recognises them, so they are written (dns_mark.h) */
 	const void *ctx;
 	/* A name mark does not say which addresses are the cluster's: it stands for those in its
 	 * subnets. */

@@ -383,20 +383,12 @@ static bool has_subnet_of(const void *ctx, ipaddr ip)
 	return model_subnet_of(model_of(ctx), ip) != NULL;
 }
 
-/* When the upgrade is finished, all names get record marks. */
-static void follow_level(struct dns_service *service)
+static void follow_cluster(struct dns_service *service)
 {
-	const struct model *model = model_of(service);
 	struct dns_cluster *cluster = &service->exchange.cluster;
-	bool record_marks = true;
 
-	if (service->leads && record_marks != cluster->record_marks) {
-		hang_up(service);
-		dns_plan_check(&service->plan, now_s(service));
-	}
-	*cluster = (struct dns_cluster){
-		.record_marks = record_marks, .ctx = service, .has_subnet_of = has_subnet_of};
-	memcpy(cluster->id, model_settings(model)->cluster_id.data, sizeof cluster->id);
+	*cluster = (struct dns_cluster){.ctx = service, .has_subnet_of = has_subnet_of};
+	memcpy(cluster->id, model_settings(model_of(service))->cluster_id.data, sizeof cluster->id);
 }
 
 static void turn_off(struct dns_service *service)
@@ -454,7 +446,7 @@ static void on_tick(uv_timer_t *timer)
 	take_time(service, &view);
 	if (!service->has_time)
 		return;
-	follow_level(service);
+	follow_cluster(service);
 	change_role(service, view.is_leader && !replica_is_suspended(&view));
 	if (!service->leads)
 		follow_leader(service, &view);

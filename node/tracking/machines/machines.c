@@ -9,7 +9,6 @@
 #include "proto/base/text_copy.h"
 #include "proto/msg/msg_ip.h"
 #include "store/model/lookup/lookup_binding.h"
-#include "store/model/state_level.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -197,14 +196,6 @@ static void claim_again(struct machines *machines, const struct event *event, co
 	}
 }
 
-/* Machine.host. Without bindings, a record has neither the client identifier nor the circuit, so it
- * names such a host. With them, that name stays until the machine's first binding replaces it. */
-static const char *stored_host(
-	const struct model *model, const Pxe__Machine *machine, const Pxe__Host *host)
-{
-	return machine != NULL ? machine->host : "";
-}
-
 /* Several nodes and relays serve one link, so the stored address stays while its subnet does. */
 static ipaddr stored_link_ip(
 	const struct model *model, const Pxe__Machine *machine, const struct event *event)
@@ -212,7 +203,7 @@ static ipaddr stored_link_ip(
 	const ipaddr ip = event->arrival_ip;
 	const Pxe__Subnet *link = ip != 0 ? model_subnet_of(model, ip) : NULL;
 
-	if ((link != NULL && link->vlan != 0 && event->stage == PXE__BOOT_STAGE__STAGE_SYSTEM))
+	if (link != NULL && link->vlan != 0 && event->stage == PXE__BOOT_STAGE__STAGE_SYSTEM)
 		return 0;
 	if (machine == NULL || ip == 0)
 		return ip;
@@ -230,9 +221,9 @@ static bool note_event(struct machines *machines, const struct event *event, con
 	const Pxe__Machine *machine = model_machine_reported(model, event->mac, event->mac_bytes);
 	struct event stored = *event;
 
-	text_copy(stored.host, sizeof stored.host, stored_host(model, machine, host));
+	/* A stored Machine.host stays until the machine's first binding replaces it. */
+	text_copy(stored.host, sizeof stored.host, machine != NULL ? machine->host : "");
 	stored.arrival_ip = stored_link_ip(model, machine, event);
-	/* Earlier feature levels take every stored vendor class for that of the firmware. */
 	/* The steps of one boot are not to use up the allowance for new machines. */
 	bool was_proposed = machine == NULL &&
 			    machines_inventory_sees_boots(&machines->inventory, now_ms) &&

@@ -1,7 +1,6 @@
 #include "node/tracking/machines/machines_claims.h"
 
 #include "node/boot/boot_choice.h"
-#include "node/compat/tracking/machines/machines_results_level4.h"
 #include "node/link/observed/sighting.h"
 #include "node/tracking/machines/machines_await.h"
 #include "node/tracking/machines/machines_change.h"
@@ -36,9 +35,8 @@ struct task {
 	STAILQ_ENTRY(task) queue;
 	LIST_ENTRY(task) link;
 	struct content_claim claim;
-	bool is_settling;     /* decided by the log, but not in the durable state yet */
-	bool is_granted;      /* by the log */
-	bool is_confirmation; /* of a permit that the feature level cannot record */
+	bool is_settling; /* decided by the log, but not in the durable state yet */
+	bool is_granted;  /* by the log */
 	bool awaits_choice;
 	uint64_t deadline_ms; /* by the loop's clock */
 	uint64_t barrier_ms;  /* of replica_ask_word() */
@@ -344,16 +342,10 @@ static void on_claimed(void *ctx, enum replica_outcome outcome, const struct mod
 	} else if (outcome != REPLICA_APPLIED) {
 		end_claim(task);
 	} else {
-		struct model_result verdict =
-			task->is_confirmation
-				? machines_results_level4_permit(task->claims->config->replica,
-					  task->claim.command->boot_permit)
-				: *result;
-
 		task->is_settling = true;
 		task->revision = model_revision(model_of(task->claims));
 		note_binding(task);
-		note_verdict(task, &verdict);
+		note_verdict(task, result);
 		if (!is_delivery(&task->claim) && !is_reported(task))
 			machines_change_report(
 				&task->change, task->claims->config, task->claim.host);
@@ -448,7 +440,6 @@ static void propose_claim(struct task *task)
 	Pxe__Command command = PXE__COMMAND__INIT;
 	Pxe__BootClaim claim = PXE__BOOT_CLAIM__INIT;
 	Pxe__BootGive give = PXE__BOOT_GIVE__INIT;
-	Pxe__Sweep sweep = PXE__SWEEP__INIT;
 	uint8_t ip[IP_BYTES_MAX];
 
 	claim.host = give.host = task->claim.host;
@@ -469,11 +460,7 @@ static void propose_claim(struct task *task)
 	claim.erases = task->claim.erases;
 	claim.for_answers = task->claim.for_answers;
 	claim.by_installer = task->claim.by_installer;
-	task->is_confirmation = false;
-	if (task->is_confirmation) {
-		command.op_case = PXE__COMMAND__OP_SWEEP;
-		command.sweep = &sweep;
-	} else if (task->claim.command != NULL) {
+	if (task->claim.command != NULL) {
 		command = *task->claim.command;
 	} else if (is_delivery(&task->claim)) {
 		command.op_case = PXE__COMMAND__OP_BOOT_GIVE;

@@ -2,7 +2,6 @@
 
 #include "node/boot/boot_choice.h"
 #include "node/boot/check/boot_ready.h"
-#include "node/compat/tracking/machines/machines_results_level4.h"
 #include "node/log/log.h"
 #include "node/tracking/machines/machines_change.h"
 #include "node/tracking/machines/machines_end.h"
@@ -13,7 +12,6 @@
 #include "store/model/lookup/lookup_once.h"
 #include "store/model/lookup/lookup_usual.h"
 #include "store/model/state/census.h"
-#include "store/model/state_level.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -30,15 +28,13 @@ struct machines_result {
 	LIST_ENTRY(machines_result) link;
 	Pxe__BootEnd *end;
 	bool is_proposed, is_held;
-	uint32_t level;   /* of this node's state when it was proposed */
-	uint64_t once_ms; /* the token of that proposal */
+	uint64_t once_ms; /* the token with which it was proposed */
 	uint32_t attempt;
 	uint64_t deadline_ms; /* by the loop's clock */
 	uint64_t due_ms;      /* it is not proposed before, likewise */
 	uint64_t applied;     /* the log index when it arrived */
 	uint64_t queued_ms;   /* when it arrived, by the loop's clock; 0: in an earlier process */
 	uint64_t stamp_ms;    /* of the state at that time */
-	uint64_t armed_ms;    /* identifies the boot if its host is renamed; 0: not known */
 	bool has_key;         /* it is in the journal, or being written */
 	uint8_t key[REPLICA_RESULT_KEY_BYTES];
 	uint64_t journal_number;
@@ -121,7 +117,7 @@ static Pxe__BootEnd with_token(const struct machines_result *entry)
 
 	/* The log needs the time only to tell whether the secrets had been given. */
 	end.arrived_ms = corrected_arrival_ms(entry);
-	end.latest_ms = 0;
+	end.latest_ms = 0; /* an old journal may have it */
 	if ((end.kind == END(FIRST_BOOT) && end.armed_ms == 0) || may_be_of_lost_try(entry, &end))
 		return end;
 	/* Only the token shows that an installer has read answers that were served outside a try. */
@@ -138,11 +134,9 @@ static Pxe__BootEnd with_token(const struct machines_result *entry)
 /* Would the entry be proposed differently by now? */
 static bool is_outdated(const struct machines_result *entry)
 {
-	if (entry->level != model_state_level(model_of(entry->results)))
-		return true;
 	const Pxe__BootEnd end = with_token(entry);
 
-	return (end.once_ms != entry->once_ms || end.attempt != entry->attempt);
+	return end.once_ms != entry->once_ms || end.attempt != entry->attempt;
 }
 
 /* The partner of a node that is to lose its vote commits that change alone, and everything after it. */
@@ -173,7 +167,6 @@ static bool is_assumed(const struct machines_results *results, const Pxe__BootEn
 
 static struct machines_result *add(struct machines_results *results, const Pxe__BootEnd *end)
 {
-	const Pxe__Once *once = model_once(model_of(results), end->host);
 	struct machines_result *entry = mem_calloc(1, sizeof *entry);
 	struct replica_view view;
 
@@ -183,7 +176,6 @@ static struct machines_result *add(struct machines_results *results, const Pxe__
 	entry->applied = view.applied;
 	entry->queued_ms = uv_now(results->config->loop);
 	entry->stamp_ms = model_stamp_ms(model_of(results));
-	entry->armed_ms = once != NULL ? once->armed_ms : 0;
 	entry->deadline_ms = uv_now(results->config->loop) + END_KEEP_MS;
 	LIST_INSERT_HEAD(&results->queue, entry, link);
 	results->count++;
@@ -245,7 +237,6 @@ static void hold(struct machines_result *entry)
 	replica_set_holds_results(entry->results->config->replica, true);
 }
 
-/* Releases below that feature level cannot read the entry, and a node may still go back to one. */
 static void write_journal(struct machines_result *entry)
 {
 	struct machines_results *results = entry->results;
@@ -253,8 +244,7 @@ static void write_journal(struct machines_result *entry)
 
 	if (entry->has_key)
 		return;
-	const Pxe__BootEnd end = *entry->end;
-	ProtobufCBinaryData packed = msg_pack(&end.base);
+	ProtobufCBinaryData packed = msg_pack(&entry->end->base);
 	entry->key[0] = 'r';
 	memcpy(entry->key + 1, parts, sizeof parts);
 	entry->has_key = true;
@@ -284,10 +274,7 @@ static void keep(struct machines_result *entry)
 	}
 	hold(entry);
 	write_journal(entry);
-	if (entry->has_key)
-		answer_if_durable(entry);
-	else
-		answer(entry, false);
+	answer_if_durable(entry);
 }
 
 void machines_results_on_journal(struct machines_results *results, uint64_t number)
@@ -339,10 +326,7 @@ static void on_ended(void *ctx, enum replica_outcome outcome, const struct model
 	} else if (outcome != REPLICA_APPLIED ||
 		   result->verdict == PXE__VERDICT__VERDICT_DUPLICATE) {
 		keep(entry); /* the next tick retries it */
-	} else if (result->verdict != PXE__VERDICT__VERDICT_OK &&
-		   (machines_results_level4_follow_rename(
-			    model_of(entry->results), entry->end, entry->armed_ms) ||
-			   is_outdated(entry))) {
+	} else if (result->verdict != PXE__VERDICT__VERDICT_OK && is_outdated(entry)) {
 		propose(entry);
 	} else if (leaves_host_armed(entry, result->verdict)) {
 		if (entry->done != NULL && entry->outcome != NULL)
@@ -367,7 +351,6 @@ static void propose(struct machines_result *entry)
 	/* The installed system follows the success of its installer. */
 	if (end.kind == END(SYSTEM) && find_queued(entry->results, end.host, END(OK)) != NULL)
 		return;
-	entry->level = model_state_level(model_of(entry->results));
 	entry->once_ms = end.once_ms;
 	entry->attempt = end.attempt;
 	command.op_case = PXE__COMMAND__OP_BOOT_END;
@@ -468,7 +451,6 @@ void machines_results_report(struct machines_results *results, const struct cont
 		done(done_ctx);
 		return;
 	}
-	end.latest_ms = machines_results_level4_latest_ms(results->config->replica);
 	end.arrived_ms = arrival_ms(results);
 	end.is_assumed = is_assumed(results, &end);
 	if (!is_repeated)
@@ -495,7 +477,6 @@ static void queue_end(struct machines_results *results, const Pxe__Once *once,
 	end.kind = kind;
 	end.text = text;
 	end.mac = mac;
-	end.latest_ms = machines_results_level4_latest_ms(results->config->replica);
 	end.arrived_ms = arrival_ms(results);
 	if (kind == END(SYSTEM) && follows_leap(results))
 		end.arrived_ms = results->leap_from_ms;
@@ -504,7 +485,7 @@ static void queue_end(struct machines_results *results, const Pxe__Once *once,
 		return;
 	end.once_ms = once_is_under_way(once) ? once->armed_ms : once_last_try(once).armed_ms;
 	/* A result was inferred from this record, so it must not end a later boot. */
-	if (once->secrets || (is_result(kind))) {
+	if (once->secrets || is_result(kind)) {
 		end.armed_ms = once->armed_ms;
 		end.boot = once->boot;
 	}

@@ -3,7 +3,6 @@
 #include "node/boot/boot_choice.h"
 #include "proto/rule/machine/hardware.h"
 #include "proto/wire/dhcp/dhcp4_names.h"
-#include "store/model/state_level.h"
 
 #include <string.h>
 

@@ -1,6 +1,5 @@
 #include "node/tracking/timeline/timeline.h"
 
-#include "node/compat/tracking/timeline/timeline_old_event.h"
 #include "proto/base/hash.h"
 #include "proto/base/mem.h"
 #include "proto/msg/msg_ip.h"
@@ -689,7 +688,7 @@ const struct timeline_boot *timeline_step(
 		return fail_first_boot(timeline, event);
 
 	Pxe__Event current = *event;
-	current.cause = timeline_old_event_cause(event, traits);
+	current.cause = timeline_event_cause(event, traits);
 	boot = boot_of_event(timeline, &current);
 	if (is_sign_of_life(boot, &current)) {
 		if (boot == NULL || is_over(boot))

@@ -125,6 +125,18 @@ Pxe__BootCause timeline_event_cause_of_traits(unsigned traits)
 	return (traits & TIMELINE_HANDS_OVER) != 0 ? BOOT_CAUSE(HANDED_OVER) : BOOT_CAUSE(NONE);
 }
 
+Pxe__BootCause timeline_event_cause(const Pxe__Event *event, unsigned traits)
+{
+	if (event->cause != BOOT_CAUSE(NONE) || !timeline_event_is_reply(event->kind) ||
+		event->facts->file[0] != '\0' || event->text[0] == '\0')
+		return event->cause;
+
+	const Pxe__BootCause intended = timeline_event_cause_of_traits(traits);
+	if (intended != BOOT_CAUSE(NONE))
+		return intended;
+	return event->profile[0] == '\0' ? BOOT_CAUSE(NO_PROFILE) : BOOT_CAUSE(NO_BOOT_FILE);
+}
+
 static bool names_other_server(const Pxe__Profile *profile, const Pxe__Event *reply)
 {
 	size_t bytes = strlen(reply->facts->file); /* a long name is cut off */

@@ -1,5 +1,5 @@
 /* node/tracking/timeline/timeline_event.h: what a single event says about a boot. Pure.
- * In this folder, every event has its facts (node/compat/events/old_event.h). */
+ * In this folder, every event has its facts. */
 #ifndef NODE_TRACKING_TIMELINE_TIMELINE_EVENT_H
 #define NODE_TRACKING_TIMELINE_TIMELINE_EVENT_H
 
@@ -43,6 +43,8 @@ unsigned timeline_event_traits(const Pxe__Event *event, const Pxe__Profile *prof
 enum timeline_rank timeline_event_rank(const Pxe__Event *event);
 /* The cause of a reply without a boot file if its profile intends that, or else 0. */
 Pxe__BootCause timeline_event_cause_of_traits(unsigned traits);
+/* The event's own cause. If a DHCP reply has neither a boot file nor a cause, its profile gives one. */
+Pxe__BootCause timeline_event_cause(const Pxe__Event *event, unsigned traits);
 /* The part of the event's text that completes the sentence of its cause. It is only displayed. */
 const char *timeline_event_detail(const Pxe__Event *event);
 

@@ -1,12 +1,10 @@
 #include "node/tracking/timeline/timeline_propose.h"
 
-#include "node/compat/tracking/timeline/timeline_old_cause.h"
 #include "node/tracking/timeline/timeline_once.h"
 #include "proto/base/mem.h"
 #include "store/model/host/apply_finding.h"
 #include "store/model/lookup/lookup_once.h"
 #include "store/model/state/census.h"
-#include "store/model/state_level.h"
 
 #include <stdlib.h>
 
@@ -43,8 +41,6 @@ static bool examine(void *ctx, const struct timeline_boot *boot)
 	if (once == NULL || !once_is_open(once) ||
 		!timeline_once_find(batch->timeline, boot, once, batch->now_ms, finding))
 		return !is_full(batch);
-	finding->message.cause =
-		timeline_old_cause(finding->message.cause, model_state_level(batch->model));
 	if (once_finding_is_news(once, &finding->message)) {
 		Pxe__SeenBoot *seen = &batch->boots[batch->count];
 

@@ -1,6 +1,6 @@
 #include "node/tracking/timeline/timeline_service.h"
 
-#include "node/compat/events/old_event.h"
+#include "node/events/event_stored.h"
 #include "node/log/log.h"
 #include "node/tracking/machines/machines_who.h"
 #include "node/tracking/timeline/timeline_history.h"
@@ -101,9 +101,8 @@ static unsigned traits_of(const struct timeline_service *service, const Pxe__Eve
 	const bool is_unheard =
 		ip != 0 && !timeline_event_is_dhcp(event->kind) &&
 		model_dhcp_mode(model, model_subnet_of(model, ip)) == PXE__DHCP_MODE__DHCP_OFF;
-	const unsigned unusable = 0;
 
-	return (timeline_event_traits(event, model_profile(model, event->profile)) & ~unusable) |
+	return timeline_event_traits(event, model_profile(model, event->profile)) |
 	       (is_unheard ? TIMELINE_UNHEARD : 0);
 }
 
@@ -197,7 +196,7 @@ static bool on_kept(void *ctx, const Pxe__Event *event)
 	struct timeline_service *service = ctx;
 	const Pxe__EventContext *context = event->context;
 	struct event_facts facts;
-	const Pxe__Event current = old_event_convert(event, &facts);
+	const Pxe__Event current = event_stored_convert(event, &facts);
 
 	if (context != NULL)
 		timeline_set_gaps(service->timeline, service->loaded_gaps = context->gaps);

@@ -130,7 +130,7 @@ DIAG_CODE(lease_short, "The lease time is too short for many clients.",
 	"; write %us or more, such as 1h", "");
 DIAG_CODE(lease_refused, "A client gets no lease for another reason.", "", "");
 DIAG_CODE(leases_unknown, "Leases from before a restore or recovery may be unknown.",
-	"; if all machines are off: %spxectl cluster known", "");
+	"; if all machines are off: pxectl cluster known", "");
 DIAG_CODE(leased_twice, "Addresses were leased twice during a partition.", "", "");
 DIAG_CODE(declines_limited,
 	"A client has declined so many addresses that it must wait for another.",

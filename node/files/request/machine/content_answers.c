@@ -41,10 +41,10 @@ static bool is_barred(const struct content_boot *boot, const Pxe__Template *temp
 {
 	const struct boot_choice *choice = &boot->choice;
 
-	if ((choice->is_locked || choice->is_held || choice->bar[0] != '\0'))
+	if (choice->is_locked || choice->is_held || choice->bar[0] != '\0')
 		return erases_is_answer_file(choice->profile, template) &&
 		       boot_erases_is_barred(&boot->source, &boot->client, choice, choice->profile);
-	return (choice->is_locked || has_ended(choice) || has_earlier_installer(choice)) &&
+	return (has_ended(choice) || has_earlier_installer(choice)) &&
 	       erases_partitions_disk(template) && erases_for_certain(choice->profile);
 }
 

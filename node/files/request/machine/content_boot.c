@@ -18,13 +18,12 @@
 #include "store/model/lookup/lookup_interface.h"
 #include "store/model/lookup/lookup_ip6.h"
 #include "store/model/state/levels.h"
-#include "store/model/state_level.h"
 
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
 
-/* The labels of events, which nodes before 0.6.0 recognise by their wording. */
+/* The labels of events. */
 #define UNBOOTABLE "cannot boot: "
 #define REFUSED    "refused "
 

@@ -16,7 +16,6 @@
 #include "proto/wording/event_text.h"
 #include "proto/wording/once_text.h"
 #include "store/model/lookup/lookup_once.h"
-#include "store/model/state_level.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -6,7 +6,6 @@
 #include "proto/base/strbuf.h"
 #include "proto/codec/report_status.h"
 #include "proto/msg/once_phase.h"
-#include "store/model/state_level.h"
 
 #include <jansson.h>
 #include <stdio.h>

@@ -3,7 +3,6 @@
 
 #include "node/link/observed/sighting.h"
 #include "store/model/lookup/lookup_bar.h"
-#include "store/model/state_level.h"
 
 #include <string.h>
 

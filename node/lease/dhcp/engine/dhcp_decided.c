@@ -114,8 +114,7 @@ static bool calls_for_nak(
 	       !(asked_everybody && dhcp_lease_is_unknown(step, ip));
 }
 
-/* A node of 0.2.0 offered it without a commit, and it became part of this node's reserve before the
- * client requested it: nobody else can let the client have it. */
+/* The offered address is in this node's fallback pool, so no other node can grant it. */
 static bool is_ours_by_now(const struct dhcp_step *step, ipaddr ip)
 {
 	const Pxe__Block *block = model_block_of(step->view->model, ip);

@@ -8,7 +8,6 @@
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/diag/codes/network.h"
-#include "store/model/state_level.h"
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -89,15 +88,13 @@ static bool is_our_turn(struct dhcp_step *step, uint64_t first, unsigned *ret_ra
 }
 
 /* The leader commits fastest. But a client that boots from its responder goes by its own rank, which
- * spreads the downloads, and names only a node that has just shown to be alive. Older nodes leave
- * such a request to the leader, so this begins when all are upgraded. */
+ * spreads the downloads, and names only a node that has just shown to be alive. */
 static uint64_t first_responder(const struct dhcp_step *step)
 {
 	const struct dhcp_view *view = step->view;
-	if (!dhcp_lease_is_for_leader(step))
-		return dhcp_suggest_responder(step);
-	bool spreads = dhcp_boot_names_responder(view, step->request);
-	return spreads ? 0 : view->leader;
+	if (!dhcp_lease_is_for_leader(step) || dhcp_boot_names_responder(view, step->request))
+		return 0;
+	return view->leader;
 }
 
 static void defer(struct dhcp_step *step, uint64_t first, unsigned rank)

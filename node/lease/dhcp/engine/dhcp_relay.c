@@ -9,7 +9,6 @@
 #include "proto/base/hash.h"
 #include "proto/msg/msg_address.h"
 #include "proto/msg/msg_ip.h"
-#include "store/model/state_level.h"
 
 #define POOL_RELAYS_MAX 4 /* remembered in one pool, and never more than half of its addresses */
 #define POOL_SCAN_MAX   1024

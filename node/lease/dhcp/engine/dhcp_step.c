@@ -322,7 +322,6 @@ void dhcp_step_event(struct dhcp_step *step, Pxe__EventKind kind, ipaddr ip, con
 		event->took_ms = (uint32_t)(step->view->boot_ms - step->input->received_ms);
 	/* An unknown machine is no host, whatever it calls itself. */
 	text_copy(event->host, sizeof event->host, step->host != NULL ? step->host->name : "");
-	/* Nodes before 0.6.0 distinguish firmware from the iPXE that it has loaded by this text. */
 	if (kind == PXE__EVENT_KIND__EVENT_DHCP_DISCOVER && request->is_ipxe)
 		text = "iPXE";
 	text_copy(event->text, sizeof event->text, text);

@@ -384,9 +384,6 @@ bool dhcp_propose_again(
 /* For Offer.wanted_ip: the address that the client requests if it can have that, else for a new client
  * a free one of our stripes; 0: any. */
 ipaddr dhcp_suggest_address(struct dhcp_step *step);
-/* The member that answers first; 0: by rank. Nodes of 0.2.0 leave a DISCOVER that requests a free
- * address to the owner of its stripe, so at their level all nodes must. */
-uint64_t dhcp_suggest_responder(const struct dhcp_step *step);
 
 /* ---- dhcp_lease.c */
 /* Answer at once, or propose. */

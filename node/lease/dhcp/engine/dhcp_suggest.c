@@ -37,13 +37,6 @@ ipaddr dhcp_suggest_address(struct dhcp_step *step)
 	return ip != 0 ? ip : dhcp_stripe_next(&step->engine->stripes, view, step->subnet);
 }
 
-uint64_t dhcp_suggest_responder(const struct dhcp_step *step)
-{
-	const struct model *model = step->view->model;
-	ipaddr ip = step->request->wanted_ip;
-	return 0;
-}
-
 bool dhcp_engine_preprobe(
 	struct dhcp_engine *engine, const struct dhcp_view *view, struct dhcp_effects *ret_effects)
 {

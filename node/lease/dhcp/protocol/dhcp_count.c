@@ -45,7 +45,6 @@ static const char *const names4[DHCP_COUNT_COUNT] = {
 	[DHCP_COUNT_DROP_PENDING_FULL] = "dhcp_dropped_pending_full",
 	[DHCP_COUNT_DROP_CLIENT_BUSY] = "dhcp_dropped_client_busy",
 	[DHCP_COUNT_DROP_DEFERRED_FULL] = "dhcp_dropped_deferred_full",
-	[DHCP_COUNT_DROP_ALL_OFFERED] = "dhcp_dropped_all_offered",
 	[DHCP_COUNT_DROP_REFUSED] = "dhcp_dropped_refused",
 	[DHCP_COUNT_DROP_BUSY] = "dhcp_dropped_busy",
 	[DHCP_COUNT_DROP_OUTCOME] = "dhcp_dropped_outcome",

@@ -62,7 +62,6 @@ enum dhcp_count {
 	DHCP_COUNT_DROP_PENDING_FULL,
 	DHCP_COUNT_DROP_CLIENT_BUSY,   /* the client has another proposal under way */
 	DHCP_COUNT_DROP_DEFERRED_FULL, /* the oldest deferred request gave way */
-	DHCP_COUNT_DROP_ALL_OFFERED,   /* never counted; the metric keeps its name */
 	DHCP_COUNT_DROP_REFUSED,       /* verdict of the log: silence */
 	DHCP_COUNT_DROP_BUSY,          /* the replica has too many proposals outstanding */
 	DHCP_COUNT_DROP_OUTCOME,       /* the outcome of the proposal stayed unknown */

@@ -28,7 +28,7 @@ static bool is_lost(const struct dhcp_view *view, const struct dhcp_acked_lease 
 {
 	struct lease lease;
 	return model_lease_of_ip(view->model, acked->ip, &lease) &&
-	       ((lease.state == PXE__LEASE_STATE__LEASE_DECLINED) ||
+	       (lease.state == PXE__LEASE_STATE__LEASE_DECLINED ||
 		       (lease.client_len == acked->client_bytes &&
 			       memcmp(lease.client, acked->client, acked->client_bytes) == 0)) &&
 	       lease.released_ms != 0 && lease.released_ms <= acked->told_ms + DHCP_ACKED_STAMP_MS;

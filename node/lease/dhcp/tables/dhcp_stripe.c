@@ -11,7 +11,8 @@
 #define STRIPE_OLDEST_MIN     64
 #define STRIPE_OLDEST_MS      5000 /* after such a pause, the search begins again with the oldest */
 
-uint64_t dhcp_stripe_owner(const struct dhcp_view *view, uint32_t ip)
+/* The member whose stripe contains the address, whether it is alive or not. */
+static uint64_t dhcp_stripe_owner(const struct dhcp_view *view, uint32_t ip)
 {
 	const Pxe__Member *member[MODEL_MEMBERS_MAX];
 	size_t count = model_members(view->model, member, MODEL_MEMBERS_MAX);

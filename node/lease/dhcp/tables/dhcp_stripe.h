@@ -3,9 +3,6 @@
  * Pools are cut into stripes of neighbouring addresses, and each stripe belongs to one full member
  * by rendezvous hash. So nodes rarely probe or suggest the same address, and consecutive leases
  * share a page on disk. This is only an optimisation: the state machine chooses every address.
- *
- * Nodes of 0.2.0 offer addresses of their stripes without a commit, so the hash must stay as it is
- * while they can be members.
  */
 #ifndef NODE_LEASE_DHCP_DHCP_STRIPE_H
 #define NODE_LEASE_DHCP_DHCP_STRIPE_H
@@ -33,8 +30,6 @@ struct dhcp_stripes {
 	struct dhcp_stripe_oldest oldest;
 };
 
-/* The member whose stripe contains the address, whether it is alive or not. */
-uint64_t dhcp_stripe_owner(const struct dhcp_view *view, uint32_t ip);
 /* The next unused address of this node's stripes, cyclically. If a large subnet has none at all, it is one
  * of the remembered addresses that have been free the longest. 0: a bounded search found none. */
 uint32_t dhcp_stripe_next(

@@ -96,19 +96,8 @@ static void on_record(
 	protobuf_c_message_free_unpacked(hidden, NULL);
 }
 
-/* A pxed of 0.1.0 accepts format 1 and would restore a newer state without its level and key roles.
- * It refuses a record of a kind that it does not know; later versions drop this one on a restore. */
-static void bar_first_release(const struct model *model, struct backup_writer *writer)
-{
-	const uint8_t key = RECORD_API_KEYS;
-
-	if (model_api_keys(model) == NULL)
-		backup_write_record(writer, &key, sizeof key, &key, 0);
-}
-
-struct still *admin_backup_begin(const struct replica *replica, bool as_format_1,
-	struct backup_writer *writer, void *ctx,
-	void (*put)(void *ctx, const uint8_t *data, size_t bytes))
+struct still *admin_backup_begin(const struct replica *replica, struct backup_writer *writer,
+	void *ctx, void (*put)(void *ctx, const uint8_t *data, size_t bytes))
 {
 	const struct model *model = replica_model(replica);
 	const Pxe__Settings *settings = model_settings(model);
@@ -119,7 +108,6 @@ struct still *admin_backup_begin(const struct replica *replica, bool as_format_1
 
 	replica_get_view(replica, &view);
 	self = model_member(model, view.self);
-	header.version = as_format_1 ? BACKUP_VERSION_1 : 0;
 	header.cluster = settings->cluster;
 	header.cluster_id = settings->cluster_id;
 	header.epoch = model_epoch(model);
@@ -132,8 +120,6 @@ struct still *admin_backup_begin(const struct replica *replica, bool as_format_1
 	if (self != NULL)
 		header.node = self->name;
 	backup_write_header(writer, ctx, put, &header);
-	if (as_format_1)
-		bar_first_release(model, writer);
 	return still_new(model);
 }
 
@@ -179,8 +165,8 @@ static void *backup_begin(struct admin_pending *pending)
 	backup->admin = admin;
 	backup->is_stale = is_stale(admin->config.replica);
 	backup->client = &pending->client;
-	backup->records = admin_backup_begin(admin->config.replica, pending->client.level == 0,
-		&backup->writer, backup, on_bytes);
+	backup->records =
+		admin_backup_begin(admin->config.replica, &backup->writer, backup, on_bytes);
 	return backup;
 }
 

@@ -21,6 +21,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #define JOIN_TOLD_EVERY_MS 1000
 #define JOIN_UNKNOWN_PER_S 10u
@@ -280,19 +281,13 @@ static void propose_join(
 	admin_pending_free(pending);
 }
 
-/* The first release does not know that there are levels. */
-static uint32_t level_of(const Pxe__JoinRequest *request)
-{
-	return request->level_max == 0 ? STATE_LEVEL_FIRST : request->level_max;
-}
-
 void admin_on_join(
 	struct admin *admin, const struct admin_client *client, const uint8_t *data, size_t bytes)
 {
 	Pxe__JoinRequest *request = pxe__join_request__unpack(NULL, bytes, data);
 	const Pxe__Member *known;
 	const char *refusal;
-	uint32_t level = model_state_level(admin_model(admin));
+	const uint32_t level = MAX(model_state_level(admin_model(admin)), STATE_LEVEL_MIN);
 
 	if (request == NULL) {
 		admin->stats.malformed++;
@@ -309,11 +304,11 @@ void admin_on_join(
 		welcome(admin, client, known); /* a retry: only the node itself holds that key */
 	} else if ((refusal = refuse_token(admin, request)) != NULL) {
 		refuse_join(admin, client, PXE__ADMIN_STATUS__ADMIN_NOT_ALLOWED, "%s", refusal);
-	} else if (level_of(request) < level) { /* before the log: the token stays good */
+	} else if (request->level_max < level) { /* before the log: the token stays good */
 		refuse_join(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
-			"the cluster is at feature level %u, but the version on this host supports only level %u; install "
+			"the cluster is at feature level %u, which the version on this host does not support; install "
 			"%s, then join again with the same token",
-			level, level_of(request), rule_level_needs(level));
+			level, rule_level_needs(level));
 	} else if (request->survey) {
 		answer_survey(admin, client, admin_token_of(admin, request->token_id.data) != NULL);
 	} else {

@@ -15,21 +15,9 @@
 
 /* ---- how it stands */
 
-uint32_t admin_level_of(const struct replica_member_view *view)
-{
-	if (view->status.incarnation == 0)
-		return 0;
-	/* The first release does not know that there are levels. */
-	return view->status.level_max == 0 ? STATE_LEVEL_FIRST : view->status.level_max;
-}
-
 const char *admin_version_of(const struct replica_member_view *view)
 {
-	uint32_t level = admin_level_of(view);
-
-	if (view->status.version != NULL && view->status.version[0] != '\0')
-		return view->status.version;
-	return level == 0 ? "" : state_level_release(level);
+	return view->status.version != NULL ? view->status.version : "";
 }
 
 static void add_held(
@@ -59,15 +47,13 @@ void admin_level_get(const struct admin *admin, struct admin_level *ret_level)
 			member != NULL ? member->name : "a node", what);
 	}
 	ret_level->members_held = ret_level->held_count;
-	if (ret_level->state.next == 0)
-		return;
-	if (ret_level->state.is_held)
+	if (ret_level->state.next != 0 && ret_level->state.is_held)
 		add_held(ret_level, PXE__LEVEL_HOLD__LEVEL_HOLD_SETTING, UPGRADE_HOLD_SETTING, "");
 }
 
 /* ---- what it does not let be done */
 
-/* "pxe2 has 0.1.0, pxe3 is down" */
+/* "pxe2 has 0.8.0, pxe3 is down" */
 static char *members_held(const struct admin_level *level, char *ret_text, size_t text_bytes)
 {
 	struct strbuf text = strbuf_over(ret_text, text_bytes);

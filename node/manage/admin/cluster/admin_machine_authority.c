@@ -8,7 +8,6 @@
 #include "proto/diag/codes/security.h"
 #include "proto/rule/field/https.h"
 #include "proto/rule/field/rule.h"
-#include "store/model/state_level.h"
 
 #include <errno.h>
 #include <stdio.h>

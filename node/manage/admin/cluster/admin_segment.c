@@ -6,7 +6,6 @@
 #include "proto/wire/packet/neighbour.h"
 #include "proto/wording/reach_text.h"
 #include "store/model/lookup/lookup_interface.h"
-#include "store/model/state_level.h"
 
 #include <stdio.h>
 

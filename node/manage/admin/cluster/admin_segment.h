@@ -28,8 +28,8 @@ enum admin_segment admin_segment_describe_ip6(const struct model *model,
 bool admin_segment_describe_reach(const struct model *model, const struct replica_view *view,
 	uint64_t id, const char *interface, char ret_text[ADMIN_SEGMENT_BYTES]);
 /* The member that this one is separated from; 0: none. Both sides notice a split, and it is
- * reported for the side that loses. A node that notices nothing itself, as one before 0.3.0 does,
- * is reported by the others. `status` is its report on the interface. */
+ * reported for the side that loses. A node that notices nothing itself is reported by the others.
+ * `status` is its report on the interface. */
 uint64_t admin_segment_separated_from(const struct replica_view *view, uint64_t id,
 	const char *interface, const Pxe__PeerStatus *status);
 /* Has the boot segment service addresses, and is the member barred from all of them? */

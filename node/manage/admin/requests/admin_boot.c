@@ -2,7 +2,6 @@
  * that a worker reads. */
 #include "node/manage/admin/server/admin_impl.h"
 
-#include "node/compat/tracking/timeline/timeline_old_cause.h"
 #include "node/tracking/timeline/timeline_message.h"
 #include "node/tracking/timeline/timeline_service.h"
 #include "proto/base/mem.h"
@@ -10,7 +9,6 @@
 #include "proto/diag/codes/cluster.h"
 #include "proto/diag/codes/general.h"
 #include "store/model/lookup/lookup_facts.h"
-#include "store/model/state_level.h"
 
 #include <fnmatch.h>
 #include <stdio.h>
@@ -70,8 +68,6 @@ static void fill(struct boot_part *part, const struct timeline_boot *boot)
 	timeline_message_fill(message, part->timeline, boot, host != NULL ? host->name : "");
 	if (host == NULL)
 		name_machine(admin_model(part->admin), &message->boot);
-	message->boot.state = admin_boot_state(message->boot.state, part->client.level);
-	message->boot.cause = timeline_old_cause(message->boot.cause, part->client.level);
 	part->boots[part->count++] = &message->boot;
 	part->piece_records += 1 + message->boot.n_steps;
 }

@@ -80,22 +80,13 @@ const char *admin_refuse_change(
 	return NULL;
 }
 
-const char *admin_refuse_doubted_serial(const struct admin *admin,
-	const struct admin_client *client, const Pxe__AdminRequest *request,
-	const Pxe__Command *command)
-{
-	const bool has_checked = client->door->kind != ADMIN_DOOR_WEB;
-
-	return NULL;
-}
-
 static bool may_disarm(const Pxe__Command *command)
 {
 	return command->op_case == PXE__COMMAND__OP_REMOVE ||
 	       command->op_case == PXE__COMMAND__OP_PUT;
 }
 
-/* pxectl has the other warnings from its trial, or finds them itself if it is older. */
+/* pxectl has the other warnings from its trial. */
 static char *warnings_of(
 	struct admin *admin, const struct admin_client *client, Pxe__Command *command)
 {
@@ -196,9 +187,6 @@ void admin_on_change(
 		admin_refuse_as(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
 			CODE(level_too_low),
 			admin_level_refuse(admin, command, text, sizeof text)) ||
-		admin_refuse_as(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
-			CODE(serial_in_doubt),
-			admin_refuse_doubted_serial(admin, client, request, command)) ||
 		admin_probe_defers_change(client, request, admin_on_change))
 		return;
 	if (command->op_case == PXE__COMMAND__OP_BOOT_ONCE && refuse_arming(admin, client, command))

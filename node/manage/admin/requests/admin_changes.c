@@ -339,9 +339,8 @@ static void go_on(struct admin_changes *all)
 /* ---- the request */
 
 /* ADMIN_OK, or what is wrong with the n-th (from 0) in ret_refusal. */
-static Pxe__AdminStatus refuse(const struct admin *admin, const struct admin_client *client,
-	const Pxe__AdminRequest *request, const Pxe__Changes *changes, size_t *ret_index,
-	struct diag *ret_refusal)
+static Pxe__AdminStatus refuse(const struct admin *admin, const Pxe__AdminRequest *request,
+	const Pxe__Changes *changes, size_t *ret_index, struct diag *ret_refusal)
 {
 	char text[ADMIN_TEXT_BYTES];
 
@@ -369,11 +368,6 @@ static Pxe__AdminStatus refuse(const struct admin *admin, const struct admin_cli
 			diag_set(ret_refusal, CODE(level_too_low), "%s", text);
 			return PXE__ADMIN_STATUS__ADMIN_REFUSED;
 		}
-		refusal = admin_refuse_doubted_serial(admin, client, request, command);
-		if (refusal != NULL) {
-			diag_set(ret_refusal, CODE(serial_in_doubt), "%s", refusal);
-			return PXE__ADMIN_STATUS__ADMIN_REFUSED;
-		}
 		if (admin_var_secret_refuse_lost(admin, command, ret_refusal))
 			return PXE__ADMIN_STATUS__ADMIN_INVALID;
 	}
@@ -385,7 +379,7 @@ bool admin_changes_refuse(struct admin *admin, const struct admin_client *client
 {
 	size_t index;
 	struct diag diag;
-	Pxe__AdminStatus status = refuse(admin, client, request, changes, &index, &diag);
+	Pxe__AdminStatus status = refuse(admin, request, changes, &index, &diag);
 
 	if (status != PXE__ADMIN_STATUS__ADMIN_OK)
 		admin_reply_as(admin, client, status, ADVICE_OF(&diag), "change %zu of %zu: %.*s",

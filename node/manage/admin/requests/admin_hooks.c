@@ -7,7 +7,6 @@
 #include "proto/diag/codes/general.h"
 #include "proto/diag/codes/object.h"
 #include "store/model/state/secret_map.h"
-#include "store/model/state_level.h"
 
 #include <sodium.h>
 #include <stdio.h>
@@ -172,7 +171,6 @@ void admin_on_webhook_add(
 
 	if (admin_refuse(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID, refusal))
 		return;
-	/* A leader of 0.2.0 would send nothing to a webhook with a group that it does not know. */
 	snprintf(target.url, sizeof target.url, "%s", add->webhook->url);
 	snprintf(target.events, sizeof target.events, "%s", add->webhook->events);
 	memcpy(target.secret, add->webhook->secret.data, sizeof target.secret);

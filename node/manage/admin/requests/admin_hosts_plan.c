@@ -143,8 +143,8 @@ static void describe_host(
 
 	if (action == HOSTS_ACTION(REMOVE)) {
 		planned->unless_locked =
-			(host == NULL || !model_find_lock(model, host,
-						 (ProtobufCBinaryData){0, NULL}, &lock));
+			host == NULL ||
+			!model_find_lock(model, host, (ProtobufCBinaryData){0, NULL}, &lock);
 	} else if (action == HOSTS_ACTION(CANCEL)) {
 		const Pxe__Rollout *rollout =
 			host != NULL ? model_rollout_holding(model, host->name) : NULL;

@@ -269,7 +269,6 @@ static void append_once(struct list *list, const Pxe__Once *stored)
 	if (next.status == ONCE_STATUS(WAITING) &&
 		(list->query->next_boots || once_status(once) == ONCE_STATUS(SUCCEEDED)))
 		once->summary = once_summary_of_wait(&next, &shown.summary);
-	/* An earlier pxectl would print the new status as a number. */
 	once->summary->waits_in_rollout = next.waits_in_rollout;
 	append_object(list, &once->base);
 }

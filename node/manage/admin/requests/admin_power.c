@@ -19,7 +19,6 @@
 #include "store/model/lookup/lookup_binding.h"
 #include "store/model/lookup/lookup_bmc.h"
 #include "store/model/lookup/lookup_interface.h"
-#include "store/model/state_level.h"
 
 #include <errno.h>
 #include <sodium.h>

@@ -38,18 +38,10 @@ static Pxe__PowerResult message_of(struct admin_pending *pending)
 	return message;
 }
 
-/* The same with only the fields that all nodes store. */
-static Pxe__PowerResult record_of(struct admin_pending *pending)
-{
-	Pxe__PowerResult record = message_of(pending);
-
-	return record;
-}
-
 static void reply(struct admin_pending *pending, const Pxe__PowerResult *result)
 {
 	if (result->status != PXE__ADMIN_STATUS__ADMIN_OK) {
-		/* As in 0.5.0, the API's `text` of an unknown result includes its remedy. */
+		/* The API's `text` of an unknown result includes its remedy. */
 		const bool is_unknown = result->status == PXE__ADMIN_STATUS__ADMIN_UNKNOWN_OUTCOME;
 		Pxe__AdminReply refusal = PXE__ADMIN_REPLY__INIT;
 
@@ -83,7 +75,7 @@ static void on_stored(void *ctx, enum replica_outcome outcome, const struct mode
 /* The proposal is repeated through a loss of quorum, for as long as a retry would wait. */
 static void store(struct admin_pending *pending)
 {
-	Pxe__PowerResult result = record_of(pending);
+	Pxe__PowerResult result = message_of(pending);
 	Pxe__HostPower power = PXE__HOST_POWER__INIT;
 	Pxe__Command command = PXE__COMMAND__INIT;
 
@@ -106,8 +98,7 @@ static void store(struct admin_pending *pending)
 
 void admin_power_conclude(struct admin_pending *pending)
 {
-	Pxe__PowerResult result =
-		pending->on_switched != NULL ? record_of(pending) : message_of(pending);
+	Pxe__PowerResult result = message_of(pending);
 
 	if (pending->on_switched != NULL)
 		pending->on_switched(pending, &result);

@@ -8,7 +8,6 @@
 #include "store/model/lookup/lookup_once.h"
 #include "store/model/lookup/lookup_rollout.h"
 #include "store/model/state/census.h"
-#include "store/model/state_level.h"
 
 struct search {
 	const struct model *model;
@@ -57,7 +56,6 @@ void admin_uncovered_list(const struct model *model, struct boot_lists lists,
 	bool has_lock = model_census(model)->locked_hosts > 0;
 
 	model_each(model, KIND(GROUP), note_lock, &has_lock);
-	/* Below that level, the operator could not follow the advice. */
 	if (has_lock && model_census(model)->open_profiles.entries.count > 0)
 		model_each(model, KIND(ONCE), check_once, &search);
 }

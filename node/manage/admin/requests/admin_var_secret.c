@@ -55,15 +55,6 @@ static const char *refuse_set(const Pxe__SecretSet *set)
 	return NULL;
 }
 
-static bool refuse_level(struct admin *admin, const struct admin_client *client)
-{
-	const struct state_level_flaw flaw = {.level = STATE_LEVEL_SECRETS, .what = "secret set"};
-	struct admin_level level;
-	char text[ADMIN_TEXT_BYTES];
-
-	return false;
-}
-
 void admin_on_secret_set(
 	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request)
 {
@@ -72,8 +63,7 @@ void admin_on_secret_set(
 	Pxe__Command *sealed;
 	int rc;
 
-	if (admin_refuse(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID, refuse_set(set)) ||
-		refuse_level(admin, client))
+	if (admin_refuse(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID, refuse_set(set)))
 		return;
 	model_var_secret_name(set->name, set->host, name);
 	snprintf(what, sizeof what, "secret %.63s%s%.63s %s", set->name,

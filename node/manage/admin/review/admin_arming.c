@@ -14,7 +14,6 @@
 #include "store/model/lookup/lookup_once.h"
 #include "store/model/lookup/lookup_permit.h"
 #include "store/model/lookup/lookup_serial.h"
-#include "store/model/state_level.h"
 #include "store/model/target/boot_disk.h"
 #include "store/model/target/last_disk.h"
 

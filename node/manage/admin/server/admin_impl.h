@@ -55,7 +55,6 @@ struct admin_client {
 	size_t identity_bytes;
 	uint64_t sequence;
 	bool is_change;              /* its request is one: see `reply` in admin_requests.h */
-	uint32_t level;              /* AdminRequest.level; 0: a pxectl of 0.1.0 */
 	char key[64];                /* of the connection, in Z85; "" on the unix socket */
 	char user[ADMIN_USER_BYTES]; /* "local", "operator:alice", "node:pxe2" */
 	Pxe__KeyRole role;
@@ -362,8 +361,7 @@ void admin_describe_all(const struct model *model, Pxe__Command *const *commands
 	char *ret_text, size_t text_bytes);
 
 /* admin_audit.c */
-/* The command says who asks for it, and `what` it does, once the state's level has that; it borrows
- * from ret_asked. */
+/* The command says who asks for it, and `what` it does; it borrows from ret_asked. */
 void admin_audit(const struct admin *admin, const struct admin_client *client, const char *what,
 	Pxe__Command *command, struct admin_asked *ret_asked);
 
@@ -420,12 +418,6 @@ const char *admin_asker(const struct admin *admin, const struct admin_client *cl
  * set that it belongs to; 0: none. */
 const char *admin_refuse_change(
 	const struct admin *admin, const Pxe__Command *command, uint64_t if_revision);
-/* A pxectl below STATE_LEVEL_PERMITS would say that a boot is armed whose serial is only recorded.
- * A cluster below that level would arm it, which only a newer pxectl checks by itself. Returns why the
- * command is refused, or NULL. */
-const char *admin_refuse_doubted_serial(const struct admin *admin,
-	const struct admin_client *client, const Pxe__AdminRequest *request,
-	const Pxe__Command *command);
 /* admin_import.c: several leases of another server in a request. */
 void admin_on_import(
 	struct admin *admin, const struct admin_client *client, const Pxe__LeaseImport *request);
@@ -546,15 +538,13 @@ struct admin_level {
 	Pxe__LevelHold holds[MODEL_MEMBERS_MAX + 1];
 };
 void admin_level_get(const struct admin *admin, struct admin_level *ret_level);
-/* The highest level that a member knows; 0: it has not told. */
-uint32_t admin_level_of(const struct replica_member_view *view);
-/* Its version, which the first release does not tell; "": not known. Borrowed from the view. */
+/* A member's version; "": not known. Borrowed from the view. */
 const char *admin_version_of(const struct replica_member_view *view);
 /* What the level, or the members' versions, do not let be done yet: NULL, or what is missing where
  * and what to do, in ret_text. */
 const char *admin_level_refuse(
 	const struct admin *admin, const Pxe__Command *command, char *ret_text, size_t text_bytes);
-/* "--label needs 0.3.0 or newer on all nodes (pxe2 has 0.2.0)". Pure; now_ms: cluster time. */
+/* "--label needs 0.9.0 or newer on all nodes (pxe2 has 0.8.0)". Pure; now_ms: cluster time. */
 char *admin_level_flaw_text(const struct state_level_flaw *flaw, const struct admin_level *level,
 	uint64_t now_ms, char *ret_text, size_t text_bytes);
 /* admin_watch.c */
@@ -563,8 +553,6 @@ void admin_watch_event(void *admin, const Pxe__Event *event);
 void admin_watch_tick(struct admin *admin, uint64_t now_ms);
 /* admin_boot.c */
 #define ADMIN_LOG_LINES_MAX 1900 /* fewer than replies that may wait for a client */
-/* In words that a client of this level has: an older pxectl shows others as a number. Pure. */
-Pxe__BootState admin_boot_state(Pxe__BootState state, uint32_t level);
 /* admin_push.c */
 void admin_push_tick(struct admin *admin, uint64_t now_ms);
 /* admin_join.c */

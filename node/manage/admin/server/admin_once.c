@@ -119,7 +119,6 @@ static Pxe__Erases erases_now(const struct model *model, const Pxe__Once *once)
 
 static Pxe__Cancelled judge(const struct model *model, const Pxe__Once *once)
 {
-	/* Earlier levels forget a cancelled boot, even if it had begun. */
 	const Pxe__Cancelled verdict =
 		once_judge_cancel(once, once != NULL && erases_now(model, once) != ERASES(NO));
 

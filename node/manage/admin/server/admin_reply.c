@@ -169,7 +169,6 @@ void admin_reply_busy(struct admin *admin, const struct admin_client *client, co
 	Pxe__AdminReply reply = PXE__ADMIN_REPLY__INIT;
 	struct diag busy;
 
-	/* pxectl before 0.5.0 recognises this refusal by the wording of its remedy. */
 	diag_set(&busy, CODE(busy), "%s", fact);
 	reply.status = PXE__ADMIN_STATUS__ADMIN_REFUSED;
 	reply.message = busy.text;

@@ -9,6 +9,7 @@
 #include "proto/cred/keyfile.h"
 #include "proto/cred/task_origin.h"
 #include "proto/diag/codes/general.h"
+#include "proto/rule/rule_level.h"
 
 #include <sodium.h>
 #include <stdio.h>
@@ -96,7 +97,6 @@ void admin_on_request(
 		return;
 	}
 	client->sequence = request->sequence;
-	client->level = request->level;
 	snprintf(client->login, sizeof client->login, "%s", request->user);
 	take_origin(admin, client, request->origin);
 	if (request->request_id.len != 0 && request->request_id.len != 16) {

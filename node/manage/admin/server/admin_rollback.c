@@ -1,7 +1,5 @@
 #include "node/manage/admin/server/admin_rollback.h"
 
-#include "store/model/state_level.h"
-
 struct voters {
 	unsigned all, rolled_back, down;
 	unsigned damaged; /* of those that count as rolled back */
@@ -109,7 +107,7 @@ void admin_rollback_advise(
 		strbuf_add(text, ". Only if that is impossible, stop");
 	} else if (view->member_count == 2 && voters.all == 2 && voters.rolled_back == 1) {
 		strbuf_add(text,
-			". A pair recovers from that within a minute, unless a node was removed or runs 0.5.0 or earlier. If it does not, stop");
+			". A pair recovers from that within a minute, unless a node was removed. If it does not, stop");
 	} else if (voters.damaged == 0) {
 		strbuf_add(text,
 			". Once all nodes run, they elect the voter with the newest state within a minute. If they do not, stop");

@@ -15,8 +15,7 @@
 struct admin_values;
 
 /* Put the values into command->asker, which borrows them until admin_values_free(). If not all fit,
- * those of objects that exist come first. NULL: the command has no asker, or the cluster's level
- * has no values. */
+ * those of objects that exist come first. NULL: the command has no asker. */
 struct admin_values *admin_values_attach(const struct model *model, Pxe__Command *command);
 /* Takes NULL. */
 void admin_values_free(struct admin_values *values);

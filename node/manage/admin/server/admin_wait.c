@@ -5,7 +5,6 @@
 #include "proto/diag/codes/cluster.h"
 #include "proto/diag/codes/image.h"
 #include "store/model/lookup/lookup_wait.h"
-#include "store/model/state/agreement.h"
 
 #include <stdio.h>
 
@@ -64,13 +63,6 @@ bool admin_wait_of_reservation(
 		host->name, TEXT_IP(ip),
 		TEXT_DURATION_SHORT((wait.until_ms - waits->now_ms + 999) / 1000 * 1000));
 	return true;
-}
-
-bool admin_wait_of_expiry(const struct admin_waits *waits, struct diag *ret_diag)
-{
-	const struct agreement *agreement = model_agreement(waits->model);
-
-	return false;
 }
 
 bool admin_wait_of_version(const struct admin_waits *waits, const Pxe__ImageVersion *version,

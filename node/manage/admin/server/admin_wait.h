@@ -26,8 +26,6 @@ struct admin_waits admin_waits_of(
  * or for the leases of one that was removed by force or lost. */
 bool admin_wait_of_reservation(
 	const struct admin_waits *waits, const Pxe__Host *host, ipaddr ip, struct diag *ret_diag);
-/* The same if no lease can end, because a server that is down may still act as one of a pair [R11]. */
-bool admin_wait_of_expiry(const struct admin_waits *waits, struct diag *ret_diag);
 /* The same if only servers that are down have the version. `effect` continues the sentence. */
 bool admin_wait_of_version(const struct admin_waits *waits, const Pxe__ImageVersion *version,
 	const char *effect, struct diag *ret_diag);

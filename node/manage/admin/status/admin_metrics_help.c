@@ -52,7 +52,6 @@ static const struct {
 	{"dhcp_dropped_pending_full", "Not answered: too many requests are pending."},
 	{"dhcp_dropped_client_busy", "Not answered: the client's last request is in progress."},
 	{"dhcp_dropped_deferred_full", "Not answered: too many requests are deferred."},
-	{"dhcp_dropped_all_offered", "Always 0; kept for compatibility."},
 	{"dhcp_dropped_refused", "Not answered: the cluster has no address for it."},
 	{"dhcp_dropped_busy", "Not answered: too many changes are in progress."},
 	{"dhcp_dropped_outcome", "Not answered: the outcome of the change is unknown."},

@@ -6,7 +6,6 @@
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/base/version.h"
-#include "proto/compat/features.h"
 #include "proto/diag/codes/cluster.h"
 #include "proto/diag/codes/image.h"
 #include "proto/diag/codes/network.h"
@@ -289,7 +288,7 @@ static void add_node(struct status *status, unsigned i)
 	node->images_held = status->held[i];
 	node->images = member->role == PXE__MEMBER_ROLE__MEMBER_WITNESS ? 0 : status->versions;
 	node->version = self ? own_version : (char *)(uintptr_t)admin_version_of(view);
-	node->level_max = admin_level_of(view);
+	node->level_max = view->status.level_max;
 	node->clock_offset_ms = status->view.time_known ? view->clock_offset_ms : 0;
 	node->silent_ms = view->live ? 0 : view->heard_ms_ago;
 	node->ended = view->live ? node->ended : view->status.ended;
@@ -575,20 +574,10 @@ static void reply(struct admin *admin, const struct admin_client *client, const 
 			CODE(node_out_of_memory), ADMIN_NO_MEMORY);
 		return;
 	}
-
-	Pxe__Status shown = *status;
-
-	/* `health --wait` of an older pxectl knows only this word, and a problem must not stall the
-	 * upgrade that it waits in. It still gets the problems as warnings. */
-	admin_reply_body(admin, client, &shown.base);
+	admin_reply_body(admin, client, &status->base);
 }
 
-/* A status after a change must show whether the change has broken a profile, or put a host at risk. */
-static bool is_checked(struct admin *admin, uint64_t revision)
-{
-	return admin_boot_cache_covers(admin, revision);
-}
-
+/* A status after a change must show whether the change has broken a profile. */
 void admin_on_status(
 	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request)
 {
@@ -596,7 +585,8 @@ void admin_on_status(
 
 	(void)request;
 	(void)admin_boot_cache_report(admin);
-	if (!is_checked(admin, revision) && admin->pending_count < STATUS_WAITING_MAX) {
+	if (!admin_boot_cache_covers(admin, revision) &&
+		admin->pending_count < STATUS_WAITING_MAX) {
 		struct admin_pending *pending =
 			admin_pending_new(admin, client, ADMIN_PENDING_STATUS);
 
@@ -621,7 +611,7 @@ void admin_status_tick(struct admin *admin)
 		next = LIST_NEXT(pending, link);
 		if (pending->kind != ADMIN_PENDING_STATUS)
 			continue;
-		if (!is_checked(admin, pending->number)) {
+		if (!admin_boot_cache_covers(admin, pending->number)) {
 			if (!has_checked)
 				(void)admin_boot_cache_report(admin);
 			continue;

@@ -380,7 +380,6 @@ static void find_full_links(const struct status *status, bool ret_full[MODEL_POO
 static void find_in_recovery(struct status *status)
 {
 	const Pxe__Status *message = &status->message;
-	const char *first = "";
 	bool leases = false, has_fallback = false;
 	char left[TEXT_DURATION_BYTES];
 
@@ -393,13 +392,13 @@ static void find_in_recovery(struct status *status)
 	text_duration_short(
 		admin_whole_seconds(message->unknown_until_ms - message->cluster_ms), left);
 	if (leases && !has_fallback) {
-		admin_status_problem(status, "recovery", CODE(leases_unknown, first),
+		admin_status_problem(status, "recovery", CODE(leases_unknown),
 			"new machines wait for an address for %s more, because leases from before "
 			"the restore or recovery may be unknown",
 			left);
 	} else if (leases ||
 		   message->derived_subnet[0] == '\0') { /* derived addresses never wait */
-		admin_status_warn(status, CODE(leases_unknown, first),
+		admin_status_warn(status, CODE(leases_unknown),
 			"leases from before the restore or recovery may be unknown: for %s more, new machines wait or get a fallback address%s",
 			left,
 			model_restored_ms(admin_model(status->admin)) != 0

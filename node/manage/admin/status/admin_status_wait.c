@@ -129,13 +129,10 @@ void admin_status_warn_of_waits(struct status *status)
 	const struct model *model = admin_model(status->admin);
 	struct wait_report report = {.status = status,
 		.waits = admin_waits_of(model, &status->view, status->message.cluster_ms)};
-	struct diag line;
 
 	if (finding_is_out(&status->message))
 		return;
 	wait_report_promises(status);
 	model_each(model, PXE__OBJECT_KIND__OBJECT_IMAGE, wait_report_image, &report);
 	wait_report_addresses(&report);
-	if (admin_wait_of_expiry(&report.waits, &line))
-		admin_status_warn(status, DIAG_AS(&line));
 }

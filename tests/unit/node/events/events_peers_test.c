@@ -170,19 +170,17 @@ static void events_that_the_queue_drops_are_a_gap_on_both_nodes(void **state)
 	assert_int_equal(events_peers_missed(rig->receiver), 5);
 }
 
-static void an_older_node_that_skips_events_or_restarts_is_noticed(void **state)
+static void a_node_that_skips_events_or_restarts_is_noticed(void **state)
 {
 	static const struct {
-		uint64_t number, gaps, missed;
-	} steps[] = {{2, 1, 0}, {10, 2, 7}, {11, 2, 7}, {1, 3, 7}, {2, 3, 7}};
+		uint64_t newest, gaps, missed;
+	} steps[] = {{1, 1, 0}, {8, 2, 7}, {8, 2, 7}, {0, 3, 7}, {0, 3, 7}};
 	struct rig *rig = *state;
-	Pxe__Event event = PXE__EVENT__INIT;
-	char node[] = "pxe1";
+	Pxe__Events batch = PXE__EVENTS__INIT;
 
-	event.node = node;
 	for (size_t i = 0; i < sizeof steps / sizeof *steps; i++) {
-		event.number = steps[i].number;
-		events_peers_on_event(rig->receiver, SENDER_ID, &event);
+		batch.newest = steps[i].newest;
+		events_peers_on_batch(rig->receiver, SENDER_ID, &batch);
 		assert_int_equal(events_gaps(rig->receiving), steps[i].gaps);
 		assert_int_equal(events_peers_missed(rig->receiver), steps[i].missed);
 	}
@@ -197,7 +195,7 @@ int main(void)
 		TEST(every_ack_arrives_and_omitted_details_are_no_gap),
 		TEST(a_lost_message_is_noticed_although_no_event_follows),
 		TEST(events_that_the_queue_drops_are_a_gap_on_both_nodes),
-		TEST(an_older_node_that_skips_events_or_restarts_is_noticed),
+		TEST(a_node_that_skips_events_or_restarts_is_noticed),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

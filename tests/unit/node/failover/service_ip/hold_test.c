@@ -660,12 +660,10 @@ static void a_reply_from_an_unknown_mac_address_is_never_ignored(void **state)
 	assert_false(adds_despite(node, HOLD_FROM_UNKNOWN, 10000));
 }
 
-static void an_isolated_node_ignores_replies_only_if_holders_would_confirm(void **state)
+static void an_isolated_node_ignores_replies_that_no_holder_confirms(void **state)
 {
 	struct node *node = *state;
 	lose_quorum(node);
-	assert_false(adds_despite(node, HOLD_FROM_NODE, 10000));
-	node->input.holders_confirm = true;
 	for (unsigned i = 0; i < 10; i++) {
 		hear(node, HOLD_RANK_PLACED + 1, true);
 		assert_false(adds_despite(node, HOLD_FROM_NODE, 1000));
@@ -676,7 +674,7 @@ static void an_isolated_node_ignores_replies_only_if_holders_would_confirm(void 
 static void a_pair_waits_only_for_a_holder_that_probes(void **state)
 {
 	struct node *node = *state;
-	node->input.holders_confirm = node->input.is_pair = true;
+	node->input.is_pair = true;
 	lose_quorum(node);
 	for (unsigned i = 0; i < 20; i++) {
 		hear(node, HOLD_RANK_PLACED + 1, true);
@@ -687,7 +685,7 @@ static void a_pair_waits_only_for_a_holder_that_probes(void **state)
 static void a_cached_reply_does_not_delay_the_survivor_of_a_pair(void **state)
 {
 	struct node *node = *state;
-	node->input.holders_confirm = node->input.is_pair = true;
+	node->input.is_pair = true;
 	set_place(node, 0, 7, false);
 	step(node, 0);
 	node->input.fresh_age_ms = UINT64_MAX;
@@ -792,7 +790,7 @@ int main(void)
 		HOLD_TEST(it_takes_nothing_on_old_news),
 		HOLD_TEST(a_cached_reply_does_not_delay_the_assigned_node),
 		HOLD_TEST(a_reply_from_an_unknown_mac_address_is_never_ignored),
-		HOLD_TEST(an_isolated_node_ignores_replies_only_if_holders_would_confirm),
+		HOLD_TEST(an_isolated_node_ignores_replies_that_no_holder_confirms),
 		HOLD_TEST(a_pair_waits_only_for_a_holder_that_probes),
 		HOLD_TEST(a_cached_reply_does_not_delay_the_survivor_of_a_pair),
 		HOLD_TEST(nothing_is_taken_on_a_silent_link),

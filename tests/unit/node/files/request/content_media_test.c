@@ -1,5 +1,5 @@
 /* Named files in an initramfs, plain ISOs, and a medium's own shim, over a real disk. */
-#include "proto/compat/features.h"
+#include "proto/rule/rule_level.h"
 #include "tests/unit/node/files/content/content_fixture.h"
 
 #include <errno.h>
@@ -79,7 +79,7 @@ static int teardown(void **state)
 }
 
 /* The host's profile. Its image is pinned by digits, as that of a one-time boot is. */
-static void put_profile_at(struct fixture *f, Pxe__Profile *profile, uint32_t level)
+static void put_profile(struct fixture *f, Pxe__Profile *profile)
 {
 	static uint64_t revision;
 	Pxe__Clock clock = PXE__CLOCK__INIT;
@@ -88,15 +88,10 @@ static void put_profile_at(struct fixture *f, Pxe__Profile *profile, uint32_t le
 	profile->image = fixture_text(PINNED);
 	fixture_put(f, RECORD_PROFILE, "p", 1, &profile->base);
 	clock.revision = ++revision;
-	clock.level = level;
+	clock.level = STATE_LEVEL_MIN;
 	clock.stamp_ms = 1000000;
 	fixture_put(f, RECORD_CLOCK, NULL, 0, &clock.base);
 	fixture_sync(f);
-}
-
-static void put_profile(struct fixture *f, Pxe__Profile *profile)
-{
-	put_profile_at(f, profile, 0);
 }
 
 static void put_initrd(struct fixture *f, const char *entry)
@@ -307,10 +302,10 @@ static void test_a_try_needs_a_quorum_for_its_answers_unless_its_permit_is_certa
 	profile.n_templates = 1;
 	request_context_set_current(f->requests, false);
 	put_once(f, PXE__ONCE_STATE__ONCE_CLAIMED);
-	put_profile_at(f, &profile, STATE_LEVEL_FACTS);
+	put_profile(f, &profile);
 	expect_kind(f, "t/" MAC "/answers", NULL, CONTENT_CLAIM);
 	profile.permit = fixture_text("always");
-	put_profile_at(f, &profile, STATE_LEVEL_FACTS);
+	put_profile(f, &profile);
 	expect_text(f, "t/" MAC "/answers", NULL, "clearpart");
 }
 

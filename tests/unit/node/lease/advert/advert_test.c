@@ -142,7 +142,7 @@ static unsigned solicit(unsigned client, bool has_address)
 static void put_subnet(void)
 {
 	Pxe__Put put = PXE__PUT__INIT;
-	put.level = STATE_LEVEL_IP6;
+	put.level = state_level_max();
 	put.object_case = PXE__PUT__OBJECT_SUBNET;
 	put.subnet = &s.subnet;
 	kit_expect(&s.kit, kit_put(&s.kit, &put), V(OK), "");

@@ -140,7 +140,7 @@ static void a_flood_in_a_hosts_name_leaves_room_for_every_lease(void **state)
 	rig_host(&node->rig, "n1", 1, 0, false);
 	assert_true(node_grant(node, 2, DERIVED(0, 2)));
 	node_settle(node);
-	for (unsigned number = 0; number < reserve_entries_max(view.model); number++) {
+	for (unsigned number = 0; number < RESERVE_ENTRIES_MAX; number++) {
 		Pxe__ClientInfo who = who_is(node, 1);
 		memcpy(identity + 1, &number, sizeof number);
 		who.client = (ProtobufCBinaryData){sizeof identity, identity};

@@ -93,7 +93,7 @@ static void a_full_journal_takes_no_more(void **state)
 	entry.kind = PXE__JOURNAL_KIND__JOURNAL_RETURNED;
 	entry.serial = 1;
 	entry.ip = (ProtobufCBinaryData){4, ip};
-	for (uint32_t i = 0; i < reserve_entries_max(node->rig.model); i++) {
+	for (uint32_t i = 0; i < RESERVE_ENTRIES_MAX; i++) {
 		msg_ip4_put(IP(10, 9, 0, 0) + i, ip);
 		size_t size = pxe__journal_entry__pack(&entry, bytes);
 		assert_int_equal(reserve_load(node->reserve, bytes, size), 0);

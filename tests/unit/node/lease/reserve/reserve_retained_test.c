@@ -112,6 +112,24 @@ static void a_merge_of_an_absent_node_is_shared_with_it(void **state)
 	assert_true(node_grant(node, 1, ip));
 }
 
+/* Even a fallback pool that is about to be refilled has that size. */
+static void each_node_of_a_pair_has_a_third_of_the_free_addresses(void **state)
+{
+	(void)state;
+	for (uint32_t size = 5; size <= 150; size++) {
+		struct node *node;
+		uint64_t least, most;
+		setup((void **)&node);
+		rig_subnet(&node->rig, "a", IP(10, 7, 0, 0), "");
+		rig_pool(&node->rig, "a", "a", IP(10, 7, 0, 100), IP(10, 7, 0, 99) + size);
+		const struct model *model = node->rig.model;
+		model_reserve_limits(model,
+			model_reserve_target(model, model_subnet(model, "a"), 1), &least, &most);
+		assert_true(least * 3 >= size);
+		node_teardown((void **)&node);
+	}
+}
+
 static void an_address_that_has_left_the_pools_is_not_leased_again(void **state)
 {
 	struct node *node = *state;
@@ -132,6 +150,7 @@ int main(void)
 		TEST(a_proposed_end_stops_only_new_extensions),
 		TEST(a_merge_of_an_absent_node_is_shared_with_it),
 		TEST(an_address_that_has_left_the_pools_is_not_leased_again),
+		cmocka_unit_test(each_node_of_a_pair_has_a_third_of_the_free_addresses),
 	};
 	if (sodium_init() < 0)
 		return 1;

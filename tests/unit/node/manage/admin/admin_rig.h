@@ -307,6 +307,8 @@ static inline void send_request(struct node *node, void *socket, Pxe__AdminReque
 	uint8_t data[8192];
 
 	request->sequence = ++node->sequence;
+	if (request->level == 0)
+		request->level = state_level_max();
 	assert_true(pxe__admin_request__get_packed_size(request) <= sizeof data);
 	assert_true(zmq_send(socket, data, pxe__admin_request__pack(request, data), 0) >= 0);
 }

@@ -33,23 +33,16 @@ static void test_status_of_a_single_node(void **state)
 	zmq_close(socket);
 }
 
-static void expect_health(struct node *node, void *socket, uint32_t level, const char *health)
+static void expect_health(struct node *node, void *socket, const char *health)
 {
-	Pxe__AdminRequest request = PXE__ADMIN_REQUEST__INIT;
-	Pxe__StatusQuery query = PXE__STATUS_QUERY__INIT;
-	Pxe__AdminReply *reply;
+	Pxe__AdminReply *reply = get_status(node, socket);
 
-	request.body_case = PXE__ADMIN_REQUEST__BODY_STATUS;
-	request.status = &query;
-	request.level = level;
-	reply = ask(node, socket, &request);
 	assert_string_equal(reply->state->health, health);
 	assert_true(reply->state->ready);
 	pxe__admin_reply__free_unpacked(reply, NULL);
 }
 
-/* `health --wait` of 0.2.0, which has level 2, would wait for the problem to go away. */
-static void test_a_problem_degrades_the_cluster_except_for_an_older_pxectl(void **state)
+static void test_a_problem_degrades_the_cluster(void **state)
 {
 	struct node *node = *state;
 	void *socket = dial_ipc(node);
@@ -57,11 +50,10 @@ static void test_a_problem_degrades_the_cluster_except_for_an_older_pxectl(void 
 
 	status.serving = status.disk_full = true;
 	replica_set_status(node->replica, &status);
-	expect_health(node, socket, 3, "degraded");
-	expect_health(node, socket, 2, "healthy");
+	expect_health(node, socket, "degraded");
 	status.disk_full = false;
 	replica_set_status(node->replica, &status);
-	expect_health(node, socket, 3, "healthy");
+	expect_health(node, socket, "healthy");
 	zmq_close(socket);
 }
 
@@ -527,7 +519,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_status_of_a_single_node),
-		cmocka_unit_test(test_a_problem_degrades_the_cluster_except_for_an_older_pxectl),
+		cmocka_unit_test(test_a_problem_degrades_the_cluster),
 		cmocka_unit_test(test_a_repeated_change_is_made_once),
 		cmocka_unit_test(test_lists_by_pattern_and_what_is_not_there),
 		cmocka_unit_test(test_a_brief_list_has_profiles_without_their_texts),

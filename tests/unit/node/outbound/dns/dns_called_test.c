@@ -1,5 +1,6 @@
 /* What addresses are called in DNS: by their hosts, else by what machines say, as far as that can be a
  * name and is nobody's. */
+#include "proto/value/edit_message.h"
 #include "tests/unit/store/model/model_kit.h"
 
 #include "node/outbound/dns/dns_called.h"
@@ -287,33 +288,29 @@ static void an_unknown_client_gets_no_name_of_a_host_or_node(void **state)
 	dns_plan_fini(&plan);
 }
 
-static void a_malformed_domain_of_an_earlier_level_takes_no_name_away(void **state)
+static void a_stored_malformed_domain_takes_no_name_away(void **state)
 {
 	static const char *const domains[] = {".lab.example", "lab..example", "lab.example..", "."};
 	const uint32_t ip = kit_ip(SECOND_IP);
 	struct dns_plan plan;
-	Pxe__LevelRaise raise = PXE__LEVEL_RAISE__INIT;
-	Pxe__Command command = PXE__COMMAND__INIT;
 	Pxe__Subnet subnet;
 	struct kit kit;
 	(void)state;
 
-	kit_init_at(&kit, 2);
+	kit_init(&kit);
 	assert_int_equal(kit_subnet(&kit, "lab", "10.0.0.0", 24, NULL), V(OK));
 	assert_int_equal(kit_host(&kit, "n3", 3, 0, SECOND_IP), V(OK));
 	dns_plan_init(&plan);
 	for (size_t i = 0; i < sizeof domains / sizeof domains[0]; i++) {
-		set_domain(&kit, domains[i]);
+		Pxe__Subnet *stored = (Pxe__Subnet *)(uintptr_t)model_subnet(kit.model, "lab");
+
+		edit_set_text(&stored->domain, domains[i]);
 		dns_look(&plan, kit.model, ip, kit.now_ms);
 		assert_string_equal(dns_plan_address(&plan, ip)->name->text, "n3.lab.example");
 	}
 	assert_int_equal(plan.bad_domains, 1); /* nothing can be made of the last one */
 	dns_plan_fini(&plan);
-	/* After the upgrade it may stay, but no other malformed one is accepted. */
-	raise.level = 3;
-	command.op_case = PXE__COMMAND__OP_LEVEL_RAISE;
-	command.level_raise = &raise;
-	kit_expect(&kit, kit_apply(&kit, &command), V(OK), "");
+	/* It may stay, but no other malformed one is accepted. */
 	subnet = *model_subnet(kit.model, "lab");
 	subnet.mtu = 9000;
 	kit_expect(&kit, kit_put_subnet(&kit, &subnet), V(OK), "");
@@ -361,7 +358,7 @@ int main(void)
 			an_unknown_client_gets_no_name_of_a_host_or_node, kit_setup, kit_teardown),
 		cmocka_unit_test_setup_teardown(
 			a_name_leads_to_one_machine_in_both_families, kit_setup, kit_teardown),
-		cmocka_unit_test(a_malformed_domain_of_an_earlier_level_takes_no_name_away),
+		cmocka_unit_test(a_stored_malformed_domain_takes_no_name_away),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -57,17 +57,12 @@ static void name_marks_are_recognised_and_replaced(void **state)
 	struct rig *rig = new_rig();
 	(void)state;
 
-	rig->exchange.cluster.record_marks = false;
-	set(rig, IP(1), "n1." ZONE, 1);
-	run(rig);
-	fake_put(&rig->zone, "n1." ZONE, DNS_TYPE_A, human_ip, 4);
-	dns_plan_drop(&rig->plan, IP(1), rig->now_s);
 	set(rig, IP(2), "n1." ZONE, 1);
 	run(rig);
-	assert_true(has_ip(rig, "n1." ZONE, IP(2)) && !has_ip(rig, "n1." ZONE, IP(1)));
+	use_name_marks(rig);
 	assert_true(fake_find(&rig->zone, 0, "n1." ZONE, DNS_TYPE_DHCID, mark.data,
 			    sizeof mark.data) < rig->zone.count);
-	rig->exchange.cluster.record_marks = true;
+	fake_put(&rig->zone, "n1." ZONE, DNS_TYPE_A, human_ip, 4);
 	dns_plan_check(&rig->plan, rig->now_s);
 	run(rig);
 	assert_int_equal(

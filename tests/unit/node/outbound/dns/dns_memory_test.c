@@ -55,10 +55,6 @@ static void removals_keep_their_family(void **state)
 	assert_string_equal(text,
 		"n1.lab.example AAAA\n2001:db8:20::5\n"
 		"n1.lab.example AAAA = 2001:db8:20::5 \n2001:db8:20::5 = n1.lab.example \n");
-	/* So older releases skip the lines that they do not know. */
-	assert_false(dhcp4_domain_is_valid("n1.lab.example = 10.20.2.1 "));
-	assert_false(dhcp4_domain_is_valid("n1.lab.example AAAA"));
-	assert_false(dhcp4_domain_is_valid("2001:db8:20::5"));
 	dns_plan_fini(&plan);
 
 	dns_plan_init(&plan);

@@ -28,9 +28,10 @@ static void probes_never_delete_a_record_of_a_person(void **state)
 
 	for (int i = 0; i < 4; i++) {
 		struct rig *rig = new_refusing_rig();
-		rig->exchange.cluster.record_marks = i >= 2;
 		set(rig, IP(1), name, DNS_DECLARED);
 		run(rig);
+		if (i < 2)
+			use_name_marks(rig);
 		fake_put(&rig->zone, name, DNS_TYPE_A, added, 4);
 		dns_plan_check(&rig->plan, rig->now_s);
 		run(rig);
@@ -53,15 +54,14 @@ static void probes_restore_records_and_replace_name_marks(void **state)
 	uint8_t name_mark[DNS_MARK_BYTES];
 	(void)state;
 
-	rig->exchange.cluster.record_marks = false;
 	set(rig, IP(1), name, 1);
 	set(rig, V6(1), name, 1);
 	run(rig);
+	use_name_marks(rig);
 	memcpy(name_mark, dns_mark_of_name(cluster_id, name).data, sizeof name_mark);
 	assert_true(fake_find(&rig->zone, 0, name, DNS_TYPE_DHCID, name_mark, sizeof name_mark) <
 		    rig->zone.count);
 	fake_remove(&rig->zone, name, DNS_TYPE_AAAA);
-	rig->exchange.cluster.record_marks = true;
 	dns_plan_drop(&rig->plan, IP(1), rig->now_s);
 	dns_plan_set(&rig->plan, IP(2), name, 1, 2 * TTL_S, rig->now_s);
 	dns_plan_check(&rig->plan, rig->now_s);
@@ -111,9 +111,10 @@ static void records_with_forgotten_values_stay_and_are_reported(void **state)
 	(void)state;
 	for (int i = 0; i < 2; i++) {
 		struct rig *rig = new_refusing_rig();
-		rig->exchange.cluster.record_marks = i == 1;
 		set(rig, IP(1), "n1." ZONE, 1);
 		run(rig);
+		if (i == 0)
+			use_name_marks(rig);
 		restart_with(rig, (char[]){"n1." ZONE "\n10.20.2.1\n"});
 		run(rig);
 		assert_true(rig->zone.count == 4 && rig->plan.faults == 2);

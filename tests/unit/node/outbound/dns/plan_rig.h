@@ -45,8 +45,7 @@ static inline struct rig *new_rig(void)
 	assert_non_null(rig);
 	dns_plan_init(&rig->plan);
 	dns_exchange_init(&rig->exchange, &rig->plan, 1);
-	rig->exchange.cluster =
-		(struct dns_cluster){.record_marks = true, .has_subnet_of = has_subnet_of};
+	rig->exchange.cluster = (struct dns_cluster){.has_subnet_of = has_subnet_of};
 	memcpy(rig->exchange.cluster.id, cluster_id, sizeof cluster_id);
 	rig->zone.zones[0] = ZONE;
 	rig->zone.zones[1] = REVERSE;
@@ -122,6 +121,23 @@ static inline void run(struct rig *rig)
 static inline void set(struct rig *rig, ipaddr ip, const char *name, uint64_t rank)
 {
 	dns_plan_set(&rig->plan, ip, name, rank, TTL_S, rig->now_s);
+}
+
+/* Replaces the marks in the zone by those that 0.2.0 wrote. */
+static inline void use_name_marks(struct rig *rig)
+{
+	for (size_t i = 0; i < rig->zone.count; i++) {
+		struct fake_record *record = &rig->zone.record[i];
+
+		if (record->type != DNS_TYPE_DHCID)
+			continue;
+		struct dns_mark mark = dns_mark_of_name(cluster_id, record->name);
+
+		if (memcmp(record->data, mark.data, DNS_MARK_BYTES - 4) != 0)
+			mark = dns_mark_for_ip6(mark);
+		assert_memory_equal(record->data, mark.data, DNS_MARK_BYTES - 4);
+		memcpy(record->data, mark.data, DNS_MARK_BYTES);
+	}
 }
 
 static inline bool has_ip(const struct rig *rig, const char *name, ipaddr ip)

@@ -59,7 +59,7 @@ static void declare_host_and_installer(struct rig *rig)
 
 	profile.name = profile.kernel = profile.image = profile_name;
 	profile.ends = PXE__ENDS__ENDS_REPORT;
-	put.level = STATE_LEVEL_ROLLOUTS;
+	put.level = state_level_max();
 	put.object_case = PXE__PUT__OBJECT_PROFILE;
 	put.profile = &profile;
 	commit(rig, PXE__COMMAND__OP_PUT, &put);
@@ -71,16 +71,12 @@ static void declare_host_and_installer(struct rig *rig)
 	commit(rig, PXE__COMMAND__OP_PUT, &put);
 }
 
-/* The initial state points to the feature level. */
 static int setup(void **state)
 {
-	const uint32_t level = *(const uint32_t *)*state;
 	struct rig *rig = calloc(1, sizeof *rig);
 
 	assert_non_null(rig);
-	cluster_level_max = level;
 	cluster_open(&rig->cluster);
-	cluster_level_max = 0;
 	rig->env = *replica_env_system();
 	rig->env.ctx = rig;
 	rig->env.now_boot_ms = now_boot_ms;
@@ -91,7 +87,6 @@ static int setup(void **state)
 	cluster_restart(&rig->cluster, 0);
 	cluster_wait_leader(&rig->cluster);
 	declare_host_and_installer(rig);
-	assert_false(state_level_is(replica_model(rig->node->replica), level + 1));
 
 	const struct events_config events_config = {.loop = &rig->cluster.loop,
 		.node = rig->node->name,
@@ -288,7 +283,7 @@ static void claim_boot_with_secrets(struct rig *rig, ProtobufCBinaryData ip)
 	Pxe__Put put = PXE__PUT__INIT;
 
 	host.ip = claim.ip = ip;
-	put.level = STATE_LEVEL_ROLLOUTS;
+	put.level = state_level_max();
 	put.object_case = PXE__PUT__OBJECT_HOST;
 	put.host = &host;
 	commit(rig, PXE__COMMAND__OP_PUT, &put);
@@ -397,19 +392,15 @@ static void a_dhcp_request_read_after_a_pause_is_not_the_installed_system(void *
 	assert_int_not_equal(once_of(rig)->system_ms, 0);
 }
 
-#define TEST(name, level) cmocka_unit_test_prestate_setup_teardown(name, setup, teardown, level)
+#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
 {
-	static uint32_t by_time = STATE_LEVEL_ROLLOUTS, by_token = STATE_LEVEL_PHASES;
 	const struct CMUnitTest tests[] = {
-		TEST(a_result_that_arrives_before_the_claim_is_committed_ends_nothing, &by_time),
-		TEST(a_result_that_arrives_before_the_claim_is_committed_ends_nothing, &by_token),
-		TEST(a_result_counts_for_a_claim_that_the_survivor_has_not_applied, &by_token),
-		TEST(a_dhcp_request_read_after_a_pause_is_not_the_installed_system, &by_time),
-		TEST(a_dhcp_request_read_after_a_pause_is_not_the_installed_system, &by_token),
-		TEST(a_system_that_is_up_before_the_secrets_are_given_is_no_success, &by_time),
-		TEST(a_system_that_is_up_before_the_secrets_are_given_is_no_success, &by_token),
+		TEST(a_result_that_arrives_before_the_claim_is_committed_ends_nothing),
+		TEST(a_result_counts_for_a_claim_that_the_survivor_has_not_applied),
+		TEST(a_dhcp_request_read_after_a_pause_is_not_the_installed_system),
+		TEST(a_system_that_is_up_before_the_secrets_are_given_is_no_success),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

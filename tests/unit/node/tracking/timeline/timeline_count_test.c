@@ -1,7 +1,7 @@
 /* Boots as numbers: begun, finished and failed by profile. */
 #include "node/tracking/timeline/timeline_count.h"
 
-#include "tests/unit/node/tracking/timeline/released_event.h"
+#include "tests/unit/node/tracking/timeline/stored_event.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -34,7 +34,7 @@ static void tell(struct timeline *timeline, uint64_t at_ms, Pxe__EventKind kind,
 	event.mac = (ProtobufCBinaryData){sizeof mac, mac};
 	if (kind != K(DHCP_DISCOVER))
 		event.profile = profile;
-	(void)released_event_step(timeline, &event, hands_over ? TIMELINE_HANDS_OVER : 0);
+	(void)stored_event_step(timeline, &event, hands_over ? TIMELINE_HANDS_OVER : 0);
 }
 
 static const struct timeline_ticker nobody;

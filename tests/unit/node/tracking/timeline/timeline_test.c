@@ -3,7 +3,7 @@
 #include "node/tracking/timeline/timeline_history.h"
 #include "node/tracking/timeline/timeline_service.h"
 #include "proto/msg/msg_ip.h"
-#include "tests/unit/node/tracking/timeline/released_event.h"
+#include "tests/unit/node/tracking/timeline/stored_event.h"
 
 #include <fcntl.h>
 #include <setjmp.h>
@@ -49,7 +49,7 @@ static const struct timeline_boot *tell_of(struct timeline *timeline, unsigned c
 	}
 	if (kind == K(HTTP_START) || kind == K(HTTP_DONE))
 		event.mac.len = 0; /* only the address is known */
-	return released_event_step(timeline, &event, 0);
+	return stored_event_step(timeline, &event, 0);
 }
 
 static const struct timeline_boot *tell(struct timeline *timeline, uint64_t at_ms,
@@ -142,10 +142,10 @@ static void a_discover_that_waited_in_a_slow_node_is_no_restart(void **state)
 	late.mac = (ProtobufCBinaryData){sizeof mac, mac};
 	late.at_ms = 1600;
 	late.took_ms = 600;
-	released_event_step(timeline, &late, 0);
+	stored_event_step(timeline, &late, 0);
 	assert_int_equal(boots_of(timeline), 1);
 	late.at_ms = 2600;
-	released_event_step(timeline, &late, 0);
+	stored_event_step(timeline, &late, 0);
 	assert_int_equal(boots_of(timeline), 2);
 	timeline_free(timeline);
 }
@@ -191,7 +191,7 @@ static void what_the_system_does_leaves_the_profile_that_was_booted(void **state
 		event.stage = stages[i];
 		event.at_ms = 20000 + i;
 		event.number = ++number;
-		changed = released_event_step(timeline, &event, 0);
+		changed = stored_event_step(timeline, &event, 0);
 		boot = changed != NULL ? changed : boot;
 		assert_non_null(boot);
 		assert_string_equal(boot->profile, "debian12");
@@ -201,7 +201,7 @@ static void what_the_system_does_leaves_the_profile_that_was_booted(void **state
 	event.stage = S(SCRIPT);
 	event.at_ms = 91000;
 	event.number = ++number;
-	changed = released_event_step(timeline, &event, 0);
+	changed = stored_event_step(timeline, &event, 0);
 	assert_non_null(changed);
 	assert_string_equal(changed->profile, "local");
 	timeline_free(timeline);
@@ -247,7 +247,7 @@ static void steps_of_other_nodes_join_in_order_of_time_and_once(void **state)
 	twice.number = number;
 	twice.kind = K(TFTP_FAILED);
 	twice.mac = (ProtobufCBinaryData){6, mac};
-	assert_null(released_event_step(timeline, &twice, 0));
+	assert_null(stored_event_step(timeline, &twice, 0));
 	assert_int_equal(steps_of(timeline, boot), 13);
 	timeline_free(timeline);
 }
@@ -420,7 +420,7 @@ static const struct timeline_boot *tell_by(struct timeline *timeline, ipaddr ip,
 	event.text = (char *)(uintptr_t)text;
 	event.mac = (ProtobufCBinaryData){sizeof mac, mac};
 	event.ip = msg_ip_field(ip, bytes);
-	return released_event_step(timeline, &event, 0);
+	return stored_event_step(timeline, &event, 0);
 }
 
 static void a_boot_by_both_families_is_one_boot(void **state)

@@ -1,5 +1,5 @@
 /* The state and cause that a sequence of events leads to, and the properties of all sequences. */
-#include "node/compat/events/old_event.h"
+#include "node/events/event_stored.h"
 #include "node/tracking/timeline/timeline_message.h"
 #include "node/tracking/timeline/timeline_once.h"
 #include "proto/base/array.h"
@@ -175,7 +175,7 @@ static void post(struct run *run, const struct move *move)
 	event.interim = move->interim;
 	event.by_command = move->by_command;
 	run->is_late = false;
-	event = old_event_convert(&event, &facts);
+	event = event_stored_convert(&event, &facts);
 	if (run->wording != NULL && event.text[0] != '\0')
 		event.text = (char *)(uintptr_t)run->wording;
 	if (timeline_step(run->timeline, &event, traits) == NULL || run->replay == NULL)

@@ -12,23 +12,6 @@
 
 #include <cmocka.h>
 
-static bool level_is_raised(void *ctx)
-{
-	return model_state_level(((struct cluster *)ctx)->model) >= STATE_LEVEL_LISTS;
-}
-
-static void raise_level(struct cluster *c)
-{
-	Pxe__Command command = PXE__COMMAND__INIT;
-	Pxe__LevelRaise raise = PXE__LEVEL_RAISE__INIT;
-
-	raise.level = STATE_LEVEL_LISTS;
-	command.op_case = PXE__COMMAND__OP_LEVEL_RAISE;
-	command.level_raise = &raise;
-	pair_propose(c, &command);
-	run_until(c, level_is_raised, c);
-}
-
 static void on_listed(void *ctx, int error, const char *message, const uint8_t (*missing)[32],
 	size_t missing_count, uint64_t next)
 {
@@ -124,7 +107,6 @@ static void test_files_may_stand_in_a_list(void **state)
 	uint8_t stray[32];
 	char *text;
 
-	raise_level(c);
 	pair_puller_start(&c->node[0], 0);
 	pair_puller_start(&c->node[1], 50);
 	push_make(&p, c, &c->node[0], "large", 1);
@@ -157,7 +139,6 @@ static void test_a_list_that_nobody_has_holds_nothing_back(void **state)
 	uint8_t stray[32];
 	char *text;
 
-	raise_level(c);
 	pair_puller_start(&c->node[0], 0);
 	pair_puller_start(&c->node[1], 0);
 	push_make(&p, c, &c->node[0], "large", 1);
@@ -183,7 +164,6 @@ static void test_a_list_that_is_none_is_refused(void **state)
 	struct push p;
 	char *text;
 
-	raise_level(c);
 	push_make(&p, c, &c->node[0], "large", 1);
 	text = make_list(&p);
 	text[70] = 'x'; /* in the size of the first file */

@@ -7,7 +7,7 @@
 
 static int setup_old(void **state)
 {
-	return setup_from(state, STATE_LEVEL_FIRST);
+	return setup_from(state, STATE_LEVEL_MIN);
 }
 
 static Pxe__AdminReply *change(struct node *node, void *socket, Pxe__Command *command)
@@ -63,7 +63,7 @@ static void add_silent_member(struct node *node, void *socket)
 	pxe__admin_reply__free_unpacked(made, NULL);
 	assert_int_equal(keyfile_generate("joiner", &joiner), 0);
 	void *door = dial_tcp(node, node->join, &joiner);
-	reply = join(node, door, &token, &joiner, 0);
+	reply = join(node, door, &token, &joiner, STATE_LEVEL_MIN);
 	assert_int_equal(reply->status, PXE__ADMIN_STATUS__ADMIN_OK);
 	pxe__join_reply__free_unpacked(reply, NULL);
 	zmq_close(door);
@@ -77,7 +77,7 @@ static void test_the_status_tells_the_level_and_what_it_waits_for(void **state)
 
 	hold_level(node, socket, true);
 	reply = get_status(node, socket);
-	assert_int_equal(reply->state->level, STATE_LEVEL_FIRST);
+	assert_int_equal(reply->state->level, STATE_LEVEL_MIN);
 	assert_int_equal(reply->state->level_next, state_level_max());
 	assert_int_equal(reply->state->level_at_ms, 0);
 	assert_int_equal(reply->state->n_level_held_by, 1);
@@ -128,98 +128,9 @@ static void test_a_member_that_is_down_holds_the_level_and_is_named(void **state
 	assert_non_null(strstr(reply->message, "pxe2 is down"));
 	pxe__admin_reply__free_unpacked(reply, NULL);
 	reply = get_status(node, socket);
-	assert_int_equal(reply->state->level, STATE_LEVEL_FIRST);
+	assert_int_equal(reply->state->level, STATE_LEVEL_MIN);
 	assert_string_equal(reply->state->level_held_by[0], "pxe2 is down");
 	assert_int_equal(reply->state->nodes[1]->level_max, 0);
-	pxe__admin_reply__free_unpacked(reply, NULL);
-	zmq_close(socket);
-}
-
-static void test_leases_are_not_declared_known_at_the_first_level(void **state)
-{
-	struct node *node = *state;
-	void *socket = dial_ipc(node);
-	Pxe__Command command = PXE__COMMAND__INIT;
-	Pxe__LeasesKnown known = PXE__LEASES_KNOWN__INIT;
-
-	command.op_case = PXE__COMMAND__OP_LEASES_KNOWN;
-	command.leases_known = &known;
-	Pxe__AdminReply *reply = change(node, socket, &command);
-	assert_int_equal(reply->status, PXE__ADMIN_STATUS__ADMIN_REFUSED);
-	assert_non_null(strstr(reply->message, "cluster known: run pxectl cluster upgrade first"));
-	pxe__admin_reply__free_unpacked(reply, NULL);
-	zmq_close(socket);
-}
-
-static void test_a_name_that_older_nodes_do_not_know_waits_for_the_upgrade(void **state)
-{
-	struct node *node = *state;
-	void *socket = dial_ipc(node);
-	Pxe__Command command = PXE__COMMAND__INIT;
-	Pxe__Put put = PXE__PUT__INIT;
-	Pxe__Profile profile = PXE__PROFILE__INIT;
-	char name[] = "diskless", kernel[] = "vmlinuz", args[] = "nfsroot={{root_server}}:/x";
-
-	profile.name = name;
-	profile.image = name;
-	profile.kernel = kernel;
-	profile.args = args;
-	put.object_case = PXE__PUT__OBJECT_PROFILE;
-	put.profile = &profile;
-	command.op_case = PXE__COMMAND__OP_PUT;
-	command.put = &put;
-	Pxe__AdminReply *reply = change(node, socket, &command);
-	assert_int_equal(reply->status, PXE__ADMIN_STATUS__ADMIN_REFUSED);
-	assert_non_null(
-		strstr(reply->message, "{{root_server}}: run pxectl cluster upgrade first"));
-	pxe__admin_reply__free_unpacked(reply, NULL);
-	pxe__admin_reply__free_unpacked(raise_to(node, socket, 2), NULL);
-	reply = change(node, socket, &command);
-	assert_int_equal(reply->status, PXE__ADMIN_STATUS__ADMIN_OK);
-	pxe__admin_reply__free_unpacked(reply, NULL);
-	zmq_close(socket);
-}
-
-static void test_the_api_key_stays_until_the_upgrade(void **state)
-{
-	struct node *node = *state;
-	void *socket = dial_ipc(node);
-	Pxe__AdminRequest request = PXE__ADMIN_REQUEST__INIT;
-	Pxe__RotateKey rotate = PXE__ROTATE_KEY__INIT;
-
-	rotate.keep_ms = 60000;
-	request.body_case = PXE__ADMIN_REQUEST__BODY_ROTATE_KEY;
-	request.rotate_key = &rotate;
-	Pxe__AdminReply *reply = ask(node, socket, &request);
-	assert_int_equal(reply->status, PXE__ADMIN_STATUS__ADMIN_REFUSED);
-	assert_non_null(
-		strstr(reply->message, "cluster rotate-key: run pxectl cluster upgrade first"));
-	pxe__admin_reply__free_unpacked(reply, NULL);
-	zmq_close(socket);
-}
-
-/* Before a file is sent. */
-static void test_an_image_of_very_many_files_waits_for_the_upgrade(void **state)
-{
-	struct node *node = *state;
-	void *socket = dial_ipc(node);
-	Pxe__AdminRequest request = PXE__ADMIN_REQUEST__INIT;
-	Pxe__PushBegin push = PXE__PUSH_BEGIN__INIT;
-	Pxe__ImageVersion version = PXE__IMAGE_VERSION__INIT;
-	uint8_t digest[32] = {1};
-	char name[] = "large";
-
-	version.image = name;
-	version.digest = (ProtobufCBinaryData){sizeof digest, digest};
-	version.list_files = 9000;
-	version.list_bytes = 700000;
-	push.version = &version;
-	request.body_case = PXE__ADMIN_REQUEST__BODY_PUSH_BEGIN;
-	request.push_begin = &push;
-	Pxe__AdminReply *reply = ask(node, socket, &request);
-	assert_int_equal(reply->status, PXE__ADMIN_STATUS__ADMIN_INVALID);
-	assert_non_null(
-		strstr(reply->message, "this many files: run pxectl cluster upgrade first"));
 	pxe__admin_reply__free_unpacked(reply, NULL);
 	zmq_close(socket);
 }
@@ -239,7 +150,7 @@ static void test_an_older_version_is_told_what_to_install_and_keeps_its_token(vo
 	pxe__admin_reply__free_unpacked(made, NULL);
 	assert_int_equal(keyfile_generate("joiner", &joiner), 0);
 	void *door = dial_tcp(node, node->join, &joiner);
-	reply = join(node, door, &token, &joiner, 0); /* 0.1.0 tells none */
+	reply = join(node, door, &token, &joiner, state_level_max() - 1);
 	assert_int_equal(reply->status, PXE__ADMIN_STATUS__ADMIN_REFUSED);
 	assert_non_null(strstr(reply->message, rule_level_needs(state_level_max())));
 	pxe__join_reply__free_unpacked(reply, NULL);
@@ -252,17 +163,17 @@ static void test_an_older_version_is_told_what_to_install_and_keeps_its_token(vo
 
 static void test_what_the_level_does_not_have_is_refused_with_what_to_do(void **state)
 {
-	const struct state_level_flaw later = {.level = 2, .what = "--label"};
-	struct admin_level level = {.state = {.now = 1, .next = 2, .raise_at_ms = 22 * 3600000}};
+	const struct state_level_flaw later = {.level = 9, .what = "--label"};
+	struct admin_level level = {.state = {.now = 8, .next = 9, .raise_at_ms = 22 * 3600000}};
 	char text[ADMIN_TEXT_BYTES];
 
 	(void)state;
 	assert_string_equal(admin_level_flaw_text(&later, &level, 3600000, text, sizeof text),
 		"--label: run pxectl cluster upgrade first (automatic in 21h)");
-	snprintf(level.held_by[0], sizeof level.held_by[0], "pxe2 has 0.1.0");
+	snprintf(level.held_by[0], sizeof level.held_by[0], "pxe2 has 0.8.0");
 	level.held_count = level.members_held = 1;
 	assert_string_equal(admin_level_flaw_text(&later, &level, 3600000, text, sizeof text),
-		"--label needs 0.2.0 or newer on all nodes (pxe2 has 0.1.0)");
+		"--label needs 0.9.0 or newer on all nodes (pxe2 has 0.8.0)");
 }
 
 /* As a pxectl of a later version writes it. */
@@ -289,7 +200,7 @@ static void test_a_field_that_no_node_knows_does_not_get_into_the_log(void **sta
 	reply = change(node, socket, &command);
 	assert_int_equal(reply->status, PXE__ADMIN_STATUS__ADMIN_REFUSED);
 	assert_non_null(strstr(reply->message, "pxectl is newer"));
-	assert_int_equal(reply->level, STATE_LEVEL_FIRST);
+	assert_int_equal(reply->level, STATE_LEVEL_MIN);
 	pxe__admin_reply__free_unpacked(reply, NULL);
 	assert_null(model_host(replica_model(node->replica), "n1"));
 	zmq_close(socket);
@@ -311,8 +222,8 @@ static void test_the_state_before_the_raise_is_kept_as_a_backup(void **state)
 	size_t bytes;
 	FILE *file = NULL;
 
-	snprintf(path, sizeof path, "%s/before-level-2.pxb", node->directory);
-	daemon_level_keep(&node->loop, node->replica, node->directory, 2);
+	snprintf(path, sizeof path, "%s/before-level-9.pxb", node->directory);
+	daemon_level_keep(&node->loop, node->replica, node->directory, 9);
 	for (unsigned i = 0; file == NULL && i < WAIT_MS; i++) {
 		turn(node);
 		file = fopen(path, "r");
@@ -323,22 +234,8 @@ static void test_the_state_before_the_raise_is_kept_as_a_backup(void **state)
 	backup_read_begin(&reader);
 	assert_int_equal(backup_read(&reader, data, bytes), 0);
 	assert_int_equal(backup_read_end(&reader), 0);
-	assert_int_equal(header.level, 0); /* as the first release writes it, and reads it */
+	assert_int_equal(header.level, STATE_LEVEL_MIN);
 	assert_int_equal(header.revision, model_revision(replica_model(node->replica)));
-}
-
-/* Its scripts know the names that there were. */
-static void test_an_older_pxectl_is_told_of_boots_in_its_own_words(void **state)
-{
-	(void)state;
-	assert_int_equal(
-		admin_boot_state(PXE__BOOT_STATE__BOOT_TO_DISK, 0), PXE__BOOT_STATE__BOOT_RUNNING);
-	assert_int_equal(
-		admin_boot_state(PXE__BOOT_STATE__BOOT_TO_DISK, 2), PXE__BOOT_STATE__BOOT_TO_DISK);
-	assert_int_equal(
-		admin_boot_state(PXE__BOOT_STATE__BOOT_NOTHING, 4), PXE__BOOT_STATE__BOOT_STALLED);
-	assert_int_equal(
-		admin_boot_state(PXE__BOOT_STATE__BOOT_FAILED, 0), PXE__BOOT_STATE__BOOT_FAILED);
 }
 
 int main(void)
@@ -352,20 +249,9 @@ int main(void)
 			test_a_member_that_is_down_holds_the_level_and_is_named, setup_old,
 			teardown),
 		cmocka_unit_test_setup_teardown(
-			test_leases_are_not_declared_known_at_the_first_level, setup_old, teardown),
-		cmocka_unit_test_setup_teardown(
-			test_a_name_that_older_nodes_do_not_know_waits_for_the_upgrade, setup_old,
-			teardown),
-		cmocka_unit_test_setup_teardown(
-			test_an_image_of_very_many_files_waits_for_the_upgrade, setup_old,
-			teardown),
-		cmocka_unit_test_setup_teardown(
-			test_the_api_key_stays_until_the_upgrade, setup_old, teardown),
-		cmocka_unit_test_setup_teardown(
 			test_an_older_version_is_told_what_to_install_and_keeps_its_token, setup,
 			teardown),
 		cmocka_unit_test(test_what_the_level_does_not_have_is_refused_with_what_to_do),
-		cmocka_unit_test(test_an_older_pxectl_is_told_of_boots_in_its_own_words),
 		cmocka_unit_test_setup_teardown(
 			test_a_field_that_no_node_knows_does_not_get_into_the_log, setup_old,
 			teardown),

@@ -98,6 +98,7 @@ static void begin(struct node *node, struct question question)
 	query.limit = question.limit;
 	request.body_case = PXE__ADMIN_REQUEST__BODY_LIST;
 	request.list = &query;
+	request.level = state_level_max();
 	const struct admin_web web = {.key = node->own.public_key,
 		.address = "127.0.0.1",
 		.data = data,

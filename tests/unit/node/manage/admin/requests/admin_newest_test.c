@@ -97,6 +97,7 @@ static void ask_for(struct rig *rig, char *host, bool newest)
 	query.name = host;
 	query.consistent = newest;
 	request.sequence = ++rig->sequence;
+	request.level = state_level_max();
 	request.body_case = PXE__ADMIN_REQUEST__BODY_LIST;
 	request.list = &query;
 	assert_true(pxe__admin_request__get_packed_size(&request) <= sizeof data);

@@ -162,25 +162,6 @@ static void a_retry_gets_the_failure_of_the_first_request(void **state)
 	close_power(&rig);
 }
 
-static int setup_before_results(void **state)
-{
-	return setup_from(state, STATE_LEVEL_POWER_RESULTS - 1);
-}
-
-static void a_retry_during_an_upgrade_is_unknown(void **state)
-{
-	struct rig rig;
-
-	open_power(&rig, state);
-	send_host(&rig, "n07", rig.bmc);
-	expect(&rig, PXE__ADMIN_STATUS__ADMIN_OK, "");
-	send_off(&rig, false);
-	expect(&rig, PXE__ADMIN_STATUS__ADMIN_REFUSED, "no connection");
-	send_off(&rig, false);
-	expect(&rig, PXE__ADMIN_STATUS__ADMIN_UNKNOWN_OUTCOME, "is not repeated");
-	close_power(&rig);
-}
-
 static void a_login_before_the_vault_is_ready_is_to_be_sent_again(void **state)
 {
 	struct node *node = *state;
@@ -213,8 +194,6 @@ int main(void)
 			a_controller_of_two_hosts_switches_neither, setup, teardown),
 		cmocka_unit_test_setup_teardown(
 			a_retry_gets_the_failure_of_the_first_request, setup, teardown),
-		cmocka_unit_test_setup_teardown(
-			a_retry_during_an_upgrade_is_unknown, setup_before_results, teardown),
 		cmocka_unit_test_setup_teardown(
 			a_login_before_the_vault_is_ready_is_to_be_sent_again, setup, teardown),
 	};

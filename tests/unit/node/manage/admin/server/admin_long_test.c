@@ -59,9 +59,11 @@ static bool on_record(
 	return true;
 }
 
-static void ask_as(struct node *node, uint64_t number, const Pxe__AdminRequest *request)
+static void ask_as(struct node *node, uint64_t number, Pxe__AdminRequest *request)
 {
 	uint8_t data[256];
+
+	request->level = state_level_max();
 	struct admin_web web = {.number = number,
 		.key = node->own.public_key,
 		.address = "127.0.0.1",

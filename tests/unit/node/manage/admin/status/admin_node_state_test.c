@@ -58,53 +58,11 @@ static void a_leaving_node_is_healthy_unless_its_vote_is_missing(void **state)
 	kit_fini(&kit);
 }
 
-static void list_pair(struct kit *kit, size_t count)
-{
-	uint64_t pair[] = {1, 3};
-	Pxe__Agree agree = PXE__AGREE__INIT;
-	Pxe__Command command = PXE__COMMAND__INIT;
-	agree.pair = pair;
-	agree.n_pair = count;
-	command.op_case = PXE__COMMAND__OP_AGREE;
-	command.agree = &agree;
-	assert_int_equal(kit_apply(kit, &command), V(OK));
-}
-
-static bool expiry_waits(const struct kit *kit, unsigned down, struct diag *ret_line)
-{
-	struct replica_view view;
-	make_view(&view);
-	view.has_quorum = true;
-	view.member[down - 1].live = false;
-	const struct admin_waits waits =
-		admin_waits_of(kit->model, &view, model_stamp_ms(kit->model));
-	return admin_wait_of_expiry(&waits, ret_line);
-}
-
-static void a_former_partner_that_delays_expiry_is_named(void **state)
-{
-	(void)state;
-	struct kit kit;
-	struct diag line;
-	kit_init_three(&kit);
-	kit.model->level = STATE_LEVEL_PAIRS;
-	assert_false(expiry_waits(&kit, 3, &line));
-	list_pair(&kit, 2);
-	list_pair(&kit, 0);
-	assert_false(expiry_waits(&kit, 2, &line));
-	assert_true(expiry_waits(&kit, 3, &line));
-	assert_non_null(strstr(line.text, "pxe3"));
-	assert_int_equal(kit_leave(&kit, "pxe3", true), V(OK));
-	assert_false(expiry_waits(&kit, 3, &line));
-	kit_fini(&kit);
-}
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_joining_node_is_healthy_while_it_stores_changes),
 		cmocka_unit_test(a_leaving_node_is_healthy_unless_its_vote_is_missing),
-		cmocka_unit_test(a_former_partner_that_delays_expiry_is_named),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

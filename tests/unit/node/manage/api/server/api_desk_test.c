@@ -21,6 +21,7 @@ static void fill(struct question *question, const uint8_t key[32])
 	memset(question, 0, sizeof *question);
 	request.body_case = PXE__ADMIN_REQUEST__BODY_STATUS;
 	request.status = &query;
+	request.level = state_level_max();
 	question->ask.request_bytes = pxe__admin_request__get_packed_size(&request);
 	question->ask.request = malloc(question->ask.request_bytes + 1);
 	assert_non_null(question->ask.request);

@@ -1,4 +1,4 @@
-#include "node/compat/events/old_event.h"
+#include "node/events/event_stored.h"
 
 #include "proto/base/array.h"
 
@@ -73,7 +73,7 @@ static size_t find_detail(const Pxe__Event *event)
 	return event->failed ? find_reason(event) : 0;
 }
 
-Pxe__Event old_event_convert(const Pxe__Event *event, struct event_facts *room)
+Pxe__Event event_stored_convert(const Pxe__Event *event, struct event_facts *room)
 {
 	Pxe__Event copy = *event;
 
@@ -86,7 +86,7 @@ Pxe__Event old_event_convert(const Pxe__Event *event, struct event_facts *room)
 	pxe__event_facts__init(copy.facts);
 	snprintf(room->file, sizeof room->file, "%.*s", (int)measure_file(&copy), copy.text);
 	copy.facts->file = room->file;
-	/* timeline_old_event_cause() may still give a reply its cause. */
+	/* timeline_event_cause() may still give a reply its cause. */
 	if (copy.cause != CAUSE(NONE) || copy.failed ||
 		(room->file[0] == '\0' &&
 			(copy.kind == KIND(DHCP_OFFER) || copy.kind == KIND(DHCP_ACK) ||
