@@ -107,6 +107,10 @@ void admin_on_request(
 		   (refusal = admin_refuse_right(client, request, text, sizeof text)) != NULL) {
 		admin_reply_text(
 			admin, client, PXE__ADMIN_STATUS__ADMIN_NOT_ALLOWED, "%s", refusal);
+	} else if (request->level < STATE_LEVEL_MIN) {
+		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_NOT_ALLOWED,
+			"this pxectl is too old for a node of version %s; install pxectl %s",
+			PXE_VERSION, rule_level_needs(STATE_LEVEL_MIN));
 	} else if (is_pattern_too_long(request)) {
 		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
 			"the name pattern is too long: at most %d characters are allowed, including at most %d *",

@@ -238,6 +238,30 @@ static void test_the_state_before_the_raise_is_kept_as_a_backup(void **state)
 	assert_int_equal(header.revision, model_revision(replica_model(node->replica)));
 }
 
+static void test_only_a_pxectl_before_the_previous_release_is_refused(void **state)
+{
+	struct node *node = *state;
+	void *socket = dial_ipc(node);
+	Pxe__AdminRequest request = PXE__ADMIN_REQUEST__INIT;
+	Pxe__StatusQuery query = PXE__STATUS_QUERY__INIT;
+	uint8_t data[64];
+
+	request.body_case = PXE__ADMIN_REQUEST__BODY_STATUS;
+	request.status = &query;
+	for (request.level = 0; request.level <= state_level_max() + 1; request.level++) {
+		const bool is_old = request.level < STATE_LEVEL_MIN;
+
+		assert_true(
+			zmq_send(socket, data, pxe__admin_request__pack(&request, data), 0) > 0);
+		Pxe__AdminReply *reply = read_reply(node, socket);
+		assert_int_equal(reply->status, is_old ? PXE__ADMIN_STATUS__ADMIN_NOT_ALLOWED
+						       : PXE__ADMIN_STATUS__ADMIN_OK);
+		assert_int_equal(strstr(reply->message, "install pxectl") != NULL, is_old);
+		pxe__admin_reply__free_unpacked(reply, NULL);
+	}
+	zmq_close(socket);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -252,6 +276,8 @@ int main(void)
 			test_an_older_version_is_told_what_to_install_and_keeps_its_token, setup,
 			teardown),
 		cmocka_unit_test(test_what_the_level_does_not_have_is_refused_with_what_to_do),
+		cmocka_unit_test_setup_teardown(
+			test_only_a_pxectl_before_the_previous_release_is_refused, setup, teardown),
 		cmocka_unit_test_setup_teardown(
 			test_a_field_that_no_node_knows_does_not_get_into_the_log, setup_old,
 			teardown),
