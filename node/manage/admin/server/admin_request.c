@@ -82,6 +82,24 @@ static void take_origin(const struct admin *admin, struct admin_client *client, 
 			return;
 }
 
+/* The pxectl of 0.8.0 states no level in the requests of which it has several in flight. They follow one
+ * that does. */
+static bool is_from_old_pxectl(const Pxe__AdminRequest *request)
+{
+	const Pxe__AdminRequest__BodyCase body = request->body_case;
+	const bool is_import = body == PXE__ADMIN_REQUEST__BODY_CHANGE &&
+			       request->change->command != NULL &&
+			       request->change->command->op_case == PXE__COMMAND__OP_LEASE_IMPORT;
+	const bool may_omit = is_import || body == PXE__ADMIN_REQUEST__BODY_LEASE_JUDGE ||
+			      body == PXE__ADMIN_REQUEST__BODY_PUSH_DATA ||
+			      body == PXE__ADMIN_REQUEST__BODY_PUSH_FILES ||
+			      body == PXE__ADMIN_REQUEST__BODY_POWER ||
+			      body == PXE__ADMIN_REQUEST__BODY_POWER_LOGIN ||
+			      body == PXE__ADMIN_REQUEST__BODY_WATCH;
+
+	return request->level < STATE_LEVEL_MIN && !(request->level == 0 && may_omit);
+}
+
 void admin_on_request(
 	struct admin *admin, struct admin_client *client, const uint8_t *data, size_t bytes)
 {
@@ -107,7 +125,7 @@ void admin_on_request(
 		   (refusal = admin_refuse_right(client, request, text, sizeof text)) != NULL) {
 		admin_reply_text(
 			admin, client, PXE__ADMIN_STATUS__ADMIN_NOT_ALLOWED, "%s", refusal);
-	} else if (request->level < STATE_LEVEL_MIN) {
+	} else if (is_from_old_pxectl(request)) {
 		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_NOT_ALLOWED,
 			"this pxectl is too old for a node of version %s; install pxectl %s",
 			PXE_VERSION, rule_level_needs(STATE_LEVEL_MIN));
