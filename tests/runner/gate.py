@@ -25,6 +25,7 @@ BASE, NEW_TESTS, SOURCES, SLOW, SLOWEST = range(5)
 ALLOWANCE_S = 1500
 OTHERS = {"runner": NEW_TESTS, "long unit tests": SLOW, "deploy/demo": SLOWEST}  # jobs of --full that a change may select
 SANITIZED = ["unit tests+asan", "corpora+asan"]
+SINGLE_FILES = "changed sources compile alone"
 COUNTS = "test_instructions"  # any source of the daemon can make a request cost more
 SUITES = {"raft": "store/raft/", "cluster": ""}  # of planted bugs, with the folder that their file names start from
 
@@ -148,7 +149,8 @@ def gate(lab: Sequence[Collected], own: Sequence[Collected], since: str, changes
     others = [part_of(job, names, phase) for name, phase in OTHERS.items() if with_ctest or not isinstance(by_name[name].report, CtestReport)
               for job in [by_name[name]] if (names := {test for test in names_in([job]) if wanted(job, test)} - planned)]
     tidy = [*LINT, "clang-tidy", "--scope", "recent", "--since", since, "--most", str(TIDY_FILES)]
-    chosen = [*(replace(job, phase=NEW_TESTS) if ASAN in job.needs else job for job in short),
+    single = Job("lint", SINGLE_FILES, [*LINT, "single-files", "--since", since], size=CORES, needs=[DEV])
+    chosen = [single, *(replace(job, phase=NEW_TESTS) if ASAN in job.needs else job for job in short),
               *(replace(by_name[name], phase=NEW_TESTS) for name in SANITIZED),
               *planted_bug_jobs(changes), replace(by_name["clang-tidy"], words=tidy, is_part=True, phase=SOURCES), *of_lab, *others]
     # Each build has the targets of --full, and belongs to the first phase that needs it.

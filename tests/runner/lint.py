@@ -8,6 +8,7 @@ import argparse
 import json
 import os
 import re
+import shlex
 import subprocess
 import sys
 import tempfile
@@ -28,6 +29,7 @@ API_TYPES = Path("build/api.d.ts")
 OLDER_FILES = Path("tests/runner/older_files")
 RECENT_COMMITS = 20
 COMPILE_COMMANDS = "build/asan"
+SINGLE_BUILD = "build/dev"
 SINGLE_COMMANDS = Path(__file__).resolve().parents[2] / "deploy/grouping/single_commands.py"
 # Most of the analyzer's time goes into the paths beyond this bound; the scope "deep" follows them.
 ANALYZER_BOUND = [f"--extra-arg={word}" for word in ("-Xclang", "-analyzer-config", "-Xclang", "max-nodes=30000")]
@@ -178,6 +180,30 @@ def clang_tidy(scope: str, most: int | None, since: str | None) -> bool:
     return all([tidy(units(product, "*.c", ":!tests"), *bound), tidy(units(tests, "tests/*.c"), *bound, only_new)])
 
 
+def with_includers(paths: set[str]) -> set[str]:
+    includers: dict[str, list[str]] = {}
+    for path in files("*.c", "*.h"):
+        for header in re.findall(r'(?m)^#include "(.+)"', Path(path).read_text(encoding="utf-8")):
+            includers.setdefault(PurePath(header).name, []).append(path)
+    found: set[str] = set()
+    while paths:
+        found |= paths
+        paths = {includer for path in paths for includer in includers.get(PurePath(path).name, [])} - found
+    return found
+
+
+def single_files(since: str | None) -> bool:
+    """Compiles each source alone, because the other files of its group hide a missing include. With `since`, only the sources that
+    have changed since that commit, and those that include a changed header, directly or through other headers."""
+    def one(unit: dict[str, str]) -> bool:
+        return subprocess.run([*shlex.split(unit["command"]), "-fsyntax-only", "-Werror"], cwd=unit["directory"], check=False).returncode == 0
+    wanted = {Path(path).resolve() for path in (with_includers(differing(since, "ACMR")) if since else files("*.c"))}
+    units = {unit["file"]: unit for unit in json.loads(subprocess.check_output([SINGLE_COMMANDS, SINGLE_BUILD]))
+             if Path(unit["file"]).resolve() in wanted}
+    with ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
+        return all(list(pool.map(one, units.values())))
+
+
 def shellcheck() -> bool:
     """In a recipe's script, a template tag that is alone on its line counts as an empty command."""
     scripts, tag = [path for path in containing(r"^#!/bin/(ba)?sh\b") if not path.endswith(".md")], r"^[{][{].*[}][}]$"
@@ -195,13 +221,15 @@ def main() -> int:
         "mypy": mypy,
         "older-files": record_older_files,
         "shellcheck": shellcheck,
+        "single-files": lambda: single_files(args.since),
         "tsc": lambda: tsc(args.openapi)}
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("tool", choices=tools)
     parser.add_argument("--scope", choices=["recent", "all", "deep"], default="all",
                         help=f"of clang-tidy: files changed in the last {RECENT_COMMITS} commits or since; all; all, with an unbounded analyzer")
     parser.add_argument("--most", type=int, metavar="N", help="with --scope recent: only the N files that were changed last")
-    parser.add_argument("--since", metavar="COMMIT", help="with --scope recent: changes since COMMIT; --most omits no file added since")
+    parser.add_argument("--since", metavar="COMMIT",
+                        help="of single-files, and with --scope recent: changes since COMMIT; --most omits no file added since")
     parser.add_argument("--openapi", default="build/dev/tests/print_openapi", help="of tsc: the program that prints the OpenAPI document")
     args = parser.parse_args()
     return 0 if tools[args.tool]() else 1

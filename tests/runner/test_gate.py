@@ -28,7 +28,7 @@ def beyond_the_short_run(lab, *changes):
 
 def test_each_gate_has_the_short_run_the_linters_and_the_sanitized_unit_tests(lab):
     names = {job.name for job in selected(lab).jobs}
-    assert names == {job.name for job in plan(lab, lab[:1], Tier.SHORT)} | {"unit tests+asan", "corpora+asan"}
+    assert names == {job.name for job in plan(lab, lab[:1], Tier.SHORT)} | {"unit tests+asan", "corpora+asan", gate.SINGLE_FILES}
     assert names >= {"clang-tidy", "clang-format", "flake8", "mypy", "shellcheck", "tsc"}
 
 

@@ -151,6 +151,23 @@ def test_a_moved_file_is_recent_only_if_its_code_changed():
     assert lint("clang-tidy", "--scope", "recent").returncode == 1
 
 
+@pytest.mark.parametrize("name, text", [("node/user.c", "int user(void) { return shared(); }\n"), ("node/outer.h", "/* empty */\n")],
+                         ids=["source", "header"])
+def test_a_missing_include_fails_although_the_group_of_the_file_hides_it(name, text):
+    write({"node/shared.h": "int shared(void);\n", "node/outer.h": '#include "node/shared.h"\n', "node/first.c": '#include "node/shared.h"\n',
+           "node/user.c": '#include "node/outer.h"\nint user(void) { return shared(); }\n', "node/untouched.c": "#error\n"})
+    commit()
+    group = Path("build/dev/groups/node-1.c").resolve()
+    write({group: "".join(f'#include "{Path.cwd()}/node/{member}.c"\n' for member in ("first", "user", "untouched")),
+           "build/dev/compile_commands.json": json.dumps([{"directory": str(Path.cwd()), "file": str(group),
+                                                           "command": f"cc -I{Path.cwd()} -Wall -c {group}"}])})
+    write({name: Path(name).read_text() + "/* edited */\n"})
+    assert lint("single-files", "--since", "HEAD").returncode == 0
+    write({name: text})
+    done = lint("single-files", "--since", "HEAD")
+    assert done.returncode == 1 and "user.c" in done.stderr and "untouched.c" not in done.stderr, done
+
+
 def test_a_clone_without_the_release_fails_and_says_what_to_do():
     write({"deploy/releases": "".join(f"{release} {'1' * 40}\n" for release in (NEW_AFTER, STRICT_AFTER))})
     done = lint("tsc")
