@@ -5,9 +5,6 @@ from typing import Any
 
 Status = dict[str, Any]
 
-# A command with one of these as its noun or verb changes nothing that is replicated, or works on a stopped node.
-NO_CHANGE = frozenset("status health watch top doctor list show info explain history log export diff validate verify pull inspect "
-                      "backup context version help init join recover".split())
 GLOBAL_OPTIONS = "-o --output --node --dir --socket --context --timeout --color --endpoint --key --server-key".split()  # with a value
 # A node in one of these states is not expected to follow the leader.
 UNREACHABLE = ("down", "stalled", "isolated", "stopping", "removing", "removed")
@@ -16,12 +13,6 @@ IN_SERVICE = ("ok", "standby", "draining")
 
 def noun_and_verb(text: list[str]) -> list[str]:
     return [word for before, word in zip(["", *text], text) if before not in GLOBAL_OPTIONS and not word.startswith("-")][:2]
-
-
-def is_change(words: Iterable[object]) -> bool:
-    """Whether this pxectl command line may change the replicated state."""
-    text = [str(word) for word in words]
-    return "--help" not in text and NO_CHANGE.isdisjoint(noun_and_verb(text))
 
 
 def is_json_query(words: Iterable[object]) -> bool:

@@ -211,9 +211,7 @@ class Node:
             shutil.rmtree(self.dir / part, ignore_errors=True)
             (self.dir / part).mkdir(parents=True)
 
-    def pxectl(self, *args, check=True, settle=True, **kwargs):
-        """A change returns when the nodes serve it, but nodes of releases before 0.5.0 do not take part in that. While a lab that
-        settles runs a released build, this therefore waits until all nodes have applied the change, unless `settle` is false."""
+    def pxectl(self, *args, check=True, **kwargs):
         words = [str(word) for word in (self.bin / "ctl" / "pxectl", "--dir", self.conf, *args)]
         env = {"XDG_CACHE_HOME": str(self.dir / "cache"), **os.environ, "XDG_STATE_HOME": str(self.dir / "state")}
         done = None
@@ -224,11 +222,7 @@ class Node:
             except TimeoutError as error:
                 raise LabError(f"no answer within {timeout} s from: {' '.join(words)}") from error
         done = done or self.exec(*words, check=False, **{"env": env, **kwargs})
-        if check:
-            checked(done)
-        if settle and self.lab.settles and done.returncode == 0 and agreement.is_change(args) and self.lab.runs_release():
-            self.wait_applied(*args[args.index("--node"):][:2] if "--node" in args else ())
-        return done
+        return checked(done) if check else done
 
     def status(self, *options):
         """None if no node answers."""
@@ -245,14 +239,14 @@ class Node:
     def counters(self):
         return {row["name"]: int(row["value"]) for row in self.json("--node", self.name, "status", check=False)["counters"]}
 
-    def wait_applied(self, *options):
+    def wait_applied(self):
         """Until every reachable node has applied what the answering node has applied now. This is for changes that no command has
         made, such as a lease or a step of a rollout."""
         index = None
 
         def lagging():
             nonlocal index
-            status = self.status(*options)
+            status = self.status()
             if status is None or not status.get("leader"):
                 return []  # removed, or without quorum: nothing is replicated from here
             index = index or int(status["applied"])
@@ -509,10 +503,10 @@ def wait_machines(machines, timeout=600):
 
 class Lab:
     """The segment, its nodes and its clients.
-    in_memory: its directory is a tmpfs, so a disk that others keep busy causes no election. settles: see Node.pxectl().
+    in_memory: its directory is a tmpfs, so a disk that others keep busy causes no election.
     ipv4: if false, the nodes and the router have only IPv6 addresses."""
 
-    def __init__(self, name, nodes=3, build=None, in_memory=False, settles=False, ipv4=True):
+    def __init__(self, name, nodes=3, build=None, in_memory=False, ipv4=True):
         if os.geteuid() != 0:
             raise LabError("the lab needs root (network namespaces): run it with sudo")
         self.name = name
@@ -521,7 +515,6 @@ class Lab:
         self.dir: Any = None  # a Path while it is up
         self.count = nodes
         self.in_memory = in_memory
-        self.settles = settles
         self.ipv4 = ipv4
         self.nodes = []
         self.hosts = []
@@ -676,10 +669,6 @@ class Lab:
 
     def living(self):
         return [n for n in self.nodes if n.alive()]
-
-    def runs_release(self) -> bool:
-        """Whether a living node runs programs that deploy/build-release has built."""
-        return any((Path(node.bin) / "commit").exists() for node in self.living())
 
     def holders(self, ip, interface="eth0"):
         """The nodes whose interface has the address; that of a dead daemon keeps it for a second."""

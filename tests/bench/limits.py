@@ -85,7 +85,7 @@ class Bench:
 
     def pxectl(self, command: str, code: int = 0, title: str = "") -> None:
         with self.operation(title or command.replace(f"{self.lab.dir}/", "") + (", refused" if code > 1 else "")):
-            done = self.node.pxectl(*command.split(), check=False, settle=False, timeout=5 * PATIENCE)
+            done = self.node.pxectl(*command.split(), check=False, timeout=5 * PATIENCE)
         if done.returncode != code:
             raise LabError(f"{command}: exit code {done.returncode} instead of {code}: {done.stderr[-1000:]}")
 
@@ -201,7 +201,7 @@ class Bench:
                  for n in range(len(profiles))]
         self.apply("apply 60 profiles", profiles=spare)
         for number in range(SECRET_VALUES):
-            self.node.pxectl("secret", "set", "root", "--file", answers, "--for", name_of(number), settle=False)
+            self.node.pxectl("secret", "set", "root", "--file", answers, "--for", name_of(number))
         self.pxectl("secret list", title=f"secret list: these profiles use a secret with {SECRET_VALUES} values")
         self.api("/secrets")
         self.apply("prune 60 profiles", "--prune")

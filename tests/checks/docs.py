@@ -1,13 +1,12 @@
 #!/usr/bin/env python3
 """Checks the README and the manual against the product: every `pxectl` command and option exists, every link and source path resolves, the
 generated pages are current, no page of the manual is longer than WORDS_MAX, and neither the pages nor the product's messages use the
-phrases in DIALECT. Every page is at most two links from the index, only HISTORY_PAGES mention earlier releases, and PUBLISHED_LINKS and
-RELEASED_LINKS resolve. The tables of KINDS list the kinds that the product reports.
+phrases in DIALECT. Every page is at most two links from the index, only HISTORY_PAGES mention earlier releases, and PUBLISHED_LINKS
+resolve. The tables of KINDS list the kinds that the product reports.
 
     tests/checks/docs.py build/dev              prints a line for each problem, and exits with 1 if there is any
     tests/checks/docs.py build/dev --write      first regenerates the reference pages, the tables of systems.md, support.md, conditions.md
                                          and the lab's matrix, the diagram of boot-status.md, and the options of Ansible's host module
-    tests/checks/docs.py build/dev --record-links      for a release: adds the manual's pages and anchors to RELEASED_LINKS
 """
 
 import contextlib
@@ -48,8 +47,6 @@ HISTORY_PAGES = ("changelog.md", "upgrade.md", "upgrade-older.md")
 # The pages and anchors that a message or a packaged file names. Never remove one that was released: its copies stay in use.
 PUBLISHED_LINKS = ("ansible.md", "changelog.md", "containers.md", "index.md", "install-machine.md#checks-before-the-erasure", "names.md",
                    "names.md#adding-a-name", "recipe-format.md", "recipe-unattended.md", "recipes.md", "systems.md")
-RELEASED_LINKS = ROOT / "tests" / "checks" / "released_links.txt"  # a line for each released page, with its anchors
-MOVED = "\n\nThis page has moved.\n"  # marks a released page that only says where its content is, and that the index does not list
 PACKAGED = ("deploy/ansible/*", "deploy/debian/*", "deploy/examples/*", "deploy/pages/pxed.8", "deploy/systemd/*", "deploy/systems/*")
 
 # The pages whose tables list kinds, and the C source that precedes such a kind.
@@ -233,26 +230,6 @@ def wrong_published_links() -> Iterator[str]:
                 yield f"{path.relative_to(ROOT)} names {link}: add it to PUBLISHED_LINKS in tests/checks/docs.py"
 
 
-def released_links() -> dict[str, set[str]]:
-    return {page: set(names) for page, *names in map(str.split, RELEASED_LINKS.read_text().splitlines())}
-
-
-def record_links() -> None:
-    links = released_links()
-    for page in MANUAL.glob("*.md"):
-        links.setdefault(page.name, set()).update(anchors(page.read_text()))
-    RELEASED_LINKS.write_text("".join(" ".join([page, *sorted(names)]) + "\n" for page, names in sorted(links.items())))
-
-
-def lost_links(links: dict[str, set[str]], manual: Path) -> Iterator[str]:
-    for name, released in links.items():
-        if not (manual / name).exists():
-            yield f"deploy/docs/{name} was released: keep a page that says where its content is"
-            continue
-        for anchor in sorted(released - anchors((manual / name).read_text())):
-            yield f'deploy/docs/{name}#{anchor} was released: put <a id="{anchor}"></a> at its content, or at a link to it'
-
-
 def unlisted_pages() -> Iterator[str]:
     parts = runpy.run_path(str(ROOT / "deploy" / "manual" / "hooks.py"))["outline"](MANUAL)
     pages = {part: [page for entries in chapters.values() for entry in entries.values() for page in entry] for part, chapters in parts.items()}
@@ -260,7 +237,7 @@ def unlisted_pages() -> Iterator[str]:
     if len(pages["Guide"]) > GUIDE_PAGES_MAX:
         yield f'the guide has {len(pages["Guide"])} pages, and may have {GUIDE_PAGES_MAX}: list the others in another part of index.md'
     for page in sorted(MANUAL.glob("*.md")):
-        if listed.count(page.name) != 1 and MOVED not in page.read_text():
+        if listed.count(page.name) != 1:
             yield f'{page.relative_to(ROOT)} must begin exactly one list item, in index.md or under an entry\'s "Further pages"'
 
 
@@ -360,10 +337,8 @@ def main() -> int:
             page.write_text(text)
         if not page.exists() or page.read_text() != text:
             wrong.append(f"{page.relative_to(ROOT)} is not what the program prints: tests/checks/docs.py {sys.argv[1]} --write")
-    wrong += [*wrong_wording(), *misplaced_history(), *wrong_published_links(), *lost_links(released_links(), MANUAL)]
+    wrong += [*wrong_wording(), *misplaced_history(), *wrong_published_links()]
     wrong += [*wrong_kinds(), *wrong_changelog(), *unlisted_pages(), *excess_words()]
-    if "--record-links" in sys.argv:
-        record_links()
     paths = source_paths()
     for page in files("*.md"):
         wrong += wrong_links(page)

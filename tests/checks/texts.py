@@ -44,7 +44,7 @@ def errors(path: Path) -> Iterator[str]:
     pattern = SCRIPT_PATTERNS.get(path.suffix)
     for offset in (found.start() for found in re.finditer(pattern, source)) if pattern else offsets_in_c(source):
         line = 1 + source.count("\n", 0, offset)
-        yield f"{path}:{line} decides by the text of a message; add a field, and derive it for earlier releases in compat/"
+        yield f"{path}:{line} decides by the text of a message; add a field, and derive it for the previous release in compat/"
 
 
 def main() -> int:

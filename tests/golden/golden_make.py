@@ -203,7 +203,7 @@ def expect(lab: Lab, node: Node) -> None:
 
 
 def make(file: Path) -> int:
-    with Lab(lab_name(), nodes=3, build=BUILD, in_memory=True, settles=True) as lab:
+    with Lab(lab_name(), nodes=3, build=BUILD, in_memory=True) as lab:
         (lab.dir / "expect").mkdir()
         record(lab)
         for node in lab.nodes:

@@ -74,7 +74,7 @@ def recover(lab: Lab) -> None:
 
 
 def make_upgrade(previous: Path, file: Path) -> None:
-    with Lab(lab_name(), nodes=3, build=BUILD, in_memory=True, settles=True) as lab:
+    with Lab(lab_name(), nodes=3, build=BUILD, in_memory=True) as lab:
         third = lab.nodes.pop()
         unpack(lab, previous)
         site = Site(lab)

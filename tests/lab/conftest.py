@@ -56,7 +56,7 @@ def pytest_configure(config):
 
 
 def make_lab(name, nodes, in_memory=True, ipv4=True):
-    lab = Lab(name, nodes=nodes, build=BUILD, in_memory=in_memory, settles=True, ipv4=ipv4)
+    lab = Lab(name, nodes=nodes, build=BUILD, in_memory=in_memory, ipv4=ipv4)
     lab.up()
     LABS.append(lab)
     return lab

@@ -9,16 +9,16 @@ from pathlib import Path
 from collect import Collected
 from job import BUILD, CORES, DAY, PYTHON, ROOT, Job, Tier
 from plan_pytest import (ARM64_TEST, ASAN, CONTAINER_TEST, GUEST, GUEST_NODES_TEST, PACKAGE_TEST, PORTABLE_TEST, PROGRAMS, lab_job, lab_jobs,
-                         pytest_job, within)
+                         needs_of, pytest_job, within)
 from reports import CtestReport
 
 STAGES = {"build": "gcc; warnings are errors. With --full: clang with ASan and UBSan, TSan, the fuzzers, releases from git, the portable packages",
           "runner": "tests of this runner and of the linters' file selection",
           "lab": "real daemons and real clients in network namespaces",
           "unit": "unit tests. With --full: also under ASan and UBSan",
-          "sim": "simulations of the Raft core and of whole clusters, and the logs of releases. With --full: more seeds, planted bugs",
+          "sim": "simulations of the Raft core and of whole clusters, and the logs of the previous release. With --full: more seeds, planted bugs",
           "fuzz": "each fuzzer's corpus. With --full: under ASan and UBSan, and some seconds of fuzzing",
-          "style": "the manual's commands; nothing is gone that a release had. Naming this stage also runs the linters",
+          "style": "the manual's commands; nothing is gone that the previous release had. Naming this stage also runs the linters",
           "lint": "linters and type checkers, and the packet codecs under ASan and UBSan; the short run has them only with --lint",
           "demo": "(--full) the demo, as its reader runs it",
           "threads": "(--full) tests of code that runs on several threads, under TSan",
@@ -52,12 +52,14 @@ def ctest(stage: str, name: str, folder: str, *selection: str, inside: Sequence[
                lane="unit" if real_time else "compute", size=1 if real_time else CORES)
 
 
-def upgrade_builds() -> Iterator[Job]:
-    """Each release, and this tree with one feature level more."""
-    for version in re.findall(r"^(\d\S*) ", (ROOT / "deploy" / "releases").read_text(encoding="utf-8"), re.M):
-        yield Job("build", f"build/{version}", ["deploy/build-release", version], size=CORES)
+def upgrade_builds(lab: Sequence[Collected]) -> Iterator[Job]:
+    """The releases that lab tests run, and this tree with one feature level more."""
+    for name in needs_of(lab):
+        if re.fullmatch(r"build/[\d.]+", name):
+            yield Job("build", name, ["deploy/build-release", Path(name).name], size=CORES, tier=Tier.FULL)
     level, = re.findall(r"#define PXE_LEVEL_MAX (\d+)", (ROOT / "proto" / "rule" / "rule_level.c").read_text(encoding="utf-8"))
-    yield build("build/next", f"-DPXE_LEVEL_MAX={int(level) + 1}", targets="pxed pxectl")  # grouped like build/dev, so the cache has it
+    next_level = build("build/next", f"-DPXE_LEVEL_MAX={int(level) + 1}", targets="pxed pxectl")  # grouped like build/dev, so the cache has it
+    yield replace(next_level, tier=Tier.RELEASE)
 
 
 def fuzz_jobs(long: bool) -> Iterator[Job]:
@@ -87,6 +89,7 @@ def lint_jobs(tier: Tier) -> Iterator[Job]:
 def style_jobs() -> Iterator[Job]:
     yield Job("style", "functions of the web page", ["node", "--test", *sorted(ROOT.glob("tests/unit/node/manage/web/*_test.mjs"))])
     yield Job("style", "a test for each quirk of the field", [PYTHON, "tests/checks/field.py"])
+    yield Job("style", "no code for programs before the previous release", [PYTHON, "tests/checks/old_programs.py"])
     yield Job("style", "files of releases are as they were", ["sha256sum", "--check", "--quiet", "tests/released.sha256"])
     yield Job("style", "what users of releases rely on is there", ["tests/surface/surface", DEV, "check"], needs=[DEV])
     yield Job("style", "commands and links of the pages are right", [PYTHON, "tests/checks/docs.py", ROOT / DEV], needs=[DEV])
@@ -147,7 +150,8 @@ def all_jobs(lab: Sequence[Collected], own: Sequence[Collected], tier: Tier) -> 
     # The lab has a build folder of its own: relinking a program removes it for a moment, and the lab runs them all the time.
     yield build(PROGRAMS, targets="lab_programs")
     yield Job("build", GUEST, ["deploy/lab/guest", GUEST], lane="downloads")
-    yield from from_tier(Tier.FULL, *upgrade_builds(), Job("build", "root file system", ["tests/root-tree", "bookworm"], lane="downloads"),
+    yield from upgrade_builds(lab)
+    yield from from_tier(Tier.FULL, Job("build", "root file system", ["tests/root-tree", "bookworm"], lane="downloads"),
                          Job("build", "cloud image", ["tests/cloud-image"], lane="downloads"),
                          Job("build", "root tree of Debian 12", ["deploy/debian-tree", "bookworm"], lane="downloads"),
                          Job("build", "portable packages", ["deploy/package", "portable"], size=CORES, needs=["root tree of Debian 12"]))

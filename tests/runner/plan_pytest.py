@@ -12,10 +12,10 @@ PACKAGE_TEST, CONTAINER_TEST, ARM64_TEST = "test_package", "test_container", "te
 PORTABLE_TEST, GUEST_NODES_TEST = "test_portable", "test_guest_nodes"  # and so do these
 INSTALLATIONS_TEST = "test_install_debian_whole"
 # These start first, so that none of them is left to run alone at the end.
-LONGEST = ["test_scripts", "test_matrix_failover", "test_matrix", "test_upgrade", "test_nodes", "test_durable", "test_chaos", "test_service",
-           "test_imported_site", "test_takeover", "test_clients", "test_hostile", "test_webhook", INSTALLATIONS_TEST, "test_week",
-           "test_install", "test_boot_storm", "test_loaders", "test_ipxe_releases", "test_retry", "test_root_boot", "test_faults_node",
-           "test_faults_outcome", "test_waits", "test_rollout", "test_storm", "test_rack", "test_service_alone"]
+LONGEST = ["test_scripts", "test_matrix_failover", "test_matrix", "test_upgrade", "test_conversion", "test_nodes", "test_durable",
+           "test_chaos", "test_service", "test_imported_site", "test_takeover", "test_clients", "test_hostile", "test_webhook", INSTALLATIONS_TEST,
+           "test_week", "test_install", "test_boot_storm", "test_loaders", "test_ipxe_releases", "test_retry", "test_root_boot",
+           "test_faults_node", "test_faults_outcome", "test_waits", "test_rollout", "test_storm", "test_rack", "test_service_alone"]
 LONG = {"PXE_DAMAGE_FLIPS": "1000",
         "PXE_STORM": "500", "PXE_RETRIES": "3", "PXE_DURABLE_ROUNDS": "50", "PXE_UPGRADES": "30", "PXE_INSTALLS": "all", "PXE_ROOTS": "all",
         "PXE_LARGE": "all", "PXE_CUTS": "200", "PXE_SLOW_DISK_SECONDS": "3600"}

@@ -7,7 +7,7 @@ import changed
 import failures
 import pytest
 from changed import Change
-from changed_table import ROWS, TABLE, expanded
+from changed_table import NEWEST, ROWS, TABLE, expanded
 from choose import joined, matches, matching, names_in, narrowed, with_prerequisites
 from job import Job, Tier
 from plan import plan
@@ -35,8 +35,8 @@ def test_one_lab_test_needs_only_its_own_builds(lab):
 
 
 def test_a_part_of_a_file_does_not_build_the_releases_that_its_other_tests_need(lab):
-    name = next(test.name for test in lab if test.file.stem == "test_upgrade" and test.marks.get("needs") == ["build/next"])
-    assert {job for job in chosen(lab, [f"test_upgrade.{name}"]) if job.startswith("build/")} == {"build/programs", "build/guest", "build/next"}
+    name = next(test.name for test in lab if test.file.stem == "test_upgrade" and test.marks.get("needs") == [f"build/{NEWEST}"])
+    assert {job for job in chosen(lab, [f"test_upgrade.{name}"]) if job.startswith("build/")} == {"build/programs", "build/guest", f"build/{NEWEST}"}
 
 
 def test_a_stage_and_a_pattern_select_the_tests_of_both(lab):

@@ -4,9 +4,10 @@ import ast
 import re
 
 import pytest
+from changed_table import NEWEST
 from job import ROOT, Tier
 from plan import plan
-from plan_pytest import ASAN, FULL_MACHINES, tier_of, within
+from plan_pytest import ASAN, FULL_MACHINES, needs_of, tier_of, within
 from reports import CtestReport, PytestReport
 
 
@@ -62,16 +63,20 @@ def test_each_lab_test_is_planned(lab):
     assert lab_tests_in(jobs(lab, Tier.RELEASE)) == len(lab) + sum("sanitized" in test.marks for test in lab)
 
 
-def test_upgrades_are_tested_from_each_release(lab):
-    releases = {path.name.removesuffix(".tar.gz") for path in (ROOT / "tests" / "golden").glob("*.tar.gz")}
-    upgrade, = [job for job in jobs(lab, Tier.RELEASE) if job.name == "lab/test_upgrade"]
-    assert len(releases) >= 2 and {f"build/{name}" for name in [*releases, "next"]} <= set(upgrade.needs)
+def test_the_upgrade_is_tested_from_the_previous_release_and_to_the_next_level(lab):
+    for tier, builds in ((Tier.FULL, {f"build/{NEWEST}"}), (Tier.RELEASE, {f"build/{NEWEST}", "build/next"})):
+        upgrade, = [job for job in jobs(lab, tier) if job.name == "lab/test_upgrade"]
+        assert set(upgrade.needs) == {"build/programs", "build/guest", *builds}
 
 
-def test_the_full_run_has_the_script_of_each_release(lab):
-    releases = {path.parent.name for path in (ROOT / "tests" / "scripts").glob("*/recording.jsonl")}
+def test_only_the_conversion_tests_need_the_programs_of_an_older_release(lab):
+    others = [test for test in lab if not test.file.stem.startswith("test_conversion")]
+    assert [name for name in needs_of(others) if re.fullmatch(r"build/[\d.]+", name)] == [f"build/{NEWEST}"]
+
+
+def test_the_full_run_has_the_script_of_the_previous_release(lab):
     full, = [job for job in jobs(lab, Tier.FULL) if job.name == "lab/test_scripts"]
-    assert releases and {f"build/{name}" for name in releases} <= set(full.needs)
+    assert f"build/{NEWEST}" in full.needs
     assert len(full.report.tests) == sum(test.file.stem == "test_scripts" for test in lab)
 
 

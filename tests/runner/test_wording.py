@@ -1,7 +1,6 @@
 """The wording check of tests/checks/docs.py: which phrases it refuses, and where it looks for them. Also its check of source paths."""
 
 import runpy
-from pathlib import Path
 
 import pytest
 from job import ROOT
@@ -47,9 +46,3 @@ def test_stale_source_paths_are_reported() -> None:
                                         ("10.20.2.0 and 0.2.0.1", 0), ("version 0.7.0", 0), ("a higher feature level", 0)])
 def test_earlier_releases_are_found_but_not_addresses(text: str, count: int) -> None:
     assert len(list(DOCS["history"](text, ["0.2.0"]))) == count
-
-
-def test_a_released_link_needs_its_title_or_an_anchor(tmp_path: Path) -> None:
-    (tmp_path / "kept.md").write_text('# Kept\n\n<a id="moved"></a>See the other page.\n')
-    lost = DOCS["lost_links"]({"kept.md": {"kept", "moved", "renamed"}, "gone.md": {"gone"}}, tmp_path)
-    assert [line.split()[0] for line in lost] == ["deploy/docs/kept.md#renamed", "deploy/docs/gone.md"]

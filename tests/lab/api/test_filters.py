@@ -8,7 +8,6 @@ from urllib.parse import urlencode
 import pytest
 from test_agent import node, send  # noqa: F401 (a fixture)
 from test_api import flaws, tools  # noqa: F401 (a fixture)
-from test_upgrade import cluster_of
 
 from lab import wait_for
 
@@ -84,7 +83,6 @@ def test_all_lists_select_the_same_hosts(rack, tools):  # noqa: F811
 
 @pytest.mark.full
 def test_a_bad_word_among_names_fails_by_itself(rack):
-    """These are the results of 0.5.0."""
     assert listed(rack, "") == listed(rack) and listed(rack, "r3", "") == ["r3"]
     assert rack.pxectl("host", "remove", "@", "--yes", check=False).returncode == 6
     for word, code in (("", 2), ("a,b", 2), ("switch", 6)):
@@ -187,23 +185,3 @@ def test_a_long_list_is_of_one_moment_and_needs_little_memory(healthy, client, t
     for reader in readers:
         reader.communicate("\n")
         assert reader.returncode != 0
-
-
-@pytest.mark.full
-@pytest.mark.needs("build/0.5.0")
-def test_an_older_node_gets_selectors_but_no_conditions():
-    with cluster_of("0.5.0") as old:
-        server = old.nodes[0]
-        add_rack(server)
-        cases = [["host", "list", *words.split()] for words in ("@db", "r[9-14] r1*", "x*", "r1 r77", "@bd")] + [["group", "show", "db"]]
-        cases += [["host", "list", ""], ["host", "list", "r1", ""], ["machine", "list", "r[01-16]"], ["machine", "list", "nobody"]]
-        expected = [server.pxectl(*words, check=False) for words in cases]
-        server.bin = old.bin  # from now on, pxectl is that of this tree
-        for words, before in zip(cases, expected):
-            done = server.pxectl(*words, check=False)
-            assert (done.returncode, done.stdout) == (before.returncode, before.stdout), words
-        for command in (["host", "list"], ["machine", "list"], ["host", "remove", "--yes"], ["host", "set", "--profile", "other"]):
-            assert server.pxectl(*command, "*", "locked=no", check=False).returncode == 9, command
-        assert [warning["kind"] for warning in server.json("boot", "once", "@db", "other")["warnings"]] == ["left_out"]
-        server.pxectl("host", "remove", "r[3-9]", "r1?", "--yes")
-        assert listed(server) == ["r1", "r2"]

@@ -44,7 +44,7 @@ def test_an_installation_without_a_loader_or_a_key_is_warned_of(healthy):
 
     armed = node.pxectl("-o", "json", "boot", "once", "n1", "cloud")
     warning, = (one for one in json.loads(armed.stdout)["warnings"] if one.get("node_kind") == "ssh_key_missing")
-    assert warning["kind"] == "other"  # as in 0.4.0
+    assert warning["kind"] == "other"
     assert warning["code"] == "ssh_key_missing" and check["hosts"][0]["disk_code"] == "disk_not_inspected"
     assert warning["text"] == f"{warning['fact']}. {warning['remedy']}" and f"warning: {warning['text']}\n" in armed.stderr
     assert warnings(node.json("status"))["boot"][1] == "pxectl image add-loaders ipxe"

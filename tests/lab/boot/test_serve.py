@@ -8,7 +8,7 @@ import signal
 from pathlib import Path
 
 import pytest
-from conftest import GUEST, ROOT, finish, make_lab
+from conftest import GUEST, finish, make_lab
 from publishers import Key, Mirror, trust
 from serving import Server, dnsmasq, make_iso, make_tree, refusal, running, serving
 
@@ -342,15 +342,13 @@ def test_a_plain_iso_without_a_menu_is_a_good_boot_and_other_firmware_is_explain
 
 
 @pytest.mark.full
-@pytest.mark.needs("build/0.3.0")
-def test_a_directory_of_release_0_3_0_gets_the_built_in_menu(lab, host, router, client, linux):
-    data, ours = ("--data", lab.dir / "kept"), host.bin
-    host.bin = ROOT / "build" / "0.3.0"
-    try:
-        with serving(host, linux, *data) as server:
-            server.pxectl("host", "add", "pc", "--mac", client.mac, "--profile", "serve-menu")
-    finally:
-        host.bin = ours
+def test_a_directory_with_a_stored_menu_script_gets_the_built_in_menu(lab, host, router, client, linux):
+    """Release 0.3.0 stored its menu in the profile serve-menu."""
+    data = ("--data", lab.dir / "kept")
+    (lab.dir / "menu.ipxe").write_text("#!ipxe\nmenu\n")
+    with serving(host, linux, *data) as server:
+        server.pxectl("profile", "add", "serve-menu", "--script", lab.dir / "menu.ipxe")
+        server.pxectl("host", "add", "pc", "--mac", client.mac, "--profile", "serve-menu")
     host.ip = "10.77.0.31"
     host.exec("sh", "-ec", f"ip -4 address flush dev eth0; ip address add {host.ip}/24 dev eth0")
     with serving(host, *data, "--interface", "eth0") as server:

@@ -37,7 +37,7 @@ def test_what_a_release_stored_opens_whole(file):
 @pytest.mark.parametrize("file", [*OLDER, LATEST], ids=lambda file: file.name.removesuffix(".tar.gz"))
 def test_the_database_of_a_release_gets_checksums_and_stays_whole(file):
     """A start verifies the checksums, and compares all records with the digest of the state that was in memory."""
-    with Lab(lab_name(), nodes=2, build=BUILD, in_memory=True, settles=True) as lab:
+    with Lab(lab_name(), nodes=2, build=BUILD, in_memory=True) as lab:
         unpack(lab, file)
         assert all((Database(node).format() == 3) == (file.name >= "0.7.0") for node in lab.nodes)
         raise_level(lab)
@@ -53,7 +53,7 @@ def test_the_database_of_a_release_gets_checksums_and_stays_whole(file):
 
 @pytest.mark.full
 def test_the_armings_of_0_7_0_keep_their_meaning_after_the_upgrade():
-    with Lab(lab_name(), nodes=2, build=BUILD, in_memory=True, settles=True) as lab:
+    with Lab(lab_name(), nodes=2, build=BUILD, in_memory=True) as lab:
         unpack(lab, GOLDEN / "0.7.0.tar.gz")
         site = Site(lab)
         raise_level(lab)

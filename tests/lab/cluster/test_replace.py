@@ -6,7 +6,7 @@ from pathlib import Path
 
 import half_alive
 import pytest
-from conftest import ROOT, finish, make_lab
+from conftest import finish, make_lab
 from matrix import jobs
 
 from lab import Node, remove, run, wait_for
@@ -56,13 +56,9 @@ def test_orderly_commands_wait_for_a_second_copy(servers, tmp_path):
     assert (tmp_path / "pulled" / "root.img").read_bytes() == CONTENT
 
 
-@pytest.mark.needs("build/0.5.0")
-def test_the_node_refuses_an_earlier_pxectl_unless_it_is_forced(servers):
+def test_a_forced_removal_reports_the_lost_image(servers):
     old, new = servers
-    earlier = ROOT / "build" / "0.5.0" / "ctl" / "pxectl"
     old.lab.wait_healthy()
-    new.exec(earlier, "--dir", new.conf, "health")
-    assert new.exec(earlier, "--dir", new.conf, "node", "remove", old.name, "--yes", check=False).returncode == 9
     assert "may be lost" in new.pxectl("node", "remove", old.name, "--force", "--yes").stderr
     wait_for("the loss to be reported", lambda: "image_lost" in new.status()["warning_kinds"])
 

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 from conftest import BUILD, ROOT, faults, make_lab
-from test_upgrade import RELEASES, built
+from previous_release import RELEASES, built
 
 from lab import remove
 

@@ -1,7 +1,7 @@
 """Nodes go from one version to another one by one, back and up again, while machines boot, clients renew and an operator changes things:
 nobody goes without an answer or is refused, no state differs, and nothing is lost. Then the level of the state is raised, and there is no
-way back. All of it from each release to this tree, and from this tree to itself with one level more. Releases before the newest
-are left to `tests/run --release`.
+way back. All of it from the previous release to this tree. `tests/run --release` repeats it from this tree to itself with one level more,
+because this version's part in the next upgrade cannot be corrected after its release.
 
 PXE_UPGRADES=N adds N steps by chance: any node takes the other version, any other one is killed; PXE_SEED repeats them.
 """
@@ -17,9 +17,10 @@ from pathlib import Path
 import history
 import pytest
 from chaos import Capture
-from conftest import BUILD, ROOT, finish, make_lab
+from conftest import BUILD, finish, make_lab
 from crowd import Storm, push_files
-from everyday import LEASE_S, Clients, Operator
+from everyday import LEASE_S, NO_QUORUM, UNREACHABLE, Clients, Operator
+from previous_release import PREVIOUS, built, cluster_of, needs_previous
 from test_secrets import Machine, prepare, report_path
 from test_storm import SERVICE, wait_held
 
@@ -33,37 +34,10 @@ INSTALLING = {name: f"52:54:00:13:00:0{number}" for number, name in enumerate(("
 REFUSED = 9  # exit code of pxectl
 LISTS = [("host", "list"), ("group", "list"), ("subnet", "list"), ("pool", "list"), ("profile", "list"), ("image", "list"), ("lease", "list"),
          ("cluster", "info")]
-RELEASES = [line.split()[0] for line in (ROOT / "deploy" / "releases").read_text().splitlines() if not line.startswith("#")]
+NEXT = pytest.param("next", marks=[pytest.mark.release, pytest.mark.needs("build/next")])
 
 
-def built(name):
-    """The folder with the programs of a release, or `next`: this tree with one level more. tests/run builds them."""
-    folder = ROOT / "build" / name
-    assert (folder / "node" / "pxed").exists(), f"{folder} is not built: run sudo tests/run --release build"
-    return folder
-
-
-@contextlib.contextmanager
-def cluster_of(release, old_nodes=1, new_nodes=0, prefix="pxv"):
-    """A cluster whose first nodes run the release, and whose other nodes run this tree."""
-    name = f"{prefix}{os.getpid()}"
-    try:
-        lab = make_lab(name, old_nodes + new_nodes)
-        for node in lab.nodes[:old_nodes]:
-            node.bin = built(release)
-        lab.form()
-        yield lab
-        finish(lab)
-    finally:
-        remove(name)
-
-
-def version(name):
-    size = [pytest.mark.release] if name in RELEASES[:-1] else []
-    return pytest.param(name, marks=[pytest.mark.needs(f"build/{name}"), *size])
-
-
-@pytest.fixture(scope="module", params=[version(name) for name in [*RELEASES, "next"]])
+@pytest.fixture(scope="module", params=[pytest.param(PREVIOUS, marks=needs_previous), NEXT])
 def lab(request):
     """Three nodes of the old version. `sleeper` is a member without a vote, and off; `fresh` has not joined yet."""
     name = f"pxu{os.getpid()}"
@@ -74,9 +48,9 @@ def lab(request):
             node.bin = lab.old
         lab.fresh = lab.nodes.pop()
         lab.form()
-        lab.level = int(lab.nodes[0].json("status").get("level", 1))  # 0.1.0 does not know that it has one
         lab.new = built("next") if request.param == "next" else Path(BUILD)
-        lab.new_level = lab.level + 1 if request.param == "next" else len(RELEASES) + 1  # each release has brought one level
+        lab.level = lab.nodes[0].json("status")["level"]
+        lab.new_level = lab.level + 1
         lab.numbers = iter(range(1, 200))
         configure(lab)
         lab.sleeper = lab.nodes.pop()
@@ -126,10 +100,9 @@ def permit(lab, node, name):
 
 
 def begin_installations(lab):
-    """They are in progress during the whole upgrade. Before 0.3.0, they are plain one-time boots."""
+    """They are in progress during the whole upgrade."""
     node = lab.nodes[0]
-    node.pxectl("profile", "add", "running", "--image", "storm", "--kernel", "kernel", "--initrd", "initrd",
-                *(("--ends", "report") if lab.level >= 3 else ()))
+    node.pxectl("profile", "add", "running", "--image", "storm", "--kernel", "kernel", "--initrd", "initrd", "--ends", "report")
     for name, mac in INSTALLING.items():
         node.pxectl("host", "add", name, "--mac", mac, "--profile", "local")
         node.pxectl("boot", "once", name, "running")
@@ -165,14 +138,18 @@ def bring(lab, *builds):
             restart(lab, node, build)
 
 
+def crash(lab, node):
+    node.kill(signal.SIGKILL)
+    lab.clients.wait_served(5)
+    node.start()
+    lab.wait_serving()
+
+
 def step(lab, node, build, other):
     """The node takes this version; once it serves, another one is killed, and clients go on without it."""
     def act():
         restart(lab, node, build)
-        other.kill(signal.SIGKILL)
-        lab.clients.wait_served(5)
-        other.start()
-        lab.wait_serving()
+        crash(lab, other)
     under_way(lab, act)
 
 
@@ -216,6 +193,15 @@ def test_one_by_one_up_and_back_and_up_again(lab, capsys):
     with capsys.disabled():
         print(f"\n    {lab.clients.served} times a client was served, after {lab.clients.longest_s:.1f} s at most; "
               f"{lab.clients.repeats} times one had to ask again", end="")
+
+
+@pytest.mark.parametrize("leads", ["old", "new"])
+def test_a_leader_of_either_version_is_killed_beside_the_other_version(lab, leads):
+    build = getattr(lab, leads)
+    bring(lab, build, build, lab.new if leads == "old" else lab.old)
+    lead(lab, build)
+    under_way(lab, lambda: crash(lab, lab.leader()))
+    check(lab)
 
 
 def join(lab, token=None):
@@ -286,10 +272,6 @@ def test_pxectl_of_either_version_works_with_nodes_of_either(lab, tmp_path):
 def test_a_boot_with_secrets_continues_on_a_node_of_the_other_version(lab, files):
     bring(lab, lab.old, lab.new, lab.new)
     old, new = lab.nodes[:2]
-    if lab.level < 3:
-        done = new.pxectl("--node", new.name, "secret", "set", "password", "-", input="too early", check=False)
-        assert done.returncode != 0 and "0.3.0 or newer" in done.stderr, done
-        return
     password = prepare(lab, files)
     for first, second, ip in ((old, new, "10.77.0.40"), (new, old, "10.77.0.41")):
         machine = Machine(lab, first.ip).arm("install", "--ip", ip).use(ip)
@@ -303,8 +285,7 @@ def test_a_boot_with_secrets_continues_on_a_node_of_the_other_version(lab, files
 def test_a_new_node_judges_permits_while_old_ones_run(lab):
     bring(lab, lab.old, lab.new, lab.new)
     old, new = lab.nodes[:2]
-    if lab.level >= 3:  # An earlier level has no installations, and ends a one-time boot with its first report.
-        assert permit(lab, new, "early") == "granted\n"
+    assert permit(lab, new, "early") == "granted\n"
     old.pxectl("boot", "cancel", "early")
     assert permit(lab, new, "early").startswith("refused: ")
     assert not is_given_installer(lab, new, "early", 1)
@@ -363,37 +344,13 @@ def test_one_node_of_the_old_version_keeps_the_way_back_open(lab):
     assert levels(lab) == {lab.level}
 
 
-def test_a_rollout_is_refused_while_the_way_back_is_open(lab):
-    wake(lab)
-    bring(lab, lab.new, lab.old, lab.new)
-    for node in lab.nodes[:2] if lab.level < 4 else ():
-        def pxectl(*words, node=node):
-            return node.exec(lab.new / "ctl" / "pxectl", "--dir", node.conf, "--node", node.name, *words, check=False)
-        done = pxectl("boot", "once", "absent", "local", "--canary", 1, "--detach")  # with --wait, pxectl runs the batches itself
-        assert done.returncode == REFUSED and "feature level 4" in done.stderr and "pxectl cluster upgrade" in done.stderr, done
-        assert [pxectl("boot", verb, "absent").returncode for verb in ("show", "cancel")] == [6, 6]
-
-
-def test_ipv6_is_refused_while_the_way_back_is_open(lab):
-    wake(lab)
-    bring(lab, lab.new, lab.old, lab.new)
-    if lab.level < 3:
-        # The old node knows no IPv6, so pxectl adds the reason to its refusal.
-        for node, reason in zip(lab.nodes, ("0.3.0 or newer on all nodes", "IPv6 needs feature level 3: upgrade all nodes")):
-            done = node.exec(lab.new / "ctl" / "pxectl", "--dir", node.conf, "--node", node.name, "subnet", "add", "lab6", "2001:db8:77::/64",
-                             check=False)
-            assert done.returncode != 0 and reason in done.stderr, done
-    assert "lab6" not in lab.nodes[0].pxectl("subnet", "list").stdout
-
-
 def test_the_cluster_is_raised_while_all_goes_on(lab):
     raise_level(lab)
     step(lab, lab.nodes[0], lab.new, lab.nodes[1])
     check(lab)
 
 
-def test_installations_that_began_under_the_old_version_end_under_the_new(lab):
-    raise_level(lab)
+def end_installations(lab):
     first, second = lab.nodes[:2]
     assert permit(lab, first, "finishes") == "granted\n"
     assert fetch(lab, second, f"/phone-home/{INSTALLING['finishes']}?status=ok") == "ok\n"
@@ -401,7 +358,13 @@ def test_installations_that_began_under_the_old_version_end_under_the_new(lab):
     assert (shown["state"], shown["tries"], len(shown["erasures"])) == ("ONCE_DONE", 1, 1)
     first.pxectl("boot", "cancel", "cancelled")
     assert "was cancelled" in permit(lab, second, "cancelled")
-    assert not any(is_given_installer(lab, first, name, 2) for name in INSTALLING)
+    assert not any(is_given_installer(lab, first, name, 2) for name in ("finishes", "cancelled"))
+
+
+def test_installations_that_began_under_the_old_version_end_under_the_new(lab):
+    raise_level(lab)
+    end_installations(lab)
+    assert not is_given_installer(lab, lab.nodes[0], "early", 2)
 
 
 def test_the_old_pxectl_backs_up_a_raised_cluster_and_only_the_new_version_restores_that(lab, tmp_path):
@@ -415,8 +378,7 @@ def test_the_old_pxectl_backs_up_a_raised_cluster_and_only_the_new_version_resto
     try:
         fresh.bin = lab.old
         done = fresh.pxectl(*restore, check=False)
-        reason = {"0.1.0": "newer version", "0.2.0": "record is unfit"}.get(lab.old.name, f"the backup is at feature level {lab.new_level}")
-        assert done.returncode == REFUSED and reason in done.stderr, done
+        assert done.returncode == REFUSED and f"the backup is at feature level {lab.new_level}" in done.stderr, done
         fresh.wipe()
         fresh.bin = lab.new
         fresh.pxectl(*restore)
@@ -456,3 +418,30 @@ def test_a_node_of_the_old_version_cannot_join_a_raised_cluster_and_its_token_st
     fresh.bin = lab.new
     under_way(lab, lambda: join(lab, token))
     check(lab)
+
+
+@needs_previous
+def test_a_pair_goes_up_and_back_and_up_again_and_then_finishes():
+    """Each restart takes the quorum away, so the operator repeats a change until the other server is back."""
+    def act(node, build):
+        restart(lab, node, build)
+        leader = lab.leader()
+        for victim in [leader] + [other for other in lab.nodes if other.bin != leader.bin]:
+            crash(lab, victim)
+
+    with cluster_of(PREVIOUS, old_nodes=2, prefix="pxp") as lab, contextlib.ExitStack() as stack:
+        lab.old, lab.new = built(PREVIOUS), Path(BUILD)
+        level = lab.nodes[0].json("status")["level"]
+        configure(lab)
+        populate(lab, stack)
+        lab.operator.repeated += (UNREACHABLE, NO_QUORUM)
+        for build in (lab.new, lab.old, lab.new):
+            for node in lab.nodes:
+                under_way(lab, lambda: act(node, build))
+            check(lab)
+        assert levels(lab) == {level}
+        under_way(lab, lambda: upgrade(lab))
+        assert levels(lab) == {level + 1}
+        under_way(lab, lambda: crash(lab, lab.leader()))
+        check(lab)
+        end_installations(lab)

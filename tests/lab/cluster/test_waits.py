@@ -8,7 +8,7 @@ from concurrent.futures import ThreadPoolExecutor
 import half_alive
 import pytest
 import serving
-from conftest import ROOT, finish, make_lab
+from conftest import finish, make_lab
 from matrix.site import Site
 from rawclient import RawClient
 
@@ -20,7 +20,7 @@ POOL = [f"{PREFIX}.{number}" for number in range(100, 120)]
 
 
 @contextlib.contextmanager
-def cluster(witness=True, first_build=None):
+def cluster(witness=True):
     """Three voters. With a witness, the first two are the servers."""
     name = f"pxw{os.getpid()}"
     try:
@@ -29,7 +29,6 @@ def cluster(witness=True, first_build=None):
             first, _, last = lab.nodes
             for node in lab.nodes[:2]:
                 half_alive.add_disk(node, stack)
-            first.bin = first_build or first.bin
             lab.nodes.pop()
             lab.form()
             lab.nodes.append(last)
@@ -176,16 +175,6 @@ def test_an_earlier_version_is_pushed_again_while_a_server_that_lacks_it_is_down
             push(site.workplace, kernel)
             digests.append(site.workplace.json("image", "list")["images"][0]["current_digest"])
         assert digests[0] == digests[2] != digests[1]
-
-
-@pytest.mark.full
-@pytest.mark.needs("build/0.6.0")
-def test_during_an_upgrade_a_push_names_the_server_that_it_waits_for():
-    with cluster(first_build=ROOT / "build" / "0.6.0") as site:
-        old, new, _ = site.lab.nodes
-        kill(old, new)
-        done = push(new, b"first", "--timeout", "4s", check=False)
-        assert done.returncode != 0 and "waits_for_node" in codes(done) and f"pxectl node remove {old.name} --force" in done.stderr
 
 
 def explained(node, host):

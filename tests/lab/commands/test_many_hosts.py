@@ -12,7 +12,8 @@ import threading
 from pathlib import Path
 
 import pytest
-from conftest import BUILD, ROOT, finish, make_lab
+from conftest import BUILD, finish, make_lab
+from previous_release import PREVIOUS_BUILD, needs_previous
 from test_api import tools  # noqa: F401 (a fixture)
 from test_api_tasks import Caller
 
@@ -233,8 +234,8 @@ COMPARED = ["host set @m --var a=1 --var b= --lease 2h --option domain-name=exam
 
 
 @pytest.mark.release
-@pytest.mark.needs("build/0.5.0")
-@pytest.mark.parametrize("daemon", [BUILD, ROOT / "build/0.5.0"], ids=["new node", "old node"])
+@needs_previous
+@pytest.mark.parametrize("daemon", [BUILD, PREVIOUS_BUILD], ids=["new node", "old node"])
 def test_the_results_are_those_of_the_released_pxectl(daemon):
     def run(client):
         node.bin = Path(client)
@@ -250,7 +251,7 @@ def test_the_results_are_those_of_the_released_pxectl(daemon):
         [node] = lab.nodes
         node.bin = Path(daemon)
         lab.form()
-        for old, new in zip(list(run(ROOT / "build/0.5.0")), run(BUILD)):
+        for old, new in zip(list(run(PREVIOUS_BUILD)), run(BUILD)):
             assert new == old
         test_concurrent_patches_all_take_effect(lab, node)
         finish(lab)

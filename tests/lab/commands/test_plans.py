@@ -7,12 +7,13 @@ from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
-from conftest import BUILD, ROOT, finish, make_lab
+from conftest import BUILD, finish, make_lab
+from previous_release import PREVIOUS_BUILD, needs_previous
 
 from lab import PREFIX, remove
 
-OLD = ROOT / "build/0.6.0"
-WITH_OLD = [pytest.mark.full, pytest.mark.needs("build/0.6.0")]
+OLD = PREVIOUS_BUILD
+WITH_OLD = [pytest.mark.full, needs_previous]
 UNATTENDED = {"mode": "auto=true priority=critical"}
 ATTENDED = {"mode": "quiet"}
 PROFILE = {"name": "setup", "image": "setup", "kernel": "vmlinuz", "args": "{{vars.mode}}"}
@@ -194,11 +195,9 @@ def test_every_way_to_arm_has_the_same_verdict_on_a_lock(daemon, client):
         for profile in "setup", "by-file":
             for hosts in ["db"], ["app", "db"]:
                 assert [arm(*hosts, profile, *options) for options in ([], ["--dry-run"])] == [7, 7]
-            if daemon == BUILD:
-                assert run(node, {"hosts": [armed("db", 2, profile, vars=UNATTENDED)]}, "apply", client=client)[0] == 7
+            assert run(node, {"hosts": [armed("db", 2, profile, vars=UNATTENDED)]}, "apply", client=client)[0] == 7
         assert next_boots() == {}
-        if daemon == BUILD:
-            assert node.json("boot", "once", "app", "by-file", "--dry-run")["check"]["erases"]
+        assert node.json("boot", "once", "app", "by-file", "--dry-run")["check"]["erases"]
         assert (arm("app", "db", "setup", "--skip-locked"), next_boots()) == (0, {"app": "ERASES_UNKNOWN"})
         assert (arm("app", "db", "local", "--skip-locked"), next_boots()) == (0, {"app": "ERASES_NO", "db": "ERASES_NO"})
 
@@ -217,12 +216,3 @@ def test_explain_names_what_may_match_by_unrecorded_facts():
         assert node.lab.client("machine", mac(1)).udhcpc()
         node.pxectl("host", "add", "by-id", "--client-id", f"01:{mac(1)}")
         assert ["by-id" in note for note in notes("--user-class", "lab")] == [True]
-
-
-@pytest.mark.full
-@pytest.mark.needs("build/0.6.0")
-def test_an_erasure_that_an_old_node_finds_is_reported_afterwards():
-    subnet = {"name": "staging", "cidr": "10.1.0.0/24", "vars": UNATTENDED, "pools": [{"range": "10.1.0.10-10.1.0.99"}]}
-    with one_node(OLD) as node:
-        report = run(node, {"profiles": [PROFILE], "subnets": [subnet], "hosts": [armed("chosen", 1, ip="auto")]}, "apply")[1]
-        assert "still_armed" in [warning["code"] for warning in report["warnings"]]

@@ -7,7 +7,8 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
-from conftest import BUILD, ROOT, finish, make_lab
+from conftest import BUILD, finish, make_lab
+from previous_release import PREVIOUS_BUILD, needs_previous
 from test_api import tools  # noqa: F401 (a fixture)
 from test_tables import typed
 
@@ -226,8 +227,8 @@ def test_large_plans_of_several_operators_are_each_reviewed_as_a_whole(node):
 
 
 @pytest.mark.release
-@pytest.mark.needs("build/0.5.0")
-@pytest.mark.parametrize("daemon, client", [(ROOT / "build/0.5.0", BUILD), (BUILD, ROOT / "build/0.5.0")], ids=["old node", "old pxectl"])
+@needs_previous
+@pytest.mark.parametrize("daemon, client", [(PREVIOUS_BUILD, BUILD), (BUILD, PREVIOUS_BUILD)], ids=["old node", "old pxectl"])
 def test_mixed_versions_ask_before_an_erasure_and_print_nothing_twice(daemon, client):
     name = f"pxr{os.getpid()}"
     try:
@@ -249,8 +250,8 @@ def test_mixed_versions_ask_before_an_erasure_and_print_nothing_twice(daemon, cl
                 done = node.pxectl("-o", "json", "--yes", *words)
                 lines = re.findall(r"(?m)^.*(?:note|warning): .*$", done.stderr)
                 assert len(lines) == len(set(lines)), done.stderr
-                if client == BUILD and keys is not None:
-                    assert set(codes) - {"unlock"} <= {one["code"] for one in json.loads(done.stdout)["warnings"]}, words
+                if keys is not None:
+                    assert set(codes) <= {one["code"] for one in json.loads(done.stdout)["warnings"]}, words
         finish(lab)
     finally:
         remove(name)

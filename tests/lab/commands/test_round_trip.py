@@ -7,7 +7,6 @@ import random
 import re
 
 import pytest
-from test_upgrade import built
 
 pytestmark = pytest.mark.full
 MATCHES = "the cluster matches the file"
@@ -98,16 +97,13 @@ def test_more_settings_are_merged_like_columns(node):
         assert done.returncode == 2 and "site:2:" in done.stderr, done
 
 
-@pytest.mark.needs("build/0.6.0")
-def test_the_report_of_the_page_is_refused(node, monkeypatch):
+def test_the_report_of_the_page_is_refused(node):
     report = "name,mac,name.not_for_import\nh,52:54:00:7c:00:01,\n"
     for text in (report, "name,phase,mac,ip,group,profile,model,memory_gib,disks,last_seen\nh,,52:54:00:7c:00:01,,,,,,,\n"):
         done = apply(node, text, "--merge", check=False)
         assert done.returncode == 2 and "export --csv" in done.stderr
     apply(node, "name,phase,mac,last_seen\nh,L2,52:54:00:7c:00:01,May\n")
     assert [host["name"] for host in stored(node)] == ["h"]
-    monkeypatch.setattr(node, "bin", built("0.6.0"))
-    assert apply(node, report, "--merge", check=False).returncode == 2
 
 
 def test_what_was_deleted_from_an_export_and_stays_is_named(node):

@@ -8,7 +8,7 @@ from concurrent.futures import ThreadPoolExecutor
 import ipv6
 import pytest
 from matrix.cells import sites  # noqa: F401 (a fixture)
-from matrix.modes import LAST_RELEASE
+from previous_release import needs_previous
 from rawclient import RawClient
 from rollout_api import Rollouts
 from test_identity import room, start  # noqa: F401 (a fixture)
@@ -21,7 +21,7 @@ UUID = "4c4c4544-0042-3510-8052-b4c04f4e4d31"
 
 def modes(*names, short=()):
     def marks(name):
-        return ([] if name in short else [full]) + ([pytest.mark.needs(f"build/{LAST_RELEASE}")] if name == "upgrade" else [])
+        return ([] if name in short else [full]) + ([needs_previous] if name == "upgrade" else [])
     return pytest.mark.parametrize("room", [pytest.param(name, marks=marks(name)) for name in names], indirect=True)
 
 

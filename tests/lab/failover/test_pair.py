@@ -7,9 +7,9 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from conftest import ROOT
 from limits_site import AT_ONCE, LARGE, ScriptedRelay, mac_of
 from pair_site import POOL_SIZE, SUBNETS, boot, renew_now, servers, wait_renewals
+from previous_release import PREVIOUS_BUILD, needs_previous
 
 from lab import PATIENCE, PREFIX, LabError, wait_for
 
@@ -189,10 +189,10 @@ def test_a_partition_in_which_both_nodes_serve_changes_no_address(pair, lab):
 
 
 @pytest.mark.full
-@pytest.mark.needs("build/0.6.0")
-def test_a_pair_from_0_6_0_keeps_its_machines_once_it_is_upgraded(pair, lab):
+@needs_previous
+def test_a_pair_of_the_previous_release_keeps_its_machines_once_it_is_upgraded(pair, lab):
     for node in lab.nodes:
-        node.bin = ROOT / "build" / "0.6.0"
+        node.bin = PREVIOUS_BUILD
     pair.form()
     known = pair.lease_new("lab", 6)
     for node in lab.nodes:
@@ -201,7 +201,7 @@ def test_a_pair_from_0_6_0_keeps_its_machines_once_it_is_upgraded(pair, lab):
         node.start()
         lab.wait_serving()
     pair.first.pxectl("cluster", "upgrade", "--yes")
-    wait_for("the pair's rules to apply", lambda: all(node.own_status()["partner"] for node in lab.nodes))
+    lab.wait_equal()
     survivor = pair.lose(pair.first)
     pair.let_pass(YEAR)
     assert pair.lease("lab", list(known)) == known

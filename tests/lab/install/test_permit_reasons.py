@@ -237,7 +237,7 @@ def test_a_node_withholds_the_disk_from_the_first_moment_of_its_isolation(room, 
     room.lab.partition([alone], room.lab.nodes[:2])
     assert [machine.curl(url) for url in urls] == [None, None]
     isolate(room.lab, alone)
-    room.node.pxectl("host", "set", machine.name, "--var", "disk=sdb", settle=False)
+    room.node.pxectl("host", "set", machine.name, "--var", "disk=sdb")
     room.lab.heal()
     assert wait_for("the answers", lambda: machine.curl(urls[0])) == b"erase sdb"
     room.lab.wait_serving()
@@ -252,8 +252,8 @@ def test_the_limit_of_p10_for_a_moved_card_that_only_an_isolated_node_has_seen(r
         card.lease("4", "system")
         room.lab.wait_equal()
         isolate(room.lab, alone)
-        room.node.pxectl("host", "add", "spare", "--mac", card.mac, "--uuid", identities.by_uuid(card)["uuid"], settle=False)
-        room.node.pxectl("boot", "once", "spare", "install", settle=False)
+        room.node.pxectl("host", "add", "spare", "--mac", card.mac, "--uuid", identities.by_uuid(card)["uuid"])
+        room.node.pxectl("boot", "once", "spare", "install")
         identities.by_uuid(card, "4c4c4544-0037-4410-8035-b4c04f39fffd")
         card.lease("4", "firmware")
         path = card.lease("4", "ipxe").url.split("/", 3)[3]

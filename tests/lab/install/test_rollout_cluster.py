@@ -126,9 +126,9 @@ def machines(lab):
         server.bmc.stop()
 
 
-def add_installer(node, name, image, promise=("--permit", "always")):
+def add_installer(node, name, image):
     (node.lab.dir / "answers").write_text("{{permit_url}}")
-    node.pxectl("profile", "add", name, "--image", image, "--kernel", "vmlinuz", "--args", "release=old", "--ends", "report", *promise,
+    node.pxectl("profile", "add", name, "--image", image, "--kernel", "vmlinuz", "--args", "release=old", "--ends", "report", "--permit", "always",
                 "--template", f"answers={node.lab.dir / 'answers'}")
 
 

@@ -4,10 +4,9 @@ import json
 import os
 import re
 import signal
-import tarfile
 
 import pytest
-from conftest import ROOT, finish, make_lab, remove
+from conftest import finish, make_lab, remove
 from test_backup import restore_options
 from test_tables import typed
 
@@ -194,34 +193,3 @@ def test_after_a_restore_each_file_first_records_its_serials(alone, tmp_path):
     alone.pxectl("cluster", "serials-known", "--yes")
     alone.pxectl("apply", "-f", site_file(tmp_path / "new.yaml", fresh=(7, 1)))
     assert armed(alone, "fresh") == ["fresh"]
-
-
-@pytest.mark.needs("build/0.3.0")
-def test_after_a_restore_an_older_pxectl_arms_no_serial_in_doubt(alone, tmp_path):
-    def older(*words):
-        return alone.exec(ROOT / "build" / "0.3.0" / "ctl" / "pxectl", "--dir", alone.conf, *words, check=False)
-
-    alone.pxectl("backup", "create", tmp_path / "lab.pxb")
-    restore(alone, tmp_path / "lab.pxb")
-    path = site_file(tmp_path / "site.yaml", n1=(1, 1))
-    done = older("apply", "-f", path)
-    assert done.returncode != 0 and "may have run already" in done.stderr and armed(alone, "n1") == [], done
-    alone.pxectl("apply", "-f", path)
-    assert older("apply", "-f", site_file(path, n1=(1, 2))).returncode == 0 and armed(alone, "n1") == ["n1"]
-
-    alone.pxectl("host", "set", "n1", "--locked", "yes")
-    path.write_text(f'version: 1\nhosts:\n  - {{name: n1, mac: "{mac(1)}", hostname: first}}\n')
-    assert older("apply", "-f", path).returncode == older("host", "set", "n1", "--var", "a=b").returncode == 0
-    assert alone.json("host", "show", "n1")["locked"] and alone.json("host", "show", "n1")["hostname"] == "first"
-
-
-@pytest.mark.full
-def test_after_the_restore_of_an_earlier_release_a_serial_waits_for_the_upgrade(alone, tmp_path):
-    with tarfile.open(ROOT / "tests/golden/0.3.0.tar.gz") as archive:
-        (tmp_path / "old.pxb").write_bytes(archive.extractfile("expect/pxe1.pxb").read())
-    restore(alone, tmp_path / "old.pxb")
-    path = site_file(tmp_path / "rack.yaml", lost=(9, 1))
-    refused = alone.pxectl("apply", "-f", path, "--yes", check=False)
-    assert refused.returncode == 2 and OPTION in refused.stderr and armed(alone, "lost") == [], refused
-    alone.pxectl("cluster", "upgrade", "--yes")
-    assert "is not armed" in alone.pxectl("apply", "-f", path).stdout and armed(alone, "lost") == []

@@ -9,10 +9,10 @@ from pathlib import Path
 
 import pytest
 from conftest import BUILD, finish, make_lab
+from previous_release import PREVIOUS, built, needs_previous
 from test_erase import load_installer, permit, read_answers, reply
 from test_install_states import Host
-from test_stops import add_menu, arm, cancel, choose, phase, succeed
-from test_upgrade import built
+from test_stops import arm, cancel, phase, succeed
 
 from lab import remove, wait_for
 
@@ -56,9 +56,9 @@ def add_installed_host(lab, number):
     return machine
 
 
-@pytest.mark.needs("build/0.4.0")
+@needs_previous
 def test_installations_run_on_while_the_upgrade_is_finished(files):
-    with cluster(files, 1, "0.4.0") as lab:
+    with cluster(files, 1, PREVIOUS) as lab:
         machines = writing, loaded, restarted, cancelled, done = [add_installed_host(lab, number) for number in range(1, 6)]
         for machine in machines:
             arm(machine)
@@ -79,22 +79,7 @@ def test_installations_run_on_while_the_upgrade_is_finished(files):
             assert not machine.boot() and permit(machine, "k3")[0] == 403
 
 
-@pytest.mark.needs("build/0.4.0")
-def test_in_an_unfinished_upgrade_a_one_time_menu_starts_its_items(files):
-    """The log does not record the item, so a cancel would call an installer from the built-in menu harmless."""
-    with cluster(files, 1, "0.4.0") as lab:
-        for number, is_built_in in ((1, True), (2, False)):
-            machine = add_host(lab, number)
-            assert "vmlinuz" in choose(machine, add_menu(machine, is_built_in), machine.profile)
-            machine.start_installer()
-            wait_for("the end of the boot", lambda machine=machine: phase(machine) == "SUCCEEDED")
-            assert machine.get(f"/t/{machine.client.mac}/answers") == f"answers of {machine.profile} for {machine.name}\n"
-        installed = add_installed_host(lab, 3)
-        script = choose(installed, "menu", installed.profile)
-        assert "vmlinuz" not in script and "cluster upgrade" in script
-
-
-@pytest.mark.parametrize("release", [None, pytest.param("0.5.0", marks=pytest.mark.needs("build/0.5.0"))])
+@pytest.mark.parametrize("release", [None, pytest.param(PREVIOUS, marks=needs_previous)])
 def test_a_success_that_the_survivor_of_two_has_acknowledged_outlasts_its_recovery(files, release):
     with cluster(files, 2, release) as lab:
         one, two = lab.nodes
@@ -109,18 +94,14 @@ def test_a_success_that_the_survivor_of_two_has_acknowledged_outlasts_its_recove
         assert succeed(acknowledged) == 200
         assert succeed(plain, f"/phone-home/{plain.client.mac}") == 200
         assert one.kill(signal.SIGTERM) == 0
-        one.pxectl("cluster", "recover", "--yes", settle=False)
+        one.pxectl("cluster", "recover", "--yes")
         one.start()
         lab.wait_serving()
 
         wait_for("the acknowledged success", lambda: phase(acknowledged) == "SUCCEEDED")
         wait_for("the acknowledged success without a token", lambda: phase(plain) == "SUCCEEDED")
         succeed(late_and_plain, f"/phone-home/{late_and_plain.client.mac}")
-        if release is None:
-            assert phase(late_and_plain) == "SUCCEEDED", "a pair loses no try"
-        else:
-            assert phase(late_and_plain) == "FAILED", "after the recovery, such a report may come from a try that was lost"
-            assert (phase(late), late.once()["stop"]) == ("FAILED", "ONCE_STOP_RECOVERY")
+        assert phase(late_and_plain) == "SUCCEEDED", "a pair loses no try"
         assert succeed(late) == 200 and phase(late) == "SUCCEEDED"
         assert "vmlinuz" not in acknowledged.script("2") + plain.script("2") + late.script("2")
 

@@ -1,14 +1,16 @@
 """No path makes an erasing profile a usual profile without a warning. tests/unit/ctl/client/erasing_test.c has the rules of the check."""
 
 import json
-from pathlib import Path
 
 import pytest
 from test_api import flaws, tools  # noqa: F401 (a fixture)
 from test_tables import typed
 
 WARNING = "ERASES A DISK at every network boot"
-OLD_ANSWERS = Path(__file__).parents[1] / "answers/0.2.0"
+# Answers that erase a disk without requesting a permit, as those in the stored profiles of early releases do.
+PLAIN_ANSWERS = {"preseed.cfg": "d-i partman-auto/method string regular\nd-i partman/confirm boolean true\n",
+                 "ks.cfg": "zerombr\nclearpart --all --initlabel\nautopart\n",
+                 "user-data": "#cloud-config\nautoinstall:\n  version: 1\n  storage:\n    layout:\n      name: direct\n"}
 
 
 @pytest.fixture(scope="module")
@@ -61,9 +63,10 @@ def test_a_terminal_is_asked_and_a_script_is_warned(node, command, scopes):
     assert typed(node, b"n\n", *words).returncode == 0, "nothing new is erased, so there is no question"
 
 
-@pytest.mark.parametrize("answers", ["preseed.cfg", "ks.cfg", "user-data"])
-def test_the_answers_of_an_earlier_release_erase_too(node, answers):
-    done = typed(node, b"y\n", "profile", "set", "live", "--template", f"{answers}={OLD_ANSWERS / answers}")
+@pytest.mark.parametrize("answers", PLAIN_ANSWERS)
+def test_answers_without_a_permit_erase_too(node, answers, tmp_path):
+    (tmp_path / answers).write_text(PLAIN_ANSWERS[answers])
+    done = typed(node, b"y\n", "profile", "set", "live", "--template", f"{answers}={tmp_path / answers}")
     assert done.returncode == 0 and WARNING in done.stderr and "[y/N]" in done.stderr, done
     assert len(listed(node)) == 1
 

@@ -12,7 +12,6 @@ from test_ansible import ansible  # noqa: F401 (fixture)
 from test_causes import IPXE, LOCAL, OTHER_UUID, RISCV, UEFI, UUID, Scripted, add_profiles, boots, run_until
 from test_page import browser  # noqa: F401 (fixture)
 from test_top import Terminal
-from test_upgrade import built
 
 from lab import make_disk, wait_for
 
@@ -113,12 +112,6 @@ def test_the_nodes_the_commands_and_the_api_agree(lab, node, machines, rollouts)
     assert "1 succeeded, 2 failed, 1 still armed, 5 stalled, 1 still installing" in table.stdout
     assert {host["text"] for host in listed["hosts"] if host["state"] == "ROLLOUT_HOST_ARMED"} == {""}
     assert re.search(r"state +armed \(stalled\)", node.pxectl("boot", "show", "secure-boot").stdout)
-
-
-@pytest.mark.needs("build/0.5.0")
-def test_an_old_client_gets_a_cause_that_it_knows(node, machines, monkeypatch):
-    monkeypatch.setattr(node, "bin", built("0.5.0"))
-    assert boots(node, "first-boot")[0]["cause"] == "BOOT_CAUSE_FAILURE_REPORTED"
 
 
 def test_a_playbook_agrees(machines, ansible):  # noqa: F811

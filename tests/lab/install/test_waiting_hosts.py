@@ -2,19 +2,16 @@
 
 import json
 import re
-from pathlib import Path
 
 import pytest
-from conftest import BUILD
 from page_user import User
 from rollout_api import Rollouts
 from test_ansible import ansible, changed  # noqa: F401 (fixture)
 from test_causes import LOCAL, Scripted, add_profiles
 from test_page import browser  # noqa: F401 (fixture)
-from test_upgrade import built, cluster_of
 from test_views import install
 
-from lab import PREFIX, wait_for
+from lab import wait_for
 
 pytestmark = pytest.mark.full
 WAITING = ["broken", "new", "old"]
@@ -85,7 +82,7 @@ def test_commands_filters_the_api_and_metrics_agree(api, number):
     assert [row["name"] for row in api.call("/../inventory")["rows"] if row["phase"] == "waiting"] == WAITING
     expected = {"canary": "ARMED", "spared": "SUCCEEDED", "old": "WAITING", "broken": "WAITING"}
     assert statuses(api.call("/../boot-once?next_boots=true")) == expected
-    # The Ansible module of 0.6.0 takes every status for a success, except these two: failed and withdrawn.
+    # A client that does not request next_boots may take every status for a success, except failed and withdrawn.
     assert statuses(api.call("/../boot-once")) == {**expected, "broken": "FAILED"}
     wanted = {"armed": "1", "installed": "1", "succeeded": "1", "failed": "1", "waiting": "3"}
     wait_for("the metrics", lambda: wanted == dict(re.findall(r'_(?:installations|one_time_boots){\w+="(\w+)"} ([1-9]\d*)',
@@ -142,23 +139,3 @@ def test_ansible_takes_a_waiting_host_out_of_its_rollout(api, number, ansible): 
     results = ansible.play(json.dumps([{"hosts": "localhost", "gather_facts": False, "tasks": tasks}]))
     assert changed(results) == [True, True, True, False] and selected(api.node, "waiting") == ["broken"]
     assert [results[2]["diff"][side]["summary"]["status"] for side in ("before", "after")] == ["ONCE_STATUS_WAITING", "ONCE_STATUS_SUCCEEDED"]
-
-
-@pytest.mark.needs("build/0.6.0")
-def test_an_old_client_sees_no_success(api, number, monkeypatch):
-    monkeypatch.setattr(api.node, "bin", built("0.6.0"))
-    shown = api.node.json("boot", "show", "old")
-    assert (shown["summary"]["status"], shown["summary"]["word"], shown["waits_in_rollout"]) == ("ONCE_STATUS_NONE", "waiting", number)
-    assert api.node.pxectl("boot", "show", "old", "--wait", check=False).returncode == 1
-    assert selected(api.node, "succeeded") == ["spared"]
-
-
-@pytest.mark.needs("build/0.6.0")
-def test_the_commands_show_the_wait_with_an_old_node():
-    with cluster_of("0.6.0") as lab:
-        node = lab.nodes[0]
-        node.bin = Path(BUILD)
-        node.pxectl("subnet", "add", "lab", f"{PREFIX}.0/24")
-        node.pxectl("pool", "add", "lab", "--subnet", "lab", "--range", f"{PREFIX}.100-{PREFIX}.199")
-        install_rack(lab)
-        check_commands(node, start_rollout(node))

@@ -4,16 +4,17 @@ import contextlib
 
 import pytest
 from conftest import faults
+from previous_release import needs_previous
 
 from . import jobs
-from .modes import LAST_RELEASE, site_in
+from .modes import site_in
 from .table import IDENTITIES, JOBS, MODES, REFUSED, Refused
 
 
 def cells(short=()):
     """The parameters of a test. Only the cells in `short` belong to the short run."""
     def marks(job, mode):
-        return ([] if (job, mode) in short else [pytest.mark.full]) + ([pytest.mark.needs(f"build/{LAST_RELEASE}")] if mode == "upgrade" else [])
+        return ([] if (job, mode) in short else [pytest.mark.full]) + ([needs_previous] if mode == "upgrade" else [])
     return [pytest.param(job, mode, id=f"{mode}-{job}", marks=marks(job, mode)) for mode in MODES | IDENTITIES for job in JOBS]
 
 

@@ -7,8 +7,9 @@ from pathlib import Path
 
 import ipv6
 import serving
-from conftest import BUILD, ROOT, finish, make_lab
+from conftest import BUILD, finish, make_lab
 from modes import beside_dnsmasq
+from previous_release import PREVIOUS_BUILD
 from switches import Switch
 from test_relay import FAR_ROUTER, RELAY, relaying
 from vlans import Vlan
@@ -19,7 +20,6 @@ from . import identities
 from .operators import Api
 from .site import Site
 
-LAST_RELEASE = (ROOT / "deploy" / "releases").read_text().splitlines()[-1].split()[0]
 BESIDE_OTHER_SERVER = f"{PREFIX}.6"  # the other DHCP server has the usual service address
 SHAPES = {"one": {"nodes": 1}, "two": {"nodes": 2}, "serve": {"nodes": 1}, "ipv6": {"nodes": 3, "ipv4": False}}
 
@@ -150,7 +150,7 @@ def api(site):
 def upgrade(site):
     """The last node still runs the previous release. The operator has the new pxectl."""
     for node in site.lab.nodes:
-        node.bin = ROOT / "build" / LAST_RELEASE
+        node.bin = PREVIOUS_BUILD
     default(site)
     for node in site.lab.nodes[:2]:
         node.kill(signal.SIGTERM)

@@ -77,7 +77,7 @@ def test_an_isolated_node_does_not_confirm_files_that_the_others_have_replaced(m
 
     def push(through, text, *options):
         (migrated.root / CONFIGURATION).write_text(text)
-        return through.pxectl("image", "push", "tftp", migrated.root, *options, check=False, settle=False)
+        return through.pxectl("image", "push", "tftp", migrated.root, *options, check=False)
     assert push(node, "default local").returncode == 0
     migrated.lab.partition([node], others)
     assert push(others[0], "default install").returncode == 0

@@ -109,7 +109,7 @@ def test_an_address_outside_a_url_is_listed(lab, tmp_path):  # noqa: F811
 
 def test_a_quoted_range_is_explained(lab, tmp_path):  # noqa: F811
     (conf := tmp_path / "dnsmasq.conf").write_text('dhcp-range="10.77.0.100,10.77.0.150,12h"\n')
-    assert "Remove the quotes" in lab.nodes[0].pxectl("import", "dnsmasq", conf, check=False, settle=False).stderr
+    assert "Remove the quotes" in lab.nodes[0].pxectl("import", "dnsmasq", conf, check=False).stderr
 
 
 def test_a_service_address_may_replace_the_old_server_but_nothing_else(lab, tmp_path):  # noqa: F811

@@ -18,9 +18,9 @@ import modes
 import pytest
 import signing
 from conftest import BUILD, GUEST, ROOT, finish, make_lab
+from previous_release import PREVIOUS_BUILD, needs_previous
 from rawclient import RawClient
 from test_relay import relaying
-from test_upgrade import built
 
 from lab import DISK_MARKER, make_disk, remove, run, spawn, wait_for
 
@@ -487,50 +487,24 @@ def test_every_stored_line_can_be_read(node, client):
 
 
 @pytest.mark.full
-@pytest.mark.needs("build/0.4.0")
-def test_release_0_4_0_and_this_version_show_each_others_boots():
+@needs_previous
+def test_the_previous_release_and_this_version_show_each_others_boots():
     name = f"pxo{os.getpid()}"
     try:
         lab = make_lab(name, 1)
-        node, old = lab.nodes[0], built("0.4.0")
+        node, old = lab.nodes[0], PREVIOUS_BUILD
         node.bin = old
         lab.form()
         node.pxectl("subnet", "add", "lab", "10.77.0.0/24")
         node.pxectl("pool", "add", "lab", "--subnet", "lab", "--range", "10.77.0.100-10.77.0.199")
         machine = Scripted(lab, "", 1, None).dhcp(*UEFI)
         node.bin = lab.bin
-        wait_for("the old node's boot", lambda: "after ACK" in node.pxectl("boot", "history", machine.bound["ip"]).stdout)
-        assert "may be missing" in node.pxectl("boot", "log", machine.bound["ip"], "--limit", "1").stderr
+        check(first_result(node, machine.mac), "NO_PROFILE", "NOTHING", "no boot profile")
         node.kill(signal.SIGTERM)
         node.start()
         check(first_result(node, machine.mac), "NO_PROFILE", "NOTHING", "no boot profile")
         node.bin = old
         assert "no boot profile" in node.pxectl("boot", "history").stdout and "ACK" in node.pxectl("boot", "log", machine.mac).stdout
-    finally:
-        remove(name)
-
-
-@pytest.mark.full
-@pytest.mark.needs("build/0.4.0")
-def test_release_0_4_0_ignores_the_report_of_a_usual_boot(tmp_path):
-    name = f"pxf{os.getpid()}"
-    try:
-        lab = make_lab(name, 1)
-        node = lab.nodes[0]
-        node.bin = built("0.4.0")
-        lab.form()
-        node.pxectl("subnet", "add", "lab", "10.77.0.0/24")
-        (tmp_path / "vmlinuz").write_text("kernel")
-        node.pxectl("image", "push", "os", tmp_path)
-        node.pxectl("profile", "add", "os", "--image", "os", "--kernel", "vmlinuz")
-        machine = Scripted(lab, "old", 1, (*OS, "--ip", "10.77.0.90")).dhcp(*IPXE)
-        node.pxectl("boot", "once", "old", "os")
-        for state in ("ONCE_ARMED", "ONCE_CLAIMED"):
-            for scheme, not_found in (("http", 22), ("tftp", 68)):
-                url = f"{scheme}://{node.ip}/@failed/{machine.mac.replace(':', '-')}/the+kernel+did+not+start:+not+bootable"
-                assert machine.client.run("curl", "-sf", "--noproxy", "*", url, check=False).returncode == not_found
-            assert node.json("boot", "show", "old")["state"] == state
-            machine.get(f"boot/{machine.mac}.ipxe?arch=0&boot=1a")
     finally:
         remove(name)
 

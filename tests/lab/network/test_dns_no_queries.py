@@ -2,12 +2,10 @@
 
 import ipaddress
 import signal
-from pathlib import Path
 
 import pytest
-from conftest import BUILD, ROOT
 from test_dns import REVERSE, ZONE, status, zone_file
-from test_dns_zones import add_host, checked, configure, site, unknown_client
+from test_dns_zones import add_host, checked, configure, leave_name_marks, site, unknown_client
 from test_ipv6_dns import REVERSE6
 
 from lab import PREFIX, PREFIX6, run, wait_for
@@ -143,20 +141,15 @@ def test_a_denied_name_is_reported_and_blocks_no_other(lab):
     assert lab.server.has("n75", f"{PREFIX}.75") and lab.server.lacks("vpn", f"{PREFIX}.74")
 
 
-@pytest.mark.needs("build/0.2.0")
-def test_records_of_0_2_0_are_taken_over():
-    with site("knot", ROOT / "build" / "0.2.0", refuse_queries) as lab:
+def test_records_with_a_name_mark_are_taken_over():
+    with site("knot", refuse_queries, prefix="pxy") as lab:
         node, server = lab.nodes[0], lab.server
         add_host(node, "moved", f"{PREFIX}.50")
         add_host(node, "gone", f"{PREFIX}.52")
-        wait_for("the old release's records", lambda: server.has("moved", f"{PREFIX}.50") and server.has("gone", f"{PREFIX}.52"))
-        assert node.kill(signal.SIGTERM) == 0
-        node.bin = Path(BUILD)
-        node.start()
-        lab.wait_serving()
+        wait_for("the records", lambda: server.has("moved", f"{PREFIX}.50") and server.has("gone", f"{PREFIX}.52"))
+        leave_name_marks(lab, "moved", "gone")
         assert checked(lab) == (0, {})
         node.pxectl("host", "set", "moved", "--ip", f"{PREFIX}.51")
         assert checked(lab) == (0, {}) and server.has("moved", f"{PREFIX}.51") and server.address(f"{PREFIX}.50") == []
-        node.pxectl("--yes", "cluster", "upgrade")
         node.pxectl("host", "remove", "gone", "--yes")
         assert checked(lab) == (0, {}) and server.has("moved", f"{PREFIX}.51") and server.lacks("gone", f"{PREFIX}.52")

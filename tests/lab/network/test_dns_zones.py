@@ -1,14 +1,15 @@
 """Zones as sites have them, on BIND and Knot: update policies, wildcards, delegations, classless and missing reverse zones, and records that
 people edit. `pxectl dns status` must agree with what the server answers."""
 
+import base64
 import contextlib
+import hashlib
 import itertools
 import os
 import signal
-from pathlib import Path
 
 import pytest
-from conftest import BUILD, ROOT, finish, make_lab
+from conftest import finish, make_lab
 from test_dns import MAC, REVERSE, ZONE, NameServer, status, zone_file
 
 from lab import PREFIX, remove, run, wait_for
@@ -45,12 +46,11 @@ def configure(server, text):
 
 
 @contextlib.contextmanager
-def site(kind, build=None, configure=configure):
-    name = f"pxz{os.getpid()}{'o' if build else ''}"
+def site(kind, configure=configure, prefix="pxz"):
+    name = f"{prefix}{os.getpid()}"
     try:
         lab = make_lab(name, 1)
         node = lab.nodes[0]
-        node.bin = build or node.bin
         lab.form()
         lab.server = NameServer(lab, kind, 2, configure)
         node.pxectl("subnet", "add", "lab", f"{PREFIX}.0/24", "--lease", "10m")
@@ -225,36 +225,27 @@ def test_a_malformed_domain_is_refused(node):
         assert done.returncode != 0 and "empty label" in done.stderr
 
 
-@pytest.mark.needs("build/0.2.0")
-def test_records_of_0_2_0_are_recognised():
-    old = ROOT / "build" / "0.2.0"
-    with site("bind", old) as lab:
+def leave_name_marks(lab, *hosts):
+    """While the node is stopped, gives the hosts the form of DHCID record that releases up to 0.2.0 have left in zones."""
+    node = lab.nodes[0]
+    cluster_id = bytes.fromhex(node.json("cluster", "info")["cluster_id"])
+    assert node.kill(signal.SIGTERM) == 0
+    for host in hosts:
+        name = b"".join(bytes([len(label)]) + label.encode() for label in f"{host}.{ZONE}.".split("."))
+        mark = base64.b64encode(b"\0\1\1" + hashlib.sha256(cluster_id + name).digest()).decode()
+        lab.server.human(f"update delete {host}.{ZONE} DHCID\nupdate add {host}.{ZONE} 300 DHCID {mark}")
+    node.start()
+    lab.wait_serving()
+
+
+def test_records_with_a_name_mark_are_recognised():
+    with site("bind", prefix="pxy") as lab:
         node, server = lab.nodes[0], lab.server
-
-        def restart(build):
-            assert node.kill(signal.SIGTERM) == 0
-            node.bin = build
-            node.start()
-            lab.wait_serving()
-
         add_host(node, "n50", f"{PREFIX}.50")
-        node.pxectl("host", "add", "DB_1", "--mac", f"{MAC}f0")
-        ip = lab.client("zold", None).udhcpc("-x", "hostname:db-1")["ip"]
-        wait_for("the old release's records", lambda: server.has("n50", f"{PREFIX}.50") and server.has("db-1", ip))
-        restart(Path(BUILD))
-        node.pxectl("cluster", "set", f"domain=.{ZONE}")  # accepted until the upgrade is finished
-        node.pxectl("host", "set", "n50", "--ip", f"{PREFIX}.51")
-        wait_for("the move", lambda: server.has("n50", f"{PREFIX}.51") and server.address(f"{PREFIX}.50") == [])
-        wait_for("the host's name to be withdrawn from the client", lambda: server.lacks("db-1", ip))
-        assert "empty label" in status(lab)[1]["notes"][0]
-        node.pxectl("cluster", "set", f"domain={ZONE}")
-        restart(old)
+        wait_for("the records", lambda: server.has("n50", f"{PREFIX}.50"))
+        leave_name_marks(lab, "n50")
         node.pxectl("host", "set", "n50", "--ip", f"{PREFIX}.52")
-        wait_for("the old release to move it again", lambda: server.has("n50", f"{PREFIX}.52"))
-        restart(Path(BUILD))
-        name_mark = server.ask(f"n50.{ZONE}", "DHCID")
-        node.pxectl("--yes", "cluster", "upgrade")
-        wait_for("a record mark", lambda: server.ask(f"n50.{ZONE}", "DHCID") not in (None, name_mark))
+        wait_for("the move", lambda: server.has("n50", f"{PREFIX}.52") and server.address(f"{PREFIX}.50") == [])
         server.human(f"update add n50.{ZONE} 300 A {PREFIX}.9")
         node.pxectl("host", "remove", "n50", "--yes")
         wait_for("only the person's record", lambda: server.ask(f"n50.{ZONE}") == [f"{PREFIX}.9"] and server.address(f"{PREFIX}.52") == [])

@@ -2,14 +2,10 @@
 
 import configparser
 import re
-import signal
-from pathlib import Path
 
 import pytest
 import yaml
-from conftest import BUILD
-from test_answers import Target, anaconda, kickstart, make_medium, subiquity
-from test_upgrade import cluster_of
+from test_answers import Target, anaconda, kickstart, subiquity
 
 pytestmark = pytest.mark.full
 
@@ -81,26 +77,3 @@ def test_cloud_init_gets_an_empty_network_config_unless_the_profile_has_one(targ
     (tmp_path / "own").write_text("version: 2\n")
     machine.node.pxectl("profile", "set", machine.client.name, "--template", f"network-config={tmp_path}/own")
     assert machine.follow("ds=nocloud-net;s=", "network-config") == "version: 2\n"
-
-
-@pytest.mark.needs("build/0.7.0")
-def test_a_profile_of_an_earlier_release_gets_the_variables_after_the_upgrade(tmp_path):
-    def packages():
-        node.pxectl("profile", "add-os", "ubuntu", "--replace")
-        return yaml.safe_load(node.pxectl("boot", "explain", "n01", "--render", "user-data").stdout)["autoinstall"].get("packages")
-
-    with cluster_of("0.7.0", prefix="pxq") as lab:
-        node, mac = lab.nodes[0], "52:54:00:00:07:01"
-        node.pxectl("image", "push", "ubuntu", make_medium("ubuntu", tmp_path / "medium"))
-        node.pxectl("profile", "add-os", "ubuntu")
-        node.pxectl("host", "add", "n01", "--mac", mac, "--profile", "ubuntu", "--var", "packages=chrony vim")
-        assert node.kill(signal.SIGTERM) == 0
-        node.bin = Path(BUILD)
-        node.start()
-        lab.wait_equal()
-        assert yaml.safe_load(node.exec("curl", "-fsS", "--noproxy", "*", f"http://{node.ip}/t/{mac}/network-config").stdout) is None
-        (tmp_path / "list").write_text("{{vars.packages|item_array}}")
-        assert node.pxectl("profile", "set", "ubuntu", "--template", f"list={tmp_path}/list", check=False).returncode == 9
-        assert packages() is None
-        node.pxectl("cluster", "upgrade", "--yes")
-        assert packages() == ["chrony", "vim"]

@@ -1,19 +1,18 @@
 """The variable ssh_key, with keys that OpenSSH and PuTTY have written. ssh-keygen reads what the machines get."""
 
+import hashlib
 import json
 import os
 import pty
-import signal
-from pathlib import Path
 
 import pytest
 import yaml
-from conftest import BUILD, finish, make_lab
+from conftest import finish, make_lab
 from disk_images import make_image, push_placeholder_agent
 from test_answers import HASH, make_medium
 from test_api import tools  # noqa: F401 (a fixture)
 from test_api_tasks import Caller
-from test_upgrade import built
+from test_serials import restore
 
 from lab import remove, run
 
@@ -196,26 +195,39 @@ def test_a_private_key_is_refused_on_every_path(node, client, keys, tools, tmp_p
     assert node.json("status")["revision"] == revision
 
 
-@pytest.mark.needs("build/0.4.0")
+def replace_in_backup(file, replacements):
+    """Replaces texts by others of the same length. The last frame ends with the SHA-256 of all that precedes it."""
+    data = file.read_bytes()
+    for old, new in replacements.items():
+        assert len(old) == len(new) and old.encode() in data
+        data = data.replace(old.encode(), new.encode())
+    last = offset = data.index(b"\n") + 1
+    while offset < len(data):
+        last, offset = offset, offset + 4 + int.from_bytes(data[offset:offset + 4], "big")
+    file.write_bytes(data[:-32] + hashlib.sha256(data[:last]).digest())
+
+
 def test_what_an_earlier_release_has_stored_is_checked(keys, tmp_path):
+    """Releases up to 0.4.0 accepted private keys. No later program does, so the test writes them into a backup."""
     name, private = f"pxk{os.getpid()}", (keys / "ed25519").read_text()
+    other = private.replace("OPENSSH PRIVATE KEY", "PGP PRIVATE KEY BLOCK")
     try:
         lab = make_lab(name, 1)
         node = lab.nodes[0]
-        node.bin = built("0.4.0")
         lab.form()
-        node.pxectl("image", "push", "debian", make_medium("debian", tmp_path / "medium"))
+        medium = make_medium("debian", tmp_path / "medium")
+        node.pxectl("image", "push", "debian", medium)
         (tmp_path / "preseed").write_text("d-i partman/confirm boolean true\nd-i pkgsel/include string {{vars.packages}}\n")
         (tmp_path / "keys").write_text("{{vars.ssh_key}}{{#vars.mirror_key}}{{vars.mirror_key}}{{/vars.mirror_key}}")
         node.pxectl("profile", "add", "old", "--image", "debian", "--kernel", "debian-installer/amd64/linux", "--var", "packages=vim",
                     "--template", f"preseed.cfg={tmp_path}/preseed", "--template", f"keys={tmp_path}/keys")
         node.pxectl("profile", "add", "live", "--image", "debian", "--kernel", "debian-installer/amd64/linux", "--template", f"keys={tmp_path}/keys")
-        node.pxectl("host", "add", "n1", "--mac", "52:54:00:79:00:01", "--profile", "live", "--var", f"ssh_key={private}",
-                    "--var", f"mirror_key={private.replace('OPENSSH PRIVATE KEY', 'PGP PRIVATE KEY BLOCK')}")
-        assert node.kill(signal.SIGTERM) == 0
-        node.bin = Path(BUILD)
-        node.start()
-        lab.wait_equal()
+        node.pxectl("host", "add", "n1", "--mac", "52:54:00:79:00:01", "--profile", "live", "--var", f"ssh_kez={'s' * len(private)}",
+                    "--var", f"mirror_key={'m' * len(other)}")
+        node.pxectl("backup", "create", tmp_path / "old.pxb")
+        replace_in_backup(tmp_path / "old.pxb", {"ssh_kez": "ssh_key", "s" * len(private): private, "m" * len(other): other})
+        restore(node, tmp_path / "old.pxb")
+        node.pxectl("image", "push", "debian", medium)
 
         def findings():
             return [each["text"] for each in node.json("status", check=False)["problems"] if each["kind"] == "key"]
@@ -232,14 +244,7 @@ def test_what_an_earlier_release_has_stored_is_checked(keys, tmp_path):
         assert ["mirror_key of host n1" in each for each in findings()] == [True]
         node.pxectl("host", "set", "n1", "--var", "mirror_key=")
         assert findings() == [] and "several lines" in node.pxectl("boot", "once", "n1", "old", check=False).stderr
-
-        # Until the upgrade is finished, a list is refused instead of joined.
         node.pxectl("profile", "add-os", "new", "--image", "debian")
-        assert "several lines" in node.pxectl("boot", "once", "n1", "new", check=False).stderr
-        (tmp_path / "list").write_text("{{vars.packages|spaces}}")
-        assert node.pxectl("profile", "set", "live", "--template", f"list={tmp_path}/list", check=False).returncode == 9
-        node.pxectl("cluster", "upgrade", "--yes")
-        node.pxectl("profile", "add-os", "new", "--replace")
         node.pxectl("boot", "once", "n1", "new")
         finish(lab)
     finally:

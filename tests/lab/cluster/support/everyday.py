@@ -18,7 +18,7 @@ from rawclient import RawClient
 REPEATS_S = (1, 2, 4, 8)  # firmware asks again after 1, 2 and 4 s; 8 s later it goes to the next boot device
 MCLT_S = 600  # what a node leases while it is alone lasts no longer; with the others it gives LEASE_S, and three quarters of that at least
 LEASE_S = 1200
-ABSENT, CONFLICT, UNKNOWN = 6, 7, 8  # exit codes of pxectl; after the last the same may safely be asked again
+UNREACHABLE, NO_QUORUM, ABSENT, CONFLICT, UNKNOWN = 3, 4, 6, 7, 8  # exit codes of pxectl; after the last, the same may safely be asked again
 
 
 class Busy:
@@ -122,12 +122,13 @@ class Operator(Busy):
         self.hosts: dict[str, str] = {}  # name -> host name
         self.removed: set[str] = set()
         self.repeats = 0
+        self.repeated: tuple[int, ...] = (ABSENT, UNKNOWN)  # the exit codes after which a change is repeated
 
     def pxectl(self, node: Node, build: Path, *words: str, code: int = 0) -> None:
         """A change that must end with this exit code; asked again as pxectl says, or when a node has not heard of the host yet."""
         for _ in range(5):
             done = node.exec(build / "ctl" / "pxectl", "--dir", node.conf, *words, check=False)
-            if done.returncode not in (ABSENT, UNKNOWN):
+            if done.returncode not in self.repeated:
                 break
             time.sleep(0.2)
             self.repeats += 1
