@@ -39,7 +39,6 @@ LOOKUP_PAGES = ("changelog.md", "codes.md", "figures.md", "metrics.md", "pxectl*
 PRODUCT = ("proto", "store", "node", "ctl", "deploy/pages")
 SOURCE_DIRECTORIES = ("proto/", "store/", "node/", "ctl/", "deploy/", "tests/")
 SOURCE_SUFFIXES = (".c", ".h", ".js", ".proto", ".py")
-FROZEN = ROOT / "store" / "compat" / "model" / "state" / "legacy_text.c"  # texts that older releases stored, which must not change
 STATUS = {"whole": "tested", "start": "simulated", "answers": "simulated", "not": "untested"}  # by the key `tried` of a recipe
 
 HISTORY_PAGES = ("changelog.md", "upgrade.md", "upgrade-older.md")
@@ -164,7 +163,7 @@ def dialect(text: str, first_line: int = 1) -> Iterator[tuple[int, str]]:
 def messages() -> list[tuple[Path, int, str]]:
     """The file, line and text of each string literal of the product."""
     sources = {path for top in PRODUCT for path in (ROOT / top).rglob("*") if path.suffix in (".c", ".h", ".js")}
-    return [(path, *each) for path in sorted(sources - {FROZEN}) for each in literals(path.read_text(), "js" if path.suffix == ".js" else "c")]
+    return [(path, *each) for path in sorted(sources) for each in literals(path.read_text(), "js" if path.suffix == ".js" else "c")]
 
 
 def wrong_wording() -> Iterator[str]:

@@ -127,7 +127,7 @@ ROWS: dict[str, list[str]] = {
     "store/replica/": [*CLUSTER, *lab("served healing differ durable waits")],
     "store/replica/{cluster_time,replica_clock,replica_time}": [*SIM, *lab("time pair")],
     "store/replica/replica_{disk,write_behind,journal,log,room}": [*SIM, *lab("durable faults_node faults_slow_disk faults_storage")],
-    "store/replica/replica_{member,roster,former,move,fresh,rollback,receipt,risk}": [*CLUSTER, *lab("moved renumber replace reverted losses")],
+    "store/replica/replica_{member,roster,former,move,fresh,rollback,receipt}": [*CLUSTER, *lab("moved renumber replace reverted losses")],
     "store/replica/replica_convert": [*SIM, *lab("conversion golden")],
     "store/replica/replica_level": [*SIM, *UPGRADE],
     "store/replica/replica_pair": [*SIM, *lab("pair pairs_compared stops_cluster")],

@@ -36,7 +36,7 @@ def test_every_link_and_anchor_resolves(site):
     targets.update(f"{name}#{anchor}" for name, text in pages.items() for anchor in re.findall(r' id="(.*?)"', text))
     links = {urljoin(name, link) for name, text in pages.items() for link in re.findall(r'(?:href(?!="(?:https|data):)|src)="(.*?)"', text)}
     assert links <= targets
-    assert all(name == "search.html" or "This page has moved." in pages[name] for name in set(pages) - links)
+    assert set(pages) - links <= {"search.html"}
 
 
 def test_commands_and_tables_are_rendered_as_such(site):
