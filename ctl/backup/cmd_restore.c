@@ -51,13 +51,6 @@ static int prepare(struct ctl *ctl, const struct invocation *in,
 		result = node_setup_prepare(ctl, in, 0, conf);
 	if (result != CTL_OK)
 		return result;
-	if (ip_is6(conf->serve_ip) && content->header->level < STATE_LEVEL_IP6) {
-		return ctl_fail(ctl, CTL_REFUSED,
-			"the backup is from a cluster whose feature level has no IPv6, and this node "
-			"would have the address %s; restore it on an IPv4 address, then run: pxectl "
-			"cluster upgrade",
-			TEXT_IP(conf->serve_ip));
-	}
 	snprintf(conf->name, sizeof conf->name, "%s", node_name(in));
 	conf->id = content->settings->next_member_id;
 	memcpy(conf->cluster_id, content->settings->cluster_id.data, sizeof conf->cluster_id);
@@ -217,18 +210,12 @@ static void tell(struct ctl *ctl, const struct node_conf *conf,
 		"  The old nodes do not belong to this cluster: wipe them, then join them with a "
 		"token. %s\n"
 		"  Remote users of pxectl need a new token, even if their key is confirmed: pxectl key revoke NAME, then "
-		"pxectl key add NAME --role %s",
-		TEXT_DURATION_SHORT(info->unknown_s * 1000), images,
-		info->level == 1 ? "admin" : "ROLE");
+		"pxectl key add NAME --role ROLE",
+		TEXT_DURATION_SHORT(info->unknown_s * 1000), images);
 	offline_tell_steps(ctl, info);
-	if (info->installers > 0 && info->level >= STATE_LEVEL_HELD_INSTALLERS)
+	if (info->installers > 0)
 		ctl_warn(ctl, NULL, CODE(installers_held),
 			"usual profiles that erase a disk are withheld, because the backup may lack locks");
-	else if (info->installers > 0)
-		ctl_warn(ctl, NULL, CODE_ONLY(erasing_profile),
-			"the backup has usual profiles that erase a disk, and may lack locks. Its feature level "
-			"cannot withhold them. Before machines boot, run pxectl cluster upgrade, and then pxectl "
-			"cluster set hold-installers=yes");
 	if (content->has_cert) {
 		ctl_note(ctl, "  Tools and browsers that use the HTTP API need its new "
 			      "certificate, once this node runs: pxectl cluster ca");

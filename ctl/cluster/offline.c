@@ -55,9 +55,8 @@ static int read_words(char *const *words, size_t count, struct offline_info *inf
 		uint64_t *number;
 	} numbers[] = {{"self", &info->self}, {"epoch", &info->epoch}, {"applied", &info->applied},
 		{"last", &info->last}, {"stamp_ms", &info->stamp_ms}, {"leases", &info->leases},
-		{"unknown_s", &info->unknown_s}, {"level", &info->level},
-		{"installers", &info->installers}, {"lossless", &info->lossless},
-		{"rolled_back", &info->rolled_back}};
+		{"unknown_s", &info->unknown_s}, {"installers", &info->installers},
+		{"lossless", &info->lossless}, {"rolled_back", &info->rolled_back}};
 	const struct {
 		const char *key;
 		char *text;

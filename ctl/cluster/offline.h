@@ -26,7 +26,6 @@ struct offline_member {
 struct offline_info {
 	char cluster[OFFLINE_NAME_BYTES], node[OFFLINE_NAME_BYTES];
 	uint64_t self, epoch, applied, last, stamp_ms, leases, unknown_s;
-	uint64_t level;       /* 0: this pxed does not report it */
 	uint64_t installers;  /* of a restore: the usual profiles that may erase a disk */
 	uint64_t lossless;    /* 1: the node is one of a pair, and has every committed change */
 	uint64_t rolled_back; /* 1: it may have had members that its state lacks */

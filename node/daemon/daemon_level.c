@@ -5,6 +5,7 @@
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
 #include "proto/cred/node_conf.h"
+#include "store/migrate/migrate.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -96,6 +97,19 @@ static void on_passed(uv_work_t *work, int status)
 		give_up(kept);
 }
 
+/* A node that converts serves no machine, so it can finish the backup before its state is replaced. */
+static void keep_at_once(struct kept_state *kept)
+{
+	while (admin_backup_next(kept->records, &kept->writer))
+		continue;
+	if (kept->no_memory || kept->writer.failed) {
+		give_up(kept);
+		return;
+	}
+	write_file(&kept->work);
+	on_written(&kept->work, 0);
+}
+
 void daemon_level_keep(
 	uv_loop_t *loop, const struct replica *replica, const char *directory, uint32_t level)
 {
@@ -104,6 +118,8 @@ void daemon_level_keep(
 	kept->work.data = kept;
 	snprintf(kept->path, sizeof kept->path, "%s/before-level-%u.pxb", directory, level);
 	kept->records = admin_backup_begin(replica, &kept->writer, kept, on_bytes);
-	if (uv_queue_work(loop, &kept->work, pass, on_passed) != 0)
+	if (migrate_is_needed(replica_model(replica)))
+		keep_at_once(kept);
+	else if (uv_queue_work(loop, &kept->work, pass, on_passed) != 0)
 		give_up(kept);
 }

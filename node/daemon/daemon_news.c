@@ -66,6 +66,8 @@ static void tell_members(struct daemon *daemon, const struct replica_view *now)
 
 void daemon_news_announce_start(struct daemon *daemon, const struct replica_view *now)
 {
+	const bool is_old = FITNESS_HAS(now->fitness, CONVERTING);
+
 	if (!daemon->is_start_unannounced || now->starting || daemon->stopping)
 		return;
 	daemon->is_start_unannounced = false;
@@ -74,10 +76,13 @@ void daemon_news_announce_start(struct daemon *daemon, const struct replica_view
 		log_info("pxed %s is running as a witness (%s) and serves no clients; cluster "
 			 "traffic on %s",
 			PXE_VERSION, daemon->conf.name, daemon->conf.peer_address);
-	} else if (now->healing || reach_is_busy(&daemon->busy)) {
+	} else if (now->healing || is_old || reach_is_busy(&daemon->busy)) {
 		log_info("pxed %s has started (%s) and serves no clients until it has %s; "
 			 "cluster traffic on %s",
-			PXE_VERSION, daemon->conf.name, now->healing ? "healed" : "its ports",
+			PXE_VERSION, daemon->conf.name,
+			now->healing ? "healed"
+			: is_old     ? "a converted state"
+				     : "its ports",
 			daemon->conf.peer_address);
 	} else {
 		log_info("pxed %s is serving on %s (%s), cluster traffic on %s", PXE_VERSION,
@@ -164,8 +169,9 @@ void daemon_news_on_tick(struct daemon *daemon, const struct replica_view *now)
 	}
 	daemon->removal = removal;
 	if (removed || now->left_behind || FITNESS_HAS(now->fitness, WITHDRAWN) ||
-		now->has_quorum || now->member[0].status.is_fenced_copy ||
-		now->no_quorum_ms < DAEMON_NO_QUORUM_MS || daemon->quorum_lost_told)
+		FITNESS_HAS(now->fitness, CONVERTING) || now->has_quorum ||
+		now->member[0].status.is_fenced_copy || now->no_quorum_ms < DAEMON_NO_QUORUM_MS ||
+		daemon->quorum_lost_told)
 		return;
 	events_printf(daemon->events, PXE__EVENT_KIND__EVENT_QUORUM_LOST, 0,
 		"%s has no quorum: changes are blocked until a majority of the voters is "

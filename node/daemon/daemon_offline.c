@@ -12,6 +12,7 @@
 #include "proto/msg/msg_copy.h"
 #include "proto/msg/msg_settings.h"
 #include "store/kv/kv.h"
+#include "store/migrate/migrate.h"
 #include "store/model/state/record.h"
 #include "store/model/state_level.h"
 #include "store/replica/replica.h"
@@ -181,9 +182,8 @@ static int read_info(struct offline *offline, char *ret_error, size_t error_byte
 	return 0;
 }
 
-/* A clock that is ahead would end leases early, so one that is not synchronised gives 0. A state
- * without offsets needs it anyway: its cluster time could never catch up. */
-static uint64_t trusted_wall_ms(uint32_t level)
+/* A clock that is ahead would end leases early, so one that is not synchronised gives 0. */
+static uint64_t trusted_wall_ms(void)
 {
 	const struct replica_env *env = replica_env_system();
 
@@ -202,11 +202,9 @@ static void print_info(const struct offline *offline, uint32_t unknown, FILE *ou
 
 	fprintf(out,
 		"cluster %s\nnode %s\nself %" PRIu64 "\nepoch %" PRIu64 "\napplied %" PRIu64
-		"\nlast %" PRIu64 "\nstamp_ms %" PRIu64 "\nleases %zu\nunknown_s %" PRIu32
-		"\nlevel %" PRIu32 "\n",
+		"\nlast %" PRIu64 "\nstamp_ms %" PRIu64 "\nleases %zu\nunknown_s %" PRIu32 "\n",
 		info->cluster, info->name[0] != '\0' ? info->name : offline->conf.name, info->self,
-		info->epoch, info->applied, info->last, info->stamp_ms, info->lease_count, unknown,
-		info->level);
+		info->epoch, info->applied, info->last, info->stamp_ms, info->lease_count, unknown);
 	for (unsigned i = 0; i < info->member_count; i++) {
 		const struct replica_offline_member *member = &info->member[i];
 		fprintf(out, "member %" PRIu64 " %s %s %s\n", member->id, member->name,
@@ -240,7 +238,7 @@ int daemon_offline_info(
 	if (result != 0)
 		return result;
 	result = read_info(&offline, ret_error, error_bytes);
-	uint64_t wall_ms = trusted_wall_ms(offline.info.level);
+	uint64_t wall_ms = trusted_wall_ms();
 	const bool lossless = offline.info.lossless;
 	uint32_t unknown = lossless ? 0 : unknown_s(&offline, offline.info.stamp_ms, wall_ms);
 
@@ -265,18 +263,9 @@ struct restoring {
 	const Pxe__Settings *settings; /* take the place of the backup's */
 	struct replica_offline_record *record;
 	size_t count;
-	uint32_t level;
 	bool silent; /* see struct node_start */
 	bool failed; /* a record could not be unpacked */
 };
-
-static bool on_header(void *ctx, const Pxe__BackupHeader *header)
-{
-	struct restoring *restoring = ctx;
-
-	restoring->level = header->level;
-	return true;
-}
 
 static void keep_record(struct restoring *restoring, const uint8_t *key, size_t key_bytes,
 	const uint8_t *value, size_t value_bytes)
@@ -335,8 +324,7 @@ static bool on_record(
 static int read_backup(
 	struct restoring *restoring, FILE *input, char *ret_error, size_t error_bytes)
 {
-	struct backup_reader reader = {
-		.ctx = restoring, .on_header = on_header, .on_record = on_record};
+	struct backup_reader reader = {.ctx = restoring, .on_record = on_record};
 	uint8_t *chunk = mem_alloc(OFFLINE_CHUNK_BYTES);
 	size_t got = 1;
 	int result = 0;
@@ -394,6 +382,8 @@ static size_t list_installers(const struct restoring *restoring, struct blob_sto
 		err = model_load(
 			model, record->key, record->key_bytes, record->value, record->value_bytes);
 	}
+	if (err == 0 && migrate_is_needed(model))
+		(void)migrate_state(model, state_level_max(), NULL);
 	if (err == 0) {
 		admin_usual_list(model, on_installer, &count);
 		boot_survey_add_all(survey, model);
@@ -446,7 +436,7 @@ static int check_installers(const struct offline *offline, struct restoring *res
 static int restore_into(struct offline *offline, struct restoring *restoring,
 	const Pxe__Member *self, FILE *out, char *ret_error, size_t error_bytes)
 {
-	uint64_t id = 0, wall_ms = trusted_wall_ms(restoring->level);
+	uint64_t id = 0, wall_ms = trusted_wall_ms();
 	uint32_t unknown;
 	int result = check_installers(offline, restoring, out, ret_error, error_bytes);
 

@@ -323,6 +323,14 @@ void finding_list(const Pxe__Status *status, enum finding_report report,
 		.has_quorum = strcmp(status->health, "no quorum") != 0};
 	bool is_out = finding_is_out(status);
 
+	/* A node that waits for the conversion has no other warning. */
+	if (status->n_warnings > 0 &&
+		strcmp(diagnostic_of_status(status, 0).code, CODE_NAME(converting)) == 0) {
+		check_about(&check, "upgrade", "");
+		check_add(&check, FOR_HEALTH | FOR_DOCTOR, FINDING_BAD, CODE(converting), "%s",
+			status->warnings[0]);
+		return;
+	}
 	check_quorum(&check);
 	check_about(&check, "merge", "");
 	if (status->merge_conflicts > 0)

@@ -49,6 +49,9 @@ CONDITION(FORKED, 15, "forked", FENCED, FITNESS_BAD_STATE,
 	"After a rollback, it has another history than the other nodes.", "reverted-nodes.md")
 CONDITION(HEALING, 16, "healing", FENCED, FITNESS_BAD_STATE,
 	"Its database was damaged, and it is copying the state.", "damaged-data.md")
+CONDITION(CONVERTING, 29, "converting", FENCED, FITNESS_BAD_STATE,
+	"Its state is that of an old release, and has not been converted yet.",
+	"upgrade.md#from-an-older-release")
 
 /* Its host. */
 CONDITION(PORT_IN_USE, 17, "port_in_use", FENCED, FITNESS_OUT,

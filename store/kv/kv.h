@@ -85,7 +85,7 @@ void kv_state_replace(struct kv *kv, struct kv_records *records);
 void kv_meta_put(struct kv *kv, const char *name, const uint8_t *value, size_t bytes);
 /* The format of all that the file holds: programs that do not know it refuse the file when they
  * open it. Costs nothing when it is that already. */
-#define KV_FORMAT_1 1u
+#define KV_FORMAT_1 1u /* of a new file, until it gets a state; format 2 has the same layout */
 #define KV_FORMAT_3 3u /* with checksums; all values are converted at once, and never back */
 void kv_set_format(struct kv *kv, uint32_t format);
 /* Stores the "meta" records for kv_config.rescues in a file outside LMDB. An empty block removes that

@@ -145,7 +145,7 @@ static void apply_digest(struct replica *r)
 	model_digest(r->model, digest->digest);
 }
 
-/* The same entries on every node; those of the first release do not compare at them. */
+/* These are the same entries on every node. */
 static bool apply_begins_period(const struct replica *r)
 {
 	return model_stamp_ms(r->model) / REPLICA_DIGEST_MS !=
@@ -200,7 +200,7 @@ bool replica_apply(struct replica *r)
 {
 	uint64_t before = r->applied.index, end = raft_applicable(&r->raft);
 	if (r->raft.installing || r->install.ticket != 0 || r->unfit_level != 0 ||
-		replica_repair_waits(r) || end <= before)
+		migrate_is_needed(r->model) || replica_repair_waits(r) || end <= before)
 		return false;
 	uint64_t stop = end - before > REPLICA_APPLY_MAX ? before + REPLICA_APPLY_MAX : end;
 	r->applied.turn_commands = 0;

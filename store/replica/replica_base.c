@@ -126,23 +126,54 @@ ProtobufCBinaryData replica_held_receipt(const struct replica_member *member)
 		sizeof member->receipt.newest, (uint8_t *)&member->receipt.newest};
 }
 
+bool replica_can_convert(const struct replica_member *member)
+{
+	return member != NULL && member->status.level_max >= REPLICA_CONVERT_LEVEL;
+}
+
+bool replica_has_new_state(const struct replica_member *member)
+{
+	return replica_can_convert(member) && member->status.applied > 0 &&
+	       !FITNESS_HAS(member->status, CONVERTING);
+}
+
+bool replica_is_converting(const struct replica *r)
+{
+	const struct raft_conf *conf = raft_conf_in_force(&r->raft, NULL);
+	unsigned old_states = 0, new_states = 1;
+
+	for (unsigned i = 0; i < conf->count; i++) {
+		const struct replica_member *member = replica_find_member(r, conf->member[i].id);
+
+		if (member == NULL || !conf->member[i].voter)
+			continue;
+		old_states += FITNESS_HAS(member->status, CONVERTING);
+		new_states += replica_has_new_state(member);
+	}
+	return migrate_is_needed(r->model) ||
+	       (old_states > 0 && new_states < raft_conf_majority(conf));
+}
+
 bool replica_is_mute(const struct replica *r)
 {
 	return r->sunk.is_replaced || r->sunk.is_astray;
 }
 
-bool replica_is_withheld(const struct replica *r, const Pxe__Envelope *envelope)
+bool replica_is_withheld(const struct replica *r, uint64_t peer, const Pxe__Envelope *envelope)
 {
 	const bool cannot_write =
 		replica_is_withdrawn(r) && r->progress.fault == PXE__NODE_FAULT__NODE_FAULT_WRITES;
-	return (cannot_write || r->sunk.torn || r->heal.stage == REPLICA_HEAL_EMPTY) &&
+	const bool is_old_peer =
+		migrate_is_needed(r->model) && !replica_can_convert(replica_find_member(r, peer));
+	return (cannot_write || is_old_peer || r->sunk.torn ||
+		       r->heal.stage == REPLICA_HEAL_EMPTY) &&
 	       (envelope->body_case == PXE__ENVELOPE__BODY_RAFT ||
 		       envelope->body_case == PXE__ENVELOPE__BODY_SNAPSHOT_CHUNK);
 }
 
 void replica_send(struct replica *r, uint64_t to, Pxe__Envelope *envelope)
 {
-	if (replica_is_withheld(r, envelope))
+	if (replica_is_withheld(r, to, envelope))
 		return;
 	bool announces = r->sunk.move.is_stated && !r->sunk.is_replaced &&
 			 envelope->body_case == PXE__ENVELOPE__BODY_STATUS;

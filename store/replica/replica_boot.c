@@ -243,7 +243,6 @@ static int boot_restore_log(struct replica *r, char *ret_error, size_t error_byt
 			"the state (index %llu) does not match the Raft log (%llu to %llu)",
 			(unsigned long long)r->applied.index, (unsigned long long)base,
 			(unsigned long long)r->raft.last);
-	r->tickets.unchecked = replica_disk_get_u64(r->kv, "unchecked");
 	r->tickets.applied = r->tickets.state_index = r->applied.index;
 	r->tickets.stamp_ms = r->tickets.state_stamp_ms = r->applied.stamp_ms;
 	return 0;

@@ -85,3 +85,18 @@ uint64_t replica_batch_stamp_ms(const uint8_t *bytes, size_t count)
 	}
 	return 0;
 }
+
+static void bytes_copy_record(
+	void *ctx, const uint8_t *key, size_t key_bytes, const uint8_t *value, size_t value_bytes)
+{
+	if (model_load(ctx, key, key_bytes, value, value_bytes) != 0)
+		abort(); /* it came out of a model */
+}
+
+struct model *replica_model_copy(const struct model *model)
+{
+	struct model *copy = model_new();
+	const struct model_sink visitor = {.ctx = copy, .put = bytes_copy_record};
+	model_each_record(model, &visitor);
+	return copy;
+}

@@ -5,7 +5,7 @@
 #include "store/replica/replica.h"
 
 /* The cluster's real time, which follows most clocks. This node's own clock if the node has not
- * learned the time since it started, or if the feature level allows no corrections. */
+ * learned the time since it started. */
 uint64_t replica_date_ms(const struct replica *replica);
 
 #endif

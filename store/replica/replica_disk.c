@@ -185,7 +185,8 @@ void replica_disk_put_facts(struct kv *kv, uint64_t index, uint64_t term,
 	const struct replica_conf_at *conf, uint32_t level, const uint8_t digest[DIGEST_BYTES])
 {
 	uint8_t bytes[REPLICA_DIGEST_FACT_BYTES];
-	kv_set_format(kv, KV_FORMAT_3);
+	if (level >= STATE_LEVEL_MIN) /* an old state stays readable for its own release */
+		kv_set_format(kv, KV_FORMAT_3);
 	disk_put_fact(kv, "applied", index, term, conf);
 	replica_u64_put(bytes, index);
 	memcpy(bytes + 8, digest, DIGEST_BYTES);
@@ -238,8 +239,6 @@ void replica_disk_compact(struct replica *r)
 	if (r->raft.run_count > REPLICA_COMPACT_RUNS ||
 		r->applied.conf_count > REPLICA_CONFS_MAX / 2)
 		to = durable;
-	else if (base < r->tickets.unchecked && r->tickets.unchecked <= durable)
-		to = r->tickets.unchecked;
 	else if (durable - base >= REPLICA_COMPACT_EVERY + REPLICA_COMPACT_TRAILING)
 		to = durable - REPLICA_COMPACT_TRAILING;
 	else

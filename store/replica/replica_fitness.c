@@ -45,6 +45,7 @@ static uint64_t fitness_of_state(const struct replica *r)
 	return CONDITION_IF(model_settings(r->model) == NULL || !r->has_status, STARTING) |
 	       CONDITION_IF(replica_repair_is_silent(r), STATE_DIFFERS) |
 	       CONDITION_IF(replica_former_is_left(r), LEFT_BEHIND) |
+	       CONDITION_IF(migrate_is_needed(r->model), CONVERTING) |
 	       CONDITION_IF(is_healing, HEALING) | CONDITION_IF(r->sunk.torn, FORKED) |
 	       CONDITION_IF(
 		       !is_healing && !r->sunk.torn && replica_rollback_owed(r) != 0, ROLLED_BACK) |
@@ -70,11 +71,6 @@ struct fitness replica_fitness_fill_status(
 }
 
 /* ---- the others */
-
-void replica_fitness_on_status(const struct replica *r, struct replica_member *member)
-{
-	return;
-}
 
 struct fitness replica_fitness_of_member(
 	const struct replica *r, const struct replica_member *member)

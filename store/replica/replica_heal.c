@@ -88,13 +88,14 @@ static void rescue_update(struct replica *r)
 		.level = model_state_level(r->model)};
 	const struct raft_conf *conf = raft_conf_in_force(&r->raft, &version.conf_index);
 
-	if (memcmp(&version, &r->heal.rescue, sizeof version) == 0)
+	/* A node without a state keeps the file that it has, and so does one with an old state. */
+	if (version.level < STATE_LEVEL_MIN ||
+		memcmp(&version, &r->heal.rescue, sizeof version) == 0)
 		return;
 	r->heal.rescue = version;
 	/* No other node is sure to have what the only voter has committed. */
 	if (raft_conf_majority(conf) > 1 || !raft_conf_is_voter(conf, r->config.self))
 		rescue_fill(r, &records);
-	kv_set_format(r->kv, KV_FORMAT_3);
 	kv_set_rescue(r->kv, &records, r->heal.stage != REPLICA_HEAL_SOUND);
 	kv_records_fini(&records);
 	r->tickets.queued = r->tickets.urgent = true;
@@ -187,7 +188,8 @@ static void heal_report_journal(struct replica *r)
 
 void replica_heal_tick(struct replica *r)
 {
-	if (r->journal.is_lost && !r->heal.is_reporting && r->applied.index >= r->raft.owed)
+	if (r->journal.is_lost && !r->heal.is_reporting && r->applied.index > 0 &&
+		r->applied.index >= r->raft.owed)
 		heal_report_journal(r);
 	rescue_update(r);
 }
@@ -197,8 +199,6 @@ void replica_heal_boot(struct replica *r)
 	r->heal.stage = (enum replica_heal_stage)replica_disk_get_u64(r->kv, "healing");
 	r->journal.is_lost = replica_disk_get_u64(r->kv, "journal_lost") != 0;
 	r->heal.rescue.level = replica_disk_get_u64(r->kv, "lost_level");
-	if (r->heal.rescue.level == 0) /* 0.7.0 did not store it */
-		r->heal.rescue.level = STATE_LEVEL_HEALING;
 	r->sunk.is_owing = r->journal.is_lost;
 	if (r->heal.stage != REPLICA_HEAL_SOUND)
 		replica_alarm(r, CODE_NAME(node_healing),

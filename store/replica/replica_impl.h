@@ -30,7 +30,6 @@
  *   replica_repair.c       a state that differs from the others'
  *   replica_sight.c        the cluster as the leader's duties (store/leader) look at it
  *   replica_level.c        a level of the state that this program does not know
- *   replica_risk.c         the hosts that raising the level could erase
  *
  *   replica_raft.c         core's effects -> disk and peers
  *   replica_rollback.c     disks that go back in time, and clones
@@ -42,6 +41,7 @@
  *   replica_reverted.c     an election among nodes that were rolled back
  *   replica_stream.c       leader: a state, in chunks, to another node
  *   replica_install.c      follower: such a state
+ *   replica_convert.c      a state that is older than the previous release
  *   replica_receive.c      peers' messages -> core
  *   replica_duty.c         leader: carries out its duties
  *   replica_links.c        members that are not heard, lose packets or lag
@@ -66,11 +66,13 @@
 #include "proto/msg/msg_copy.h"
 #include "store/leader/duty_conf.h"
 #include "store/leader/duty_place.h"
+#include "store/migrate/migrate.h"
 #include "store/model/state/digest.h"
 #include "store/model/state/real_time.h"
 #include "store/raft/raft.h"
 #include "store/replica/cluster_time.h"
 #include "store/replica/replica.h"
+#include "store/replica/replica_convert.h"
 #include "store/replica/replica_log.h"
 #include "store/transport/receipt.h"
 
@@ -97,6 +99,7 @@
 #define REPLICA_APPLY_COMMANDS     1024        /* and commands: 3 ms, in which nobody is answered */
 #define REPLICA_LOAD_RECORDS       1024        /* of another node's state in one turn: as long */
 #define REPLICA_FREE_LEASES        8192        /* of the state that it replaced */
+#define REPLICA_CONVERT_LEVEL      (STATE_LEVEL_MIN + 1) /* at which a converted state begins */
 #define REPLICA_HELD_MAX           4096
 #define REPLICA_COMPACT_EVERY      8192
 #define REPLICA_COMPACT_TRAILING   4096
@@ -160,7 +163,6 @@ struct replica_tickets {
 	uint64_t writing_ms;   /* since when the disk has worked on the oldest one */
 	uint64_t prompt_ms;    /* when a write ended last that was not late */
 	uint64_t took_ms[2];   /* of the last two writes */
-	uint64_t unchecked;    /* log entries up to this one were first stored without a checksum */
 };
 
 /* Records of the state that are not queued for the disk yet. */
@@ -428,7 +430,6 @@ struct replica_install {
 	uint64_t from, stream, term;
 	uint64_t index, index_term;
 	struct replica_conf_at conf;
-	bool has_digest;
 	uint8_t digest[DIGEST_BYTES];
 	uint32_t next;
 	struct kv_records records; /* until the disk takes them */
@@ -451,6 +452,14 @@ struct replica_repair {
 	uint64_t index;                    /* where it was seen */
 	uint64_t last_ms;                  /* cluster time of the last repair; 0: never */
 	uint64_t lead_ms; /* leads since then, while nobody's state is right; 0: no */
+};
+
+struct replica_convert {
+	uint64_t
+		index; /* the log is searched up to here; with `converter`, the entry that names it */
+	uint64_t converter; /* 0: none is committed */
+	char cause[REPLICA_CONVERT_TEXT_BYTES];
+	uint64_t log_ms; /* when that cause is logged */
 };
 
 /* The numbers are stored. */
@@ -544,6 +553,7 @@ struct replica {
 	/* Replaced by an installed one, or given up: it is freed by and by. NULL: none. */
 	struct model *spent;
 	struct replica_heal heal;
+	struct replica_convert convert;
 	struct replica_scan scan;
 	struct replica_repair repair;
 	struct replica_former former;
@@ -597,13 +607,12 @@ struct replica {
 	uint32_t unfit_level;
 	bool unfit_told;
 	uint64_t level_ms; /* leader: when it last looked whether the level can be raised */
-	uint64_t risks_ms; /* when that ended */
 	struct {
 		uint64_t leader, term, fitness_digest;
 		uint32_t live;
 		bool is_leader, quorum, starting;
 	} seen; /* what on_view was last told of */
-	char alarm[REPLICA_ALARMS_MAX][256];
+	char alarm[REPLICA_ALARMS_MAX][REPLICA_CONVERT_TEXT_BYTES];
 	const char *alarm_code[REPLICA_ALARMS_MAX];
 	unsigned alarm_count;
 	bool closing;
@@ -624,6 +633,7 @@ struct replica_conf_view {
 uint64_t replica_u64_get(const uint8_t *bytes); /* 8 bytes, little endian */
 void replica_u64_put(uint8_t *ret_bytes, uint64_t value);
 uint8_t *replica_copy(const uint8_t *bytes, size_t count);
+struct model *replica_model_copy(const struct model *model); /* the caller frees it */
 bool replica_conf_unpack(const Pxe__Configuration *message, struct raft_conf *ret_conf);
 bool replica_conf_read(const uint8_t *bytes, size_t count, struct raft_conf *ret_conf);
 /* The configuration as a message, which lives in *ret_view. */
@@ -660,10 +670,16 @@ const struct replica_digest *replica_digest_at(const struct replica *r, uint64_t
 struct replica_member *replica_find_member(const struct replica *r, uint64_t id);
 /* For Envelope.returned_receipt; it borrows from the member, which may be NULL. */
 ProtobufCBinaryData replica_held_receipt(const struct replica_member *member);
-/* Is this message kept from or for the Raft core, because this node has left the quorum? */
-bool replica_is_withheld(const struct replica *r, const Pxe__Envelope *envelope);
+/* Is this message kept from or for the Raft core, because this node has left the quorum, or shares none
+ * with that peer? */
+bool replica_is_withheld(const struct replica *r, uint64_t peer, const Pxe__Envelope *envelope);
 /* Are this node and that member the only voters, and does this node have every committed entry? */
 bool replica_is_sole_partner(const struct replica *r, const struct replica_member *member);
+/* Does this member's program convert old states? That is not known before its first status. */
+bool replica_can_convert(const struct replica_member *member);
+bool replica_has_new_state(const struct replica_member *member); /* NULL has none */
+/* Is this node's state old, or does it know of old states and of no majority with new ones? */
+bool replica_is_converting(const struct replica *r);
 bool replica_is_mute(const struct replica *r); /* no member hears anything of us */
 /* Send to one member; what cannot be sent is lost, as on any network. */
 void replica_send(struct replica *r, uint64_t to, Pxe__Envelope *envelope);
@@ -809,10 +825,18 @@ void replica_stream_tick(struct replica *r);
 
 /* replica_install.c */
 void replica_install_on_chunk(struct replica *r, uint64_t from, const Pxe__SnapshotChunk *chunk);
+/* Replaces the state like a repair, with a model of this node's own making, which it takes over. */
+void replica_install_own(struct replica *r, struct model *model, uint64_t index);
 void replica_install_tick(struct replica *r);
 bool replica_install_turn_end(struct replica *r); /* true: more waits */
 void replica_install_on_durable(struct replica *r);
 void replica_install_fini(struct replica *r);
+
+/* replica_convert.c */
+/* Returns a converted copy of the old state. It has the log applied up to r->convert.index, which is `last`
+ * unless an earlier entry names the converter or is missing. */
+struct model *replica_convert_model(struct replica *r, uint64_t last);
+void replica_convert_tick(struct replica *r);
 
 /* replica_member.c */
 struct fitness replica_member_own_status(
@@ -1020,8 +1044,6 @@ uint64_t replica_no_quorum_ms(const struct replica *r);
 /* Returns this node's fitness on its boot interface, and writes it into the status. */
 struct fitness replica_fitness_fill_status(
 	const struct replica *r, bool has_quorum, Pxe__PeerStatus *status);
-/* Call it when the member's status and its reports on interfaces are stored. */
-void replica_fitness_on_status(const struct replica *r, struct replica_member *member);
 struct fitness replica_fitness_of_member(
 	const struct replica *r, const struct replica_member *member);
 /* Call it whenever a condition of any node may have changed. */

@@ -17,6 +17,7 @@
 #include "store/model/state_level.h"
 #include "store/replica/replica_impl.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 static void install_ack(
@@ -74,6 +75,10 @@ static void install_take_facts(struct replica *r)
 static void install_write(struct replica *r)
 {
 	struct replica_install *install = &r->install;
+	const bool is_conversion =
+		migrate_is_needed(r->model) && !migrate_is_needed(install->model);
+	if (is_conversion && r->config.on_level != NULL)
+		r->config.on_level(r->config.ctx, REPLICA_CONVERT_LEVEL);
 	replica_write_behind_drop(r);
 	replica_disk_flush(r); /* what was queued before is a unit of its own */
 	kv_state_replace(r->kv, &install->records);
@@ -87,7 +92,7 @@ static void install_write(struct replica *r)
 	uint8_t digest[DIGEST_BYTES];
 	model_digest(install->model, digest);
 	replica_disk_applied(r, model_state_level(install->model), digest);
-	replica_repair_note(r, install->repair);
+	replica_repair_note(r, install->repair && !is_conversion);
 	if (!install->repair)
 		replica_disk_base(r, install->index, install->index_term, &install->conf);
 	install->ticket = replica_disk_submit(r, true);
@@ -112,6 +117,28 @@ static void install_try_repair(struct replica *r)
 	if (!is_here)
 		return; /* the log will be, in a moment */
 	replica_apply_skip(r, install->index);
+	install_write(r);
+}
+
+static void install_put_record(void *records, const uint8_t *key, size_t key_bytes,
+	const uint8_t *value, size_t value_bytes)
+{
+	if (kv_records_put(records, &(struct kv_record){key, value, key_bytes, value_bytes}) != 0)
+		abort(); /* as mem_alloc() does */
+}
+
+void replica_install_own(struct replica *r, struct model *model, uint64_t index)
+{
+	r->install = (struct replica_install){.active = true,
+		.complete = true,
+		.repair = true,
+		.from = r->config.self,
+		.index = index,
+		.index_term = raft_term_at(&r->raft, index),
+		.model = model};
+	model_each_record(
+		model, &(struct model_sink){.ctx = &r->install.records, .put = install_put_record});
+	replica_apply_skip(r, index);
 	install_write(r);
 }
 
@@ -210,8 +237,6 @@ static bool install_may_match(const struct replica_install *install)
 	uint8_t digest[DIGEST_BYTES];
 	if (install->loaded_bytes < install->records.used_bytes)
 		return true;
-	if (!install->has_digest)
-		return false;
 	model_digest(install->model, digest);
 	return memcmp(digest, install->digest, sizeof digest) == 0;
 }
@@ -260,8 +285,7 @@ static bool install_open(struct replica *r, uint64_t from, const Pxe__SnapshotCh
 	r->install.index = chunk->index;
 	r->install.index_term = chunk->index_term;
 	r->install.repair = chunk->repair;
-	r->install.has_digest = chunk->digest.len == DIGEST_BYTES;
-	if (r->install.has_digest)
+	if (chunk->digest.len == DIGEST_BYTES)
 		memcpy(r->install.digest, chunk->digest.data, DIGEST_BYTES);
 	r->install.conf = (struct replica_conf_at){.index = chunk->conf_index, .conf = conf};
 	return true;

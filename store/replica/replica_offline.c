@@ -100,7 +100,6 @@ int replica_offline_info(
 		.last = r->raft.last,
 		.applied = r->applied.index,
 		.stamp_ms = real_time_of(model_real_time(r->model), cluster_time_now(&r->time, 0)),
-		.level = model_state_level(r->model),
 		.lease_count = model_lease_count(r->model),
 		.alone = offline_other_voters(r) == 0,
 		.lossless = replica_partner(r) != NULL,
@@ -293,24 +292,16 @@ static void offline_write_recovery(
 	offline_sync(kv);
 }
 
-static void offline_copy_record(
-	void *ctx, const uint8_t *key, size_t key_bytes, const uint8_t *value, size_t value_bytes)
-{
-	if (model_load(ctx, key, key_bytes, value, value_bytes) != 0)
-		abort(); /* it came out of a model */
-}
-
-static struct model *offline_copy(const struct model *model)
-{
-	struct model *copy = model_new();
-	const struct model_sink visitor = {.ctx = copy, .put = offline_copy_record};
-	model_each_record(model, &visitor);
-	return copy;
-}
-
 /* All that is left of the log: a client may have been told of it. */
 static int offline_apply_log(struct replica *r, char *ret_error, size_t error_bytes)
 {
+	if (migrate_is_needed(r->model)) {
+		struct model *converted = replica_convert_model(r, r->raft.last);
+
+		model_free(r->model);
+		r->model = converted;
+		r->applied.index = r->convert.index;
+	}
 	while (r->applied.index < r->raft.last) {
 		if (replica_apply_next(r))
 			continue;
@@ -337,7 +328,9 @@ int replica_offline_recover(struct kv *kv, const struct replica_env *env, uint64
 		status = error_set(-EALREADY, ret_error, error_bytes,
 			"no recovery is needed: this node is the only voter; start it");
 	/* The stored state is of committed entries alone; of those after it nobody can tell. */
-	struct model *known = offline_copy(r->model);
+	struct model *known = replica_model_copy(r->model);
+	if (migrate_is_needed(known))
+		(void)migrate_state(known, REPLICA_CONVERT_LEVEL, NULL);
 	const Pxe__Member *member = replica_partner(r);
 	const uint64_t partner = member != NULL ? member->id : 0;
 	if (status == 0)
@@ -491,6 +484,8 @@ int replica_offline_restore(struct kv *kv, const struct replica_offline_record *
 			"or was written by a newer version");
 	else if (status == -EINVAL && own.id >= next_id)
 		(void)error_set(status, ret_error, error_bytes, "this node's record is invalid");
+	if (status == 0 && migrate_is_needed(model))
+		(void)migrate_state(model, REPLICA_CONVERT_LEVEL, NULL);
 	if (status == 0)
 		status = offline_apply(model, &recovery, own.id,
 			real_time_to_cluster(model_real_time(model), wall_ms), unknown_s, true,

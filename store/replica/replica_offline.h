@@ -30,7 +30,6 @@ struct replica_offline_info {
 	uint64_t epoch, term;
 	uint64_t last, applied; /* index of its log's last entry, and of its state */
 	uint64_t stamp_ms;      /* real time of its newest entry */
-	uint32_t level;         /* of its state */
 	size_t lease_count;
 	bool alone;    /* it is the only voter: it needs nobody */
 	bool lossless; /* it is one of a pair, and has every committed entry: see replica_partner() */

@@ -13,19 +13,16 @@
 #include <assert.h>
 #include <stdlib.h>
 
-/* A drained node also loses its vote when the feature level is raised. */
-static bool pair_changes_members(const struct kv_entry *entry, bool is_drained)
+static bool pair_changes_members(const struct kv_entry *entry)
 {
 	if (entry->type != RAFT_DATA)
 		return false;
 	Pxe__Batch *batch = pxe__batch__unpack(NULL, entry->payload_bytes, entry->payload);
 	bool changes = batch == NULL;
 	for (size_t i = 0; !changes && i < batch->n_commands; i++)
-		changes =
-			batch->commands[i]->op_case == PXE__COMMAND__OP_MEMBER_REMOVE ||
-			batch->commands[i]->op_case == PXE__COMMAND__OP_MEMBER_SET ||
-			batch->commands[i]->op_case == PXE__COMMAND__OP_MEMBER_JOIN ||
-			(is_drained && batch->commands[i]->op_case == PXE__COMMAND__OP_LEVEL_RAISE);
+		changes = batch->commands[i]->op_case == PXE__COMMAND__OP_MEMBER_REMOVE ||
+			  batch->commands[i]->op_case == PXE__COMMAND__OP_MEMBER_SET ||
+			  batch->commands[i]->op_case == PXE__COMMAND__OP_MEMBER_JOIN;
 	pxe__batch__free_unpacked(batch, NULL);
 	return changes;
 }
@@ -40,7 +37,7 @@ static bool pair_may_have_ended(struct replica *r, const Pxe__Member *self)
 		bool copied;
 		if (!replica_disk_entry(r, index, &entry, &copied))
 			return true;
-		may = pair_changes_members(&entry, self->draining);
+		may = pair_changes_members(&entry);
 		if (copied)
 			kv_entry_fini(&entry);
 	}
@@ -52,8 +49,9 @@ const Pxe__Member *replica_partner(struct replica *r)
 	const Pxe__Member *member[MODEL_MEMBERS_MAX];
 	assert(r != NULL);
 	if (model_members(r->model, member, MODEL_MEMBERS_MAX) != 2 ||
-		!raft_is_sound_pair(&r->raft) || replica_former_is_left(r) ||
-		replica_rollback_is_silent(r) || replica_repair_is_silent(r))
+		migrate_is_needed(r->model) || !raft_is_sound_pair(&r->raft) ||
+		replica_former_is_left(r) || replica_rollback_is_silent(r) ||
+		replica_repair_is_silent(r))
 		return NULL;
 	const Pxe__Member *self = model_member(r->model, r->config.self);
 	if (self == NULL || self->role != PXE__MEMBER_ROLE__MEMBER_FULL ||

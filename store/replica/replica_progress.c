@@ -149,8 +149,8 @@ static uint64_t progress_conditions(const struct replica *r)
 	       CONDITION_IF(progress->fault == PXE__NODE_FAULT__NODE_FAULT_NETWORK, PACKET_LOSS);
 }
 
-/* This covers the stalls after which no node withdraws: that of a last resort, and that of a node
- * of an earlier release. The leader keeps its term, because an election needs the disks too. */
+/* This covers the stall of a last resort, after which no node withdraws.
+ * The leader keeps its term, because an election needs the disks too. */
 static void progress_check_commits(struct replica *r)
 {
 	struct replica_progress *progress = &r->progress;

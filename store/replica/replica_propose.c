@@ -37,7 +37,7 @@ enum replica_outcome replica_propose(struct replica *r, Pxe__Command *command, u
 	struct replica_proposals *proposals = &r->proposals;
 	assert(r != NULL && command != NULL);
 	uint64_t now_ms = replica_see_time(r);
-	if (r->closing || r->raft.leader == 0 || r->sunk.is_replaced)
+	if (r->closing || r->raft.leader == 0 || r->sunk.is_replaced || migrate_is_needed(r->model))
 		return REPLICA_NO_QUORUM;
 	/* A follower whose writes hang starts no election, so it remembers a leader that is gone. */
 	if (replica_is_withdrawn(r) && !replica_fresh_has_quorum(r))

@@ -217,17 +217,13 @@ void replica_repair_done(struct replica *r)
 
 /* ---- as others see it */
 
-/* A leader of the first release does not know how. */
-static bool repair_leader_can(const struct replica *r)
-{
-	const struct replica_member *leader = replica_find_member(r, r->raft.leader);
-	return leader != NULL && leader->has_status;
-}
-
 bool replica_repair_waits(const struct replica *r)
 {
-	return r->repair.state == REPLICA_REPAIR_ODD && r->raft.role != RAFT_LEADER &&
-	       repair_leader_can(r);
+	const struct replica_member *leader = replica_find_member(r, r->raft.leader);
+
+	if (migrate_is_needed(r->model) && replica_has_new_state(leader))
+		return true;
+	return r->repair.state == REPLICA_REPAIR_ODD && leader != NULL && leader->has_status;
 }
 
 bool replica_repair_is_odd(const struct replica *r)

@@ -95,7 +95,7 @@ void replica_rollback_on_had(struct replica *r, uint64_t index)
  * counts beyond the sender's own log, so even a wrong one ends when this node has caught up. */
 void replica_rollback_on_claim(struct replica *r, uint64_t from, uint64_t index, uint64_t last)
 {
-	if (index <= last && (from == r->raft.leader))
+	if (index <= last && from == r->raft.leader)
 		replica_rollback_on_had(r, index);
 }
 

@@ -3,8 +3,6 @@
  */
 #include "store/replica/replica_impl.h"
 
-#include "proto/diag/codes/cluster.h"
-#include "store/model/state_level.h"
 #include <assert.h>
 #include <stdlib.h>
 
@@ -80,6 +78,8 @@ void replica_time_lead(struct replica *r)
 	struct cluster_time_sample sample[CLUSTER_TIME_SAMPLES_MAX];
 	if (r->raft.role != RAFT_LEADER || replica_fresh_slept(r))
 		return; /* what has passed meanwhile is looked at first, in the next tick */
+	if (!r->time_ready && replica_is_converting(r))
+		return;
 	time_drop_superseded(r);
 	size_t count = time_samples(r, sample, CLUSTER_TIME_SAMPLES_MAX);
 	size_t majority = raft_conf_majority(raft_conf_in_force(&r->raft, NULL));
@@ -90,20 +90,8 @@ void replica_time_lead(struct replica *r)
 			cluster_time_slew(&r->time, r->now_ms, sample, count);
 		return;
 	}
-	switch (cluster_time_lead(&r->time, r->now_ms, sample, count, majority)) {
-	case CLUSTER_TIME_WAITING: return;
-	case CLUSTER_TIME_CONTINUED:
-	case CLUSTER_TIME_RESUMED: break;
-	case CLUSTER_TIME_DISAGREED:
-		/* With offsets, it also means only that the nodes have measured different parts of
-		 * an outage. The status reports clocks that differ. */
-		break;
-		replica_alarm(r, CODE_NAME(clock_differs),
-			"the nodes' clocks differ by more than %u ms, "
-			"so cluster time resumes from the earliest: synchronise the clocks",
-			CLUSTER_TIME_SKEW_MS);
-		break;
-	}
+	if (cluster_time_lead(&r->time, r->now_ms, sample, count, majority) == CLUSTER_TIME_WAITING)
+		return;
 	r->time_ready = true;
 	r->clock.term = r->raft.term;
 	r->clock.differs_ms = 0;

@@ -21,7 +21,7 @@ void replica_on_message(void *replica, uint64_t from, const Pxe__Envelope *envel
 	}
 	member->heard = true;
 	member->heard_ms = r->now_ms;
-	if (replica_is_withheld(r, envelope))
+	if (replica_is_withheld(r, from, envelope))
 		return;
 	switch (envelope->body_case) {
 	case PXE__ENVELOPE__BODY_RAFT: replica_receive(r, from, envelope->raft); break;
@@ -45,7 +45,6 @@ void replica_on_message(void *replica, uint64_t from, const Pxe__Envelope *envel
 		replica_receipt_hold(member, envelope);
 		replica_interfaces_set(
 			&member->interfaces, envelope->interfaces, envelope->n_interfaces);
-		replica_fitness_on_status(r, member);
 		replica_read_index_on_status(r, member);
 		break;
 	case PXE__ENVELOPE__BODY_ROSTER: replica_roster_on_message(r, envelope->roster); break;
@@ -102,6 +101,7 @@ void replica_tick(struct replica *r)
 	replica_duty_tick(r);
 	replica_room_tick(r);
 	replica_member_tick(r);
+	replica_convert_tick(r);
 	replica_scan_tick(r);
 	replica_heal_tick(r);
 	replica_repair_tick(r);

@@ -116,8 +116,6 @@ static int set_router_options(const struct transport *t, void *socket)
 {
 	if (transport_set_options(t, socket) || transport_set_int(socket, ZMQ_CURVE_SERVER, 1) ||
 		zmq_setsockopt(socket, ZMQ_ZAP_DOMAIN, DOMAIN, strlen(DOMAIN)) ||
-		/* Peers of version 0.1.0 give their connections a name. */
-		transport_set_int(socket, ZMQ_ROUTER_HANDOVER, 1) ||
 		transport_set_int(socket, ZMQ_RCVHWM, RECEIVE_MESSAGES) ||
 		transport_set_int(socket, ZMQ_TCP_KEEPALIVE, 1) ||
 		transport_set_int(socket, ZMQ_TCP_KEEPALIVE_IDLE, KEEPALIVE_IDLE_S) ||

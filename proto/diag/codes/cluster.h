@@ -61,6 +61,8 @@ DIAG_CODE(state_differs, "The state of a node differs from that of the others.",
 DIAG_CODE(state_repaired, "The state of a node was damaged or differed, and was repaired.", "", "");
 DIAG_CODE(node_healing, "The database of a node was damaged, and the node is copying the state.",
 	"", "");
+DIAG_CODE(converting, "The cluster is converting the state of an old release, or waits to do so.",
+	"", "");
 DIAG_CODE(disk_full, "The disk of a node is full.", "", "");
 DIAG_CODE(disk_low, "A node is low on disk space.", "", "");
 DIAG_CODE(clock_differs, "The clock of a node differs from the cluster's time.", "", "");

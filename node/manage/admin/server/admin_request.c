@@ -8,8 +8,11 @@
 #include "proto/codec/budget.h"
 #include "proto/cred/keyfile.h"
 #include "proto/cred/task_origin.h"
+#include "proto/diag/codes/cluster.h"
 #include "proto/diag/codes/general.h"
 #include "proto/rule/rule_level.h"
+#include "store/migrate/migrate.h"
+#include "store/replica/replica_convert.h"
 
 #include <sodium.h>
 #include <stdio.h>
@@ -38,15 +41,29 @@ static bool is_change(const Pxe__AdminRequest *request)
 	       admin_right_of(request) != ADMIN_RIGHT_VIEWER;
 }
 
+/* Most handlers would misread the records of an unconverted state. */
+static bool works_on_old_state(const Pxe__AdminRequest *request)
+{
+	return request->body_case == PXE__ADMIN_REQUEST__BODY_STATUS ||
+	       request->body_case == PXE__ADMIN_REQUEST__BODY_INFO ||
+	       request->body_case == PXE__ADMIN_REQUEST__BODY_BACKUP ||
+	       request->body_case == PXE__ADMIN_REQUEST__BODY_NODE_MOVE;
+}
+
 static void dispatch(
 	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request)
 {
 	size_t body = (size_t)request->body_case;
+	char text[REPLICA_CONVERT_TEXT_BYTES];
 
 	if (body >= ARRAY_COUNT(routes) || routes[body].handler == NULL)
 		admin_reply_as(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID, CODE(unsupported),
 			"this node (version %s) does not support the request; is pxectl newer than the node?",
 			PXE_VERSION);
+	else if (migrate_is_needed(admin_model(admin)) && !works_on_old_state(request) &&
+		 replica_convert_describe(admin->config.replica, text))
+		admin_reply_as(admin, client, PXE__ADMIN_STATUS__ADMIN_NO_QUORUM, CODE(converting),
+			"%s", text);
 	else if (routes[body].needs == NEEDS_QUORUM && admin_is_left_behind(admin))
 		admin_reply_no_quorum(admin, client);
 	else

@@ -204,6 +204,11 @@ static enum node_state state_of(struct subject *subject, const Pxe__Member *memb
 	}
 	if (status->stopping)
 		return NODE_STOPPING;
+	if (FITNESS_HAS(seen->fitness, CONVERTING)) {
+		strbuf_item(&subject->cause, ", ", "its state is not converted yet");
+		set_remedy(subject, "Run on it: pxectl health");
+		return NODE_NOT_SERVING;
+	}
 	if (subject->node->healing) {
 		strbuf_item(&subject->cause, ", ", "its database was damaged");
 		set_remedy(subject,

@@ -17,6 +17,7 @@
 #include "store/model/lookup/lookup_ip6.h"
 #include "store/model/state/levels.h"
 #include "store/model/state/real_time.h"
+#include "store/replica/replica_convert.h"
 #include "store/replica/replica_self.h"
 
 #include <stdio.h>
@@ -372,7 +373,7 @@ static void add_level(struct status *status)
 		return;
 	}
 	status->message.level = level->state.now;
-	if (finding_is_out(&status->message))
+	if (finding_is_out(&status->message) || FITNESS_HAS(status->view.fitness, CONVERTING))
 		return;
 	status->message.level_next = level->state.next;
 	status->message.level_at_ms = level->state.raise_at_ms;
@@ -494,6 +495,7 @@ static int compare_members(const void *a, const void *b)
 static void fill(struct status *status)
 {
 	const struct model *model = admin_model(status->admin);
+	char conversion[REPLICA_CONVERT_TEXT_BYTES];
 
 	replica_get_view(status->admin->config.replica, &status->view);
 	ARRAY_SORT(status->view.member, status->view.member_count, compare_members);
@@ -523,6 +525,11 @@ static void fill(struct status *status)
 	add_counters(status);
 	add_limits(status);
 
+	/* Nothing else matters until then, and advice from an old state could be wrong. */
+	if (replica_convert_describe(status->admin->config.replica, conversion)) {
+		admin_status_warn(status, CODE(converting), "%s", conversion);
+		return;
+	}
 	admin_status_fill_segments6(status);
 	admin_status_warn_of_settings(status, model_settings(model));
 	/* These are early, so that the limit on warnings never hides them. */
