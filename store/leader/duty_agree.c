@@ -3,7 +3,6 @@
 #include "proto/rule/field/defaults.h"
 #include "store/model/lookup/lookup_agreement.h"
 #include "store/model/lookup/lookup_ended.h"
-#include "store/model/state_level.h"
 #include <assert.h>
 
 #define AGREE_HEARING_MS 1500  /* a new leader has heard from every running server by then */

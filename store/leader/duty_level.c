@@ -31,7 +31,7 @@ void duty_level(const struct duty_view *view, uint32_t level_max, struct duty_le
 			level_hold(&level, member[i]->id, true);
 			continue;
 		}
-		uint32_t knows = peer->status->level_max == 0 ? 1 : peer->status->level_max;
+		uint32_t knows = peer->status->level_max;
 		if (knows <= level.now)
 			level_hold(&level, member[i]->id, false);
 		else if (knows < level.next)

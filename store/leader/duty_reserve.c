@@ -2,7 +2,6 @@
 #include "store/leader/duty_reserve.h"
 
 #include "store/model/state/levels.h"
-#include "store/model/state_level.h"
 #include <assert.h>
 
 #define RESERVE_GIVE_MS   200  /* a member is looked after so often */

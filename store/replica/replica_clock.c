@@ -28,7 +28,6 @@
  */
 #include "store/replica/replica_impl.h"
 
-#include "store/model/state_level.h"
 #include "store/replica/replica_date.h"
 #include <assert.h>
 

@@ -4,7 +4,6 @@
 
 #include "proto/base/hash.h"
 #include "store/compat/fitness/fitness_level7.h"
-#include "store/model/state_level.h"
 #include "store/replica/replica_self.h"
 
 #define FITNESS_ISOLATED_MS                                                                        \

@@ -9,7 +9,6 @@
  */
 #include "store/replica/replica_impl.h"
 
-#include "store/model/state_level.h"
 #include <assert.h>
 #include <stdlib.h>
 

@@ -2,7 +2,7 @@
  *
  * That happens regularly, so that damage is found in records that are never read, and for each snapshot,
  * so that none leaves the node unchecked. Damage ends the process; replica_heal.c takes over at the next
- * start. The digest needs no checksums, so it also protects the state of earlier feature levels.
+ * start. The digest needs no checksums, so it also protects an old state before its conversion.
  */
 #include "store/replica/replica_impl.h"
 

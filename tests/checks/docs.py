@@ -35,13 +35,13 @@ WORDS_MAX = 1800  # of one page without its diagrams, as wc -w counts them
 README_WORDS_MAX = 1299
 GUIDE_PAGES_MAX = 27
 # These may be longer.
-LOOKUP_PAGES = ("changelog.md", "codes.md", "figures.md", "metrics.md", "pxectl*.md", "settings.md", "support.md", "upgrade-older.md")
+LOOKUP_PAGES = ("changelog.md", "codes.md", "figures.md", "metrics.md", "pxectl*.md", "settings.md", "support.md")
 PRODUCT = ("proto", "store", "node", "ctl", "deploy/pages")
 SOURCE_DIRECTORIES = ("proto/", "store/", "node/", "ctl/", "deploy/", "tests/")
 SOURCE_SUFFIXES = (".c", ".h", ".js", ".proto", ".py")
 STATUS = {"whole": "tested", "start": "simulated", "answers": "simulated", "not": "untested"}  # by the key `tried` of a recipe
 
-HISTORY_PAGES = ("changelog.md", "upgrade.md", "upgrade-older.md")
+HISTORY_PAGES = ("changelog.md", "upgrade.md")
 
 # The pages and anchors that a message or a packaged file names. Never remove one that was released: its copies stay in use.
 PUBLISHED_LINKS = ("ansible.md", "changelog.md", "containers.md", "index.md", "install-machine.md#checks-before-the-erasure", "names.md",

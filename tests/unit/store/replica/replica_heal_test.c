@@ -94,46 +94,12 @@ static void a_node_confirms_nothing_until_the_loss_of_its_journal_is_committed(v
 	cluster_close(&cluster);
 }
 
-static bool has_stored_state(struct cluster *cluster, void *ctx)
-{
-	const struct replica *r = ctx;
-
-	(void)cluster;
-	return r->tickets.applied == r->raft.last;
-}
-
-static void entries_from_before_the_checksums_are_dropped(void **state)
-{
-	struct cluster cluster;
-	struct cluster_node *node = &cluster.node[0];
-	Pxe__LevelRaise raise = PXE__LEVEL_RAISE__INIT;
-	Pxe__Command command = PXE__COMMAND__INIT;
-
-	(void)state;
-	cluster_level_max = STATE_LEVEL_HEALING - 1;
-	cluster_open(&cluster);
-	cluster_level_max = node->level_max = 0;
-	const uint64_t unchecked = node->replica->raft.last;
-
-	node_stop(node);
-	cluster_restart(&cluster, 0);
-	raise.level = STATE_LEVEL_HEALING;
-	command.op_case = PXE__COMMAND__OP_LEVEL_RAISE;
-	command.level_raise = &raise;
-	cluster_must(&cluster, node, &command);
-	cluster_wait(&cluster, has_stored_state, node->replica, "the state to be stored");
-	replica_turn_end(node->replica);
-	assert_true(node->replica->raft.base > unchecked);
-	cluster_close(&cluster);
-}
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(only_a_reply_to_this_start_ends_the_silence),
 		cmocka_unit_test(
 			a_node_confirms_nothing_until_the_loss_of_its_journal_is_committed),
-		cmocka_unit_test(entries_from_before_the_checksums_are_dropped),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

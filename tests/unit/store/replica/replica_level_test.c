@@ -49,12 +49,12 @@ static struct duty_level level_of(const struct cluster_node *node)
 	return level;
 }
 
-/* Two nodes of the first level, restarted by programs that know these. */
+/* Two nodes at the previous release's level, restarted by programs that know these. */
 static void open_two(struct cluster *cluster, uint32_t first, uint32_t second)
 {
 	const uint32_t level[2] = {first, second};
 	passed_ms = 0;
-	cluster_level_max = STATE_LEVEL_FIRST;
+	cluster_level_max = STATE_LEVEL_MIN;
 	cluster_open(cluster);
 	cluster_grow(cluster, 2);
 	for (unsigned i = 0; i < 2; i++) {
@@ -97,7 +97,7 @@ static void raised_after_a_day_and_not_before(void **state)
 	struct cluster_node *leader = cluster_leader(&cluster);
 	cluster_wait(&cluster, is_known, leader, "the leader to know that both are ready");
 	struct duty_level level = level_of(leader);
-	assert_int_equal(level.now, STATE_LEVEL_FIRST);
+	assert_int_equal(level.now, STATE_LEVEL_MIN);
 	assert_int_equal(level.next, next);
 	assert_in_range(
 		level.raise_at_ms - replica_now_ms(leader->replica), 23 * HOUR_MS, 24 * HOUR_MS);
@@ -107,7 +107,7 @@ static void raised_after_a_day_and_not_before(void **state)
 		cluster_wait_leader(&cluster);
 		cluster_must_bind(&cluster, &cluster.node[0], hour);
 	}
-	uint32_t first = STATE_LEVEL_FIRST;
+	uint32_t first = STATE_LEVEL_MIN;
 	assert_true(all_are_raised(&cluster, &first));
 	passed_ms = 25 * HOUR_MS;
 	cluster_wait(&cluster, all_are_raised, &next, "the level to go up");
@@ -121,7 +121,7 @@ static void who_does_not_know_it_or_is_down_holds_it_up(void **state)
 {
 	struct cluster cluster;
 	(void)state;
-	open_two(&cluster, state_level_max(), STATE_LEVEL_FIRST);
+	open_two(&cluster, state_level_max(), STATE_LEVEL_MIN);
 	struct cluster_node *ready = &cluster.node[0];
 	cluster_wait(&cluster, is_held, ready, "the old one to be named");
 	struct duty_level level = level_of(ready);
@@ -164,7 +164,7 @@ static void who_meets_it_in_the_log_stops_there_and_goes_on_with_a_newer_program
 	Pxe__LevelRaise raise = PXE__LEVEL_RAISE__INIT;
 	uint32_t next = state_level_max();
 	(void)state;
-	open_two(&cluster, next, STATE_LEVEL_FIRST);
+	open_two(&cluster, next, STATE_LEVEL_MIN);
 	struct cluster_node *old = &cluster.node[1];
 	raise.level = next;
 	command.op_case = PXE__COMMAND__OP_LEVEL_RAISE;
@@ -173,7 +173,7 @@ static void who_meets_it_in_the_log_stops_there_and_goes_on_with_a_newer_program
 		cluster_do(&cluster, &cluster.node[0], &command, &result), REPLICA_APPLIED);
 	cluster_wait(&cluster, is_unfit, old, "the old program to give up");
 	assert_non_null(strstr(old->alarm, "install"));
-	assert_int_equal(model_state_level(replica_model(old->replica)), STATE_LEVEL_FIRST);
+	assert_int_equal(model_state_level(replica_model(old->replica)), STATE_LEVEL_MIN);
 	cluster_turn_for(&cluster, 300);
 	assert_int_equal(old->unfit, 1);
 	node_stop(old);

@@ -28,7 +28,6 @@ static struct {
 	struct raft_peer peer;
 	Pxe__Member self;
 	size_t member_count;
-	uint32_t level;
 } stub;
 
 static uint64_t *fact(const char *name)
@@ -138,12 +137,6 @@ size_t model_members(const struct model *model, const Pxe__Member **ret_members,
 	(void)ret_members;
 	(void)max;
 	return stub.member_count;
-}
-
-uint32_t model_state_level(const struct model *model)
-{
-	(void)model;
-	return stub.level;
 }
 
 /* A new process on the same disk. */
@@ -297,7 +290,6 @@ static void a_claim_without_a_receipt_counts_only_from_the_leader_and_within_its
 {
 	struct replica *r = *state;
 	replica_rollback_on_claim(r, PEER, STORED + 2, STORED + 1);
-	stub.level = STATE_LEVEL_RECEIPTS;
 	replica_rollback_on_claim(r, PEER, STORED + 1, STORED + 1);
 	r->raft.leader = PEER;
 	replica_rollback_on_claim(r, PEER, STORED + 2, STORED + 1);
