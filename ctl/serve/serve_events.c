@@ -150,8 +150,7 @@ static void describe_report(
 /* Leaves out the advice about pxectl commands, which would address the host's own cluster. */
 static void add_fact(const Pxe__Event *event, struct strbuf *out)
 {
-	const struct diag diag =
-		diagnostic_read(event->code, event->text, event->fact, event->remedy);
+	const struct diag diag = diagnostic_read(event->code, event->text, event->fact);
 
 	strbuf_add_bytes(out, diag.text, diag.fact_bytes);
 }

@@ -90,7 +90,6 @@ struct boot_source {
 	const struct boot_tls *tls; /* borrowed; NULL: no node serves HTTPS */
 	struct steer *steer;        /* borrowed; NULL: no machine avoids a node */
 	uint64_t self;              /* the member that serves; 0: not told */
-	uint32_t state_level;       /* see store/model/state_level.h; 0: the newest */
 	/* Optional: receives the error of a script or configuration that can only print that error. */
 	struct diag *problem;
 };

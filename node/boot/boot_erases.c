@@ -64,7 +64,7 @@ static const char *sign_in_tree(const void *query, const Pxe__Profile *profile)
 static struct erases_context context_of(const struct boot_erases_query *query)
 {
 	const struct boot_source *source = query->source;
-	struct erases_context context = {.level = source->state_level,
+	struct erases_context context = {
 		.items = {source->ctx, query->has_items ? source->profile : NULL},
 		.files = {query, sign_in_file, sign_in_tree}};
 

@@ -194,7 +194,6 @@ void boot_source_of_model(const struct model *model, struct boot_source *ret_sou
 	*ret_source = (struct boot_source){
 		.ctx = ctx,
 		.records_ctx = ctx,
-		.state_level = model_state_level(model),
 		.settings = model_source_settings,
 		.host_of_mac = model_source_host_of_mac,
 		.host_of_uuid = model_source_host_of_uuid,

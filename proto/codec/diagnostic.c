@@ -3,7 +3,6 @@
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
 #include "proto/codec/msg_json_text.h"
-#include "proto/compat/codec/old_diagnostic.h"
 #include "proto/diag/codes/general.h"
 
 #include <stdlib.h>
@@ -69,11 +68,9 @@ struct diag_advice diagnostic_advice(const Pxe__Diagnostic *message)
 				       : advice;
 }
 
-struct diag diagnostic_read(
-	const char *code, const char *text, const char *fact, const char *remedy)
+struct diag diagnostic_read(const char *code, const char *text, const char *fact)
 {
-	const size_t fact_bytes = fact[0] != '\0' ? strnlen(text, strlen(fact))
-						  : old_diagnostic_fact_bytes(text, remedy);
+	const size_t fact_bytes = fact[0] != '\0' ? strnlen(text, strlen(fact)) : strlen(text);
 	const struct diag_advice advice = {
 		.code = code[0] != '\0' ? code : CODE_NAME(other), .tail = text + fact_bytes};
 	struct diag diag;
@@ -84,7 +81,7 @@ struct diag diagnostic_read(
 
 struct diag diagnostic_of_problem(const Pxe__Problem *problem)
 {
-	return diagnostic_read(problem->code, problem->text, problem->fact, problem->remedy);
+	return diagnostic_read(problem->code, problem->text, problem->fact);
 }
 
 static struct diag diag_of(const Pxe__Diagnostic *message)
@@ -99,16 +96,14 @@ struct diag diagnostic_of_status(const Pxe__Status *status, size_t index)
 {
 	if (index < status->n_diagnostics)
 		return diag_of(status->diagnostics[index]);
-	return diagnostic_read("", status->warnings[index], "",
-		old_diagnostic_item(status->warning_remedies, status->n_warning_remedies, index));
+	return diagnostic_read("", status->warnings[index], "");
 }
 
 struct diag diagnostic_of_plan(const Pxe__RolloutPlan *plan, size_t index)
 {
 	if (index < plan->n_diagnostics)
 		return diag_of(plan->diagnostics[index]);
-	return diagnostic_read("", plan->warnings[index], "",
-		old_diagnostic_item(plan->warning_remedies, plan->n_warning_remedies, index));
+	return diagnostic_read("", plan->warnings[index], "");
 }
 
 json_t *diagnostic_object_json(struct diag_advice advice)

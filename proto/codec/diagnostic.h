@@ -20,10 +20,9 @@ struct diag_advice diagnostic_advice(const Pxe__Diagnostic *message);
 /* Passes a message on, as DIAG_AS() does. */
 #define DIAGNOSTIC_AS(message) diagnostic_advice(message), "%s", (message)->fact
 
-/* These read the message of a node of any version, and the result borrows from it. An empty `fact`
+/* The results of these borrow from their arguments. An empty `fact`
  * stands for the whole text. `index` is that of a warning. */
-struct diag diagnostic_read(
-	const char *code, const char *text, const char *fact, const char *remedy);
+struct diag diagnostic_read(const char *code, const char *text, const char *fact);
 struct diag diagnostic_of_problem(const Pxe__Problem *problem);
 struct diag diagnostic_of_status(const Pxe__Status *status, size_t index);
 struct diag diagnostic_of_plan(const Pxe__RolloutPlan *plan, size_t index);

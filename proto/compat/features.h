@@ -1,5 +1,5 @@
 /* proto/compat/features.h: the feature level that has brought each feature. This is the only such table;
- * fields of messages have their level in store/compat/model/update/state_level_fields.h.
+ * fields of messages have their level in store/model/update/state_level_fields.h.
  *
  * Compare a value with the level of the replicated state, or with the highest level that a node or a
  * client knows. The value of a released feature never changes.

@@ -1,6 +1,5 @@
 /* Findings about one node. They are checked from the most to the least serious, and doctor shows
  * only the first. */
-#include "proto/compat/features.h"
 #include "proto/diag/codes/cluster.h"
 #include "proto/diag/codes/general.h"
 #include "proto/diag/codes/image.h"
@@ -139,10 +138,10 @@ static void check_clock(struct check *check, const Pxe__NodeStatus *node)
 	if (!finding_clock_is_off(node))
 		return;
 	check_add(check, FOR_PEOPLE, FINDING_WARN, CODE(clock_differs),
-		"the clock of node %s is %s %s the cluster's time. Synchronise the nodes' clocks%s: the "
+		"the clock of node %s is %s %s the cluster's time. Synchronise the nodes' clocks: the "
 		"cluster's time follows when most of them agree",
 		node->name, TEXT_DURATION_SHORT((uint64_t)llabs(node->clock_offset_ms)),
-		node->clock_offset_ms > 0 ? "ahead of" : "behind", "");
+		node->clock_offset_ms > 0 ? "ahead of" : "behind");
 }
 
 static void check_serving(struct check *check, const Pxe__NodeStatus *node, const char *state)

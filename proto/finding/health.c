@@ -40,7 +40,7 @@ bool health_of(const Pxe__Status *status, struct findings *reasons)
 	const bool has_sole_copy = sole_copy_warning(status) != NULL;
 
 	if (strcmp(status->health, "healthy") == 0)
-		return status->ready || !has_sole_copy; /* nodes before 0.3.0 do not set `ready` */
+		return status->ready || !has_sole_copy;
 	add_warnings(status, CODE_NAME(node_healing), FINDING_BAD, reasons);
 	if (reasons->count == 0) /* a node without a state knows nothing of the others */
 		finding_list(status, FOR_HEALTH, NULL, reasons);

@@ -1,6 +1,6 @@
 /* proto/msg/boot_stages.h: the stages of a boot and the nodes that served it, from its steps. Pure.
  *
- * A node returns them with each boot. pxectl calls this only for a boot from a node before 0.5.0.
+ * A node returns them with each boot.
  */
 #ifndef PROTO_MSG_BOOT_STAGES_H
 #define PROTO_MSG_BOOT_STAGES_H

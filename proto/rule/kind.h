@@ -20,7 +20,6 @@ struct kind {
 	/* Its objects are stored under this letter and their name. Letters are permanent, and unique
 	 * among those of store/model/state/record.h. 0: record.c describes its keys. */
 	char record;
-	uint32_t level;         /* the feature level that introduced it; 0: the first */
 	const char *name_field; /* that lists are filtered by; NULL: "name" */
 	/* Validates an object on its own; NULL: its rows in the field table suffice. */
 	bool (*check)(struct rule *rule, const void *object);

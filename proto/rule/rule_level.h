@@ -13,6 +13,8 @@ enum state_level {
 	STATE_LEVEL_MIN = 8,
 	/* Every record has its current form. */
 	STATE_LEVEL_CURRENT_RECORDS = 9,
+	/* Put.keep_locked and Put.keep_erases. */
+	STATE_LEVEL_KEEP_FLAGS = 9,
 };
 
 /* The highest one. */

@@ -40,7 +40,6 @@ struct token {
 struct scanner {
 	const char *at;
 	bool at_line_start;          /* nothing but `at` onwards stands on its line */
-	bool has_filters;            /* false: '|' is an error */
 	enum template_use use;       /* of the result */
 	struct template_place place; /* of `at` */
 	char open[TEMPLATE_DELIMITER_MAX + 1], close[TEMPLATE_DELIMITER_MAX + 1];
@@ -53,7 +52,6 @@ static void scanner_init(struct scanner *scanner, const char *text, char *error,
 {
 	*scanner = (struct scanner){.at = text,
 		.at_line_start = true,
-		.has_filters = true,
 		.place = {1, 1},
 		.open = "{{",
 		.close = "}}",
@@ -141,7 +139,7 @@ static int read_name(struct scanner *scanner, const char *from, const char *to, 
 static int read_value(
 	struct scanner *scanner, const char *from, const char *to, struct token *token)
 {
-	const char *bar = scanner->has_filters ? memchr(from, '|', (size_t)(to - from)) : NULL;
+	const char *bar = memchr(from, '|', (size_t)(to - from));
 	const char *filter;
 
 	if (bar == NULL)
@@ -311,8 +309,8 @@ static int check_closed(
 		scanner, "section '%s' is not closed", sections->open[sections->count - 1].name);
 }
 
-static int check(const char *text, bool has_filters, struct template_place *ret_place,
-	char *ret_error, size_t error_bytes)
+int template_check(
+	const char *text, struct template_place *ret_place, char *ret_error, size_t error_bytes)
 {
 	struct scanner scanner;
 	struct sections sections = {.count = 0};
@@ -322,7 +320,6 @@ static int check(const char *text, bool has_filters, struct template_place *ret_
 	assert(text != NULL && ret_place != NULL && ret_error != NULL && error_bytes > 0);
 	*ret_place = (struct template_place){1, 1};
 	scanner_init(&scanner, text, ret_error, error_bytes);
-	scanner.has_filters = has_filters;
 	if (strnlen(text, TEMPLATE_BYTES_MAX + 1) > TEMPLATE_BYTES_MAX)
 		return complain(&scanner, "the text has more than %d bytes", TEMPLATE_BYTES_MAX);
 	while (err == 0 && token.tag != TAG_NONE) {
@@ -333,12 +330,6 @@ static int check(const char *text, bool has_filters, struct template_place *ret_
 			err = nest(&scanner, &sections, &token, true);
 	}
 	return err != 0 ? err : check_closed(&scanner, &sections, ret_place);
-}
-
-int template_check(
-	const char *text, struct template_place *ret_place, char *ret_error, size_t error_bytes)
-{
-	return check(text, true, ret_place, ret_error, error_bytes);
 }
 
 void template_each_name(const char *text,

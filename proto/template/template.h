@@ -11,8 +11,6 @@
 #ifndef PROTO_TEMPLATE_TEMPLATE_H
 #define PROTO_TEMPLATE_TEMPLATE_H
 
-#include "proto/compat/features.h"
-
 #include <stdbool.h>
 #include <stddef.h>
 

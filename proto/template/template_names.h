@@ -6,8 +6,6 @@
 #ifndef PROTO_TEMPLATE_TEMPLATE_NAMES_H
 #define PROTO_TEMPLATE_TEMPLATE_NAMES_H
 
-#include "proto/compat/features.h"
-
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>

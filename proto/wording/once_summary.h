@@ -12,8 +12,8 @@ struct once_summary {
 	char reason[ONCE_SUMMARY_REASON_BYTES];
 };
 
-/* Returns the summary that the node has sent with the boot. For a stored record, and for the reply of a
- * node before 0.6.0, it derives one without advice in `room`. */
+/* Returns the summary that the node has sent with the boot. For a stored record, it derives
+ * one without advice in `room`. */
 Pxe__OnceSummary *once_summary_of(const Pxe__Once *once, struct once_summary *room);
 /* Returns the summary of a host whose next boot has the status WAITING. */
 Pxe__OnceSummary *once_summary_of_wait(const Pxe__NextBoot *next, struct once_summary *room);

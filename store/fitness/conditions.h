@@ -120,11 +120,7 @@ CONDITION(STANDS_ASIDE, 49, "stands_aside", FIT, FITNESS_OUT,
 CONDITION(LAST_RESORT, 25, "last_resort", FIT, FITNESS_PLANNED,
 	"It is drained, but serves because the other nodes are down or worse.", "")
 
-/* Nodes of other releases (store/compat/fitness). */
-CONDITION(UNAVAILABLE, 26, "unavailable", BACKUP, FITNESS_ABSENT,
-	"It runs an older daemon, which states no reason why it does not serve.", "upgrade.md")
-CONDITION(NO_SUBSTITUTE, 27, "no_substitute", FAILING, 0,
-	"It runs an older daemon, which may leave its machines even to a worse node.", "upgrade.md")
+/* Nodes of later releases. */
 CONDITION(UNKNOWN, 28, "unknown", FAILING, FITNESS_ABSENT,
 	"It runs a newer daemon, and has a condition that the reporting node does not know.",
 	"upgrade.md")

@@ -30,7 +30,7 @@
 #define MODEL_BY_CLIENT_ID        0xff
 #define MODEL_CLIENT_ID_LEAST     2
 #define MODEL_NAME_MAX            RULE_NAME_MAX
-#define MODEL_LEASES_MAX          RULE_LEASES_MAX /* at the highest feature level */
+#define MODEL_LEASES_MAX          RULE_LEASES_MAX
 #define MODEL_HOSTS_MAX           RULE_HOSTS_MAX
 #define MODEL_MEMBERS_MAX         15
 #define MODEL_SERVICE_MAX         RULE_SERVICE_MAX
@@ -47,8 +47,8 @@
 #define MODEL_IMAGES_MAX          1024
 #define MODEL_OPERATORS_MAX       256
 #define MODEL_TOKENS_MAX          256
-#define MODEL_MACHINES_MAX        10000 /* seen; from STATE_LEVEL_ROOM_FOR_HOSTS on, unknown ones */
-#define MODEL_SECRETS_MAX         1100  /* from that level on, besides BMC logins */
+#define MODEL_MACHINES_MAX        10000 /* unknown ones that were seen */
+#define MODEL_SECRETS_MAX         1100  /* besides BMC logins */
 #define MODEL_SECRET_BYTES_MAX    4096  /* of one, in clear */
 #define MODEL_SECRET_NAME_MAX     127
 #define MODEL_API_KEYS_MAX        16 /* the API's key, and those of before that are still good */

@@ -3,9 +3,8 @@
  * Every node makes the same bytes of the same log entry, whatever its version: so what is applied,
  * and how, follows a number that is in the state itself. A cluster begins at the highest level that
  * its first node knows, and is raised by a command (LevelRaise) once every member knows the next
- * one. Old ways stay for ever: a cluster may go from any release to any later one.
- *
- * proto/compat/features.h lists what each level has brought.
+ * one. The model knows only the level of the previous release and its own, which
+ * proto/rule/rule_level.h lists. store/migrate converts older states.
  *
  * Behind a level goes whatever changes a record or a verdict: choice of addresses, defaults,
  * limits, checks, names, order, words that are stored, and corrections of faults. It is one
@@ -32,7 +31,7 @@ static inline const char *state_level_release(uint32_t level)
 }
 
 struct model;
-/* Of the state; at least STATE_LEVEL_FIRST. */
+/* The level of the state. It is below STATE_LEVEL_MIN only until the state has been converted. */
 uint32_t model_state_level(const struct model *model);
 
 static inline bool state_level_is(const struct model *model, enum state_level level)

@@ -3,7 +3,6 @@
 #include "store/replica/replica_impl.h"
 
 #include "proto/base/hash.h"
-#include "store/compat/fitness/fitness_level7.h"
 #include "store/replica/replica_self.h"
 
 #define FITNESS_ISOLATED_MS                                                                        \
@@ -21,6 +20,13 @@ uint64_t replica_no_quorum_ms(const struct replica *r)
 
 	/* The tick notes when it was lost; a process that was stopped may not have ticked yet. */
 	return r->no_quorum_since_ms == 0 ? 1 : now_ms - r->no_quorum_since_ms + 1;
+}
+
+/* The other nodes take over from one that says that it is stopping. */
+static void fill_status(struct fitness own, Pxe__PeerStatus *status)
+{
+	status->serving = fitness_takes_share(own);
+	status->stopping = status->stopping || FITNESS_HAS(own, WITHDRAWN);
 }
 
 /* Only a node with a state can know that it has no quorum. */
@@ -65,7 +71,7 @@ struct fitness replica_fitness_fill_status(
 	const struct fitness own =
 		fitness_of(status->conditions | fitness_conditions_of_member(replica_self(r)));
 
-	fitness_level7_fill_status(own, status);
+	fill_status(own, status);
 	return own;
 }
 
@@ -129,7 +135,7 @@ void replica_fitness_step(struct replica *r)
 		report->conditions =
 			own |
 			CONDITION_IF((decided & ~CONDITION_BIT(LAST_RESORT)) != 0, STANDS_ASIDE);
-		fitness_level7_fill_status(fitness_of(report->conditions), report);
+		fill_status(fitness_of(report->conditions), report);
 		digest = hash_fnv64(digest, &report->conditions, sizeof report->conditions);
 	}
 	if (digest == r->fitness_digest)

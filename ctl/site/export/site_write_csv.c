@@ -80,7 +80,7 @@ static void set_field(
 	struct writer *writer, const struct field *field, const struct yaml_node *value)
 {
 	const char *title = yaml_format(writer->tree, "%s%s",
-		field->level > STATE_LEVEL_PLAIN_COLUMNS ? SITE_COLUMN_PREFIX : "", field->key);
+		field->column != FIELD_COLUMN_PLAIN ? SITE_COLUMN_PREFIX : "", field->key);
 
 	/* An identifier may contain any separator, so a cell holds only one. */
 	if (field->type == FIELD_IDENTITIES &&

@@ -86,8 +86,7 @@ static void check_dropped(const struct settler *settler, const struct site_colum
 {
 	const struct field *field = column->dropped;
 
-	if (has_column(settler->table, field) ||
-		(settler->have != NULL && settler->have->level < field->level))
+	if (has_column(settler->table, field))
 		return;
 	const char *user = find_user(settler, field);
 
@@ -149,9 +148,7 @@ static void settle(const struct settler *settler, struct site_column *column)
 	const struct field *field = column->field;
 	const char *obstacle = NULL;
 
-	if (settler->have != NULL && settler->have->level < field->level) {
-		obstacle = "the cluster's upgrade is not finished";
-	} else if (is_remote_id(field) && count_rows(settler, false, true) > 0) {
+	if (is_remote_id(field) && count_rows(settler, false, true) > 0) {
 		const char *user = find_user(settler, field);
 
 		if (user == NULL && count_rows(settler, true, true) == 0)

@@ -109,14 +109,14 @@ static bool matches(const char *word, const char *name, bool typos)
 	return suggest_distance(word, other) <= (strlen(name) >= 7 ? 2u : 1u);
 }
 
-/* NULL: the word names no setting up to that feature level. Keys go first: `boot` is also another
- * row's option. */
-static const struct field *field_up_to(uint32_t level, const char *word, bool typos)
+/* NULL: the word names no setting whose column is at least as plain as `least`. Keys go first: `boot`
+ * is also another row's option. */
+static const struct field *field_named(enum field_column least, const char *word, bool typos)
 {
 	const struct field *field = NULL;
 
 	while ((field = field_next(OF(HOST), field)) != NULL)
-		if (field->key != NULL && field->level <= level &&
+		if (field->key != NULL && field->column >= least &&
 			(matches(word, field->key, typos) || matches(word, field->option, typos)))
 			return field;
 	for (size_t i = 0; i < ARRAY_COUNT(aliases); i++)
@@ -127,7 +127,7 @@ static const struct field *field_up_to(uint32_t level, const char *word, bool ty
 
 static const struct field *field_of(const char *word, bool typos)
 {
-	return field_up_to(STATE_LEVEL_PLAIN_COLUMNS, word, typos);
+	return field_named(FIELD_COLUMN_PLAIN, word, typos);
 }
 
 /* The setting that a title "host.KEY" names, or NULL. Older tables may use the prefix for columns of
@@ -140,9 +140,10 @@ static const struct field *prefixed_field(const char *title)
 	if (strncasecmp(title, SITE_COLUMN_PREFIX, bytes) != 0 ||
 		strchr(title + bytes, '.') != NULL)
 		return NULL;
-	const struct field *field = field_up_to(UINT32_MAX, word_of(title + bytes, word), false);
+	const struct field *field =
+		field_named(FIELD_COLUMN_PREFIXED, word_of(title + bytes, word), false);
 
-	return field != NULL && field->level > STATE_LEVEL_PLAIN_COLUMNS ? field : NULL;
+	return field != NULL && field->column != FIELD_COLUMN_PLAIN ? field : NULL;
 }
 
 /* Compares the title with one of the form PREFIX.NAME, whatever its letter case and word separators. */
@@ -161,9 +162,9 @@ static const struct field *tentative_field(const char *title)
 	const char *dot = strchr(title, '.');
 	char word[WORD_BYTES];
 	const struct field *field =
-		field_up_to(STATE_LEVEL_TENTATIVE_COLUMNS, word_of(title, word), false);
+		field_named(FIELD_COLUMN_TENTATIVE, word_of(title, word), false);
 
-	return field != NULL && field->level > STATE_LEVEL_PLAIN_COLUMNS &&
+	return field != NULL && field->column != FIELD_COLUMN_PLAIN &&
 			       (dot == NULL || dot[1] == '\0')
 		       ? field
 		       : NULL;

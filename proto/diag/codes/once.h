@@ -12,9 +12,6 @@ DIAG_CODE(not_armed, "The host has no one-time boot.", "", "");
 DIAG_CODE(already_armed, "The host is already armed.", ". First run: pxectl boot cancel %s", "");
 DIAG_CODE(already_started, "An earlier command or rollout has already started the host.",
 	". Leave the host out, or add --again to start it again", "");
-DIAG_VARIANT(already_started, level4,
-	". To continue it: pxectl rollout resume %" PRIu64
-	" --wait. To start again: pxectl rollout cancel %" PRIu64);
 DIAG_VARIANT(already_started, rollout,
 	". To %s it: pxectl rollout %s %" PRIu64 "%s --wait. To start the host again, %s");
 DIAG_CODE(still_armed, "Hosts remain armed.", ". To stop that, run pxectl boot cancel HOST", "");

@@ -4,7 +4,8 @@
  * A row says what a field is called - in the record and so in -o json, in a site file, on the
  * command line -, what its values are like, how large they may be and what they are for. The nodes
  * check by the rows; pxectl reads, writes, shows and explains by them. A new field is its line in
- * records.proto, its row in field.c, and the code that uses it.
+ * records.proto, its row in field.c, its feature level in state_level_fields.c, and the code that
+ * uses it.
  */
 #ifndef PROTO_RULE_FIELD_H
 #define PROTO_RULE_FIELD_H
@@ -70,6 +71,14 @@ enum field_type {
 	FIELD_ELSEWHERE,
 };
 
+/* How a table of hosts may title the column of a field (ctl/site/read/site_table.h). Stored tables have
+ * columns of their own, so a field never changes this, and a new one has the first value. */
+enum field_column {
+	FIELD_COLUMN_PREFIXED,  /* "host.KEY" */
+	FIELD_COLUMN_TENTATIVE, /* also by its plain names, if all cells suit it */
+	FIELD_COLUMN_PLAIN,     /* only by its plain names */
+};
+
 struct field {
 	unsigned of;        /* OF() bits */
 	const char *json;   /* in the record; of several fields the first; NULL: it is in none */
@@ -82,10 +91,10 @@ struct field {
 	uint32_t preset;   /* its default (defaults.h), as the record would hold it; 0: none */
 	const char *usual; /* what applies if it is not set, where no single value says it */
 	uint8_t dhcp;      /* option that says the same; 0: none does */
-	uint8_t level;     /* of the state that brought it (rule_level.h); 0: the first */
-	bool early;     /* level 1 takes it, too (store/compat/model/update/state_level_fields.h) */
-	bool needed;    /* it always has a value */
-	bool other_way; /* to say what another row says: read, never written */
+	enum field_column column;
+	bool own_check;    /* of a subnet or the settings: rule_plain_fields() does not check it */
+	bool needed;       /* it always has a value */
+	bool other_way;    /* to say what another row says: read, never written */
 	const char *about; /* `help` without the syntax of its option, for forms; NULL: the same */
 	const char *example; /* of a value; for a map NAME=VALUE */
 };

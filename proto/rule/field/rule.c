@@ -8,17 +8,12 @@
 #include <stdio.h>
 #include <string.h>
 
-const char *rule_wording(const struct rule *rule, const char *text)
-{
-	return rule->wording != NULL ? rule->wording(text) : text;
-}
-
 bool rule_refuse(struct rule *rule, const char *format, ...)
 {
 	char text[RULE_TEXT_BYTES];
 	va_list arguments;
 	va_start(arguments, format);
-	vsnprintf(text, sizeof(text), rule_wording(rule, format), arguments);
+	vsnprintf(text, sizeof(text), format, arguments);
 	va_end(arguments);
 	rule->on_flaw(rule, text);
 	rule->flaws++;
@@ -139,15 +134,9 @@ static bool rule_unicast(struct rule *rule, const char *what, ipaddr ip)
 	return true;
 }
 
-/* A refusal that the state stores must not mention IPv6: older nodes store it, too. */
-static bool rule_may_name_ip6(const struct rule *rule, ProtobufCBinaryData bytes)
-{
-	return rule->wording == NULL && ip_is6(msg_ip_get(bytes));
-}
-
 bool rule_ip4(struct rule *rule, const char *what, ProtobufCBinaryData bytes)
 {
-	if (rule_may_name_ip6(rule, bytes))
+	if (ip_is6(msg_ip_get(bytes)))
 		return rule_refuse(rule, "%s %s is an IPv6 address: give an IPv4 address", what,
 			TEXT_IP(msg_ip_get(bytes)));
 	if (bytes.len != 4)
@@ -163,11 +152,6 @@ bool rule_ip(struct rule *rule, const char *what, ProtobufCBinaryData bytes)
 			       : rule_refuse(rule,
 					 "%s is :: or an IPv4-mapped address: give a unicast address",
 					 what);
-	if (rule_may_name_ip6(rule, bytes))
-		return rule_refuse(rule,
-			"%s %s is an IPv6 address, which needs feature level %d: upgrade all nodes, "
-			"then run pxectl cluster upgrade",
-			what, TEXT_IP(ip), STATE_LEVEL_IP6);
 	return rule_ip4(rule, what, bytes);
 }
 

@@ -57,14 +57,8 @@ struct rule {
 	 * And which of a list. */
 	const char *field;
 	size_t index;
-	size_t flaws; /* before this one */
-	/* Of the state (rule_level.h): names that later levels brought are unknown. 0: none is. */
-	uint32_t level;
-	/* Set when something was refused because it needs a higher level: what, and which level. */
-	char newer[48];
-	uint32_t newer_level;
-	/* Maps a text to the wording that the state stores (store/compat/model/state/legacy_text.h); may be NULL. */
-	const char *(*wording)(const char *text);
+	size_t flaws;   /* before this one */
+	uint32_t level; /* of the state that applies the object; 0: it is checked outside `apply` */
 };
 
 /* The checks of the kind table, each for the message of its name. They report one error per value. */
@@ -108,9 +102,6 @@ bool rule_field(struct rule *rule, const char *what, const ProtobufCMessage *mes
 
 /* For the files of this folder. Tell a flaw; false. */
 bool rule_refuse(struct rule *rule, const char *format, ...) __attribute__((format(printf, 2, 3)));
-/* A phrase that becomes part of an error, in the wording that the caller requires. rule_refuse()
- * does this for its format. */
-const char *rule_wording(const struct rule *rule, const char *text) __attribute__((format_arg(2)));
 /* What is judged next. */
 struct rule *rule_at(struct rule *rule, const char *field, size_t index);
 

@@ -2,8 +2,6 @@
 #ifndef PROTO_RULE_AGENT_H
 #define PROTO_RULE_AGENT_H
 
-#include "proto/compat/features.h"
-
 /* In the seed: a JSON object of strings. Keys are only ever added. */
 #define AGENT_JOB "agent.json"
 /* Its key that names the job (profile_job.h). Profiles from before 0.5.0 lack it. */
@@ -21,7 +19,7 @@
  * a name that udev will not change. */
 #define AGENT_NETWORK_CONFIG AGENT_NETWORK_CONFIG_WITH("    set-name: boot\n")
 /* For an image whose initrd starts DHCP. cloud-init cannot rename a card that is in use, and netplan would
- * wait for the new name. Nodes before STATE_LEVEL_UNNAMED_CARDS take the text for the operator's own. */
+ * wait for the new name. */
 #define AGENT_NETWORK_CONFIG_UNNAMED AGENT_NETWORK_CONFIG_WITH("")
 #define AGENT_NETWORK_CONFIG_WITH(name_line)                                                       \
 	"version: 2\n"                                                                             \

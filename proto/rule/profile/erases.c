@@ -44,7 +44,6 @@ static struct erases_answer answer_without_items(
 	const Pxe__Profile *profile, const struct erases_context *context)
 {
 	const struct profile_job *job = profile_job_of(profile);
-	const char *sign = NULL;
 
 	if (profile->erases != ERASES(UNKNOWN))
 		return answer_with(profile->erases, "declared");
@@ -57,7 +56,7 @@ static struct erases_answer answer_without_items(
 	if (loads_nothing(profile))
 		return answer_with(ERASES(NO), "it loads no system");
 	/* The agent ignores the arguments that a host has for its installer. */
-	sign = erases_guess(
+	const char *sign = erases_guess(
 		profile, job->erases == ERASES(NO) ? &(struct erases_context){0} : context);
 	if (sign != NULL)
 		return answer_with(ERASES(YES), "guessed from %s", sign);

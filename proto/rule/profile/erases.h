@@ -13,7 +13,6 @@
 #ifndef PROTO_RULE_ERASES_H
 #define PROTO_RULE_ERASES_H
 
-#include "proto/compat/features.h"
 #include "proto/msg/records.pb-c.h"
 
 #include <stdbool.h>
@@ -29,7 +28,6 @@ struct erases_answer {
 
 /* What is known besides the profile. Every lookup may be NULL. */
 struct erases_context {
-	uint32_t level; /* the cluster's feature level; 0: the newest */
 	struct {
 		const void *ctx;
 		/* Returns NULL if the variable is not set. */
@@ -55,7 +53,7 @@ struct erases_context {
 /* `context` may be NULL. */
 struct erases_answer erases_of(const Pxe__Profile *profile, const struct erases_context *context);
 
-/* Is the answer "yes" even below STATE_LEVEL_ERASES, or is it declared so? Only such a profile needs the
+/* Is the answer "yes" by declaration, by the job or by a sure sign? Only such a profile needs the
  * quorum to start as a usual profile, because a guess must not fail the boot of an unlocked machine. */
 bool erases_for_certain(const Pxe__Profile *profile);
 
@@ -70,7 +68,7 @@ Pxe__Erases erases_carried_over(const Pxe__Profile *old, const Pxe__Profile *nex
 const char *erases_sign_in(const char *text);
 /* Returns the first sign in anything that the profile loads, or NULL. */
 const char *erases_guess(const Pxe__Profile *profile, const struct erases_context *context);
-/* Does the template have one of the signs that all feature levels know? */
+/* Does the template have one of the sure signs? */
 bool erases_partitions_disk(const Pxe__Template *template);
 /* Does the template have any sign, or does a kernel argument name it as the installer's answers? */
 bool erases_is_answer_file(const Pxe__Profile *profile, const Pxe__Template *template);

@@ -27,7 +27,7 @@
 /* ---- texts */
 
 /* Of preseed, kickstart, autoinstall, Proxmox, ESXi, AutoYaST and Windows Setup. These count anywhere
- * in a template, as they do below STATE_LEVEL_ERASES. */
+ * in a template. */
 static const char *const first_signs[] = {"partman/confirm", "clearpart",
 	"autoinstall:", "[disk-setup", "--overwritevmfs", "<partitioning", "<WillWipeDisk>"};
 

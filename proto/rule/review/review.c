@@ -2,7 +2,6 @@
 
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
-#include "proto/compat/features.h"
 #include "proto/diag/codes/review.h"
 #include "proto/msg/msg_address.h"
 #include "proto/msg/msg_host.h"
@@ -148,7 +147,6 @@ static void check_erasing(struct review *review, const struct review_change *cha
 		!warning_is_wanted(&review->sink, WARNING_ERASING_PROFILE))
 		return;
 	erasing_check(review->erasing, change->before, change->after, on_erasing, &review->sink);
-	/* Below that level, the operator could not follow the advice. */
 	if (!warning_is_wanted(&review->sink, WARNING_LOCK_UNCOVERED) ||
 		!erasing_is_locked(&review->after, change->after))
 		return;

@@ -25,8 +25,7 @@ struct review_change {
 /* The rest of the cluster. Of a changed object, the source may have either version. Each function may
  * be NULL, and gets lookups.ctx. */
 struct review_source {
-	Pxe__ObjectList
-		config; /* its level, settings, subnets, pools, groups, profiles and members */
+	Pxe__ObjectList config; /* its settings, subnets, pools, groups, profiles and members */
 	struct warning_check lookups;          /* only `ctx`, `lease`, `image` and `has_file` */
 	const struct text_set *host_variables; /* the names that hosts set before the change */
 	/* Without the next two, `config` has the hosts. */

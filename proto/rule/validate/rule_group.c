@@ -111,8 +111,8 @@ static void rule_match(struct rule *rule, const Pxe__Group *group)
 	rule_match_uuids(rule, group);
 	rule_match_archs(rule, group);
 	rule_match_hardware(rule, group);
-	rule_hex_patterns(rule_at(rule, "match.mac", 0), rule_wording(rule, "MAC address"), name,
-		match->mac, match->n_mac);
+	rule_hex_patterns(
+		rule_at(rule, "match.mac", 0), "MAC address", name, match->mac, match->n_mac);
 	rule_hex_patterns(rule_at(rule, "match.client_id", 0), "client identifier", name,
 		match->client_id, match->n_client_id);
 	rule_patterns(rule_at(rule, "match.vendor_class", 0), "vendor class", name,

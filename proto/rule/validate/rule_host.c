@@ -133,7 +133,7 @@ static void rule_reservations(struct rule *rule, const Pxe__Host *host)
 
 static void rule_bmc(struct rule *rule, const Pxe__Host *host)
 {
-	struct bmc bmc = {.ip6 = 0};
+	struct bmc bmc;
 	const char *flaw = bmc_parse(host->bmc, &bmc);
 	if (flaw != NULL)
 		rule_refuse(rule_at(rule, "bmc", 0), "bmc of host %s %s", host->name, flaw);

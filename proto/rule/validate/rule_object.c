@@ -17,13 +17,11 @@ void rule_level(struct rule *rule, const struct rule_level *level)
 	rule_vars(rule_at(rule, "vars", 0), level->what, level->vars, level->var_count);
 }
 
-/* What came after the first level, whose refusals are stored with words of their own. Fields above
- * the state's level are not checked: older nodes do not read them, and all must reach one verdict. */
-void rule_later_fields(
+void rule_plain_fields(
 	struct rule *rule, const char *what, unsigned of, const ProtobufCMessage *message)
 {
 	const struct field *field = NULL;
 	while ((field = field_next(of, field)) != NULL)
-		if (field->level > 1 && (rule->level == 0 || field->level <= rule->level))
+		if (!field->own_check)
 			rule_field(rule, what, message, field);
 }

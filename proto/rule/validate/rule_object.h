@@ -33,7 +33,8 @@ struct rule_level {
 
 bool rule_is_same(ProtobufCBinaryData a, ProtobufCBinaryData b);
 void rule_level(struct rule *rule, const struct rule_level *level);
-void rule_later_fields(
+/* Checks each field that has no check of its own by the type and the limits in its row. */
+void rule_plain_fields(
 	struct rule *rule, const char *what, unsigned of, const ProtobufCMessage *message);
 
 #endif

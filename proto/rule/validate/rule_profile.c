@@ -36,9 +36,7 @@ static bool rule_template_name(
 	void *ctx, const char *name, struct template_place place, bool section)
 {
 	struct rule_names *names = ctx;
-	char tag[sizeof names->rule->newer];
 	(void)section;
-	snprintf(tag, sizeof tag, "{{%.40s}}", name);
 	if (template_name_is_known(name))
 		return true;
 	bool is_secret = template_name_secret(name) != NULL;
@@ -194,7 +192,7 @@ static void rule_profile_servers(struct rule *rule, const Pxe__Profile *profile)
 static const char *rule_profile_flaw(const Pxe__Profile *profile)
 {
 	bool has_loaders = nbp_has_local(profile);
-	bool has_server = (nbp_has_remote(profile) || nbp_names_server(profile));
+	bool has_server = nbp_has_remote(profile) || nbp_names_server(profile);
 	bool has_kernel = profile->kernel[0] != '\0', has_script = profile->script[0] != '\0';
 	bool has_other = profile->grub_script[0] != '\0' || profile->pxelinux_script[0] != '\0';
 	bool has_files = has_kernel || has_loaders || profile->iso[0] != '\0';
@@ -230,7 +228,6 @@ static void rule_profile_disk(struct rule *rule, const Pxe__Profile *profile, co
 
 static void rule_profile_end(struct rule *rule, const Pxe__Profile *profile, const char *what)
 {
-	/* Older nodes do not read these fields, and all must reach the same verdict. */
 	if ((unsigned)profile->ends > PXE__ENDS__ENDS_INVENTORY)
 		rule_refuse(rule_at(rule, "ends", 0),
 			"%s has an unknown value for 'ends': use address, report or inventory",
@@ -264,10 +261,7 @@ static void rule_profile_erases(struct rule *rule, const Pxe__Profile *profile, 
 
 static void rule_profile_chain(struct rule *rule, const Pxe__Profile *profile, const char *what)
 {
-	if (profile->chain >= PXE__CHAIN__CHAIN_DEFAULT &&
-		profile->chain <= PXE__CHAIN__CHAIN_PXELINUX)
-		return;
-	if (profile->chain == PXE__CHAIN__CHAIN_WIMBOOT)
+	if ((unsigned)profile->chain <= PXE__CHAIN__CHAIN_WIMBOOT)
 		return;
 	rule_refuse(rule_at(rule, "chain", 0),
 		"chain %d of %s is not known: use ipxe, grub, shim, pxelinux or default",

@@ -144,7 +144,6 @@ static void rule_uki(struct rule *rule, const Pxe__Profile *profile)
 
 void rule_profile_trust(struct rule *rule, const Pxe__Profile *profile)
 {
-	/* Older nodes do not read these fields, and all must reach the same verdict. */
 	if (profile->n_seed > 0)
 		rule_seed(rule, profile);
 	rule_field(rule, "the profile", &profile->base, field_by_json(OF(PROFILE), "secrets_by"));

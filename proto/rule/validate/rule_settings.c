@@ -98,7 +98,7 @@ bool rule_settings(struct rule *rule, const void *object)
 	if (settings->syslog < PXE__TOGGLE__TOGGLE_UNSET ||
 		settings->syslog > PXE__TOGGLE__TOGGLE_YES)
 		rule_refuse(rule_at(rule, "syslog", 0), "syslog is neither yes, no nor default");
-	rule_later_fields(rule, what, OF(SETTINGS), &settings->base);
+	rule_plain_fields(rule, what, OF(SETTINGS), &settings->base);
 	rule_https_port(rule, settings);
 	rule_builtin_menu(rule, settings);
 	rule_ips(rule_at(rule, "dns_ip", 0), "DNS server", settings->dns_ip, settings->n_dns_ip,

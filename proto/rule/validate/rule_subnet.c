@@ -62,8 +62,6 @@ static bool rule_gateway(struct rule *rule, const Pxe__Subnet *subnet, ProtobufC
 		return false;
 	ipaddr first = msg_ip_get(subnet->network_ip), ip = msg_ip_get(gateway);
 	ipaddr last = ip_last(first, subnet->prefix_len);
-	if (ip > first && ip < last)
-		return true;
 	if (ip != first && ip != last)
 		return true;
 	return rule_refuse(rule, "gateway %s is not a host address of %s: correct one of them",
@@ -247,7 +245,7 @@ bool rule_subnet(struct rule *rule, const void *object)
 		RULE_SERVERS_MAX);
 	rule_domain(rule_at(rule, "domain", 0), what, subnet->domain);
 	rule_subnet_link(rule, what, subnet);
-	rule_later_fields(rule, what, OF(SUBNET), &subnet->base);
+	rule_plain_fields(rule, what, OF(SUBNET), &subnet->base);
 	rule_renewal(rule, subnet);
 	rule_args(rule_at(rule, "more_args", 0), subnet->more_args);
 	rule_no_own_options(rule, subnet);

@@ -2,7 +2,6 @@
  * variables. */
 #include "proto/rule/field/rule.h"
 
-#include "proto/compat/features.h"
 #include "proto/rule/profile/nbp.h"
 #include "proto/rule/variable/private_key.h"
 #include "proto/wire/dhcp/dhcp4_names.h"
@@ -14,7 +13,6 @@
 
 #define RULE_ARCHS_MAX        32
 #define RULE_VAR_BYTES_MAX    16384
-#define RULE_VAR_LINE_MAX     1024 /* bytes, before STATE_LEVEL_QUOTING */
 #define RULE_DOMAIN_MAX       253
 #define RULE_REMOTE_FILE_MAX  254 /* bytes: with its NUL it fills option 67 */
 #define RULE_LABEL_MAX        63
@@ -260,13 +258,6 @@ bool rule_is_variable_name(const char *name)
 		       bytes;
 }
 
-static bool rule_var_value(struct rule *rule, const char *value)
-{
-	bool is_long = (strlen(value) > RULE_VAR_LINE_MAX || strpbrk(value, "\t\r\n") != NULL);
-	return rule_text(rule, "value of a variable", value,
-		is_long ? RULE_VAR_BYTES_MAX : RULE_VAR_LINE_MAX, is_long);
-}
-
 bool rule_vars(struct rule *rule, const char *what, Pxe__Variable *const *vars, size_t count)
 {
 	if (count > RULE_VARS_MAX)
@@ -284,7 +275,8 @@ bool rule_vars(struct rule *rule, const char *what, Pxe__Variable *const *vars, 
 			rule->level == 0 ? private_key_refuse(vars[i]->name, vars[i]->value) : NULL;
 		if (refusal != NULL)
 			return rule_refuse(rule, "%s", refusal);
-		if (!rule_var_value(rule, vars[i]->value))
+		if (!rule_text(
+			    rule, "value of a variable", vars[i]->value, RULE_VAR_BYTES_MAX, true))
 			return false;
 		for (size_t j = 0; j < i; j++) {
 			if (strcmp(vars[j]->name, vars[i]->name) != 0)

@@ -3,8 +3,7 @@
 #ifndef PROTO_RULE_HOST_NAME_H
 #define PROTO_RULE_HOST_NAME_H
 
-/* The entry of this name applies to {{hostname}} instead of a variable. Nodes before 0.5.0 take it
- * for a variable that is not set. */
+/* The entry of this name applies to {{hostname}} instead of a variable. */
 #define HOST_NAME_RULE "_hostname"
 
 /* RFC 1123 §2.1. Debian's installer, Anaconda and Agama stop at other names, and systemd alters them. */

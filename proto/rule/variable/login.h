@@ -11,8 +11,7 @@
 #include "proto/msg/records.pb-c.h"
 #include "proto/template/template.h"
 
-/* The entry of Profile.accepts that makes this declaration. Nodes before 0.6.0 take it for a variable
- * that is not set. */
+/* The entry of Profile.accepts that makes this declaration. */
 #define LOGIN_RULE      "_login"
 #define LOGIN_RULE_TEXT "* a usable ssh_key or a password"
 

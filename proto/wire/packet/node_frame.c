@@ -4,8 +4,6 @@
 #include <string.h>
 
 #define MAGIC 0x70786563u
-/* Releases before 0.8.0 send and read only whether the rank is at least this good. */
-#define RANK_CAN_SERVE 1u
 
 struct cursor_writer node_frame_begin(enum node_frame_kind kind, uint8_t body[NODE_FRAME_BYTES])
 {
@@ -62,7 +60,7 @@ void node_beacon_encode(const struct node_beacon *beacon, uint8_t ret_body[NODE_
 	cursor_put_u64(&writer, beacon->from);
 	cursor_put_u64(&writer, beacon->to);
 	cursor_put_u8(&writer, beacon->size);
-	cursor_put_u8(&writer, beacon->rank <= RANK_CAN_SERVE);
+	cursor_put_u8(&writer, 0); /* reserved */
 	cursor_put_u16(&writer, beacon->mtu);
 	cursor_put_u16(&writer, beacon->proven_bytes);
 	for (size_t i = 0; i < NODE_SIZES; i++) {
@@ -84,19 +82,16 @@ bool node_beacon_decode(const uint8_t *body, size_t bytes, struct node_beacon *r
 	beacon.from = cursor_u64(&reader);
 	beacon.to = cursor_u64(&reader);
 	beacon.size = cursor_u8(&reader);
-	const bool can_serve = cursor_u8(&reader) != 0;
-
+	(void)cursor_u8(&reader); /* reserved */
 	beacon.mtu = cursor_u16(&reader);
 	beacon.proven_bytes = cursor_u16(&reader);
 	for (size_t i = 0; i < NODE_SIZES; i++) {
 		beacon.sent_bytes[i] = cursor_u16(&reader);
 		beacon.missed[i] = cursor_u8(&reader);
 	}
+	beacon.rank = (uint8_t)(cursor_u8(&reader) - 1);
 	if (reader.failed || beacon.size > NODE_SIZES)
 		return false;
-	const uint8_t stated = cursor_u8(&reader);
-
-	beacon.rank = stated == 0 && can_serve ? RANK_CAN_SERVE : (uint8_t)(stated - 1);
 	*ret_beacon = beacon;
 	return true;
 }

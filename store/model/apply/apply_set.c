@@ -199,9 +199,7 @@ static Pxe__Verdict set_admit(struct apply *a, struct set_part *part)
 	return OK;
 }
 
-/* `wide` counts the parts for which earlier versions examine all hosts and leases. */
-static Pxe__Verdict set_check_part(
-	struct apply *a, const struct set *set, struct set_part *part, size_t *wide)
+static Pxe__Verdict set_check_part(struct apply *a, const struct set *set, struct set_part *part)
 {
 	const set_change *change = set->command->parts[part->index];
 	if (part->turn == SET_NO_TURN)
@@ -219,18 +217,16 @@ static Pxe__Verdict set_check_part(
 		return internal_refuse(a, INVALID,
 			"change %zu affects the same object as change %zu: combine them",
 			part->index + 1, twin->index + 1);
-	*wide += set_is(part, SET_PUT, RECORD_SUBNET) || part->turn == SET_REMOVE_LAST;
 	return set_admit(a, part);
 }
 
 static Pxe__Verdict set_check(struct apply *a, struct set *set)
 {
 	Pxe__Verdict verdict = OK;
-	size_t wide = 0;
 	for (size_t i = 0; verdict == OK && i < set->count; i++) {
 		struct set_part *part = &set->parts[i];
 		if (set_begin_part(a, part))
-			verdict = set_end_part(a, part, set_check_part(a, set, part, &wide));
+			verdict = set_end_part(a, part, set_check_part(a, set, part));
 	}
 	return verdict;
 }

@@ -2,12 +2,12 @@
  */
 #include "proto/base/mem.h"
 #include "proto/diag/codes/general.h"
-#include "store/compat/model/update/state_level_fields.h"
 #include "store/model/apply/task_record.h"
 #include "store/model/trial.h"
 #include "store/model/update/mutate.h"
 #include "store/model/update/once.h"
 #include "store/model/update/rollout.h"
+#include "store/model/update/state_level_fields.h"
 #include <assert.h>
 #include <string.h>
 
@@ -155,8 +155,7 @@ static Pxe__Verdict model_apply_op(struct apply *a)
 			a, INVALID, "the command is malformed: one of its fields has no number");
 	if (!model_admits(a))
 		return PXE__VERDICT__VERDICT_UNSUPPORTED;
-	Pxe__Command__OpCase op = command->op_case;
-	switch (op) {
+	switch (command->op_case) {
 	case PXE__COMMAND__OP_OFFER: return apply_lease_offer(a, command->offer);
 	case PXE__COMMAND__OP_BIND: return apply_lease_bind(a, command->bind);
 	case PXE__COMMAND__OP_RELEASE: return apply_lease_release(a, command->release);

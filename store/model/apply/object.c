@@ -179,7 +179,6 @@ Pxe__Verdict apply_put(struct apply *a, const Pxe__Put *put)
 /* Names are checked before they are printed; what no object can be called is not found. */
 static Pxe__Verdict object_not_found(struct apply *a, const char *what, const char *name)
 {
-	/* The frozen wording takes the argument of the remedy too. */
 	if (!rule_is_name(name))
 		return internal_refuse_as(a, NOT_FOUND, CODE(object_not_found, what),
 			"the %s name is not valid", what);

@@ -23,7 +23,6 @@ uint64_t once_finding_from_ms(const Pxe__Once *once);
 /* Returns true if the finding would be recorded. `once` may be NULL. */
 bool once_finding_is_news(const Pxe__Once *once, const Pxe__OnceFinding *finding);
 
-/* These do nothing below STATE_LEVEL_FINDINGS. */
 void apply_finding(struct apply *a, const Pxe__SeenBoot *seen);
 /* Records that a rollout has waited in vain. `once` may be NULL, and is invalid afterwards. */
 void apply_finding_of_time_limit(struct apply *a, const Pxe__Once *once, const char *text);

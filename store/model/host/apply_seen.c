@@ -72,7 +72,7 @@ static void seen_merge_text(char **field, const char *text, bool is_good)
 static void seen_merge_identity(
 	const struct apply *a, Pxe__Machine *machine, const Pxe__Machine *news)
 {
-	if (news->uuid.len == 16 && (machine->uuid.len == 0)) {
+	if (news->uuid.len == 16 && machine->uuid.len == 0) {
 		message_set_data(&machine->uuid, news->uuid.data, 16);
 		machine->uuid_ms = a->now_ms;
 	}
@@ -116,7 +116,7 @@ static void seen_merge(struct apply *a, Pxe__Machine *machine, const Pxe__Machin
 		seen_merge_traits(machine, news->traits[i]);
 	/* Each IPv4 address comes with the host that DHCP has recognised, or with none. */
 	if ((news->ip.len == 4 || news->host[0] != '\0') &&
-		!(model_names_locked_host(a->model, machine)))
+		!model_names_locked_host(a->model, machine))
 		message_set_string(&machine->host, rule_is_name(news->host) ? news->host : "");
 	seen_merge_text(&machine->subnet, news->subnet, rule_is_name(news->subnet));
 	machine->last_ms = internal_max(machine->last_ms, last_ms != 0 ? last_ms : a->now_ms);

@@ -285,7 +285,7 @@ void once_machine_stop_refused(struct apply *a, const Pxe__Once *once, const cha
 
 	event.cause = ONCE_STOP(LOCK);
 	event.text = reason;
-	if ((once_is_open(once) || once_may_erase_late(once, a->now_ms)))
+	if (once_is_open(once) || once_may_erase_late(once, a->now_ms))
 		(void)once_notify(a, once, &event);
 }
 

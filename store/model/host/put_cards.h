@@ -1,5 +1,5 @@
 /* store/model/host/put_cards.h: a host takes over the cards that other hosts have only from an inventory
- * (proto/msg/msg_cards.h). Pure. No host has such cards below STATE_LEVEL_INVENTORY_CARDS. */
+ * (proto/msg/msg_cards.h). Pure. */
 #ifndef STORE_MODEL_HOST_PUT_CARDS_H
 #define STORE_MODEL_HOST_PUT_CARDS_H
 

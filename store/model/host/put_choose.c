@@ -64,13 +64,7 @@ static bool choose_may_have(const struct apply *a, ipaddr ip)
 static struct choose_scope choose_scope_of(
 	const struct model *model, const Pxe__Host *host, const Pxe__Subnet *subnet, bool is6)
 {
-	struct choose_scope scope = {.model = model,
-		.host = host,
-		.is6 = is6,
-		.ignores_groups = false,
-		.subnet = subnet};
-	if (scope.ignores_groups)
-		return scope;
+	struct choose_scope scope = {.model = model, .host = host, .is6 = is6, .subnet = subnet};
 	scope.who = model_resolve(model, &(struct resolve_query){.host = host}, NULL).who;
 	ipaddr seen = model_seen_link_ip(model, scope.who.mac, is6);
 	for (size_t i = 0; seen == 0 && i < host->n_mac; i++)

@@ -2,8 +2,7 @@
  *
  * It is the machine's lease, or else the last free address of a pool that admits the host, on the link
  * where the machine was last seen. The node that proposes the change probes the address first, and
- * lists those that devices use in Put.used_ip. Below STATE_LEVEL_LINKS, any lease and pool qualifies.
- * put_host_choose() in put.h applies the choice. */
+ * lists those that devices use in Put.used_ip. put_host_choose() in put.h applies the choice. */
 #ifndef STORE_MODEL_HOST_PUT_CHOOSE_H
 #define STORE_MODEL_HOST_PUT_CHOOSE_H
 

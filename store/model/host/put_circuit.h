@@ -1,7 +1,6 @@
 /* store/model/host/put_circuit.h: the index that finds hosts by their circuit IDs. Pure.
  *
- * A host has one key for each circuit and scope (proto/msg/msg_circuit.h). Below STATE_LEVEL_BINDINGS,
- * the key is the circuit ID alone.
+ * A host has one key for each circuit and scope (proto/msg/msg_circuit.h).
  */
 #ifndef STORE_MODEL_UPDATE_PUT_CIRCUIT_H
 #define STORE_MODEL_UPDATE_PUT_CIRCUIT_H

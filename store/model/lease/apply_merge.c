@@ -172,7 +172,7 @@ static void merge_declined_known(struct apply *a, const struct merge_entry *entr
 {
 	const struct lease_record *record = entry->record;
 	if (record != NULL && a->now_ms < record->expires_ms &&
-		(record->state == BOUND || (record->state == OFFERED)))
+		(record->state == BOUND || record->state == OFFERED))
 		return;
 	merge_declined(a, entry);
 }

@@ -52,7 +52,7 @@ const ProtobufCMessage *model_object(
 
 uint32_t model_state_level(const struct model *model)
 {
-	return model->level == 0 ? STATE_LEVEL_FIRST : model->level;
+	return model->level == 0 ? 1 : model->level;
 }
 
 /* Each lease needs the settings dozens of times. Their key has no name, so it sorts first. */

@@ -25,7 +25,7 @@
 
 /* Is the machine barred as `host`, which is NULL for an unknown machine? The lock of `host` itself is
  * not examined. `once` is the one-time boot that would erase, or NULL. ret_reason gets the cause and
- * the remedy, as a clause. Always false below STATE_LEVEL_BINDINGS. */
+ * the remedy, as a clause. */
 bool model_bars(const struct model *model, const Pxe__Host *host, const Pxe__Machine *machine,
 	const Pxe__Once *once, char ret_reason[MODEL_BAR_BYTES]);
 /* The same for a MAC address, with its stored record if it has one. */
@@ -40,7 +40,7 @@ bool model_bars_only_by_lock(const struct model *model, const Pxe__Host *host,
 bool model_card_has_moved(const Pxe__Machine *machine);
 /* Was the card in the machine of `other` before, and is it in another one now? */
 bool model_card_has_left(const Pxe__Machine *card, const Pxe__Machine *other);
-/* Is it in the first machine that it was seen in? Always false below STATE_LEVEL_RETURNED_CARDS. */
+/* Is it in the first machine that it was seen in? */
 bool model_card_is_at_home(const Pxe__Machine *card);
 
 /* Would a lock of the host bar the card even as another host, because the host's inventory lists it? */

@@ -254,7 +254,7 @@ static void take_port(const struct model *model, const Pxe__Identify *sent, Pxe_
 	const Pxe__Host *old = model_host_of_port(model, *port);
 	const Pxe__Host *now = model_host_of_port(model, sent->port);
 	/* A group may match by the remote ID alone. */
-	const bool is_named = sent->port->circuit_id.len > 0 || (sent->port->remote_id.len > 0);
+	const bool is_named = sent->port->circuit_id.len > 0 || sent->port->remote_id.len > 0;
 
 	/* Redundant relays may report one port under two names. */
 	if (old != NULL && old == now && !sent->firmware)

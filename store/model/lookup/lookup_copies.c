@@ -108,7 +108,7 @@ bool model_copies_suffice(const struct model *model, const Pxe__ImageVersion *ve
 	const uint64_t *down, size_t down_count)
 {
 	return model_copies_are_majority(model_count_copies(model, version, NULL, 0)) ||
-	       (model_copies_are_majority(model_count_copies(model, version, down, down_count)));
+	       model_copies_are_majority(model_count_copies(model, version, down, down_count));
 }
 
 bool model_image_may_fall_back(const struct model *model, const Pxe__Image *image)

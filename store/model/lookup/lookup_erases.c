@@ -11,8 +11,7 @@ static const Pxe__Profile *find_profile(void *model, const char *name)
 
 struct erases_context model_erases_context(const struct model *model)
 {
-	return (struct erases_context){.level = model_state_level(model),
-		.items = {(void *)(uintptr_t)model, find_profile}};
+	return (struct erases_context){.items = {(void *)(uintptr_t)model, find_profile}};
 }
 
 static const char *variable_of(const void *levels, const Pxe__Profile *profile, const char *name)

@@ -1,7 +1,7 @@
 /* store/model/lookup/lookup_erases.h: whether a profile erases a disk of a host [P10]. Pure, but uses
  * the heap.
  *
- * These functions give proto/rule/profile/erases.h what the state knows: the feature level, the items of a
+ * These functions give proto/rule/profile/erases.h what the state knows: the items of a
  * menu, and a host's variables and further kernel arguments. The state does not have the files of
  * images, which node/boot/boot_erases.h adds. */
 #ifndef STORE_MODEL_LOOKUP_LOOKUP_ERASES_H

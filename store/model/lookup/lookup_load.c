@@ -248,9 +248,9 @@ struct once_load model_once_load(const struct model *model, const Pxe__Host *hos
 	const uint64_t limit_s = profile != NULL && profile->time_limit_s != 0
 					 ? profile->time_limit_s
 					 : DEFAULT_TIME_LIMIT_H * 3600;
-	struct once_load load = {name, .job = job->name, .time_limit_ms = 1000 * limit_s};
+	struct once_load load = {
+		name, .job = job->name, .ends = job->ends, .time_limit_ms = 1000 * limit_s};
 
-	load.ends = job->ends;
 	load.erases = model_once_erases(model, host, name, profile);
 	if (is_unchanged_since_level5(model, host, profile, by)) {
 		load.hash = hash_profile(model, hash_host_of_level5(host), profile);

@@ -125,8 +125,7 @@ static bool is_harmless(const struct model *model, const Pxe__Group *group)
 	return true;
 }
 
-/* Omits the parts of the binding that DHCP cannot have confirmed in this boot. Earlier feature levels
- * chose no profile by the binding at all; upgrade_risk.h reports that change. */
+/* Omits the parts of the binding that DHCP cannot have confirmed in this boot. */
 static Pxe__ClientInfo confirmed_facts(
 	const struct model *model, const struct resolve_query *query, const struct resolved *card)
 {

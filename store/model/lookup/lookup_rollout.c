@@ -54,7 +54,7 @@ const Pxe__Profile *model_rollout_profile(const struct model *model, uint64_t nu
 
 bool model_rollout_is_unpinned(const struct model *model, uint64_t number)
 {
-	return number == 0 || (model_rollout_profile(model, number) == NULL);
+	return number == 0 || model_rollout_profile(model, number) == NULL;
 }
 
 /* ---- hosts */

@@ -13,7 +13,7 @@
  *   and has `is_final`. A rollout never arms such a host or a successful one again [P10].
  * - A host that cannot get what was planned fails (rollout_ready.h).
  * - A rollout with the option `together` is a plain `boot once` that switches power. It arms all hosts at
- *   the start, and only spaces out their power commands. From level 6 on it pins no profile.
+ *   the start, and only spaces out their power commands. It pins no profile.
  * - The log assigns each power command to one process, which logs in to the BMC and then commits that it
  *   is sending the reset. That commit requires an armed host. Before it, the command passes to another
  *   process if the first falls silent; after it, never. If its result is unknown, the host stays armed

@@ -28,16 +28,6 @@ enum model_arming model_arming_of(const struct model *model, const Pxe__BootOnce
 								      : MODEL_ARMING_ARMS;
 }
 
-/* Earlier levels do not record when a recovery was, but each one moves Clock.kept_ms. */
-bool model_may_be_recently_recovered(const struct model *model, uint64_t now_ms)
-{
-	const uint64_t recent_ms = UINT64_C(7) * 24 * 3600 * 1000;
-	const Pxe__Settings *settings = model_settings(model);
-
-	return settings != NULL && settings->epoch > 1 && model->kept_ms != 0 &&
-	       now_ms < internal_after(model->kept_ms, recent_ms);
-}
-
 uint64_t model_serials_lost_ms(const struct model *model)
 {
 	return model->serials_lost_ms;

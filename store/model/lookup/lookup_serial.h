@@ -24,8 +24,7 @@ enum model_arming {
 /* What the command does in this state, unless it is refused. */
 enum model_arming model_arming_of(const struct model *model, const Pxe__BootOnce *once);
 
-bool model_may_be_recently_recovered(const struct model *model, uint64_t now_ms);
-/* Clock.serials_lost_ms. Below STATE_LEVEL_PERMITS, it is not 0 if raising the level would set it. */
+/* Clock.serials_lost_ms. */
 uint64_t model_serials_lost_ms(const struct model *model);
 /* Visits the records in the order of their keys. Returns NULL after the last one. */
 const Pxe__KnownHost *model_known_host_at(const struct model *model, size_t index);

@@ -105,8 +105,6 @@ struct usage usage_of(const struct model *model, enum usage_kind kind)
 	case USAGE_VAR_SECRETS:
 		return (struct usage){
 			secret_map_count(model, MODEL_VAR_SECRET_PREFIX), USAGE_VAR_SECRETS_MAX};
-	case USAGE_OLD_MACHINES: return records(model, RECORD_MACHINE, 0);
-	case USAGE_OLD_SECRETS: return records(model, RECORD_SECRET, 0);
 	}
 	return (struct usage){0, 0};
 }

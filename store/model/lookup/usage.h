@@ -34,8 +34,6 @@ enum usage_kind {
 	USAGE_UNKNOWN_MACHINES,
 	USAGE_UNREQUESTED_INVENTORIES,
 	USAGE_VAR_SECRETS,
-	USAGE_OLD_MACHINES, /* applies below STATE_LEVEL_ROOM_FOR_HOSTS, as does the next one */
-	USAGE_OLD_SECRETS,
 };
 
 struct usage {

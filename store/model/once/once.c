@@ -100,9 +100,7 @@ void once_step(const Pxe__Once *once, const struct once_event *event, uint64_t n
 	*ret_outcome = (struct once_outcome){.verdict = PXE__VERDICT__VERDICT_OK};
 	if (once != NULL)
 		d.once = *once;
-	const bool is_drafted = step(&d);
-
-	if (is_drafted && !ret_outcome->is_removed &&
+	if (step(&d) && !ret_outcome->is_removed &&
 		(once == NULL || !msg_equal(&once->base, &d.once.base)))
 		ret_outcome->next = msg_copy(&d.once.base);
 }

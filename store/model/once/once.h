@@ -91,7 +91,6 @@ struct once_event {
 	/* For records of earlier levels, which do not store it: do the profiles of the record and of
 	 * `other` erase now? */
 	bool erases, other_erases;
-	bool has_legacy_refusals; /* see legacy_text.h */
 };
 
 struct once_outcome {
@@ -100,8 +99,7 @@ struct once_outcome {
 	const char *code;               /* of a refusal: a literal, or NULL */
 	Pxe__Once *next;                /* on the heap; NULL: the record stays, or is removed */
 	bool is_removed;
-	const struct once_row
-		*row; /* of once_table.h; NULL: none fits, or the level has no table */
+	const struct once_row *row; /* of once_table.h; NULL: none fits */
 };
 
 /* `once` is NULL if the host has no record. */
@@ -118,7 +116,7 @@ bool once_wants_claim(const Pxe__Once *once, const char *boot, uint64_t now_ms);
 /* Does the boot get the profile: as the first try, the current one, or a further one? */
 bool once_applies(const Pxe__Once *once, const char *boot, uint64_t now_ms);
 /* Is an installer loading that waits for its permit, and would this arming load the same one? Only the
- * event's `level` and `load` are read. */
+ * event's `load` is read. */
 bool once_keeps_try(const Pxe__Once *once, const struct once_event *arming, uint64_t now_ms);
 /* Has the try exceeded its time limit? */
 bool once_is_late(const Pxe__Once *once, uint64_t now_ms);
@@ -145,7 +143,7 @@ bool once_may_run(const Pxe__Once *once);
 bool once_may_run_detached(const Pxe__Once *once);
 /* May that be an installer which has not reported a result? `erases` is as in once_event. */
 bool once_has_installer(const Pxe__Once *once, bool erases);
-/* Is the machine's request for its answers recorded as the last try? Only level 7 counts that try. */
+/* Is the machine's request for its answers recorded as the last try? */
 bool once_answers_begin_try(const Pxe__Once *once, uint64_t now_ms);
 /* Does that request show that a try without a boot number has left its boot loader? */
 bool once_answers_end_loading(const Pxe__Once *once);

@@ -1,5 +1,5 @@
-/* store/model/once/once_draft.h: the record while an event changes it, and the changes that all
- * feature levels make alike. Private to store/model/once. */
+/* store/model/once/once_draft.h: the record while an event changes it, and the changes that
+ * the rows of the table share. Private to store/model/once. */
 #ifndef STORE_MODEL_ONCE_ONCE_DRAFT_H
 #define STORE_MODEL_ONCE_ONCE_DRAFT_H
 

@@ -158,10 +158,8 @@ static bool may_be_earlier_installer(const Pxe__Once *once, uint64_t now_ms)
 
 bool once_answers_begin_try(const Pxe__Once *once, uint64_t now_ms)
 {
-	const bool is_first =
-		awaits_installer(once, now_ms) && !may_be_earlier_installer(once, now_ms);
-
-	return is_first && once_is_installation(once);
+	return awaits_installer(once, now_ms) && !may_be_earlier_installer(once, now_ms) &&
+	       once_is_installation(once);
 }
 
 bool once_answers_end_loading(const Pxe__Once *once)

@@ -215,9 +215,9 @@ static Pxe__Verdict resume(struct apply *a, Pxe__Rollout *rollout, const Pxe__Ro
 			return internal_refuse_as(a, CONFLICT,
 				ABOUT("profile", rollout->options->profile,
 					CODE(profile_changed, rollout->number)),
-				"%s of profile %s have changed since rollout %" PRIu64 " started",
-				"the answers or the disk rule", rollout->options->profile,
-				rollout->number);
+				"the answers or the disk rule of profile %s have changed since "
+				"rollout %" PRIu64 " started",
+				rollout->options->profile, rollout->number);
 		rollout->run++;
 		rollout->failures = 0;
 	}

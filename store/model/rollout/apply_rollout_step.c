@@ -46,7 +46,6 @@ static void arm(struct apply *a, Pxe__Rollout *rollout, const Pxe__RolloutHost *
 	host.attempts = old->attempts;
 	host.erasures = old->erasures;
 	host.n_erasures = old->n_erasures;
-	/* Level 5 discards the plan after any change of the variable. */
 	host.planned_disk = request.planned_disk = old->planned_disk;
 	host.planned_rule = old->planned_rule;
 	request.profile = options->profile;

@@ -102,7 +102,7 @@ static void disarm_hosts(struct apply *a, Pxe__Rollout *rollout)
 		Pxe__RolloutHost host = *old;
 
 		/* A host that has been touched ends as its boot does, but gets no further try. */
-		if (waits_again || (is_final_stop(rollout)))
+		if (waits_again || is_final_stop(rollout))
 			(void)disarm(a, old, ONCE_STOP(ROLLOUT), rollout->reason);
 		if (!waits_again || once_is_open(model_rollout_boot_of(a->model, old)))
 			continue;

@@ -33,7 +33,7 @@ struct agreement_member {
 
 /* Without members, leases end by the clock, and all of it is zero. */
 struct agreement {
-	uint64_t agreed_ms, proposed_ms; /* only at feature level 7 */
+	uint64_t agreed_ms, proposed_ms; /* left by feature level 7; stored until the next Agree */
 	unsigned count;
 	struct agreement_member member[AGREEMENT_MEMBERS_MAX];
 };

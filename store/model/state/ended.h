@@ -1,5 +1,5 @@
 /* store/model/state/ended.h: leases that have ended, so that their machines can get the same addresses
- * again. Pure, but for the heap memory it owns. They exist from feature level 8.
+ * again. Pure, but for the heap memory it owns.
  *
  * Such a record has the key of the lease and the state FREE. It is in a table of its own, so lists,
  * figures, limits and DNS do not see it.

@@ -62,7 +62,7 @@ struct model {
 	struct real_time real_time;
 	struct agreement agreement;
 	uint32_t mclt_was_s;
-	uint32_t level; /* 0: STATE_LEVEL_FIRST, as its record says it */
+	uint32_t level; /* as in Clock.level */
 	/* Remembered requests: the one with `number` is at request_ring[number %
 	 * MODEL_REQUESTS_MAX]. */
 	const Pxe__RequestOutcome *request_ring[MODEL_REQUESTS_MAX];
@@ -101,7 +101,7 @@ struct apply {
  * checked. */
 Pxe__Verdict internal_refuse(struct apply *a, Pxe__Verdict verdict, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
-/* The same with a specific code. If legacy_text.c maps the text, its remedy may have no arguments. */
+/* The same with a specific code. */
 Pxe__Verdict internal_refuse_as(struct apply *a, Pxe__Verdict verdict, struct diag_advice advice,
 	const char *format, ...) __attribute__((format(printf, 4, 5)));
 

@@ -11,7 +11,6 @@
 void machine_map_fini(struct machine_map *map)
 {
 	shelf_fini(&map->unknown);
-	shelf_fini(&map->declared);
 	hash_table_fini(&map->by_uuid);
 	hash_table_fini(&map->by_trait);
 	shelf_fini(&map->contradicting);
@@ -159,23 +158,18 @@ static void age_set(struct shelf *shelf, const Pxe__Machine *machine, bool is_me
 static void classify(void *ctx, const Pxe__Machine *machine)
 {
 	struct model *model = ctx;
-	bool is_declared = internal_machine_is_declared(model, machine);
 
-	age_set(&model->machines.unknown, machine, !is_declared);
-	age_set(&model->machines.declared, machine, is_declared && model->machines.has_declared);
-}
-
-static const Pxe__Machine *first_of(const struct model *model, const struct shelf *shelf)
-{
-	if (shelf->count == 0)
-		return NULL;
-	const struct shelf_record *first = shelf->records[0];
-	return model_machine_seen(model, first->key + 8, first->key_bytes - 8u);
+	age_set(&model->machines.unknown, machine, !internal_machine_is_declared(model, machine));
 }
 
 const Pxe__Machine *machine_map_oldest(const struct model *model)
 {
-	return first_of(model, &model->machines.unknown);
+	const struct shelf *shelf = &model->machines.unknown;
+
+	if (shelf->count == 0)
+		return NULL;
+	const struct shelf_record *first = shelf->records[0];
+	return model_machine_seen(model, first->key + 8, first->key_bytes - 8u);
 }
 
 size_t machine_map_unknown_count(const struct model *model)
@@ -236,7 +230,6 @@ void machine_map_on_machine(struct model *model, const Pxe__Machine *old, const 
 
 	if (old != NULL) {
 		age_set(&map->unknown, old, false);
-		age_set(&map->declared, old, false);
 		map->unrequested -= is_unrequested(old);
 		if (is_indexed(old))
 			hash_table_remove(&map->by_uuid, uuid_hash(old->uuid.data), old);

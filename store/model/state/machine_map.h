@@ -17,8 +17,6 @@
  * address, so the oldest machine comes first. */
 struct machine_map {
 	struct shelf unknown;
-	struct shelf declared; /* only while has_declared: old feature levels need it */
-	bool has_declared;
 	struct hash_table by_uuid;  /* Pxe__Machine, unless many boards share its UUID */
 	struct hash_table by_trait; /* Pxe__Machine; see machine_map_next_of_trait() */
 	struct shelf contradicting; /* MAC addresses; see Binding.contradicts */

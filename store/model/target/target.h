@@ -1,5 +1,5 @@
 /* store/model/target/target.h: the one machine and the disks that an arming may erase [P10]. Pure, but
- * uses the heap. It applies from STATE_LEVEL_TARGETS on.
+ * uses the heap.
  *
  * An arming stores what the state knows of the machine (Once.target), and the disk that the rule selects
  * (Once.planned_disk). The first permit replaces the former with what the installer has found. From then

@@ -18,10 +18,8 @@ static void check_on_flaw(const struct rule *rule, const char *text)
 
 struct rule check_rule(struct apply *a)
 {
-	return (struct rule){.on_flaw = check_on_flaw,
-		.ctx = a,
-		.level = model_state_level(a->model),
-		.wording = NULL};
+	return (struct rule){
+		.on_flaw = check_on_flaw, .ctx = a, .level = model_state_level(a->model)};
 }
 
 Pxe__Verdict check_field(struct apply *a, const char *field, Pxe__Verdict verdict)

@@ -6,7 +6,7 @@
 
 #include "store/model/state/internal.h"
 
-/* Does the profile use secrets, at the state's level? It may be NULL. */
+/* Does the profile use secrets? It may be NULL. */
 bool check_secret_is_used(const Pxe__Profile *profile);
 /* The profile may be booted other than once: it uses no secrets, or does not exist. */
 bool check_secret_absent(struct apply *a, const char *profile);

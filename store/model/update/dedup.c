@@ -153,7 +153,6 @@ static void dedup_store(struct apply *a, const uint8_t id[16], const Pxe__Asker 
 	pxe__request_outcome__init(outcome);
 	outcome->request_id = message_data(id, 16);
 	outcome->verdict = (uint32_t)a->result->verdict;
-	outcome->detail = mem_strdup("");
 	dedup_keep_result(model, a->result);
 	outcome->revision = a->result->revision;
 	outcome->at_ms = a->now_ms;

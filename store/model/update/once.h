@@ -54,7 +54,7 @@ void once_note_halt(
 /* CONFLICT, with the remedy, if the host may be writing its disk. It changes nothing. */
 Pxe__Verdict once_check_reset(struct apply *a, const char *host);
 
-/* ---- once_machine.c. These do nothing below STATE_LEVEL_PERMITS. */
+/* ---- once_machine.c */
 /* Before `old` is replaced by `next`, or removed (NULL). */
 void once_machine_leave(struct apply *a, const Pxe__Host *old, const Pxe__Host *next);
 /* After a claim or a rename: notes which machine has the boot of a host without MAC addresses. */
@@ -64,12 +64,11 @@ void once_machine_join(struct apply *a, const Pxe__Host *host, bool is_new);
 /* As msg_host_id(), but with the scope of a circuit. */
 ProtobufCBinaryData once_machine_id(const struct model *model, const Pxe__Host *host, size_t index,
 	uint8_t room[MSG_CIRCUIT_KEY_MAX]);
-/* Tells the open boots that their profile has changed; NULL: all of them. Does nothing below STATE_LEVEL_PHASES. */
+/* Tells the open boots that their profile has changed; NULL: all of them. */
 void once_machine_on_profile(struct apply *a, const char *profile);
 /* Stops the erasing boots of locked hosts: that of `host`, or of all if it is NULL. */
 void once_machine_on_lock(struct apply *a, const Pxe__Host *host);
 
-/* These do nothing below STATE_LEVEL_RESOLVED. */
 /* After a command that has changed the configuration: tells the tries what their hosts now inherit. */
 void once_machine_on_scopes(struct apply *a);
 /* After the record of a card has changed, which may have put its host into other groups. */

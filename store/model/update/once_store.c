@@ -20,7 +20,6 @@ Pxe__Verdict once_apply(struct apply *a, const Pxe__Once *once, struct once_even
 {
 	struct once_outcome outcome;
 
-	event->has_legacy_refusals = false;
 	once_step(once, event, a->now_ms, &outcome);
 	return once_store(a, &outcome, once);
 }

@@ -4,8 +4,7 @@
 #include "proto/diag/codes/general.h"
 #include "proto/diag/codes/object.h"
 #include "proto/rule/kind.h"
-#include "proto/rule/profile/erases.h"
-#include "store/compat/model/update/state_level_fields.h"
+#include "store/model/update/put_keep.h"
 
 const ProtobufCMessage *put_old(const struct apply *a, const Pxe__Put *put)
 {
@@ -34,17 +33,5 @@ Pxe__Verdict put_admit(
 
 ProtobufCMessage *put_keep_old(const struct apply *a, const Pxe__Put *put)
 {
-	uint32_t writer = put->level == 0 ? STATE_LEVEL_FIRST : put->level;
-	if (put_message(put) == NULL || writer >= model_state_level(a->model))
-		return NULL;
-	const ProtobufCMessage *old = put_old(a, put);
-	ProtobufCMessage *whole =
-		old == NULL ? NULL
-			    : state_level_keep(&state_level_table, writer, old, put_message(put));
-	if (whole != NULL && put->object_case == PXE__PUT__OBJECT_PROFILE &&
-		writer < STATE_LEVEL_ERASES) {
-		Pxe__Profile *profile = (void *)whole;
-		profile->erases = erases_carried_over((const void *)old, profile);
-	}
-	return whole;
+	return put_message(put) != NULL ? put_keep(put_old(a, put), put) : NULL;
 }

@@ -73,7 +73,7 @@ const ProtobufCMessage *put_old(const struct apply *a, const Pxe__Put *put);
 Pxe__Verdict put_check_case(struct apply *a, const Pxe__Put *put);
 /* The same for a host's new name; `except` is the host that gives up its present one, or NULL. */
 Pxe__Verdict put_check_host_case(struct apply *a, const char *name, const Pxe__Host *except);
-/* The object with what an older writer does not know of it, as it was. NULL: there is no such. */
+/* put_keep() for the object that the change replaces. */
 ProtobufCMessage *put_keep_old(const struct apply *a, const Pxe__Put *put);
 
 /* Precondition and the limit of the kind. `what` is the kind as pxectl calls it; the name was

@@ -1,7 +1,7 @@
 /* store/model/update/put_case.c: names that differ only in letter case. Pure.
  *
  * Host names become DNS names, which ignore case, and a variable in another case overrides nothing.
- * Only new pairs are refused: those from before STATE_LEVEL_ONE_SPELLING stay, and can be changed.
+ * Only new pairs are refused: those that are already stored stay, and can be changed.
  * A site file may also create them, so that a cluster can be set up again from its file.
  */
 #include "store/model/update/put.h"

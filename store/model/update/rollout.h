@@ -29,7 +29,7 @@ uint64_t rollout_disk_hash(const char *value);
 /* Sets the host's plan, which borrows `disk`. With NULL or a nameless disk, it has only the rule. */
 void rollout_plan_disk(const struct model *model, Pxe__RolloutHost *host, Pxe__Disk *disk);
 
-/* ---- rollout_ready.c. Both are false below STATE_LEVEL_READY_HOSTS. ret_text gets the reason. */
+/* ---- rollout_ready.c. ret_text gets the reason. */
 /* `once` is the host's open boot, or NULL if it is about to be armed. */
 bool rollout_gets_no_permit(const struct model *model, const Pxe__Host *host,
 	const Pxe__Profile *profile, const Pxe__Once *once, char ret_text[ROLLOUT_TEXT_BYTES]);
@@ -66,8 +66,6 @@ Pxe__Verdict rollout_check_options(
 	struct apply *a, const Pxe__RolloutOptions *options, size_t total);
 Pxe__RolloutProblem rollout_check_host(struct apply *a, const Pxe__RolloutOptions *options,
 	const Pxe__Profile *profile, const char *name, uint32_t position, size_t total);
-
-/* ---- rollout_check_level4.c */
 
 /* ---- rollout_follow.c */
 /* Pauses the rollout if it is open, and disarms the hosts that this kind of stop disarms. */

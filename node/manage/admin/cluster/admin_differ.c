@@ -33,8 +33,8 @@ static bool is_same(const ProtobufCBinaryData *a, const ProtobufCBinaryData *b, 
 	return one.len == other.len && memcmp(one.data, other.data, one.len) == 0;
 }
 
-void admin_differ(const ProtobufCMessage *before, const ProtobufCMessage *after, uint32_t level,
-	char *ret_text, size_t text_bytes)
+void admin_differ(const ProtobufCMessage *before, const ProtobufCMessage *after, char *ret_text,
+	size_t text_bytes)
 {
 	const ProtobufCMessageDescriptor *type = before->descriptor;
 	ProtobufCBinaryData a = msg_pack(before), b = msg_pack(after);
@@ -43,7 +43,7 @@ void admin_differ(const ProtobufCMessage *before, const ProtobufCMessage *after,
 	for (unsigned i = 0; i < type->n_fields; i++) {
 		const struct field *field =
 			field_by_json(field_of_type(type), type->fields[i].name);
-		if (field == NULL || field->level > level || is_same(&a, &b, type->fields[i].id))
+		if (field == NULL || is_same(&a, &b, type->fields[i].id))
 			continue;
 		const char *name = field->option != NULL ? field->option : field->json;
 		if (text.bytes + strlen(name) + sizeof ", , ..." > text_bytes) {

@@ -118,27 +118,6 @@ char *admin_level_flaw_text(const struct state_level_flaw *flaw, const struct ad
 	return ret_text;
 }
 
-static void ignore(const struct rule *rule, const char *text)
-{
-	(void)rule;
-	(void)text;
-}
-
-/* Does a text of the object use something that the level does not have? Other flaws are reported
- * when the command is applied. */
-static bool uses_newer_text(
-	const Pxe__Command *command, uint32_t level, struct state_level_flaw *ret_flaw)
-{
-	struct rule rule = {.on_flaw = ignore, .level = level};
-	const Pxe__Put *put = command->op_case == PXE__COMMAND__OP_PUT ? command->put : NULL;
-
-	if (put != NULL && kind_of_put(put) != NULL)
-		kind_check(&rule, kind_put_object(put));
-	ret_flaw->level = rule.newer_level;
-	snprintf(ret_flaw->what, sizeof ret_flaw->what, "%s", rule.newer);
-	return rule.newer_level != 0;
-}
-
 const char *admin_level_refuse(
 	const struct admin *admin, const Pxe__Command *command, char *ret_text, size_t text_bytes)
 {
@@ -148,8 +127,7 @@ const char *admin_level_refuse(
 
 	if (command->op_case == PXE__COMMAND__OP_LEVEL_RAISE)
 		return refuse_raise(admin, command->level_raise, ret_text, text_bytes);
-	if (state_level_admits(&state_level_table, now, &command->base, &flaw) &&
-		!uses_newer_text(command, now, &flaw))
+	if (state_level_admits(&state_level_table, now, &command->base, &flaw))
 		return NULL;
 	admin_level_get(admin, &level);
 	return admin_level_flaw_text(

@@ -20,6 +20,7 @@
 #include "proto/msg/rollout_names.h"
 #include "proto/rule/kind.h"
 #include "proto/rule/variable/private_key.h"
+#include "store/compat/model/update/put_level8.h"
 #include "store/model/lookup/lookup_once.h"
 #include "store/model/lookup/lookup_rollout.h"
 #include "store/model/lookup/lookup_serial.h"
@@ -183,10 +184,13 @@ void admin_on_change(
 	char text[ADMIN_TEXT_BYTES];
 
 	if (admin_refuse(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
-		    admin_refuse_change(admin, command, 0)) ||
-		admin_refuse_as(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
-			CODE(level_too_low),
-			admin_level_refuse(admin, command, text, sizeof text)) ||
+		    admin_refuse_change(admin, command, 0)))
+		return;
+	if (command->op_case == PXE__COMMAND__OP_PUT &&
+		!state_level_is(admin_model(admin), STATE_LEVEL_KEEP_FLAGS))
+		put_level8_encode(command->put);
+	if (admin_refuse_as(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED, CODE(level_too_low),
+		    admin_level_refuse(admin, command, text, sizeof text)) ||
 		admin_probe_defers_change(client, request, admin_on_change))
 		return;
 	if (command->op_case == PXE__COMMAND__OP_BOOT_ONCE && refuse_arming(admin, client, command))

@@ -7,6 +7,7 @@
 #include "proto/msg/rollout_names.h"
 #include "proto/rule/kind.h"
 #include "store/model/lookup/lookup_serial.h"
+#include "store/model/update/put_keep.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -58,8 +59,13 @@ static void describe_put(
 	const char *name = after != NULL ? kind_object_name(after) : "";
 	const char *kind = after != NULL ? kind_of_put(put)->noun : "object";
 
-	if (!is_new && before != NULL)
-		admin_differ(before, after, put->level > 1 ? put->level : 1, what, sizeof what);
+	if (!is_new && before != NULL) {
+		ProtobufCMessage *whole = put_keep(before, put);
+
+		admin_differ(before, whole != NULL ? whole : after, what, sizeof what);
+		if (whole != NULL)
+			protobuf_c_message_free_unpacked(whole, NULL);
+	}
 	snprintf(ret_text, text_bytes, "%s%s%.63s %s%s%s", kind, name[0] == '\0' ? "" : " ", name,
 		is_new ? "added" : "changed", what[0] == '\0' ? "" : ": ", what);
 }

@@ -155,7 +155,7 @@ static void describe_failure(
 	if (host->cause == ROLLOUT_CAUSE(POWER) && result != NULL && result->code[0] != '\0') {
 		/* The text of the host has the same words, but not the extent of the remedy. */
 		const struct diag error =
-			diagnostic_read(power_code_of(result), result->text, result->fact, "");
+			diagnostic_read(power_code_of(result), result->text, result->fact);
 
 		diag_set(&failure, ADVICE_OF(&error), "%spower control failed: %.*s", label,
 			DIAG_FACT(&error));

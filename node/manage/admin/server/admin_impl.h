@@ -21,8 +21,8 @@
 #include "proto/diag/diag.h"
 #include "proto/finding/finding.h"
 #include "proto/msg/admin.pb-c.h"
-#include "store/compat/model/update/state_level_fields.h"
 #include "store/model/lookup/lookup_wait.h"
+#include "store/model/update/state_level_fields.h"
 #include "store/transport/zmq_uv.h"
 #include <stdbool.h>
 #include <sys/queue.h>
@@ -343,10 +343,10 @@ void admin_keys_tick(struct admin *admin);
 void admin_keys_steer(struct admin *admin);
 
 /* admin_differ.c */
-/* "lease, dns": what differs between two records of one kind, whose writer knows levels up to
- * `level`; "" if nothing does. ", ..." at its end: there is more than fits. */
-void admin_differ(const ProtobufCMessage *before, const ProtobufCMessage *after, uint32_t level,
-	char *ret_text, size_t text_bytes);
+/* "lease, dns": what differs between two records of one kind; "" if nothing does.
+ * ", ..." at its end: there is more than fits. */
+void admin_differ(const ProtobufCMessage *before, const ProtobufCMessage *after, char *ret_text,
+	size_t text_bytes);
 
 /* admin_describe.c */
 /* An object as it is now. NULL: there is none, or its kind has no rows in the field table. */

@@ -9,9 +9,9 @@
 #include "proto/rule/kind.h"
 #include "proto/value/value_diff.h"
 #include "proto/yaml/yaml_make.h"
-#include "store/compat/model/update/state_level_fields.h"
 #include "store/model/lookup/lookup_serial.h"
 #include "store/model/state_level.h"
+#include "store/model/update/put_keep.h"
 
 #include <string.h>
 #include <time.h>
@@ -86,12 +86,8 @@ static void add_object(struct admin_values *values, const Pxe__Put *put)
 {
 	const ProtobufCMessage *before = admin_object_before(values->model, put);
 	const ProtobufCMessage *after = kind_put_object(put);
-	ProtobufCMessage *whole = NULL;
+	ProtobufCMessage *whole = put_keep(before, put);
 
-	/* Fields that an older writer does not know stay as they are. */
-	if (before != NULL)
-		whole = state_level_keep(
-			&state_level_table, put->level > 1 ? put->level : 1, before, after);
 	values->chooses_ip = put->object_case == PXE__PUT__OBJECT_HOST && put->choose_ip &&
 			     put->host->ip.len == 0;
 	(void)value_diff(before, whole != NULL ? whole : after, on_difference, values);

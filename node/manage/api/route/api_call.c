@@ -231,12 +231,13 @@ static enum api_next put(struct api_call *call, ProtobufCMessage *object,
 	}
 	Pxe__AdminRequest *request = api_build_put(object, precondition, if_revision,
 		call->auto_ip.is_wanted ? call->auto_ip.subnet : NULL);
-	/* A body without `locked` counts as that of an older writer, so the cluster keeps the lock. */
-	if (call->route->what == API_REPLACE && field_at(object, "locked", NULL) != NULL &&
-		json_object_get(call->body, "locked") == NULL)
-		request->change->command->put->level = STATE_LEVEL_PERMITS - 1;
-	if (call->route->what == API_REPLACE && lacks_erases(call, object))
-		request->change->command->put->level = STATE_LEVEL_ERASES - 1;
+	if (call->route->what == API_REPLACE) {
+		Pxe__Put *change = request->change->command->put;
+
+		change->keep_locked = field_at(object, "locked", NULL) != NULL &&
+				      json_object_get(call->body, "locked") == NULL;
+		change->keep_erases = lacks_erases(call, object);
+	}
 	return ask(call, request, CALL_CHANGE);
 }
 

@@ -59,12 +59,12 @@ static void test_the_fact_is_found_in_the_messages_of_all_versions(void **state)
 	const char *text = "full; add one";
 
 	(void)state;
-	assert_int_equal(diagnostic_read("later", text, "full", "").fact_bytes, 4);
-	assert_int_equal(diagnostic_read("", text, "", "add one").fact_bytes, 4);
-	assert_int_equal(diagnostic_read("", text, "", "").fact_bytes, strlen(text));
-	assert_int_equal(diagnostic_read("", text, "", "unlike").fact_bytes, strlen(text));
-	assert_int_equal(diagnostic_read("later", "full", text, "").fact_bytes, 4);
-	assert_string_equal(diagnostic_read("", text, "", "").code, "other");
+	assert_int_equal(diagnostic_read("later", text, "full").fact_bytes, 4);
+	assert_int_equal(diagnostic_read("", text, "").fact_bytes, 4);
+	assert_int_equal(diagnostic_read("", text, "").fact_bytes, strlen(text));
+	assert_int_equal(diagnostic_read("", text, "").fact_bytes, strlen(text));
+	assert_int_equal(diagnostic_read("later", "full", text).fact_bytes, 4);
+	assert_string_equal(diagnostic_read("", text, "").code, "other");
 }
 
 int main(void)

@@ -1,5 +1,5 @@
 /* Every pair of conditions on two nodes: if either can serve a machine, one does [P11]. */
-#include "store/compat/fitness/fitness_level7.h"
+#include "store/fitness/fitness.h"
 
 #include "proto/base/array.h"
 #include "tests/unit/beside.h"
@@ -58,8 +58,7 @@ static bool yields(uint64_t own, uint64_t other)
 
 static void every_condition_has_its_facts(void **state)
 {
-	uint64_t covered = CONDITIONS_DECIDED | CONDITION_BIT(UNAVAILABLE) |
-			   CONDITION_BIT(NO_SUBSTITUTE) | CONDITION_BIT(UNKNOWN);
+	uint64_t covered = CONDITIONS_DECIDED | CONDITION_BIT(UNKNOWN);
 
 	(void)state;
 	for (size_t i = 0; i < ARRAY_COUNT(facts); i++)
@@ -167,26 +166,6 @@ static void no_node_counts_on_a_condition_that_it_does_not_know(void **state)
 	assert_false(yields(CONDITION_BIT(FIREWALL), later));
 }
 
-/* A stalled node of 0.7.0 withdraws even beside a closed firewall, and does not return for it. */
-static void only_a_sound_node_of_an_earlier_release_is_a_substitute(void **state)
-{
-	Pxe__Member member = PXE__MEMBER__INIT;
-	Pxe__PeerStatus old = PXE__PEER_STATUS__INIT;
-	const uint64_t closed = CONDITION_BIT(FIREWALL);
-
-	(void)state;
-	member.role = PXE__MEMBER_ROLE__MEMBER_FULL;
-	old.applied = 1;
-	old.serving = old.can_hold = true;
-	assert_int_equal(fitness_level7_of_node(&old, &member), 0);
-	old.serving = false; /* in an election */
-	assert_false(fitness_takes_share(fitness_of(fitness_level7_of_node(&old, &member))));
-	assert_true(yields(closed, fitness_level7_of_node(&old, &member)));
-	old.fault = PXE__NODE_FAULT__NODE_FAULT_WRITES;
-	old.stopping = true;
-	assert_false(yields(closed, fitness_level7_of_node(&old, &member)));
-}
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -196,7 +175,6 @@ int main(void)
 		cmocka_unit_test(a_drained_node_takes_machines_only_as_a_last_resort),
 		cmocka_unit_test(a_successor_is_no_worse_than_the_drained_node),
 		cmocka_unit_test(no_node_counts_on_a_condition_that_it_does_not_know),
-		cmocka_unit_test(only_a_sound_node_of_an_earlier_release_is_a_substitute),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,6 +1,6 @@
 /* tests/unit/store/model/update/state_level_fields_test.c: what a level does not have is refused, and what an
  * older writer does not know is kept. */
-#include "store/compat/model/update/state_level_fields.h"
+#include "store/model/update/state_level_fields.h"
 #include "tests/unit/beside.h"
 #include "tests/unit/store/model/model_kit.h"
 

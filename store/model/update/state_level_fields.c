@@ -1,0 +1,175 @@
+#include "store/model/update/state_level_fields.h"
+
+#include "proto/base/array.h"
+#include "proto/msg/msg_field.h"
+#include "proto/rule/rule_level.h"
+#include "store/model/update/message.h"
+#include <assert.h>
+#include <stdio.h>
+#include <string.h>
+
+static const struct state_level_item items[] = {
+	{&pxe__put__descriptor, "keep_locked", STATE_LEVEL_KEEP_FLAGS, NULL},
+	{&pxe__put__descriptor, "keep_erases", STATE_LEVEL_KEEP_FLAGS, NULL},
+};
+
+const struct state_level_table state_level_table = {items, ARRAY_COUNT(items)};
+
+/* ---- fields by their descriptors */
+
+/* How many values the field has on the wire: a plain one that is 0 or empty has none. */
+static size_t value_count(const ProtobufCMessage *message, const ProtobufCFieldDescriptor *field)
+{
+	static const uint8_t zeros[sizeof(ProtobufCBinaryData)];
+	const void *value = msg_field_at(message, field->offset);
+
+	if (field->label == PROTOBUF_C_LABEL_REPEATED)
+		return *(const size_t *)msg_field_at(message, field->quantifier_offset);
+	if ((field->flags & PROTOBUF_C_FIELD_FLAG_ONEOF) != 0)
+		return *(const uint32_t *)msg_field_at(message, field->quantifier_offset) ==
+		       field->id;
+	if (field->type == PROTOBUF_C_TYPE_STRING) {
+		const char *text = *(char *const *)value;
+		return text != NULL && text[0] != '\0';
+	}
+	if (field->type == PROTOBUF_C_TYPE_BYTES)
+		return ((const ProtobufCBinaryData *)value)->len > 0;
+	return memcmp(value, zeros, msg_field_bytes(field)) != 0;
+}
+
+static const void *value_at(
+	const ProtobufCMessage *message, const ProtobufCFieldDescriptor *field, size_t index)
+{
+	const char *values = msg_field_at(message, field->offset);
+
+	if (field->label == PROTOBUF_C_LABEL_REPEATED)
+		values = *(char *const *)(const void *)values;
+	return values + index * msg_field_bytes(field);
+}
+
+/* ---- what a level has */
+
+static const struct state_level_item *find_item(
+	const struct state_level_table *table, const void *of, const char *name)
+{
+	for (size_t i = 0; i < table->count; i++)
+		if (table->items[i].of == of && strcmp(table->items[i].name, name) == 0)
+			return &table->items[i];
+	return NULL;
+}
+
+/* A field or an enum's value of this name. `type` is the message that it stands in. */
+static bool admits_name(const struct state_level_table *table, uint32_t level, const void *of,
+	const char *name, const char *type, struct state_level_flaw *ret_flaw)
+{
+	const struct state_level_item *item = find_item(table, of, name);
+
+	if (item == NULL || item->level <= level)
+		return true;
+	ret_flaw->level = item->level;
+	if (item->option != NULL)
+		snprintf(ret_flaw->what, sizeof ret_flaw->what, "%s", item->option);
+	else
+		snprintf(ret_flaw->what, sizeof ret_flaw->what, "%.40s of a %.40s", name, type);
+	return false;
+}
+
+static bool is_unknown(const char *what, const char *type, struct state_level_flaw *ret_flaw)
+{
+	ret_flaw->level = 0;
+	snprintf(ret_flaw->what, sizeof ret_flaw->what, "%.44s of a %.40s", what, type);
+	return false;
+}
+
+static bool admits_enum(const struct state_level_table *table, uint32_t level,
+	const ProtobufCFieldDescriptor *field, int number, const char *type,
+	struct state_level_flaw *ret_flaw)
+{
+	const ProtobufCEnumValue *value =
+		protobuf_c_enum_descriptor_get_value(field->descriptor, number);
+	char what[48];
+
+	if (value != NULL)
+		return admits_name(table, level, field->descriptor, value->name, type, ret_flaw);
+	snprintf(what, sizeof what, "%.32s %d", field->name, number);
+	return is_unknown(what, type, ret_flaw);
+}
+
+/* As deep as messages stand in each other: none holds one of its own kind. */
+static bool admits_value(const struct state_level_table *table, uint32_t level,
+	const ProtobufCFieldDescriptor *field, const void *value, const char *type,
+	struct state_level_flaw *ret_flaw)
+{
+	if (field->type == PROTOBUF_C_TYPE_ENUM)
+		return admits_enum(table, level, field, *(const int *)value, type, ret_flaw);
+	if (field->type != PROTOBUF_C_TYPE_MESSAGE)
+		return true;
+	const ProtobufCMessage *inner = *(ProtobufCMessage *const *)value;
+	return inner == NULL || state_level_admits(table, level, inner, ret_flaw);
+}
+
+bool state_level_admits(const struct state_level_table *table, uint32_t level,
+	const ProtobufCMessage *message, struct state_level_flaw *ret_flaw)
+{
+	const ProtobufCMessageDescriptor *type = message->descriptor;
+
+	if (message->n_unknown_fields > 0)
+		return is_unknown("an unknown field", type->short_name, ret_flaw);
+	for (unsigned i = 0; i < type->n_fields; i++) {
+		const ProtobufCFieldDescriptor *field = &type->fields[i];
+		size_t count = value_count(message, field);
+		if (count > 0 &&
+			!admits_name(table, level, type, field->name, type->short_name, ret_flaw))
+			return false;
+		for (size_t j = 0; j < count; j++)
+			if (!admits_value(table, level, field, value_at(message, field, j),
+				    type->short_name, ret_flaw))
+				return false;
+	}
+	return true;
+}
+
+/* ---- what an older writer does not know */
+
+static void swap_bytes(void *a, void *b, size_t bytes)
+{
+	uint8_t held[sizeof(ProtobufCBinaryData)];
+
+	assert(bytes <= sizeof held);
+	memcpy(held, a, bytes);
+	memcpy(a, b, bytes);
+	memcpy(b, held, bytes);
+}
+
+static void swap_field(
+	ProtobufCMessage *a, ProtobufCMessage *b, const ProtobufCFieldDescriptor *field)
+{
+	bool repeated = field->label == PROTOBUF_C_LABEL_REPEATED;
+
+	assert((field->flags & PROTOBUF_C_FIELD_FLAG_ONEOF) == 0); /* objects have none */
+	swap_bytes(msg_field_at(a, field->offset), msg_field_at(b, field->offset),
+		repeated ? sizeof(void *) : msg_field_bytes(field));
+	if (repeated)
+		swap_bytes(msg_field_at(a, field->quantifier_offset),
+			msg_field_at(b, field->quantifier_offset), sizeof(size_t));
+}
+
+void state_level_keep(const struct state_level_table *table, uint32_t writer,
+	const ProtobufCMessage *old, ProtobufCMessage *now)
+{
+	ProtobufCMessage *from = NULL;
+
+	assert(old->descriptor == now->descriptor);
+	for (size_t i = 0; i < table->count; i++) {
+		const struct state_level_item *item = &table->items[i];
+
+		if (item->of != now->descriptor || item->level <= writer)
+			continue;
+		if (from == NULL)
+			from = msg_copy(old);
+		swap_field(now, from,
+			protobuf_c_message_descriptor_get_field_by_name(item->of, item->name));
+	}
+	if (from != NULL)
+		protobuf_c_message_free_unpacked(from, NULL);
+}
