@@ -438,6 +438,8 @@ static int cmd_backup_create(struct ctl *ctl, const struct invocation *in)
 	bool is_folder = is_there ? S_ISDIR(st.st_mode) : path != NULL && means_folder(path);
 	int result = command_number(ctl, in, "keep", CREATE_KEEP_MAX, &creating.keep);
 
+	ctl->reads_old_state = true;
+
 	if (ctl->format == CTL_JSON && path != NULL && strcmp(path, "-") == 0)
 		(void)ctl_json_out(ctl); /* a report would be taken for part of the backup */
 	if (result == CTL_OK)

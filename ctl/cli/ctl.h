@@ -63,6 +63,8 @@ struct ctl {
 	/* The command changes what it reads first: lists hold all that was changed before they are
 	 * asked for, whichever node answers, and none comes without the quorum. */
 	bool reads_newest;
+	/* The command may read from a node whose state is older than STATE_LEVEL_MIN (ctl/client/client.h). */
+	bool reads_old_state;
 	bool told_stale;       /* that answers are given without the quorum: said once */
 	bool has_probed_dhcp;  /* this command has already looked for other DHCP servers */
 	bool has_checked_host; /* this command has already run ctl/preflight/host_check.h */

@@ -150,6 +150,11 @@ Pxe__Command client_command(const ProtobufCMessage *op)
 	return command;
 }
 
+static bool is_query(const ProtobufCMessage *body)
+{
+	return strstr(body->descriptor->short_name, "Query") != NULL;
+}
+
 /* Without a reply, the outcome of a change is unknown. A body whose type is named ...Query changes
  * nothing; any other does, apart from the exceptions here. */
 static bool is_change(const ProtobufCMessage *body)
@@ -168,7 +173,7 @@ static bool is_change(const ProtobufCMessage *body)
 	for (size_t i = 0; i < ARRAY_COUNT(harmless); i++)
 		if (body->descriptor == harmless[i])
 			return false;
-	return strstr(body->descriptor->short_name, "Query") == NULL;
+	return !is_query(body);
 }
 
 /* Nodes keep what an older pxectl does not know of an object that it writes. */
@@ -178,7 +183,6 @@ static void set_level(Pxe__AdminRequest *message)
 	Pxe__Command **commands = NULL;
 	size_t count = 0;
 
-	message->level = rule_level_max();
 	if (message->body_case == PXE__ADMIN_REQUEST__BODY_CHANGE) {
 		commands = &message->change->command;
 		count = 1;
@@ -221,6 +225,7 @@ static uint8_t *pack(struct client *client, Pxe__AdminRequest request, size_t *r
 	request.user = (char *)(uintptr_t)login_name(); /* only read */
 	if (getenv(TASK_CHILD_ORIGIN) != NULL)
 		request.origin = getenv(TASK_CHILD_ORIGIN);
+	request.level = rule_level_max();
 	request.sequence = ++client->sequence;
 	data = mem_alloc(pxe__admin_request__get_packed_size(&request));
 	*ret_bytes = pxe__admin_request__pack(&request, data);
@@ -229,7 +234,8 @@ static uint8_t *pack(struct client *client, Pxe__AdminRequest request, size_t *r
 
 /* ---- one request at a time */
 
-static int exchange(struct ctl *ctl, const ProtobufCMessage *body, const struct client_call *call)
+static int exchange(struct ctl *ctl, const ProtobufCMessage *body, const struct client_call *call,
+	enum client_purpose purpose)
 {
 	Pxe__AdminRequest request = wrap(body);
 	size_t bytes;
@@ -241,7 +247,7 @@ static int exchange(struct ctl *ctl, const ProtobufCMessage *body, const struct 
 	Pxe__Refusal *earlier = ctl->client->refusal;
 
 	ctl->client->refusal = NULL;
-	result = client_failover_run(ctl, call, data, bytes, is_change(body));
+	result = client_failover_run(ctl, call, data, bytes, purpose);
 	free(data);
 	if (result == CTL_OK) {
 		ctl->client->text[0] = '\0';
@@ -270,18 +276,35 @@ static bool knows_node(const struct client *client, const char *name)
 	return false;
 }
 
-/* Find the address of the node that --node names: every reply lists the members. */
-static int find_pinned(struct ctl *ctl)
+/* Every reply has the members and the feature level. */
+static int greet(struct ctl *ctl)
 {
 	Pxe__InfoQuery query = PXE__INFO_QUERY__INIT;
 	Pxe__AdminReply *reply = NULL;
+	const int result = exchange(ctl, &query.base,
+		&(struct client_call){.on_reply = copy_reply, .ctx = &reply}, CLIENT_READS);
+
+	pxe__admin_reply__free_unpacked(reply, NULL);
+	return result;
+}
+
+/* Call it before anything but a query is sent. If a node refuses the greeting, the request gets its own refusal. */
+static int check_level(struct ctl *ctl)
+{
+	const int result = ctl->client->is_level_checked ? CTL_OK : greet(ctl);
+
+	return ctl->client->is_level_checked ? CTL_OK : result;
+}
+
+/* Find the address of the node that --node names. */
+static int find_pinned(struct ctl *ctl)
+{
 	const char *wanted = ctl->node;
 
 	if (knows_node(ctl->client, wanted))
 		return CTL_OK;
 	ctl->node = NULL;
-	exchange(ctl, &query.base, &(struct client_call){.on_reply = copy_reply, .ctx = &reply});
-	pxe__admin_reply__free_unpacked(reply, NULL);
+	(void)greet(ctl);
 	ctl->node = wanted;
 	if (knows_node(ctl->client, wanted))
 		return CTL_OK;
@@ -298,7 +321,14 @@ int client_try_stream(struct ctl *ctl, const ProtobufCMessage *body, const struc
 
 	if (result == CTL_OK && ctl->node != NULL)
 		result = find_pinned(ctl);
-	return result == CTL_OK ? exchange(ctl, body, call) : result;
+	if (result == CTL_OK && (is_change(body) || !is_query(body)))
+		result = check_level(ctl);
+	if (result != CTL_OK)
+		return result;
+	return exchange(ctl, body, call,
+		is_change(body)        ? CLIENT_CHANGES
+		: ctl->reads_old_state ? CLIENT_READS_OLD_STATE
+				       : CLIENT_READS);
 }
 
 int client_stream(struct ctl *ctl, const ProtobufCMessage *body, const struct client_call *call)
@@ -459,6 +489,7 @@ int client_send(struct ctl *ctl, const ProtobufCMessage *body, uint64_t *ret_seq
 
 	if (link == NULL)
 		return fail_gone(ctl);
+	assert(ctl->client->is_level_checked); /* by the request that has found the node */
 	data = pack(ctl->client, wrap(body), &bytes);
 	*ret_sequence = ctl->client->sequence;
 	sent = link_send(link, data, bytes);

@@ -8,6 +8,9 @@
  * Replies carry the list of members. A node saves it in DIRECTORY/endpoints, so that pxectl can reach
  * the other nodes while the local daemon is down.
  *
+ * A node whose state is below STATE_LEVEL_MIN may ignore parts of a request, or answer in another form.
+ * The client sends it no change, and rejects its replies unless ctl->reads_old_state is set.
+ *
  * Functions return an exit code and print the error. Those named client_try_* do not print it: see
  * client_error(). A `body` is a member of AdminRequest's oneof, such as &status_query.base. The
  * client owns the replies and lists that it returns (NULL on failure); they are valid until
@@ -71,8 +74,8 @@ const Pxe__NodeStatus *client_status_node(const Pxe__Status *status, const char 
 
 enum client_detail {
 	CLIENT_FULL,
-	CLIENT_BRIEF, /* profiles may lack the texts of their scripts and templates */
-	CLIENT_READERS, /* image versions include the machines that read them; older nodes send none */
+	CLIENT_BRIEF,   /* profiles may lack the texts of their scripts and templates */
+	CLIENT_READERS, /* image versions include the machines that read them */
 	CLIENT_SERIALS, /* see ListQuery.serials */
 	CLIENT_LOCKS,   /* see ListQuery.locks */
 	CLIENT_STATUS,  /* as CLIENT_LOCKS, and see ListQuery.next_boots */

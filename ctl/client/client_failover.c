@@ -5,7 +5,9 @@
 #include "ctl/client/node_warning.h"
 #include "proto/base/clock.h"
 #include "proto/base/strbuf.h"
+#include "proto/diag/codes/general.h"
 #include "proto/msg/msg_copy.h"
+#include "proto/rule/rule_level.h"
 
 #include <limits.h>
 #include <stdlib.h>
@@ -45,7 +47,8 @@ struct request {
 	int asked;     /* the link asked last, -1 none */
 	int bound;     /* the link whose parts are being taken, -1 none */
 	int explainer; /* the first link in the list that has reported no quorum, -1 none */
-	bool any_sent, change, answered;
+	enum client_purpose purpose;
+	bool any_sent, answered;
 	bool was_streaming;  /* a stream that had begun: it outlasts its connection */
 	unsigned unanswered; /* attempts without a final reply: their nodes may still act on them */
 	int exit_code;
@@ -198,7 +201,7 @@ static int fail_unreachable(struct request *request)
 
 static bool may_be_applied(const struct request *request)
 {
-	return request->change && request->unanswered > 0;
+	return request->purpose == CLIENT_CHANGES && request->unanswered > 0;
 }
 
 static int fail_unknown(struct request *request, const char *cause)
@@ -316,6 +319,35 @@ static int fail_refused(struct request *request, const Pxe__AdminReply *reply)
 	return (int)ctl_exit_of(reply->status);
 }
 
+/* A node that has no state yet reports a low level too, but lists no members. Only the last part of a
+ * reply shows the difference. */
+static bool has_old_state(const Pxe__AdminReply *reply)
+{
+	return reply->level < STATE_LEVEL_MIN && reply->n_members > 0;
+}
+
+/* Returns the exit code. */
+static int fail_old_state(struct request *request, uint32_t level)
+{
+	struct client *client = request->client;
+	Pxe__Refusal refusal = PXE__REFUSAL__INIT;
+	char fact[256], remedy[256];
+
+	snprintf(fact, sizeof fact,
+		"%.63s is at feature level %u, and this pxectl requires at least level %d, that of %s. Nothing was changed",
+		client_answered(request->ctl), level != 0 ? level : 1, STATE_LEVEL_MIN,
+		rule_level_release(STATE_LEVEL_MIN));
+	snprintf(remedy, sizeof remedy,
+		"Install %s on all nodes, and wait until pxectl status shows that the state is converted. Or use the pxectl of the nodes' release",
+		rule_level_needs(rule_level_max()));
+	snprintf(client->text, sizeof client->text, "%s.\n  %s", fact, remedy);
+	refusal.code = (char *)(uintptr_t)CODE_NAME(level_too_low); /* only read */
+	refusal.fact = fact;
+	refusal.remedy = remedy;
+	client->refusal = msg_copy(&refusal.base);
+	return CTL_REFUSED;
+}
+
 /* True: the request is finished. */
 static bool on_reply(struct request *request, int i, const Pxe__AdminReply *reply)
 {
@@ -331,6 +363,12 @@ static bool on_reply(struct request *request, int i, const Pxe__AdminReply *repl
 	request->was_streaming = request->call->ends_in_time;
 	learn(request, reply);
 	endpoints_trust(&client->endpoints, reply->api_public_key.data, reply->api_public_key.len);
+	if (reply->level >= STATE_LEVEL_MIN || (!reply->more && !has_old_state(reply)))
+		client->is_level_checked = true;
+	if (request->purpose == CLIENT_READS && has_old_state(reply)) {
+		request->exit_code = fail_old_state(request, reply->level);
+		return true;
+	}
 	if (is_worth_asking_again(request, reply)) {
 		ask_again(request);
 		return false;
@@ -494,7 +532,7 @@ static void run(struct request *request)
 }
 
 int client_failover_run(struct ctl *ctl, const struct client_call *call, const uint8_t *data,
-	size_t bytes, bool is_change)
+	size_t bytes, enum client_purpose purpose)
 {
 	uint64_t now_ms = clock_now_ms();
 	struct request request = {.ctl = ctl,
@@ -508,7 +546,7 @@ int client_failover_run(struct ctl *ctl, const struct client_call *call, const u
 		.asked = -1,
 		.bound = -1,
 		.explainer = -1,
-		.change = is_change};
+		.purpose = purpose};
 
 	run(&request);
 	if (request.exit_code == CTL_UNREACHABLE)

@@ -16,6 +16,7 @@ struct client {
 	int current; /* the link that answered last; -1 none */
 	uint64_t sequence, members_revision;
 	bool members_known;
+	bool is_level_checked;        /* a node has replied whose state is not too old */
 	char text[CLIENT_TEXT_BYTES]; /* why the last request failed */
 	Pxe__Refusal *refusal;        /* the same as data, if a node has refused it; or NULL */
 	ProtobufCMessage **kept;      /* the replies and lists that callers have received */
@@ -25,10 +26,16 @@ struct client {
 
 /* ---- client_failover.c */
 
+enum client_purpose {
+	CLIENT_READS,
+	CLIENT_READS_OLD_STATE, /* the feature level does not matter */
+	CLIENT_CHANGES,         /* without a reply, the outcome is unknown */
+};
+
 /* Send a packed request with the sequence number client->sequence to one node after another until
  * one responds. Returns the exit code; the error is in client->text. */
 int client_failover_run(struct ctl *ctl, const struct client_call *call, const uint8_t *data,
-	size_t bytes, bool is_change);
+	size_t bytes, enum client_purpose purpose);
 void client_failover_close_links(struct client *client, bool only_failed);
 
 /* ---- client.c */

@@ -102,6 +102,7 @@ static int cmd_health(struct ctl *ctl, const struct invocation *in)
 	struct health health = {.ready = false};
 	int result;
 
+	ctl->reads_old_state = true;
 	for (;;) {
 		unsigned left_ms = limit_ms - (unsigned)spent_ms;
 		result = ask(

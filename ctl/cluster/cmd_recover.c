@@ -74,6 +74,7 @@ static int look_for_others(struct ctl *ctl)
 	struct strbuf names = strbuf_over(text, sizeof text);
 	const Pxe__Status *status;
 
+	ctl->reads_old_state = true;
 	/* A fenced node serves nothing. */
 	if (client_try_status(ctl, NULL, RECOVER_LOOK_MS, &status) != CTL_OK || status->left_behind)
 		return CTL_OK;

@@ -169,6 +169,8 @@ static void print_upgrade(const struct ctl *ctl, const Pxe__Status *status)
 static int cmd_status(struct ctl *ctl, const struct invocation *in)
 {
 	const Pxe__Status *status;
+
+	ctl->reads_old_state = true;
 	int result = client_status(ctl, &status);
 
 	(void)in;
@@ -202,6 +204,8 @@ static int cmd_status(struct ctl *ctl, const struct invocation *in)
 static int cmd_node_list(struct ctl *ctl, const struct invocation *in)
 {
 	const Pxe__Status *status;
+
+	ctl->reads_old_state = true;
 	int result = client_status(ctl, &status);
 
 	(void)in;

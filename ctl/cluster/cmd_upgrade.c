@@ -14,6 +14,7 @@
 
 #include <inttypes.h>
 #include <string.h>
+#include <sys/param.h>
 
 #define UPGRADE_TEXT_BYTES 512
 
@@ -27,7 +28,7 @@ static uint32_t next_level(const Pxe__Status *status)
 		if (status->nodes[i]->level_max > status->level &&
 			status->nodes[i]->level_max > next)
 			next = status->nodes[i]->level_max;
-	return status->level == 0 ? 0 : next;
+	return next;
 }
 
 /* "hosts could be erased: db1 and 2 more"; NULL: none could. */
@@ -39,7 +40,7 @@ static const char *hosts_that_hold(const Pxe__Status *status)
 	return NULL;
 }
 
-/* "pxe2 has 0.1.0, pxe3 is down": nodes that do not let it be raised. "": none. */
+/* "pxe2 has 0.8.0, pxe3 is down": nodes that do not let it be raised. "": none. */
 static char *nodes_that_hold(const Pxe__Status *status, char *ret_text, size_t bytes)
 {
 	struct strbuf text = strbuf_over(ret_text, bytes);
@@ -79,9 +80,14 @@ char *cmd_upgrade_text(const Pxe__Status *status, char *ret_text, size_t bytes)
 
 	ret_text[0] = '\0';
 	/* A new node has no state yet, so its level is not that of the cluster. */
-	if (next == 0 || status->cluster[0] == '\0')
+	if (status->cluster[0] == '\0' || (next == 0 && now >= STATE_LEVEL_MIN))
 		return ret_text;
-	if (nodes_that_hold(status, held, sizeof held)[0] != '\0') {
+	if (now < STATE_LEVEL_MIN) {
+		snprintf(ret_text, bytes,
+			"from feature level %" PRIu32
+			" is required: the cluster converts its state once all nodes run %s",
+			MAX(now, 1), rule_level_needs(rule_level_max()));
+	} else if (nodes_that_hold(status, held, sizeof held)[0] != '\0') {
 		snprintf(ret_text, bytes,
 			"to feature level %" PRIu32
 			" is blocked: %s; a downgrade to %s is possible",
@@ -169,11 +175,6 @@ static int cmd_cluster_upgrade(struct ctl *ctl, const struct invocation *in)
 	if (result != CTL_OK)
 		return result;
 	uint32_t next = next_level(status);
-	if (status->level == 0) {
-		return ctl_fail(ctl, CTL_REFUSED,
-			"%s runs %s; first install the new version on all nodes, one at a time",
-			status->node, rule_level_release(1));
-	}
 	if (next == 0) {
 		char text[96];
 		snprintf(text, sizeof text,

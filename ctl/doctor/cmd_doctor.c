@@ -102,6 +102,7 @@ static int cmd_doctor(struct ctl *ctl, const struct invocation *in)
 	int result;
 
 	(void)in;
+	ctl->reads_old_state = true;
 	load_conf(doctor, &conf);
 	(void)client_try_status(ctl, NULL, DOCTOR_ASK_MS, &doctor->status);
 	if (doctor->status != NULL) {

@@ -17,6 +17,7 @@
 #include "proto/base/text.h"
 #include "proto/codec/diagnostic.h"
 #include "proto/diag/codes/cluster.h"
+#include "proto/rule/rule_level.h"
 
 #include <fcntl.h>
 #include <stdlib.h>
@@ -42,6 +43,7 @@ static int wait_for_node(const struct serve *serve)
 	struct ctl *ctl = serve->ctl;
 	const Pxe__Status *status;
 
+	ctl->reads_old_state = true;
 	for (uint64_t end_ms = clock_now_ms() + READY_WAIT_MS; clock_now_ms() < end_ms;) {
 		clock_sleep_ms(READY_STEP_MS);
 		client_close(ctl->client);
@@ -59,8 +61,9 @@ static int wait_for_node(const struct serve *serve)
 				return ctl_fail(ctl, CTL_REFUSED,
 					"another program has the TFTP or HTTP port on an address of this host. "
 					"Stop it; to find it, run: sudo ss -lntup");
-		/* A kept node first registers its new address, if it has one. */
-		if (status->leader[0] != '\0' && status->n_nodes == 1 &&
+		/* A kept node first converts an old state, and registers its new address. */
+		if (status->leader[0] != '\0' && status->level >= STATE_LEVEL_MIN &&
+			status->n_nodes == 1 &&
 			strcmp(status->nodes[0]->address, TEXT_IP(serve->network.ip)) == 0)
 			return CTL_OK;
 	}

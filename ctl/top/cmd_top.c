@@ -289,6 +289,7 @@ static int cmd_top(struct ctl *ctl, const struct invocation *in)
 	top = mem_calloc(1, sizeof *top);
 	top->ctl = *ctl;
 	top->ctl.format = CTL_TABLE;
+	top->ctl.reads_old_state = true;
 	top->ctl.timeout_ms = ctl->timeout_ms != 0 ? ctl->timeout_ms : ANSWER_MS;
 	result = read_status(top); /* who cannot be asked at all is told as by any command */
 	if (result == CTL_OK) {

@@ -4,6 +4,7 @@
 #include "ctl/cli/command.h"
 #include "ctl/client/client.h"
 #include "proto/cred/keyfile.h"
+#include "proto/rule/rule_level.h"
 
 #include <pthread.h>
 #include <setjmp.h>
@@ -31,13 +32,14 @@ enum manner {
 	SILENT_THEN_NO_QUORUM, /* it has proposed the first attempt, and then lost the quorum */
 	BUSY,
 	NOT_FOUND,
+	OLD_STATE, /* it obeys, at a feature level that is too low */
 };
 
 struct nodes {
 	void *zmq, *doors[NODES];
 	enum manner manner[NODES];
 	char endpoint[NODES][64];
-	unsigned asked[NODES];
+	unsigned asked[NODES]; /* without the InfoQuery, which every node answers */
 	unsigned logins;       /* for power; the first one comes before the vault is ready */
 	uint8_t id[NODES][16]; /* request id as it came */
 	struct keyfile own, api;
@@ -55,17 +57,25 @@ static void answer(
 	Pxe__Status status = PXE__STATUS__INIT;
 	char name[] = "pxe1", ok[] = "ok", healthy[] = "healthy", no_quorum[] = "no quorum";
 	char text[] = "no quorum: 1 of 3 voters answers", not_yet[] = "no key yet";
+	Pxe__Member member = PXE__MEMBER__INIT, *members = &member;
+	const bool is_info = request->body_case == PXE__ADMIN_REQUEST__BODY_INFO;
+	const enum manner manner = is_info ? OBEYS : nodes->manner[i];
 	uint8_t data[512];
 
-	nodes->asked[i]++;
+	nodes->asked[i] += !is_info;
 	if (request->request_id.len == 16)
 		memcpy(nodes->id[i], request->request_id.data, 16);
-	if (nodes->manner[i] == SILENT ||
-		(nodes->manner[i] == SILENT_THEN_NO_QUORUM && nodes->asked[i] == 1))
+	if (manner == SILENT || (manner == SILENT_THEN_NO_QUORUM && nodes->asked[i] == 1))
 		return;
 	reply.sequence = request->sequence;
+	reply.level = STATE_LEVEL_MIN;
+	if (nodes->manner[i] == OLD_STATE) {
+		reply.level--;
+		reply.members = &members;
+		reply.n_members = 1;
+	}
 	if (request->body_case == PXE__ADMIN_REQUEST__BODY_STATUS) {
-		const bool is_elected = nodes->manner[i] == ELECTING && nodes->asked[i] > 2;
+		const bool is_elected = manner == ELECTING && nodes->asked[i] > 2;
 
 		status.node = self.name = name;
 		self.state = ok;
@@ -74,18 +84,18 @@ static void answer(
 		status.health = is_elected ? healthy : no_quorum;
 		reply.body_case = PXE__ADMIN_REPLY__BODY_STATE;
 		reply.state = &status;
-	} else if (nodes->manner[i] == BUSY) {
+	} else if (manner == BUSY) {
 		reply.status = PXE__ADMIN_STATUS__ADMIN_REFUSED;
-	} else if (nodes->manner[i] == NOT_FOUND) {
+	} else if (manner == NOT_FOUND) {
 		reply.status = PXE__ADMIN_STATUS__ADMIN_NOT_FOUND;
-	} else if (nodes->manner[i] == NO_QUORUM || nodes->manner[i] == SILENT_THEN_NO_QUORUM ||
-		   (nodes->manner[i] == ELECTING && nodes->asked[i] == 1)) {
+	} else if (manner == NO_QUORUM || manner == SILENT_THEN_NO_QUORUM ||
+		   (manner == ELECTING && nodes->asked[i] == 1)) {
 		reply.status = PXE__ADMIN_STATUS__ADMIN_NO_QUORUM;
 		reply.message = text;
-	} else if (nodes->manner[i] == NEVER_READY ||
+	} else if (manner == NEVER_READY ||
 		   (request->body_case == PXE__ADMIN_REQUEST__BODY_POWER_LOGIN &&
 			   ++nodes->logins == 1) ||
-		   (nodes->manner[i] == READY_LATER && nodes->asked[i] == 1)) {
+		   (manner == READY_LATER && nodes->asked[i] == 1)) {
 		reply.status = PXE__ADMIN_STATUS__ADMIN_REFUSED;
 		reply.message = not_yet;
 		reply.again = true;
@@ -510,6 +520,37 @@ static void test_health_waits_out_an_election_but_reports_a_lasting_loss(void **
 	assert_int_equal(run_health(NO_QUORUM), CTL_NO);
 }
 
+static void test_an_old_state_gets_no_change_and_is_read_only_on_purpose(void **state)
+{
+	(void)state;
+	Pxe__Changes changes = PXE__CHANGES__INIT;
+	Pxe__StepDown step_down = PXE__STEP_DOWN__INIT;
+	const Pxe__Status *status;
+	struct nodes nodes;
+	char *told;
+
+	open_nodes(&nodes, OLD_STATE, OLD_STATE);
+	struct ctl ctl = person(&nodes, 30000, NULL, &told);
+
+	for (int reads = 0; reads < 2; reads++) {
+		ctl.reads_old_state = reads;
+		assert_int_equal(client_status(&ctl, &status), reads ? CTL_OK : CTL_REFUSED);
+		const unsigned asked = nodes.asked[0] + nodes.asked[1];
+
+		assert_int_equal(
+			client_request(&ctl, &changes.base, CLIENT_ANY_REPLY, NULL), CTL_REFUSED);
+		assert_int_equal(
+			client_request(&ctl, &step_down.base, CLIENT_ANY_REPLY, NULL), CTL_REFUSED);
+		assert_string_equal(client_refusal(&ctl)->code, "level_too_low");
+		assert_int_equal(nodes.asked[0] + nodes.asked[1], asked);
+	}
+	client_close(ctl.client);
+	fclose(ctl.err);
+	assert_non_null(strstr(told, "Nothing was changed"));
+	free(told);
+	close_nodes(&nodes);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -529,6 +570,7 @@ int main(void)
 		cmocka_unit_test(test_only_a_verdict_settles_an_unanswered_attempt),
 		cmocka_unit_test(test_another_clusters_key_is_named_as_the_cause),
 		cmocka_unit_test(test_where_nobody_listens_is_told_at_once),
+		cmocka_unit_test(test_an_old_state_gets_no_change_and_is_read_only_on_purpose),
 		cmocka_unit_test(test_health_waits_out_an_election_but_reports_a_lasting_loss),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
