@@ -44,8 +44,7 @@ export async function readLeases() {
 	} catch (error) {
 		if (!(error instanceof Refusal) || error.status !== 400)
 			throw error;
-		const text = `This node cannot list leases in pages; it may need an upgrade: ${error.message}.`;
-		Object.assign(leases, {path, rows: [], hasMore: false, error: text});
+		Object.assign(leases, {path, rows: [], hasMore: false, error: `The leases cannot be listed: ${error.message}.`});
 	}
 	draw();
 }

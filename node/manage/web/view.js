@@ -2,7 +2,7 @@
 
 import {drawAudit} from "./audit.js";
 import {h, patch, rowsInView} from "./base/draw.js";
-import {ownRemedy, splitWarnings} from "./base/messages.js";
+import {ownRemedy} from "./base/messages.js";
 import {canonical, capitalised, clock, count, duration, faultsOf, judge, list, macSpellings, OUT_OF_SERVICE, size} from "./base/words.js";
 import {drawGraphs} from "./boots/graphs.js";
 import {BOOT_KINDS, bootKind, hasStopped, isUnderWay, readBoot, scaleOf, STAGES} from "./boots/stages.js";
@@ -111,7 +111,7 @@ function problemRemedy(kind) {
 }
 
 /** The remedy of a warning is about pxectl commands, so it is shown only on request.
- * @param {ReturnType<typeof splitWarnings>[number]} warning */
+ * @param {Api.Diagnostic} warning */
 function warningNote(warning) {
 	const own = ownRemedy(warning);
 	return {level: "warn", text: own ? `${warning.fact}. ${own}` : warning.fact, advice: warning.remedy, remedy: problemRemedy(warning.kind)};
@@ -121,7 +121,7 @@ function warningNote(warning) {
  * @param {Api.Status} status */
 function notes(status) {
 	/** @type {{level: string, text: string, advice?: string, remedy?: any, links?: Api.Boot[]}[]} */
-	const found = splitWarnings(status).map(warningNote);
+	const found = status.diagnostics.map(warningNote);
 	const stuck = stuckBoots().filter((boot) => !needsAttention(onceOf(boot.host)));
 	found.push(...installationNotes());
 	if (stuck.length > 0)

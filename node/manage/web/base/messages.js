@@ -1,7 +1,5 @@
 /* The messages of nodes and tasks, as the page shows them. Pure. */
 
-import {oldCode, oldFact, oldPowerError, oldWarnings} from "../compat/old_messages.js";
-
 import {REMEDIES} from "./remedies.js";
 
 /** The page's remedies for the causes of a refusal. A button beside the message does the rest.
@@ -15,6 +13,19 @@ const CAUSE_REMEDIES = {
 	busy: "Try again in a moment.",
 };
 
+/** The remedies that end the error of a BMC. A stored error may lack its code, and power_unknown has its remedy in its fact.
+ * @type {[RegExp, string][]} */
+const POWER_REMEDIES = [
+	[/[ .,:;]*see:? pxectl host power status.*/, "power_unknown"],
+	[/[ .,:;]*(to set one|if the login has changed|Correct one of them): pxectl .*/, "bmc_login_missing"],
+];
+
+/** @param {string} text that may end with the error of a BMC */
+function splitPowerError(text) {
+	const [remedy, code = ""] = POWER_REMEDIES.find(([pattern]) => pattern.test(text)) ?? [];
+	return {code, fact: remedy ? text.replace(remedy, "") : text};
+}
+
 /** A remark of a task without its remedy. It is empty for advice alone, such as the next command.
  * @param {{text?: string, fact?: string}} message */
 export function factOf({text = "", fact}) {
@@ -22,15 +33,15 @@ export function factOf({text = "", fact}) {
 }
 
 /** The same for a problem, an event or the check of a host, whose `fact` may be empty if it has no remedy.
- * @param {{text: string, fact?: string, remedy?: string}} message */
-export function withoutRemedy({text, fact, remedy}) {
-	return fact || oldFact(text, remedy);
+ * @param {{text: string, fact?: string}} message */
+export function withoutRemedy({text, fact}) {
+	return fact || text;
 }
 
 /** The stored error of a power command, with the page's remedy in place of the command.
  * @param {{text: string, fact?: string, code?: string}} error */
 export function powerText(error) {
-	const {code = "", fact} = error.code ? error : oldPowerError(error.text);
+	const {code = "", fact} = error.code ? error : splitPowerError(error.text);
 	return [fact || error.text, REMEDIES[code]].filter(Boolean).join(". ");
 }
 
@@ -40,17 +51,11 @@ export function ownRemedy({code, remedy}) {
 	return (remedy && REMEDIES[code]) || "";
 }
 
-/** The warnings of a status or of a rollout's check.
- * @param {Api.Status | Api.RolloutPlan} reply @returns {ReturnType<typeof oldWarnings>} */
-export function splitWarnings(reply) {
-	return reply.diagnostics ?? oldWarnings(reply);
-}
-
 /** What to do about a refusal or a warning: the page's own way, or else the cluster's remedy.
- * @param {{code?: string, cause?: string, kind?: string, field?: string, remedy?: string}} message @returns {string} */
+ * @param {{code?: string, cause?: string, kind?: string, remedy?: string}} message @returns {string} */
 export function remedyOf(message) {
-	const {code, cause = "", kind, remedy = ""} = message;
-	const own = CAUSE_REMEDIES[cause] || REMEDIES[code || oldCode(message)] || "";
+	const {code = "", cause = "", kind, remedy = ""} = message;
+	const own = CAUSE_REMEDIES[cause] || REMEDIES[code] || "";
 	if (own || !remedy)
 		return own;
 	if (kind === "unknown")
@@ -63,7 +68,7 @@ export function remedyOf(message) {
 export function refusalText(refusal) {
 	const code = typeof refusal.code === "string" ? refusal.code : refusal.error_code;
 	const text = factOf(refusal) || refusal.error || "";
-	const fact = code === "power_unknown" ? oldPowerError(text).fact : text; /* it keeps the form of 0.5.0 */
+	const fact = code === "power_unknown" ? splitPowerError(text).fact : text;
 	const remedy = remedyOf({...refusal, code});
 	return remedy ? `${fact.replace(/\.$/, "")}. ${remedy}` : powerText({text: fact, code});
 }

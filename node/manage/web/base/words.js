@@ -82,10 +82,10 @@ const PROBLEMS = {boot: "some machines cannot boot", pool: "a pool is full", rec
 /* The states of proto/finding/node_state.h in which a node does not serve. */
 export const OUT_OF_SERVICE = ["down", "not serving", "stalled", "removed"];
 
-/** The codes of its conditions if one of them is a fault, or else "". Nodes before 0.8.0 send none.
+/** The codes of its conditions if one of them is a fault, or else "".
  * @param {Api.NodeStatus} node */
 export function faultsOf(node) {
-	const all = node.conditions || [];
+	const all = node.conditions;
 	return all.some((one) => one.fault) ? all.map((one) => (one.interface ? `${one.code} on ${one.interface}` : one.code)).join(", ") : "";
 }
 
@@ -115,7 +115,7 @@ export function judge(status) {
 		why.push(`${address.ip}: ${address.problem}`);
 	if (status.no_space)
 		why.push("the disks are nearly full");
-	const problems = status.problems || []; // nodes before 0.3.0 send none
+	const {problems} = status;
 	/* The notes below the headline have the whole text. */
 	why.push(...new Set(problems.map((problem) => PROBLEMS[problem.kind] || problem.text.split(". ")[0])));
 	const what = status.health === "degraded" ? "is degraded" : isAlone ? "has no quorum" : `is ${status.health}`;

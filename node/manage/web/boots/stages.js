@@ -15,14 +15,13 @@ export const bootKind = (end) => (end === "failed" || end === "stalled" ? "wrong
 
 const isFile = (step) => /^EVENT_(TFTP|HTTP)_/.test(step.kind);
 
-/* {parts: [{stage, from, to}], moves: [{at, node, first}], slips: [{at, text}], end, from, to}; times in ms.
- * A node before 0.5.0 returns no stages, so its boots have no bar. */
+/* {parts: [{stage, from, to}], moves: [{at, node, first}], slips: [{at, text}], end, from, to}; times in ms. */
 /** @param {Api.Boot} boot */
 export function readBoot(boot, now) {
 	const from = boot.started_ms, end = ENDS[boot.state] || "unknown";
-	const parts = (boot.stages ?? []).map((span) => ({stage: PARTS.indexOf(span.part), from: span.from_ms, to: span.to_ms || now}));
+	const parts = boot.stages.map((span) => ({stage: PARTS.indexOf(span.part), from: span.from_ms, to: span.to_ms || now}));
 	const to = Math.max(from, parts.at(-1)?.to ?? (isUnderWay(end) ? now : boot.newest_ms));
-	const moves = (boot.served_by ?? []).map((server, i) => ({at: server.from_ms, node: server.node, first: i === 0}));
+	const moves = boot.served_by.map((server, i) => ({at: server.from_ms, node: server.node, first: i === 0}));
 	const slips = boot.steps.filter((step) => isFile(step) && step.kind.endsWith("_FAILED")).map((step) => ({at: step.at_ms, text: step.text}));
 	return {parts: parts.filter((part) => part.to > part.from), moves, slips, end, from, to};
 }

@@ -154,7 +154,7 @@ function drawNodePanel(name) {
 	const known = talk.nodes.get(name) || {};
 	return [h("div.head", {}, h("h2", {id: "panel-title"}, node.name), h("button", {onclick: closePanel}, "Close")),
 		pairs([["state", h(`span.${nodeLevel(node)}`, {key: nodeLevel(node)}, nodeState(node) + (node.cause ? `: ${node.cause}` : ""))],
-			["conditions", (node.conditions || []).map((one) => (one.interface ? `On ${one.interface}: ${one.text}` : one.text)).join(" ") || "none"],
+			["conditions", node.conditions.map((one) => (one.interface ? `On ${one.interface}: ${one.text}` : one.text)).join(" ") || "none"],
 			["role", node.raft_role], ["host name", node.host_name || "not known"], ["address", node.address], ["service addresses", node.held_ip.join(" ") || "none"],
 			["behind", node.behind], ["boots in 10 min", node.boots], ["active transfers", node.busy], ["images", `${node.images_held} of ${node.images}`],
 			["fallback addresses", `${node.reserve_free} free of ${node.reserve_held}`], ["disk free", size(node.free_bytes)], ["version", node.version],

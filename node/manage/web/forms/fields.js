@@ -9,8 +9,7 @@ function exampleOf({example, shape}) {
 	return [example.slice(0, at), example.slice(at + 1)];
 }
 
-/** A node before 0.5.0 has only the help of the field's option.
- * @param {Api.FormField[]} rows @param {Record<string, Partial<Field>>} extras by the path of a field
+/** @param {Api.FormField[]} rows @param {Record<string, Partial<Field>>} extras by the path of a field
  * @returns {Field[]} */
 export function formFields(rows, extras, prefix = "") {
 	return rows.map((row) => {

@@ -6,7 +6,6 @@ import {drawFields} from "../forms/form.js";
 import {readEffects, readObjects} from "../forms/objects.js";
 import {act, flawed} from "../forms/question.js";
 import {agentButton} from "../images/disk.js";
-import {talk} from "../session/talk.js";
 import {inBackground, runTask} from "../tasks/work.js";
 import {seen} from "../view.js";
 
@@ -301,11 +300,6 @@ const QUESTIONS = {
 /** @param {Action} action @param {Target[]} hosts @param {Values} [values] at first @returns {Promise<Question>} */
 export async function bootQuestion(action, hosts, values) {
 	await Promise.all([readObjects(), readEffects()]);
-	/* After a failover to a node before 0.5.0, the page could not warn that a profile erases a disk. */
-	if (seen.profiles.length > 0 && seen.effects.length === 0) {
-		const text = `${talk.name} runs an older version, which does not tell this page what a profile does.`;
-		return {title: "Reload the page", text};
-	}
 	return QUESTIONS[action](await readTargets(hosts), values);
 }
 

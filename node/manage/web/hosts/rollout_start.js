@@ -1,7 +1,7 @@
 /* Starts a rollout. The cluster checks every host first, and the confirmation names the disk that each would lose. */
 
 import {h} from "../base/draw.js";
-import {splitWarnings, withoutRemedy} from "../base/messages.js";
+import {withoutRemedy} from "../base/messages.js";
 import {capitalised, count} from "../base/words.js";
 import {diskWords} from "../boots/story.js";
 import {drawFields} from "../forms/form.js";
@@ -15,12 +15,11 @@ import {hostWords, namesOf, readTargets} from "./bulk.js";
 import {linkToRollout} from "./rollouts.js";
 import {drawSaving, saveVariables, verifyIdle} from "./variables.js";
 
-export const ROLLOUTS_LEVEL = 4;
 const CHECKED_AGAIN = "The configuration has changed, so the hosts were checked again. Nothing has started yet.";
 
 /** Every job but a plain boot ends with a result, which a rollout needs.
  * @param {string} name */
-export const canRollOut = (name) => seen.status.level >= ROLLOUTS_LEVEL && seen.effects.some((effect) => effect.profile === name && effect.job !== "boot");
+export const canRollOut = (name) => seen.effects.some((effect) => effect.profile === name && effect.job !== "boot");
 
 /** @type {Field[]} */
 export const ROLLOUT_FIELDS = [
@@ -76,7 +75,7 @@ const DISK_LEGEND = "To learn a machine's disks, choose Inspect first. MAC addre
 	"and answers in those of a profile.";
 
 /** @param {Api.RolloutPlan["hosts"][number]} check */
-const noteOf = (check) => withoutRemedy({text: check.disk_note, fact: check.disk_fact, remedy: check.disk_remedy});
+const noteOf = (check) => withoutRemedy({text: check.disk_note, fact: check.disk_fact});
 
 /** @param {Api.RolloutPlan["hosts"][number]} check @param {string[]} notes the footnotes */
 function drawCheck(check, notes) {
@@ -93,7 +92,7 @@ function drawCheck(check, notes) {
 function drawRolloutPlan(plan) {
 	const checks = [...plan.hosts].sort((a, b) => Number(!a.text) - Number(!b.text));
 	const notes = [...new Set(checks.filter((check) => !check.text && check.disk_note).map(noteOf))];
-	return [drawRemarks(splitWarnings(plan).map((one) => (one.remedy ? one : {text: one.text}))),
+	return [drawRemarks(plan.diagnostics.map((one) => (one.remedy ? one : {text: one.text}))),
 		h("div.results.tall", {key: "hosts", tabindex: "0"}, h("table", {}, h("tbody", {}, checks.map((check) => drawCheck(check, notes))))),
 		h("ol.footnotes.soft", {key: "notes"}, notes.map((note) => h("li", {}, capitalised(note)))),
 		checks.some((check) => !check.text && check.disk_remedy) && h("p.soft", {key: "legend"}, DISK_LEGEND)];

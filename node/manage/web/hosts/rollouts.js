@@ -9,7 +9,6 @@ import {act, whyNot} from "../forms/question.js";
 import {ask} from "../session/talk.js";
 import {ASKING, draw, linkTo, matches, seen} from "../view.js";
 import {drawFirstBootOutput, drawOnceState} from "./installations.js";
-import {ROLLOUTS_LEVEL} from "./rollout_start.js";
 
 const ROLLOUT_ROWS = 200, ROLLOUTS_SHOWN = 5;
 /** `of` is the number of the rollout in the panel. Its hosts are by position, and only their changes are read again.
@@ -34,7 +33,7 @@ async function readRolloutPages(number, sinceMs) {
 
 /** @returns {Promise<Map<string, number>>} the hosts that a rollout is installing or has yet to arm, with its number */
 export async function readUnfinishedHosts() {
-	const found = new Map(), {rollouts: all} = seen.status.level >= ROLLOUTS_LEVEL ? await ask("/rollouts") : {rollouts: []};
+	const found = new Map(), {rollouts: all} = await ask("/rollouts");
 	for (const {number} of all.filter(isOpenRollout))
 		for (const {host, state} of (await readRolloutPages(number, 0)).flatMap((page) => page.hosts))
 			if (["ROLLOUT_HOST_WAITING", "ROLLOUT_HOST_ARMED", "ROLLOUT_HOST_RUNNING"].includes(state))
@@ -53,8 +52,6 @@ async function readRolloutHosts(number) {
 
 export async function readRollouts() {
 	const panel = panelOf();
-	if (!(seen.status?.level >= ROLLOUTS_LEVEL))
-		return;
 	try {
 		const {rollouts: all} = await ask("/rollouts");
 		if (panel?.kind === "rollout")

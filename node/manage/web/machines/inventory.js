@@ -1,6 +1,5 @@
 /* Requests for the inventory. The node filters, counts, sorts and pages it. */
 
-import {lacksInventory, NoInventory, readOlderRows} from "../compat/inventory.js";
 import {ask, Refusal} from "../session/talk.js";
 import {readFailure} from "../tasks/work.js";
 
@@ -31,18 +30,14 @@ export function keyOf(row) {
 /** Does the node refuse the query itself, so that a repetition would not help?
  * @param {unknown} error @returns {error is Error} */
 export function isBadQuery(error) {
-	return error instanceof NoInventory || (error instanceof Refusal && [400, 404].includes(error.status));
+	return error instanceof Refusal && [400, 404].includes(error.status);
 }
 
 /** @param {InventoryQuery} query @returns {Promise<Api.Inventory>} */
-export async function askInventory(query) {
+export function askInventory(query) {
 	const given = Object.entries(query).filter(([, value]) => value);
 	const text = given.map(([name, value]) => `${name}=${encodeURIComponent(value)}`).join("&");
-	try {
-		return await ask(`/inventory?${text}`, {answerMs: INVENTORY_MS});
-	} catch (error) {
-		throw await lacksInventory(error) ? new NoInventory() : error;
-	}
+	return ask(`/inventory?${text}`, {answerMs: INVENTORY_MS});
 }
 
 /** The pages overlap, so that a gap between two of them is noticed. Returns null if rows may be missing.
@@ -106,8 +101,6 @@ export async function readRow(name) {
 		const {rows} = await askInventory({filter: isMac ? `mac=${name}` : name});
 		return rows.find(isNamed) ?? (isMac ? rows[0] : undefined);
 	} catch (error) {
-		if (error instanceof NoInventory)
-			return (await readOlderRows()).find(isNamed);
 		if (isBadQuery(error))
 			return undefined;
 		throw error;

@@ -4,7 +4,6 @@
  * to select the hosts of all pages.
  */
 
-import {NoInventory, readOlderPage} from "../compat/inventory.js";
 import {isSame} from "../forms/objects.js";
 import {soon} from "../session/reading.js";
 import {draw, seen} from "../view.js";
@@ -99,8 +98,7 @@ async function readPage(query) {
 	} catch (error) {
 		if (!isBadQuery(error))
 			throw error;
-		const page = error instanceof NoInventory ? await readOlderPage(query) : null;
-		return {page, error: error.message, spansPages: false};
+		return {page: null, error: error.message, spansPages: false};
 	}
 }
 

@@ -21,13 +21,9 @@ function withChanges(objects, changed, removed, key) {
  * @template {string} P @template {keyof Api.Reply<"GET", P> & string} M
  * @param {P} path @param {M} member of the reply, with the objects @param {string} key @returns {Promise<Api.Reply<"GET", P>[M]>} */
 export async function readList(path, member, key = "name") {
-	const kept = keptLists.get(path) || {cursor: "0", objects: []}, options = {answerMs: LIST_ANSWER_MS};
+	const kept = keptLists.get(path) || {cursor: "0", objects: []};
 	/** @type {any} */
-	const reply = await ask(`${path}${path.includes("?") ? "&" : "?"}cursor=${kept.cursor}`, options).catch((error) => {
-		if (error.status === 400) /* a node before 0.4.0 has no cursors */
-			return ask(path, options);
-		throw error;
-	});
+	const reply = await ask(`${path}${path.includes("?") ? "&" : "?"}cursor=${kept.cursor}`, {answerMs: LIST_ANSWER_MS});
 	const objects = reply.changes_only ? withChanges(kept.objects, reply[member], reply.removed, key) : reply[member];
 	keptLists.set(path, {cursor: reply.cursor || "0", objects});
 	return objects;

@@ -4,7 +4,6 @@ import {readAudit} from "../audit.js";
 import {judge} from "../base/words.js";
 import {readActivity} from "../boots/graphs.js";
 import {panelOf, readStory} from "../boots/story.js";
-import {addSummary} from "../compat/once_summary.js";
 import {readObjects} from "../forms/objects.js";
 import {say} from "../forms/question.js";
 import {isAwaited} from "../hosts/installations.js";
@@ -94,15 +93,11 @@ async function readBootNames() {
 	draw();
 }
 
-const NEXT_BOOTS_LEVEL = 7; /* from which every node knows that parameter */
-
 async function readOnce() {
 	const before = seen.once;
-	seen.once = await readList(
-		seen.status?.level >= NEXT_BOOTS_LEVEL ? "/boot-once?next_boots=true" : "/boot-once", "once", "host");
+	seen.once = await readList("/boot-once?next_boots=true", "once", "host");
 	if (seen.once !== before)
 		soon.machines();
-	seen.once.forEach(addSummary);
 	draw();
 }
 

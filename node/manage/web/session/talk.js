@@ -2,7 +2,6 @@
 
 import {refusalText} from "../base/messages.js";
 import {isIp6} from "../base/words.js";
-import {warningsOf} from "../tasks/remarks.js";
 import {addWork, forgetWorks} from "../tasks/work.js";
 import {draw} from "../view.js";
 
@@ -144,7 +143,7 @@ export async function ask(path, options = {}) {
 			if (options.subject)
 				forgetWorks(options.subject);
 			if (options.method && read?.warnings && !options.showsWarnings)
-				addWork({title: "Saved with a warning", subject: options.subject || path, state: "done", remarks: warningsOf(read), next: options.remedy});
+				addWork({title: "Saved with a warning", subject: options.subject || path, state: "done", remarks: read.warning_details, next: options.remedy});
 			return read;
 		} catch (error) {
 			const isRefusal = error instanceof Refusal;

@@ -14,10 +14,6 @@ const OUTCOME_LEVEL = {failed: "bad", unknown: "bad", not_started: "warn", runni
 export const remarksOf = (result) => [...result.warnings.map((one) => ({...one, kind: one.node_kind || one.kind})),
 	...result.notes.map((note) => ({...note, isNote: note.kind === "other"})).filter(factOf)];
 
-/** The warnings of a successful change. A node before 0.4.0 sends only their texts.
- * @param {Api.ChangeDone} response @returns {Remark[]} */
-export const warningsOf = (response) => response.warning_details || response.warnings.map((/** @type {string} */ text) => ({text}));
-
 /** @param {number} code @param {Api.Result} result of a failed task @param {string} log */
 export function taskRefusal(code, result, log) {
 	const flaws = groupRemarks(result.confirmation ? [] : result.errors).map((one) => ({field: one.field, error: refusalText(one), cause: one.cause, object: one.object}));

@@ -161,7 +161,7 @@ async function followTask(work) {
 		const task = await askPatiently(work, `/tasks/${work.id}`, {method: work.isStopped ? "DELETE" : "GET"}).catch((error) => {
 			throw new Refusal(0, {error: `The outcome is unknown, so check what was changed before you repeat this. ${capitalised(error.message)}.`});
 		});
-		/* A node before 0.4.0 returns no result. */
+		/* A task may have no result yet. */
 		const result = {warnings: [], notes: [], errors: [], ...task.result}, {phase, done, total} = result.progress || {};
 		Object.assign(work, {result, log: (task.output + task.messages).trim(), phase, fraction: total > 0 ? done / total : undefined});
 		work.hasEnded = task.state !== "running";

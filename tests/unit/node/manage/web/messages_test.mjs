@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 
-import {factOf, groupRemarks, lineWords, ownRemedy, powerText, refusalText, remedyOf, splitWarnings, withoutRemedy} from "../../../../../node/manage/web/base/messages.js";
+import {factOf, groupRemarks, lineWords, ownRemedy, powerText, refusalText, remedyOf,  withoutRemedy} from "../../../../../node/manage/web/base/messages.js";
 
-test("a known cause or kind replaces the command in a remedy", () => {
+test("a known cause or code replaces the command in a remedy", () => {
 	const refusal = {text: "host a exists", remedy: "change it with set", cause: "exists"};
 	assert.equal(refusalText(refusal), "host a exists. Choose another name.");
-	assert.equal(remedyOf({kind: "pool_missing", remedy: "pxectl pool add"}), "Add a pool under Subnets.");
+	assert.equal(remedyOf({code: "pool_missing", remedy: "pxectl pool add"}), "Add a pool under Subnets.");
 });
 
 test("the code selects the remedy, whatever the text and the kind say", () => {
@@ -14,7 +14,7 @@ test("the code selects the remedy, whatever the text and the kind say", () => {
 	const warning = {code: "pool_missing", kind: "rollout", text, fact: "a fact", remedy: "another"};
 	assert.equal(refusalText(warning), `a fact. ${own}`);
 	assert.equal(refusalText({code: 7, error_code: "pool_missing", text: "a fact"}), `a fact. ${own}`);
-	assert.deepEqual(splitWarnings({warnings: [text], diagnostics: [warning]}).map(ownRemedy), [own]);
+	assert.equal(ownRemedy(warning), own);
 	assert.equal(withoutRemedy(warning), "a fact");
 	assert.equal(powerText({code: "power_failed", text}), text);
 });
@@ -24,7 +24,7 @@ test("another remedy is kept", () => {
 		remedyOf({cause: "of_a_later_version", remedy: "use a well-known port"}), "Use a well-known port.");
 });
 
-test("the refusal of an older node is shown whole",
+test("a refusal without a fact is shown whole",
 	() => { assert.equal(refusalText({error: "no pool: see pxectl status"}), "no pool: see pxectl status"); });
 
 test("identical remarks are joined with their lines", () => {
@@ -43,17 +43,7 @@ test("a message loses only what its author has marked", () => {
 	assert.equal(factOf({text: "a is full; see pxectl status", fact: "a is full"}), "a is full");
 	assert.equal(factOf({text: "next: pxectl boot once", fact: ""}), "");
 	assert.equal(factOf({text: "a is new. It needs --x"}), "a is new. It needs --x");
-	assert.equal(withoutRemedy({text: "a is full; see pxectl status", remedy: "see pxectl status"}), "a is full");
 	assert.equal(withoutRemedy({text: "a is full.", remedy: ""}), "a is full.");
-});
-
-test("warnings are paired with their kinds and remedies", () => {
-	const warnings = ["no pool; pxectl pool add", "DHCP is off: pxectl cluster set"];
-	const split = splitWarnings(
-		{warnings, warning_kinds: ["pool_missing", "pool"], warning_remedies: ["pxectl pool add", ""]});
-	assert.deepEqual(split.map(factOf), ["no pool", warnings[1]]);
-	assert.deepEqual(split.map(ownRemedy), ["Add a pool under Subnets.", ""]);
-	assert.deepEqual(splitWarnings({warnings}).map(factOf), warnings);
 });
 
 test("the stored error of a BMC gets the page's remedy", () => {
