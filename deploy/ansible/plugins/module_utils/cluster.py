@@ -16,7 +16,7 @@ from urllib.parse import quote
 
 from ansible.module_utils.basic import AnsibleModule, env_fallback  # type: ignore
 from ansible.module_utils.urls import open_url  # type: ignore
-from ansible_collections.pxecluster.pxe.plugins.module_utils.form import spec_of, value_of  # type: ignore
+from ansible_collections.pxecluster.pxe.plugins.module_utils.form import as_form, spec_of  # type: ignore
 from ansible_collections.pxecluster.pxe.plugins.module_utils.values import load  # type: ignore
 
 Object = dict[str, Any]
@@ -255,13 +255,8 @@ def parse_form(cluster: Cluster, path: str, fields: Object, values: Object) -> O
     given = {name: field for name, field in fields.items() if values[name] is not None}
     if not given:
         return {}
-    form = {field["key"]: value_of(field, values[name]) or None for name, field in given.items()}  # null clears a field
-    try:
-        parsed, _ = cluster.ask("POST", "/parse" + path.removesuffix("s"), form)
-    except Refused as error:
-        if error.status == 404:
-            raise Refused(404, {"error": f"{', '.join(given)}: this requires pxecluster 0.5.0; with older nodes, use the option `more`"}) from error
-        raise
+    form = {field["key"]: as_form(values[name]) or None for name, field in given.items()}  # null clears a field
+    parsed, _ = cluster.ask("POST", "/parse" + path.removesuffix("s"), form)
     return {field["member"]: parsed.get(field["member"]) for field in given.values()}
 
 

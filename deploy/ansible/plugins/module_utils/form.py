@@ -24,11 +24,6 @@ def description_of(field: dict[str, Any]) -> list[str]:
     return [field["help"], *([f"One of {', '.join(field['choices'])}."] if "choices" in field else [])]
 
 
-def value_of(field: dict[str, Any], value: Any) -> Any:
-    """YAML reads off as false, and nodes of 0.5.0 do not read no as off."""
-    return "off" if value is False and "off" in field.get("choices", []) else as_form(value)
-
-
 def as_form(value: Any) -> Any:
     """In a form, every single value is a string."""
     if isinstance(value, dict):

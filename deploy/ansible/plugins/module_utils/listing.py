@@ -6,23 +6,13 @@ from collections.abc import Callable
 from functools import lru_cache
 from urllib.parse import urlencode
 
-from ansible_collections.pxecluster.pxe.plugins.module_utils.cluster import READ_TRIES, Cluster, Object, Refused, Unreached  # type: ignore
+from ansible_collections.pxecluster.pxe.plugins.module_utils.cluster import READ_TRIES, Cluster, Object, Unreached  # type: ignore
 
 PAGE_HOSTS = 2000
 
 
 class Listing(Cluster):
     is_stale = False
-
-    def ask_node(self, method: str, url: str, data: str | None, headers: dict[str, str]) -> tuple[Object, str]:
-        """During an upgrade, another node may have the path."""
-        try:
-            answer: tuple[Object, str] = super().ask_node(method, url, data, headers)
-        except Refused as error:
-            if error.status == 404:
-                raise Unreached("the inventory requires pxecluster 0.5.0; upgrade this node, or name an upgraded one in api_url") from error
-            raise
-        return answer
 
     def read(self, convert: Callable[[str], str], allow_stale: bool) -> list[Object]:
         """All hosts in the order of names. `vars` is a dict, and hosts share its equal texts, which `convert` has made."""

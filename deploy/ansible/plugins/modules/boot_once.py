@@ -8,7 +8,6 @@ from urllib.parse import quote
 
 from ansible_collections.pxecluster.pxe.plugins.module_utils.cluster import (  # type: ignore
     CONNECTION, STATE, Cluster, Object, Refused, Unreached, result, run)
-from ansible_collections.pxecluster.pxe.plugins.module_utils.compat import convert_once  # type: ignore
 from ansible_collections.pxecluster.pxe.plugins.module_utils.values import load  # type: ignore
 
 DOCUMENTATION = r"""
@@ -107,8 +106,7 @@ POLL_S = 2
 
 def read(cluster: Cluster, host: str) -> Object:
     """The host's one-time boot; empty if it has none."""
-    once = cluster.find("/boot-once", "host", host) or {}
-    return convert_once(once)
+    return cluster.find("/boot-once", "host", host) or {}
 
 
 def is_armed(once: Object, values: Object) -> bool:
@@ -141,7 +139,7 @@ def is_waiting(cluster: Cluster, host: str) -> bool:
     try:
         answer, _ = cluster.ask("GET", f"/hosts?consistent=true&next_boots=true&name={quote(host, safe='')}")
     except Refused as error:
-        if error.status in (400, 404):  # a node before 0.7.0, or no such host
+        if error.status == 404:  # no such host
             return False
         raise
     return any(boot["host"] == host and boot["waits_in_rollout"] for boot in answer.get("next_boots", []))
