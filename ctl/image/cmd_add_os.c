@@ -146,12 +146,6 @@ static bool keeps_asking(const struct recipe_job *job)
 	return recipe_profile_template(job->replaced, unattended->templates[0].name) == NULL;
 }
 
-/* "add-os opensuse" made an interactive installer in 0.2.0, and scripts may rely on that. */
-static bool asks_by_name(const struct add_os *add)
-{
-	return add->word != NULL && strcmp(add->word, "opensuse") == 0 && add->job.answers == NULL;
-}
-
 static bool is_given_as_variable(const struct add_os *add, const char *name)
 {
 	size_t iterator = 0, bytes = strlen(name);
@@ -296,13 +290,6 @@ static int make_profile(struct add_os *add)
 	int result;
 
 	job->is_unattended = job->match.recipe->has_unattended && !command_flag(add->in, "ask");
-	if (job->is_unattended && asks_by_name(add)) {
-		ctl_hint(add->ctl,
-			"this installer is interactive. For an unattended installation, "
-			"omit the word '%s' and use --image",
-			add->word);
-		job->is_unattended = false;
-	}
 	if (job->is_unattended && keeps_asking(job)) {
 		ctl_hint(add->ctl,
 			"profile %s has no answer file and stays interactive. For an "

@@ -155,6 +155,14 @@ def test_a_shipped_recipe_recognises_and_boots_its_medium(node, tmp_path, name):
     assert (profile(node, command[0])["args"] != profile(node, f"ask-{name}")["args"]) == (recipe["kind"] == "unattended")
 
 
+def test_the_name_opensuse_makes_an_installer_that_asks_only_with_ask(node, tmp_path):
+    node.pxectl("image", "push", "leap", write(tmp_path, layout("opensuse")))
+    assert "ERASES" not in add_os(node, "opensuse", "asks", "--image", "leap", "--ask").stderr
+    assert "autoyast" not in profile(node, "asks")["args"]
+    assert "ERASES" in add_os(node, "opensuse", "leap").stderr
+    assert "autoyast" in profile(node, "leap")["args"]
+
+
 def test_the_names_of_earlier_versions_are_known(node):
     for word in ("debian-11", "debian-12", "debian-13", "ubuntu", "fedora", "rhel", "opensuse", "alpine", "arch", "memtest"):
         assert add_os(node, word, "none", "--image", "missing").returncode == 6, word
