@@ -11,7 +11,6 @@
 #include "proto/base/array.h"
 #include "proto/base/ip_port.h"
 #include "proto/base/text.h"
-#include "proto/compat/features.h"
 #include "proto/cred/token.h"
 #include "proto/diag/codes/general.h"
 #include "proto/diag/codes/object.h"
@@ -242,13 +241,6 @@ static void tell_token(struct ctl *ctl, const struct token *token, const char *n
 	sodium_memzero(text, sizeof text);
 }
 
-/* A version that does not know roles and ends would let such a key do everything, for ever. */
-static int check_level(
-	const struct ctl *ctl, const Pxe__ObjectList *info, Pxe__KeyRole role, uint64_t expires_ms)
-{
-	return CTL_OK;
-}
-
 static int cmd_key_add(struct ctl *ctl, const struct invocation *in)
 {
 	Pxe__Operator record = PXE__OPERATOR__INIT;
@@ -271,8 +263,6 @@ static int cmd_key_add(struct ctl *ctl, const struct invocation *in)
 	record.name = (char *)(uintptr_t)in->args[0]; /* only read */
 	record.public_key = (ProtobufCBinaryData){32, key.public_key};
 	result = read_expiry(ctl, in, client_list_now_ms(reply->objects), &record.expires_ms);
-	if (result == CTL_OK)
-		result = check_level(ctl, reply->objects, record.role, record.expires_ms);
 	if (result == CTL_OK)
 		result = put_key(ctl, &record, PXE__PRECONDITION__PUT_CREATE, 0, &done);
 	if (result == CTL_OK) {
@@ -308,8 +298,6 @@ static int set_key(struct ctl *ctl, const struct invocation *in, const Pxe__Obje
 		return ctl_fail(ctl, CTL_USAGE, "key %s has expired: renew it with --expires TIME",
 			key.name);
 	}
-	if (result == CTL_OK)
-		result = check_level(ctl, list, key.role, key.expires_ms);
 	if (result == CTL_OK)
 		result = put_key(ctl, &key, PXE__PRECONDITION__PUT_UPDATE, list->revision, &done);
 	if (result != CTL_OK)

@@ -212,7 +212,7 @@ static void tell(struct ctl *ctl, const struct node_conf *conf,
 		"  Remote users of pxectl need a new token, even if their key is confirmed: pxectl key revoke NAME, then "
 		"pxectl key add NAME --role ROLE",
 		TEXT_DURATION_SHORT(info->unknown_s * 1000), images);
-	offline_tell_steps(ctl, info);
+	offline_tell_steps(ctl);
 	if (info->installers > 0)
 		ctl_warn(ctl, NULL, CODE(installers_held),
 			"usual profiles that erase a disk are withheld, because the backup may lack locks");

@@ -234,10 +234,8 @@ struct log {
 	uint64_t limit;
 	struct boot_merge_events all;
 	uint64_t stored; /* the most lines that one node has */
-	bool is_cut;     /* an older node may have more lines than it can return */
 	/* The reply that is being read. */
 	uint64_t page_lines, earlier;
-	bool has_rest;
 };
 
 static bool take_line(void *ctx, const Pxe__AdminReply *reply)
@@ -249,7 +247,6 @@ static bool take_line(void *ctx, const Pxe__AdminReply *reply)
 		log->page_lines++;
 	} else if (reply->body_case == PXE__ADMIN_REPLY__BODY_BOOT_LOG_REST) {
 		log->earlier = reply->boot_log_rest->earlier;
-		log->has_rest = true;
 	}
 	return true;
 }
@@ -265,7 +262,6 @@ static int query_log(struct ctl *ctl, void *ctx)
 	do {
 		query.limit = left < LOG_PAGE ? (uint32_t)left : LOG_PAGE;
 		log->page_lines = log->earlier = 0;
-		log->has_rest = false;
 
 		int result = client_try_stream(
 			ctl, &query.base, &(struct client_call){.on_reply = take_line, .ctx = log});
@@ -273,7 +269,6 @@ static int query_log(struct ctl *ctl, void *ctx)
 			return result;
 		if (log->earlier + log->page_lines > log->stored)
 			log->stored = log->earlier + log->page_lines;
-		log->is_cut = log->is_cut || (!log->has_rest && log->page_lines >= query.limit);
 		left -= query.limit;
 		query.before = log->earlier;
 	} while (left > 0 && query.before > 0);
@@ -344,11 +339,6 @@ static int print_log(struct ctl *ctl, const char *word, struct log *log)
 		print_event(ctl, log->all.event[i], false);
 	if (shown == log->limit)
 		note_omitted(ctl, (log->stored > count ? log->stored : count) - shown);
-	if (log->is_cut)
-		ctl_hint(ctl,
-			"earlier lines may be missing: a node before 0.5.0 returns at most %d, "
-			"and does not say how many it has",
-			LOG_PAGE);
 	return CTL_OK;
 }
 
@@ -483,7 +473,6 @@ static void explain_text(
 	}
 }
 
-/* A node before 0.7.0 knows only the subnet's address. */
 static int name_subnet(struct ctl *ctl, const char *name, Pxe__BootExplainQuery *query)
 {
 	const Pxe__ObjectList *list;

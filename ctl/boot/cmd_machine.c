@@ -8,11 +8,9 @@
 
 #include "ctl/boot/machine_adopt.h"
 #include "ctl/boot/machine_hardware.h"
-#include "ctl/boot/machine_word.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
-#include "proto/compat/features.h"
 #include "proto/diag/codes/object.h"
 #include "proto/filter/filter.h"
 #include "proto/wire/dhcp/dhcp4_names.h"
@@ -37,13 +35,12 @@ static const struct table_column machine_columns[] = {{"MAC", false, false}, {"H
 	{"SEEN", false, false}, {"BOOTED", false, false}, {"PROFILE", false, false},
 	{"NAME", false, true}, {"CLASS", false, true}, {"UUID", false, true}};
 
-static void machine_row(
-	struct table *table, const Pxe__Machine *machine, const char *host, uint64_t now_ms)
+static void machine_row(struct table *table, const Pxe__Machine *machine, uint64_t now_ms)
 {
 	char text[SHOW_BYTES];
 
 	table_cell(table, show_mac(&machine->mac, text));
-	table_cell(table, host);
+	table_cell(table, machine->host);
 	table_cell(table, arch_of(machine, text));
 	table_cell(table, show_ip_pair(&machine->ip, &machine->ip6, text));
 	table_cell(table, machine->subnet);
@@ -56,27 +53,25 @@ static void machine_row(
 }
 
 /* `range` may be NULL. */
-static bool is_in_range(
-	const struct filter_pattern *range, const Pxe__Machine *machine, const char *host)
+static bool is_in_range(const struct filter_pattern *range, const Pxe__Machine *machine)
 {
 	char ip[SHOW_BYTES];
 
-	return range == NULL || filter_pattern_matches(range, host) ||
+	return range == NULL || filter_pattern_matches(range, machine->host) ||
 	       filter_pattern_matches(range, machine->hostname) ||
 	       filter_pattern_matches(range, show_ip(&machine->ip, ip));
 }
 
 /* Moves the machines that are to be shown to the front; returns their number. */
-static size_t select_shown(const Pxe__ObjectList *machines, const struct hash_table *hosts,
-	const struct filter_pattern *range, bool only_unknown)
+static size_t select_shown(
+	const Pxe__ObjectList *machines, const struct filter_pattern *range, bool only_unknown)
 {
 	size_t count = 0;
 
 	for (size_t i = 0; i < machines->n_machines; i++) {
 		Pxe__Machine *machine = machines->machines[i];
-		const char *host = machine_word_host_name(hosts, machine);
 
-		if ((!only_unknown || host[0] == '\0') && is_in_range(range, machine, host)) {
+		if ((!only_unknown || machine->host[0] == '\0') && is_in_range(range, machine)) {
 			machines->machines[i] = machines->machines[count];
 			machines->machines[count++] = machine;
 		}
@@ -84,8 +79,7 @@ static size_t select_shown(const Pxe__ObjectList *machines, const struct hash_ta
 	return count;
 }
 
-static int print_machines(
-	struct ctl *ctl, const Pxe__ObjectList *machines, const struct hash_table *hosts)
+static int print_machines(struct ctl *ctl, const Pxe__ObjectList *machines)
 {
 	struct table *table;
 	char text[SHOW_BYTES];
@@ -99,11 +93,8 @@ static int print_machines(
 		return CTL_OK;
 	}
 	table = table_new(machine_columns, ARRAY_COUNT(machine_columns));
-	for (size_t i = 0; i < machines->n_machines; i++) {
-		machine_row(table, machines->machines[i],
-			machine_word_host_name(hosts, machines->machines[i]),
-			client_list_now_ms(machines));
-	}
+	for (size_t i = 0; i < machines->n_machines; i++)
+		machine_row(table, machines->machines[i], client_list_now_ms(machines));
 	result = show_table(ctl, table);
 	if (machines->n_machines == 0)
 		ctl_note(ctl, "no such machine was seen");
@@ -120,7 +111,7 @@ static bool parse_range(const struct invocation *in, struct filter_pattern *ret_
 	       (ret_range->digits > 1 || ret_range->last > 9);
 }
 
-/* The result includes the machines of the range. Nodes of all releases understand this request. */
+/* The result includes the machines of the range.  */
 static int read_around_range(
 	struct ctl *ctl, const struct filter_pattern *range, const Pxe__ObjectList **ret_list)
 {
@@ -154,26 +145,20 @@ static int read_machines(
 
 static int cmd_machine_list(struct ctl *ctl, const struct invocation *in)
 {
-	static const Pxe__ObjectList none = PXE__OBJECT_LIST__INIT;
-	const Pxe__ObjectList *machines = &none, *hosts = &none;
+	const Pxe__ObjectList *machines;
 	struct filter_pattern range;
 	const bool is_range = parse_range(in, &range);
 	int result = is_range ? read_around_range(ctl, &range, &machines)
 			      : read_machines(ctl, in, &machines);
 
-	/* From this level on, each node names the hosts of its machines. */
 	if (result != CTL_OK)
 		return result;
-	struct hash_table index = machine_word_index(hosts);
 	Pxe__ObjectList shown = *machines;
-	shown.n_machines = select_shown(
-		machines, &index, is_range ? &range : NULL, command_flag(in, "unknown"));
+	shown.n_machines =
+		select_shown(machines, is_range ? &range : NULL, command_flag(in, "unknown"));
 	if (command_flag(in, "hardware") && (ctl->format == CTL_TABLE || ctl->format == CTL_WIDE))
-		result = machine_hardware_list(ctl, &shown, &index);
-	else
-		result = print_machines(ctl, &shown, &index);
-	hash_table_fini(&index);
-	return result;
+		return machine_hardware_list(ctl, &shown);
+	return print_machines(ctl, &shown);
 }
 
 static void show_identity(const struct ctl *ctl, const char *name, ProtobufCBinaryData id)

@@ -8,7 +8,6 @@
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
 #include "ctl/client/select.h"
-#include "ctl/compat/boot/once_level4_replies.h"
 #include "ctl/object/hosts_change.h"
 
 #include "proto/base/mem.h"
@@ -97,9 +96,9 @@ static int read_rollout(const struct ctl *ctl, const struct invocation *in,
 
 	*ret_start = (struct rollout_start){.options = PXE__ROLLOUT_OPTIONS__INIT,
 		.is_dry_run = command_flag(in, "dry-run"),
-		.is_together = cause == NULL,
 		.waits = order->waits};
 	options->profile = order->profile;
+	options->together = cause == NULL;
 	options->again = command_flag(in, "again");
 	options->batch = command_text(in, "parallel") == NULL ? (uint32_t)order->power.batch : 0;
 	options->power_cycle = command_flag(in, "power-cycle");
@@ -115,15 +114,6 @@ static int read_rollout(const struct ctl *ctl, const struct invocation *in,
 	return CTL_OK;
 }
 
-static int read_level(struct ctl *ctl, uint32_t *ret_level)
-{
-	const Pxe__ObjectList *list;
-	const int result = client_objects(ctl, KIND(SETTINGS), NULL, &list);
-
-	*ret_level = result == CTL_OK ? list->level : 0;
-	return result;
-}
-
 /* A script that only arms one host gets the same verdict from the arming itself. */
 static bool needs_plan(const struct select_names *names, const struct once_arm *order)
 {
@@ -133,30 +123,16 @@ static bool needs_plan(const struct select_names *names, const struct once_arm *
 static int arm_together(
 	struct ctl *ctl, const struct select_names *names, const struct once_arm *order)
 {
-	const bool is_rollout = order->switches_power && order->options->together;
 	int result = needs_plan(names, order) ? once_arm_check(ctl, names, order) : CTL_OK;
 
 	if (result == CTL_OK)
-		result = is_rollout ? rollout_together_run(ctl, names, order)
-				    : once_arm_all(ctl, names, order);
+		result = order->switches_power ? rollout_together_run(ctl, names, order)
+					       : once_arm_all(ctl, names, order);
 	return result == CTL_OK && order->waits ? once_wait(ctl, names, order->profile) : result;
-}
-
-static int run(struct ctl *ctl, const struct select_names *names, const struct once_arm *order,
-	struct rollout_start *start)
-{
-	const Pxe__RolloutOptions *options = &start->options;
-	const uint32_t level = order->level;
-
-	start->options.together = start->is_together;
-	if (start->is_together && !start->is_dry_run)
-		return arm_together(ctl, names, order);
-	return rollout_start_run(ctl, names, start);
 }
 
 static int cmd_boot_once(struct ctl *ctl, const struct invocation *in)
 {
-	const bool skips_locked = command_flag(in, "skip-locked");
 	char profile[128];
 	struct rollout_start start;
 	struct once_arm order = {.profile = profile,
@@ -173,12 +149,12 @@ static int cmd_boot_once(struct ctl *ctl, const struct invocation *in)
 	result = select_ask(ctl, in->args, in->arg_count - 1, &names);
 	if (result != CTL_OK)
 		return result;
-	if (skips_locked || !start.is_together || start.is_dry_run || needs_plan(&names, &order))
-		result = read_level(ctl, &order.level);
-	if (result == CTL_OK && skips_locked)
+	if (command_flag(in, "skip-locked"))
 		result = once_arm_skip_locked(ctl, &names, &order);
 	if (result == CTL_OK)
-		result = run(ctl, &names, &order, &start);
+		result = start.options.together && !start.is_dry_run
+				 ? arm_together(ctl, &names, &order)
+				 : rollout_start_run(ctl, &names, &start);
 	select_names_fini(&names);
 	return result;
 }
@@ -258,7 +234,7 @@ static void show_once(const struct ctl *ctl, const Pxe__Once *once, uint64_t now
 		show_pair(ctl, "why", summary->reason);
 	show_pair(ctl, "next step", summary->advice);
 	if (summary->status == ONCE_STATUS(WAITING))
-		show_pair(ctl, "last boot", once_published(once).text);
+		show_pair(ctl, "last boot", once->text);
 	if (once_phase(once) != ONCE_PHASE(SUCCEEDED))
 		show_pair(ctl, "progress", once->progress);
 	snprintf(text, sizeof text, "%" PRIu32 " of %" PRIu32, once->tries, once->tries_max);
@@ -291,12 +267,12 @@ static int fail_waiting(
 		"host %s is not armed yet: it is waiting in rollout %" PRIu64, host, number);
 }
 
-/* `next` may be NULL. A node of an earlier release leaves the phase or the wait out of its record. */
+/* `next` may be NULL.  */
 static void print_once(
 	const struct ctl *ctl, const Pxe__Once *once, const Pxe__NextBoot *next, uint64_t now_ms)
 {
 	const uint64_t number = next != NULL ? next->waits_in_rollout : 0;
-	Pxe__Once shown = once_published(once);
+	Pxe__Once shown = *once;
 	struct once_summary room;
 	char text[SHOW_BYTES];
 

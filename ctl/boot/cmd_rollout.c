@@ -5,7 +5,6 @@
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
 #include "ctl/client/select.h"
-#include "ctl/compat/boot/once_level4_replies.h"
 #include "proto/base/text.h"
 #include "proto/diag/codes/erasure.h"
 #include "proto/diag/codes/general.h"

@@ -7,7 +7,6 @@
 #include "ctl/object/objects.h"
 #include "proto/base/clock.h"
 #include "proto/base/text.h"
-#include "proto/compat/features.h"
 #include "proto/msg/msg_uuid.h"
 #include "proto/rule/field/rule.h"
 #include "proto/rule/kind.h"

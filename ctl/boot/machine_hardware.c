@@ -1,6 +1,5 @@
 #include "ctl/boot/machine_hardware.h"
 
-#include "ctl/boot/machine_word.h"
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
 #include "proto/base/array.h"
@@ -74,8 +73,7 @@ void machine_hardware_show(const struct ctl *ctl, const Pxe__Hardware *hardware,
 		show_nic(ctl, hardware->nics[i]);
 }
 
-int machine_hardware_list(
-	struct ctl *ctl, const Pxe__ObjectList *machines, const struct hash_table *hosts)
+int machine_hardware_list(struct ctl *ctl, const Pxe__ObjectList *machines)
 {
 	static const char *const facts[] = {"vendor", "model", "serial", "cpu_threads",
 		"memory_gib", "disks", "switch", "switch_port", "bmc_ip", "firmware", "cpu"};
@@ -91,7 +89,7 @@ int machine_hardware_list(
 		const Pxe__Machine *machine = machines->machines[i];
 
 		table_cell(table, TEXT_HWADDR(machine->mac.data, machine->mac.len));
-		table_cell(table, machine_word_host_name(hosts, machine));
+		table_cell(table, machine->host);
 		for (size_t k = 0; k < ARRAY_COUNT(facts); k++) {
 			const char *value = hardware_fact(machine->hardware, facts[k], text);
 			table_cell(table, value != NULL ? value : "");

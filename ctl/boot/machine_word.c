@@ -286,12 +286,3 @@ const Pxe__Host *machine_word_host(const struct hash_table *hosts, const Protobu
 			return host;
 	return NULL;
 }
-
-/* Nodes before 0.4.0 do not name the host. */
-const char *machine_word_host_name(const struct hash_table *hosts, const Pxe__Machine *machine)
-{
-	const Pxe__Host *host =
-		machine->host[0] == '\0' ? machine_word_host(hosts, &machine->mac) : NULL;
-
-	return host != NULL ? host->name : machine->host;
-}

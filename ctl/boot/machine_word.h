@@ -31,7 +31,5 @@ bool machine_word_warn_unknown(struct ctl *ctl, const char *word);
 struct hash_table machine_word_index(const Pxe__ObjectList *hosts);
 /* NULL: no host of the index has this MAC address. */
 const Pxe__Host *machine_word_host(const struct hash_table *hosts, const ProtobufCBinaryData *mac);
-/* The name of the host that a seen machine is; "": it is unknown. */
-const char *machine_word_host_name(const struct hash_table *hosts, const Pxe__Machine *machine);
 
 #endif

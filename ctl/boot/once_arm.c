@@ -1,14 +1,13 @@
 #include "ctl/boot/once_arm.h"
 
+#include "ctl/boot/once_plan.h"
 #include "ctl/boot/rollout_start.h"
 #include "ctl/cli/ctl_report.h"
 #include "ctl/client/client.h"
 #include "ctl/client/each.h"
 #include "ctl/client/select.h"
-#include "ctl/compat/boot/old_once_plan.h"
 #include "ctl/object/objects.h"
 #include "proto/codec/diagnostic.h"
-#include "proto/compat/features.h"
 #include "proto/diag/codes/erasure.h"
 #include "proto/diag/codes/general.h"
 #include "proto/diag/codes/variable.h"
@@ -96,23 +95,6 @@ static bool is_interactive(const struct ctl *ctl)
 	return isatty(STDIN_FILENO) && !ctl->yes;
 }
 
-/* The plan is that of --dry-run, with one check for each name. The caller frees it, also after a failure. */
-static int read_plan(struct ctl *ctl, const struct select_names *names,
-	const struct once_arm *order, bool finds_repeats, Pxe__RolloutPlan **ret_plan)
-{
-	Pxe__RolloutOptions options = PXE__ROLLOUT_OPTIONS__INIT;
-	Pxe__RolloutPlan *plan;
-
-	options.profile = order->profile;
-	options.together = true;
-	options.again = !finds_repeats;
-	/* A cluster that has no room for a rollout refuses the plan, but still arms single hosts. */
-	if (rollout_start_try_plan(ctl, names, &options, &plan) != CTL_OK)
-		return old_once_plan(ctl, names, options, is_interactive(ctl), ret_plan);
-	*ret_plan = msg_copy(&plan->base);
-	return plan->n_hosts == names->count ? CTL_OK : client_malformed(ctl);
-}
-
 static int skip_locked(
 	const struct ctl *ctl, struct select_names *names, const Pxe__RolloutPlan *plan)
 {
@@ -140,7 +122,7 @@ static int skip_locked(
 int once_arm_skip_locked(struct ctl *ctl, struct select_names *names, const struct once_arm *order)
 {
 	Pxe__RolloutPlan *plan;
-	int result = read_plan(ctl, names, order, false, &plan);
+	int result = once_plan_read(ctl, names, order->profile, false, &plan);
 
 	if (result == CTL_OK)
 		result = skip_locked(ctl, names, plan);
@@ -159,12 +141,10 @@ static int check_locks(
 		const Pxe__HostLock *lock = plan->hosts[i]->lock;
 
 		if (lock != NULL && refuses && lock->erases == ERASES(YES)) {
-			Pxe__ObjectKind kind = lock->by_kind;
-			const char *name = lock->by_name;
-
 			fprintf(ctl->err,
 				"%s is locked: to unlock it, run pxectl %s set %s --locked no\n",
-				lock->host, kind == KIND(GROUP) ? "group" : "host", name);
+				lock->host, lock->by_kind == KIND(GROUP) ? "group" : "host",
+				lock->by_name);
 			locked++;
 		} else if (lock != NULL && lock->erases == ERASES(UNKNOWN) &&
 			   uncovered_count++ == 0) {
@@ -190,14 +170,14 @@ static int refuse_repeat(const struct ctl *ctl, const Pxe__RolloutPlan *plan)
 	return CTL_OK;
 }
 
-/* Nodes before 0.5.0 send no kinds. The armings print the warnings that the plan has omitted. */
+/* The armings print the warnings that the plan has omitted. */
 static void warn_of_rollouts(const struct ctl *ctl, const Pxe__RolloutPlan *plan)
 {
-	for (size_t i = 0; i < plan->n_warnings; i++) {
-		const char *kind = i < plan->n_warning_kinds ? plan->warning_kinds[i] : "";
+	for (size_t i = 0; i < plan->n_warnings && i < plan->n_warning_kinds; i++) {
+		const char *kind = plan->warning_kinds[i];
 		const struct diag warning = diagnostic_of_plan(plan, i);
 
-		if ((kind[0] == '\0' || strcmp(kind, warning_kind_name(WARNING_ROLLOUT)) == 0) &&
+		if (strcmp(kind, warning_kind_name(WARNING_ROLLOUT)) == 0 &&
 			(warning.code == NULL || strcmp(warning.code, CODE_NAME(omitted)) != 0))
 			ctl_warn_of_node(ctl, kind, DIAG_AS(&warning));
 	}
@@ -247,7 +227,7 @@ static int check_unchanged(struct ctl *ctl, const struct select_names *names,
 	const struct once_arm *order, const Pxe__RolloutPlan *shown)
 {
 	Pxe__RolloutPlan *plan;
-	int result = read_plan(ctl, names, order, false, &plan);
+	int result = once_plan_read(ctl, names, order->profile, false, &plan);
 
 	for (size_t i = 0; result == CTL_OK && i < plan->n_hosts && i < shown->n_hosts; i++)
 		if (plan->erases != shown->erases ||
@@ -263,11 +243,11 @@ static int check_unchanged(struct ctl *ctl, const struct select_names *names,
 /* The arming itself reports all other problems and warnings. So does the start of a rollout for a repeat. */
 int once_arm_check(struct ctl *ctl, const struct select_names *names, const struct once_arm *order)
 {
-	const bool is_rollout = order->switches_power && order->options->together;
-	const bool finds_repeats = names->count > 1 && !is_rollout && !order->options->again;
+	const bool finds_repeats =
+		names->count > 1 && !order->switches_power && !order->options->again;
 	const bool shows_plan = is_interactive(ctl) && (names->count > 1 || order->switches_power);
 	Pxe__RolloutPlan *plan;
-	int result = read_plan(ctl, names, order, finds_repeats, &plan);
+	int result = once_plan_read(ctl, names, order->profile, finds_repeats, &plan);
 
 	if (result == CTL_OK)
 		result = check_locks(

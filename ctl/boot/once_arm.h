@@ -1,7 +1,7 @@
 /* ctl/boot/once_arm.h: the steps of `boot once` without an option of a rollout.
  *
- * From feature level 5 on, the cluster switches the power (rollout_together.h). Below it, pxectl does
- * (once_level4_loop.h). Functions block, print progress and errors, and return an exit code.
+ * The cluster switches the power (rollout_together.h). Functions block, print progress and errors, and
+ * return an exit code.
  */
 #ifndef CTL_BOOT_ONCE_ARM_H
 #define CTL_BOOT_ONCE_ARM_H
@@ -11,8 +11,7 @@
 
 struct once_arm {
 	char *profile;
-	const Pxe__RolloutOptions *options; /* `together` is set if the cluster knows it */
-	uint32_t level;                     /* the cluster's feature level */
+	const Pxe__RolloutOptions *options;
 	bool waits;
 	bool switches_power;
 	struct power_order power;

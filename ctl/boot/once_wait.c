@@ -111,10 +111,8 @@ static void abandon(struct once_wait *wait, struct watched *watched, const char 
 
 static void finish(struct once_wait *wait, struct watched *watched, const Pxe__Once *once)
 {
-	const Pxe__Once shown = once_published(once); /* the node may be of an earlier release */
-
 	if (wait->ctl->format == CTL_JSON)
-		(void)ctl_print_json(wait->ctl, &shown.base);
+		(void)ctl_print_json(wait->ctl, &once->base);
 	else
 		fprintf(wait->ctl->out, "%s: %s\n", watched->host, watched->line);
 	fflush(wait->ctl->out);

@@ -6,7 +6,6 @@
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
 #include "ctl/client/node_warning.h"
-#include "ctl/compat/boot/once_level4_replies.h"
 #include "proto/base/array.h"
 #include "proto/base/strbuf.h"
 #include "proto/diag/codes/erasure.h"
@@ -156,13 +155,8 @@ static int check(struct ctl *ctl, const struct select_names *names,
 	Pxe__RolloutPlan *plan;
 	int result = send_start(ctl, request, &plan);
 
-	if (result != CTL_OK) {
-		result = client_report(ctl, result);
-		if (start->is_together && !start->options.together &&
-			(result == CTL_USAGE || result == CTL_REFUSED))
-			ctl_note(ctl, "--dry-run checks the hosts as for a rollout");
-		return result;
-	}
+	if (result != CTL_OK)
+		return client_report(ctl, result);
 	if (start->is_dry_run) {
 		print_plan(ctl, plan, ctl->out);
 		ctl_record(ctl, json_pack("{s:o}", "check", report_part_message(&plan->base)));
@@ -275,7 +269,7 @@ int rollout_start_run(
 	sigset_t before;
 	int result;
 
-	if (start->is_together)
+	if (options.together)
 		options.batch = ROLLOUT_BATCH_MAX;
 	result = check(ctl, names, start, &request);
 	if (result != CTL_OK || start->is_dry_run)

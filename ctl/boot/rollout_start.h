@@ -7,7 +7,6 @@
 struct rollout_start {
 	Pxe__RolloutOptions options;
 	bool is_dry_run;
-	bool is_together; /* a dry run for a command that would arm all hosts at once */
 	bool waits;
 };
 

@@ -6,7 +6,6 @@
 #include "ctl/cli/ctl_report.h"
 #include "ctl/client/client.h"
 #include "ctl/client/select.h"
-#include "ctl/compat/boot/once_level4_replies.h"
 #include "proto/base/array.h"
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
@@ -66,16 +65,14 @@ static void print_power_json(const struct ctl *ctl, const Pxe__RolloutHost *host
 	if (host->power != ROLLOUT_POWER(DONE)) {
 		report.error = text;
 	} else {
-		Pxe__PowerResult result = PXE__POWER_RESULT__INIT; /* nothing was sent */
+		static const Pxe__PowerResult not_sent = PXE__POWER_RESULT__INIT;
+		const Pxe__PowerResult *result =
+			host->power_result != NULL ? host->power_result : &not_sent;
 
-		if (host->power_result != NULL)
-			result = *host->power_result;
-		else if (host->held_until_ms == 0) /* it was assigned below feature level 5 */
-			result = once_level4_power_result(text);
 		report.text = text;
 		report.at_ms = host->power_ms;
-		report.changed = result.changed;
-		report.state = (Pxe__PowerState)result.state;
+		report.changed = result->changed;
+		report.state = (Pxe__PowerState)result->state;
 	}
 	all.machines = reports;
 	all.n_machines = 1;
@@ -104,7 +101,7 @@ static void print_power(const struct waiter *waiter, const Pxe__RolloutHost *hos
 /* A boot that ended well is still a failure if the installed system did not start. */
 static void print_boot(const struct ctl *ctl, const Pxe__RolloutHost *host)
 {
-	Pxe__Once boot = once_published(host->boot);
+	Pxe__Once boot = *host->boot;
 
 	if (host->state == ROLLOUT_HOST(FAILED) && once_phase(&boot) < ONCE_PHASE(FAILED)) {
 		boot.phase = ONCE_PHASE(FAILED);

@@ -248,7 +248,7 @@ void ctl_caution(const struct ctl *ctl, struct diag_advice advice, const char *f
 	va_end(args);
 }
 
-/* Since 0.4.0, these warnings have the kind "other" in the report, and scripts may select them by it. */
+/* These warnings have the kind "other" in the report, and scripts may select them by it. */
 void ctl_warn_of_node(const struct ctl *ctl, const char *node_kind, struct diag_advice advice,
 	const char *format, ...)
 {

@@ -32,7 +32,6 @@ static bool gather(void *ctx, const Pxe__AdminReply *reply)
 	return true;
 }
 
-/* The next node may be one that ignores the selection. */
 static void restart(void *ctx)
 {
 	struct gathered *all = ctx;
@@ -117,7 +116,7 @@ int client_try_select(struct ctl *ctl, Pxe__ListQuery query, const Pxe__ObjectLi
 		client_keep(ctl, &all.selected->base);
 	if (result != CTL_OK)
 		return result;
-	if (list == NULL)
+	if (list == NULL || (query.select != NULL && all.selected == NULL))
 		return client_set_error(ctl, CTL_REFUSED, CLIENT_MALFORMED);
 	client_keep(ctl, &list->base);
 	warn_stale(ctl, list);

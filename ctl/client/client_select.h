@@ -4,8 +4,7 @@
 
 #include "ctl/cli/ctl.h"
 
-/* As client_try_objects(). *ret_selected may also be set after a refusal. If it is NULL after a success,
- * the node has ignored the selection, and the list has all objects. */
+/* As client_try_objects(). *ret_selected may also be set after a refusal.  */
 int client_try_select(struct ctl *ctl, Pxe__ListQuery query, const Pxe__ObjectList **ret_list,
 	const Pxe__Selected **ret_selected);
 

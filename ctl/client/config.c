@@ -21,14 +21,13 @@ void config_borrow(Pxe__ObjectList *config, const Pxe__ObjectList *list, Pxe__Ob
 			list, kind, msg_field_at(&config->base, field->quantifier_offset));
 }
 
-static int read_kind(
-	struct ctl *ctl, Pxe__ObjectKind kind, const char *name, Pxe__ObjectList *config)
+static int read_kind(struct ctl *ctl, Pxe__ObjectKind kind, Pxe__ObjectList *config)
 {
 	const bool told_stale = ctl->told_stale;
 	const Pxe__ObjectList *list;
 
 	ctl->told_stale = true; /* the caller reports a missing quorum in its own way */
-	const int result = client_try_objects(ctl, kind, name, &list);
+	const int result = client_try_objects(ctl, kind, NULL, &list);
 
 	ctl->told_stale = told_stale;
 	if (result == CTL_OK)
@@ -44,11 +43,11 @@ int config_read(struct ctl *ctl, Pxe__ObjectList *ret_config)
 
 	pxe__object_list__init(ret_config);
 	for (size_t i = 0; i < ARRAY_COUNT(kinds) && result == CTL_OK; i++)
-		result = read_kind(ctl, kinds[i], NULL, ret_config);
+		result = read_kind(ctl, kinds[i], ret_config);
 	return result;
 }
 
-int config_read_hosts(struct ctl *ctl, const char *name, Pxe__ObjectList *config)
+int config_read_hosts(struct ctl *ctl, Pxe__ObjectList *config)
 {
-	return read_kind(ctl, KIND(HOST), name, config);
+	return read_kind(ctl, KIND(HOST), config);
 }

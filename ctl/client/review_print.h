@@ -23,7 +23,6 @@ struct review_memory {
 	struct text_set committed; /* texts of the replies to commits */
 	Pxe__Review *pending;      /* of the change that is being made; may be NULL */
 	bool is_plural;            /* that change has several objects */
-	bool is_local;             /* the node could not review it */
 };
 
 struct review_memory *review_memory_of(const struct ctl *ctl);

@@ -173,82 +173,35 @@ Pxe__RolloutList rollout_copy_message(const struct rollout_copy *copy)
 
 /* ---- the hosts of all rollouts */
 
-static void add_pending(struct rollout_pending *pending, const struct rollout_copy *copy,
-	const Pxe__Rollout *listed)
+static void add_waiting(struct text_set *names, const struct rollout_copy *copy)
 {
 	for (uint32_t i = 0; i < copy->rollout->total; i++) {
 		const Pxe__RolloutHost *host = copy->hosts[i];
 
-		if (host->state == ROLLOUT_HOST(WAITING) || rollout_host_is_active(host->state) ||
-			(host->state == ROLLOUT_HOST(FAILED) && !host->is_final))
-			ARRAY_PUSH(pending->hosts, pending->count,
-				(struct rollout_pending_host){mem_strdup(host->host), host->number,
-					host->state, copy->rollout->erases, listed});
+		if (host->state == ROLLOUT_HOST(WAITING))
+			text_set_add(names, host->host);
 	}
 }
 
-static bool has_pending(const Pxe__Rollout *rollout, bool with_retries)
-{
-	if (rollout->state == ROLLOUT_STATE(CANCELLED) || rollout->options == NULL)
-		return false;
-	return rollout->waiting > 0 ||
-	       (with_retries && (rollout->retryable > 0 ||
-					(rollout->active > 0 && rollout->options->until_booted)));
-}
-
-static int compare_name(const void *name, const void *host)
-{
-	return strcmp(name, ((const struct rollout_pending_host *)host)->name);
-}
-
-static int compare_pending(const void *a, const void *b)
-{
-	const struct rollout_pending_host *first = a, *second = b;
-	const int order = strcmp(first->name, second->name);
-
-	return order != 0 ? order : (int)first->state - (int)second->state;
-}
-
-int rollout_pending_read(struct ctl *ctl, bool with_retries, struct rollout_pending *ret_pending)
+int rollout_read_waiting(struct ctl *ctl, struct text_set *ret_hosts)
 {
 	const Pxe__RolloutList *list;
 	int result = rollout_list(ctl, &list);
 
-	*ret_pending = (struct rollout_pending){0};
-	if (result == CTL_USAGE)
-		return CTL_OK; /* an older node does not know the request */
+	*ret_hosts = (struct text_set){0};
 	for (size_t i = 0; result == CTL_OK && i < list->n_rollouts; i++) {
-		struct rollout_copy copy = {.number = list->rollouts[i]->number};
+		const Pxe__Rollout *rollout = list->rollouts[i];
+		struct rollout_copy copy = {.number = rollout->number};
 
-		if (!has_pending(list->rollouts[i], with_retries))
+		if (rollout->state == ROLLOUT_STATE(CANCELLED) || !rollout->erases ||
+			rollout->waiting == 0)
 			continue;
 		result = rollout_copy_update(ctl, &copy);
 		if (result == CTL_OK)
-			add_pending(ret_pending, &copy, list->rollouts[i]);
+			add_waiting(ret_hosts, &copy);
 		else if (result == CTL_NOT_FOUND)
 			result = CTL_OK; /* the history has just dropped it */
 		rollout_copy_fini(&copy);
 	}
-	ARRAY_SORT(ret_pending->hosts, ret_pending->count, compare_pending);
 	return result;
-}
-
-const struct rollout_pending_host *rollout_pending_find(
-	const struct rollout_pending *pending, const char *name)
-{
-	if (pending->count == 0)
-		return NULL;
-	const struct rollout_pending_host *found =
-		bsearch(name, pending->hosts, pending->count, sizeof *found, compare_name);
-	while (found != NULL && found > pending->hosts && compare_name(name, found - 1) == 0)
-		found--;
-	return found;
-}
-
-void rollout_pending_fini(struct rollout_pending *pending)
-{
-	for (size_t i = 0; i < pending->count; i++)
-		free(pending->hosts[i].name);
-	free(pending->hosts);
-	*pending = (struct rollout_pending){0};
 }

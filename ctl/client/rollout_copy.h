@@ -8,6 +8,7 @@
 #define CTL_CLIENT_ROLLOUT_COPY_H
 
 #include "ctl/cli/ctl.h"
+#include "proto/base/text_set.h"
 #include "proto/msg/rollout_names.h"
 
 #define ROLLOUT_REQUEST_MS 4000 /* an update and a keep take less than ROLLOUT_CLIENT_MS */
@@ -42,24 +43,7 @@ int rollout_change_send(struct ctl *ctl, Pxe__RolloutChange *change);
 /* The planned disks that a retry would change; NULL if the cluster cannot plan again. The client owns them. */
 int rollout_read_replan(struct ctl *ctl, uint64_t number, Pxe__RolloutReplan **ret_replan);
 
-/* The hosts that a rollout could still arm, if only in a retry, and the active hosts of such a rollout. */
-struct rollout_pending {
-	struct rollout_pending_host {
-		char *name;
-		uint64_t number; /* of the rollout */
-		Pxe__RolloutHostState state;
-		bool erases;
-		const Pxe__Rollout *rollout; /* the client owns it */
-	} * hosts;
-	size_t count;
-};
-
-/* Finds none in a cluster without rollouts. Only `with_retries` reads the rollouts in which no host
- * waits. The result is to be released also after a failure. */
-int rollout_pending_read(struct ctl *ctl, bool with_retries, struct rollout_pending *ret_pending);
-/* A rollout in which the host is waiting comes first. NULL: it is in none. */
-const struct rollout_pending_host *rollout_pending_find(
-	const struct rollout_pending *pending, const char *host);
-void rollout_pending_fini(struct rollout_pending *pending);
+/* The hosts that wait in a rollout which erases disks. The caller releases the set, also after a failure. */
+int rollout_read_waiting(struct ctl *ctl, struct text_set *ret_hosts);
 
 #endif

@@ -85,10 +85,11 @@ static int try_send(struct ctl *ctl, struct request *request)
 	return client_try_select(ctl, request->query, &request->list, &request->selected);
 }
 
-static void copy_names(struct request *request, char *const *names, size_t count)
+static void copy_names(struct request *request)
 {
-	for (size_t i = 0; i < count && request->select.use != USE(LIST); i++)
-		ARRAY_PUSH(request->names.name, request->names.count, mem_strdup(names[i]));
+	for (size_t i = 0; i < request->selected->n_names && request->select.use != USE(LIST); i++)
+		ARRAY_PUSH(request->names.name, request->names.count,
+			mem_strdup(request->selected->names[i]));
 }
 
 static int run(struct ctl *ctl, struct request *request)
@@ -100,28 +101,22 @@ static int run(struct ctl *ctl, struct request *request)
 			     : refuse(ctl, &error);
 
 	if (result == CTL_OK)
-		copy_names(request, request->selected->names, request->selected->n_names);
+		copy_names(request);
 	select_print_notes(ctl, request->selected);
 	filter_fini(&filter);
-	return result;
-}
-
-static int request_names(struct ctl *ctl, Pxe__SelectFor use, const char *const *words,
-	size_t word_count, struct select_names *ret_names)
-{
-	struct request request;
-
-	request_init(&request, KIND(HOST), use, words, word_count);
-	const int result = run(ctl, &request);
-
-	*ret_names = request.names;
 	return result;
 }
 
 int select_ask(struct ctl *ctl, const char *const *words, size_t word_count,
 	struct select_names *ret_names)
 {
-	return request_names(ctl, USE(INTERRUPT), words, word_count, ret_names);
+	struct request request;
+
+	request_init(&request, KIND(HOST), USE(INTERRUPT), words, word_count);
+	const int result = run(ctl, &request);
+
+	*ret_names = request.names;
+	return result;
 }
 
 int select_list(struct ctl *ctl, Pxe__ObjectKind kind, const char *const *words, size_t word_count,
@@ -141,8 +136,7 @@ bool select_try_machines(struct ctl *ctl, const char *word, const Pxe__ObjectLis
 	struct request request;
 
 	request_init(&request, KIND(MACHINE), USE(LIST), &word, 1);
-	if (try_send(ctl, &request) != CTL_OK || request.selected == NULL ||
-		request.list->n_machines == 0)
+	if (try_send(ctl, &request) != CTL_OK || request.list->n_machines == 0)
 		return false;
 	*ret_machines = request.list;
 	return true;

@@ -31,7 +31,7 @@ int select_ask(struct ctl *ctl, const char *const *words, size_t word_count,
 /* Lists hosts with their locks, or machines. It is no error if there is none. The client owns the list. */
 int select_list(struct ctl *ctl, Pxe__ObjectKind kind, const char *const *words, size_t word_count,
 	const Pxe__ObjectList **ret_list);
-/* The machines that one word identifies. False if there is none, or the node cannot tell; prints nothing. */
+/* The machines that one word identifies. False if there is none, or the request fails; prints nothing. */
 bool select_try_machines(struct ctl *ctl, const char *word, const Pxe__ObjectList **ret_machines);
 /* The machines that match a group's rules without being hosts. */
 int select_unknown_members(

@@ -15,9 +15,6 @@
 #define LOOK_AGAIN_MS    200u
 #define RSA_KEY_MS       60000u /* for a busy node to generate one */
 #define IMPORT_MAX_BYTES (64u << 10)
-#define UNCONSTRAINED                                                                              \
-	"the node runs an older version, so the new CA has no name constraints and can certify "   \
-	"any site; replace it again after the upgrade"
 
 /* Who knows the nodes by the present certificate will not any more. Is there one? */
 static int confirm(struct ctl *ctl, bool machines)
@@ -60,20 +57,12 @@ static int read_options(
 	return CTL_OK;
 }
 
-static int print(struct ctl *ctl, const Pxe__AuthorityQuery *query, const Pxe__Authority *authority)
+static int print(struct ctl *ctl, const Pxe__Authority *authority)
 {
-	int result = CTL_OK;
-
 	if (ctl->format == CTL_JSON)
-		result = ctl_print_json(ctl, &authority->base);
-	else
-		fputs(authority->certificate, ctl->out);
-	if (!query->renew || authority->n_permitted > 0)
-		return result;
-	if (query->n_allow > 0)
-		return ctl_fail(ctl, CTL_REFUSED, "--allow was not applied: " UNCONSTRAINED);
-	ctl_note(ctl, UNCONSTRAINED);
-	return result;
+		return ctl_print_json(ctl, &authority->base);
+	fputs(authority->certificate, ctl->out);
+	return CTL_OK;
 }
 
 /* While the leader is still creating the authority, it asks again. */
@@ -107,7 +96,7 @@ static int api_ca(struct ctl *ctl, const struct invocation *in)
 	if (result != CTL_OK)
 		return result;
 	result = ask(ctl, &query, &reply);
-	return result == CTL_OK ? print(ctl, &query, reply->authority) : result;
+	return result == CTL_OK ? print(ctl, reply->authority) : result;
 }
 
 /* ---- the machine authority */
@@ -128,15 +117,6 @@ static int check_machine_options(const struct ctl *ctl, const struct invocation 
 	else if (is_esl && isatty(fileno(ctl->out)))
 		problem = "--esl writes binary data; redirect it to a file";
 	return problem == NULL ? CTL_OK : ctl_fail(ctl, CTL_USAGE, "%s", problem);
-}
-
-/* An older node ignores AuthorityQuery.machines, and would show or replace the API's CA instead. */
-static int check_level(struct ctl *ctl)
-{
-	const Pxe__Status *status;
-	int result = client_status(ctl, &status);
-
-	return result;
 }
 
 /* `path` may be NULL. */
@@ -164,16 +144,10 @@ static void free_pem(char *text)
 
 static int print_for_machines(struct ctl *ctl, const Pxe__Authority *authority, bool is_esl)
 {
-	if (!authority->machines)
-		return client_malformed(ctl);
-	if (is_esl)
-		return signature_list_write(ctl->out, authority->certificate)
-			       ? CTL_OK
-			       : client_malformed(ctl);
-	if (ctl->format == CTL_JSON)
-		return ctl_print_json(ctl, &authority->base);
-	fputs(authority->certificate, ctl->out);
-	return CTL_OK;
+	if (!is_esl)
+		return print(ctl, authority);
+	return signature_list_write(ctl->out, authority->certificate) ? CTL_OK
+								      : client_malformed(ctl);
 }
 
 static int machine_ca(struct ctl *ctl, const struct invocation *in)
@@ -187,8 +161,6 @@ static int machine_ca(struct ctl *ctl, const struct invocation *in)
 		result = read_pem(ctl, command_text(in, "import"), &certificate);
 	if (result == CTL_OK)
 		result = read_pem(ctl, command_text(in, "import-key"), &key);
-	if (result == CTL_OK)
-		result = check_level(ctl);
 	query.machines = true;
 	query.renew = command_flag(in, "new") || certificate != NULL;
 	if (certificate != NULL) {

@@ -24,8 +24,7 @@ struct drain {
 	struct ctl *ctl;
 	const char *outcome; /* for machines, if no node takes over */
 	const char *name;
-	bool forced, waits, led;
-	uint64_t delay_ms;           /* before it could begin */
+	bool forced, led;
 	bool alone;                  /* nobody could take over from it, as last seen */
 	bool breaks;                 /* the others cannot commit without it, as last seen */
 	char with[DRAIN_TEXT_BYTES]; /* drain_breaks_with(), as last seen */
@@ -93,39 +92,6 @@ static void remember(struct drain *drain, const Pxe__Status *status)
 	}
 }
 
-static unsigned limit_ms(const struct ctl *ctl)
-{
-	return ctl->timeout_ms != 0 ? ctl->timeout_ms : DRAIN_LIMIT_MS;
-}
-
-static int wait_for_downloads(struct drain *drain)
-{
-	struct ctl *ctl = drain->ctl;
-	uint64_t start_ms = clock_now_ms();
-	size_t mark = client_mark(ctl);
-	const Pxe__Status *status;
-
-	while (client_try_status(ctl, drain->name, DRAIN_QUERY_MS, &status) == CTL_OK) {
-		if (drain_fragile(status) == 0)
-			return CTL_OK;
-		if (drain->delay_ms == 0)
-			ctl_note(ctl, "  waiting for downloads that older nodes cannot continue");
-		client_release(ctl, mark);
-		clock_sleep_ms(DRAIN_STEP_MS);
-		drain->delay_ms = clock_now_ms() - start_ms;
-		if (drain->delay_ms >= limit_ms(ctl))
-			return ctl_fail(ctl, CTL_NO,
-				"%s is not draining yet: that would break downloads that older "
-				"nodes cannot continue. Run the same command to keep waiting, or "
-				"add --no-wait to drain it anyway",
-				drain->name);
-	}
-	return ctl_fail(ctl, CTL_UNREACHABLE,
-		"%s does not answer, so it is not draining: it may have downloads that older nodes "
-		"cannot continue. Run the same command again, or add --no-wait to drain it anyway",
-		drain->name);
-}
-
 /* What machines can expect when no node takes over from this one. */
 static const char *outcome_without(const Pxe__Status *status, const char *name)
 {
@@ -165,10 +131,6 @@ static int begin(struct drain *drain)
 			drain->with, strchr(drain->with, ',') != NULL ? "are" : "is",
 			strchr(drain->with, ',') != NULL ? "all of them" : "both");
 	}
-	if (drain->waits && drain_may_break_downloads(status, drain->name))
-		result = wait_for_downloads(drain);
-	if (result != CTL_OK)
-		return result;
 	set.name = (char *)(uintptr_t)drain->name; /* only read */
 	set.mode = PXE__MEMBER_MODE__MEMBER_MODE_DRAIN;
 	return client_change(ctl, &command, &done);
@@ -226,11 +188,12 @@ static void tell(struct drain *drain, const Pxe__Status *status)
 static int wait_safe(struct drain *drain)
 {
 	struct ctl *ctl = drain->ctl;
-	uint64_t start_ms = clock_now_ms() - drain->delay_ms, safe_since_ms = 0;
+	uint64_t start_ms = clock_now_ms(), safe_since_ms = 0;
+	const unsigned limit_ms = ctl->timeout_ms != 0 ? ctl->timeout_ms : DRAIN_LIMIT_MS;
 	size_t mark = client_mark(ctl);
 	char text[DRAIN_TEXT_BYTES] = "it has not been queried yet";
 
-	while (clock_now_ms() - start_ms < limit_ms(ctl)) {
+	while (clock_now_ms() - start_ms < limit_ms) {
 		const Pxe__Status *status;
 		if (client_try_status(ctl, drain->name, DRAIN_QUERY_MS, &status) != CTL_OK) {
 			return ctl_fail(ctl, CTL_UNREACHABLE,
@@ -283,17 +246,14 @@ static void print_safe(const struct drain *drain)
 
 static int cmd_node_drain(struct ctl *ctl, const struct invocation *in)
 {
-	struct drain drain = {.ctl = ctl,
-		.name = in->args[0],
-		.forced = command_flag(in, "force"),
-		.waits = !command_flag(in, "no-wait")};
+	struct drain drain = {.ctl = ctl, .name = in->args[0], .forced = command_flag(in, "force")};
 	int result = begin(&drain);
 
 	if (result != CTL_OK)
 		return result;
 	ctl_record(ctl, json_pack("{s:o, s:b, s:b}", "node", msg_json_text(drain.name), "drained",
 				false, "safe_to_stop", false));
-	if (!drain.waits) {
+	if (command_flag(in, "no-wait")) {
 		fprintf(ctl->out,
 			"%s is draining. To wait until it is safe to stop it:  pxectl node drain "
 			"%s\n",

@@ -355,8 +355,7 @@ static int request_once(struct join *join, bool survey, Pxe__JoinReply **ret_rep
 	return reply != NULL ? CTL_OK : CTL_UNREACHABLE;
 }
 
-/* The reply to the survey is final if it is a refusal, if this machine is a member already, or if a
- * node before 0.3.0 took the survey for the join. */
+/* The reply to the survey is final if it is a refusal, or if this machine is a member already. */
 static int request_join(struct join *join, const struct invocation *in, Pxe__JoinReply **ret_reply)
 {
 	join->is_other_segment = !is_witness(join) && command_flag(in, "other-segment");
@@ -396,7 +395,7 @@ static int request_free_name(struct join *join, Pxe__JoinReply **reply)
 static int check_reply(const struct join *join, const Pxe__JoinReply *reply)
 {
 	if (reply->status != PXE__ADMIN_STATUS__ADMIN_OK) {
-		/* Nodes of every version use this status only for the token. */
+		/* Nodes use this status only for the token. */
 		const bool is_token = reply->status == PXE__ADMIN_STATUS__ADMIN_NOT_ALLOWED;
 
 		return ctl_fail_as(join->ctl, ctl_exit_of(reply->status),

@@ -91,21 +91,18 @@ static int cmd_node_demote(struct ctl *ctl, const struct invocation *in)
 
 /* ---- undrain */
 
-/* A node before 0.8.0 reports only a state. */
 static bool serves(const Pxe__NodeStatus *node)
 {
-	return node->rank[0] == '\0' || node->remote ? node_class_of(node).serves
-						     : node->in_service;
+	return node->remote ? node_class_of(node).serves : node->in_service;
 }
 
 /* The pair tolerates the failure of either node only once both vote again. */
 static bool has_returned(const Pxe__NodeStatus *node, bool needs_vote, uint64_t waited_ms)
 {
-	const bool is_tested = node->rank[0] == '\0' || node->running_ms >= NODE_TESTED_MS;
-
 	if (strcmp(node->state, "down") == 0)
 		return waited_ms >= NODE_HEARD_MS;
-	return !node->draining && is_tested && (serves(node) || node_is_out_of_service(node)) &&
+	return !node->draining && node->running_ms >= NODE_TESTED_MS &&
+	       (serves(node) || node_is_out_of_service(node)) &&
 	       (!needs_vote || strcmp(node->raft_role, "learner") != 0);
 }
 
@@ -119,16 +116,8 @@ static const Pxe__NodeStatus *wait_for_return(struct ctl *ctl, const char *name,
 	while (client_try_status(ctl, NULL, NODE_QUERY_MS, &status) == CTL_OK) {
 		const Pxe__NodeStatus *node = client_status_node(status, name);
 		const uint64_t waited_ms = clock_now_ms() - start_ms;
-		bool is_known = true;
 
-		/* A node before 0.8.0 does not report for how long an upgraded one has run. */
-		if (node != NULL && node->rank[0] == '\0' && strcmp(node->state, "down") != 0) {
-			if (client_try_status(ctl, name, NODE_QUERY_MS, &status) == CTL_OK)
-				node = client_status_node(status, name);
-			else
-				is_known = waited_ms >= NODE_TESTED_MS;
-		}
-		if (node == NULL || (is_known && has_returned(node, needs_vote, waited_ms)) ||
+		if (node == NULL || has_returned(node, needs_vote, waited_ms) ||
 			waited_ms >= NODE_RETURN_MS)
 			return node;
 		client_release(ctl, mark);

@@ -206,7 +206,7 @@ static void tell_next(struct ctl *ctl, const struct offline_info *info)
 		"TOKEN  (there).");
 	if (info->lossless)
 		return;
-	offline_tell_steps(ctl, info);
+	offline_tell_steps(ctl);
 	ctl_note(ctl,
 		"  Machines that this copy does not know wait for up to %s; see: pxectl status",
 		TEXT_DURATION_SHORT(info->unknown_s * 1000));

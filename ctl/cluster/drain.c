@@ -3,7 +3,6 @@
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
 #include "proto/base/strbuf.h"
-#include "proto/compat/features.h"
 #include "proto/finding/node_state.h"
 
 #include <inttypes.h>
@@ -72,29 +71,12 @@ uint64_t drain_transfers(const Pxe__Status *status, const char *name)
 {
 	const Pxe__NodeStatus *self = client_status_node(status, name);
 	uint64_t http = counter(status, "http_active");
-	uint64_t fragile = drain_fragile(status);
+	uint64_t fragile = counter(status, "http_fragile_active");
 	uint64_t active = (fragile > http ? fragile : http) + counter(status, "tftp_active");
 
 	/* Answers that were given to the kernel whole may be on their way; transfers from service
 	 * addresses are in both numbers. */
 	return self != NULL && self->busy > active ? self->busy : active;
-}
-
-bool drain_may_break_downloads(const Pxe__Status *status, const char *name)
-{
-	const Pxe__NodeStatus *self = client_status_node(status, name);
-	bool has_old_node = false;
-
-	for (size_t i = 0; i < status->n_nodes; i++) {
-		uint32_t level = status->nodes[i]->level_max;
-		has_old_node = has_old_node;
-	}
-	return has_old_node && self != NULL && !self->draining && self->n_held_ip > 0;
-}
-
-uint64_t drain_fragile(const Pxe__Status *status)
-{
-	return counter(status, "http_fragile_active");
 }
 
 bool drain_is_safe(

@@ -24,12 +24,6 @@ bool drain_breaks_with(
 /* Transfers that run on the node; `status` is what it answered itself. */
 uint64_t drain_transfers(const Pxe__Status *status, const char *name);
 
-/* Could beginning a drain break the node's downloads? A leader before 0.6.0 moves its service addresses
- * after ten seconds in any case. */
-bool drain_may_break_downloads(const Pxe__Status *status, const char *name);
-/* The advancing downloads of the answering node that no other node could continue. */
-uint64_t drain_fragile(const Pxe__Status *status);
-
 /* May it be stopped? true: ret_text is "". Else what there is to wait for: "it leads; it has
  * 10.20.0.5; 3 transfers run". A node goes on serving while no other one can take over; then only
  * transfers are waited for if that is `forced`. `status` is what it answered itself. */

@@ -241,7 +241,7 @@ void offline_record(const struct ctl *ctl, const struct offline_info *info, cons
 				"leases", (json_int_t)info->leases));
 }
 
-void offline_tell_steps(struct ctl *ctl, const struct offline_info *info)
+void offline_tell_steps(struct ctl *ctl)
 {
 	ctl_note(ctl,
 		"  Join tokens are void, and all keys are refused, because some may have been revoked since.\n"

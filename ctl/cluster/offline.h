@@ -61,7 +61,7 @@ int offline_feed_end(const struct ctl *ctl, struct offline_process *process);
 void offline_feed_stop(struct offline_process *process);
 /* Records what a restore or a recovery has made of `node`. */
 void offline_record(const struct ctl *ctl, const struct offline_info *info, const char *node);
-/* Prints the steps that follow both a restore and a recovery, as the feature level requires them. */
-void offline_tell_steps(struct ctl *ctl, const struct offline_info *info);
+/* Prints the steps that follow both a restore and a recovery. */
+void offline_tell_steps(struct ctl *ctl);
 
 #endif

@@ -10,7 +10,8 @@
  *   doctor_pools.c    a device that answers ARP for a whole pool
  *   doctor_load.c     neighbour tables, kernels, and nodes without a service address
  *   doctor_fetch.c    boot loaders, from each node as a machine would load them
- *   doctor_profiles.c profiles with missing files, or with answer files of earlier versions
+ *   doctor_profiles.c profiles with missing files
+ *   doctor_answers.c  faulty answer files that earlier releases have generated
  *   doctor_armed.c    erasing boots that have been armed for a long time
  *   doctor_signers.c  signers and SBAT levels of boot loaders and kernels
  *   doctor_authority.c name constraints of the HTTP API's certificate authority
@@ -59,6 +60,9 @@ void doctor_network(struct doctor *doctor);
 void doctor_pools(struct doctor *doctor);
 void doctor_fetch(struct doctor *doctor);
 void doctor_profiles(struct doctor *doctor);
+/* Returns true if it has reported the template. */
+bool doctor_answers(
+	struct doctor *doctor, const Pxe__Profile *profile, const Pxe__Template *template);
 void doctor_permits(struct doctor *doctor, const Pxe__Profile *profile);
 void doctor_signers(struct doctor *doctor);
 void doctor_authority(struct doctor *doctor);

@@ -1,7 +1,8 @@
 /* The certificate authority of the HTTP API: people import it into browsers, so it must not be able
  * to certify other sites, and it should cover every node. */
+#include "ctl/client/client.h"
 #include "ctl/doctor/doctor.h"
-#include "ctl/object/authority_note.h"
+#include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/diag/codes/security.h"
 
@@ -9,25 +10,32 @@ static void check_coverage(struct doctor *doctor, const Pxe__Authority *authorit
 {
 	enum finding_level level =
 		FINDING_OK; /* a node whose name is missing works by its address */
-	char names[AUTHORITY_NAMES_BYTES];
+	char text[300];
+	struct strbuf names = strbuf_over(text, sizeof text);
 
 	for (size_t i = 0; i < authority->n_not_permitted; i++) {
 		ipaddr ip;
+
+		strbuf_item(&names, ", ", "%s", authority->not_permitted[i]);
 		if (text_ip_parse(authority->not_permitted[i], &ip) == 0)
 			level = FINDING_WARN;
 	}
 	finding_add(&doctor->list, level, "API authority", CODE_ONLY(authority_names),
 		"its name constraints do not permit %s, so HTTPS clients cannot verify a node under "
 		"these names; to include them: pxectl cluster ca --new",
-		authority_not_permitted(authority, names));
+		text);
 }
 
 void doctor_authority(struct doctor *doctor)
 {
-	const Pxe__Authority *authority = authority_ask(doctor->ctl);
+	Pxe__AuthorityQuery query = PXE__AUTHORITY_QUERY__INIT;
+	const Pxe__AdminReply *reply;
 
-	if (authority == NULL)
+	if (client_try_request(
+		    doctor->ctl, &query.base, PXE__ADMIN_REPLY__BODY_AUTHORITY, &reply) != CTL_OK)
 		return; /* the API was never on */
+	const Pxe__Authority *authority = reply->authority;
+
 	if (authority->unconstrained) {
 		finding_add(&doctor->list, FINDING_WARN, "API authority",
 			CODE(authority_unconstrained),

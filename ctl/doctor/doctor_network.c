@@ -3,7 +3,6 @@
 #include "ctl/client/client.h"
 #include "ctl/doctor/doctor_load.h"
 #include "ctl/object/subnet_reach.h"
-#include "proto/compat/features.h"
 #include "proto/diag/codes/address.h"
 #include "proto/diag/codes/cluster.h"
 #include "proto/diag/codes/doctor.h"
@@ -72,9 +71,8 @@ static void check_interfaces(struct doctor *doctor, Pxe__Toggle boot_interface_o
 	} else {
 		finding_add(&doctor->list, FINDING_NOTE, "boot content", CODE(content_unconfined),
 			"HTTP, TFTP and NFS serve images and answer files on every interface of the "
-			"nodes. To confine them%s: pxectl cluster set boot-interface-only=yes (or "
-			"=no, which silences this note)",
-			"");
+			"nodes. To confine them: pxectl cluster set boot-interface-only=yes (or "
+			"=no, which silences this note)");
 	}
 }
 

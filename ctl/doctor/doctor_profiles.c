@@ -2,7 +2,6 @@
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
 #include "ctl/client/config.h"
-#include "ctl/compat/doctor/doctor_old_answers.h"
 #include "ctl/doctor/doctor.h"
 #include "ctl/image/transfer/image_needs.h"
 #include "proto/base/mem.h"
@@ -25,7 +24,7 @@ static void check_templates(struct doctor *doctor, const Pxe__Profile *profile)
 	bool is_outdated = false;
 
 	for (size_t i = 0; i < profile->n_templates; i++)
-		is_outdated |= doctor_old_answers(doctor, profile, profile->templates[i]);
+		is_outdated |= doctor_answers(doctor, profile, profile->templates[i]);
 	if (!is_outdated)
 		doctor_permits(doctor, profile);
 }
@@ -109,7 +108,7 @@ static void check_usual_profiles(struct doctor *doctor)
 		return;
 	for (size_t i = 0; i < config.n_profiles && !has_erasing; i++)
 		has_erasing = erases_of(config.profiles[i], NULL).erases == ERASES(YES);
-	if (has_erasing && config_read_hosts(doctor->ctl, NULL, &config) == CTL_OK)
+	if (has_erasing && config_read_hosts(doctor->ctl, &config) == CTL_OK)
 		erasing_list(&config, on_usual, doctor);
 	/* Only the node knows what arguments, variables and boot trees make of the other profiles. */
 	for (size_t i = 0; i < doctor->status->n_warnings; i++) {

@@ -45,7 +45,6 @@ struct add_os {
 	struct winpe_image winpe;
 	struct recipe_job job;
 	char *answers;
-	bool cluster_knows_permit;
 	Pxe__Profile *profile;
 };
 
@@ -230,12 +229,6 @@ static int read_settings(struct add_os *add)
 
 	if (result != CTL_OK)
 		return result;
-	add->job.cluster_knows_shim = true;
-	add->job.cluster_knows_accepts = true;
-	add->job.cluster_level = settings->level;
-	add->cluster_knows_permit = true;
-	add->job.cluster_knows_erases = true;
-	add->job.cluster_knows_memory = true;
 	return recipe_memory_choose_way(&add->job, command_text(add->in, "by"),
 		settings->settings != NULL && toggle_is_on(settings->settings->nfs, DEFAULT_NFS));
 }
@@ -276,8 +269,7 @@ static void promise_permit(const struct add_os *add)
 {
 	char checksum[ERASING_CHECKSUM_BYTES];
 
-	if (!add->cluster_knows_permit || !erasing_asks_permit(add->profile) ||
-		!is_as_shipped(&add->job))
+	if (!erasing_asks_permit(add->profile) || !is_as_shipped(&add->job))
 		return;
 	erasing_permit_checksum(add->profile, checksum);
 	edit_set_text(&add->profile->permit, checksum);
@@ -323,7 +315,7 @@ static int make_profile(struct add_os *add)
 		keep_empty_key(add, profile);
 	if (result == CTL_OK)
 		result = check_variables(add, profile);
-	if (result == CTL_OK && job->cluster_knows_erases)
+	if (result == CTL_OK)
 		profile->erases = declaration_of(add);
 	if (result == CTL_OK)
 		result = winpe_image_finish(add->ctl, &add->winpe, job, profile, &add->revision);
@@ -386,8 +378,7 @@ static int add_profile(struct add_os *add)
 	if (result == CTL_OK)
 		result = make_profile(add);
 	if (result == CTL_OK)
-		result = change_review_confirm_put(
-			add->ctl, &add->profile->base, (struct change_review_put){0});
+		result = change_review_confirm_put(add->ctl, &add->profile->base, NULL);
 	return result == CTL_OK ? put_profile(add) : result;
 }
 

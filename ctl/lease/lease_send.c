@@ -13,8 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define SEND_WINDOW        2u  /* requests under way; a node may apply them in one iteration */
-#define SEND_WINDOW_SINGLE 64u /* of one lease each */
+#define SEND_WINDOW        2u /* requests under way; a node may apply them in one iteration */
 #define SEND_IDLE_MS       10000u
 #define SEND_LOOK_MS       100u /* so often it is seen that somebody breaks it off */
 #define SEND_TRIES         6u   /* one after the other, without an answer */
@@ -32,13 +31,6 @@ struct parcel {
 	bool answered;
 };
 
-/* Why no more is sent, though no request failed. */
-enum hindrance {
-	HINDRANCE_NONE,
-	HINDRANCE_BUSY, /* the node has too much to do */
-	HINDRANCE_OLD,  /* the node's version cannot say what would become of leases */
-};
-
 struct flight {
 	uint64_t sequence;
 	size_t first, count; /* parcels; those among them that were answered before are not in it */
@@ -49,16 +41,14 @@ struct sender {
 	struct import *im;
 	uint64_t now_s;
 	struct parcel *parcels;
-	size_t count, next, per_request, window;
-	struct flight flights[SEND_WINDOW_SINGLE];
+	size_t count, next;
+	struct flight flights[SEND_WINDOW];
 	size_t flight_count;
-	struct lease_subnet *subnets; /* of the cluster */
-	size_t subnet_count;
 	bool is_trial;
 	bool heard;          /* since the last try began */
 	bool has_unanswered; /* a try ended before the outcome of a request was known */
-	enum hindrance hindrance;
-	char busy[256]; /* as the node said it */
+	bool is_busy;        /* the node has too much to do, so no more is sent in this try */
+	char busy[256];      /* as the node said it */
 	struct lease_sent *sent;
 	struct progress progress;
 };
@@ -109,7 +99,7 @@ static int send_next(struct sender *sender)
 	struct flight flight = {.first = sender->next};
 	size_t count = 0;
 
-	for (; sender->next < sender->count && count < sender->per_request; sender->next++) {
+	for (; sender->next < sender->count && count < RULE_IMPORT_MAX; sender->next++) {
 		const struct parcel *parcel = &sender->parcels[sender->next];
 		if (parcel->answered && count == 0)
 			flight.first = sender->next + 1;
@@ -123,12 +113,8 @@ static int send_next(struct sender *sender)
 	flight.count = count;
 	if (count == 0)
 		return CTL_OK;
-	if (sender->per_request == 1) {
-		import.lease = leases[0];
-	} else {
-		import.leases = leases;
-		import.n_leases = count;
-	}
+	import.leases = leases;
+	import.n_leases = count;
 	return post(sender, &flight, &import);
 }
 
@@ -145,14 +131,6 @@ static void refuse(
 	sender->sent->in_use += verdict == PXE__VERDICT__VERDICT_IN_USE;
 }
 
-/* Is it no use to go on with the next lease? */
-static bool is_fatal(Pxe__AdminStatus status)
-{
-	return status == PXE__ADMIN_STATUS__ADMIN_NO_QUORUM ||
-	       status == PXE__ADMIN_STATUS__ADMIN_NOT_ALLOWED ||
-	       status == PXE__ADMIN_STATUS__ADMIN_UNKNOWN_OUTCOME;
-}
-
 static int on_answer(
 	struct sender *sender, const struct flight *flight, const Pxe__AdminReply *reply)
 {
@@ -160,20 +138,13 @@ static int on_answer(
 	size_t refused_before = sender->sent->refused, known = 0;
 
 	if (reply->refusal != NULL && reply->refusal->cause == PXE__REFUSAL_CAUSE__REFUSAL_BUSY) {
-		sender->hindrance = HINDRANCE_BUSY;
+		sender->is_busy = true;
 		snprintf(sender->busy, sizeof sender->busy, "%s", reply->message);
 		return CTL_OK;
 	}
-	if (sender->is_trial && reply->status == PXE__ADMIN_STATUS__ADMIN_INVALID) {
-		sender->hindrance = HINDRANCE_OLD;
-		return CTL_OK;
-	}
-	if (reply->status != PXE__ADMIN_STATUS__ADMIN_OK &&
-		(sender->per_request > 1 || is_fatal(reply->status)))
+	if (reply->status != PXE__ADMIN_STATUS__ADMIN_OK)
 		return ctl_fail_refusal(sender->ctl, ctl_exit_of(reply->status), reply->refusal,
 			"%s", reply->message);
-	if (reply->status != PXE__ADMIN_STATUS__ADMIN_OK)
-		refuse(sender, &parcels[0], reply->message, PXE__VERDICT__VERDICT_OK);
 	if (reply->body_case == PXE__ADMIN_REPLY__BODY_DONE) {
 		known = reply->done->known < flight->count ? reply->done->known : flight->count;
 		for (size_t i = 0; i < reply->done->n_refused; i++)
@@ -234,13 +205,13 @@ static struct lease_subnet subnet_of(const Pxe__Subnet *subnet)
 static void choose_parcels(
 	struct sender *sender, struct lease_list *list, const Pxe__ObjectList *cluster)
 {
-	sender->subnets = mem_calloc(cluster->n_subnets + 1, sizeof *sender->subnets);
+	struct lease_subnet *subnets = mem_calloc(cluster->n_subnets + 1, sizeof *subnets);
+
 	sender->parcels = mem_calloc(list->count + 1, sizeof *sender->parcels);
-	sender->subnet_count = cluster->n_subnets;
 	for (size_t i = 0; i < cluster->n_subnets; i++)
-		sender->subnets[i] = subnet_of(cluster->subnets[i]);
-	sender->sent->older =
-		lease_import_choose(list, sender->subnets, sender->subnet_count, sender->now_s);
+		subnets[i] = subnet_of(cluster->subnets[i]);
+	sender->sent->older = lease_import_choose(list, subnets, cluster->n_subnets, sender->now_s);
+	free(subnets);
 	for (size_t i = 0; i < list->count; i++)
 		if (lease_entry_runs(&list->entry[i], sender->now_s) &&
 			list->entry[i].newer == NULL)
@@ -258,16 +229,14 @@ static int send_once(struct sender *sender, struct lease_list *list)
 
 	if (result != CTL_OK)
 		return result;
-	sender->per_request = RULE_IMPORT_MAX;
-	sender->window = SEND_WINDOW;
 	if (sender->parcels == NULL)
 		choose_parcels(sender, list, cluster);
 	client_release(sender->ctl, mark);
 	sender->next = sender->flight_count = 0;
-	sender->hindrance = HINDRANCE_NONE;
+	sender->is_busy = false;
 	while (result == CTL_OK && !ctl_is_ending()) {
-		bool has_more = sender->next < sender->count && sender->hindrance == HINDRANCE_NONE;
-		if (has_more && sender->flight_count < sender->window)
+		bool has_more = sender->next < sender->count && !sender->is_busy;
+		if (has_more && sender->flight_count < SEND_WINDOW)
 			result = send_next(sender);
 		else if (sender->flight_count > 0)
 			result = take_next(sender);
@@ -279,32 +248,12 @@ static int send_once(struct sender *sender, struct lease_list *list)
 	return result;
 }
 
-/* What can be said without the node: is there a subnet for them? */
-static void judge_by_subnets(struct sender *sender)
-{
-	for (size_t i = 0; i < sender->count; i++) {
-		struct parcel *parcel = &sender->parcels[i];
-
-		if (lease_subnet_of(sender->subnets, sender->subnet_count, parcel->entry->ip) ==
-			sender->subnet_count)
-			refuse(sender, parcel,
-				"the address is in no subnet; add one with: pxectl subnet add",
-				PXE__VERDICT__VERDICT_NO_SUBNET);
-		parcel->answered = true;
-	}
-	sender->sent->taken = sender->count - sender->sent->refused - sender->sent->known;
-	ctl_note(sender->ctl,
-		"%s runs an older version, which cannot report which leases are already present "
-		"or in use by another machine",
-		client_answered(sender->ctl));
-}
-
 /* Is it worth while to go on after a try that ended so? Waits a moment, then. */
 static bool may_go_on(struct sender *sender, int *result, unsigned tries, uint64_t heard_ms)
 {
 	if (ctl_is_ending() || sender->parcels == NULL)
 		return false;
-	if (*result == CTL_OK && sender->hindrance == HINDRANCE_BUSY) {
+	if (*result == CTL_OK && sender->is_busy) {
 		if (clock_now_ms() - heard_ms >= SEND_BUSY_MS) {
 			*result = ctl_fail(sender->ctl, CTL_REFUSED, "%s", sender->busy);
 			return false;
@@ -376,14 +325,11 @@ int lease_send(struct ctl *ctl, struct import *im, struct lease_list *list, uint
 	if (result != CTL_OK && sender.has_unanswered && !is_trial)
 		result = ctl_fail(ctl, CTL_UNKNOWN,
 			"a request was not answered, so it is unknown whether its leases were imported");
-	if (sender.hindrance == HINDRANCE_OLD)
-		judge_by_subnets(&sender);
-	else if (sender.count > 0 && (result == CTL_OK || ctl_is_ending()))
+	if (sender.count > 0 && (result == CTL_OK || ctl_is_ending()))
 		progress_end(&sender.progress);
 	tell(&sender, list);
 	for (size_t i = 0; i < sender.count; i++)
 		ret_sent->left += sender.parcels[i].answered ? 0 : 1;
-	free(sender.subnets);
 	free(sender.parcels);
 	return result;
 }

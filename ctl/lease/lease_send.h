@@ -6,7 +6,6 @@
  *      '------------------'
  *
  * A node skips what the cluster knows already, so what was broken off is begun anew at little cost.
- * Clusters of level 1 take one lease in a request.
  */
 #ifndef CTL_LEASE_LEASE_SEND_H
 #define CTL_LEASE_LEASE_SEND_H

@@ -5,7 +5,7 @@
 #include "ctl/client/review_print.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
-#include "proto/diag/codes/cluster.h"
+#include "proto/diag/codes/general.h"
 #include "proto/msg/msg_copy.h"
 #include "proto/rule/kind.h"
 
@@ -104,9 +104,22 @@ static int request_trial(
 			.on_reply = on_reply, .on_refused = take_reply, .ctx = trial});
 }
 
-/* The commit may reach another node than the trial, so no change is sent without a review. */
-static int confirm(struct ctl *ctl, const Pxe__Command *const *commands, size_t count,
-	const struct command_profile *images)
+/* Will the commit be refused too, with a more precise message? Several commands are committed one by one, so
+ * a fault in one of them does not stop the others. */
+static bool is_refused_anyway(const struct ctl *ctl, int result, size_t count)
+{
+	const Pxe__Refusal *refusal = client_refusal(ctl);
+
+	if (result == CTL_NOT_ALLOWED)
+		return true;
+	return count == 1 &&
+	       (result == CTL_USAGE || result == CTL_CONFLICT || result == CTL_NOT_FOUND ||
+		       (result == CTL_REFUSED && refusal != NULL &&
+			       strcmp(refusal->code, CODE_NAME(level_too_low)) == 0));
+}
+
+/* The commit may reach another node than the trial, so no change that could succeed is sent without a review. */
+int change_review_confirm(struct ctl *ctl, const Pxe__Command *const *commands, size_t count)
 {
 	int result = ctl->client != NULL ? CTL_OK : client_open(ctl, &ctl->client);
 
@@ -116,35 +129,25 @@ static int confirm(struct ctl *ctl, const Pxe__Command *const *commands, size_t 
 
 	for (size_t i = 0; i < count && trial.is_reviewed; i += TRIAL_COMMANDS_MAX)
 		result = request_trial(ctl, commands + i, count - i, &trial);
-	if (!trial.is_reviewed) {
-		pxe__review__free_unpacked(trial.review, NULL);
-		result = client_report(ctl, result);
-		if (result != CTL_OK)
-			return result;
-	}
-	result = change_review_take(ctl, trial.review);
+	if (trial.is_reviewed || is_refused_anyway(ctl, result, count))
+		result = change_review_take(ctl, trial.review);
+	else
+		result = result == CTL_OK ? client_malformed(ctl) : client_report(ctl, result);
 	review_memory_of(ctl)->is_plural = count > 1;
-	review_memory_of(ctl)->is_local = !trial.is_reviewed;
 	pxe__review__free_unpacked(trial.review, NULL);
 	return result;
 }
 
-int change_review_confirm(struct ctl *ctl, const Pxe__Command *const *commands, size_t count)
-{
-	return confirm(ctl, commands, count, NULL);
-}
-
-int change_review_confirm_put(
-	struct ctl *ctl, ProtobufCMessage *object, struct change_review_put put)
+int change_review_confirm_put(struct ctl *ctl, ProtobufCMessage *object, const char *auto_subnet)
 {
 	Pxe__Put body = PXE__PUT__INIT;
 	const Pxe__Command command = client_command(&body.base), *commands[] = {&command};
 
 	kind_put_set(&body, object);
-	body.choose_ip = put.auto_subnet != NULL;
+	body.choose_ip = auto_subnet != NULL;
 	if (body.choose_ip)
-		body.choose_subnet = (char *)(uintptr_t)put.auto_subnet; /* only read */
-	return confirm(ctl, commands, 1, put.images);
+		body.choose_subnet = (char *)(uintptr_t)auto_subnet; /* only read */
+	return change_review_confirm(ctl, commands, 1);
 }
 
 /* ---- afterwards */

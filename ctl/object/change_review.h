@@ -13,13 +13,8 @@
 /* For commands that write or remove objects of one kind. */
 int change_review_confirm(struct ctl *ctl, const Pxe__Command *const *commands, size_t count);
 
-struct change_review_put {
-	const char *auto_subnet;              /* as for objects_put() */
-	const struct command_profile *images; /* for old_review(); may be NULL */
-};
-/* For writing one object. */
-int change_review_confirm_put(
-	struct ctl *ctl, ProtobufCMessage *object, struct change_review_put put);
+/* For writing one object. `auto_subnet` is as for objects_put(). */
+int change_review_confirm_put(struct ctl *ctl, ProtobufCMessage *object, const char *auto_subnet);
 /* For warnings that another request has returned. `review` is copied, and may be NULL. */
 int change_review_take(struct ctl *ctl, const Pxe__Review *review);
 

@@ -141,8 +141,7 @@ static void drop_old_identifiers(const struct invocation *in, const struct repla
 				before->client_id[i].data, before->client_id[i].len);
 }
 
-/* Returns CTL_OK if only the host's cards answer for the address, and CTL_NO if the node cannot probe it.
- * A node before 0.7.0 refuses the request as unknown, or as not allowed for any role but admin. */
+/* Returns CTL_OK if only the host's cards answer for the address, and CTL_NO if the node cannot probe it. */
 static int probe_address(struct ctl *ctl, const Pxe__Host *host, ipaddr ip)
 {
 	Pxe__ProbeQuery query = PXE__PROBE_QUERY__INIT;
@@ -153,8 +152,6 @@ static int probe_address(struct ctl *ctl, const Pxe__Host *host, ipaddr ip)
 	const int result =
 		client_try_request(ctl, &query.base, PXE__ADMIN_REPLY__BODY_PROBE, &reply);
 
-	if (result == CTL_USAGE || result == CTL_NOT_ALLOWED)
-		return CTL_NO;
 	if (result != CTL_OK)
 		return client_report(ctl, result);
 	const ProtobufCBinaryData mac = reply->probe->mac;
@@ -187,8 +184,7 @@ static int probe_old_cards(struct ctl *ctl, const struct replacement *change)
 /* The review asks only a terminal. Here a script needs --yes too, because the old cards may be erased. */
 static int confirm_risks(struct ctl *ctl, Pxe__Host *host)
 {
-	const int result =
-		change_review_confirm_put(ctl, &host->base, (struct change_review_put){0});
+	const int result = change_review_confirm_put(ctl, &host->base, NULL);
 	const Pxe__Review *review = review_memory_of(ctl)->pending;
 
 	for (size_t i = 0; result == CTL_OK && review != NULL && i < review->n_warnings; i++)
@@ -325,7 +321,7 @@ static int await_address(struct ctl *ctl, const struct replacement *change,
 		int result = client_try_request(
 			ctl, &query.base, PXE__ADMIN_REPLY__BODY_EXPLANATION, &reply);
 
-		/* The node does not serve that subnet, or it is older than 0.7.0. */
+		/* The node does not serve that subnet. */
 		if (result == CTL_REFUSED ||
 			(result == CTL_OK &&
 				find_line(reply->explanation, "link", "request") == NULL)) {

@@ -180,8 +180,7 @@ static int change_and_put(struct ctl *ctl, const struct invocation *in, const Px
 	int result = cmd_set_apply(ctl, in->args, in->arg_count, settings, changes);
 
 	if (result == CTL_OK)
-		result = change_review_confirm_put(
-			ctl, &settings->base, (struct change_review_put){0});
+		result = change_review_confirm_put(ctl, &settings->base, NULL);
 	if (result == CTL_OK) {
 		dhcp_note_change(ctl, &list->settings->base, &settings->base);
 		probe_services(ctl, list->settings, settings);

@@ -8,7 +8,6 @@
 #include "ctl/object/edit.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
-#include "proto/compat/features.h"
 #include "proto/diag/codes/once.h"
 #include "proto/msg/msg_address.h"
 #include "proto/msg/msg_copy.h"
@@ -153,10 +152,10 @@ static bool on_reply(void *ctx, const Pxe__AdminReply *reply)
 	return true;
 }
 
-/* Makes up a reply if none has come. The caller frees the result. */
-static Pxe__AdminReply *exchange(
-	struct ctl *ctl, const ProtobufCMessage *body, struct client_call call)
+/* Passes the reply to the job, and makes one up if none has come. */
+static void exchange(const struct run *run, const ProtobufCMessage *body, struct client_call call)
 {
+	struct ctl *ctl = run->ctl;
 	Pxe__AdminReply *reply = NULL;
 
 	call.on_reply = on_reply;
@@ -164,23 +163,14 @@ static Pxe__AdminReply *exchange(
 	call.ctx = &reply;
 	const int result = client_try_stream(ctl, body, &call);
 
-	if (reply == NULL) {
+	if (reply == NULL)
 		reply = edit_new(&pxe__admin_reply__descriptor);
-		reply->level = STATE_LEVEL_HOSTS_CHANGES;
-	}
 	reply->status = (Pxe__AdminStatus)result;
 	if (result != CTL_OK)
 		edit_set_text(&reply->message, client_error(ctl));
-	return reply;
-}
-
-/* Returns CTL_OK unless it has printed an error that the job does not know of. */
-static int request_plan(struct run *run, const ProtobufCMessage *body)
-{
-	Pxe__AdminReply *reply = exchange(run->ctl, body, (struct client_call){0});
+	ctl_record_subject(ctl, NULL);
 	hosts_job_take(run->job, reply);
 	pxe__admin_reply__free_unpacked(reply, NULL);
-	return CTL_OK;
 }
 
 static void send_change(const struct run *run, const ProtobufCMessage *body)
@@ -194,11 +184,7 @@ static void send_change(const struct run *run, const ProtobufCMessage *body)
 		each_hold_signals(NULL);
 	}
 	ctl_record_subject(run->ctl, hosts_job_host(run->job));
-	Pxe__AdminReply *reply = exchange(run->ctl, body, call);
-
-	ctl_record_subject(run->ctl, NULL);
-	hosts_job_take(run->job, reply);
-	pxe__admin_reply__free_unpacked(reply, NULL);
+	exchange(run, body, call);
 }
 
 static struct hosts_job *job_new(struct run *run)
@@ -249,18 +235,17 @@ int hosts_change_run(struct ctl *ctl, const struct invocation *in, Pxe__HostsAct
 {
 	struct run run = {.ctl = ctl, .in = in, .action = action};
 	const ProtobufCMessage *body;
-	int result = CTL_OK;
 	sigset_t signals;
 
 	sigprocmask(SIG_BLOCK, NULL, &signals);
 	run.job = job_new(&run);
-	while (result == CTL_OK && (body = hosts_job_next(run.job, ctl_is_ending())) != NULL)
+	while ((body = hosts_job_next(run.job, ctl_is_ending())) != NULL)
 		if (hosts_job_is_planning(run.job))
-			result = request_plan(&run, body);
+			exchange(&run, body, (struct client_call){0});
 		else
 			send_change(&run, body);
-	if (result == CTL_OK)
-		result = hosts_job_finish(run.job);
+	const int result = hosts_job_finish(run.job);
+
 	if (result == CTL_OK && action == HOSTS_ACTION(SET) &&
 		edit_auto_subnet(command_text(in, "ip")) != NULL)
 		print_addresses(ctl, hosts_job_plan(run.job));

@@ -5,8 +5,7 @@
 #include "ctl/cli/command.h"
 #include "proto/patch/hosts_job.h"
 
-/* The arguments are the selectors. Blocks, prints the result, and returns the exit code. If some node
- * may not know the request, `for_old_nodes` makes the plan. */
+/* The arguments are the selectors. Blocks, prints the result, and returns the exit code.  */
 int hosts_change_run(struct ctl *ctl, const struct invocation *in, Pxe__HostsAction action);
 
 #endif

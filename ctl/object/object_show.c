@@ -201,7 +201,7 @@ void object_show_table(struct ctl *ctl, const struct kind *kind, const Pxe__Obje
 	show_table(ctl, table);
 }
 
-/* A declaration is among the fields. Nodes before 0.5.0 send no effects. */
+/* A declaration is among the fields.  */
 static void show_effect(struct ctl *ctl, const Pxe__Profile *profile)
 {
 	const Pxe__ObjectList *list;

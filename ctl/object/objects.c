@@ -15,7 +15,6 @@
 #include "proto/base/text.h"
 #include "proto/base/word.h"
 #include "proto/codec/msg_json.h"
-#include "proto/compat/features.h"
 #include "proto/diag/codes/address.h"
 #include "proto/diag/codes/general.h"
 #include "proto/diag/codes/object.h"
@@ -155,17 +154,11 @@ int objects_change(struct ctl *ctl, const ProtobufCMessage *op, const char *what
 
 /* ---- ip auto: the machine's lease if it has one, else a free address of a pool */
 
-/* Afterwards the host has an address, or the cluster will choose one when it applies the change. */
-static int choose_ip(struct ctl *ctl, const char *subnet, Pxe__Host *host)
+/* The cluster chooses the address when it applies the change. */
+static void clear_addresses(Pxe__Host *host)
 {
-	const Pxe__ObjectList *settings;
-	size_t mark = client_mark(ctl);
-	int result = client_objects(ctl, KIND(SETTINGS), "", &settings);
-
 	edit_set_bytes(&host->ip, NULL, 0);
 	edit_clear_bytes(&host->more_ip, &host->n_more_ip);
-	client_release(ctl, mark);
-	return result;
 }
 
 static const char *auto_subnet_of(Pxe__ObjectKind kind, const struct invocation *in)
@@ -184,7 +177,7 @@ int objects_put(struct ctl *ctl, ProtobufCMessage *object, const char *auto_subn
 	put.precondition = if_revision == OBJECTS_CREATE ? PXE__PRECONDITION__PUT_CREATE
 							 : PXE__PRECONDITION__PUT_UPDATE;
 	put.if_revision = if_revision == OBJECTS_CREATE ? 0 : if_revision;
-	put.choose_ip = auto_subnet != NULL && ((Pxe__Host *)(void *)object)->ip.len == 0;
+	put.choose_ip = auto_subnet != NULL;
 	if (put.choose_ip)
 		put.choose_subnet = (char *)(uintptr_t)auto_subnet; /* only read */
 	kind_put_set(&put, object);
@@ -255,36 +248,22 @@ static int print_put(struct ctl *ctl, const struct invocation *in, const Protobu
 	return result;
 }
 
-/* Retries if another client took the chosen address meanwhile. */
 static int create(struct ctl *ctl, const struct invocation *in, ProtobufCMessage *object)
 {
 	const char *subnet = auto_subnet_of(kind_of_type(object->descriptor)->id, in);
 	char error[OBJECTS_ERROR_BYTES];
 	struct client_done done;
 
-	for (unsigned tries = 1;; tries++) {
-		int result = subnet != NULL ? choose_ip(ctl, subnet, (Pxe__Host *)(void *)object)
-					    : CTL_OK;
-		if (result == CTL_OK)
-			result = change_review_confirm_put(ctl, object,
-				(struct change_review_put){subnet, in->command->profile});
-		if (result == CTL_OK)
-			dhcp_note_change(ctl, NULL, object);
-		if (result != CTL_OK)
-			return result;
-		result = objects_put(ctl, object, subnet, OBJECTS_CREATE, &done, error);
-		if (result == CTL_OK)
-			return print_put(ctl, in, NULL, object, &done);
-		if (subnet == NULL || result != CTL_CONFLICT || tries == SET_TRIES)
-			return client_report(ctl, result);
-	}
-}
+	if (subnet != NULL)
+		clear_addresses((Pxe__Host *)(void *)object);
+	int result = change_review_confirm_put(ctl, object, subnet);
 
-static int create_subnet(struct ctl *ctl, const struct invocation *in, Pxe__Subnet *subnet)
-{
-	int result = create(ctl, in, &subnet->base);
-
-	return result;
+	if (result != CTL_OK)
+		return result;
+	dhcp_note_change(ctl, NULL, object);
+	result = objects_put(ctl, object, subnet, OBJECTS_CREATE, &done, error);
+	return result == CTL_OK ? print_put(ctl, in, NULL, object, &done)
+				: client_report(ctl, result);
 }
 
 static int edit_and_inspect(struct ctl *ctl, const struct invocation *in, ProtobufCMessage *object)
@@ -310,9 +289,7 @@ int objects_add(struct ctl *ctl, const struct invocation *in)
 	if (result == CTL_OK)
 		result = edit_and_inspect(ctl, in, object);
 	if (result == CTL_OK)
-		result = kind->id == KIND(SUBNET)
-				 ? create_subnet(ctl, in, (Pxe__Subnet *)(void *)object)
-				 : create(ctl, in, object);
+		result = create(ctl, in, object);
 	protobuf_c_message_free_unpacked(object, NULL);
 	return result;
 }
@@ -336,10 +313,9 @@ static int set_once(struct ctl *ctl, const struct kind *kind, const struct invoc
 	object = msg_copy(before);
 	result = edit_and_inspect(ctl, in, object);
 	if (result == CTL_OK && subnet != NULL)
-		result = choose_ip(ctl, subnet, (Pxe__Host *)(void *)object);
+		clear_addresses((Pxe__Host *)(void *)object);
 	if (result == CTL_OK)
-		result = change_review_confirm_put(
-			ctl, object, (struct change_review_put){subnet, in->command->profile});
+		result = change_review_confirm_put(ctl, object, subnet);
 	if (result == CTL_OK)
 		dhcp_note_change(ctl, before, object);
 	const bool is_sent = result == CTL_OK;

@@ -7,8 +7,10 @@
 #include "proto/base/strbuf.h"
 
 #define SERVE_MENU_TIMEOUT "30s"
+/* The profile in which a --data directory of release 0.3.0 has its menu. */
+#define SERVE_MENU_SCRIPTED "serve-menu"
 
-/* Makes the menu the default profile, and converts a node that an earlier release has kept. The menu
+/* Makes the menu the default profile, also in place of SERVE_MENU_SCRIPTED. The menu
  * gets a timeout, because other machines on a shared network may try the network first, and must
  * still start. */
 int serve_menu_prepare(struct ctl *ctl, const struct invocation *in);

@@ -157,7 +157,6 @@ static int choose_wanted(const struct ctl *ctl, struct wanted wanted, const stru
 		return ctl_fail(ctl, CTL_USAGE,
 			"choose the machines' network with --interface. This host has: %s", text);
 	*ret_network = chosen;
-	ret_network->kept_ip = kept != NULL ? kept->serve_ip : 0;
 	return CTL_OK;
 }
 
@@ -360,29 +359,12 @@ int serve_network_configure(
 	return result == CTL_OK ? serve_network_start(ctl, in, network) : result;
 }
 
-/* In a directory of version 0.3.0, the identifier does not follow the host's address by itself. */
-static int move_server_id(
-	struct ctl *ctl, const struct invocation *in, const struct serve_network *network)
-{
-	const Pxe__ObjectList *list;
-	char setting[TEXT_IP_BYTES + 16];
-	int result = client_objects(ctl, KIND(SETTINGS), NULL, &list);
-
-	if (result != CTL_OK || network->kept_ip == 0 || network->kept_ip == network->ip ||
-		msg_ip_get(list->settings->server_ip) != network->kept_ip)
-		return result;
-	snprintf(setting, sizeof setting, "server_id=%s", TEXT_IP(network->ip));
-	return serve_step(ctl, in, COMMAND_WORDS("cluster", "set", setting, "--yes"));
-}
-
 int serve_network_start(
 	struct ctl *ctl, const struct invocation *in, const struct serve_network *network)
 {
 	const Pxe__ObjectList *list;
-	int result = move_server_id(ctl, in, network);
+	const int result = client_objects(ctl, KIND(POOL), NULL, &list);
 
-	if (result == CTL_OK)
-		result = client_objects(ctl, KIND(POOL), NULL, &list);
 	if (result != CTL_OK)
 		return result;
 	return serve_step(ctl, in,

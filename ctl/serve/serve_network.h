@@ -11,8 +11,7 @@
 
 struct serve_network {
 	char interface[IF_NAMESIZE];
-	ipaddr ip;      /* IPv4 */
-	ipaddr kept_ip; /* that a kept node had in its previous run; 0: it is new */
+	ipaddr ip; /* IPv4 */
 	unsigned prefix;
 	char subnet[64]; /* its name, once serve_network_configure() has run */
 	bool is_up, has_link;

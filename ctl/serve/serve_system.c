@@ -1,7 +1,6 @@
 #include "ctl/serve/serve_system.h"
 
 #include "ctl/client/client.h"
-#include "ctl/compat/serve/serve_old_node.h"
 #include "ctl/image/media/disc_whole.h"
 #include "ctl/image/media/sniff.h"
 #include "ctl/image/transfer/image_set.h"
@@ -80,7 +79,7 @@ static bool is_taken(const struct serve_systems *all, const char *name)
 		if (strcmp(all->names[i].text, name) == 0)
 			return true;
 	return rule_is_builtin_profile(name) || manifest_name_is_taken(name) ||
-	       loader_image_find(name) != NULL || strcmp(name, SERVE_MENU_OLD_PROFILE) == 0 ||
+	       loader_image_find(name) != NULL || strcmp(name, SERVE_MENU_SCRIPTED) == 0 ||
 	       (all->keeps_objects && strcmp(name, IMAGE_TFTP_ROOT) == 0);
 }
 
@@ -372,8 +371,7 @@ static int add_plain_iso(struct system *system)
 		return result;
 	profile.name = profile.image = system->name.text;
 	profile.iso = iso->path;
-	result = change_review_confirm_put(
-		system->all->ctl, &profile.base, (struct change_review_put){0});
+	result = change_review_confirm_put(system->all->ctl, &profile.base, NULL);
 	if (result == CTL_OK)
 		result = serve_step_put_profile(system->all->ctl, &profile);
 	if (result == CTL_OK)

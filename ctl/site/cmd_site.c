@@ -468,16 +468,12 @@ static bool is_outdated(const struct run *run, int result)
 	       run->outcome.made + run->outcome.unknown == 0;
 }
 
-static int try_plan(struct run *run, bool is_promised)
+static int try_plan(struct run *run)
 {
 	struct site_trial *trial = &run->review.trial;
 
 	site_send_trial(run->ctl, &run->plan, run->have.revision, trial);
 	run->outcome = trial->outcome;
-	if (!trial->is_tried && is_promised)
-		ctl_warn(run->ctl, "steps", CODE(not_validated),
-			"this node's version cannot validate the steps beforehand, so a refusal "
-			"leaves the earlier steps applied");
 	return trial->result;
 }
 
@@ -492,7 +488,7 @@ static int push_images(struct run *run)
 		return CTL_OK;
 	/* A plan that the cluster refuses must not leave its images pushed. A plan that is only
 	 * outdated is made again after the push. */
-	result = run->plan.count > 0 ? try_plan(run, false) : CTL_OK;
+	result = run->plan.count > 0 ? try_plan(run) : CTL_OK;
 	if (result != CTL_OK && !is_outdated(run, result))
 		return tell_refusal(run, result);
 	/* One question for all images, so that a refusal leaves all of them as they are. */
@@ -533,7 +529,7 @@ static int try_boots(struct run *run)
 		arms = arms || run->plan.steps[i].step == SITE_ARM;
 	if (!arms)
 		return CTL_OK;
-	const int result = try_plan(run, false);
+	const int result = try_plan(run);
 
 	return run->outcome.refused != NULL ? result : CTL_OK;
 }
@@ -543,7 +539,7 @@ static int try_boots(struct run *run)
 static int send_plan(struct run *run)
 {
 	sigset_t before;
-	int result = has_steps(run) ? try_plan(run, true) : try_boots(run);
+	int result = has_steps(run) ? try_plan(run) : try_boots(run);
 
 	if (result != CTL_OK)
 		return result;
@@ -613,7 +609,6 @@ static void tell_success(const struct run *run)
 	record_applied(run, revision);
 	note_serials(run);
 	site_serials_confirm(run->ctl, run->site, &run->have, run->merge);
-	(void)0;
 	print_sum(run, run->ctl->out);
 	fprintf(run->ctl->out, " (revision %" PRIu64 ")\n", revision);
 }
@@ -624,8 +619,7 @@ static int preview(struct run *run)
 {
 	if (run->plan.count == 0)
 		return CTL_OK;
-	const int result = try_plan(run, false);
-	const bool is_tried = run->review.trial.is_tried;
+	const int result = try_plan(run);
 	const char *why = run->outcome.text;
 
 	if (run->outcome.is_judged) {
@@ -634,9 +628,7 @@ static int preview(struct run *run)
 		return ctl_fail(run->ctl, result == CTL_NO ? CTL_REFUSED : (enum ctl_exit)result,
 			"the cluster would refuse these changes, and apply none of them");
 	}
-	if (!is_tried)
-		why = "that needs an operator's key and a node of version 0.4.0 or newer";
-	if (!is_tried || result != CTL_OK)
+	if (result != CTL_OK)
 		ctl_warn(run->ctl, "not_validated", CODE(not_validated),
 			"the cluster has not validated these changes, so it may refuse them: %.*s",
 			(int)strcspn(why, "\n"), why);

@@ -86,7 +86,6 @@ void site_review_make(struct site_review *review, struct ctl *ctl, struct site *
 	/* Only a preview probes the addresses, as the commit will. */
 	for (size_t i = 0; trial->is_preview && i < trial->step_count; i++)
 		plan->steps[i].chosen_ip = msg_ip_get(trial->steps[i]->chosen_ip);
-	review_memory_of(ctl)->is_local = trial->review == NULL;
 	if (trial->review == NULL)
 		trial->review = site_warnings_of_plan(have, plan);
 	for (size_t i = 0; i < trial->review->n_warnings; i++) {

@@ -1,7 +1,7 @@
 #include "ctl/system/recipe_answers.h"
 
-#include "ctl/compat/system/recipe_filter.h"
-#include "ctl/compat/system/recipe_released.h"
+#include "ctl/system/recipe_basic.h"
+#include "ctl/system/recipe_released.h"
 #include "ctl/system/recipe_secret.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
@@ -20,13 +20,13 @@ static void make_secret(char **text, const char *name)
 	*text = rewritten;
 }
 
-/* The text as it would be with every possible --secret and without the filters for lists, so that
- * neither the choice of secrets nor the cluster's feature level matters. Heap. */
+/* The text as it would be with every possible --secret and in its basic form, so that
+ * neither the choice of secrets nor the cluster that stored it matters. Heap. */
 static char *normalise(const char *text, const struct recipe *recipe)
 {
 	static const char *const shipped[] = {
 		"join_token", "product_key", "registration_code", "root_password_hash"};
-	char *result = recipe_filter_downgrade(text, STATE_LEVEL_FIRST);
+	char *result = recipe_basic_form(text);
 
 	for (size_t i = 0; i < ARRAY_COUNT(shipped); i++)
 		make_secret(&result, shipped[i]);

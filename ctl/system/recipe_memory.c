@@ -69,10 +69,9 @@ static uint64_t file_bytes(const void *ctx, const char *path)
 void recipe_memory_note(const struct recipe_job *job, const Pxe__Profile *profile)
 {
 	const struct recipe *recipe = job->match.recipe;
-	Pxe__Profile complete = *profile; /* below feature level 4 it lacks the minimum */
+	Pxe__Profile complete = *profile;
 	char iso[] = RECIPE_ISO;
 
-	complete.memory_mib = recipe->memory_mib;
 	if (recipe->needs_iso)
 		complete.iso = iso;
 	const struct memory_need need = memory_need_of(&complete, file_bytes, job);

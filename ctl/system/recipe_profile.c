@@ -1,6 +1,5 @@
 #include "ctl/system/recipe_profile.h"
 
-#include "ctl/compat/system/recipe_filter.h"
 #include "ctl/object/edit_template.h"
 #include "ctl/system/recipe_rules.h"
 #include "ctl/system/recipe_secret.h"
@@ -36,10 +35,6 @@ static int add_templates(
 		text = recipe_profile_expand(job, source->text);
 		if (text == NULL)
 			return CTL_NOT_FOUND;
-		char *adapted = recipe_filter_downgrade(text, 8);
-
-		free(text);
-		text = adapted;
 		edit_set_text(&template->text, text);
 		result = edit_template_check(job->ctl, source->path, text);
 		free(text);
@@ -188,7 +183,7 @@ static void set_shim(const struct recipe_job *job, Pxe__Profile *profile)
 	const char *pattern = job->match.recipe->shim;
 	const struct medium_file *file;
 
-	if (pattern == NULL || !job->cluster_knows_shim)
+	if (pattern == NULL)
 		return;
 	file = medium_find(job->medium, job->match.folder, pattern);
 	if (file != NULL)
@@ -334,7 +329,6 @@ int recipe_profile_make(const struct recipe_job *job, Pxe__Profile *profile)
 		result = recipe_secret_apply(job, profile);
 	set_shim(job, profile);
 	recipe_rules_set(job, profile);
-	if (job->cluster_knows_memory)
-		profile->memory_mib = recipe->memory_mib;
+	profile->memory_mib = recipe->memory_mib;
 	return job->medium->error[0] != '\0' ? CTL_UNREACHABLE : result;
 }

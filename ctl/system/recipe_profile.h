@@ -16,11 +16,6 @@ struct recipe_job {
 	struct recipe_texts secrets;  /* variables that are taken from secrets of the same name */
 	bool by_nfs;                  /* the recipe's nfs_args apply */
 	bool could_use_nfs;           /* they could, but the replaced profile used HTTP */
-	bool cluster_knows_memory;    /* its feature level has Profile.memory_mib */
-	bool cluster_knows_erases;
-	uint32_t cluster_level;
-	bool cluster_knows_shim;    /* its feature level has Profile.shim */
-	bool cluster_knows_accepts; /* the same for Profile.accepts */
 };
 
 /* Fills in `profile`, which has its name, image and chain. An exit code; the error is printed. */

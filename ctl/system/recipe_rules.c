@@ -122,8 +122,6 @@ void recipe_rules_set(const struct recipe_job *job, Pxe__Profile *profile)
 {
 	const struct recipe *recipe = job->match.recipe;
 
-	if (!job->cluster_knows_accepts)
-		return;
 	for (size_t i = 0; i < recipe->var_count; i++)
 		set_variable_rule(job, &recipe->vars[i], profile);
 	set_host_name_rule(job, profile);

@@ -66,7 +66,7 @@ static unsigned draw_line(const char *text, unsigned row, struct canvas *canvas)
 	return row;
 }
 
-/* Returns the number of rows. A node before 0.5.0 has only the text. */
+/* Returns the number of rows.  */
 static unsigned draw_cause(const Pxe__Boot *boot, unsigned row, struct canvas *canvas)
 {
 	const bool has_stopped = boot->state == PXE__BOOT_STATE__BOOT_FAILED ||

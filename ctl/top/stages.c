@@ -49,14 +49,10 @@ static enum stages_end end_of(Pxe__BootState state)
 void stages_read(const Pxe__Boot *boot, uint64_t now_ms, struct stages *ret_stages)
 {
 	struct stages *stages = ret_stages;
-	struct boot_stages memory;
-	Pxe__Boot shown = *boot;
 
-	if (shown.n_stages == 0) /* the node is older than 0.5.0 */
-		boot_stages_derive(&shown, &memory);
 	*stages = (struct stages){.end = end_of(boot->state), .from_ms = boot->started_ms};
-	for (size_t i = 0; i < shown.n_stages && i < BOOT_STAGES_SPANS; i++) {
-		const Pxe__BootSpan *span = shown.stages[i];
+	for (size_t i = 0; i < boot->n_stages && i < BOOT_STAGES_SPANS; i++) {
+		const Pxe__BootSpan *span = boot->stages[i];
 		const uint64_t to_ms = span->to_ms != 0 ? span->to_ms : now_ms;
 
 		stages->to_ms = to_ms > span->from_ms ? to_ms : span->from_ms;
@@ -66,8 +62,8 @@ void stages_read(const Pxe__Boot *boot, uint64_t now_ms, struct stages *ret_stag
 		stages->part[i].to_ms = stages->to_ms;
 		stages->part_count++;
 	}
-	for (size_t i = 0; i < shown.n_served_by && i < BOOT_STAGES_SERVERS; i++)
-		stages->node[stages->node_count++] = shown.served_by[i]->node;
+	for (size_t i = 0; i < boot->n_served_by && i < BOOT_STAGES_SERVERS; i++)
+		stages->node[stages->node_count++] = boot->served_by[i]->node;
 }
 
 enum stage stages_at(const struct stages *stages, uint64_t at_ms)

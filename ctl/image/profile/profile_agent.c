@@ -1,11 +1,11 @@
 #include "ctl/image/profile/profile_agent.h"
 
 #include "ctl/client/client.h"
-#include "ctl/compat/system/recipe_filter.h"
 #include "ctl/image/named/named.h"
 #include "ctl/object/edit.h"
 #include "ctl/object/image_ref.h"
 #include "ctl/system/catalog.h"
+#include "ctl/system/recipe_basic.h"
 #include "ctl/system/recipe_profile.h"
 #include "ctl/system/recipe_rules.h"
 #include "proto/base/mem.h"
@@ -119,21 +119,27 @@ static void add_template(Pxe__Profile *profile, const char *name, const char *te
 	edit_append_message(&profile->templates, &profile->n_templates, template);
 }
 
-/* The job of an earlier feature level is replaced by the one for `level`. */
-static void add_job(Pxe__Profile *profile, uint32_t level)
+/* With `renews`, the text also replaces its basic form, which an earlier release has generated. */
+static void add_generated(Pxe__Profile *profile, const char *name, const char *text, bool renews)
+{
+	char *basic = recipe_basic_form(text);
+
+	add_template(profile, name, text);
+	for (size_t i = 0; renews && i < profile->n_templates; i++)
+		if (strcmp(profile->templates[i]->text, basic) == 0)
+			edit_set_text(&profile->templates[i]->text, text);
+	free(basic);
+}
+
+static void add_job(Pxe__Profile *profile, bool renews)
 {
 	const struct profile_job *job = profile_job_of(profile);
 	char *text = mem_printf("{\"" AGENT_JOB_KEY "\": \"%s\", \"mac\": \"{{mac}}\", "
 				"\"nodes\": \"{{base_urls}}\",\n"
 				" \"phone_home\": \"{{phone_home}}\",\n%s}\n",
 		job->name, job_members[job->id]);
-	char *older = recipe_filter_downgrade(text, STATE_LEVEL_FIRST);
 
-	add_template(profile, AGENT_JOB, older);
-	for (size_t i = 0; i < profile->n_templates; i++)
-		if (strcmp(profile->templates[i]->text, older) == 0)
-			edit_set_text(&profile->templates[i]->text, text);
-	free(older);
+	add_generated(profile, AGENT_JOB, text, renews);
 	free(text);
 }
 
@@ -161,41 +167,11 @@ static void remove_byte_order_mark(Pxe__Profile *profile)
 	}
 }
 
-/* Generates the job, meta-data and vendor-data as far as the cluster's feature level allows. Those of an earlier
- * release are replaced only if `renews`, so that an unrelated change leaves them alone. */
-static int add_cloud_data(struct ctl *ctl, bool renews, Pxe__Profile *profile)
-{
-	const Pxe__ObjectList *settings;
-	int result = client_objects(ctl, PXE__OBJECT_KIND__OBJECT_SETTINGS, "", &settings);
-
-	if (result != CTL_OK)
-		return result;
-	char *older = recipe_filter_downgrade(meta_data, STATE_LEVEL_FIRST);
-
-	renews = renews || recipe_profile_template(profile, "meta-data") == NULL;
-	if (renews)
-		add_job(profile, settings->level);
-	add_template(profile, "meta-data", older);
-	if (renews) {
-		for (size_t i = 0; i < profile->n_templates; i++)
-			if (strcmp(profile->templates[i]->text, older) == 0)
-				edit_set_text(&profile->templates[i]->text, meta_data);
-		add_template(profile, "vendor-data", vendor_data);
-	}
-	free(older);
-	return CTL_OK;
-}
-
 /* Only the names of an image are known here, not its files. */
 static int adapt_network_config(struct ctl *ctl, const char *file, Pxe__Profile *profile)
 {
 	const Pxe__ImageVersion *version = NULL;
-	const Pxe__ObjectList *settings;
-	int result = client_objects(ctl, PXE__OBJECT_KIND__OBJECT_SETTINGS, "", &settings);
-
-	if (result != CTL_OK)
-		return result;
-	result = named_current_version(ctl, profile->disk_image, &version);
+	const int result = named_current_version(ctl, profile->disk_image, &version);
 	const char *system =
 		version != NULL && version->origin != NULL ? version->origin->name : NULL;
 	struct catalog catalog;
@@ -212,44 +188,31 @@ static int adapt_network_config(struct ctl *ctl, const char *file, Pxe__Profile 
 	return result;
 }
 
+/* Stored templates are renewed only with the disk image, so that an unrelated change leaves them alone. */
 static int add_disk_templates(struct ctl *ctl, const struct invocation *in, Pxe__Profile *profile)
 {
-	const bool renews = command_text(in, "disk-image") != NULL;
+	const bool names_image = command_text(in, "disk-image") != NULL;
+	const bool had_meta_data = recipe_profile_template(profile, "meta-data") != NULL;
 	const bool had_config = recipe_profile_template(profile, "network-config") != NULL;
+	const bool renews = names_image || !had_meta_data;
 
-	add_job(profile, STATE_LEVEL_FIRST);
-	add_template(profile, AGENT_ONCE, "{{#once}}{{once}}{{/once}}");
-	const int result = add_cloud_data(ctl, renews, profile);
-
-	add_template(profile, "user-data", AGENT_EMPTY_USER_DATA);
-	add_template(profile, "network-config", AGENT_NETWORK_CONFIG);
-	if (result != CTL_OK || (had_config && !renews))
-		return result;
-	return adapt_network_config(ctl, command_text(in, PROFILE_AGENT_DISK_FILE), profile);
-}
-
-/* A cluster that is still being upgraded cannot store it, and concludes the same from the job. */
-static int declare_erasing(struct ctl *ctl, Pxe__Profile *profile)
-{
-	const Pxe__ObjectList *settings;
-	int result = client_objects(ctl, PXE__OBJECT_KIND__OBJECT_SETTINGS, "", &settings);
-
-	if (result == CTL_OK)
-		profile->erases = ERASES(YES);
-	return result;
-}
-
-/* The rules belong to the generated meta-data, which passes the host name and the keys to cloud-init. */
-static int add_meta_data_rules(struct ctl *ctl, Pxe__Profile *profile)
-{
-	const Pxe__ObjectList *settings;
-	int result = client_objects(ctl, PXE__OBJECT_KIND__OBJECT_SETTINGS, "", &settings);
-
-	if (result == CTL_OK) {
+	/* The rules belong to the generated meta-data, which passes the host name and the keys to cloud-init. */
+	if (!had_meta_data) {
 		recipe_rules_add(profile, HOST_NAME_RULE, HOST_NAME_DNS);
 		recipe_rules_add(profile, LOGIN_RULE, LOGIN_RULE_TEXT);
 	}
-	return result;
+	add_job(profile, renews);
+	add_template(profile, AGENT_ONCE, "{{#once}}{{once}}{{/once}}");
+	add_generated(profile, "meta-data", meta_data, renews);
+	if (renews)
+		add_template(profile, "vendor-data", vendor_data);
+	add_template(profile, "user-data", AGENT_EMPTY_USER_DATA);
+	add_template(profile, "network-config", AGENT_NETWORK_CONFIG);
+	if (names_image && command_text(in, "erases") == NULL)
+		profile->erases = ERASES(YES);
+	if (had_config && !names_image)
+		return CTL_OK;
+	return adapt_network_config(ctl, command_text(in, PROFILE_AGENT_DISK_FILE), profile);
 }
 
 int profile_agent_edit(struct ctl *ctl, const struct invocation *in, Pxe__Profile *profile)
@@ -268,12 +231,6 @@ int profile_agent_edit(struct ctl *ctl, const struct invocation *in, Pxe__Profil
 	const char *refusal = writes_disk ? private_key_refuse_object(&profile->base) : NULL;
 	if (refusal != NULL)
 		return ctl_fail(ctl, CTL_USAGE, "%s", refusal);
-	if (writes_disk && recipe_profile_template(profile, "meta-data") == NULL) {
-		int result = add_meta_data_rules(ctl, profile);
-
-		if (result != CTL_OK)
-			return result;
-	}
 	if (writes_disk) {
 		profile->ends = PXE__ENDS__ENDS_REPORT;
 		remove_byte_order_mark(profile);
@@ -282,16 +239,9 @@ int profile_agent_edit(struct ctl *ctl, const struct invocation *in, Pxe__Profil
 		if (result != CTL_OK)
 			return result;
 	} else {
-		add_job(profile, STATE_LEVEL_FIRST);
+		add_job(profile, false);
 	}
 	list_seed(profile);
-	int result = writes_disk && command_text(in, "disk-image") != NULL &&
-				     command_text(in, "erases") == NULL
-			     ? declare_erasing(ctl, profile)
-			     : CTL_OK;
-
-	if (result != CTL_OK)
-		return result;
 	return profile->kernel[0] == '\0' || command_text(in, "image") != NULL ||
 			       command_text(in, "disk-image") != NULL
 		       ? use_images(ctl, profile)

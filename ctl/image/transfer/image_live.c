@@ -5,7 +5,6 @@
 #include "ctl/image/transfer/image_list.h"
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
-#include "proto/compat/features.h"
 #include "proto/diag/codes/image.h"
 #include "proto/msg/msg_copy.h"
 

@@ -12,7 +12,7 @@
 
 /* It starts zeroed, and holds no resources. */
 struct image_live {
-	Pxe__PushOrder order; /* started_ms is 0 if the cluster cannot order pushes */
+	Pxe__PushOrder order; /* started_ms is 0 until the query has succeeded */
 	int result;           /* of the query for the order; its error has not been printed */
 	unsigned tries, relistings;
 	uint64_t listed_us;   /* this host's time before the files were listed */

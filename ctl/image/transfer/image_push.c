@@ -17,7 +17,6 @@
 #include "ctl/object/edit.h"
 #include "proto/base/array.h"
 #include "proto/codec/manifest.h"
-#include "proto/compat/features.h"
 #include "proto/diag/codes/cluster.h"
 #include "proto/diag/codes/image.h"
 #include "proto/diag/codes/security.h"
@@ -62,12 +61,6 @@ static bool keep_missing(void *ctx, const Pxe__AdminReply *reply)
 	return true;
 }
 
-/* Version 0.1.0 knows of no lists, and sees none. */
-static void tell_old_node(void *ctx, const Pxe__AdminReply *reply)
-{
-	const struct push *push = ctx;
-}
-
 static int ask_missing(struct push *push, uint64_t list_at)
 {
 	Pxe__PushBegin body = PXE__PUSH_BEGIN__INIT;
@@ -76,7 +69,6 @@ static int ask_missing(struct push *push, uint64_t list_at)
 		.sticky = true,
 		.awaits_election = true,
 		.on_reply = keep_missing,
-		.on_refused = tell_old_node,
 		.ctx = push};
 
 	body.version = push->record;
@@ -329,34 +321,19 @@ int image_push(struct ctl *ctl, struct image_files *files)
 	return push_files(ctl, files, NULL, NULL);
 }
 
-static int attach_origin(
-	struct ctl *ctl, const Pxe__ImageOrigin *origin, Pxe__ImageVersion *version)
-{
-	const Pxe__ObjectList *settings;
-	int result = client_objects(ctl, PXE__OBJECT_KIND__OBJECT_SETTINGS, "", &settings);
-
-	if (result == CTL_OK)
-		version->origin = msg_copy(&origin->base);
-	else if (result == CTL_OK)
-		ctl_hint(ctl, "the cluster stores how an image was verified only from feature "
-			      "level 5; finish the upgrade first");
-	return result;
-}
-
 /* Pushes the files as the command's result, and frees them. */
 static int push_and_report(struct ctl *ctl, struct image_files *files, const char *system_json,
 	const Pxe__ImageOrigin *origin, struct image_live *live)
 {
 	json_t *members = json_pack("{s:o*}", "system",
 		system_json != NULL ? json_loads(system_json, JSON_DECODE_ANY, NULL) : NULL);
-	int result = CTL_OK;
 
 	if (origin != NULL) {
 		json_object_set_new(members, "origin", report_part_message(&origin->base));
-		result = attach_origin(ctl, origin, files->version);
+		files->version->origin = msg_copy(&origin->base);
 	}
-	if (result == CTL_OK)
-		result = push_files(ctl, files, live, members);
+	const int result = push_files(ctl, files, live, members);
+
 	if (result == CTL_OK)
 		image_needs_warn(ctl, files->version->image);
 	json_decref(members);

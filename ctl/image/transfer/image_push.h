@@ -8,8 +8,7 @@
  * exit code. It may ask for a confirmation first (image_guard.h). */
 int image_push(struct ctl *ctl, struct image_files *files);
 /* Is there room? Then hash and push, and warn of missing files; the list is put in order. Unless it is NULL, `system_json`
- * becomes the member "system" of -o json. `origin` may be NULL; a cluster below feature level 5 does not
- * store it. */
+ * becomes the member "system" of -o json. `origin` may be NULL. */
 int image_push_list(struct ctl *ctl, const char *image, struct image_file_at *list, size_t count,
 	const char *system_json, const Pxe__ImageOrigin *origin);
 /* The same after image_live_begin(). If it sets live->wants_retry, list the files again and repeat both. */

@@ -44,7 +44,6 @@ struct upload {
 	size_t item_count, done_count, low; /* all below `low` are done */
 	struct flight flights[UPLOAD_WINDOW];
 	size_t flight_count;
-	bool batching, batched;
 	uint8_t *buffer;
 	uint64_t heard_ms;
 	struct progress progress;
@@ -121,8 +120,7 @@ static int read_part(
 
 static bool is_small(const struct upload *upload, const struct item *item)
 {
-	return upload->batching && !item->single && !item->begun &&
-	       file_of(upload, item)->bytes <= UPLOAD_SMALL_BYTES;
+	return !item->single && !item->begun && file_of(upload, item)->bytes <= UPLOAD_SMALL_BYTES;
 }
 
 /* Something of it may be sent now. The first chunk of a file goes alone: the node may hold more of
@@ -322,9 +320,6 @@ static int on_batch(
 			item->begun = item->heard = false;
 		}
 	}
-	upload->batched = upload->batched || taken;
-	if (!taken && reply->status == PXE__ADMIN_STATUS__ADMIN_INVALID && !upload->batched)
-		upload->batching = false; /* it does not know that request */
 	return CTL_OK;
 }
 
@@ -449,7 +444,7 @@ static void keep_window_memory(void)
 int image_upload(struct ctl *ctl, const struct image_files *files, const Pxe__PushMissing *missing,
 	const struct image_upload_io *io)
 {
-	struct upload upload = {.ctl = ctl, .files = files, .io = io, .batching = true};
+	struct upload upload = {.ctl = ctl, .files = files, .io = io};
 	uint64_t total;
 	int result;
 

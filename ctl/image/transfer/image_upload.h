@@ -6,8 +6,6 @@
  *   item: waiting --sent--> flying --all is there--> done
  *            ^                 |  the node has less than was sent, or is busy with that file
  *            '-----------------'  (only once nothing of it is flying)
- *
- * A node that does not know requests of several files (an older version) gets one at a time.
  */
 #ifndef CTL_IMAGE_TRANSFER_IMAGE_UPLOAD_H
 #define CTL_IMAGE_TRANSFER_IMAGE_UPLOAD_H

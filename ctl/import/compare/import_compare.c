@@ -72,9 +72,7 @@ static int ask_cluster(struct compare *compare, const struct old_client *client,
 	if (result != CTL_OK || ((*ret_reply)->body_case == PXE__ADMIN_REPLY__BODY_EXPLANATION &&
 					(*ret_reply)->explanation->n_previews == count))
 		return result;
-	return ctl_fail(compare->ctl, CTL_REFUSED,
-		"the node is too old to show its DHCP replies. Upgrade it, or choose an upgraded "
-		"one with --node");
+	return client_malformed(compare->ctl);
 }
 
 static bool compare_client(void *ctx, const struct old_client *client)

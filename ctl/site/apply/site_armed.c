@@ -26,7 +26,7 @@ struct survey {
 	const Pxe__ObjectList *boots;
 	const struct model
 		*planned; /* the state after the plan; NULL: `boots` is from after the plan */
-	struct rollout_pending pending;
+	struct text_set waiting; /* in rollouts that erase disks */
 };
 
 /* A host that the plan renames keeps its boot. */
@@ -41,15 +41,12 @@ static const Pxe__Once *find_open_boot(const struct survey *survey, const Pxe__H
 
 static enum danger danger_of(const struct survey *survey, const Pxe__Host *host)
 {
-	const struct rollout_pending_host *held =
-		rollout_pending_find(&survey->pending, host->name);
 	const Pxe__Once *once = find_open_boot(survey, host);
 
 	if (once != NULL && once->erases != ERASES(NO))
 		return once->erases == ERASES(YES) || once_is_installation(once) ? WILL_ERASE
 										 : MAY_ERASE;
-	return held != NULL && held->erases && held->state == ROLLOUT_HOST(WAITING) ? WAITS
-										    : NO_DANGER;
+	return text_set_has(&survey->waiting, host->name) ? WAITS : NO_DANGER;
 }
 
 static void flush(const struct ctl *ctl, enum danger danger, struct strbuf *names)
@@ -61,7 +58,7 @@ static void flush(const struct ctl *ctl, enum danger danger, struct strbuf *name
 	*names = (struct strbuf){0};
 }
 
-/* A node of 0.6.0 returns no plan, so an erasure that only it can see shows after the arming. */
+/* An erasure that the trial has not shown is visible only after the arming. */
 static bool is_announced(const struct survey *survey, const struct site_step *step)
 {
 	if (step->step != SITE_ARM || step->only_records)
@@ -128,7 +125,7 @@ void site_armed_warn(struct ctl *ctl, const struct site *site, const struct site
 
 	if (have->once == NULL)
 		return;
-	if (rollout_pending_read(ctl, false, &survey.pending) != CTL_OK)
+	if (rollout_read_waiting(ctl, &survey.waiting) != CTL_OK)
 		ctl_warn(ctl, "still_armed", CODE(not_checked),
 			"the rollouts could not be read, so hosts of the file may be waiting in one: %s",
 			client_error(ctl));
@@ -139,5 +136,5 @@ void site_armed_warn(struct ctl *ctl, const struct site *site, const struct site
 		survey.planned = NULL;
 	}
 	warn_of_hosts(ctl, site, plan, &survey);
-	rollout_pending_fini(&survey.pending);
+	text_set_fini(&survey.waiting);
 }

@@ -86,26 +86,14 @@ static int confirm_removals(const struct ctl *ctl, const struct site *site,
 	return (int)ctl_confirm(ctl, question);
 }
 
-/* ---- locks and serials */
+/* ---- locks */
 
-static bool has_risks(const struct site_plan *plan)
-{
-	return plan->risks.bytes > 0 || plan->unlocks.bytes > 0;
-}
-
-/* The caller frees the text. */
-static char *risk_lines(const struct site_plan *plan, bool with_unlocks)
-{
-	return mem_printf("%s%s", plan->risks.bytes > 0 ? plan->risks.text : "",
-		with_unlocks && plan->unlocks.bytes > 0 ? plan->unlocks.text : "");
-}
-
-/* The plan decides whether a script must confirm, so that this is the same with any node. Its own lines
- * about locks are needed only if the node has named no lock. */
+/* The plan decides whether a script must confirm. Its own lines are printed only if the review names no
+ * lock. */
 static void print_risks(
 	const struct ctl *ctl, const struct site_plan *plan, struct site_effects effects)
 {
-	if (!has_risks(plan))
+	if (plan->unlocks.bytes == 0)
 		return;
 	struct review_item *unlocks = NULL;
 	size_t count = 0;
@@ -113,31 +101,24 @@ static void print_risks(
 	for (size_t i = 0; i < effects.count; i++)
 		if (review_kind_of(effects.items[i].warning) == WARNING_UNLOCK)
 			ARRAY_PUSH(unlocks, count, effects.items[i]);
-	char *lines = risk_lines(plan, count == 0);
-
-	ctl_print_remarks(ctl, CTL_WARNING, "unlock", CODE_ONLY(unlock), lines);
+	if (count == 0)
+		ctl_print_remarks(
+			ctl, CTL_WARNING, "unlock", CODE_ONLY(unlock), plan->unlocks.text);
 	(void)review_print(ctl, unlocks, count);
 	free(unlocks);
-	free(lines);
 }
 
 static int confirm_risks(const struct ctl *ctl, const struct site_plan *plan,
 	struct site_effects effects, struct site_agreed *agreed)
 {
-	if (!has_risks(plan))
+	if (plan->unlocks.bytes == 0)
 		return CTL_OK;
-	char *lines = risk_lines(plan, true);
-	const bool is_agreed = agreed->risks != NULL && strcmp(agreed->risks, lines) == 0;
-
+	if (agreed->risks != NULL && strcmp(agreed->risks, plan->unlocks.text) == 0)
+		return CTL_OK;
 	free(agreed->risks);
-	agreed->risks = lines;
-	if (is_agreed)
-		return CTL_OK;
+	agreed->risks = mem_strdup(plan->unlocks.text);
 	print_risks(ctl, plan, effects);
-	return plan->unlocks.bytes > 0 || isatty(STDIN_FILENO)
-		       ? (int)ctl_confirm(
-				 ctl, "This may allow the disks of these machines to be erased.")
-		       : CTL_OK;
+	return (int)ctl_confirm(ctl, "This may allow the disks of these machines to be erased.");
 }
 
 /* ---- one-time boots that erase */

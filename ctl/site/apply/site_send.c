@@ -5,7 +5,6 @@
 #include "proto/base/array.h"
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
-#include "proto/compat/features.h"
 #include "proto/msg/msg_copy.h"
 
 #include <sodium.h>
@@ -188,10 +187,6 @@ static int try_on_copy(
 		query.revision = revision;
 		int result = ask(ctl, &query.base, false, &none);
 		note_failure(ctl, plan, &none, &trial->outcome);
-		/* An older node refuses an unknown request, and to all but an admin as not allowed. */
-		trial->is_tried = true;
-		if (!trial->is_tried)
-			return CTL_OK;
 		query.revision = 0;
 		if (result == CTL_OK)
 			result = try_commits(ctl, plan, query, trial);
@@ -227,7 +222,7 @@ void site_send_review(
 	query.changes = &commit.changes;
 	query.is_preview = trial->is_preview;
 	trial->result = ask(ctl, &query.base, false, &commit);
-	trial->is_done = trial->is_tried = trial->review != NULL;
+	trial->is_done = trial->review != NULL;
 	note_failure(ctl, plan, &commit, &trial->outcome);
 	trial->outcome.is_judged = trial->is_done && trial->result != CTL_OK;
 	commit_fini(&commit);

@@ -24,11 +24,10 @@ struct site_outcome {
 struct site_trial {
 	bool is_preview; /* set by the caller, as in TrialQuery */
 	bool is_done;
-	bool is_tried; /* false: the node is older than 0.4.0, and `result` is CTL_OK */
 	int result;
 	struct site_outcome outcome;
 	Pxe__Review *review; /* NULL: the node has sent none */
-	/* What the node's planner says of the plan's first steps. Nodes up to 0.6.0 send none. */
+	/* What the node's planner says of the plan's first steps.  */
 	Pxe__PlanStep **steps;
 	size_t step_count;
 	bool is_cut; /* as in Plan */

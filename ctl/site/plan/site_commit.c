@@ -1,6 +1,5 @@
 #include "ctl/site/plan/site_commit.h"
 
-#include "proto/compat/features.h"
 #include "proto/rule/field/rule.h"
 #include "store/model/model.h"
 
@@ -8,13 +7,11 @@
 #define COMMIT_BYTES_MAX  (900u << 10)
 #define COMMIT_PART_BYTES 24 /* the overhead of each change */
 /* A node checks a changed subnet against all subnets and pools. This many pairs take about 15 ms. */
-#define COMMIT_PAIRS_MAX ((size_t)MODEL_SET_WIDE_MAX * (RULE_SUBNETS_MAX + RULE_POOLS_MAX))
+#define COMMIT_PAIRS_MAX ((size_t)64 * (RULE_SUBNETS_MAX + RULE_POOLS_MAX))
 /* One of several commits. */
 #define SMALL_CHANGES_MAX 64
 #define SMALL_RANGE_COST  4 /* a subnet or pool counts as so many changes */
 #define SMALL_BYTES_MAX   (256u << 10)
-
-_Static_assert(SMALL_CHANGES_MAX <= MODEL_SET_WIDE_MAX, "any level accepts a small commit");
 
 static size_t bytes_of(const struct site_step *step)
 {
@@ -24,16 +21,9 @@ static size_t bytes_of(const struct site_step *step)
 	return pxe__command__get_packed_size(&command.command) + COMMIT_PART_BYTES;
 }
 
-static bool is_wide(const struct site_step *step)
-{
-	return step->kind == KIND(SUBNET) ||
-	       (step->step == SITE_REMOVE &&
-		       (step->kind == KIND(GROUP) || step->kind == KIND(PROFILE)));
-}
-
 bool site_commit_fits(const struct site_have *have, const struct site_plan *plan)
 {
-	size_t bytes = 0, wide = 0, subnets = 0;
+	size_t bytes = 0, subnets = 0;
 	size_t ranges = have->list[KIND(SUBNET)]->n_subnets + have->list[KIND(POOL)]->n_pools;
 
 	if (plan->count > MODEL_SET_MAX)
@@ -42,7 +32,6 @@ bool site_commit_fits(const struct site_have *have, const struct site_plan *plan
 		const struct site_step *step = &plan->steps[i];
 
 		bytes += bytes_of(step);
-		wide += is_wide(step);
 		subnets += step->kind == KIND(SUBNET);
 		ranges += step->kind == KIND(SUBNET) && step->step == SITE_ADD;
 	}

@@ -7,7 +7,6 @@
 #define CTL_SITE_SITE_COMMIT_H
 
 #include "ctl/site/plan/site_plan.h"
-#include "proto/compat/features.h"
 
 /* Can the cluster apply the whole plan atomically? */
 bool site_commit_fits(const struct site_have *have, const struct site_plan *plan);

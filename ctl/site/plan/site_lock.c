@@ -1,7 +1,6 @@
 #include "ctl/site/plan/site_lock.h"
 
 #include "ctl/client/client.h"
-#include "ctl/compat/site/plan/old_unlocks.h"
 #include "proto/base/text_set.h"
 #include "proto/msg/msg_cards.h"
 #include "proto/msg/msg_copy.h"
@@ -35,6 +34,51 @@ void site_lock_keep(const struct site_object *object, const struct model *state,
 	while (object->kind == KIND(HOST) &&
 		plan_state_next_former(state, (const void *)after, &former))
 		*locked = *locked || (former.host != NULL && former.host->locked);
+}
+
+/* ---- the lost locks that the file shows */
+
+/* Returns a locked group that `old` names and `next` does not, or NULL. */
+static const char *group_left(
+	const struct site_have *have, const Pxe__Host *old, const Pxe__Host *next)
+{
+	for (size_t i = 0; i < old->n_groups; i++) {
+		const Pxe__Group *group =
+			(const void *)site_plan_find(have, KIND(GROUP), old->groups[i]);
+
+		if (group != NULL && group->locked && !msg_host_names_group(next, group->name))
+			return group->name;
+	}
+	return NULL;
+}
+
+/* `old` had the name or the machine of `next`, and may be NULL. Returns true if it has added a line. */
+static bool note_host_unlock(const struct site_have *have, const Pxe__Host *old,
+	const Pxe__Host *next, struct strbuf *lines)
+{
+	const char *group = old != NULL && !next->locked ? group_left(have, old, next) : NULL;
+
+	if (old != NULL && old->locked && !next->locked)
+		strbuf_printf(lines, "host %s will be unlocked\n", next->name);
+	else if (group != NULL)
+		strbuf_printf(lines, "host %s will leave the locked group %s\n", next->name, group);
+	else
+		return false;
+	return true;
+}
+
+/* `old` is locked. `next` is NULL if the group is removed. */
+static void note_group_unlock(const Pxe__Group *old, const Pxe__Group *next, struct strbuf *lines)
+{
+	if (next == NULL || !next->locked)
+		strbuf_printf(lines, "group %s will be %s\n", old->name,
+			next == NULL ? "removed, and its lock with it" : "unlocked");
+	else if (old->match != NULL &&
+		 (next->match == NULL || !msg_equal(&old->match->base, &next->match->base)))
+		strbuf_printf(lines,
+			"the match of the locked group %s will change, which unlocks the "
+			"machines that it no longer selects\n",
+			old->name);
 }
 
 /* ---- removals */
@@ -106,9 +150,8 @@ void site_lock_check(struct site *site, const struct site_have *have, struct sit
 	for (size_t i = 0; i < plan->count; i++) {
 		const struct site_step *step = &plan->steps[i];
 		const Pxe__Host *next = site_step_host(step);
-		bool has_warned =
-			next != NULL && old_unlocks_add_host(have, (const void *)step->before, next,
-						&plan->unlocks);
+		bool has_warned = next != NULL && note_host_unlock(have, (const void *)step->before,
+							  next, &plan->unlocks);
 		struct plan_former former = {0};
 
 		while (next != NULL && plan_state_next_former(plan->state, next, &former)) {
@@ -117,12 +160,12 @@ void site_lock_check(struct site *site, const struct site_have *have, struct sit
 			if (is_first_id(&former))
 				text_set_add(&taken_over, former.host->name);
 			has_warned = has_warned ||
-				     old_unlocks_add_host(have, former.host, next, &plan->unlocks);
+				     note_host_unlock(have, former.host, next, &plan->unlocks);
 		}
 		if (step->kind == KIND(GROUP) && step->step == SITE_REMOVE)
 			check_group_removal(site, plan, (const void *)step->before);
 		if (step->kind == KIND(GROUP) && is_locked(step->before))
-			old_unlocks_add_group((const void *)step->before, (const void *)step->after,
+			note_group_unlock((const void *)step->before, (const void *)step->after,
 				&plan->unlocks);
 	}
 	for (size_t i = 0; i < plan->count; i++)

@@ -73,11 +73,6 @@ static bool moves_subnet(const struct site *site, const struct site_have *have)
 	return false;
 }
 
-/* A node of an earlier version would refuse the subnet as malformed. */
-static void check_level(struct site *site, const struct site_have *have)
-{
-}
-
 /* All lists; *ret_moved: somebody changed something meanwhile. */
 static int fetch_once(
 	struct ctl *ctl, const struct site *site, struct site_have *have, bool *ret_moved)
@@ -190,8 +185,8 @@ bool site_plan_differs(const ProtobufCMessage *before, const ProtobufCMessage *a
 }
 
 /* A host with `auto` is unchanged if it has an address, in the named subnet if there is one. */
-static void keep_addresses(struct site *site, const struct site_have *have,
-	const struct site_object *object, const Pxe__Host *before, Pxe__Host *after)
+static void keep_addresses(const struct site_have *have, const struct site_object *object,
+	const Pxe__Host *before, Pxe__Host *after)
 {
 	const bool names_subnet = object->ip_subnet[0] != '\0';
 	const Pxe__Subnet *subnet =
@@ -247,7 +242,7 @@ static void plan_object(struct site *site, const struct site_have *have,
 	load_state(site, have, plan);
 	site_lock_keep(object, plan->state, before, after);
 	if (object->ip_auto)
-		keep_addresses(site, have, object, (const void *)before, (void *)after);
+		keep_addresses(have, object, (const void *)before, (void *)after);
 	if (before != NULL && !site_plan_differs(before, after) &&
 		!(object->ip_auto && ((const Pxe__Host *)(const void *)before)->ip.len == 0)) {
 		protobuf_c_message_free_unpacked(after, NULL);
@@ -443,16 +438,6 @@ void site_plan_rest_fini(struct site_rest *rest)
 	memset(rest, 0, sizeof *rest);
 }
 
-/* ---- once */
-
-/* Below that level, the cluster cannot record a serial without arming it. Nodes of 0.3.0 do not say
- * when they were restored. */
-static void check_old_level(
-	struct site *site, const struct site_have *have, bool arms_all, struct site_plan *plan)
-{
-	return;
-}
-
 /* ---- the trial on pxectl's own model */
 
 struct leased_subnet {
@@ -562,9 +547,6 @@ void site_plan_make(
 		ret_plan->state = site_state_new(site, NULL, have->level);
 	site_lock_check(site, have, ret_plan);
 	try_locally(site, have, ret_plan);
-	check_old_level(site, have, arms_all, ret_plan);
-	check_level(site, have);
-	ret_plan->level = have->level;
 	if (!ret_plan->together) {
 		choose_last(ret_plan, written);
 		site_way_check(site, have, ret_plan);
@@ -584,7 +566,6 @@ void site_plan_fini(struct site_plan *plan)
 	free(plan->yields);
 	free(plan->steps);
 	free(plan->notes.text);
-	free(plan->risks.text);
 	free(plan->unlocks.text);
 	model_free(plan->state);
 	memset(plan, 0, sizeof *plan);

@@ -11,7 +11,6 @@
 #include "ctl/site/read/site.h"
 #include "proto/base/ip.h"
 #include "proto/base/strbuf.h"
-#include "proto/compat/features.h"
 
 /* What the cluster has, as of one revision. */
 struct site_have {
@@ -63,12 +62,10 @@ struct site_plan {
 	size_t erasing;  /* of `armed`: those whose boot erases a disk */
 	size_t unused;   /* other serials that arm nothing, although their host has not run them */
 	struct strbuf notes;   /* lines about serials that arm nothing */
-	struct strbuf risks;   /* lines of warnings that a person at a terminal must confirm */
-	struct strbuf unlocks; /* lines about locks, which a script must confirm too */
+	struct strbuf unlocks; /* lines about locks, which also a script must confirm */
 	struct model *
 		state; /* the cluster (site_state.h); in the end, as the plan leaves it; may be empty without steps */
-	uint32_t level; /* of the cluster's state */
-	bool together;  /* one change of the cluster: all of it is made, or nothing */
+	bool together; /* one change of the cluster: all of it is made, or nothing */
 	/* A file without objects, because of which the removals must not be applied; NULL: none. */
 	const char *empty_file;
 };

@@ -148,7 +148,7 @@ __attribute__((format(printf, 3, 4))) static void add_warning(
 	va_end(args);
 }
 
-/* Up to 0.5.0 only site files had these warnings, and scripts know them by the kind "file". */
+/* Scripts know these warnings by the kind "file". */
 static bool has_kind_file(const Pxe__Diagnostic *warning)
 {
 	return review_kind_of(warning) == WARNING_LETTER_CASE ||

@@ -108,8 +108,7 @@ static void who_cannot_be_relieved_is_waited_for_unless_forced(void **state)
 {
 	struct site *s = *state;
 	s->status.leader = names[0];
-	s->node[1].draining = true;
-	s->node[2].state = down;
+	s->node[0].no_successor = (char[]){"pxe2 is draining, pxe3 is down"};
 	assert_false(drain_is_safe(&s->status, "pxe1", false, s->text));
 	assert_string_equal(s->text,
 		"it is the leader; it owns 10.0.0.5, and no other node can take over: pxe2 is "
@@ -119,7 +118,7 @@ static void who_cannot_be_relieved_is_waited_for_unless_forced(void **state)
 	s->counter[1].value = 1;
 	assert_false(drain_is_safe(&s->status, "pxe1", true, s->text));
 	assert_string_equal(s->text, "1 transfer is running");
-	s->node[2].state = ok; /* it is back, and takes over */
+	s->node[0].no_successor[0] = '\0'; /* pxe3 is back, and takes over */
 	assert_false(drain_is_safe(&s->status, "pxe1", true, s->text));
 	assert_string_equal(s->text, "it is the leader; it owns 10.0.0.5; 1 transfer is running");
 }
@@ -143,25 +142,6 @@ static void a_transfer_from_a_service_address_counts_once(void **state)
 	assert_int_equal(drain_transfers(&s->status, "pxe1"), 1);
 	s->counter[1].value = 1; /* and one from the node's own */
 	assert_int_equal(drain_transfers(&s->status, "pxe1"), 2);
-}
-
-static void an_heir_takes_machines_and_can_hold_what_the_node_has(void **state)
-{
-	struct site *s = *state;
-	s->node[1].can_hold = false;
-	s->node[2].state = down;
-	assert_false(drain_has_heir(&s->status, "pxe1", s->text));
-	assert_string_equal(s->text, "pxe2 cannot own service addresses, pxe3 is down");
-	s->node[0].n_held_ip = 0; /* nothing to hold */
-	assert_true(drain_has_heir(&s->status, "pxe1", s->text));
-	s->node[1].draining = true;
-	s->node[2].state = ok;
-	s->node[2].witness = true;
-	assert_false(drain_has_heir(&s->status, "pxe1", s->text));
-	assert_string_equal(s->text, "pxe2 is draining, pxe3 is a witness");
-	s->status.n_nodes = 1;
-	assert_false(drain_has_heir(&s->status, "pxe1", s->text));
-	assert_string_equal(s->text, "there is no other node");
 }
 
 /* Each of them may be stopped, but not both. */
@@ -221,8 +201,6 @@ int main(void)
 			answers_that_the_kernel_still_sends_are_waited_for, setup, teardown),
 		cmocka_unit_test_setup_teardown(
 			a_transfer_from_a_service_address_counts_once, setup, teardown),
-		cmocka_unit_test_setup_teardown(
-			an_heir_takes_machines_and_can_hold_what_the_node_has, setup, teardown),
 		cmocka_unit_test_setup_teardown(
 			two_of_three_that_drain_break_the_majority_together, setup, teardown),
 		cmocka_unit_test_setup_teardown(

@@ -1,8 +1,10 @@
-/* Leases are given to a node that is played by a thread: one that is busy, one of an older version,
- * one that refuses some, one that somebody does not wait for. */
+/* Leases are given to a node that is played by a thread: one that is busy, one that refuses some,
+ * and one that somebody does not wait for. */
 #include "ctl/lease/lease_send.h"
 
 #include "ctl/client/client.h"
+#include "proto/rule/field/rule.h"
+#include "proto/rule/rule_level.h"
 
 #include <pthread.h>
 #include <setjmp.h>
@@ -25,8 +27,6 @@ struct node {
 	char directory[64], path[96];
 	pthread_t thread;
 	volatile bool stop;
-	uint32_t level;
-	bool is_old;                 /* knows no lease_judge */
 	unsigned busy;               /* changes that it refuses for the moment */
 	unsigned break_off;          /* somebody presses Ctrl-C at this change; 0: never */
 	unsigned changes;            /* so many came */
@@ -35,7 +35,7 @@ struct node {
 	size_t n_refused;
 };
 
-static void fill_list(const struct node *node, Pxe__ObjectList *list)
+static void fill_list(Pxe__ObjectList *list)
 {
 	static uint8_t network[4] = {10, 0, 0, 0};
 	static char name[] = "lab";
@@ -48,39 +48,36 @@ static void fill_list(const struct node *node, Pxe__ObjectList *list)
 	subnet.prefix_len = 24;
 	list->subnets = subnets;
 	list->n_subnets = 1;
-	list->level = node->level;
 }
 
 static void answer(struct node *node, zmq_msg_t *identity, const Pxe__AdminRequest *request)
 {
-	static char busy[] = "this node is busy with other changes, nothing was done; run it again "
-			     "in a moment",
-		    unknown[] = "this node (version 0.1.0) does not know that request";
+	static char busy[] = "this node is busy with other changes";
+	Pxe__Refusal refusal = PXE__REFUSAL__INIT;
 	Pxe__AdminReply reply = PXE__ADMIN_REPLY__INIT;
 	Pxe__ChangeDone done = PXE__CHANGE_DONE__INIT;
 	Pxe__ObjectList list = PXE__OBJECT_LIST__INIT;
 	uint8_t data[2048];
 
 	reply.sequence = request->sequence;
+	reply.level = STATE_LEVEL_MIN;
 	reply.body_case = PXE__ADMIN_REPLY__BODY_DONE;
 	reply.done = &done;
 	if (request->body_case == PXE__ADMIN_REQUEST__BODY_LIST) {
-		fill_list(node, &list);
+		fill_list(&list);
 		reply.body_case = PXE__ADMIN_REPLY__BODY_OBJECTS;
 		reply.objects = &list;
-	} else if (request->body_case == PXE__ADMIN_REQUEST__BODY_LEASE_JUDGE && !node->is_old) {
+	} else if (request->body_case == PXE__ADMIN_REQUEST__BODY_LEASE_JUDGE) {
 		node->judged += (unsigned)request->lease_judge->n_leases;
 		done.refused = node->refused;
 		done.n_refused = node->n_refused;
 		done.known = 1;
-	} else if (request->body_case != PXE__ADMIN_REQUEST__BODY_CHANGE) {
-		reply.body_case = PXE__ADMIN_REPLY__BODY__NOT_SET;
-		reply.status = PXE__ADMIN_STATUS__ADMIN_INVALID;
-		reply.message = unknown;
 	} else if (++node->changes <= node->busy) {
 		reply.body_case = PXE__ADMIN_REPLY__BODY__NOT_SET;
 		reply.status = PXE__ADMIN_STATUS__ADMIN_REFUSED;
 		reply.message = busy;
+		refusal.cause = PXE__REFUSAL_CAUSE__REFUSAL_BUSY;
+		reply.refusal = &refusal;
 	} else if (node->changes == node->break_off) {
 		kill(getpid(), SIGINT);
 		return;
@@ -153,8 +150,9 @@ static int send_leases(struct node *node, unsigned count, bool is_trial,
 	FILE *file = open_memstream(&text, &bytes);
 
 	for (unsigned i = 1; i < count; i++)
-		fprintf(file, "%u 52:54:00:00:00:%02x 10.0.0.%u * *\n", NOW_S + 3600, i, i);
-	fprintf(file, "%u 52:54:00:00:01:00 10.9.9.9 * *\n", NOW_S + 3600);
+		fprintf(file, "%u 52:54:00:00:%02x:%02x 10.0.%u.%u * *\n", NOW_S + 3600, i / 256,
+			i % 256, i / 256, i % 256);
+	fprintf(file, "%u 52:54:00:01:00:00 10.9.9.9 * *\n", NOW_S + 3600);
 	fclose(file);
 	lease_import_dnsmasq(im, "leases", text, &list);
 	assert_int_equal(list.count, count);
@@ -171,19 +169,17 @@ static int send_leases(struct node *node, unsigned count, bool is_trial,
 static void test_a_busy_node_is_asked_again(void **state)
 {
 	(void)state;
-	for (uint32_t level = 1; level <= 2; level++) {
-		struct node node = {.level = level, .busy = 5};
-		struct lease_sent sent;
-		char *told;
-		open_node(&node);
-		assert_int_equal(send_leases(&node, 20, false, &sent, &told), CTL_OK);
-		assert_int_equal(sent.taken, 20);
-		assert_int_equal(sent.refused, 0);
-		assert_int_equal(sent.left, 0);
-		assert_null(strstr(told, "busy"));
-		free(told);
-		close_node(&node);
-	}
+	struct node node = {.busy = 5};
+	struct lease_sent sent;
+	char *told;
+	open_node(&node);
+	assert_int_equal(send_leases(&node, 20, false, &sent, &told), CTL_OK);
+	assert_int_equal(sent.taken, 20);
+	assert_int_equal(sent.refused, 0);
+	assert_int_equal(sent.left, 0);
+	assert_null(strstr(told, "busy"));
+	free(told);
+	close_node(&node);
 }
 
 static void test_a_trial_changes_nothing_and_says_what_would_be_refused(void **state)
@@ -192,7 +188,7 @@ static void test_a_trial_changes_nothing_and_says_what_would_be_refused(void **s
 	char no_subnet[] = "the address is in no subnet", in_use[] = "another client's here";
 	Pxe__LeaseRefused last = PXE__LEASE_REFUSED__INIT, first = PXE__LEASE_REFUSED__INIT;
 	Pxe__LeaseRefused *refused[] = {&first, &last};
-	struct node node = {.level = 1, .refused = refused, .n_refused = 2};
+	struct node node = {.refused = refused, .n_refused = 2};
 	struct lease_sent sent;
 	char *told;
 	first.why = in_use;
@@ -215,36 +211,19 @@ static void test_a_trial_changes_nothing_and_says_what_would_be_refused(void **s
 	close_node(&node);
 }
 
-static void test_a_trial_with_an_older_node_goes_by_the_subnets(void **state)
-{
-	(void)state;
-	struct node node = {.level = 1, .is_old = true};
-	struct lease_sent sent;
-	char *told;
-	open_node(&node);
-	assert_int_equal(send_leases(&node, 5, true, &sent, &told), CTL_OK);
-	assert_int_equal(node.changes, 0);
-	assert_int_equal(sent.taken, 4);
-	assert_int_equal(sent.no_subnet, 1);
-	assert_int_equal(sent.left, 0);
-	assert_non_null(strstr(told, "older version"));
-	free(told);
-	close_node(&node);
-}
-
 static void test_who_breaks_it_off_is_told_what_is_left(void **state)
 {
 	(void)state;
-	struct node node = {.level = 1, .break_off = 11};
+	struct node node = {.break_off = 2};
 	struct timespec at_once = {0, 0};
 	struct lease_sent sent;
 	sigset_t before, interrupt;
 	char *told;
 	ctl_hold_signals(&before); /* the thread inherits it */
 	open_node(&node);
-	assert_int_equal(send_leases(&node, 200, false, &sent, &told), CTL_OK);
+	assert_int_equal(send_leases(&node, 3 * RULE_IMPORT_MAX, false, &sent, &told), CTL_OK);
 	assert_true(sent.left > 0);
-	assert_int_equal(sent.taken + sent.left, 200);
+	assert_int_equal(sent.taken + sent.left, 3 * RULE_IMPORT_MAX);
 	sigemptyset(&interrupt);
 	sigaddset(&interrupt, SIGINT);
 	assert_int_equal(sigtimedwait(&interrupt, NULL, &at_once), SIGINT);
@@ -258,7 +237,6 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_a_busy_node_is_asked_again),
 		cmocka_unit_test(test_a_trial_changes_nothing_and_says_what_would_be_refused),
-		cmocka_unit_test(test_a_trial_with_an_older_node_goes_by_the_subnets),
 		cmocka_unit_test(test_who_breaks_it_off_is_told_what_is_left),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,5 +1,5 @@
 /* Reading recipes, and matching them against lists of files. */
-#include "ctl/compat/system/recipe_filter.h"
+#include "ctl/system/recipe_basic.h"
 #include "ctl/system/recipe_secret.h"
 
 #include <ftw.h>
@@ -298,7 +298,7 @@ static void test_a_secret_replaces_its_variable_and_is_required(void **state)
 	}
 }
 
-static void test_an_older_cluster_gets_no_sections_for_the_installed_system(void **state)
+static void test_the_basic_form_has_no_sections_for_the_installed_system(void **state)
 {
 	static const char *const cases[][2] = {
 		{"a\n{{#installed.script}}\n{{installed.script}}\n{{/installed.script}}\nb\n",
@@ -310,7 +310,7 @@ static void test_an_older_cluster_gets_no_sections_for_the_installed_system(void
 
 	(void)state;
 	for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
-		char *text = recipe_filter_downgrade(cases[i][0], STATE_LEVEL_FIRST);
+		char *text = recipe_basic_form(cases[i][0]);
 		assert_string_equal(text, cases[i][1]);
 		free(text);
 	}
@@ -331,7 +331,7 @@ int main(void)
 		TEST(test_the_largest_image_is_matched),
 		TEST(test_what_follows_three_dashes_stays_last),
 		TEST(test_a_secret_replaces_its_variable_and_is_required),
-		TEST(test_an_older_cluster_gets_no_sections_for_the_installed_system),
+		TEST(test_the_basic_form_has_no_sections_for_the_installed_system),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,5 +1,7 @@
 /* What `pxectl top` shows, as text. */
 #include "ctl/top/draw.h"
+#include "proto/msg/boot_stages.h"
+#include "proto/msg/msg_copy.h"
 
 #include <locale.h>
 #include <setjmp.h>
@@ -156,8 +158,14 @@ static Pxe__Boot *new_boot(uint8_t number, const char *host, uint64_t ago_ms, co
 static void take(struct known *known, Pxe__Boot *boot)
 {
 	Pxe__BootHistory history = PXE__BOOT_HISTORY__INIT;
+	Pxe__Boot derived = *boot;
+	struct boot_stages memory;
 
-	history.boots = &boot;
+	boot_stages_derive(&derived, &memory); /* as a node does */
+	Pxe__Boot *sent = msg_copy(&derived.base);
+
+	pxe__boot__free_unpacked(boot, NULL);
+	history.boots = &sent;
 	history.n_boots = 1;
 	known_boots(known, &history);
 }

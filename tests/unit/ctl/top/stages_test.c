@@ -4,6 +4,7 @@
 #include "ctl/top/story.h"
 
 #include "proto/codec/msg_json_read.h"
+#include "proto/msg/boot_stages.h"
 #include "tests/unit/beside.h"
 
 #include <setjmp.h>
@@ -101,8 +102,12 @@ static void boots_are_read_as_the_web_page_reads_them(void **state)
 	json_array_foreach(cases, at, one)
 	{
 		Pxe__Boot *boot = read_boot(json_object_get(one, "boot"));
+		Pxe__Boot sent = *boot;
+		struct boot_stages memory;
 		struct stages stages;
-		stages_read(boot, boot->started_ms + LATER_MS, &stages);
+
+		boot_stages_derive(&sent, &memory); /* as a node does */
+		stages_read(&sent, boot->started_ms + LATER_MS, &stages);
 		expect(one, "end", json_string(ends[stages.end]));
 		expect(one, "stages", stages_json(&stages));
 		expect(one, "nodes", nodes_json(&stages));

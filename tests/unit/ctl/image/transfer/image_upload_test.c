@@ -1,4 +1,4 @@
-/* The upload against a node that is played here: one that obeys, an old one, one that is busy, one
+/* The upload against a node that is played here: one that obeys,  one that is busy, one
  * that holds a part. */
 #include "ctl/image/transfer/image_upload.h"
 
@@ -23,7 +23,7 @@ struct rig {
 	struct image_files files;
 	Pxe__PushMissing *missing;
 	/* the node */
-	bool old, gone;
+	bool gone;
 	unsigned busy; /* answers that say so before it obeys */
 	uint8_t *got[FILES_MAX];
 	uint64_t received[FILES_MAX];
@@ -173,8 +173,6 @@ static int post(struct ctl *ctl, const ProtobufCMessage *body, uint64_t *ret_seq
 	if (rig->busy > 0) {
 		rig->busy--;
 		reply(rig, rig->sequence, PXE__ADMIN_STATUS__ADMIN_CONFLICT, 0);
-	} else if (is_batch && rig->old) {
-		reply(rig, rig->sequence, PXE__ADMIN_STATUS__ADMIN_INVALID, 0);
 	} else if (is_batch) {
 		const Pxe__PushFiles *batch = (const void *)body;
 		size_t bytes = 0;
@@ -260,19 +258,6 @@ static void test_small_files_go_together_and_large_ones_several_chunks_at_a_time
 	close_rig(&rig);
 }
 
-static void test_an_old_node_gets_one_file_at_a_time(void **state)
-{
-	struct rig rig;
-
-	(void)state;
-	make_many(&rig);
-	rig.old = true;
-	assert_int_equal(upload(&rig), CTL_OK);
-	assert_all_there(&rig);
-	assert_int_equal(rig.batches, 0);
-	close_rig(&rig);
-}
-
 static void test_what_the_node_holds_of_a_file_is_not_sent_again(void **state)
 {
 	struct rig rig;
@@ -343,7 +328,6 @@ int main(void)
 		cmocka_unit_test(test_links_may_not_lead_out_of_the_directory),
 		cmocka_unit_test(
 			test_small_files_go_together_and_large_ones_several_chunks_at_a_time),
-		cmocka_unit_test(test_an_old_node_gets_one_file_at_a_time),
 		cmocka_unit_test(test_what_the_node_holds_of_a_file_is_not_sent_again),
 		cmocka_unit_test(test_a_busy_file_is_waited_for_and_said_once),
 		cmocka_unit_test(test_a_file_that_changes_while_it_is_pushed_is_refused),

@@ -1,14 +1,14 @@
-/* A site file beside what the cluster has: what is missing or in the way, what would change, and
- * which addresses are chosen. */
-#include "ctl/compat/object/free_ip.h"
+/* A site file beside what the cluster has: what is missing or in the way, and what would change. */
 #include "ctl/site/check/site_warnings.h"
 #include "ctl/site/plan/site_columns.h"
 #include "ctl/site/plan/site_commit.h"
 #include "ctl/site/plan/site_merge.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
+#include "proto/rule/rule_level.h"
 #include "proto/value/edit_message.h"
 #include "proto/value/value_diff.h"
+#include "store/model/model.h"
 #include "tests/unit/ctl/site/site_kit.h"
 
 /* What a cluster has, written as a site file, names of each kind in their order; a node has
@@ -47,6 +47,7 @@ static void cluster_open(struct cluster *cluster, const char *text)
 	for (int kind = 0; kind < KIND_MAX; kind++)
 		cluster->have.list[kind] = list;
 	cluster->have.members = &cluster->members;
+	cluster->have.level = STATE_LEVEL_MIN;
 }
 
 static void cluster_close(struct cluster *cluster)
@@ -78,8 +79,7 @@ static void check_with(const struct cluster *cluster, const char *text, bool pru
 	site_plan_rest(site, &cluster->have, prune, &rest);
 	site_check(site, &rest);
 	site_plan_rest_fini(&rest);
-	if (cluster->have.level != 0) /* a plan has errors of its own at the first level */
-		add_warnings(site, &cluster->have);
+	add_warnings(site, &cluster->have);
 	site_kit_check_remarks(site, expected, count);
 	site_close(site);
 }
@@ -260,101 +260,6 @@ static void removals_are_named_alone_when_there_is_too_much_else(void **state)
 	free(text);
 }
 
-static void a_chosen_address_is_the_lease_unless_somebody_else_has_it(void **state)
-{
-	static uint8_t macs[3][6] = {{0x52, 0x54, 0, 0, 0, 3}, {0x52, 0x54, 0, 0, 0, 1},
-		{0x52, 0x54, 0, 0, 0, 2}},
-		       ips[3][4] = {{10, 0, 0, 120}, {10, 0, 0, 110}, {10, 0, 0, 9}};
-	static const uint32_t expected[] = {
-		0x0a00006e, 0x0a0000c7, 0x0a0000c6}; /* .110 .199 .198 */
-	struct site *site = site_open("x.yaml",
-		"hosts:\n"
-		"- {name: a, mac: \"52:54:00:00:00:01\", ip: auto}\n"
-		"- {name: b, mac: \"52:54:00:00:00:02\", ip: auto}\n"
-		"- {name: c, mac: \"52:54:00:00:00:03\", ip: auto}\n"
-		"- {name: d, mac: \"52:54:00:00:00:04\", ip: 10.0.0.120}\n",
-		true);
-	Pxe__ObjectList leases = PXE__OBJECT_LIST__INIT;
-	Pxe__Lease lease[3], *list[3];
-	struct cluster cluster;
-	struct site_plan plan;
-
-	(void)state;
-	for (size_t i = 0; i < 3; i++) {
-		pxe__lease__init(&lease[i]);
-		lease[i].mac = (ProtobufCBinaryData){6, macs[i]};
-		lease[i].ip = (ProtobufCBinaryData){4, ips[i]};
-		list[i] = &lease[i];
-	}
-	leases.leases = list;
-	leases.n_leases = 3;
-	cluster_open(&cluster, cluster_text);
-	cluster.have.leases = &leases;
-	site_plan_make(site, &cluster.have, 0, &plan);
-	assert_int_equal(site_errors(site), 0);
-	assert_int_equal(plan.count, 4);
-	for (size_t i = 0; i < 3; i++) {
-		const Pxe__Host *host = (const Pxe__Host *)(const void *)plan.steps[i].after;
-		assert_int_equal(msg_ip4_get(host->ip), expected[i]);
-	}
-	site_plan_fini(&plan);
-	site_close(site);
-	cluster_close(&cluster);
-}
-
-static ipaddr choose_any(const struct cluster *cluster, const Pxe__Host *host)
-{
-	struct free_ip_from from = {.settings = cluster->have.list[KIND(SETTINGS)],
-		.subnets = cluster->have.list[KIND(SUBNET)],
-		.pools = cluster->have.list[KIND(POOL)],
-		.hosts = cluster->have.list[KIND(HOST)],
-		.members = cluster->have.members,
-		.leases = cluster->have.leases,
-		.except = host->name};
-	struct free_ip *free_ip = free_ip_open(&from);
-	ipaddr ip = free_ip_next(free_ip, host);
-	free_ip_close(free_ip);
-	return ip;
-}
-
-static uint32_t choose(const struct cluster *cluster, const Pxe__Host *host)
-{
-	return ip_v4(choose_any(cluster, host));
-}
-
-static void a_command_chooses_no_address_that_anything_has(void **state)
-{
-	static uint8_t mac[] = {0x52, 0x54, 0, 0, 0, 9}, ip[] = {10, 0, 0, 3};
-	Pxe__ObjectList leases = PXE__OBJECT_LIST__INIT;
-	Pxe__Lease lease = PXE__LEASE__INIT, *only = &lease;
-	Pxe__Host host = PXE__HOST__INIT;
-	ProtobufCBinaryData macs = {sizeof mac, mac};
-	struct cluster cluster;
-
-	(void)state;
-	host.name = (char *)(uintptr_t) "new";
-	cluster_open(&cluster, "cluster: {server_id: 10.0.0.14, service_ip: 10.0.0.13}\n"
-			       "subnets: [{name: lab, cidr: 10.0.0.0/24, gateway: 10.0.0.12, "
-			       "pools: [{range: 10.0.0.9-10.0.0.14}]}]\n"
-			       "hosts: [{name: old, mac: \"52:54:00:00:00:09\", ip: 10.0.0.10}]\n");
-	cluster.have.leases = &leases;
-	/* .11 is the node's. */
-	assert_int_equal(choose(&cluster, &host), 0x0a000009);
-	lease.ip = (ProtobufCBinaryData){sizeof ip, ip};
-	lease.mac = macs;
-	leases.leases = &only;
-	leases.n_leases = 1;
-	host.mac = &macs;
-	host.n_mac = 1;
-	assert_int_equal(choose(&cluster, &host), 0x0a000003); /* its lease */
-	ip[3] = 9;
-	host.n_mac = 0;
-	assert_int_equal(choose(&cluster, &host), 0);
-	host.name = (char *)(uintptr_t) "old"; /* may keep what it has */
-	assert_int_equal(choose(&cluster, &host), 0x0a00000a);
-	cluster_close(&cluster);
-}
-
 static const char full_host[] =
 	"subnets: [{name: a, cidr: 10.0.0.0/24}, {name: b, cidr: 10.0.1.0/24}]\n"
 	"hosts: [{name: h, mac: \"52:54:00:00:00:01\", ip: [10.0.0.7, 10.0.1.7], lease: 2h,\n"
@@ -365,21 +270,17 @@ static const char few_columns[] =
 	"NAME,MAC,PROFILE,VARS.SLOT,vars.gone,options.26,quirks.overload\n"
 	"h,52:54:00:00:00:01,local,2,,1500,no\n";
 
-static void a_bond_column_is_left_out_until_the_upgrade_is_finished(void **state)
+static void a_bond_column_is_read_as_the_setting(void **state)
 {
 	(void)state;
-	for (uint32_t level = 4; level <= 5; level++) {
-		struct site *site =
-			site_open("x.csv", "name,mac,bond\nh,52:54:00:00:00:01,lacp\n", true);
-		const Pxe__Host *host = (const void *)site_find(site, KIND(HOST), "h")->message;
+	struct site *site = site_open("x.csv", "name,mac,bond\nh,52:54:00:00:00:01,lacp\n", true);
+	const Pxe__Host *host = (const void *)site_find(site, KIND(HOST), "h")->message;
 
-		site_columns_settle(site, &(struct site_have){.level = level}, false);
-		assert_int_equal(
-			host->bond, level == 4 ? PXE__BOND__BOND_UNSET : PXE__BOND__BOND_LACP);
-		assert_int_equal(site_warnings(site), level == 4);
-		assert_int_equal(site_errors(site), 0);
-		site_close(site);
-	}
+	site_columns_settle(site, &(struct site_have){.level = STATE_LEVEL_MIN}, false);
+	assert_int_equal(host->bond, PXE__BOND__BOND_LACP);
+	assert_int_equal(site_warnings(site), 0);
+	assert_int_equal(site_errors(site), 0);
+	site_close(site);
 }
 
 static void merging_changes_only_what_has_a_column(void **state)
@@ -454,7 +355,6 @@ static void check_dual_stack_plan(const char *file, const char *text, const char
 	FILE *out = open_memstream(&shown, &bytes);
 
 	cluster_open(&cluster, dual_stack);
-	cluster.have.level = 3;
 	site_merge(site, &cluster.have);
 	site_merge(site, &cluster.have); /* as for a second plan */
 	site_plan_make(site, &cluster.have, 0, &plan);
@@ -501,7 +401,6 @@ static void ipv6_addresses_are_checked_where_they_stand(void **state)
 
 	(void)state;
 	cluster_open(&cluster, dual_stack);
-	cluster.have.level = STATE_LEVEL_IP6;
 	check_with(&cluster,
 		"subnets: [{name: s, cidr: 2001:db8:1::/112}]\n"
 		"hosts:\n"
@@ -512,48 +411,6 @@ static void ipv6_addresses_are_checked_where_they_stand(void **state)
 		"- {name: e, mac: \"52:54:00:00:00:06\", ip: [2001:db8::5254:0:6, 2001:db8:1::ffff]}\n",
 		false, expected, sizeof expected / sizeof expected[0]);
 	cluster_close(&cluster);
-}
-
-static void an_ipv6_subnet_waits_for_the_upgrade(void **state)
-{
-	static const char *const expected[] = {
-		"x.yaml:1:27: error: IPv6 needs feature level 3: upgrade all nodes, then run"};
-	struct site *site =
-		site_open("x.yaml", "subnets: [{name: s, cidr: 2001:db8::/64}]\n", true);
-	struct cluster cluster;
-	struct site_plan plan;
-
-	(void)state;
-	cluster_open(&cluster, cluster_text);
-	cluster.have.level = 2;
-	site_plan_make(site, &cluster.have, 0, &plan);
-	site_kit_check_remarks(site, expected, 1);
-	site_plan_fini(&plan);
-	site_close(site);
-	cluster_close(&cluster);
-}
-
-static void an_ipv6_address_is_chosen_only_without_an_ipv4_pool(void **state)
-{
-	static const char *const cases[][2] = {
-		{", pools: [range: 10.0.0.20-10.0.0.29]", "10.0.0.29"}, {"", "2001:db8::1:ff"}};
-	const Pxe__ObjectList leases = PXE__OBJECT_LIST__INIT;
-	const Pxe__Host host = PXE__HOST__INIT;
-
-	(void)state;
-	for (size_t i = 0; i < 2; i++) {
-		struct cluster cluster;
-		char text[256];
-		snprintf(text, sizeof text,
-			"subnets:\n"
-			"- {name: a6, cidr: 2001:db8::/64, pools: [range: 2001:db8::1:0-2001:db8::1:ff]}\n"
-			"- {name: lab, cidr: 10.0.0.0/24%s}\n",
-			cases[i][0]);
-		cluster_open(&cluster, text);
-		cluster.have.leases = &leases;
-		assert_string_equal(TEXT_IP(choose_any(&cluster, &host)), cases[i][1]);
-		cluster_close(&cluster);
-	}
 }
 
 static void a_subnet_with_leases_is_neither_renamed_nor_moved(void **state)
@@ -579,21 +436,27 @@ static void a_subnet_with_leases_is_neither_renamed_nor_moved(void **state)
 	cluster.have.leases = &leases;
 	for (size_t i = 0; i < 4; i++) {
 		const bool has_ended = i >= 2;
-		struct site *site = site_open("x.yaml", cases[i % 2][0], true);
+		struct strbuf text = {0};
 		struct site_plan plan;
 
-		leases.now_ms = has_ended ? 90000 : 30000;
+		strbuf_printf(&text, "%shosts:\n", cases[i % 2][0]);
 		/* For one commit, the node reports a subnet that moves. */
-		cluster.have.level = i % 2 == 0 ? STATE_LEVEL_SETS : STATE_LEVEL_FIRST;
+		for (unsigned k = 0; k < (i % 2 == 0 ? 1 : MODEL_SET_MAX); k++)
+			strbuf_printf(&text, "- {name: h%u, mac: \"52:54:00:00:%02x:%02x\"}\n", k,
+				k / 256, k % 256);
+		struct site *site = site_open("x.yaml", text.text, true);
+
+		leases.now_ms = has_ended ? 90000 : 30000;
 		site_plan_make(site, &cluster.have, SITE_PRUNES, &plan);
 		site_kit_check_remarks(site, &cases[i % 2][1], !has_ended);
 		site_plan_fini(&plan);
 		site_close(site);
+		free(text.text);
 	}
 	cluster_close(&cluster);
 }
 
-static size_t count_commits(uint32_t level, unsigned subnets)
+static size_t count_commits(unsigned subnets)
 {
 	struct strbuf text = {0};
 	struct cluster cluster;
@@ -605,7 +468,6 @@ static size_t count_commits(uint32_t level, unsigned subnets)
 			&text, "- {name: s%u, cidr: 10.%u.%u.0/24}\n", i, 8 + i / 256, i % 256);
 	struct site *site = site_kit_open("x.yaml", text.text);
 	cluster_open(&cluster, cluster_text);
-	cluster.have.level = level;
 	site_plan_make(site, &cluster.have, 0, &plan);
 	size_t count = site_commit_count(&plan);
 	site_plan_fini(&plan);
@@ -615,27 +477,23 @@ static size_t count_commits(uint32_t level, unsigned subnets)
 	return count;
 }
 
-static void a_plan_is_one_commit_unless_the_level_or_its_cost_forbids_that(void **state)
+static void a_plan_is_one_commit_unless_its_cost_forbids_that(void **state)
 {
 	(void)state;
-	assert_int_equal(count_commits(3, 64), 1);
-	assert_int_equal(count_commits(3, 65), 5);
-	assert_int_equal(count_commits(4, 500), 1);
-	assert_int_equal(count_commits(4, 1000), 63);
+	assert_int_equal(count_commits(500), 1);
+	assert_int_equal(count_commits(1000), 63);
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(an_ipv6_address_is_chosen_only_without_an_ipv4_pool),
-		cmocka_unit_test(an_ipv6_subnet_waits_for_the_upgrade),
 		cmocka_unit_test(a_subnet_with_leases_is_neither_renamed_nor_moved),
 		cmocka_unit_test(ipv6_addresses_are_checked_where_they_stand),
 		cmocka_unit_test(merging_keeps_the_family_that_has_no_column),
 		cmocka_unit_test(spelling_and_order_of_families_are_no_change),
-		cmocka_unit_test(a_bond_column_is_left_out_until_the_upgrade_is_finished),
+		cmocka_unit_test(a_bond_column_is_read_as_the_setting),
 		cmocka_unit_test(merging_changes_only_what_has_a_column),
-		cmocka_unit_test(a_plan_is_one_commit_unless_the_level_or_its_cost_forbids_that),
+		cmocka_unit_test(a_plan_is_one_commit_unless_its_cost_forbids_that),
 		cmocka_unit_test(without_merging_all_that_has_no_column_is_listed_as_erased),
 		cmocka_unit_test(what_the_cluster_has_is_not_missing_in_a_part_of_a_site),
 		cmocka_unit_test(what_the_cluster_has_not_is_an_error),
@@ -644,8 +502,6 @@ int main(void)
 		cmocka_unit_test(what_is_pruned_is_in_nobodys_way),
 		cmocka_unit_test(changes_of_others_are_seen_whatever_the_images_did),
 		cmocka_unit_test(removals_are_named_alone_when_there_is_too_much_else),
-		cmocka_unit_test(a_chosen_address_is_the_lease_unless_somebody_else_has_it),
-		cmocka_unit_test(a_command_chooses_no_address_that_anything_has),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,13 +1,10 @@
-#include "ctl/compat/boot/old_once_plan.h"
+#include "ctl/boot/once_plan.h"
 
 #include "ctl/boot/rollout_start.h"
 #include "ctl/client/client.h"
 #include "ctl/client/rollout_copy.h"
 #include "proto/base/array.h"
-#include "proto/compat/features.h"
 #include "proto/msg/msg_copy.h"
-#include "proto/rule/kind.h"
-#include "proto/rule/profile/erases.h"
 
 #include <string.h>
 
@@ -23,7 +20,6 @@ static int add_locks(struct ctl *ctl, const struct select_names *names, const ch
 	for (size_t i = 0; i < names->count; i++) {
 		const Pxe__HostLock *lock = client_list_find_lock(hosts, names->name[i]);
 
-		pxe__host_lock__free_unpacked(plan->hosts[i]->lock, NULL);
 		plan->hosts[i]->lock = lock != NULL ? msg_copy(&lock->base) : NULL;
 	}
 	return result;
@@ -43,27 +39,40 @@ static bool has_unfinished(const Pxe__RolloutList *list, const char *profile)
 	return false;
 }
 
-int old_once_plan(struct ctl *ctl, const struct select_names *names, Pxe__RolloutOptions options,
-	bool needs_warnings, Pxe__RolloutPlan **ret_plan)
+/* Only a plan can show that the command repeats a rollout, so its refusal stands if there is an unfinished
+ * one of this profile. CTL_USAGE means that the profile does not suit a rollout. */
+static int require_plan_for_repeat(struct ctl *ctl, const struct select_names *names,
+	Pxe__RolloutOptions *options, Pxe__RolloutPlan **ret_plan)
+{
+	const Pxe__RolloutList *list;
+	int result = rollout_list(ctl, &list);
+
+	if (result == CTL_OK && has_unfinished(list, options->profile))
+		result = rollout_start_try_plan(ctl, names, options, ret_plan);
+	return result == CTL_USAGE ? CTL_OK : client_report(ctl, result);
+}
+
+int once_plan_read(struct ctl *ctl, const struct select_names *names, char *profile,
+	bool finds_repeats, Pxe__RolloutPlan **ret_plan)
 {
 	static const Pxe__RolloutPlan empty = PXE__ROLLOUT_PLAN__INIT;
 	static const Pxe__RolloutCheck unchecked = PXE__ROLLOUT_CHECK__INIT;
-	const Pxe__RolloutList *list = NULL;
-	Pxe__RolloutPlan *plan = NULL;
-	int result = options.again ? CTL_OK : rollout_list(ctl, &list);
-	const bool may_repeat = list != NULL && has_unfinished(list, options.profile);
+	Pxe__RolloutOptions options = PXE__ROLLOUT_OPTIONS__INIT;
+	Pxe__RolloutPlan *plan;
+	int result = CTL_OK;
 
-	options.together = options.together || !may_repeat;
-	options.again = !may_repeat;
-	if (may_repeat)
-		result = rollout_start_try_plan(ctl, names, &options, &plan);
-	else if (result == CTL_OK && needs_warnings)
-		(void)rollout_start_try_plan(ctl, names, &options, &plan);
-	*ret_plan = plan = msg_copy(plan != NULL ? &plan->base : &empty.base);
-	/* CTL_USAGE: an older node does not know the request, or the profile does not suit a rollout. */
-	if (result != CTL_OK && result != CTL_USAGE)
-		return client_report(ctl, result);
+	options.profile = profile;
+	options.together = true;
+	options.again = !finds_repeats;
+	if (rollout_start_try_plan(ctl, names, &options, &plan) != CTL_OK && finds_repeats)
+		result = require_plan_for_repeat(ctl, names, &options, &plan);
+	*ret_plan = msg_copy(plan != NULL ? &plan->base : &empty.base);
+	if (result != CTL_OK)
+		return result;
+	if (plan != NULL)
+		return plan->n_hosts == names->count ? CTL_OK : client_malformed(ctl);
+	plan = *ret_plan;
 	while (plan->n_hosts < names->count)
 		ARRAY_PUSH(plan->hosts, plan->n_hosts, msg_copy(&unchecked.base));
-	return add_locks(ctl, names, options.profile, plan);
+	return add_locks(ctl, names, profile, plan);
 }

@@ -1,4 +1,6 @@
-#include "ctl/compat/doctor/doctor_old_answers.h"
+/* Answer files that early releases have generated. An upgrade does not change stored profiles, and these
+ * files choose the disks to erase without asking. */
+#include "ctl/doctor/doctor.h"
 
 #include "proto/base/array.h"
 #include "proto/base/strbuf.h"
@@ -25,7 +27,7 @@ static const struct {
 		"may erase a SAN volume unless the variable disk is set"},
 };
 
-bool doctor_old_answers(
+bool doctor_answers(
 	struct doctor *doctor, const Pxe__Profile *profile, const Pxe__Template *template)
 {
 	char faults[300];

@@ -1,4 +1,4 @@
-#include "ctl/compat/system/recipe_released.h"
+#include "ctl/system/recipe_released.h"
 
 #include "proto/base/array.h"
 #include "proto/base/sha256.h"
