@@ -274,6 +274,7 @@ static void an_index_that_is_stored_or_absurd_or_being_installed_is_no_loss(void
 static void a_loss_is_written_at_once_and_reported_once(void **state)
 {
 	struct replica *r = *state;
+	r->raft.leader = PEER;
 	r->member[0].status.had = r->member[0].status.stored = STORED + 1;
 	hear_applied(r, 0);
 	assert_int_equal(replica_rollback_owed(r), STORED + 1);
@@ -282,7 +283,8 @@ static void a_loss_is_written_at_once_and_reported_once(void **state)
 	replica_rollback_on_had(r, STORED + 2);
 	replica_rollback_on_had(r, STORED + 2);
 	assert_int_equal(stub.fact[OWED], STORED + 2);
-	assert_int_equal(stub.writes, 2);
+	assert_int_equal(stub.fact[JOURNAL_LOST], 1);
+	assert_int_equal(stub.writes, 2 * 2); /* these two facts, for each new index */
 	assert_int_equal(stub.alarms, 1);
 }
 
@@ -319,6 +321,7 @@ static void a_node_that_caught_up_stays_silent_for_a_second_after_the_report(voi
 	struct replica *r = *state;
 	replica_rollback_on_had(r, STORED + 1);
 	r->applied.index++;
+	r->journal.is_lost = false; /* the cluster has committed that loss */
 	tick_after(r, 999);
 	assert_true(replica_rollback_is_silent(r));
 	tick_after(r, 1);
