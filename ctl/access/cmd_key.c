@@ -14,7 +14,7 @@
 #include "proto/cred/token.h"
 #include "proto/diag/codes/general.h"
 #include "proto/diag/codes/object.h"
-#include "proto/msg/msg_key.h"
+#include "store/migrate/old_key.h"
 
 #include <inttypes.h>
 #include <sodium.h>
@@ -62,7 +62,7 @@ static int fetch_decoded(struct ctl *ctl, const char *name, const Pxe__ObjectLis
 	int result = client_objects(ctl, PXE__OBJECT_KIND__OBJECT_OPERATOR, name, ret_list);
 
 	for (size_t i = 0; result == CTL_OK && i < (*ret_list)->n_operators; i++)
-		*(*ret_list)->operators[i] = msg_key_decode((*ret_list)->operators[i]);
+		*(*ret_list)->operators[i] = old_key_read((*ret_list)->operators[i]);
 	return result;
 }
 
@@ -288,7 +288,7 @@ static int set_key(struct ctl *ctl, const struct invocation *in, const Pxe__Obje
 
 	if (result == CTL_OK && command_text(in, "expires") != NULL)
 		result = read_expiry(ctl, in, now_ms, &key.expires_ms);
-	if (result == CTL_OK && msg_key_is_suspended_by_expiry(&key)) {
+	if (result == CTL_OK && old_key_is(&key)) {
 		return ctl_fail(ctl, CTL_USAGE,
 			"key %s was suspended below feature level 5, and cannot be changed in that state. "
 			"Add --expires TIME|never, which also confirms it",

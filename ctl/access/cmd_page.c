@@ -8,9 +8,9 @@
 #include "proto/base/url.h"
 #include "proto/host/tcp_probe.h"
 #include "proto/msg/msg_ip.h"
-#include "proto/msg/msg_key.h"
 #include "proto/msg/msg_settings.h"
 #include "proto/rule/field/defaults.h"
+#include "store/migrate/old_key.h"
 
 #include <inttypes.h>
 #include <sodium.h>
@@ -52,7 +52,7 @@ static int page_revoke_expired(struct ctl *ctl, const struct invocation *in)
 		client_objects(ctl, PXE__OBJECT_KIND__OBJECT_OPERATOR, PAGE_KEY_PATTERN, &list);
 
 	for (size_t i = 0; result == CTL_OK && i < list->n_operators; i++) {
-		const Pxe__Operator key = msg_key_decode(list->operators[i]);
+		const Pxe__Operator key = old_key_read(list->operators[i]);
 
 		if (key.expires_ms != 0 && key.expires_ms <= client_list_now_ms(list))
 			result = page_run(ctl, in, COMMAND_WORDS("key", "revoke", key.name), NULL);

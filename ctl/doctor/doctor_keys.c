@@ -2,7 +2,7 @@
 #include "ctl/client/client.h"
 #include "ctl/doctor/doctor.h"
 #include "proto/diag/codes/security.h"
-#include "proto/msg/msg_key.h"
+#include "store/migrate/old_key.h"
 
 void doctor_keys(struct doctor *doctor)
 {
@@ -12,7 +12,7 @@ void doctor_keys(struct doctor *doctor)
 	if (client_try_objects(doctor->ctl, PXE__OBJECT_KIND__OBJECT_OPERATOR, "", &keys) != CTL_OK)
 		return;
 	for (size_t i = 0; i < keys->n_operators; i++)
-		count += msg_key_decode(keys->operators[i]).suspended != 0;
+		count += old_key_read(keys->operators[i]).suspended != 0;
 	if (count > 0)
 		finding_add(&doctor->list, FINDING_WARN, "keys", CODE_ONLY(keys_suspended),
 			"%zu of %zu suspended since a restore or a recovery. Check pxectl key list, "

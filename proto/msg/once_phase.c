@@ -1,6 +1,6 @@
 #include "proto/msg/once_phase.h"
 
-#include "proto/compat/msg/once_phase_level4.h"
+#include "store/migrate/old_once.h"
 
 #include <stdint.h>
 
@@ -15,25 +15,24 @@ Pxe__OncePhase once_phase(const Pxe__Once *once)
 {
 	if (once == NULL)
 		return ONCE_PHASE(NONE);
-	return is_converted(once) ? once->phase : once_phase_level4(once);
+	return is_converted(once) ? once->phase : old_once_phase(once);
 }
 
 Pxe__OnceStop once_stop_cause(const Pxe__Once *once)
 {
-	return is_converted(once) ? once->stop : once_phase_level4_stop(once);
+	return is_converted(once) ? once->stop : old_once_read(once).stop;
 }
 
 Pxe__Ends once_ends(const Pxe__Once *once)
 {
-	return is_converted(once) ? once->ends : once_phase_level4_ends(once);
+	return is_converted(once) ? once->ends : old_once_read(once).ends;
 }
 
 Pxe__OnceTry once_last_try(const Pxe__Once *once)
 {
 	if (once == NULL)
 		return (Pxe__OnceTry)PXE__ONCE_TRY__INIT;
-	return once->last_try != NULL ? *once->last_try
-				      : once_phase_level4_try(once, once_is_withdrawn(once));
+	return once->last_try != NULL ? *once->last_try : old_once_try(once);
 }
 
 Pxe__OnceState once_state_of_phase(Pxe__OncePhase phase)
@@ -49,16 +48,12 @@ Pxe__Once once_published(const Pxe__Once *once)
 {
 	static const Pxe__FirstBoot pending = PXE__FIRST_BOOT__INIT;
 	const Pxe__OnceTry last = once_last_try(once);
-	Pxe__Once copy = *once;
+	Pxe__Once copy = is_converted(once) ? *once : old_once_read(once);
 
 	if (once->first_boot == NULL && once_phase(once) == ONCE_PHASE(SUCCEEDED) &&
 		last.reports_first_boot && !last.superseded)
 		copy.first_boot = (Pxe__FirstBoot *)(uintptr_t)&pending; /* only read */
-	copy.phase = once_phase(once);
-	copy.stop = once_stop_cause(once);
-	copy.ends = once_ends(once);
 	copy.state = once_state_of_phase(copy.phase);
 	copy.last_try = NULL;
-	copy.text = is_converted(once) ? once->text : once_phase_level4_text(once);
 	return copy;
 }

@@ -1,8 +1,7 @@
-/* proto/msg/once_phase.h: reads the record of a one-time boot, whatever its feature level. Pure.
+/* proto/msg/once_phase.h: reads the record of a one-time boot. Pure.
  *
- * A record of level 5 or later stores its phase and its last try. Earlier records, and the replies of
- * earlier releases, have only a state and flags, which once_phase_level4.c converts. No other file
- * outside store/model/once/ reads those; tests/checks/rooms.py checks that.
+ * A record stores its phase and its last try. The state and the flags are derived from those, and only
+ * store/model/once/ and store/migrate/ read them; tests/checks/rooms.py checks that.
  *
  * `once` may be NULL in every function that returns a phase or a bool. */
 #ifndef PROTO_MSG_ONCE_PHASE_H

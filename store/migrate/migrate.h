@@ -33,9 +33,9 @@ struct migrate_tail migrate_state(
 void migrate_batch(struct model *model, struct migrate_tail *tail, const Pxe__Batch *batch,
 	const struct model_sink *sink);
 
-/* Describes the commands of the tail that were refused at or after since_ms, newest first, and returns
- * their number. The texts are borrowed from the audit log. */
-size_t migrate_refused(const struct model *model, uint64_t since_ms,
-	const char *ret_texts[MIGRATE_REFUSED_MAX + 1]);
+/* Describes the refused commands of a recent conversion, newest first, and returns their number. Each
+ * text begins with "refused", and is borrowed from the audit log. */
+size_t migrate_refused(
+	const struct model *model, uint64_t now_ms, const char *ret_texts[MIGRATE_REFUSED_MAX + 1]);
 
 #endif

@@ -9,7 +9,8 @@
 #define OP(name)  PXE__COMMAND__OP_##name
 #define END(name) PXE__BOOT_END_KIND__BOOT_END_##name
 /* Asker.who in the audit log. No key can have this name. */
-#define CONVERSION "data conversion"
+#define CONVERSION       "data conversion"
+#define REFUSED_SHOWN_MS (UINT64_C(7) * 24 * 3600 * 1000)
 
 /* ---- translation */
 
@@ -119,11 +120,11 @@ static void record_refusal(struct apply *a, struct migrate_tail *tail)
 	const Pxe__Command *command = a->command;
 	const ProtobufCFieldDescriptor *op = protobuf_c_message_descriptor_get_field(
 		&pxe__command__descriptor, command->op_case);
-	char who[] = CONVERSION, what[MODEL_ASKED_MAX + 1] = "further commands were refused";
+	char who[] = CONVERSION, what[MODEL_ASKED_MAX + 1] = "refused further commands";
 	Pxe__Asker asker = PXE__ASKER__INIT;
 
 	if (++tail->refused_count <= MIGRATE_REFUSED_MAX)
-		snprintf(what, sizeof what, "%.60s: %.138s",
+		snprintf(what, sizeof what, "refused %.60s: %.130s",
 			command->asker != NULL ? command->asker->what
 			: op != NULL           ? op->name
 					       : "",
@@ -134,14 +135,15 @@ static void record_refusal(struct apply *a, struct migrate_tail *tail)
 		dedup_audit(a, &asker);
 }
 
-size_t migrate_refused(const struct model *model, uint64_t since_ms,
-	const char *ret_texts[MIGRATE_REFUSED_MAX + 1])
+size_t migrate_refused(
+	const struct model *model, uint64_t now_ms, const char *ret_texts[MIGRATE_REFUSED_MAX + 1])
 {
 	const Pxe__RequestOutcome *entry;
 	size_t count = 0;
 
 	for (size_t i = 0; (entry = model_request_newest(model, i)) != NULL &&
-			   entry->at_ms >= since_ms && count <= MIGRATE_REFUSED_MAX;
+			   now_ms < internal_after(entry->at_ms, REFUSED_SHOWN_MS) &&
+			   count <= MIGRATE_REFUSED_MAX;
 		i++)
 		if (entry->asker != NULL && strcmp(entry->asker->who, CONVERSION) == 0)
 			ret_texts[count++] = entry->asker->what;

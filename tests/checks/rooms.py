@@ -44,10 +44,12 @@ LAYERS = {
     "ctl/site": ["read", "plan export", "check apply", "."],
     "ctl/image": ["media", "download", "transfer", "root efi named", "windows profile", "."],
     "ctl/import": ["common", "source", "site", "dnsmasq dhcpd kea compare", "."]}
-
+# The state of the previous release may hold old records. Their readers include nothing but proto/, and raising the level converts them.
+OLD_RECORD_READERS = "store/migrate/old_*.h"
+LEVEL_RAISE = (PurePath("store/model/apply/state_level.c"), PurePath("store/migrate/migrate_records.h"))
 
 # Only the state machine and the conversion read how a one-time boot is stored. All other code asks proto/msg/once_phase.h.
-ONCE_READERS = ("store/model/once/", "proto/msg/once_phase")
+ONCE_READERS = ("store/model/once/", "store/migrate/", "proto/msg/once_phase")
 ONCE_FLAGS = "state|installation|inspection|reported|started|may_run|withdrawn|serial_only|inherits_installer|awaits_system"
 
 
@@ -74,6 +76,8 @@ def has_layer(path: PurePath) -> bool:
 
 
 def may_include(source: PurePath, header: PurePath) -> bool:
+    if header.match(OLD_RECORD_READERS) or (source, header) == LEVEL_RAISE:
+        return True
     if part_of(source) != part_of(header):
         return any(map(header.is_relative_to, MAY_INCLUDE[part_of(source)]))
     shared = next(directory for directory in source.parents if header.is_relative_to(directory))

@@ -1,6 +1,6 @@
 /* ctl/site/plan/site_lock.h: a site file removes no lock unnoticed [P10]. Pure.
  *
- * `locked` and a profile's `erases` are the keys whose absence does not mean their default. */
+ * `locked`, a profile's `erases` and a valid checksum in `permit` are the keys whose absence does not mean their default. */
 #ifndef CTL_SITE_SITE_LOCK_H
 #define CTL_SITE_SITE_LOCK_H
 

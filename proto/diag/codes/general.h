@@ -26,6 +26,9 @@ DIAG_CODE(stale, "The answer is one node's copy, which may be out of date.", "",
 DIAG_CODE(not_checked, "A check or a query could not be made.", "", "");
 DIAG_CODE(unsupported,
 	"The node does not know the request, so it is probably older than the client.", "", "");
+DIAG_CODE(conversion_refused,
+	"A command that an old release had logged was refused when its data was converted.",
+	". Check the result, and repeat the change if it is still needed", "");
 DIAG_CODE(level_too_low, "The request needs a higher feature level.", "", "");
 DIAG_CODE(
 	limit_reached, "A limit of the cluster or of a node is reached.", ": remove one first", "");

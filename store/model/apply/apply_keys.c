@@ -1,6 +1,5 @@
 #include "store/model/apply/apply_keys.h"
 
-#include "proto/msg/msg_key.h"
 #include "store/model/update/mutate.h"
 
 void apply_keys_on_loss(struct apply *a)

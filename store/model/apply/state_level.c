@@ -2,6 +2,7 @@
 #include "store/model/state_level.h"
 
 #include "proto/diag/codes/general.h"
+#include "store/migrate/migrate_records.h"
 #include "store/model/update/mutate.h"
 
 Pxe__Verdict apply_level_raise(struct apply *a, const Pxe__LevelRaise *raise)
@@ -14,6 +15,8 @@ Pxe__Verdict apply_level_raise(struct apply *a, const Pxe__LevelRaise *raise)
 		return internal_refuse_as(a, PXE__VERDICT__VERDICT_UNSUPPORTED, CODE(level_too_low),
 			"feature level %u is not known: the highest is %u", raise->level,
 			state_level_max());
+	if (level < STATE_LEVEL_CURRENT_RECORDS)
+		migrate_records(a);
 	a->model->level = raise->level;
 	mutate_next_revision(a);
 	return OK;

@@ -118,7 +118,7 @@ static bool needs_permit(const struct model *model, const Pxe__Host *host, const
 	struct model_levels levels;
 
 	(void)model_resolve_request(model, host, card->mac, card->usual_claim->ip, &levels);
-	return model_needs_permit(&levels, model_profile(model, card->usual_claim->profile));
+	return model_needs_permit(model, &levels, model_profile(model, card->usual_claim->profile));
 }
 
 /* The guard against resets reads the verdict. A refusal does not take an earlier permit back. */

@@ -9,7 +9,7 @@
 #include "proto/rule/profile/profile_job.h"
 #include "proto/template/template.h"
 #include "proto/template/template_names.h"
-#include "store/compat/model/lookup/released_permit.h"
+#include "store/migrate/old_profile.h"
 #include "store/model/lookup/lookup_erases.h"
 #include "store/model/lookup/lookup_resolve.h"
 #include "store/model/lookup/lookup_rollout.h"
@@ -28,20 +28,6 @@ static uint64_t hash_message(uint64_t hash, const ProtobufCMessage *message)
 	hash = hash_fnv64(hash, packed.data, packed.len);
 	free(packed.data);
 	return hash;
-}
-
-static uint64_t hash_host_of_level5(const Pxe__Host *host)
-{
-	Pxe__Host part = PXE__HOST__INIT;
-
-	part.hostname = host->hostname;
-	part.ip = host->ip;
-	part.more_args = host->more_args;
-	part.vars = host->vars;
-	part.n_vars = host->n_vars;
-	part.groups = host->groups;
-	part.n_groups = host->n_groups;
-	return hash_message(HASH_FNV64_START, &part.base);
 }
 
 /* Every field counts unless it is known not to reach the installed system. A new usual profile or a
@@ -204,18 +190,22 @@ Pxe__Toggle model_asks_permit(const struct model_levels *levels, const Pxe__Prof
 	return outline_asks(answers, true) ? PXE__TOGGLE__TOGGLE_UNSET : PXE__TOGGLE__TOGGLE_NO;
 }
 
-static bool has_promise(const struct model_levels *levels, const Pxe__Profile *profile)
+static bool has_promise(
+	const struct model *model, const struct model_levels *levels, const Pxe__Profile *profile)
 {
 	/* The agent ignores the arguments that a host has for its installer. */
 	for (size_t i = 0; profile->disk_image[0] == '\0' && i < levels->count; i++)
 		if (!erasing_args_keep_answers(levels->level[i].more_args))
 			return false;
-	return erasing_permit_is_promised(profile) || released_permit_is_promised(profile);
+	return erasing_permit_is_promised(profile) ||
+	       (!state_level_is(model, STATE_LEVEL_CURRENT_RECORDS) &&
+		       old_profile_promises_permit(profile));
 }
 
-bool model_needs_permit(const struct model_levels *levels, const Pxe__Profile *profile)
+bool model_needs_permit(
+	const struct model *model, const struct model_levels *levels, const Pxe__Profile *profile)
 {
-	return profile != NULL && has_promise(levels, profile) &&
+	return profile != NULL && has_promise(model, levels, profile) &&
 	       model_asks_permit(levels, profile) == PXE__TOGGLE__TOGGLE_YES;
 }
 
@@ -229,13 +219,13 @@ Pxe__Erases model_once_erases(const struct model *model, const Pxe__Host *host, 
 	return model_erases(model, model_erases_context(model), host, profile).erases;
 }
 
-/* A try of feature level 5 keeps its kind of hash. Otherwise the end of an upgrade would turn a repeated
- * command into a second erasure. */
-static bool is_unchanged_since_level5(const struct model *model, const Pxe__Host *host,
+/* A try of format 5 keeps its kind of hash until the records are converted. */
+static bool has_old_hash(const struct model *model, const Pxe__Host *host,
 	const Pxe__Profile *profile, const Pxe__OnceTry *by)
 {
-	return by != NULL && by->mac.len == 0 && by->profile_hash != 0 &&
-	       by->profile_hash == hash_profile(model, hash_host_of_level5(host), profile);
+	return !state_level_is(model, STATE_LEVEL_CURRENT_RECORDS) && by != NULL &&
+	       by->mac.len == 0 && by->profile_hash != 0 &&
+	       by->profile_hash == hash_profile(model, old_profile_hash_start(host), profile);
 }
 
 /* GRUB and PXELINUX start an item of a menu without another claim, so a menu may be any of them. */
@@ -252,8 +242,8 @@ struct once_load model_once_load(const struct model *model, const Pxe__Host *hos
 		name, .job = job->name, .ends = job->ends, .time_limit_ms = 1000 * limit_s};
 
 	load.erases = model_once_erases(model, host, name, profile);
-	if (is_unchanged_since_level5(model, host, profile, by)) {
-		load.hash = hash_profile(model, hash_host_of_level5(host), profile);
+	if (has_old_hash(model, host, profile, by)) {
+		load.hash = hash_profile(model, old_profile_hash_start(host), profile);
 		load.asks_permit = is_menu ? load.asks_permit : erasing_permit_forecast(profile);
 	} else if (by != NULL) {
 		load.hash = (uint64_t)hash_resolved(model, host, by, &levels) << 32 |
@@ -261,7 +251,7 @@ struct once_load model_once_load(const struct model *model, const Pxe__Host *hos
 		load.asks_permit = is_menu ? load.asks_permit : model_asks_permit(&levels, profile);
 		load.expects_permit = profile != NULL &&
 				      load.asks_permit == PXE__TOGGLE__TOGGLE_YES &&
-				      !has_promise(&levels, profile);
+				      !has_promise(model, &levels, profile);
 		if (load.expects_permit)
 			load.asks_permit = PXE__TOGGLE__TOGGLE_UNSET;
 	} else {

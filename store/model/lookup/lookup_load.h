@@ -20,7 +20,8 @@ bool model_try_resolves_alike(
  * that depends on more than its variables. `profile` may be NULL. */
 Pxe__Toggle model_asks_permit(const struct model_levels *levels, const Pxe__Profile *profile);
 /* Is it certain that this machine's installer erases nothing without a permit? `profile` may be NULL. */
-bool model_needs_permit(const struct model_levels *levels, const Pxe__Profile *profile);
+bool model_needs_permit(
+	const struct model *model, const struct model_levels *levels, const Pxe__Profile *profile);
 /* The host's next boot, from which every view takes its status. It borrows from the model and the name. */
 Pxe__NextBoot model_next_boot(const struct model *model, const char *host);
 /* Counts the erasing armings that have been unused for ONCE_FORGOTTEN_MS, and lists the first `max`

@@ -1,7 +1,7 @@
 #include "store/model/once/once.h"
 
 #include "proto/msg/msg_copy.h"
-#include "store/compat/model/once/once_level4.h"
+#include "store/migrate/old_once.h"
 #include "store/model/once/once_table.h"
 #include "store/model/state_level.h"
 
@@ -70,7 +70,8 @@ static const struct once_row *find_row(const struct once_draft *d)
 static bool step(struct once_draft *d)
 {
 	d->last = once_last_try(d->old);
-	once_level4_convert(d);
+	if (old_once_is(d->old))
+		old_once_convert(&d->once, &d->last, d->event->erases);
 	const struct once_row *row = find_row(d);
 	const Pxe__OncePhase phase = d->once.phase;
 

@@ -67,7 +67,7 @@ static bool needs_permit(const struct content_boot *boot)
 	struct model_levels room;
 
 	return boot->choice.profile->disk_image[0] != '\0' ||
-	       model_needs_permit(
+	       model_needs_permit(boot->state->model,
 		       boot_levels(&boot->source, &boot->client, &room), boot->choice.profile);
 }
 

@@ -4,11 +4,11 @@
 
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
-#include "proto/msg/msg_key.h"
 #include "proto/msg/once_phase.h"
 #include "proto/rule/kind.h"
 #include "proto/value/value_diff.h"
 #include "proto/yaml/yaml_make.h"
+#include "store/migrate/old_key.h"
 #include "store/model/lookup/lookup_serial.h"
 #include "store/model/state_level.h"
 #include "store/model/update/put_keep.h"
@@ -125,7 +125,7 @@ static const char *role_of(const Pxe__Operator *key)
 
 static const char *expiry_of(struct admin_values *values, const Pxe__Operator *key)
 {
-	time_t seconds = key == NULL ? 0 : (time_t)(msg_key_decode(key).expires_ms / 1000);
+	time_t seconds = key == NULL ? 0 : (time_t)(old_key_read(key).expires_ms / 1000);
 	char text[64];
 	struct tm utc;
 
@@ -137,7 +137,7 @@ static const char *expiry_of(struct admin_values *values, const Pxe__Operator *k
 
 static const char *suspension_of(const Pxe__Operator *key)
 {
-	return key != NULL && msg_key_decode(key).suspended ? "yes" : "";
+	return key != NULL && old_key_read(key).suspended ? "yes" : "";
 }
 
 /* `after` NULL: the key is revoked. */

@@ -3,7 +3,7 @@
 
 #include "node/manage/admin/server/admin_right.h"
 #include "proto/cred/keyfile.h"
-#include "proto/msg/msg_key.h"
+#include "store/migrate/old_key.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -35,7 +35,7 @@ const char *admin_refuse_client(const struct admin *admin, struct admin_client *
 	if (operator_key != NULL) {
 		snprintf(client->user, sizeof client->user, "operator:%.63s", operator_key->name);
 		client->role = operator_key->role;
-		if (msg_key_decode(operator_key).suspended)
+		if (old_key_read(operator_key).suspended)
 			return ADMIN_KEY_SUSPENDED;
 		return operator_key->expires_ms != 0 &&
 				       operator_key->expires_ms <=

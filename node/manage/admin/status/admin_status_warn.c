@@ -20,8 +20,9 @@
 #include "proto/diag/codes/once.h"
 #include "proto/diag/codes/security.h"
 #include "proto/msg/msg_ip.h"
-#include "proto/msg/msg_key.h"
 #include "proto/wording/server_names.h"
+#include "store/migrate/migrate.h"
+#include "store/migrate/old_key.h"
 #include "store/model/lookup/lookup_load.h"
 #include "store/model/lookup/lookup_rollout.h"
 #include "store/model/state/levels.h"
@@ -181,7 +182,7 @@ static void warn_of_api_key(struct status *status)
 
 static bool count_suspended(void *count, const void *key)
 {
-	*(size_t *)count += msg_key_decode(key).suspended != 0;
+	*(size_t *)count += old_key_read(key).suspended != 0;
 	return true;
 }
 
@@ -233,7 +234,7 @@ static void warn_of_erasures(struct status *status)
 
 	if (model_settings(model)->hold_installers)
 		admin_status_warn(status, CODE(installers_held),
-			"usual profiles that erase a disk are withheld, because a restore may have lost locks");
+			"usual profiles that erase a disk are withheld, because a restore may have lost locks, or a conversion of old data may have changed which machines get them");
 	admin_usual_list(model, on_usual, &warnings);
 	boot_survey_report(admin_warn_survey(status->admin, true), NULL, on_finding, &warnings);
 	admin_uncovered_list(
@@ -286,6 +287,17 @@ static void warn_of_rollouts(struct status *status)
 				rollout->options->profile, rollout->reason);
 }
 
+static void warn_of_conversion(struct status *status)
+{
+	const char *texts[MIGRATE_REFUSED_MAX + 1];
+	size_t count =
+		migrate_refused(admin_model(status->admin), status->message.cluster_ms, texts);
+
+	while (count > 0)
+		admin_status_warn(status, CODE(conversion_refused),
+			"the conversion of old data has %s", texts[--count]);
+}
+
 void admin_status_warn_of_settings(struct status *status, const Pxe__Settings *settings)
 {
 	const struct model *model = admin_model(status->admin);
@@ -321,6 +333,7 @@ void admin_status_warn_of_settings(struct status *status, const Pxe__Settings *s
 	warn_of_forgotten_armings(status);
 	warn_of_rollouts(status);
 	warn_of_secrets(status);
+	warn_of_conversion(status);
 	warn_of_api_key(status);
 	warn_of_suspended_keys(status);
 	if (hooks != NULL && hook_service_trouble(hooks)[0] != '\0')

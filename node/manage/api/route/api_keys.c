@@ -4,7 +4,7 @@
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
 #include "proto/cred/token.h"
-#include "proto/msg/msg_key.h"
+#include "store/migrate/old_key.h"
 
 #include <pthread.h>
 #include <sodium.h>
@@ -52,7 +52,7 @@ static bool add_key(void *ctx, const void *object)
 	snprintf(known->name, sizeof known->name, "%s", operator_key->name);
 	known->role = operator_key->role;
 	known->expires_ms = operator_key->expires_ms;
-	known->is_suspended = msg_key_decode(operator_key).suspended;
+	known->is_suspended = old_key_read(operator_key).suspended;
 	return true;
 }
 

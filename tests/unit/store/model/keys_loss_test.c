@@ -1,5 +1,5 @@
 /* No key and no join token outlives a restore or a recovery, at any feature level. */
-#include "proto/msg/msg_key.h"
+#include "store/migrate/old_key.h"
 #include "tests/unit/store/model/model_kit.h"
 
 #include "store/model/apply/apply_keys.h"
@@ -59,8 +59,8 @@ static void check_loss(uint32_t level, bool is_restore)
 	assert_int_equal(key->expires_ms, suspends ? EXPIRES_MS : EXPIRES_MS / 1000);
 	apply_keys_on_loss_offline(kit.model, &kit.sink); /* a second loss */
 	key = model_operator_of_key(kit.model, public_key);
-	assert_true(msg_key_decode(key).suspended);
-	assert_int_equal(msg_key_decode(key).expires_ms, EXPIRES_MS);
+	assert_true(old_key_read(key).suspended);
+	assert_int_equal(old_key_read(key).expires_ms, EXPIRES_MS);
 
 	assert_int_equal(put_key(&kit), V(OK));
 	key = model_operator_of_key(kit.model, public_key);

@@ -1,10 +1,11 @@
-#include "store/compat/model/lookup/released_permit.h"
+#include "store/migrate/old_profile.h"
 
 #include "proto/base/array.h"
 #include "proto/base/hash.h"
-#include "proto/compat/features.h"
+#include "proto/msg/msg_copy.h"
 #include "proto/rule/profile/erases.h"
 
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
@@ -12,8 +13,7 @@
 #define WINPE_FILES     "winpe/" /* add-os puts the programs and drivers for Windows PE there */
 #define PATH_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789/._-~%+"
 
-/* The fingerprints of each recipe, with every choice of secrets. tests/lab/install/test_released_permits.py
- * makes these profiles with the released programs, and prints the values that are missing. */
+/* The fingerprints of each recipe, with every choice of secrets. */
 /* clang-format off */
 static const uint64_t released[] = {
 	/* 0.4.0 */
@@ -72,10 +72,7 @@ static const uint64_t released[] = {
 	0x09db7af495f07419, 0xf80f93e9c47cc5e9, 0xa7269f00427aa989, 0x1953c7e280b7f7a3,
 	0x8d8a9fd27b434e69, 0x918968489a06111e, 0xcf5173802d25a368, 0x1ad1ea15e2539852,
 	0xac79c7e7e2ef1411,
-};
-
-/* 0.8.0, before an upgrade from 0.6.0 or earlier is finished */
-static const uint64_t released_0_8[] = {
+	/* 0.8.0, likewise */
 	0x3b58a6a36d9dee07, 0x3dad632edc322667, 0xfe4fe108a6e491ea, 0x7047af5147d9536d,
 	0xe5da6826ccb55947, 0x2934b151c0f91abb, 0xb09197ade0e8c8f1, 0x5bcefd742ca047c1,
 	0x7e632bcd6db477d1, 0x4f85e0369224baa5, 0xd6e2c692b21468db, 0x82202c58fdcbe7ab,
@@ -178,7 +175,7 @@ static uint64_t fingerprint(const Pxe__Profile *profile)
 	return sum;
 }
 
-bool released_permit_is_promised(const Pxe__Profile *profile)
+bool old_profile_promises_permit(const Pxe__Profile *profile)
 {
 	if (profile->permit[0] != '\0' || !boots_only_the_medium(profile))
 		return false;
@@ -187,8 +184,23 @@ bool released_permit_is_promised(const Pxe__Profile *profile)
 	for (size_t i = 0; i < ARRAY_COUNT(released); i++)
 		if (released[i] == found)
 			return true;
-	for (size_t i = 0; i < ARRAY_COUNT(released_0_8); i++)
-		if (released_0_8[i] == found)
-			return true;
 	return false;
+}
+
+uint64_t old_profile_hash_start(const Pxe__Host *host)
+{
+	Pxe__Host part = PXE__HOST__INIT;
+
+	part.hostname = host->hostname;
+	part.ip = host->ip;
+	part.more_args = host->more_args;
+	part.vars = host->vars;
+	part.n_vars = host->n_vars;
+	part.groups = host->groups;
+	part.n_groups = host->n_groups;
+	const ProtobufCBinaryData packed = msg_pack(&part.base);
+	const uint64_t hash = hash_fnv64(HASH_FNV64_START, packed.data, packed.len);
+
+	free(packed.data);
+	return hash;
 }
