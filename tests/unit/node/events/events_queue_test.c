@@ -246,8 +246,10 @@ static void test_foreign_events_go_to_watchers_only(void **state)
 {
 	struct rig *r = *state;
 	Pxe__Event event = PXE__EVENT__INIT;
+	Pxe__EventFacts facts = PXE__EVENT_FACTS__INIT;
 	char node[] = "pxe1";
 	events_watch(r->events, on_event, &r->seen);
+	event.facts = &facts;
 	event.node = node;
 	event.at_ms = 1234567;
 	event.number = 1;

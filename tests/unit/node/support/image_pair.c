@@ -162,6 +162,7 @@ static void load_member(struct cluster *c, uint64_t id, uint32_t port)
 static void load_settings(struct cluster *c)
 {
 	Pxe__Settings settings = PXE__SETTINGS__INIT;
+	Pxe__Clock clock = PXE__CLOCK__INIT;
 	uint8_t key[RECORD_KEY_MAX], value[256];
 	size_t key_bytes = record_key(RECORD_SETTINGS, NULL, 0, key);
 
@@ -169,6 +170,10 @@ static void load_settings(struct cluster *c)
 	assert_int_equal(
 		model_load(c->model, key, key_bytes, value, pxe__settings__pack(&settings, value)),
 		0);
+	clock.level = rule_level_max();
+	key_bytes = record_key(RECORD_CLOCK, NULL, 0, key);
+	assert_int_equal(
+		model_load(c->model, key, key_bytes, value, pxe__clock__pack(&clock, value)), 0);
 }
 
 void pair_puller_start(struct node *n, uint64_t remove_after_ms)

@@ -327,7 +327,7 @@ static void an_entitled_holder_answers_a_rival(void **state)
 	hold_one(node);
 	assert_int_equal(run_for(node, 5000, HOLD_ANNOUNCE), HOLD_ANNOUNCES);
 	hear(node, HOLD_RANK_PLACED + 1, false);
-	assert_int_equal(run_for(node, 1000, HOLD_PROBE), 0);
+	assert_int_equal(run_for(node, 1000, HOLD_PROBE), 1); /* it confirms that it holds */
 	hear(node, HOLD_RANK_PLACED + 1, true);
 	step(node, 50);
 	assert_int_equal(claim_of(node).rank, HOLD_RANK_ENTITLED);

@@ -43,7 +43,7 @@ static void expect_clock(struct content_records *records, const char *key, uint6
 static void test_each_change_is_seen_at_once(void **state)
 {
 	(void)state;
-	for (uint32_t format = KV_FORMAT_2; format <= KV_FORMAT_3; format++) {
+	for (uint32_t format = KV_FORMAT_1; format <= KV_FORMAT_3; format++) {
 		struct fixture *f = fixture_open(1);
 		struct content_records *records = content_records_new(f->kv, CONTENT_RECORDS_BYTES);
 

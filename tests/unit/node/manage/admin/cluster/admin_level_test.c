@@ -40,6 +40,7 @@ static void hold_level(struct node *node, void *socket, bool hold)
 	Pxe__AdminReply *reply;
 
 	settings.hold_level = hold;
+	put.level = state_level_max();
 	put.object_case = PXE__PUT__OBJECT_SETTINGS;
 	put.settings = &settings;
 	command.op_case = PXE__COMMAND__OP_PUT;
@@ -238,6 +239,23 @@ static void test_the_state_before_the_raise_is_kept_as_a_backup(void **state)
 	assert_int_equal(header.revision, model_revision(replica_model(node->replica)));
 }
 
+static void test_the_previous_pxectl_may_pipeline_requests_without_a_level(void **state)
+{
+	struct node *node = *state;
+	void *socket = dial_ipc(node);
+	Pxe__AdminRequest request = PXE__ADMIN_REQUEST__INIT;
+	Pxe__PowerQuery query = PXE__POWER_QUERY__INIT;
+	uint8_t data[64];
+
+	request.body_case = PXE__ADMIN_REQUEST__BODY_POWER;
+	request.power = &query;
+	assert_true(zmq_send(socket, data, pxe__admin_request__pack(&request, data), 0) > 0);
+	Pxe__AdminReply *reply = read_reply(node, socket);
+	assert_int_not_equal(reply->status, PXE__ADMIN_STATUS__ADMIN_NOT_ALLOWED);
+	pxe__admin_reply__free_unpacked(reply, NULL);
+	zmq_close(socket);
+}
+
 static void test_only_a_pxectl_before_the_previous_release_is_refused(void **state)
 {
 	struct node *node = *state;
@@ -276,6 +294,9 @@ int main(void)
 			test_an_older_version_is_told_what_to_install_and_keeps_its_token, setup,
 			teardown),
 		cmocka_unit_test(test_what_the_level_does_not_have_is_refused_with_what_to_do),
+		cmocka_unit_test_setup_teardown(
+			test_the_previous_pxectl_may_pipeline_requests_without_a_level, setup,
+			teardown),
 		cmocka_unit_test_setup_teardown(
 			test_only_a_pxectl_before_the_previous_release_is_refused, setup, teardown),
 		cmocka_unit_test_setup_teardown(

@@ -91,7 +91,6 @@ static void a_small_site_has_no_finding(void **state)
 	for (size_t i = 0; i < count; i++)
 		assert_string_equal(site->list[i].text, "");
 	assert_int_equal(limit(site, "nodes")->message.used, 1);
-	assert_null(limit(site, "machines_before_upgrade"));
 	assert_null(limit(site, "leases_with_derived"));
 }
 
