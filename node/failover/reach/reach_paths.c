@@ -26,13 +26,12 @@ static bool has_only_beacons(
 	       peer->said.rank < FITNESS_IMPAIRED && member->heard_ms_ago >= REPLICA_SILENCE_MS;
 }
 
-/* Releases that do not state write_ms send no beacons. A split segment has a finding of its own. */
+/* A split segment has a finding of its own. */
 static bool has_no_beacons(
 	const struct reach_peer *peer, const struct replica_member_view *member, uint64_t now_ms)
 {
 	return !reach_peer_is_heard(peer, now_ms) && member->is_steady &&
-	       member->status.write_ms != 0 && member->status.segment_weight != 0 &&
-	       member->status.segment_unheard == 0;
+	       member->status.segment_weight != 0 && member->status.segment_unheard == 0;
 }
 
 /* A beacon counts only if it is clearly newer than the status, because it is read up to a round late. */

@@ -3,13 +3,10 @@
  */
 #include "node/manage/admin/server/admin_impl.h"
 
-#include "proto/base/array.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/base/version.h"
 #include "proto/finding/upgrade_hold.h"
-#include "proto/rule/field/rule.h"
-#include "proto/rule/kind.h"
 
 #include <stdio.h>
 

@@ -61,20 +61,14 @@ static Pxe__Diagnostic *diagnostic_of_line(const json_t *warning)
 static void split_lines(struct admin_warnings *warnings)
 {
 	char *all = warnings->lines.text, *rest = all;
-	size_t kind_count = 0, remedy_count = 0;
 
 	warnings->lines = (struct strbuf){0};
 	while (rest != NULL) {
 		json_t *warning = json_loads(strsep(&rest, "\n"), 0, NULL);
 
 		strbuf_item(&warnings->lines, "\n", "%s", member_of(warning, "message"));
-		if (warnings->lines.bytes < OBJECT_LINES_BYTES) {
-			Pxe__Diagnostic *item = diagnostic_of_line(warning);
-
-			ARRAY_PUSH(warnings->items, warnings->count, item);
-			ARRAY_PUSH(warnings->kinds, kind_count, item->kind);
-			ARRAY_PUSH(warnings->remedies, remedy_count, item->remedy);
-		}
+		if (warnings->lines.bytes < OBJECT_LINES_BYTES)
+			ARRAY_PUSH(warnings->items, warnings->count, diagnostic_of_line(warning));
 		json_decref(warning);
 	}
 	free(all);
@@ -86,10 +80,8 @@ char *admin_warnings_finish(struct admin_warnings *warnings, Pxe__AdminReply *re
 
 	if (!warnings->is_for_web)
 		split_lines(warnings);
-	reply->warning_kinds = warnings->kinds;
-	reply->warning_remedies = warnings->remedies;
 	reply->diagnostics = warnings->items;
-	reply->n_diagnostics = reply->n_warning_kinds = reply->n_warning_remedies = warnings->count;
+	reply->n_diagnostics = warnings->count;
 	return warnings->lines.text != NULL ? warnings->lines.text : none;
 }
 
@@ -98,8 +90,6 @@ void admin_warnings_fini(struct admin_warnings *warnings)
 	for (size_t i = 0; i < warnings->count; i++)
 		pxe__diagnostic__free_unpacked(warnings->items[i], NULL);
 	free(warnings->items);
-	free(warnings->kinds);
-	free(warnings->remedies);
 	free(warnings->lines.text);
 }
 

@@ -13,8 +13,7 @@
 #include "store/model/model.h"
 
 struct admin_warnings {
-	Pxe__Diagnostic **items;  /* set by admin_warnings_finish() */
-	char **kinds, **remedies; /* borrow from `items` */
+	Pxe__Diagnostic **items; /* set by admin_warnings_finish() */
 	size_t count;
 	struct strbuf lines; /* as for the HTTP API, until admin_warnings_finish() */
 	bool is_for_web;

@@ -124,7 +124,6 @@ static const Pxe__Member *find_listener(const struct subject *subject)
 		const struct replica_member_view *other = &subject->view->member[i];
 
 		if (other->id != subject->view->self && other->live && other->is_steady &&
-			other->status.write_ms != 0 &&
 			!is_listed(
 				other->status.unheard, other->status.n_unheard, subject->seen->id))
 			return model_member(subject->model, other->id);
