@@ -22,6 +22,6 @@ void rule_plain_fields(
 {
 	const struct field *field = NULL;
 	while ((field = field_next(of, field)) != NULL)
-		if (!field->own_check)
+		if (field->json != NULL && !field->own_check)
 			rule_field(rule, what, message, field);
 }
