@@ -2,6 +2,7 @@
 #include "ctl/client/node_warning.h"
 #include "ctl/serve/serve_events.h"
 #include "proto/base/array.h"
+#include "proto/codec/diagnostic.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -37,15 +38,14 @@ static void test_a_marked_remedy_is_printed_unless_it_is_omitted(void **state)
 
 static void test_the_warning_of_a_node_loses_its_remedy_too(void **state)
 {
-	char pool[] = "no pool; pxectl pool add", remedy[] = "pxectl pool add",
-	     key[] = "there is no key at all";
-	char *warnings[] = {pool, key}, *remedies[] = {remedy, remedy};
+	Pxe__Diagnostic *warnings[] = {
+		diagnostic_new((struct diag_advice){.tail = "; pxectl pool add"}, "no pool"),
+		diagnostic_new(NO_CODE, "there is no key at all")};
 	Pxe__RolloutPlan plan = PXE__ROLLOUT_PLAN__INIT;
 
 	(void)state;
-	plan.warnings = warnings;
-	plan.warning_remedies = remedies;
-	plan.n_warnings = plan.n_warning_remedies = ARRAY_COUNT(warnings);
+	plan.diagnostics = warnings;
+	plan.n_diagnostics = ARRAY_COUNT(warnings);
 	for (int omits = 0; omits < 2; omits++) {
 		struct ctl ctl = {.out = stdout, .omits_remedies = omits};
 		char *text = NULL;
@@ -59,6 +59,8 @@ static void test_the_warning_of_a_node_loses_its_remedy_too(void **state)
 			      : "warning: no pool; pxectl pool add\nwarning: there is no key at all\n");
 		free(text);
 	}
+	for (size_t i = 0; i < ARRAY_COUNT(warnings); i++)
+		pxe__diagnostic__free_unpacked(warnings[i], NULL);
 }
 
 struct row {
@@ -140,12 +142,13 @@ static void test_other_devices_and_the_node_are_shown_only_for_a_fault(void **st
 
 static void test_only_the_remedy_of_an_event_is_left_out(void **state)
 {
-	static char text[] = "no file 'a --b. pxectl c'; push it", none[] = "", end[] = "push it",
-		    too_long[] = "a remedy that is longer than the whole text";
+	static char text[] = "no file 'a --b. pxectl c'; push it", none[] = "",
+		    fact[] = "no file 'a --b. pxectl c'",
+		    too_long[] = "a fact that is much longer than the whole text";
 	const struct {
-		char *remedy;
+		char *fact;
 		const char *shown;
-	} cases[] = {{none, text}, {end, "no file 'a --b. pxectl c'"}, {too_long, text}};
+	} cases[] = {{none, text}, {fact, fact}, {too_long, text}};
 
 	(void)state;
 	for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
@@ -156,7 +159,7 @@ static void test_only_the_remedy_of_an_event_is_left_out(void **state)
 
 		event.kind = K(ALARM);
 		event.text = text;
-		event.remedy = cases[i].remedy;
+		event.fact = cases[i].fact;
 		serve_events_step(events, &event, &out);
 		assert_string_equal(strstr(line, "no file"), cases[i].shown);
 		free(events);

@@ -4,7 +4,8 @@ import test from "node:test";
 import {BOOT_KINDS, bootKind, readBoot} from "../../../../../node/manage/web/boots/stages.js";
 
 function filterOf(state) {
-	const {end} = readBoot({state: `BOOT_${state}`, started_ms: 1, newest_ms: 2, steps: []}, 3);
+	const boot = {state: `BOOT_${state}`, started_ms: 1, newest_ms: 2, steps: [], stages: [], served_by: []};
+	const {end} = readBoot(boot, 3);
 	return new Map(BOOT_KINDS).get(bootKind(end));
 }
 
