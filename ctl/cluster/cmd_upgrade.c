@@ -6,7 +6,6 @@
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/codec/diagnostic.h"
-#include "proto/diag/codes/cluster.h"
 #include "proto/diag/codes/general.h"
 #include "proto/finding/upgrade_hold.h"
 #include "proto/rule/rule_level.h"
@@ -29,15 +28,6 @@ static uint32_t next_level(const Pxe__Status *status)
 			status->nodes[i]->level_max > next)
 			next = status->nodes[i]->level_max;
 	return next;
-}
-
-/* "hosts could be erased: db1 and 2 more"; NULL: none could. */
-static const char *hosts_that_hold(const Pxe__Status *status)
-{
-	for (size_t i = 0; i < status->n_level_held_by; i++)
-		if (status->level_holds[i] == PXE__LEVEL_HOLD__LEVEL_HOLD_HOSTS)
-			return status->level_held_by[i];
-	return NULL;
 }
 
 /* "pxe2 has 0.8.0, pxe3 is down": nodes that do not let it be raised. "": none. */
@@ -92,11 +82,6 @@ char *cmd_upgrade_text(const Pxe__Status *status, char *ret_text, size_t bytes)
 			"to feature level %" PRIu32
 			" is blocked: %s; a downgrade to %s is possible",
 			next, held, before);
-	} else if (hosts_that_hold(status) != NULL) {
-		snprintf(ret_text, bytes,
-			"to feature level %" PRIu32
-			" is blocked, because %s; a downgrade to %s is possible",
-			next, hosts_that_hold(status), before);
 	} else if (status->n_level_held_by > 0) {
 		snprintf(ret_text, bytes,
 			"to feature level %" PRIu32 " is blocked: " UPGRADE_HOLD_SETTING
@@ -110,25 +95,6 @@ char *cmd_upgrade_text(const Pxe__Status *status, char *ret_text, size_t bytes)
 			next, when(status, text), before);
 	}
 	return ret_text;
-}
-
-enum cmd_upgrade_risk cmd_upgrade_warn(const struct ctl *ctl, const Pxe__Status *status)
-{
-	enum cmd_upgrade_risk risk = CMD_UPGRADE_SAFE;
-
-	for (size_t i = 0; i < status->n_warnings && i < status->n_warning_kinds; i++) {
-		const char *kind = status->warning_kinds[i];
-		const bool erases = strcmp(kind, UPGRADE_HOLD_ERASES) == 0;
-
-		if (!erases && strcmp(kind, UPGRADE_HOLD_MAY_ERASE) != 0)
-			continue;
-		const struct diag warning = diagnostic_of_status(status, i);
-
-		ctl_warn(ctl, kind, DIAG_AS(&warning));
-		if (risk != CMD_UPGRADE_ERASES)
-			risk = erases ? CMD_UPGRADE_ERASES : CMD_UPGRADE_MAY_ERASE;
-	}
-	return risk;
 }
 
 /* ---- the command */
@@ -172,6 +138,7 @@ static int cmd_cluster_upgrade(struct ctl *ctl, const struct invocation *in)
 	char held[UPGRADE_TEXT_BYTES];
 	int result = client_status(ctl, &status);
 
+	(void)in;
 	if (result != CTL_OK)
 		return result;
 	uint32_t next = next_level(status);
@@ -194,19 +161,12 @@ static int cmd_cluster_upgrade(struct ctl *ctl, const struct invocation *in)
 			"is permanently down: pxectl node remove NAME --force",
 			next, held, rule_level_needs(next));
 	}
-	/* A script's --yes does not know of these hosts. It is refused only if the loss is certain. */
-	if (cmd_upgrade_warn(ctl, status) == CMD_UPGRADE_ERASES && !command_flag(in, "force")) {
-		return ctl_fail_as(ctl, CTL_CONFLICT, CODE(upgrade_erases),
-			"the upgrade was not finished, because a declared host would be erased at its "
-			"next network boot");
-	}
 	warn_of_installers(ctl, status);
 	return ask_and_raise(ctl, status, next);
 }
 
 static const struct command_option cluster_upgrade_options[] = {
-	{"force", NULL, false,
-		"finish even if a declared host would then be erased as an unknown machine"},
+	{"force", NULL, false, "accepted for existing scripts; it has no effect"},
 };
 
 const struct command upgrade_commands[] = {
@@ -214,7 +174,7 @@ const struct command upgrade_commands[] = {
 		"finish an upgrade now, if all nodes run the new version; asks first",
 		"Without this command, the cluster raises its feature level one day after the "
 		"last node was upgraded. Until then each node can be downgraded to the previous "
-		"version; afterwards none can. It does not do so while that could hand a declared host a profile that erases a disk. See: pxectl status",
+		"version; afterwards none can.  See: pxectl status",
 		"  sudo pxectl cluster upgrade --yes", OPTIONS(cluster_upgrade_options),
 		cmd_cluster_upgrade},
 	{0},

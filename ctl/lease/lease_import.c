@@ -642,7 +642,7 @@ static int by_owner_and_time(const void *a, const void *b)
 	return (one->entry > other->entry) - (one->entry < other->entry);
 }
 
-size_t lease_subnet_of(const struct lease_subnet *subnets, size_t count, ipaddr ip)
+static size_t subnet_index(const struct lease_subnet *subnets, size_t count, ipaddr ip)
 {
 	size_t at = 0;
 
@@ -654,7 +654,7 @@ size_t lease_subnet_of(const struct lease_subnet *subnets, size_t count, ipaddr 
 static bool find_owner(struct lease_entry *entry, const struct lease_subnet *subnets, size_t count,
 	struct owned *ret_owned)
 {
-	size_t at = lease_subnet_of(subnets, count, entry->ip);
+	size_t at = subnet_index(subnets, count, entry->ip);
 
 	if (at == count)
 		return false;

@@ -46,9 +46,6 @@ struct lease_subnet {
 	bool by_client_id; /* machines are told apart by their identifiers there */
 };
 
-/* The index of the first one that holds the address; `count`: none does. */
-size_t lease_subnet_of(const struct lease_subnet *subnets, size_t count, ipaddr ip);
-
 /* Read all entries of a file; lines that are none become remarks (IMPORT_LEFT_OUT). Of several
  * entries for one address, all but the last are marked superseded. */
 void lease_import_dnsmasq(

@@ -6,9 +6,4 @@
  * them by their wording. */
 #define UPGRADE_HOLD_SETTING "hold-upgrade=yes"
 
-/* In Status.warning_kinds, for each such host. The first means that its machine was last seen in a subnet
- * in which it would get a profile that is known to erase. */
-#define UPGRADE_HOLD_ERASES    "upgrade_erases"
-#define UPGRADE_HOLD_MAY_ERASE "upgrade_may_erase"
-
 #endif
