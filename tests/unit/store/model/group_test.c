@@ -384,23 +384,20 @@ static void test_subnets_of_one_link_serve_together(void **state)
 static void test_of_two_leases_on_a_link_the_one_that_runs_is_offered(void **state)
 {
 	(void)state;
-	for (uint32_t level = STATE_LEVEL_FIRST; level <= STATE_LEVEL_RUNNING_FIRST; level++) {
-		struct kit kit;
-		uint32_t over = kit_ip("10.0.2.10");
-		kit_init_at(&kit, level);
-		assert_int_equal(put_shared(&kit, "lab", "10.0.0.0"), V(OK));
-		assert_int_equal(put_shared(&kit, "lab2", "10.0.2.0"), V(OK));
-		assert_int_equal(kit_pool(&kit, "p1", "lab", "10.0.0.10", "10.0.0.19"), V(OK));
-		assert_int_equal(kit_pool(&kit, "p2", "lab2", "10.0.2.10", "10.0.2.11"), V(OK));
-		assert_int_equal(kit_bind(&kit, 1, IP(12), 3600, true), V(OK));
-		kit_at(&kit, 1000);
-		assert_int_equal(kit_bind(&kit, 1, over, 60, true), V(OK));
-		kit_at(&kit, 62000);
-		assert_int_equal(kit_offer_in(&kit, "lab2", 1, 0), V(OK));
-		assert_int_equal(
-			kit.result.lease.ip, level < STATE_LEVEL_RUNNING_FIRST ? over : IP(12));
-		kit_fini(&kit);
-	}
+	struct kit kit;
+	uint32_t over = kit_ip("10.0.2.10");
+	kit_init_bare(&kit);
+	assert_int_equal(put_shared(&kit, "lab", "10.0.0.0"), V(OK));
+	assert_int_equal(put_shared(&kit, "lab2", "10.0.2.0"), V(OK));
+	assert_int_equal(kit_pool(&kit, "p1", "lab", "10.0.0.10", "10.0.0.19"), V(OK));
+	assert_int_equal(kit_pool(&kit, "p2", "lab2", "10.0.2.10", "10.0.2.11"), V(OK));
+	assert_int_equal(kit_bind(&kit, 1, IP(12), 3600, true), V(OK));
+	kit_at(&kit, 1000);
+	assert_int_equal(kit_bind(&kit, 1, over, 60, true), V(OK));
+	kit_at(&kit, 62000);
+	assert_int_equal(kit_offer_in(&kit, "lab2", 1, 0), V(OK));
+	assert_int_equal(kit.result.lease.ip, IP(12));
+	kit_fini(&kit);
 }
 
 /* ---- identities */
@@ -499,23 +496,6 @@ static void test_reservations_by_whatever_is_known(void **state)
 	assert_int_equal(kit_delete(&kit, PXE__OBJECT_KIND__OBJECT_HOST, "printer", false), V(OK));
 	id.ip = "10.0.0.45";
 	assert_int_equal(put_identity(&kit, "other", &id), V(OK));
-	kit_fini(&kit);
-}
-
-/* 0.1.0 takes all boards of one UUID for one machine: so does every node among its kind. */
-static void test_at_the_first_level_a_uuid_is_a_machine(void **state)
-{
-	(void)state;
-	struct kit kit;
-	struct identity uuid = {.uuid = 0x42, .ip = "10.0.0.42"};
-	kit_init_at(&kit, STATE_LEVEL_FIRST);
-	assert_int_equal(kit_subnet(&kit, "lab", "10.0.0.0", 24, "10.0.0.1"), V(OK));
-	assert_int_equal(kit_pool(&kit, "lab-1", "lab", "10.0.0.10", "10.0.0.19"), V(OK));
-	assert_int_equal(put_identity(&kit, "server", &uuid), V(OK));
-	assert_int_equal(offer_as(&kit, "lab", 2, &uuid), V(OK));
-	assert_int_equal(kit.result.lease.ip, IP(42));
-	assert_int_equal(offer_as(&kit, "lab", 22, &uuid), V(OK));
-	assert_int_equal(kit.result.lease.ip, IP(42));
 	kit_fini(&kit);
 }
 
@@ -666,7 +646,6 @@ int main(void)
 		cmocka_unit_test(test_subnets_of_one_link_serve_together),
 		cmocka_unit_test(test_of_two_leases_on_a_link_the_one_that_runs_is_offered),
 		cmocka_unit_test(test_reservations_by_whatever_is_known),
-		cmocka_unit_test(test_at_the_first_level_a_uuid_is_a_machine),
 		cmocka_unit_test(test_r5_a_circuit_is_no_machine),
 		cmocka_unit_test(test_one_machine_has_an_address_in_each_subnet),
 		cmocka_unit_test(test_bootp_gets_reserved_addresses_for_ever),

@@ -375,7 +375,7 @@ static void an_ipv6_subnet_is_served_unless_it_is_turned_off(void **state)
 	Pxe__Put put = PXE__PUT__INIT;
 	put.object_case = PXE__PUT__OBJECT_SUBNET;
 	put.subnet = &subnet;
-	put.level = STATE_LEVEL_IP6;
+	put.level = state_level_max();
 	assert_int_equal(kit_put(kit, &put), V(OK));
 	kit_expect(kit, bind6(kit, 1, 0, true), V(NO_SUBNET), "DHCPv6 is off");
 }
@@ -479,51 +479,6 @@ static void an_imported_lease_runs_out_beside_the_derived_one(void **state)
 	assert_true(model_import_is_known(kit->model, &lease));
 }
 
-/* ---- below level 3 */
-
-static void older_levels_know_no_ipv6(void **state)
-{
-	(void)state;
-	for (uint32_t level = 1; level <= 2; level++) {
-		struct kit kit;
-		kit_init_at(&kit, level);
-		kit_expect(&kit, kit_subnet(&kit, "lab", NET, 64, NULL), V(INVALID),
-			"needs feature level 3");
-		assert_int_equal(set_service(&kit, IP("5")), V(INVALID));
-		assert_int_equal(update_member(&kit, IP("2"), 0), V(INVALID));
-		assert_int_equal(kit_release(&kit, 1, IP("5"), true), V(INVALID));
-		assert_int_equal(kit_decline(&kit, 1, IP("5"), true), V(INVALID));
-		assert_int_equal(kit_merge(&kit, 1, 1, IP("200:0:1"), 0, kit.now_ms + 9000, false),
-			V(STALE));
-		assert_int_equal(kit_subnet(&kit, "lab", "10.0.0.0", 24, NULL), V(OK));
-		kit_expect(&kit, bind6(&kit, 1, 0, true), V(INVALID), "give 4");
-		kit_fini(&kit);
-	}
-}
-
-static void level_1_stores_what_older_nodes_store(void **state)
-{
-	struct kit kit;
-	uint8_t id[16] = {1}, bytes[IP_BYTES_MAX];
-	Pxe__Subnet subnet = PXE__SUBNET__INIT;
-	Pxe__Put put = PXE__PUT__INIT;
-	Pxe__Command command = PXE__COMMAND__INIT;
-	(void)state;
-	kit_init_at(&kit, 1);
-	subnet.name = (char[]){"lab"};
-	subnet.network_ip = msg_ip_field(IP(""), bytes);
-	put.object_case = PXE__PUT__OBJECT_SUBNET;
-	put.subnet = &subnet;
-	command.op_case = PXE__COMMAND__OP_PUT;
-	command.put = &put;
-	command.request_id = kit_bytes(id, sizeof id);
-	kit_expect(&kit, kit_apply(&kit, &command), V(INVALID), "network has 16 bytes");
-	assert_int_equal(update_member(&kit, kit_ip("10.0.0.2"), IP("2")), V(OK));
-	assert_int_equal(model_member(kit.model, 1)->serve_ip6.len, 0);
-	assert_int_equal(see(&kit, 0, IP("7"))->ip6.len, 0);
-	kit_fini(&kit);
-}
-
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -550,8 +505,6 @@ int main(void)
 		TEST(a_machine_is_seen_in_both_families),
 		TEST(lists_hold_both_families),
 		TEST(an_imported_lease_runs_out_beside_the_derived_one),
-		TEST(older_levels_know_no_ipv6),
-		TEST(level_1_stores_what_older_nodes_store),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

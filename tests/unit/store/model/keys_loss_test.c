@@ -1,5 +1,4 @@
 /* No key and no join token outlives a restore or a recovery, at any feature level. */
-#include "store/migrate/old_key.h"
 #include "tests/unit/store/model/model_kit.h"
 
 #include "store/model/apply/apply_keys.h"
@@ -40,27 +39,17 @@ static void add_token(struct kit *kit)
 
 static void check_loss(uint32_t level, bool is_restore)
 {
-	const bool suspends = level >= STATE_LEVEL_SUSPENDED_KEYS;
 	struct kit kit;
 
 	kit_init_at(&kit, level);
 	assert_int_equal(put_key(&kit), V(OK));
 	add_token(&kit);
 	assert_int_equal(kit_recover(&kit, 1, model_epoch(kit.model) + 1, is_restore, 600), V(OK));
-	/* Earlier releases must apply the command in the same way. */
-	assert_int_equal(internal_at(kit.model, RECORD_TOKEN, 0) == NULL, suspends);
-	assert_int_equal(model_operator_of_key(kit.model, public_key)->expires_ms, EXPIRES_MS);
-
-	apply_keys_on_loss_offline(kit.model, &kit.sink);
 	const Pxe__Operator *key = model_operator_of_key(kit.model, public_key);
 
 	assert_null(internal_at(kit.model, RECORD_TOKEN, 0));
-	assert_int_equal(key->suspended, suspends);
-	assert_int_equal(key->expires_ms, suspends ? EXPIRES_MS : EXPIRES_MS / 1000);
-	apply_keys_on_loss_offline(kit.model, &kit.sink); /* a second loss */
-	key = model_operator_of_key(kit.model, public_key);
-	assert_true(old_key_read(key).suspended);
-	assert_int_equal(old_key_read(key).expires_ms, EXPIRES_MS);
+	assert_true(key->suspended);
+	assert_int_equal(key->expires_ms, EXPIRES_MS);
 
 	assert_int_equal(put_key(&kit), V(OK));
 	key = model_operator_of_key(kit.model, public_key);
@@ -71,7 +60,7 @@ static void check_loss(uint32_t level, bool is_restore)
 static void test_keys_are_refused_until_an_admin_stores_them_again(void **state)
 {
 	(void)state;
-	for (uint32_t level = STATE_LEVEL_ROLES; level <= state_level_max(); level++) {
+	for (uint32_t level = STATE_LEVEL_MIN; level <= state_level_max(); level++) {
 		check_loss(level, false);
 		check_loss(level, true);
 	}

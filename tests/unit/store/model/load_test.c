@@ -188,10 +188,12 @@ static void test_the_price_of_a_proposal(void **state)
 	kit_fini(&kit);
 }
 
-static void check_lease_limit(uint32_t level, unsigned limit)
+static void test_the_number_of_leases_is_limited(void **state)
 {
+	(void)state;
+	const unsigned limit = 300000;
 	struct kit kit;
-	kit_init_at(&kit, level);
+	kit_init_bare(&kit);
 	kit.sink = (struct model_sink){0};
 	assert_int_equal(kit_subnet(&kit, "lab", "16.0.0.0", 13, NULL), V(OK));
 	assert_int_equal(kit_pool(&kit, "p", "lab", "16.0.0.0", "16.7.255.255"), V(OK));
@@ -211,13 +213,6 @@ static void check_lease_limit(uint32_t level, unsigned limit)
 	assert_int_equal(model_lease_count(kit.model), limit);
 	model_free(kit.model);
 	kit_disk_fini(&kit.disk);
-}
-
-static void test_the_number_of_leases_is_limited(void **state)
-{
-	(void)state;
-	check_lease_limit(2, 200000);
-	check_lease_limit(3, 300000);
 }
 
 static void test_derived_addresses_of_unknown_machines_leave_room(void **state)

@@ -71,7 +71,6 @@ struct system {
 
 struct world {
 	Pxe__Once *once;
-	uint32_t level;
 	uint64_t now_ms;
 	struct ledger ledger;
 	struct system system;
@@ -91,17 +90,11 @@ struct move {
 static bool is_reached[256];
 static size_t step_count;
 
-static bool has_table(const struct world *w)
-{
-	return w->level >= STATE_LEVEL_PHASES;
-}
-
-/* Level 4 is frozen with its faults, so it only supplies the worlds in which the level is raised. */
 static void require(const struct world *w, bool holds, const char *rule)
 {
 	char trace[2048] = "", later[sizeof trace];
 
-	if (holds || !has_table(w))
+	if (holds)
 		return;
 	for (; w->parent != NULL; w = w->parent) {
 		memcpy(later, trace, sizeof later);
@@ -121,11 +114,9 @@ static char *number(uint64_t value, char room[24])
 	return room;
 }
 
-static struct once_event event_of(const struct world *w, enum once_event_kind kind)
+static struct once_event event_of(enum once_event_kind kind)
 {
-	return (struct once_event){kind, w->level, .text = "why",
-		.erases = w->once != NULL && w->once->phase == ONCE_PHASE(NONE) &&
-			  profiles[w->ledger.current].erases};
+	return (struct once_event){kind, .text = "why"};
 }
 
 static struct once_load load_of(enum kind name, enum kind kind)
@@ -163,7 +154,7 @@ static bool step(struct world *w, struct once_event event)
 		return false;
 	once_step(w->once, &event, w->now_ms, &outcome);
 	step_count++;
-	if (outcome.row != NULL && outcome.row->from != 0) /* the rows of level 7 are elsewhere */
+	if (outcome.row != NULL)
 		is_reached[outcome.row - once_table] = true;
 	if (outcome.next != NULL || outcome.is_removed)
 		set_record(w, outcome.next);

@@ -201,24 +201,10 @@ static void test_arguments_that_the_loader_would_change_are_refused(void **state
 		{PXE__CHAIN__CHAIN_GRUB, "{{! it's }}{{#vars.x}}a{{/vars.x}}", "", V(OK)},
 		{PXE__CHAIN__CHAIN_DEFAULT, "{{#vars.x}}a{{/vars.x}}", "", V(OK)},
 	};
-	struct kit *kit = *state, old;
+	struct kit *kit = *state;
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
 		kit_expect(kit, put_args(kit, cases[i].chain, cases[i].args), cases[i].verdict,
 			cases[i].detail);
-	kit_init_at(&old, STATE_LEVEL_FIRST);
-	kit_expect(&old, put_args(&old, PXE__CHAIN__CHAIN_GRUB, "a='b'"), V(OK), "");
-	kit_fini(&old);
-}
-
-/* As 0.1.0 refuses it, in its words, which are stored. */
-static void test_names_of_the_second_level_are_unknown_at_the_first(void **state)
-{
-	struct kit *kit = *state, old;
-	kit_expect(kit, put_args(kit, PXE__CHAIN__CHAIN_DEFAULT, "a={{image}}"), V(OK), "");
-	kit_init_at(&old, STATE_LEVEL_FIRST);
-	kit_expect(&old, put_args(&old, PXE__CHAIN__CHAIN_DEFAULT, "a={{image}}"), V(INVALID),
-		"kernel arguments, line 1: there is no {{image}}; write your own variables as {{vars.NAME}}");
-	kit_fini(&old);
 }
 
 static void test_too_many_profiles_by_architecture_are_refused(void **state)
@@ -562,7 +548,6 @@ int main(void)
 		TEST(test_a_field_without_a_number_is_refused),
 		TEST(test_profiles_by_architecture_are_judged_on_every_level),
 		TEST(test_arguments_that_the_loader_would_change_are_refused),
-		TEST(test_names_of_the_second_level_are_unknown_at_the_first),
 		TEST(test_too_many_profiles_by_architecture_are_refused),
 		TEST(test_variables_and_owner_are_judged_on_every_level),
 		TEST(test_a_profile_of_one_architecture_is_not_deleted_while_it_is_used),

@@ -405,28 +405,6 @@ static void test_equal_logs_make_equal_models(void **state)
 			fail_msg("verdict %d never came", (int)seen[i]);
 }
 
-static void test_no_ipv6_address_is_stored_below_level_3(void **state)
-{
-	(void)state;
-	static const uint8_t prefix[8] = {0x0a, 0, 2, 0x10};
-	for (uint64_t seed = 1; seed <= 10; seed++) {
-		struct kit kit;
-		struct maker maker = {.seed = seed, .seq = 20, .has_ip6 = true};
-		kit_init_at(&kit, 1 + seed % 2);
-		maker.model = kit.model;
-		for (unsigned i = 0; i < 1000; i++) {
-			Pxe__Command *command = random_command(&maker);
-			kit_apply(&kit, command);
-			pxe__command__free_unpacked(command, NULL);
-		}
-		for (const struct kit_row *row = kit.disk.rows;
-			row < kit.disk.rows + kit.disk.count; row++)
-			for (size_t at = 0; at + sizeof prefix <= row->value_bytes; at++)
-				assert_true(memcmp(row->value + at, prefix, sizeof prefix) != 0);
-		kit_fini(&kit);
-	}
-}
-
 /* ---- hostile bytes ---- */
 
 static void apply_bytes(struct kit *kit, const uint8_t *bytes, size_t count, unsigned *applied)
@@ -509,7 +487,6 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_equal_logs_make_equal_models),
-		cmocka_unit_test(test_no_ipv6_address_is_stored_below_level_3),
 		cmocka_unit_test(test_hostile_commands_do_no_harm),
 		cmocka_unit_test(test_commands_without_content),
 	};

@@ -37,7 +37,7 @@ static Pxe__Profile *fill_profile(struct profile *made, const char *name, const 
 	made->profile.ends = PXE__ENDS__ENDS_REPORT;
 	made->put.object_case = PXE__PUT__OBJECT_PROFILE;
 	made->put.profile = &made->profile;
-	made->put.level = STATE_LEVEL_SECRETS;
+	made->put.level = state_level_max();
 	return &made->profile;
 }
 
@@ -53,7 +53,7 @@ static Pxe__Verdict put_settings(struct kit *kit, Pxe__Settings *settings)
 	Pxe__Put put = PXE__PUT__INIT;
 	put.object_case = PXE__PUT__OBJECT_SETTINGS;
 	put.settings = settings;
-	put.level = STATE_LEVEL_SECRETS;
+	put.level = state_level_max();
 	return kit_put(kit, &put);
 }
 
@@ -223,12 +223,12 @@ static bool is_of(const struct kit *kit, const char *host, const char *ip)
 }
 
 /* Host n1, client 1, reserves an address of each family. Profile install uses the secret pw. */
-static int setup_at(void **state, uint32_t level)
+static int setup(void **state)
 {
 	struct kit *kit = *state = calloc(1, sizeof *kit);
 	uint8_t bytes[IP_BYTES_MAX];
 	assert_non_null(kit);
-	kit_init_at(kit, level);
+	kit_init_bare(kit);
 	kit_expect(kit, kit_subnet(kit, "lab", "10.0.0.0", 24, "10.0.0.1"), V(OK), "");
 	kit_expect(kit, kit_pool(kit, "lab-1", "lab", "10.0.0.10", "10.0.0.19"), V(OK), "");
 	kit_expect(kit, kit_subnet(kit, "lab6", "2001:db8:20::", 64, NULL), V(OK), "");
@@ -242,16 +242,6 @@ static int setup_at(void **state, uint32_t level)
 	kit_expect(kit, put_secret(kit, "var/pw"), V(OK), "");
 	kit_expect(kit, put_profile(kit, "install", "{{secret.pw}}"), V(OK), "");
 	return 0;
-}
-
-static int setup(void **state)
-{
-	return setup_at(state, state_level_max());
-}
-
-static int setup_level4(void **state)
-{
-	return setup_at(state, STATE_LEVEL_PHASES - 1);
 }
 
 static int teardown(void **state)
@@ -476,7 +466,7 @@ static void test_secrets_by_https(void **state)
 	settings.https = PXE__TOGGLE__TOGGLE_YES;
 	put.object_case = PXE__PUT__OBJECT_SETTINGS;
 	put.settings = &settings;
-	put.level = STATE_LEVEL_SECRETS;
+	put.level = state_level_max();
 	kit_expect(kit, put_both(kit, &made.put, &put), V(OK), "");
 	settings = *model_settings(kit->model);
 	settings.https = PXE__TOGGLE__TOGGLE_NO;
@@ -700,19 +690,6 @@ static void test_https_cannot_take_the_http_port_of_a_node(void **state)
 	kit_expect(kit, put_settings(kit, &settings), V(OK), "");
 }
 
-static void test_older_levels_have_no_secrets_in_boots(void **state)
-{
-	(void)state;
-	for (uint32_t level = 1; level < STATE_LEVEL_SECRETS; level++) {
-		struct kit kit;
-		kit_init_at(&kit, level);
-		kit_expect(&kit, give_by(&kit, "b1", 1, OWN, BY(HTTP)), V(UNSUPPORTED), "");
-		kit_expect(&kit, put_profile(&kit, "install", "{{secret.pw}}"),
-			level == 1 ? V(INVALID) : V(UNSUPPORTED), "");
-		kit_fini(&kit);
-	}
-}
-
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -735,8 +712,6 @@ int main(void)
 		TEST(test_a_repeat_in_clear_text_is_recorded),
 		TEST(test_a_report_needs_the_ticket),
 		TEST(test_a_boot_succeeds_only_after_the_give),
-		cmocka_unit_test_setup_teardown(
-			test_a_boot_succeeds_only_after_the_give, setup_level4, teardown),
 		TEST(test_an_unclaimed_boot_lapses),
 		TEST(test_a_claimed_boot_that_fetches_nothing_lapses),
 		TEST(test_a_cancelled_boot_keeps_the_record_of_its_secrets),
@@ -746,7 +721,6 @@ int main(void)
 		TEST(test_a_profile_with_secrets_is_no_menu_item),
 		TEST(test_own_secrets_follow_their_host),
 		TEST(test_https_cannot_take_the_http_port_of_a_node),
-		TEST(test_older_levels_have_no_secrets_in_boots),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

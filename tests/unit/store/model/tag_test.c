@@ -398,9 +398,6 @@ static void test_files_may_stand_in_a_list(void **state)
 	struct kit kit;
 	uint8_t digest[32];
 	(void)state;
-	kit_init_at(&kit, 1);
-	kit_expect(&kit, stage_list(&kit, 1, 9000, 700000), V(INVALID), "no files");
-	kit_fini(&kit);
 	kit_init(&kit);
 	kit_expect(&kit, stage_list(&kit, 1, MANIFEST_MANY_MAX + 1, 700000), V(LIMIT), "at most");
 	kit_expect(&kit, stage_list(&kit, 1, 9000, 0), V(INVALID), "is invalid");

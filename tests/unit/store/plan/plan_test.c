@@ -320,7 +320,7 @@ static void run_history(uint64_t seed, struct coverage *coverage)
 	struct model_result result;
 	struct kit kit;
 
-	kit_init_at(&kit, seed % 3 == 0 ? STATE_LEVEL_RESOLVED : state_level_max());
+	kit_init_at(&kit, seed % 3 == 0 ? STATE_LEVEL_MIN : state_level_max());
 	if (seed % 2 == 0) /* puts the serials in doubt */
 		assert_int_equal(kit_recover(&kit, 1, 2, false, 1), V(OK));
 	maker.model = kit.model;

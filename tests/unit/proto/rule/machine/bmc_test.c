@@ -67,7 +67,7 @@ static void on_flaw(const struct rule *rule, const char *text)
 	assert_non_null(strstr(text, "pxectl cluster upgrade"));
 }
 
-static void an_ipv6_address_needs_its_feature_level(void **state)
+static void a_host_may_have_a_bmc_with_an_ipv6_address(void **state)
 {
 	char name[] = "n07", url[] = "ipmi://[2001:db8:9::7]";
 	uint8_t bytes[] = {0x52, 0x54, 0, 0, 0, 7};
@@ -79,10 +79,7 @@ static void an_ipv6_address_needs_its_feature_level(void **state)
 	host.mac = &mac;
 	host.n_mac = 1;
 	host.bmc = url;
-	for (uint32_t level = STATE_LEVEL_IP6 - 1; level <= STATE_LEVEL_IP6; level++) {
-		struct rule rule = {.on_flaw = on_flaw, .level = level};
-		assert_int_equal(rule_host(&rule, &host), level == STATE_LEVEL_IP6);
-	}
+	assert_true(rule_host(&(struct rule){.on_flaw = on_flaw}, &host));
 }
 
 int main(void)
@@ -90,7 +87,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(addresses_ports_and_systems_are_read),
 		cmocka_unit_test(what_is_wrong_is_told),
-		cmocka_unit_test(an_ipv6_address_needs_its_feature_level),
+		cmocka_unit_test(a_host_may_have_a_bmc_with_an_ipv6_address),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

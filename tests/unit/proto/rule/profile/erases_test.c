@@ -50,7 +50,7 @@ static void expect(const char *members, const struct erases_context *context, Px
 	pxe__profile__free_unpacked(profile, NULL);
 }
 
-static void unattended_installers_are_guessed_only_from_the_new_level_on(void **state)
+static void unattended_installers_are_guessed(void **state)
 {
 	static const char *const installers[] = {
 		ARGS("quiet inst.ks=http://a/ks"),
@@ -80,8 +80,6 @@ static void unattended_installers_are_guessed_only_from_the_new_level_on(void **
 		Pxe__Profile *profile = profile_of(installers[i]);
 
 		expect(installers[i], NULL, ERASES(YES));
-		expect(installers[i], &(struct erases_context){.level = STATE_LEVEL_ERASES - 1},
-			ERASES(UNKNOWN));
 		assert_false(erases_for_certain(profile));
 		pxe__profile__free_unpacked(profile, NULL);
 	}
@@ -285,7 +283,7 @@ static void variables_expand_a_profile_only_so_far(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(unattended_installers_are_guessed_only_from_the_new_level_on),
+		cmocka_unit_test(unattended_installers_are_guessed),
 		cmocka_unit_test(diskless_and_interactive_systems_stay_unknown),
 		cmocka_unit_test(a_declaration_precedes_the_job_and_the_guess),
 		cmocka_unit_test(the_arguments_of_a_machine_count_where_they_reach_an_installer),

@@ -56,20 +56,6 @@ static void test_the_network_of_a_subnet(void **state)
 	RULE_CASES(&subnet, cases);
 }
 
-/* The verdicts of 0.2.0, whose nodes do not read more_gateway_ip. */
-static void test_gateways_at_level_2(void **state)
-{
-	const struct rule_kind older = {subnet.type, subnet.base, subnet.judge, 2};
-	static const struct rule_case cases[] = {
-		{"more_gateway_ip=127.0.0.1", NULL},
-		{"gateway_ip=10.0.1.1", "gateway_ip: gateway 10.0.1.1 is not a host address of "
-					"10.0.0.0/24: correct one of them"},
-	};
-
-	(void)state;
-	RULE_CASES(&older, cases);
-}
-
 static void test_what_machines_of_a_subnet_are_told(void **state)
 {
 	static const struct rule_case cases[] = {
@@ -137,19 +123,6 @@ static void test_when_clients_of_a_subnet_renew(void **state)
 	(void)state;
 	RULE_CASES(&subnet, renewal);
 	RULE_CASES(&subnet, sound);
-}
-
-/* Nodes of 0.1.0 carry these fields along. */
-static void test_the_first_level_does_not_read_later_fields(void **state)
-{
-	struct rule_kind first = subnet;
-
-	(void)state;
-	first.level = 1;
-	for (size_t i = 0; i < sizeof renewal / sizeof renewal[0]; i++) {
-		const struct rule_case sound = {renewal[i].change, NULL};
-		rule_case_run(&first, &sound, 1);
-	}
 }
 
 static void test_all_that_is_wrong_is_told(void **state)
@@ -437,22 +410,6 @@ static void test_an_ipv4_subnet_refuses_ipv6_settings(void **state)
 	RULE_CASES(&subnet, cases);
 }
 
-static void test_ipv6_below_level_3(void **state)
-{
-	const struct rule_kind older = {subnet.type, subnet.base, subnet.judge, 2};
-	static const struct rule_case cases[] = {
-		{"network_ip=2001:db8:: prefix_len=64",
-			"network_ip: network 2001:db8:: is an IPv6 address, which needs feature "
-			"level 3: upgrade all nodes, then run pxectl cluster upgrade"},
-		{"dhcpv6=2 adverts=7", NULL}, /* older nodes do not read them */
-		{"options{ space=3 code=23 data=01 }",
-			"options: option 23 of subnet lab is in space 3, which is not known"},
-	};
-
-	(void)state;
-	RULE_CASES(&older, cases);
-}
-
 static void test_ipv6_pools_and_reservations(void **state)
 {
 	const struct rule_kind pool6 = {&pxe__pool__descriptor,
@@ -487,10 +444,8 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_the_network_of_a_subnet),
-		cmocka_unit_test(test_gateways_at_level_2),
 		cmocka_unit_test(test_what_machines_of_a_subnet_are_told),
 		cmocka_unit_test(test_when_clients_of_a_subnet_renew),
-		cmocka_unit_test(test_the_first_level_does_not_read_later_fields),
 		cmocka_unit_test(test_all_that_is_wrong_is_told),
 		cmocka_unit_test(test_pools),
 		cmocka_unit_test(test_what_groups_match_by),
@@ -499,7 +454,6 @@ int main(void)
 		cmocka_unit_test(test_what_a_host_is_given),
 		cmocka_unit_test(test_ipv6_subnets),
 		cmocka_unit_test(test_an_ipv4_subnet_refuses_ipv6_settings),
-		cmocka_unit_test(test_ipv6_below_level_3),
 		cmocka_unit_test(test_ipv6_pools_and_reservations),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -173,29 +173,7 @@ static void test_sizes_of_texts(void **state)
 	RULE_CASES(&profile, cases);
 }
 
-/* What an older node would not fill in is refused until all know it, and the caller learns which
- * name it was. */
-static void test_names_of_later_levels(void **state)
-{
-	ProtobufCMessage *object =
-		record_text_new(profile.type, profile.base, "args='{{mac}} {{image}}'");
-	struct told told;
-
-	(void)state;
-	told_init(&told);
-	told.rule.level = 2;
-	assert_true(profile.judge(&told.rule, object));
-	assert_int_equal(told.rule.newer_level, 0);
-	told.rule.level = 1;
-	assert_false(profile.judge(&told.rule, object));
-	assert_string_equal(told.rule.newer, "{{image}}");
-	assert_int_equal(told.rule.newer_level, 2);
-	assert_string_equal(told.text,
-		"args: kernel arguments, line 1: there is no {{image}}; write your own variables as {{vars.NAME}}");
-	protobuf_c_message_free_unpacked(object, NULL);
-}
-
-static void test_filters_and_long_variables_need_their_level(void **state)
+static void test_filters_and_long_variables_are_accepted(void **state)
 {
 	static const char *const texts[] = {"args='{{name|url}}'", "vars{ name=a value=<1025> }"};
 
@@ -204,11 +182,7 @@ static void test_filters_and_long_variables_need_their_level(void **state)
 		ProtobufCMessage *object = record_text_new(profile.type, profile.base, texts[i]);
 		struct told told;
 		told_init(&told);
-		told.rule.level = STATE_LEVEL_QUOTING;
 		assert_true(profile.judge(&told.rule, object));
-		told.rule.level = STATE_LEVEL_QUOTING - 1;
-		assert_false(profile.judge(&told.rule, object));
-		assert_int_equal(told.rule.newer_level, STATE_LEVEL_QUOTING);
 		protobuf_c_message_free_unpacked(object, NULL);
 	}
 }
@@ -244,8 +218,7 @@ int main(void)
 		cmocka_unit_test(test_a_profile_boots_one_thing),
 		cmocka_unit_test(test_templates),
 		cmocka_unit_test(test_sizes_of_texts),
-		cmocka_unit_test(test_names_of_later_levels),
-		cmocka_unit_test(test_filters_and_long_variables_need_their_level),
+		cmocka_unit_test(test_filters_and_long_variables_are_accepted),
 		cmocka_unit_test(test_arguments_that_a_program_would_change),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -68,14 +68,9 @@ static void test_what_is_on_or_off(void **state)
 		{"nfs=3", "nfs: nfs is neither yes, no nor default"},
 		{"service_mac=3", "service_mac: service-mac is neither yes, no nor default"},
 	};
-	/* Nodes of 0.1.0 carry these fields along. */
-	static const struct rule_case carried[] = {{"nfs=3 service_mac=3", NULL}};
-	struct rule_kind first = settings;
 
 	(void)state;
-	first.level = 1;
 	RULE_CASES(&settings, cases);
-	RULE_CASES(&first, carried);
 }
 
 int main(void)

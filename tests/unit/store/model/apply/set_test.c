@@ -1,7 +1,7 @@
 /* Changes that are judged together: what they may do at once, and that a refusal leaves nothing. */
 #include "tests/unit/store/model/model_kit.h"
 
-#define PARTS_MAX (MODEL_SET_WIDE_MAX + 1)
+#define PARTS_MAX 65
 
 struct set {
 	Pxe__ChangeSet command;
@@ -306,10 +306,6 @@ static void test_what_is_no_set_is_refused(void **state)
 	set.command.if_revision = 7;
 	kit_expect(&kit, apply(&kit, &set), V(CONFLICT), "not 7");
 	kit_fini(&kit);
-	kit_init_at(&kit, 1);
-	set.command.if_revision = 0;
-	kit_expect(&kit, apply(&kit, &set), V(UNSUPPORTED), "");
-	kit_fini(&kit);
 }
 
 /* [P6] One machine, one address in a subnet, also when the subnet grows over both. */
@@ -424,7 +420,7 @@ static void test_each_host_of_a_set_gets_what_it_has_leased(void **state)
 	kit_fini(&kit);
 }
 
-static void test_the_limit_on_subnets_in_a_set_ends_with_its_level(void **state)
+static void test_a_set_may_have_many_subnets(void **state)
 {
 	char names[PARTS_MAX][16], network[16];
 	struct set set;
@@ -435,13 +431,10 @@ static void test_the_limit_on_subnets_in_a_set_ends_with_its_level(void **state)
 		snprintf(network, sizeof network, "10.1.%u.0", i);
 		subnet(&set, names[i], network, 24, NULL);
 	}
-	for (uint32_t level = STATE_LEVEL_WIDE_SETS - 1; level <= STATE_LEVEL_WIDE_SETS; level++) {
-		struct kit kit;
-		kit_init_at(&kit, level);
-		assert_int_equal(
-			apply(&kit, &set), level < STATE_LEVEL_WIDE_SETS ? V(LIMIT) : V(OK));
-		kit_fini(&kit);
-	}
+	struct kit kit;
+	kit_init_bare(&kit);
+	assert_int_equal(apply(&kit, &set), V(OK));
+	kit_fini(&kit);
 }
 
 int main(void)
@@ -452,7 +445,7 @@ int main(void)
 		cmocka_unit_test(test_a_swapped_address_waits_until_every_node_knows),
 		cmocka_unit_test(test_pools_and_subnets_change_places),
 		cmocka_unit_test(test_all_of_it_or_nothing),
-		cmocka_unit_test(test_the_limit_on_subnets_in_a_set_ends_with_its_level),
+		cmocka_unit_test(test_a_set_may_have_many_subnets),
 		cmocka_unit_test(test_what_is_no_set_is_refused),
 		cmocka_unit_test(test_a_subnet_that_grows_takes_no_second_address_in),
 		cmocka_unit_test(test_what_is_chosen_is_what_nobody_has_when_all_is_made),

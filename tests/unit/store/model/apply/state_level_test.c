@@ -36,9 +36,9 @@ static void a_cluster_begins_at_the_level_it_is_given(void **state)
 {
 	(void)state;
 	struct kit old, new;
-	kit_init_at(&old, STATE_LEVEL_FIRST);
+	kit_init_at(&old, STATE_LEVEL_MIN);
 	kit_init_bare(&new);
-	assert_int_equal(model_state_level(old.model), 1);
+	assert_int_equal(model_state_level(old.model), STATE_LEVEL_MIN);
 	assert_int_equal(model_state_level(new.model), state_level_max());
 	kit_fini(&old);
 	kit_fini(&new);
@@ -48,52 +48,26 @@ static void the_level_is_raised_once_and_stays(void **state)
 {
 	(void)state;
 	struct kit kit;
-	kit_init_at(&kit, STATE_LEVEL_FIRST);
+	kit_init_at(&kit, STATE_LEVEL_MIN);
 	uint64_t revision = model_revision(kit.model);
 	assert_int_equal(raise_to(&kit, state_level_max()), V(OK));
 	assert_int_equal(model_state_level(kit.model), state_level_max());
 	assert_true(model_revision(kit.model) > revision);
 	assert_int_equal(raise_to(&kit, state_level_max()), V(CONFLICT));
-	assert_int_equal(raise_to(&kit, STATE_LEVEL_FIRST), V(CONFLICT));
+	assert_int_equal(raise_to(&kit, STATE_LEVEL_MIN), V(CONFLICT));
 	assert_int_equal(raise_to(&kit, state_level_max() + 1), V(UNSUPPORTED));
 	assert_int_equal(model_state_level(kit.model), state_level_max());
 	kit_fini(&kit); /* what was stored is loaded, and compared */
 }
 
-/* 0.1.0 stores what it says to the operator: a node of a later version among its kind must too. */
-static void words_of_a_refusal_are_stored_at_the_first_level_only(void **state)
+static void the_words_of_a_refusal_are_not_stored(void **state)
 {
 	(void)state;
 	struct kit kit;
-	kit_init_at(&kit, STATE_LEVEL_FIRST);
-	assert_int_equal(refused_request(&kit, 1), V(NOT_FOUND));
-	assert_string_equal(stored_words(&kit, 1), kit.result.detail);
-	assert_string_not_equal(stored_words(&kit, 1), "");
-	assert_int_equal(raise_to(&kit, 2), V(OK));
+	kit_init_bare(&kit);
 	assert_int_equal(refused_request(&kit, 2), V(NOT_FOUND));
 	assert_string_equal(stored_words(&kit, 2), "");
 	assert_string_not_equal(kit.result.detail, "");
-	kit_fini(&kit);
-}
-
-static void the_first_level_stores_the_frozen_wording(void **state)
-{
-	(void)state;
-	struct kit kit;
-	uint8_t id[16] = {1};
-	Pxe__Command command = PXE__COMMAND__INIT;
-	Pxe__Delete remove = PXE__DELETE__INIT;
-	remove.kind = PXE__OBJECT_KIND__OBJECT_LEASE;
-	command.op_case = PXE__COMMAND__OP_REMOVE;
-	command.remove = &remove;
-	kit_init_at(&kit, STATE_LEVEL_FIRST);
-	kit_expect(&kit, kit_apply(&kit, &command), V(INVALID), "to end a lease"); /* not stored */
-	command.request_id = kit_bytes(id, sizeof id);
-	assert_int_equal(kit_apply(&kit, &command), V(INVALID));
-	assert_string_equal(stored_words(&kit, 1), "leases end by pxectl lease release");
-	assert_int_equal(raise_to(&kit, 2), V(OK));
-	id[0] = 2;
-	kit_expect(&kit, kit_apply(&kit, &command), V(INVALID), "to end a lease");
 	kit_fini(&kit);
 }
 
@@ -102,7 +76,7 @@ static void a_retry_hears_why_it_was_refused(void **state)
 	(void)state;
 	struct kit kit;
 	char words[sizeof kit.result.detail];
-	kit_init_at(&kit, 2);
+	kit_init_bare(&kit);
 	refused_request(&kit, 1);
 	snprintf(words, sizeof words, "%s", kit.result.detail);
 	assert_int_equal(refused_request(&kit, 1), V(NOT_FOUND));
@@ -117,13 +91,11 @@ static void a_retry_hears_why_it_was_refused(void **state)
 	kit_fini(&kit);
 }
 
-/* The first level leaves open whether a state was restored; raised, it counts as one from then on.
- */
 static void a_state_says_that_it_was_restored(void **state)
 {
 	(void)state;
 	struct kit kit;
-	kit_init_at(&kit, 2);
+	kit_init_bare(&kit);
 	assert_int_equal(kit_recover(&kit, 1, 1, false, 60), V(OK));
 	assert_int_equal(model_restored_ms(kit.model), 0);
 	kit_at(&kit, 1000);
@@ -133,16 +105,6 @@ static void a_state_says_that_it_was_restored(void **state)
 	assert_int_equal(kit_recover(&kit, 1, 3, false, 60), V(OK));
 	assert_int_equal(model_restored_ms(kit.model), 0);
 	kit_fini(&kit);
-	kit_init_at(&kit, STATE_LEVEL_FIRST);
-	assert_int_equal(kit_recover(&kit, 1, 1, true, 60), V(OK));
-	assert_true(model_restored_ms(kit.model) == UINT64_MAX);
-	kit_at(&kit, 1000);
-	assert_int_equal(raise_to(&kit, 2), V(OK));
-	assert_int_equal(model_restored_ms(kit.model), KIT_START_MS + 1000);
-	kit_at(&kit, 60000);
-	assert_int_equal(kit_offer(&kit, 1, 0), V(NO_SUBNET));
-	assert_int_equal(model_restored_ms(kit.model), 0);
-	kit_fini(&kit);
 }
 
 int main(void)
@@ -150,8 +112,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_cluster_begins_at_the_level_it_is_given),
 		cmocka_unit_test(the_level_is_raised_once_and_stays),
-		cmocka_unit_test(words_of_a_refusal_are_stored_at_the_first_level_only),
-		cmocka_unit_test(the_first_level_stores_the_frozen_wording),
+		cmocka_unit_test(the_words_of_a_refusal_are_not_stored),
 		cmocka_unit_test(a_retry_hears_why_it_was_refused),
 		cmocka_unit_test(a_state_says_that_it_was_restored),
 	};

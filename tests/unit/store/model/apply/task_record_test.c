@@ -63,23 +63,11 @@ static void the_oldest_task_that_has_ended_is_forgotten_first(void **state)
 	kit_fini(&kit);
 }
 
-static void an_older_feature_level_remembers_no_task(void **state)
-{
-	struct kit kit;
-
-	(void)state;
-	kit_init_at(&kit, STATE_LEVEL_TASKS - 1);
-	assert_int_equal(note(&kit, 1, 1, ""), V(UNSUPPORTED));
-	assert_null(find(&kit, 1));
-	kit_fini(&kit);
-}
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(the_first_attempt_and_its_first_result_stand),
 		cmocka_unit_test(the_oldest_task_that_has_ended_is_forgotten_first),
-		cmocka_unit_test(an_older_feature_level_remembers_no_task),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -18,26 +18,15 @@ static void put_profile(struct kit *kit, const char *name, const char *kernel, c
 	kit_expect(kit, kit_put(kit, &put), V(OK), "");
 }
 
-static int setup_at(void **state, uint32_t level)
+static int setup(void **state)
 {
 	struct kit *kit = calloc(1, sizeof(*kit));
 	assert_non_null(kit);
-	kit_init_at(kit, level);
+	kit_init_bare(kit);
 	put_profile(kit, "install", "vmlinuz", "initrd.img");
 	kit_expect(kit, kit_host(kit, "n1", 1, 0, NULL), V(OK), "");
 	*state = kit;
 	return 0;
-}
-
-static int setup(void **state)
-{
-	return setup_at(state, state_level_max());
-}
-
-/* That level matches reports by their time. */
-static int setup_level4(void **state)
-{
-	return setup_at(state, STATE_LEVEL_PHASES - 1);
 }
 
 static int teardown(void **state)
@@ -535,53 +524,31 @@ static void test_a_cancelled_installation_is_not_installed(void **state)
 	assert_false(model_once(kit->model, "n1")->installation);
 }
 
-/* At level 1 the fields are stored unread, as nodes of 0.1.0 do. */
-static void test_older_levels_have_no_installations_or_filters(void **state)
-{
-	struct kit *kit = *state;
-	kit_expect(kit, put_installer(kit, "{{name|sh}}"), V(OK), "");
-	kit_fini(kit);
-	kit_init_at(kit, STATE_LEVEL_FIRST);
-	kit_expect(kit, kit_host(kit, "n1", 1, 0, NULL), V(OK), "");
-	kit_expect(kit, put_installer(kit, "{{name|sh}}"), V(INVALID), "'name|sh' is not a name");
-	begin_installation(kit, 0);
-	assert_false(model_once(kit->model, "n1")->installation);
-	assert_int_equal(model_once(kit->model, "n1")->deadline_ms, 0);
-	kit_expect(kit, end(kit, "n1", END(PROGRESS), 0), V(INVALID), "must be success or failure");
-}
-
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
-#define LEVEL4(name)                                                                               \
-	{                                                                                          \
-#name " at level 4", name, setup_level4, teardown, NULL                            \
-	}
-#define BOTH(name) TEST(name), LEVEL4(name)
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		BOTH(test_a_claim_is_one_boots_alone),
-		BOTH(test_a_boot_that_does_not_report_is_tried_again),
-		BOTH(test_what_never_reports_is_tried_once),
-		BOTH(test_scripts_of_each_kind_are_tried_again),
-		BOTH(test_without_a_number_the_time_tells),
-		BOTH(test_a_boot_that_tells_its_number_later_is_the_only_one),
-		BOTH(test_what_a_machine_reports_is_kept_clean),
-		BOTH(test_no_two_boots_hold_one_claim_whatever_happens),
-		BOTH(test_what_was_armed_does_not_boot_after_a_recovery),
+		TEST(test_a_claim_is_one_boots_alone),
+		TEST(test_a_boot_that_does_not_report_is_tried_again),
+		TEST(test_what_never_reports_is_tried_once),
+		TEST(test_scripts_of_each_kind_are_tried_again),
+		TEST(test_without_a_number_the_time_tells),
+		TEST(test_a_boot_that_tells_its_number_later_is_the_only_one),
+		TEST(test_what_a_machine_reports_is_kept_clean),
+		TEST(test_no_two_boots_hold_one_claim_whatever_happens),
+		TEST(test_what_was_armed_does_not_boot_after_a_recovery),
 		TEST(test_no_try_follows_one_that_began_before_a_take_over),
 		TEST(test_no_try_follows_one_whose_result_may_be_in_a_lost_journal),
 		TEST(test_a_host_that_is_armed_in_an_old_copy_does_not_boot),
-		BOTH(test_each_try_of_an_installation_has_its_own_time_limit),
-		LEVEL4(test_a_result_that_arrived_in_time_overrides_the_time_limit),
-		LEVEL4(test_a_failure_overrides_only_a_recent_success),
-		BOTH(test_a_cancelled_installation_is_not_installed),
-		TEST(test_older_levels_have_no_installations_or_filters),
-		LEVEL4(test_a_report_ends_it),
-		BOTH(test_a_serial_arms_once),
-		BOTH(test_cancel_takes_it_back),
-		BOTH(test_what_is_armed_is_judged),
-		BOTH(test_profile_and_host_of_an_armed_boot),
+		TEST(test_each_try_of_an_installation_has_its_own_time_limit),
+		TEST(test_a_result_that_arrived_in_time_overrides_the_time_limit),
+		TEST(test_a_failure_overrides_only_a_recent_success),
+		TEST(test_a_cancelled_installation_is_not_installed),
+		TEST(test_a_report_ends_it),
+		TEST(test_a_serial_arms_once),
+		TEST(test_cancel_takes_it_back),
+		TEST(test_what_is_armed_is_judged),
+		TEST(test_profile_and_host_of_an_armed_boot),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -5,12 +5,12 @@
 #include "tests/unit/store/model/boot_kit.h"
 
 /* Hosts n1 and n2 are machines 1 and 2. */
-static int setup_at(void **state, uint32_t level)
+static int setup(void **state)
 {
 	struct kit *kit = calloc(1, sizeof *kit);
 
 	assert_non_null(kit);
-	kit_init_at(kit, level);
+	kit_init_bare(kit);
 	put_profile(kit, "os", PXE__ENDS__ENDS_REPORT, "");
 	put_profile(kit, "old", PXE__ENDS__ENDS_ADDRESS, "clearpart --all");
 	put_profile(kit, "live", PXE__ENDS__ENDS_ADDRESS, "");
@@ -18,17 +18,6 @@ static int setup_at(void **state, uint32_t level)
 	kit_expect(kit, kit_host(kit, "n2", 2, 0, NULL), V(OK), "");
 	*state = kit;
 	return 0;
-}
-
-static int setup(void **state)
-{
-	return setup_at(state, state_level_max());
-}
-
-/* That level matches reports by their time. */
-static int setup_level4(void **state)
-{
-	return setup_at(state, STATE_LEVEL_PHASES - 1);
 }
 
 static Pxe__Verdict claim_usual(struct kit *kit, unsigned machine)
@@ -128,10 +117,9 @@ static void no_permit_follows_a_success_or_the_time_limit(void **state)
 static void a_boot_that_ends_with_its_address_gets_one_permit(void **state)
 {
 	struct kit *kit = *state;
-	const bool has_phases = model_state_level(kit->model) >= STATE_LEVEL_PHASES;
 
 	begin(kit, "old", 3, 0);
-	kit_expect(kit, report(kit, 1, has_phases ? END(ADDRESS) : END(OK)), V(OK), "");
+	kit_expect(kit, report(kit, 1, END(ADDRESS)), V(OK), "");
 	kit_expect(kit, permit(kit, 1, "k1"), V(OK), "");
 	kit_expect(kit, permit(kit, 1, "k2"), V(DENIED), "has finished");
 }
@@ -461,30 +449,6 @@ static void a_group_locks_the_machines_that_match_it(void **state)
 	assert_int_equal(once_of(kit, "n2")->state, ONCE(ARMED));
 }
 
-/* ---- upgrades */
-
-static void an_installation_from_before_the_level_was_raised_is_protected(void **state)
-{
-	struct kit *kit = *state;
-	Pxe__BootClaim old_claim = PXE__BOOT_CLAIM__INIT;
-	Pxe__LevelRaise raise = PXE__LEVEL_RAISE__INIT;
-
-	kit_fini(kit);
-	kit_init_at(kit, STATE_LEVEL_PERMITS - 1);
-	put_profile(kit, "os", PXE__ENDS__ENDS_REPORT, "");
-	kit_expect(kit, kit_host(kit, "n1", 1, 0, NULL), V(OK), "");
-	kit_expect(kit, arm(kit, "n1", "os", 0, 0), V(OK), "");
-	old_claim.host = text("n1");
-	kit_expect(kit, apply(kit, PXE__COMMAND__OP_BOOT_CLAIM, &old_claim), V(OK), "");
-	assert_int_equal(permit(kit, 1, "k1"), V(UNSUPPORTED));
-	raise.level = STATE_LEVEL_PERMITS;
-	kit_expect(kit, apply(kit, PXE__COMMAND__OP_LEVEL_RAISE, &raise), V(OK), "");
-	kit_expect(kit, kit_host(kit, "n1", 1, 3, NULL), V(OK), "");
-	kit_expect(kit, permit(kit, 3, "k1"), V(DENIED), "another machine");
-	cancel(kit, "n1");
-	kit_expect(kit, permit(kit, 1, "k1"), V(DENIED), "was cancelled");
-}
-
 /* ---- serials after a restore */
 
 static void restore(struct kit *kit)
@@ -577,68 +541,39 @@ static void an_operator_ends_only_the_doubt_that_they_saw(void **state)
 	assert_true(arms(kit, "n2", 1));
 }
 
-static void a_restore_below_the_level_counts_once_the_level_is_raised(void **state)
-{
-	struct kit kit;
-	Pxe__LevelRaise raise = PXE__LEVEL_RAISE__INIT;
-	Pxe__BootOnce once = PXE__BOOT_ONCE__INIT;
-
-	(void)state;
-	once.host = text("n1");
-	once.serial = 1;
-	kit_init_at(&kit, STATE_LEVEL_PERMITS - 1);
-	assert_int_equal(model_serials_lost_ms(kit.model), 0);
-	restore(&kit);
-	restore(&kit);
-	assert_int_not_equal(model_serials_lost_ms(kit.model), 0);
-	assert_int_equal(model_arming_of(kit.model, &once), MODEL_ARMING_ARMS);
-	raise.level = STATE_LEVEL_PERMITS;
-	kit_expect(&kit, apply(&kit, PXE__COMMAND__OP_LEVEL_RAISE, &raise), V(OK), "");
-	assert_int_equal(model_arming_of(kit.model, &once), MODEL_ARMING_RECORDS);
-	kit_fini(&kit);
-}
-
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
-#define LEVEL4(name)                                                                               \
-	{                                                                                          \
-#name " at level 4", name, setup_level4, teardown, NULL                            \
-	}
-#define BOTH(name) TEST(name), LEVEL4(name)
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		BOTH(each_kernel_that_erases_uses_up_a_try),
-		BOTH(requests_without_a_boot_id_are_separate_erasures),
-		BOTH(the_same_number_is_a_further_try_once_the_system_has_started),
-		BOTH(no_permit_follows_a_cancel_until_the_machine_has_restarted),
-		BOTH(no_permit_follows_a_success_or_the_time_limit),
-		BOTH(a_boot_that_ends_with_its_address_gets_one_permit),
-		BOTH(what_the_installer_says_of_itself_can_only_refuse),
-		BOTH(a_profile_that_asks_for_a_permit_erases),
-		BOTH(an_item_of_the_built_in_menu_gets_the_permit_of_a_one_time_menu),
-		BOTH(only_the_cards_that_were_armed_get_an_erasing_boot),
-		BOTH(swapped_names_disarm_and_both_machines_keep_the_serial),
-		BOTH(a_machine_brings_its_serial_to_a_host_with_a_lower_one),
-		LEVEL4(a_late_result_does_not_revive_a_disarmed_boot),
-		BOTH(a_delayed_claim_does_not_take_a_later_arming),
-		BOTH(a_claim_from_before_the_permit_is_not_a_restart),
-		LEVEL4(a_late_result_counts_only_if_it_certainly_came_before_the_end),
-		LEVEL4(a_late_result_does_not_count_after_a_usual_installer_has_started),
-		BOTH(a_running_installer_is_remembered_under_a_name_with_a_harmless_record),
-		BOTH(a_running_installer_is_remembered_until_the_machine_restarts),
-		BOTH(a_new_name_in_one_set_keeps_the_installation),
-		BOTH(a_removed_host_is_disarmed_and_its_machine_keeps_the_serial),
-		BOTH(a_host_with_only_a_uuid_is_erased_on_one_board),
+		TEST(each_kernel_that_erases_uses_up_a_try),
+		TEST(requests_without_a_boot_id_are_separate_erasures),
+		TEST(the_same_number_is_a_further_try_once_the_system_has_started),
+		TEST(no_permit_follows_a_cancel_until_the_machine_has_restarted),
+		TEST(no_permit_follows_a_success_or_the_time_limit),
+		TEST(a_boot_that_ends_with_its_address_gets_one_permit),
+		TEST(what_the_installer_says_of_itself_can_only_refuse),
+		TEST(a_profile_that_asks_for_a_permit_erases),
+		TEST(an_item_of_the_built_in_menu_gets_the_permit_of_a_one_time_menu),
+		TEST(only_the_cards_that_were_armed_get_an_erasing_boot),
+		TEST(swapped_names_disarm_and_both_machines_keep_the_serial),
+		TEST(a_machine_brings_its_serial_to_a_host_with_a_lower_one),
+		TEST(a_late_result_does_not_revive_a_disarmed_boot),
+		TEST(a_delayed_claim_does_not_take_a_later_arming),
+		TEST(a_claim_from_before_the_permit_is_not_a_restart),
+		TEST(a_late_result_counts_only_if_it_certainly_came_before_the_end),
+		TEST(a_late_result_does_not_count_after_a_usual_installer_has_started),
+		TEST(a_running_installer_is_remembered_under_a_name_with_a_harmless_record),
+		TEST(a_running_installer_is_remembered_until_the_machine_restarts),
+		TEST(a_new_name_in_one_set_keeps_the_installation),
+		TEST(a_removed_host_is_disarmed_and_its_machine_keeps_the_serial),
+		TEST(a_host_with_only_a_uuid_is_erased_on_one_board),
 		TEST(a_lock_disarms_and_refuses_only_what_erases),
-		BOTH(a_lock_lets_a_permitted_installation_finish_but_not_restart),
-		BOTH(a_group_locks_the_machines_that_match_it),
-		TEST(an_installation_from_before_the_level_was_raised_is_protected),
-		BOTH(a_restore_puts_the_first_serial_of_each_host_in_doubt),
-		BOTH(a_host_that_gets_another_machine_is_in_doubt_again),
-		BOTH(a_recorded_serial_is_armed_once_on_request),
-		BOTH(an_operator_ends_only_the_doubt_that_they_saw),
-		TEST(a_restore_below_the_level_counts_once_the_level_is_raised),
+		TEST(a_lock_lets_a_permitted_installation_finish_but_not_restart),
+		TEST(a_group_locks_the_machines_that_match_it),
+		TEST(a_restore_puts_the_first_serial_of_each_host_in_doubt),
+		TEST(a_host_that_gets_another_machine_is_in_doubt_again),
+		TEST(a_recorded_serial_is_armed_once_on_request),
+		TEST(an_operator_ends_only_the_doubt_that_they_saw),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -25,9 +25,9 @@ static ProtobufCBinaryData bytes_of(const char *value)
 	return kit_bytes(value, value != NULL ? strlen(value) : 0);
 }
 
-static void start_at(struct kit *kit, uint32_t level)
+static void start(struct kit *kit)
 {
-	kit_init_at(kit, level);
+	kit_init_bare(kit);
 	put_profile(kit, "os", PXE__ENDS__ENDS_REPORT, "");
 	put_profile(kit, "live", PXE__ENDS__ENDS_ADDRESS, "");
 	kit_expect(kit, kit_subnet(kit, "rack30", RACK30, 24, NULL), V(OK), "");
@@ -39,7 +39,7 @@ static int setup(void **state)
 	struct kit *kit = calloc(1, sizeof *kit);
 
 	assert_non_null(kit);
-	start_at(kit, state_level_max());
+	start(kit);
 	*state = kit;
 	return 0;
 }
@@ -341,25 +341,6 @@ static void a_serial_stays_with_the_port_of_its_own_rack(void **state)
 	assert_int_equal(model_once(kit->model, "new")->serial, 7);
 }
 
-static void raising_the_level_gives_circuits_their_scopes(void **state)
-{
-	struct kit *kit = *state;
-	Pxe__LevelRaise raise = PXE__LEVEL_RAISE__INIT;
-	const ProtobufCBinaryData circuit = bytes_of("p12"), none = {0, NULL};
-
-	kit_fini(kit);
-	start_at(kit, STATE_LEVEL_BINDINGS - 1);
-	declare(kit, "r30", IDS(.circuit = "p12", .ip = "10.30.0.12"));
-	assert_non_null(model_host_of_circuit(
-		kit->model, model_subnet(kit->model, "rack31"), circuit, none));
-	raise.level = STATE_LEVEL_BINDINGS;
-	kit_expect(kit, apply(kit, PXE__COMMAND__OP_LEVEL_RAISE, &raise), V(OK), "");
-	assert_null(model_host_of_circuit(
-		kit->model, model_subnet(kit->model, "rack31"), circuit, none));
-	assert_non_null(model_host_of_circuit(
-		kit->model, model_subnet(kit->model, "rack30"), circuit, none));
-}
-
 /* ---- contradictions */
 
 static void a_card_in_another_board_than_the_declared_one_is_barred(void **state)
@@ -628,7 +609,6 @@ int main(void)
 		TEST(a_reservation_in_another_rack_disarms_the_host),
 		TEST(one_set_can_swap_the_racks_of_two_hosts),
 		TEST(a_serial_stays_with_the_port_of_its_own_rack),
-		TEST(raising_the_level_gives_circuits_their_scopes),
 		TEST(a_card_in_another_board_than_the_declared_one_is_barred),
 		TEST(the_byte_order_of_a_uuid_is_no_contradiction),
 		TEST(a_card_that_moves_into_another_host_is_barred),

@@ -12,17 +12,6 @@ static int setup(void **state)
 	return 0;
 }
 
-/* At the last level at which declared machines count against the limit. */
-static int setup_old(void **state)
-{
-	struct kit *kit = calloc(1, sizeof(*kit));
-	assert_non_null(kit);
-	kit_init_at(kit, STATE_LEVEL_ROOM_FOR_HOSTS - 1);
-	kit_at(kit, 1000);
-	*state = kit;
-	return 0;
-}
-
 static int teardown(void **state)
 {
 	struct kit *kit = *state;
@@ -119,8 +108,8 @@ static void test_a_flood_drops_the_oldest_that_nobody_declared(void **state)
 	}
 	assert_non_null(seen(kit, 1)); /* the oldest of all, but declared */
 	assert_null(seen(kit, 2));
-	assert_null(seen(kit, 501));
-	assert_non_null(seen(kit, 502));
+	assert_null(seen(kit, 500));
+	assert_non_null(seen(kit, 501));
 	assert_non_null(seen(kit, MODEL_MACHINES_MAX + 500));
 }
 
@@ -156,8 +145,7 @@ static void test_a_machine_that_is_nobodys_any_more_goes(void **state)
 	fill(kit, 3, MODEL_MACHINES_MAX);
 	assert_non_null(seen(kit, 1));
 	assert_non_null(seen(kit, 2));
-	assert_null(seen(kit, 4));
-	assert_non_null(seen(kit, 5));
+	assert_non_null(seen(kit, 3));
 	kit_expect(kit, kit_delete(kit, PXE__OBJECT_KIND__OBJECT_HOST, "n1", false), V(OK), "");
 	fill(kit, MODEL_MACHINES_MAX + 10, 1);
 	assert_null(seen(kit, 1));
@@ -189,25 +177,6 @@ static void test_a_flood_is_the_same_on_a_node_that_was_started_since(void **sta
 	kit_assert_same_digest(kit->model, twin);
 	model_free(twin);
 	kit_disk_fini(&dump);
-}
-
-static void test_where_all_are_declared_no_stranger_is_kept(void **state)
-{
-	struct kit *kit = *state;
-	char name[16];
-	kit->sink = (struct model_sink){0};
-	for (unsigned n = 1; n <= MODEL_MACHINES_MAX + 1; n++) {
-		snprintf(name, sizeof(name), "n%u", n);
-		kit_expect(kit, kit_host(kit, name, n, 0, NULL), V(OK), "");
-	}
-	fill(kit, 1, MODEL_MACHINES_MAX);
-	fill(kit, 50000, 3);
-	assert_null(seen(kit, 50002));
-	assert_non_null(seen(kit, 1));
-	fill(kit, MODEL_MACHINES_MAX + 1, 1);
-	assert_null(seen(kit, 1));
-	assert_non_null(seen(kit, 2));
-	assert_non_null(seen(kit, MODEL_MACHINES_MAX + 1));
 }
 
 static uint64_t unknown(const struct kit *kit)
@@ -301,14 +270,12 @@ int main(void)
 		cmocka_unit_test_setup_teardown(test_news_add_to_what_is_known, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_hostile_texts_are_left_out, setup, teardown),
 		cmocka_unit_test_setup_teardown(
-			test_a_flood_drops_the_oldest_that_nobody_declared, setup_old, teardown),
+			test_a_flood_drops_the_oldest_that_nobody_declared, setup, teardown),
 		cmocka_unit_test_setup_teardown(
-			test_a_machine_that_is_nobodys_any_more_goes, setup_old, teardown_diskless),
+			test_a_machine_that_is_nobodys_any_more_goes, setup, teardown_diskless),
 		cmocka_unit_test_setup_teardown(
 			test_a_flood_is_the_same_on_a_node_that_was_started_since, setup,
 			teardown_diskless),
-		cmocka_unit_test_setup_teardown(test_where_all_are_declared_no_stranger_is_kept,
-			setup_old, teardown_diskless),
 		cmocka_unit_test_setup_teardown(
 			test_hosts_and_unknown_machines_do_not_displace_each_other, setup,
 			teardown_diskless),

@@ -39,14 +39,13 @@ static void settle_at(struct kit *kit, uint64_t ms)
 	assert_int_equal(kit_settle(kit, ms), V(OK));
 }
 
-/* Nodes of 0.3.0 free the address when the offer expires, so none may grant it beside them. */
-static void test_offers_are_firm_only_with_two_voters_from_level_4(void **state)
+static void test_offers_are_firm_only_with_two_voters(void **state)
 {
 	(void)state;
-	for (uint32_t level = 1; level <= state_level_max(); level++) {
+	for (uint32_t level = STATE_LEVEL_MIN; level <= state_level_max(); level++) {
 		for (uint8_t voters = 1; voters <= 3; voters++) {
 			struct kit kit;
-			bool is_firm = level >= 4 && voters == 2;
+			bool is_firm = voters == 2;
 			offer_at_level(&kit, level, voters);
 			assert_int_equal(is_extendable(&kit), is_firm);
 			assert_int_equal(other_client_binds_at(&kit, OFFER_MS), !is_firm);
@@ -154,7 +153,7 @@ static void test_no_offer_is_granted_while_unknown_leases_may_be_active(void **s
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_offers_are_firm_only_with_two_voters_from_level_4),
+		cmocka_unit_test(test_offers_are_firm_only_with_two_voters),
 		cmocka_unit_test(test_an_unsettled_offer_is_kept_for_its_whole_promise),
 		cmocka_unit_test(test_an_offer_is_free_when_its_end_is_settled),
 		cmocka_unit_test(test_a_merged_offer_keeps_its_promise),

@@ -107,7 +107,7 @@ static void test_they_become_what_single_ones_become(void **state)
 static void test_a_command_that_holds_none_or_too_many_is_refused(void **state)
 {
 	(void)state;
-	struct kit kit, old;
+	struct kit kit;
 	struct bundle *bundle = bundle_new();
 	kit_init(&kit);
 	kit_expect(&kit, apply(&kit, bundle), V(INVALID), "holds no lease");
@@ -117,13 +117,8 @@ static void test_a_command_that_holds_none_or_too_many_is_refused(void **state)
 	bundle->import.n_leases = 1;
 	bundle->import.lease = bundle->list[0];
 	kit_expect(&kit, apply(&kit, bundle), V(INVALID), "one lease, or a list");
-	/* The first release does not see the list. */
-	bundle->import.lease = NULL;
-	kit_init_at(&old, STATE_LEVEL_FIRST);
-	kit_expect(&old, apply(&old, bundle), V(INVALID), "the command holds no lease");
 	free(bundle);
 	kit_fini(&kit);
-	kit_fini(&old);
 }
 
 /* A rehearsal, and the move some days later: machines have moved meanwhile. */

@@ -75,18 +75,6 @@ static void what_lost_members_held_is_free(void **state)
 	kit_fini(&kit);
 }
 
-static void the_first_level_does_not_have_it(void **state)
-{
-	(void)state;
-	struct kit kit;
-	kit_init_at(&kit, STATE_LEVEL_FIRST);
-	assert_int_equal(kit_recover(&kit, 1, 1, true, UNKNOWN_S), V(OK));
-	uint64_t until_ms = model_unknown_until_ms(kit.model);
-	kit_expect(&kit, kit_known(&kit, until_ms), V(UNSUPPORTED), "does not know the command");
-	assert_int_equal(model_unknown_until_ms(kit.model), until_ms);
-	kit_fini(&kit);
-}
-
 /* The survivor may have leased from the block while it was alone, and not merged that yet. */
 static void a_doubted_block_of_the_survivor_stays_held(void **state)
 {
@@ -133,7 +121,6 @@ int main(void)
 		cmocka_unit_test(it_is_said_of_one_recovery),
 		cmocka_unit_test(a_reservation_made_since_waits_for_the_members_alone),
 		cmocka_unit_test(what_lost_members_held_is_free),
-		cmocka_unit_test(the_first_level_does_not_have_it),
 		cmocka_unit_test(a_doubted_block_of_the_survivor_stays_held),
 		cmocka_unit_test(a_block_that_is_free_already_keeps_its_time),
 	};

@@ -328,34 +328,30 @@ static void test_decline_quarantines(void **state)
 	kit_fini(&kit);
 }
 
-/* 0.1.0 does not read when a DECLINE came: no node does before all can. */
-static void test_at_the_first_level_a_late_decline_counts(void **state)
+static void test_a_decline_from_before_the_grant_does_not_count(void **state)
 {
 	(void)state;
-	for (uint32_t level = STATE_LEVEL_FIRST; level <= STATE_LEVEL_DATED_DECLINE; level++) {
-		struct kit kit;
-		struct kit_who who;
-		uint8_t bytes[4];
-		bool is_first = level == STATE_LEVEL_FIRST;
-		Pxe__Decline decline = PXE__DECLINE__INIT;
-		Pxe__Command command = PXE__COMMAND__INIT;
-		kit_init_at(&kit, level);
-		assert_int_equal(kit_subnet(&kit, "lab", "10.0.0.0", 24, "10.0.0.1"), V(OK));
-		assert_int_equal(kit_pool(&kit, "lab-1", "lab", "10.0.0.10", "10.0.0.19"), V(OK));
-		kit_at(&kit, 5000);
-		assert_int_equal(kit_bind(&kit, 1, IP(12), 60, true), V(OK));
-		kit_at(&kit, 5500);
-		decline.client = kit_who(1, &who)->client;
-		msg_ip4_put(IP(12), bytes);
-		decline.ip = kit_bytes(bytes, 4);
-		decline.as_of_ms = kit.now_ms - 4000;
-		decline.arrived_ms = kit.now_ms - 900;
-		command.op_case = PXE__COMMAND__OP_DECLINE;
-		command.decline = &decline;
-		assert_int_equal(kit_apply(&kit, &command), is_first ? V(OK) : V(CONFLICT));
-		assert_int_equal(kit_state(&kit, IP(12)), is_first ? S(DECLINED) : S(BOUND));
-		kit_fini(&kit);
-	}
+	struct kit kit;
+	struct kit_who who;
+	uint8_t bytes[4];
+	Pxe__Decline decline = PXE__DECLINE__INIT;
+	Pxe__Command command = PXE__COMMAND__INIT;
+	kit_init_bare(&kit);
+	assert_int_equal(kit_subnet(&kit, "lab", "10.0.0.0", 24, "10.0.0.1"), V(OK));
+	assert_int_equal(kit_pool(&kit, "lab-1", "lab", "10.0.0.10", "10.0.0.19"), V(OK));
+	kit_at(&kit, 5000);
+	assert_int_equal(kit_bind(&kit, 1, IP(12), 60, true), V(OK));
+	kit_at(&kit, 5500);
+	decline.client = kit_who(1, &who)->client;
+	msg_ip4_put(IP(12), bytes);
+	decline.ip = kit_bytes(bytes, 4);
+	decline.as_of_ms = kit.now_ms - 4000;
+	decline.arrived_ms = kit.now_ms - 900;
+	command.op_case = PXE__COMMAND__OP_DECLINE;
+	command.decline = &decline;
+	assert_int_equal(kit_apply(&kit, &command), V(CONFLICT));
+	assert_int_equal(kit_state(&kit, IP(12)), S(BOUND));
+	kit_fini(&kit);
 }
 
 /* A node that is alone, or does not know yet, gives the machine what is reserved for it: no NAK
@@ -363,20 +359,17 @@ static void test_at_the_first_level_a_late_decline_counts(void **state)
 static void test_a_reserved_address_in_quarantine_is_refused_when_all_know(void **state)
 {
 	(void)state;
-	for (uint32_t level = STATE_LEVEL_FIRST; level <= STATE_LEVEL_DATED_DECLINE; level++) {
-		struct kit kit;
-		kit_init_at(&kit, level);
-		assert_int_equal(kit_subnet(&kit, "lab", "10.0.0.0", 24, "10.0.0.1"), V(OK));
-		assert_int_equal(kit_host(&kit, "n07", 7, 0, "10.0.0.77"), V(OK));
-		kit_at(&kit, 5000);
-		assert_int_equal(kit_decline(&kit, 7, IP(77), true), V(OK));
-		assert_int_equal(kit_bind(&kit, 7, IP(77), 0, true),
-			level < STATE_LEVEL_DATED_DECLINE ? V(NOT_AVAILABLE) : V(RESERVE));
-		kit_at(&kit, 10000);
-		assert_int_equal(kit_settle(&kit, 10000), V(OK));
-		assert_int_equal(kit_bind(&kit, 7, IP(77), 0, true), V(NOT_AVAILABLE));
-		kit_fini(&kit);
-	}
+	struct kit kit;
+	kit_init_bare(&kit);
+	assert_int_equal(kit_subnet(&kit, "lab", "10.0.0.0", 24, "10.0.0.1"), V(OK));
+	assert_int_equal(kit_host(&kit, "n07", 7, 0, "10.0.0.77"), V(OK));
+	kit_at(&kit, 5000);
+	assert_int_equal(kit_decline(&kit, 7, IP(77), true), V(OK));
+	assert_int_equal(kit_bind(&kit, 7, IP(77), 0, true), V(RESERVE));
+	kit_at(&kit, 10000);
+	assert_int_equal(kit_settle(&kit, 10000), V(OK));
+	assert_int_equal(kit_bind(&kit, 7, IP(77), 0, true), V(NOT_AVAILABLE));
+	kit_fini(&kit);
 }
 
 /* The operator ends the quarantine at once, and the promise when every member knows. */
@@ -441,27 +434,23 @@ static void test_r9_what_a_client_was_told_since_it_declined_stands_in_full(void
 static void test_who_binds_its_new_reservation_gives_the_old_lease_back(void **state)
 {
 	(void)state;
-	for (uint32_t level = STATE_LEVEL_FIRST; level <= STATE_LEVEL_MOVES; level++) {
-		struct kit kit;
-		kit_init_at(&kit, level);
-		assert_int_equal(kit_subnet(&kit, "lab", "10.0.0.0", 24, "10.0.0.1"), V(OK));
-		assert_int_equal(kit_pool(&kit, "lab-1", "lab", "10.0.0.10", "10.0.0.19"), V(OK));
-		assert_int_equal(kit_bind(&kit, 7, IP(12), 3600, true), V(OK));
-		kit_at(&kit, 5000);
-		assert_int_equal(kit_host(&kit, "n07", 7, 0, "10.0.0.77"), V(OK));
-		assert_int_equal(kit_offer(&kit, 7, 0), V(OK));
-		assert_int_equal(kit.result.lease.ip, IP(77));
-		assert_int_equal(kit_state(&kit, IP(12)), S(BOUND)); /* until the ACK */
-		assert_int_equal(kit_bind(&kit, 7, IP(77), 0, true), V(OK));
-		assert_int_equal(kit.result.lease.ip, IP(77));
-		assert_int_equal(
-			kit_state(&kit, IP(12)), level < STATE_LEVEL_MOVES ? S(BOUND) : S(GRACE));
-		kit_at(&kit, 10000);
-		assert_int_equal(kit_settle(&kit, 10000), V(OK));
-		assert_int_equal(kit_bind(&kit, 2, IP(12), 0, true),
-			level < STATE_LEVEL_MOVES ? V(IN_USE) : V(OK));
-		kit_fini(&kit);
-	}
+	struct kit kit;
+	kit_init_bare(&kit);
+	assert_int_equal(kit_subnet(&kit, "lab", "10.0.0.0", 24, "10.0.0.1"), V(OK));
+	assert_int_equal(kit_pool(&kit, "lab-1", "lab", "10.0.0.10", "10.0.0.19"), V(OK));
+	assert_int_equal(kit_bind(&kit, 7, IP(12), 3600, true), V(OK));
+	kit_at(&kit, 5000);
+	assert_int_equal(kit_host(&kit, "n07", 7, 0, "10.0.0.77"), V(OK));
+	assert_int_equal(kit_offer(&kit, 7, 0), V(OK));
+	assert_int_equal(kit.result.lease.ip, IP(77));
+	assert_int_equal(kit_state(&kit, IP(12)), S(BOUND)); /* until the ACK */
+	assert_int_equal(kit_bind(&kit, 7, IP(77), 0, true), V(OK));
+	assert_int_equal(kit.result.lease.ip, IP(77));
+	assert_int_equal(kit_state(&kit, IP(12)), S(GRACE));
+	kit_at(&kit, 10000);
+	assert_int_equal(kit_settle(&kit, 10000), V(OK));
+	assert_int_equal(kit_bind(&kit, 2, IP(12), 0, true), V(OK));
+	kit_fini(&kit);
 }
 
 static void test_decline_by_probe(void **state)
@@ -753,7 +742,7 @@ int main(void)
 		cmocka_unit_test(test_late_release_leaves_the_newer_lease),
 		cmocka_unit_test(test_release_of_an_offer_frees_at_once),
 		cmocka_unit_test(test_decline_quarantines),
-		cmocka_unit_test(test_at_the_first_level_a_late_decline_counts),
+		cmocka_unit_test(test_a_decline_from_before_the_grant_does_not_count),
 		cmocka_unit_test(test_a_declined_address_is_free_after_its_quarantine),
 		cmocka_unit_test(test_r9_what_a_client_was_told_since_it_declined_stands_in_full),
 		cmocka_unit_test(test_a_reserved_address_in_quarantine_is_refused_when_all_know),

@@ -230,7 +230,7 @@ static void test_r1_targets_are_equal_shares(void **state)
 {
 	(void)state;
 	struct kit kit;
-	kit_init_at(&kit, STATE_LEVEL_USABLE_POOLS - 1);
+	kit_init_bare(&kit);
 	assert_int_equal(kit_subnet(&kit, "lab", "10.0.0.0", 24, "10.0.0.1"), V(OK));
 	assert_int_equal(kit_pool(&kit, "lab-1", "lab", "10.0.0.10", "10.0.0.19"), V(OK));
 	const Pxe__Subnet *lab = model_subnet(kit.model, "lab");

@@ -3,8 +3,7 @@
  * A world has the record, a ledger of what the operator was told, and what the machine has done. The
  * rules compare the answers of once_step() with the ledger and the machine, never with the record's
  * own flags. Worlds that differ only in times, texts and numbers of boots count as one, so the search
- * reaches a fixed point. It starts at level 4 and may raise the level in any world; a failure prints
- * the shortest sequence that leads to it. */
+ * reaches a fixed point. A failure prints the shortest sequence that leads to it. */
 #include "proto/base/array.h"
 #include "proto/base/hash.h"
 #include "proto/msg/msg_copy.h"
@@ -28,7 +27,7 @@ static Pxe__Once request_of(const struct world *w, enum kind kind)
 
 static bool arm(struct world *w, unsigned kind)
 {
-	struct once_event event = event_of(w, ONCE_ON_ARM);
+	struct once_event event = event_of(ONCE_ON_ARM);
 	Pxe__Once request = request_of(w, kind);
 	struct system *system = &w->system;
 	const bool repeats =
@@ -42,9 +41,8 @@ static bool arm(struct world *w, unsigned kind)
 	event.other = &request;
 	event.load = load_of(kind, kind);
 	system->may_complete = system->may_complete && repeats;
-	system->must_complete = system->must_complete && repeats && has_table(w) &&
-				system->is_running && system->kind == kind &&
-				w->once->last_try != NULL &&
+	system->must_complete = system->must_complete && repeats && system->is_running &&
+				system->kind == kind && w->once->last_try != NULL &&
 				w->once->last_try->profile_hash == kind && kind == w->ledger.armed;
 	system->is_of_arming = false;
 	require(w, step(w, event), "a host can always be armed");
@@ -54,7 +52,7 @@ static bool arm(struct world *w, unsigned kind)
 
 static bool record_serial(struct world *w, unsigned unused)
 {
-	struct once_event event = event_of(w, ONCE_ON_SERIAL);
+	struct once_event event = event_of(ONCE_ON_SERIAL);
 	Pxe__Once request = request_of(w, ASKS);
 
 	(void)unused;
@@ -88,7 +86,7 @@ static void check_cancel(struct world *w, bool erased)
 
 static bool stop(struct world *w, unsigned cause)
 {
-	struct once_event event = event_of(w, ONCE_ON_STOP);
+	struct once_event event = event_of(ONCE_ON_STOP);
 	const bool was_open = once_is_open(w->once);
 
 	event.cause = cause;
@@ -99,21 +97,17 @@ static bool stop(struct world *w, unsigned cause)
 		check_cancel(w, event.erases);
 	if (cause == ONCE_STOP(CHANGE))
 		w->system.may_complete = w->system.must_complete = false;
-	if (has_table(w) || (was_open && !once_is_open(w->once)))
-		close_ledger(w);
-	/* Level 4 does not record why it has disarmed a boot. */
-	if (!has_table(w))
-		w->system.must_complete = false;
+	close_ledger(w);
 	return true;
 }
 
 /* A variable of a group changes what a profile does, but causes no event. */
 static bool edit(struct world *w, unsigned is_noticed)
 {
-	struct once_event event = event_of(w, ONCE_ON_CHANGE);
+	struct once_event event = event_of(ONCE_ON_CHANGE);
 	struct ledger *ledger = &w->ledger;
 
-	if (!has_table(w) || !once_is_open(w->once) || ledger->current != ledger->armed ||
+	if (!once_is_open(w->once) || ledger->current != ledger->armed ||
 		profiles[ledger->armed].edited == NOTHING || (!is_noticed && ledger->armed != LIVE))
 		return false;
 	ledger->current = (uint8_t)profiles[ledger->armed].edited;
@@ -133,13 +127,13 @@ static bool replace_host(struct world *w, unsigned restarts)
 {
 	if (w->once == NULL)
 		return false;
-	(void)step(w, event_of(w, ONCE_ON_DETACH));
+	(void)step(w, event_of(ONCE_ON_DETACH));
 	if (restarts) {
-		(void)step(w, event_of(w, ONCE_ON_USUAL));
+		(void)step(w, event_of(ONCE_ON_USUAL));
 		require(w, !once_may_run_detached(w->once), "a usual installer gets its permit");
 		w->system = (struct system){0};
 	}
-	struct once_event event = event_of(w, ONCE_ON_INHERIT);
+	struct once_event event = event_of(ONCE_ON_INHERIT);
 
 	event.other = w->once;
 	event.other_erases = event.erases;
@@ -153,7 +147,7 @@ static bool replace_host(struct world *w, unsigned restarts)
 /* The host gets a machine that is writing its disk for another host. Only that machine is followed. */
 static bool gain_installer(struct world *w, unsigned unused)
 {
-	struct once_event event = event_of(w, ONCE_ON_INHERIT);
+	struct once_event event = event_of(ONCE_ON_INHERIT);
 	Pxe__OnceTry last = PXE__ONCE_TRY__INIT;
 	Pxe__Once other = PXE__ONCE__INIT;
 
@@ -168,31 +162,12 @@ static bool gain_installer(struct world *w, unsigned unused)
 	last.erases = PXE__ERASES__ERASES_YES;
 	last.asks_permit = YES;
 	last.profile = other.profile = text_of("other");
-	if (has_table(w)) {
-		other.phase = ONCE_PHASE(ERASING);
-		other.last_try = &last;
-	}
+	other.phase = ONCE_PHASE(ERASING);
+	other.last_try = &last;
 	event.other = &other;
 	(void)step(w, event);
 	w->system = (struct system){ASKS, .permits = 1, .is_running = true};
 	w->kernel = w->now_ms;
-	return true;
-}
-
-static bool raise_level(struct world *w, unsigned unused)
-{
-	(void)unused;
-	if (has_table(w))
-		return false;
-	const Pxe__OncePhase phase = once_phase(w->once);
-
-	w->level = STATE_LEVEL_PHASES;
-	struct once_event event = event_of(w, ONCE_ON_CHANGE);
-
-	event.load = load_of(w->ledger.armed, w->ledger.current);
-	if (once_is_open(w->once))
-		(void)step(w, event);
-	require(w, once_phase(w->once) == phase, "raising the level keeps the phase");
 	return true;
 }
 
@@ -203,21 +178,21 @@ static void start_system(struct world *w, enum kind kind, bool is_known)
 	const struct profile *profile = &profiles[kind];
 
 	w->system = (struct system){(uint8_t)kind, .is_running = true, .is_of_arming = true,
-		.has_unit = has_table(w) && profile->adds_unit && is_known,
-		.must_ask = profile->asks && is_known && has_table(w), .may_complete = true,
+		.has_unit = profile->adds_unit && is_known, .must_ask = profile->asks && is_known,
+		.may_complete = true,
 		.must_complete = is_known && profile->ends == PXE__ENDS__ENDS_REPORT};
 	w->ledger.has_written = w->ledger.has_written || may_be_writing(&w->system);
 }
 
 static bool claim(struct world *w, enum kind name, enum kind kind)
 {
-	struct once_event event = event_of(w, ONCE_ON_CLAIM);
+	struct once_event event = event_of(ONCE_ON_CLAIM);
 	Pxe__BootClaim message = PXE__BOOT_CLAIM__INIT;
 	char boot[24];
 
 	message.boot = number(w->boot, boot);
 	message.item = text_of(name != w->ledger.armed ? profiles[name].name : "");
-	message.reports_first_boot = has_table(w) && profiles[kind].adds_unit;
+	message.reports_first_boot = profiles[kind].adds_unit;
 	event.claim = &message;
 	event.load = load_of(name, kind);
 	return once_is_open(w->once) && step(w, event);
@@ -265,7 +240,7 @@ static bool load_usual_installer(struct world *w, unsigned unused)
 	(void)unused;
 	if (once_is_open(w->once))
 		return false;
-	(void)step(w, event_of(w, ONCE_ON_USUAL));
+	(void)step(w, event_of(ONCE_ON_USUAL));
 	w->system = (struct system){0};
 	close_ledger(w);
 	return true;
@@ -279,7 +254,7 @@ static bool choose_item(struct world *w, unsigned argument)
 	const bool claims = (argument & BY_GRUB) == 0;
 
 	if (w->system.kind != MENU || !w->system.is_running || !w->system.is_of_arming ||
-		once_phase(w->once) != ONCE_PHASE(LOADING) || (claims && !has_table(w)))
+		once_phase(w->once) != ONCE_PHASE(LOADING))
 		return false;
 	if (claims && !w->ledger.is_open && load_of(item, item).erases == PXE__ERASES__ERASES_YES) {
 		require(w, !claim(w, item, item), "a stopped menu starts no installer");
@@ -308,7 +283,7 @@ static bool fetch_edited_answers(struct world *w, unsigned unused)
 
 static bool fetch_secrets(struct world *w, unsigned unused)
 {
-	struct once_event event = event_of(w, ONCE_ON_GIVE);
+	struct once_event event = event_of(ONCE_ON_GIVE);
 	Pxe__BootGive give = PXE__BOOT_GIVE__INIT;
 
 	(void)unused;
@@ -325,7 +300,7 @@ static bool fetch_secrets(struct world *w, unsigned unused)
 
 static bool ask_permit(struct world *w, unsigned argument)
 {
-	struct once_event event = event_of(w, ONCE_ON_PERMIT);
+	struct once_event event = event_of(ONCE_ON_PERMIT);
 	Pxe__BootPermit permit = PXE__BOOT_PERMIT__INIT;
 	Pxe__Disk disk = PXE__DISK__INIT;
 	struct system *system = &w->system;
@@ -362,23 +337,12 @@ static bool ask_permit(struct world *w, unsigned argument)
 
 static bool send_report(struct world *w, enum once_event_kind kind, Pxe__BootEnd end)
 {
-	static const Pxe__BootEndKind old_kinds[ONCE_EVENTS] = {[ONCE_ON_PROGRESS] = END(PROGRESS),
-		[ONCE_ON_SUCCESS] = END(OK),
-		[ONCE_ON_FAILURE] = END(FAILED),
-		[ONCE_ON_STOP] = END(SILENT)};
-	struct once_event event = event_of(w, kind);
+	struct once_event event = event_of(kind);
 	Pxe__FirstBoot success = PXE__FIRST_BOOT__INIT;
 
 	success.state = FIRST_BOOT(SUCCEEDED);
 	if (end.first_boot == NULL)
 		end.first_boot = &success;
-	if (!has_table(w)) {
-		event.kind = kind == ONCE_ON_ADDRESS   ? ONCE_ON_SUCCESS
-			     : kind == ONCE_ON_RESTART ? ONCE_ON_STOP
-						       : kind;
-		end.kind = old_kinds[event.kind];
-		end.arrived_ms = w->now_ms;
-	}
 	event.end = &end;
 	event.cause = ONCE_STOP(TIME_LIMIT);
 	return step(w, event);
@@ -422,8 +386,7 @@ static bool report(struct world *w, unsigned kind)
 	char boot[24];
 	Pxe__BootEnd end = report_of(w, boot);
 
-	if (system->kind == NOTHING || (kind == ONCE_ON_RESTART && system->is_running) ||
-		(kind == ONCE_ON_ADDRESS && !has_table(w) && once_is_installation(w->once)))
+	if (system->kind == NOTHING || (kind == ONCE_ON_RESTART && system->is_running))
 		return false;
 	end.is_assumed = kind == ONCE_ON_FAILURE && was_installed;
 	const bool is_taken = send_report(w, kind, end);
@@ -435,8 +398,7 @@ static bool report(struct world *w, unsigned kind)
 	system->has_reported = system->has_reported || is_result;
 	if (was_open && !once_is_open(w->once))
 		w->ledger.is_open = false;
-	/* Level 4 cannot tell a report from a request for an address. */
-	if (is_result && is_taken && system->is_of_arming && has_table(w))
+	if (is_result && is_taken && system->is_of_arming)
 		close_ledger(w);
 	return true;
 }
@@ -462,7 +424,7 @@ static bool report_first_boot(struct world *w, unsigned state)
 	char boot[24];
 	Pxe__BootEnd end = report_of(w, boot);
 
-	if (!has_table(w) || before == NULL || system->kind == NOTHING)
+	if (before == NULL || system->kind == NOTHING)
 		return false;
 	result.state = state;
 	end.first_boot = &result;
@@ -492,8 +454,7 @@ static bool show_dialog(struct world *w, unsigned unused)
 	Pxe__BootEnd end = report_of(w, boot);
 
 	(void)unused;
-	if (!has_table(w) || system->kind == NOTHING ||
-		(profiles[system->kind].asks && system->permits == 0))
+	if (system->kind == NOTHING || (profiles[system->kind].asks && system->permits == 0))
 		return false;
 	end.is_waiting = true;
 	const bool is_taken = send_report(w, ONCE_ON_FAILURE, end);
@@ -520,7 +481,7 @@ static bool send_inventory(struct world *w, unsigned unused)
 	(void)unused;
 	if (!once_awaits_inventory(w->once))
 		return false;
-	require(w, step(w, event_of(w, ONCE_ON_INVENTORY)), "an inventory ends an inspection");
+	require(w, step(w, event_of(ONCE_ON_INVENTORY)), "an inventory ends an inspection");
 	close_ledger(w);
 	return true;
 }
@@ -549,9 +510,9 @@ static bool check_time_limit(struct world *w, unsigned unused)
 #make " " #argument, make, argument                                                \
 	}
 
-static const struct move moves[] = {MOVE(raise_level, 0), MOVE(arm, ASKS), MOVE(arm, BLIND),
-	MOVE(arm, QUIET_ASKS), MOVE(arm, QUIET_BLIND), MOVE(arm, LIVE), MOVE(arm, INSPECT),
-	MOVE(arm, MENU), MOVE(arm, SECRET), MOVE(arm, SECRET_LIVE), MOVE(record_serial, 0),
+static const struct move moves[] = {MOVE(arm, ASKS), MOVE(arm, BLIND), MOVE(arm, QUIET_ASKS),
+	MOVE(arm, QUIET_BLIND), MOVE(arm, LIVE), MOVE(arm, INSPECT), MOVE(arm, MENU),
+	MOVE(arm, SECRET), MOVE(arm, SECRET_LIVE), MOVE(record_serial, 0),
 	MOVE(stop, ONCE_STOP(CANCEL)), MOVE(stop, ONCE_STOP(LOCK)), MOVE(stop, ONCE_STOP(ROLLOUT)),
 	MOVE(stop, ONCE_STOP(GIVEN_UP)), MOVE(stop, ONCE_STOP(CHANGE)),
 	MOVE(stop, ONCE_STOP(RECOVERY)), MOVE(edit, true), MOVE(edit, false),
@@ -576,8 +537,7 @@ static void probe(
 	w.parent = from;
 	w.move = &(struct move){.name = "another report"};
 	require(&w, !send_report(&w, kind, end), rule);
-	/* Any event converts a record of level 4. */
-	require(&w, w.once == from->once || from->once->phase == ONCE_PHASE(NONE), rule);
+	require(&w, w.once == from->once, rule);
 	set_record(&w, NULL);
 }
 
@@ -615,14 +575,14 @@ static void probe_record(const struct world *w)
 			probe(w, kind, end, "a report without the ticket changes nothing");
 	}
 	noted.parent = w;
-	(void)step(&noted, event_of(w, ONCE_ON_NOTE));
+	(void)step(&noted, event_of(ONCE_ON_NOTE));
 	require(&noted, !once_is_open(noted.once), "the note of a claim arms nothing");
 	set_record(&noted, NULL);
 }
 
 static bool request_answers(struct world *w, bool by_installer)
 {
-	struct once_event event = event_of(w, ONCE_ON_ANSWERS);
+	struct once_event event = event_of(ONCE_ON_ANSWERS);
 	Pxe__BootClaim request = PXE__BOOT_CLAIM__INIT;
 
 	request.for_answers = true;
@@ -637,44 +597,7 @@ static struct world branch_of(const struct world *w)
 	struct world branch = *w;
 
 	branch.parent = w;
-	branch.level = MAX(w->level, STATE_LEVEL_FACTS);
 	return branch;
-}
-
-/* At level 7, an installer from another medium fetches answers that need no permit. */
-static void probe_answers(const struct world *from, bool by_installer)
-{
-	struct world served = branch_of(from);
-	struct once_event event = event_of(&served, ONCE_ON_SUCCESS);
-	Pxe__BootEnd end = PXE__BOOT_END__INIT;
-
-	require(&served, request_answers(&served, by_installer), "an armed host gets its answers");
-	require(&served, served.once->tries == by_installer, "only the installer uses up a try");
-	require(&served, once_phase(served.once) != ONCE_PHASE(SUCCEEDED),
-		"answers prove no success");
-	struct world w = branch_of(&served);
-
-	w.ledger.has_written = true;
-	(void)stop(&w, ONCE_STOP(CANCEL));
-	require(&w, !by_installer || once_may_be_writing(w.once, w.now_ms),
-		"a cancel ends no installer");
-	set_record(&w, served.once);
-	end.once_ms = by_installer ? w.once->armed_ms : 0;
-	end.attempt = w.once->tries;
-	end.is_assumed = !by_installer;
-	end.arrived_ms = w.now_ms;
-	event.end = &end;
-	(void)step(&w, event);
-	require(&w, !once_is_open(w.once), "a success ends the arming");
-	require(&w, by_installer || !is_installed(w.once), "only a try installs a host");
-	set_record(&w, served.once);
-	for (unsigned i = 0; i < served.once->tries_max; i++) {
-		w.now_ms += ONCE_SAME_BOOT_MS;
-		(void)request_answers(&w, by_installer);
-	}
-	require(&w, once_is_open(w.once) != by_installer, "each start from a medium is a try");
-	set_record(&w, NULL);
-	set_record(&served, NULL);
 }
 
 /* The machine fetches those answers, from its old system or from another medium. */
@@ -683,7 +606,6 @@ static void probe_uncounted_answers(const struct world *from)
 	struct world served = branch_of(from);
 	Pxe__BootEnd end = PXE__BOOT_END__INIT;
 
-	served.level = STATE_LEVEL_UNCOUNTED_ANSWERS;
 	const bool gets_token = once_answers_begin_try(served.once, served.now_ms);
 
 	require(&served, request_answers(&served, true) && request_answers(&served, true),
@@ -718,8 +640,7 @@ static void probe_repetition(const struct world *from, bool has_died)
 	struct world w = branch_of(from);
 	Pxe__Once request = request_of(&w, ASKS);
 
-	w.level = STATE_LEVEL_KEPT_TRIES;
-	struct once_event event = event_of(&w, ONCE_ON_ARM);
+	struct once_event event = event_of(ONCE_ON_ARM);
 
 	(void)restart(&w, 0);
 	request.tries_max = 1;
@@ -739,7 +660,7 @@ static void probe_repetition(const struct world *from, bool has_died)
 static void probe_unnumbered_boot(const struct world *from)
 {
 	struct world w = branch_of(from);
-	struct once_event event = event_of(&w, ONCE_ON_CLAIM);
+	struct once_event event = event_of(ONCE_ON_CLAIM);
 	const Pxe__BootClaim unnumbered = PXE__BOOT_CLAIM__INIT;
 
 	event.claim = &unnumbered;
@@ -756,7 +677,7 @@ static void probe_unnumbered_boot(const struct world *from)
 static void probe_overtaken_success(const struct world *from)
 {
 	struct world w = branch_of(from);
-	struct once_event change = event_of(&w, ONCE_ON_CHANGE);
+	struct once_event change = event_of(ONCE_ON_CHANGE);
 	char boot[24];
 	Pxe__BootEnd end = report_of(&w, boot);
 
@@ -779,8 +700,7 @@ static void probe_overtaken_success(const struct world *from)
 
 static void probe_arming(const struct world *w)
 {
-	if (!has_table(w) || once_phase(w->once) != ONCE_PHASE(ARMED) ||
-		w->ledger.current != w->ledger.armed)
+	if (once_phase(w->once) != ONCE_PHASE(ARMED) || w->ledger.current != w->ledger.armed)
 		return;
 	if (w->system.must_complete && profiles[w->ledger.armed].edited != NOTHING)
 		probe_overtaken_success(w);
@@ -792,9 +712,6 @@ static void probe_arming(const struct world *w)
 		!once_answers_are_unrecorded(w->once, w->now_ms))
 		return;
 	probe_uncounted_answers(w);
-	probe_answers(w, false);
-	if (once_answers_begin_try(w->once, w->now_ms))
-		probe_answers(w, true);
 	if (w->ledger.armed == BLIND)
 		probe_unnumbered_boot(w);
 }
@@ -807,11 +724,11 @@ static uint64_t key_of_record(const struct world *w)
 	const Pxe__Once *o = w->once;
 
 	if (o == NULL)
-		return w->level;
+		return 0;
 	const Pxe__OnceTry last = once_last_try(o);
 	const bool is_open = once_is_open(o), erases_late = once_may_erase_late(o, w->now_ms);
 	const bool is_own = last.armed_ms != 0 && !last.superseded;
-	const uint64_t facts[] = {w->level, o->phase, once_phase(o),
+	const uint64_t facts[] = {o->phase,
 		once_phase(o) == ONCE_PHASE(CANCELLED) || once_phase(o) == ONCE_PHASE(NOT_ARMED)
 			? once_stop_cause(o) == ONCE_STOP(CHANGE)
 			: (is_open || erases_late) && once_stop_cause(o) != ONCE_STOP(NONE),
@@ -835,14 +752,8 @@ static void simplify(struct world *w)
 	struct system *system = &w->system;
 	const bool has_ended = !once_is_open(w->once) && !once_may_erase_late(w->once, w->now_ms);
 
-	if (has_ended && !ledger->is_open) {
-		const bool is_converted = w->once == NULL || w->once->phase != ONCE_PHASE(NONE);
-		const uint8_t kind =
-			!is_converted && profiles[ledger->current].erases ? ASKS : NOTHING;
-
-		*ledger = (struct ledger){
-			kind, kind, .may_permit = ledger->may_permit && !has_table(w)};
-	}
+	if (has_ended && !ledger->is_open)
+		*ledger = (struct ledger){.armed = NOTHING, .current = NOTHING};
 	system->permits = system->permits != 0 && !once_is_under_way(w->once) && has_ended
 				  ? 1
 				  : system->permits;
@@ -898,7 +809,7 @@ static void try_move(struct search *search, const struct world *from, const stru
 		w.once = msg_copy(&w.once->base);
 	assert_true(search->count < SET_SLOTS / 2);
 	search->worlds[search->count++] = w;
-	if (w.once != NULL && has_table(&w) && add_key(search->record_keys, record_key))
+	if (w.once != NULL && add_key(search->record_keys, record_key))
 		probe_record(&w);
 	probe_arming(&w);
 }
@@ -912,7 +823,7 @@ static void every_sequence_of_events_keeps_the_promises(void **state)
 	assert_true(
 		search.worlds != NULL && search.world_keys != NULL && search.record_keys != NULL);
 	assert_true(once_table_count <= ARRAY_COUNT(is_reached));
-	search.worlds[0] = (struct world){.level = STATE_LEVEL_PHASES - 1, .now_ms = KIT_START_MS};
+	search.worlds[0] = (struct world){.now_ms = KIT_START_MS};
 	for (size_t i = 0; i < search.count; i++)
 		for (size_t k = 0; k < ARRAY_COUNT(moves); k++)
 			try_move(&search, &search.worlds[i], &moves[k]);

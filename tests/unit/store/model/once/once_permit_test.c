@@ -1,5 +1,6 @@
 /* Which disk of a one-time boot gets a permit, and which success needs one [P10]. */
 #include "store/model/target/last_disk.h"
+#include "store/model/update/mutate.h"
 #include "tests/unit/store/model/once/once_kit.h"
 
 static void a_success_without_the_permit_is_a_failure(void **state)
@@ -455,14 +456,13 @@ static void the_cards_identify_a_machine_without_a_uuid(void **state)
 static void an_arming_of_level_6_installs_one_disk_after_the_upgrade(void **state)
 {
 	struct kit *kit = *state;
-	Pxe__LevelRaise raise = PXE__LEVEL_RAISE__INIT;
 
-	kit_fini(kit);
-	init_at(kit, STATE_LEVEL_TARGETS - 1);
 	begin(kit, "os");
-	assert_null(n1(kit)->target);
-	raise.level = STATE_LEVEL_TARGETS;
-	MUST(apply(kit, PXE__COMMAND__OP_LEVEL_RAISE, &raise));
+	Pxe__Once old = *n1(kit);
+
+	old.target = NULL;
+	mutate_put(&(struct apply){.model = kit->model, .sink = &kit->sink}, RECORD_ONCE,
+		msg_copy(&old.base));
 	assert_true(is_permitted(kit, 1, "k1", "*1A 1B"));
 	assert_false(is_permitted(kit, 1, "k2", "*1B 1A"));
 }

@@ -2,10 +2,10 @@
 #include "proto/msg/msg_copy.h"
 #include "tests/unit/store/model/once/once_kit.h"
 
-static void start_over(struct kit *kit, uint32_t level)
+static void start_over(struct kit *kit)
 {
 	kit_fini(kit);
-	init_at(kit, level);
+	init_at(kit, state_level_max());
 }
 
 static Pxe__Verdict choose(struct kit *kit, const char *boot, const char *item)
@@ -83,7 +83,7 @@ static void each_stop_leaves_no_try_and_no_permit(void **state)
 
 	for (size_t i = 0; i < STOP_COUNT; i++)
 		for (unsigned steps = 0; steps < 3; steps++) {
-			start_over(kit, state_level_max());
+			start_over(kit);
 			begin(kit, "os");
 			if (steps >= 1)
 				MUST(report(kit, 1, END(PROGRESS)));
@@ -100,7 +100,7 @@ static void a_boot_that_has_succeeded_but_can_get_a_permit_can_be_stopped(void *
 	struct kit *kit = *state;
 
 	for (size_t i = 0; i < STOP_COUNT; i++) {
-		start_over(kit, state_level_max());
+		start_over(kit);
 		begin(kit, "quiet");
 		MUST(report(kit, 1, END(ADDRESS)));
 		EXPECT(RUNNING);
@@ -143,7 +143,7 @@ static void the_success_of_the_newest_try_counts_after_a_stop(void **state)
 	struct kit *kit = *state;
 
 	for (size_t i = 0; i < STOP_COUNT; i++) {
-		start_over(kit, state_level_max());
+		start_over(kit);
 		begin(kit, "os");
 		MUST(permit(kit, 1, "k1"));
 		stops[i](kit);
@@ -473,106 +473,6 @@ static void a_menu_is_cancelled_in_time_only_if_all_its_choices_are_known(void *
 	assert_int_equal(cancel_n1(kit), TOLD(MAY_ERASE));
 }
 
-/* ---- records of level 4 */
-
-static void raise_level(struct kit *kit)
-{
-	Pxe__LevelRaise raise = PXE__LEVEL_RAISE__INIT;
-
-	raise.level = STATE_LEVEL_PHASES;
-	MUST(apply(kit, PXE__COMMAND__OP_LEVEL_RAISE, &raise));
-}
-
-/* a: arm, c: claim, r: running, p: permit, s: success, f: failure, and the stops in capitals. */
-static void play(struct kit *kit, const char *profile, const char *letters)
-{
-	start_over(kit, STATE_LEVEL_PHASES - 1);
-	for (const char *at = letters; *at != '\0'; at++) {
-		const char *const stop_letters = "CLRTH", *stop = strchr(stop_letters, *at);
-
-		pass(kit, 1000);
-		if (stop != NULL)
-			stops[stop - stop_letters](kit);
-		else
-			MUST(*at == 'a'      ? arm(kit, "n1", profile, 3, 0)
-				: *at == 'c' ? claim(kit, "n1", 1, "a")
-				: *at == 'p' ? permit(kit, 1, "k1")
-				: *at == 'r' ? report(kit, 1, END(PROGRESS))
-					     : report(kit, 1, *at == 's' ? END(OK) : END(FAILED)));
-	}
-}
-
-static void every_record_keeps_its_meaning_when_the_level_is_raised(void **state)
-{
-	static const struct {
-		const char *profile, *letters;
-		Pxe__OncePhase phase;
-	} cases[] = {
-		{"os", "a", ONCE_PHASE(ARMED)},
-		{"live", "a", ONCE_PHASE(ARMED)},
-		{"menu", "a", ONCE_PHASE(ARMED)},
-		{"choice", "a", ONCE_PHASE(ARMED)},
-		{"os", "acpa", ONCE_PHASE(ARMED)},
-		{"os", "ac", ONCE_PHASE(LOADING)},
-		{"menu", "ac", ONCE_PHASE(LOADING)},
-		{"os", "acr", ONCE_PHASE(RUNNING)},
-		{"os", "acp", ONCE_PHASE(ERASING)},
-		{"os", "acps", ONCE_PHASE(SUCCEEDED)},
-		{"os", "acpf", ONCE_PHASE(FAILED)},
-		{"os", "acT", ONCE_PHASE(FAILED)},
-		{"os", "acR", ONCE_PHASE(FAILED)},
-		{"os", "acC", ONCE_PHASE(CANCELLED)},
-		{"os", "acL", ONCE_PHASE(CANCELLED)},
-		{"os", "acH", ONCE_PHASE(CANCELLED)},
-		{"os", "acpsH", ONCE_PHASE(NOT_ARMED)},
-	};
-	struct kit *kit = *state;
-
-	for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
-		play(kit, cases[i].profile, cases[i].letters);
-		assert_int_equal(n1(kit)->phase, ONCE_PHASE(NONE));
-		assert_int_equal(once_phase(n1(kit)), cases[i].phase);
-		raise_level(kit);
-		assert_int_equal(once_phase(n1(kit)), cases[i].phase);
-		if (once_is_open(n1(kit)))
-			MUST(claim(kit, "n1", 1, "b"));
-		else
-			expect_stopped(kit);
-		assert_int_equal(once_published(n1(kit)).state == ONCE(DONE),
-			cases[i].phase == ONCE_PHASE(SUCCEEDED));
-	}
-}
-
-static void an_installation_that_runs_during_the_upgrade_ends_rightly(void **state)
-{
-	struct kit *kit = *state;
-
-	play(kit, "os", "acr");
-	raise_level(kit);
-	MUST(permit(kit, 1, "k1"));
-	MUST(report(kit, 1, END(OK)));
-	EXPECT(SUCCEEDED);
-	expect_stopped(kit);
-
-	play(kit, "os", "acp");
-	raise_level(kit);
-	MUST(permit(kit, 1, "k1"));
-	assert_int_equal(n1(kit)->n_erasures, 1);
-	MUST(report(kit, 1, END(FAILED)));
-	EXPECT(FAILED);
-
-	play(kit, "os", "acpT");
-	raise_level(kit);
-	MUST(report(kit, 1, END(OK)));
-	EXPECT(SUCCEEDED);
-
-	/* The record does not know whether its installer asks for a permit. */
-	play(kit, "os", "acr");
-	raise_level(kit);
-	assert_int_equal(cancel_n1(kit), TOLD(MAY_ERASE));
-	expect_stopped(kit);
-}
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -598,8 +498,6 @@ int main(void)
 		TEST(the_installer_of_another_job_explains_no_request_for_answers),
 		TEST(an_edit_after_the_claim_does_not_make_a_cancel_timely),
 		TEST(a_menu_is_cancelled_in_time_only_if_all_its_choices_are_known),
-		TEST(every_record_keeps_its_meaning_when_the_level_is_raised),
-		TEST(an_installation_that_runs_during_the_upgrade_ends_rightly),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -11,12 +11,12 @@ static char *names[HOSTS] = {(char[]){"n1"}, (char[]){"n2"}, (char[]){"n3"}, (ch
 	(char[]){"n5"}, (char[]){"n6"}};
 
 /* Host nK is machine K. The installer of "os" asks for a permit, and that of "bold" does not. */
-KIT int setup_at(void **state, uint32_t level)
+KIT int setup(void **state)
 {
 	struct kit *kit = calloc(1, sizeof *kit);
 
 	assert_non_null(kit);
-	kit_init_at(kit, level);
+	kit_init_bare(kit);
 	put_profile(kit, "os", PXE__ENDS__ENDS_REPORT, "curl {{permit_url}}");
 	put_profile(kit, "bold", PXE__ENDS__ENDS_REPORT, "");
 	put_profile(kit, "live", PXE__ENDS__ENDS_ADDRESS, "");
@@ -24,16 +24,6 @@ KIT int setup_at(void **state, uint32_t level)
 		kit_expect(kit, kit_host(kit, names[i], i + 1, 0, NULL), V(OK), "");
 	*state = kit;
 	return 0;
-}
-
-KIT int setup(void **state)
-{
-	return setup_at(state, state_level_max());
-}
-
-KIT int setup_level_5(void **state)
-{
-	return setup_at(state, 5);
 }
 
 KIT void pass(struct kit *kit, uint64_t ms)
@@ -166,7 +156,6 @@ KIT void expect(const struct kit *kit, Pxe__RolloutState state, const char *lett
 
 #define EXPECT(state, letters) expect(kit, ROLLOUT_STATE(state), letters)
 
-#define TEST(name)         cmocka_unit_test_setup_teardown(name, setup, teardown)
-#define TEST_LEVEL_5(name) cmocka_unit_test_setup_teardown(name, setup_level_5, teardown)
+#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 #endif

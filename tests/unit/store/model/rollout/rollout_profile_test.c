@@ -102,20 +102,6 @@ static void a_woken_host_boots_the_profile_as_it_is_when_it_starts(void **state)
 	EXPECT(RUNNING, "raaaaa");
 }
 
-static void the_end_of_the_upgrade_gives_woken_hosts_the_current_profile(void **state)
-{
-	struct kit *kit = *state;
-	Pxe__LevelRaise raise = PXE__LEVEL_RAISE__INIT;
-
-	start(kit, plain("bold", false));
-	put_profile(kit, "bold", PXE__ENDS__ENDS_REPORT, "corrected");
-	assert_string_equal(answers_of(kit, "n1"), "");
-	raise.level = STATE_LEVEL_UNPINNED;
-	kit_expect(kit, apply(kit, PXE__COMMAND__OP_LEVEL_RAISE, &raise), V(OK), "");
-	assert_string_equal(answers_of(kit, "n1"), "corrected");
-	EXPECT(RUNNING, "aaaaaa");
-}
-
 static void a_harmless_profile_that_begins_to_erase_is_not_resumed(void **state)
 {
 	struct kit *kit = *state;
@@ -397,25 +383,12 @@ static void a_pushed_answer_file_is_found_however_the_profile_names_it(void **st
 	}
 }
 
-static void level_5_keeps_its_wider_guards(void **state)
-{
-	struct kit *kit = *state;
-	Pxe__Profile profile = *model_profile(kit->model, "bold");
-
-	start(kit, plain("bold", false));
-	load(kit, 1);
-	kit_expect(kit, add(kit, 2, plain("bold", false), 0, HOSTS, HOSTS), V(CONFLICT), "--again");
-	profile.title = text("newer");
-	assert_false(resumes_with(kit, profile));
-}
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(its_installer_completes_a_repeated_boot_once_of_the_same_image),
 		TEST(later_changes_of_the_profile_and_its_image_do_not_reach_it),
 		TEST(a_woken_host_boots_the_profile_as_it_is_when_it_starts),
-		TEST_LEVEL_5(the_end_of_the_upgrade_gives_woken_hosts_the_current_profile),
 		TEST(a_harmless_profile_that_begins_to_erase_is_not_resumed),
 		TEST(a_repeated_wake_lets_a_writing_host_finish_and_erases_it_once),
 		TEST(a_running_installer_does_not_complete_a_wake_after_its_group_was_corrected),
@@ -427,7 +400,6 @@ int main(void)
 		TEST(a_push_to_a_large_image_that_has_the_answers_needs_old_profile),
 		TEST(another_file_in_the_initramfs_needs_old_profile),
 		TEST(a_pushed_answer_file_is_found_however_the_profile_names_it),
-		TEST_LEVEL_5(level_5_keeps_its_wider_guards),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

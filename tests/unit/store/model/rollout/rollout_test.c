@@ -535,7 +535,6 @@ static void hosts_that_are_armed_together_stay_armed_without_a_limit(void **stat
 {
 	struct kit *kit = *state;
 	Pxe__RolloutOptions options = options_of(0, 1, 0);
-	const bool has_findings = state_level_is(kit->model, STATE_LEVEL_FINDINGS);
 
 	options.profile = text("local");
 	options.together = options.power_cycle = true;
@@ -545,10 +544,8 @@ static void hosts_that_are_armed_together_stay_armed_without_a_limit(void **stat
 	pass(kit, 2 * ROLLOUT_DAY_MS);
 	advance(kit);
 	EXPECT(RUNNING, "aaaaaa");
-	assert_int_equal(once_status(model_once(kit->model, "n1")),
-		has_findings ? ONCE_STATUS(STALLED) : ONCE_STATUS(ARMED));
-	if (has_findings)
-		assert_int_equal(find(kit, 1, false), ONCE_STATUS(ARMED));
+	assert_int_equal(once_status(model_once(kit->model, "n1")), ONCE_STATUS(STALLED));
+	assert_int_equal(find(kit, 1, false), ONCE_STATUS(ARMED));
 	for (uint8_t id = 2; id < 250; id++)
 		kit_expect(kit, add(kit, id, options, 0, 1, 1), V(OK), "");
 	kit_expect(kit, add(kit, 250, options_of(0, 1, 0), 0, 1, 1), V(OK), "");
@@ -621,7 +618,6 @@ int main(void)
 		TEST(a_power_command_is_assigned_once_and_the_boot_decides_an_unknown_one),
 		TEST(a_power_command_passes_to_another_node_only_until_it_is_sent),
 		TEST(hosts_that_are_armed_together_stay_armed_without_a_limit),
-		TEST_LEVEL_5(hosts_that_are_armed_together_stay_armed_without_a_limit),
 		TEST(a_full_history_keeps_the_rollout_that_has_just_ended),
 		TEST(the_history_forgets_ended_rollouts_before_paused_ones),
 	};

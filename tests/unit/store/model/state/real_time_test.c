@@ -76,15 +76,12 @@ static Pxe__Verdict correct(struct kit *kit, int64_t offset_ms)
 	return kit_apply(kit, &command);
 }
 
-static void a_correction_needs_its_feature_level_and_moves_no_cluster_time(void **state)
+static void a_correction_moves_no_cluster_time(void **state)
 {
 	struct kit kit;
 
 	(void)state;
-	kit_init_at(&kit, STATE_LEVEL_REAL_TIME - 1);
-	assert_int_equal(correct(&kit, YEAR_MS), V(UNSUPPORTED));
-	kit_fini(&kit);
-	kit_init_at(&kit, STATE_LEVEL_REAL_TIME);
+	kit_init_bare(&kit);
 	uint64_t stamp_ms = model_stamp_ms(kit.model);
 	assert_int_equal(correct(&kit, INT64_MIN), V(INVALID));
 	assert_int_equal(correct(&kit, YEAR_MS), V(OK));
@@ -99,7 +96,7 @@ int main(void)
 		cmocka_unit_test(earlier_events_keep_their_dates_after_an_outage),
 		cmocka_unit_test(a_period_of_wrong_clocks_leaves_no_trace),
 		cmocka_unit_test(any_history_is_increasing_and_can_be_inverted),
-		cmocka_unit_test(a_correction_needs_its_feature_level_and_moves_no_cluster_time),
+		cmocka_unit_test(a_correction_moves_no_cluster_time),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

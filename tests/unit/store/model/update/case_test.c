@@ -23,15 +23,19 @@ static Pxe__Verdict put_variables(struct kit *kit, const char *first, const char
 	return kit_apply(kit, &command);
 }
 
-static void raise_level(struct kit *kit, uint32_t level)
+/* Replaces a word of four letters in all records, and loads them again. */
+static void replace_stored(struct kit *kit, const char *word, const char *other)
 {
-	Pxe__LevelRaise raise = PXE__LEVEL_RAISE__INIT;
-	Pxe__Command command = PXE__COMMAND__INIT;
+	for (struct kit_row *row = kit->disk.rows; row < kit->disk.rows + kit->disk.count; row++) {
+		void *at;
 
-	raise.level = level;
-	command.op_case = PXE__COMMAND__OP_LEVEL_RAISE;
-	command.level_raise = &raise;
-	assert_int_equal(kit_apply(kit, &command), V(OK));
+		if ((at = memmem(row->key, row->key_bytes, word, 4)) != NULL)
+			memcpy(at, other, 4);
+		if ((at = memmem(row->value, row->value_bytes, word, 4)) != NULL)
+			memcpy(at, other, 4);
+	}
+	model_free(kit->model);
+	kit->model = kit_load(&kit->disk);
 }
 
 static void test_a_new_pair_is_refused(void **state)
@@ -52,11 +56,12 @@ static void test_pairs_from_before_the_upgrade_can_still_be_changed(void **state
 {
 	struct kit kit;
 	(void)state;
-	kit_init_at(&kit, STATE_LEVEL_ONE_SPELLING - 1);
+	kit_init_bare(&kit);
 	assert_int_equal(kit_host(&kit, "web1", 1, 0, NULL), V(OK));
-	assert_int_equal(kit_host(&kit, "WEB1", 2, 0, NULL), V(OK));
-	assert_int_equal(put_variables(&kit, "slot", "SLOT"), V(OK));
-	raise_level(&kit, STATE_LEVEL_ONE_SPELLING);
+	assert_int_equal(kit_host(&kit, "web2", 2, 0, NULL), V(OK));
+	assert_int_equal(put_variables(&kit, "slot", "SLOX"), V(OK));
+	replace_stored(&kit, "web2", "WEB1");
+	replace_stored(&kit, "SLOX", "SLOT");
 	assert_int_equal(kit_host(&kit, "WEB1", 2, 4, NULL), V(OK));
 	assert_int_equal(put_variables(&kit, "SLOT", "slot"), V(OK));
 	kit_expect(&kit, kit_host(&kit, "Web1", 3, 0, NULL), V(CONFLICT), "host WEB1 exists");

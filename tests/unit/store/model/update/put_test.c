@@ -83,22 +83,6 @@ static void test_subnets_are_judged(void **state)
 	}
 }
 
-static void test_gateways_stay_strict_below_their_level(void **state)
-{
-	(void)state;
-	struct kit kit;
-	kit_init_at(&kit, STATE_LEVEL_GATEWAYS - 1);
-	kit_expect(&kit, kit_subnet(&kit, "lab", "10.0.0.0", 24, "10.2.0.1"), V(INVALID),
-		"gateway 10.2.0.1 is not a host address");
-	assert_int_equal(kit_subnet(&kit, "lab", "10.0.0.0", 24, "10.0.0.1"), V(OK));
-	kit_expect(&kit, kit_host(&kit, "n07", 7, 0, "10.0.0.1"), V(INVALID),
-		"is the gateway of its subnet");
-	assert_int_equal(kit_host(&kit, "n07", 7, 0, "10.0.0.70"), V(OK));
-	kit_expect(&kit, kit_subnet(&kit, "lab", "10.0.0.0", 24, "10.0.0.70"), V(CONFLICT),
-		"gateway of subnet lab is reserved");
-	kit_fini(&kit);
-}
-
 static void test_a_further_gateway_is_leased_only_to_its_host(void **state)
 {
 	(void)state;
@@ -643,7 +627,6 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_subnets_are_judged),
-		cmocka_unit_test(test_gateways_stay_strict_below_their_level),
 		cmocka_unit_test(test_a_further_gateway_is_leased_only_to_its_host),
 		cmocka_unit_test(test_subnet_fields_are_judged),
 		cmocka_unit_test(test_a_cidr_change_waits_for_its_leases),

@@ -1,20 +1,23 @@
 /* tests/unit/store/model/update/state_level_fields_test.c: what a level does not have is refused, and what an
  * older writer does not know is kept. */
+#include "proto/msg/msg_copy.h"
+#include "proto/rule/kind.h"
+#include "store/compat/model/update/put_level8.h"
+#include "store/model/state/levels.h"
 #include "store/model/update/state_level_fields.h"
 #include "tests/unit/beside.h"
 #include "tests/unit/store/model/model_kit.h"
 
 /* As if these had come later. */
 static const struct state_level_item later_items[] = {
-	{&pxe__subnet__descriptor, "mtu", 3, false, "--mtu"},
-	{&pxe__subnet__descriptor, "ntp_ip", 3, false, NULL},
-	{&pxe__subnet__descriptor, "quirks", 2, true, NULL},
-	{&pxe__subnet_dhcp__descriptor, "SUBNET_DHCP_OFF", 4, false, NULL},
-	{&pxe__option__descriptor, "always", 5, false, NULL},
-	{&pxe__command__descriptor, "seen", 6, false, NULL},
+	{&pxe__subnet__descriptor, "mtu", 3, "--mtu"},
+	{&pxe__subnet__descriptor, "ntp_ip", 3, NULL},
+	{&pxe__subnet_dhcp__descriptor, "SUBNET_DHCP_OFF", 4, NULL},
+	{&pxe__option__descriptor, "always", 5, NULL},
+	{&pxe__command__descriptor, "seen", 6, NULL},
 };
 static const struct state_level_table later = {
-	later_items, sizeof later_items / sizeof later_items[0], false};
+	later_items, sizeof later_items / sizeof later_items[0]};
 
 static uint8_t ntp[2][4] = {{10, 0, 0, 7}, {10, 0, 0, 8}};
 
@@ -38,8 +41,6 @@ static void a_field_needs_its_level_once_it_says_something(void **state)
 	struct state_level_flaw flaw;
 	ProtobufCBinaryData ip = kit_bytes(ntp[0], 4);
 	Pxe__Subnet subnet = PXE__SUBNET__INIT;
-	Pxe__Quirks quirks = PXE__QUIRKS__INIT;
-	subnet.quirks = &quirks; /* early */
 	assert_true(state_level_admits(&later, 1, &subnet.base, &flaw));
 	subnet.mtu = 9000;
 	assert_int_equal(needed(&subnet, 2, "--mtu"), 3);
@@ -86,14 +87,14 @@ static void what_no_version_here_knows_is_refused_at_every_level(void **state)
 }
 
 /* A version that does not know a field must come to the same as one that does. */
-static void the_state_refuses_it_from_the_second_level_on(void **state)
+static void the_state_refuses_an_unknown_field(void **state)
 {
 	(void)state;
 	struct kit kit;
 	uint8_t data[] = {1};
 	ProtobufCMessageUnknownField unknown = {
 		.tag = 900, .wire_type = PROTOBUF_C_WIRE_TYPE_VARINT, .len = 1, .data = data};
-	for (uint32_t level = 1; level <= 2; level++) {
+	for (uint32_t level = STATE_LEVEL_MIN; level <= state_level_max(); level++) {
 		uint8_t mac[6];
 		ProtobufCBinaryData macs = kit_bytes(mac, 6);
 		Pxe__Host host = PXE__HOST__INIT;
@@ -104,8 +105,8 @@ static void the_state_refuses_it_from_the_second_level_on(void **state)
 		host.base.unknown_fields = &unknown;
 		host.base.n_unknown_fields = 1;
 		kit_init_at(&kit, level);
-		assert_int_equal(kit_put_host(&kit, &host), level == 1 ? V(OK) : V(UNSUPPORTED));
-		assert_true((model_host(kit.model, "n1") != NULL) == (level == 1));
+		assert_int_equal(kit_put_host(&kit, &host), V(UNSUPPORTED));
+		assert_null(model_host(kit.model, "n1"));
 		kit_fini(&kit);
 	}
 }
@@ -122,9 +123,10 @@ static void an_older_writer_changes_what_it_knows_alone(void **state)
 	now.lease_s = 200;
 	now.ntp_ip = ips; /* carried along unread: not twice */
 	now.n_ntp_ip = 1;
-	assert_null(state_level_keep(&later, 3, &old.base, &now.base));
-	Pxe__Subnet *kept = (Pxe__Subnet *)state_level_keep(&later, 2, &old.base, &now.base);
-	assert_non_null(kept);
+	Pxe__Subnet *kept = msg_copy(&now.base);
+	state_level_keep(&later, 3, &old.base, &kept->base);
+	assert_true(msg_equal(&kept->base, &now.base));
+	state_level_keep(&later, 2, &old.base, &kept->base);
 	assert_int_equal(kept->lease_s, 200);
 	assert_int_equal(kept->mtu, 9000);
 	assert_int_equal(kept->n_ntp_ip, 2);
@@ -132,35 +134,75 @@ static void an_older_writer_changes_what_it_knows_alone(void **state)
 	pxe__subnet__free_unpacked(kept, NULL);
 }
 
-static void put_settings(struct kit *kit, uint32_t writer, uint32_t lease_s, bool hold)
+/* Replaces the group `rack`, which is locked and has a bond, by one without both. */
+static Pxe__Verdict replace_group(struct kit *kit, Pxe__Put put)
 {
-	Pxe__Settings settings = *model_settings(kit->model);
-	Pxe__Put put = PXE__PUT__INIT;
-	settings.lease_s = lease_s;
-	settings.hold_level = hold;
-	put.level = writer;
-	put.object_case = PXE__PUT__OBJECT_SETTINGS;
-	put.settings = &settings;
-	assert_int_equal(kit_put(kit, &put), V(OK));
-	assert_int_equal(model_settings(kit->model)->lease_s, lease_s);
+	Pxe__Group group = PXE__GROUP__INIT;
+	Pxe__Put first = PXE__PUT__INIT;
+
+	group.name = (char[]){"rack"};
+	group.locked = true;
+	group.bond = PXE__BOND__BOND_LACP;
+	first.level = state_level_max();
+	put.object_case = first.object_case = PXE__PUT__OBJECT_GROUP;
+	put.group = first.group = &group;
+	assert_int_equal(kit_put(kit, &first), V(OK));
+	group.locked = false;
+	group.bond = PXE__BOND__BOND_UNSET;
+	return kit_put(kit, &put);
 }
 
-static void the_first_pxectl_does_not_end_that_the_upgrade_is_held(void **state)
+static void a_flag_keeps_only_the_lock(void **state)
+{
+	Pxe__Put put = PXE__PUT__INIT;
+	struct kit kit;
+
+	(void)state;
+	put.level = state_level_max();
+	kit_init_bare(&kit);
+	assert_int_equal(replace_group(&kit, put), V(OK));
+	assert_false(model_group(kit.model, "rack")->locked);
+	put.keep_locked = true;
+	assert_int_equal(replace_group(&kit, put), V(OK));
+	assert_true(model_group(kit.model, "rack")->locked);
+	assert_int_equal(model_group(kit.model, "rack")->bond, PXE__BOND__BOND_UNSET);
+	kit_fini(&kit);
+}
+
+/* The level may be raised between the proposal and its commit. */
+static void the_form_for_level_8_keeps_the_lock_at_both_levels(void **state)
 {
 	(void)state;
-	struct kit kit;
-	kit_init_at(&kit, 2);
-	put_settings(&kit, 2, 100, true);
-	put_settings(&kit, 0, 200, false);
-	assert_true(model_settings(kit.model)->hold_level);
-	put_settings(&kit, 2, 300, false);
-	assert_false(model_settings(kit.model)->hold_level);
-	kit_fini(&kit);
-	kit_init_at(&kit, 1); /* where nodes that do not know Put.level take it as it is */
-	put_settings(&kit, 2, 100, true);
-	put_settings(&kit, 0, 200, false);
-	assert_false(model_settings(kit.model)->hold_level);
-	kit_fini(&kit);
+	for (uint32_t level = STATE_LEVEL_MIN; level <= STATE_LEVEL_KEEP_FLAGS; level++) {
+		Pxe__Put put = PXE__PUT__INIT;
+		struct kit kit;
+
+		put.level = state_level_max();
+		put.keep_locked = true;
+		kit_init_at(&kit, level);
+		assert_int_equal(replace_group(&kit, put),
+			level == STATE_LEVEL_MIN ? V(UNSUPPORTED) : V(OK));
+		put_level8_encode(&put);
+		assert_int_equal(replace_group(&kit, put), V(OK));
+		assert_true(model_group(kit.model, "rack")->locked);
+		assert_int_equal(model_group(kit.model, "rack")->bond, PXE__BOND__BOND_LACP);
+		kit_fini(&kit);
+	}
+}
+
+/* A writer of level 1 reaches every row of put_level8.c. */
+static void the_rows_for_level_8_name_fields_that_exist(void **state)
+{
+	(void)state;
+	for (const struct kind *kind = kind_next(NULL); kind != NULL; kind = kind_next(kind)) {
+		ProtobufCMessage *old = protobuf_c_message_unpack(kind->type, NULL, 0, NULL);
+		ProtobufCMessage *now = msg_copy(old);
+
+		put_level8_keep(1, old, now);
+		assert_true(msg_equal(old, now));
+		protobuf_c_message_free_unpacked(old, NULL);
+		protobuf_c_message_free_unpacked(now, NULL);
+	}
 }
 
 static void each_line_of_the_table_names_something_that_exists(void **state)
@@ -170,9 +212,8 @@ static void each_line_of_the_table_names_something_that_exists(void **state)
 		const struct state_level_item *item = &state_level_table.items[i];
 		const ProtobufCMessageDescriptor *message = item->of;
 		const ProtobufCEnumDescriptor *values = item->of;
-		assert_true(item->level > STATE_LEVEL_FIRST);
+		assert_true(item->level > STATE_LEVEL_MIN);
 		assert_true(item->level <= state_level_max());
-		assert_true(!item->early || item->level == 2);
 		if (message->magic == PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC)
 			assert_non_null(protobuf_c_message_descriptor_get_field_by_name(
 				message, item->name));
@@ -207,8 +248,13 @@ static char *read_surface(uint32_t level)
 
 static bool has_later_level(const struct walk *walk, const void *of, const char *name)
 {
-	struct state_level_item item;
-	return state_level_find(&state_level_table, of, name, &item) && item.level > walk->level;
+	for (size_t i = 0; i < state_level_table.count; i++) {
+		const struct state_level_item *item = &state_level_table.items[i];
+
+		if (item->of == of && strcmp(item->name, name) == 0)
+			return item->level > walk->level;
+	}
+	return false;
 }
 
 /* Had it a line "message TYPE ... NAME = NUMBER"? */
@@ -224,9 +270,7 @@ static void expect_known(
 			return;
 	}
 	if (!has_later_level(walk, of, name))
-		fail_msg(
-			"%s.%s came after %s: it needs a level above %u in state_level_fields.c or "
-			"in field.c",
+		fail_msg("%s.%s came after %s: it needs a level above %u in state_level_fields.c",
 			type, name, rule_level_release(walk->level), walk->level);
 }
 
@@ -260,7 +304,7 @@ static void walk_message(struct walk *walk, const ProtobufCMessageDescriptor *me
 static void whatever_a_command_can_say_has_a_level(void **state)
 {
 	(void)state;
-	for (uint32_t level = STATE_LEVEL_FIRST; level < state_level_max(); level++) {
+	for (uint32_t level = STATE_LEVEL_MIN; level < state_level_max(); level++) {
 		struct walk walk = {.level = level, .surface = read_surface(level)};
 		walk_message(&walk, &pxe__command__descriptor);
 		assert_true(walk.seen_count > 40);
@@ -273,9 +317,11 @@ int main(void)
 		cmocka_unit_test(a_field_needs_its_level_once_it_says_something),
 		cmocka_unit_test(values_of_enums_commands_and_inner_messages_have_levels),
 		cmocka_unit_test(what_no_version_here_knows_is_refused_at_every_level),
-		cmocka_unit_test(the_state_refuses_it_from_the_second_level_on),
+		cmocka_unit_test(the_state_refuses_an_unknown_field),
 		cmocka_unit_test(an_older_writer_changes_what_it_knows_alone),
-		cmocka_unit_test(the_first_pxectl_does_not_end_that_the_upgrade_is_held),
+		cmocka_unit_test(a_flag_keeps_only_the_lock),
+		cmocka_unit_test(the_form_for_level_8_keeps_the_lock_at_both_levels),
+		cmocka_unit_test(the_rows_for_level_8_name_fields_that_exist),
 		cmocka_unit_test(each_line_of_the_table_names_something_that_exists),
 		cmocka_unit_test(whatever_a_command_can_say_has_a_level),
 	};

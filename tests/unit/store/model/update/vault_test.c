@@ -173,10 +173,6 @@ static void every_host_has_room_for_a_login(void **state)
 	assert_int_equal(put_secret(&kit, "webhook/ops", 1, 1, 0), V(OK));
 	kit_expect(&kit, put_secret(&kit, "power/other", 1, 1, 0), V(LIMIT), "1100 secrets");
 	kit_fini(&kit);
-
-	kit_init_at(&kit, STATE_LEVEL_ROOM_FOR_HOSTS - 1);
-	assert_int_equal(put_logins(&kit, MODEL_SECRETS_MAX + 1), MODEL_SECRETS_MAX);
-	kit_fini(&kit);
 }
 
 static void a_kind_has_a_limit_and_a_name_may_have_to_be_new(void **state)
@@ -274,19 +270,6 @@ static void a_renamed_host_keeps_the_current_login(void **state)
 	kit_fini(&kit);
 }
 
-static void a_host_is_not_renamed_before_level_3(void **state)
-{
-	(void)state;
-	for (uint32_t level = 1; level < STATE_LEVEL_RENAMES; level++) {
-		struct kit kit;
-		kit_init_at(&kit, level);
-		kit_expect(&kit, kit_host(&kit, "n1", 1, 0, NULL), V(OK), "");
-		assert_int_equal(rename_host(&kit, "n1", "n2", 0, 0), V(UNSUPPORTED));
-		assert_non_null(model_host(kit.model, "n1"));
-		kit_fini(&kit);
-	}
-}
-
 static void one_node_is_to_switch_a_machine(void **state)
 {
 	(void)state;
@@ -347,19 +330,6 @@ static void the_first_result_of_the_acting_node_is_kept(void **state)
 	assert_int_equal(power_with_id(&kit, 1, "second"), V(OK));
 	assert_string_equal(model_request(kit.model, id)->power->text, "first?");
 	kit_fini(&kit);
-	kit_init_at(&kit, STATE_LEVEL_VAULT);
-	assert_int_equal(power_with_id(&kit, 1, "first"), V(UNSUPPORTED));
-	kit_fini(&kit);
-}
-
-static void the_first_level_has_no_secrets(void **state)
-{
-	(void)state;
-	struct kit kit;
-	kit_init_at(&kit, STATE_LEVEL_FIRST);
-	kit_expect(&kit, put_key(&kit, 1, (uint64_t[]){1, 0}), V(UNSUPPORTED), "does not know");
-	assert_null(model_vault(kit.model));
-	kit_fini(&kit);
 }
 
 int main(void)
@@ -373,10 +343,8 @@ int main(void)
 		cmocka_unit_test(a_kind_has_a_limit_and_a_name_may_have_to_be_new),
 		cmocka_unit_test(a_host_takes_the_login_of_its_controller_along),
 		cmocka_unit_test(a_renamed_host_keeps_the_current_login),
-		cmocka_unit_test(a_host_is_not_renamed_before_level_3),
 		cmocka_unit_test(one_node_is_to_switch_a_machine),
 		cmocka_unit_test(the_first_result_of_the_acting_node_is_kept),
-		cmocka_unit_test(the_first_level_has_no_secrets),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
