@@ -7,8 +7,8 @@
  *   health   pxectl lists why the cluster is not healthy, without the remedies
  *   doctor   pxectl lists every check, including those that passed
  *
- * The Status may come from an older node, which leaves newer fields unset. Diagnoses that need the
- * replicated state are made by the node alone, and arrive in Status.warnings and Status.problems.
+ * Diagnoses that need the replicated state are made by the node alone, and arrive in
+ * Status.warnings and Status.problems.
  */
 #ifndef PROTO_FINDING_FINDING_H
 #define PROTO_FINDING_FINDING_H

@@ -167,7 +167,7 @@ static bool is_outdated(const Pxe__AdminReply *reply)
 		return false;
 	if (changes_of(reply) != NULL)
 		return changes_of(reply)->refused == 0;
-	/* Older nodes send no code, and have no other conflict without a body. */
+	/* The answer to a retry may lack the code. */
 	return reply->refusal == NULL || reply->refusal->code[0] == '\0' ||
 	       strcmp(reply->refusal->code, CODE_NAME(revision_changed)) == 0;
 }

@@ -38,8 +38,7 @@ const char *once_text_word(const Pxe__Once *once)
 	return once_text_state(once_state_of_phase(phase), once_is_installation(once));
 }
 
-/* A withdrawn boot always stores its word and ": " before the reason, because releases before 0.5.0
- * and their scripts read the phase from that label. */
+/* A withdrawn boot always stores its word and ": " before the reason. */
 const char *once_text_reason(const Pxe__Once *once)
 {
 	const char *text = once_published(once).text;

@@ -1,6 +1,5 @@
 /* proto/wording/power_text.h: how RolloutHost.power_text begins if a successful command had no confirmed
- * effect. Rollouts store these texts, and pxectl reads them below feature level 5, so they must not
- * change. */
+ * effect. Rollouts store these texts. */
 #ifndef PROTO_WORDING_POWER_TEXT_H
 #define PROTO_WORDING_POWER_TEXT_H
 

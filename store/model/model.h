@@ -36,7 +36,6 @@
 #define MODEL_SERVICE_MAX         RULE_SERVICE_MAX
 #define MODEL_REPLACED_MAX        8 /* versions of an image that stay although nothing names them */
 #define MODEL_SET_MAX             2048 /* changes that are judged together */
-#define MODEL_SET_WIDE_MAX        64 /* ... of those that all hosts and leases are looked at for */
 #define MODEL_WINDOW              1024 /* outstanding proposals of one node (ProposerWindow) */
 #define MODEL_REQUESTS_MAX        4096 /* operator requests remembered */
 #define MODEL_SUBNETS_MAX         RULE_SUBNETS_MAX

@@ -13,7 +13,6 @@
 #ifndef STORE_MODEL_STATE_LEVEL_H
 #define STORE_MODEL_STATE_LEVEL_H
 
-#include "proto/compat/features.h"
 #include "proto/rule/rule_level.h"
 #include <stdbool.h>
 #include <stdint.h>

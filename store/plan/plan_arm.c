@@ -5,7 +5,6 @@
 #include "store/model/lookup/lookup_load.h"
 #include "store/model/lookup/lookup_rollout.h"
 #include "store/model/lookup/lookup_serial.h"
-#include "store/model/state_level.h"
 #include "store/model/target/boot_disk.h"
 
 #include <string.h>

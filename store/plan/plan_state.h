@@ -1,7 +1,7 @@
 /* store/plan/plan_state.h: a model that a client makes from the lists of a node, or from nothing. Pure, but
  * uses the heap.
  *
- * It lets pxectl plan without a cluster, with a viewer's key, without a quorum, and with an older node.
+ * It lets pxectl plan without a cluster, with a viewer's key, and without a quorum.
  * It lacks the machines that were seen, secrets, rollouts, fallback pools and images. Only a node can
  * therefore decide what depends on those.
  */

@@ -48,7 +48,6 @@ void replica_on_message(void *replica, uint64_t from, const Pxe__Envelope *envel
 		replica_read_index_on_status(r, member);
 		break;
 	case PXE__ENVELOPE__BODY_ROSTER: replica_roster_on_message(r, envelope->roster); break;
-	case PXE__ENVELOPE__BODY_EVENT: break;
 	case PXE__ENVELOPE__BODY_EVENTS:
 		if (r->config.on_events != NULL)
 			r->config.on_events(r->config.ctx, from, envelope->events);

@@ -159,7 +159,7 @@ static uint32_t disk_level(const struct node_disk *disk)
 	Pxe__Clock *message = pxe__clock__unpack(NULL, value.mv_size, value.mv_data);
 	if (message == NULL)
 		replay_unreadable("%s: the clock cannot be read", STATE_PATH);
-	uint32_t level = message->level > 0 ? message->level : STATE_LEVEL_FIRST;
+	uint32_t level = message->level > 0 ? message->level : 1;
 	pxe__clock__free_unpacked(message, NULL);
 	return level;
 }

@@ -8,7 +8,6 @@
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
-#include "proto/compat/features.h"
 #include "proto/value/value_diff.h"
 #include "proto/value/value_write.h"
 #include "proto/yaml/yaml_make.h"

@@ -3,7 +3,6 @@
 #include "ctl/site/read/site_impl.h"
 #include "proto/base/array.h"
 #include "proto/base/suggest.h"
-#include "proto/compat/features.h"
 #include "proto/diag/codes/site.h"
 
 #include <ctype.h>

@@ -43,7 +43,6 @@ DIAG_VARIANT(pool_restricted, auto, ": give an address or auto:SUBNET, or see px
 DIAG_CODE(pool_full, "A pool has no free address.",
 	"; shorten the lease time, or add a pool: pxectl pool add", PAGE_POOL);
 DIAG_VARIANT(pool_full, add, "; to add a pool: pxectl pool add");
-DIAG_VARIANT(pool_full, auto, "; see: pxectl status");
 DIAG_VARIANT(pool_full, many, "; to list them all: pxectl doctor");
 DIAG_VARIANT(pool_full, quarantine,
 	"; to find a device that answers for all, run pxectl doctor as root on a node");

@@ -76,11 +76,6 @@ DIAG_CODE(upgrade_erases, "After the upgrade, a declared host would be erased.",
 	PAGE_UPGRADE);
 DIAG_CODE(upgrade_may_erase, "After the upgrade, a machine may get an erasing profile.",
 	"; declare its MAC address: pxectl host set %s --mac %s", PAGE_UPGRADE);
-DIAG_VARIANT(upgrade_may_erase, group,
-	"; check them with pxectl group show %s, and then run pxectl cluster upgrade");
-DIAG_VARIANT(upgrade_may_erase, more,
-	"; to protect all hosts at once, give unknown machines the profile local until the "
-	"upgrade is finished and the hosts are corrected");
 DIAG_CODE(upgrade_disk, "Installers now use the variable `disk` of further groups.",
 	"; check the disk before you install: pxectl boot once @%s PROFILE --dry-run",
 	"Check the planned disks before you confirm an installation.");

@@ -11,7 +11,6 @@
 #ifndef PROTO_RULE_RULE_H
 #define PROTO_RULE_RULE_H
 
-#include "proto/compat/features.h"
 #include "proto/rule/field/defaults.h"
 #include "proto/rule/field/field.h"
 

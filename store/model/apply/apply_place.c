@@ -9,7 +9,6 @@
 #include "proto/base/mem.h"
 #include "proto/diag/codes/general.h"
 #include "store/model/lookup/place.h"
-#include "store/model/state_level.h"
 
 /* ---- the record ---- */
 

@@ -197,7 +197,7 @@ static void note_change(struct apply *a, const Pxe__Once *once, uint64_t revisio
 	const char *name = profile != NULL ? profile->name : once->profile;
 	const Pxe__Host *host = model_host(a->model, once->host);
 	const Pxe__OnceTry last = once_last_try(once);
-	struct once_event event = {ONCE_ON_CHANGE, .level = model_state_level(a->model)};
+	struct once_event event = {.kind = ONCE_ON_CHANGE};
 
 	/* All hosts may be armed. Only those with a try need the hash of the whole profile. */
 	if (once_may_run(once))

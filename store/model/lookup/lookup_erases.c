@@ -2,7 +2,6 @@
 
 #include "proto/msg/msg_ip.h"
 #include "store/model/lookup/lookup_resolve.h"
-#include "store/model/state_level.h"
 
 static const Pxe__Profile *find_profile(void *model, const char *name)
 {

@@ -12,7 +12,6 @@
 #include "store/model/lookup/lookup_rollout.h"
 #include "store/model/state/internal.h"
 #include "store/model/state/levels.h"
-#include "store/model/state_level.h"
 
 #include <stdio.h>
 
@@ -52,10 +51,10 @@ bool model_once_may_erase(const struct model *model, const Pxe__Once *once)
 struct once_event model_once_event(
 	const struct model *model, const Pxe__Once *once, enum once_event_kind kind)
 {
-	return (struct once_event){kind, model_state_level(model),
-		.erases = once != NULL && once->phase == ONCE_PHASE(NONE) &&
-			  (once_is_open(once) || once_may_run(once)) &&
-			  model_once_may_erase(model, once)};
+	return (struct once_event){kind, .erases = once != NULL &&
+						   once->phase == ONCE_PHASE(NONE) &&
+						   (once_is_open(once) || once_may_run(once)) &&
+						   model_once_may_erase(model, once)};
 }
 
 /* ---- locks */

@@ -3,7 +3,6 @@
 #include "proto/msg/msg_copy.h"
 #include "store/migrate/old_once.h"
 #include "store/model/once/once_table.h"
-#include "store/model/state_level.h"
 
 #include <assert.h>
 

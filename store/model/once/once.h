@@ -74,7 +74,6 @@ struct once_load {
 
 struct once_event {
 	enum once_event_kind kind;
-	uint32_t level; /* the feature level of the state */
 	const Pxe__Once *other;
 	struct once_load load;
 	const Pxe__BootClaim *claim;

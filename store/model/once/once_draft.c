@@ -4,7 +4,6 @@
 #include "proto/base/text.h"
 #include "proto/wording/event_text.h"
 #include "store/model/state/internal.h"
-#include "store/model/state_level.h"
 
 #include <stdarg.h>
 #include <stdio.h>
