@@ -1,5 +1,5 @@
 # The base library and the formats: wire codecs, messages, YAML, credentials. No policy.
-pxe_library(pxe_base DIRS base diag LIBS PkgConfig::PROTOBUF_C PkgConfig::GNUTLS)
+pxe_library(pxe_base DIRS base diag LIBS PkgConfig::PROTOBUF_C PkgConfig::GNUTLS PkgConfig::SODIUM)
 pxe_library(pxe_wire DIRS wire LIBS pxe_base PkgConfig::XXHASH)
 
 # Messages: generated from proto/msg/*.proto by protoc-c into the build tree, included as "proto/msg/NAME.pb-c.h".

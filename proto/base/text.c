@@ -1,27 +1,18 @@
 #include "proto/base/text.h"
 
+#include <arpa/inet.h>
 #include <assert.h>
 #include <errno.h>
 #include <inttypes.h>
+#include <sodium.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 
-/* The C library's tests depend on the locale; these do not. */
+/* The C library's test depends on the locale; this one does not. */
 static bool is_digit(char c)
 {
 	return c >= '0' && c <= '9';
-}
-
-static int hex_value(char c)
-{
-	if (is_digit(c))
-		return c - '0';
-	if (c >= 'a' && c <= 'f')
-		return c - 'a' + 10;
-	if (c >= 'A' && c <= 'F')
-		return c - 'A' + 10;
-	return -1;
 }
 
 /* Read the decimal number at *text, at least one digit, and move past it. */
@@ -57,32 +48,12 @@ int text_u64_parse(const char *text, uint64_t max, uint64_t *ret_value)
 	return status;
 }
 
-/* Four numbers of up to three digits; moves *text past them. */
-static int take_ip4(const char **text, uint32_t *ret_address)
-{
-	const char *at = *text;
-	uint32_t address = 0;
-	for (int i = 0; i < 4; i++) {
-		uint64_t part;
-		if (i > 0 && *at++ != '.')
-			return -EINVAL;
-		if (at[0] == '0' && is_digit(at[1]))
-			return -EINVAL;
-		if (take_u64(&at, 255, &part) != 0)
-			return -EINVAL;
-		address = address << 8 | (uint32_t)part;
-	}
-	*text = at;
-	*ret_address = address;
-	return 0;
-}
-
 int text_ip4_parse(const char *text, uint32_t *ret_address)
 {
-	uint32_t address;
-	if (take_ip4(&text, &address) != 0 || *text != '\0')
+	struct in_addr address;
+	if (inet_pton(AF_INET, text, &address) != 1)
 		return -EINVAL;
-	*ret_address = address;
+	*ret_address = ntohl(address.s_addr);
 	return 0;
 }
 
@@ -107,9 +78,13 @@ int text_cidr4_parse(const char *text, uint32_t *ret_address, unsigned *ret_pref
 {
 	uint32_t address;
 	uint64_t prefix;
-	if (take_ip4(&text, &address) != 0 || *text++ != '/')
+	char ip[TEXT_IP4_BYTES] = "";
+	const size_t bytes = strcspn(text, "/");
+	if (text[bytes] != '/' || bytes >= sizeof ip)
 		return -EINVAL;
-	if (text[0] == '0' && text[1] != '\0')
+	memcpy(ip, text, bytes);
+	text += bytes + 1;
+	if (text_ip4_parse(ip, &address) != 0 || (text[0] == '0' && text[1] != '\0'))
 		return -EINVAL;
 	int status = text_u64_parse(text, 32, &prefix);
 	if (status != 0)
@@ -133,6 +108,11 @@ uint32_t text_ip4_mask(unsigned prefix)
 	return prefix == 0 ? 0 : UINT32_MAX << (32 - prefix);
 }
 
+static bool parse_pair(const char *text, uint8_t *ret_byte)
+{
+	return text[0] != '\0' && sodium_hex2bin(ret_byte, 1, text, 2, NULL, NULL, NULL) == 0;
+}
+
 /* Pairs of digits with `separator` before every `group` pairs but the first; separator 0: none. */
 static int parse_pairs(const char *text, char separator, size_t group, size_t capacity,
 	uint8_t *ret, size_t *ret_size)
@@ -141,13 +121,12 @@ static int parse_pairs(const char *text, char separator, size_t group, size_t ca
 	while (*text != '\0') {
 		if (size > 0 && separator != 0 && size % group == 0 && *text++ != separator)
 			return -EINVAL;
-		int high = hex_value(text[0]);
-		int low = high < 0 ? -1 : hex_value(text[1]);
-		if (low < 0)
+		uint8_t byte;
+		if (!parse_pair(text, &byte))
 			return -EINVAL;
 		if (size == capacity)
 			return -ERANGE;
-		ret[size++] = (uint8_t)(high << 4 | low);
+		ret[size++] = byte;
 		text += 2;
 	}
 	*ret_size = size;
@@ -216,10 +195,7 @@ int text_hex_parse(const char *text, uint8_t *ret_data, size_t capacity, size_t 
 {
 	/* The form first: nothing may be stored for a text that is refused. */
 	size_t length = strlen(text);
-	for (size_t i = 0; i < length; i++)
-		if (hex_value(text[i]) < 0)
-			return -EINVAL;
-	if (length % 2 != 0)
+	if (strspn(text, "0123456789abcdefABCDEF") != length || length % 2 != 0)
 		return -EINVAL;
 	if (length / 2 > capacity)
 		return -ERANGE;
@@ -228,15 +204,9 @@ int text_hex_parse(const char *text, uint8_t *ret_data, size_t capacity, size_t 
 
 char *text_hex_format(const uint8_t *data, size_t size, char *buffer, size_t capacity)
 {
-	static const char digits[] = "0123456789abcdef";
 	assert(capacity > 0 && size <= (capacity - 1) / 2);
-	(void)capacity; /* where asserts are off */
-	for (size_t i = 0; i < size; i++) {
-		buffer[2 * i] = digits[data[i] >> 4];
-		buffer[2 * i + 1] = digits[data[i] & 15];
-	}
-	buffer[2 * size] = '\0';
-	return buffer;
+	buffer[0] = '\0';
+	return size > 0 ? sodium_bin2hex(buffer, capacity, data, size) : buffer;
 }
 
 size_t text_utf8_bytes(const char *text)
@@ -292,11 +262,8 @@ int text_uuid_parse(const char *text, uint8_t ret_uuid[16])
 	for (size_t i = 0; i < 16; i++) {
 		if (uuid_dash_before(i) && *text++ != '-')
 			return -EINVAL;
-		int high = hex_value(text[0]);
-		int low = high < 0 ? -1 : hex_value(text[1]);
-		if (low < 0)
+		if (!parse_pair(text, &uuid[i]))
 			return -EINVAL;
-		uuid[i] = (uint8_t)(high << 4 | low);
 		text += 2;
 	}
 	if (*text != '\0')

@@ -4,6 +4,7 @@
 
 #include <assert.h>
 #include <errno.h>
+#include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -53,22 +54,14 @@ bool manifest_order_next(struct manifest_order *order, const char *path, size_t 
 
 /* ---- lines */
 
-static int hex_value(char digit)
-{
-	return digit >= '0' && digit <= '9'   ? digit - '0'
-	       : digit >= 'a' && digit <= 'f' ? digit - 'a' + 10
-					      : -1;
-}
-
+/* A list has one spelling, so only lower case is valid. */
 static bool read_hash(const char *text, uint8_t ret_sha256[32])
 {
-	for (size_t i = 0; i < 32; i++) {
-		int high = hex_value(text[2 * i]), low = hex_value(text[2 * i + 1]);
-		if (high < 0 || low < 0)
-			return false;
-		ret_sha256[i] = (uint8_t)(high << 4 | low);
-	}
-	return true;
+	char digits[65] = "";
+
+	memcpy(digits, text, 64);
+	return strpbrk(digits, "ABCDEF") == NULL &&
+	       sodium_hex2bin(ret_sha256, 32, digits, 64, NULL, NULL, NULL) == 0;
 }
 
 /* As it is printed: no zero before other digits. How many digits; 0: it is no size. */

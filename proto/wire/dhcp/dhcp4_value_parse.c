@@ -3,8 +3,10 @@
 #include "proto/wire/dhcp/dhcp4_value_parse.h"
 
 #include <errno.h>
+#include <sodium.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
@@ -105,15 +107,10 @@ static int read_number(
 	uint64_t value = 0;
 	int status;
 	if (text[0] == '0' && (text[1] == 'x' || text[1] == 'X')) {
-		const char *digits = text + 2 + strspn(text + 2, "0");
 		status = text[2] == '\0' || text[2 + strspn(text + 2, "0123456789abcdefABCDEF")]
 				 ? -EINVAL
 				 : 0;
-		if (status == 0 && strlen(digits) > 8)
-			status = -ERANGE;
-		for (; status == 0 && *digits != '\0'; digits++)
-			value = value << 4 | (uint64_t)(*digits <= '9' ? *digits - '0'
-								       : (*digits | 32) - 'a' + 10);
+		value = strtoull(text, NULL, 16); /* saturates */
 	} else {
 		status = text_u64_parse(text, UINT32_MAX, &value);
 	}
@@ -422,27 +419,20 @@ static int read_ntp6(struct dhcp4_value_parse *parse, const char *text)
 
 /* --- bytes --- */
 
-static int hex_digit(char c)
-{
-	if (c >= '0' && c <= '9')
-		return c - '0';
-	c = (char)(c | 32);
-	return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
-}
-
 /* Digits between separators: one digit, or pairs of them. */
 static bool take_digits(struct dhcp4_value_parse *parse, const char *text, size_t length)
 {
-	for (size_t i = 0; i < length; i++)
-		if (hex_digit(text[i]) < 0)
-			return false;
+	const char padded[] = {'0', text[0]};
+	uint8_t byte;
 	if (length == 1) {
-		cursor_put_u8(&parse->out, (uint8_t)hex_digit(text[0]));
-		return true;
+		text = padded;
+		length = sizeof padded;
 	}
-	for (size_t i = 0; i + 1 < length; i += 2)
-		cursor_put_u8(
-			&parse->out, (uint8_t)(hex_digit(text[i]) << 4 | hex_digit(text[i + 1])));
+	for (size_t i = 0; i + 1 < length; i += 2) {
+		if (sodium_hex2bin(&byte, 1, text + i, 2, NULL, NULL, NULL) != 0)
+			return false;
+		cursor_put_u8(&parse->out, byte);
+	}
 	return length > 0 && length % 2 == 0;
 }
 

@@ -1,5 +1,6 @@
 #include "proto/wire/service/http1.h"
 
+#include <sodium.h>
 #include <string.h>
 #include <strings.h>
 
@@ -200,10 +201,9 @@ enum {
 
 static int hex_digit(char c)
 {
-	if (c >= '0' && c <= '9')
-		return c - '0';
-	c |= 0x20;
-	return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
+	uint8_t value;
+
+	return sodium_hex2bin(&value, 1, (char[]){'0', c}, 2, NULL, NULL, NULL) == 0 ? value : -1;
 }
 
 /* A byte that is none of the body's. */
