@@ -15,6 +15,7 @@
 #include "proto/base/url_mask.h"
 
 #include <ctype.h>
+#include <curl/curl.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <fnmatch.h>
@@ -124,25 +125,18 @@ static int download(const struct ctl *ctl, const char *url, const char *path)
 				: ctl_fail(ctl, (enum ctl_exit)result, "%s: %s", url, error);
 }
 
-/* Decodes a URL's file name in place. A slash and control characters stay encoded. */
+/* Decodes a URL's file name in place, unless it would get a slash or a control character. */
 static void decode_name(char *name)
 {
-	char *to = name;
+	int bytes;
+	char *plain = mem_check(curl_easy_unescape(NULL, name, 0, &bytes));
+	bool is_safe = true;
 
-	for (const char *from = name; *from != '\0'; from++) {
-		unsigned long byte = 0;
-
-		if (from[0] == '%' && isxdigit((unsigned char)from[1]) &&
-			isxdigit((unsigned char)from[2]))
-			byte = strtoul((char[]){from[1], from[2], '\0'}, NULL, 16);
-		if (byte >= ' ' && byte != '/' && byte != 0x7f) {
-			*to++ = (char)byte;
-			from += 2;
-		} else {
-			*to++ = *from;
-		}
-	}
-	*to = '\0';
+	for (int i = 0; i < bytes; i++)
+		is_safe = is_safe && plain[i] != '/' && !iscntrl((unsigned char)plain[i]);
+	if (is_safe)
+		strcpy(name, plain);
+	curl_free(plain);
 }
 
 /* The local path of an argument; the caller frees it in every case. A download keeps its file name,

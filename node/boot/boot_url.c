@@ -1,9 +1,12 @@
 #include "node/boot/boot_url.h"
 
+#include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/base/url.h"
 
+#include <curl/curl.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 void boot_url_path(struct strbuf *out, const char *path)
@@ -19,16 +22,23 @@ char *boot_url_mac(const struct boot_client *client, char ret_text[TEXT_HWADDR_B
 	return ret_text;
 }
 
-const char *boot_url_host(const char *url, char *ret_host, size_t host_bytes)
+unsigned boot_url_host(const char *url, char *ret_host, size_t host_bytes)
 {
-	const char *scheme_end = strstr(url, "://");
-	const char *host = scheme_end != NULL ? scheme_end + 3 : url;
-	size_t bytes = host[0] == '[' ? strcspn(host, "]/") : 0;
+	CURLU *parsed = mem_check(curl_url());
+	char *host = NULL, *port = NULL;
 
-	bytes += strcspn(host + bytes, ":/");
+	if (curl_url_set(parsed, CURLUPART_URL, url,
+		    CURLU_NON_SUPPORT_SCHEME | CURLU_ALLOW_SPACE) == CURLUE_OK) {
+		(void)curl_url_get(parsed, CURLUPART_HOST, &host, 0);
+		(void)curl_url_get(parsed, CURLUPART_PORT, &port, 0);
+	}
+	const unsigned number = port != NULL ? (unsigned)strtoul(port, NULL, 10) : 0;
 
-	snprintf(ret_host, host_bytes, "%.*s", (int)bytes, host);
-	return host + bytes;
+	snprintf(ret_host, host_bytes, "%s", host != NULL ? host : "");
+	curl_free(host);
+	curl_free(port);
+	curl_url_cleanup(parsed);
+	return number;
 }
 
 ipaddr boot_url_ip(const char *url)

@@ -94,12 +94,11 @@ static void put_problem(struct strbuf *out, const char *text)
 static void put_device(struct strbuf *out, const char *url, bool http)
 {
 	char host[BOOT_VARS_URL_MAX];
-	const char *port = boot_url_host(url, host, sizeof host);
+	const unsigned port = boot_url_host(url, host, sizeof host);
 
 	strbuf_printf(out, "(%s,%s", http ? "http" : "tftp", host);
-	if (http && port[0] == ':' && strcmp(port, ":80") != 0)
-		strbuf_printf(out, "%c%.*s", host[0] == '[' ? ':' : ',',
-			(int)strcspn(port + 1, "/"), port + 1);
+	if (http && port != 0 && port != 80)
+		strbuf_printf(out, "%c%u", host[0] == '[' ? ':' : ',', port);
 	strbuf_add_char(out, ')');
 }
 

@@ -3,9 +3,12 @@
 #include "node/boot/script/boot_initrd.h"
 #include "node/boot/script/boot_seed.h"
 #include "proto/base/array.h"
+#include "proto/base/mem.h"
 #include "proto/base/text.h"
 
+#include <curl/curl.h>
 #include <errno.h>
+#include <limits.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
@@ -348,28 +351,23 @@ int content_path_parse_made(const char *path, struct content_path *ret_path)
 
 int content_decode(const char *text, size_t bytes, char *ret_text, size_t text_bytes)
 {
-	size_t used = 0;
+	size_t escapes = 0;
+	int used;
 
-	for (size_t i = 0; i < bytes; i++) {
-		char c = text[i];
-		if (c == '%') {
-			char digits[3] = "";
-			uint8_t byte;
-			size_t size;
-			if (i + 2 >= bytes)
-				return -EINVAL;
-			memcpy(digits, text + i + 1, 2);
-			if (text_hex_parse(digits, &byte, 1, &size) != 0 || size != 1)
-				return -EINVAL;
-			c = (char)byte;
-			i += 2;
-		}
-		if (c == '\0' || used + 1 >= text_bytes)
-			return -EINVAL;
-		ret_text[used++] = c;
-	}
-	ret_text[used] = '\0';
-	return 0;
+	if (bytes > INT_MAX)
+		return -EINVAL;
+	for (size_t i = 0; i < bytes; i++)
+		escapes += text[i] == '%';
+	/* libcurl takes a length of 0 for that of a string, and copies a malformed escape. */
+	char *plain = mem_check(curl_easy_unescape(NULL, bytes > 0 ? text : "", (int)bytes, &used));
+	const size_t length = strlen(plain);
+	const bool is_valid =
+		length == (size_t)used && length + 2 * escapes == bytes && length < text_bytes;
+
+	if (is_valid)
+		memcpy(ret_text, plain, length + 1);
+	curl_free(plain);
+	return is_valid ? 0 : -EINVAL;
 }
 
 int content_query(const char *query, const char *name, char *ret_value, size_t value_bytes)

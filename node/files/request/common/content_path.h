@@ -64,8 +64,8 @@ int content_path_parse_folder(const char *path, struct content_path *ret_path);
  * none. */
 int content_path_parse_made(const char *path, struct content_path *ret_path);
 
-/* Percent-decode `bytes` of text into a string. 0; -EINVAL: a bad escape, a zero byte, or no room.
- */
+/* Percent-decode `bytes` of text into a string, which may be `text` itself. 0; -EINVAL: a bad
+ * escape, a zero byte, or no room. */
 int content_decode(const char *text, size_t bytes, char *ret_text, size_t text_bytes);
 /* The value of "name=" in "a=b&name=value", decoded. 0; -ENOENT; -EINVAL: as content_decode(), and
  * the value is "". */

@@ -1,5 +1,6 @@
 #include "node/manage/api/route/api_input.h"
 
+#include "node/files/request/common/content_path.h"
 #include "node/manage/api/route/api_hosts.h"
 #include "node/manage/api/route/api_list.h"
 #include "proto/base/mem.h"
@@ -62,6 +63,14 @@ static bool check_param(const struct api_route *route, const json_t *earlier, co
 		"there is no parameter '%.60s' here; see " API_ROOT "/openapi.json", name);
 }
 
+/* In place. In a query, '+' is a space. False: malformed. */
+static bool decode_param(char *text)
+{
+	for (char *at = text; (at = strchr(at, '+')) != NULL;)
+		*at = ' ';
+	return content_decode(text, strlen(text), text, strlen(text) + 1) == 0;
+}
+
 /* `pair` is "name=value" or "name", and is decoded in place. */
 static bool add_param(
 	const struct api_route *route, json_t *params, char *pair, struct api_answer *answer)
@@ -72,7 +81,7 @@ static bool add_param(
 
 	if (equals != NULL)
 		*equals = '\0';
-	is_decoded = api_unescape(pair, '+') && (equals == NULL || api_unescape(equals + 1, '+'));
+	is_decoded = decode_param(pair) && (equals == NULL || decode_param(equals + 1));
 	if (is_decoded && !check_param(route, params, pair, value, answer))
 		return false;
 	if (is_decoded && json_object_set_new(params, pair, json_string(value)) == 0)

@@ -1,5 +1,6 @@
 #include "node/manage/api/route/api_route.h"
 
+#include "node/files/request/common/content_path.h"
 #include "proto/base/array.h"
 #include "proto/base/strbuf.h"
 
@@ -251,41 +252,11 @@ enum admin_right api_route_right(const struct api_route *route)
 
 /* ---- matching */
 
-static int digit(char c)
-{
-	return c >= '0' && c <= '9'   ? c - '0'
-	       : c >= 'a' && c <= 'f' ? c - 'a' + 10
-	       : c >= 'A' && c <= 'F' ? c - 'A' + 10
-				      : -1;
-}
-
-bool api_unescape(char *text, char blank)
-{
-	char *out = text;
-
-	for (const char *in = text; *in != '\0'; in++) {
-		if (*in == '%') {
-			int high = digit(in[1]), low = high < 0 ? -1 : digit(in[2]);
-			if (low < 0 || high + low == 0)
-				return false;
-			*out++ = (char)(high << 4 | low);
-			in += 2;
-		} else {
-			*out++ = (char)(*in == blank ? ' ' : *in);
-		}
-	}
-	*out = '\0';
-	return true;
-}
-
 /* One part of a path. False: malformed, or too long. */
 static bool decode(const char *text, size_t bytes, char ret_name[API_NAME_BYTES])
 {
-	if (bytes == 0 || bytes >= API_NAME_BYTES)
-		return false;
-	memcpy(ret_name, text, bytes);
-	ret_name[bytes] = '\0';
-	return api_unescape(ret_name, '\0');
+	return bytes > 0 && bytes < API_NAME_BYTES &&
+	       content_decode(text, bytes, ret_name, API_NAME_BYTES) == 0;
 }
 
 static bool fits(const char *pattern, const char *path, char ret_name[API_NAME_BYTES])

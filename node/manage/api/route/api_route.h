@@ -94,7 +94,4 @@ const struct task_member *api_route_members(const struct api_route *route);
 /* What admin_right_of() will say of the route's request, known before its body is read. */
 enum admin_right api_route_right(const struct api_route *route);
 
-/* %20 as a blank, and `blank` as well ('+' in parameters); in place. False: malformed. */
-bool api_unescape(char *text, char blank);
-
 #endif
