@@ -53,6 +53,9 @@ if(LMDB_VERSION VERSION_GREATER_EQUAL 0.9.90)
 endif()
 pkg_check_modules(SYSTEMD REQUIRED IMPORTED_TARGET libsystemd)
 pkg_check_modules(MNL REQUIRED IMPORTED_TARGET libmnl)
+# libunistring has no file for pkg-config.
+find_library(UNISTRING unistring REQUIRED)
+find_library(UNISTRING_STATIC NAMES libunistring.a unistring REQUIRED)
 # libzmq also names folders of libraries that it was built with. CMake 3.25 names those elsewhere when it configures a second time, and
 # then all is built anew, even under a lab that runs it.
 set_target_properties(PkgConfig::ZMQ PROPERTIES INTERFACE_INCLUDE_DIRECTORIES "${ZMQ_INCLUDEDIR}" INTERFACE_COMPILE_OPTIONS "")

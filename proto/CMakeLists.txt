@@ -1,5 +1,7 @@
 # The base library and the formats: wire codecs, messages, YAML, credentials. No policy.
 pxe_library(pxe_base DIRS base diag LIBS PkgConfig::PROTOBUF_C PkgConfig::GNUTLS PkgConfig::SODIUM)
+# The agent's image may have the libraries of another release of Debian, and each release has another soname of libunistring.
+target_link_libraries(pxe_base INTERFACE "$<IF:$<STREQUAL:$<TARGET_PROPERTY:NAME>,pxe-agent>,${UNISTRING_STATIC},${UNISTRING}>")
 pxe_library(pxe_wire DIRS wire LIBS pxe_base PkgConfig::XXHASH)
 
 # Messages: generated from proto/msg/*.proto by protoc-c into the build tree, included as "proto/msg/NAME.pb-c.h".

@@ -9,6 +9,7 @@
 #include <assert.h>
 #include <stdarg.h>
 #include <string.h>
+#include <unistr.h>
 
 #define GAP 2u /* between columns, and before the cells that stand below their row */
 /* A column is not made narrower than this, nor than its longest word of up to WORD_COLUMNS_MAX, which
@@ -98,13 +99,8 @@ static size_t smaller(size_t a, size_t b)
 /* In a pipe, columns are aligned by characters, as `cut` and `awk` count them. */
 static size_t measure_text(const struct layout *layout, const char *text, size_t bytes)
 {
-	size_t characters = 0;
-
-	if (layout->width > 0)
-		return wrap_width(text, bytes);
-	for (size_t i = 0; i < bytes; i++)
-		characters += ((unsigned char)text[i] & 0xc0) != 0x80;
-	return characters;
+	return layout->width > 0 ? wrap_width(text, bytes)
+				 : u8_mbsnlen((const uint8_t *)text, bytes);
 }
 
 /* Row 0 is the header. */

@@ -1,26 +1,17 @@
 #include "ctl/cli/wrap.h"
 
-#include "ctl/cli/charset.h"
-#include "proto/base/text.h"
-
 #include <string.h>
-#include <wchar.h>
+#include <unistr.h>
+#include <uniwidth.h>
 
 /* A character of unknown width counts as wide, so that its line cannot overflow. */
 static size_t measure_character(const char *text, size_t *ret_bytes)
 {
-	const size_t bytes = text_utf8_bytes(text);
-	wchar_t code;
+	ucs4_t code;
+	const int bytes = u8_strmbtouc(&code, (const uint8_t *)text);
+	const int width = bytes > 1 ? uc_width(code, "UTF-8") : 1;
 
-	*ret_bytes = bytes > 0 ? bytes : 1;
-	if (bytes <= 1)
-		return 1;
-	/* Texts are UTF-8 in any locale, and sudo or ssh often drop the user's. */
-	locale_t before = uselocale(charset_utf8_locale());
-	const int width =
-		mbrtowc(&code, text, bytes, &(mbstate_t){0}) == bytes ? wcwidth(code) : -1;
-
-	uselocale(before);
+	*ret_bytes = bytes > 0 ? (size_t)bytes : 1;
 	return width >= 0 ? (size_t)width : 2;
 }
 

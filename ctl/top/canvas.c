@@ -6,6 +6,7 @@
 #include <stdarg.h>
 #include <stdint.h>
 #include <string.h>
+#include <unistr.h>
 
 static unsigned within(unsigned value, unsigned most)
 {
@@ -31,15 +32,6 @@ void canvas_fini(struct canvas *canvas)
 
 /* ---- characters */
 
-static uint32_t code_of(const char *text, size_t bytes)
-{
-	uint32_t code = (unsigned char)text[0] & (bytes == 1 ? 0x7fu : 0x7fu >> bytes);
-
-	for (size_t i = 1; i < bytes; i++)
-		code = code << 6 | ((unsigned char)text[i] & 0x3fu);
-	return code;
-}
-
 /* Latin, Greek, Cyrillic, and the marks, arrows and blocks that we draw with: what any terminal
  * shows in one column, in the order in which it was written. */
 static bool is_one_column(uint32_t code)
@@ -52,14 +44,14 @@ static bool is_one_column(uint32_t code)
 /* The next character of `text` into the cell. */
 static void take(const struct canvas *canvas, const char *text, struct canvas_cell *cell)
 {
-	size_t bytes = text_utf8_bytes(text);
-	bool good =
-		bytes > 0 && is_one_column(code_of(text, bytes)) && (bytes == 1 || canvas->utf8);
+	ucs4_t code;
+	const int bytes = u8_strmbtouc(&code, (const uint8_t *)text);
+	const bool good = bytes > 0 && is_one_column(code) && (bytes == 1 || canvas->utf8);
 
 	memset(cell->text, 0, sizeof cell->text);
 	cell->text[0] = '?';
 	if (good)
-		memcpy(cell->text, text, bytes);
+		memcpy(cell->text, text, (size_t)bytes);
 }
 
 unsigned canvas_width(const char *text)

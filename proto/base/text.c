@@ -8,6 +8,7 @@
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistr.h>
 
 /* The C library's test depends on the locale; this one does not. */
 static bool is_digit(char c)
@@ -211,37 +212,23 @@ char *text_hex_format(const uint8_t *data, size_t size, char *buffer, size_t cap
 
 size_t text_utf8_bytes(const char *text)
 {
-	const unsigned char *at = (const unsigned char *)text;
-	unsigned char lead = at[0];
-	if (lead < 0x80)
+	if ((unsigned char)text[0] < 0x80)
 		return 1;
-	if (lead < 0xc2 || lead > 0xf4)
-		return 0;
-	size_t bytes = lead < 0xe0 ? 2 : lead < 0xf0 ? 3 : 4;
-	for (size_t i = 1; i < bytes; i++)
-		if ((at[i] & 0xc0) != 0x80)
-			return 0;
-	if ((lead == 0xe0 && at[1] < 0xa0) || (lead == 0xed && at[1] > 0x9f) ||
-		(lead == 0xf0 && at[1] < 0x90) || (lead == 0xf4 && at[1] > 0x8f))
-		return 0;
-	return bytes;
+	const int bytes = u8_strmblen((const uint8_t *)text);
+	return bytes > 0 ? (size_t)bytes : 0;
 }
 
 bool text_is_utf8(const char *text, unsigned *ret_line, unsigned *ret_column)
 {
-	unsigned line = 1, column = 1;
-	size_t bytes;
-	for (; *text != '\0'; text += bytes) {
-		bytes = text_utf8_bytes(text);
-		if (bytes == 0) {
-			*ret_line = line;
-			*ret_column = column;
-			return false;
-		}
-		line += *text == '\n';
-		column = *text == '\n' ? 1 : column + 1;
-	}
-	return true;
+	const uint8_t *line = (const uint8_t *)text, *bad = u8_check(line, strlen(text));
+	if (bad == NULL)
+		return true;
+	*ret_line = 1;
+	for (const uint8_t *end; (end = memchr(line, '\n', (size_t)(bad - line))) != NULL;
+		line = end + 1)
+		++*ret_line;
+	*ret_column = 1 + (unsigned)u8_mbsnlen(line, (size_t)(bad - line));
+	return false;
 }
 
 bool text_is_control(const char *text)

@@ -7,6 +7,7 @@
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistr.h>
 
 /* Next of a walk over all that is below `top`, parents first; NULL: done. */
 static const struct yaml_node *walk(const struct yaml_node *node, const struct yaml_node *top)
@@ -44,27 +45,6 @@ static bool is_plain(const char *text)
 	return true;
 }
 
-/* One code point of UTF-8; 0: not of that form. */
-static size_t code_point(const unsigned char *at, uint32_t *ret_code)
-{
-	size_t size = at[0] >= 0xf0 && at[0] < 0xf5   ? 4
-		      : at[0] >= 0xe0 && at[0] < 0xf0 ? 3
-		      : at[0] >= 0xc2 && at[0] < 0xe0 ? 2
-						      : 0;
-	static const uint32_t least[] = {0, 0, 0x80, 0x800, 0x10000};
-	uint32_t code = size == 0 ? 0 : (uint32_t)(at[0] & (0xff >> (size + 1)));
-
-	for (size_t i = 1; i < size; i++) {
-		if ((at[i] & 0xc0) != 0x80)
-			return 0;
-		code = code << 6 | (at[i] & 0x3fu);
-	}
-	if (size == 0 || code < least[size] || code > 0x10ffff || (code >= 0xd800 && code < 0xe000))
-		return 0;
-	*ret_code = code;
-	return size;
-}
-
 /* Double quotes; bytes that are no UTF-8 stand as the code point of that number. */
 static void write_quoted(const char *text, FILE *out)
 {
@@ -72,8 +52,8 @@ static void write_quoted(const char *text, FILE *out)
 
 	fputc('"', out);
 	while (*at != '\0') {
-		uint32_t code = 0;
-		size_t size = *at < 0x80 ? 1 : code_point(at, &code);
+		ucs4_t code = 0;
+		const int size = u8_strmbtouc(&code, at);
 
 		if (*at == '"' || *at == '\\')
 			fprintf(out, "\\%c", *at);
@@ -81,14 +61,14 @@ static void write_quoted(const char *text, FILE *out)
 			fputs("\\n", out);
 		else if (*at == '\t')
 			fputs("\\t", out);
-		else if (size == 0 || *at < 0x20 || *at == 0x7f)
+		else if (size < 0 || *at < 0x20 || *at == 0x7f)
 			fprintf(out, "\\x%02x", *at);
 		else if (size > 1 && (code < 0xa0 || code == 0x2028 || code == 0x2029 ||
 					     code == 0xfeff || (code & 0xfffe) == 0xfffe))
 			fprintf(out, "\\U%08x", code);
 		else
-			fwrite(at, 1, size, out);
-		at += size == 0 ? 1 : size;
+			fwrite(at, 1, (size_t)size, out);
+		at += size < 0 ? 1 : size;
 	}
 	fputc('"', out);
 }

@@ -1,10 +1,11 @@
 #include "ctl/image/media/disc_list.h"
 
-#include "ctl/cli/charset.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 
+#include <assert.h>
 #include <string.h>
+#include <unistr.h>
 
 struct disc_entry *disc_list_append(struct disc_list *list, const char *path, enum disc_kind kind)
 {
@@ -58,18 +59,20 @@ void disc_list_fini(struct disc_list *list)
 
 bool disc_list_decode(char text[PATH_MAX], const uint8_t *from, size_t bytes, size_t unit_bytes)
 {
-	char *to = text + strlen(text);
+	uint16_t units[UINT8_MAX];
+	const size_t count = bytes / unit_bytes, used = strlen(text);
+	size_t length = 0;
 
-	for (size_t i = 0; i + unit_bytes <= bytes; i += unit_bytes) {
-		uint32_t code = unit_bytes == 1 ? from[i] : (uint32_t)(from[i] << 8 | from[i + 1]);
-		if (code >> 10 == 0x36 && i + 4 <= bytes && from[i + 2] >> 2 == 0x37) {
-			code = 0x10000 +
-			       ((code & 0x3ff) << 10 | (from[i + 2] & 3u) << 8 | from[i + 3]);
-			i += 2;
-		}
-		if (code == 0 || to + 5 > text + PATH_MAX)
-			return false;
-		to = charset_put_utf8(to, code);
-	}
-	return true;
+	assert(bytes <= UINT8_MAX);
+	for (size_t i = 0; i < count; i++)
+		units[i] =
+			unit_bytes == 1 ? from[i] : (uint16_t)(from[2 * i] << 8 | from[2 * i + 1]);
+	uint8_t *name = u16_to_u8(units, count, NULL, &length);
+	const bool is_valid =
+		name != NULL && used + length < PATH_MAX && memchr(name, 0, length) == NULL;
+
+	if (is_valid)
+		*(char *)mempcpy(text + used, name, length) = '\0';
+	free(name);
+	return is_valid;
 }

@@ -48,8 +48,8 @@ int disc_list_add(struct disc_list *list, const struct unpack *unpack, size_t pa
 int disc_list_check_loop(const struct disc_list *list, const struct unpack *unpack, size_t index);
 void disc_list_fini(struct disc_list *list);
 
-/* Append `bytes` of UTF-16BE, or with `unit_bytes` 1 of Latin-1, to the string `text` as UTF-8. False
- * if that does not fit, or contains a null character. */
+/* Append up to 255 `bytes` of UTF-16BE, or with `unit_bytes` 1 of Latin-1, to the string `text` as
+ * UTF-8. False if that does not fit, or contains a null character or half of a surrogate pair. */
 bool disc_list_decode(char text[PATH_MAX], const uint8_t *from, size_t bytes, size_t unit_bytes);
 
 #endif

@@ -5,19 +5,21 @@
 #include <ctype.h>
 #include <string.h>
 #include <strings.h>
+#include <unistr.h>
 
 #define ERROR_VALUE_BYTES 48
 
 void csv_advance(struct csv *csv, size_t bytes)
 {
-	for (const char *end = csv->at + bytes; csv->at < end; csv->at++) {
-		if (*csv->at == '\n') {
-			csv->line++;
-			csv->column = 1;
-		} else if (((unsigned char)*csv->at & 0xc0) != 0x80) {
-			csv->column++;
-		}
+	const char *end = csv->at + bytes;
+
+	for (const char *found; (found = memchr(csv->at, '\n', (size_t)(end - csv->at))) != NULL;
+		csv->at = found + 1) {
+		csv->line++;
+		csv->column = 1;
 	}
+	csv->column += (unsigned)u8_mbsnlen((const uint8_t *)csv->at, (size_t)(end - csv->at));
+	csv->at = end;
 }
 
 void csv_skip_line(struct csv *csv)

@@ -3,6 +3,7 @@
 #include "ctl/site/read/site_impl.h"
 
 #include "proto/base/mem.h"
+#include "proto/base/text.h"
 #include "proto/codec/msg_json.h"
 #include "proto/diag/codes/site.h"
 #include "proto/rule/variable/private_key.h"
@@ -24,9 +25,12 @@ static const char *last_line(const char *text, const char *end, size_t *ret_colu
 	return line;
 }
 
-static bool is_continuation(char byte)
+/* A byte that is not UTF-8 counts as a character. */
+static size_t character_bytes(const char *text)
 {
-	return ((unsigned char)byte & 0xc0) == 0x80;
+	const size_t bytes = text_utf8_bytes(text);
+
+	return bytes > 0 ? bytes : 1;
 }
 
 /* `column` counts characters; `length` and `width` are bytes. */
@@ -36,13 +40,11 @@ static void print_caret(const char *line, size_t length, size_t column, size_t w
 
 	for (size_t i = 1; i < column; i++) {
 		fputc(at < length && line[at] == '\t' ? '\t' : ' ', out);
-		at++;
-		while (at < length && is_continuation(line[at]))
-			at++;
+		at += at < length ? character_bytes(line + at) : 1;
 	}
 	fputc('^', out);
-	for (size_t i = at + 1; i < at + width && i < length; i++)
-		if (!is_continuation(line[i]))
+	for (size_t i = at; i < at + width && i < length; i += character_bytes(line + i))
+		if (i > at)
 			fputc('~', out);
 	fputc('\n', out);
 }
@@ -74,8 +76,11 @@ static void print_source(const struct site *site, const struct site_remark *rema
 		return;
 	length = length < 180 ? length : 180;
 	fputs("    ", out);
-	for (size_t i = 0; i < length; i++)
-		fputc((unsigned char)at[i] < 0x20 && at[i] != '\t' ? '?' : at[i], out);
+	for (size_t i = 0; i < length; i += character_bytes(at + i))
+		if (text_utf8_bytes(at + i) == 0 || ((unsigned char)at[i] < 0x20 && at[i] != '\t'))
+			fputc('?', out);
+		else
+			fwrite(at + i, 1, character_bytes(at + i), out);
 	fputs("\n    ", out);
 	print_caret(at, length, column, remark->width, out);
 }

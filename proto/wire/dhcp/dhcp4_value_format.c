@@ -4,6 +4,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistr.h>
 
 #include "proto/base/text.h"
 #include "proto/wire/dhcp/dhcp4_domain.h"
@@ -242,33 +243,14 @@ static bool write_routes(const struct value_in *in, struct value_text *text)
 
 /* --- texts and names --- */
 
-/* How many bytes the character at `data` has: printable and well-formed UTF-8 (RFC 3629 §4), else
- * 0. */
-static size_t character_bytes(const uint8_t *data, size_t size)
-{
-	uint8_t first = data[0];
-	if (first < 0x80)
-		return first >= ' ' && first != 0x7f ? 1 : 0;
-	size_t bytes = first >= 0xf0 ? 4 : first >= 0xe0 ? 3 : 2;
-	if (first < 0xc2 || first > 0xf4 || bytes > size)
-		return 0;
-	for (size_t i = 1; i < bytes; i++)
-		if ((data[i] & 0xc0) != 0x80)
-			return 0;
-	bool is_bad = (first == 0xe0 && data[1] < 0xa0) || (first == 0xed && data[1] > 0x9f) ||
-		      (first == 0xf0 && data[1] < 0x90) || (first == 0xf4 && data[1] > 0x8f) ||
-		      (first == 0xc2 && data[1] < 0xa0); /* C1 control characters */
-	return is_bad ? 0 : bytes;
-}
-
+/* Is it well-formed UTF-8 without control characters? */
 static bool is_printable(const uint8_t *data, size_t size)
 {
-	for (size_t at = 0; at < size;) {
-		size_t bytes = character_bytes(data + at, size - at);
-		if (bytes == 0)
+	if (u8_check(data, size) != NULL)
+		return false;
+	for (size_t at = 0; at < size; at++)
+		if (text_is_control((const char *)data + at))
 			return false;
-		at += bytes;
-	}
 	return true;
 }
 

@@ -234,6 +234,31 @@ static void sizes(void **state)
 	assert_string_equal(text_size_format(UINT64_MAX, buffer), "18 EB");
 }
 
+/* The rules of the model use this check, so every version of the library must agree on it. */
+static void utf8_is_that_of_rfc_3629(void **state)
+{
+	static const char *const valid[] = {"\x7f", "\xc2\x80", "\xe0\xa0\x80", "\xed\x9f\xbf",
+		"\xee\x80\x80", "\xef\xbf\xbf", "\xf0\x90\x80\x80", "\xf4\x8f\xbf\xbf"};
+	static const char *const invalid[] = {"\x80", "\xc1\xbf", "\xc2", "\xe0\x9f\xbf",
+		"\xe2\x82", "\xed\xa0\x80", "\xed\xbf\xbf", "\xf0\x8f\xbf\xbf", "\xf4\x90\x80\x80",
+		"\xf5\x80\x80\x80"};
+	unsigned line, column;
+
+	(void)state;
+	for (size_t i = 0; i < sizeof valid / sizeof valid[0]; i++) {
+		assert_int_equal(text_utf8_bytes(valid[i]), strlen(valid[i]));
+		assert_true(text_is_utf8(valid[i], &line, &column));
+	}
+	for (size_t i = 0; i < sizeof invalid / sizeof invalid[0]; i++) {
+		assert_int_equal(text_utf8_bytes(invalid[i]), 0);
+		assert_false(text_is_utf8(invalid[i], &line, &column));
+	}
+	assert_int_equal(text_utf8_bytes(""), 1);
+	assert_false(text_is_utf8("a\n\n\xc3\xbcx\xfc\n", &line, &column));
+	assert_int_equal(line, 3);
+	assert_int_equal(column, 3);
+}
+
 static void test_a_copy_is_truncated_to_its_buffer(void **state)
 {
 	(void)state;
@@ -259,6 +284,7 @@ int main(void)
 		cmocka_unit_test(numbers_have_bounds),
 		cmocka_unit_test(durations),
 		cmocka_unit_test(sizes),
+		cmocka_unit_test(utf8_is_that_of_rfc_3629),
 		cmocka_unit_test(test_a_copy_is_truncated_to_its_buffer),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
