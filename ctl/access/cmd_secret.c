@@ -22,7 +22,7 @@
 #include <unistd.h>
 
 #define SECRET_BYTES_MAX 4096
-#define SECRET_FILE_MAX  65536 /* a file in UTF-16 is larger than its value */
+#define SECRET_FILE_MAX  65536 /* a file with CR LF is larger than its value */
 
 static void wipe(char *text)
 {
@@ -70,8 +70,8 @@ static int read_value(const struct ctl *ctl, const char *path, char **ret_value)
 		return ctl_fail(
 			ctl, CTL_USAGE, "the secret has more than %d bytes", SECRET_BYTES_MAX);
 	if (err == -EILSEQ)
-		return ctl_fail(
-			ctl, CTL_USAGE, "the secret must be text: encode binary data as base64");
+		return ctl_fail(ctl, CTL_USAGE,
+			"the secret must be text: save UTF-16 as UTF-8, and encode binary data as base64");
 	return ctl_fail_read(ctl, path, -err);
 }
 

@@ -6,7 +6,7 @@
 #include "proto/base/arena.h"
 
 #define VAR_FILE_OPTION    "var-file"
-#define VAR_FILE_BYTES_MAX 65536 /* more than the longest value has in UTF-16 with CR LF */
+#define VAR_FILE_BYTES_MAX 65536 /* more than the longest value has with CR LF */
 #define VAR_FILE_WHY_BYTES 200
 /* For each command that has --var. */
 #define VAR_FILE_ROW                                                                               \

@@ -50,8 +50,8 @@ static int parse_file(struct given *given, char *data, size_t bytes)
 	char why[200], *text;
 
 	if (text_file_decode(data, bytes, &text, &bytes, why, sizeof why) != 0)
-		return REFUSE(given, CTL_USAGE,
-			"%s is not a list of checksums, because it is not text", given->place);
+		return REFUSE(
+			given, CTL_USAGE, "%s is not a list of checksums: %s", given->place, why);
 	given->list = checksum_list_parse(text);
 	free(text);
 	if (sniff != SNIFF_CONTENT)

@@ -43,16 +43,12 @@ static const struct {
 };
 /* clang-format on */
 
-/* The head as a string, without a byte order mark. Of UTF-16, it keeps the ASCII characters. */
-static void decode_text(const unsigned char *head, size_t bytes, char ret_text[SNIFF_BYTES + 1])
+/* The head as a string, without a byte order mark. */
+static void copy_head(const unsigned char *head, size_t bytes, char ret_text[SNIFF_BYTES + 1])
 {
-	bool is_big = bytes >= 2 && memcmp(head, "\xfe\xff", 2) == 0;
-	bool is_wide = is_big || (bytes >= 2 && memcmp(head, "\xff\xfe", 2) == 0);
 	size_t at = bytes >= 3 && memcmp(head, "\xef\xbb\xbf", 3) == 0 ? 3 : 0, used = 0;
 
-	if (is_wide)
-		at = is_big ? 3 : 2;
-	for (; at < bytes && at < SNIFF_BYTES; at += is_wide ? 2 : 1)
+	for (; at < bytes && at < SNIFF_BYTES; at++)
 		ret_text[used++] = (char)(head[at] != 0 ? head[at] : '?');
 	ret_text[used] = '\0';
 }
@@ -92,7 +88,7 @@ enum sniff sniff_head(const void *head, size_t bytes)
 {
 	char text[SNIFF_BYTES + 1];
 
-	decode_text(head, bytes, text);
+	copy_head(head, bytes, text);
 	if (bytes < SNIFF_BYTES && text[strspn(text, BLANKS)] == '\0')
 		return SNIFF_EMPTY;
 	return is_html_tag(skip_prologue(text)) ? SNIFF_WEB_PAGE : SNIFF_CONTENT;

@@ -126,6 +126,18 @@ void site_error(struct site *site, const struct yaml_node *node, const char *for
 	va_end(args);
 }
 
+void site_error_coded(
+	struct site *site, const struct yaml_node *node, const char *code, const char *format, ...)
+{
+	struct site_remark remark = at_node(site, node, false);
+	va_list args;
+
+	remark.code = code;
+	va_start(args, format);
+	add_remark(site, remark, "", format, args);
+	va_end(args);
+}
+
 void site_warn(struct site *site, const struct yaml_node *node, struct diag_advice advice,
 	const char *format, ...)
 {

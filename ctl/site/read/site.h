@@ -102,6 +102,9 @@ void site_excuse(struct site *site, const struct site_rest *rest, const struct s
  * file as a whole. */
 void site_error(struct site *site, const struct yaml_node *node, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
+/* The same with a more specific code than file_invalid. */
+void site_error_coded(struct site *site, const struct yaml_node *node, const char *code,
+	const char *format, ...) __attribute__((format(printf, 4, 5)));
 void site_warn(struct site *site, const struct yaml_node *node, struct diag_advice advice,
 	const char *format, ...) __attribute__((format(printf, 4, 5)));
 void site_warn_of(struct site *site, const struct yaml_node *node, const Pxe__Diagnostic *warning);

@@ -1,7 +1,6 @@
 /* Opening a site: its first file and those that it includes, each YAML or a table. */
 #include "ctl/site/read/site_impl.h"
 
-#include "ctl/cli/text_file.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/diag/codes/site.h"
@@ -37,26 +36,16 @@ static bool is_again(struct site *site, const struct yaml_node *from)
 	return false;
 }
 
-/* Excel's plain CSV is in the code page of Windows. Which one that was can only be guessed. */
-static void read_table(struct site *site, struct site_file *file)
+/* Excel's plain CSV is in a code page of Windows, and the file does not say in which. */
+static void read_table(struct site *site, const struct site_file *file)
 {
 	struct yaml_node at = {.file = file->path, .width = 1};
-	char *converted;
 
-	if (!text_is_utf8(file->text, &at.line, &at.column)) {
-		converted = text_file_from_windows_1252(file->text);
-		if (converted == NULL) {
-			site_error(site, &at,
-				"the file is neither UTF-8 nor Windows-1252: save it as CSV UTF-8");
-			return;
-		}
-		file->text = yaml_tree_copy(site->tree, converted, strlen(converted));
-		free(converted);
-		site_warn(site, &at, CODE(file_encoding),
-			"the file is not UTF-8 and is read as Windows-1252; if this character is "
-			"wrong, save it as CSV UTF-8");
-	}
-	site_read_csv(site, file->path, file->text);
+	if (text_is_utf8(file->text, &at.line, &at.column))
+		site_read_csv(site, file->path, file->text);
+	else
+		site_error_coded(site, &at, CODE_NAME(file_encoding),
+			"this character is not UTF-8: save the table as CSV UTF-8");
 }
 
 /* A file with another name than .csv or .tsv is a table if it has a header and is no YAML map. */

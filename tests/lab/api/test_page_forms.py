@@ -158,9 +158,14 @@ def test_forms_offer_choices_and_remedies_and_outlive_a_session(node, client, us
     assert [node.json("profile", "show", "picked")[key] for key in ("kernel", "initrd")] == ["vmlinuz", ["initrd.img"]]
 
     table = client.dir / "rack.csv"
-    table.write_text("name,mac\nc1,52:54:00:7e:01:01\nc2,52:54:00:7e:01\nc3,52:54:00:7e:01:03\n", encoding="utf-16")
     user.click("#machines")
     user.click("Import CSV")
+    legacy = client.dir / "legacy.csv"
+    legacy.write_text("name,mac,var.room\nc1,52:54:00:7e:01:01,Büro\n", encoding="cp1252")
+    user.fill({"file": legacy})
+    user.click("Preview")
+    assert "Line 2: this character is not UTF-8" in user.flaw("file")
+    table.write_text("name,mac\nc1,52:54:00:7e:01:01\nc2,52:54:00:7e:01\nc3,52:54:00:7e:01:03\n", encoding="utf-8-sig")
     user.fill({"file": table})
     user.click("Preview")
     assert "52:54:00:7e:01" in user.flaw("line.3") and user.value("line.3") == "c2,52:54:00:7e:01"

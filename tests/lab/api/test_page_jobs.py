@@ -198,7 +198,7 @@ def test_a_table_is_imported_as_it_was_previewed(node, client, user):
     node.pxectl("host", "add", "old1", "--mac", "52:54:00:7c:01:01", "--hostname", "kept")
     bad, good = client.dir / "bad.csv", client.dir / "Rack 7.csv"
     bad.write_text("name,mac\nnew1,nonsense\n")
-    good.write_text("Name;MAC;IP\r\nold1;52:54:00:7c:01:01;10.77.0.31\r\nnew1;52:54:00:7c:01:02;10.77.0.32\r\n", encoding="utf-16")
+    good.write_text("Name;MAC;IP\r\nold1;52:54:00:7c:01:01;10.77.0.31\r\nnew1;52:54:00:7c:01:02;10.77.0.32\r\n", encoding="utf-8-sig")
     user.click("#machines")
     user.click("Import CSV")
     user.fill({"file": bad})

@@ -130,8 +130,8 @@ def test_a_secret_appears_only_in_the_seed(lab, host, tmp_path):
 
 @pytest.mark.full
 @pytest.mark.parametrize("stored, meant", [
-    (b"$6$salt$ha sh\n", "$6$salt$ha sh"), (b"\xef\xbb\xbfp\xc3\xa4ss\r\n", "päss"), ("päss\r\n".encode("utf-16"), "päss"),
-    (b" one\r\ntwo \r\n\r\n", " one\ntwo "), (b"x" * 4096 + b"\n", "x" * 4096)], ids=["line", "bom", "utf-16", "lines", "largest"])
+    (b"$6$salt$ha sh\n", "$6$salt$ha sh"), (b"\xef\xbb\xbfp\xc3\xa4ss\r\n", "päss"),
+    (b" one\r\ntwo \r\n\r\n", " one\ntwo "), (b"x" * 4096 + b"\n", "x" * 4096)], ids=["line", "bom", "lines", "largest"])
 def test_a_file_is_read_as_text(lab, host, tmp_path, stored, meant):
     (tmp_path / "value").write_bytes(stored)
     lab.nodes[0].pxectl("secret", "set", "pw", "--for", host.name, "--file", tmp_path / "value")

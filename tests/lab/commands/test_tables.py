@@ -37,12 +37,19 @@ def typed(node, answer, *words):
         os.close(theirs)
 
 
-@pytest.mark.parametrize("name, encoding", [("a.csv", "utf-8-sig"), ("a.txt", "utf-16"), ("a.tsv", "cp1252")])
-def test_a_table_means_the_same_in_each_encoding_and_on_standard_input(healthy, name, encoding):
+@pytest.mark.parametrize("name, encoding, cause", [("a.txt", "utf-16", "it is UTF-16"), ("a.tsv", "cp1252", "save the table as CSV UTF-8")])
+def test_a_table_in_another_encoding_is_refused_with_the_remedy(healthy, name, encoding, cause):
+    node = healthy.nodes[0]
+    done = node.pxectl("apply", "-f", write(healthy, name, SHEET, encoding), check=False)
+    assert done.returncode == 2 and cause in done.stderr, done
+    assert node.pxectl("host", "show", "t1", check=False).returncode == 6
+
+
+@pytest.mark.parametrize("name, encoding", [("a.csv", "utf-8-sig"), ("a.txt", "utf-8")])
+def test_a_table_means_the_same_with_a_byte_order_mark_and_on_standard_input(healthy, name, encoding):
     node = healthy.nodes[0]
     path = write(healthy, name, SHEET, encoding)
-    done = node.pxectl("apply", "-f", path)
-    assert ("Windows-1252" in done.stderr) == (encoding == "cp1252"), done
+    node.pxectl("apply", "-f", path)
     assert variables(node, "t1") == {"owner": "Jürgen €"}
     with path.open("rb") as file:
         assert "0 changes" in node.pxectl("apply", "-f", "-", stdin=file).stdout

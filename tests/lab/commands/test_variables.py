@@ -43,7 +43,7 @@ def planned(node, group):
     return warnings(node, "boot", "once", f"@{group}", "cloud", "--dry-run")
 
 
-@pytest.mark.parametrize("encoding, line_end", [("utf-8", "\n"), ("utf-8-sig", "\r\n"), ("utf-16", "\r\n")])
+@pytest.mark.parametrize("encoding, line_end", [("utf-8", "\n"), ("utf-8-sig", "\r\n")])
 def test_commands_and_site_files_read_the_same_value(node, group, tmp_path, encoding, line_end):
     (tmp_path / "my=setup.sh").write_bytes((SCRIPT + " \n\n").replace("\n", line_end).encode(encoding))
     assert warnings(node, "host", "set", f"@{group}", "--var-file", f"first_boot={tmp_path}/my=setup.sh") == []
@@ -63,7 +63,8 @@ def test_the_clusters_variables_come_from_files_too(node, tmp_path):
 
 def test_a_file_that_cannot_be_a_value_changes_nothing(node, group, tmp_path):
     node.pxectl("group", "set", group, "--var", "x=kept")
-    files = {"empty": b"\n", "binary": b"\x7fELF\0\0", "latin1": b"Gr\xfc\xdfe", "long": b"x" * 16385, "huge": b"x" * 70000}
+    files = {"empty": b"\n", "binary": b"\x7fELF\0\0", "latin1": b"Gr\xfc\xdfe", "utf16": "x\n".encode("utf-16"),
+             "long": b"x" * 16385, "huge": b"x" * 70000}
     for name, content in {**files, "good": b"x"}.items():
         (tmp_path / name).write_bytes(content)
     for name in (*files, "missing", "."):

@@ -352,7 +352,7 @@ def lists(top):
     publish(top / "vmlinuz", NEW, 1)
     subprocess.run(["sh", "-ec", "sha512sum -b vmlinuz initrd >SHA512SUMS; sha256sum --tag ./vmlinuz ./initrd >CHECKSUM; md5sum initrd >MD5SUMS; "
                     "openssl dgst -sha256 vmlinuz initrd >OPENSSL; sha256sum <initrd >initrd.sha256; sha256sum vmlinuz conf >OTHERS; "
-                    "sed 's/$/\\r/' CHECKSUM | iconv -t UTF-16 >WINDOWS"], cwd=top, check=True)
+                    "sed 's/$/\\r/' CHECKSUM >WINDOWS"], cwd=top, check=True)
     return top
 
 

@@ -106,7 +106,7 @@ def test_thousands_are_taken_over_though_it_is_broken_off(healthy, tmp_path):
     count, end, leases = 30000, int(time.time()) + 86400, tmp_path / "dnsmasq.leases"
     wanted = {f"172.16.{i >> 8}.{i & 255}": f"52:54:00:aa:{i >> 8:02x}:{i & 255:02x}" for i in range(1, count + 1)}
     text = "".join(f"{end} {hwaddr} {ip} * *\r\n" for ip, hwaddr in wanted.items())
-    leases.write_bytes(text.encode("utf-16"))  # as an editor of Windows may leave it
+    leases.write_bytes(text.encode("utf-8-sig"))  # as an editor of Windows may leave it
     node, other = healthy.nodes[:2]
     before = len(events_of_imports(other))
     node.pxectl("subnet", "add", "old", "172.16.0.0/16")

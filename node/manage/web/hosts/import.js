@@ -14,15 +14,13 @@ import {addWork, discardUpload, runTask, sendFile} from "../tasks/work.js";
 
 const PLAN_CHANGES_SHOWN = 1000;
 
-/** The lines of a table, in the encodings that spreadsheets write.
+/** The lines of a table. It has none if it is not UTF-8, because a correction would then damage its other lines.
  * @param {File} file */
 async function readLines(file) {
-	const bytes = new Uint8Array(await file.arrayBuffer());
-	const encoding = {"255,254": "utf-16le", "254,255": "utf-16be"}[String(bytes.slice(0, 2))] || "utf-8";
 	try {
-		return new TextDecoder(encoding, {fatal: true}).decode(bytes).split(/\r\n|\n|\r/);
+		return new TextDecoder("utf-8", {fatal: true}).decode(await file.arrayBuffer()).split(/\r\n|\n|\r/);
 	} catch {
-		return new TextDecoder("windows-1252").decode(bytes).split(/\r\n|\n|\r/);
+		return [];
 	}
 }
 
@@ -110,6 +108,9 @@ export function importQuestion() {
 					throw error;
 				const lines = corrected || await readLines(table), errors = (error.result?.errors || []).filter((/** @type {Remark} */ one) => one.line <= lines.length && one.line > 0);
 				faulty = errors.length > 0 || corrected ? {file, lines, errors} : null;
+				const first = error.result?.errors?.[0];
+				if (lines.length === 0 && first)
+					throw flawed({field: "file", error: `Line ${first.line}: ${refusalText(first)}`});
 				throw errors.length > 0 ? new Refusal(400, {error: `Nothing was imported: the table has ${count(error.result.error_count || errors.length, "error")}.` +
 					(error.result.error_count > errors.length ? ` The first ${errors.length} are shown.` : "")}) : error;
 			}

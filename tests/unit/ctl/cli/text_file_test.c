@@ -52,20 +52,13 @@ static void refuses(const char *data, size_t bytes, size_t max_bytes, int error,
 	assert_non_null(strstr(why, words));
 }
 
-static void marks_and_utf_16_do_not_matter(void **state)
+static void a_byte_order_mark_is_removed(void **state)
 {
 	(void)state;
 	READS("", "");
 	READS("a", "a");
 	READS("h\xc3\xa9\n", "h\xc3\xa9\n");
 	READS("\xef\xbb\xbfh\xc3\xa9\n", "h\xc3\xa9\n");
-	READS("\xff\xfeh\0\xe9\0\n\0", "h\xc3\xa9\n");
-	READS("\xfe\xff\0h\0\xe9\0\n", "h\xc3\xa9\n");
-	READS("h\0\xe9\0\n\0", "h\xc3\xa9\n");
-	READS("\0h\0\xe9\0\n", "h\xc3\xa9\n");
-	READS("\xff\xfe\x31\x72\x3d\xd8\x00\xde",
-		"\xe7\x88\xb1\xf0\x9f\x98\x80"); /* 3 and 4 bytes */
-	READS("\xff\xfe", "");
 }
 
 static void every_end_of_a_line_is_one(void **state)
@@ -73,15 +66,22 @@ static void every_end_of_a_line_is_one(void **state)
 	(void)state;
 	READS("a\r\nb\rc\nd\r", "a\nb\nc\nd\n");
 	READS("a\r\r\nb", "a\n\nb");
-	READS("\xff\xfe"
-	      "a\0\r\0\n\0b\0",
-		"a\nb");
 }
 
 static void another_code_page_stays(void **state)
 {
 	(void)state;
 	READS("h\xe9\n", "h\xe9\n");
+}
+
+static void utf_16_is_refused_with_the_remedy(void **state)
+{
+	(void)state;
+	REFUSES("\xff\xfeh\0\xe9\0\n\0", 1000, EILSEQ, "it is UTF-16: save it as UTF-8");
+	REFUSES("\xfe\xff\0h\0\xe9\0\n", 1000, EILSEQ, "it is UTF-16: save it as UTF-8");
+	REFUSES("\xff\xfe\x31\x72", 1000, EILSEQ, "it is UTF-16"); /* no zero byte */
+	REFUSES("h\0\xe9\0\n\0", 1000, EILSEQ, "zero byte at 1, as in UTF-16");
+	REFUSES("\0h\0\xe9\0\n", 1000, EILSEQ, "zero byte at 0, as in UTF-16");
 }
 
 static void what_is_no_text_is_refused_with_the_reason(void **state)
@@ -91,12 +91,6 @@ static void what_is_no_text_is_refused_with_the_reason(void **state)
 	REFUSES("\xef\xbb\xbf"
 		"abc\0d",
 		1000, EILSEQ, "zero byte at 6");
-	REFUSES("\xff\xfe"
-		"a\0b",
-		1000, EILSEQ, "UTF-16");
-	REFUSES("\xff\xfe\x3d\xd8"
-		"a\0",
-		1000, EILSEQ, "UTF-16");
 	REFUSES("abcd", 3, EFBIG, "larger than");
 	char *text = NULL, why[128];
 	size_t bytes;
@@ -108,9 +102,10 @@ static void what_is_no_text_is_refused_with_the_reason(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(marks_and_utf_16_do_not_matter),
+		cmocka_unit_test(a_byte_order_mark_is_removed),
 		cmocka_unit_test(every_end_of_a_line_is_one),
 		cmocka_unit_test(another_code_page_stays),
+		cmocka_unit_test(utf_16_is_refused_with_the_remedy),
 		cmocka_unit_test(what_is_no_text_is_refused_with_the_reason),
 	};
 	int fd = mkstemp(path);

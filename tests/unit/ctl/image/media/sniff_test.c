@@ -26,8 +26,6 @@ static void pages_are_recognised_behind_a_prologue(void **state)
 
 	(void)state;
 	assert_all(texts, ARRAY_COUNT(texts), SNIFF_WEB_PAGE);
-	assert_int_equal(sniff_head("\xff\xfe<\0p\0>\0", 8), SNIFF_WEB_PAGE);
-	assert_int_equal(sniff_head("\xfe\xff\0<\0p\0>", 8), SNIFF_WEB_PAGE);
 }
 
 static void white_space_is_empty_and_zeros_are_not(void **state)

@@ -282,9 +282,9 @@ static void places_count_line_breaks_in_cells_and_characters(void **state)
 		"t.csv:4:7: error: 'zz'");
 	expect("name,mac\nn1,\"" MAC1 "\n zz\"\n", "t.csv:3:2: error: 'zz'");
 	expect("name,mac,vars.a\nn1," MAC1 ",J\xfcrgen\n",
-		"t.csv:2:23: warning: the file is not UTF-8");
+		"t.csv:2:23: error: this character is not UTF-8: save the table as CSV UTF-8");
 	expect("name,mac,vars.a\nn1," MAC1 ",\xc3\xbc\xfc\n",
-		"t.csv:2:23: error: the file is neither");
+		"t.csv:2:23: error: this character is not UTF-8");
 }
 
 static void names_that_differ_only_in_letter_case_are_reported(void **state)
