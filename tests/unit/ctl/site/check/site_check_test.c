@@ -34,7 +34,7 @@ static void syntax_is_told_with_its_place(void **state)
 		"    ^\n");
 	check_report("version: 1\n%name\xff: x\n",
 		"x.yaml:2:6: error: this is not UTF-8: save the file as UTF-8\n"
-		"    %name\xff: x\n"
+		"    %name?: x\n"
 		"         ^\n");
 	check_report("a: 1\n---\nb: 1\n",
 		"x.yaml:2:1: error: a second YAML document begins here: use one document per file\n"
