@@ -18,13 +18,14 @@ static const struct {
 	const char *release, *needs;
 } levels[] = {
 	{"a newer version", "a newer version"},
+	{"an earlier version", "0.8.0 or newer"},
 	{"0.8.0", "0.8.0 or newer"},
 	{"0.9.0", "0.9.0 or newer"},
 };
 
 static size_t index_of(uint32_t level)
 {
-	const size_t index = level < STATE_LEVEL_MIN ? 1 : level - STATE_LEVEL_MIN + 1;
+	const size_t index = level < STATE_LEVEL_MIN ? 1 : level - STATE_LEVEL_MIN + 2;
 
 	return index < ARRAY_COUNT(levels) ? index : 0;
 }

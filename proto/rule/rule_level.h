@@ -19,7 +19,7 @@ enum state_level {
 
 /* The highest one. */
 uint32_t rule_level_max(void);
-/* The release that brought a level; "a newer version" for one that this program does not know. */
+/* The release that brought a level, or else "an earlier version" or "a newer version". */
 const char *rule_level_release(uint32_t level);
 /* What is to be installed to know it: "0.9.0 or newer". */
 const char *rule_level_needs(uint32_t level);

@@ -11,6 +11,7 @@
 static const struct state_level_item items[] = {
 	{&pxe__put__descriptor, "keep_locked", STATE_LEVEL_KEEP_FLAGS, NULL},
 	{&pxe__put__descriptor, "keep_erases", STATE_LEVEL_KEEP_FLAGS, NULL},
+	{&pxe__level_raise__descriptor, "converter", STATE_LEVEL_CURRENT_RECORDS, NULL},
 };
 
 const struct state_level_table state_level_table = {items, ARRAY_COUNT(items)};

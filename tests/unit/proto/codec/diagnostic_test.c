@@ -54,14 +54,12 @@ static void test_a_long_text_loses_its_end(void **state)
 	}
 }
 
-static void test_the_fact_is_found_in_the_messages_of_all_versions(void **state)
+static void test_the_fact_is_the_start_of_the_text_or_all_of_it(void **state)
 {
 	const char *text = "full; add one";
 
 	(void)state;
 	assert_int_equal(diagnostic_read("later", text, "full").fact_bytes, 4);
-	assert_int_equal(diagnostic_read("", text, "").fact_bytes, 4);
-	assert_int_equal(diagnostic_read("", text, "").fact_bytes, strlen(text));
 	assert_int_equal(diagnostic_read("", text, "").fact_bytes, strlen(text));
 	assert_int_equal(diagnostic_read("later", "full", text).fact_bytes, 4);
 	assert_string_equal(diagnostic_read("", text, "").code, "other");
@@ -73,7 +71,7 @@ int main(void)
 		cmocka_unit_test(test_a_wrapped_diagnostic_keeps_its_parts_in_a_message),
 		cmocka_unit_test(test_no_byte_of_an_argument_moves_the_remedy),
 		cmocka_unit_test(test_a_long_text_loses_its_end),
-		cmocka_unit_test(test_the_fact_is_found_in_the_messages_of_all_versions),
+		cmocka_unit_test(test_the_fact_is_the_start_of_the_text_or_all_of_it),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -14,16 +14,10 @@ static void test_each_level_has_a_release(void **state)
 		uint32_t level;
 		const char *release, *needs;
 	} cases[] = {
-		{0, "a newer version", "a newer version"},
-		{1, "0.1.0", "0.1.0 or newer"},
-		{2, "0.2.0", "0.2.0 or newer"},
-		{3, "0.3.0", "0.3.0 or newer"},
-		{4, "0.4.0", "0.4.0 or newer"},
-		{5, "0.5.0", "0.5.0 or newer"},
-		{6, "0.6.0", "0.6.0 or newer"},
-		{7, "0.7.0", "0.7.0 or newer"},
+		{7, "an earlier version", "0.8.0 or newer"},
 		{8, "0.8.0", "0.8.0 or newer"},
-		{9, "a newer version", "a newer version"},
+		{9, "0.9.0", "0.9.0 or newer"},
+		{10, "a newer version", "a newer version"},
 		{UINT32_MAX, "a newer version", "a newer version"},
 	};
 
@@ -33,7 +27,7 @@ static void test_each_level_has_a_release(void **state)
 		assert_string_equal(rule_level_needs(cases[i].level), cases[i].needs);
 	}
 	/* A build for tests of upgrades knows one more. */
-	assert_true(rule_level_max() == 8 || rule_level_max() == 9);
+	assert_true(rule_level_max() == 9 || rule_level_max() == 10);
 }
 
 int main(void)

@@ -30,7 +30,7 @@ static const struct {
 	{"off_segment", 0}, {"starting", 0}, {"stopping", 0}, {"removing", 0},
 	{"address_changed", 0}, {"key_refused", 0}, {"port_in_use", 0}, {"removed", 0},
 	{"left_behind", 0}, {"clone", 0}, {"moved", 0}, {"state_differs", 0}, {"rolled_back", 0},
-	{"forked", 0}, {"healing", 0}, {"witness", 0}};
+	{"forked", 0}, {"healing", 0}, {"converting", 0}, {"witness", 0}};
 
 static uint64_t conditions_named(const char *code)
 {

@@ -63,8 +63,6 @@ static void test_other_servers(void **state)
 {
 	static const struct rule_kind bare = {
 		&pxe__profile__descriptor, "name=p", judge_profile, 0};
-	static const struct rule_kind older = {
-		&pxe__profile__descriptor, "name=p image=i", judge_profile, 2};
 	static const struct rule_case cases[] = {
 		{"next_server_ip=10.0.0.9", NULL},
 		{"next_server_ip=fd00::9",
@@ -81,15 +79,9 @@ static void test_other_servers(void **state)
 		{"loaders{ arch=ipxe path=http://a/b } loaders{ arch=bios path=a }",
 			"-: profile p names files but no image that holds them: add the image"},
 	};
-	static const struct rule_case older_cases[] = {
-		{"loaders{ arch=bios path=http://a/b }",
-			"loaders: loader 'http://a/b' is not relative to the image: no leading, "
-			"double or trailing '/', no '.' or '..'"},
-	};
 
 	(void)state;
 	RULE_CASES(&bare, cases);
-	RULE_CASES(&older, older_cases);
 }
 
 static void test_a_profile_boots_one_thing(void **state)

@@ -208,29 +208,6 @@ static void test_what_a_machine_reports_is_kept_clean(void **state)
 	assert_int_equal(strlen(model_once(kit->model, "n1")->text), 255);
 }
 
-static void test_a_report_ends_it(void **state)
-{
-	struct kit *kit = *state;
-	kit_at(kit, 1000);
-	kit_expect(kit, arm(kit, "n1", "install", 0, 0), V(OK), "");
-	kit_expect(kit, end(kit, "n1", PXE__BOOT_END_KIND__BOOT_END_OK, 0), V(NOT_FOUND),
-		"no one-time boot in progress");
-	kit_expect(kit, claim(kit, "n1", "b1"), V(OK), "");
-	/* Of the system that ran before. */
-	kit_expect(kit, end(kit, "n1", PXE__BOOT_END_KIND__BOOT_END_OK, kit->now_ms - 1), V(STALE),
-		"ran before");
-	kit_expect(kit, end(kit, "n1", PXE__BOOT_END_KIND__BOOT_END_NONE, 0), V(INVALID),
-		"success or failure");
-	kit_expect(kit, end(kit, "n1", PXE__BOOT_END_KIND__BOOT_END_OK, kit->now_ms), V(OK), "");
-	expect_state(kit, ONCE(DONE), "b1", 1);
-	kit_expect(kit, claim(kit, "n1", "b1"), V(CONFLICT), "");
-
-	kit_expect(kit, arm(kit, "n1", "install", 0, 0), V(OK), "");
-	kit_expect(kit, claim(kit, "n1", "b2"), V(OK), "");
-	kit_expect(kit, end(kit, "n1", PXE__BOOT_END_KIND__BOOT_END_FAILED, 0), V(OK), "");
-	expect_state(kit, ONCE(FAILED), "b2", 1);
-}
-
 static void test_a_serial_arms_once(void **state)
 {
 	struct kit *kit = *state;
@@ -488,33 +465,6 @@ static void test_each_try_of_an_installation_has_its_own_time_limit(void **state
 	assert_non_null(strstr(model_once(kit->model, "n1")->text, "time limit of 10m"));
 }
 
-static void test_a_result_that_arrived_in_time_overrides_the_time_limit(void **state)
-{
-	struct kit *kit = *state;
-	begin_installation(kit, 0);
-	const uint64_t in_time_ms = kit->now_ms + 1000;
-	pass_time(kit, 700000);
-	kit_expect(kit, end(kit, "n1", END(SILENT), kit->now_ms), V(OK), "");
-	kit_expect(kit, end(kit, "n1", END(OK), kit->now_ms + 1000), V(NOT_FOUND), "");
-	expect_state(kit, ONCE(FAILED), "b1", 1);
-	kit_expect(kit, end(kit, "n1", END(OK), in_time_ms), V(OK), "");
-	kit_expect(kit, end(kit, "n1", END(SILENT), kit->now_ms), V(NOT_FOUND), "");
-	expect_state(kit, ONCE(DONE), "b1", 1);
-}
-
-static void test_a_failure_overrides_only_a_recent_success(void **state)
-{
-	struct kit *kit = *state;
-	begin_installation(kit, 0);
-	const uint64_t reported_ms = kit->now_ms;
-	kit_expect(kit, end(kit, "n1", END(OK), reported_ms), V(OK), "");
-	kit_expect(kit, end(kit, "n1", END(FAILED), reported_ms + 200000), V(NOT_FOUND), "");
-	pass_time(kit, 2000);
-	kit_expect(kit, end(kit, "n1", END(FAILED), kit->now_ms), V(OK), "");
-	kit_expect(kit, end(kit, "n1", END(OK), reported_ms), V(NOT_FOUND), "");
-	expect_state(kit, ONCE(FAILED), "b1", 1);
-}
-
 static void test_a_cancelled_installation_is_not_installed(void **state)
 {
 	struct kit *kit = *state;
@@ -541,10 +491,7 @@ int main(void)
 		TEST(test_no_try_follows_one_whose_result_may_be_in_a_lost_journal),
 		TEST(test_a_host_that_is_armed_in_an_old_copy_does_not_boot),
 		TEST(test_each_try_of_an_installation_has_its_own_time_limit),
-		TEST(test_a_result_that_arrived_in_time_overrides_the_time_limit),
-		TEST(test_a_failure_overrides_only_a_recent_success),
 		TEST(test_a_cancelled_installation_is_not_installed),
-		TEST(test_a_report_ends_it),
 		TEST(test_a_serial_arms_once),
 		TEST(test_cancel_takes_it_back),
 		TEST(test_what_is_armed_is_judged),

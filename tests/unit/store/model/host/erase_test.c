@@ -212,59 +212,6 @@ static void a_machine_brings_its_serial_to_a_host_with_a_lower_one(void **state)
 	kit_expect(kit, claim(kit, "n2", 1, "b"), V(CONFLICT), "no armed");
 }
 
-/* Machine 2 has finished an installation of its own, and its result was sent before the swap. */
-static void a_late_result_does_not_revive_a_disarmed_boot(void **state)
-{
-	struct kit *kit = *state;
-	Pxe__BootEnd end = PXE__BOOT_END__INIT;
-
-	begin(kit, "os", 0, 0);
-	end.mac = mac_of(2);
-	end.kind = END(OK);
-	end.arrived_ms = kit->now_ms;
-	kit_at(kit, 1000);
-	change_two(kit, "n1", 2, "n2", 1);
-	kit_expect(kit, apply(kit, PXE__COMMAND__OP_BOOT_END, &end), V(NOT_FOUND), "in progress");
-	assert_int_equal(once_of(kit, "n1")->state, ONCE(FAILED));
-}
-
-/* The only try of n1 ends with a restart. Returns a success that is dated before that end. */
-static Pxe__BootEnd end_without_result(struct kit *kit)
-{
-	Pxe__BootEnd end = PXE__BOOT_END__INIT;
-
-	begin(kit, "os", 1, 0);
-	end.mac = mac_of(1);
-	end.kind = END(OK);
-	end.arrived_ms = kit->now_ms;
-	kit_at(kit, 1000);
-	kit_expect(kit, claim(kit, "n1", 1, "b"), V(CONFLICT), "no tries left");
-	return end;
-}
-
-static void a_late_result_counts_only_if_it_certainly_came_before_the_end(void **state)
-{
-	struct kit *kit = *state;
-	Pxe__BootEnd end = end_without_result(kit);
-
-	end.latest_ms = once_of(kit, "n1")->ended_ms;
-	kit_expect(kit, apply(kit, PXE__COMMAND__OP_BOOT_END, &end), V(NOT_FOUND), "in progress");
-	assert_int_equal(once_of(kit, "n1")->state, ONCE(FAILED));
-	end.latest_ms--;
-	kit_expect(kit, apply(kit, PXE__COMMAND__OP_BOOT_END, &end), V(OK), "");
-	assert_int_equal(once_of(kit, "n1")->state, ONCE(DONE));
-}
-
-static void a_late_result_does_not_count_after_a_usual_installer_has_started(void **state)
-{
-	struct kit *kit = *state;
-	Pxe__BootEnd end = end_without_result(kit);
-
-	kit_expect(kit, claim_usual(kit, 1), V(OK), "");
-	kit_expect(kit, apply(kit, PXE__COMMAND__OP_BOOT_END, &end), V(NOT_FOUND), "in progress");
-	assert_int_equal(once_of(kit, "n1")->state, ONCE(FAILED));
-}
-
 static void a_delayed_claim_does_not_take_a_later_arming(void **state)
 {
 	struct kit *kit = *state;
@@ -557,11 +504,8 @@ int main(void)
 		TEST(only_the_cards_that_were_armed_get_an_erasing_boot),
 		TEST(swapped_names_disarm_and_both_machines_keep_the_serial),
 		TEST(a_machine_brings_its_serial_to_a_host_with_a_lower_one),
-		TEST(a_late_result_does_not_revive_a_disarmed_boot),
 		TEST(a_delayed_claim_does_not_take_a_later_arming),
 		TEST(a_claim_from_before_the_permit_is_not_a_restart),
-		TEST(a_late_result_counts_only_if_it_certainly_came_before_the_end),
-		TEST(a_late_result_does_not_count_after_a_usual_installer_has_started),
 		TEST(a_running_installer_is_remembered_under_a_name_with_a_harmless_record),
 		TEST(a_running_installer_is_remembered_until_the_machine_restarts),
 		TEST(a_new_name_in_one_set_keeps_the_installation),

@@ -231,6 +231,12 @@ static void test_r1_targets_are_equal_shares(void **state)
 	(void)state;
 	struct kit kit;
 	kit_init_bare(&kit);
+	Pxe__Settings settings = *model_settings(kit.model);
+	Pxe__Put put = PXE__PUT__INIT;
+	settings.reserve_percent = 50; /* the default also limits the share of each member */
+	put.object_case = PXE__PUT__OBJECT_SETTINGS;
+	put.settings = &settings;
+	assert_int_equal(kit_put(&kit, &put), V(OK));
 	assert_int_equal(kit_subnet(&kit, "lab", "10.0.0.0", 24, "10.0.0.1"), V(OK));
 	assert_int_equal(kit_pool(&kit, "lab-1", "lab", "10.0.0.10", "10.0.0.19"), V(OK));
 	const Pxe__Subnet *lab = model_subnet(kit.model, "lab");
@@ -248,7 +254,8 @@ static void test_r1_targets_are_equal_shares(void **state)
 	assert_int_equal(model_reserve_target(kit.model, lab, 3), 1);
 	assert_int_equal(kit_leave(&kit, "pxe3", false), V(OK));
 	assert_int_equal(model_reserve_target(kit.model, lab, 3), 0);
-	assert_int_equal(model_reserve_target(kit.model, lab, 1), 2);
+	assert_int_equal(
+		model_reserve_target(kit.model, lab, 1), 1); /* half of what is free or its own */
 	uint64_t free_count, held;
 	model_reserve_usage(kit.model, lab, 0, &free_count, &held);
 	assert_int_equal(free_count, 3);

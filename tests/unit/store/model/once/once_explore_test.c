@@ -25,6 +25,20 @@ static Pxe__Once request_of(const struct world *w, enum kind kind)
 	return request;
 }
 
+/* The command adds its tries to those that have begun. Each further number of them would only multiply
+ * the worlds, so the sum stays at two. */
+static bool repeat_arming(struct world *w, struct once_event event, Pxe__Once *request)
+{
+	if (w->ledger.tries > 1)
+		return false;
+	request->tries_max = 1;
+	require(w,
+		w->ledger.is_open && w->ledger.armed == event.load.hash && w->system.permits == 0,
+		"only the same installer keeps its try, and only before its permit");
+	require(w, step(w, event), "a host can always be armed");
+	return true;
+}
+
 static bool arm(struct world *w, unsigned kind)
 {
 	struct once_event event = event_of(ONCE_ON_ARM);
@@ -40,6 +54,8 @@ static bool arm(struct world *w, unsigned kind)
 	request.awaits_system = kind == SECRET;
 	event.other = &request;
 	event.load = load_of(kind, kind);
+	if (once_keeps_try(w->once, &event, w->now_ms))
+		return repeat_arming(w, event, &request);
 	system->may_complete = system->may_complete && repeats;
 	system->must_complete = system->must_complete && repeats && system->is_running &&
 				system->kind == kind && w->once->last_try != NULL &&
@@ -73,9 +89,9 @@ static bool may_be_writing(const struct system *system)
 	       system->kind != MENU && (!profiles[system->kind].asks || system->permits != 0);
 }
 
-static void check_cancel(struct world *w, bool erased)
+static void check_cancel(struct world *w)
 {
-	const Pxe__Cancelled told = once_judge_cancel(w->once, erased);
+	const Pxe__Cancelled told = once_judge_cancel(w->once, false);
 
 	require(w, told != PXE__CANCELLED__CANCELLED_UNKNOWN, "a cancel says if it came in time");
 	if (told != PXE__CANCELLED__CANCELLED_PERMITTED &&
@@ -94,7 +110,7 @@ static bool stop(struct world *w, unsigned cause)
 
 	require(w, is_stopped || !was_open, "an open boot can be stopped");
 	if (cause == ONCE_STOP(CANCEL) && is_stopped)
-		check_cancel(w, event.erases);
+		check_cancel(w);
 	if (cause == ONCE_STOP(CHANGE))
 		w->system.may_complete = w->system.must_complete = false;
 	close_ledger(w);
@@ -136,7 +152,6 @@ static bool replace_host(struct world *w, unsigned restarts)
 	struct once_event event = event_of(ONCE_ON_INHERIT);
 
 	event.other = w->once;
-	event.other_erases = event.erases;
 	(void)step(w, event);
 	(void)stop(w, ONCE_STOP(CHANGE));
 	close_ledger(w);
@@ -411,8 +426,7 @@ static bool is_same_boot(const Pxe__Once *before, const Pxe__Once *after)
 	rest.first_boot = before->first_boot;
 	rest.awaits_system = before->awaits_system;
 	rest.system_ms = before->system_ms;
-	return before->phase == ONCE_PHASE(NONE) ? once_phase(before) == once_phase(after)
-						 : msg_equal(&before->base, &rest.base);
+	return msg_equal(&before->base, &rest.base);
 }
 
 /* Any system may send it at any time, because its unit does not know what the cluster has recorded. */
@@ -605,7 +619,6 @@ static void probe_uncounted_answers(const struct world *from)
 {
 	struct world served = branch_of(from);
 	Pxe__BootEnd end = PXE__BOOT_END__INIT;
-
 	const bool gets_token = once_answers_begin_try(served.once, served.now_ms);
 
 	require(&served, request_answers(&served, true) && request_answers(&served, true),
@@ -639,7 +652,6 @@ static void probe_repetition(const struct world *from, bool has_died)
 {
 	struct world w = branch_of(from);
 	Pxe__Once request = request_of(&w, ASKS);
-
 	struct once_event event = event_of(ONCE_ON_ARM);
 
 	(void)restart(&w, 0);
@@ -736,10 +748,10 @@ static uint64_t key_of_record(const struct world *w)
 		is_open ? o->erases : 0, is_open || erases_late ? o->tries : 0,
 		is_open ? o->tries_max : 0, (is_open || erases_late) && o->n_erasures > 0,
 		is_own && o->secrets, is_own && o->given_ms != 0, once_awaits_system(o),
-		o->last_try == NULL && o->inherits_installer, once_is_overdue(o, w->now_ms),
-		once_may_still_fail(o, w->now_ms), erases_late, last.armed_ms != 0, is_own,
-		is_own && is_open ? last.profile_hash : 0, last.erases, last.asks_permit,
-		last.has_permit != 0, last.end, is_own && last.reports_first_boot,
+		once_is_overdue(o, w->now_ms), once_may_still_fail(o, w->now_ms), erases_late,
+		last.armed_ms != 0, is_own, is_own && is_open ? last.profile_hash : 0, last.erases,
+		last.asks_permit, last.has_permit != 0, is_open && last.is_kept, last.end,
+		is_own && last.reports_first_boot,
 		o->first_boot != NULL ? o->first_boot->state : 0};
 
 	return hash_mixed(facts, sizeof facts, 0);
