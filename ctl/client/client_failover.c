@@ -319,11 +319,19 @@ static int fail_refused(struct request *request, const Pxe__AdminReply *reply)
 	return (int)ctl_exit_of(reply->status);
 }
 
+/* A list has the level in its body. */
+static uint32_t level_of(const Pxe__AdminReply *reply)
+{
+	return reply->level == 0 && reply->body_case == PXE__ADMIN_REPLY__BODY_OBJECTS
+		       ? reply->objects->level
+		       : reply->level;
+}
+
 /* A node that has no state yet reports a low level too, but lists no members. Only the last part of a
  * reply shows the difference. */
 static bool has_old_state(const Pxe__AdminReply *reply)
 {
-	return reply->level < STATE_LEVEL_MIN && reply->n_members > 0;
+	return level_of(reply) < STATE_LEVEL_MIN && reply->n_members > 0;
 }
 
 /* Returns the exit code. */
@@ -363,10 +371,10 @@ static bool on_reply(struct request *request, int i, const Pxe__AdminReply *repl
 	request->was_streaming = request->call->ends_in_time;
 	learn(request, reply);
 	endpoints_trust(&client->endpoints, reply->api_public_key.data, reply->api_public_key.len);
-	if (reply->level >= STATE_LEVEL_MIN || (!reply->more && !has_old_state(reply)))
+	if (level_of(reply) >= STATE_LEVEL_MIN || (!reply->more && !has_old_state(reply)))
 		client->is_level_checked = true;
 	if (request->purpose == CLIENT_READS && has_old_state(reply)) {
-		request->exit_code = fail_old_state(request, reply->level);
+		request->exit_code = fail_old_state(request, level_of(reply));
 		return true;
 	}
 	if (is_worth_asking_again(request, reply)) {
