@@ -144,7 +144,6 @@ void migrate_records(const struct apply *raise)
 	convert_keys(&a);
 	convert_boots(&a);
 	convert_profiles(&a);
-	model->agreement.agreed_ms = model->agreement.proposed_ms = 0;
 	model->level = STATE_LEVEL_CURRENT_RECORDS;
 	for (size_t i = 0; i < count; i++)
 		if (is_current[i])

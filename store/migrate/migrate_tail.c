@@ -6,8 +6,9 @@
 
 #include <stdio.h>
 
-#define OP(name)  PXE__COMMAND__OP_##name
-#define END(name) PXE__BOOT_END_KIND__BOOT_END_##name
+#define OP(name)      PXE__COMMAND__OP_##name
+#define VERDICT(name) PXE__VERDICT__VERDICT_##name
+#define END(name)     PXE__BOOT_END_KIND__BOOT_END_##name
 /* Asker.who in the audit log. No key can have this name. */
 #define CONVERSION       "data conversion"
 #define REFUSED_SHOWN_MS (UINT64_C(7) * 24 * 3600 * 1000)
@@ -43,23 +44,61 @@ static void add_token(const struct model *model, Pxe__BootEnd *end)
 	end->attempt = last.number;
 }
 
-/* Returns false for a command that is skipped. */
-static bool translate(const struct model *model, struct migrate_tail *tail, Pxe__Command *command)
+/* An Agree of format 7 names the pair, whose servers may extend leases alone from then on, and confirms
+ * the proposed time up to which leases have ended. The leader drops a former member later. */
+static void agree_as_pair(struct apply *a, const Pxe__Agree *agree)
 {
-	if (command->op_case == OP(LEVEL_RAISE) && command->level_raise->level > tail->format) {
+	struct agreement *agreement = &a->model->agreement;
+	bool is_frozen = false;
+
+	for (unsigned i = 0; i < agreement->count; i++)
+		is_frozen = is_frozen || agreement->member[i].until_ms > a->now_ms;
+	if (agree->agreed_ms == agreement->proposed_ms && !is_frozen)
+		agreement->agreed_ms = agree->agreed_ms;
+	if (agree->proposes)
+		agreement->proposed_ms = a->now_ms;
+	if (agreement->count == 0)
+		agreement->agreed_ms = agreement->proposed_ms = a->now_ms;
+	for (size_t i = 0; i < agree->n_pair; i++)
+		agreement_add(agreement, agree->pair[i], a->now_ms);
+	mutate_put_clock(a);
+}
+
+/* Up to format 7, an ended lease leaves no record. The tail may give its address to another client. */
+static void forget_leases(struct apply *a, uint64_t until_ms)
+{
+	struct lease_record *record;
+
+	while ((record = lease_table_first(&a->model->leases)) != NULL &&
+		record->free_at_ms <= until_ms)
+		mutate_remove_lease(a, record);
+}
+
+/* Returns false for a command that must not be applied. */
+static bool translate(struct apply *a, struct migrate_tail *tail, Pxe__Command *command)
+{
+	const Pxe__Command__OpCase op = command->op_case;
+	const bool is_pair = tail->format == 7 && a->model->agreement.count > 0;
+
+	if (op == OP(LEVEL_RAISE) && command->level_raise->level > tail->format) {
 		tail->format = command->level_raise->level;
 		tail->revision_shift--;
 	}
-	if (command->op_case == OP(PUT))
+	if (op == OP(PUT))
 		shift_revision(tail, &command->put->if_revision);
-	if (command->op_case == OP(REMOVE))
+	if (op == OP(REMOVE))
 		shift_revision(tail, &command->remove->if_revision);
-	if (command->op_case == OP(CHANGE_SET))
+	if (op == OP(CHANGE_SET))
 		translate_set(tail, command->change_set);
-	if (command->op_case == OP(BOOT_END) && tail->format <= 4)
-		add_token(model, command->boot_end);
-	return command->op_case != OP(LEVEL_RAISE) &&
-	       (command->op_case != OP(AGREE) || tail->format > 7);
+	if (op == OP(BOOT_END) && tail->format <= 4)
+		add_token(a->model, command->boot_end);
+	if (is_pair || (op == OP(SWEEP) && tail->format <= 7))
+		forget_leases(a, is_pair ? a->model->agreement.agreed_ms : a->now_ms);
+	if (op == OP(AGREE) && tail->format <= 7) {
+		agree_as_pair(a, command->agree);
+		return false;
+	}
+	return op != OP(LEVEL_RAISE) && !(op == OP(SWEEP) && is_pair);
 }
 
 /* ---- refusals */
@@ -74,45 +113,90 @@ static void pause_rollout(struct apply *a, const Pxe__Rollout *stored)
 	rollout_put(a, &rollout);
 }
 
-/* The old program may have accepted the command, so the host may be installed. Nothing may arm it again.
- * Returns false if nothing would have. */
-static bool stop_host(struct apply *a, ProtobufCBinaryData mac, const char *name)
+/* The host whose installation the command concerns, if that is open or still to come; otherwise NULL. */
+static const Pxe__Host *pending_host(const struct model *model, const Pxe__Command *command)
 {
-	const Pxe__Host *host = model_once_host(a->model, mac, name);
-	const Pxe__Once *once = host != NULL ? model_once(a->model, host->name) : NULL;
-	const Pxe__Rollout *next =
-		host != NULL ? model_rollout_awaiting(a->model, host->name) : NULL;
+	const Pxe__Command__OpCase op = command->op_case;
+	const ProtobufCBinaryData no_mac = {0, NULL};
+	const Pxe__Host *host = NULL;
 
-	if (!once_is_open(once) && next == NULL)
-		return false;
-	const uint64_t own = once_is_open(once) ? once->rollout : 0;
+	if (op == OP(BOOT_CLAIM))
+		host = model_once_host(model, no_mac, command->boot_claim->host);
+	if (op == OP(BOOT_PERMIT))
+		host = model_once_host(
+			model, command->boot_permit->mac, command->boot_permit->host);
+	if (op == OP(BOOT_END) &&
+		(command->boot_end->kind == END(OK) || command->boot_end->kind == END(FAILED)))
+		host = model_once_host(model, command->boot_end->mac, command->boot_end->host);
+	if (op == OP(BOOT_ONCE))
+		host = model_once_host(model, no_mac, command->boot_once->host);
+	if (host == NULL || once_is_open(model_once(model, host->name)))
+		return host;
+	/* A host that has failed in a rollout may well repeat its report. */
+	const Pxe__Rollout *rollout = op == OP(BOOT_END) ? model_rollout_awaiting(model, host->name)
+							 : model_rollout_holding(model, host->name);
 
-	pause_rollout(a, next);
-	rollout_withdraw(a, host->name, ROLLOUT_CAUSE(CANCELLED),
-		"may have been installed before the data was converted");
-	(void)once_stop(a, model_once(a->model, host->name), ONCE_STOP(RECOVERY), NULL);
-	rollout_follow(a, false);
-	pause_rollout(a, model_rollout(a->model, own));
-	return true;
+	return rollout != NULL ? host : NULL;
 }
 
-/* Returns whether the operator must know of the refusal. */
-static bool contain_refusal(struct apply *a)
+/* Format 7 begins a try when an installer from another medium fetches its answers. The current rules do
+ * not, so they would refuse the token of its report. */
+static bool misses_try(const struct apply *a, const struct migrate_tail *tail, const char *host)
+{
+	const Pxe__Once *once = model_once(a->model, host);
+
+	if (tail->format != 7 || a->command->op_case != OP(BOOT_CLAIM) ||
+		!a->command->boot_claim->by_installer || !once_is_open(once))
+		return false;
+	return !once_is_under_way(once) ||
+	       (once_last_try(once).by_answers &&
+		       a->now_ms >= internal_after(once->claimed_ms, ONCE_SAME_BOOT_MS));
+}
+
+/* The old program may have accepted the command, so the host may be installed. Nothing may arm it again. */
+static void stop_host(struct apply *a, const char *host)
+{
+	const Pxe__Once *once = model_once(a->model, host);
+	const uint64_t rollout = once != NULL ? once->rollout : 0;
+
+	(void)once_stop(a, once, ONCE_STOP(RECOVERY), NULL);
+	rollout_follow(a, false);
+	pause_rollout(a, model_rollout(a->model, rollout));
+	pause_rollout(a, model_rollout_awaiting(a->model, host));
+	rollout_withdraw(a, host, ROLLOUT_CAUSE(CANCELLED),
+		"may have been installed before the data was converted");
+	rollout_follow(a, false);
+}
+
+/* After a refusal, the state no longer shows whether the old program has started this rollout. */
+static bool may_start_unasked(const Pxe__Command *command, const struct migrate_tail *tail)
+{
+	return tail->refused_count > 0 &&
+	       (command->op_case == OP(ROLLOUT_ADD) ||
+		       (command->op_case == OP(ROLLOUT_CHANGE) &&
+			       command->rollout_change->action ==
+				       PXE__ROLLOUT_ACTION__ROLLOUT_ACTION_RESUME));
+}
+
+/* Has no rule for this refusal changed, so that the old program has given it too? */
+static bool is_ordinary(const struct apply *a, const struct migrate_tail *tail)
 {
 	const Pxe__Command *command = a->command;
-	const ProtobufCBinaryData no_mac = {0, NULL};
+	const Pxe__Verdict verdict = a->result->verdict;
 
-	if (command->op_case == OP(BOOT_CLAIM))
-		return stop_host(a, command->boot_claim->mac, command->boot_claim->host);
-	if (command->op_case == OP(BOOT_GIVE))
-		return stop_host(a, no_mac, command->boot_give->host);
-	if (command->op_case == OP(BOOT_PERMIT))
-		return stop_host(a, command->boot_permit->mac, command->boot_permit->host);
+	if (a->result->was_known || verdict == VERDICT(DUPLICATE) || verdict == VERDICT(STALE))
+		return true;
 	if (command->op_case == OP(BOOT_END))
-		return (command->boot_end->kind == END(OK) ||
-			       command->boot_end->kind == END(FAILED)) &&
-		       stop_host(a, command->boot_end->mac, command->boot_end->host);
-	return command->request_id.len != 0;
+		return verdict == DENIED; /* it lacks its ticket */
+	if (command->op_case == OP(BOOT_CLAIM)) {
+		const Pxe__Once *once = model_once(a->model, command->boot_claim->host);
+
+		/* It has found no try left. */
+		return once_last_try(once).end == TRY_END(RESTART) && once->ended_ms == a->now_ms;
+	}
+	/* An earlier refusal may be the reason why an object is missing, or is still there. */
+	return command->request_id.len != 0 && tail->refused_count == 0 &&
+	       (verdict == NOT_FOUND || verdict == VERDICT(EXISTS));
 }
 
 static void record_refusal(struct apply *a, struct migrate_tail *tail)
@@ -154,18 +238,29 @@ size_t migrate_refused(
 
 static void apply_command(struct apply *a, struct migrate_tail *tail)
 {
+	const Pxe__Host *pending = pending_host(a->model, a->command);
 	uint64_t revision = a->model->revision;
 
+	if (may_start_unasked(a->command, tail)) {
+		(void)internal_refuse(a, CONFLICT, "an earlier command was refused");
+		record_refusal(a, tail);
+		return;
+	}
 	model_apply(a->model, a->command, a->sink, a->result);
 	if (a->model->revision != revision) {
 		revision = a->model->revision;
 		migrate_hold_installers(a, tail->format);
 		tail->revision_shift += a->model->revision - revision;
 	}
-	if (a->result->verdict != OK && a->result->verdict != PXE__VERDICT__VERDICT_DUPLICATE &&
-		!a->result->was_known && contain_refusal(a))
+	if (a->result->verdict == OK && pending != NULL && misses_try(a, tail, pending->name))
+		a->result->verdict = internal_refuse(a, CONFLICT,
+			"host %s may have been installed from another medium", pending->name);
+	if (a->result->verdict == OK || is_ordinary(a, tail))
+		return;
+	if (pending != NULL)
+		stop_host(a, pending->name);
+	if (pending != NULL || a->command->request_id.len != 0)
 		record_refusal(a, tail);
-	rollout_follow(a, false);
 }
 
 void migrate_batch(struct model *model, struct migrate_tail *tail, const Pxe__Batch *batch,
@@ -174,10 +269,10 @@ void migrate_batch(struct model *model, struct migrate_tail *tail, const Pxe__Ba
 	model_begin(model, batch->stamp_ms, sink);
 	for (size_t i = 0; i < batch->n_commands; i++) {
 		Pxe__Command *command = msg_copy(&batch->commands[i]->base);
-		struct model_result result;
+		struct model_result result = {0};
 		struct apply a = {model, sink, command, &result, .now_ms = model->stamp_ms};
 
-		if (translate(model, tail, command))
+		if (translate(&a, tail, command))
 			apply_command(&a, tail);
 		pxe__command__free_unpacked(command, NULL);
 	}
