@@ -1,3 +1,10 @@
-# For each VERSION: golden_cuts_record tests/golden/VERSION* | xz -9e >tests/golden/cuts/VERSION.cuts.xz
-add_executable(golden_cuts_record EXCLUDE_FROM_ALL record.c ../replay_log.c ../replay_node.c ../replay_trial.c)
-target_link_libraries(golden_cuts_record PRIVATE pxe_flags pxe_model pxe_cred PkgConfig::LMDB PkgConfig::ARCHIVE)
+# The conversion of formats 1 to 7, against the outcomes that their own rules gave.
+add_executable(golden_cuts cuts_test.c)
+target_link_libraries(golden_cuts PRIVATE pxe_flags pxe_model PkgConfig::ARCHIVE PkgConfig::CMOCKA)
+
+file(GLOB cut_files CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cuts.xz)
+foreach(file ${cut_files})
+  string(REGEX REPLACE ".*/|[.]cuts[.]xz$" "" name ${file})
+  add_test(NAME golden/cuts/${name} COMMAND golden_cuts ${file})
+  set_tests_properties(golden/cuts/${name} PROPERTIES TIMEOUT 600 LABELS golden)
+endforeach()
