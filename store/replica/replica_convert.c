@@ -194,7 +194,7 @@ static void convert_add_cause(const struct replica *r, struct strbuf *text)
 			"this pause, reinstall the old version here, and finish an upgrade to %s first",
 			convert_name(r, survey.old_program), PXE_VERSION,
 			state_level_release(STATE_LEVEL_MIN));
-	else if (!replica_fresh_has_quorum(r))
+	else if (r->raft.leader == 0)
 		strbuf_printf(text,
 			"It waits for a majority of the voters: start them with %s. Only if they are "
 			"permanently lost, stop all nodes and run on one of them: pxectl cluster recover",
