@@ -2,6 +2,7 @@
 file(GLOB_RECURSE cluster_sim_sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.c)
 add_executable(cluster_sim ${cluster_sim_sources})
 target_link_libraries(cluster_sim PRIVATE pxe_flags pxe_node)
+target_link_options(cluster_sim PRIVATE LINKER:--wrap=migrate_state) # convert/sim_convert_disk.c
 if(PXE_SANITIZE)
   target_compile_definitions(cluster_sim PRIVATE SIM_HEAP) # every block of its own, so that the sanitizer sees all
 endif()
@@ -26,7 +27,7 @@ foreach(mode rollout rollout6 rollouttwo rollouttwo6)
   set_tests_properties(sim/cluster/more_${mode} PROPERTIES TIMEOUT 3600 LABELS "sim;full")
 endforeach()
 foreach(mode identity stops eraseupgrade rolloutupgrade secretsupgrade faults switches rolloutbooted stopsbooted plans rolloutparallel pair outage
-    snapshots damage damageapart damageerase damageupgrade)
+    snapshots damage damageapart damageerase damageupgrade convert converterase convertrollout)
   add_test(NAME sim/cluster/${mode} COMMAND cluster_sim --mode ${mode} --seeds 1-5 --keep-going)
   set_tests_properties(sim/cluster/${mode} PROPERTIES TIMEOUT 3600 LABELS sim)
   add_test(NAME sim/cluster/more_${mode} COMMAND cluster_sim --mode ${mode} --seeds 6-200 --keep-going CONFIGURATIONS full)

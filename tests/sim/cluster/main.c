@@ -191,6 +191,9 @@ static void print_sums(const struct sums *sums, double wall, double cpu)
 			c->pair_renewals, c->take_overs);
 	if (c->damages > 0)
 		printf("%" PRIu64 " databases were damaged\n", c->damages);
+	if (c->conversions > 0)
+		printf("%" PRIu64 " conversions applied %" PRIu64 " entries of old logs\n",
+			c->conversions, c->tail_entries);
 	if (c->erasures > 0)
 		printf("%" PRIu64 " disks were erased\n", c->erasures);
 	if (c->rollouts > 0)

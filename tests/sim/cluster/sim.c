@@ -212,6 +212,7 @@ static void dispatch(struct sim *sim, struct sim_event *event)
 	case SIM_EVENT_LINKS_UP: sim_vary_on_links_up(sim, event->life); break;
 	case SIM_EVENT_RETURN: sim_disaster_return(node); break;
 	case SIM_EVENT_FLEET: sim_fleet_on_timer(sim, event); break;
+	case SIM_EVENT_CONVERT: sim_convert_on_event(sim, event); break;
 	case SIM_EVENT_BMC: sim_bmc_on_event(sim, client); break;
 	}
 }
@@ -288,6 +289,7 @@ void sim_reset(struct sim *sim, const struct sim_options *options)
 	sim->reverted = sim->survivor = NULL;
 	sim->forgets = sim->link_answers = false;
 	sim->strikes = 0;
+	sim->conversion = (struct sim_conversion){0};
 	sim->hushed_until_us = 0;
 	sim->lease_max_s = options->lease_s;
 	sim->log.index = 0;
@@ -340,7 +342,7 @@ const char *sim_failure_name(enum sim_failure failure)
 		"states differ", "merge conflict [R6]", "no answer [P3]", "stuck", "applied twice",
 		"alarm", "contract", "two holders", "service address not on one node",
 		"secret misdelivered [P9]", "unwanted erasure [P10]", "rule [P10]",
-		"half alive [P11]", "damage [P12]", "unexpected"};
+		"half alive [P11]", "damage [P12]", "conversion", "unexpected"};
 
 	return failure < SIM_FAILURES ? name[failure] : "?";
 }

@@ -33,6 +33,7 @@ enum sim_event_kind {
 	SIM_EVENT_RETURN,   /* a node that was given up has power again */
 	SIM_EVENT_BMC,      /* a machine's controller cycles its power */
 	SIM_EVENT_FLEET,    /* the timer of a machine of sim_fleet.h; client: its number */
+	SIM_EVENT_CONVERT,  /* life: an action of sim_convert.c */
 };
 struct sim_event {
 	uint64_t at_us, number;

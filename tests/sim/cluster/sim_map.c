@@ -66,6 +66,12 @@ void sim_map_put(struct sim_map *map, const uint8_t *key, size_t key_bytes, cons
 	map->record[at] = record;
 }
 
+void sim_map_on_put(
+	void *map, const uint8_t *key, size_t key_bytes, const uint8_t *value, size_t value_bytes)
+{
+	sim_map_put(map, key, key_bytes, value, value_bytes);
+}
+
 void sim_map_remove(struct sim_map *map, const uint8_t *key, size_t key_bytes)
 {
 	size_t at = sim_map_find(map, key, key_bytes);

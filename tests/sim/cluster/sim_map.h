@@ -19,6 +19,9 @@ struct sim_map {
 
 void sim_map_put(struct sim_map *map, const uint8_t *key, size_t key_bytes, const uint8_t *value,
 	size_t value_bytes);
+/* The same, for model_sink.put. */
+void sim_map_on_put(
+	void *map, const uint8_t *key, size_t key_bytes, const uint8_t *value, size_t value_bytes);
 void sim_map_remove(struct sim_map *map, const uint8_t *key, size_t key_bytes);
 /* NULL: none. */
 const struct sim_record *sim_map_get(

@@ -21,6 +21,7 @@ struct sim_options {
 	bool has_targets;    /* the fleet's disks and cards change, and installers vary */
 	bool retains_leases; /* the setting retain-leases */
 	bool is_parallel;    /* rollouts keep a number of hosts active */
+	bool converts;       /* the nodes begin with an old program (sim_convert.h) */
 	uint32_t level;      /* of the state, and that the first nodes know; 0: the highest */
 	unsigned pool_size;  /* addresses of each subnet's pool */
 	uint32_t lease_s, mclt_s, offer_s, decline_s, reserve_percent;

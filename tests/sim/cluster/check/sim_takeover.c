@@ -11,6 +11,8 @@
 #include "tests/sim/cluster/check/sim_check.h"
 #include "tests/sim/cluster/sim.h"
 
+#include "store/replica/replica_convert.h"
+
 #define QUIET_US    (5 * (uint64_t)SIM_S)
 #define SURVIVED_US (500 * SIM_MS) /* who renews an address so long after a blow has stood it */
 
@@ -51,6 +53,7 @@ void sim_takeover_on_has(struct sim_node *node, unsigned number, uint64_t gap_us
 	struct sim *sim = node->sim;
 	struct sim_service *service = &sim->service[number];
 	bool is_other = service->holder != node->at + 1;
+	sim_convert_check_serves(node);
 	if (is_other && service->struck_by != 0 && service->struck_by == sim->blows)
 		count(sim, sim->now_us - service->struck_us);
 	service->holder = node->at + 1;
@@ -68,13 +71,21 @@ void sim_takeover_on_renewed(struct sim_node *node, unsigned number)
 
 /* ---- somebody has it */
 
+static bool is_converting(const struct sim_node *node)
+{
+	char text[REPLICA_CONVERT_TEXT_BYTES];
+
+	return node->sim->options.converts && replica_convert_describe(node->replica, text);
+}
+
 static bool may_hold(const struct sim_node *node, const struct sim_node *leader)
 {
 	const Pxe__Member *member = model_member(replica_model(leader->replica), node->id);
 	const struct sim *sim = node->sim;
-	return sim_node_runs(node) && !node->witness && !node->stopping && !node->disk_short &&
-	       member != NULL && member->role == PXE__MEMBER_ROLE__MEMBER_FULL &&
-	       !member->draining && !member->removing && !sim->cut[node->at][leader->at] &&
+	return sim_node_runs(node) && !is_converting(node) && !node->witness && !node->stopping &&
+	       !node->disk_short && member != NULL &&
+	       member->role == PXE__MEMBER_ROLE__MEMBER_FULL && !member->draining &&
+	       !member->removing && !sim->cut[node->at][leader->at] &&
 	       !sim->cut[leader->at][node->at];
 }
 
@@ -141,7 +152,7 @@ void sim_takeover_check(struct sim *sim)
 	sim_address_check_alone(sim);
 	for (unsigned i = 0; i < sim->node_count; i++)
 		check_without_quorum(&sim->node[i]);
-	bool is_due = still_leads(sim, leader) && !leader->disk_short &&
+	bool is_due = still_leads(sim, leader) && !is_converting(leader) && !leader->disk_short &&
 		      sim->now_us > sim->unquiet_us && can_any(sim, leader);
 	for (unsigned n = 0; n < sim->service_count; n++)
 		if (!is_due)

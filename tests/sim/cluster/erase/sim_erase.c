@@ -31,12 +31,12 @@ void sim_erase_options(struct sim *sim, struct sim_options *options)
 }
 
 /* The other checks assume that clocks, members and disasters do not go wrong in the same run, and
- * that a wrong clock is not the only one. */
+ * that a wrong clock is not the only one. A conversion keeps its members. */
 static void draw_faults(struct sim *sim)
 {
 	struct sim_chaos *chaos = &sim->chaos;
 
-	if (chaos->clocks_wrong > 0 || chaos->damage > 0)
+	if (chaos->clocks_wrong > 0 || chaos->damage > 0 || sim->options.converts)
 		return;
 	switch (sim_random(sim, 6)) {
 	case 0: chaos->recover = chaos->take_over = 4; break;

@@ -273,9 +273,9 @@ static void fault_step_down(struct sim *sim)
 	sim_node_turn(leader);
 }
 
-static void fault_recover(struct sim *sim)
+void sim_fault_recover(struct sim_node *node)
 {
-	struct sim_node *node = pick_node(sim);
+	struct sim *sim = node->sim;
 	bool knows_all = true;
 
 	if (sim->recovered || !sim_offline_may_recover(node) ||
@@ -300,6 +300,11 @@ static void fault_recover(struct sim *sim)
 	sim_post(sim, some_time(sim),
 		&(struct sim_event){
 			.kind = SIM_EVENT_START, .node = (uint16_t)node->at, .life = node->life});
+}
+
+static void fault_recover(struct sim *sim)
+{
+	sim_fault_recover(pick_node(sim));
 }
 
 static void fault_differ(struct sim *sim)

@@ -7,6 +7,8 @@
 /* ---- sim_fault.c */
 /* All that vote are there, nobody is on the way out, and two that serve are left. */
 bool sim_fault_may_lose_one(struct sim *sim);
+/* All other nodes are destroyed, and this one continues alone, if it may. */
+void sim_fault_recover(struct sim_node *node);
 void sim_fault_draw(struct sim *sim);  /* SIM_EVENT_CHAOS */
 void sim_fault_recut(struct sim *sim); /* SIM_EVENT_RECUT */
 /* The end of the chaos: links heal, nodes come back, clocks are set, disks have room. */

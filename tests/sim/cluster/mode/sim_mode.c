@@ -424,11 +424,30 @@ static const struct mode modes[] = {
 			.segment_repeat_permille = 20,
 			.segment_delay_ms = 10,
 			.drift_ppm = 200}},
+	{"convert", 1, 5, 1, 6, 40, 800, 4000, false,
+		{.gap_ms = 600,
+			.crash = 3,
+			.power = 1,
+			.stop = 1,
+			.pause = 2,
+			.partition = 4,
+			.oneway = 1,
+			.heal = 10,
+			.disk_slow = 1,
+			.disk_fail = 1,
+			.step_down = 1,
+			.host = 8,
+			.free_lease = 1,
+			.settings = 1,
+			CLIENTS,
+			LINKS}},
+	{"converterase", 1, 5, 1, 4, 6, 0, 0, false, {ERASE}},
+	{"convertrollout", 1, 5, 1, 4, 6, 0, 0, false, {ERASE}},
 };
 /* A mode's number is part of its seed, so the modes from `secrets` on are numbered after all others,
  * each followed by its twin. The last ones have no twin. */
 #define LATER_MODES 8
-#define LAST_MODES  19
+#define LAST_MODES  22
 #define MODES       (sizeof modes / sizeof modes[0] - LATER_MODES - LAST_MODES)
 #define SECRETS     (2 * MODES - 1)
 #define IDENTITY    (SECRETS + 2 * (size_t)LATER_MODES)
@@ -479,6 +498,9 @@ static const struct script {
 	{"damageerase", sim_erase_options, run_erase},
 	{"targets", sim_fleet_target_options, run_targets},
 	{"outage", sim_outage_options, sim_outage_run},
+	{"convert", upgrade_options, run_plain},
+	{"converterase", sim_erase_options, run_erase},
+	{"convertrollout", sim_rollout_options, run_rollout},
 };
 
 /* The IPv4 modes are followed by one with IPv6 for each of them, except `upgrade`, which has IPv6
@@ -589,8 +611,10 @@ void sim_mode_options(
 		.has_plans = strcmp(m->name, "plans") == 0,
 		.has_targets = strcmp(m->name, "targets") == 0,
 		.is_parallel = strcmp(m->name, "rolloutparallel") == 0,
-		.level = m->chaos.version == 0 ? 0 : STATE_LEVEL_MIN,
+		.converts = strstr(m->name, "convert") != NULL,
 	};
+	if (m->chaos.version > 0 || ret_options->converts)
+		ret_options->level = STATE_LEVEL_MIN;
 	ret_options->witnesses = m->witnesses_max > 0 &&
 				 ((nodes == 2 && m->chaos.revert == 0) || sim_chance(sim, 200));
 	unsigned low = m->clients_min, high = m->clients_max;
@@ -650,9 +674,11 @@ static void run_chaos(struct sim *sim, void (*act)(struct sim *sim))
 	sim_run_until(sim, sim->now_us + SIM_S);
 	sim_trace(sim, SIM_TRACE_PHASE, -1, -1, 0, 0, "the chaos begins");
 	sim->chaotic = true;
+	if (sim->options.converts)
+		sim_convert_plan(sim);
 	uint64_t until_us = sim->now_us + sim->options.chaos_us;
 	sim_post(sim, 1, &(struct sim_event){.kind = SIM_EVENT_CHAOS});
-	while (sim->now_us < until_us) {
+	while (sim->now_us < until_us || sim->now_us < sim->conversion.end_us) {
 		sim_run_until(sim, sim->now_us + 200 * SIM_MS);
 		replace_lost(sim);
 		if (act != NULL)
@@ -758,4 +784,5 @@ void sim_mode_run(struct sim *sim)
 		run_plain(sim);
 	sim_heal(sim);
 	sim_check_healed(sim);
+	sim_convert_check_healed(sim);
 }

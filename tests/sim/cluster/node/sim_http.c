@@ -140,6 +140,15 @@ static void on_claimed(void *ctx)
 			exchange, 0);
 }
 
+/* As node/daemon/daemon_status.c. */
+static void follow_fence(const struct sim_node *node)
+{
+	struct replica_view view;
+
+	replica_get_view(node->replica, &view);
+	request_context_set_fenced(node->requests, fitness_is(view.fitness, FITNESS_NO_FILES));
+}
+
 static int open_content(struct exchange *exchange, struct content *ret_content)
 {
 	struct sim_node *node = exchange->node;
@@ -158,6 +167,8 @@ static int open_content(struct exchange *exchange, struct content *ret_content)
 		.claim_tried = exchange->claim_tried,
 		.outcome = exchange->claim_tried ? &exchange->outcome : NULL};
 	content_source_set_time(node->content, replica_now_ms(node->replica));
+	if (node->sim->options.converts)
+		follow_fence(node);
 	return request_route(node->requests, &request, ret_content);
 }
 
@@ -185,6 +196,7 @@ static void serve(struct sim_node *node, void *ctx, uint64_t number)
 		reply(exchange, err == -ENOENT ? 404 : 503, "");
 		return;
 	}
+	sim_convert_check_serves(node);
 	if (content.kind == CONTENT_CLAIM) {
 		exchange->claim_tried = true;
 		content.claim.outcome = &exchange->outcome;

@@ -347,6 +347,7 @@ void sim_net_on_message(struct sim *sim, struct sim_node *node, const struct sim
 	} else if (sim_net_knows(node, from)) {
 		sim->counts.messages++;
 		t->stats.received++;
+		sim_convert_on_message(node, envelope);
 		if (is_of_epoch(t, from, envelope->epoch))
 			t->on_message(node, from->id, envelope);
 	}

@@ -94,8 +94,8 @@ struct sim_node *sim_node_new(struct sim *sim, uint64_t id, bool witness)
 
 	*node = (struct sim_node){.sim = sim, .at = at, .id = id, .witness = witness};
 	/* Who joins later is of the newest version: the level may have been raised by then. */
-	bool is_old =
-		sim->options.level != 0 && sim->calm_links && (id == 1 || sim_chance(sim, 600));
+	bool is_old = sim->options.level != 0 && sim->calm_links &&
+		      (id == 1 || sim->options.converts || sim_chance(sim, 600));
 	node->level_max = is_old ? sim->options.level : state_level_max();
 	if (sim->held_level != 0 && sim->options.level == 0)
 		node->level_max = sim->held_level;
@@ -168,7 +168,7 @@ struct sim_node *sim_node_leader(struct sim *sim)
 		if (!sim_node_runs(&sim->node[i]) || sim->node[i].former)
 			continue;
 		replica_get_view(sim->node[i].replica, &view);
-		if (view.is_leader && view.has_quorum)
+		if (view.is_leader && view.has_quorum && !FITNESS_HAS(view.fitness, CONVERTING))
 			return &sim->node[i];
 	}
 	return NULL;
@@ -203,6 +203,7 @@ static void on_alarm(void *ctx, const char *code, const char *text)
 	struct sim_node *node = ctx;
 
 	(void)code;
+	sim_convert_check_alarm(node, text);
 	sim_check_alarm(node->sim, node, text);
 }
 
@@ -257,6 +258,7 @@ static void on_send(void *ctx, const struct dhcp_reply *reply)
 
 	if (!node->up)
 		return;
+	sim_convert_check_serves(node);
 	sim_net_reply(node->sim, node, reply);
 }
 
@@ -287,6 +289,7 @@ static int try_replica(struct sim_node *node, const struct replica_bootstrap *bo
 		.on_word = on_word,
 		.level_max = node->level_max,
 		.load_records = 32, /* states are small here, and much is to happen meanwhile */
+		.on_level = sim_convert_on_level,
 		.on_unfit = on_unfit,
 		.on_alarm = on_alarm};
 	int status = kv_open(&kv, &node->kv, error, ERROR_BYTES);
@@ -379,6 +382,7 @@ void sim_node_start(struct sim_node *node, const struct replica_bootstrap *boots
 	sim_takeover_unquiet(sim, sim->now_us);
 	node->answerable_us = 0;
 	sim_trace(sim, SIM_TRACE_START, (int)node->at, -1, 0, node->life, "");
+	sim_convert_on_start(node);
 	open_replica(node, bootstrap);
 	transport.epoch = replica_epoch(node->replica);
 	if (transport_open(&transport, &node->transport, error, sizeof error) != 0)
@@ -615,6 +619,7 @@ static void on_turn(struct sim_node *node)
 	node->sim->counts.turns++;
 	replica_turn_end(node->replica);
 	sim_log_turn(node);
+	sim_convert_on_turn(node);
 	if (node->service != NULL)
 		dhcp_service_turn_end(node->service);
 	if (node->sim->service_count > 0)
@@ -665,7 +670,7 @@ static void start_again(struct sim_node *node)
 	Pxe__Member self;
 	char address[3][32];
 
-	if (node->up || node->gone)
+	if (node->up || node->gone || node->stays_off)
 		return;
 	node->sim->counts.restarts++;
 	sim_node_fill_member(node, &self, address);

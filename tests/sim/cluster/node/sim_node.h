@@ -40,7 +40,8 @@ struct sim_node {
 	uint64_t id;            /* member id; 0: the slot was never used */
 	bool up, witness, gone; /* gone: off for ever */
 	unsigned ticks;
-	bool leaving; /* an operator has removed it */
+	bool stays_off; /* no start succeeds */
+	bool leaving;   /* an operator has removed it */
 	unsigned reboots;
 	bool power_cycled; /* CLOCK_BOOTTIME starts anew at the next start */
 	uint32_t life;     /* of the process: what was meant for an earlier one is dropped */
@@ -139,7 +140,7 @@ void sim_node_on_event(struct sim_node *node, const struct sim_event *event);
 /* To be called by all that gives a node something to do. */
 void sim_node_turn(struct sim_node *node);
 struct sim_node *sim_node_of_id(struct sim *sim, uint64_t id);
-/* That the others follow; NULL: none. */
+/* That the others follow, unless its state is unconverted; NULL: none. */
 struct sim_node *sim_node_leader(struct sim *sim);
 bool sim_node_runs(const struct sim_node *node); /* up and not paused */
 /* Tell the others about itself, as the daemon does. */
