@@ -234,7 +234,7 @@ class Cluster:
         self.modes = modes.group(1).split()
 
     def ways(self, mutant):
-        """(label, target, words) of each try: `by scenario NAME`, `by unit FOLDER/FILE`, or `by MODE SEEDS [LEVEL]`, e.g. 1-40."""
+        """(label, target, words) of each try: `by scenario NAME`, `by unit FOLDER/FILE`, or `by MODE SEEDS`, e.g. 1-40."""
         listed = mutant.by if mutant is not None else []
         if mutant is None or self.args.search:
             listed = [*(["scenario", name] for name in self.scenarios), *([mode, f"1-{self.args.seeds}"] for mode in self.modes),
@@ -247,13 +247,12 @@ class Cluster:
                 self.build.need(self.build.units[by[1]])
                 yield " ".join(by), self.build.units[by[1]], [Path(by[1]).name]
             else:
-                yield " ".join(by), self.sim, [*(f"--level={level}" for level in by[2:]), "--mode", by[0], "--seeds", by[1]]
+                yield " ".join(by), self.sim, ["--mode", by[0], "--seeds", by[1]]
 
     def check_way(self, by):
         names = {"scenario": self.scenarios, "unit": self.build.units}
-        has_level = len(by) == 3 and by[0] in self.modes and by[2].isdigit()
-        if len(by) - has_level != 2 or not (by[1] in names[by[0]] if by[0] in names else
-                                            by[0] in self.modes and re.fullmatch(r"\d+(-\d+)?", by[1])):
+        if len(by) != 2 or not (by[1] in names[by[0]] if by[0] in names else
+                                by[0] in self.modes and re.fullmatch(r"\d+(-\d+)?", by[1])):
             raise RuntimeError(f"no such way: by {' '.join(by)}")
 
     def check_control(self, target: str, words: list[str]) -> None:
