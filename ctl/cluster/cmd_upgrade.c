@@ -7,7 +7,6 @@
 #include "proto/base/text.h"
 #include "proto/codec/diagnostic.h"
 #include "proto/diag/codes/general.h"
-#include "proto/finding/upgrade_hold.h"
 #include "proto/rule/rule_level.h"
 #include "proto/rule/warning/warning.h"
 
@@ -84,8 +83,8 @@ char *cmd_upgrade_text(const Pxe__Status *status, char *ret_text, size_t bytes)
 			next, held, before);
 	} else if (status->n_level_held_by > 0) {
 		snprintf(ret_text, bytes,
-			"to feature level %" PRIu32 " is blocked: " UPGRADE_HOLD_SETTING
-			"; a downgrade to %s is possible; to finish now: pxectl cluster upgrade",
+			"to feature level %" PRIu32
+			" is blocked: hold-upgrade=yes; a downgrade to %s is possible; to finish now: pxectl cluster upgrade",
 			next, before);
 	} else {
 		snprintf(ret_text, bytes,
@@ -174,7 +173,7 @@ const struct command upgrade_commands[] = {
 		"finish an upgrade now, if all nodes run the new version; asks first",
 		"Without this command, the cluster raises its feature level one day after the "
 		"last node was upgraded. Until then each node can be downgraded to the previous "
-		"version; afterwards none can.  See: pxectl status",
+		"version; afterwards none can. See: pxectl status",
 		"  sudo pxectl cluster upgrade --yes", OPTIONS(cluster_upgrade_options),
 		cmd_cluster_upgrade},
 	{0},

@@ -4,9 +4,6 @@
 
 #include "proto/diag/diag.h"
 
-#define PAGE_UPGRADE                                                                               \
-	"The upgrade waits until each such host has a MAC address in its settings under Machines, and each such group has a harmless profile."
-
 DIAG_CODE(
 	cluster_unhealthy, "A node reports the cluster as unhealthy, and gives no reason.", "", "");
 DIAG_CODE(one_voter, "The cluster has one voter.", "", "");
@@ -71,14 +68,6 @@ DIAG_CODE(
 	history_unsaved, "The boot history of a node that is being removed was not saved.", "", "");
 DIAG_CODE(webhook_failing, "Events do not reach the receiver of a webhook.", "", "");
 DIAG_CODE(webhook_disabled, "The receiver has disabled a webhook.", "", "");
-DIAG_CODE(upgrade_erases, "After the upgrade, a declared host would be erased.",
-	"; correct the hosts above, or add --force and correct them before they boot",
-	PAGE_UPGRADE);
-DIAG_CODE(upgrade_may_erase, "After the upgrade, a machine may get an erasing profile.",
-	"; declare its MAC address: pxectl host set %s --mac %s", PAGE_UPGRADE);
-DIAG_CODE(upgrade_disk, "Installers now use the variable `disk` of further groups.",
-	"; check the disk before you install: pxectl boot once @%s PROFILE --dry-run",
-	"Check the planned disks before you confirm an installation.");
 DIAG_CODE(backup_failed, "The last nightly backup has failed.", "", "");
 DIAG_CODE(backup_corrupt, "A file of a backup was corrupt.", "", "");
 DIAG_CODE(backup_not_pruned, "Older backups were kept, because they may still be needed.", "", "");

@@ -6,7 +6,6 @@
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/base/version.h"
-#include "proto/finding/upgrade_hold.h"
 
 #include <stdio.h>
 
@@ -45,7 +44,7 @@ void admin_level_get(const struct admin *admin, struct admin_level *ret_level)
 	}
 	ret_level->members_held = ret_level->held_count;
 	if (ret_level->state.next != 0 && ret_level->state.is_held)
-		add_held(ret_level, PXE__LEVEL_HOLD__LEVEL_HOLD_SETTING, UPGRADE_HOLD_SETTING, "");
+		add_held(ret_level, PXE__LEVEL_HOLD__LEVEL_HOLD_SETTING, "hold-upgrade=yes", "");
 }
 
 /* ---- what it does not let be done */
