@@ -14,6 +14,7 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
 SOURCES = ["proto/**/*.[ch]", "store/**/*.[ch]", "node/**/*.[ch]", "ctl/**/*.[ch]", "node/manage/web/**/*.js", "deploy/ansible/**/*.py"]
+STORED_TEXTS = ("store/migrate/", "node/events/event_stored.c")  # readers of what old releases stored, whose wording is fixed
 MEMBERS = "text|message|detail|fact|remedy|reason|advice|note|segment|power_text|progress|warnings|level_held_by"
 # The text of a template is a file, not a message.
 C_TYPES = r"Pxe__(?!Template\b)\w+|struct (?:event|diag|finding|warning|timeline_step|timeline_finding|model_result)"
@@ -49,6 +50,7 @@ def errors(path: Path) -> Iterator[str]:
 
 def main() -> int:
     paths = [path.relative_to(ROOT) for pattern in SOURCES for path in sorted(ROOT.glob(pattern))]
+    paths = [path for path in paths if not str(path).startswith(STORED_TEXTS)]
     found = [error for path in paths if "compat" not in path.with_suffix("").parts for error in errors(path)]
     print("\n".join(found) or "no decision depends on a text")
     return 1 if found else 0
