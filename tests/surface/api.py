@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Prints what clients of the HTTP API rely on, one fact per line. tests/surface/surface compares these lines with those of each release.
+"""Prints what clients of the HTTP API rely on, one fact per line. tests/surface/surface compares these lines with those of the previous release.
 
   tests/surface/api.py PRINT_OPENAPI    the program that prints a build's OpenAPI document
 """
