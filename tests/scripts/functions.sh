@@ -28,7 +28,7 @@ fetch() { curl -s -m "$PATIENCE" "${@:2}" "http://$IP$1"; }
 
 has_mark() { [ "$(fetch "/t/$(mac h99)/mark")" = "$1" ]; }
 
-# Waits until the node serves every earlier change. Releases up to 0.4.0 may confirm a change before they serve it.
+# Waits until the node serves every earlier change, including those that no command has made.
 served() {
 	local mark=m$SRANDOM
 	pxectl host set h99 --var "served_mark=$mark" > /dev/null && await has_mark "$mark"

@@ -41,8 +41,8 @@ def missing_recordings(version: str) -> dict[Path, list[Path]]:
     """The files to write, each with its chapters. A recorded release gets a further file for each chapter that was added since."""
     recording = HERE / version / "recording.jsonl"
     if not is_frozen(recording):
-        return {recording: [path for path in chapters_of(version).values() if not own_recording(path).exists()]}
-    return {own_recording(path): [path] for path in sorted((HERE / version).glob("*.steps")) if not is_frozen(path)}
+        return {recording: list(chapters_of(version).values())}
+    return {own_recording(path): [path] for path in chapters_of(version).values() if not is_frozen(path)}
 
 
 def record(recording: Path, chapters: list[Path], programs: Path, source: Path) -> str | None:
@@ -53,7 +53,6 @@ def record(recording: Path, chapters: list[Path], programs: Path, source: Path) 
     if varying := differences(recorded, second) or differences(again, first):
         return "\n  ".join(["record.py: two runs differ. Let these steps wait for an event, or add the members to VARYING in script_results.py:",
                             *varying])
-    recording.parent.mkdir(exist_ok=True)
     write_recording(recording, recorded)
     freeze([HERE / "setup.steps", *chapters, recording])
     print(f"recorded {len(recorded)} steps in {recording.relative_to(ROOT)}")

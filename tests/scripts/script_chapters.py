@@ -27,22 +27,8 @@ def read_chapter(path: Path) -> list[Step]:
     return steps
 
 
-def version_key(version: str) -> list[int]:
-    return [int(part) for part in version.split(".")]
-
-
-def versions() -> list[str]:
-    """Those that have a directory here, oldest first."""
-    return sorted((path.name for path in HERE.glob("[0-9]*")), key=version_key)
-
-
 def chapters_of(version: str) -> dict[str, Path]:
-    """A release's script has its own chapters and those of all earlier releases."""
-    paths = [path for other in versions() if version_key(other) <= version_key(version) for path in sorted((HERE / other).glob("*.steps"))]
-    chapters = {path.stem: path for path in paths}
-    if len(chapters) != len(paths):
-        raise ValueError(f"two chapters of {version} have the same name: rename the newer one")
-    return chapters
+    return {path.stem: path for path in sorted((HERE / version).glob("*.steps"))}
 
 
 def own_recording(chapter: Path) -> Path:

@@ -18,7 +18,7 @@ VARYING = re.compile("|".join([
     r"free_bytes|clock_unsynchronised|busy|dhcp_per_s|neighbours6?_max|limits\.max|rollouts\.who|host_name|cards\.mac",  # of the computer
     r"version|program|level|level_max|level_next|(backups)?\.bytes",  # of the programs and their backups
     r"text|detail|message|messages|output|error|msg|remedy|help|what|note|disk_note|subject|reason|power_text",  # wording
-    r"fact|why|advice|disk_remedy|warning_remedies"]))  # wording, since 0.5.0
+    r"fact|why|advice|disk_remedy|warning_remedies"]))  # wording
 # A later version may add items to these arrays. The value is the member that identifies an item.
 GROWING = {"counters": "name", "limits": "name"}
 # These items are not recorded, because a node lists them only after it has read the kernel's tables.

@@ -1,5 +1,5 @@
-"""The operator's script of each release gives the recorded results with this tree, before and after the upgrade is finished.
-tests/scripts/README.md describes the scripts, and what to do about a difference."""
+"""The operator's script of the previous release gives the recorded results with this tree, before and after the upgrade is finished.
+tests/scripts/README.md describes the script, and what to do about a difference."""
 
 import os
 import sys
@@ -7,34 +7,32 @@ from pathlib import Path
 
 import pytest
 from conftest import BUILD, ROOT, faults, make_lab
-from previous_release import RELEASES, built
+from previous_release import PREVIOUS, built, needs_previous
 
 from lab import remove
 
 sys.path.append(str(ROOT / "tests" / "scripts"))
 
-from script_chapters import HERE, Step, chapters_of, read_chapter, versions  # noqa: E402
+from script_chapters import HERE, Step, chapters_of, read_chapter  # noqa: E402
 from script_lists import PHASES, complaints, read_list, read_lists  # noqa: E402
 from script_results import differences, read_recording, recording_of, result_of  # noqa: E402
 from script_site import Site  # noqa: E402
 
-RECORDED = [version for version in versions() if (HERE / version / "recording.jsonl").exists()]
-CHAPTERS = [pytest.param(version, phase, chapter, marks=pytest.mark.needs(f"build/{version}"))
-            for version in RECORDED for phase in PHASES for chapter in chapters_of(version)]
+CHAPTERS = chapters_of(PREVIOUS)
 
 
 @pytest.fixture(scope="module")
 def sites():
-    """Returns the site of a release and a phase. Only the last one is kept."""
+    """Returns the site of a phase. Only the last one is kept."""
     name, kept = f"pxs{os.getpid()}", {}
 
-    def site_of(version, phase):
-        if (version, phase) not in kept:
+    def site_of(phase):
+        if phase not in kept:
             kept.clear()
-            site = Site(make_lab(name, 1), built(version).resolve(), (built(version) / "src").resolve())
+            site = Site(make_lab(name, 1), built(PREVIOUS).resolve(), (built(PREVIOUS) / "src").resolve())
             site.upgrade(Path(BUILD).resolve(), finish=phase == "finished")
-            kept[version, phase] = site
-        return kept[version, phase]
+            kept[phase] = site
+        return kept[phase]
     try:
         yield site_of
     finally:
@@ -42,29 +40,26 @@ def sites():
 
 
 @pytest.mark.full
-@pytest.mark.parametrize("version, phase, chapter", CHAPTERS)
-def test_the_results_are_those_of_the_release(sites, version, phase, chapter):
-    site = sites(version, phase)
+@needs_previous
+@pytest.mark.parametrize("phase, chapter",
+                         [pytest.param(phase, chapter, id=f"{PREVIOUS}-{phase}-{chapter}") for phase in PHASES for chapter in CHAPTERS])
+def test_the_results_are_those_of_the_release(sites, phase, chapter):
+    site = sites(phase)
     site.node.mark_log()
     site.reset()
-    assert site.level() == (len(RELEASES) + 1 if phase == "finished" else site.release_level)
-    results = site.run_steps(chapters_of(version)[chapter])
+    assert site.level() == site.release_level + (phase == "finished")
+    results = site.run_steps(CHAPTERS[chapter])
     site.stop()
-    found = differences(read_recording(version), results)
-    wrong = complaints(found, read_lists(HERE / version), chapter, phase)
+    found = differences(read_recording(PREVIOUS), results)
+    wrong = complaints(found, read_lists(HERE / PREVIOUS), chapter, phase)
     print(*(site.log[name] for name in results if any(f" {name} " in line for line in wrong)), sep="\n")
     assert not wrong + faults(site.node), "\n".join(wrong + faults(site.node))
 
 
-def test_the_previous_release_has_a_recording():
-    assert RECORDED == RELEASES[-1:]
-
-
-@pytest.mark.parametrize("version", RECORDED)
-def test_the_recording_has_each_step_and_the_lists_name_only_those(version):
-    steps = {step.name: step.command for path in chapters_of(version).values() for step in read_chapter(path) if step.command[0] != "@"}
-    assert {name: result["command"] for name, result in read_recording(version).items()} == steps
-    assert [entry.place for entry in read_lists(HERE / version) if entry.difference.split()[0] not in steps] == []
+def test_the_recording_has_each_step_and_the_lists_name_only_those():
+    steps = {step.name: step.command for path in CHAPTERS.values() for step in read_chapter(path) if step.command[0] != "@"}
+    assert steps and {name: result["command"] for name, result in read_recording(PREVIOUS).items()} == steps
+    assert [entry.place for entry in read_lists(HERE / PREVIOUS) if entry.difference.split()[0] not in steps] == []
 
 
 @pytest.mark.parametrize("old, new, found", [
