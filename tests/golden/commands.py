@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Checks that each command of the Raft log succeeds in a golden sample.
 
-  tests/golden/commands.py GOLDEN_REPLAY                 the commands of this tree, in the files of all releases
+  tests/golden/commands.py GOLDEN_REPLAY                 the commands of this tree, in the files of the previous release
   tests/golden/commands.py GOLDEN_REPLAY TREE FILE...    the commands of that source tree, in these files
 
 A command that is only refused does not count, because it changes no record that a later version could get wrong.
@@ -13,10 +13,13 @@ import sys
 from collections.abc import Iterable
 from pathlib import Path
 
-HERE = Path(__file__).resolve().parent
+from golden_files import HERE, REPLAYED
+
 ROOT = HERE.parents[1]
 # Commands that no release has applied yet. test_golden.py checks that the recorder gets a sample of each.
 UNRELEASED: set[str] = set()
+# A release raises the level from one at which the next release applies no command, so such a log could not be replayed.
+NEVER_RECORDED = {"level_raise"}
 
 
 def commands_of_source(tree: Path) -> set[str]:
@@ -26,15 +29,19 @@ def commands_of_source(tree: Path) -> set[str]:
     return set(re.findall(r"^\s*\w+ (\w+) = \d+;", ops[1], re.M))
 
 
-def succeeded_in(replay: Path, files: Iterable[Path]) -> set[str]:
+def replayed(replay: Path, files: Iterable[Path]) -> str:
     done = subprocess.run([replay, *files], text=True, errors="replace", capture_output=True, check=False)
     if done.returncode != 0:
         raise SystemExit(f"{done.stdout}{done.stderr}This tree does not replay these files.")
-    return {name for line in re.findall(r"^  succeeded:(.*)$", done.stdout, re.M) for name in line.split()}
+    return done.stdout
+
+
+def succeeded_in(report: str) -> set[str]:
+    return {name for line in re.findall(r"^  succeeded:(.*)$", report, re.M) for name in line.split()}
 
 
 def without_sample(replay: Path, tree: Path, files: Iterable[Path]) -> set[str]:
-    return commands_of_source(tree) - succeeded_in(replay, files)
+    return commands_of_source(tree) - NEVER_RECORDED - succeeded_in(replayed(replay, files))
 
 
 def main(words: list[str]) -> str | None:
@@ -42,7 +49,7 @@ def main(words: list[str]) -> str | None:
     if len(paths) > 2:
         missing, remedy = without_sample(paths[0], paths[1], paths[2:]), ""
     elif len(paths) == 1:
-        missing = without_sample(paths[0], ROOT, HERE.glob("*.[gx]z")) - UNRELEASED
+        missing = without_sample(paths[0], ROOT, REPLAYED) - UNRELEASED
         remedy = " Then add each command to UNRELEASED in commands.py."
     else:
         return __doc__

@@ -1,9 +1,13 @@
 /* tests/golden/replay.c: golden_replay [--trials] FILE...
  *
  * Exit code 0: all states came out as they were stored; 1: another one did; 2: a file cannot be
- * read. For each file that matches, a second line names the commands that succeeded (commands.py).
+ * read. For each file that matches, further lines name the commands that succeeded (commands.py)
+ * and the lowest feature level (golden_make_logs.py).
  */
 #include "tests/golden/replay.h"
+
+#include "proto/rule/rule_level.h"
+#include "store/model/state_level.h"
 
 #include <archive_entry.h>
 #include <assert.h>
@@ -78,6 +82,14 @@ void replay_batch(struct replay *replay, uint64_t index, const uint8_t *batch, s
 
 	if (message == NULL)
 		replay_unreadable("entry %" PRIu64 " is no batch", index);
+	const uint32_t level = model_state_level(replay->model);
+
+	if (level < STATE_LEVEL_MIN)
+		replay_unreadable("entry %" PRIu64 " was applied at feature level %" PRIu32
+				  ", which is older than the previous release",
+			index, level);
+	if (level < replay->lowest_level)
+		replay->lowest_level = level;
 	if (replay->has_trials)
 		replay_trial(replay->model, index);
 	model_begin(replay->model, message->stamp_ms, NULL);
@@ -125,12 +137,14 @@ static void print_summary(const struct replay *replay)
 		if (field->id < REPLAY_OPS_MAX && replay->has_succeeded[field->id])
 			printf(" %s", field->name);
 	}
-	putchar('\n');
+	printf("\n  lowest feature level: %" PRIu32 " of %" PRIu32 "\n", replay->lowest_level,
+		rule_level_max());
 }
 
 static bool replay_file(const char *path, bool has_trials)
 {
-	struct replay replay = {.model = model_new(), .has_trials = has_trials};
+	struct replay replay = {
+		.model = model_new(), .has_trials = has_trials, .lowest_level = rule_level_max()};
 	struct archive *archive = archive_read_new();
 
 	printf("%s: ", path);

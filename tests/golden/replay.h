@@ -20,6 +20,7 @@ struct replay {
 	bool has_trials;
 	uint64_t index; /* of the newest entry */
 	unsigned entries, commands;
+	uint32_t lowest_level;
 	char newest[200];    /* names of the newest entry's commands */
 	uint64_t same_index; /* up to which the state was found to be the same */
 

@@ -78,7 +78,6 @@ struct node_disk {
 	MDB_env *env;
 	MDB_txn *txn;
 	MDB_dbi log, state, meta;
-	size_t checksum_bytes; /* at the end of each value */
 };
 
 static void disk_check(int status)
@@ -89,8 +88,7 @@ static void disk_check(int status)
 
 static void disk_open(int fd, struct node_disk *disk)
 {
-	char path[40], name[] = "kv.format";
-	MDB_val key = {.mv_data = name, .mv_size = strlen(name)}, format;
+	char path[40];
 
 	snprintf(path, sizeof path, "/proc/self/fd/%d", fd);
 	disk_check(mdb_env_create(&disk->env));
@@ -101,9 +99,6 @@ static void disk_open(int fd, struct node_disk *disk)
 	disk_check(mdb_dbi_open(disk->txn, "log", MDB_INTEGERKEY, &disk->log));
 	disk_check(mdb_dbi_open(disk->txn, "state", 0, &disk->state));
 	disk_check(mdb_dbi_open(disk->txn, "meta", 0, &disk->meta));
-	disk_check(mdb_get(disk->txn, disk->meta, &key, &format));
-	disk->checksum_bytes =
-		replay_number(format.mv_data, 4) >= KV_FORMAT_3 ? KV_CHECKSUM_BYTES : 0;
 }
 
 static int disk_get(const struct node_disk *disk, MDB_dbi table, MDB_val *key, MDB_val *ret_value)
@@ -111,7 +106,7 @@ static int disk_get(const struct node_disk *disk, MDB_dbi table, MDB_val *key, M
 	const int status = mdb_get(disk->txn, table, key, ret_value);
 
 	if (status == 0)
-		ret_value->mv_size -= disk->checksum_bytes;
+		ret_value->mv_size -= KV_CHECKSUM_BYTES;
 	return status;
 }
 
@@ -159,7 +154,7 @@ static uint32_t disk_level(const struct node_disk *disk)
 	Pxe__Clock *message = pxe__clock__unpack(NULL, value.mv_size, value.mv_data);
 	if (message == NULL)
 		replay_unreadable("%s: the clock cannot be read", STATE_PATH);
-	uint32_t level = message->level > 0 ? message->level : 1;
+	uint32_t level = message->level;
 	pxe__clock__free_unpacked(message, NULL);
 	return level;
 }
@@ -176,7 +171,7 @@ static void load_first(struct replay *replay, int fd)
 	disk_check(mdb_cursor_open(first.txn, first.state, &cursor));
 	while (mdb_cursor_get(cursor, &key, &value, MDB_NEXT) == 0)
 		if (model_load(replay->model, key.mv_data, key.mv_size, value.mv_data,
-			    value.mv_size - first.checksum_bytes) != 0)
+			    value.mv_size - KV_CHECKSUM_BYTES) != 0)
 			replay_unreadable("%s: a record cannot be read", FIRST_PATH);
 	mdb_cursor_close(cursor);
 	disk_close(&first);

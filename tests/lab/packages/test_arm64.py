@@ -1,5 +1,6 @@
 """The programs of the arm64 packages under qemu-user, with the libraries of the root tree that built them."""
 
+import runpy
 import shlex
 import shutil
 from pathlib import Path
@@ -12,7 +13,7 @@ from lab import Node, run, wait_for
 pytestmark = [pytest.mark.full, pytest.mark.needs("packages for arm64")]
 
 PACKAGES = ROOT / "build" / "packages" / "bookworm-arm64"
-GOLDEN = sorted((ROOT / "tests" / "golden").glob("*.[gx]z"))
+GOLDEN = runpy.run_path(str(ROOT / "tests" / "golden" / "golden_files.py"))["REPLAYED"]
 EXAMPLES = ROOT / "deploy" / "examples"
 
 
