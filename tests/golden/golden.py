@@ -10,7 +10,8 @@ afterwards.
 
 A file holds two nodes (etc, data), stopped while the first was without the quorum, so its journal is not empty; a backup; site.yaml; and
 what the release itself showed of all that (expect/). `check` requires each value that the release showed to be present and unchanged; a
-later version may show more. It then uses the stored state: see golden_use.py.
+later version may show more. Nodes that are older than the previous release convert their state first. `check` then uses the stored state:
+see golden_use.py.
 """
 
 import sys

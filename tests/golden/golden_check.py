@@ -6,29 +6,14 @@ import signal
 import tarfile
 from pathlib import Path
 
+from golden_compare import differences, lost_in_conversion
+from golden_files import PREVIOUS, version_of
 from golden_records import records
-from golden_shown import BUILD, lab_name, shown, start_alone
+from golden_shown import BUILD, lab_name, recorded_version, shown, start_alone
 from golden_site import CREDENTIALS, Site
 from golden_use import check_use
-from lab import Lab, LabError, Node
+from lab import Lab, LabError, Node, wait_for
 from rawclient import RawClient
-
-# Shown with the state, but of the moment.
-MOMENT = {"now_ms", "as_of_ms", "stale", "silent_ms", "free_bytes", "unmerged"}
-
-
-def differences(old: object, new: object, at: str = "") -> list[str]:
-    """What `old` says and `new` does not."""
-    if isinstance(old, dict) and (old.get("state"), old.get("text")) == ("ONCE_DONE", "cancelled"):
-        old = {**old, "state": "ONCE_FAILED"}  # a corrected result: only a success is ONCE_DONE
-    if isinstance(old, dict) and at.endswith(".summary"):
-        old = {key: value for key, value in old.items() if key not in ("reason", "advice")}  # these sentences are not stored
-    if isinstance(old, dict) and isinstance(new, dict):
-        return [text for key in old if key not in MOMENT for text in
-                (differences(old[key], new[key], f"{at}.{key}") if key in new else [f"{at}.{key} is gone (was {str(old[key])[:60]})"])]
-    if isinstance(old, list) and isinstance(new, list) and len(old) == len(new):
-        return [text for i, (a, b) in enumerate(zip(old, new)) for text in differences(a, b, f"{at}[{i}]")]
-    return [] if old == new else [f"{at} was {str(old)[:100]!r}, is {str(new)[:100]!r}"]
 
 
 def relocate(node: Node) -> None:
@@ -69,6 +54,26 @@ def check_alone(lab: Lab, node: Node) -> list[str]:
     if had != has:
         wrong.append(f"{node.name}: of {len(had)} records {len(had - has)} are gone or changed, {len(has - had)} are other ones")
     return wrong + stop(node)
+
+
+def convert(lab: Lab) -> None:
+    """The nodes convert a state that is older than the previous release by themselves, to the newest feature level."""
+    def is_converted(node: Node) -> bool:
+        status = node.json("--node", node.name, "status", check=False)
+        return status["level"] == next(each["level_max"] for each in status["nodes"] if each["name"] == node.name)
+    for node in lab.nodes:
+        node.start(wait=False)
+    lab.wait_serving()
+    wait_for("the conversion", lambda: all(map(is_converted, lab.nodes)))
+    lab.wait_equal()
+
+
+def check_converted(lab: Lab) -> list[str]:
+    """Both nodes show what the first one showed, which had the newer state."""
+    convert(lab)
+    old = json.loads((lab.dir / "expect" / "pxe1.json").read_text())
+    wrong = [f"{node.name}: pxectl {text}" for node in lab.nodes for text in lost_in_conversion(old, shown(node))]
+    return wrong + [text for node in lab.nodes for text in stop(node)]
 
 
 def check_together(lab: Lab) -> list[str]:
@@ -117,8 +122,10 @@ def check(file: Path) -> list[str]:
         unpack(lab, file)
         site = Site(lab) if (lab.dir / CREDENTIALS).exists() else None  # archives before 0.3.0 need none
         try:
-            for node in lab.nodes:
-                wrong += check_alone(lab, node)
+            if recorded_version(lab) < version_of(PREVIOUS):
+                wrong += check_converted(lab)
+            else:
+                wrong += [text for node in lab.nodes for text in check_alone(lab, node)]
             wrong += check_together(lab)
             wrong += check_use(site) if site else []
             wrong += check_backup(lab)

@@ -21,15 +21,14 @@ def raise_level(lab: Lab) -> None:
     for node in lab.nodes:
         node.start(wait=False)
     lab.wait_serving()
-    if "pxe3" in one.pxectl("node", "list").stdout:  # the first two releases recorded a pair
-        one.pxectl("node", "remove", "pxe3", "--force", "--yes")
+    one.pxectl("node", "remove", "pxe3", "--force", "--yes")
     level = one.json("status")["level"]
     wait_for("the upgrade to be accepted", lambda: one.pxectl("cluster", "upgrade", "--yes", check=False).returncode == 0)
     wait_for("the new feature level", lambda: all(node.json("--node", node.name, "status", check=False)["level"] > level for node in lab.nodes))
 
 
 def copy_first(lab: Lab) -> None:
-    """An earlier copy would not do, because a node drops the log that it had before level 7."""
+    """An earlier copy would not do, because the next release applies no command at the earlier feature level."""
     lab.wait_equal()
     lab.nodes[0].kill(signal.SIGTERM)
     shutil.copy(lab.dir / DATABASE, lab.dir / "first.mdb")

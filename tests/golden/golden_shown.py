@@ -2,13 +2,14 @@
 
 import json
 import os
+import re
 import sys
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
 sys.path[:0] = [str(ROOT / "deploy" / "lab"), str(ROOT / "tests" / "lab")]
 
-from lab import Node, wait_for  # noqa: E402
+from lab import Lab, Node, wait_for  # noqa: E402
 
 BUILD = Path(os.environ.get("PXE_BUILD", ROOT / "build" / "dev"))
 KINDS = ("subnet", "pool", "group", "host", "profile", "image", "lease", "machine")
@@ -16,6 +17,10 @@ KINDS = ("subnet", "pool", "group", "host", "profile", "image", "lease", "machin
 
 def lab_name() -> str:
     return f"pxold{os.getpid()}"
+
+
+def recorded_version(lab: Lab) -> tuple[int, ...]:
+    return tuple(map(int, re.findall(r"\d+", (lab.dir / "expect" / "version").read_text())[:3]))
 
 
 def start_alone(node: Node) -> None:

@@ -7,6 +7,7 @@ import json
 import re
 from collections.abc import Iterator
 
+from golden_shown import recorded_version
 from golden_site import ADOPTED_MACS, BOUND_MAC, CREDENTIALS, DISK_IMAGE, PERMIT, REMOVED_MAC, SECRETS, Site
 from disk_images import MIB, outcome, start_agent
 from lab import wait_for, wait_without
@@ -257,7 +258,7 @@ def credentials(site: Site) -> Iterator[str]:
 
 
 def check_use(site: Site) -> list[str]:
-    version = tuple(map(int, re.findall(r"\d+", (site.lab.dir / "expect" / "version").read_text())[:3]))
+    version = recorded_version(site.lab)
     since = {(0, 7, 0): (held_installers, targets, cancels, earlier_installers),  # first, because the hold would refuse usual installers
              (0, 4, 0): (permits, locks, rollouts, tasks), (0, 5, 0): (bindings, first_boots, woken_host),
              (0, 6, 0): (parallel_rollout, stalls, usual_installers, inventory_cards), (0, 8, 0): (disk_plans, kept_try, ended_armings, names)}

@@ -10,37 +10,37 @@ from lmdb_file import Database
 
 from lab import Lab
 
-GOLDEN = ROOT / "tests" / "golden"
-sys.path.insert(0, str(GOLDEN))
+sys.path.insert(0, str(ROOT / "tests" / "golden"))
 
 import commands  # noqa: E402
-from golden_check import check, unpack  # noqa: E402
+from golden_check import check, convert, unpack  # noqa: E402
+from golden_files import OLDER, PREVIOUS  # noqa: E402
 from golden_make import make  # noqa: E402
 from golden_make_logs import make_logs  # noqa: E402
 from golden_make_upgrade import make_upgrade, raise_level  # noqa: E402
 from golden_shown import lab_name  # noqa: E402
 from golden_site import Site  # noqa: E402
-from golden_use import cancels, earlier_installers, targets  # noqa: E402
+from golden_use import check_use  # noqa: E402
 from kinds import without_sample  # noqa: E402
 
-*OLDER, LATEST = sorted(GOLDEN.glob("*.tar.gz"))
+
+def release_of(file):
+    return file.name.removesuffix(".tar.gz")
 
 
-@pytest.mark.parametrize("file", [*(pytest.param(file, marks=pytest.mark.full) for file in OLDER), LATEST],
-                         ids=lambda file: file.name.removesuffix(".tar.gz"))
+@pytest.mark.parametrize("file", [*(pytest.param(file, marks=pytest.mark.full) for file in OLDER), PREVIOUS], ids=release_of)
 def test_what_a_release_stored_opens_whole(file):
     wrong = check(file)
     assert not wrong, "\n".join(wrong)
 
 
 @pytest.mark.full
-@pytest.mark.parametrize("file", [*OLDER, LATEST], ids=lambda file: file.name.removesuffix(".tar.gz"))
-def test_the_database_of_a_release_gets_checksums_and_stays_whole(file):
+@pytest.mark.parametrize("file", OLDER, ids=release_of)
+def test_a_converted_database_has_checksums_and_stays_whole(file):
     """A start verifies the checksums, and compares all records with the digest of the state that was in memory."""
     with Lab(lab_name(), nodes=2, build=BUILD, in_memory=True) as lab:
         unpack(lab, file)
-        assert all((Database(node).format() == 3) == (file.name >= "0.7.0") for node in lab.nodes)
-        raise_level(lab)
+        convert(lab)
         hosts = [host["name"] for host in lab.nodes[0].json("host", "list")["hosts"]]
         for node in lab.nodes:
             node.kill(signal.SIGTERM)
@@ -52,12 +52,12 @@ def test_the_database_of_a_release_gets_checksums_and_stays_whole(file):
 
 
 @pytest.mark.full
-def test_the_armings_of_0_7_0_keep_their_meaning_after_the_upgrade():
+def test_the_state_of_the_previous_release_keeps_its_meaning_after_the_upgrade():
     with Lab(lab_name(), nodes=2, build=BUILD, in_memory=True) as lab:
-        unpack(lab, GOLDEN / "0.7.0.tar.gz")
+        unpack(lab, PREVIOUS)
         site = Site(lab)
         raise_level(lab)
-        assert [text for use in (targets, earlier_installers, cancels) for text in use(site)] == []
+        assert check_use(site) == []
 
 
 @pytest.mark.full
@@ -66,8 +66,7 @@ def test_this_tree_can_be_recorded_with_every_kind_of_record_and_command(tmp_pat
     file = tmp_path / "next.tar.gz"
     make(file)
     assert without_sample(ROOT, [file]) == set()
-    previous = (ROOT / "deploy" / "releases").read_text().splitlines()[-1].split()[0]
-    make_upgrade(GOLDEN / f"{previous}.tar.gz", tmp_path / "next-upgraded.tar.xz")
+    make_upgrade(PREVIOUS, tmp_path / "next-upgraded.tar.xz")
     replay = ROOT / "build/dev/tests/golden/golden_replay"
     runs = re.search(r'^runs="(.*?)"', (ROOT / "deploy" / "release").read_text(), re.M | re.S)[1].split()
     make_logs(ROOT / "build/dev/tests/sim/cluster/cluster_sim", replay, tmp_path / "next", runs)
