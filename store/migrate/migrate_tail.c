@@ -199,19 +199,21 @@ static bool is_ordinary(const struct apply *a, const struct migrate_tail *tail)
 	       (verdict == NOT_FOUND || verdict == VERDICT(EXISTS));
 }
 
-static void record_refusal(struct apply *a, struct migrate_tail *tail)
+/* `host` is the one that was stopped, or NULL. */
+static void record_refusal(struct apply *a, struct migrate_tail *tail, const Pxe__Host *host)
 {
 	const Pxe__Command *command = a->command;
 	const ProtobufCFieldDescriptor *op = protobuf_c_message_descriptor_get_field(
 		&pxe__command__descriptor, command->op_case);
-	char who[] = CONVERSION, what[MODEL_ASKED_MAX + 1] = "refused further commands";
+	const char *name = command->asker != NULL ? command->asker->what
+			   : op != NULL           ? op->name
+						  : "";
+	char who[] = CONVERSION, what[2 * MODEL_ASKED_MAX] = "refused further commands";
 	Pxe__Asker asker = PXE__ASKER__INIT;
 
 	if (++tail->refused_count <= MIGRATE_REFUSED_MAX)
-		snprintf(what, sizeof what, "refused %.60s: %.130s",
-			command->asker != NULL ? command->asker->what
-			: op != NULL           ? op->name
-					       : "",
+		snprintf(what, sizeof what, "refused '%.60s'%s%.63s: %s", name,
+			host != NULL ? " and stopped host " : "", host != NULL ? host->name : "",
 			a->result->detail);
 	asker.who = who;
 	asker.what = what;
@@ -243,7 +245,7 @@ static void apply_command(struct apply *a, struct migrate_tail *tail)
 
 	if (may_start_unasked(a->command, tail)) {
 		(void)internal_refuse(a, CONFLICT, "an earlier command was refused");
-		record_refusal(a, tail);
+		record_refusal(a, tail, NULL);
 		return;
 	}
 	model_apply(a->model, a->command, a->sink, a->result);
@@ -260,7 +262,7 @@ static void apply_command(struct apply *a, struct migrate_tail *tail)
 	if (pending != NULL)
 		stop_host(a, pending->name);
 	if (pending != NULL || a->command->request_id.len != 0)
-		record_refusal(a, tail);
+		record_refusal(a, tail, pending);
 }
 
 void migrate_batch(struct model *model, struct migrate_tail *tail, const Pxe__Batch *batch,

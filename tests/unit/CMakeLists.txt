@@ -119,6 +119,7 @@ foreach(folder proto/base proto/wire proto/template proto/download proto/msg pro
 endforeach()
 unit_tests(proto/codec pxe_msg)
 unit_tests(store/model pxe_model pxe_value)
+unit_tests(store/migrate pxe_model)
 unit_tests(storm pxe_storm_machine)
 # ASan's strstr() measures the whole string in each call, so this test's search through a megabyte would take a minute.
 if(PXE_SANITIZE MATCHES "address")
