@@ -44,7 +44,8 @@ export async function readLeases() {
 	} catch (error) {
 		if (!(error instanceof Refusal) || error.status !== 400)
 			throw error;
-		Object.assign(leases, {path, rows: [], hasMore: false, error: `The leases cannot be listed: ${error.message}.`});
+		Object.assign(leases,
+			{path, rows: [], hasMore: false, error: `The leases cannot be listed: ${error.message}.`});
 	}
 	draw();
 }

@@ -22,7 +22,7 @@ const isOpenRollout = (rollout) => ["ROLLOUT_RUNNING", "ROLLOUT_PAUSED"].include
 /** @param {Api.Rollout} rollout */
 export const isMoving = (rollout) => rollout.state === "ROLLOUT_RUNNING" || rollout.active > 0;
 
-/** @param {string} number @param {number} sinceMs */
+/** @param {string | number} number @param {number} sinceMs */
 async function readRolloutPages(number, sinceMs) {
 	const pages = [];
 	do

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 
-import {factOf, groupRemarks, lineWords, ownRemedy, powerText, refusalText, remedyOf,  withoutRemedy} from "../../../../../node/manage/web/base/messages.js";
+import {factOf, groupRemarks, lineWords, ownRemedy, powerText, refusalText, remedyOf, withoutRemedy} from "../../../../../node/manage/web/base/messages.js";
 
 test("a known cause or code replaces the command in a remedy", () => {
 	const refusal = {text: "host a exists", remedy: "change it with set", cause: "exists"};
