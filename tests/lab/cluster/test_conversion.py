@@ -303,3 +303,22 @@ def test_the_old_release_restores_the_backup_that_precedes_the_conversion(tmp_pa
         assert node.own_status()["level"] == OLD_LEVEL
         assert {host["name"] for host in node.json("host", "list")["hosts"]} >= INSTALLING.keys()
         assert not site.gets_installer(node, "finished", 2)
+
+
+@pytest.mark.parametrize("programs", PROGRAMS)
+def test_this_pxectl_changes_nothing_at_an_old_level(programs):
+    with old_site(1, programs) as site:
+        node = site.lab.nodes[0]
+        revision = node.own_status()["revision"]
+
+        def pxectl(*words):
+            return node.exec(NEW / "ctl" / "pxectl", "--dir", node.conf, *words, check=False)
+
+        for words in ("host list", "host add new --mac 52:54:00:14:00:09", "boot cancel armed", "cluster token create", "cluster upgrade --yes"):
+            done = pxectl(*words.split())
+            assert done.returncode == 9 and f"is at feature level {OLD_LEVEL}" in done.stderr, done
+        assert f"from feature level {OLD_LEVEL} is required" in pxectl("status").stdout
+        for words in (["health"], ["doctor"], ["backup", "create", site.lab.dir / "old.pxb"]):
+            done = pxectl(*words)
+            assert done.returncode in (0, 1) and "Nothing was changed" not in done.stdout + done.stderr, done
+        assert (site.lab.dir / "old.pxb").exists() and node.own_status()["revision"] == revision
