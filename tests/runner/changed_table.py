@@ -302,6 +302,7 @@ ROWS: dict[str, list[str]] = {
     "tests/fuzz/": ["corpus/", "fuzz/"],
     "tests/golden/": ["golden/", *lab("golden")],
     "tests/import/": lab("imported_site ipv6_import"),
+    "tests/lab/answers/": lab("recipes"),
     "tests/lab/matrix/": lab("matrix:[default- matrix:-kernel] matrix_failover:[default- identity"),
     "tests/lab/recipes/support/stand_ins/": lab("install_debian_whole"),
     "tests/npm/": lab("page"),

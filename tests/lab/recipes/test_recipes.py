@@ -18,6 +18,7 @@ from test_image import files_of
 pytestmark = pytest.mark.sanitized
 
 SYSTEMS = Path(__file__).resolve().parents[3] / "deploy" / "systems"
+OLD_ANSWERS = Path(__file__).parents[1] / "answers"
 RECIPES = sorted(path.parent.name for path in SYSTEMS.glob("*/recipe.yaml"))
 NOT_LINUX = {"memtest", "esxi"}
 SHORT_RUN = {"debian", "ubuntu", "rhel", "proxmox-auto", "nixos", "windows", "debian-disc"}  # between them they use most keys of a recipe
@@ -272,6 +273,21 @@ def test_a_script_regenerates_a_profile_after_each_edit_of_its_recipe(node, tmp_
         assert (done.returncode, edit in stored) == (code, code == 0), done
 
 
+@pytest.mark.parametrize("recipe, name", [("rhel", "ks.cfg"), ("esxi", "ks.cfg"), ("ubuntu", "user-data")])
+@pytest.mark.parametrize("version", ["0.3.0", "0.4.0", "0.5.0", "0.6.0"])
+def test_replace_renews_the_answer_file_of_a_release_unless_it_was_edited(node, tmp_path, version, recipe, name):
+    released = (OLD_ANSWERS / version / f"{recipe}-{name}").read_text()
+    node.pxectl("image", "push", f"renewed-{recipe}", write(tmp_path / "medium", layout(recipe)))
+    node.pxectl("profile", "add-os", f"renewed-{recipe}")
+    current = profile(node, f"renewed-{recipe}")["templates"]
+    for stored, is_kept in (released, False), (released + "# edited\n", True):
+        node.pxectl("profile", "set", f"renewed-{recipe}", "--template", f"{name}={write(tmp_path, {'stored': stored})}/stored")
+        node.pxectl("profile", "add-os", f"renewed-{recipe}", "--replace")
+        expected = [each | {"text": stored} if is_kept and each["name"] == name else each for each in current]
+        assert profile(node, f"renewed-{recipe}")["templates"] == expected
+    node.pxectl("profile", "remove", f"renewed-{recipe}", "--yes")
+
+
 def permit_findings(node, name):
     return [(each["level"], each["text"]) for each in node.json("doctor", check=False)["findings"]
             if each["what"] == "permits" and each["text"].startswith(f"profile {name} ")]
@@ -430,22 +446,14 @@ def test_only_variables_that_rendering_needs_are_reported(node, tmp_path):
         assert re.findall(r"no scope sets vars\.(\w+)", done.stdout + done.stderr) == wanted, done
 
 
-# The faulty lines that the stored profiles of releases 0.2.0 and 0.3.0 have.
-FAULTY_ANSWERS = [
-    ("debian", "preseed.cfg", "root password", "d-i passwd/root-password-crypted password {{#vars.root_password_hash}}{{vars.root_password_hash}}"
-                                               "{{/vars.root_password_hash}}{{^vars.root_password_hash}}!{{/vars.root_password_hash}}\n"),
-    ("rhel", "ks.cfg", "every disk", "{{#vars.disk}}\nignoredisk --only-use={{vars.disk}}\n{{/vars.disk}}\nzerombr\nclearpart --all --initlabel\n"),
-    ("ubuntu", "user-data", "largest disk", "    layout:\n      name: direct\n{{#vars.disk}}\n      match: {path: {{vars.disk}} }\n{{/vars.disk}}\n"),
-    ("opensuse", "install.sh", "SAN volume", '\tif [ -n "$pxe_disk" ]; then\n\t\tcase $pxe_disk in /*) ;; esac\n\tfi\n')]
-
-
-@pytest.mark.parametrize("name, file, fault, lines", FAULTY_ANSWERS, ids=[name for name, *_ in FAULTY_ANSWERS])
-def test_doctor_finds_the_answer_files_of_earlier_versions(node, tmp_path, name, file, fault, lines):
+@pytest.mark.parametrize("name, file, fault", [("debian", "0.2.0/preseed.cfg", "root password"), ("rhel", "0.2.0/ks.cfg", "every disk"),
+                                               ("ubuntu", "0.2.0/user-data", "largest disk"), ("opensuse", "0.3.0/install.sh", "SAN volume")])
+def test_doctor_finds_the_answer_files_of_earlier_versions(node, tmp_path, name, file, fault):
     def findings():
         return [each["text"] for each in node.json("doctor", check=False)["findings"] if each["what"] == "profiles"]
     node.pxectl("image", "push", "old", write(tmp_path, layout(name)))
     node.pxectl("profile", "add", f"old-{name}", "--image", "old", "--kernel", "linux", "--var", "timezone=Europe/Oslo",
-                "--template", f"{file}={write(tmp_path, {file: lines}) / file}")
+                "--template", f"{Path(file).name}={OLD_ANSWERS / file}")
     [text] = findings()
     assert fault in text and "--answers FILE" in text
     node.pxectl(*text.rsplit("pxectl ", 1)[1].split())
