@@ -7,8 +7,6 @@
 DIAG_CODE(filter_invalid, "A term of the filter is malformed.", "", "");
 DIAG_CODE(filter_unknown, "The filter names an object or a value that the site does not have.", "",
 	"");
-DIAG_CODE(filter_unsupported, "The node is too old to evaluate the filter.",
-	"; upgrade it, or use another node: pxectl --node NAME", "");
 DIAG_CODE(left_out_uninspected,
 	"The command leaves out hosts whose inventory no operator has requested.",
 	"\n  To include them, inspect them with pxectl boot once, or select them by name alone",
