@@ -7,6 +7,11 @@
 #include "store/replica/replica_impl.h"
 #include "tests/unit/store/replica/support/cluster.h"
 #include <cmocka.h>
+#include <signal.h>
+#include <string.h>
+#include <sys/resource.h>
+#include <sys/wait.h>
+#include <unistd.h>
 
 static void fail_on_fatal(void *ctx, const char *text)
 {
@@ -94,12 +99,59 @@ static void a_node_confirms_nothing_until_the_loss_of_its_journal_is_committed(v
 	cluster_close(&cluster);
 }
 
+/* In a child process. The record has a valid checksum, so only the digest can reveal it. */
+static void scan_a_foreign_record(struct cluster *cluster)
+{
+	struct cluster_node *node = &cluster->node[0];
+	uv_loop_t loop;
+
+	if (setrlimit(RLIMIT_CORE, &(struct rlimit){0, 0}) != 0 || uv_loop_init(&loop) != 0)
+		_exit(1);
+	node_start(node, &loop, NULL);
+	kv_state_put(node->kv, (const uint8_t *)"Hghost", 6, (const uint8_t *)"x", 1);
+	const uint64_t ticket = replica_disk_submit(node->replica, true);
+
+	while (kv_durable(node->kv) < ticket)
+		(void)uv_run(&loop, UV_RUN_ONCE);
+	node->replica->scan.due_ms = 1;
+	while (replica_scan_count(node->replica) == 0)
+		(void)uv_run(&loop, UV_RUN_ONCE);
+	_exit(0);
+}
+
+static void a_scan_ends_the_process_if_the_records_do_not_match_their_digest(void **state)
+{
+	struct cluster cluster;
+	char text[4096] = "";
+	int ends[2], status;
+
+	(void)state;
+	cluster_open(&cluster);
+	node_stop(&cluster.node[0]);
+	assert_int_equal(pipe(ends), 0);
+	const pid_t child = fork();
+
+	assert_true(child >= 0);
+	if (child == 0) {
+		(void)dup2(ends[1], STDERR_FILENO);
+		scan_a_foreign_record(&cluster);
+	}
+	close(ends[1]);
+	assert_int_equal(waitpid(child, &status, 0), child);
+	assert_true(read(ends[0], text, sizeof text - 1) >= 0);
+	close(ends[0]);
+	cluster_close(&cluster);
+	assert_true(WIFSIGNALED(status) && WTERMSIG(status) == SIGABRT);
+	assert_non_null(strstr(text, "its records do not match the stored digest"));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(only_a_reply_to_this_start_ends_the_silence),
 		cmocka_unit_test(
 			a_node_confirms_nothing_until_the_loss_of_its_journal_is_committed),
+		cmocka_unit_test(a_scan_ends_the_process_if_the_records_do_not_match_their_digest),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

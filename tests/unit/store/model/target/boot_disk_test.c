@@ -426,6 +426,31 @@ static void test_windows_takes_a_number_or_the_only_disk(void **state)
 	expect("unknown: Windows stops if it finds the same 2 non-removable disks");
 }
 
+static void test_an_arming_stores_the_predicted_disk(void **state)
+{
+	Pxe__Command command = PXE__COMMAND__INIT;
+	Pxe__BootOnce once = PXE__BOOT_ONCE__INIT;
+	Pxe__Put put = PXE__PUT__INIT;
+	char host[] = "n1";
+
+	(void)state;
+	edit_set_text(&profile->script, "#!ipxe\n");
+	put.object_case = PXE__PUT__OBJECT_PROFILE;
+	put.profile = profile;
+	kit_expect(&kit, kit_put(&kit, &put), V(OK), "");
+	store_inventory(1, "hs", true);
+	expect_with("type=ssd", "chosen sdb");
+	once.host = host;
+	once.profile = profile->name;
+	command.op_case = PXE__COMMAND__OP_BOOT_ONCE;
+	command.boot_once = &once;
+	kit_expect(&kit, kit_apply(&kit, &command), V(OK), "");
+	const Pxe__Disk *planned = model_once(kit.model, host)->planned_disk;
+
+	assert_non_null(planned);
+	assert_string_equal(planned->name, "sdb");
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -441,6 +466,7 @@ int main(void)
 		TEST(test_a_variable_that_depends_on_the_boot_is_unknown),
 		TEST(test_proxmox_and_esxi_take_their_own_names),
 		TEST(test_windows_takes_a_number_or_the_only_disk),
+		TEST(test_an_arming_stores_the_predicted_disk),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
