@@ -2,7 +2,7 @@
  *
  * Converts the state before each entry of a recorded log, and applies the following entries as its tail.
  * The result is compared with the state that the old rules made of the same entries. Every cut gets a
- * short tail; every EVERY-th one gets the rest of its log.
+ * short tail; the first one of a log and every EVERY-th one get the rest of their log.
  */
 #include "proto/base/array.h"
 #include "proto/msg/msg_copy.h"
@@ -266,7 +266,7 @@ static void check_cut(const struct log *log, size_t first)
 	const struct entry *entries = log->entries;
 	struct cut cut = {log, first, first, .is_short = true};
 	const struct model_sink sink = kit_sink(&cut.disk);
-	const bool has_long_tail = cut_count++ % long_every == 0;
+	const bool has_long_tail = cut_count++ % long_every == 0 || first == 0;
 
 	kit_dump(entries[first].before, &cut.disk);
 	cut.model = kit_load(&cut.disk);

@@ -5,6 +5,7 @@
 #include "ctl/site/plan/site_merge.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
+#include "proto/rule/profile/erases.h"
 #include "proto/rule/rule_level.h"
 #include "proto/value/edit_message.h"
 #include "proto/value/value_diff.h"
@@ -484,6 +485,48 @@ static void a_plan_is_one_commit_unless_its_cost_forbids_that(void **state)
 	assert_int_equal(count_commits(1000), 63);
 }
 
+/* Returns the profile's `permit` after the file is applied. */
+static char *permit_after(const struct cluster *cluster, const char *text)
+{
+	struct site *site = site_kit_open("x.yaml", text);
+	struct site_plan plan;
+
+	site_plan_make(site, &cluster->have, 0, &plan);
+	const Pxe__Profile *profile =
+		plan.count > 0 ? (const void *)plan.steps[0].after : cluster->list.profiles[0];
+	char *permit = strdup(profile->permit);
+
+	site_plan_fini(&plan);
+	site_close(site);
+	return permit;
+}
+
+static void a_file_without_a_permit_keeps_a_valid_checksum(void **state)
+{
+	static const struct {
+		const char *text;
+		bool keeps;
+	} cases[] = {{"profiles: [{name: p, image: i, kernel: k}]\n", true},
+		{"profiles: [{name: p, image: i, kernel: k, title: other}]\n", true},
+		{"profiles: [{name: p, image: i, kernel: other}]\n", false},
+		{"profiles: [{name: p, image: i, kernel: k, permit: unknown}]\n", false}};
+	char checksum[ERASING_CHECKSUM_BYTES];
+	struct cluster cluster;
+
+	(void)state;
+	cluster_open(&cluster,
+		"images: [{name: i, from: x}]\nprofiles: [{name: p, image: i, kernel: k}]\n");
+	erasing_permit_checksum(cluster.list.profiles[0], checksum);
+	edit_set_text(&cluster.list.profiles[0]->permit, checksum);
+	for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+		char *permit = permit_after(&cluster, cases[i].text);
+
+		assert_int_equal(strcmp(permit, checksum) == 0, cases[i].keeps);
+		free(permit);
+	}
+	cluster_close(&cluster);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -491,6 +534,7 @@ int main(void)
 		cmocka_unit_test(ipv6_addresses_are_checked_where_they_stand),
 		cmocka_unit_test(merging_keeps_the_family_that_has_no_column),
 		cmocka_unit_test(spelling_and_order_of_families_are_no_change),
+		cmocka_unit_test(a_file_without_a_permit_keeps_a_valid_checksum),
 		cmocka_unit_test(a_bond_column_is_read_as_the_setting),
 		cmocka_unit_test(merging_changes_only_what_has_a_column),
 		cmocka_unit_test(a_plan_is_one_commit_unless_its_cost_forbids_that),

@@ -4,6 +4,7 @@
 #include "node/daemon/daemon_level.h"
 #include "node/manage/admin/server/admin_impl.h"
 #include "proto/codec/backup.h"
+#include "store/migrate/migrate.h"
 
 static int setup_old(void **state)
 {
@@ -280,6 +281,33 @@ static void test_only_a_pxectl_before_the_previous_release_is_refused(void **sta
 	zmq_close(socket);
 }
 
+static void test_status_names_a_command_that_a_conversion_has_refused(void **state)
+{
+	struct node *node = *state;
+	struct model *model = (struct model *)(uintptr_t)replica_model(node->replica);
+	void *socket = dial_ipc(node);
+	uint8_t id[16] = {71};
+	Pxe__Put put = PXE__PUT__INIT;
+	Pxe__Command command = PXE__COMMAND__INIT, *commands[] = {&command};
+	Pxe__Batch batch = PXE__BATCH__INIT;
+	size_t count = 0;
+
+	command.request_id = (ProtobufCBinaryData){sizeof id, id};
+	command.op_case = PXE__COMMAND__OP_PUT;
+	command.put = &put;
+	batch.commands = commands;
+	batch.n_commands = 1;
+	migrate_batch(model, &(struct migrate_tail){.format = 7}, &batch, NULL);
+	Pxe__AdminReply *reply = get_status(node, socket);
+
+	for (size_t i = 0; i < reply->state->n_warnings; i++)
+		count += strstr(reply->state->warnings[i],
+				 "conversion of old data has refused 'put': ") != NULL;
+	assert_int_equal(count, 1);
+	pxe__admin_reply__free_unpacked(reply, NULL);
+	zmq_close(socket);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -304,6 +332,8 @@ int main(void)
 			teardown),
 		cmocka_unit_test_setup_teardown(
 			test_the_state_before_the_raise_is_kept_as_a_backup, setup_old, teardown),
+		cmocka_unit_test_setup_teardown(
+			test_status_names_a_command_that_a_conversion_has_refused, setup, teardown),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
