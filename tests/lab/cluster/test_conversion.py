@@ -18,7 +18,7 @@ from previous_release import built, cluster_of
 from rawclient import RawClient
 from test_backup import restore_options
 
-from lab import PREFIX, wait_for
+from lab import PREFIX, wait_for, wait_without
 
 OLD, OLD_LEVEL = "0.7.0", 7
 LAST_AT_OLD_LEVEL = "0.8.0"  # the last release that runs a cluster at OLD_LEVEL
@@ -162,7 +162,10 @@ def old_site(nodes, programs=OLD):
 
 def wait_for_cause(node, words):
     """Until `status` and the log say that the conversion waits for this."""
-    wait_for(f"the status of {node.name} to say '{words}'", lambda: words in node.pxectl("--node", node.name, "status", check=False).stdout)
+    def other_status():
+        text = node.pxectl("--node", node.name, "status", check=False).stdout
+        return [] if words in text else [text, node.tail()]
+    wait_without(f"the status of {node.name} to say '{words}'", other_status)
     node.wait_logged(words)
     assert node.pxectl("--node", node.name, "health", check=False).returncode != 0
 

@@ -38,6 +38,7 @@ def node_at_level_of(release, programs=OLD):
         [node] = lab.nodes
         restore(node, lab.dir / "old.pxb")
         node.pxectl("cluster", "known", "--yes")
+        node.pxectl("subnet", "set", "lab", "--more-args", "")  # an unknown argument could bring other answers
         yield node
 
 
@@ -146,7 +147,7 @@ def test_replace_renews_the_answer_file_of_a_release_unless_it_was_edited(tmp_pa
 
 @pytest.mark.parametrize("release, commands", [
     ("0.4.0", ["subnet add production 10.60.0.0/24", "host add ledger7 --circuit Gi7 --ip 10.60.0.7 --profile local",
-               "subnet set lab --profile installer"]),
+               "subnet set lab --boot uefi-x64=installer"]),
     ("0.5.0", ["group add bench --match circuit=Gi7 --profile installer --order 900"])], ids=["host by port", "group by port"])
 def test_a_machine_that_the_new_rules_would_give_an_installer_does_not_get_it(release, commands):
     """The host becomes an unknown machine, because its address is in another subnet. The group did not apply to a request over HTTP."""

@@ -228,7 +228,7 @@ def test_a_malformed_domain_is_refused(node):
 def leave_name_marks(lab, *hosts):
     """While the node is stopped, gives the hosts the form of DHCID record that releases up to 0.2.0 have left in zones."""
     node = lab.nodes[0]
-    cluster_id = bytes.fromhex(node.json("cluster", "info")["cluster_id"])
+    cluster_id = bytes.fromhex(node.status()["cluster_id"])
     assert node.kill(signal.SIGTERM) == 0
     for host in hosts:
         name = b"".join(bytes([len(label)]) + label.encode() for label in f"{host}.{ZONE}.".split("."))

@@ -200,7 +200,7 @@ def replace_in_backup(file, replacements):
     data = file.read_bytes()
     for old, new in replacements.items():
         assert len(old) == len(new) and old.encode() in data
-        data = data.replace(old.encode(), new.encode())
+        data = data.replace(old.encode(), new.encode(), 1)  # in the host, which precedes the audit log
     last = offset = data.index(b"\n") + 1
     while offset < len(data):
         last, offset = offset, offset + 4 + int.from_bytes(data[offset:offset + 4], "big")
