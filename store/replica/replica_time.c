@@ -28,6 +28,9 @@ static size_t time_samples(
 	for (unsigned i = 0; i < REPLICA_MEMBERS && count < max; i++) {
 		const struct replica_member *member = &r->member[i];
 		uint64_t age_ms;
+		/* An old program may have voted, but it cannot make a majority for this state. */
+		if (member->status.level_max < model_state_level(r->model))
+			continue;
 		if (!replica_clock_is_told(r, member, &age_ms) || member->status.wall_ms == 0 ||
 			member->status.wall_ms > CLUSTER_TIME_MAX_MS ||
 			member->status.cluster_ms > CLUSTER_TIME_MAX_MS ||
