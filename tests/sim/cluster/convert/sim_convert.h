@@ -54,7 +54,7 @@ void sim_convert_on_message(const struct sim_node *node, Pxe__Envelope *envelope
 /* ---- sim_convert_check.c */
 /* The node answers a machine, or adds a service address. */
 void sim_convert_check_serves(const struct sim_node *node);
-void sim_convert_check_alarm(const struct sim_node *node, const char *text);
+void sim_convert_check_alarm(const struct sim_node *node);
 /* Returns true if the node leads, and has just appended the entry that names the converter. */
 bool sim_convert_check_entry(struct sim_node *node);
 /* The node begins to write a converted state. */

@@ -18,9 +18,14 @@ void sim_convert_check_serves(const struct sim_node *node)
 			node->at + 1);
 }
 
-void sim_convert_check_alarm(const struct sim_node *node, const char *text)
+/* An alarm is delivered a little after it was raised, so the present cause counts. */
+void sim_convert_check_alarm(const struct sim_node *node)
 {
-	if (strstr(text, "waits for a majority") != NULL && node->replica->raft.leader != 0)
+	char text[REPLICA_CONVERT_TEXT_BYTES];
+
+	if (node->sim->options.converts && node->replica->raft.leader != 0 &&
+		replica_convert_describe(node->replica, text) &&
+		strstr(text, "waits for a majority") != NULL)
 		sim_fail(node->sim, SIM_CONVERSION,
 			"node %u has a leader, but reports that a majority is missing",
 			node->at + 1);

@@ -203,7 +203,7 @@ static void on_alarm(void *ctx, const char *code, const char *text)
 	struct sim_node *node = ctx;
 
 	(void)code;
-	sim_convert_check_alarm(node, text);
+	sim_convert_check_alarm(node);
 	sim_check_alarm(node->sim, node, text);
 }
 
