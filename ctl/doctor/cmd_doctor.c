@@ -7,6 +7,7 @@
 #include "proto/codec/diagnostic.h"
 #include "proto/diag/codes/doctor.h"
 #include "proto/diag/codes/general.h"
+#include "proto/rule/rule_level.h"
 
 #include <errno.h>
 #include <jansson.h>
@@ -67,6 +68,12 @@ static const char *why_no_answer(const struct doctor *doctor)
 	}
 }
 
+/* The node refuses most queries until that state is converted. */
+static bool has_old_state(const Pxe__Status *status)
+{
+	return status->cluster[0] != '\0' && status->level < STATE_LEVEL_MIN;
+}
+
 static void check_cluster(struct doctor *doctor)
 {
 	char text[DIAG_TEXT_BYTES];
@@ -79,7 +86,9 @@ static void check_cluster(struct doctor *doctor)
 	finding_list(doctor->status, FOR_DOCTOR, NULL, &doctor->list);
 	if (!finding_is_out(doctor->status) &&
 		cmd_upgrade_text(doctor->status, text, sizeof text)[0] != '\0')
-		finding_add(&doctor->list, FINDING_OK, "upgrade", CODE(ok), "%s", text);
+		finding_add(&doctor->list,
+			has_old_state(doctor->status) ? FINDING_NOTE : FINDING_OK, "upgrade",
+			CODE(ok), "%s", text);
 }
 
 static void load_conf(struct doctor *doctor, struct node_conf *conf)
@@ -105,7 +114,9 @@ static int cmd_doctor(struct ctl *ctl, const struct invocation *in)
 	ctl->reads_old_state = true;
 	load_conf(doctor, &conf);
 	(void)client_try_status(ctl, NULL, DOCTOR_ASK_MS, &doctor->status);
-	if (doctor->status != NULL) {
+	const bool can_query = doctor->status != NULL && !has_old_state(doctor->status);
+
+	if (can_query) {
 		const Pxe__ObjectList *list;
 
 		(void)client_try_objects(
@@ -115,7 +126,7 @@ static int cmd_doctor(struct ctl *ctl, const struct invocation *in)
 	}
 	doctor_local(doctor);
 	check_cluster(doctor);
-	if (doctor->status != NULL) {
+	if (can_query) {
 		doctor_network(doctor);
 		doctor_fetch(doctor);
 		doctor_profiles(doctor);
@@ -123,7 +134,7 @@ static int cmd_doctor(struct ctl *ctl, const struct invocation *in)
 		doctor_authority(doctor);
 		doctor_keys(doctor);
 	}
-	if (doctor->status != NULL && strcmp(doctor->status->health, "no quorum") != 0)
+	if (can_query && strcmp(doctor->status->health, "no quorum") != 0)
 		doctor_root(doctor);
 	if (ctl->format == CTL_JSON)
 		print_json(doctor);
