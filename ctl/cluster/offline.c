@@ -4,7 +4,6 @@
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
-#include "proto/compat/features.h"
 #include "proto/host/process.h"
 #include "proto/rule/rule_level.h"
 

@@ -54,7 +54,7 @@ void backup_write_header(struct backup_writer *writer, void *ctx,
 	crypto_hash_sha256_init(&writer->hash);
 	emit(writer, (const uint8_t *)backup_magic, BACKUP_MAGIC_BYTES);
 	if (copy.version == 0)
-		copy.version = header->level > 1 ? BACKUP_VERSION : BACKUP_VERSION_1;
+		copy.version = BACKUP_VERSION;
 	frame.body_case = PXE__BACKUP_FRAME__BODY_HEADER;
 	frame.header = &copy;
 	emit_frame(writer, &frame);

@@ -18,7 +18,7 @@
 #include <stdint.h>
 
 #define BACKUP_VERSION_1   1u
-#define BACKUP_VERSION     2u /* of a state above level 1, which the first release cannot restore */
+#define BACKUP_VERSION     2u
 #define BACKUP_FRAME_MAX   (4u << 20) /* bytes of one frame; an image's file list is the largest */
 #define BACKUP_ERROR_BYTES 256
 

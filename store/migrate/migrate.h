@@ -24,6 +24,8 @@ struct migrate_tail {
 
 /* False for an empty model. */
 bool migrate_is_needed(const struct model *model);
+/* The backup of such a state needs the first version of that file, or its own release cannot restore it. */
+bool migrate_is_first_format(const struct model *model);
 
 /* Converts a state that needs it to `level`, which is at least STATE_LEVEL_MIN. The sink may be NULL. */
 struct migrate_tail migrate_state(

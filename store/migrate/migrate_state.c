@@ -142,6 +142,11 @@ bool migrate_is_needed(const struct model *model)
 	return model_settings(model) != NULL && model_state_level(model) < STATE_LEVEL_MIN;
 }
 
+bool migrate_is_first_format(const struct model *model)
+{
+	return model_state_level(model) == 1;
+}
+
 struct migrate_tail migrate_state(
 	struct model *model, uint32_t level, const struct model_sink *sink)
 {

@@ -10,6 +10,7 @@
 #include "proto/diag/codes/cluster.h"
 #include "proto/rule/variable/private_key.h"
 #include "proto/rule/variable/ssh_key.h"
+#include "store/migrate/migrate.h"
 #include "store/model/state/real_time.h"
 #include "store/model/state/record.h"
 #include "store/replica/replica_date.h"
@@ -114,6 +115,7 @@ struct still *admin_backup_begin(const struct replica *replica, struct backup_wr
 	header.revision = model_revision(model);
 	header.index = view.applied;
 	header.stamp_ms = real_time_of(model_real_time(model), model_stamp_ms(model));
+	header.version = migrate_is_first_format(model) ? BACKUP_VERSION_1 : BACKUP_VERSION;
 	header.level = model_state_level(model);
 	header.created_ms = replica_date_ms(replica);
 	header.program = program;
