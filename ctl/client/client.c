@@ -69,16 +69,6 @@ void client_release(struct ctl *ctl, size_t mark)
 			ctl->client->kept[--ctl->client->kept_count], NULL);
 }
 
-const char *client_answered(const struct ctl *ctl)
-{
-	const struct client *client = ctl->client;
-	const char *name = client == NULL || client->current < 0
-				   ? ""
-				   : client->endpoints.list[client->current].name;
-
-	return name[0] != '\0' ? name : "the node";
-}
-
 const char *client_error(const struct ctl *ctl)
 {
 	return ctl->client != NULL ? ctl->client->text : "";

@@ -319,6 +319,16 @@ static int fail_refused(struct request *request, const Pxe__AdminReply *reply)
 	return (int)ctl_exit_of(reply->status);
 }
 
+const char *client_answered(const struct ctl *ctl)
+{
+	const struct client *client = ctl->client;
+	const char *name = client == NULL || client->current < 0
+				   ? ""
+				   : client->endpoints.list[client->current].name;
+
+	return name[0] != '\0' ? name : "the node";
+}
+
 /* A list has the level in its body. */
 static uint32_t level_of(const Pxe__AdminReply *reply)
 {
