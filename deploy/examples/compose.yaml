@@ -3,7 +3,7 @@
 name: pxecluster
 services:
   node:
-    image: localhost/pxecluster:0.8.0
+    image: localhost/pxecluster:0.9.0
     container_name: pxecluster
     network_mode: host
     cap_add: [NET_RAW, NET_ADMIN]

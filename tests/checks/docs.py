@@ -212,8 +212,8 @@ def wrong_changelog() -> Iterator[str]:
     """The first three releases have only a summary."""
     lists = (MANUAL / "changelog.md").read_text().partition("\n## 0.3.0")[0].partition("\n## ")[2]
     for line in lists.splitlines()[1:]:
-        if not re.fullmatch(r"|## [\d.]+|Not released yet\.|Features:|Improvements:|Fixes:|- .*", line):
-            yield f'deploy/docs/changelog.md: "{line[:40]}": write each change as one line under Features, Improvements or Fixes'
+        if not re.fullmatch(r"|## [\d.]+|Not released yet\.|Steps to take:|Features:|Improvements:|Fixes:|- .*", line):
+            yield f'deploy/docs/changelog.md: "{line[:40]}": write each change as one line under Steps to take, Features, Improvements or Fixes'
 
 
 def wrong_published_links() -> Iterator[str]:
