@@ -32,7 +32,7 @@ static const char *const released[] = {
 	"8583f4921572416a", /* ks.cfg */
 	"2ec94e73a15f7fc9", /* user-data */
 	"6d21ecae1ae98253", /* autoinst.xml */
-	"fac2a2c6ad6868ae", /* ESXi's ks.cfg */
+	"fac2a2c6ad6868ae", /* ESXi's ks.cfg, up to 0.8.0 */
 	"765008fadc018b99", /* 0.6.0 and 0.7.0: ks.cfg */
 	"66710a80d8f5867c", /* user-data */
 	"f80285ecbc54c2e3", /* autoinst.xml */

@@ -332,33 +332,6 @@ char *job_run(struct job *job, const char *const *words)
 	return output;
 }
 
-/* When the boot is over, the template is empty or no longer served. */
-static bool is_armed(struct job *job)
-{
-	char path[PATH_BYTES];
-	struct transfer transfer = {.path = path};
-
-	snprintf(path, sizeof path, "t/%s/" AGENT_ONCE, job->mac);
-	while (!persist(job, &transfer, PATIENCE_MS) && transfer.status / 100 != 4)
-		printf("pxe-agent: no node answers: %s\n", transfer.error);
-	char *once = strbuf_take(&transfer.reply);
-	bool is_ours = job->once[0] != '\0' && strcmp(once, job->once) == 0;
-	free(once);
-	return is_ours;
-}
-
-/* Takes the place of the permit in a cluster that has none. */
-static void check_armed(struct job *job)
-{
-	for (unsigned i = 0; i < 2; i++) { /* the first node may lag */
-		if (is_armed(job))
-			return;
-		job->node = (job->node + 1) % job->node_count;
-	}
-	job->node_count = 0; /* a report could end another boot */
-	job_fail(job, "this one-time boot was cancelled or replaced, or was never armed");
-}
-
 void job_get_permit(struct job *job, const char *query)
 {
 	static const char refused[] = "refused:";
@@ -372,33 +345,25 @@ void job_get_permit(struct job *job, const char *query)
 		job_fail(job, "no permit to erase: %s", transfer.error);
 	char *reply = strbuf_take(&transfer.reply);
 	reply[strcspn(reply, "\n")] = '\0';
-	job->has_permit = strcmp(reply, "granted") == 0;
 	if (strncmp(reply, refused, strlen(refused)) == 0) {
 		job->node_count = 0; /* the cluster knows, and a report could end another boot */
 		job_fail(job, "no permit to erase:%s", reply + strlen(refused));
 	}
-	if (strcmp(reply, "ok") == 0)
-		check_armed(job);
-	else if (!job->has_permit)
+	if (strcmp(reply, "granted") != 0)
 		job_fail(job, "no permit to erase: unexpected reply '%.100s'", reply);
 	free(reply);
 	free(path);
 }
 
-/* A cluster without permits acknowledges a report before it has stored it. */
+/* A node acknowledges a result only when the cluster has committed it. */
 void job_report_success(struct job *job, const char *text)
 {
 	printf("pxe-agent: %s\n", text);
 	for (unsigned wait_ms = RETRY_MS;; wait_ms += wait_ms < 10000 ? wait_ms : 0) {
-		bool is_acknowledged = report(job, "ok", text, PATIENCE_MS);
-
-		if (is_acknowledged && job->has_permit)
+		if (report(job, "ok", text, PATIENCE_MS))
 			return;
-		if (!is_acknowledged)
-			printf("pxe-agent: waiting for a node to acknowledge the result\n");
+		printf("pxe-agent: waiting for a node to acknowledge the result\n");
 		clock_sleep_ms(wait_ms);
-		if (is_acknowledged && !is_armed(job))
-			return;
 		job->node = (job->node + 1) % job->node_count; /* this one may be isolated */
 	}
 }

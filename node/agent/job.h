@@ -26,7 +26,6 @@ struct job {
 	const char *nodes[JOB_NODES_MAX]; /* base URLs */
 	size_t node_count;
 	_Atomic size_t node; /* the one that is tried first */
-	bool has_permit;     /* false in a cluster of version 0.3.0, which has none */
 	uint64_t begun_ms;
 	void *memory[2];
 };

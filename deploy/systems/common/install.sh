@@ -709,7 +709,7 @@ pxe_permit() (
 	if pxe_is_removable "$1"; then path="$path&removable=1"; fi
 	reply=$(pxe_request 120 "$(pxe_with_disks "$path&macs=$(pxe_macs)")" -) || reply=
 	case $reply in
-	granted | ok) # Version 0.3.0 has no permits, and replies as it does to a report.
+	granted)
 		[ ! -e "$pxe_refused" ] || rm "$pxe_refused"
 		exit
 		;;

@@ -125,10 +125,8 @@ call :pause
 set /a waited+=5
 goto permit_round
 
-rem Version 0.3.0 has no permits, and replies as it does to a report.
 :permit_reply
 if "!reply!"=="granted" goto install
-if "!reply!"=="ok" goto install
 if not "!reply!"=="refused" goto stop
 echo No permit to erase disk !target!:!reason!
 goto prompt

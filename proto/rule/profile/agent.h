@@ -8,7 +8,7 @@
 #define AGENT_JOB_KEY "job"
 /* The line of that template which passes the disk rule. */
 #define AGENT_JOB_DISK " {{#vars.disk}}\"disk\": {{vars.disk|json}},{{/vars.disk}}\n"
-/* Fetched from a node: {{once}} while the one-time boot is in progress. */
+/* {{once}} while the one-time boot is in progress. Stored images may hold an agent that fetches it. */
 #define AGENT_ONCE "agent.once"
 /* In the seed: the files that are passed on to cloud-init. */
 #define AGENT_CLOUD_FILES "meta-data", "user-data", "vendor-data", "network-config"

@@ -105,8 +105,8 @@ def test_the_permanent_address_identifies_a_card_in_a_bond(machine):
     assert machine.run(ERASE).returncode == 0 and machine.is_erased()
 
 
-@pytest.mark.parametrize("reply, is_permit", [("ok", True), ("okay", False), ("<html>granted</html>", False), ("", False)])
-def test_only_the_exact_reply_of_an_older_node_counts_as_a_permit(machine, reply, is_permit):
+@pytest.mark.parametrize("reply, is_permit", [("granted", True), ("ok", False), ("granted?", False), ("<html>granted</html>", False), ("", False)])
+def test_only_the_exact_reply_counts_as_a_permit(machine, reply, is_permit):
     done = machine.run(f"pxe_get() {{ [ \"$2\" != - ] || echo '{reply}'; }}; {ERASE}")
     assert (done.returncode == 0, machine.is_erased()) == (is_permit, is_permit), done
 

@@ -1,8 +1,7 @@
 /* {{permit_url}}: an installer asks whether it may erase a disk [P10].
  *
  * The request is a report with status=permit. It therefore carries the ticket of a boot with secrets,
- * appears in the boot's history, and is answered with "ok" by releases that have no permits. It is
- * opened twice: the second time has the log's verdict.
+ * and appears in the boot's history. It is opened twice: the second time has the log's verdict.
  */
 #include "node/files/request/report/content_report.h"
 
