@@ -1,5 +1,4 @@
-/* proto/download/download_queue.h: how a client waits for its turn at a full node (node/files/admission).
- * Nodes of earlier releases ignore these parameters. */
+/* proto/download/download_queue.h: how a client waits for its turn at a full node (node/files/admission). */
 #ifndef PROTO_DOWNLOAD_DOWNLOAD_QUEUE_H
 #define PROTO_DOWNLOAD_DOWNLOAD_QUEUE_H
 

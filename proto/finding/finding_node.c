@@ -153,10 +153,6 @@ static void check_serving(struct check *check, const Pxe__NodeStatus *node, cons
 		check_add(check, FOR_HEALTH | FOR_DOCTOR, FINDING_BAD, CODE(node_not_serving),
 			"node %s is not serving%s", node->name,
 			check_remedy(check, "; see its log: journalctl -u pxecluster"));
-	if (is(node, "behind") && node->cause[0] == '\0') /* reported by an earlier release */
-		check_add(check, FOR_DOCTOR, FINDING_WARN, CODE(node_behind),
-			"%" PRIu64 " Raft log entries behind; check its disk and network",
-			node->behind);
 }
 
 static void check_leaving(struct check *check, const Pxe__NodeStatus *node)

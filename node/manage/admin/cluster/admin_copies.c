@@ -29,8 +29,7 @@ char *admin_copies_sole(const struct model *model, const struct replica_view *vi
 	return ret_text;
 }
 
-/* The leader waits for the copies too. But a removal cannot be undone, and a leader of an earlier
- * release does not wait. */
+/* The leader waits for the copies too. But a removal cannot be undone. */
 const char *admin_copies_refuse_removal(const struct model *model, const struct replica_view *view,
 	const Pxe__MemberRemove *removal, char ret_text[ADMIN_COPIES_BYTES])
 {

@@ -17,7 +17,6 @@
 #include "proto/msg/msg_host.h"
 #include "proto/rule/field/defaults.h"
 #include "proto/rule/kind.h"
-#include "proto/rule/warning/warning_cluster.h"
 #include "store/model/state/levels.h"
 
 /* ---- locks */
@@ -157,7 +156,8 @@ static void warn_of_other_servers(const struct admin *admin, const struct warnin
 	for (size_t i = 0; i < count; i++)
 		if (!heard[i].is_expected)
 			warning_add(check, WARNING_CLUSTER, "dhcp", 0, CODE_ONLY(foreign_server),
-				WARNING_OTHER_SERVER, TEXT_IP(heard[i].ip),
+				"the DHCP server %s answered on this segment %s ago. Stop it and import its leases, or both servers may assign the same address",
+				TEXT_IP(heard[i].ip),
 				TEXT_DURATION_SHORT(now_ms > heard[i].heard_ms
 							    ? now_ms - heard[i].heard_ms
 							    : 0));
@@ -177,7 +177,9 @@ static void warn_of_other_segments(const struct admin *admin, const struct warni
 			admin_segment_describe_ip6(admin_model(admin), &view, members[i]->id,
 				text) != ADMIN_SEGMENT_OK)
 			warning_add(check, WARNING_CLUSTER, "service_ip", 0,
-				CODE_ONLY(node_off_segment), WARNING_OTHER_SEGMENT, text);
+				CODE_ONLY(node_off_segment),
+				"%s. A node that can own no service address stops serving. To remove the addresses again: pxectl cluster set service=none",
+				text);
 }
 
 struct proxied_count {
@@ -232,7 +234,8 @@ void admin_effect_check_settings(const struct admin *admin, const Pxe__Settings 
 	if (before->n_service_ip == 0 && after->n_service_ip > 0)
 		warn_of_other_segments(admin, check);
 	if (toggle_is_on(after->api, DEFAULT_API) && admin_authority_lacks(admin, after, names))
-		warning_add(check, WARNING_CLUSTER, "", 0, CODE(authority_names), WARNING_AUTHORITY,
+		warning_add(check, WARNING_CLUSTER, "", 0, CODE(authority_names),
+			"the HTTP API's certificate authority cannot certify %s, so HTTPS clients cannot verify a node there",
 			names);
 	if (before->dhcp != PXE__DHCP_MODE__DHCP_ON && after->dhcp == PXE__DHCP_MODE__DHCP_ON)
 		warn_of_other_servers(admin, check);

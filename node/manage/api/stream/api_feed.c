@@ -340,7 +340,7 @@ static bool put(char *buffer, size_t max, size_t *used, const struct api_watcher
 {
 	bool has_copy = strcmp(name, "power") == 0;
 	char id[API_MARK_BYTES];
-	/* Watchers written for 0.2.0 expect power events under the name `cluster`. That copy comes
+	/* The manual also promises power events under the name `cluster`. That copy comes
 	 * first and has no id, so a client that is cut off in between loses neither. */
 	int bytes = snprintf(buffer + *used, max - *used, "%s%s%sid: %s\nevent: %s\ndata: %s\n\n",
 		has_copy ? "event: cluster\ndata: " : "", has_copy ? json : "",
