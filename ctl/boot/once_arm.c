@@ -173,9 +173,9 @@ static int refuse_repeat(const struct ctl *ctl, const Pxe__RolloutPlan *plan)
 /* The armings print the warnings that the plan has omitted. */
 static void warn_of_rollouts(const struct ctl *ctl, const Pxe__RolloutPlan *plan)
 {
-	for (size_t i = 0; i < plan->n_warnings && i < plan->n_warning_kinds; i++) {
-		const char *kind = plan->warning_kinds[i];
-		const struct diag warning = diagnostic_of_plan(plan, i);
+	for (size_t i = 0; i < plan->n_diagnostics; i++) {
+		const char *kind = plan->diagnostics[i]->kind;
+		const struct diag warning = diagnostic_of(plan->diagnostics[i]);
 
 		if (strcmp(kind, warning_kind_name(WARNING_ROLLOUT)) == 0 &&
 			(warning.code == NULL || strcmp(warning.code, CODE_NAME(omitted)) != 0))
@@ -187,15 +187,15 @@ static int confirm_missing_login(const struct ctl *ctl, const Pxe__RolloutPlan *
 {
 	size_t found = 0;
 
-	for (size_t i = 0; i < plan->n_warnings && i < plan->n_warning_kinds; i++) {
-		const struct diag warning = diagnostic_of_plan(plan, i);
+	for (size_t i = 0; i < plan->n_diagnostics; i++) {
+		const struct diag warning = diagnostic_of(plan->diagnostics[i]);
 
-		if (strcmp(plan->warning_kinds[i], warning_kind_name(WARNING_SSH_KEY_MISSING)) !=
-				0 ||
+		if (strcmp(plan->diagnostics[i]->kind,
+			    warning_kind_name(WARNING_SSH_KEY_MISSING)) != 0 ||
 			(warning.code != NULL &&
 				strcmp(warning.code, CODE_NAME(ssh_password_only)) == 0))
 			continue;
-		ctl_warn(ctl, plan->warning_kinds[i], DIAG_AS(&warning));
+		ctl_warn(ctl, plan->diagnostics[i]->kind, DIAG_AS(&warning));
 		found++;
 	}
 	return found > 0 ? (int)ctl_confirm(

@@ -101,12 +101,12 @@ char *cmd_upgrade_text(const Pxe__Status *status, char *ret_text, size_t bytes)
 /* A release may serve more of a boot tree than the one before it, and this is the last chance to go back. */
 static void warn_of_installers(const struct ctl *ctl, const Pxe__Status *status)
 {
-	for (size_t i = 0; i < status->n_warnings && i < status->n_warning_kinds; i++) {
-		const struct diag warning = diagnostic_of_status(status, i);
+	for (size_t i = 0; i < status->n_diagnostics; i++) {
+		const struct diag warning = diagnostic_of(status->diagnostics[i]);
 
-		if (strcmp(status->warning_kinds[i], warning_kind_name(WARNING_ERASING_PROFILE)) ==
-			0)
-			ctl_warn(ctl, status->warning_kinds[i], DIAG_AS(&warning));
+		if (strcmp(status->diagnostics[i]->kind,
+			    warning_kind_name(WARNING_ERASING_PROFILE)) == 0)
+			ctl_warn(ctl, status->diagnostics[i]->kind, DIAG_AS(&warning));
 	}
 }
 

@@ -111,8 +111,8 @@ static void check_usual_profiles(struct doctor *doctor)
 	if (has_erasing && config_read_hosts(doctor->ctl, &config) == CTL_OK)
 		erasing_list(&config, on_usual, doctor);
 	/* Only the node knows what arguments, variables and boot trees make of the other profiles. */
-	for (size_t i = 0; i < doctor->status->n_warnings; i++) {
-		const struct diag warning = diagnostic_of_status(doctor->status, i);
+	for (size_t i = 0; i < doctor->status->n_diagnostics; i++) {
+		const struct diag warning = diagnostic_of(doctor->status->diagnostics[i]);
 		const Pxe__Profile *profile =
 			(const void *)kind_find(&config, KIND(PROFILE), warning.name);
 

@@ -84,26 +84,12 @@ struct diag diagnostic_of_problem(const Pxe__Problem *problem)
 	return diagnostic_read(problem->code, problem->text, problem->fact);
 }
 
-static struct diag diag_of(const Pxe__Diagnostic *message)
+struct diag diagnostic_of(const Pxe__Diagnostic *message)
 {
 	struct diag diag;
 
 	diag_set(&diag, DIAGNOSTIC_AS(message));
 	return diag;
-}
-
-struct diag diagnostic_of_status(const Pxe__Status *status, size_t index)
-{
-	if (index < status->n_diagnostics)
-		return diag_of(status->diagnostics[index]);
-	return diagnostic_read("", status->warnings[index], "");
-}
-
-struct diag diagnostic_of_plan(const Pxe__RolloutPlan *plan, size_t index)
-{
-	if (index < plan->n_diagnostics)
-		return diag_of(plan->diagnostics[index]);
-	return diagnostic_read("", plan->warnings[index], "");
 }
 
 json_t *diagnostic_object_json(struct diag_advice advice)

@@ -21,11 +21,10 @@ struct diag_advice diagnostic_advice(const Pxe__Diagnostic *message);
 #define DIAGNOSTIC_AS(message) diagnostic_advice(message), "%s", (message)->fact
 
 /* The results of these borrow from their arguments. An empty `fact`
- * stands for the whole text. `index` is that of a warning. */
+ * stands for the whole text. */
 struct diag diagnostic_read(const char *code, const char *text, const char *fact);
 struct diag diagnostic_of_problem(const Pxe__Problem *problem);
-struct diag diagnostic_of_status(const Pxe__Status *status, size_t index);
-struct diag diagnostic_of_plan(const Pxe__RolloutPlan *plan, size_t index);
+struct diag diagnostic_of(const Pxe__Diagnostic *message);
 
 /* Returns {"kind", "name"} for the object of the advice, or NULL if it has none. */
 json_t *diagnostic_object_json(struct diag_advice advice);

@@ -324,11 +324,11 @@ void finding_list(const Pxe__Status *status, enum finding_report report,
 	bool is_out = finding_is_out(status);
 
 	/* A node that waits for the conversion has no other warning. */
-	if (status->n_warnings > 0 &&
-		strcmp(diagnostic_of_status(status, 0).code, CODE_NAME(converting)) == 0) {
+	if (status->n_diagnostics > 0 &&
+		strcmp(status->diagnostics[0]->code, CODE_NAME(converting)) == 0) {
 		check_about(&check, "upgrade", "");
 		check_add(&check, FOR_HEALTH | FOR_DOCTOR, FINDING_BAD, CODE(converting), "%s",
-			status->warnings[0]);
+			status->diagnostics[0]->text);
 		return;
 	}
 	check_quorum(&check);

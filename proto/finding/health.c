@@ -13,9 +13,9 @@
 /* NULL if there is no such warning. */
 static const char *sole_copy_warning(const Pxe__Status *status)
 {
-	for (size_t i = 0; i < status->n_warnings && i < status->n_warning_kinds; i++)
-		if (strcmp(status->warning_kinds[i], HEALTH_SOLE_COPY) == 0)
-			return status->warnings[i];
+	for (size_t i = 0; i < status->n_diagnostics; i++)
+		if (strcmp(status->diagnostics[i]->kind, HEALTH_SOLE_COPY) == 0)
+			return status->diagnostics[i]->text;
 	return NULL;
 }
 
@@ -27,8 +27,8 @@ static void add_reason(struct findings *reasons, struct diag reason)
 static void add_warnings(const Pxe__Status *status, const char *code, enum finding_level level,
 	struct findings *list)
 {
-	for (size_t i = 0; i < status->n_warnings; i++) {
-		const struct diag warning = diagnostic_of_status(status, i);
+	for (size_t i = 0; i < status->n_diagnostics; i++) {
+		const struct diag warning = diagnostic_of(status->diagnostics[i]);
 
 		if (strcmp(warning.code, code) == 0)
 			finding_add(list, level, "", DIAG_AS(&warning));
@@ -47,8 +47,8 @@ bool health_of(const Pxe__Status *status, struct findings *reasons)
 	if (reasons->count == 0 && !status->ready && finding_fenced_copy(status) == NULL &&
 		!(has_sole_copy && status->n_problems > 0)) {
 		/* The cause is among the node's warnings, which include the problems. */
-		for (size_t i = 0; i < status->n_warnings; i++)
-			add_reason(reasons, diagnostic_of_status(status, i));
+		for (size_t i = 0; i < status->n_diagnostics; i++)
+			add_reason(reasons, diagnostic_of(status->diagnostics[i]));
 	} else {
 		for (size_t i = 0; i < status->n_problems; i++)
 			add_reason(reasons, diagnostic_of_problem(status->problems[i]));

@@ -21,7 +21,7 @@ struct site {
 	Pxe__Status status;
 	Pxe__NodeStatus node[3], *nodes[3];
 	Pxe__ServiceAddress address, *service[1];
-	char *warnings[1];
+	Pxe__Diagnostic warning, *warnings[1];
 	struct findings reasons;
 	bool ready;
 };
@@ -41,7 +41,9 @@ static int setup(void **state)
 	pxe__service_address__init(&s->address);
 	s->address.ip = (ProtobufCBinaryData){4, service_ip};
 	s->service[0] = &s->address;
-	s->warnings[0] = advice;
+	pxe__diagnostic__init(&s->warning);
+	s->warning.text = s->warning.fact = advice;
+	s->warnings[0] = &s->warning;
 	s->status.health = healthy;
 	s->status.node = names[0];
 	s->status.voters = 3;
@@ -50,8 +52,8 @@ static int setup(void **state)
 	s->status.n_nodes = 3;
 	s->status.service = s->service;
 	s->status.n_service = 1;
-	s->status.warnings = s->warnings;
-	s->status.n_warnings = 1;
+	s->status.diagnostics = s->warnings;
+	s->status.n_diagnostics = 1;
 	*state = s;
 	return 0;
 }
@@ -148,7 +150,7 @@ static void what_has_no_words_here_is_told_by_the_warnings(void **state)
 	judge(s);
 	assert_int_equal(s->reasons.count, 1);
 	assert_string_equal(s->reasons.item[0].diag.text, advice);
-	s->status.n_warnings = 0;
+	s->status.n_diagnostics = 0;
 	judge(s);
 	assert_int_equal(s->reasons.count, 1);
 	assert_string_equal(s->reasons.item[0].diag.text, "pxe1 reports the cluster as removed");
