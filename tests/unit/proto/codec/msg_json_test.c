@@ -78,7 +78,7 @@ static void test_only_the_chosen_one_of_several_is_shown(void **state)
 		"\"again\": false, "
 		"\"done\": {\"revision\": 7, \"detail\": \"\", \"id\": 0, \"refused\": [], \"known\": 0, "
 		"\"cancelled\": \"CANCELLED_UNKNOWN\"}, "
-		"\"warning_kinds\": [], \"warning_remedies\": [], \"diagnostics\": []}");
+		"\"diagnostics\": []}");
 	free(text);
 }
 
