@@ -107,8 +107,7 @@ def once_flag_reads(path: PurePath, text: str) -> Iterator[str]:
         holders = rf"\b(?:{names})(?:->|\.)|(?:->|\.)boot->|\bmodel_(?:once|rollout_boot_of)\([^;]*?\)->"
         for found in re.finditer(rf"(?:{holders})({ONCE_FLAGS})\b(?! = )", function):
             number = line + function.count("\n", 0, found.start())
-            if "phase ??=" not in text.splitlines()[number - 1]:  # the page's conversion of an older node's reply
-                yield f"{path}:{number} reads Once.{found[1]}; use its phase (proto/msg/once_phase.h)"
+            yield f"{path}:{number} reads Once.{found[1]}; use its phase (proto/msg/once_phase.h)"
         line += function.count("\n")
 
 

@@ -5,10 +5,12 @@ The unit tests that mirror the file's folder are added. A row names the tests th
 run starts every part of the product anyway.
 """
 
+import re
+
 from job import ROOT
 
 SHORT = "the short run"  # in a row: so many tests depend on this file that the short run stands for them
-NEWEST = (ROOT / "deploy" / "releases").read_text(encoding="utf-8").splitlines()[-1].split()[0]  # the previous release
+NEWEST = "".join(re.findall(r"(?m)^\d\S*", (ROOT / "deploy" / "releases").read_text(encoding="utf-8"))[-1:])  # the previous release
 
 
 def lab(words: str) -> list[str]:
