@@ -169,9 +169,8 @@ void daemon_news_on_tick(struct daemon *daemon, const struct replica_view *now)
 	}
 	daemon->removal = removal;
 	if (removed || now->left_behind || FITNESS_HAS(now->fitness, WITHDRAWN) ||
-		FITNESS_HAS(now->fitness, CONVERTING) || now->has_quorum ||
-		now->member[0].status.is_fenced_copy || now->no_quorum_ms < DAEMON_NO_QUORUM_MS ||
-		daemon->quorum_lost_told)
+		now->has_quorum || now->member[0].status.is_fenced_copy ||
+		now->no_quorum_ms < DAEMON_NO_QUORUM_MS || daemon->quorum_lost_told)
 		return;
 	events_printf(daemon->events, PXE__EVENT_KIND__EVENT_QUORUM_LOST, 0,
 		"%s has no quorum: changes are blocked until a majority of the voters is "

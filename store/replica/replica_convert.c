@@ -239,6 +239,7 @@ void replica_convert_tick(struct replica *r)
 {
 	if (!migrate_is_needed(r->model))
 		return;
+	r->no_quorum_since_ms = r->now_ms; /* this wait is part of its start, and not an outage */
 	convert_step(r);
 	convert_log(r);
 }
