@@ -1,4 +1,4 @@
-"""After a restore or a recovery, the cluster is at the feature level of the release that stored its state. Every remedy works there."""
+"""Every remedy that a restore or a recovery names works, whichever release has stored the state."""
 
 import json
 import os
@@ -21,11 +21,20 @@ from golden_make import DNS_KEY  # noqa: E402
 from golden_site import CREDENTIALS, Site  # noqa: E402
 
 ARCHIVES = sorted(GOLDEN.glob("*.tar.gz"))
-pytestmark = [pytest.mark.full, pytest.mark.parametrize("archive", ARCHIVES, ids=lambda file: file.name.removesuffix(".tar.gz"))]
+pytestmark = pytest.mark.full
 
-LEVEL_SERIALS = 4
-UPGRADE = "pxectl cluster upgrade"
 SITE_FILE = "version: 1\nname: later\nhosts: [{name: later, mac: '52:54:00:cc:00:09', once: {profile: script, serial: %d}}]\n"
+
+
+def for_each(archives):
+    return pytest.mark.parametrize("archive", archives, ids=lambda file: file.name.removesuffix(".tar.gz"))
+
+
+def restore_card(lab):
+    """An archive may reserve the second node's address for the network card that it had."""
+    for host in json.loads((lab.dir / "expect/pxe1.json").read_text())["host list"]["hosts"]:
+        if host["name"] == "server":
+            lab.nodes[1].exec("ip", "link", "set", "eth0", "address", host["mac"][0])
 
 
 @pytest.fixture
@@ -35,6 +44,7 @@ def lab(archive):
     try:
         lab = make_lab(name, 2)
         unpack(lab, archive)
+        restore_card(lab)
         lab.site = Site(lab) if (lab.dir / CREDENTIALS).exists() else None  # archives before 0.3.0 need none
         yield lab
         finish(lab)
@@ -105,16 +115,10 @@ def is_armed(node, host):
     return "ONCE_ARMED" in node.pxectl("-o", "json", "boot", "show", host, check=False).stdout
 
 
-def apply_serials(node, notes, level):
-    """`level` is that of the stored state. No serial is armed before the operator says so."""
+def apply_serials(node):
+    """No serial is armed before the operator says so."""
     file = node.lab.dir / "later.yaml"
     file.write_text(SITE_FILE % 1)
-    assert (f"serials, run: {UPGRADE}" in notes) == (level < LEVEL_SERIALS), notes
-    if level_of(node) < LEVEL_SERIALS:
-        for words in (["apply", "-f", file], ["cluster", "serials-known", "--yes"], ["host", "set", "n01", "--locked", "yes"]):
-            done = node.pxectl(*words, check=False)
-            assert done.returncode != 0 and UPGRADE in done.stderr, done
-        node.pxectl("cluster", "upgrade", "--yes")
     assert "--arm-after-restore" in node.pxectl("apply", "-f", file).stderr
     assert not is_armed(node, "later")
     node.pxectl("apply", "-f", file, "--arm-after-restore")
@@ -127,11 +131,14 @@ def apply_serials(node, notes, level):
     node.pxectl("host", "set", "n01", "--locked", "yes")
 
 
-def test_the_remedies_of_a_restore_work_with_the_backup_of_a_release(lab):
+@for_each(ARCHIVES)
+def test_the_remedies_of_a_restore_work_with_the_backup_of_a_release(lab, archive):
     node, other = lab.nodes
     shown = json.loads((lab.dir / "expect/pxe1.json").read_text())
-    level = json.loads((lab.dir / "expect/backup.json").read_text()).get("level", 1)
+    stored = json.loads((lab.dir / "expect/backup.json").read_text()).get("level", 1)
     notes = restore(lab, "--silent")
+    # Only a backup of the previous release keeps its feature level.
+    level = stored if archive == ARCHIVES[-1] else node.json("status", check=False)["nodes"][0]["level_max"]
     assert level_of(node) == level
     assert not is_armed(node, "n01")
 
@@ -155,14 +162,27 @@ def test_the_remedies_of_a_restore_work_with_the_backup_of_a_release(lab):
     node.pxectl("boot", "once", "n01", "script")
     assert level_of(node) == level
     end_the_wait(node)
-    apply_serials(node, notes, level)
-    if "ERASES A DISK" in notes and level >= 7:
+    apply_serials(node)
+    if "ERASES A DISK" in notes:
         assert "usual profiles that erase a disk are withheld" in notes
-    elif "ERASES A DISK" in notes:
-        node.pxectl("cluster", "upgrade", "--yes")
-        node.pxectl(*re.search(r"pxectl (cluster set hold-installers=yes)", notes)[1].split())
 
 
+@for_each(ARCHIVES[:-1])
+def test_a_recovery_converts_an_old_state(lab):
+    survivor, lost = lab.nodes
+    shown = json.loads((lab.dir / "expect/pxe1.json").read_text())
+    lost.wipe()
+    survivor.pxectl("cluster", "recover", "--yes")
+    start_alone(survivor)
+    assert level_of(survivor) == survivor.json("status", check=False)["nodes"][0]["level_max"]
+    assert [host["name"] for host in survivor.json("host", "list")["hosts"]] == [host["name"] for host in shown["host list"]["hosts"]]
+    assert not is_armed(survivor, "n01")
+    lab.join(lost)
+    end_the_wait(survivor)
+    apply_serials(survivor)
+
+
+@for_each(ARCHIVES[2:])  # the first two hold a pair, which loses nothing once it is converted
 def test_the_remedies_of_a_recovery_work_with_the_state_of_a_release(lab):
     survivor, lost = lab.nodes
     for node in lab.nodes:
@@ -177,7 +197,7 @@ def test_the_remedies_of_a_recovery_work_with_the_state_of_a_release(lab):
     for node in lab.nodes:
         node.kill(signal.SIGTERM)
     lost.wipe()
-    notes = survivor.pxectl("cluster", "recover", "--yes").stderr
+    survivor.pxectl("cluster", "recover", "--yes")
     start_alone(survivor)
     assert level_of(survivor) == level and not is_armed(survivor, "n01")
 
@@ -187,11 +207,5 @@ def test_the_remedies_of_a_recovery_work_with_the_state_of_a_release(lab):
     anna.pxectl("key", "list")
     assert lost.pxectl("cluster", "join", token, *restore_options(lost), check=False).returncode == 5
     lab.join(lost)
-    if lab.site and level < LEVEL_SERIALS:
-        robot = json.loads((lab.dir / CREDENTIALS).read_text())["robot"]
-        reply = wait_for("the API", lambda: desk.run(
-            "curl", "-sk", "--noproxy", "*", "-H", f"Authorization: Bearer {robot}", "--json", '{"host": "n05", "profile": "script", "serial": 7}',
-            f"https://{survivor.ip}:7444/api/v1/boot-once", check=False).stdout)
-        assert UPGRADE in reply and not is_armed(survivor, "n05"), reply
     end_the_wait(survivor)
-    apply_serials(survivor, notes, level)
+    apply_serials(survivor)
