@@ -3,6 +3,7 @@
 #include "ctl/client/review_print.h"
 #include "proto/base/mem.h"
 #include "proto/codec/diagnostic.h"
+#include "proto/diag/codes/general.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -10,6 +10,8 @@
 
 #include "tests/sim/cluster/sim_base.h"
 
+#include "proto/msg/peer.pb-c.h"
+
 /* What a node has reached. A fault may follow each step. */
 enum sim_convert_step {
 	SIM_CONVERT_LEADS_OLD, /* it leads with an unconverted state */

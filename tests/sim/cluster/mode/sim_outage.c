@@ -4,6 +4,7 @@
  * night, after a power cut, and while all servers but one are down. The others are visitors, which take
  * an address and leave. One run in four is a stream of visitors beside a dead server instead.
  */
+#include "tests/sim/cluster/check/sim_check.h"
 #include "tests/sim/cluster/fault/sim_fault.h"
 #include "tests/sim/cluster/mode/sim_mode.h"
 #include "tests/sim/cluster/node/sim_net.h"
