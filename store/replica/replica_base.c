@@ -137,6 +137,14 @@ bool replica_has_new_state(const struct replica_member *member)
 	       !FITNESS_HAS(member->status, CONVERTING);
 }
 
+bool replica_knows_new_state(const struct replica *r)
+{
+	for (unsigned i = 0; i < REPLICA_MEMBERS; i++)
+		if (replica_has_new_state(&r->member[i]))
+			return true;
+	return false;
+}
+
 bool replica_is_converting(const struct replica *r)
 {
 	const struct raft_conf *conf = raft_conf_in_force(&r->raft, NULL);
@@ -163,8 +171,9 @@ bool replica_is_withheld(const struct replica *r, uint64_t peer, const Pxe__Enve
 {
 	const bool cannot_write =
 		replica_is_withdrawn(r) && r->progress.fault == PXE__NODE_FAULT__NODE_FAULT_WRITES;
-	const bool is_old_peer =
-		migrate_is_needed(r->model) && !replica_can_convert(replica_find_member(r, peer));
+	const bool is_old_peer = migrate_is_needed(r->model) &&
+				 !replica_can_convert(replica_find_member(r, peer)) &&
+				 !replica_knows_new_state(r);
 	return (cannot_write || is_old_peer || r->sunk.torn ||
 		       r->heal.stage == REPLICA_HEAL_EMPTY) &&
 	       (envelope->body_case == PXE__ENVELOPE__BODY_RAFT ||

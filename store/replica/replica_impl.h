@@ -678,6 +678,8 @@ bool replica_is_sole_partner(const struct replica *r, const struct replica_membe
 /* Does this member's program convert old states? That is not known before its first status. */
 bool replica_can_convert(const struct replica_member *member);
 bool replica_has_new_state(const struct replica_member *member); /* NULL has none */
+/* Has any member reported a new state? Then the previous release may have raised the level, and may lead. */
+bool replica_knows_new_state(const struct replica *r);
 /* Is this node's state old, or does it know of old states and of no majority with new ones? */
 bool replica_is_converting(const struct replica *r);
 bool replica_is_mute(const struct replica *r); /* no member hears anything of us */

@@ -221,7 +221,8 @@ bool replica_repair_waits(const struct replica *r)
 {
 	const struct replica_member *leader = replica_find_member(r, r->raft.leader);
 
-	if (migrate_is_needed(r->model) && replica_has_new_state(leader))
+	if (migrate_is_needed(r->model) && leader != NULL &&
+		!FITNESS_HAS(leader->status, CONVERTING) && replica_knows_new_state(r))
 		return true;
 	return r->repair.state == REPLICA_REPAIR_ODD && leader != NULL && leader->has_status;
 }
