@@ -7,7 +7,6 @@
 #include "proto/codec/diagnostic.h"
 #include "proto/diag/codes/doctor.h"
 #include "proto/diag/codes/general.h"
-#include "proto/rule/rule_level.h"
 
 #include <errno.h>
 #include <jansson.h>
@@ -68,12 +67,6 @@ static const char *why_no_answer(const struct doctor *doctor)
 	}
 }
 
-/* The node refuses most queries until that state is converted. */
-static bool has_old_state(const Pxe__Status *status)
-{
-	return status->cluster[0] != '\0' && status->level < STATE_LEVEL_MIN;
-}
-
 static void check_cluster(struct doctor *doctor)
 {
 	char text[DIAG_TEXT_BYTES];
@@ -87,8 +80,8 @@ static void check_cluster(struct doctor *doctor)
 	if (!finding_is_out(doctor->status) &&
 		cmd_upgrade_text(doctor->status, text, sizeof text)[0] != '\0')
 		finding_add(&doctor->list,
-			has_old_state(doctor->status) ? FINDING_NOTE : FINDING_OK, "upgrade",
-			CODE(ok), "%s", text);
+			finding_has_old_state(doctor->status) ? FINDING_NOTE : FINDING_OK,
+			"upgrade", CODE(ok), "%s", text);
 }
 
 static void load_conf(struct doctor *doctor, struct node_conf *conf)
@@ -114,7 +107,7 @@ static int cmd_doctor(struct ctl *ctl, const struct invocation *in)
 	ctl->reads_old_state = true;
 	load_conf(doctor, &conf);
 	(void)client_try_status(ctl, NULL, DOCTOR_ASK_MS, &doctor->status);
-	const bool can_query = doctor->status != NULL && !has_old_state(doctor->status);
+	const bool can_query = doctor->status != NULL && !finding_has_old_state(doctor->status);
 
 	if (can_query) {
 		const Pxe__ObjectList *list;

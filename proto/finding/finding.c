@@ -1,5 +1,6 @@
 /* The list of findings, and the phrases that tables share with them. */
 #include "proto/finding/finding_impl.h"
+#include "proto/rule/rule_level.h"
 
 #include "proto/base/array.h"
 #include "proto/wording/event_text.h"
@@ -85,6 +86,11 @@ const Pxe__Problem *finding_fenced_copy(const Pxe__Status *status)
 		if (strcmp(status->problems[i]->kind, FINDING_FENCED_COPY) == 0)
 			return status->problems[i];
 	return NULL;
+}
+
+bool finding_has_old_state(const Pxe__Status *status)
+{
+	return status->cluster[0] != '\0' && status->level < STATE_LEVEL_MIN;
 }
 
 bool finding_is_out(const Pxe__Status *status)

@@ -76,6 +76,8 @@ void finding_clear(struct findings *list);
 
 /* Is the responding node removed or fenced? Then what it knows about the others is out of date. */
 bool finding_is_out(const Pxe__Status *status);
+/* Does the reporting node have a state that must be converted before this version can use it? */
+bool finding_has_old_state(const Pxe__Status *status);
 /* The problem of that kind, or NULL. */
 const Pxe__Problem *finding_fenced_copy(const Pxe__Status *status);
 /* "ok", "down for 4m". Both functions return ret_text. */

@@ -1,6 +1,7 @@
 #include "proto/finding/health.h"
 
 #include "proto/base/mem.h"
+#include "proto/base/version.h"
 #include "proto/codec/diagnostic.h"
 #include "proto/diag/codes/address.h"
 #include "proto/diag/codes/cluster.h"
@@ -39,6 +40,14 @@ bool health_of(const Pxe__Status *status, struct findings *reasons)
 {
 	const bool has_sole_copy = sole_copy_warning(status) != NULL;
 
+	if (finding_has_old_state(status)) {
+		add_warnings(status, CODE_NAME(converting), FINDING_BAD, reasons);
+		if (reasons->count == 0)
+			finding_add(reasons, FINDING_BAD, "", CODE(level_too_low),
+				"the cluster still runs an old version: install %s on every node, and restart pxecluster there",
+				PXE_VERSION);
+		return false;
+	}
 	if (strcmp(status->health, "healthy") == 0)
 		return status->ready || !has_sole_copy;
 	add_warnings(status, CODE_NAME(node_healing), FINDING_BAD, reasons);

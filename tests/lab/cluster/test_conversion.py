@@ -204,6 +204,26 @@ def test_nodes_that_are_upgraded_one_after_another_say_what_they_wait_for(progra
         site.check_other_installations_continue()
 
 
+@pytest.mark.needs(f"build/{LAST_AT_OLD_LEVEL}")
+def test_a_waiting_node_gets_the_state_that_the_previous_release_has_raised():
+    """The leader still runs that release when the second node returns."""
+    with old_site(3, LAST_AT_OLD_LEVEL) as site:
+        waiting, *others = site.lab.nodes
+        site.finish_installation()
+        install(waiting, NEW)
+        wait_for_cause(waiting, "which runs an older version")
+        wait_for("the upgrade to be accepted", lambda: others[0].pxectl("cluster", "upgrade", "--yes", check=False).returncode == 0)
+        wait_for("both to store it", lambda: all((node.dir / "data" / f"before-level-{OLD_LEVEL + 1}.pxb").exists() for node in others))
+        site.lab.partition([waiting], others)
+        install(others[0], NEW)
+        wait_for("a leader", lambda: others[0].own_status().get("leader"))
+        if others[0].own_status()["leader"] == others[0].name:
+            others[0].pxectl("--node", others[0].name, "node", "step-down", others[0].name)
+        wait_for("the old program to lead", lambda: others[0].own_status().get("leader") == others[1].name)
+        site.lab.heal()
+        site.check(OLD_LEVEL + 1)
+
+
 def test_a_late_third_node_copies_the_converted_state():
     with old_site(3) as site:
         *early, late = site.lab.nodes
@@ -321,7 +341,9 @@ def test_this_pxectl_changes_nothing_at_an_old_level(programs):
             done = pxectl(*words.split())
             assert done.returncode == 9 and f"is at feature level {OLD_LEVEL}" in done.stderr, done
         assert f"from feature level {OLD_LEVEL} is required" in pxectl("status").stdout
-        for words in (["health"], ["doctor"], ["backup", "create", site.lab.dir / "old.pxb"]):
+        done = pxectl("--timeout", "1s", "health", "--wait")
+        assert done.returncode == 1 and "still runs an old version" in done.stdout, done
+        for words in (["doctor"], ["backup", "create", site.lab.dir / "old.pxb"]):
             done = pxectl(*words)
             assert done.returncode in (0, 1) and "Nothing was changed" not in done.stdout + done.stderr, done
         assert (site.lab.dir / "old.pxb").exists() and node.own_status()["revision"] == revision
