@@ -118,8 +118,11 @@ void daemon_level_keep(
 	kept->work.data = kept;
 	snprintf(kept->path, sizeof kept->path, "%s/before-level-%u.pxb", directory, level);
 	kept->records = admin_backup_begin(replica, &kept->writer, kept, on_bytes);
-	if (migrate_is_needed(replica_model(replica)))
+	if (migrate_is_needed(replica_model(replica))) {
+		log_info("storing the converted state; from now on, older versions cannot use %s",
+			directory);
 		keep_at_once(kept);
-	else if (uv_queue_work(loop, &kept->work, pass, on_passed) != 0)
+	} else if (uv_queue_work(loop, &kept->work, pass, on_passed) != 0) {
 		give_up(kept);
+	}
 }
