@@ -33,8 +33,8 @@ def test_the_web_page_reads_boots_as_pxectl_top(browser, case):
     assert found == {key: case[key] for key in ("end", "stages", "nodes", "lines")}
 
 
-def test_a_boot_from_an_older_node_has_its_state_and_duration(browser):
-    read = browser.js(f"readBoot({json.dumps(CASES[0]['boot'])}, 0)")
+def test_a_boot_without_stages_has_its_state_and_duration(browser):
+    read = browser.js(f"readBoot({json.dumps(CASES[0]['boot'] | {'stages': [], 'served_by': []})}, 0)")
     assert (read["end"], read["to"] - read["from"], read["parts"]) == ("up", 20000, [])
 
 
