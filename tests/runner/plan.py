@@ -26,7 +26,7 @@ STAGES = {"build": "gcc; warnings are errors. With --full: clang with ASan and U
           "debian13": "(--release) gcc and libraries of Debian 13 in a root tree; unit tests of what uses libraries",
           "packages": "(--release) packages for Debian 12 and 13, reproducible, installed and upgraded under systemd; the container image; arm64"}
 DEV, TSAN, FUZZ, DEBIAN13 = "build/dev", "build/tsan", "build/fuzz", "build/debian13"  # a build's job has the name of its folder
-DEV_TARGETS = "pxed pxectl reference print_openapi cluster_sim raft_sim golden_replay unit_programs fuzzers"
+DEV_TARGETS = "pxed pxectl reference print_openapi cluster_sim raft_sim golden_replay golden_cuts unit_programs fuzzers"
 SANITIZED = ["-DCMAKE_C_COMPILER=clang", "-DCMAKE_BUILD_TYPE=Sanitized"]
 LINT = [PYTHON, "tests/runner/lint.py"]
 TIDY_FILES = 10  # of the short run with --lint, whose time must not depend on the size of the last commits
