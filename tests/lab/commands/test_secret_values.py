@@ -37,6 +37,7 @@ def lab():
         node.pxectl("profile", "add", "install", "--image", "linux", "--kernel", "vmlinuz", "--template", f"answers={lab.dir}/answers",
                     "--seed", "answers", "--ends", "report")
         node.pxectl("cluster", "set", "api=on")
+        lab.wait_ticket_key()
         yield lab
         finish(lab)
     finally:
