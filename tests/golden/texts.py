@@ -29,7 +29,8 @@ def with_remedy(call: re.Match[str]) -> str:
 
 
 def literals(source: str) -> Iterator[str]:
-    for string in filter(None, TOKEN.findall(CODED.sub(with_remedy, source))):
+    tokens: list[str] = TOKEN.findall(CODED.sub(with_remedy, source))
+    for string in filter(None, tokens):
         yield "".join(part[1:-1] for part in re.findall(STRING, string))
 
 
