@@ -2,6 +2,7 @@
 #include "ctl/top/draw.h"
 #include "proto/msg/boot_stages.h"
 #include "proto/msg/msg_copy.h"
+#include "proto/rule/rule_level.h"
 
 #include <locale.h>
 #include <setjmp.h>
@@ -89,6 +90,7 @@ static Pxe__Status *new_status(const char *node)
 	assert_non_null(status);
 	pxe__status__init(status);
 	status->cluster = copy("lab");
+	status->level = STATE_LEVEL_MIN;
 	status->health = copy("healthy");
 	status->node = copy(node);
 	status->leader = copy("pxe2");
