@@ -379,6 +379,9 @@ static void a_server_with_transfers_closes(void **state)
 	for (unsigned i = 0; i < 8; i++) {
 		tftp_client_open(&clients[i], LOOPBACK, fixture->port);
 		tftp_client_request(&clients[i], "size-100000", &options);
+		/* At a single port, the socket of a new transfer could swallow the next request. */
+		struct pollfd reply = {.fd = clients[i].fd, .events = POLLIN};
+		assert_int_equal(poll(&reply, 1, TFTP_CLIENT_PATIENCE_MS), 1);
 	}
 	WAIT_UNTIL(stats_of(fixture).active == 8);
 	assert_int_equal(teardown(state), 0);
