@@ -216,10 +216,13 @@ def test_a_waiting_node_gets_the_state_that_the_previous_release_has_raised():
         wait_for("both to store it", lambda: all((node.dir / "data" / f"before-level-{OLD_LEVEL + 1}.pxb").exists() for node in others))
         site.lab.partition([waiting], others)
         install(others[0], NEW)
-        wait_for("a leader", lambda: others[0].own_status().get("leader"))
-        if others[0].own_status()["leader"] == others[0].name:
+
+        def leader():
+            return (others[0].own_status() or {}).get("leader")
+
+        if wait_for("a leader", leader) == others[0].name:
             others[0].pxectl("--node", others[0].name, "node", "step-down", others[0].name)
-        wait_for("the old program to lead", lambda: others[0].own_status().get("leader") == others[1].name)
+        wait_for("the old program to lead", lambda: leader() == others[1].name)
         site.lab.heal()
         site.check(OLD_LEVEL + 1)
 
