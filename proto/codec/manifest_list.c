@@ -3,8 +3,8 @@
 #include "proto/base/mem.h"
 
 #include <assert.h>
+#include <endian.h>
 #include <errno.h>
-#include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -54,14 +54,21 @@ bool manifest_order_next(struct manifest_order *order, const char *path, size_t 
 
 /* ---- lines */
 
-/* A list has one spelling, so only lower case is valid. */
+/* A list has one spelling, so only lower case is valid. Every lookup reads lines, and libsodium's
+ * constant-time decoder would be most of its cost. */
 static bool read_hash(const char *text, uint8_t ret_sha256[32])
 {
-	char digits[65] = "";
+	char digits[17] = "";
 
-	memcpy(digits, text, 64);
-	return strpbrk(digits, "ABCDEF") == NULL &&
-	       sodium_hex2bin(ret_sha256, 32, digits, 64, NULL, NULL, NULL) == 0;
+	for (size_t i = 0; i < 4; i++) {
+		memcpy(digits, text + 16 * i, 16);
+		if (strspn(digits, "0123456789abcdef") != 16)
+			return false;
+		const uint64_t word = htobe64(strtoull(digits, NULL, 16));
+
+		memcpy(ret_sha256 + 8 * i, &word, sizeof word);
+	}
+	return true;
 }
 
 /* As it is printed: no zero before other digits. How many digits; 0: it is no size. */
