@@ -28,8 +28,9 @@ enum ctl_exit {
 	CTL_NOT_ALLOWED = 5,
 	CTL_NOT_FOUND = 6,
 	CTL_CONFLICT = 7,
-	CTL_UNKNOWN = 8, /* timed out: run it again, it is safe */
-	CTL_REFUSED = 9, /* refused, or an error of this machine */
+	CTL_UNKNOWN = 8,    /* timed out: run it again, it is safe */
+	CTL_REFUSED = 9,    /* refused, or an error of this machine */
+	CTL_NO_RESULT = 10, /* an installer has reported no result; a retry would erase again */
 };
 
 enum ctl_format { CTL_TABLE, CTL_WIDE, CTL_JSON, CTL_NAME };

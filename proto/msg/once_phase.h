@@ -15,7 +15,7 @@
 #define ONCE_STOP(name)    PXE__ONCE_STOP__ONCE_STOP_##name
 #define TRY_END(name)      PXE__ONCE_TRY_END__TRY_END_##name
 #define FIRST_BOOT(name)   PXE__FIRST_BOOT_STATE__FIRST_BOOT_##name
-#define ONCE_PHASES        (ONCE_PHASE(NOT_ARMED) + 1)
+#define ONCE_PHASES        (ONCE_PHASE(UNKNOWN) + 1)
 #define ONCE_DEFAULT_TRIES 3 /* of a profile that starts a system */
 
 /* Once.text of a cancelled boot, and how it begins for one that was disarmed or not armed. */
@@ -56,7 +56,9 @@ static inline bool once_is_unused(const Pxe__Once *once)
 /* Has it ended without a result of its own? */
 static inline bool once_is_withdrawn(const Pxe__Once *once)
 {
-	return once_phase(once) >= ONCE_PHASE(CANCELLED);
+	const Pxe__OncePhase phase = once_phase(once);
+
+	return phase == ONCE_PHASE(CANCELLED) || phase == ONCE_PHASE(NOT_ARMED);
 }
 
 static inline bool once_is_installation(const Pxe__Once *once)
@@ -111,6 +113,12 @@ static inline bool once_awaits_medium(const Pxe__Once *once)
 	return once_phase(once) == ONCE_PHASE(ARMED) && once_try_is_uncounted(last) &&
 	       !last.superseded && last.end == TRY_END(NONE);
 }
+
+/* Has an erasing profile ended its boot without a report of success? The record stores PHASE_SUCCEEDED,
+ * because the cluster treats the machine as after a success, but nobody may be told so. */
+bool once_lacks_result(const Pxe__Once *once);
+/* The phase as every interface shows it: PHASE_UNKNOWN if once_lacks_result(). */
+Pxe__OncePhase once_shown_phase(const Pxe__Once *once);
 
 /* The value of Once.state in this phase. */
 Pxe__OnceState once_state_of_phase(Pxe__OncePhase phase);

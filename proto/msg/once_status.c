@@ -60,7 +60,7 @@ Pxe__NextBoot once_status_next_boot(
 const char *once_status_name(Pxe__OnceStatus status)
 {
 	static const char *const names[ONCE_STATUSES] = {"none", "armed", "running", "stalled",
-		"restarting", "succeeded", "failed", "withdrawn", "waiting"};
+		"restarting", "succeeded", "failed", "withdrawn", "waiting", "unknown"};
 
 	return (unsigned)status < ONCE_STATUSES ? names[status] : "unknown";
 }

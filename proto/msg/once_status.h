@@ -9,7 +9,7 @@
 #include "proto/msg/rollout.pb-c.h"
 
 #define ONCE_STATUS(name) PXE__ONCE_STATUS__ONCE_STATUS_##name
-#define ONCE_STATUSES     (ONCE_STATUS(WAITING) + 1)
+#define ONCE_STATUSES     (ONCE_STATUS(UNKNOWN) + 1)
 
 /* `once` is a stored record, one of a reply, or NULL. */
 Pxe__OnceStatus once_status(const Pxe__Once *once);

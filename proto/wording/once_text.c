@@ -13,6 +13,7 @@ const char *once_text_state(Pxe__OnceState state, bool is_installation)
 	case PXE__ONCE_STATE__ONCE_CLAIMED: return is_installation ? "installing" : "under way";
 	case PXE__ONCE_STATE__ONCE_DONE: return is_installation ? "installed" : "done";
 	case PXE__ONCE_STATE__ONCE_FAILED: return "failed";
+	case PXE__ONCE_STATE__ONCE_UNKNOWN: return "unknown";
 	case PXE__ONCE_STATE__ONCE_NONE:
 	case _PXE__ONCE_STATE_IS_INT_SIZE: break;
 	}
@@ -22,7 +23,7 @@ const char *once_text_state(Pxe__OnceState state, bool is_installation)
 const char *once_text_phase(Pxe__OncePhase phase)
 {
 	static const char *const names[ONCE_PHASES] = {"none", "armed", "loading", "running",
-		"erasing", "succeeded", "failed", "cancelled", "not_armed"};
+		"erasing", "succeeded", "failed", "cancelled", "not_armed", "unknown"};
 
 	return (unsigned)phase < ONCE_PHASES ? names[phase] : "unknown";
 }

@@ -24,11 +24,14 @@ DIAG_CODE(installing, "The host is being installed.", "", "");
 DIAG_CODE(host_writing, "The host may be writing its disk, so it is not reset.",
 	". Wait for its result, or add --again to reset it anyway",
 	"Wait for its result, or power the machine off and then on.");
-DIAG_CODE(cancelled_late, "The one-time boot had already started when it was cancelled.", "", "");
+DIAG_CODE(cancelled_late, "The host is disarmed, but its installer may be erasing a disk.", "", "");
 DIAG_CODE(once_unsupported, "The profile cannot be booted once.", "", "");
 DIAG_CODE(once_unfinished, "One-time boots had not ended when the wait ended.",
 	". To keep waiting: pxectl boot show %s --wait", "");
 DIAG_CODE(once_failed, "One-time boots did not succeed.", ". For details: pxectl boot log %s", "");
+DIAG_CODE(once_unknown, "Installers have reported no result.",
+	". Check the machines themselves. An installer whose answers report to {{phone_home}} gives a result",
+	"");
 DIAG_CODE(serial_recorded,
 	"A serial was recorded without arming, because of a restore or recovery.",
 	". To arm it, repeat the request with \"serial_is_new\": true, or raise the serial", "");

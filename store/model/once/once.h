@@ -83,7 +83,8 @@ struct once_event {
 	uint64_t node;
 	bool pins_mac; /* all tries go to the machine that claims the first */
 	bool is_plain; /* the rollout of this arming only switches power for a plain `boot once` */
-	bool leaves_power; /* as `is_plain`, but it sends no power command either */
+	bool leaves_power;      /* as `is_plain`, but it sends no power command either */
+	bool takes_late_result; /* with `end`: the state has STATE_LEVEL_LATE_RESULTS */
 	Pxe__OnceStop cause;
 	const char *text;
 	uint64_t revision; /* of the configuration that causes the event; 0: none does */

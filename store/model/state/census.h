@@ -13,8 +13,8 @@
 #include "store/model/state/tally.h"
 
 struct census_boots {
-	uint64_t installations[PXE__ONCE_STATE__ONCE_FAILED + 1]; /* by state */
-	uint64_t phases[ONCE_PHASES];                             /* all one-time boots */
+	uint64_t installations[PXE__ONCE_STATE__ONCE_UNKNOWN + 1]; /* by state */
+	uint64_t phases[ONCE_PHASES];                              /* all one-time boots */
 };
 
 /* All zero is the census of an empty state. */
@@ -37,8 +37,9 @@ struct census {
 	size_t tftp_machines, http_machines;
 	struct census_boots boots;
 	struct tally waiting_rollouts; /* the numbers of the open rollouts in which hosts wait */
-	/* By the number of a rollout: its stalled boots, and its done hosts whose first boot has failed. */
-	struct tally stalled_boots, failed_first_boots;
+	/* By the number of a rollout: its stalled boots, and its done hosts whose first boot has failed or
+	 * whose result is unknown. */
+	struct tally stalled_boots, failed_first_boots, unknown_results;
 	struct shelf disarmed; /* see disarm_index.h */
 };
 
