@@ -2,6 +2,7 @@
 
 import os
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 
 from collect import BYTECODE, Collected
 from job import BUILD, DAY, PYTHON, Job, Tier
@@ -12,10 +13,12 @@ PACKAGE_TEST, CONTAINER_TEST, ARM64_TEST = "test_package", "test_container", "te
 PORTABLE_TEST, GUEST_NODES_TEST = "test_portable", "test_guest_nodes"  # and so do these
 INSTALLATIONS_TEST = "test_install_debian_whole"
 # These start first, so that none of them is left to run alone at the end.
-LONGEST = ["test_scripts", "test_matrix_failover", "test_matrix", "test_upgrade", "test_conversion", "test_nodes", "test_durable",
-           "test_chaos", "test_service", "test_imported_site", "test_takeover", "test_clients", "test_hostile", "test_webhook", INSTALLATIONS_TEST,
-           "test_week", "test_install", "test_boot_storm", "test_loaders", "test_ipxe_releases", "test_retry", "test_root_boot",
+LONGEST = ["test_scripts", "test_golden", "test_pair", "test_matrix_failover", "test_matrix", "test_upgrade", "test_conversion", "test_nodes",
+           "test_durable", "test_chaos", "test_service", "test_imported_site", "test_takeover", "test_clients", "test_hostile", "test_webhook",
+           INSTALLATIONS_TEST, "test_week", "test_install", "test_boot_storm", "test_loaders", "test_ipxe_releases", "test_retry", "test_root_boot",
            "test_faults_node", "test_faults_outcome", "test_waits", "test_rollout", "test_storm", "test_rack", "test_service_alone"]
+# The slow tests of these files mostly wait. They are split into this many jobs, so that no run waits for one file alone.
+SHARDS = {"test_scripts": 4, "test_golden": 3, "test_pair": 2}
 LONG = {"PXE_DAMAGE_FLIPS": "1000",
         "PXE_STORM": "500", "PXE_RETRIES": "3", "PXE_DURABLE_ROUNDS": "50", "PXE_UPGRADES": "30", "PXE_INSTALLS": "all", "PXE_ROOTS": "all",
         "PXE_LARGE": "all", "PXE_CUTS": "200", "PXE_SLOW_DISK_SECONDS": "3600"}
@@ -109,13 +112,25 @@ def lab_job(stage: str, name: str, tests: Sequence[Collected], build: str, *opti
     return job
 
 
+def shards(job: Job, of_file: Sequence[Collected]) -> Iterator[Job]:
+    """A test has the same name and the same job in every size. Consecutive tests stay together, because they may share a fixture."""
+    assert isinstance(job.report, PytestReport)
+    slow, count = [test for test in of_file if tier_of(test) > Tier.SHORT], SHARDS.get(of_file[0].file.stem, 1)
+    numbers = {test.name: index * count // len(slow) for index, test in enumerate(slow)}
+    for number in range(count):
+        suffix = f":{number + 1}" if number else ""
+        if tests := [test for test in job.report.tests if numbers.get(test.name, 0) == number]:
+            report = replace(job.report, path=job.report.path.with_stem(job.report.path.stem + suffix), tests=tests)
+            yield replace(job, name=job.name + suffix, report=report)
+
+
 def file_jobs(tests: Sequence[Collected], tier: Tier) -> Iterator[Job]:
     """Of one file: its tests without and with virtual machines, and those that run under sanitizers."""
     name = f"lab/{tests[0].file.stem}"
     chosen = within(tests, tier)
     plain = [test for test in chosen if tier >= Tier.RELEASE or not is_only_sanitized(test)]
     if group := [test for test in plain if "vm" not in test.marks]:
-        yield lab_job("lab", name, group, PROGRAMS)
+        yield from shards(lab_job("lab", name, group, PROGRAMS), tests)
     if group := [test for test in plain if "vm" in test.marks]:
         yield lab_job("lab", f"{name}+vm", group, PROGRAMS)
     if group := [test for test in chosen if "sanitized" in test.marks]:

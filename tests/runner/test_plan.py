@@ -5,6 +5,7 @@ import re
 
 import pytest
 from changed_table import NEWEST
+from choose import names_in
 from job import ROOT, Tier
 from plan import plan
 from plan_pytest import ASAN, FULL_MACHINES, needs_of, tier_of, within
@@ -75,9 +76,10 @@ def test_only_the_conversion_tests_need_the_programs_of_an_older_release(lab):
 
 
 def test_the_full_run_has_the_script_of_the_previous_release(lab):
-    full, = [job for job in jobs(lab, Tier.FULL) if job.name == "lab/test_scripts"]
-    assert f"build/{NEWEST}" in full.needs
-    assert len(full.report.tests) == sum(test.file.stem == "test_scripts" for test in lab)
+    parts = [job for job in jobs(lab, Tier.FULL) if job.name.startswith("lab/test_scripts")]
+    assert all(f"build/{NEWEST}" in job.needs for job in parts)
+    assert len({job.report.path for job in parts}) == len(parts) > 1
+    assert sorted(names_in(parts)) == sorted(f"lab/test_scripts.{test.name}" for test in lab if test.file.stem == "test_scripts")
 
 
 @pytest.mark.parametrize("tier", Tier)
