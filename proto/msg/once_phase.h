@@ -13,6 +13,7 @@
 
 #define ONCE_PHASE(name)   PXE__ONCE_PHASE__PHASE_##name
 #define ONCE_STOP(name)    PXE__ONCE_STOP__ONCE_STOP_##name
+#define SERIAL_USE(name)   PXE__SERIAL_USE__SERIAL_##name
 #define TRY_END(name)      PXE__ONCE_TRY_END__TRY_END_##name
 #define FIRST_BOOT(name)   PXE__FIRST_BOOT_STATE__FIRST_BOOT_##name
 #define ONCE_PHASES        (ONCE_PHASE(UNKNOWN) + 1)
@@ -66,7 +67,7 @@ static inline bool once_is_installation(const Pxe__Once *once)
 	return once != NULL && once_ends(once) == PXE__ENDS__ENDS_REPORT;
 }
 
-/* Was only its serial recorded, because a restore or a recovery had left it in doubt? */
+/* Does it hold nothing but a serial that was recorded without arming? */
 static inline bool once_has_only_serial(const Pxe__Once *once)
 {
 	return once_phase(once) == ONCE_PHASE(NOT_ARMED) &&

@@ -33,7 +33,7 @@ DIAG_CODE(once_unknown, "Installers have reported no result.",
 	". Check the machines themselves. An installer whose answers report to {{phone_home}} gives a result",
 	"");
 DIAG_CODE(serial_recorded,
-	"A serial was recorded without arming, because of a restore or recovery.",
+	"The first serial of a host was recorded without arming.",
 	". To arm it, repeat the request with \"serial_is_new\": true, or raise the serial", "");
 DIAG_CODE(serial_used, "The serial arms nothing.", ". To arm it, %suse a higher serial", "");
 DIAG_CODE(serial_in_doubt, "Serials may have run before a restore or recovery.", "", "");

@@ -396,6 +396,10 @@ Pxe__Verdict apply_serials_known(struct apply *a, const Pxe__SerialsKnown *known
 /* Puts all serials in doubt. The caller writes the Clock record. */
 void apply_serial_on_loss(struct apply *a);
 void apply_serial_on_stated(struct apply *a, const char *host);
+/* Before the level is raised to STATE_LEVEL_SERIAL_SOURCES. */
+void apply_serial_on_raise(struct apply *a);
+/* A BootCancel with a serial. */
+Pxe__Verdict apply_serial_cancel(struct apply *a, const Pxe__BootCancel *cancel);
 /* `name` NULL: the host is removed. */
 void apply_serial_move_host(struct apply *a, const char *host, const char *name);
 Pxe__Verdict apply_settle(struct apply *a, const Pxe__Settle *settle);

@@ -11,6 +11,14 @@
 static const struct state_level_item items[] = {
 	{&pxe__put__descriptor, "keep_locked", STATE_LEVEL_KEEP_FLAGS, NULL},
 	{&pxe__put__descriptor, "keep_erases", STATE_LEVEL_KEEP_FLAGS, NULL},
+	{&pxe__boot_once__descriptor, "file", STATE_LEVEL_SERIAL_SOURCES, NULL},
+	{&pxe__boot_once__descriptor, "revision", STATE_LEVEL_SERIAL_SOURCES, NULL},
+	{&pxe__boot_cancel__descriptor, "serial", STATE_LEVEL_SERIAL_SOURCES, NULL},
+	{&pxe__boot_cancel__descriptor, "file", STATE_LEVEL_SERIAL_SOURCES, NULL},
+	{&pxe__change_set__part__descriptor, "boot_cancel", STATE_LEVEL_SERIAL_SOURCES, NULL},
+	{&pxe__once__descriptor, "serial_source", STATE_LEVEL_SERIAL_SOURCES, NULL},
+	{&pxe__once__descriptor, "serial_use", STATE_LEVEL_SERIAL_SOURCES, NULL},
+	{&pxe__once__descriptor, "serial_revision", STATE_LEVEL_SERIAL_SOURCES, NULL},
 	{&pxe__level_raise__descriptor, "converter", STATE_LEVEL_CURRENT_RECORDS, NULL},
 };
 
