@@ -12,7 +12,6 @@
  *   doctor_fetch.c    boot loaders, from each node as a machine would load them
  *   doctor_profiles.c profiles with missing files
  *   doctor_answers.c  faulty answer files that earlier releases have generated
- *   doctor_armed.c    erasing boots that have been armed for a long time
  *   doctor_signers.c  signers and SBAT levels of boot loaders and kernels
  *   doctor_authority.c name constraints of the HTTP API's certificate authority
  *   doctor_keys.c     operator keys that are suspended
@@ -48,9 +47,6 @@ bool doctor_has_subnet6(const struct doctor *doctor, bool dhcp);
 bool doctor_retains_leases(const struct doctor *doctor);
 
 bool doctor_has_route(ipaddr ip);
-/* `boots` and `profiles` are the cluster's lists. Pure. */
-void doctor_armed(const Pxe__ObjectList *boots, const Pxe__ObjectList *profiles, uint64_t now_ms,
-	struct findings *list);
 
 void doctor_local(struct doctor *doctor);
 void doctor_host(struct doctor *doctor, bool serves);

@@ -127,7 +127,7 @@ static void check_usual_profiles(struct doctor *doctor)
 
 void doctor_profiles(struct doctor *doctor)
 {
-	const Pxe__ObjectList *list, *boots;
+	const Pxe__ObjectList *list;
 
 	if (client_objects(doctor->ctl, PXE__OBJECT_KIND__OBJECT_PROFILE, "", &list) != CTL_OK)
 		return;
@@ -136,8 +136,6 @@ void doctor_profiles(struct doctor *doctor)
 	for (size_t i = 0; i < list->n_profiles; i++)
 		check_report(doctor, list->profiles[i]);
 	check_usual_profiles(doctor);
-	if (client_try_objects(doctor->ctl, PXE__OBJECT_KIND__OBJECT_ONCE, "", &boots) == CTL_OK)
-		doctor_armed(boots, list, client_list_now_ms(boots), &doctor->list);
 	check_grub(doctor, list);
 	image_needs_check(doctor->ctl, on_missing_file, doctor);
 }

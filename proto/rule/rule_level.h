@@ -17,6 +17,8 @@ enum state_level {
 	STATE_LEVEL_KEEP_FLAGS = 9,
 	/* The first serial of a host is only recorded, and a site file disarms what it has armed. */
 	STATE_LEVEL_SERIAL_SOURCES = 9,
+	/* Armings and idle rollouts lapse by default, and every try has a time limit. */
+	STATE_LEVEL_LAPSE = 9,
 	/* A late report gives a one-time boot whose result was unknown its result. */
 	STATE_LEVEL_LATE_RESULTS = 9,
 };

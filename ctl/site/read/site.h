@@ -36,6 +36,7 @@ struct site_object {
 	const char *ip_subnet;    /* ... in this subnet; "": on its link */
 	const char *once_profile; /* host: next boot; NULL: none */
 	uint32_t once_serial;
+	uint32_t once_within_s;         /* as BootOnce.within_s */
 	const struct site_table *table; /* host: it is a row of this table; NULL: it is YAML */
 	const char *from;               /* image: its files, as a path from here; NULL: not told */
 	const char *digest; /* image: digits that its current version begins with; NULL */

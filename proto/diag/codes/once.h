@@ -16,9 +16,6 @@ DIAG_VARIANT(already_started, rollout,
 	". To %s it: pxectl rollout %s %" PRIu64 "%s --wait. To start the host again, %s");
 DIAG_CODE(still_armed, "Hosts remain armed.", ". To stop that, run pxectl boot cancel HOST", "");
 DIAG_VARIANT(still_armed, power, "\n  To undo that: pxectl boot cancel HOST ...");
-DIAG_CODE(armed_long, "A host has been armed for an erasure for more than a day.",
-	". If that is no longer wanted: pxectl boot cancel %s",
-	"If that is no longer wanted, cancel the host's one-time boot.");
 DIAG_CODE(disarmed, "The change has disarmed a one-time boot.", "", "");
 DIAG_CODE(installing, "The host is being installed.", "", "");
 DIAG_CODE(host_writing, "The host may be writing its disk, so it is not reset.",

@@ -16,7 +16,8 @@
 #define DEFAULT_MCLT_S                 600
 #define DEFAULT_OFFER_S                60
 #define DEFAULT_DECLINE_S              3600 /* of a new cluster */
-#define DEFAULT_TIME_LIMIT_H           2    /* for each try of an installation */
+#define DEFAULT_TIME_LIMIT_H           2    /* for each try of a one-time boot */
+#define DEFAULT_ARMING_LIMIT_S         86400
 #define DEFAULT_RESERVE_PERCENT        50
 #define DEFAULT_RESERVE_MEMBER_PERCENT 10 /* per node, with three or more voters */
 #define DEFAULT_KNOWN_PERCENT          10

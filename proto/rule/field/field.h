@@ -79,6 +79,8 @@ enum field_column {
 	FIELD_COLUMN_PLAIN,     /* only by its plain names */
 };
 
+#define FIELD_NO_LIMIT UINT32_MAX
+
 struct field {
 	unsigned of;        /* OF() bits */
 	const char *json;   /* in the record; of several fields the first; NULL: it is in none */
@@ -93,6 +95,7 @@ struct field {
 	uint8_t dhcp;      /* option that says the same; 0: none does */
 	enum field_column column;
 	bool own_check;    /* of a subnet or the settings: rule_plain_fields() does not check it */
+	bool has_none;     /* FIELD_SECONDS: "none" is not its default, but FIELD_NO_LIMIT */
 	bool needed;       /* it always has a value */
 	bool other_way;    /* to say what another row says: read, never written */
 	const char *about; /* `help` without the syntax of its option, for forms; NULL: the same */

@@ -35,6 +35,8 @@
 #define RULE_LEASE_MAX_S         31536000u /* a year */
 #define RULE_TIME_LIMIT_MIN_S    5u        /* of an installation */
 #define RULE_TIME_LIMIT_MAX_S    604800u
+#define RULE_ARMING_MIN_S        60u /* of the arming limit, and of --within */
+#define RULE_ARMING_MAX_S        31536000u
 #define RULE_TITLE_MAX           160    /* bytes of a profile's title */
 #define RULE_MENU_TIMEOUT_MAX_S  1800u  /* of the built-in menu */
 #define RULE_TEXT_BYTES          240    /* of what is told of a flaw */

@@ -11,6 +11,8 @@
  * - Answers that can erase are recorded before they are served. That uses no try and ends no arming.
  * - A result names its try by a token, and counts only if that try is the newest.
  * - The report of the installed system's first boot is recorded once, and never changes the phase.
+ * - An arming that may erase lapses, and each try has a time limit. A try begins only before the lapse or
+ *   before the deadline of the previous one, so the last permit precedes the lapse plus the tries' limits.
  * - Every stop is one event with a cause. It leaves no further try and no further permit.
  */
 #ifndef STORE_MODEL_ONCE_ONCE_H
@@ -91,6 +93,7 @@ struct once_event {
 	/* For records of earlier levels, which do not store it: do the profiles of the record and of
 	 * `other` erase now? */
 	bool erases, other_erases;
+	bool is_unbounded; /* the state is below STATE_LEVEL_LAPSE */
 };
 
 struct once_outcome {
@@ -120,7 +123,9 @@ bool once_applies(const Pxe__Once *once, const char *boot, uint64_t now_ms);
 bool once_keeps_try(const Pxe__Once *once, const struct once_event *arming, uint64_t now_ms);
 /* Has the try exceeded its time limit? */
 bool once_is_late(const Pxe__Once *once, uint64_t now_ms);
-/* Has it been unused for longer than the cluster allows? */
+/* The latest deadline that a menu or a queue may give the current try; UINT64_MAX: any. */
+uint64_t once_latest_deadline_ms(const Pxe__Once *once);
+/* Has it been unused for longer than its arming allows? */
 bool once_exceeds_arming_limit(const Pxe__Once *once, uint64_t now_ms);
 /* The same, or have its secrets waited too long? Whoever takes the host's MAC address could fetch them. */
 bool once_has_lapsed(const Pxe__Once *once, uint64_t now_ms);

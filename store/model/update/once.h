@@ -29,17 +29,27 @@ struct once_origin {
 	bool is_plain, leaves_power; /* as in struct once_event */
 };
 
-/* These three change nothing. */
+/* These four change nothing. */
 Pxe__Verdict once_check_host(struct apply *a, const char *name);
 Pxe__Verdict once_check_request(struct apply *a, const char *profile, uint32_t tries);
+Pxe__Verdict once_check_within(struct apply *a, const char *profile, uint32_t within_s);
 Pxe__Verdict once_check_arming(struct apply *a, const Pxe__Host *host, const Pxe__Profile *profile);
 /* The host exists. Refuses what once_check_arming() refuses. */
 Pxe__Verdict once_arm(struct apply *a, const Pxe__BootOnce *once, const struct once_origin *origin);
-/* After a change of the settings: gives the new limit to each unused arming that has not lapsed. */
-void once_follow_arming_limit(struct apply *a);
 /* DENIED, with the remedy, if the machine is locked. `host` may be NULL and `mac` may be empty. */
 Pxe__Verdict once_check_lock(
 	struct apply *a, const Pxe__Host *host, ProtobufCBinaryData mac, const char *profile);
+
+/* ---- once_limit.c */
+/* The time that an arming has by default; 0: no limit. */
+uint32_t once_arming_limit_s(const struct model *model);
+/* Once.lapses_ms of an arming that begins at `from_ms`. */
+uint64_t once_lapses_ms(
+	const struct model *model, const Pxe__Once *once, Pxe__Erases erases, uint64_t from_ms);
+/* After a change of the arming limit: gives it to each arming that follows it and has not lapsed. */
+void once_follow_arming_limit(struct apply *a);
+/* When the state has reached STATE_LEVEL_LAPSE: starts the limits of what has had none. */
+void once_start_limits(struct apply *a);
 
 /* ---- apply_permit.c */
 /* Returns DENIED for a card outside the target. An arming that would wait in vain ends with this reason. */

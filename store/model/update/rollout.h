@@ -86,6 +86,8 @@ void rollout_follow(struct apply *a, bool has_new_revision);
 void rollout_on_recover(struct apply *a);
 
 /* ---- apply_rollout_step.c */
+/* Sets Rollout.lapses_ms, after an operator's command or a host's success. */
+void rollout_renew(const struct apply *a, Pxe__Rollout *rollout);
 void rollout_arm_batch(struct apply *a, Pxe__Rollout *rollout);
 
 /* ---- the commands */

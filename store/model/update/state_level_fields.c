@@ -20,6 +20,12 @@ static const struct state_level_item items[] = {
 	{&pxe__once__descriptor, "serial_use", STATE_LEVEL_SERIAL_SOURCES, NULL},
 	{&pxe__once__descriptor, "serial_revision", STATE_LEVEL_SERIAL_SOURCES, NULL},
 	{&pxe__level_raise__descriptor, "converter", STATE_LEVEL_CURRENT_RECORDS, NULL},
+	{&pxe__boot_once__descriptor, "within_s", STATE_LEVEL_LAPSE, "--within"},
+	{&pxe__rollout_options__descriptor, "within_s", STATE_LEVEL_LAPSE, "--within"},
+	{&pxe__once__descriptor, "within_s", STATE_LEVEL_LAPSE, NULL},
+	{&pxe__once__descriptor, "time_limit_s", STATE_LEVEL_LAPSE, NULL},
+	{&pxe__rollout__descriptor, "lapses_ms", STATE_LEVEL_LAPSE, NULL},
+	{&pxe__rollout_stop__descriptor, "ROLLOUT_STOP_LAPSED", STATE_LEVEL_LAPSE, NULL},
 };
 
 const struct state_level_table state_level_table = {items, ARRAY_COUNT(items)};

@@ -23,7 +23,6 @@
 #include "proto/wording/server_names.h"
 #include "store/migrate/migrate.h"
 #include "store/migrate/old_key.h"
-#include "store/model/lookup/lookup_load.h"
 #include "store/model/lookup/lookup_rollout.h"
 #include "store/model/state/levels.h"
 
@@ -34,7 +33,6 @@
 #include <string.h>
 
 #define USUAL_WARNINGS_MAX 4 /* so that they do not displace other warnings */
-#define ARMINGS_NAMED_MAX  100
 
 /* Takes ownership of `line`. */
 static void add_diagnostic(struct status *status, const char *kind, Pxe__Diagnostic *line)
@@ -249,28 +247,6 @@ static void warn_of_erasures(struct status *status)
 	text_set_fini(&warnings.uncovered);
 }
 
-static void warn_of_forgotten_armings(struct status *status)
-{
-	const Pxe__Once *named[ARMINGS_NAMED_MAX];
-	const size_t count = model_forgotten_armings(
-		admin_model(status->admin), status->message.cluster_ms, named, ARMINGS_NAMED_MAX);
-	struct strbuf list = {0};
-
-	if (count == 0)
-		return;
-	for (size_t i = 0; i < count && i < ARMINGS_NAMED_MAX; i++)
-		strbuf_item(&list, ", ", "%s", named[i]->host);
-	if (count > ARMINGS_NAMED_MAX)
-		strbuf_printf(&list, ", and %zu more that the filter phase=armed includes",
-			count - ARMINGS_NAMED_MAX);
-	char *names = strbuf_take(&list);
-
-	admin_status_warn(status, CODE(armed_long, count == 1 ? named[0]->host : "HOST ..."),
-		"%zu host%s been armed for more than a day, and will be erased at the next network boot: %s",
-		count, count == 1 ? " has" : "s have", names);
-	free(names);
-}
-
 /* Nobody has seen it stop if no client was following it, or if that client was lost. */
 static void warn_of_rollouts(struct status *status)
 {
@@ -330,7 +306,6 @@ void admin_status_warn_of_settings(struct status *status, const Pxe__Settings *s
 			admin_status_warn(status, CODE_ONLY(no_quorum), "%.390s", text);
 	}
 	warn_of_erasures(status);
-	warn_of_forgotten_armings(status);
 	warn_of_rollouts(status);
 	warn_of_secrets(status);
 	warn_of_conversion(status);

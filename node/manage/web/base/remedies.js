@@ -4,7 +4,6 @@
 /** @type {Record<string, string>} */
 export const REMEDIES = {
 	address_off_link: "Move the machine, or change the host's address.",
-	armed_long: "If that is no longer wanted, cancel the host's one-time boot.",
 	bmc_login_missing: "Select the host under Machines, and set its BMC with BMC login.",
 	bmc_login_rejected: "Select the host under Machines, and set its BMC with BMC login.",
 	bmc_missing: "Select the host under Machines, and set its BMC with BMC login.",
