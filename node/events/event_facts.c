@@ -48,6 +48,7 @@ Pxe__EventFacts *event_facts_of(struct event *event, struct event_facts *room)
 		facts->detail = event->text + strnlen(event->text, event->detail_at);
 	facts->by_ipxe = event->is_ipxe;
 	facts->taken_over = event->taken_over;
+	facts->is_part = event->is_part;
 	facts->to_other_server = event->to_other_server;
 	if (event->link_ip != 0)
 		facts->link_ip = msg_ip_field(event->link_ip, room->link_ip);

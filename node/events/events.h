@@ -49,7 +49,8 @@ struct event {
 	uint8_t file_bytes; /* `text` begins with the name of a file of this length */
 	uint8_t detail_at;  /* the words before it only repeat the cause, or the boot's state */
 	bool taken_over;
-	bool to_other_server; /* this and the next: as in EventFacts */
+	bool is_part; /* this and the next two: as in EventFacts */
+	bool to_other_server;
 	ipaddr link_ip;
 	ipaddr arrival_ip;    /* for Machine.link_ip; 0: the request does not show its link */
 	struct traits traits; /* for Machine.traits */

@@ -15,6 +15,8 @@ enum state_level {
 	STATE_LEVEL_CURRENT_RECORDS = 9,
 	/* Put.keep_locked and Put.keep_erases. */
 	STATE_LEVEL_KEEP_FLAGS = 9,
+	/* Only its own report shows that an installed system has booted. BootOnce.until_booted. */
+	STATE_LEVEL_BOOT_REPORT = 9,
 	/* The first serial of a host is only recorded, and a site file disarms what it has armed. */
 	STATE_LEVEL_SERIAL_SOURCES = 9,
 	/* Armings and idle rollouts lapse by default, and every try has a time limit. */

@@ -38,8 +38,9 @@ DIAG_CODE(
 	rollout_options_conflict, "Options of the rollout exclude each other.", ": choose one", "");
 DIAG_CODE(rollout_needs_report, "The profile does not report its result.",
 	". If %s does, run: pxectl profile set %s --ends report", "");
-DIAG_CODE(rollout_cannot_confirm, "The rollout could not see the installed system boot.",
+DIAG_CODE(rollout_cannot_confirm, "The cluster could not see the installed system boot.",
 	": run pxectl host set %s --profile local", "");
+DIAG_VARIANT(rollout_cannot_confirm, report, ". Use --until installed");
 DIAG_CODE(rollout_hosts_not_ready, "Some of the hosts cannot start, so none was armed.", "", "");
 DIAG_CODE(
 	rollout_not_started, "The rollout was not started in time.", ": run the command again", "");

@@ -19,6 +19,7 @@ static const struct state_level_item items[] = {
 	{&pxe__once__descriptor, "serial_source", STATE_LEVEL_SERIAL_SOURCES, NULL},
 	{&pxe__once__descriptor, "serial_use", STATE_LEVEL_SERIAL_SOURCES, NULL},
 	{&pxe__once__descriptor, "serial_revision", STATE_LEVEL_SERIAL_SOURCES, NULL},
+	{&pxe__boot_once__descriptor, "until_booted", STATE_LEVEL_BOOT_REPORT, NULL},
 	{&pxe__level_raise__descriptor, "converter", STATE_LEVEL_CURRENT_RECORDS, NULL},
 	{&pxe__boot_once__descriptor, "within_s", STATE_LEVEL_LAPSE, "--within"},
 	{&pxe__rollout_options__descriptor, "within_s", STATE_LEVEL_LAPSE, "--within"},

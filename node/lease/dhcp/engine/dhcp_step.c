@@ -328,6 +328,7 @@ void dhcp_step_event(struct dhcp_step *step, Pxe__EventKind kind, ipaddr ip, con
 	event->code = NULL;
 	event->tail_bytes = event->file_bytes = event->detail_at = 0;
 	event->taken_over = false;
+	event->is_part = false;
 	event->to_other_server = step->is_for_other;
 	event->link_ip = link_of_boot(step, kind);
 	event->arrival_ip =
