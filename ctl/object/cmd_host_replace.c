@@ -12,10 +12,12 @@
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/diag/codes/address.h"
+#include "proto/diag/codes/erasure.h"
 #include "proto/diag/codes/object.h"
 #include "proto/msg/msg_cards.h"
 #include "proto/msg/msg_copy.h"
 #include "proto/msg/msg_host.h"
+#include "proto/rule/kind.h"
 #include "proto/value/edit_message.h"
 
 #include <unistd.h>
@@ -28,6 +30,7 @@
 struct replacement {
 	const Pxe__Host *before;
 	uint64_t revision;
+	bool is_locked;
 	Pxe__Host *host;
 	ProtobufCBinaryData card;                   /* the first new one; it borrows from `host` */
 	const Pxe__Lease *leases[RULE_IPS_MAX + 1]; /* of reserved addresses, to other cards */
@@ -37,7 +40,7 @@ struct replacement {
 static int read_host(struct ctl *ctl, const char *name, struct replacement *change)
 {
 	const Pxe__ObjectList *list;
-	const int result = client_objects(ctl, KIND(HOST), name, &list);
+	const int result = client_objects_with(ctl, KIND(HOST), name, CLIENT_LOCKS, &list);
 
 	if (result != CTL_OK)
 		return result;
@@ -48,6 +51,7 @@ static int read_host(struct ctl *ctl, const char *name, struct replacement *chan
 	}
 	change->before = list->hosts[0];
 	change->revision = list->revision;
+	change->is_locked = client_list_lock(list, change->before->name) != NULL;
 	return CTL_OK;
 }
 
@@ -181,18 +185,35 @@ static int probe_old_cards(struct ctl *ctl, const struct replacement *change)
 	return CTL_OK;
 }
 
-/* The review asks only a terminal. Here a script needs --yes too, because the old cards may be erased. */
-static int confirm_risks(struct ctl *ctl, Pxe__Host *host)
+/* No other command may take cards from a locked host. */
+static Pxe__Put put_of(const struct replacement *change, uint64_t revision)
 {
-	const int result = change_review_confirm_put(ctl, &host->base, NULL);
+	Pxe__Put put = PXE__PUT__INIT;
+
+	kind_put_set(&put, &change->host->base);
+	put.precondition = PXE__PRECONDITION__PUT_UPDATE;
+	put.if_revision = revision;
+	put.replaces_machine = change->is_locked;
+	return put;
+}
+
+/* The review asks only a terminal. Here a script needs --yes too, because the old cards may be erased. */
+static int confirm_risks(struct ctl *ctl, const struct replacement *change)
+{
+	Pxe__Put put = put_of(change, 0);
+	const Pxe__Command command = client_command(&put.base), *commands[] = {&command};
+	const int result = change_review_confirm(ctl, commands, 1);
 	const Pxe__Review *review = review_memory_of(ctl)->pending;
 
 	for (size_t i = 0; result == CTL_OK && review != NULL && i < review->n_warnings; i++)
-		if (review_kind_of(review->warnings[i]) == WARNING_UNLOCK ||
-			(review_needs_confirmation(review->warnings[i]) && !isatty(STDIN_FILENO)))
+		if (review_needs_confirmation(review->warnings[i]) && !isatty(STDIN_FILENO))
 			return (int)ctl_confirm_as(ctl,
 				diag_recode(review->warnings[i]->code, NO_CODE),
-				"A machine that starts with one of the old cards may lose its lock or be erased.");
+				"A machine that starts with one of the old cards may be erased.");
+	for (size_t i = 0; result == CTL_OK && change->is_locked && i < change->before->n_mac; i++)
+		if (!msg_host_has_mac(change->host, &change->before->mac[i]))
+			return (int)ctl_confirm_as(ctl, CODE(unlock),
+				"The host stays locked, but a machine that starts with one of the old cards may lose its lock.");
 	return result;
 }
 
@@ -251,8 +272,10 @@ static int store_host(
 	if (!msg_equal(&now.before->base, &change->before->base))
 		return ctl_fail(ctl, CTL_CONFLICT,
 			"host %s was changed meanwhile; repeat the command", change->host->name);
-	return client_report(
-		ctl, objects_put(ctl, &change->host->base, NULL, now.revision, ret_done, error));
+	Pxe__Put put = put_of(change, now.revision);
+	Pxe__Command command = client_command(&put.base);
+
+	return client_report(ctl, client_try_change(ctl, &command, ret_done, error, sizeof error));
 }
 
 /* The node refuses if the old card answers a probe, or has renewed the lease since it was shown. */
@@ -431,7 +454,7 @@ static int cmd_host_replace(struct ctl *ctl, const struct invocation *in)
 	if (result == CTL_OK)
 		result = confirm_releases(ctl, &change);
 	if (result == CTL_OK)
-		result = confirm_risks(ctl, change.host);
+		result = confirm_risks(ctl, &change);
 	if (result == CTL_OK)
 		result = commit_replacement(ctl, &change);
 	if (result == CTL_OK && change.host->owner[0] != '\0')

@@ -14,6 +14,7 @@
 #include "ctl/site/plan/site_cards.h"
 #include "ctl/site/plan/site_columns.h"
 #include "ctl/site/plan/site_commit.h"
+#include "ctl/site/plan/site_lock.h"
 #include "ctl/site/plan/site_merge.h"
 #include "ctl/site/plan/site_serial.h"
 #include "ctl/site/site_review.h"
@@ -662,7 +663,7 @@ static int cmd_diff(struct ctl *ctl, const struct invocation *in)
 				run.allows_empty ? " --allow-empty" : "",
 				run.merge ? " --merge" : "",
 				run.arms_all ? " --arm-after-restore" : "", run.have.revision);
-			if (run.plan.unlocks.bytes > 0)
+			if (site_lock_ends_any(&run.plan))
 				fputs("   # a script also needs --yes", ctl->out);
 			result = CTL_NO;
 		}

@@ -31,8 +31,6 @@ static struct review_item item_of(
 
 	if (warning->change < plan->count && plan->steps[warning->change].step == SITE_ARM)
 		item.style = REVIEW_EFFECT;
-	else if (review_kind_of(warning) == WARNING_UNLOCK)
-		item.style = REVIEW_RISK;
 	else if (review_kind_of(warning) == WARNING_CARD_TAKEN && warning->change < plan->count &&
 		 plan->steps[warning->change].object != NULL)
 		item.place = site_key_node(plan->steps[warning->change].object, "mac");

@@ -317,7 +317,6 @@ static ProtobufCMessage *request_host(struct hosts_job *job, const Pxe__PlannedH
 		pxe__delete__init(command->remove);
 		command->remove->kind = PXE__OBJECT_KIND__OBJECT_HOST;
 		command->remove->name = host->name;
-		command->remove->unless_locked = host->unless_locked;
 	} else {
 		command->op_case = PXE__COMMAND__OP_BOOT_CANCEL;
 		command->boot_cancel = &job->request.cancel;

@@ -13,7 +13,7 @@ enum state_level {
 	STATE_LEVEL_MIN = 8,
 	/* Every record has its current form. */
 	STATE_LEVEL_CURRENT_RECORDS = 9,
-	/* Put.keep_locked and Put.keep_erases. */
+	/* Put.keep_protection. */
 	STATE_LEVEL_KEEP_FLAGS = 9,
 	/* Only its own report shows that an installed system has booted. BootOnce.until_booted. */
 	STATE_LEVEL_BOOT_REPORT = 9,
@@ -21,6 +21,8 @@ enum state_level {
 	STATE_LEVEL_SERIAL_SOURCES = 9,
 	/* Armings and idle rollouts lapse by default, and every try has a time limit. */
 	STATE_LEVEL_LAPSE = 9,
+	/* Only `locked: no` ends a lock, and a lock also covers profiles whose effect is unknown. */
+	STATE_LEVEL_FIRM_LOCKS = 9,
 	/* A late report gives a one-time boot whose result was unknown its result. */
 	STATE_LEVEL_LATE_RESULTS = 9,
 };

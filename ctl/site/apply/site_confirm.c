@@ -1,6 +1,7 @@
 #include "ctl/site/apply/site_confirm.h"
 
 #include "ctl/client/select.h"
+#include "ctl/site/plan/site_lock.h"
 #include "ctl/site/plan/site_merge.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
@@ -19,7 +20,7 @@ void site_agreed_fini(struct site_agreed *agreed)
 {
 	free(agreed->removals);
 	free(agreed->erasures);
-	free(agreed->risks);
+	text_set_fini(&agreed->unlocks);
 	free(agreed->armings);
 }
 
@@ -88,37 +89,31 @@ static int confirm_removals(const struct ctl *ctl, const struct site *site,
 
 /* ---- locks */
 
-/* The plan decides whether a script must confirm. Its own lines are printed only if the review names no
- * lock. */
-static void print_risks(
-	const struct ctl *ctl, const struct site_plan *plan, struct site_effects effects)
+/* A file may be older than a lock, so a script must confirm its `locked: no`. `agreed` NULL: only the
+ * warnings. */
+static int confirm_unlocks(
+	const struct ctl *ctl, const struct site_plan *plan, struct site_agreed *agreed)
 {
-	if (plan->unlocks.bytes == 0)
-		return;
-	struct review_item *unlocks = NULL;
 	size_t count = 0;
 
-	for (size_t i = 0; i < effects.count; i++)
-		if (review_kind_of(effects.items[i].warning) == WARNING_UNLOCK)
-			ARRAY_PUSH(unlocks, count, effects.items[i]);
-	if (count == 0)
-		ctl_print_remarks(
-			ctl, CTL_WARNING, "unlock", CODE_ONLY(unlock), plan->unlocks.text);
-	(void)review_print(ctl, unlocks, count);
-	free(unlocks);
-}
+	for (size_t i = 0; i < plan->count; i++) {
+		const struct site_step *step = &plan->steps[i];
+		const char *noun = kind_noun(step->kind);
+		char key[96];
 
-static int confirm_risks(const struct ctl *ctl, const struct site_plan *plan,
-	struct site_effects effects, struct site_agreed *agreed)
-{
-	if (plan->unlocks.bytes == 0)
-		return CTL_OK;
-	if (agreed->risks != NULL && strcmp(agreed->risks, plan->unlocks.text) == 0)
-		return CTL_OK;
-	free(agreed->risks);
-	agreed->risks = mem_strdup(plan->unlocks.text);
-	print_risks(ctl, plan, effects);
-	return (int)ctl_confirm(ctl, "This may allow the disks of these machines to be erased.");
+		if (!site_lock_is_ended(step))
+			continue;
+		snprintf(key, sizeof key, "%s %s", noun, step->name);
+		if (agreed != NULL && !text_set_add(&agreed->unlocks, key))
+			continue;
+		ctl_warn(ctl, "unlock", ABOUT(noun, step->name, CODE(unlock)), "%s loses its lock",
+			key);
+		count++;
+	}
+	return count > 0 && agreed != NULL
+		       ? (int)ctl_confirm(
+				 ctl, "This may allow the disks of these machines to be erased.")
+		       : CTL_OK;
 }
 
 /* ---- one-time boots that erase */
@@ -190,7 +185,7 @@ void site_confirm_warn(struct ctl *ctl, const struct site_plan *plan, struct sit
 	site_erasure_fini(&erasure);
 	if (plan->empty_file != NULL)
 		ctl_warn(ctl, "empty_file", CODE(empty_file), EMPTY_FILE_TEXT, plan->empty_file);
-	print_risks(ctl, plan, effects);
+	(void)confirm_unlocks(ctl, plan, NULL);
 	(void)confirm_armings(ctl, plan, NULL);
 	(void)review_print(ctl, effects.items, effects.count);
 }
@@ -228,7 +223,7 @@ int site_confirm(struct ctl *ctl, const struct site *site, const struct site_pla
 	int result = confirm_erasures(ctl, plan, is_listed, agreed);
 
 	if (result == CTL_OK)
-		result = confirm_risks(ctl, plan, effects, agreed);
+		result = confirm_unlocks(ctl, plan, agreed);
 	if (result == CTL_OK)
 		result = confirm_armings(ctl, plan, agreed);
 	const char *question = review_print(ctl, effects.items, effects.count);

@@ -5,11 +5,13 @@
 
 #include "ctl/client/review_print.h"
 #include "ctl/site/plan/site_plan.h"
+#include "proto/base/text_set.h"
 
 /* What the operator has seen, so that a new plan asks again only if it loses something else. All
  * zero at first. */
 struct site_agreed {
-	char *removals, *erasures, *risks, *armings;
+	char *removals, *erasures, *armings;
+	struct text_set unlocks; /* "host NAME" or "group NAME" */
 };
 void site_agreed_fini(struct site_agreed *agreed);
 

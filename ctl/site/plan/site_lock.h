@@ -10,9 +10,8 @@
  * and a host gets that of the host that had its machine. A profile keeps its declaration likewise. */
 void site_lock_keep(const struct site_object *object, const struct model *state,
 	const ProtobufCMessage *before, ProtobufCMessage *after);
-/* Adds a line to plan->unlocks for each lock that the plan removes or narrows. The removal of a locked
- * host is a site_error(), unless another host of the file takes its machine over. The same holds for a
- * locked group and its match. */
-void site_lock_check(struct site *site, const struct site_have *have, struct site_plan *plan);
+/* Does the step unlock a host or group with `locked: no`? */
+bool site_lock_is_ended(const struct site_step *step);
+bool site_lock_ends_any(const struct site_plan *plan);
 
 #endif

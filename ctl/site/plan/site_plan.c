@@ -545,7 +545,6 @@ void site_plan_make(
 		load_state(site, have, ret_plan);
 	if (ret_plan->state == NULL)
 		ret_plan->state = site_state_new(site, NULL, have->level);
-	site_lock_check(site, have, ret_plan);
 	try_locally(site, have, ret_plan);
 	if (!ret_plan->together) {
 		choose_last(ret_plan, written);
@@ -566,7 +565,6 @@ void site_plan_fini(struct site_plan *plan)
 	free(plan->yields);
 	free(plan->steps);
 	free(plan->notes.text);
-	free(plan->unlocks.text);
 	model_free(plan->state);
 	memset(plan, 0, sizeof *plan);
 }

@@ -8,11 +8,13 @@ DIAG_CODE(locked, "The host or one of its groups is locked.",
 	": to unlock it, run pxectl %.*s set %s --locked no", "");
 DIAG_VARIANT(locked, image, ": to unlock it, run pxectl %s set %s --locked no");
 DIAG_VARIANT(locked, skip, "\n  To leave the locked hosts out, add --skip-locked");
-DIAG_CODE(unlock, "A machine loses the protection of a lock.",
-	". To protect it, add the host again with --locked yes",
-	"To protect a machine, select its host under Machines and choose Lock.");
-DIAG_VARIANT(
-	unlock, group, ". To protect them, set --locked yes on their hosts or on another group");
+DIAG_VARIANT(locked, end, ". To end the lock, run: pxectl %s set %.63s --locked no");
+DIAG_VARIANT(locked, hardware,
+	". Use pxectl host replace, or first run: pxectl %s set %.63s --locked no");
+DIAG_VARIANT(locked, member,
+	". To unlock only this host, run pxectl host set %.63s --locked yes --remove-group %.63s, and then set --locked no");
+DIAG_VARIANT(locked, matched, ". First lock the host itself: pxectl host set %.63s --locked yes");
+DIAG_CODE(unlock, "A site file ends a lock, or a replaced card loses it.", "", "");
 DIAG_CODE(lock_uncovered, "A lock does not cover a profile that may erase a disk.",
 	". Declare that: pxectl profile set %.63s --erases yes|no",
 	"Open the profile, and set Erases to yes or no.");

@@ -4,9 +4,6 @@
 
 #include "proto/diag/diag.h"
 
-DIAG_CODE(locked_meanwhile, "A host was locked between its selection and its removal.",
-	". To remove it anyway, run the command again",
-	"To remove the host anyway, select it again.");
 DIAG_VARIANT(list_replaced, groups, ". To keep the other groups, use --add-group");
 DIAG_VARIANT(list_replaced, values, ". To keep a value, list it too");
 DIAG_VARIANT(group_not_named, command,

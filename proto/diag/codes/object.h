@@ -16,6 +16,8 @@ DIAG_CODE(object_not_found, "The object that the request is about does not exist
 	": see pxectl %s list", "");
 DIAG_VARIANT(object_not_found, add_host, ": pxectl host add, or pxectl host list");
 DIAG_VARIANT(object_not_found, host, "; see pxectl host list");
+DIAG_VARIANT(object_exists, cards,
+	". To give it another card or machine, run: pxectl host replace %.63s --mac MAC");
 DIAG_VARIANT(object_not_found, mac, "; to declare its machine: pxectl host adopt NAME --mac %s");
 DIAG_VARIANT(object_not_found, machine, ": see pxectl machine list");
 DIAG_VARIANT(object_not_found, profile, ": see pxectl profile list");

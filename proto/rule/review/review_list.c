@@ -8,8 +8,7 @@ _Static_assert(WARNING_KINDS < 64, "WARNING_BIT() also takes the kind of a later
 
 bool review_is_wide_risk(enum warning_kind kind, const char *noun)
 {
-	return (kind == WARNING_ERASING_PROFILE || kind == WARNING_LOCK_UNCOVERED ||
-		       kind == WARNING_UNLOCK) &&
+	return (kind == WARNING_ERASING_PROFILE || kind == WARNING_LOCK_UNCOVERED) &&
 	       strcmp(noun, kind_noun(KIND(HOST))) != 0;
 }
 

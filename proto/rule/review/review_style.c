@@ -14,8 +14,8 @@ enum review_style review_style_of(const Pxe__Diagnostic *warning)
 
 	if (review_needs_confirmation(warning))
 		return REVIEW_RISK;
-	return kind == WARNING_UNLOCK || kind == WARNING_DISARMED || kind == WARNING_ROLLOUT ||
-			       kind == WARNING_CLUSTER || kind == WARNING_CARD_TAKEN
+	return kind == WARNING_DISARMED || kind == WARNING_ROLLOUT || kind == WARNING_CLUSTER ||
+			       kind == WARNING_CARD_TAKEN
 		       ? REVIEW_EFFECT
 		       : REVIEW_RULE;
 }

@@ -50,7 +50,6 @@ static const struct {
 	[WARNING_OPTION_EFFECT] = {"option_effect", WARNING},
 	[WARNING_ERASING_PROFILE] = {"erasing_profile", WARNING},
 	[WARNING_MATCH_EMPTY] = {"match_empty", WARNING},
-	[WARNING_UNLOCK] = {"unlock", WARNING},
 	[WARNING_DISARMED] = {"disarmed", WARNING},
 	[WARNING_SERIAL] = {"serial", WARNING},
 	[WARNING_MEMORY_SHORT] = {"memory_short", WARNING},

@@ -59,7 +59,6 @@ enum warning_kind {
 	/* The following are effects of a change, which warning_check() does not report. */
 	WARNING_ERASING_PROFILE,
 	WARNING_MATCH_EMPTY,
-	WARNING_UNLOCK,
 	WARNING_DISARMED,
 	WARNING_SERIAL,
 	WARNING_MEMORY_SHORT,

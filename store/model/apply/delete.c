@@ -1,7 +1,7 @@
 /* store/model/apply/delete.c: what prevents a removal, and what is removed with an object. Pure. */
 #include "proto/base/text.h"
 #include "proto/diag/codes/address.h"
-#include "proto/diag/codes/hosts.h"
+#include "proto/diag/codes/erasure.h"
 #include "proto/diag/codes/image.h"
 #include "proto/diag/codes/object.h"
 #include "proto/rule/profile/menu.h"
@@ -323,7 +323,7 @@ Pxe__Verdict delete_host(struct apply *a, const Pxe__Delete *remove)
 	if (remove->unless_locked &&
 		model_find_lock(a->model, host, (ProtobufCBinaryData){0, NULL}, &lock))
 		return check_cause(a, REFUSAL(LOCKED), lock.kind, lock.name,
-			internal_refuse_as(a, CONFLICT, CODE(locked_meanwhile),
+			internal_refuse_as(a, CONFLICT, CODE_ONLY(locked),
 				"host %s is not removed, because it has been locked since it was selected",
 				host->name));
 	apply_hardware_on_host_removed(a, host);

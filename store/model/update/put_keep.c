@@ -9,17 +9,16 @@
 
 ProtobufCMessage *put_keep(const ProtobufCMessage *old, const Pxe__Put *put)
 {
-	if (old == NULL ||
-		(put->level >= rule_level_max() && !put->keep_locked && !put->keep_erases))
+	if (old == NULL || (put->level >= rule_level_max() && !put->keep_protection))
 		return NULL;
 	ProtobufCMessage *whole = msg_copy(kind_put_object(put));
 	protobuf_c_boolean *locked = field_at(whole, "locked", NULL);
 
 	state_level_keep(&state_level_table, put->level, old, whole);
 	put_level8_keep(put->level, old, whole);
-	if (put->keep_locked && locked != NULL)
+	if (put->keep_protection && locked != NULL)
 		*locked = *(const protobuf_c_boolean *)field_at(old, "locked", NULL);
-	if (put->keep_erases && put->object_case == PXE__PUT__OBJECT_PROFILE) {
+	if (put->keep_protection && put->object_case == PXE__PUT__OBJECT_PROFILE) {
 		Pxe__Profile *profile = (void *)whole;
 
 		profile->erases = erases_carried_over((const void *)old, profile);

@@ -9,8 +9,6 @@
 #include <string.h>
 
 static const struct state_level_item items[] = {
-	{&pxe__put__descriptor, "keep_locked", STATE_LEVEL_KEEP_FLAGS, NULL},
-	{&pxe__put__descriptor, "keep_erases", STATE_LEVEL_KEEP_FLAGS, NULL},
 	{&pxe__boot_once__descriptor, "file", STATE_LEVEL_SERIAL_SOURCES, NULL},
 	{&pxe__boot_once__descriptor, "revision", STATE_LEVEL_SERIAL_SOURCES, NULL},
 	{&pxe__boot_cancel__descriptor, "serial", STATE_LEVEL_SERIAL_SOURCES, NULL},
@@ -20,6 +18,8 @@ static const struct state_level_item items[] = {
 	{&pxe__once__descriptor, "serial_use", STATE_LEVEL_SERIAL_SOURCES, NULL},
 	{&pxe__once__descriptor, "serial_revision", STATE_LEVEL_SERIAL_SOURCES, NULL},
 	{&pxe__boot_once__descriptor, "until_booted", STATE_LEVEL_BOOT_REPORT, NULL},
+	{&pxe__put__descriptor, "keep_protection", STATE_LEVEL_KEEP_FLAGS, NULL},
+	{&pxe__put__descriptor, "replaces_machine", STATE_LEVEL_FIRM_LOCKS, NULL},
 	{&pxe__level_raise__descriptor, "converter", STATE_LEVEL_CURRENT_RECORDS, NULL},
 	{&pxe__boot_once__descriptor, "within_s", STATE_LEVEL_LAPSE, "--within"},
 	{&pxe__rollout_options__descriptor, "within_s", STATE_LEVEL_LAPSE, "--within"},

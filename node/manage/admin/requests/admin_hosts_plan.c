@@ -139,13 +139,8 @@ static void describe_host(
 	const struct model *model, Pxe__HostsAction action, Pxe__PlannedHost *planned)
 {
 	const Pxe__Host *host = model_host(model, planned->name);
-	struct model_lock lock;
 
-	if (action == HOSTS_ACTION(REMOVE)) {
-		planned->unless_locked =
-			host == NULL ||
-			!model_find_lock(model, host, (ProtobufCBinaryData){0, NULL}, &lock);
-	} else if (action == HOSTS_ACTION(CANCEL)) {
+	if (action == HOSTS_ACTION(CANCEL)) {
 		const Pxe__Rollout *rollout =
 			host != NULL ? model_rollout_holding(model, host->name) : NULL;
 

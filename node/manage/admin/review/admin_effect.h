@@ -1,25 +1,14 @@
-/* node/manage/admin/review/admin_effect.h: warns of what a change does to locks, installed systems,
+/* node/manage/admin/review/admin_effect.h: warns of what a change does to cards, installed systems,
  * one-time boots and the nodes. `after` is NULL for an object that is removed. */
 #ifndef NODE_MANAGE_ADMIN_REVIEW_ADMIN_EFFECT_H
 #define NODE_MANAGE_ADMIN_REVIEW_ADMIN_EFFECT_H
 
 #include "node/manage/admin/server/admin_impl.h"
 #include "proto/rule/review/review_list.h"
-#include "store/model/lookup/lookup_once.h"
 
-struct admin_lock {
-	char text[MODEL_LOCK_BYTES]; /* "host NAME" or "group NAME"; "": the host is not locked */
-};
-
-struct admin_lock admin_effect_lock_of(const struct model *model, const Pxe__Host *host);
-/* `lock` is the one that the host had before the change. */
-void admin_effect_check_host(const struct model *model, const struct admin_lock *lock,
-	const Pxe__Host *before, const Pxe__Host *after, const struct warning_check *check);
 /* `owner` is the host that had the card from its inventory, as it is after the change. */
 void admin_effect_warn_of_card(const Pxe__Host *owner, const Pxe__Host *host,
 	ProtobufCBinaryData mac, const struct warning_check *check);
-void admin_effect_check_group(
-	const Pxe__Group *before, const Pxe__Group *after, const struct warning_check *check);
 /* For a subnet that is removed although it is in use. `subnet` may be NULL. It may read all hosts. */
 void admin_effect_check_subnet(
 	const struct model *model, const Pxe__Subnet *subnet, const struct warning_check *check);

@@ -34,7 +34,6 @@ struct entry {
 	ProtobufCMessage *before; /* a copy */
 	ProtobufCMessage *wanted; /* a copy from the command, if the model has refused it */
 	bool is_refused, is_forced, names_subnet;
-	struct admin_lock lock;
 	struct taken_card *cards;
 	size_t card_count;
 	char name[RULE_NAME_MAX + 1];
@@ -84,8 +83,7 @@ struct admin_review *admin_review_new(
 		.admin = admin, .model = model, .scope = scope, .revision = model_revision(model)};
 	if (scope == ADMIN_REVIEW_LOSSES)
 		review->list.ignored =
-			~(WARNING_BIT(WARNING_UNLOCK) | WARNING_BIT(WARNING_ADDRESS_STATIC) |
-				WARNING_BIT(WARNING_CARD_TAKEN));
+			~(WARNING_BIT(WARNING_ADDRESS_STATIC) | WARNING_BIT(WARNING_CARD_TAKEN));
 	if (scope != ADMIN_REVIEW_LOSSES) {
 		const struct boot_survey_options options = {.lists = admin->config.lists,
 			.has_all_groups = true,
@@ -158,8 +156,6 @@ static struct entry *remember(struct admin_review *review, struct review_subject
 	snprintf(entry->name, sizeof entry->name, "%s", subject.name);
 	entry->change.subject = (struct review_subject){.kind = subject.kind, .name = entry->name};
 	entry->change.before = entry->before = before != NULL ? msg_copy(before) : NULL;
-	if (subject.kind == KIND(HOST) && before != NULL)
-		entry->lock = admin_effect_lock_of(review->model, (const void *)before);
 	survey_before(review, entry);
 	hash_table_put(&review->by_name, hash_string(entry->name), entry);
 	ARRAY_PUSH(review->entries, review->count, entry);
@@ -362,15 +358,11 @@ static void check_entry(
 	const void *before = entry->change.before, *after = entry->change.after;
 	const Pxe__ObjectKind kind = entry->change.subject.kind;
 
-	if (kind == KIND(HOST) && before != NULL)
-		admin_effect_check_host(review->model, &entry->lock, before, after, &check);
 	if (kind == KIND(HOST) && after != NULL)
 		check_new_addresses(review, entry, &check);
 	if ((kind == KIND(SUBNET) || kind == KIND(SETTINGS)) && before != NULL && after != NULL &&
 		review->scope != ADMIN_REVIEW_LOSSES)
 		admin_effect_check_proxy(review->model, before, &check);
-	if (kind == KIND(GROUP) && before != NULL)
-		admin_effect_check_group(before, after, &check);
 	if (kind == KIND(SUBNET) && entry->is_forced)
 		admin_effect_check_subnet(review->model, before, &check);
 	if (review->scope != ADMIN_REVIEW_LOSSES || after == NULL)
@@ -439,8 +431,7 @@ Pxe__Review *admin_review_try(struct admin *admin, const Pxe__Changes *changes, 
 
 static bool may_lose(const struct review_change *change)
 {
-	return change->after == NULL || change->subject.kind == KIND(HOST) ||
-	       change->subject.kind == KIND(GROUP);
+	return change->after == NULL || change->subject.kind == KIND(HOST);
 }
 
 Pxe__Review *admin_review_command(

@@ -13,7 +13,7 @@
 
 enum admin_review_scope {
 	/* For the commit of a change whose other warnings the client has already: only what happens to
-	 * locks, to the cards of other hosts, and to the addresses of removed objects. */
+	 * the cards of other hosts, and to the addresses of removed objects. */
 	ADMIN_REVIEW_LOSSES,
 	/* All but the effects that the reply to a commit reports: disarmed boots and outdated rollouts. */
 	ADMIN_REVIEW_CHANGE,

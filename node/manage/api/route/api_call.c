@@ -231,13 +231,11 @@ static enum api_next put(struct api_call *call, ProtobufCMessage *object,
 	}
 	Pxe__AdminRequest *request = api_build_put(object, precondition, if_revision,
 		call->auto_ip.is_wanted ? call->auto_ip.subnet : NULL);
-	if (call->route->what == API_REPLACE) {
-		Pxe__Put *change = request->change->command->put;
-
-		change->keep_locked = field_at(object, "locked", NULL) != NULL &&
-				      json_object_get(call->body, "locked") == NULL;
-		change->keep_erases = lacks_erases(call, object);
-	}
+	if (call->route->what == API_REPLACE)
+		request->change->command->put->keep_protection =
+			lacks_erases(call, object) ||
+			(field_at(object, "locked", NULL) != NULL &&
+				json_object_get(call->body, "locked") == NULL);
 	return ask(call, request, CALL_CHANGE);
 }
 

@@ -37,11 +37,11 @@ static const struct state_level_item items[] = {
 
 void put_level8_encode(Pxe__Put *put)
 {
-	if (put->keep_locked)
-		put->level = LEVEL_OF_LOCKED - 1;
-	if (put->keep_erases)
-		put->level = LEVEL_OF_ERASES - 1;
-	put->keep_locked = put->keep_erases = false;
+	const bool is_profile = put->object_case == PXE__PUT__OBJECT_PROFILE;
+
+	if (put->keep_protection)
+		put->level = (is_profile ? LEVEL_OF_ERASES : LEVEL_OF_LOCKED) - 1;
+	put->keep_protection = put->replaces_machine = false;
 }
 
 void put_level8_keep(uint32_t writer, const ProtobufCMessage *old, ProtobufCMessage *now)

@@ -9,7 +9,8 @@
 
 #include "proto/msg/records.pb-c.h"
 
-/* Replaces Put.keep_locked and Put.keep_erases by the level that has their effect in 0.8.0. */
+/* Replaces Put.keep_protection by the level that has its effect in 0.8.0, which needs no
+ * Put.replaces_machine. */
 void put_level8_encode(Pxe__Put *put);
 /* As state_level_keep(), for the fields of levels 2 to 8. */
 void put_level8_keep(uint32_t writer, const ProtobufCMessage *old, ProtobufCMessage *now);

@@ -21,7 +21,7 @@ static Pxe__Verdict put_os(struct kit *kit, const char *args, Pxe__Erases erases
 	put.object_case = PXE__PUT__OBJECT_PROFILE;
 	put.profile = &profile;
 	put.level = state_level_max();
-	put.keep_erases = keeps;
+	put.keep_protection = keeps;
 	return kit_put(kit, &put);
 }
 

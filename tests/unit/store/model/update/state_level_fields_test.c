@@ -162,7 +162,7 @@ static void a_flag_keeps_only_the_lock(void **state)
 	kit_init_bare(&kit);
 	assert_int_equal(replace_group(&kit, put), V(OK));
 	assert_false(model_group(kit.model, "rack")->locked);
-	put.keep_locked = true;
+	put.keep_protection = true;
 	assert_int_equal(replace_group(&kit, put), V(OK));
 	assert_true(model_group(kit.model, "rack")->locked);
 	assert_int_equal(model_group(kit.model, "rack")->bond, PXE__BOND__BOND_UNSET);
@@ -178,7 +178,7 @@ static void the_form_for_level_8_keeps_the_lock_at_both_levels(void **state)
 		struct kit kit;
 
 		put.level = state_level_max();
-		put.keep_locked = true;
+		put.keep_protection = true;
 		kit_init_at(&kit, level);
 		assert_int_equal(replace_group(&kit, put),
 			level == STATE_LEVEL_MIN ? V(UNSUPPORTED) : V(OK));
