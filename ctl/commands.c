@@ -165,7 +165,7 @@ static const struct command_section sections[] = {
 	{PROFILE, "system",
 		"title, image, kernel, initrd, args, iso, disk-image, mirror, local, uki, memory-mib"},
 	{PROFILE, "diskless", "root, in-memory, by"},
-	{PROFILE, "installation", "ends, erases, time-limit"},
+	{PROFILE, "installation", "ends, erases, every-boot, time-limit"},
 	{PROFILE, "template", "template, seed, var, var-file, accepts, secrets-by"},
 	{PROFILE, "loader",
 		"loader, next-server, server-name, chain, shim, own-ipxe, script, grub-script, "
@@ -174,7 +174,7 @@ static const struct command_section sections[] = {
 		"menu, menu-prompt, menu-timeout, menu-broadcast, menu-multicast, menu-item"},
 	{"profile add-os", "system", "image, recipe, mirror, list"},
 	{"profile add-os", "answer", "ask, answers, preseed, var, var-file, secret"},
-	{"profile add-os", "boot", "args, chain, by, drivers"},
+	{"profile add-os", "boot", "args, chain, by, drivers, every-boot"},
 	{"boot once", "power", "power-cycle, wake, boot-mode"},
 	{"boot once", "rollout", "batch, parallel, canary, max-failures, skip-locked, again"},
 	{"boot once", "result", "tries, time-limit, until, wait, detach"},

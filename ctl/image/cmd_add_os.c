@@ -297,11 +297,14 @@ static int make_profile(struct add_os *add)
 		edit_set_text(&profile->title, job->replaced->title);
 		profile->chain = job->replaced->chain;
 		profile->own_ipxe = job->replaced->own_ipxe;
+		profile->every_boot = job->replaced->every_boot;
 		profile->secrets_by = job->replaced->secrets_by;
 	}
 	if (job->match.recipe->uses_wimboot)
 		profile->chain = PXE__CHAIN__CHAIN_WIMBOOT;
 	result = edit_option(add->ctl, add->in, &profile->base, "chain");
+	if (result == CTL_OK)
+		result = edit_option(add->ctl, add->in, &profile->base, "every_boot");
 	if (result == CTL_OK)
 		result = choose_secrets(add);
 	if (result == CTL_OK)
@@ -485,9 +488,12 @@ static const struct command_option add_os_options[] = {
 		"needs less memory"},
 	{"drivers", "IMAGE", false,
 		"for Windows: image with network and disk drivers, as unpacked .inf packages"},
+	{"every-boot", "yes|no", false,
+		"the installer may be a usual profile, which erases a disk at every network boot, "
+		"and the built-in menu offers it to every machine"},
 	{"replace", NULL, false,
-		"replace the profile if it exists, keeping its image, chain, variables, secrets and "
-		"--by, and your own answer file"},
+		"replace the profile if it exists, keeping its image, chain, variables, secrets, "
+		"--by, --every-boot and your own answer file"},
 	{"recipe", "DIR", false,
 		"use the recipe in this directory, or prefer the recipes below it"},
 	NAMED_MIRROR_OPTION,

@@ -87,6 +87,9 @@ struct boot_source {
 	/* Optional: as model_bars(). */
 	bool (*bars)(void *ctx, const Pxe__Host *host, const Pxe__Machine *machine,
 		const Pxe__Once *once, char *ret_reason);
+	/* As model_usual_site_offers(). NULL: the feature level has no Profile.every_boot. */
+	bool (*site_offers)(void *ctx, const Pxe__Host *host, const struct boot_client *client,
+		const char *usual, const char *wanted);
 	const struct boot_tls *tls; /* borrowed; NULL: no node serves HTTPS */
 	struct steer *steer;        /* borrowed; NULL: no machine avoids a node */
 	uint64_t self;              /* the member that serves; 0: not told */

@@ -48,7 +48,8 @@ struct boot_choice {
 	bool wants_claim;          /* the one-shot boot must be claimed before anything is given */
 	bool erases;               /* erases_for_certain() of the profile */
 	bool is_locked;            /* by the host or a group */
-	bool is_held;              /* Settings.hold_installers applies to this boot */
+	bool is_held;              /* only a one-time boot would get an erasing profile */
+	bool needs_arming;         /* the reason is the profile, and not Settings.hold_installers */
 	bool bars_erasure;         /* the machine gets no erasing profile now */
 	char bar[MODEL_BAR_BYTES]; /* "" or how its identifiers bar erasure */
 	struct diag problem;       /* empty, or why nothing can be booted and what to do */

@@ -15,6 +15,8 @@ enum state_level {
 	STATE_LEVEL_CURRENT_RECORDS = 9,
 	/* Put.keep_protection. */
 	STATE_LEVEL_KEEP_FLAGS = 9,
+	/* Profile.every_boot, without which an unattended installer is no usual profile. */
+	STATE_LEVEL_EVERY_BOOT = 9,
 	/* Only its own report shows that an installed system has booted. BootOnce.until_booted. */
 	STATE_LEVEL_BOOT_REPORT = 9,
 	/* The first serial of a host is only recorded, and a site file disarms what it has armed. */

@@ -29,6 +29,14 @@ DIAG_VARIANT(erasing_profile, guess,
 	". Lock the hosts or give them the profile local. If the guess is wrong: pxectl profile set %.63s --erases no");
 DIAG_VARIANT(erasing_profile, root,
 	". Change the default entry and push the image tftp again, or give the machines a profile, such as local");
+DIAG_CODE(installer_needs_arming, "An unattended installer starts only on armed hosts.",
+	". Use pxectl boot once, or to erase at every boot, give the profile --every-boot yes",
+	"To install once, select the hosts under Machines and choose Install. To erase at every "
+	"network boot, open the profile and turn Every boot on.");
+DIAG_VARIANT(installer_needs_arming, guess,
+	". Use pxectl boot once, or give the profile --every-boot yes, or --erases no if it is harmless");
+DIAG_VARIANT(installer_needs_arming, withheld,
+	". To install once, use the profile local and pxectl boot once. To erase at every network boot: pxectl profile set %.63s --every-boot yes");
 DIAG_CODE(installers_held, "Only one-time boots get an erasing profile.",
 	". Check the hosts' profiles and locks, then run: pxectl cluster set hold-installers=no",
 	"");

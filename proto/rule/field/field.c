@@ -188,6 +188,9 @@ static const struct field fields[] = {
 	{OF(PROFILE), "erases", "erases", "erases", FIELD_WORD, .value = "unknown|no|yes",
 		.help = "whether it erases a disk without asking, so that locked hosts must not get "
 			"it; unknown (default): the cluster guesses"},
+	{OF(PROFILE), "every_boot", "every_boot", "every-boot", FIELD_BOOL,
+		.help = "an unattended installer may be a usual profile, which erases a disk at every "
+			"network boot, and the built-in menu offers it to every machine"},
 	{OF(PROFILE), "permit", "permit", "permit", FIELD_TEXT, .value = "always",
 		HELP("always: its installer never erases a disk without a permit; add-os stores the checksum of a shipped recipe instead; unknown: do not rely on the recipe",
 			"; or none"),

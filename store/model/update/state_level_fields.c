@@ -20,6 +20,7 @@ static const struct state_level_item items[] = {
 	{&pxe__boot_once__descriptor, "until_booted", STATE_LEVEL_BOOT_REPORT, NULL},
 	{&pxe__put__descriptor, "keep_protection", STATE_LEVEL_KEEP_FLAGS, NULL},
 	{&pxe__put__descriptor, "replaces_machine", STATE_LEVEL_FIRM_LOCKS, NULL},
+	{&pxe__profile__descriptor, "every_boot", STATE_LEVEL_EVERY_BOOT, "--every-boot"},
 	{&pxe__level_raise__descriptor, "converter", STATE_LEVEL_CURRENT_RECORDS, NULL},
 	{&pxe__boot_once__descriptor, "within_s", STATE_LEVEL_LAPSE, "--within"},
 	{&pxe__rollout_options__descriptor, "within_s", STATE_LEVEL_LAPSE, "--within"},
