@@ -53,9 +53,17 @@ class Outage:
         return old
 
 
+def without_next_boots(hosts: set[str], results: dict[str, Any]) -> dict[str, Any]:
+    """The list of hosts repeats the status of each open boot, but not its deadline."""
+    next_boots = [boot for boot in results["host list"].get("next_boots", []) if boot["host"] not in hosts]
+    return {**results, "host list": {**results["host list"], "next_boots": next_boots}} if "next_boots" in results["host list"] else results
+
+
 def lost_in_conversion(old: dict[str, Any], new: dict[str, Any]) -> list[str]:
     """Both are results of shown(), and `new` is that of a cluster that has converted its state and has a quorum."""
     outage = Outage(int(old["cluster info"]["now_ms"]))
+    due = {boot["host"] for command, boot in old.items() if command.startswith("boot show") and outage.is_due(boot)}
+    old, new = (without_next_boots(due, results) for results in (old, new))
     leases = {(lease["ip"], lease["mac"]) for lease in new["lease list"]["leases"]}
     lost = [f"lease list: {lease['ip']} is gone" for lease in old["lease list"]["leases"]
             if int(lease["expires_ms"]) > outage.due_ms and (lease["ip"], lease["mac"]) not in leases]
