@@ -363,8 +363,7 @@ static const struct command_option boot_once_options[] = {
 	{"max-failures", "N", false, "rollout: pause it once N hosts have failed"},
 	{"until", "WHAT", false,
 		"rollout: a host has succeeded when it is installed (the default), or booted: its "
-		"installed system has reported its first boot or, if it sends no report, has "
-		"requested an address"},
+		"installed system has reported its first boot, which not every profile can"},
 	{"time-limit", "DURATION", false,
 		"rollout: for a machine to begin its boot, and again for the installed system to "
 		"start (default 30m; without --power-cycle, a machine may begin at any time)"},
@@ -390,7 +389,7 @@ const struct command once_commands[] = {
 		"set a one-time boot: use another profile for the next boot",
 		SELECT_HELP
 		" The one-time boot ends when the booted system requests an address or reports "
-		"to its phone-home URL. An installation (a profile with --ends report) ends only "
+		"to its phone-home URL. If the cluster serves its root, it ends when that root was read. An installation (a profile with --ends report) ends only "
 		"when the installer reports its result. A machine that restarts before that "
 		"boots the same profile again, up to --tries times. A profile that cannot be "
 		"rendered for the host is refused.\n\n"

@@ -232,11 +232,12 @@ static int open_https(struct daemon *daemon)
 	return 0;
 }
 
-static void on_first_nfs_read(void *daemon, ipaddr client_ip)
+static void on_nfs_read(void *daemon, ipaddr client_ip, bool ends_root)
 {
 	post_event(daemon, &(struct event){.kind = PXE__EVENT_KIND__EVENT_NFS_READ,
 				   .stage = PXE__BOOT_STAGE__STAGE_SYSTEM,
-				   .ip = client_ip});
+				   .ip = client_ip,
+				   .is_part = !ends_root});
 }
 
 static int open_nfs(struct daemon *daemon)
@@ -246,7 +247,7 @@ static int open_nfs(struct daemon *daemon)
 		.confine = daemon->confine,
 		.ctx = daemon,
 		.on_first_connection = on_first_connection,
-		.on_first_read = on_first_nfs_read};
+		.on_read = on_nfs_read};
 
 	return nfs_server_open(&nfs, &daemon->nfs);
 }

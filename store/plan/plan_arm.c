@@ -102,6 +102,9 @@ static Pxe__RolloutProblem find_problem(const struct model *model, struct plan_f
 		describe_unbootable(request, &cause, &arming->refusal);
 		return ROLLOUT_PROBLEM(BOOT);
 	}
+	if (request.once->until_booted && files.can_report != NULL &&
+		!files.can_report(files.ctx, model, request.once, &arming->refusal))
+		return ROLLOUT_PROBLEM(BOOT);
 	if (arming->disk.verdict != BOOT_DISK_REFUSED)
 		return ROLLOUT_PROBLEM(NONE);
 	if (request.rollout != NULL)

@@ -18,6 +18,9 @@ struct plan_files {
 	/* With `only_values`, it does not require the profile's image. */
 	bool (*can_boot)(const void *ctx, const struct model *model, const Pxe__BootOnce *once,
 		bool only_values, struct diag *ret_cause);
+	/* Would the installed system report its first boot? */
+	bool (*can_report)(const void *ctx, const struct model *model, const Pxe__BootOnce *once,
+		struct diag *ret_refusal);
 };
 
 struct plan_effect {

@@ -4,7 +4,7 @@
 usage: sudo /usr/bin/python3 tests/bench/rollout.py [--hosts 10000] [--build DIR]
 
 Each host has a reserved address, a BMC and four disks. The profile is Debian's recipe with a disk rule. The machines
-(scripted.py) lease an address, fetch their script and answers, ask for a permit, report, and request an address as the installed system.
+(scripted.py) lease an address, fetch their script and answers, ask for a permit, report, and report their first boot as the installed system.
 They download no kernel, which the event loop does not serve. A follower polls the HTTP API of one node.
 Only the first 40 BMCs have a login, so the dry run lists a problem for each other host. Once the logins are stored, the BMCs refuse connections.
 

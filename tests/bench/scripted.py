@@ -4,6 +4,7 @@ import http.client
 import ipaddress
 import json
 import random
+import re
 import socket
 from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
@@ -103,14 +104,20 @@ class Machines:
         self.get(number, f"/phone-home/{mac_of(number)}?status={status}&text=scripted", "ok\n")
 
     def install(self, numbers: Sequence[int]) -> None:
-        """With Debian's recipe, until the installed system has its address."""
+        """With Debian's recipe, until the installed system has reported its first boot."""
         def installer(number: int) -> None:
             mac = mac_of(number)
             self.get(number, f"/t/{mac}/preseed.cfg", "d-i ")
             boot = self.get(number, f"/t/{mac}/install.sh", "pxe_boot='").split("pxe_boot='")[1].split("'")[0]
             self.get(number, f"/phone-home/{mac}?status=permit&{boot}&boot_id=k{number}&macs={mac}"
                      f"&disk=sda&bytes={480 * 10**9}&model=Example+SSD&serial=S{number}a", "granted")
+            paths[number] = re.findall(r"/phone-home/[-0-9a-f]+/try\.[0-9.]+", self.get(number, f"/t/{mac}/debian.sh", "first-boot"))[-1]
             self.report(number, "ok")
+
+        def system(number: int) -> None:
+            self.get(number, f"{paths[number]}?status=first-boot", "ok", "result=ok")
+        paths: dict[int, str] = {}
         self.boot(numbers)
         self.each(installer, numbers)
         self.lease(numbers, SYSTEM)
+        self.each(system, numbers)

@@ -226,7 +226,7 @@ ROWS: dict[str, list[str]] = {
     "node/outbound/http_client/": lab("webhook power"),
     "node/outbound/power/": POWER,
     "node/outbound/webhook/": lab("webhook"),
-    "node/tracking/machines/": [*SIM, *INSTALLS, *lab("install secrets rollout_booted stops_boot")],
+    "node/tracking/machines/": [*SIM, *INSTALLS, *lab("install secrets rollout_booted root_once stops_boot")],
     "node/tracking/syslog/": ["corpus/syslog", *lab("seeing ipv6_content syslog")],
     "node/tracking/timeline/": lab("seeing causes views stages refused_boot router_boot storm_reports"),
     "node/tracking/timeline/timeline_{outage,tries}": lab("faults_shared"),

@@ -17,6 +17,7 @@
 #include "proto/diag/codes/variable.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/rule/profile/args.h"
+#include "proto/rule/profile/profile_job.h"
 #include "proto/rule/variable/accept.h"
 #include "proto/rule/variable/login.h"
 #include "proto/rule/warning/warning.h"
@@ -211,35 +212,9 @@ static bool check_script_address(const struct ready *ready, struct diag *ret_err
 		       "the cluster does not know");
 }
 
-/* A system with only static addresses sends no DHCP request. */
-static bool check_confirmable(struct ready *ready, struct diag *ret_error)
-{
-	const struct boot_vars *vars = &ready->work.vars;
-
-	if (!boot_installed_applies(vars) || boot_installed_reports(vars))
-		return true;
-	struct network *network = boot_network_new(vars);
-	bool uses_dhcp = network->problem.text[0] != '\0';
-
-	for (size_t i = 0; i < network->subnet_count; i++)
-		uses_dhcp = uses_dhcp || network->subnets[i].method != NETWORK_STATIC;
-	free(network);
-	return uses_dhcp ||
-	       diag_fail(false, ret_error, CODE_ONLY(rollout_cannot_confirm),
-		       "its system will neither use DHCP nor report its first boot. Wait only until it "
-		       "is installed, or %s",
-		       boot_first_wants_report(vars) ? "use {{installed.script}} in the profile"
-						     : "set the variable " FIRST_BOOT_REPORT
-						       "=yes");
-}
-
 static bool check_report(struct ready *ready, struct diag *ret_error)
 {
-	return !boot_installed_cannot_report(&ready->work.vars) ||
-	       diag_fail(false, ret_error, CODE_ONLY(rollout_cannot_confirm),
-		       "the system of profile %s does not report its first boot, so a DHCP request "
-		       "counts instead. An old system on another disk could send that request",
-		       ready->work.choice.profile->name);
+	return boot_installed_check_report(&ready->work.vars, ret_error);
 }
 
 static bool check_values(struct ready *ready, struct diag *ret_error)
@@ -402,18 +377,6 @@ bool boot_ready_warn(const struct model *model, struct boot_lists lists, const c
 	return login == LOGIN_UNDECLARED || ignores_script;
 }
 
-bool boot_ready_is_confirmable(const struct model *model, struct boot_lists lists, const char *host,
-	const char *profile, struct diag *ret_error)
-{
-	return run(check_confirmable, model, lists, host, profile, ret_error);
-}
-
-bool boot_ready_has_report(const struct model *model, struct boot_lists lists, const char *host,
-	const char *profile, struct diag *ret_error)
-{
-	return run(check_report, model, lists, host, profile, ret_error);
-}
-
 bool boot_ready_has_loader(const struct model *model, struct boot_lists lists, const char *host,
 	const char *profile, struct diag *ret_error)
 {
@@ -440,7 +403,8 @@ static const char *netboot_of(const struct boot_source *source, const char *name
 	return profile != NULL && !profile->local ? profile->name : NULL;
 }
 
-const char *boot_ready_netboot(const struct model *model, const char *host)
+/* The usual profile of the host, if it starts a system from the network without a key press; else NULL. */
+static const char *usual_netboot(const struct model *model, const char *host)
 {
 	const Pxe__Host *record = model_host(model, host);
 	struct boot_source source;
@@ -460,14 +424,31 @@ const char *boot_ready_netboot(const struct model *model, const char *host)
 	return choice.profile_name != NULL ? netboot_of(&source, choice.profile_name) : NULL;
 }
 
-const char *boot_ready_netbooted(
-	const struct model *model, const Pxe__Once *once, const Pxe__Machine *machine)
+/* The first sentence. Others advise a change of the profile, which its installer may not allow. */
+static size_t fact_bytes(const struct diag *flaw)
 {
-	struct boot_source source;
+	const char *end = memmem(flaw->text, flaw->fact_bytes, ". ", strlen(". "));
 
-	boot_source_of_model(model, &source);
-	const char *served = machine != NULL && machine->boot_ms > once->ended_ms
-				     ? netboot_of(&source, machine->profile)
-				     : NULL;
-	return served != NULL ? served : boot_ready_netboot(model, once->host);
+	return end != NULL ? (size_t)(end - flaw->text) : flaw->fact_bytes;
+}
+
+bool boot_ready_is_confirmable(const struct model *model, struct boot_lists lists, const char *host,
+	const char *profile, struct diag *ret_error)
+{
+	const Pxe__Profile *record = model_profile(model, profile);
+	const char *usual = usual_netboot(model, host);
+	struct diag flaw;
+
+	if (record == NULL || !profile_job_of(record)->installs)
+		return diag_fail(false, ret_error, CODE(rollout_cannot_confirm__report),
+			"profile %s is no installation, so no installed system will report its boot",
+			profile);
+	if (!run(check_report, model, lists, host, profile, &flaw))
+		return diag_fail(false, ret_error, CODE(rollout_cannot_confirm__report),
+			"the system of profile %s cannot report that host %s has booted, because %.*s",
+			profile, host, (int)fact_bytes(&flaw), flaw.text);
+	return usual == NULL ||
+	       diag_fail(false, ret_error, CODE(rollout_cannot_confirm, host),
+		       "after its installation, host %s would boot profile %s instead of its disk",
+		       host, usual);
 }

@@ -24,19 +24,9 @@ struct warning_check;
  * host to the review (boot_review.h). */
 bool boot_ready_warn(const struct model *model, struct boot_lists lists, const char *host,
 	const char *profile, struct boot_review *review, const struct warning_check *check);
-/* Returns false with the reason if the cluster could not notice that the installed system has booted. */
+/* Returns false with the reason if the installed system would not report its first boot. */
 bool boot_ready_is_confirmable(const struct model *model, struct boot_lists lists, const char *host,
 	const char *profile, struct diag *ret_error);
-/* Returns false with a warning if only a DHCP request would show that, because of the answers. */
-bool boot_ready_has_report(const struct model *model, struct boot_lists lists, const char *host,
-	const char *profile, struct diag *ret_error);
-
-/* The usual profile of the host, if it starts a system from the network without a key press; else NULL. */
-const char *boot_ready_netboot(const struct model *model, const char *host);
-/* The profile that may have started the system that runs after the installation `once`: one that the
- * machine was served since, or the host's usual one. NULL: it has booted its disk. machine may be NULL. */
-const char *boot_ready_netbooted(
-	const struct model *model, const Pxe__Once *once, const Pxe__Machine *machine);
 
 /* Returns false with the reason if the cluster has no boot loader for
  * the host. A machine whose firmware is iPXE needs none. */

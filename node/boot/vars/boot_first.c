@@ -66,19 +66,11 @@ bool boot_first_may_report(const struct boot_vars *vars)
 	       !is_off(variable(vars, FIRST_BOOT_REPORT));
 }
 
-/* A DHCP request may come from an old system on another disk. A disk image gets the unit only on
- * request, because it may lack cloud-init or systemd. */
-static bool is_awaited(const struct boot_choice *choice)
-{
-	return choice->is_once && once_wants_system(choice->once) &&
-	       !boot_is_set(choice->profile->disk_image);
-}
-
 bool boot_first_wants_report(const struct boot_vars *vars)
 {
 	return boot_first_may_report(vars) &&
 	       (boot_first_is_set(vars) || boot_network_is_wanted(vars) ||
-		       is_awaited(vars->choice));
+		       (vars->choice->is_once && once_wants_system(vars->choice->once)));
 }
 
 /* ---- the unit */

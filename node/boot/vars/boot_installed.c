@@ -287,12 +287,12 @@ bool boot_installed_reports(const struct boot_vars *vars)
 	return boot_first_wants_report(vars) && !unit_flaw(vars->choice->profile, NULL);
 }
 
-bool boot_installed_cannot_report(const struct boot_vars *vars)
+bool boot_installed_check_report(const struct boot_vars *vars, struct diag *ret_flaw)
 {
-	const Pxe__Profile *profile = vars->choice->profile;
-
-	return boot_first_may_report(vars) && !boot_is_set(profile->disk_image) &&
-	       unit_flaw(profile, NULL);
+	if (!boot_first_may_report(vars))
+		return diag_fail(false, ret_flaw, CODE_ONLY(installed_script_missing),
+			"the variable " FIRST_BOOT_REPORT " turns the report off");
+	return !unit_flaw(vars->choice->profile, ret_flaw);
 }
 
 bool boot_installed_shows_script(const struct boot_vars *vars, const Pxe__Template *template)

@@ -29,8 +29,8 @@ bool boot_installed_check_script(const struct boot_vars *vars, struct diag *ret_
 bool boot_installed_runs_script(const struct boot_vars *vars);
 /* Will the system that a try installs report its first boot? The try records this. */
 bool boot_installed_reports(const struct boot_vars *vars);
-/* Would an installer's answers omit that report, although a rollout waits for it? */
-bool boot_installed_cannot_report(const struct boot_vars *vars);
+/* Returns false with a clause if the system of an installation could not send that report. */
+bool boot_installed_check_report(const struct boot_vars *vars, struct diag *ret_flaw);
 /* Would the rendered template contain the script in the variable first_boot? */
 bool boot_installed_shows_script(const struct boot_vars *vars, const Pxe__Template *template);
 

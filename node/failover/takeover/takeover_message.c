@@ -128,6 +128,7 @@ struct event takeover_message_event(const Pxe__Continuation *message)
 	event.kind = PXE__EVENT_KIND__EVENT_HTTP_START;
 	event.ip = msg_ip_get(message->client_ip);
 	event.stage = from->stage;
+	event.is_part = from->facts->is_part;
 	event.mac_bytes = (uint8_t)from->mac.len;
 	if (from->mac.len > 0)
 		memcpy(event.mac, from->mac.data, from->mac.len);

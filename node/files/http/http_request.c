@@ -262,6 +262,7 @@ static void answer_file(
 		/* Not an event for each block of a disc. A BIOS never reads the first block. */
 		if (!content->is_disk || offset == 0 || offset == ISO_DESCRIPTOR_AT)
 			http_watch_begin(conn, content, asked, length);
+		request->event.is_part = offset + length < content->bytes;
 		http_continue_begin(conn, content);
 	}
 }

@@ -75,6 +75,7 @@ struct nfs_answer {
 	uint32_t body_bytes;
 	uint64_t body_offset, file_bytes;
 	uint8_t sha256[32];
+	bool ends_root; /* the body is the end of a packed root file system */
 	/* The version that the client used, by the beginning of its digest. */
 	enum { NFS_USE_NONE, NFS_USE_READ, NFS_USE_MOUNT } use;
 	uint8_t id[NFS_ID_BYTES];

@@ -2,6 +2,7 @@
 #include "node/files/nfs/nfs_answer_impl.h"
 
 #include "proto/base/array.h"
+#include "proto/rule/profile/served_root.h"
 
 #include <string.h>
 
@@ -249,6 +250,8 @@ static enum nfs_status read_file(struct nfs_work *work)
 	work->answer->body_bytes = (uint32_t)count;
 	work->answer->body_offset = offset;
 	work->answer->file_bytes = node->bytes;
+	work->answer->ends_root =
+		count == left && served_root_is_packed(node->name, node->name_bytes);
 	memcpy(work->answer->sha256, node->sha256, sizeof node->sha256);
 	return NFS_OK;
 }

@@ -146,7 +146,7 @@ static int start_threads(struct nfs_server *server, const struct nfs_server_conf
 		worker->desk.content = config->content;
 		worker->desk.readers = config->readers;
 		worker->desk.ctx = config->ctx;
-		worker->desk.on_first_read = config->on_first_read;
+		worker->desk.on_read = config->on_read;
 		worker->desk.counters = &server->counters;
 		nfs_trees_source(server->trees, &worker->desk.source);
 		worker->server = server;

@@ -36,8 +36,9 @@ struct nfs_server_config {
 	size_t places; /* for connections; 0: 4096 */
 	void *ctx;
 	void (*on_first_connection)(void *ctx); /* as in http_config */
-	/* A connection has requested the content of a file for the first time. Any thread; may be NULL. */
-	void (*on_first_read)(void *ctx, ipaddr client_ip);
+	/* A connection has requested the content of a file for the first time, or the end of a packed root
+	 * file system. Any thread; may be NULL. */
+	void (*on_read)(void *ctx, ipaddr client_ip, bool ends_root);
 };
 
 struct nfs_server_stats {

@@ -152,9 +152,11 @@ static int answer_call(struct nfs_talk *talk, struct nfs_desk *desk, size_t call
 		nfs_held_close(&talk->held); /* the disk may want a removed image's room */
 	if (answer->body_bytes > 0 && !has_body(talk, desk, answer))
 		nfs_answer_fail(answer, NFS_JUKEBOX);
-	if (answer->body_bytes > 0 && !talk->has_read && desk->on_first_read != NULL) {
+	if (answer->body_bytes > 0 && !(answer->ends_root ? talk->has_root : talk->has_read) &&
+		desk->on_read != NULL) {
 		talk->has_read = true;
-		desk->on_first_read(desk->ctx, talk->peer.entry.ends.client_ip);
+		talk->has_root = answer->ends_root;
+		desk->on_read(desk->ctx, talk->peer.entry.ends.client_ip, answer->ends_root);
 	}
 	atomic_fetch_add(&desk->counters->requests, 1);
 	atomic_fetch_add(

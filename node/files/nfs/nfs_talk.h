@@ -33,7 +33,7 @@ struct nfs_desk {
 	struct nfs_counters *counters;
 	struct nfs_readers *readers; /* NULL: nobody wants to know */
 	void *ctx;                   /* this and the next: as in nfs_server_config */
-	void (*on_first_read)(void *ctx, ipaddr client_ip);
+	void (*on_read)(void *ctx, ipaddr client_ip, bool ends_root);
 	struct nfs_answer answer;
 };
 
@@ -44,6 +44,7 @@ struct nfs_talk {
 	size_t in_bytes;
 	uint64_t early_ms; /* since when its first call rests; 0: it does not */
 	bool has_read;     /* the content of a file */
+	bool has_root;     /* the end of a root file system */
 	/* What is being sent. */
 	uint8_t *head; /* own, on the heap, while it waits */
 	size_t head_bytes;

@@ -46,8 +46,7 @@ static bool needs_no_lease(const struct dhcp6_request *request, const Pxe__Subne
 }
 
 /* A system in a stateless subnet requests no lease, so its INFORMATION-REQUEST shows that it is up.
- * It repeats that message for as long as it runs; only those soon after a network boot count,
- * and those that a rollout waits for, however long its installation took. */
+ * It repeats that message for as long as it runs; only those soon after a network boot count. */
 static bool ends_boot(const struct dhcp_step *step)
 {
 	const struct dhcp_request *request = step->request;
@@ -56,10 +55,6 @@ static bool ends_boot(const struct dhcp_step *step)
 		step->subnet->dhcpv6 != PXE__SUBNET_DHCP6__SUBNET_DHCP6_STATELESS)
 		return false;
 	const struct model *model = step->view->model;
-	const Pxe__Host *host = model_bound_host_of_mac(model, request->mac, request->mac_bytes);
-	const Pxe__Once *once = host != NULL ? model_once(model, host->name) : NULL;
-	if (once != NULL && once_awaits_system(once))
-		return true;
 	const Pxe__Machine *machine = model_machine_seen(model, request->mac, request->mac_bytes);
 	return machine != NULL && step->view->now_ms < machine->boot_ms + BOOT_MAX_MS;
 }

@@ -56,14 +56,6 @@ static Pxe__BootEndKind end_of_installation(const Pxe__Once *once, const struct 
 		       : PXE__BOOT_END_KIND__BOOT_END_NONE;
 }
 
-/* An installer runs on after its report, and asks again if its link goes down. Anaconda's vendor class
- * is not listed, because the installed system may inherit it. */
-static bool is_from_installer(const struct event *event)
-{
-	return strcmp(event->vendor_class, "pxe-agent") == 0 ||
-	       strcmp(event->vendor_class, "d-i") == 0;
-}
-
 bool machines_end_knows(const Pxe__Once *once, const struct boot_ticket *ticket)
 {
 	return once != NULL && once_phase(once) != ONCE_PHASE(ARMED) &&
@@ -75,9 +67,6 @@ Pxe__BootEndKind machines_end_of(const Pxe__Once *once, const struct event *even
 {
 	assert(event != NULL && ret_text != NULL && text_bytes > 0);
 	ret_text[0] = '\0';
-	if (once_awaits_system(once) && event->kind == PXE__EVENT_KIND__EVENT_SYSTEM_UP &&
-		!is_from_installer(event))
-		return PXE__BOOT_END_KIND__BOOT_END_SYSTEM;
 	/* Whatever reports after a restart is no longer the installer of a stopped or replaced boot. */
 	if (!once_is_under_way(once))
 		return once != NULL && once->last_try != NULL &&

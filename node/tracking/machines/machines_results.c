@@ -1,11 +1,11 @@
 #include "node/tracking/machines/machines_results.h"
 
 #include "node/boot/boot_choice.h"
-#include "node/boot/check/boot_ready.h"
 #include "node/log/log.h"
 #include "node/tracking/machines/machines_change.h"
 #include "node/tracking/machines/machines_end.h"
 #include "node/tracking/machines/machines_inventory.h"
+#include "node/tracking/machines/machines_root.h"
 #include "node/tracking/machines/machines_unproven.h"
 #include "proto/base/mem.h"
 #include "proto/msg/msg_copy.h"
@@ -261,11 +261,9 @@ static void answer_if_durable(struct machines_result *entry)
 }
 
 /* Anyone can send a report, so those of undeclared machines are not kept. The other kinds are
- * repeated or dispensable, except that a system starts only once: that stays queued in memory. */
+ * repeated or dispensable. */
 static void keep(struct machines_result *entry)
 {
-	if (entry->end->kind == END(SYSTEM))
-		return;
 	if (!is_result(entry->end->kind) || entry->end->host[0] == '\0') {
 		answer(entry, entry->end->kind != END(FIRST_BOOT) &&
 				      may_acknowledge_alone(entry->results));
@@ -348,9 +346,6 @@ static void propose(struct machines_result *entry)
 	Pxe__Command command = PXE__COMMAND__INIT;
 	Pxe__BootEnd end = with_token(entry);
 
-	/* The installed system follows the success of its installer. */
-	if (end.kind == END(SYSTEM) && find_queued(entry->results, end.host, END(OK)) != NULL)
-		return;
 	entry->once_ms = end.once_ms;
 	entry->attempt = end.attempt;
 	command.op_case = PXE__COMMAND__OP_BOOT_END;
@@ -370,15 +365,8 @@ static void propose(struct machines_result *entry)
 static void watch_quorum(struct machines_results *results, struct replica_view *ret_view)
 {
 	uint64_t now_ms = uv_now(results->config->loop);
-	uint64_t cluster_ms = replica_now_ms(results->config->replica);
 
 	replica_get_view(results->config->replica, ret_view);
-	if (results->watched_cluster_ms != 0 &&
-		cluster_ms > results->watched_cluster_ms + PAUSE_MS) {
-		results->leap_from_ms = results->watched_cluster_ms;
-		results->leap_seen_ms = now_ms;
-	}
-	results->watched_cluster_ms = cluster_ms;
 	if (now_ms > results->watched_ms + PAUSE_MS) {
 		results->paused_ms = results->watched_ms;
 		results->resumed_ms = results->no_quorum_ms = now_ms;
@@ -402,14 +390,6 @@ static uint64_t arrival_ms(struct machines_results *results)
 		return cluster_ms;
 	return cluster_ms > now_ms - results->paused_ms ? cluster_ms - (now_ms - results->paused_ms)
 							: 1;
-}
-
-/* A DHCP request that has waited during a pause may be the installer's, and the installation may be over
- * by now. If the computer's clock stood still too, only the cluster time shows the pause. */
-static bool follows_leap(const struct machines_results *results)
-{
-	return results->leap_seen_ms != 0 &&
-	       uv_now(results->config->loop) <= results->leap_seen_ms + PAUSE_MS;
 }
 
 /* A client repeats its report while there is no quorum, during which the log does not advance. */
@@ -478,18 +458,16 @@ static void queue_end(struct machines_results *results, const Pxe__Once *once,
 	end.text = text;
 	end.mac = mac;
 	end.arrived_ms = arrival_ms(results);
-	if (kind == END(SYSTEM) && follows_leap(results))
-		end.arrived_ms = results->leap_from_ms;
-	/* DHCP has no token, and the request may be the installer's if it has waited during a pause. */
-	if (kind == END(SYSTEM) && end.arrived_ms < once->ended_ms)
-		return;
 	end.once_ms = once_is_under_way(once) ? once->armed_ms : once_last_try(once).armed_ms;
-	/* A result was inferred from this record, so it must not end a later boot. */
-	if (once->secrets || is_result(kind)) {
+	if (kind == END(ADDRESS) && once_phase(once) == ONCE_PHASE(ARMED)) {
+		/* If another node has begun a try of this arming, with_token() finds it by the time. */
+		end.once_ms = once->armed_ms;
+	} else if (once->secrets || is_result(kind)) {
+		/* A result was inferred from this record, so it must not end a later boot. */
 		end.armed_ms = once->armed_ms;
 		end.boot = once->boot;
 	}
-	if (kind == END(SILENT) || kind == END(RESTART) || kind == END(SYSTEM) || delay_ms > 0
+	if (kind == END(SILENT) || kind == END(RESTART) || delay_ms > 0
 			? find_queued(results, once->host, kind) != NULL
 			: find_repeated(results, &end) != NULL)
 		return;
@@ -499,20 +477,6 @@ static void queue_end(struct machines_results *results, const Pxe__Once *once,
 		entry->due_ms = uv_now(results->config->loop) + delay_ms;
 	else
 		propose(entry);
-}
-
-static bool has_booted_disk(
-	const struct model *model, const Pxe__Once *once, const struct event *event)
-{
-	const char *profile = boot_ready_netbooted(
-		model, once, model_machine_seen(model, event->mac, event->mac_bytes));
-
-	if (profile != NULL)
-		log_warn(
-			"host %s may have booted profile %s instead of its disk, so its request for "
-			"an address does not count for its rollout",
-			once->host, profile);
-	return profile == NULL;
 }
 
 /* Does this network boot show that an installer which may be writing has ended? */
@@ -563,14 +527,14 @@ void machines_results_on_event(
 	}
 	kind = machines_end_of(
 		once, event, replica_now_ms(results->config->replica), text, sizeof text);
-	if (kind == END(SYSTEM) && !has_booted_disk(model_of(results), once, event))
-		return;
+	kind = machines_root_end_of(model_of(results), once, event, kind, text, sizeof text);
 	if (machines_unproven_is(model_of(results), once, event)) {
 		if (event->kind == PXE__EVENT_KIND__EVENT_SYSTEM_UP) {
 			kind = END(FAILED);
 			snprintf(text, sizeof text, MACHINES_UNPROVEN_END);
 			delay_ms = MACHINES_UNPROVEN_MS;
-		} else if (machines_unproven_is_sign(model_of(results), once, event)) {
+		} else if (kind != END(ADDRESS) &&
+			   machines_unproven_is_sign(model_of(results), once, event)) {
 			kind = END(PROGRESS);
 			snprintf(text, sizeof text, MACHINES_UNPROVEN_SIGN);
 		}

@@ -31,9 +31,6 @@ struct machines_results {
 	uint64_t no_quorum_ms; /* when there last was none, by the loop's clock */
 	uint64_t watched_ms;   /* when the quorum was last looked at, likewise */
 	uint64_t paused_ms, resumed_ms; /* the last pause of this process, likewise; 0: none */
-	uint64_t watched_cluster_ms;    /* watched_ms in cluster time */
-	uint64_t leap_from_ms;          /* the cluster time before it last leapt ahead */
-	uint64_t leap_seen_ms;          /* when that was noticed, by the loop's clock; 0: never */
 };
 
 /* Loads the journal. `config` is borrowed. Returns 0 or a negative errno; fini is due in any case. */

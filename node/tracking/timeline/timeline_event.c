@@ -1,7 +1,6 @@
 #include "node/tracking/timeline/timeline_event.h"
 
 #include "node/boot/boot_tree.h"
-#include "node/boot/check/boot_nfs.h"
 #include "node/tracking/timeline/timeline_cause.h"
 #include "proto/base/array.h"
 #include "proto/rule/profile/nbp.h"
@@ -69,18 +68,18 @@ bool timeline_event_is_download(const Pxe__Event *event)
 	       event->stage != EVENT_STAGE(LOADER) && !names_boot_program(event->facts->file);
 }
 
-/* The name of every root file system that live-boot or dracut downloads has this word. */
-#define ROOT_FILE_WORD "squashfs"
-
-bool timeline_event_is_about_root(const Pxe__Event *event)
+/* An event names no profile if its node did not know the machine, so the file's name counts too. */
+bool timeline_event_is_about_root(const Pxe__Event *event, unsigned traits)
 {
+	const char *file = event->facts->file;
+
 	if (event->kind == EVENT_KIND(NFS_READ))
 		return true;
-	return (event->kind == EVENT_KIND(HTTP_START) || event->kind == EVENT_KIND(PROGRESS) ||
-		       event->kind == EVENT_KIND(HTTP_DONE) ||
-		       event->kind == EVENT_KIND(HTTP_FAILED)) &&
-	       event->stage != EVENT_STAGE(INITRD) &&
-	       strstr(event->facts->file, ROOT_FILE_WORD) != NULL;
+	return (timeline_event_is_start(event->kind) || event->kind == EVENT_KIND(PROGRESS) ||
+		       timeline_event_is_done(event->kind) ||
+		       timeline_event_is_failure(event->kind)) &&
+	       (event->stage == EVENT_STAGE(FILE) || event->stage == EVENT_STAGE(NONE)) &&
+	       ((traits & TIMELINE_IS_ROOT) != 0 || served_root_is_packed(file, strlen(file)));
 }
 
 bool timeline_event_is_system(Pxe__EventKind kind)
@@ -183,24 +182,12 @@ static bool hands_over(const Pxe__Profile *profile, const Pxe__Event *event)
 	       !boot_profile_has_script(profile);
 }
 
-static bool downloads_root(const char *args)
+static unsigned traits_of_root(const struct served_root *root, const Pxe__Event *event)
 {
-	static const char *const keys[] = {"fetch={{image_url}}/", "root=live:{{image_url}}/"};
+	const char *file = event->facts->file;
 
-	for (size_t i = 0; i < ARRAY_COUNT(keys); i++) {
-		const char *at = strstr(args, keys[i]);
-
-		if (at != NULL && memmem(at, strcspn(at, " "), ROOT_FILE_WORD,
-					  strlen(ROOT_FILE_WORD)) != NULL)
-			return true;
-	}
-	return false;
-}
-
-static bool is_diskless(const Pxe__Profile *profile)
-{
-	return !has_own_script(profile) && boot_is_set(profile->args) &&
-	       (boot_nfs_is_needed(profile) || downloads_root(profile->args));
+	return TIMELINE_NEEDS_ROOT | (root->way != SERVED_ROOT_MOUNTED ? TIMELINE_COPIES_ROOT : 0) |
+	       (served_root_is_file(root, file, strlen(file)) ? TIMELINE_IS_ROOT : 0);
 }
 
 static unsigned traits_of_builtin(const char *name)
@@ -212,7 +199,8 @@ static unsigned traits_of_builtin(const char *name)
 	return strcmp(name, "wait") == 0 ? TIMELINE_WAITS : TIMELINE_CUSTOM;
 }
 
-unsigned timeline_event_traits(const Pxe__Event *event, const Pxe__Profile *profile)
+unsigned timeline_event_traits(
+	const Pxe__Event *event, const Pxe__Profile *profile, const struct served_root *root)
 {
 	unsigned traits = 0;
 
@@ -222,8 +210,8 @@ unsigned timeline_event_traits(const Pxe__Event *event, const Pxe__Profile *prof
 		return TIMELINE_LOCAL;
 	if (profile_job_of(profile)->installs)
 		traits |= TIMELINE_INSTALLS;
-	else if (is_diskless(profile))
-		traits |= TIMELINE_NEEDS_ROOT;
+	else if (root->way != SERVED_ROOT_NONE)
+		traits |= traits_of_root(root, event);
 	else if (hands_over(profile, event))
 		traits |= TIMELINE_HANDS_OVER;
 	if (profile->menu != NULL)

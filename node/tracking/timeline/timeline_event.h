@@ -5,6 +5,7 @@
 
 #include "proto/msg/event.pb-c.h"
 #include "proto/msg/records.pb-c.h"
+#include "proto/rule/profile/served_root.h"
 
 #include <stdbool.h>
 
@@ -35,11 +36,14 @@ enum timeline_trait {
 	TIMELINE_HANDS_OVER = 64, /* after this event, the machine needs nothing from the cluster */
 	TIMELINE_UNHEARD =
 		128, /* DHCP is off in its subnet, so no event will show its system's request */
-	TIMELINE_NEEDS_ROOT = 256, /* its system reads its root file system from the cluster */
+	TIMELINE_NEEDS_ROOT = 256,  /* its system reads its root file system from the cluster */
+	TIMELINE_COPIES_ROOT = 512, /* and needs all of it before it can run */
+	TIMELINE_IS_ROOT = 1024,    /* the file of this event is that root */
 };
 
-/* `profile` is the one that the event names, or NULL if that is built in or does not exist. */
-unsigned timeline_event_traits(const Pxe__Event *event, const Pxe__Profile *profile);
+/* `profile` is the one that the event names, or NULL if that is built in or does not exist. `root` is its root. */
+unsigned timeline_event_traits(
+	const Pxe__Event *event, const Pxe__Profile *profile, const struct served_root *root);
 enum timeline_rank timeline_event_rank(const Pxe__Event *event);
 /* The cause of a reply without a boot file if its profile intends that, or else 0. */
 Pxe__BootCause timeline_event_cause_of_traits(unsigned traits);
@@ -61,7 +65,7 @@ bool timeline_event_is_failure(Pxe__EventKind kind);
 /* An HTTP transfer that any running system may request, such as a package or a template. */
 bool timeline_event_is_download(const Pxe__Event *event);
 /* A read by NFS, or any event of the download of a root file system. */
-bool timeline_event_is_about_root(const Pxe__Event *event);
+bool timeline_event_is_about_root(const Pxe__Event *event, unsigned traits);
 /* The booted system has requested an address, or sent a report. */
 bool timeline_event_is_system(Pxe__EventKind kind);
 /* The time of the request; the event of a transfer has that of its end. */

@@ -2,6 +2,7 @@
 
 #include "node/events/event_stored.h"
 #include "node/log/log.h"
+#include "node/tracking/machines/machines_root.h"
 #include "node/tracking/machines/machines_who.h"
 #include "node/tracking/timeline/timeline_history.h"
 #include "node/tracking/timeline/timeline_propose.h"
@@ -101,9 +102,11 @@ static unsigned traits_of(const struct timeline_service *service, const Pxe__Eve
 	const bool is_unheard =
 		ip != 0 && !timeline_event_is_dhcp(event->kind) &&
 		model_dhcp_mode(model, model_subnet_of(model, ip)) == PXE__DHCP_MODE__DHCP_OFF;
+	const Pxe__Profile *profile = model_profile(model, event->profile);
+	struct served_root root;
 
-	return timeline_event_traits(event, model_profile(model, event->profile)) |
-	       (is_unheard ? TIMELINE_UNHEARD : 0);
+	machines_root_of(model, event->host, profile, &root);
+	return timeline_event_traits(event, profile, &root) | (is_unheard ? TIMELINE_UNHEARD : 0);
 }
 
 /* Passes the number of gaps to the timeline, and returns it. */

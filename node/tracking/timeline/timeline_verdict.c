@@ -211,11 +211,17 @@ static void take_request(struct timeline_verdict *verdict, const Pxe__Event *eve
 
 static void take_root(struct timeline_verdict *verdict, const Pxe__Event *event, unsigned traits)
 {
-	if (event->kind == EVENT_KIND(NFS_READ) || event->kind == EVENT_KIND(HTTP_DONE)) {
+	const bool is_read =
+		event->kind == EVENT_KIND(NFS_READ) || timeline_event_is_done(event->kind);
+
+	if (is_read && (!event->facts->is_part ||
+			       (event->kind == EVENT_KIND(NFS_READ) &&
+				       (verdict->traits & TIMELINE_COPIES_ROOT) == 0))) {
 		verdict->has_root = true;
 		verdict->finding.since_ms = MAX(verdict->finding.since_ms, event->at_ms);
 	} else if (awaits_root(verdict)) {
-		verdict->finding.transfers = event->kind != EVENT_KIND(HTTP_FAILED);
+		verdict->finding.transfers = !timeline_event_is_failure(event->kind) &&
+					     !timeline_event_is_done(event->kind);
 		await_root(verdict, event->at_ms);
 	} else {
 		take_request(verdict, event, traits);
@@ -235,7 +241,7 @@ void timeline_verdict_take(
 	} else if (event->kind == EVENT_KIND(SYSTEM_UP)) {
 		verdict->system_ms = verdict->system_ms != 0 ? verdict->system_ms : event->at_ms;
 	} else if (!has_system(verdict) && needs_root(verdict) &&
-		   timeline_event_is_about_root(event)) {
+		   timeline_event_is_about_root(event, traits)) {
 		take_root(verdict, event, traits);
 	} else if (!has_system(verdict) && !awaits_root(verdict)) {
 		take_request(verdict, event, traits);

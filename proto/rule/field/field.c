@@ -183,8 +183,8 @@ static const struct field fields[] = {
 		.help = "the kernel is a unified kernel image, which takes no arguments, initrd or "
 			"seed"},
 	{OF(PROFILE), "ends", "ends", "ends", FIELD_WORD, .value = "address|report|inventory",
-		.help = "what ends a one-time boot: the system's first DHCP request (default), "
-			"the report of an installer, or the agent's inventory"},
+		.help = "what ends a one-time boot: the read of a root that the cluster serves or else "
+			"the system's first DHCP request (default), the report of an installer, or the agent's inventory"},
 	{OF(PROFILE), "erases", "erases", "erases", FIELD_WORD, .value = "unknown|no|yes",
 		.help = "whether it erases a disk without asking, so that locked hosts must not get "
 			"it; unknown (default): the cluster guesses"},

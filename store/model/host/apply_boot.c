@@ -14,6 +14,7 @@
 #include "store/model/lookup/lookup_once.h"
 #include "store/model/lookup/lookup_serial.h"
 #include "store/model/lookup/lookup_usual.h"
+#include "store/model/state_level.h"
 #include "store/model/target/boot_disk.h"
 #include "store/model/target/last_disk.h"
 #include "store/model/target/target.h"
@@ -300,7 +301,8 @@ Pxe__Verdict apply_boot_once(struct apply *a, const Pxe__BootOnce *once)
 	verdict = once_check_request(a, once->profile, once->tries);
 	if (verdict != OK)
 		return verdict;
-	const struct once_origin origin = {.profile = model_profile(a->model, once->profile)};
+	const struct once_origin origin = {.profile = model_profile(a->model, once->profile),
+		.awaits_system = once->until_booted};
 	const enum model_arming arming = model_arming_of(a->model, once);
 	if (arming == MODEL_ARMING_ARMS)
 		verdict = once_arm(a, once, &origin);
@@ -348,6 +350,8 @@ static Pxe__Verdict boot_end_named(struct apply *a, const Pxe__BootEnd *end)
 		return INVALID;
 	if (end->kind == PXE__BOOT_END_KIND__BOOT_END_NONE ||
 		(size_t)end->kind >= ARRAY_COUNT(kinds) ||
+		(kinds[end->kind] == ONCE_ON_SYSTEM &&
+			state_level_is(a->model, STATE_LEVEL_BOOT_REPORT)) ||
 		(kinds[end->kind] == ONCE_ON_FIRST_BOOT && end->first_boot == NULL))
 		return internal_refuse(
 			a, INVALID, "the result of a boot must be success or failure");

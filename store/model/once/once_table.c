@@ -629,7 +629,7 @@ static void end_restarted(struct once_draft *d)
 	once_draft_end_silent(d);
 }
 
-/* An old system on another disk requests an address too, so that counts only if no report will come. */
+/* Only below STATE_LEVEL_BOOT_REPORT does a request for an address stand in for a report. */
 static bool awaits_address(const struct once_draft *d)
 {
 	return d->once.awaits_system && !d->last.reports_first_boot && d->once.first_boot == NULL;

@@ -126,10 +126,15 @@ void rollout_arm_batch(struct apply *a, Pxe__Rollout *rollout)
 static void fail_overdue(struct apply *a, Pxe__Rollout *rollout, const Pxe__RolloutHost *host)
 {
 	const char *limit = TEXT_DURATION_SHORT(rollout_time_limit_ms(rollout));
+	Pxe__RolloutHost last = *host;
 	char text[ROLLOUT_TEXT_BYTES];
 
-	if (host->state == ROLLOUT_HOST(RESTARTING) &&
-		once_last_try(model_rollout_boot_of(a->model, host)).reports_first_boot)
+	if (rollout_awaits_in_vain(a->model, host)) {
+		snprintf(text, sizeof text,
+			"installed, but its system sends no report, so it is not known whether it has booted");
+		last.is_final = true; /* A retry would erase the system, and learn no more. */
+	} else if (host->state == ROLLOUT_HOST(RESTARTING) &&
+		   once_last_try(model_rollout_boot_of(a->model, host)).reports_first_boot)
 		snprintf(text, sizeof text,
 			"installed, but the installed system did not report its first boot within %s",
 			limit);
@@ -146,7 +151,7 @@ static void fail_overdue(struct apply *a, Pxe__Rollout *rollout, const Pxe__Roll
 				? ""
 				: ", and its power command was not confirmed");
 	apply_finding_of_time_limit(a, model_rollout_boot_of(a->model, host), text);
-	rollout_fail(a, rollout, host,
+	rollout_fail(a, rollout, &last,
 		host->state == ROLLOUT_HOST(RESTARTING) ? ROLLOUT_CAUSE(NOT_BOOTED)
 							: ROLLOUT_CAUSE(TIME_LIMIT),
 		text);

@@ -2,6 +2,7 @@
 #include "store/model/update/rollout.h"
 
 #include "proto/base/array.h"
+#include "store/model/state_level.h"
 #include "store/model/update/once.h"
 
 #include <inttypes.h>
@@ -253,6 +254,13 @@ static Pxe__RolloutHostState state_of(const Pxe__Once *once)
 	return once_awaits_system(once) ? ROLLOUT_HOST(RESTARTING) : ROLLOUT_HOST(DONE);
 }
 
+bool rollout_awaits_in_vain(const struct model *model, const Pxe__RolloutHost *host)
+{
+	return state_level_is(model, STATE_LEVEL_BOOT_REPORT) &&
+	       host->state == ROLLOUT_HOST(RESTARTING) &&
+	       !once_last_try(model_rollout_boot_of(model, host)).reports_first_boot;
+}
+
 static void explain_withdrawal(const struct model *model, Pxe__RolloutHost *host)
 {
 	const Pxe__Once *current = model_once(model, host->host);
@@ -345,6 +353,8 @@ static void follow(struct apply *a, const Pxe__Rollout *stored, const Pxe__Rollo
 	if (rollout.options->together ||
 		(host.state == ROLLOUT_HOST(RUNNING) && once_is_installation(once)))
 		host.deadline_ms = 0;
+	else if (rollout_awaits_in_vain(a->model, &host))
+		host.deadline_ms = a->now_ms;
 	else
 		host.deadline_ms = internal_after(a->now_ms, rollout_time_limit_ms(&rollout));
 	if (host.state == ROLLOUT_HOST(WITHDRAWN))

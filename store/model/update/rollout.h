@@ -79,6 +79,9 @@ void rollout_fail(struct apply *a, Pxe__Rollout *rollout, const Pxe__RolloutHost
 bool rollout_stop_unready(struct apply *a, Pxe__Rollout *rollout, const Pxe__RolloutHost *host);
 /* The same for all active hosts of a stored rollout. */
 bool rollout_stop_all_unready(struct apply *a, const Pxe__Rollout *stored);
+/* Is the host installed, and awaited, although its system has no means to report? That happens if the
+ * configuration has changed since the rollout's start, or if the rollout is older than the feature level. */
+bool rollout_awaits_in_vain(const struct model *model, const Pxe__RolloutHost *host);
 /* How long a host may take for a step that the rollout has started. */
 uint64_t rollout_time_limit_ms(const Pxe__Rollout *rollout);
 /* After each command: updates the hosts whose one-time boots or disk rules it has changed. */

@@ -1,22 +1,15 @@
-"""Which request for an address a rollout takes for the installed system. DHCP clients and curl play the machine."""
-
-import re
+"""Which profiles a rollout accepts for --until booted. test_first_boot.py has the systems that report."""
 
 import ipv6
 import pytest
-from conftest import ROOT
+from disk_images import load_seed, make_image, push_placeholder_agent
 from rollout_api import Rollouts
-from test_install_states import IPXE, Host
+from ssh_keys import KEY
+from test_install_states import Host
 
-from lab import run, wait_for
+from lab import wait_for
 
 pytestmark = pytest.mark.full
-
-AGENT = re.findall(r'"(vend\w+ [^"]+)"', (ROOT / "deploy/agent/build-agent").read_text())
-FIRMWARE = {"BIOS PXE": ("-V", "PXEClient:Arch:00000:UNDI:002001", "-x", "93:0000"), "iPXE": IPXE,
-            "UEFI PXE": ("-V", "PXEClient:Arch:00007:UNDI:003016", "-x", "93:0007"),
-            "UEFI HTTP Boot": ("-V", "HTTPClient:Arch:00016:UNDI:003016", "-x", "93:0010"),
-            "UEFI's IP driver": ("-V", "", "-o", "-O", "1", "-O", "3", "-O", "6")}
 
 
 @pytest.fixture(scope="module")
@@ -29,88 +22,67 @@ def lab():
 
 @pytest.fixture
 def host(bootable, client):
+    assert client.udhcpc()
     return Host(bootable, client, "--ends", "report")
 
 
-def install(host):
-    number = host.lab.rollouts.start([host.name], host.profile, until_booted=True)
+def add_report(host):
+    (host.client.dir / "answers").write_text("{{#installed.script}}{{installed.script}}{{/installed.script}}\n")
+    host.node.pxectl("profile", "set", host.profile, "--template", f"answers={host.client.dir / 'answers'}")
+
+
+def assert_refused(host, profile, cause):
+    done = host.node.pxectl("boot", "once", host.name, profile, "--until", "booted", "--detach", "--yes", check=False)
+    assert done.returncode != 0 and cause in done.stderr and "--until installed" in done.stderr, done
+    assert "--until installed" in str(host.lab.rollouts.request([host.name], profile, until_booted=True))
+    assert "vmlinuz" not in host.script("1")
+
+
+def test_a_profile_that_cannot_report_is_refused_and_installs_by_default(host):
+    assert_refused(host, host.profile, "its answers lack")
+    number = host.node.json("boot", "once", host.name, host.profile, "--detach", "--yes")["rollout"]["number"]
     assert host.boot()
     host.report("status=ok")
-    return number
+    shown = host.node.pxectl("rollout", "show", str(number), "--wait").stdout
+    assert "installed" in shown and "has started" not in shown
 
 
-def state(host, number):
-    host.node.pxectl("cluster", "set", f"var.barrier={next(host.lab.numbers)}")
-    return host.lab.rollouts.states(number)[0]
+def test_a_host_that_has_turned_its_report_off_is_refused(host):
+    add_report(host)
+    host.node.pxectl("host", "set", host.name, "--var", "first_boot_report=no")
+    assert_refused(host, host.profile, "first_boot_report")
 
 
-def restore_link_local(client):
-    """udhcpc's script removes it."""
-    for change in ("down", "up"):
-        run("ip", "-n", client.ns, "link", "set", "eth0", change)
-    ipv6.link_local(client.ns)
+def test_a_host_that_loses_its_report_during_the_rollout_fails_at_once(host):
+    add_report(host)
+    number = host.lab.rollouts.start([host.name], host.profile, until_booted=True)
+    host.node.pxectl("host", "set", host.name, "--var", "first_boot_report=no")
+    assert host.boot()
+    host.report("status=ok")
+    assert host.client.udhcpc()
+    wait_for("the result", lambda: host.lab.rollouts.states(number) == ["FAILED"])
+    assert host.lab.rollouts.show(number)["rollouts"][0]["retryable"] == 0
 
 
-def wait_served(host, profile):
-    wait_for("the record", lambda: [row["profile"] for row in host.node.json("machine", "list", host.client.mac)["machines"]] == [profile])
+def test_a_disk_image_sets_up_the_report_only_when_it_is_awaited(host):
+    node, mac = host.node, host.client.mac
+    push_placeholder_agent(node, host.lab.dir / "agent")
+    node.pxectl("profile", "add", "cloud", "--disk-image", make_image(host.lab.dir / "cloud.raw"), "--var", f"ssh_key={KEY}")
+    node.pxectl("boot", "once", host.name, "cloud")
+    assert "pxecluster-first-boot" not in (load_seed(host.client, node, mac) / "vendor-data").read_text()
+    node.pxectl("boot", "cancel", host.name, check=False)
+    number = host.lab.rollouts.start([host.name], "cloud", until_booted=True, again=True)
+    assert "pxecluster-first-boot" in (load_seed(host.client, node, mac) / "vendor-data").read_text()
+    node.pxectl("rollout", "cancel", str(number), "--yes")
 
-
-def dhcpcd(client, options, *lines):
-    conf = client.dir / "dhcpcd.conf"
-    conf.write_text("\n".join(["script /bin/true", "noarp", "nodelay", "noipv6rs", "option dhcp6_domain_search", *lines, ""]))
-    client.run("sh", "-c", 'mkdir -p /run/dhcpcd; exec dhcpcd -B -1 -t 0 "$@" eth0', "sh", *options.split(), "-f", conf)
-
-
-def test_neither_firmware_nor_the_installer_passes_for_the_system(host):
-    number = install(host)
-    for name, options in {**FIRMWARE, "Debian's installer": ("-V", "d-i")}.items():
-        assert host.client.udhcpc(*options)
-        assert state(host, number) == "RESTARTING", name
-    dhcpcd(host.client, "-4", *AGENT)
-    assert state(host, number) == "RESTARTING"
-    assert host.client.udhcpc(*IPXE) and "local disk" in host.script("2")
-    wait_served(host, "local")
-    dhcpcd(host.client, "-4")
-    assert state(host, number) == "DONE"
-
-
-def test_the_same_holds_over_ipv6(host):
-    number = install(host)
-    restore_link_local(host.client)
-    for lines in (["vendclass 343 PXEClient:Arch:00007:UNDI:003016"], ["vendclass 343 HTTPClient:Arch:00016:UNDI:003016"], AGENT):
-        dhcpcd(host.client, "-6", "ia_na 1", *lines)
-        assert state(host, number) == "RESTARTING", lines
-    dhcpcd(host.client, "-6", "ia_na 1")
-    assert state(host, number) == "DONE"
-
-
-def test_a_system_in_a_stateless_subnet_counts_without_a_recent_network_boot(host):
-    number = install(host)
-    wait_served(host, host.profile)
-    host.node.pxectl("machine", "remove", host.client.mac, "--yes")
-    host.node.pxectl("subnet", "set", "lab6", "--dhcpv6", "stateless")
-    restore_link_local(host.client)
-    dhcpcd(host.client, "-6 --inform6")
-    assert state(host, number) == "DONE"
-
-
-def test_a_system_from_the_network_does_not_count(host):
-    number = install(host)
-    host.node.pxectl("host", "set", host.name, "--profile", "tiny")
-    assert host.client.udhcpc() and state(host, number) == "RESTARTING"
-
-    host.node.pxectl("host", "set", host.name, "--profile", "menu")
-    assert host.client.udhcpc(*IPXE) and "vmlinuz" in host.script("2", "&profile=tiny")
-    wait_served(host, "tiny")
-    assert host.client.udhcpc() and state(host, number) == "RESTARTING"
-    host.node.wait_logged(f"host {host.name} may have booted profile tiny instead of its disk")
-
-    assert host.client.udhcpc(*IPXE) and "menu" in host.script("3")
-    wait_served(host, "menu")
-    assert host.client.udhcpc() and state(host, number) == "DONE"
+    (host.client.dir / "own").write_text("#cloud-config\n")
+    node.pxectl("profile", "set", "cloud", "--template", f"vendor-data={host.client.dir / 'own'}")
+    assert_refused(host, "cloud", "its vendor-data lacks")
+    node.pxectl("boot", "once", host.name, "cloud")
 
 
 def test_a_usual_boot_from_the_network_is_refused(host):
+    add_report(host)
     script = host.client.dir / "script"
     script.write_text("#!ipxe\nchain other.ipxe\n")
     host.node.pxectl("profile", "add", "scripted", "--script", script)

@@ -156,16 +156,6 @@ def test_until_booted_needs_no_variable_to_ignore_an_old_systems_dhcp_request(ho
     assert system.boot() == 0 and rollouts.states(number) == ["DONE"]
 
 
-def test_until_booted_warns_if_the_answers_set_up_no_report(host):
-    def warns(profile):
-        return "a DHCP request counts" in host.node.pxectl("boot", "once", host.name, profile, "--until", "booted", "--dry-run").stderr
-
-    host.node.pxectl("profile", "add", "silent", "--image", "tiny", "--kernel", "vmlinuz", "--ends", "report")
-    assert warns("silent") and not warns("install")
-    host.set(first_boot_report="no")
-    assert not warns("silent")
-
-
 def test_an_old_systems_report_is_no_part_of_a_try(host):
     old = installed(host, "yes")
     host.node.pxectl("boot", "once", host.name, "install")
@@ -285,13 +275,12 @@ def test_without_dhcp_a_host_needs_its_address_and_may_report_over_ipv6(files):
             assert only.json("boot", "show", "six")["first_boot"]["state"] == "FIRST_BOOT_SUCCEEDED"
 
 
-def test_a_host_that_opts_out_runs_its_script_and_is_confirmed_by_dhcp(host, rollouts):
+def test_a_host_that_opts_out_runs_its_script_and_is_done_when_it_is_installed(host, rollouts):
     host.set(first_boot='echo >>"$ROOT/runs"', first_boot_report="no")
-    number = rollouts.start([host.name], "install", until_booted=True)
+    number = rollouts.start([host.name], "install")
     system = host.install()
     assert system.boot() == 0 and system.runs() == 1 and not host.once().get("first_boot")
-    assert host.client.udhcpc()
-    wait_for("the host to be done", lambda: rollouts.states(number) == ["DONE"])
+    assert rollouts.states(number) == ["DONE"]
 
 
 def test_a_profile_that_would_ignore_the_script_is_armed_with_a_warning(host):
@@ -369,3 +358,17 @@ def test_a_playbook_waits_for_the_first_boot(host, ansible):  # noqa: F811
         system.boot()
         done = task(serial, wait_until="booted")
         assert not done.get("failed") if serial == 1 else done["failed"] and "no space" in done["msg"], done
+
+
+def test_a_playbook_that_waits_for_the_boot_sets_up_the_report_or_arms_nothing(host, ansible):  # noqa: F811
+    def task():
+        return ansible.task("boot_once", host=host.name, profile="install", wait_until="booted", wait_timeout=0)
+
+    host.set(first_boot_report="no")
+    assert "--until installed" in task()["msg"]
+    assert host.node.pxectl("boot", "show", host.name, check=False).returncode != 0
+    host.set(first_boot_report="yes")
+    assert "is not booted after" in task()["msg"]
+    system = host.install()
+    assert host.once()["summary"]["status"] == "ONCE_STATUS_RESTARTING"
+    assert system.boot() == 0 and host.once()["summary"]["status"] == "ONCE_STATUS_SUCCEEDED"

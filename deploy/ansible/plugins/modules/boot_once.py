@@ -46,7 +46,8 @@ options:
   wait_until:
     description:
       - Waits for the boot, and fails unless it succeeds. To restart the machine first, arm it in an earlier task with the same I(serial).
-      - C(booted) also waits for the report of the installed system's first boot, and fails if that system sends none.
+      - C(booted) also waits for the report of the installed system's first boot. If the task arms the host, it sets up that report,
+        and arms nothing if the profile cannot send it. After an earlier task has armed the host, the report needs the variable C(first_boot).
     type: str
     choices: [installed, booted]
     version_added: 0.5.0
@@ -121,7 +122,8 @@ def is_in_doubt(once: Object) -> bool:
 def is_set(once: Object, values: Object) -> bool:
     """Is there nothing to send?"""
     if values["serial"] == 0:
-        return is_armed(once, values) and once["phase"] == "PHASE_ARMED" and values["tries"] in (0, once["tries_max"])
+        return (is_armed(once, values) and once["phase"] == "PHASE_ARMED" and values["tries"] in (0, once["tries_max"])
+                and (values["wait_until"] != "booted" or bool(once.get("awaits_system"))))
     if once.get("serial") == values["serial"]:
         return not (values["serial_is_new"] and is_in_doubt(once))
     return once.get("serial", 0) > values["serial"]
@@ -165,7 +167,8 @@ def arm(cluster: Cluster, before: Object, values: Object, check: bool) -> tuple[
         return {"host": values["host"], "profile": values["profile"], "state": "ONCE_ARMED", "phase": "PHASE_ARMED",
                 "serial": values["serial"] or before.get("serial"), "tries_max": values["tries"]}, False
     names = ["host", "profile", "serial", "tries"] + (["serial_is_new"] if values["serial_is_new"] else [])
-    answer, _ = cluster.ask("POST", "/boot-once", {name: values[name] for name in names})
+    report = {"until_booted": True} if values["wait_until"] == "booted" else {}
+    answer, _ = cluster.ask("POST", "/boot-once", {**{name: values[name] for name in names}, **report})
     return read(cluster, values["host"]), any(warning["kind"] == "serial" for warning in answer.get("warning_details", []))
 
 

@@ -60,29 +60,14 @@ static void set_problem(Pxe__RolloutCheck *check, const struct diag *problem)
 	check->remedy = mem_strdup(diag_remedy(problem->text + problem->fact_bytes));
 }
 
-/* These checks need the node's keys, or concern only an option of the rollout. */
-static Pxe__RolloutProblem check_boot(const struct admin *admin, const Pxe__RolloutOptions *options,
-	Pxe__BootOnce *once, struct diag *ret_problem)
+/* This check needs the node's keys. */
+static Pxe__RolloutProblem check_boot(
+	const struct admin *admin, Pxe__BootOnce *once, struct diag *ret_problem)
 {
 	const Pxe__Command command = {.op_case = PXE__COMMAND__OP_BOOT_ONCE, .boot_once = once};
-	const char *host = once->host, *usual;
-	struct diag error;
 
-	if (admin_var_secret_refuse_lost(admin, &command, ret_problem))
-		return ROLLOUT_PROBLEM(BOOT);
-	if (options->until_booted && (usual = boot_ready_netboot(admin_model(admin), host)) != NULL)
-		diag_set(ret_problem, CODE(rollout_cannot_confirm, host),
-			"after its installation, host %s would boot profile %s instead of its disk",
-			host, usual);
-	else if (options->until_booted &&
-		 !boot_ready_is_confirmable(
-			 admin_model(admin), admin->config.lists, host, options->profile, &error))
-		diag_set(ret_problem, ADVICE_OF(&error),
-			"the rollout cannot wait until host %s has booted: %.*s", host,
-			DIAG_FACT(&error));
-	else
-		return ROLLOUT_PROBLEM(NONE);
-	return ROLLOUT_PROBLEM(BOOT);
+	return admin_var_secret_refuse_lost(admin, &command, ret_problem) ? ROLLOUT_PROBLEM(BOOT)
+									  : ROLLOUT_PROBLEM(NONE);
 }
 
 static Pxe__RolloutProblem check_power(const struct admin *admin,
@@ -118,14 +103,16 @@ static void check_host(struct admin_plan *plan, const struct admin *admin, uint3
 {
 	const Pxe__RolloutOptions *options = plan->start->options;
 	const struct model *model = admin_model(admin);
-	Pxe__BootOnce once = {.host = check->host, .profile = options->profile};
+	Pxe__BootOnce once = {.host = check->host,
+		.profile = options->profile,
+		.until_booted = options->until_booted};
 	struct plan_arming arming;
 
 	plan_arm(model, admin_arming_files(&admin->config.lists),
 		(struct plan_request){&once, plan->start, .position = position}, &arming);
 	/* A problem of the disk is reported last, because the disk's note shows it anyway. */
 	if (arming.problem == ROLLOUT_PROBLEM(NONE) || arming.problem == ROLLOUT_PROBLEM(DISK)) {
-		check->problem = check_boot(admin, options, &once, &arming.refusal);
+		check->problem = check_boot(admin, &once, &arming.refusal);
 		if (check->problem == ROLLOUT_PROBLEM(NONE))
 			check->problem = check_power(
 				admin, options, model_host(model, once.host), &arming.refusal);
@@ -212,18 +199,6 @@ static void warn_of_loader(struct admin_plan *plan, const struct admin *admin, c
 				host, profile, DIAG_FACT(&diag)));
 }
 
-/* The cause is in the profile, so the first host stands for all. */
-static void warn_of_report(struct admin_plan *plan, const struct admin *admin, const char *host)
-{
-	const Pxe__RolloutOptions *options = plan->start->options;
-	struct diag diag;
-
-	if (options->until_booted && plan->started == 1 &&
-		!boot_ready_has_report(
-			admin_model(admin), admin->config.lists, host, options->profile, &diag))
-		add_warning(plan->plan, WARNING_ROLLOUT, diagnostic_new(DIAG_AS(&diag)));
-}
-
 static void add_remark(void *ctx, const struct warning *warning)
 {
 	struct admin_plan *plan = ctx;
@@ -246,7 +221,6 @@ static void warn_of_arming(struct admin_plan *plan, const struct admin *admin, c
 	once.profile = plan->start->options->profile;
 	warn_of_loader(plan, admin, host);
 	warn_of_memory(plan, admin, host);
-	warn_of_report(plan, admin, host);
 	admin_arming_check_host(admin_model(admin), admin->config.lists, &once,
 		plan->start->options, &plan->review, &check);
 }

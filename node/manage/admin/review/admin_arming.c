@@ -36,9 +36,17 @@ static bool can_boot(const void *ctx, const struct model *model, const Pxe__Boot
 		model, *lists, once->host, once->profile, ret_cause);
 }
 
+static bool can_report(const void *ctx, const struct model *model, const Pxe__BootOnce *once,
+	struct diag *ret_refusal)
+{
+	const struct boot_lists *lists = ctx;
+
+	return boot_ready_is_confirmable(model, *lists, once->host, once->profile, ret_refusal);
+}
+
 struct plan_files admin_arming_files(const struct boot_lists *lists)
 {
-	return (struct plan_files){lists, erases_by_files, can_boot};
+	return (struct plan_files){lists, erases_by_files, can_boot, can_report};
 }
 
 /* Every request that does not leave the host armed as it asks gets this warning. */

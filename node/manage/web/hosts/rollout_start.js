@@ -27,7 +27,7 @@ export const ROLLOUT_FIELDS = [
 	{name: "batch", label: "Hosts in a batch", shape: "text", default: "10", help: "The next batch starts when all of these have ended.", example: "20"},
 	{name: "max_failures", label: "Failure limit", shape: "text", default: "none", help: "The rollout pauses when this many hosts have failed.", example: "3"},
 	{name: "until_booted", label: "Wait until the installed system has booted", shape: "flag",
-		help: "A host then succeeds only when its new system requests an address by DHCP."}];
+		help: "A host then succeeds only when its new system reports its first boot. A profile that cannot report is refused."}];
 
 /** @type {Field[]} */
 export const MORE_ROLLOUT_FIELDS = [
@@ -71,18 +71,24 @@ const MARKED_REMEDIES = {
 	ROLLOUT_PROBLEM_POWER: "Open the host and choose BMC login, or restart the machines yourself.",
 };
 
+const UNCONFIRMED_REMEDY = "To wait only until the host is installed, go back and clear Wait until the installed system has booted.";
+
 const DISK_LEGEND = "To learn a machine's disks, choose Inspect first. MAC addresses and the variable disk are in the settings of a host, " +
 	"and answers in those of a profile.";
 
 /** @param {Api.RolloutPlan["hosts"][number]} check */
 const noteOf = (check) => withoutRemedy({text: check.disk_note, fact: check.disk_fact});
 
+/** @param {Api.RolloutPlan["hosts"][number]} check */
+const remedyOf = ({code, problem, remedy}) => (code === "rollout_cannot_confirm" ? UNCONFIRMED_REMEDY
+	: PROBLEM_REMEDIES[problem] || (remedy && MARKED_REMEDIES[problem]));
+
 /** @param {Api.RolloutPlan["hosts"][number]} check @param {string[]} notes the footnotes */
 function drawCheck(check, notes) {
 	const {host, batch, canary, problem, text, remedy, disk} = check, note = noteOf(check);
 	const mark = notes.includes(note) && h("sup", {}, notes.indexOf(note) + 1);
 	return h("tr", {key: host}, h("td", {}, host), h("td.soft", {}, canary ? "canary" : `batch ${batch}`),
-		text ? h("td", {}, h("span.bad", {}, withoutRemedy(check)), h("div.soft", {}, PROBLEM_REMEDIES[problem] || (remedy && MARKED_REMEDIES[problem])),
+		text ? h("td", {}, h("span.bad", {}, withoutRemedy(check)), h("div.soft", {}, remedyOf(check)),
 			remedy && h("details", {}, h("summary", {}, "On the command line"), h("span", {}, remedy)),
 			problem !== "ROLLOUT_PROBLEM_NO_HOST" && offer("viewer", `Settings of ${host}…`, () => editQuestion(kindOf("hosts"), host)))
 			: h("td", {}, disk ? diskWords(disk) : note ? "disk not known" : "no disk is erased", mark));

@@ -339,57 +339,76 @@ static void a_system_that_is_up_before_the_secrets_are_given_is_no_success(void 
 	assert_int_equal(once_phase(once_of(rig)), ONCE_PHASE(SUCCEEDED));
 }
 
-/* ---- the installed system of a rollout */
+/* ---- a root that the cluster serves */
 
-static bool is_armed(struct cluster *cluster, void *ctx)
+static void arm_diskless(struct rig *rig)
 {
-	(void)ctx;
-	return model_once(replica_model(cluster->node[0].replica), host_name) != NULL;
+	char args[] = "nfsroot={{root_server}}:/{{image}}";
+	Pxe__BootOnce request = PXE__BOOT_ONCE__INIT;
+	Pxe__Profile profile = PXE__PROFILE__INIT;
+	Pxe__Put put = PXE__PUT__INIT;
+
+	profile.name = profile.kernel = profile.image = profile_name;
+	profile.args = args;
+	put.level = state_level_max();
+	put.object_case = PXE__PUT__OBJECT_PROFILE;
+	put.profile = &profile;
+	commit(rig, PXE__COMMAND__OP_PUT, &put);
+	request.host = host_name;
+	request.profile = profile_name;
+	commit(rig, PXE__COMMAND__OP_BOOT_ONCE, &request);
 }
 
-/* The leader arms the host by itself. */
-static void start_rollout_until_booted(struct rig *rig)
+static void see_nfs_read(struct rig *rig)
 {
-	Pxe__RolloutOptions options = PXE__ROLLOUT_OPTIONS__INIT;
-	Pxe__RolloutAdd add = PXE__ROLLOUT_ADD__INIT;
-	char *hosts[] = {host_name};
-	uint8_t request_id[16] = {1};
+	struct event event = {
+		.kind = PXE__EVENT_KIND__EVENT_NFS_READ, .mac_bytes = sizeof host_mac};
 
-	options.profile = profile_name;
-	options.batch = 1;
-	options.until_booted = true;
-	add.request_id = (ProtobufCBinaryData){sizeof request_id, request_id};
-	add.options = &options;
-	add.hosts = hosts;
-	add.n_hosts = add.total = 1;
-	commit(rig, PXE__COMMAND__OP_ROLLOUT_ADD, &add);
-	cluster_wait(&rig->cluster, is_armed, NULL, "the rollout arms its host");
+	memcpy(event.mac, host_mac, sizeof host_mac);
+	machines_results_on_event(
+		&rig->results, &event, model_host(replica_model(rig->node->replica), host_name));
 }
 
-/* The installer's request may have waited in a socket while another node recorded the result. */
-static void a_dhcp_request_read_after_a_pause_is_not_the_installed_system(void **state)
+/* The old system may read the same root while its host is armed. */
+static void a_read_before_the_claim_ends_nothing(void **state)
 {
 	struct rig *rig = *state;
 	Pxe__BootClaim claim = claim_of_host();
-	Pxe__BootEnd end = success_of_host();
+	Pxe__Command command = PXE__COMMAND__INIT;
 
-	start_rollout_until_booted(rig);
-	commit(rig, PXE__COMMAND__OP_BOOT_CLAIM, &claim);
-	machines_results_tick(&rig->results);
-	rig->skipped_ms += 10 * MACHINES_PACE_MS;
-	if (once_of(rig)->last_try != NULL) {
-		end.once_ms = once_of(rig)->armed_ms;
-		end.attempt = 1;
-	}
-	commit(rig, PXE__COMMAND__OP_BOOT_END, &end);
-	see_dhcp_request(rig);
-	assert_true(once_awaits_system(once_of(rig)));
+	arm_diskless(rig);
+	command.op_case = PXE__COMMAND__OP_BOOT_CLAIM;
+	command.boot_claim = &claim;
+	assert_int_equal(replica_propose(rig->node->replica, &command, CLUSTER_WAIT_MS,
+				 ignore_outcome, NULL),
+		REPLICA_APPLIED);
+	see_nfs_read(rig);
+	rig->skipped_ms += 100; /* Both commands get their time stamp in the loop's next turn. */
+	settle(rig);
+	assert_true(once_is_under_way(once_of(rig)));
+}
 
-	/* The same request counts at a service that has seen no pause. */
-	machines_results_fini(&rig->results);
-	assert_int_equal(machines_results_init(&rig->results, &rig->config), 0);
-	see_dhcp_request(rig);
-	assert_int_not_equal(once_of(rig)->system_ms, 0);
+static void a_read_counts_at_a_node_that_has_not_applied_the_claim(void **state)
+{
+	struct rig *rig = *state;
+	Pxe__BootClaim claim = claim_of_host();
+	Pxe__Command command = PXE__COMMAND__INIT;
+
+	cluster_grow(&rig->cluster, 2);
+	arm_diskless(rig);
+	cluster_wait_equal(&rig->cluster);
+	node_stop(&rig->cluster.node[1]);
+	command.op_case = PXE__COMMAND__OP_BOOT_CLAIM;
+	command.boot_claim = &claim;
+	assert_int_equal(replica_propose(rig->node->replica, &command, CLUSTER_WAIT_MS,
+				 ignore_outcome, NULL),
+		REPLICA_APPLIED);
+	cluster_wait(&rig->cluster, has_no_quorum, NULL, "the survivor is isolated");
+	assert_int_equal(once_phase(once_of(rig)), ONCE_PHASE(ARMED));
+	see_nfs_read(rig);
+	node_start(&rig->cluster.node[1], &rig->cluster.loop, NULL);
+	cluster_wait(&rig->cluster, retries_are_over, &rig->results, "the read is applied");
+	assert_int_equal(once_phase(once_of(rig)), ONCE_PHASE(SUCCEEDED));
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -399,7 +418,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(a_result_that_arrives_before_the_claim_is_committed_ends_nothing),
 		TEST(a_result_counts_for_a_claim_that_the_survivor_has_not_applied),
-		TEST(a_dhcp_request_read_after_a_pause_is_not_the_installed_system),
+		TEST(a_read_before_the_claim_ends_nothing),
+		TEST(a_read_counts_at_a_node_that_has_not_applied_the_claim),
 		TEST(a_system_that_is_up_before_the_secrets_are_given_is_no_success),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -11,12 +11,12 @@ static char *names[HOSTS] = {(char[]){"n1"}, (char[]){"n2"}, (char[]){"n3"}, (ch
 	(char[]){"n5"}, (char[]){"n6"}};
 
 /* Host nK is machine K. The installer of "os" asks for a permit, and that of "bold" does not. */
-KIT int setup(void **state)
+KIT int setup_at(void **state, uint32_t level)
 {
 	struct kit *kit = calloc(1, sizeof *kit);
 
 	assert_non_null(kit);
-	kit_init_bare(kit);
+	kit_init_at(kit, level);
 	put_profile(kit, "os", PXE__ENDS__ENDS_REPORT, "curl {{permit_url}}");
 	put_profile(kit, "bold", PXE__ENDS__ENDS_REPORT, "");
 	put_profile(kit, "live", PXE__ENDS__ENDS_ADDRESS, "");
@@ -24,6 +24,16 @@ KIT int setup(void **state)
 		kit_expect(kit, kit_host(kit, names[i], i + 1, 0, NULL), V(OK), "");
 	*state = kit;
 	return 0;
+}
+
+KIT int setup(void **state)
+{
+	return setup_at(state, state_level_max());
+}
+
+KIT int setup_before_upgrade(void **state)
+{
+	return setup_at(state, STATE_LEVEL_MIN);
 }
 
 KIT void pass(struct kit *kit, uint64_t ms)
@@ -109,6 +119,19 @@ KIT void install(struct kit *kit, unsigned machine, Pxe__BootEndKind result)
 	kit_expect(kit, permit(kit, machine, "k"), V(OK), "");
 	kit_expect(kit, report(kit, machine, result), V(OK), "");
 	advance(kit);
+}
+
+/* The machine loads an installer that adds the unit, and installs. */
+KIT void install_with_unit(struct kit *kit, unsigned machine, const char *boot)
+{
+	Pxe__BootClaim message = PXE__BOOT_CLAIM__INIT;
+
+	message.host = names[machine - 1];
+	message.mac = mac_of(machine);
+	message.boot = text(boot);
+	message.reports_first_boot = true;
+	kit_expect(kit, apply(kit, PXE__COMMAND__OP_BOOT_CLAIM, &message), V(OK), "");
+	kit_expect(kit, permit(kit, machine, boot), V(OK), "");
 }
 
 KIT Pxe__Verdict report_now(struct kit *kit, unsigned machine, Pxe__BootEndKind kind)

@@ -211,7 +211,8 @@ static void stop_in_each_phase(struct kit *kit, void (*stop)(struct kit *kit, co
 	install(kit, 1, END(FAILED));
 	load(kit, 2);
 	MUST(permit(kit, 2, "k"));
-	install(kit, 3, END(OK));
+	install_with_unit(kit, 3, "a");
+	MUST(report(kit, 3, END(OK)));
 	EXPECT(RUNNING, "Frbaaa");
 	for (size_t i = 0; i < 4; i++)
 		stop(kit, names[i]);

@@ -346,41 +346,6 @@ static void a_renamed_host_keeps_its_place_and_its_old_name_does_not(void **stat
 
 /* ---- time limits and power */
 
-static void a_canary_whose_system_does_not_start_stops_it(void **state)
-{
-	struct kit *kit = *state;
-	Pxe__RolloutOptions options = options_of(2, 2, 0);
-
-	options.until_booted = true;
-	start(kit, options);
-	load(kit, 1);
-	assert_int_not_equal(report_now(kit, 1, END(SYSTEM)), V(OK));
-	kit_expect(kit, permit(kit, 1, "k"), V(OK), "");
-	kit_expect(kit, report(kit, 1, END(OK)), V(OK), "");
-	install(kit, 2, END(OK));
-	EXPECT(RUNNING, "bb....");
-	kit_expect(kit, report_now(kit, 2, END(SYSTEM)), V(OK), "");
-	pass(kit, UINT64_C(1000) * ROLLOUT_TIME_LIMIT_S);
-	advance(kit);
-	EXPECT(PAUSED, "FD....");
-	assert_int_equal(host_of(kit, 1)->cause, ROLLOUT_CAUSE(NOT_BOOTED));
-	kit_expect(kit, report_now(kit, 1, END(SYSTEM)), V(OK), "");
-	EXPECT(PAUSED, "DD....");
-}
-
-/* The machine loads an installer that adds the unit, and installs. */
-static void install_with_unit(struct kit *kit, unsigned machine, const char *boot)
-{
-	Pxe__BootClaim message = PXE__BOOT_CLAIM__INIT;
-
-	message.host = names[machine - 1];
-	message.mac = mac_of(machine);
-	message.boot = text(boot);
-	message.reports_first_boot = true;
-	kit_expect(kit, apply(kit, PXE__COMMAND__OP_BOOT_CLAIM, &message), V(OK), "");
-	kit_expect(kit, permit(kit, machine, boot), V(OK), "");
-}
-
 /* `output` is NULL for a success. */
 static Pxe__Verdict first_boot(
 	struct kit *kit, unsigned machine, uint32_t attempt, const char *output)
@@ -397,6 +362,53 @@ static Pxe__Verdict first_boot(
 	end.attempt = attempt;
 	end.first_boot = &result;
 	return apply(kit, PXE__COMMAND__OP_BOOT_END, &end);
+}
+
+static void a_canary_whose_system_does_not_start_stops_it(void **state)
+{
+	struct kit *kit = *state;
+	Pxe__RolloutOptions options = options_of(2, 2, 0);
+
+	options.until_booted = true;
+	start(kit, options);
+	for (unsigned machine = 1; machine <= 2; machine++) {
+		install_with_unit(kit, machine, "a");
+		kit_expect(kit, report(kit, machine, END(OK)), V(OK), "");
+	}
+	advance(kit);
+	EXPECT(RUNNING, "bb....");
+	kit_expect(kit, first_boot(kit, 2, 1, NULL), V(OK), "");
+	pass(kit, UINT64_C(1000) * ROLLOUT_TIME_LIMIT_S);
+	advance(kit);
+	EXPECT(PAUSED, "FD....");
+	assert_int_equal(host_of(kit, 1)->cause, ROLLOUT_CAUSE(NOT_BOOTED));
+	assert_false(host_of(kit, 1)->is_final);
+	kit_expect(kit, first_boot(kit, 1, 1, NULL), V(OK), "");
+	EXPECT(PAUSED, "DD....");
+}
+
+static void a_system_without_a_report_is_no_success_after_the_upgrade(void **state)
+{
+	struct kit *kit = *state;
+	Pxe__RolloutOptions options = options_of(0, 3, 0);
+	Pxe__LevelRaise raise = PXE__LEVEL_RAISE__INIT;
+
+	options.until_booted = true;
+	start(kit, options);
+	install(kit, 1, END(OK));
+	install(kit, 2, END(OK));
+	kit_expect(kit, report_now(kit, 1, END(SYSTEM)), V(OK), "");
+	EXPECT(RUNNING, "Dba...");
+	raise.level = STATE_LEVEL_BOOT_REPORT;
+	kit_expect(kit, apply(kit, PXE__COMMAND__OP_LEVEL_RAISE, &raise), V(OK), "");
+	assert_int_not_equal(report_now(kit, 2, END(SYSTEM)), V(OK));
+	install(kit, 3, END(OK));
+	EXPECT(RUNNING, "DbF...");
+	assert_non_null(strstr(host_of(kit, 3)->text, "not known whether it has booted"));
+	pass(kit, UINT64_C(1000) * ROLLOUT_TIME_LIMIT_S);
+	advance(kit);
+	EXPECT(RUNNING, "DFFaaa");
+	assert_int_equal(model_rollout(kit->model, 1)->retryable, 0);
 }
 
 static void only_the_report_of_the_newest_try_confirms_a_system_with_the_unit(void **state)
@@ -612,6 +624,9 @@ int main(void)
 		TEST(a_mac_address_that_an_active_host_gains_is_never_armed),
 		TEST(a_renamed_host_keeps_its_place_and_its_old_name_does_not),
 		TEST(a_canary_whose_system_does_not_start_stops_it),
+		cmocka_unit_test_setup_teardown(
+			a_system_without_a_report_is_no_success_after_the_upgrade,
+			setup_before_upgrade, teardown),
 		TEST(only_the_report_of_the_newest_try_confirms_a_system_with_the_unit),
 		TEST(a_failed_first_boot_fails_a_canary_and_keeps_the_end_of_its_output),
 		TEST(a_host_that_is_done_is_not_retried_because_of_its_first_boot),
