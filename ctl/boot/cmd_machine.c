@@ -256,7 +256,7 @@ const struct command machine_commands[] = {
 		"declare a machine that was seen, or the next unknown one, as a host",
 		"The host gets the machine's MAC address and those of its inventory. Another "
 		"host may take over the latter.\n"
-		"If the host already exists, these replace its own.",
+		"A host that exists must not have other cards: for new hardware, use host replace.",
 		"  pxectl host adopt n21 --next --ip auto --group compute", OPTIONS(adopt_options),
 		machine_adopt},
 	{"machine", "list", "[MAC|IP|CIDR|HOST ...]", 0, COMMAND_ARGS_MAX,

@@ -7,11 +7,13 @@
 #include "ctl/object/objects.h"
 #include "proto/base/clock.h"
 #include "proto/base/text.h"
+#include "proto/diag/codes/object.h"
 #include "proto/msg/msg_uuid.h"
 #include "proto/rule/field/rule.h"
 #include "proto/rule/kind.h"
 
 #include <string.h>
+#include <strings.h>
 
 /* The record of a machine is committed just after its first request. */
 #define RECORD_POLLS   20
@@ -211,6 +213,28 @@ static int declare(struct ctl *ctl, const struct invocation *in, const struct ad
 	return adoption->old != NULL ? objects_set(ctl, &host) : objects_add(ctl, &host);
 }
 
+/* Adopting a host's own machine again only adds the cards of its inventory. */
+static bool drops_card(const struct adoption *adoption, const struct identifiers *ids)
+{
+	for (size_t i = 0; adoption->old != NULL && i < adoption->old->n_mac; i++) {
+		const char *card =
+			TEXT_HWADDR(adoption->old->mac[i].data, adoption->old->mac[i].len);
+		bool stays = strcasecmp(card, adoption->mac) == 0;
+
+		for (size_t k = 0; k < ids->mac_count; k++)
+			stays = stays || strcmp(card, ids->mac[k]) == 0;
+		if (!stays)
+			return true;
+	}
+	return false;
+}
+
+static int refuse_cards(const struct ctl *ctl, const char *name)
+{
+	return ctl_fail_as(ctl, CTL_CONFLICT, ABOUT("host", name, CODE(object_exists__cards, name)),
+		"host %s already has a machine", name);
+}
+
 int machine_adopt(struct ctl *ctl, const struct invocation *in)
 {
 	struct adoption adoption = {.name = in->args[0]};
@@ -238,6 +262,8 @@ int machine_adopt(struct ctl *ctl, const struct invocation *in)
 		return result;
 	adoption.hosts = hosts;
 	adoption.old = (const void *)kind_find(hosts, PXE__OBJECT_KIND__OBJECT_HOST, adoption.name);
+	if (adoption.old != NULL && adoption.old->n_mac > 0 && mac == NULL && machine == NULL)
+		return refuse_cards(ctl, adoption.name);
 	adoption.index = machine_word_index(hosts);
 	if (machine != NULL)
 		text_hwaddr_format(machine->mac.data, machine->mac.len, adoption.mac);
@@ -248,6 +274,8 @@ int machine_adopt(struct ctl *ctl, const struct invocation *in)
 	if (result == CTL_OK)
 		result = collect(ctl, &adoption, command_flag(in, "next"), &ids);
 	hash_table_fini(&adoption.index);
+	if (result == CTL_OK && drops_card(&adoption, &ids))
+		result = refuse_cards(ctl, adoption.name);
 	if (result == CTL_OK)
 		result = declare(ctl, in, &adoption, &ids);
 	if (result == CTL_OK && machine != NULL && !machine->hardware->requested)

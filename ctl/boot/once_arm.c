@@ -77,19 +77,6 @@ int once_arm_check_power(
 		       : CTL_OK;
 }
 
-/* The node's warning follows when the host is armed, so a script sees it too. */
-static int confirm_uncovered(
-	const struct ctl *ctl, const Pxe__HostLock *first, size_t count, const char *profile)
-{
-	char question[400];
-
-	snprintf(question, sizeof question,
-		"%.63s%s locked, but the lock does not cover profile %.63s: the cluster cannot tell "
-		"whether it erases a disk.",
-		first->host, count == 1 ? " is" : " and other selected hosts are", profile);
-	return (int)ctl_confirm(ctl, question);
-}
-
 static bool is_interactive(const struct ctl *ctl)
 {
 	return isatty(STDIN_FILENO) && !ctl->yes;
@@ -131,24 +118,22 @@ int once_arm_skip_locked(struct ctl *ctl, struct select_names *names, const stru
 }
 
 /* The cluster would refuse a locked host, but only after the hosts before it were armed. */
-static int check_locks(
-	const struct ctl *ctl, const Pxe__RolloutPlan *plan, const char *profile, bool refuses)
+static int check_locks(const struct ctl *ctl, const Pxe__RolloutPlan *plan, const char *profile)
 {
-	const Pxe__HostLock *uncovered = NULL;
-	size_t locked = 0, uncovered_count = 0;
+	const Pxe__HostLock *undeclared = NULL;
+	size_t locked = 0;
 
 	for (size_t i = 0; i < plan->n_hosts; i++) {
 		const Pxe__HostLock *lock = plan->hosts[i]->lock;
 
-		if (lock != NULL && refuses && lock->erases == ERASES(YES)) {
+		if (lock != NULL && lock->erases == ERASES(YES)) {
 			fprintf(ctl->err,
 				"%s is locked: to unlock it, run pxectl %s set %s --locked no\n",
 				lock->host, lock->by_kind == KIND(GROUP) ? "group" : "host",
 				lock->by_name);
 			locked++;
-		} else if (lock != NULL && lock->erases == ERASES(UNKNOWN) &&
-			   uncovered_count++ == 0) {
-			uncovered = lock;
+		} else if (lock != NULL && lock->erases == ERASES(UNKNOWN) && undeclared == NULL) {
+			undeclared = lock;
 		}
 	}
 	if (locked > 0)
@@ -156,9 +141,11 @@ static int check_locks(
 			locked < plan->n_hosts ? CODE(locked__skip) : CODE_ONLY(locked),
 			"profile %s erases a disk, and %zu of the %zu selected hosts %s locked. No host was armed",
 			profile, locked, plan->n_hosts, locked == 1 ? "is" : "are");
-	return uncovered != NULL && isatty(STDIN_FILENO)
-		       ? confirm_uncovered(ctl, uncovered, uncovered_count, profile)
-		       : CTL_OK;
+	if (undeclared == NULL)
+		return CTL_OK;
+	return ctl_fail_as(ctl, CTL_CONFLICT, CODE(lock_uncovered, profile),
+		"no host was armed, because %s is locked, and the cluster cannot tell whether profile %s erases a disk",
+		undeclared->by, profile);
 }
 
 static int refuse_repeat(const struct ctl *ctl, const Pxe__RolloutPlan *plan)
@@ -249,9 +236,8 @@ int once_arm_check(struct ctl *ctl, const struct select_names *names, const stru
 	Pxe__RolloutPlan *plan;
 	int result = once_plan_read(ctl, names, order->profile, finds_repeats, &plan);
 
-	if (result == CTL_OK)
-		result = check_locks(
-			ctl, plan, order->profile, names->count > 1 || order->switches_power);
+	if (result == CTL_OK && (names->count > 1 || order->switches_power))
+		result = check_locks(ctl, plan, order->profile);
 	if (result == CTL_OK)
 		result = refuse_repeat(ctl, plan);
 	if (result == CTL_OK && shows_plan)

@@ -465,7 +465,10 @@ static void word_warning(
 	const char *profile = topic->profile;
 
 	if (topic->is_locked && profile[0] != '\0')
-		erasing_lock_text(scopes, profile, ret_warning);
+		diag_set(ret_warning, ABOUT("profile", profile, CODE(lock_uncovered, profile)),
+			"the lock of %.70s does not cover profile %.63s, because the cluster cannot tell "
+			"whether it erases a disk",
+			scopes, profile);
 	else if (topic->is_locked)
 		diag_set(ret_warning, ABOUT("image", BOOT_TREE_ROOT, CODE(lock_uncovered__root)),
 			"the lock of %s does not cover the TFTP root, because the cluster cannot tell "

@@ -115,6 +115,7 @@ ROWS: dict[str, list[str]] = {
     "store/model/{apply/apply_image,update/image_keep,lookup/lookup_copies}": ["golden/", *lab("image push")],
     "store/model/apply/apply_{member,keys,api_key}": ["golden/", *SIM, *lab("nodes keys")],
     "store/model/{update/apply_vault,update/check_secret,lookup/lookup_secret,state/secret_map}": ["golden/", *SIM, *SECRETS],
+    "store/model/apply/lock_guard": ["golden/", *SIM, *lab("locks erasing_profiles disarm identity")],
     "store/model/host/": ["golden/", *SIM, *lab("identity commands site reservations")],
     "store/model/host/{apply_boot,apply_claim,apply_permit,apply_serial,once_}": ["golden/", *SIM, *INSTALLS, *lab("serials permit_reasons")],
     "store/model/lease/": ["golden/", *LEASES],

@@ -6,9 +6,11 @@
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
+#include "proto/codec/diagnostic.h"
 #include "proto/diag/codes/erasure.h"
 #include "proto/diag/codes/site.h"
 #include "proto/rule/profile/erases.h"
+#include "proto/value/edit_message.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -94,26 +96,26 @@ static int confirm_removals(const struct ctl *ctl, const struct site *site,
 static int confirm_unlocks(
 	const struct ctl *ctl, const struct site_plan *plan, struct site_agreed *agreed)
 {
-	size_t count = 0;
+	bool asks = false;
 
 	for (size_t i = 0; i < plan->count; i++) {
 		const struct site_step *step = &plan->steps[i];
-		const char *noun = kind_noun(step->kind);
-		char key[96];
 
 		if (!site_lock_is_ended(step))
 			continue;
-		snprintf(key, sizeof key, "%s %s", noun, step->name);
-		if (agreed != NULL && !text_set_add(&agreed->unlocks, key))
-			continue;
-		ctl_warn(ctl, "unlock", ABOUT(noun, step->name, CODE(unlock)), "%s loses its lock",
-			key);
-		count++;
+		const char *noun = kind_noun(step->kind);
+		Pxe__Diagnostic *warning = diagnostic_new(ABOUT(noun, step->name, CODE(unlock)),
+			"%s %s loses its lock", noun, step->name);
+
+		edit_set_text(&warning->kind, CODE_NAME(unlock));
+		(void)review_print(
+			ctl, &(struct review_item){warning, REVIEW_RISK, step->object->node}, 1);
+		asks |= agreed != NULL && text_set_add(&agreed->unlocks, warning->text);
+		pxe__diagnostic__free_unpacked(warning, NULL);
 	}
-	return count > 0 && agreed != NULL
-		       ? (int)ctl_confirm(
-				 ctl, "This may allow the disks of these machines to be erased.")
-		       : CTL_OK;
+	return asks ? (int)ctl_confirm(
+			      ctl, "This may allow the disks of these machines to be erased.")
+		    : CTL_OK;
 }
 
 /* ---- one-time boots that erase */

@@ -11,7 +11,7 @@
  * zero at first. */
 struct site_agreed {
 	char *removals, *erasures, *armings;
-	struct text_set unlocks; /* "host NAME" or "group NAME" */
+	struct text_set unlocks; /* the texts of the warnings */
 };
 void site_agreed_fini(struct site_agreed *agreed);
 

@@ -446,20 +446,26 @@ struct leased_subnet {
 };
 
 struct local_trial {
+	struct site *site;
 	const struct site_plan *plan;
 	struct leased_subnet *leased;
 	size_t leased_count;
 };
 
 /* site_check() has reported the errors of the file, and the node will report the other refusals. */
-static void note_leased_subnet(void *ctx, size_t index, const struct model_result *result)
+static void note_refusal(void *ctx, size_t index, const struct model_result *result)
 {
 	struct local_trial *trial = ctx;
+	const struct site_step *step = &trial->plan->steps[index];
 
+	if (step->step == SITE_REMOVE &&
+		result->refusal.cause == PXE__REFUSAL_CAUSE__REFUSAL_LOCKED)
+		site_error(trial->site, NULL, "--prune cannot remove %s %s: %s",
+			kind_noun(step->kind), step->name, result->detail);
 	if (result->refusal.code != NULL &&
 		strcmp(result->refusal.code, CODE_NAME(subnet_has_leases)) == 0)
-		ARRAY_PUSH(trial->leased, trial->leased_count,
-			(struct leased_subnet){trial->plan->steps[index], *result});
+		ARRAY_PUSH(
+			trial->leased, trial->leased_count, (struct leased_subnet){*step, *result});
 }
 
 /* Only a node can read the answer files in images. It has listed the result for each stored profile. */
@@ -482,9 +488,9 @@ static bool erases_as_stored(const void *ctx, const struct model *model, const P
 /* Afterwards the plan has its final steps, apart from those that make way. */
 static void try_locally(struct site *site, const struct site_have *have, struct site_plan *plan)
 {
-	struct local_trial trial = {.plan = plan};
+	struct local_trial trial = {.site = site, .plan = plan};
 	const struct plan_options options = {.ctx = &trial,
-		.on_refusal = note_leased_subnet,
+		.on_refusal = note_refusal,
 		.files = {have, .erases = erases_as_stored}};
 
 	if (have->leases != NULL && moves_subnet(site, have))

@@ -47,19 +47,4 @@ void erasing_check(struct erasing_check *check, const ProtobufCMessage *old,
 /* Returns true for a host or group with a lock, and for a host that names a locked group. `scope` may be NULL. */
 bool erasing_is_locked(const Pxe__ObjectList *config, const ProtobufCMessage *scope);
 
-/* ---- erasing_lock.c: locked machines still get a profile whose answer is "unknown" */
-
-/* The warning with its remedy. `lock` is "host NAME" or "group NAME". */
-void erasing_lock_text(const char *lock, const char *profile, struct diag *ret_warning);
-
-/* A search for erasing_lock_check(). It borrows both configurations, which need no hosts. */
-struct erasing_locks *erasing_locks_of_change(
-	const Pxe__ObjectList *before, const Pxe__ObjectList *after);
-/* Warns if the change locks a host or group that has such a usual profile, or gives a locked one such a
- * profile. `old` may be NULL. */
-void erasing_lock_check(struct erasing_locks *locks, const ProtobufCMessage *old,
-	const ProtobufCMessage *next, erasing_warn *warn, void *ctx);
-
-void erasing_locks_free(struct erasing_locks *locks);
-
 #endif

@@ -32,8 +32,6 @@ struct erasing_uses {
 
 /* `rest` may be NULL. */
 struct erasing_view erasing_view_of(const Pxe__ObjectList *config, const struct erasing_rest *rest);
-/* A view with an entry for every profile. */
-struct erasing_view erasing_view_of_all(const Pxe__ObjectList *config);
 /* Appends the erasing profiles that the scope names. */
 void erasing_add_own(
 	const struct erasing_view *view, const ProtobufCMessage *scope, struct erasing_uses *uses);

@@ -40,7 +40,7 @@ static const Pxe__Profile *default_item(
 	return item != NULL ? item->profile : NULL;
 }
 
-struct erasing_view erasing_view_of_all(const Pxe__ObjectList *config)
+static struct erasing_view erasing_view_of_all(const Pxe__ObjectList *config)
 {
 	struct erasing_view view = {.config = config};
 

@@ -154,3 +154,50 @@ bool match_holds(const Pxe__Match *match, const char *subnet, const Pxe__ClientI
 	       match_any(match->circuit_id, match->n_circuit_id, who->circuit_id, true) &&
 	       match_any(match->remote_id, match->n_remote_id, who->remote_id, true);
 }
+
+/* An empty list demands nothing. Patterns count only if they are equal. */
+static bool list_includes(char *const *wide, size_t wide_count, char *const *list, size_t count)
+{
+	size_t found = 0;
+
+	for (size_t i = 0; i < count; i++)
+		for (size_t k = 0; k < wide_count && found == i; k++)
+			found += strcmp(list[i], wide[k]) == 0;
+	return wide_count == 0 || (count > 0 && found == count);
+}
+
+/* Each fact that `wide` tests must be one that `match` tests, and with no further pattern. */
+static bool hardware_includes(const Pxe__Match *wide, const Pxe__Match *match)
+{
+	for (size_t i = 0; i < wide->n_hardware; i++) {
+		const size_t bytes = strcspn(wide->hardware[i], "=") + 1;
+		bool is_tested = false;
+
+		for (size_t k = 0; k < match->n_hardware; k++) {
+			if (strncmp(match->hardware[k], wide->hardware[i], bytes) != 0)
+				continue;
+			if (!list_includes(
+				    wide->hardware, wide->n_hardware, &match->hardware[k], 1))
+				return false;
+			is_tested = true;
+		}
+		if (!is_tested)
+			return false;
+	}
+	return true;
+}
+
+#define INCLUDES(field) list_includes(wide->field, wide->n_##field, match->field, match->n_##field)
+
+bool match_includes(const Pxe__Match *wide, const Pxe__Match *match)
+{
+	bool has_uuids = wide->n_uuid == 0 || match->n_uuid > 0;
+
+	for (size_t i = 0; i < match->n_uuid; i++)
+		has_uuids =
+			has_uuids && match_uuid(wide, &(Pxe__ClientInfo){.uuid = match->uuid[i]});
+	return has_uuids && (wide->known == PXE__KNOWN__KNOWN_ANY || wide->known == match->known) &&
+	       hardware_includes(wide, match) && INCLUDES(mac) && INCLUDES(arch) &&
+	       INCLUDES(subnet) && INCLUDES(vendor_class) && INCLUDES(user_class) &&
+	       INCLUDES(client_id) && INCLUDES(circuit_id) && INCLUDES(remote_id);
+}

@@ -22,5 +22,7 @@ bool match_fact(const Pxe__Match *match, const char *condition, const Pxe__Hardw
  * `is_known`: a host is declared for it. */
 bool match_holds(const Pxe__Match *match, const char *subnet, const Pxe__ClientInfo *who,
 	const Pxe__Machine *machine, bool is_known);
+/* Is `wide` certain to hold for every machine for which `match` holds? */
+bool match_includes(const Pxe__Match *wide, const Pxe__Match *match);
 
 #endif

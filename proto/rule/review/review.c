@@ -24,7 +24,6 @@ void review_free(struct review *review)
 	if (review == NULL)
 		return;
 	erasing_check_free(review->erasing);
-	erasing_locks_free(review->locks);
 	variable_gaps_free(review->gaps);
 	review_spellings_free(review->spellings);
 	review_view_fini(review);
@@ -136,24 +135,12 @@ static void on_erasing(void *sink, const struct diag *warning)
 	warning_add(sink, WARNING_ERASING_PROFILE, "", 0, DIAG_AS(warning));
 }
 
-static void on_uncovered(void *sink, const struct diag *warning)
-{
-	warning_add(sink, WARNING_LOCK_UNCOVERED, "profile", 0, DIAG_AS(warning));
-}
-
 static void check_erasing(struct review *review, const struct review_change *change)
 {
 	if (change->subject.kind == KIND(POOL) ||
 		!warning_is_wanted(&review->sink, WARNING_ERASING_PROFILE))
 		return;
 	erasing_check(review->erasing, change->before, change->after, on_erasing, &review->sink);
-	if (!warning_is_wanted(&review->sink, WARNING_LOCK_UNCOVERED) ||
-		!erasing_is_locked(&review->after, change->after))
-		return;
-	if (review->locks == NULL)
-		review->locks = erasing_locks_of_change(&review->before, &review->after);
-	erasing_lock_check(
-		review->locks, change->before, change->after, on_uncovered, &review->sink);
 }
 
 /* ---- reservations */

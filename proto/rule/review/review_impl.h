@@ -18,7 +18,6 @@ struct review {
 	/* The following are made when they are first needed. The lists have no hosts. */
 	Pxe__ObjectList before, after;
 	struct erasing_check *erasing;
-	struct erasing_locks *locks;
 	struct variable_gaps *gaps;
 	struct review_spellings *spellings;
 };

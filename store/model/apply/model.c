@@ -2,6 +2,7 @@
  */
 #include "proto/base/mem.h"
 #include "proto/diag/codes/general.h"
+#include "store/model/apply/lock_guard.h"
 #include "store/model/apply/task_record.h"
 #include "store/model/trial.h"
 #include "store/model/update/mutate.h"
@@ -161,9 +162,9 @@ static Pxe__Verdict model_apply_op(struct apply *a)
 	case PXE__COMMAND__OP_RELEASE: return apply_lease_release(a, command->release);
 	case PXE__COMMAND__OP_DECLINE: return apply_lease_decline(a, command->decline);
 	case PXE__COMMAND__OP_SWEEP: return apply_lease_sweep(a, command->sweep);
-	case PXE__COMMAND__OP_PUT: return apply_put(a, command->put);
-	case PXE__COMMAND__OP_REMOVE: return apply_delete(a, command->remove);
-	case PXE__COMMAND__OP_CHANGE_SET: return apply_set(a, command->change_set);
+	case PXE__COMMAND__OP_PUT:
+	case PXE__COMMAND__OP_REMOVE:
+	case PXE__COMMAND__OP_CHANGE_SET: return lock_guard_apply(a);
 	case PXE__COMMAND__OP_HOST_RENAME: return apply_rename(a, command->host_rename);
 	case PXE__COMMAND__OP_IMAGE_STAGE: return apply_image_stage(a, command->image_stage);
 	case PXE__COMMAND__OP_IMAGE_HELD: return apply_image_held(a, command->image_held);
@@ -271,8 +272,7 @@ void model_try(struct model *model, const Pxe__Command *set, struct model_trial 
 	const uint64_t revision = model->revision;
 
 	*ret_result = (struct model_result){.revision = revision};
-	ret_result->verdict =
-		trial->is_whole_site ? apply_set(&a, set->change_set) : model_apply_op(&a);
+	ret_result->verdict = trial->is_whole_site ? lock_guard_apply(&a) : model_apply_op(&a);
 	a.trial = NULL;
 	if (trial->has_refusal)
 		free(a.changed_boots);

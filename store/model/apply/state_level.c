@@ -4,6 +4,7 @@
 #include "proto/diag/codes/general.h"
 #include "store/migrate/migrate_records.h"
 #include "store/model/update/mutate.h"
+#include "store/model/update/once.h"
 
 Pxe__Verdict apply_level_raise(struct apply *a, const Pxe__LevelRaise *raise)
 {
@@ -18,6 +19,8 @@ Pxe__Verdict apply_level_raise(struct apply *a, const Pxe__LevelRaise *raise)
 	if (level < STATE_LEVEL_CURRENT_RECORDS)
 		migrate_records(a);
 	a->model->level = raise->level;
+	if (level < STATE_LEVEL_FIRM_LOCKS)
+		once_machine_on_lock(a, NULL);
 	mutate_next_revision(a);
 	return OK;
 }

@@ -99,6 +99,25 @@ Pxe__Verdict once_check_lock(
 		"profile %s erases a disk, and %s is locked", profile, lock.text);
 }
 
+void once_refuse_undeclared(struct apply *a, const struct model_lock *lock, const char *profile)
+{
+	internal_refuse_as(a, CONFLICT, ABOUT("profile", profile, CODE(lock_uncovered, profile)),
+		"%s is locked, and the cluster cannot tell whether profile %s erases a disk",
+		lock->text, profile);
+}
+
+bool once_check_declared(struct apply *a, const Pxe__Host *host, ProtobufCBinaryData mac,
+	const Pxe__Profile *profile)
+{
+	struct model_lock lock;
+
+	if (!model_find_lock(a->model, host, mac, &lock) ||
+		!model_is_undeclared(a->model, host, profile))
+		return true;
+	once_refuse_undeclared(a, &lock, profile->name);
+	return false;
+}
+
 /* Keeps the two machines with the lowest hardware addresses, in order. */
 static void boot_keep_lowest(void *ctx, const Pxe__Machine *machine)
 {
@@ -133,6 +152,8 @@ static Pxe__Verdict boot_check_uuid(struct apply *a, const Pxe__Host *host)
 static Pxe__Verdict boot_check_erasure(
 	struct apply *a, const Pxe__Host *host, const Pxe__Profile *profile)
 {
+	if (!once_check_declared(a, host, (ProtobufCBinaryData){0, NULL}, profile))
+		return CONFLICT;
 	if (!model_may_erase(a->model, host, profile))
 		return OK;
 	if (once_check_lock(a, host, (ProtobufCBinaryData){0, NULL}, profile->name) != OK)

@@ -83,6 +83,10 @@ static Pxe__Verdict boot_check_machine(struct apply *a, const Pxe__Once *once,
 	const Pxe__BootClaim *claim, const Pxe__Profile *profile)
 {
 	const Pxe__Host *host = model_host(a->model, once->host);
+	if (!once_check_declared(a, host, claim->mac, profile)) {
+		once_machine_on_start(a, host, claim->mac);
+		return DENIED;
+	}
 	if (!model_may_erase(a->model, host, profile))
 		return OK;
 	if (claim->mac.len > 0 && (!model_once_admits_mac(once, host, claim->mac) ||

@@ -261,7 +261,7 @@ static void stop_if_locked(struct apply *a, const Pxe__Once *once)
 	if (!(once_is_open(once) || once_may_erase_late(once, a->now_ms)) ||
 		!model_is_locked(a->model, model_host(a->model, once->host),
 			(ProtobufCBinaryData){0, NULL}, lock) ||
-		!model_once_may_erase(a->model, once))
+		!model_once_is_lockable(a->model, once))
 		return;
 	snprintf(text, sizeof text, "%s was locked", lock);
 	(void)once_stop(a, once, ONCE_STOP(LOCK), text);
@@ -300,7 +300,7 @@ static void stop_if_card_is_locked(struct apply *a, const Pxe__Host *host, Proto
 
 	snprintf(text, sizeof text, "%s is locked", lock);
 	if (once != NULL && model_once_admits_mac(once, host, mac) &&
-		model_once_may_erase(a->model, once))
+		model_once_is_lockable(a->model, once))
 		once_machine_stop_refused(a, once, text);
 }
 

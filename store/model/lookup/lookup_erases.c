@@ -2,6 +2,7 @@
 
 #include "proto/msg/msg_ip.h"
 #include "store/model/lookup/lookup_resolve.h"
+#include "store/model/state_level.h"
 
 static const Pxe__Profile *find_profile(void *model, const char *name)
 {
@@ -60,4 +61,12 @@ bool model_may_erase(const struct model *model, const Pxe__Host *host, const Pxe
 	return profile != NULL &&
 	       model_erases(model, model_erases_context(model), host, profile).erases ==
 		       ERASES(YES);
+}
+
+bool model_is_undeclared(
+	const struct model *model, const Pxe__Host *host, const Pxe__Profile *profile)
+{
+	return profile != NULL && state_level_is(model, STATE_LEVEL_FIRM_LOCKS) &&
+	       model_erases(model, model_erases_context(model), host, profile).erases ==
+		       ERASES(UNKNOWN);
 }

@@ -21,5 +21,8 @@ struct erases_answer model_erases(const struct model *model, struct erases_conte
 	const Pxe__Host *host, const Pxe__Profile *profile);
 /* Is that answer "yes"? `profile` may be NULL too. */
 bool model_may_erase(const struct model *model, const Pxe__Host *host, const Pxe__Profile *profile);
+/* Is it "unknown", at a feature level at which a lock covers such a profile? */
+bool model_is_undeclared(
+	const struct model *model, const Pxe__Host *host, const Pxe__Profile *profile);
 
 #endif

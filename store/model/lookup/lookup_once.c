@@ -48,6 +48,13 @@ bool model_once_may_erase(const struct model *model, const Pxe__Once *once)
 		model, model_host(model, once->host), model_once_profile(model, once));
 }
 
+bool model_once_is_lockable(const struct model *model, const Pxe__Once *once)
+{
+	return model_once_may_erase(model, once) ||
+	       model_is_undeclared(
+		       model, model_host(model, once->host), model_once_profile(model, once));
+}
+
 struct once_event model_once_event(
 	const struct model *model, const Pxe__Once *once, enum once_event_kind kind)
 {
@@ -83,20 +90,21 @@ static bool is_in_group(const struct model *model, const Pxe__Group *group, cons
 	return false;
 }
 
-static void set_lock(struct model_lock *lock, Pxe__ObjectKind kind, const char *name)
+struct model_lock model_lock_of(Pxe__ObjectKind kind, const char *name)
 {
-	lock->kind = kind;
-	lock->name = name;
-	snprintf(lock->text, sizeof lock->text, "%s %s", kind_noun(kind), name);
+	struct model_lock lock = {.kind = kind, .name = name};
+
+	snprintf(lock.text, sizeof lock.text, "%s %s", kind_noun(kind), name);
+	return lock;
 }
 
-bool model_find_lock(const struct model *model, const Pxe__Host *host, ProtobufCBinaryData mac,
-	struct model_lock *ret_lock)
+bool model_find_lock_except(const struct model *model, const Pxe__Host *host,
+	ProtobufCBinaryData mac, const struct text_set *groups, struct model_lock *ret_lock)
 {
 	const Pxe__Group *group;
 
 	if (host != NULL && host->locked) {
-		set_lock(ret_lock, KIND(HOST), host->name);
+		*ret_lock = model_lock_of(KIND(HOST), host->name);
 		return true;
 	}
 	for (size_t i = 0; (group = internal_at(model, RECORD_GROUP, i)) != NULL; i++) {
@@ -104,12 +112,18 @@ bool model_find_lock(const struct model *model, const Pxe__Host *host, ProtobufC
 
 		for (size_t k = 0; group->locked && host != NULL && k < host->n_mac; k++)
 			is_member = is_member || is_in_group(model, group, host, host->mac[k]);
-		if (is_member) {
-			set_lock(ret_lock, KIND(GROUP), group->name);
+		if (is_member && !text_set_has(groups, group->name)) {
+			*ret_lock = model_lock_of(KIND(GROUP), group->name);
 			return true;
 		}
 	}
 	return false;
+}
+
+bool model_find_lock(const struct model *model, const Pxe__Host *host, ProtobufCBinaryData mac,
+	struct model_lock *ret_lock)
+{
+	return model_find_lock_except(model, host, mac, &(struct text_set){0}, ret_lock);
 }
 
 bool model_is_locked(const struct model *model, const Pxe__Host *host, ProtobufCBinaryData mac,

@@ -8,13 +8,14 @@
  * - A machine that stops being a host keeps its serial and its last try in a DetachedOnce, until it
  *   is a host again. A machine that claims the boot of a host without MAC addresses gets one at once,
  *   without a phase, so that its permits and results find that boot by the MAC address alone.
- * - A locked machine cannot be armed with an erasing profile, claim one, or get a permit.
- *   Neither can a machine whose identifiers contradict each other claim one or get a permit
- *   (lookup_bar.h).
+ * - A locked machine cannot be armed with a profile that erases or whose effect is unknown, claim one,
+ *   or get a permit. A machine whose identifiers contradict each other cannot claim an erasing profile
+ *   or get a permit (lookup_bar.h).
  */
 #ifndef STORE_MODEL_LOOKUP_LOOKUP_ONCE_H
 #define STORE_MODEL_LOOKUP_LOOKUP_ONCE_H
 
+#include "proto/base/text_set.h"
 #include "store/model/lookup/lookup_erases.h"
 #include "store/model/model.h"
 #include "store/model/once/once.h"
@@ -32,6 +33,8 @@ const Pxe__Profile *model_once_profile(const struct model *model, const Pxe__Onc
 bool model_once_offers(const struct model *model, const Pxe__Once *once, const char *item);
 /* Does model_once_profile() erase a disk of the host? */
 bool model_once_may_erase(const struct model *model, const Pxe__Once *once);
+/* Does a lock stop the boot? It does if that profile erases, or if its effect is unknown. */
+bool model_once_is_lockable(const struct model *model, const Pxe__Once *once);
 /* An event of this kind, with what the state knows. `once` may be NULL. */
 struct once_event model_once_event(
 	const struct model *model, const Pxe__Once *once, enum once_event_kind kind);
@@ -42,9 +45,14 @@ struct model_lock {
 	char text[MODEL_LOCK_BYTES]; /* "host NAME" or "group NAME" */
 };
 
+/* Borrows `name`. */
+struct model_lock model_lock_of(Pxe__ObjectKind kind, const char *name);
 /* Is the machine locked, by its host or by a group? `host` may be NULL and `mac` may be empty. */
 bool model_find_lock(const struct model *model, const Pxe__Host *host, ProtobufCBinaryData mac,
 	struct model_lock *ret_lock);
+/* The same, as if these groups were not locked. */
+bool model_find_lock_except(const struct model *model, const Pxe__Host *host,
+	ProtobufCBinaryData mac, const struct text_set *groups, struct model_lock *ret_lock);
 /* The same, for a caller that needs only the lock's text. */
 bool model_is_locked(const struct model *model, const Pxe__Host *host, ProtobufCBinaryData mac,
 	char ret_lock[MODEL_LOCK_BYTES]);

@@ -39,6 +39,11 @@ Pxe__Verdict once_arm(struct apply *a, const Pxe__BootOnce *once, const struct o
 /* DENIED, with the remedy, if the machine is locked. `host` may be NULL and `mac` may be empty. */
 Pxe__Verdict once_check_lock(
 	struct apply *a, const Pxe__Host *host, ProtobufCBinaryData mac, const char *profile);
+/* Returns false, with the refusal, if the machine is locked and the effect of the profile is unknown. */
+bool once_check_declared(struct apply *a, const Pxe__Host *host, ProtobufCBinaryData mac,
+	const Pxe__Profile *profile);
+struct model_lock;
+void once_refuse_undeclared(struct apply *a, const struct model_lock *lock, const char *profile);
 
 /* ---- once_limit.c */
 /* The time that an arming has by default; 0: no limit. */
@@ -76,7 +81,7 @@ ProtobufCBinaryData once_machine_id(const struct model *model, const Pxe__Host *
 	uint8_t room[MSG_CIRCUIT_KEY_MAX]);
 /* Tells the open boots that their profile has changed; NULL: all of them. */
 void once_machine_on_profile(struct apply *a, const char *profile);
-/* Stops the erasing boots of locked hosts: that of `host`, or of all if it is NULL. */
+/* Stops the boots that the locks of their hosts cover: that of `host`, or of all if it is NULL. */
 void once_machine_on_lock(struct apply *a, const Pxe__Host *host);
 
 /* After a command that has changed the configuration: tells the tries what their hosts now inherit. */

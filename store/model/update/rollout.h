@@ -57,7 +57,7 @@ void rollout_withdraw(struct apply *a, const char *host, Pxe__RolloutCause cause
 void rollout_on_arming(struct apply *a, const char *host, uint64_t number, Pxe__Erases erases);
 /* After a report: an installer may have succeeded although a harmless boot has replaced its own. */
 void rollout_on_report(struct apply *a, const char *host);
-/* Withdraws locked hosts from the rollouts that erase: this host, or all if it is NULL. */
+/* Withdraws locked hosts from the rollouts that may erase: this host, or all if it is NULL. */
 void rollout_on_lock(struct apply *a, const char *host);
 void rollout_on_rename(struct apply *a, const char *host, const char *name);
 

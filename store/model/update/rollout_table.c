@@ -198,13 +198,22 @@ static void withdraw_if_locked(struct apply *a, uint64_t number, const char *nam
 	withdraw_from(a, model_rollout(a->model, number), host->name, ROLLOUT_CAUSE(CHANGED), text);
 }
 
+static bool is_lockable(const struct model *model, const Pxe__Rollout *rollout)
+{
+	const Pxe__Profile *pinned = model_rollout_profile(model, rollout->number);
+
+	return rollout->erases ||
+	       model_is_undeclared(model, NULL,
+		       pinned != NULL ? pinned : model_profile(model, rollout->options->profile));
+}
+
 void rollout_on_lock(struct apply *a, const char *host)
 {
 	const Pxe__Rollout *rollout;
 	const Pxe__RolloutHost *entry;
 
 	for (size_t i = 0; (rollout = model_rollout_at(a->model, i)) != NULL; i++) {
-		if (!rollout->erases || !may_arm_again(a, rollout))
+		if (!may_arm_again(a, rollout) || !is_lockable(a->model, rollout))
 			continue;
 		const uint64_t number = rollout->number;
 		struct model_rollout_hosts hosts = model_rollout_hosts(a->model, number, host);

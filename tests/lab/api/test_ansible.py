@@ -142,6 +142,12 @@ def test_a_lock_holds_against_a_kickstart_until_it_is_declared_harmless(lab, ans
     assert ansible.task("boot_once", host="db1", profile="ks")["changed"]
 
 
+def test_a_locked_host_is_removed_only_after_it_is_unlocked(lab, ansible):
+    lab.nodes[0].pxectl("host", "add", "db2", "--mac", "52:54:00:5d:00:72", "--locked", "yes")
+    assert ansible.task("host", name="db2", state="absent")["code"] == 7
+    assert changed([ansible.task("host", name="db2", locked=False), ansible.task("host", name="db2", state="absent")]) == [True, True]
+
+
 def test_text_that_yaml_reads_as_something_else_is_refused(lab, ansible):
     node = lab.nodes[0]
     refused = ["host: {name: y1, mac: 10:20:30:40:50:59}", "host: {name: y1, mac: [012345670123]}",

@@ -153,6 +153,7 @@ def test_the_locks_of_hosts_include_those_of_groups_that_match(healthy, tools):
     node.pxectl("host", "add", "matched", "--mac", "52:54:00:5c:00:01")
     assert [(lock["host"], lock["by_name"]) for lock in viewer.get(node, "/hosts?locks=true")["locks"]] == [("matched", "kept")]
     node.pxectl("-y", "host", "remove", "matched")
+    node.pxectl("group", "set", "kept", "--locked", "no")
     node.pxectl("-y", "group", "remove", "kept")
 
 

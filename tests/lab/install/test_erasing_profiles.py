@@ -64,6 +64,7 @@ def image(lab):
 def machine(healthy, image, client):
     made = Machine(healthy, client)
     yield made
+    made.set("--locked", "no")
     made.node.pxectl("host", "remove", made.name, check=False)
 
 
@@ -78,7 +79,8 @@ def machine(healthy, image, client):
 ], ids=["arguments", "answers in an image", "script in an image", "more-args", "variable", "declared"])
 def test_only_a_locked_host_is_denied_an_installer(machine, profile, host):
     machine.add(*[machine.file(word) if word.startswith("#!") else word for word in profile])
-    machine.set("--boot", f"bios={machine.profile}", *host)
+    machine.set("--boot", f"bios={machine.profile}", "--locked", "no", *host)
+    machine.set("--locked", "yes")
     assert machine.arm().returncode == 7
     assert machine.node.pxectl("boot", "show", machine.name, check=False).returncode == 6, "nothing is armed"
     assert not machine.boots() and machine.listed() == []
@@ -114,16 +116,14 @@ def test_an_unattended_profile_erases_whatever_its_answers_say(machine):
     assert machine.stored() == "ERASES_UNKNOWN"
 
 
-def test_an_unknown_profile_is_armed_with_a_warning_and_listed_until_it_is_declared(machine):
+def test_a_lock_stops_a_boot_with_an_unknown_profile_until_that_is_declared(machine):
     machine.add(*KERNEL, "--args", "ds=nocloud;s={{image_url}}/live/")
-    assert machine.listed() == []
-    declined = typed(machine.node, b"n\n", "boot", "once", machine.name, machine.profile)
-    assert declined.returncode == 1 and UNCOVERED in declined.stderr and not machine.boots()
-    armed = machine.arm()
-    assert armed.returncode == 0 and UNCOVERED in armed.stderr and machine.boots()
-    assert len(machine.listed()) == 1 and machine.node.pxectl("health", check=False).returncode == 0
+    machine.set("--locked", "no")
+    assert machine.arm().returncode == 0
+    assert "disarmed" in machine.set("--locked", "yes").stderr
+    assert machine.arm().returncode == 7 and not machine.boots()
     machine.node.pxectl("profile", "set", machine.profile, "--erases", "no")
-    assert machine.listed() == [] and UNCOVERED not in machine.arm().stderr
+    assert machine.arm().returncode == 0 and machine.boots()
 
 
 def test_locking_a_host_warns_of_an_unknown_profile_that_it_inherits(machine):
@@ -139,7 +139,8 @@ def test_locking_a_host_warns_of_an_unknown_profile_that_it_inherits(machine):
 def test_the_status_notices_a_locked_host_that_is_added_after_an_earlier_status(machine):
     machine.add(*KERNEL)
     assert machine.listed() == []
-    machine.node.pxectl("host", "add", "late", "--mac", "52:54:00:7e:1a:7e", "--profile", machine.profile, "--locked", "yes")
+    machine.node.pxectl("host", "add", "late", "--mac", "52:54:00:7e:1a:7e", "--profile", machine.profile)
+    machine.node.pxectl("host", "set", "late", "--locked", "yes")
     assert len(machine.listed()) == 1 and len(machine.listed()) == 1
     machine.node.pxectl("host", "set", "late", "--locked", "no")
     assert machine.listed() == []
@@ -184,7 +185,8 @@ def test_the_api_gives_the_answer_of_the_node(machine, tools):  # noqa: F811
     path, plain = f"/profiles/{machine.profile}", {"image": "os", "kernel": "vmlinuz"}
     machine.add(*KERNEL)
     assert effect() == ("boot", "ERASES_UNKNOWN")
-    assert UNCOVERED in change("PATCH", f"/hosts/{machine.name}", {"profile": machine.profile})
+    change("PATCH", f"/hosts/{machine.name}", {"profile": machine.profile, "locked": False})
+    assert UNCOVERED in change("PATCH", f"/hosts/{machine.name}", {"locked": True})
     for method in ("PUT", "PATCH"):
         change("PUT", path, {**plain, "erases": False})
         change(method, path, {**plain, "args": "quiet"})

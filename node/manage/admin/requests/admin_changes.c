@@ -15,7 +15,6 @@
 #include "node/boot/check/boot_ready.h"
 #include "node/boot/check/boot_review.h"
 #include "node/log/log.h"
-#include "node/manage/admin/requests/admin_uncovered.h"
 #include "node/manage/admin/requests/admin_var_secret.h"
 #include "node/manage/admin/review/admin_probe.h"
 #include "node/manage/admin/server/admin_rollout_warn.h"
@@ -227,16 +226,6 @@ static void report_disarmed(const struct admin_changes *all, struct admin_warnin
 	admin_report_disarmed(all->pending, first, last, warnings);
 }
 
-static void report_uncovered(const struct admin_changes *all, struct admin_warnings *warnings)
-{
-	const struct admin *admin = all->pending->admin;
-	struct warning_check check = admin_warn_into(warnings);
-
-	if (all->refused == 0)
-		admin_uncovered_armed(admin_model(admin), admin->config.lists, all->request,
-			admin_uncovered_warn, &check);
-}
-
 static void report_rollouts(const struct admin_changes *all, struct admin_warnings *warnings)
 {
 	const struct warning_check check = admin_warn_into(warnings);
@@ -292,7 +281,6 @@ static void answer(struct admin_changes *all)
 		revision = change->revision > revision ? change->revision : revision;
 	}
 	report_disarmed(all, &warnings);
-	report_uncovered(all, &warnings);
 	report_rollouts(all, &warnings);
 	report_variables(all, &warnings);
 	body.warnings = admin_warnings_finish(&warnings, &reply);

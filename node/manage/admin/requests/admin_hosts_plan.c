@@ -43,8 +43,9 @@ static void free_planner(void *work)
 
 /* ---- warnings */
 
-/* Each removal reports its own effects, so its plan needs only what the operator must confirm. */
-static void review(struct planner *planner, const Pxe__Changes *piece)
+/* Each removal reports its own effects, so its plan needs only what the operator must confirm. A lock
+ * refuses the whole plan, before any host is changed. Returns false if it has sent that refusal. */
+static bool review(struct planner *planner, const Pxe__Changes *piece)
 {
 	struct model_result result;
 	Pxe__Review *all = planner->plan->review;
@@ -63,6 +64,11 @@ static void review(struct planner *planner, const Pxe__Changes *piece)
 	}
 	all->omitted += found->omitted;
 	pxe__review__free_unpacked(found, NULL);
+	if (result.verdict == PXE__VERDICT__VERDICT_OK ||
+		result.refusal.cause != PXE__REFUSAL_CAUSE__REFUSAL_LOCKED)
+		return true;
+	admin_reply_verdict(planner->admin, &planner->client, &result);
+	return false;
 }
 
 /* Returns false if it has sent a refusal. */
@@ -76,11 +82,10 @@ static bool try_patch(struct planner *planner, char *const *names, size_t count)
 			return false;
 	piece.commands = all->commands + all->n_commands - count;
 	piece.n_commands = count;
-	review(planner, &piece);
-	return true;
+	return review(planner, &piece);
 }
 
-static void try_removal(struct planner *planner, char *const *names, size_t count)
+static bool try_removal(struct planner *planner, char *const *names, size_t count)
 {
 	Pxe__Changes *piece = edit_new(&pxe__changes__descriptor);
 
@@ -95,9 +100,10 @@ static void try_removal(struct planner *planner, char *const *names, size_t coun
 		edit_set_text(&command->remove->name, names[i]);
 		ARRAY_PUSH(piece->commands, piece->n_commands, command);
 	}
-	if (piece->n_commands > 0)
-		review(planner, piece);
+	const bool continues = piece->n_commands == 0 || review(planner, piece);
+
 	pxe__changes__free_unpacked(piece, NULL);
+	return continues;
 }
 
 /* ---- the plan */
@@ -163,7 +169,7 @@ static bool add_hosts(struct planner *planner, char *const *names, size_t count)
 		ARRAY_PUSH(planner->plan->hosts, planner->plan->n_hosts, host);
 	}
 	if (planner->change->action == HOSTS_ACTION(REMOVE))
-		try_removal(planner, names, count);
+		return try_removal(planner, names, count);
 	return planner->change->action != HOSTS_ACTION(SET) || try_patch(planner, names, count);
 }
 

@@ -8,7 +8,6 @@
 #include "proto/diag/codes/erasure.h"
 #include "proto/diag/codes/once.h"
 #include "proto/msg/rollout_names.h"
-#include "proto/rule/erasing/erasing.h"
 #include "proto/wording/once_text.h"
 #include "store/model/lookup/lookup_load.h"
 #include "store/model/lookup/lookup_once.h"
@@ -127,12 +126,7 @@ static void warn_of_erasure(const struct model *model, struct boot_lists lists,
 	const struct plan_effect effect =
 		plan_arm_effect(model, admin_arming_files(&lists), host, profile);
 	char reason[MODEL_BAR_BYTES];
-	struct diag diag;
 
-	if (effect.erases == ERASES(UNKNOWN) && effect.lock.name != NULL) {
-		erasing_lock_text(effect.lock.text, profile, &diag);
-		warning_add(check, WARNING_LOCK_UNCOVERED, "profile", 0, DIAG_AS(&diag));
-	}
 	if (effect.erases != ERASES(YES))
 		return;
 	warn_of_disk(model, host, profile, check);

@@ -309,7 +309,6 @@ static void check_rules(struct admin_review *review, const struct entry *entry, 
 	const uint64_t ignored = review->list.ignored;
 
 	review->list.ignored |= is_waiting ? WARNING_BIT(WARNING_ADDRESS_LEASED) : 0;
-	review->list.ignored |= WARNING_BIT(WARNING_LOCK_UNCOVERED); /* the survey knows more */
 	review_check(review->rules, &entry->change, &review->list);
 	review->list.ignored = ignored;
 }

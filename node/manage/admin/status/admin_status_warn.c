@@ -1,7 +1,6 @@
 /* The warnings of a status that need more than the Status itself; proto/finding has the others. */
 #include "node/boot/boot_survey.h"
 #include "node/manage/admin/cluster/admin_authority.h"
-#include "node/manage/admin/requests/admin_uncovered.h"
 #include "node/manage/admin/requests/admin_usual.h"
 #include "node/manage/admin/server/admin_rollback.h"
 #include "node/manage/admin/status/admin_status_impl.h"
@@ -199,18 +198,14 @@ static void warn_of_suspended_keys(struct status *status)
 struct usual_warnings {
 	struct status *status;
 	size_t erasing_count, uncovered_count;
-	struct text_set uncovered; /* profiles */
 };
 
 static void on_finding(void *ctx, enum warning_kind kind, const struct diag *warning)
 {
 	struct usual_warnings *warnings = ctx;
-	size_t *count = &warnings->erasing_count;
+	size_t *count = kind == WARNING_LOCK_UNCOVERED ? &warnings->uncovered_count
+						       : &warnings->erasing_count;
 
-	if (kind == WARNING_LOCK_UNCOVERED) {
-		count = &warnings->uncovered_count;
-		text_set_add(&warnings->uncovered, warning->name);
-	}
 	if (++*count <= USUAL_WARNINGS_MAX)
 		admin_status_advise(warnings->status, warning_kind_name(kind), DIAG_AS(warning));
 }
@@ -218,11 +213,6 @@ static void on_finding(void *ctx, enum warning_kind kind, const struct diag *war
 static void on_usual(void *warnings, const struct diag *warning)
 {
 	on_finding(warnings, WARNING_ERASING_PROFILE, warning);
-}
-
-static void on_armed(void *warnings, const struct diag *warning)
-{
-	on_finding(warnings, WARNING_LOCK_UNCOVERED, warning);
 }
 
 static void warn_of_erasures(struct status *status)
@@ -235,8 +225,6 @@ static void warn_of_erasures(struct status *status)
 			"usual profiles that erase a disk are withheld, because a restore may have lost locks, or a conversion of old data may have changed which machines get them");
 	admin_usual_list(model, on_usual, &warnings);
 	boot_survey_report(admin_warn_survey(status->admin, true), NULL, on_finding, &warnings);
-	admin_uncovered_list(
-		model, status->admin->config.lists, &warnings.uncovered, on_armed, &warnings);
 	if (warnings.erasing_count > USUAL_WARNINGS_MAX)
 		admin_status_warn(status, CODE(erasing_profile__many),
 			"%zu erasing profiles are usual profiles", warnings.erasing_count);
@@ -244,7 +232,6 @@ static void warn_of_erasures(struct status *status)
 		admin_status_warn(status, CODE(lock_uncovered__many),
 			"locks do not cover %zu profiles that locked hosts get",
 			warnings.uncovered_count);
-	text_set_fini(&warnings.uncovered);
 }
 
 /* Nobody has seen it stop if no client was following it, or if that client was lost. */

@@ -260,16 +260,11 @@ function installQuestion(hosts, values) {
 
 /* ---- Boot once */
 
-/** @param {Target[]} hosts @param {string} profile */
-function drawUncertainty(hosts, profile) {
-	const locked = hosts.filter(isLocked);
+/** @param {string} profile */
+function drawUncertainty(profile) {
 	const text =
 		`The cluster cannot tell whether ${profile} erases a disk. Declare that in the profile's field Erases.`;
-	return effectOf(profile)?.erases === "ERASES_UNKNOWN" && [
-		h("p.soft", {}, text),
-		locked.length > 0 &&
-			h("p.caution", {}, `The lock of ${hostWords(locked)} does not cover this profile.`),
-	];
+	return effectOf(profile)?.erases === "ERASES_UNKNOWN" && h("p.soft", {}, text);
 }
 
 /** @param {Target[]} hosts @returns {Question} */
@@ -285,7 +280,7 @@ function onceQuestion(hosts) {
 		fields,
 		danger: accepted.length > 0,
 		yes: accepted.length > 0 ? `${title} and accept the erasure` : title,
-		body: (draft) => [drawFields(fields, draft), drawUncertainty(hosts, draft.profile), aftermath,
+		body: (draft) => [drawFields(fields, draft), drawUncertainty(draft.profile), aftermath,
 			drawTargets(hosts)],
 		run: (chosen) => arm("Boot once", hosts, {...chosen, accepted}),
 	};

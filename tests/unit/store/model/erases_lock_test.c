@@ -1,4 +1,5 @@
 /* Locks hold against declared and guessed erasure [P10]. */
+#include "proto/rule/kind.h"
 #include "tests/unit/store/model/boot_kit.h"
 
 #define KICKSTART "inst.ks=http://10.0.0.1/ks.cfg"
@@ -45,7 +46,7 @@ static void put_locked_host(struct kit *kit, const char *more_args)
 static void begin_armed(struct kit *kit, const char *args)
 {
 	kit_init_bare(kit);
-	kit_expect(kit, put_os(kit, args, ERASES(UNKNOWN), false), V(OK), "");
+	kit_expect(kit, put_os(kit, args, ERASES(NO), false), V(OK), "");
 	put_locked_host(kit, "");
 	kit_expect(kit, arm(kit, "n1", "os", 0, 0), V(OK), "");
 }
@@ -65,13 +66,53 @@ static void a_declaration_disarms_a_locked_host(void **state)
 	assert_disarmed(kit);
 }
 
+/* Only feature level 8 lets a locked host be armed with an undeclared profile. */
 static void the_arguments_of_a_locked_host_disarm_it(void **state)
 {
 	struct kit *kit = *state;
 
-	begin_armed(kit, "");
+	kit_init_at(kit, STATE_LEVEL_MIN);
+	kit_expect(kit, put_os(kit, "", ERASES(UNKNOWN), false), V(OK), "");
+	put_locked_host(kit, "");
+	kit_expect(kit, arm(kit, "n1", "os", 0, 0), V(OK), "");
 	put_locked_host(kit, KICKSTART);
 	assert_disarmed(kit);
+}
+
+static void a_withdrawn_declaration_disarms_a_locked_host(void **state)
+{
+	struct kit *kit = *state;
+
+	begin_armed(kit, "");
+	kit_expect(kit, put_os(kit, "", ERASES(UNKNOWN), false), V(OK), "");
+	assert_disarmed(kit);
+}
+
+static void a_lock_stops_an_undeclared_boot(void **state)
+{
+	struct kit *kit = *state;
+
+	kit_init_bare(kit);
+	kit_expect(kit, put_os(kit, "", ERASES(UNKNOWN), false), V(OK), "");
+	kit_expect(kit, kit_host(kit, "n1", 1, 0, NULL), V(OK), "");
+	kit_expect(kit, arm(kit, "n1", "os", 0, 0), V(OK), "");
+	put_locked_host(kit, "");
+	assert_disarmed(kit);
+}
+
+static void the_upgrade_stops_the_undeclared_boot_of_a_locked_host(void **state)
+{
+	Pxe__LevelRaise raise = PXE__LEVEL_RAISE__INIT;
+	struct kit *kit = *state;
+
+	kit_init_at(kit, STATE_LEVEL_MIN);
+	kit_expect(kit, put_os(kit, "", ERASES(UNKNOWN), false), V(OK), "");
+	put_locked_host(kit, "");
+	kit_expect(kit, arm(kit, "n1", "os", 0, 0), V(OK), "");
+	raise.level = STATE_LEVEL_FIRM_LOCKS;
+	kit_expect(kit, apply(kit, PXE__COMMAND__OP_LEVEL_RAISE, &raise), V(OK), "");
+	assert_disarmed(kit);
+	kit_expect(kit, kit_delete(kit, KIND(HOST), "n1", true), V(CONFLICT), "lose the lock");
 }
 
 static void a_kept_declaration_of_no_lapses_with_an_installer(void **state)
@@ -102,6 +143,9 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(a_declaration_disarms_a_locked_host),
 		TEST(the_arguments_of_a_locked_host_disarm_it),
+		TEST(a_withdrawn_declaration_disarms_a_locked_host),
+		TEST(a_lock_stops_an_undeclared_boot),
+		TEST(the_upgrade_stops_the_undeclared_boot_of_a_locked_host),
 		TEST(a_kept_declaration_of_no_lapses_with_an_installer),
 		TEST(a_profile_that_asks_for_a_permit_cannot_be_declared_harmless),
 	};
