@@ -137,7 +137,7 @@ def test_a_prefix_length_that_is_not_that_of_the_subnet_gets_a_warning(node):
 
 
 @pytest.mark.full
-def test_an_address_may_have_a_prefix_length_wherever_it_is_given(healthy, client, tools):  # noqa: F811
+def test_an_address_may_have_a_prefix_length_wherever_it_is_given(healthy, tools):  # noqa: F811
     node, operator, mac = healthy.nodes[0], tools["operator"], "52:54:00:6b:00:21"
     node.pxectl("subnet", "add", "other6", "2001:db8:31::/64")
 
@@ -149,8 +149,7 @@ def test_an_address_may_have_a_prefix_length_wherever_it_is_given(healthy, clien
             lambda ips: node.pxectl("apply", "-f", "-", input=f"name,mac,ipv4,ipv6\np,{mac},{ips[0]},{ips[1]}\n"),
             lambda ips: patch("", {"ip": ips[0], "more_ip": ips[1:]}),
             lambda ips: patch("?view=form", {"ip": ips}),
-            lambda ips: node.pxectl("host", "adopt", "p", "--mac", client.mac, "--ip", ",".join(ips), "--yes")]
-    wait_for("the machine's record", lambda: node.pxectl("machine", "show", client.mac, check=False).returncode == 0)
+            lambda ips: node.pxectl("host", "adopt", "p", "--mac", mac, "--ip", ",".join(ips), "--yes")]
     for number, way in enumerate(ways, 70):
         way([f"10.77.0.{number}/24", f"2001:db8:31::{number}/64"])
         host = node.json("host", "show", "p")

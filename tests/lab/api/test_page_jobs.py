@@ -387,6 +387,7 @@ def test_a_rack_is_changed_reinstalled_followed_and_powered(healthy, node, user,
     node.pxectl("boot", "once", "r3", "installer")
     node.pxectl("group", "set", "rack7", "--locked", "yes")
     user.sees("disarmed", "locked")
+    node.pxectl("group", "set", "rack7", "--locked", "no")
     user.click("Remove…")
     user.click("Remove 3 hosts")
     user.finished("Remove 3 hosts")

@@ -151,9 +151,10 @@ def test_a_removal_spares_new_members_and_hosts_that_were_locked_since_the_quest
         assert process.wait(PATIENCE) == 7
         report = json.load(process.stdout)
     assert outcomes(report) == ["done", "failed"]
-    assert (report["errors"][0]["code"], report["errors"][0]["object"]) == ("locked_meanwhile", {"kind": "group", "name": "vault"})
+    assert (report["errors"][0]["code"], report["errors"][0]["object"]) == ("locked", {"kind": "group", "name": "vault"})
     assert node.pxectl("-o", "name", "host", "list", "@g").stdout.split() == ["g0", "g0001"]
-    assert [(one["name"], one["code"]) for one in reported(node, "host", "remove", "@g")["warnings"]] == [("g0001", "unlock")]
+    node.pxectl("group", "set", "vault", "--locked", "no")
+    assert reported(node, "host", "remove", "@g")["warnings"] == []
 
 
 def test_ctrl_c_ends_a_removal_after_the_current_host(node):

@@ -25,6 +25,7 @@ SITE = {
     "group": {"rack": {"vars": {"row": "1"}}, "vault": {"locked": "yes"}},
     "host": {**{name: {"mac": [f"52:54:00:c5:00:0{name[1]}"], "ip": [f"10.98.0.1{name[1]}"], "boot": "live"} for name in B},
              **{name: {"mac": [f"52:54:00:c5:01:0{name[1]}"], "groups": ["vault"], "boot": "live"} for name in K},
+             "loose": {"mac": ["52:54:00:c5:02:02"], "locked": "no", "boot": "vague"},
              "own": {"mac": ["52:54:00:c5:02:01"], "locked": "yes", "vars": {"slot": "1"}}},
 }
 # the noun, the objects, the options of `set`, the same as keys of a form (None removes the objects), and the codes that each object gets
@@ -38,10 +39,7 @@ CASES = [
     ("host", B, "", None, ["address_static"]),
     ("host", ["b2"], "--ip 10.77.0.150", {"ip": ["10.77.0.150"]}, ["address_in_pool", "address_static"]),
     ("host", B, "--var role=web", {"vars": {"role": "web"}}, []),
-    ("host", K, "--profile vague", {"boot": "vague"}, ["lock_uncovered"]),
-    ("host", K, "--remove-group vault", {"groups": []}, ["unlock"]),
-    ("host", ["own"], "--locked no", {"locked": "no"}, ["unlock"]),
-    ("group", ["vault"], "--locked no", {"locked": "no"}, ["unlock"]),
+    ("host", ["loose"], "--locked yes", {"locked": "yes"}, ["lock_uncovered"]),
     ("group", ["vault"], "--var Slot=2", {"vars": {"Slot": "2"}}, ["letter_case"]),
     ("group", ["rack"], "--profile install", {"boot": "install"}, ["erasing_profile"]),
     ("subnet", ["fixed"], "--gateway 10.98.0.12", {"gateway": "10.98.0.12"}, ["gateway_reserved"]),
@@ -184,8 +182,8 @@ def test_a_preview_names_the_effects_and_leaves_no_trace(node, tools):  # noqa: 
     before = node.pxectl("export").stdout, node.json("boot", "show", "b1")
     cursor = tools["operator"].get(node, "/hosts?cursor=0")["cursor"]
     site = changed("host", ["b1"], {"mac": ["52:54:00:c5:03:01"]})
-    site["host"]["new"] = {"mac": ["52:54:00:c5:03:02"], "locked": "yes", "once": {"profile": "vague", "serial": 1}}
-    expected = [("b1", "disarmed"), ("new", "lock_uncovered")]
+    site["host"]["new"] = {"mac": ["52:54:00:c5:03:02"], "lease": "5s"}
+    expected = [("b1", "disarmed"), ("new", "lease_short")]
     assert [one[1:3] for one in values(warnings(node, "diff", "-f", write_site(node, site), code=1))] == expected
     assert (node.pxectl("export").stdout, node.json("boot", "show", "b1")) == before
     since = tools["operator"].get(node, f"/hosts?cursor={cursor}")
@@ -239,7 +237,7 @@ def test_mixed_versions_ask_before_an_erasure_and_print_nothing_twice(daemon, cl
         node.bin = Path(client)
         prepare(node)
         for noun, names, options, keys, codes in CASES:
-            if "--remove-group" in options or "10.77." in options:
+            if "10.77." in options:
                 continue
             for words in ([noun, "remove" if keys is None else "set", *names, *options.split()], ["apply", "--prune", "-f", lab.dir / "review.yaml"]):
                 reset(node)

@@ -193,19 +193,6 @@ def test_a_refusal_names_its_field(node, tools):  # noqa: F811
         assert (got, answer.get("field")) == (status, field) and answer["error"].isprintable(), answer
 
 
-def test_a_removal_warns_that_the_lock_is_gone(node, tools):  # noqa: F811
-    node.pxectl("group", "add", "precious", "--locked", "yes", "--match", "mac=52:54:00:c4:ed:03")
-    for number, more in enumerate([["--locked", "yes"], ["--locked", "yes"], ["--group", "precious"], ["--locked", "yes"], []]):
-        node.pxectl("host", "add", f"db{number}", "--mac", f"52:54:00:c4:ed:0{number}", *more)
-    assert "warning: host db0 was locked, and its machine is no longer protected" in node.pxectl("-q", "--yes", "host", "remove", "db0").stderr
-    answer = tools["operator"].curl(node, "/hosts/db1", "-X", "DELETE")[2]
-    assert [one["kind"] for one in answer["warning_details"]] == ["unlock"]
-    # The group's match still locks the machine of db3, and db4 had no lock.
-    [warning] = printed(node.pxectl("--yes", "host", "remove", "db[2-4]"))
-    assert warning.startswith("host db2 was locked by group precious")
-    assert "warning: group precious was locked" in node.pxectl("--yes", "group", "remove", "precious").stderr
-
-
 def test_the_api_warns_of_a_reserved_address_that_a_device_uses(node, tools, client):  # noqa: F811
     client.run("ip", "addr", "add", "10.77.0.67/24", "dev", "eth0")
     paths = Paths(node, tools["operator"], None, "host", {"ip": ["10.77.0.67"]})

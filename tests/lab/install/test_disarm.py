@@ -64,7 +64,7 @@ def test_the_api_warns_of_a_disarmed_boot_and_keeps_a_lock_that_it_is_not_given(
     node.pxectl("boot", "once", "d1", "install")
     assert change("PATCH", {"locked": True}) == ["the one-time boot of host d1 (install) is disarmed: host d1 was locked"]
     assert change("PUT", {"mac": [A]}) == [] and locked(node) == ["d1"]
-    assert change("PUT", {"mac": [A], "locked": False}) == ["host d1 loses its lock"] and locked(node) == []
+    assert change("PUT", {"mac": [A], "locked": False}) == [] and locked(node) == []
 
 
 # ---- locks
@@ -82,6 +82,7 @@ def test_a_lock_is_shown_and_stops_the_arming_of_the_whole_selection(node):
         assert node.pxectl("boot", "show", "d1", check=False).returncode == 6
         node.pxectl("boot", "once", "@rack", "tiny")
     finally:
+        node.pxectl("group", "set", "precious", "--locked", "no")
         node.pxectl("group", "remove", "precious", "--yes")
 
 
@@ -152,8 +153,8 @@ def test_a_file_unlocks_only_what_it_says_and_asks(node, tmp_path):
         groups.write_text(f"version: 1\ngroups:\n  - {{name: rack{keys}}}\n")
         node.pxectl("apply", "-f", groups)
         assert node.json("group", "show", "rack")["locked"]
-    assert "host d2 loses the lock of group rack" in apply_table(node, f"name,mac,groups\nd3,{A},rack\nd2,{B},\n", "--yes").stderr
-    assert "host d3 loses the lock of group rack" in node.pxectl("host", "set", "d3", "--group", "none").stderr
+    node.table.write_text(f"name,mac,groups\nd3,{A},rack\nd2,{B},\n")
+    assert "host d2 would lose the lock of group rack" in node.pxectl("apply", "-f", node.table, "--yes", check=False).stderr
 
 
 # ---- cancelling
