@@ -71,7 +71,7 @@ static const struct {
 	{"doctor", ""},
 	{"cluster",
 		"create, init, adopt, token create, join, page, info, ca, set, upgrade, rotate-key, "
-		"recover, known, serials-known"},
+		"recover, known"},
 	{"node", "list, remove, drain, undrain, set, step-down, promote, demote"},
 	{"subnet", OBJECT_VERBS},
 	{"pool", OBJECT_VERBS},

@@ -282,37 +282,6 @@ static int cmd_cluster_known(struct ctl *ctl, const struct invocation *in)
 		"gives addresses to new machines again");
 }
 
-/* ---- cluster serials-known: ends the doubt about the serials of site files */
-
-static int cmd_cluster_serials_known(struct ctl *ctl, const struct invocation *in)
-{
-	Pxe__SerialsKnown known = PXE__SERIALS_KNOWN__INIT;
-	const Pxe__ObjectList *boots;
-	const Pxe__Status *status;
-	int result;
-
-	(void)in;
-	ctl->reads_newest = true;
-	result = client_status(ctl, &status);
-	if (result == CTL_OK)
-		result = client_objects_with(ctl, KIND(ONCE), NULL, CLIENT_SERIALS, &boots);
-	if (result != CTL_OK)
-		return result;
-	if (boots->serials_lost_ms == 0) {
-		return objects_print_done(ctl, "cluster", status->cluster, "doubts no serial",
-			status->revision, "nothing to do");
-	}
-	result = (int)ctl_confirm(ctl,
-		"Continue only if every site file with once serials has been applied since the "
-		"restore or recovery.\nAny other file may install its machines a second time.");
-	if (result != CTL_OK)
-		return result;
-	known.lost_ms = boots->serials_lost_ms;
-	known.all = true;
-	return objects_change(
-		ctl, &known.base, "cluster", status->cluster, "arms every new serial again");
-}
-
 const struct command recover_commands[] = {
 	{"cluster", "recover", "", 0, 0,
 		"continue with only this node after the others are permanently lost; stop pxed "
@@ -328,10 +297,5 @@ const struct command recover_commands[] = {
 		"running machine. If a machine uses an address that is not listed, another "
 		"machine may be given the same address.",
 		"  sudo pxectl cluster known --yes", NO_OPTIONS, cmd_cluster_known},
-	{"cluster", "serials-known", "", 0, 0,
-		"after recover or restore: confirm that all site files have been applied; asks first",
-		"Until then, the first apply of each site file, even of a new one, records its once "
-		"serials without arming them, because they may have run already.",
-		"  sudo pxectl cluster serials-known", NO_OPTIONS, cmd_cluster_serials_known},
 	{0},
 };

@@ -373,11 +373,11 @@ static void note_serials(const struct run *run)
 		run->ctl, CTL_HINT, "serial", CODE_ONLY(serial_used), run->plan.notes.text);
 	if (count > 0)
 		ctl_warn(run->ctl, "serial", CODE_ONLY(serial_recorded),
-			"%zu once serial%s recorded without arming, because %s may have run "
-			"before the cluster was restored or recovered. To arm one host: pxectl boot once "
-			"HOST PROFILE. To arm all of them, now or later, apply the file with "
-			"--arm-after-restore",
-			count, count == 1 ? " is" : "s are", count == 1 ? "it" : "they");
+			"%zu once serial%s recorded without arming, because the first serial that the "
+			"cluster sees for a host in the file '%s' may have run already. If these "
+			"machines are to be installed, apply the file with --arm-after-restore. To arm "
+			"one of them, raise its serial",
+			count, count == 1 ? " is" : "s are", site_owner(run->site));
 	site_armed_warn(run->ctl, run->site, &run->have, &run->plan, run->outcome.made > 0);
 }
 
@@ -609,9 +609,24 @@ static void tell_success(const struct run *run)
 	report_addresses(run);
 	record_applied(run, revision);
 	note_serials(run);
-	site_serials_confirm(run->ctl, run->site, &run->have, run->merge);
+	site_serials_confirm(run->ctl, run->site, &run->have);
 	print_sum(run, run->ctl->out);
 	fprintf(run->ctl->out, " (revision %" PRIu64 ")\n", revision);
+}
+
+/* The changes are applied, but a disk that the file should have saved may be lost. */
+static int tell_late_stops(const struct run *run, int result)
+{
+	for (size_t i = 0; i < run->plan.count; i++) {
+		const struct site_step *step = &run->plan.steps[i];
+
+		if (step->too_late == NULL)
+			continue;
+		ctl_fail_as(run->ctl, CTL_NO, CODE(cancelled_late), "host %s is disarmed: %s",
+			step->name, step->too_late);
+		result = result == CTL_OK ? CTL_NO : result;
+	}
+	return result;
 }
 
 /* For diff and --dry-run: reports the refusal that applying the plan would meet. The differences are
@@ -686,7 +701,7 @@ static int apply(struct run *run, bool dry_run)
 	if (changes_of(run) == 0) {
 		note_serials(run);
 		if (!dry_run) {
-			site_serials_confirm(run->ctl, run->site, &run->have, run->merge);
+			site_serials_confirm(run->ctl, run->site, &run->have);
 			record_applied(run, run->have.revision);
 		}
 		fputs("0 changes: ", out);
@@ -730,6 +745,7 @@ static int apply(struct run *run, bool dry_run)
 			subnet_reach_note_change(
 				run->ctl, run->plan.steps[i].before, run->plan.steps[i].after);
 	fflush(out);
+	result = tell_late_stops(run, result);
 	ctl_release_signals(run->ctl, &signals);
 	return result;
 }
@@ -768,10 +784,10 @@ static int cmd_apply(struct ctl *ctl, const struct invocation *in)
 	{                                                                                          \
 		"merge", NULL, false, "hosts of a CSV table keep the settings that have no column" \
 	}
-#define SITE_ARM_ALL                                                                               \
-	{                                                                                          \
-		"arm-after-restore", NULL, false,                                                  \
-			"also arm the once serials that may have run before a restore or recovery" \
+#define SITE_ARM_ALL                                                                                         \
+	{                                                                                                    \
+		"arm-after-restore", NULL, false,                                                            \
+			"also arm first once serials, as for new machines; they are otherwise only recorded" \
 	}
 static const struct command_option site_options[] = {SITE_FILE};
 

@@ -53,6 +53,6 @@ hosts:
     mac: ["d4:be:d9:00:10:01", "d4:be:d9:00:10:02"]   # two ports, one machine
     ip: 10.20.0.50
     boot: local
-    once: {profile: debian12-install, serial: 1}      # the next boot only; increase serial to repeat it
+    once: {profile: debian12-install, serial: 1}      # arm it with apply --arm-after-restore; raise serial to repeat it
   - {name: printer, mac: "00:11:22:33:44:55", ip: auto, boot: none}
 include: [rack7.csv]

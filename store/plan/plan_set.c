@@ -16,6 +16,9 @@ static void part_of(const Pxe__Command *command, Pxe__ChangeSet__Part *ret_part)
 	} else if (command->op_case == PXE__COMMAND__OP_BOOT_ONCE) {
 		ret_part->change_case = PXE__CHANGE_SET__PART__CHANGE_BOOT_ONCE;
 		ret_part->boot_once = command->boot_once;
+	} else if (command->op_case == PXE__COMMAND__OP_BOOT_CANCEL) {
+		ret_part->change_case = PXE__CHANGE_SET__PART__CHANGE_BOOT_CANCEL;
+		ret_part->boot_cancel = command->boot_cancel;
 	}
 }
 

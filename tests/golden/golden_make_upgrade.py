@@ -67,7 +67,9 @@ def recover(lab: Lab) -> None:
     one.start()
     lab.wait_serving()
     one.pxectl("cluster", "known", "--yes")
-    one.pxectl("cluster", "serials-known", "--yes")
+    serials = lab.dir / "serials.yaml"
+    serials.write_text('hosts: [{name: cancelled, mac: "52:54:00:ab:00:07", once: {profile: install, serial: 1}}]\n')
+    one.pxectl("apply", "-f", serials)
     one.pxectl("key", "confirm", "robot")
     one.kill(signal.SIGTERM)
 

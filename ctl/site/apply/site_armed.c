@@ -61,6 +61,8 @@ static void flush(const struct ctl *ctl, enum danger danger, struct strbuf *name
 /* An erasure that the trial has not shown is visible only after the arming. */
 static bool is_announced(const struct survey *survey, const struct site_step *step)
 {
+	if (step->step == SITE_DISARM)
+		return survey->planned != NULL;
 	if (step->step != SITE_ARM || step->only_records)
 		return false;
 	const Pxe__Once *once = (const void *)kind_find(survey->boots, KIND(ONCE), step->name);

@@ -1,6 +1,6 @@
 /* ctl/site/apply/site_armed.h: a site file hides no host that is about to be erased [P10].
  *
- * A file only ever arms a host. Reverting its serial or deleting its `once` disarms nothing. */
+ * A file disarms only what it has armed, and not the boot of an operator or a rollout. */
 #ifndef CTL_SITE_SITE_ARMED_H
 #define CTL_SITE_SITE_ARMED_H
 

@@ -38,6 +38,7 @@ static const char *verb_of(const struct site_step *step)
 		[SITE_CHANGE] = "changed",
 		[SITE_REMOVE] = "removed",
 		[SITE_ARM] = "armed",
+		[SITE_DISARM] = "disarmed",
 		[SITE_MAKE_WAY] = NULL};
 
 	return step->only_records ? "recorded the serial of" : verbs[step->step];

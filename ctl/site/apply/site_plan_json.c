@@ -21,7 +21,8 @@ static json_t *step_json(const struct site_step *step)
 	static const char *const actions[] = {[SITE_ADD] = "add",
 		[SITE_CHANGE] = "change",
 		[SITE_REMOVE] = "remove",
-		[SITE_ARM] = "arm"};
+		[SITE_ARM] = "arm",
+		[SITE_DISARM] = "disarm"};
 	json_t *fields = json_array();
 	json_t *json = json_pack("{s:s, s:s, s:o, s:o}", "action", actions[step->step], "kind",
 		kind_noun(step->kind), "name", msg_json_text(step->name), "fields", fields);
@@ -33,6 +34,9 @@ static json_t *step_json(const struct site_step *step)
 		if (step->chosen_ip != 0)
 			json_object_set_new(
 				json, "chosen_ip", json_string(TEXT_IP(step->chosen_ip)));
+	} else if (step->step == SITE_DISARM) {
+		json_object_set_new(json, "profile", msg_json_text(step->armed->profile));
+		json_object_set_new(json, "serial", json_integer(step->armed->serial));
 	} else if (step->step == SITE_ARM) {
 		json_object_set_new(json, "profile", msg_json_text(step->object->once_profile));
 		json_object_set_new(json, "serial", json_integer(step->object->once_serial));

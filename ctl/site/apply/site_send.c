@@ -6,6 +6,7 @@
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
 #include "proto/msg/msg_copy.h"
+#include "proto/patch/hosts_job.h"
 
 #include <sodium.h>
 #include <stdlib.h>
@@ -28,6 +29,7 @@ struct commit {
 	Pxe__Review **review;     /* where to put a complete review; NULL: none is expected */
 	bool has_more;            /* the review is not complete yet */
 	struct site_trial *trial; /* gets the steps; NULL: none are expected */
+	struct site_step *steps;  /* of the plan, from `first` on */
 };
 
 static void commit_init(struct commit *commit, const struct site_plan *plan, size_t first)
@@ -36,6 +38,7 @@ static void commit_init(struct commit *commit, const struct site_plan *plan, siz
 
 	*commit = (struct commit){.first = first,
 		.end = end,
+		.steps = plan->steps + first,
 		.changes = PXE__CHANGES__INIT,
 		.commands = mem_calloc(count, sizeof *commit->commands),
 		.ids = mem_calloc(count, sizeof *commit->ids)};
@@ -97,9 +100,13 @@ static void on_refused(void *ctx, const Pxe__AdminReply *reply)
 		take_steps(commit, done->plan);
 	commit->done = done->n_done;
 	commit->refused = done->refused <= commit->end - commit->first ? done->refused : 0;
-	for (size_t i = 0; i < done->n_done; i++)
+	for (size_t i = 0; i < done->n_done; i++) {
 		if (done->done[i]->revision > commit->revision)
 			commit->revision = done->done[i]->revision;
+		if (i < commit->end - commit->first && commit->steps[i].too_late == NULL &&
+			hosts_job_is_late(done->done[i]))
+			commit->steps[i].too_late = mem_strdup(done->done[i]->detail);
+	}
 }
 
 static bool on_reply(void *ctx, const Pxe__AdminReply *reply)

@@ -43,7 +43,7 @@ void site_send_trial(
 	struct ctl *ctl, const struct site_plan *plan, uint64_t revision, struct site_trial *trial);
 
 /* Calls on_commit() after each commit, with *ret_outcome up to date. Stops between two commits if
- * ctl_is_ending(). */
+ * ctl_is_ending(). Sets site_step.too_late. */
 int site_send(struct ctl *ctl, const struct site_plan *plan, uint64_t revision,
 	void (*on_commit)(void *ctx), void *ctx, struct site_outcome *ret_outcome);
 

@@ -169,8 +169,8 @@ static void local_init_plan(
 		const struct site_step *step = &plan->steps[i];
 		const struct site_object *object = step->object;
 
-		if (step->step == SITE_ARM || step->step == SITE_MAKE_WAY ||
-			step->kind == KIND(IMAGE) ||
+		if (step->step == SITE_ARM || step->step == SITE_DISARM ||
+			step->step == SITE_MAKE_WAY || step->kind == KIND(IMAGE) ||
 			(object != NULL && object->broken && !review_accepts(step->after)))
 			continue;
 		local_add(local,

@@ -499,7 +499,7 @@ static void try_locally(struct site *site, const struct site_have *have, struct 
 				   ? site_state_try(plan->state, plan->steps, plan->count, options)
 				   : NULL;
 
-	site_serials_settle(have, tried, plan);
+	site_serials_settle(site, have, tried, plan);
 	plan->together = site_commit_fits(have, plan);
 	for (size_t i = 0; i < trial.leased_count; i++)
 		site_way_report_leases(site, plan, &trial.leased[i].step, &trial.leased[i].refusal);
@@ -539,8 +539,6 @@ void site_plan_make(
 	plan_settings(site, have, ret_plan);
 	const size_t written = ret_plan->count;
 
-	if (site_have_doubts(have))
-		load_state(site, have, ret_plan);
 	site_serials_add(site, have, arms_all, ret_plan);
 	while (prune && count-- > 0)
 		if (kinds[count]->id != KIND(HOST) && kinds[count]->id != KIND(POOL))
@@ -565,6 +563,7 @@ void site_plan_fini(struct site_plan *plan)
 	for (size_t i = 0; i < plan->count; i++) {
 		protobuf_c_message_free_unpacked(plan->steps[i].after, NULL);
 		free(plan->steps[i].disk);
+		free(plan->steps[i].too_late);
 	}
 	for (size_t i = 0; i < plan->yield_count; i++)
 		protobuf_c_message_free_unpacked(plan->yields[i].step.after, NULL);

@@ -23,13 +23,7 @@ struct site_have {
 	uint32_t level; /* of the cluster's state */
 };
 
-/* May the cluster have lost serials in a restore or a recovery? */
-static inline bool site_have_doubts(const struct site_have *have)
-{
-	return have->once != NULL && have->once->serials_lost_ms != 0;
-}
-
-enum site_step_kind { SITE_ADD, SITE_CHANGE, SITE_REMOVE, SITE_ARM, SITE_MAKE_WAY };
+enum site_step_kind { SITE_ADD, SITE_CHANGE, SITE_REMOVE, SITE_ARM, SITE_DISARM, SITE_MAKE_WAY };
 
 struct site_step {
 	enum site_step_kind step;
@@ -38,8 +32,12 @@ struct site_step {
 	const struct site_object *object; /* in the file; NULL: removed */
 	const ProtobufCMessage *before;   /* of the cluster; NULL: added */
 	ProtobufCMessage *after;          /* ours; NULL: removed, or armed */
-	bool only_records;                /* ARM: the serial may have run before a restore */
+	bool only_records;                /* ARM: it is a first serial */
 	bool serial_is_new;               /* ARM: as in BootOnce */
+	uint64_t revision;                /* ARM: as in BootOnce */
+	const char *file;                 /* ARM, DISARM: as in BootOnce and BootCancel */
+	const Pxe__Once *armed;           /* DISARM: of the cluster */
+	char *too_late;                   /* DISARM: why the disk may not be safe; ours, or NULL */
 	Pxe__Erases erases;               /* ARM: as in PlanStep */
 	char *disk;                       /* ARM: describes PlanStep.disk; ours, or NULL */
 	ipaddr chosen_ip;                 /* for `auto`, by a preview or the commit; or 0 */
@@ -112,6 +110,7 @@ struct site_command {
 	Pxe__Put put;
 	Pxe__Delete remove;
 	Pxe__BootOnce once;
+	Pxe__BootCancel cancel;
 };
 void site_plan_command(const struct site_step *step, struct site_command *ret_command);
 /* Does the node choose the address of this step's host? */

@@ -19,8 +19,17 @@ void site_plan_command(const struct site_step *step, struct site_command *ret_co
 		ret_command->once.profile = (char *)(uintptr_t)step->object->once_profile;
 		ret_command->once.serial = step->object->once_serial;
 		ret_command->once.serial_is_new = step->serial_is_new;
+		ret_command->once.file = (char *)(uintptr_t)step->file;
+		ret_command->once.revision = step->revision;
 		ret_command->command.op_case = PXE__COMMAND__OP_BOOT_ONCE;
 		ret_command->command.boot_once = &ret_command->once;
+	} else if (step->step == SITE_DISARM) {
+		pxe__boot_cancel__init(&ret_command->cancel);
+		ret_command->cancel.host = (char *)(uintptr_t)step->name;
+		ret_command->cancel.serial = step->armed->serial;
+		ret_command->cancel.file = (char *)(uintptr_t)step->file;
+		ret_command->command.op_case = PXE__COMMAND__OP_BOOT_CANCEL;
+		ret_command->command.boot_cancel = &ret_command->cancel;
 	} else if (step->after == NULL) {
 		ret_command->remove.kind = step->kind;
 		ret_command->remove.name = (char *)(uintptr_t)step->name;

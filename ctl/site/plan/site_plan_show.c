@@ -153,6 +153,12 @@ static void show_step(const struct site_step *step, FILE *out)
 				erasure_of(step), step->disk != NULL ? ": " : "",
 				step->disk != NULL ? step->disk : "");
 		break;
+	case SITE_DISARM:
+		print_name(&shown, '~');
+		fprintf(out, "once: disarms %s (serial %u)%s\n", step->armed->profile,
+			step->armed->serial,
+			step->armed->tries > 0 ? ", which the machine has already loaded" : "");
+		break;
 	case SITE_MAKE_WAY: break;
 	}
 }

@@ -7,6 +7,8 @@
 #include "proto/diag/codes/once.h"
 #include "proto/msg/once_phase.h"
 #include "proto/rule/profile/erases.h"
+#include "proto/rule/rule_level.h"
+#include "store/model/lookup/lookup_serial.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -15,75 +17,15 @@
 #define CONFIRMED_AT_ONCE 1024 /* hosts in one command */
 #define NOTED_MAX         100  /* serials that arm nothing */
 
-struct site_serials {
-	const struct site *site;
-	const struct site_have *have;
-	const struct model *state;
-	bool is_applied; /* the file has been applied since the restore */
-};
-
-/* ---- the doubt after a restore */
-
-static int by_host(const void *name, const void *record)
+static const Pxe__Once *stored_once(const struct site_have *have, const char *host)
 {
-	return strcmp(name, (*(Pxe__KnownHost *const *)record)->host);
-}
-
-static const Pxe__KnownHost *find_known(const struct site_have *have, const char *host)
-{
-	Pxe__KnownHost *const *found =
-		have->once->n_known_hosts == 0
-			? NULL
-			: bsearch(host, have->once->known_hosts, have->once->n_known_hosts,
-				  sizeof(Pxe__KnownHost *), by_host);
-
-	return found != NULL ? *found : NULL;
-}
-
-static bool was_in_file(const struct site_serials *serials, const char *host)
-{
-	const Pxe__KnownHost *known = find_known(serials->have, host);
-
-	return known != NULL && strcmp(known->file, site_owner(serials->site)) == 0;
-}
-
-static bool has_known_serial(const struct site_serials *serials, const char *host)
-{
-	const Pxe__KnownHost *known = find_known(serials->have, host);
-
-	return known != NULL && known->has_serial;
-}
-
-static bool proves_file(const struct site_serials *serials, const Pxe__Host *host)
-{
-	struct plan_former former = {0};
-
-	while (plan_state_next_former(serials->state, host, &former))
-		if (former.host != NULL && was_in_file(serials, former.host->name))
-			return true;
-	return was_in_file(serials, host->name);
-}
-
-/* A host that came from the backup stays in doubt until a file has named it. */
-static bool is_in_doubt(const struct site_serials *serials, const Pxe__Host *host)
-{
-	struct plan_former former = {0};
-
-	if (!site_have_doubts(serials->have) || has_known_serial(serials, host->name))
-		return false;
-	while (plan_state_next_former(serials->state, host, &former))
-		if (former.host != NULL && !was_in_file(serials, former.host->name) &&
-			!has_known_serial(serials, former.host->name))
-			return true;
-	return kind_find(serials->have->list[KIND(HOST)], KIND(HOST), host->name) != NULL
-		       ? !was_in_file(serials, host->name)
-		       : !serials->is_applied;
+	return (const void *)kind_find(have->once, KIND(ONCE), host);
 }
 
 /* ---- serials that arm nothing */
 
 static void note_unused(struct site_plan *plan, const struct site_object *host,
-	const Pxe__Once *record, bool is_brought)
+	const Pxe__Once *record, bool is_brought, bool option_arms)
 {
 	struct strbuf *notes = &plan->notes;
 
@@ -101,8 +43,8 @@ static void note_unused(struct site_plan *plan, const struct site_object *host,
 		strbuf_printf(notes, "it is recorded already (%s)", once_published(record).text);
 	if (!is_brought && once_is_open(record))
 		strbuf_printf(notes, ". The host is still armed with %s", record->profile);
-	strbuf_printf(notes, ". To boot %s again, use serial %" PRIu64 "\n", host->once_profile,
-		(uint64_t)record->serial + 1);
+	strbuf_printf(notes, ". To boot %s again, use serial %" PRIu64 "%s\n", host->once_profile,
+		(uint64_t)record->serial + 1, option_arms ? " or --arm-after-restore" : "");
 }
 
 static void note_former(
@@ -111,7 +53,7 @@ static void note_former(
 	/* The record that a removed host leaves behind keeps its phase. */
 	if (former->host == NULL || !once_is_open(former->once) ||
 		model_once(plan->state, host->name) != NULL)
-		note_unused(plan, host, former->once, true);
+		note_unused(plan, host, former->once, true, false);
 	else if (plan->unused++ < NOTED_MAX)
 		strbuf_printf(&plan->notes,
 			"host %s: once serial %" PRIu32
@@ -142,65 +84,128 @@ static struct plan_former find_former(
 	return highest;
 }
 
-/* The cluster trusts serial_is_new, so a serial that the machine has had under another name is never sent. */
-static void add_serial(const struct site_serials *serials, const struct site_object *object,
-	bool arms_all, struct site_plan *plan)
+/* The revision of the file's newest serials; that of the plan if it has new ones. --arm-after-restore
+ * arms only these, or a machine that is added to the file of a rebuilt site would erase all others. */
+static uint64_t newest_revision(const struct site *site, const struct site_have *have)
 {
-	const Pxe__Host *host = (const void *)object->message;
-	const Pxe__Once *own = model_once(plan->state, object->name);
-	const bool is_raised = own == NULL || own->serial < object->once_serial;
-	const struct plan_former former =
-		find_former(plan->state, host, is_raised ? object->once_serial : own->serial);
-	const bool is_new = arms_all || (is_raised && !is_in_doubt(serials, host));
+	uint64_t newest = 0;
 
+	for (size_t i = 0; i < site_count(site); i++) {
+		const struct site_object *host = site_at(site, i);
+
+		if (host->once_profile == NULL)
+			continue;
+		const Pxe__Once *own = stored_once(have, host->name);
+
+		if (own == NULL || own->serial < host->once_serial)
+			return have->revision;
+		newest = own->serial_revision > newest ? own->serial_revision : newest;
+	}
+	return newest;
+}
+
+/* The cluster trusts serial_is_new, so a serial that the machine has had under another name is never sent. */
+static void add_serial(struct site_step step, uint64_t newest, struct site_plan *plan)
+{
+	const struct site_object *host = step.object;
+	const Pxe__Once *own = model_once(plan->state, host->name);
+	const bool is_higher = own == NULL || own->serial < host->once_serial;
+	const struct plan_former former = find_former(plan->state, (const void *)host->message,
+		is_higher ? host->once_serial : own->serial);
+
+	step.serial_is_new = step.serial_is_new && (is_higher || own->serial_revision == newest);
 	if (former.once != NULL)
-		note_former(plan, object, &former);
+		note_former(plan, host, &former);
 	else
-		ARRAY_PUSH(plan->steps, plan->count,
-			(struct site_step){.step = SITE_ARM,
-				.kind = KIND(HOST),
-				.name = object->name,
-				.object = object,
-				.serial_is_new = is_new});
+		ARRAY_PUSH(plan->steps, plan->count, step);
+}
+
+/* The boot that a serial has armed for the host. A host that the plan renames keeps it. */
+static const Pxe__Once *find_armed(
+	const struct site_have *have, const struct site_object *host, const struct site_plan *plan)
+{
+	const Pxe__Once *once = stored_once(have, host->name);
+	struct plan_former former = {0};
+
+	if (site_plan_find(have, KIND(HOST), host->name) == NULL)
+		while (once == NULL &&
+			plan_state_next_former(plan->state, (const void *)host->message, &former))
+			once = former.host != NULL ? stored_once(have, former.host->name) : NULL;
+	return model_serial_is_armed(once, have->once->now_ms) ? once : NULL;
+}
+
+/* A copy of a file may have any name, so a lower serial counts in every file. But only the file that
+ * has stated the serial can delete it: an export or a table has none. */
+static bool takes_back(const struct site *site, const struct site_have *have,
+	const struct site_object *host, const Pxe__Once *armed)
+{
+	const Pxe__Host *stored = (const void *)site_plan_find(have, KIND(HOST), armed->host);
+
+	if (host->once_profile != NULL)
+		return host->once_serial < armed->serial &&
+		       strcmp(armed->serial_source, MODEL_SOURCE_API) != 0;
+	if (strcmp(armed->serial_source, MODEL_SOURCE_ANY) != 0)
+		return strcmp(armed->serial_source, site_owner(site)) == 0;
+	return host->table == NULL && stored != NULL &&
+	       (stored->owner[0] == '\0' || strcmp(stored->owner, site_owner(site)) == 0);
 }
 
 void site_serials_add(const struct site *site, const struct site_have *have, bool arms_all,
 	struct site_plan *plan)
 {
-	struct site_serials serials = {site, have, plan->state, false};
+	const bool has_sources = have->level >= STATE_LEVEL_SERIAL_SOURCES;
+	const uint64_t newest = newest_revision(site, have);
 
-	for (size_t i = 0; site_have_doubts(have) && !serials.is_applied && i < site_count(site);
-		i++)
-		serials.is_applied = site_at(site, i)->kind == KIND(HOST) &&
-				     proves_file(&serials, (const void *)site_at(site, i)->message);
-	/* To the cluster, serial 0 is an operator's command, which always arms. */
-	for (size_t i = 0; i < site_count(site); i++)
-		if (site_at(site, i)->once_profile != NULL && site_at(site, i)->once_serial != 0)
-			add_serial(&serials, site_at(site, i), arms_all, plan);
+	for (size_t i = 0; i < site_count(site); i++) {
+		const struct site_object *host = site_at(site, i);
+
+		if (host->kind != KIND(HOST))
+			continue;
+		const bool has_once = host->once_profile != NULL;
+		struct site_step step = {.step = SITE_ARM,
+			.kind = KIND(HOST),
+			.name = host->name,
+			.object = host,
+			.serial_is_new = arms_all,
+			.revision = has_sources ? have->revision : 0,
+			.file = has_sources && has_once ? site_owner(site) : "",
+			.armed = find_armed(have, host, plan)};
+
+		if (step.armed != NULL && takes_back(site, have, host, step.armed)) {
+			step.step = SITE_DISARM;
+			ARRAY_PUSH(plan->steps, plan->count, step);
+			plan->changed++;
+		} else if (has_once && host->once_serial != 0) { /* serial 0 would always arm */
+			add_serial(step, newest, plan);
+		}
+	}
 }
 
 /* A serial that has simply had its boot needs no note. */
-static void note_spent(
-	const struct site_have *have, const struct site_object *host, struct site_plan *plan)
+static void note_spent(const struct site_have *have, const struct site_object *host,
+	uint64_t newest, struct site_plan *plan)
 {
-	const Pxe__Once *own = (const void *)kind_find(have->once, KIND(ONCE), host->name);
+	const Pxe__Once *own = stored_once(have, host->name);
 
 	if (own == NULL || own->serial < host->once_serial)
-		note_unused(plan, host, model_once(plan->state, host->name), false);
+		note_unused(plan, host, model_once(plan->state, host->name), false, false);
+	else if (own->serial == host->once_serial && model_serial_is_recorded(own))
+		note_unused(plan, host, own, false, own->serial_revision == newest);
 	else if (own->serial > host->once_serial || was_withdrawn(own, host))
-		note_unused(plan, host, own, false);
+		note_unused(plan, host, own, false, false);
 }
 
-void site_serials_settle(
-	const struct site_have *have, const Pxe__Plan *tried, struct site_plan *plan)
+void site_serials_settle(const struct site *site, const struct site_have *have,
+	const Pxe__Plan *tried, struct site_plan *plan)
 {
+	const uint64_t newest = newest_revision(site, have);
 	size_t kept = 0;
 
 	for (size_t i = 0; i < plan->count; i++) {
 		struct site_step step = plan->steps[i];
 
 		if (tried->steps[i]->action == PLAN_ACTION(NOTHING)) {
-			note_spent(have, step.object, plan);
+			note_spent(have, step.object, newest, plan);
 			continue;
 		}
 		if (step.step == SITE_ARM) {
@@ -218,24 +223,21 @@ void site_serials_settle(
 			plan->unused - NOTED_MAX);
 }
 
-/* ---- ending the doubt */
+/* ---- serials that the cluster has already */
 
-static bool is_news(const struct site *site, const struct site_have *have,
-	const struct site_object *host, bool is_merged)
+static bool is_news(
+	const struct site *site, const struct site_have *have, const struct site_object *host)
 {
-	const Pxe__KnownHost *known = find_known(have, host->name);
+	const Pxe__Once *own = host->once_profile != NULL ? stored_once(have, host->name) : NULL;
 
-	if (host->once_profile != NULL)
-		return known == NULL || !known->has_serial ||
-		       strcmp(known->file, site_owner(site)) != 0;
-	/* A merged table may leave the serial to another file. */
-	return !(is_merged && host->table != NULL) && (known == NULL || known->file[0] == '\0');
+	return own != NULL && own->serial == host->once_serial &&
+	       !model_serial_is_from(own, site_owner(site));
 }
 
-void site_serials_confirm(
-	struct ctl *ctl, const struct site *site, const struct site_have *have, bool is_merged)
+void site_serials_confirm(struct ctl *ctl, const struct site *site, const struct site_have *have)
 {
-	if (!site_have_doubts(have))
+	if (have->once == NULL ||
+		(have->level < STATE_LEVEL_SERIAL_SOURCES && have->once->serials_lost_ms == 0))
 		return;
 	Pxe__KnownHost *hosts = mem_calloc(CONFIRMED_AT_ONCE, sizeof *hosts);
 	Pxe__SerialsKnown known = PXE__SERIALS_KNOWN__INIT;
@@ -251,12 +253,12 @@ void site_serials_confirm(
 			const struct site_object *object = site_at(site, at);
 			Pxe__KnownHost *host = &hosts[known.n_hosts];
 
-			if (object->kind != KIND(HOST) || !is_news(site, have, object, is_merged))
+			if (!is_news(site, have, object))
 				continue;
 			pxe__known_host__init(host);
 			host->host = (char *)(uintptr_t)object->name; /* both are only read */
 			host->file = (char *)(uintptr_t)site_owner(site);
-			host->has_serial = object->once_profile != NULL;
+			host->has_serial = true;
 			known.hosts[known.n_hosts++] = host;
 		}
 		if (known.n_hosts > 0)
@@ -264,8 +266,8 @@ void site_serials_confirm(
 	}
 	if (result != CTL_OK)
 		ctl_warn(ctl, "serial", CODE(serial_in_doubt),
-			"the cluster has not noted that this file was applied after the restore "
-			"or recovery, so apply it again before you raise a serial: %s",
+			"the cluster has not noted that this file has these serials, so apply it "
+			"again before you raise one: %s",
 			client_error(ctl));
 	free(known.hosts);
 	free(hosts);

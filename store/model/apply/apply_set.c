@@ -5,8 +5,8 @@
  *   2. what changes makes way: hosts give up what another one of the set gets, pools and subnets
  *      with other addresses leave their shelf, service addresses that go are given up;
  *   3. what the set puts is put, kind by kind, so that what is named is there before who names it;
- *   4. the next boots are armed, then groups and profiles are removed, unless somebody names them
- *      still;
+ *   4. the next boots are armed or cancelled, then groups and profiles are removed, unless somebody
+ *      names them still;
  *   5. what step 2 or 3 did not look at is looked at: what lies in subnets that changed, and profiles.
  *
  * The first refusal takes all of it back (undo.h), except in a trial (trial.h). Each object
@@ -90,6 +90,9 @@ static struct set_part set_part_of(const set_change *change)
 	if (change->change_case == PXE__CHANGE_SET__PART__CHANGE_BOOT_ONCE &&
 		change->boot_once != NULL)
 		return (struct set_part){.turn = SET_BOOT_ONCE, .name = change->boot_once->host};
+	if (change->change_case == PXE__CHANGE_SET__PART__CHANGE_BOOT_CANCEL &&
+		change->boot_cancel != NULL && change->boot_cancel->serial != 0)
+		return (struct set_part){.turn = SET_BOOT_ONCE, .name = change->boot_cancel->host};
 	return (struct set_part){.turn = SET_NO_TURN, .name = ""};
 }
 
@@ -330,6 +333,8 @@ static Pxe__Verdict set_make(struct apply *a, const struct set *set, const struc
 	const set_change *change = set->command->parts[part->index];
 	if (part->put.object_case != PXE__PUT__OBJECT__NOT_SET)
 		return object_put(a, &part->put);
+	if (change->change_case == PXE__CHANGE_SET__PART__CHANGE_BOOT_CANCEL)
+		return apply_boot_cancel(a, change->boot_cancel);
 	if (part->turn == SET_BOOT_ONCE && a->trial != NULL)
 		a->trial->on_arming(a->trial->ctx, part->index);
 	if (part->turn == SET_BOOT_ONCE)

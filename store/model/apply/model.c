@@ -94,6 +94,8 @@ void model_bootstrap(struct model *model, const Pxe__Settings *settings, const P
 	model->stamp_ms = stamp_ms;
 	model->revision = 1;
 	model->level = level;
+	if (state_level_is(model, STATE_LEVEL_SERIAL_SOURCES))
+		model->serials_lost_ms = stamp_ms; /* it may replace a lost cluster */
 	struct apply a = {.model = model, .sink = sink, .now_ms = stamp_ms};
 	mutate_put(&a, RECORD_SETTINGS, &own->base);
 	mutate_put(&a, RECORD_MEMBER, &member->base);

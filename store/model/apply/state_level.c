@@ -18,6 +18,8 @@ Pxe__Verdict apply_level_raise(struct apply *a, const Pxe__LevelRaise *raise)
 			state_level_max());
 	if (level < STATE_LEVEL_CURRENT_RECORDS)
 		migrate_records(a);
+	if (level < STATE_LEVEL_SERIAL_SOURCES)
+		apply_serial_on_raise(a);
 	a->model->level = raise->level;
 	if (level < STATE_LEVEL_FIRM_LOCKS)
 		once_machine_on_lock(a, NULL);

@@ -253,6 +253,22 @@ static void boot_set_target(const struct model *model, const Pxe__Host *host,
 		message_set_data(&draft->target->uuid, NULL, 0);
 }
 
+/* An operator's arming keeps the source, and a serial that was recorded earlier keeps its revision. */
+static void boot_set_source(const struct model *model, const Pxe__Once *old,
+	const Pxe__BootOnce *once, Pxe__SerialUse use, Pxe__Once *draft)
+{
+	if (old != NULL) {
+		draft->serial_source = old->serial_source;
+		draft->serial_revision = old->serial_revision;
+	}
+	if (once->serial == 0 || !state_level_is(model, STATE_LEVEL_SERIAL_SOURCES))
+		return;
+	draft->serial_use = use;
+	draft->serial_source = (char *)(uintptr_t)model_serial_source(once); /* only read */
+	if (old == NULL || old->serial != once->serial)
+		draft->serial_revision = once->revision;
+}
+
 Pxe__Verdict once_arm(struct apply *a, const Pxe__BootOnce *once, const struct once_origin *origin)
 {
 	const Pxe__Once *old = model_once(a->model, once->host);
@@ -270,6 +286,7 @@ Pxe__Verdict once_arm(struct apply *a, const Pxe__BootOnce *once, const struct o
 	draft.profile = once->profile;
 	draft.planned_disk = once->planned_disk;
 	draft.serial = once->serial != 0 ? once->serial : old != NULL ? old->serial : 0;
+	boot_set_source(a->model, old, once, SERIAL_USE(ARMED), &draft);
 	draft.tries_max = boot_tries(once, profile);
 	draft.armed_ms = a->now_ms;
 	draft.mac = host->mac;
@@ -290,23 +307,41 @@ Pxe__Verdict once_arm(struct apply *a, const Pxe__BootOnce *once, const struct o
 	return verdict;
 }
 
-/* A boot that an operator has armed since the loss is left as it is, and takes the serial. */
+/* Has an operator armed the serial's boot since the loss, before any serial was stated? */
+static bool boot_stands_for(
+	const struct model *model, const Pxe__Once *old, const Pxe__BootOnce *once)
+{
+	if (old == NULL || old->armed_ms < model->serials_lost_ms)
+		return false;
+	return !state_level_is(model, STATE_LEVEL_SERIAL_SOURCES) ||
+	       (old->serial_source[0] == '\0' && strcmp(old->profile, once->profile) == 0 &&
+		       (once_is_open(old) || once_phase(old) == ONCE_PHASE(SUCCEEDED)));
+}
+
+/* A boot that is in progress, or stands for the serial, is left as it is. Any other result is replaced,
+ * or a script that waits for the serial's boot would take it for its own. */
 static void boot_record_serial(struct apply *a, const Pxe__BootOnce *once)
 {
 	const Pxe__Once *old = model_once(a->model, once->host);
-	Pxe__Once draft = PXE__ONCE__INIT;
-	if (old != NULL && (once_is_open(old) || old->armed_ms >= a->model->serials_lost_ms)) {
-		draft = *old;
-		draft.serial = once->serial;
+	const bool has_sources = state_level_is(a->model, STATE_LEVEL_SERIAL_SOURCES);
+	const bool is_spent = boot_stands_for(a->model, old, once);
+	const bool is_kept =
+		is_spent || once_is_open(old) || (has_sources && once_awaits_system(old));
+	Pxe__Once draft = is_kept ? *old : (Pxe__Once)PXE__ONCE__INIT;
+	draft.serial = once->serial;
+	boot_set_source(
+		a->model, old, once, is_spent ? SERIAL_USE(SPENT) : SERIAL_USE(RECORDED), &draft);
+	if (is_kept) {
 		mutate_put(a, RECORD_ONCE, msg_copy(&draft.base));
 		return;
 	}
 	draft.host = once->host;
 	draft.profile = once->profile;
-	draft.serial = once->serial;
 	struct once_event event = model_once_event(a->model, old, ONCE_ON_SERIAL);
 	event.other = &draft;
-	event.text = "the serial may have run before the restore or recovery";
+	event.text = has_sources
+			     ? "a first serial is only recorded, because it may have run already"
+			     : "the serial may have run before the restore or recovery";
 	(void)once_apply(a, old, &event);
 }
 
@@ -319,6 +354,8 @@ Pxe__Verdict apply_boot_once(struct apply *a, const Pxe__BootOnce *once)
 		return internal_refuse(a, INVALID,
 			"the one-time boot of host %s requires a profile: see pxectl profile list",
 			once->host);
+	if (!apply_serial_check_file(a, once->file))
+		return INVALID;
 	verdict = once_check_request(a, once->profile, once->tries);
 	if (verdict != OK)
 		return verdict;
@@ -331,7 +368,7 @@ Pxe__Verdict apply_boot_once(struct apply *a, const Pxe__BootOnce *once)
 		boot_record_serial(a, once);
 	if (verdict == OK && once->serial != 0 &&
 		once->serial == model_once(a->model, once->host)->serial)
-		apply_serial_on_stated(a, once->host);
+		apply_serial_on_stated(a, once);
 	return verdict;
 }
 
@@ -341,6 +378,8 @@ Pxe__Verdict apply_boot_cancel(struct apply *a, const Pxe__BootCancel *cancel)
 {
 	if (!check_name(a, "host", cancel->host))
 		return INVALID;
+	if (cancel->serial != 0)
+		return apply_serial_cancel(a, cancel);
 	bool is_held = model_rollout_holding(a->model, cancel->host) != NULL;
 	rollout_withdraw(
 		a, cancel->host, ROLLOUT_CAUSE(CANCELLED), "was cancelled before its turn");

@@ -1,16 +1,40 @@
 #include "store/model/lookup/lookup_serial.h"
 
+#include "store/model/once/once.h"
 #include "store/model/state/internal.h"
 
 #include <string.h>
 
-static bool is_in_doubt(const struct model *model, const char *host)
+bool model_serial_is_in_doubt(const struct model *model, const char *host)
 {
 	const Pxe__KnownHost *known =
 		rule_is_name(host) ? internal_find(model, RECORD_KNOWN_HOST, host, strlen(host))
 				   : NULL;
 
 	return model->serials_lost_ms != 0 && (known == NULL || !known->has_serial);
+}
+
+const char *model_serial_source(const Pxe__BootOnce *once)
+{
+	return once->file[0] != '\0' ? once->file : MODEL_SOURCE_API;
+}
+
+bool model_serial_is_from(const Pxe__Once *once, const char *source)
+{
+	return once != NULL && (strcmp(once->serial_source, source) == 0 ||
+				       strcmp(once->serial_source, MODEL_SOURCE_ANY) == 0);
+}
+
+bool model_serial_is_recorded(const Pxe__Once *once)
+{
+	return once != NULL &&
+	       (once->serial_use == SERIAL_USE(RECORDED) || once_has_only_serial(once));
+}
+
+bool model_serial_is_armed(const Pxe__Once *once, uint64_t now_ms)
+{
+	return (once_is_open(once) || once_may_erase_late(once, now_ms)) &&
+	       once->serial_use == SERIAL_USE(ARMED);
 }
 
 enum model_arming model_arming_of(const struct model *model, const Pxe__BootOnce *once)
@@ -20,12 +44,15 @@ enum model_arming model_arming_of(const struct model *model, const Pxe__BootOnce
 	if (once->serial == 0)
 		return MODEL_ARMING_ARMS;
 	if (old != NULL && once->serial <= old->serial)
-		return once->serial == old->serial && once_has_only_serial(old) &&
+		return once->serial == old->serial && model_serial_is_recorded(old) &&
 				       once->serial_is_new
 			       ? MODEL_ARMING_ARMS
 			       : MODEL_ARMING_NOTHING;
-	return !once->serial_is_new && is_in_doubt(model, once->host) ? MODEL_ARMING_RECORDS
-								      : MODEL_ARMING_ARMS;
+	const bool is_raised = state_level_is(model, STATE_LEVEL_SERIAL_SOURCES)
+				       ? model_serial_is_from(old, model_serial_source(once))
+				       : !model_serial_is_in_doubt(model, once->host);
+
+	return is_raised || once->serial_is_new ? MODEL_ARMING_ARMS : MODEL_ARMING_RECORDS;
 }
 
 uint64_t model_serials_lost_ms(const struct model *model)

@@ -1,19 +1,21 @@
 /* store/model/lookup/lookup_serial.h: which serials of one-time boots arm a boot [P10]. Pure.
  *
- * A serial arms a boot if it is above the one that the host's record holds. After a restore or a
- * recovery, that record may be out of date or missing. A higher serial is then in doubt: it is
- * recorded without arming (Once.serial_only), unless the request says that it has not run
- * (BootOnce.serial_is_new). Such a request also arms a serial that was only recorded.
+ * A serial arms a boot only if it was raised: it is above the one in the host's record, and the same
+ * source has stated that one (Once.serial_source). A source is a site file or the API. Any other higher
+ * serial is the first that the cluster sees of its source, and may have run before the cluster was
+ * created, restored or recovered. It is recorded without arming, unless the request says that it has not
+ * run (BootOnce.serial_is_new). Such a request also arms a serial that was only recorded.
  *
- * The doubt ends for a host when its serial has been stated once (KnownHost.has_serial), until it is
- * given another machine. It ends for all hosts when an operator says so (SerialsKnown.all).
- * KnownHost.file lets pxectl recognize a site file that has been applied since, and vouch for the
- * serials that are added to it.
+ * Below STATE_LEVEL_SERIAL_SOURCES, a serial is in doubt only after a restore or a recovery, until it
+ * has been stated once (KnownHost.has_serial).
  */
 #ifndef STORE_MODEL_LOOKUP_LOOKUP_SERIAL_H
 #define STORE_MODEL_LOOKUP_LOOKUP_SERIAL_H
 
 #include "store/model/model.h"
+
+#define MODEL_SOURCE_API "(api)"
+#define MODEL_SOURCE_ANY "*" /* of a serial from an earlier feature level */
 
 enum model_arming {
 	MODEL_ARMING_NOTHING, /* the serial has had its boot */
@@ -23,6 +25,18 @@ enum model_arming {
 
 /* What the command does in this state, unless it is refused. */
 enum model_arming model_arming_of(const struct model *model, const Pxe__BootOnce *once);
+
+/* Below STATE_LEVEL_SERIAL_SOURCES: may the host have run a serial that the cluster has lost? */
+bool model_serial_is_in_doubt(const struct model *model, const char *host);
+/* The source that the command states its serial for. */
+const char *model_serial_source(const Pxe__BootOnce *once);
+
+/* `once` may be NULL in these three. */
+bool model_serial_is_from(const Pxe__Once *once, const char *source);
+/* Was its serial recorded without arming? */
+bool model_serial_is_recorded(const Pxe__Once *once);
+/* Has its serial armed it, and can a stop still affect it? */
+bool model_serial_is_armed(const Pxe__Once *once, uint64_t now_ms);
 
 /* Clock.serials_lost_ms. */
 uint64_t model_serials_lost_ms(const struct model *model);

@@ -74,6 +74,7 @@ static void keep_try(struct once_draft *d)
 	d->once.tries_max = d->once.tries + request->tries_max;
 	if (d->once.deadline_ms != 0)
 		d->once.deadline_ms = internal_after(d->now_ms, d->event->load.time_limit_ms);
+	d->once.serial_use = request->serial_use;
 	d->once.rollout = request->rollout;
 	d->once.rollout_position = request->rollout_position;
 	d->once.awaits_system = request->awaits_system;
@@ -96,6 +97,9 @@ static void inherit(struct once_draft *d)
 
 	if (once_has_only_serial(&d->once) && other->serial >= d->once.serial)
 		d->once.stop = ONCE_STOP(CHANGE);
+	if (other->serial > d->once.serial ||
+		(other->serial == d->once.serial && d->once.serial_use == SERIAL_USE(RECORDED)))
+		d->once.serial_use = SERIAL_USE(SPENT);
 	d->once.serial = (uint32_t)internal_max(d->once.serial, other->serial);
 	if (other->last_try == NULL && d->event->other_erases)
 		brought.erases = ERASES_YES;
@@ -692,7 +696,7 @@ const struct once_row once_table[] = {
 	{ONCE_ON_ARM, UNDER_WAY, repeats_loading_job, SAME, keep_try, NULL},
 	{ONCE_ON_ARM, OPEN, repeats_running_job, TO(ARMED), arm_again, "the same installation is armed again"},
 	{ONCE_ON_ARM, ANY, NULL, TO(ARMED), arm, "boot once"},
-	{ONCE_ON_SERIAL, ANY & ~OPEN, NULL, TO(NOT_ARMED), record_serial, "a serial is in doubt after a restore"},
+	{ONCE_ON_SERIAL, ANY & ~OPEN, NULL, TO(NOT_ARMED), record_serial, "a first serial is recorded"},
 
 	{ONCE_ON_CLAIM, OPEN, has_no_try_left, TO(FAILED), refuse_claim, "restart with no try left"},
 	{ONCE_ON_CLAIM, OPEN, has_begun_to_erase, TO(CANCELLED), disarm_unarmed_erasure, "the profile has begun to erase"},

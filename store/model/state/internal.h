@@ -395,7 +395,8 @@ Pxe__Verdict apply_time_correct(struct apply *a, const Pxe__TimeCorrect *correct
 Pxe__Verdict apply_serials_known(struct apply *a, const Pxe__SerialsKnown *known);
 /* Puts all serials in doubt. The caller writes the Clock record. */
 void apply_serial_on_loss(struct apply *a);
-void apply_serial_on_stated(struct apply *a, const char *host);
+void apply_serial_on_stated(struct apply *a, const Pxe__BootOnce *once);
+bool apply_serial_check_file(struct apply *a, const char *file);
 /* Before the level is raised to STATE_LEVEL_SERIAL_SOURCES. */
 void apply_serial_on_raise(struct apply *a);
 /* A BootCancel with a serial. */

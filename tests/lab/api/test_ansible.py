@@ -86,9 +86,9 @@ def test_the_playbook_of_the_manual_changes_what_it_says_once(lab, ansible):
     node = lab.nodes[0]
     book = re.search(r"```yaml\n(- hosts.*?)```", PAGE, re.DOTALL).group(1)
     revision = node.json("host", "list")["revision"]
-    planned = ansible.play(book, "--check")
+    planned = ansible.play(book, "--check", "-e", "new_machines=true")
     assert changed(planned) == [True, True, True] and node.json("host", "list")["revision"] == revision
-    made = ansible.play(book)
+    made = ansible.play(book, "-e", "new_machines=true")
     assert changed(made) == [True, True, True]
     host = node.json("host", "show", "n07")
     assert host["mac"] == ["52:54:00:aa:00:07"] and host["groups"] == ["rack7"] and host["ip"].startswith("10.77.0."), host
@@ -192,7 +192,7 @@ def test_a_host_boots_once_for_each_serial_or_until_it_has(lab, ansible):
     wait_for("the boot to begin", lambda: node.json("boot", "show", "o1")["state"] != "ONCE_ARMED")
     assert boot(profile="menu") and boot(profile="local")
     assert boot(state="absent") and not boot(state="absent")
-    assert boot(profile="menu", serial=4) and not boot(profile="menu", serial=4)
+    assert boot(profile="menu", serial=4, serial_is_new=True) and not boot(profile="menu", serial=4)
     assert boot(state="absent") and not boot(profile="menu", serial=4), "that serial has had its boot"
     assert boot(profile="menu", serial=5)
     assert "o9" in ansible.task("boot_once", host="o9", profile="menu")["msg"]
@@ -208,7 +208,10 @@ def test_a_task_warns_if_a_new_host_only_inherits_its_serial(lab, ansible):
         done = ansible.task("boot_once", host="o2", profile="menu", serial=1, **options)
         return done.get("failed", False), done["changed"], done["armed"]
 
-    assert boot() == (False, True, True)
+    assert ansible.task("boot_once", "--check", host="o2", profile="menu", serial=1)["failed"]
+    assert boot() == (True, True, False) and boot() == (True, False, False), "a first serial may have run on a lost cluster"
+    assert boot(serial_is_new=False) == (False, False, False)
+    assert boot(serial_is_new=True) == (False, True, True)
     client.run("curl", "-sf", f"http://{node.ip}/boot/{mac.replace(':', '-')}.ipxe")
     wait_for("the boot to begin", lambda: node.json("boot", "show", "o2")["phase"] != "PHASE_ARMED")
     client.run("curl", "-sf", f"http://{node.ip}/phone-home/{mac}?status=ok")

@@ -243,6 +243,7 @@ def test_a_request_that_arms_nothing_says_so(callers):
         answer = operator.send("POST", "/boot-once", {"host": "serialed", "profile": "local", "serial": serial})
         return [warning["kind"] for warning in answer.get("warning_details", [])]
 
+    assert (warnings(1), warnings(1)) == (["serial"], ["serial"]) and operator.node.json("boot", "show", "serialed")["phase"] == "PHASE_NOT_ARMED"
     assert (warnings(2), warnings(2), warnings(1)) == ([], [], ["serial"])
     operator.send("POST", "/boot-cancel", {"host": "serialed"})
     assert warnings(2) == ["serial"]

@@ -43,7 +43,7 @@ def test_a_refusal_has_one_code_on_every_path(healthy, tools, tmp_path):  # noqa
     site.write_text("version: 1\nprofiles: [{name: wipe, script: '#!ipxe', erases: yes}]\n"
                     "hosts: [{name: kept, mac: '52:54:00:7b:05:03', locked: yes, once: {profile: wipe, serial: 1}}]\n")
     for words in (["--dry-run"], ["--yes"]):
-        assert output(node, "apply", "-f", site, *words)["errors"][0]["code"] == "locked"
+        assert output(node, "apply", "-f", site, "--arm-after-restore", *words)["errors"][0]["code"] == "locked"
 
 
 @pytest.mark.sanitized

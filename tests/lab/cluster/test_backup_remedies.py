@@ -124,7 +124,6 @@ def apply_serials(node):
     node.pxectl("apply", "-f", file, "--arm-after-restore")
     assert is_armed(node, "later")
     node.pxectl("boot", "cancel", "later")
-    node.pxectl("cluster", "serials-known", "--yes")
     file.write_text(SITE_FILE % 2)
     node.pxectl("apply", "-f", file)
     assert is_armed(node, "later")

@@ -43,7 +43,6 @@ TOUR = [
     ("cluster page", f"{REPORT} url key"),
     ("cluster upgrade", CHANGE),
     ("cluster known", CHANGE),
-    ("cluster serials-known", CHANGE),
     (f"subnet add lab {PREFIX}.0/24", CHANGE),
     ("subnet set lab --lease 10m", CHANGE),
     ("subnet list", "subnets"),

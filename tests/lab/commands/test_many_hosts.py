@@ -32,7 +32,7 @@ def site_file(node, prefix, count, **settings):
 
 
 def declare(node, prefix, count, **settings):
-    node.pxectl("--yes", "apply", site_file(node, prefix, count, **settings))
+    node.pxectl("--yes", "apply", site_file(node, prefix, count, **settings), "--arm-after-restore")
 
 
 def outcomes(report):

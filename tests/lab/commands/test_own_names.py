@@ -127,7 +127,7 @@ def test_an_own_profile_keeps_its_variables(node, client, tmp_path):
     host = {"name": client.name, "mac": client.mac, "hostname": "db_1", "boot": "local", "once": {"profile": "own", "serial": 1},
             "vars": {"ssh_key": "gh:kim", "mirror_key": tls_key, "first_boot": "2024-05-01"}}
     (tmp_path / "own.yaml").write_text(json.dumps({"version": 1, "hosts": [host]}))
-    for words in ("apply", tmp_path / "own.yaml"), ("boot", "once", client.name, "own"):
+    for words in ("apply", tmp_path / "own.yaml", "--arm-after-restore"), ("boot", "once", client.name, "own"):
         warnings = node.pxectl(*words).stderr
         assert NO_KEY in warnings and "does not run the variable first_boot" in warnings, words
     assert client.udhcpc()

@@ -44,7 +44,7 @@ def run(node, site, *words, client=BUILD):
     file = node.lab.dir / "site.yaml"
     file.write_text(json.dumps({"version": 1, **site}, indent=1))
     node.bin = Path(client)
-    done = node.pxectl("-o", "json", "--yes", *words, "-f", file, check=False)
+    done = node.pxectl("-o", "json", "--yes", *words, *([] if words[0] == "validate" else ["--arm-after-restore"]), "-f", file, check=False)
     node.bin = Path(BUILD)
     return done.returncode, json.loads(done.stdout)
 

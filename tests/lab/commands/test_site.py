@@ -226,7 +226,7 @@ hosts:
 def test_once_with_a_serial_is_armed_once(healthy):
     node = healthy.nodes[0]
     text = SITE.replace("ip: 10.78.0.11,", "ip: 10.78.0.11, once: {profile: ask, serial: 1},")
-    assert "once" in node.pxectl("apply", "-f", write(healthy, text)).stdout
+    assert "once: boots" in node.pxectl("apply", "-f", write(healthy, text), "--arm-after-restore").stdout
     assert "0 changes" in node.pxectl("apply", "-f", write(healthy, text)).stdout
     text = text.replace("serial: 1", "serial: 2")
     assert "once: boots ask the next time (serial 2)" in node.pxectl("apply", "-f", write(healthy, text)).stdout

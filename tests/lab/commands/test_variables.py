@@ -100,7 +100,7 @@ def test_a_variable_that_nothing_uses_is_named_once(node, group, tmp_path):
     assert warnings(node, "boot", "once", f"{group}a", "local") == []
     (tmp_path / "site.yaml").write_text("version: 1\nhosts: [{name: filed, mac: '52:54:00:97:ff:01', vars: {dsik: /dev/sda}, "
                                         "once: {profile: cloud, serial: 1}}]\n")
-    assert "variable_unused" in warnings(node, "apply", "-f", tmp_path / "site.yaml")
+    assert "variable_unused" in warnings(node, "apply", "-f", tmp_path / "site.yaml", "--arm-after-restore")
     node.pxectl("profile", "add", "other", "--local", "--accepts", "frist_boot=*")
     assert planned(node, group) == []
 

@@ -96,7 +96,7 @@ def test_site_files_rollouts_and_explain_name_the_cause(lab, client, tmp_path, s
     site = tmp_path / "site.yaml"
     site.write_text(json.dumps({"version": 1, "hosts": [host | {"once": {"profile": client.name, "serial": 1}}]}))
     for words in ("diff", site), ("apply", site, "--yes"):
-        done = node.pxectl(*words, check=False)
+        done = node.pxectl(*words, "--arm-after-restore", check=False)
         assert done.returncode == 2 and re.search(f"site.yaml:1:.*{cause}", done.stderr), done
     assert node.pxectl("host", "show", client.name, check=False).returncode != 0
     site.write_text(json.dumps({"version": 1, "hosts": [host]}))

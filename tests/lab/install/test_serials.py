@@ -1,4 +1,4 @@
-"""The once serials of site files do not install a machine again after a restore or under a new name (P10)."""
+"""The once serials of site files install a machine only when they are raised, and a file disarms what it has armed (P10)."""
 
 import json
 import os
@@ -49,7 +49,7 @@ def node(lab):
 
 
 def use_serials(node, path, **hosts):
-    node.pxectl("apply", "-f", site_file(path, **hosts))
+    node.pxectl("apply", "-f", site_file(path, **hosts), OPTION)
     node.pxectl("boot", "cancel", *hosts)
 
 
@@ -69,18 +69,19 @@ def test_a_new_name_does_not_repeat_a_serial(node, tmp_path):
 
 def test_a_renamed_host_is_said_to_stay_armed(node, tmp_path):
     path = tmp_path / "open.yaml"
-    node.pxectl("apply", "-f", site_file(path, before=(40, 1)))
+    node.pxectl("apply", "-f", site_file(path, before=(40, 1)), OPTION)
     done = node.pxectl("apply", "-f", site_file(path, after=(40, 1)), "--prune", "--yes")
     assert "still armed as host before" in done.stderr and "use serial" not in done.stderr, done
-    node.pxectl("apply", "-f", site_file(path, after=(40, 0)))
     assert armed(node, "after") == ["after"]
+    node.pxectl("apply", "-f", site_file(path, last=(40, 0)), "--prune", "--yes")
+    assert armed(node, "last") == []
 
 
 @pytest.mark.parametrize("name, identity", [("by-mac", f'mac: "{mac(2)}"'), ("by-id", 'client_id: "01:02:03:04"')])
 def test_a_removed_host_does_not_repeat_its_serial(node, tmp_path, name, identity):
     path = tmp_path / f"{name}.yaml"
     path.write_text(f"version: 1\nhosts:\n  - {{name: {name}, {identity}, once: {{profile: install, serial: 1}}}}\n")
-    node.pxectl("apply", "-f", path)
+    node.pxectl("apply", "-f", path, OPTION)
     assert f"host {name} (install) is disarmed: the host was removed" in node.pxectl("host", "remove", name, "--yes").stderr
     done = node.pxectl("apply", "-f", path)
     assert "boots install" not in done.stdout and "already had serial 1" in done.stderr and "is disarmed" not in done.stderr, done
@@ -100,7 +101,7 @@ def test_swapped_names_keep_the_higher_serial_and_a_lower_one_is_noted(node, tmp
 def test_a_new_host_is_not_installed_by_the_result_of_its_machine(node, lab, tmp_path):
     client, path = lab.client("heir", mac(5)), site_file(tmp_path / "heir.yaml", heir=(5, 1))
     assert client.udhcpc() is not None
-    node.pxectl("apply", "-f", path)
+    node.pxectl("apply", "-f", path, OPTION)
     client.run("curl", "-sf", f"http://{node.ip}/boot/{mac(5)}.ipxe")
     wait_for("the boot to begin", lambda: not armed(node, "heir"))
     client.run("curl", "-sf", f"http://{node.ip}/phone-home/{mac(5)}?status=ok")
@@ -114,6 +115,104 @@ def test_a_new_host_is_not_installed_by_the_result_of_its_machine(node, lab, tmp
     shown, waited = node.json("boot", "show", "heir"), node.pxectl("boot", "show", "heir", "--wait", check=False)
     assert (shown["phase"], shown["state"], waited.returncode) == ("PHASE_NOT_ARMED", "ONCE_FAILED", 1) and "installed" not in waited.stdout
     assert re.search(r"(?m)^phase +not_armed$", node.pxectl("boot", "show", "heir").stdout)
+
+
+# ---- first serials
+
+def test_a_rebuilt_cluster_arms_nothing_however_it_is_refilled(node, tmp_path):
+    names = ["r1", "r2", "r3", "r4"]
+    (tmp_path / "table.csv").write_text(f"name,mac\nr1,{mac(0x31)}\n")
+    node.pxectl("apply", "-f", tmp_path / "table.csv")
+    node.pxectl("host", "add", "r2", "--mac", mac(0x32))
+    path = site_file(tmp_path / "rebuilt.yaml", r1=(0x31, 2), r2=(0x32, 1))
+    for words in (("diff",), ("apply", "--yes"), ("diff",), ("apply",)):
+        assert OPTION in node.pxectl(*words, "-f", path, check=False).stderr
+    # The rest of an interrupted file arrives, and another file has a higher serial for one of its hosts.
+    node.pxectl("apply", "-f", site_file(path, r1=(0x31, 2), r2=(0x32, 1), r3=(0x33, 7)))
+    node.pxectl("apply", "-f", site_file(tmp_path / "more.yaml", r2=(0x32, 3), r4=(0x34, 1)))
+    node.pxectl("apply", "-f", path)
+    assert armed(node, *names) == []
+    node.pxectl("apply", "-f", site_file(path, r1=(0x31, 3), r3=(0x33, 7)))
+    assert armed(node, *names) == ["r1"]
+
+
+@pytest.mark.parametrize("number, has_read", [(0x41, False), (0x43, True)])
+def test_the_option_installs_a_new_site_once(node, tmp_path, number, has_read):
+    hosts = {f"s{machine}": (machine, 1) for machine in (number, number + 1)}
+    path = site_file(tmp_path / f"new{number}.yaml", **hosts)
+    if has_read:
+        assert OPTION in node.pxectl("-q", "apply", "-f", path).stderr and armed(node, *hosts) == []
+    assert node.pxectl("diff", "-f", path, OPTION, check=False).stdout.count("boots install") == 2
+    node.pxectl("apply", "-f", path, OPTION)
+    assert armed(node, *hosts) == list(hosts)
+    node.pxectl("boot", "cancel", *hosts)
+    assert "0 changes" in node.pxectl("apply", "-f", path, OPTION).stdout
+
+
+def test_the_option_for_an_added_host_spares_the_others_of_a_rebuilt_site(node, tmp_path):
+    path, hosts = tmp_path / "grown.yaml", {"g1": (0x51, 4)}
+    node.pxectl("apply", "-f", site_file(path, **hosts))
+    hosts["g2"] = (0x52, 1)
+    for _ in range(2):
+        node.pxectl("apply", "-f", site_file(path, **hosts), OPTION)
+        assert armed(node, *hosts) == ["g2"]
+    hosts["g3"] = (0x53, 1)
+    assert OPTION in node.pxectl("apply", "-f", site_file(path, **hosts)).stderr and armed(node, *hosts) == ["g2"]
+    node.pxectl("apply", "-f", path, OPTION)
+    assert armed(node, *hosts) == ["g2", "g3"]
+
+
+def test_a_renamed_file_takes_over_its_serials(node, tmp_path):
+    use_serials(node, tmp_path / "first.yaml", moved=(0x54, 1))
+    path = site_file(tmp_path / "second.yaml", moved=(0x54, 1))
+    node.pxectl("diff", "-f", path)
+    node.pxectl("apply", "-f", path)
+    node.pxectl("apply", "-f", site_file(path, moved=(0x54, 2)))
+    assert armed(node, "moved") == ["moved"]
+
+
+# ---- disarming
+
+@pytest.mark.parametrize("machine, serial", [(0x61, 1), (0x62, 0)], ids=["reverted", "deleted"])
+def test_a_file_disarms_what_it_has_armed(node, tmp_path, machine, serial):
+    name, path = f"d{machine}", tmp_path / "disarms.yaml"
+    for raised in (1, 2):
+        node.pxectl("apply", "-f", site_file(path, **{name: (machine, raised)}))
+    diff = node.pxectl("diff", "-f", site_file(path, **{name: (machine, serial)}), check=False)
+    assert diff.returncode == 1 and "disarms install (serial 2)" in diff.stdout and "still armed" not in diff.stderr, diff
+    assert armed(node, name) == [name]
+    [change] = node.json("apply", "-f", path)["changes"]
+    assert (change["action"], change["name"], armed(node, name)) == ("disarm", name, [])
+    node.pxectl("diff", "-f", path)
+    node.pxectl("apply", "-f", site_file(path, **{name: (machine, 2)}))
+    assert armed(node, name) == ([name] if serial else [])
+
+
+def test_a_file_leaves_the_armings_of_others(node, tmp_path):
+    path, machines = tmp_path / "others.yaml", {"by-command": 0x63, "by-rollout": 0x64, "by-file": 0x65}
+    node.pxectl("apply", "-f", site_file(path, **{name: (machine, 2) for name, machine in machines.items()}), OPTION)
+    node.pxectl("boot", "once", "by-command", "install")
+    node.pxectl("boot", "cancel", "by-rollout")
+    node.pxectl("boot", "once", "by-rollout", "install", "--batch", "1", "--detach")
+    wait_for("the rollout to arm its host", lambda: armed(node, "by-rollout"))
+    node.pxectl("apply", "-f", site_file(tmp_path / "inventory.yaml", **{"by-file": (0x65, 0)}))
+    for serial in (1, 0):
+        assert "still armed" in node.pxectl("apply", "-f", site_file(path, **{"by-command": (0x63, serial), "by-rollout": (0x64, serial)})).stderr
+    assert armed(node, *machines) == list(machines)
+
+
+def test_disarming_too_late_is_no_success(node, lab, tmp_path):
+    client, path = lab.client("late", mac(0x66)), tmp_path / "late.yaml"
+    assert client.udhcpc() is not None
+    node.pxectl("apply", "-f", site_file(path, late=(0x66, 2)), OPTION)
+    client.run("curl", "-sf", f"http://{node.ip}/boot/{mac(0x66)}.ipxe")
+    wait_for("the boot to begin", lambda: not armed(node, "late"))
+    assert "already loaded" in node.pxectl("diff", "-f", site_file(path, late=(0x66, 1)), check=False).stdout
+    done = node.pxectl("-o", "json", "apply", "-f", path, check=False)
+    report = json.loads(done.stdout)
+    assert (done.returncode, report["plan"]["applied"], [error["code"] for error in report["errors"]]) == (1, True, ["cancelled_late"]), done
+    node.pxectl("apply", "-f", site_file(path, late=(0x66, 2)))
+    assert node.json("boot", "show", "late")["phase"] == "PHASE_CANCELLED"
 
 
 # ---- erasure
@@ -132,12 +231,12 @@ def test_a_file_that_arms_an_erasure_says_so_and_asks_on_a_terminal(node, tmp_pa
     node.pxectl("image", "push", "os", tmp_path / "os")
     path.write_text(json.dumps({"version": 1, "profiles": [{"name": name, "image": "os", "kernel": "vmlinuz", **profile}],
                                 "hosts": [{"name": name, "mac": mac(number), "boot": "local", "once": {"profile": name, "serial": 1}, **host}]}))
-    diff = json.loads(node.pxectl("-o", "json", "diff", "-f", path, check=False).stdout)
+    diff = json.loads(node.pxectl("-o", "json", "diff", "-f", path, OPTION, check=False).stdout)
     assert diff["changes"][-1]["erases"] == erases
     assert diff["plan"]["erasing"] == [warning["kind"] for warning in diff["warnings"]].count("arms_erasure") == (erases == "yes")
-    declined = typed(node, b"n\n", "apply", "-f", path)
+    declined = typed(node, b"n\n", "apply", "-f", path, OPTION)
     assert (declined.returncode, armed(node, name)) == ((1, []) if erases == "yes" else (0, [name])), declined
-    assert ("erases a disk at the next" in node.pxectl("-q", "apply", "-f", path).stderr) == (erases == "yes")
+    assert ("erases a disk at the next" in node.pxectl("-q", "apply", "-f", path, OPTION).stderr) == (erases == "yes")
     assert armed(node, name) == [name]
 
 
@@ -182,7 +281,7 @@ def test_after_a_restore_each_file_first_records_its_serials(alone, tmp_path):
     assert OPTION in alone.pxectl("-q", "apply", "-f", two).stderr and armed(alone, "other") == [], "it only has the first file's name"
 
     done = alone.pxectl("apply", "-f", site_file(one, kept=(1, 3), lost=(3, 1), plain=(4, 1), added=(6, 1)))
-    assert armed(alone, "kept", "lost", "plain", "added") == ["kept", "plain", "added"] and "1 once serial arms nothing" in done.stdout, done
+    assert armed(alone, "kept", "lost", "plain", "added") == ["kept"] and "3 once serials arm nothing" in done.stdout, done
     assert "0 changes" in alone.pxectl("apply", "-f", same).stdout
     alone.pxectl("apply", "-f", site_file(same, equal=(2, 2)))
     assert armed(alone, "equal") == ["equal"]
@@ -190,6 +289,3 @@ def test_after_a_restore_each_file_first_records_its_serials(alone, tmp_path):
     assert "boots install" in alone.pxectl("apply", "-f", two, OPTION).stdout and armed(alone, "other") == ["other"]
     alone.pxectl("boot", "cancel", "other")
     assert "0 changes" in alone.pxectl("apply", "-f", two, OPTION).stdout
-    alone.pxectl("cluster", "serials-known", "--yes")
-    alone.pxectl("apply", "-f", site_file(tmp_path / "new.yaml", fresh=(7, 1)))
-    assert armed(alone, "fresh") == ["fresh"]

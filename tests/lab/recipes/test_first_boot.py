@@ -351,7 +351,7 @@ def test_a_playbook_waits_for_the_first_boot(host, ansible):  # noqa: F811
 
     for serial, script in enumerate(["true", "echo no space; false"], 1):
         host.set(first_boot=script)
-        assert task(serial)["changed"]
+        assert task(serial, serial_is_new=serial == 1)["changed"]
         system = host.install()
         if serial == 1:
             assert "is not booted after" in task(serial, wait_until="booted", wait_timeout=0)["msg"]

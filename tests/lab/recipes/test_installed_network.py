@@ -307,7 +307,8 @@ def test_a_profile_that_would_ignore_the_settings_is_refused_on_each_path(lab, n
     node.pxectl("profile", "set", "own", "--ends", "report")
     (tmp_path / "site.yaml").write_text(yaml.safe_dump({"version": 1, "hosts": [
         {"name": "filed", "mac": ["52:54:00:79:03:01", "52:54:00:79:03:02"], "bond": "lacp", "once": {"profile": "own", "serial": 1}}]}))
-    for words in (["boot", "once", client.name, "own"], ["boot", "once", client.name, "own", "--detach"], ["apply", tmp_path / "site.yaml", "--yes"]):
+    for words in (["boot", "once", client.name, "own"], ["boot", "once", client.name, "own", "--detach"],
+                  ["apply", tmp_path / "site.yaml", "--yes", "--arm-after-restore"]):
         done = node.pxectl(*words, check=False)
         assert done.returncode != 0 and IGNORES in done.stdout + done.stderr, done
     api = Rollouts(lab)

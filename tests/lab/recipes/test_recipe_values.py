@@ -76,9 +76,9 @@ def test_a_site_file_is_refused_and_a_later_change_fails_the_boot_before_its_ker
     add_os(node, tmp_path, "proxmox-pxe", client.name, "--var", "disk=/dev/disk/by-id/x")
     (tmp_path / "site.yaml").write_text(
         f"version: 1\nhosts:\n  - {{name: {client.name}, mac: '{client.mac}', once: {{profile: {client.name}, serial: 1}}}}\n")
-    assert REFUSAL + "disk" in node.pxectl("apply", tmp_path / "site.yaml", "--yes", check=False).stderr
+    assert REFUSAL + "disk" in node.pxectl("apply", tmp_path / "site.yaml", "--yes", "--arm-after-restore", check=False).stderr
     node.pxectl("profile", "set", client.name, "--var", "disk=sda")
-    node.pxectl("apply", tmp_path / "site.yaml", "--yes")
+    node.pxectl("apply", tmp_path / "site.yaml", "--yes", "--arm-after-restore")
     node.pxectl("profile", "set", client.name, "--var", "disk=/dev/disk/by-id/x")
     assert client.udhcpc()
     script = client.run("curl", "-fs", "--noproxy", "*", f"http://{node.ip}/boot/{client.mac}.ipxe").stdout

@@ -146,7 +146,7 @@ def test_every_way_of_arming_reports_a_missing_ssh_login(node, client, tools, tm
     host = {"name": client.name, "mac": client.mac, "boot": "local", "vars": variables, "once": {"profile": "debian", "serial": 1}}
     (tmp_path / "site.yaml").write_text(f"version: 1\nhosts: [{json.dumps(host)}]\n")
     api = Caller(tools["operator"], node)
-    ways = {"site file": lambda: node.pxectl("apply", tmp_path / "site.yaml", "--yes").stderr,
+    ways = {"site file": lambda: node.pxectl("apply", tmp_path / "site.yaml", "--yes", "--arm-after-restore").stderr,
             "boot once": lambda: node.pxectl("boot", "once", client.name, "debian").stderr,
             "rollout": lambda: node.pxectl("boot", "once", client.name, "debian", "--canary", "1", "--detach", "--yes").stderr,
             "API": lambda: json.dumps(api.send("POST", "/boot-once", {"host": client.name, "profile": "debian"})),

@@ -88,7 +88,8 @@ def test_only_the_named_disk_is_erased(server, client, tmp_path, way):
     node.pxectl("host", "set", client.name, "--var", "disk=sda")
     host = {"name": client.name, "mac": client.mac, "vars": {"disk": "sda"}, "once": {"profile": "install", "serial": 1}}
     write(tmp_path / "site.yaml", json.dumps({"version": 1, "hosts": [host]}))
-    words = {"command": once, "wake": [*once, "--wake"], "rollout": [*once, "--detach"], "site file": ["apply", "-f", tmp_path / "site.yaml"]}[way]
+    words = {"command": once, "wake": [*once, "--wake"], "rollout": [*once, "--detach"],
+             "site file": ["apply", "-f", tmp_path / "site.yaml", "--arm-after-restore"]}[way]
     for option in ("--dry-run", "--yes"):
         done = node.pxectl(*words, option, check=False)
         assert "serial SYS-1" in done.stdout + done.stderr, done

@@ -29,13 +29,15 @@ options:
   serial:
     description:
       - The host boots once per serial number, however often the task runs. A higher number arms a new boot.
+      - The first number for a host needs I(serial_is_new).
       - Without a serial number, the task changes nothing while the boot is armed, and arms another once it has begun.
     type: int
     default: 0
   serial_is_new:
     description:
-      - The cluster does not arm a serial that may have run before a restore or recovery. The task then fails, unless this option decides.
-      - C(true) arms the boot. Set it for one run only, because it would repeat the boot after every restore.
+      - The first serial that a new, restored or recovered cluster sees for a host may have run already, and is only recorded.
+        The task then fails, unless this option decides.
+      - C(true) arms the boot. Set it for one run only, because it would repeat the boot whenever the cluster is rebuilt or restored.
       - C(false) leaves the machine as it is, and lets the task succeed.
     type: bool
     version_added: 0.5.0
@@ -64,11 +66,12 @@ options:
 """
 
 EXAMPLES = r"""
-- name: Install n07 at its next boot, and never again by this task
+- name: Install n07 at its next boot, and never again by this task. Give the first run -e new_machines=true
   pxecluster.pxe.boot_once:
     host: n07
     profile: install
     serial: 1
+    serial_is_new: "{{ new_machines | default(omit) }}"
 
 - name: Wait until the new system has run its script first_boot
   pxecluster.pxe.boot_once:
@@ -115,8 +118,8 @@ def is_armed(once: Object, values: Object) -> bool:
 
 
 def is_in_doubt(once: Object) -> bool:
-    """Was the serial only recorded, after a restore or a recovery?"""
-    return once["phase"] == "PHASE_NOT_ARMED" and once.get("stop") == "ONCE_STOP_RECOVERY"
+    """Was the serial recorded without arming?"""
+    return once.get("serial_use") == "SERIAL_RECORDED" or (once["phase"] == "PHASE_NOT_ARMED" and once.get("stop") == "ONCE_STOP_RECOVERY")
 
 
 def is_set(once: Object, values: Object) -> bool:
@@ -161,14 +164,25 @@ def cancel(cluster: Cluster, host: str, before: Object, check: bool) -> Object:
 
 def arm(cluster: Cluster, before: Object, values: Object, check: bool) -> tuple[Object, bool]:
     """The boot afterwards, and whether the cluster has declined to arm it."""
-    if is_set(before, values):
+    is_done = is_set(before, values)
+    # A restored cluster has to see a serial again before a higher one arms.
+    if is_done and (check or not values["serial"] or before["serial"] != values["serial"] or before.get("serial_source")):
         return before, False
+    is_first = values["serial"] and not values["serial_is_new"] and before.get("serial_source") not in ("(api)", "*")
+    if check and is_first:
+        return {"host": values["host"], "profile": values["profile"], "state": "ONCE_FAILED", "phase": "PHASE_NOT_ARMED", "serial": values["serial"],
+                "serial_use": "SERIAL_RECORDED", "text": "a first serial is only recorded"}, True
     if check:
         return {"host": values["host"], "profile": values["profile"], "state": "ONCE_ARMED", "phase": "PHASE_ARMED",
                 "serial": values["serial"] or before.get("serial"), "tries_max": values["tries"]}, False
     names = ["host", "profile", "serial", "tries"] + (["serial_is_new"] if values["serial_is_new"] else [])
+    request = {name: values[name] for name in names}
+    if is_done:
+        with suppress(Refused):  # the profile may be gone
+            cluster.ask("POST", "/boot-once", request)
+        return before, False
     report = {"until_booted": True} if values["wait_until"] == "booted" else {}
-    answer, _ = cluster.ask("POST", "/boot-once", {**{name: values[name] for name in names}, **report})
+    answer, _ = cluster.ask("POST", "/boot-once", {**request, **report})
     return read(cluster, values["host"]), any(warning["kind"] == "serial" for warning in answer.get("warning_details", []))
 
 
@@ -240,7 +254,7 @@ def change(cluster: Cluster, values: Object, check: bool) -> Object:
     if (is_declined or is_in_doubt(after)) and values["serial_is_new"] is not False:
         return {**outcome, "failed": True, "msg": refusal(after, values)}
     # A replaced network card looks like a new machine, and must not fail every later run of the playbook.
-    if is_unsuccessful(after) and after["profile"] == values["profile"]:
+    if after.get("summary") and is_unsuccessful(after) and after["profile"] == values["profile"]:
         cluster.warnings.append(f"serial {values['serial']} arms nothing, and host {values['host']} has no successful boot for it "
                                 f"({describe(after)}). To boot {values['profile']} again, set serial: {after['serial'] + 1}")
     return outcome

@@ -17,6 +17,7 @@
 #include "node/log/log.h"
 #include "node/manage/admin/requests/admin_var_secret.h"
 #include "node/manage/admin/review/admin_probe.h"
+#include "node/manage/admin/server/admin_once.h"
 #include "node/manage/admin/server/admin_rollout_warn.h"
 #include "proto/base/mem.h"
 #include "proto/diag/codes/general.h"
@@ -259,6 +260,21 @@ static void report_variables(const struct admin_changes *all, struct admin_warni
 	boot_review_fini(&review);
 }
 
+/* A site file may have planned the cancel before the boot ended by itself, or by another of its changes. */
+static void judge_cancel(const struct model *model, const char *host, Pxe__ChangeDone *done)
+{
+	const Pxe__Once *once = model_once(model, host);
+	char text[ADMIN_ONCE_TEXT_BYTES];
+
+	done->cancelled = admin_once_cancelled(model, host, text);
+	if (done->cancelled == PXE__CANCELLED__CANCELLED_UNKNOWN && once->tries > 0 &&
+		once->erases != PXE__ERASES__ERASES_NO) {
+		done->cancelled = PXE__CANCELLED__CANCELLED_MAY_ERASE;
+		snprintf(text, sizeof text, "too late, the machine has already loaded the profile");
+	}
+	done->detail = mem_strdup(text);
+}
+
 static void answer(struct admin_changes *all)
 {
 	Pxe__AdminReply reply = PXE__ADMIN_REPLY__INIT;
@@ -271,12 +287,17 @@ static void answer(struct admin_changes *all)
 
 	for (size_t i = 0; i < count; i++) {
 		struct change *change = &all->change[all->set != NULL ? 0 : i];
+		const Pxe__Command *command = all->request->commands[i];
 		if (change->state != CHANGE_DONE)
 			continue;
 		pxe__change_done__init(&done[i]);
 		done[i].revision = change->revision;
 		done[i].id = change->id;
-		done[i].detail = change->detail;
+		if (command->op_case == PXE__COMMAND__OP_BOOT_CANCEL)
+			judge_cancel(admin_model(all->pending->admin), command->boot_cancel->host,
+				&done[i]);
+		else
+			done[i].detail = mem_strdup(change->detail);
 		list[body.n_done++] = &done[i];
 		revision = change->revision > revision ? change->revision : revision;
 	}
@@ -298,6 +319,8 @@ static void answer(struct admin_changes *all)
 			? &all->change[all->refused - 1].refusal
 			: &(struct model_refusal){0});
 	admin_warnings_fini(&warnings);
+	for (size_t i = 0; i < count; i++)
+		free(done[i].detail);
 	free(list);
 	free(done);
 }

@@ -103,7 +103,7 @@ void admin_describe(
 				: "repeated");
 		return;
 	} else if (command->op_case == PXE__COMMAND__OP_SERIALS_KNOWN) {
-		what = command->serials_known->all ? "all serials" : "the serials of a site file";
+		what = "the serials of a site file";
 		done = "known";
 	} else if (command->op_case == PXE__COMMAND__OP_BOOT_ONCE) {
 		snprintf(ret_text, text_bytes, "armed %.63s", command->boot_once->profile);

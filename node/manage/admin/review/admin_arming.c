@@ -58,8 +58,8 @@ static void warn_of_serial(
 	if (arming == MODEL_ARMING_RECORDS)
 		warning_add(check, WARNING_SERIAL, "serial", 0,
 			ABOUT("host", once->host, CODE(serial_recorded)),
-			"host %.63s is not armed: serial %u may have run before the cluster was "
-			"restored or recovered, so it was only recorded",
+			"host %.63s is not armed: serial %u is the first that the cluster sees from "
+			"this source, so it may have run already and was only recorded",
 			once->host, once->serial);
 	if (arming != MODEL_ARMING_NOTHING || (once_is_open(old) && old->serial == once->serial &&
 						      strcmp(old->profile, once->profile) == 0))

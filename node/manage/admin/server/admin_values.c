@@ -246,6 +246,8 @@ static void add_set(struct admin_values *values, const Pxe__ChangeSet *set, bool
 			add_removal(values, part->remove);
 		else if (part->change_case == PXE__CHANGE_SET__PART__CHANGE_BOOT_ONCE)
 			add_once(values, part->boot_once->host, part->boot_once);
+		else if (part->change_case == PXE__CHANGE_SET__PART__CHANGE_BOOT_CANCEL)
+			add_once(values, part->boot_cancel->host, NULL);
 	}
 }
 

@@ -175,7 +175,7 @@ static json_t *field(void)
 static json_t *change(void)
 {
 	return OBJECT_OF(
-		{"action", "string", "add, change, remove, arm, record or push", NULL},
+		{"action", "string", "add, change, remove, arm, record, disarm or push", NULL},
 		{"kind", "string", "such as host", NULL},
 		{"name", "string", "of the object", NULL},
 		{"fields", "array", "those that differ", field},

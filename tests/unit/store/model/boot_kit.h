@@ -4,6 +4,7 @@
 
 #include "proto/msg/msg_copy.h"
 #include "store/model/lookup/lookup_once.h"
+#include "store/model/lookup/lookup_serial.h"
 #include "tests/unit/store/model/model_kit.h"
 
 #define ONCE(name) PXE__ONCE_STATE__ONCE_##name
@@ -69,6 +70,7 @@ KIT Pxe__Verdict arm(
 	once.profile = text(profile);
 	once.tries = tries;
 	once.serial = serial;
+	once.serial_is_new = serial != 0 && !model_serial_is_recorded(model_once(kit->model, host));
 	return apply(kit, PXE__COMMAND__OP_BOOT_ONCE, &once);
 }
 

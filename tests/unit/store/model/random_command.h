@@ -483,6 +483,7 @@ static void make_boot_op(struct maker *m)
 		m->once.profile = pick_name(m, m->name2, "prof", 3);
 		m->once.tries = (uint32_t)kit_below(&m->seed, 4);
 		m->once.serial = (uint32_t)kit_below(&m->seed, 6);
+		m->once.serial_is_new = m->once.serial % 2 == 1;
 		m->command.op_case = PXE__COMMAND__OP_BOOT_ONCE;
 		m->command.boot_once = &m->once;
 		break;

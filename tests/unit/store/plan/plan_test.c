@@ -64,6 +64,7 @@ static void add_boot(Pxe__Changes *changes, const char *host, const char *profil
 	once.host = TEXT(host);
 	once.profile = TEXT(profile);
 	once.serial = serial;
+	once.serial_is_new = serial % 2 == 1;
 	add_command(changes, PXE__COMMAND__OP_BOOT_ONCE, &once);
 }
 

@@ -223,6 +223,7 @@ static void a_host_without_a_profile_boots_as_before_its_one_time_boot(void **st
 	once.host = cancel.host = pxe_text("n01");
 	once.profile = pxe_text("debian12");
 	once.serial = 1; /* the record then outlasts the cancel */
+	once.serial_is_new = true;
 	command.op_case = PXE__COMMAND__OP_BOOT_ONCE;
 	command.boot_once = &once;
 	assert_int_equal(rig_apply(rig, &command, &result), PXE__VERDICT__VERDICT_OK);

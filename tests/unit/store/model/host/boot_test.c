@@ -47,6 +47,7 @@ static Pxe__Verdict arm(
 	once.profile = (char *)(uintptr_t)profile;
 	once.tries = tries;
 	once.serial = serial;
+	once.serial_is_new = serial != 0;
 	command.op_case = PXE__COMMAND__OP_BOOT_ONCE;
 	command.boot_once = &once;
 	return kit_apply(kit, &command);

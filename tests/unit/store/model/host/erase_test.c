@@ -1,7 +1,6 @@
 /* No unwanted erasure [P10]: permits, the machine that a boot belongs to, and locks. */
 #include "proto/msg/msg_copy.h"
 #include "store/model/lookup/lookup_once.h"
-#include "store/model/lookup/lookup_serial.h"
 #include "tests/unit/store/model/boot_kit.h"
 
 /* Hosts n1 and n2 are machines 1 and 2. */
@@ -396,98 +395,6 @@ static void a_group_locks_the_machines_that_match_it(void **state)
 	assert_int_equal(once_of(kit, "n2")->state, ONCE(ARMED));
 }
 
-/* ---- serials after a restore */
-
-static void restore(struct kit *kit)
-{
-	kit_expect(kit, kit_recover(kit, 1, model_epoch(kit->model) + 1, true, 0), V(OK), "");
-}
-
-static void arm_as_new(struct kit *kit, const char *host, uint32_t serial)
-{
-	Pxe__BootOnce once = PXE__BOOT_ONCE__INIT;
-
-	once.host = text(host);
-	once.profile = text("os");
-	once.serial = serial;
-	once.serial_is_new = true;
-	kit_expect(kit, apply(kit, PXE__COMMAND__OP_BOOT_ONCE, &once), V(OK), "");
-}
-
-/* Arms with a serial, and returns whether the host is armed then. */
-static bool arms(struct kit *kit, const char *host, uint32_t serial)
-{
-	kit_expect(kit, arm(kit, host, "os", 0, serial), V(OK), "");
-	assert_int_equal(once_of(kit, host)->serial, serial);
-	return once_of(kit, host)->state == ONCE(ARMED);
-}
-
-static void a_restore_puts_the_first_serial_of_each_host_in_doubt(void **state)
-{
-	struct kit *kit = *state;
-
-	assert_true(arms(kit, "n2", 1));
-	restore(kit);
-	kit_expect(kit, kit_host(kit, "n3", 3, 0, NULL), V(OK), "");
-	assert_false(arms(kit, "n1", 1));
-	assert_false(arms(kit, "n2", 2));
-	assert_false(arms(kit, "n3", 1));
-	assert_int_not_equal(claim(kit, "n1", 1, "a"), V(OK));
-	assert_false(arms(kit, "n1", 1));
-	assert_true(arms(kit, "n1", 2));
-	kit_expect(kit, kit_recover(kit, 1, model_epoch(kit->model) + 1, false, 0), V(OK), "");
-	assert_false(arms(kit, "n1", 3));
-}
-
-/* Machine 2 may have run serial 7 after the backup was taken. */
-static void a_host_that_gets_another_machine_is_in_doubt_again(void **state)
-{
-	struct kit *kit = *state;
-
-	restore(kit);
-	assert_false(arms(kit, "n1", 3));
-	change_two(kit, "n1", 2, "n2", 1);
-	assert_false(arms(kit, "n1", 7));
-	assert_true(arms(kit, "n1", 8));
-}
-
-static void a_recorded_serial_is_armed_once_on_request(void **state)
-{
-	struct kit *kit = *state;
-
-	restore(kit);
-	assert_false(arms(kit, "n1", 1));
-	arm_as_new(kit, "n1", 1);
-	cancel(kit, "n1");
-	arm_as_new(kit, "n1", 1);
-	assert_int_equal(once_phase(once_of(kit, "n1")), ONCE_PHASE(CANCELLED));
-
-	/* An installation by command stands for the serial that is recorded after it. */
-	kit_expect(kit, arm(kit, "n2", "os", 0, 0), V(OK), "");
-	kit_expect(kit, claim(kit, "n2", 2, "a"), V(OK), "");
-	kit_expect(kit, report(kit, 2, END(OK)), V(OK), "");
-	assert_false(arms(kit, "n2", 1));
-	arm_as_new(kit, "n2", 1);
-	assert_int_equal(once_of(kit, "n2")->state, ONCE(DONE));
-}
-
-static void an_operator_ends_only_the_doubt_that_they_saw(void **state)
-{
-	struct kit *kit = *state;
-	Pxe__SerialsKnown known = PXE__SERIALS_KNOWN__INIT;
-
-	restore(kit);
-	known.all = true;
-	known.lost_ms = model_serials_lost_ms(kit->model);
-	restore(kit);
-	kit_expect(kit, apply(kit, PXE__COMMAND__OP_SERIALS_KNOWN, &known), V(CONFLICT), "again");
-	assert_false(arms(kit, "n1", 1));
-	known.lost_ms = model_serials_lost_ms(kit->model);
-	kit_expect(kit, apply(kit, PXE__COMMAND__OP_SERIALS_KNOWN, &known), V(OK), "");
-	assert_null(model_known_host_at(kit->model, 0));
-	assert_true(arms(kit, "n2", 1));
-}
-
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 int main(void)
 {
@@ -514,10 +421,6 @@ int main(void)
 		TEST(a_lock_disarms_and_refuses_only_what_erases),
 		TEST(a_lock_lets_a_permitted_installation_finish_but_not_restart),
 		TEST(a_group_locks_the_machines_that_match_it),
-		TEST(a_restore_puts_the_first_serial_of_each_host_in_doubt),
-		TEST(a_host_that_gets_another_machine_is_in_doubt_again),
-		TEST(a_recorded_serial_is_armed_once_on_request),
-		TEST(an_operator_ends_only_the_doubt_that_they_saw),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
