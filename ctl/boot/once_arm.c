@@ -12,7 +12,7 @@
 #include "proto/diag/codes/general.h"
 #include "proto/diag/codes/variable.h"
 #include "proto/msg/msg_copy.h"
-#include "proto/rule/erasing/erasing.h"
+#include "proto/rule/profile/erases.h"
 #include "proto/rule/warning/warning.h"
 
 #include <stdlib.h>

@@ -46,8 +46,3 @@ int config_read(struct ctl *ctl, Pxe__ObjectList *ret_config)
 		result = read_kind(ctl, kinds[i], ret_config);
 	return result;
 }
-
-int config_read_hosts(struct ctl *ctl, Pxe__ObjectList *config)
-{
-	return read_kind(ctl, KIND(HOST), config);
-}

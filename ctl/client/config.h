@@ -9,7 +9,5 @@ void config_borrow(Pxe__ObjectList *config, const Pxe__ObjectList *list, Pxe__Ob
 /* Reads the level, the settings, subnets, pools, groups, profiles and members, which the client owns.
  * Returns CTL_OK, or an exit code after printing the error. */
 int config_read(struct ctl *ctl, Pxe__ObjectList *ret_config);
-/* Adds the hosts in the same way. */
-int config_read_hosts(struct ctl *ctl, Pxe__ObjectList *config);
 
 #endif

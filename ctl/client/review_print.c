@@ -146,7 +146,7 @@ const char *review_print(const struct ctl *ctl, const struct review_item *items,
 		ARRAY_PUSH(added, added_count, items[i]);
 		record(ctl, &items[i]);
 		if (kind == WARNING_ERASING_PROFILE)
-			question = "An erasing profile will be a usual profile.";
+			question = "A usual profile will be an unattended installer.";
 		else if (kind == WARNING_LOCK_UNCOVERED && question == NULL)
 			question = "A locked machine will boot a profile that may erase a disk.";
 	}

@@ -98,7 +98,7 @@ char *cmd_upgrade_text(const Pxe__Status *status, char *ret_text, size_t bytes)
 
 /* ---- the command */
 
-/* A release may serve more of a boot tree than the one before it, and this is the last chance to go back. */
+/* The new level withholds these installers, and this is the last chance to go back. */
 static void warn_of_installers(const struct ctl *ctl, const Pxe__Status *status)
 {
 	for (size_t i = 0; i < status->n_diagnostics; i++) {

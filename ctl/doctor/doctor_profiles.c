@@ -1,7 +1,6 @@
 /* Profiles whose files are missing from their image, or whose answer files have a fault. */
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
-#include "ctl/client/config.h"
 #include "ctl/doctor/doctor.h"
 #include "ctl/image/transfer/image_needs.h"
 #include "proto/base/mem.h"
@@ -11,8 +10,6 @@
 #include "proto/diag/codes/image.h"
 #include "proto/diag/codes/network.h"
 #include "proto/diag/codes/variable.h"
-#include "proto/rule/erasing/erasing.h"
-#include "proto/rule/kind.h"
 #include "proto/rule/profile/answer_report.h"
 
 #include <stdlib.h>
@@ -92,36 +89,15 @@ static void check_grub(struct doctor *doctor, const Pxe__ObjectList *list)
 	}
 }
 
-static void on_usual(void *ctx, const struct diag *warning)
-{
-	struct doctor *doctor = ctx;
-
-	finding_add(&doctor->list, FINDING_WARN, "erasure", DIAG_AS(warning));
-}
-
 static void check_usual_profiles(struct doctor *doctor)
 {
-	Pxe__ObjectList config;
-	bool has_erasing = false;
-
-	if (config_read(doctor->ctl, &config) != CTL_OK)
-		return;
-	for (size_t i = 0; i < config.n_profiles && !has_erasing; i++)
-		has_erasing = erases_of(config.profiles[i], NULL).erases == ERASES(YES);
-	if (has_erasing && config_read_hosts(doctor->ctl, &config) == CTL_OK)
-		erasing_list(&config, on_usual, doctor);
-	/* Only the node knows what arguments, variables and boot trees make of the other profiles. */
 	for (size_t i = 0; i < doctor->status->n_diagnostics; i++) {
 		const struct diag warning = diagnostic_of(doctor->status->diagnostics[i]);
-		const Pxe__Profile *profile =
-			(const void *)kind_find(&config, KIND(PROFILE), warning.name);
 
 		if (strcmp(warning.code, CODE_NAME(installers_held)) == 0 ||
-			(strcmp(warning.code, CODE_NAME(erasing_profile)) == 0 &&
-				warning.name[0] != '\0' &&
-				(profile == NULL ||
-					erases_of(profile, NULL).erases != ERASES(YES))))
-			on_usual(doctor, &warning);
+			strcmp(warning.code, CODE_NAME(installer_needs_arming)) == 0 ||
+			strcmp(warning.code, CODE_NAME(erasing_profile)) == 0)
+			finding_add(&doctor->list, FINDING_WARN, "erasure", DIAG_AS(&warning));
 	}
 }
 

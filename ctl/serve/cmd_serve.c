@@ -207,6 +207,11 @@ static int check_usage(struct ctl *ctl, const struct invocation *in)
 			"--unattended with --no-menu would erase every machine that boots from this network. "
 			"Remove --no-menu; to install without a keyboard, use pxectl boot once");
 	}
+	if (!command_flag(in, "unattended") &&
+		serve_system_erases(&(struct serve_systems){.in = in}))
+		return ctl_fail(ctl, CTL_USAGE,
+			"these kernel arguments start an unattended installer, which erases a disk. To offer it "
+			"in the menu of every machine, add --unattended");
 	if (geteuid() != 0)
 		return ctl_fail(ctl, CTL_NOT_ALLOWED,
 			"serve needs root for the DHCP and TFTP ports: run it with sudo");

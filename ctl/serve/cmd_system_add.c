@@ -22,7 +22,9 @@ static void system_add_report(const struct serve_systems *systems, bool menu_is_
 		const char *name = systems->names[i].text;
 
 		json_array_append_new(profiles, json_string(name));
-		fprintf(ctl->out, "profile %s is in the boot menu\n", name);
+		fprintf(ctl->out, "profile %s is %s\n", name,
+			serve_system_erases(systems) ? "ready for armed hosts"
+						     : "in the boot menu");
 	}
 	ctl_record(ctl, json_pack("{s:o}", "profiles", profiles));
 	fflush(ctl->out);

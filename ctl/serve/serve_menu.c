@@ -5,7 +5,9 @@
 #include "proto/base/array.h"
 #include "proto/rule/field/field.h"
 #include "proto/rule/field/rule.h"
+#include "proto/rule/profile/installer.h"
 #include "proto/rule/profile/menu_builtin.h"
+#include "proto/rule/rule_level.h"
 #include "proto/wording/event_text.h"
 
 #include <string.h>
@@ -103,10 +105,13 @@ int serve_menu_describe(struct ctl *ctl, struct strbuf *out, size_t *ret_count)
 		result = client_objects(ctl, KIND(PROFILE), NULL, &list);
 	if (result != CTL_OK)
 		return result;
+	*ret_count = 0;
 	for (size_t i = 0; i < list->n_profiles; i++) {
 		const Pxe__Profile *profile = list->profiles[i];
 
-		strbuf_printf(out, "  %-10s %s\n", i == 0 ? "menu:" : "",
+		if (list->level >= STATE_LEVEL_EVERY_BOOT && installer_needs_arming(profile, NULL))
+			continue;
+		strbuf_printf(out, "  %-10s %s\n", (*ret_count)++ == 0 ? "menu:" : "",
 			menu_builtin_label(profile, label));
 		if (strcmp(profile->name, settings->settings->menu_default) == 0 &&
 			menu_builtin_may_preselect(profile))
@@ -114,6 +119,5 @@ int serve_menu_describe(struct ctl *ctl, struct strbuf *out, size_t *ret_count)
 	}
 	strbuf_printf(out, "  no choice: %s starts after %u s\n", preselected,
 		settings->settings->menu_timeout_s);
-	*ret_count = list->n_profiles;
 	return CTL_OK;
 }

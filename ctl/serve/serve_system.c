@@ -16,6 +16,7 @@
 #include "proto/diag/codes/object.h"
 #include "proto/diag/codes/system.h"
 #include "proto/rule/profile/erases.h"
+#include "proto/rule/rule_level.h"
 #include "proto/wording/event_text.h"
 
 #include <stdlib.h>
@@ -204,6 +205,18 @@ static int push(struct system *system, struct image_file_at *files, size_t count
 	return result;
 }
 
+/* --unattended is the consent to offer installers to every machine. The state that an earlier release has
+ * left in --data offers them anyway. */
+static void offer_installer(struct words *words, const struct serve_systems *all)
+{
+	const Pxe__ObjectList *list;
+
+	if (command_flag(all->in, "unattended") &&
+		client_objects(all->ctl, KIND(SETTINGS), NULL, &list) == CTL_OK &&
+		list->level >= STATE_LEVEL_EVERY_BOOT)
+		words_add(words, COMMAND_WORDS("--every-boot", "yes"));
+}
+
 /* ---- a system that a recipe recognises */
 
 static int add_os(const struct system *system, bool is_unattended)
@@ -219,6 +232,8 @@ static int add_os(const struct system *system, bool is_unattended)
 	words_add(&words, COMMAND_WORDS("--by", "http"));
 	if (!is_unattended)
 		words_add(&words, COMMAND_WORDS("--ask"));
+	if (is_unattended || serve_system_erases(system->all))
+		offer_installer(&words, system->all);
 	words_forward(&words, system->all->in, "--args");
 	words_forward(&words, system->all->in, "--var");
 	/* The notes about the system were printed for its interactive item. */
@@ -441,6 +456,7 @@ static int add_kernel_files(struct system *system, const struct image_file_at *f
 {
 	struct image_file_at *sorted = mem_dup(files, count * sizeof *files);
 	Pxe__Profile profile = PXE__PROFILE__INIT;
+	const Pxe__ObjectList *old;
 	struct words words = {0};
 	int result;
 
@@ -455,6 +471,9 @@ static int add_kernel_files(struct system *system, const struct image_file_at *f
 	profile.kernel = files[0].path;
 	for (size_t i = 1; i < count; i++)
 		ARRAY_PUSH(profile.initrd, profile.n_initrd, files[i].path);
+	if (system->has_replaced &&
+		client_try_objects(system->all->ctl, KIND(PROFILE), profile.name, &old) == CTL_OK)
+		profile.every_boot = old->n_profiles > 0 && old->profiles[0]->every_boot;
 	if (result == CTL_OK)
 		result = serve_step_put_profile(system->all->ctl, &profile);
 	free(profile.initrd);
@@ -463,6 +482,7 @@ static int add_kernel_files(struct system *system, const struct image_file_at *f
 	words_add(&words, COMMAND_WORDS("profile", "set", profile.name));
 	for (size_t i = 0; i < count; i++)
 		words_add(&words, COMMAND_WORDS(i == 0 ? "--kernel" : "--initrd", files[i].path));
+	offer_installer(&words, system->all);
 	words_forward(&words, system->all->in, "--args");
 	words_forward(&words, system->all->in, "--var");
 	return words_run(&words, system->all, true);

@@ -244,6 +244,24 @@ static void check_uki(const struct boot_client *client, struct boot_choice *choi
 	}
 }
 
+/* The built-in menu requests its items by name, so that proves no choice from the site's own menu. A
+ * check of the configuration names a profile whether or not the host is armed. */
+static void check_arming(const struct boot_source *source, const struct boot_client *client,
+	const struct model_levels *levels, struct boot_choice *choice)
+{
+	const struct model_level *level;
+
+	if (choice->is_once || (boot_is_set(client->profile) && !client->profile_is_chosen) ||
+		!boot_erases_needs_arming(source, levels, choice->profile))
+		return;
+	const char *usual = model_profile_of_levels(levels, arch_of(client), &level);
+
+	usual = usual == NULL || (strcmp(usual, "menu") == 0 && !client->goes_on) ? "" : usual;
+	if (choice->origin != BOOT_ORIGIN_MENU || !source->site_offers(source->ctx, choice->host,
+							  client, usual, choice->profile_name))
+		choice->needs_arming = choice->is_held = choice->bars_erasure = true;
+}
+
 static void check_erasure(const struct boot_source *source, const struct boot_client *client,
 	struct boot_choice *choice)
 {
@@ -256,6 +274,13 @@ static void check_erasure(const struct boot_source *source, const struct boot_cl
 		return;
 	}
 	choice->expects_disk = choice->is_locked || choice->is_held;
+	if (choice->needs_arming && !choice->is_locked) {
+		diag_set(&choice->problem, CODE(installer_needs_arming),
+			"profile %.63s erases a disk, but the machine is not armed, so it boots from its "
+			"local disk",
+			choice->profile_name);
+		return;
+	}
 	diag_set(&choice->problem, CODE(erasure_withheld),
 		"profile %.63s erases a disk, but %s, so the machine boots from its local disk",
 		choice->profile_name,
@@ -402,6 +427,7 @@ void boot_choose(const struct boot_source *source, const struct boot_client *cli
 	choose_once_image(ret_choice);
 	choose_recalled(source, client, ret_choice);
 	check_uki(client, ret_choice);
+	check_arming(source, client, levels, ret_choice);
 	check_erasure(source, client, ret_choice);
 }
 

@@ -3,6 +3,7 @@
 #include "node/boot/boot_inspector.h"
 #include "node/boot/boot_tree.h"
 #include "proto/msg/msg_ip.h"
+#include "proto/rule/profile/installer.h"
 #include "proto/rule/profile/nbp.h"
 #include "store/model/lookup/lookup_erases.h"
 
@@ -111,6 +112,25 @@ static struct erases_answer answer_client(struct boot_erases_query query,
 	if (!client->has_uuid && client->machine != NULL)
 		query.machine.uuid = client->machine->uuid;
 	return boot_erases(&query, profile);
+}
+
+bool boot_erases_needs_arming(const struct boot_source *source, const struct model_levels *levels,
+	const Pxe__Profile *profile)
+{
+	const struct boot_erases_query query = {.source = source, .levels = levels};
+	const struct erases_context context = context_of(&query);
+
+	return source->site_offers != NULL && profile != NULL && profile != &root &&
+	       installer_needs_arming(profile, &context);
+}
+
+bool boot_erases_is_omitted(const struct boot_source *source, const struct boot_client *client,
+	const struct boot_choice *choice, const Pxe__Profile *profile)
+{
+	struct model_levels room;
+
+	return choice->builtin == BOOT_BUILTIN_MENU && !choice->is_once &&
+	       boot_erases_needs_arming(source, boot_levels(source, client, &room), profile);
 }
 
 struct erases_answer boot_erases_on_client(const struct boot_source *source,

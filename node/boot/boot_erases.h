@@ -42,6 +42,15 @@ bool boot_erases_by_state(const struct boot_source *source, const struct boot_cl
 /* As boot_erases_is_offered(), for any profile of the cluster. */
 bool boot_erases_is_possible(const struct boot_source *source, const struct boot_client *client);
 
+/* Is it an installer that a machine with these levels gets only when it is armed, or from the site's own
+ * menu? An unreadable file is no sign here, or every undeclared profile would fail on such a node.
+ * `profile` may be NULL. */
+bool boot_erases_needs_arming(const struct boot_source *source, const struct model_levels *levels,
+	const Pxe__Profile *profile);
+/* Is the choice the built-in menu, and does that leave the profile out for this reason? */
+bool boot_erases_is_omitted(const struct boot_source *source, const struct boot_client *client,
+	const struct boot_choice *choice, const Pxe__Profile *profile);
+
 /* Must the machine be denied this profile, which may be NULL? A menu is not denied for its items. */
 bool boot_erases_is_barred(const struct boot_source *source, const struct boot_client *client,
 	const struct boot_choice *choice, const Pxe__Profile *profile);

@@ -1,12 +1,15 @@
 #include "node/boot/boot.h"
 
 #include "proto/base/text.h"
+#include "proto/msg/msg_ip.h"
 #include "store/model/lookup/lookup_bar.h"
 #include "store/model/lookup/lookup_load.h"
 #include "store/model/lookup/lookup_resolve.h"
 #include "store/model/lookup/lookup_rollout.h"
+#include "store/model/lookup/lookup_usual.h"
 #include "store/model/model.h"
 #include "store/model/state/levels.h"
+#include "store/model/state_level.h"
 
 #include <assert.h>
 #include <string.h>
@@ -186,6 +189,15 @@ static bool model_source_bars(void *ctx, const Pxe__Host *host, const Pxe__Machi
 	return model_bars(ctx, host, machine, once, ret_reason);
 }
 
+static bool model_source_site_offers(void *ctx, const Pxe__Host *host,
+	const struct boot_client *client, const char *usual, const char *wanted)
+{
+	uint8_t ip[IP_BYTES_MAX];
+
+	return model_usual_site_offers(ctx, host, borrow(client->mac, client->mac_bytes),
+		msg_ip_field(client->ip, ip), usual, wanted);
+}
+
 void boot_source_of_model(const struct model *model, struct boot_source *ret_source)
 {
 	void *ctx = (void *)(uintptr_t)model; /* only passed to lookups that take it const */
@@ -212,5 +224,8 @@ void boot_source_of_model(const struct model *model, struct boot_source *ret_sou
 		.is_ip6_only = model_source_is_ip6_only,
 		.levels = model_source_levels,
 		.bars = model_source_bars,
+		.site_offers = state_level_is(model, STATE_LEVEL_EVERY_BOOT)
+				       ? model_source_site_offers
+				       : NULL,
 	};
 }

@@ -7,7 +7,6 @@
 #include "proto/base/strbuf.h"
 #include "proto/diag/codes/erasure.h"
 #include "proto/msg/msg_ip.h"
-#include "proto/rule/erasing/erasing.h"
 #include "proto/rule/kind.h"
 #include "proto/wire/dhcp/dhcp4_menu.h"
 #include "store/model/lookup/lookup_resolve.h"
@@ -25,7 +24,7 @@
 struct topic {
 	char profile[MODEL_NAME_MAX + 1]; /* "": the TFTP root */
 	char reason[ERASES_REASON_BYTES];
-	bool is_locked;
+	bool is_locked, is_withheld;
 };
 
 struct finding {
@@ -38,6 +37,7 @@ struct finding {
 struct verdict {
 	uint64_t key;
 	struct erases_answer answer;
+	bool needs_arming;
 };
 
 struct boot_survey {
@@ -114,7 +114,7 @@ static uint64_t hash_levels(uint64_t hash, const struct model_levels *levels, bo
 	return hash;
 }
 
-static const struct erases_answer *answer_of(const struct visit *visit, const Pxe__Profile *profile)
+static const struct verdict *verdict_of(const struct visit *visit, const Pxe__Profile *profile)
 {
 	struct boot_survey *survey = visit->survey;
 	const struct boot_erases_query query = {.source = &visit->source,
@@ -128,51 +128,61 @@ static const struct erases_answer *answer_of(const struct visit *visit, const Px
 
 	if (verdict == NULL) {
 		verdict = mem_alloc(sizeof *verdict);
-		*verdict = (struct verdict){key, boot_erases(&query, profile)};
+		*verdict = (struct verdict){key, boot_erases(&query, profile), false};
+		verdict->needs_arming =
+			verdict->answer.erases == ERASES(YES) &&
+			boot_erases_needs_arming(&visit->source, &visit->levels, profile);
 		ARRAY_PUSH(survey->verdicts, survey->verdict_count, verdict);
 		hash_table_put(&survey->verdicts_by_key, (uint32_t)key, verdict);
 	}
-	return &verdict->answer;
+	return verdict;
 }
 
 static size_t topic_of(
-	struct boot_survey *survey, const char *profile, bool is_locked, const char *reason)
+	struct boot_survey *survey, const char *profile, struct topic topic, const char *reason)
 {
 	for (size_t i = 0; i < survey->topic_count; i++)
-		if (survey->topics[i].is_locked == is_locked &&
+		if (survey->topics[i].is_locked == topic.is_locked &&
+			survey->topics[i].is_withheld == topic.is_withheld &&
 			strcmp(survey->topics[i].profile, profile) == 0)
 			return i;
-	struct topic topic = {.is_locked = is_locked};
-
 	snprintf(topic.profile, sizeof topic.profile, "%s", profile);
 	snprintf(topic.reason, sizeof topic.reason, "%s", reason);
 	ARRAY_PUSH(survey->topics, survey->topic_count, topic);
 	return survey->topic_count - 1;
 }
 
-static void judge(const struct visit *visit, const Pxe__Profile *profile)
+static bool is_intended(const struct boot_survey *survey, const Pxe__Profile *profile)
+{
+	return profile->every_boot && !survey->options.has_every_boot;
+}
+
+/* `is_item`: the site's own menu starts the profile. */
+static void judge(const struct visit *visit, const Pxe__Profile *profile, bool is_item)
 {
 	struct boot_survey *survey = visit->survey;
 	const bool is_locked = visit->levels.locked;
 
-	if (profile == NULL || profile->erases != ERASES(UNKNOWN) ||
-		(is_locked && visit->levels.host == NULL) ||
-		(!is_locked &&
-			tally_has(&model_census(visit->model)->suspect_profiles, profile->name)))
+	if (profile == NULL || profile->erases == ERASES(NO) ||
+		(is_locked ? visit->levels.host == NULL : is_intended(survey, profile)))
 		return;
-	const struct erases_answer *answer = answer_of(visit, profile);
+	const struct verdict *verdict = verdict_of(visit, profile);
+	const struct topic topic = {
+		.is_locked = is_locked, .is_withheld = verdict->needs_arming && !is_item};
 
-	if (answer->erases != (is_locked ? ERASES(UNKNOWN) : ERASES(YES)))
+	if (verdict->answer.erases != (is_locked ? ERASES(UNKNOWN) : ERASES(YES)))
 		return;
-	const uint64_t key = hash_with(
-		hash_with(2 * (uint64_t)visit->kind + is_locked, visit->name), profile->name);
+	const uint64_t key =
+		hash_with(hash_with(4 * (uint64_t)visit->kind + (topic.is_withheld ? 2 : is_locked),
+				  visit->name),
+			profile->name);
 
 	if (find_key(&survey->findings_by_key, key) != NULL)
 		return;
 	struct finding *finding = mem_alloc(sizeof *finding + strlen(visit->name) + 1);
 
 	finding->key = key;
-	finding->topic = topic_of(survey, profile->name, is_locked, answer->reason);
+	finding->topic = topic_of(survey, profile->name, topic, verdict->answer.reason);
 	finding->noun = visit->noun;
 	strcpy(finding->name, visit->name);
 	ARRAY_PUSH(survey->findings, survey->finding_count, finding);
@@ -187,12 +197,12 @@ static void judge_named(const struct visit *visit, const char *name)
 	for (unsigned depth = 0; profile != NULL && depth < MENU_DEPTH_MAX; depth++) {
 		const Pxe__PxeMenu *menu = profile->menu;
 
-		judge(visit, profile);
+		judge(visit, profile, depth > 0);
 		if (menu == NULL || menu->n_items == 0 ||
 			(visit->levels.locked && profile->erases != ERASES(UNKNOWN)))
 			return;
 		for (size_t i = 0; visit->levels.locked && i < menu->n_items; i++)
-			judge(visit, model_profile(visit->model, menu->items[i]->profile));
+			judge(visit, model_profile(visit->model, menu->items[i]->profile), true);
 		if (menu->n_items > 1 && menu->timeout_s >= DHCP4_MENU_FOR_EVER)
 			return;
 		profile = model_profile(visit->model, menu->items[0]->profile);
@@ -222,7 +232,7 @@ static void judge_levels(const struct visit *visit)
 		return;
 	}
 	if (visit->survey->has_root)
-		judge(visit, boot_erases_root());
+		judge(visit, boot_erases_root(), false);
 }
 
 static void visit_machine(struct visit *visit, struct resolve_query query)
@@ -246,14 +256,15 @@ static void visit_machine(struct visit *visit, struct resolve_query query)
 	}
 }
 
-/* Can the answer for this profile depend on the machine? */
-static bool is_open(const struct model *model, const char *name)
+/* Can this profile yield a finding? */
+static bool is_open(const struct visit *visit, const char *name)
 {
-	const Pxe__Profile *profile = model_profile(model, name);
+	const Pxe__Profile *profile = model_profile(visit->model, name);
 
 	if (profile == NULL)
 		return strcmp(name, "menu") == 0;
-	return profile->menu != NULL || (profile->erases == ERASES(UNKNOWN) && !profile->local);
+	return profile->menu != NULL || (profile->erases == ERASES(UNKNOWN) && !profile->local) ||
+	       (profile->erases == ERASES(YES) && !is_intended(visit->survey, profile));
 }
 
 static void name_scope(
@@ -266,9 +277,8 @@ static void name_scope(
 
 static void visit_host(struct visit *visit, const Pxe__Host *host)
 {
-	if (host->n_profiles == 0 &&
-		!(host->profile[0] != '\0' ? is_open(visit->model, host->profile)
-					   : visit->survey->has_open_default))
+	if (host->n_profiles == 0 && !(host->profile[0] != '\0' ? is_open(visit, host->profile)
+								: visit->survey->has_open_default))
 		return;
 	name_scope(visit, KIND(HOST), "host ", host->name);
 	if (host->n_mac == 0)
@@ -319,7 +329,7 @@ static bool on_subnet(void *visit, const void *object)
 
 static void note_default(const struct visit *visit, const char *profile, size_t arch_count)
 {
-	if (arch_count > 0 || is_open(visit->model, profile))
+	if (arch_count > 0 || is_open(visit, profile))
 		visit->survey->has_open_default = true;
 }
 
@@ -389,9 +399,9 @@ void boot_survey_add_all(struct boot_survey *survey, const struct model *model)
 
 	while (!needs_hosts &&
 		(named = tally_next(&model_census(model)->host_profiles, &cursor)) != NULL)
-		needs_hosts = is_open(model, named->key);
+		needs_hosts = is_open(&visit, named->key);
 	name_scope(&visit, KIND(SETTINGS), "the cluster", "");
-	if (survey->place_count == 0 || is_open(model, model_settings(model)->profile))
+	if (survey->place_count == 0 || is_open(&visit, model_settings(model)->profile))
 		visit_machine(&visit, (struct resolve_query){0});
 	if (survey->has_open_default) {
 		model_each(model, KIND(SUBNET), on_subnet, &visit);
@@ -474,10 +484,14 @@ static void word_warning(
 			"the lock of %s does not cover the TFTP root, because the cluster cannot tell "
 			"whether it erases a disk",
 			scopes);
-	else if (profile[0] != '\0')
+	else if (topic->is_withheld)
 		diag_set(ret_warning,
-			ABOUT("profile", profile, CODE(erasing_profile__guess, profile)),
-			"profile %s %s an unattended installer for %s (%s). It probably ERASES A DISK "
+			ABOUT("profile", profile, CODE(installer_needs_arming__withheld, profile)),
+			"profile %s is an unattended installer (%s), so it is withheld from %s",
+			profile, topic->reason, scopes);
+	else if (profile[0] != '\0')
+		diag_set(ret_warning, ABOUT("profile", profile, CODE(erasing_profile, profile)),
+			"profile %s %s an unattended installer for %s (%s). It ERASES A DISK "
 			"at every network boot",
 			profile, verb, scopes, topic->reason);
 	else

@@ -1,10 +1,10 @@
 /* node/boot/boot_survey.h: calls boot_erases() for the usual profile of every machine [P10]. Pure, except
  * through `lists`, but uses the heap.
  *
- * A survey finds the unlocked machines that get an installer through their arguments, their variables or
- * the files of an image, and the locked ones whose answer is "unknown". The warnings of any change are
- * the findings that the survey before it did not have. Groups, subnets and the cluster stand in for the
- * machines without a host. proto/rule/erasing reports the profiles that erase on every machine.
+ * A survey finds the unlocked machines whose usual profile is an installer without Profile.every_boot, and
+ * the locked ones whose answer is "unknown". Such an installer is withheld, unless the site's own menu or
+ * boot tree starts it. The warnings of any change are the findings that the survey before it did not
+ * have. Groups, subnets and the cluster stand in for the machines without a host.
  *
  * A survey borrows the model only during a call. Between calls, only hosts may change.
  */
@@ -16,7 +16,8 @@
 
 struct boot_survey_options {
 	struct boot_lists lists;
-	bool doubts; /* as in struct boot_erases_query */
+	bool doubts;         /* as in struct boot_erases_query */
+	bool has_every_boot; /* also finds the installers that have Profile.every_boot */
 	/* Also examines the groups without a match, for the hosts that will name them. */
 	bool has_all_groups;
 	/* Optional: returns true for a host that boot_survey_add_all() must leave out. */

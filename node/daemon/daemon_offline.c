@@ -2,7 +2,6 @@
 
 #include "node/boot/boot_survey.h"
 #include "node/files/content/cache/content_inspector.h"
-#include "node/manage/admin/requests/admin_usual.h"
 #include "proto/base/array.h"
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
@@ -353,16 +352,12 @@ static void free_records(struct restoring *restoring)
 	free(restoring->record);
 }
 
-static void on_installer(void *count, const struct diag *warning)
-{
-	fprintf(stderr, "  In this backup, %.*s.\n", (int)warning->fact_bytes, warning->text);
-	++*(size_t *)count;
-}
-
 static void on_finding(void *count, enum warning_kind kind, const struct diag *warning)
 {
-	if (kind == WARNING_ERASING_PROFILE)
-		on_installer(count, warning);
+	if (kind != WARNING_ERASING_PROFILE)
+		return;
+	fprintf(stderr, "  In this backup, %.*s.\n", (int)warning->fact_bytes, warning->text);
+	++*(size_t *)count;
 }
 
 /* Names the usual profiles that erase, or whose files are missing, and returns their number. The restore
@@ -370,8 +365,8 @@ static void on_finding(void *count, enum warning_kind kind, const struct diag *w
 static size_t list_installers(const struct restoring *restoring, struct blob_store *blobs)
 {
 	struct boot_inspector *inspector = content_inspector_new(blobs);
-	struct boot_survey *survey = boot_survey_new(
-		(struct boot_survey_options){.lists.inspector = inspector, .doubts = true});
+	struct boot_survey *survey = boot_survey_new((struct boot_survey_options){
+		.lists.inspector = inspector, .doubts = true, .has_every_boot = true});
 	struct model *model = model_new();
 	size_t count = 0;
 	int err = 0;
@@ -385,7 +380,6 @@ static size_t list_installers(const struct restoring *restoring, struct blob_sto
 	if (err == 0 && migrate_is_needed(model))
 		(void)migrate_state(model, state_level_max(), NULL);
 	if (err == 0) {
-		admin_usual_list(model, on_installer, &count);
 		boot_survey_add_all(survey, model);
 		boot_survey_report(survey, NULL, on_finding, &count);
 	}

@@ -177,7 +177,7 @@ class Bench:
 
     def change(self) -> None:
         host, subnet, unconfirmed = name_of(LAST), f"s{len(SMALL) - 1:04}", 2
-        for command in (f"host set {host} --var a=b", f"host remove {host}", f"host add {host} --mac {mac_of(LAST)} --ip auto --profile install",
+        for command in (f"host set {host} --var a=b", f"host remove {host}", f"host add {host} --mac {mac_of(LAST)} --ip auto --profile local",
                         "status", f"host rename {host} other", f"host rename other {host}", f"boot once {name_of(1)} install --detach --yes",
                         f"boot cancel {name_of(1)}", f"subnet set {subnet} --lease 2h", "subnet set large --lease 2h",
                         f"pool set large --range {LARGE[256]}-{LARGE[1 << 20]}", "group set rack007 --var a=b",

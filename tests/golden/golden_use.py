@@ -257,8 +257,16 @@ def credentials(site: Site) -> Iterator[str]:
         yield f"the operator's key does not open the HTTP API: {reply}"
 
 
+def allow_usual_installers(site: Site) -> None:
+    """The operator's step after an upgrade, which withholds them."""
+    for name in {profile["name"] for profile in site.node.json("profile", "list")["profiles"]} & {"kernel", "declared"}:
+        site.node.pxectl("profile", "set", name, "--every-boot", "yes")
+
+
 def check_use(site: Site) -> list[str]:
     version = recorded_version(site.lab)
+    if version < (0, 9, 0) and site.node.json("status")["level"] >= 9:
+        allow_usual_installers(site)
     since = {(0, 7, 0): (held_installers, targets, cancels, earlier_installers),  # first, because the hold would refuse usual installers
              (0, 4, 0): (permits, locks, rollouts, tasks), (0, 5, 0): (bindings, first_boots, woken_host),
              (0, 6, 0): (parallel_rollout, stalls, usual_installers, inventory_cards), (0, 8, 0): (disk_plans, kept_try, ended_armings, names)}

@@ -52,7 +52,8 @@ struct boot_script_work *boot_config_item(
 
 	if (profile == NULL ? !local : !can_start(profile, own))
 		return NULL;
-	if (boot_erases_is_barred(work->source, work->client, &work->choice, profile))
+	if (boot_erases_is_barred(work->source, work->client, &work->choice, profile) ||
+		boot_erases_is_omitted(work->source, work->client, &work->choice, profile))
 		return NULL;
 	item = mem_dup(work, sizeof *work);
 	item->problem = NULL;

@@ -2,6 +2,7 @@
  * replace themselves by the answer, so that waiting for days takes no memory. */
 #include "node/boot/script/boot_script.h"
 
+#include "node/boot/boot_erases.h"
 #include "node/boot/boot_https.h"
 #include "node/boot/boot_iso.h"
 #include "node/boot/script/boot_detour.h"
@@ -190,11 +191,13 @@ struct item_writer {
 static bool put_profile_item(void *ctx, const void *object)
 {
 	const struct item_writer *writer = ctx;
+	const struct boot_script_work *script = writer->script;
 	const Pxe__Profile *profile = object;
 	struct strbuf *out = writer->out;
 	char label[MENU_BUILTIN_LABEL_BYTES];
 
-	if (!boot_iso_is_offered(writer->script->source, profile, writer->script->client->arch))
+	if (!boot_iso_is_offered(script->source, profile, script->client->arch) ||
+		boot_erases_is_omitted(script->source, script->client, &script->choice, profile))
 		return true;
 	strbuf_printf(out, "item %s ", profile->name);
 	boot_script_plain(out, menu_builtin_label(profile, label));

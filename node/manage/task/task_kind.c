@@ -63,6 +63,7 @@ static const struct task_kind kinds[] = {
 		OPTION("vars", TASK_MAP, "var", "variables of the answer file"),
 		OPTION("secrets", TASK_LIST, "secret", "variables to take from the secrets of the same names"),
 		OPTION("args", TASK_TEXT, "args", "additional kernel arguments"),
+		OPTION("every_boot", TASK_TEXT, "every-boot", "yes: the installer may be a usual profile, which erases at every boot"),
 		OPTION("replace", TASK_FLAG, "replace", "replace the profile if it exists")}},
 	{"profile-add-disk", "profile add", "add a profile that writes a disk image", .uses_disk = true, .members = {
 		ARGUMENT("name", TASK_TEXT, "the profile"),

@@ -20,13 +20,11 @@ DIAG_CODE(lock_uncovered, "A lock does not cover a profile that may erase a disk
 	"Open the profile, and set Erases to yes or no.");
 DIAG_VARIANT(lock_uncovered, many, "; pxectl profile list shows them as unknown");
 DIAG_VARIANT(lock_uncovered, root, ". Give the machines a profile, such as local");
-DIAG_CODE(erasing_profile, "An erasing profile is a usual profile.",
-	". To install once, use the profile local, and run: pxectl boot once HOST %.63s",
+DIAG_CODE(erasing_profile, "A machine starts an unattended installer without an arming.",
+	". To install once, use the profile local and pxectl boot once. If this is intended: pxectl profile set %.63s --every-boot yes",
 	"To install once, set the profile to local, then select the hosts under Machines and "
 	"choose Install.");
-DIAG_VARIANT(erasing_profile, many, "; to list them all: pxectl doctor");
-DIAG_VARIANT(erasing_profile, guess,
-	". Lock the hosts or give them the profile local. If the guess is wrong: pxectl profile set %.63s --erases no");
+DIAG_VARIANT(erasing_profile, many, "; pxectl profile list shows which profiles erase");
 DIAG_VARIANT(erasing_profile, root,
 	". Change the default entry and push the image tftp again, or give the machines a profile, such as local");
 DIAG_CODE(installer_needs_arming, "An unattended installer starts only on armed hosts.",

@@ -23,7 +23,6 @@ void review_free(struct review *review)
 {
 	if (review == NULL)
 		return;
-	erasing_check_free(review->erasing);
 	variable_gaps_free(review->gaps);
 	review_spellings_free(review->spellings);
 	review_view_fini(review);
@@ -105,44 +104,6 @@ static void check_object(struct review *review, const struct review_change *chan
 	warning_check(&check, change->after);
 }
 
-/* ---- erasing profiles */
-
-static bool may_erase(void *ctx, const char *profile)
-{
-	const struct review *review = ctx;
-	const struct review_source *source = review->source;
-
-	return source->may_erase == NULL || review_is_changed(review, KIND(PROFILE), profile) ||
-	       source->may_erase(source->lookups.ctx, profile);
-}
-
-static const Pxe__ObjectList *hosts_of(void *ctx, const char *profile)
-{
-	const struct review_source *source = ((const struct review *)ctx)->source;
-
-	return source->hosts_of != NULL ? source->hosts_of(source->lookups.ctx, profile)
-					: &source->config;
-}
-
-static bool is_changed(void *review, const ProtobufCMessage *scope)
-{
-	return review_is_changed(
-		review, kind_of_type(scope->descriptor)->id, kind_object_name(scope));
-}
-
-static void on_erasing(void *sink, const struct diag *warning)
-{
-	warning_add(sink, WARNING_ERASING_PROFILE, "", 0, DIAG_AS(warning));
-}
-
-static void check_erasing(struct review *review, const struct review_change *change)
-{
-	if (change->subject.kind == KIND(POOL) ||
-		!warning_is_wanted(&review->sink, WARNING_ERASING_PROFILE))
-		return;
-	erasing_check(review->erasing, change->before, change->after, on_erasing, &review->sink);
-}
-
 /* ---- reservations */
 
 /* A host with another name may stand for the same machine. */
@@ -216,10 +177,8 @@ void review_check(
 {
 	const Pxe__ObjectKind kind = change->subject.kind;
 
-	if (review->erasing == NULL) {
+	if (review->gaps == NULL) {
 		review_view_init(review);
-		review->erasing = erasing_check_new(&review->before, &review->after,
-			(struct erasing_rest){review, may_erase, hosts_of, is_changed});
 		review->gaps = variable_gaps_new(&review->after, &review->host_variables);
 	}
 	review->sink = review_list_about(list, change->subject);
@@ -230,7 +189,6 @@ void review_check(
 	}
 	if (change->before == change->after)
 		return;
-	check_erasing(review, change);
 	if (kind == KIND(HOST))
 		check_released(review, change);
 	if (kind == KIND(SUBNET) && change->after != NULL)

@@ -5,7 +5,7 @@
  *
  * Add all changes first, and then check each one. The rules see the configuration as it is after all
  * of them. A review borrows everything that it is given. Its cost does not depend on the number of
- * unchanged hosts, unless a profile that hosts name begins to erase.
+ * unchanged hosts.
  */
 #ifndef PROTO_RULE_REVIEW_REVIEW_H
 #define PROTO_RULE_REVIEW_REVIEW_H
@@ -28,12 +28,8 @@ struct review_source {
 	Pxe__ObjectList config; /* its settings, subnets, pools, groups, profiles and members */
 	struct warning_check lookups;          /* only `ctx`, `lease`, `image` and `has_file` */
 	const struct text_set *host_variables; /* the names that hosts set before the change */
-	/* Without the next two, `config` has the hosts. */
+	/* Without it, `config` has the hosts. */
 	const Pxe__Host *(*host_of_ip)(void *ctx, ipaddr ip);
-	/* Returns at least the hosts that name the profile. They are valid until the next call. */
-	const Pxe__ObjectList *(*hosts_of)(void *ctx, const char *profile);
-	/* Returns false for a stored profile that is known not to erase, to save reading its texts. */
-	bool (*may_erase)(void *ctx, const char *profile);
 };
 
 /* Returns false unless the command writes or removes an object of the configuration. The caller sets

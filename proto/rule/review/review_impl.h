@@ -2,7 +2,6 @@
 #ifndef PROTO_RULE_REVIEW_REVIEW_IMPL_H
 #define PROTO_RULE_REVIEW_REVIEW_IMPL_H
 
-#include "proto/rule/erasing/erasing.h"
 #include "proto/rule/review/review.h"
 #include "proto/rule/warning/warning_impl.h"
 
@@ -17,7 +16,6 @@ struct review {
 
 	/* The following are made when they are first needed. The lists have no hosts. */
 	Pxe__ObjectList before, after;
-	struct erasing_check *erasing;
 	struct variable_gaps *gaps;
 	struct review_spellings *spellings;
 };

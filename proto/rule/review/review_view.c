@@ -56,7 +56,7 @@ void review_add(struct review *review, const struct review_change *change)
 {
 	const Pxe__Host *host = (const void *)change->after;
 
-	assert(review->erasing == NULL);
+	assert(review->gaps == NULL);
 	hash_table_put(
 		&review->changes, hash_string(change->subject.name), (void *)(uintptr_t)change);
 	if (change->subject.kind != KIND(HOST)) {

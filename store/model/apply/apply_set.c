@@ -18,6 +18,7 @@
 #include "store/model/apply/object.h"
 #include "store/model/host/put_circuit.h"
 #include "store/model/trial.h"
+#include "store/model/update/check_installer.h"
 #include "store/model/update/put.h"
 #include "store/model/update/undo.h"
 #include <stdint.h>
@@ -44,6 +45,7 @@ struct set_part {
 	Pxe__Put put;             /* with `whole` in place of its object */
 	ProtobufCMessage *whole;  /* ours; NULL: the object is as its writer says */
 	ProtobufCMessage *before; /* ours: a subnet that is off its shelf for now */
+	bool was_installer;       /* check_installer_is_stored() before the set */
 	bool is_skipped;          /* a trial has refused it */
 };
 
@@ -194,6 +196,8 @@ static Pxe__Verdict set_admit(struct apply *a, struct set_part *part)
 		if (verdict != OK)
 			return verdict;
 	}
+	part->was_installer = set_is(part, SET_PUT, RECORD_PROFILE) &&
+			      check_installer_is_stored(a->model, part->name);
 	part->put.precondition = PXE__PRECONDITION__PUT_ANY;
 	part->put.if_revision = 0;
 	part->whole = put_keep_old(a, &part->put);
@@ -346,7 +350,8 @@ static Pxe__Verdict set_make(struct apply *a, const struct set *set, const struc
 static Pxe__Verdict set_check_after(struct apply *a, const struct set_part *part)
 {
 	if (set_is(part, SET_PUT, RECORD_PROFILE))
-		return object_check_profile(a, part->put.profile) ? OK : INVALID;
+		return object_check_profile(a, part->put.profile, part->was_installer) ? OK
+										       : INVALID;
 	if (part->before == NULL)
 		return OK;
 	const Pxe__Subnet *before = (const Pxe__Subnet *)part->before;

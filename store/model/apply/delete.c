@@ -101,7 +101,7 @@ static bool delete_boots(
 	return strcmp(own, profile) == 0;
 }
 
-static struct put_user delete_scope_user(const struct model *model, const char *profile)
+static struct put_user delete_named_scope(const struct model *model, const char *profile)
 {
 	const bool has_host = tally_has(&model->census.host_profiles, profile);
 	const Pxe__Host *host;
@@ -116,11 +116,27 @@ static struct put_user delete_scope_user(const struct model *model, const char *
 	for (size_t i = 0; (group = internal_at(model, RECORD_GROUP, i)) != NULL; i++)
 		if (delete_boots(group->profile, group->profiles, group->n_profiles, profile))
 			return (struct put_user){"group", KIND(GROUP), group->name};
+	return (struct put_user){0};
+}
+
+static struct put_user delete_scope_user(const struct model *model, const char *profile)
+{
+	const struct put_user user = delete_named_scope(model, profile);
 	const Pxe__Profile *other;
-	for (size_t i = 0; (other = internal_at(model, RECORD_PROFILE, i)) != NULL; i++)
+	for (size_t i = 0;
+		user.phrase == NULL && (other = internal_at(model, RECORD_PROFILE, i)) != NULL; i++)
 		if (delete_menu_names(other, profile))
 			return (struct put_user){"the menu of profile", KIND(PROFILE), other->name};
-	return (struct put_user){0};
+	return user;
+}
+
+struct put_user put_profile_scope(const struct model *model, const char *profile)
+{
+	const Pxe__Settings *settings = model_settings(model);
+	if (settings != NULL &&
+		delete_boots(settings->profile, settings->profiles, settings->n_profiles, profile))
+		return (struct put_user){"the cluster's", KIND(SETTINGS), "default"};
+	return delete_named_scope(model, profile);
 }
 
 static struct put_user delete_cluster_user(const struct model *model, const char *profile)
@@ -128,10 +144,7 @@ static struct put_user delete_cluster_user(const struct model *model, const char
 	const Pxe__Settings *settings = model_settings(model);
 	if (settings != NULL && strcmp(settings->menu_default, profile) == 0)
 		return (struct put_user){"the cluster's", KIND(SETTINGS), "menu-default"};
-	if (settings != NULL &&
-		delete_boots(settings->profile, settings->profiles, settings->n_profiles, profile))
-		return (struct put_user){"the cluster's", KIND(SETTINGS), "default"};
-	return (struct put_user){0};
+	return put_profile_scope(model, profile);
 }
 
 struct put_user put_profile_user(const struct model *model, const char *profile)

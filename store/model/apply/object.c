@@ -6,6 +6,7 @@
 #include "proto/diag/codes/security.h"
 #include "proto/rule/profile/menu.h"
 #include "store/model/state/levels.h"
+#include "store/model/update/check_installer.h"
 #include "store/model/update/check_secret.h"
 #include "store/model/update/once.h"
 #include "store/model/update/put.h"
@@ -21,8 +22,10 @@ static Pxe__Verdict object_put_group(struct apply *a, const Pxe__Put *put)
 	Pxe__Verdict verdict = put_admit(a, put, MODEL_GROUPS_MAX, "group", group->name);
 	if (verdict != OK)
 		return verdict;
-	if (!check_boot_refs(
-		    a, "profile of the group", group->profile, group->profiles, group->n_profiles))
+	if (!check_boot_refs(a, "profile of the group", group->profile, group->profiles,
+		    group->n_profiles) ||
+		!check_installer_scope(
+			a, model_object(a->model, KIND(GROUP), group->name), &group->base))
 		return INVALID;
 	mutate_put(a, RECORD_GROUP, msg_copy(&group->base));
 	if (group->locked)
@@ -56,9 +59,10 @@ static bool object_check_users(struct apply *a, const Pxe__Profile *profile)
 	return false;
 }
 
-bool object_check_profile(struct apply *a, const Pxe__Profile *profile)
+bool object_check_profile(struct apply *a, const Pxe__Profile *profile, bool was_installer)
 {
 	return object_check_menu(a, profile) && object_check_users(a, profile) &&
+	       (was_installer || check_installer_profile(a, profile)) &&
 	       check_secret_profile(a, profile);
 }
 
@@ -94,7 +98,8 @@ static Pxe__Verdict object_put_profile(struct apply *a, const Pxe__Put *put)
 	Pxe__Verdict verdict = put_admit(a, put, MODEL_PROFILES_MAX, "profile", profile->name);
 	if (verdict != OK)
 		return verdict;
-	if (!a->in_set && !object_check_profile(a, profile))
+	if (!a->in_set && !object_check_profile(
+				  a, profile, check_installer_is_stored(a->model, profile->name)))
 		return INVALID;
 	mutate_put(a, RECORD_PROFILE, msg_copy(&profile->base));
 	object_tell_boots(a, profile->name);

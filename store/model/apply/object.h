@@ -36,6 +36,6 @@ const struct object_kind *object_kind_of_delete(const Pxe__Delete *remove);
 Pxe__Verdict object_put(struct apply *a, const Pxe__Put *put);
 Pxe__Verdict object_delete(struct apply *a, const Pxe__Delete *remove);
 /* Does the profile agree with the rest of the configuration? A set asks this when all is in place. */
-bool object_check_profile(struct apply *a, const Pxe__Profile *profile);
+bool object_check_profile(struct apply *a, const Pxe__Profile *profile, bool was_installer);
 
 #endif

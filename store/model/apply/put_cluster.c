@@ -10,6 +10,7 @@
 #include "proto/msg/msg_settings.h"
 #include "proto/rule/profile/erases.h"
 #include "proto/rule/profile/profile_job.h"
+#include "store/model/update/check_installer.h"
 #include "store/model/update/check_secret.h"
 #include "store/model/update/once.h"
 #include <string.h>
@@ -147,6 +148,7 @@ Pxe__Verdict put_settings(struct apply *a, const Pxe__Put *put)
 	if (!rule_settings(&rule, &checked) ||
 		!check_boot_refs(a, "default profile", settings->profile, settings->profiles,
 			settings->n_profiles) ||
+		!check_installer_scope(a, &old->base, &settings->base) ||
 		!put_check_menu_default(a, settings->menu_default, old->menu_default) ||
 		(!check_secret_settings(a, settings) && check_item(a, NULL, 0, INVALID) != OK))
 		return INVALID;

@@ -5,6 +5,7 @@
 #include "proto/diag/codes/object.h"
 #include "store/model/host/host_machines.h"
 #include "store/model/lookup/lookup_interface.h"
+#include "store/model/update/check_installer.h"
 #include "store/model/update/put.h"
 #include <stdio.h>
 #include <string.h>
@@ -219,7 +220,8 @@ Pxe__Verdict put_subnet(struct apply *a, const Pxe__Put *put)
 	if (verdict != OK)
 		return verdict;
 	if (!check_boot_refs(a, "profile of the subnet", subnet->profile, subnet->profiles,
-		    subnet->n_profiles))
+		    subnet->n_profiles) ||
+		!check_installer_scope(a, (const void *)old, &subnet->base))
 		return INVALID;
 	ipaddr first, last;
 	internal_subnet_range(subnet, &first, &last);

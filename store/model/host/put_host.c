@@ -13,6 +13,7 @@
 #include "store/model/lookup/lookup_interface.h"
 #include "store/model/lookup/lookup_ip6.h"
 #include "store/model/lookup/lookup_once.h"
+#include "store/model/update/check_installer.h"
 #include "store/model/update/once.h"
 #include "store/model/update/put.h"
 #include <stdio.h>
@@ -370,7 +371,8 @@ Pxe__Verdict put_host(struct apply *a, const Pxe__Put *put)
 	if (!check_group_refs(a, "groups", what, host->groups, host->n_groups))
 		return INVALID;
 	if (!check_boot_refs(
-		    a, "profile of the host", host->profile, host->profiles, host->n_profiles))
+		    a, "profile of the host", host->profile, host->profiles, host->n_profiles) ||
+		!check_installer_scope(a, (const void *)old, &host->base))
 		return INVALID;
 	if (check_is_skipped(a))
 		return CONFLICT;

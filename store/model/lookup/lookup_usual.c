@@ -3,6 +3,7 @@
 #include "proto/base/text.h"
 #include "proto/rule/machine/match.h"
 #include "proto/rule/machine/match_facts.h"
+#include "proto/rule/profile/installer.h"
 #include "proto/rule/profile/menu.h"
 #include "proto/rule/profile/nbp.h"
 #include "store/model/lookup/lookup_binding.h"
@@ -19,28 +20,73 @@
 
 /* ---- what a machine is offered */
 
+/* Lists the profile and those that its menus lead to, as far as `is_listed` accepts them. */
+static size_t list_menus(const struct model *model, const char *name,
+	bool (*is_listed)(const Pxe__Profile *profile), const Pxe__Profile *ret_menus[MENUS_MAX])
+{
+	ret_menus[0] = model_profile(model, name);
+	size_t count = ret_menus[0] != NULL && is_listed(ret_menus[0]);
+
+	for (size_t i = 0; i < count; i++) {
+		const Pxe__PxeMenu *menu = ret_menus[i]->menu;
+
+		for (size_t k = 0; menu != NULL && k < menu->n_items && count < MENUS_MAX; k++) {
+			const Pxe__Profile *item = model_profile(model, menu->items[k]->profile);
+			bool is_new = item != NULL && is_listed(item);
+
+			for (size_t j = 0; is_new && j < count; j++)
+				is_new = ret_menus[j] != item;
+			if (is_new)
+				ret_menus[count++] = item;
+		}
+	}
+	return count;
+}
+
+static bool has_menu(const Pxe__Profile *profile)
+{
+	return profile->menu != NULL;
+}
+
 /* Is `wanted` that profile, or reached through its menus? The built-in menu has every profile. */
 static bool leads_to(const struct model *model, const char *name, const char *wanted)
 {
-	const Pxe__Profile *menus[MENUS_MAX] = {model_profile(model, name)};
-	size_t count = menus[0] != NULL && menus[0]->menu != NULL;
+	const Pxe__Profile *menus[MENUS_MAX];
+	const size_t count = list_menus(model, name, has_menu, menus);
 
-	for (size_t i = 0; i < count; i++) {
-		const Pxe__PxeMenu *menu = menus[i]->menu;
-
-		if (menu_has_profile(menu, wanted) || menu_has_profile(menu, "menu"))
+	for (size_t i = 0; i < count; i++)
+		if (menu_has_profile(menus[i]->menu, wanted) ||
+			menu_has_profile(menus[i]->menu, "menu"))
 			return true;
-		for (size_t k = 0; k < menu->n_items && count < MENUS_MAX; k++) {
-			const Pxe__Profile *item = model_profile(model, menu->items[k]->profile);
-			bool is_new = item != NULL && item->menu != NULL;
-
-			for (size_t j = 0; is_new && j < count; j++)
-				is_new = menus[j] != item;
-			if (is_new)
-				menus[count++] = item;
-		}
-	}
 	return strcmp(name, wanted) == 0 || (menus[0] == NULL && strcmp(name, "menu") == 0);
+}
+
+static bool offers_others(const Pxe__Profile *profile)
+{
+	return has_menu(profile) || installer_is_chained_by(profile);
+}
+
+static bool is_item_of_any_menu(const struct model *model, const char *wanted)
+{
+	const Pxe__Profile *profile;
+
+	for (size_t i = 0; (profile = internal_at(model, RECORD_PROFILE, i)) != NULL; i++)
+		if (menu_has_profile(profile->menu, wanted))
+			return true;
+	return false;
+}
+
+/* As leads_to(), but the last step is the site's own menu, script or boot loader. */
+static bool site_leads_to(const struct model *model, const char *name, const char *wanted)
+{
+	const Pxe__Profile *menus[MENUS_MAX];
+	const size_t count = list_menus(model, name, offers_others, menus);
+
+	for (size_t i = 0; i < count; i++)
+		if (!has_menu(menus[i]) && strcmp(menus[i]->name, wanted) != 0)
+			return true;
+	return leads_to(model, name, wanted) && strcmp(name, wanted) != 0 &&
+	       is_item_of_any_menu(model, wanted);
 }
 
 /* "": it has none. */
@@ -58,7 +104,8 @@ static const char *usual_of(const struct model *model, const Pxe__Host *host,
 
 /* Does a group that only DHCP can match offer the profile? The rest of its match must hold. */
 static bool may_come_from_dhcp(const struct model *model, const Pxe__Host *host,
-	ProtobufCBinaryData mac, ProtobufCBinaryData ip, const char *wanted)
+	ProtobufCBinaryData mac, ProtobufCBinaryData ip, const char *wanted,
+	bool (*leads)(const struct model *model, const char *name, const char *wanted))
 {
 	const Pxe__Group *group;
 
@@ -76,12 +123,18 @@ static bool may_come_from_dhcp(const struct model *model, const Pxe__Host *host,
 			    card.machine, host != NULL))
 			continue;
 		for (size_t k = 0; k <= group->n_profiles; k++)
-			if (leads_to(model,
-				    k == 0 ? group->profile : group->profiles[k - 1]->profile,
+			if (leads(model, k == 0 ? group->profile : group->profiles[k - 1]->profile,
 				    wanted))
 				return true;
 	}
 	return false;
+}
+
+bool model_usual_site_offers(const struct model *model, const Pxe__Host *host,
+	ProtobufCBinaryData mac, ProtobufCBinaryData ip, const char *usual, const char *wanted)
+{
+	return site_leads_to(model, usual, wanted) ||
+	       may_come_from_dhcp(model, host, mac, ip, wanted, site_leads_to);
 }
 
 Pxe__UsualClaim model_usual_claim(const struct model *model, const Pxe__Host *host,
@@ -94,8 +147,9 @@ Pxe__UsualClaim model_usual_claim(const struct model *model, const Pxe__Host *ho
 	load.claimed_ms =
 		claim->requested_ms != 0 ? internal_min(claim->requested_ms, now_ms) : now_ms;
 	load.usual_profile = (char *)(uintptr_t)usual_of(model, host, claim->mac, load.ip);
-	load.by_name = !leads_to(model, load.usual_profile, load.profile) &&
-		       !may_come_from_dhcp(model, host, claim->mac, load.ip, load.profile);
+	load.by_name =
+		!leads_to(model, load.usual_profile, load.profile) &&
+		!may_come_from_dhcp(model, host, claim->mac, load.ip, load.profile, leads_to);
 	return load;
 }
 
@@ -233,7 +287,7 @@ static bool is_still_offered(const struct model *model, const Pxe__Host *host,
 	if (leads_to(model, usual, wanted))
 		return true;
 	return (load->usual_profile == NULL || strcmp(usual, load->usual_profile) == 0) &&
-	       (load->by_name || may_come_from_dhcp(model, host, card, load->ip, wanted));
+	       (load->by_name || may_come_from_dhcp(model, host, card, load->ip, wanted, leads_to));
 }
 
 /* ---- whether it is unknown */
@@ -281,6 +335,7 @@ const char *model_usual_installer(const struct model *model, const Pxe__Host *ho
 	const ProtobufCBinaryData card = find_load(model, host, permit, &load);
 	const char *wanted = permit->profile[0] != '\0' ? permit->profile : load.profile;
 	const char *usual = usual_of(model, host, card, load.ip);
+	const Pxe__Profile *profile = rule_is_name(wanted) ? model_profile(model, wanted) : NULL;
 	const Pxe__Host *spared = NULL;
 
 	if (!rule_is_name(wanted) || !leads_to(model, load.profile, wanted))
@@ -296,6 +351,13 @@ const char *model_usual_installer(const struct model *model, const Pxe__Host *ho
 		snprintf(ret_reason, MODEL_BAR_BYTES,
 			"this machine is no longer offered profile %.63s: to install, run pxectl boot "
 			"once and restart the machine",
+			wanted);
+	else if (state_level_is(model, STATE_LEVEL_EVERY_BOOT) && profile != NULL &&
+		 installer_may_need_arming(profile) &&
+		 !model_usual_site_offers(model, host, card, load.ip, usual, wanted))
+		snprintf(ret_reason, MODEL_BAR_BYTES,
+			"this machine is not armed, and profile %.63s lacks --every-boot: to install, run "
+			"pxectl boot once and restart the machine",
 			wanted);
 	else if (host == NULL && (spared = find_spared_host(model, permit, load.ip, usual)) != NULL)
 		snprintf(ret_reason, MODEL_BAR_BYTES,

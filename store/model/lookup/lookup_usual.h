@@ -3,12 +3,17 @@
  *
  * The machine must have loaded an erasing profile, and must still be offered it: as its usual profile
  * or through a menu. A site's own script may also request any profile by name. Such a profile counts as
- * offered until the machine's usual profile changes. */
+ * offered until the machine's usual profile changes. Unless the site's own menu or script has offered it,
+ * the profile also needs Profile.every_boot (proto/rule/profile/installer.h). */
 #ifndef STORE_MODEL_LOOKUP_LOOKUP_USUAL_H
 #define STORE_MODEL_LOOKUP_LOOKUP_USUAL_H
 
 #include "store/model/lookup/lookup_bar.h"
 
+/* Can the machine, whose usual profile is `usual`, get `wanted` from the site's own menu, script or boot
+ * loader? `host` may be NULL. */
+bool model_usual_site_offers(const struct model *model, const Pxe__Host *host,
+	ProtobufCBinaryData mac, ProtobufCBinaryData ip, const char *usual, const char *wanted);
 /* The record of a claim with a usual profile. It borrows from the model and the claim. `host` may be NULL. */
 Pxe__UsualClaim model_usual_claim(const struct model *model, const Pxe__Host *host,
 	const Pxe__BootClaim *claim, uint64_t now_ms);

@@ -57,6 +57,8 @@ struct put_user {
 
 /* What has the profile as its usual one or in its menu. */
 struct put_user put_profile_user(const struct model *model, const char *profile);
+/* The same without menus: a scope whose usual profile it is. */
+struct put_user put_profile_scope(const struct model *model, const char *profile);
 /* Does anything need the subnet? It may be off its shelf already. */
 Pxe__Verdict delete_check_subnet(struct apply *a, const Pxe__Subnet *subnet);
 

@@ -114,6 +114,14 @@ def test_one_field_is_changed_and_the_others_stay(lab, ansible):
     assert node.pxectl("host", "show", "a1", check=False).returncode == 6
 
 
+def test_an_installer_is_a_usual_profile_only_with_every_boot(lab, ansible):
+    profile, group = {"name": "reimage", "script": "#!ipxe\nexit\n", "erases": True}, {"name": "benches", "profile": "reimage"}
+    assert ansible.task("profile", **profile)["changed"]
+    assert "--every-boot" in ansible.task("group", **group)["msg"]
+    assert changed([ansible.task("profile", **profile, every_boot=True), ansible.task("group", **group)]) == [True, True]
+    assert changed([ansible.task("profile", **profile)]) == [False]
+
+
 def test_a_refusal_is_told_in_the_words_of_the_cluster(lab, ansible):
     profile = {"name": "p1", "script": "#!ipxe\nexit\n"}
     assert changed([ansible.task("profile", **profile), ansible.task("profile", **profile)]) == [True, False]

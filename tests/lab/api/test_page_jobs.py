@@ -184,13 +184,14 @@ def test_other_objects_are_added_edited_and_removed(node, user):
 @pytest.mark.full
 def test_a_warning_of_the_api_is_shown(node, user):
     node.pxectl("profile", "add", "wipe", "--image", "tiny", "--kernel", "vmlinuz", "--ends", "report")
-    node.pxectl("group", "add", "doomed", "--profile", "wipe")
+    node.pxectl("profile", "add", "wiping", "--menu-item", "Wipe=wipe", "--menu-item", "Disk=local", "--menu-timeout", "5s")
+    node.pxectl("group", "add", "doomed", "--profile", "wiping")
     user.click("#machines")
     user.click("Add a host")
     user.fill({"name": "joins", "mac": "52:54:00:7c:03:01", "groups": "doomed"})
     user.click("Add")
-    assert "host joins (inherited from group doomed)" in user.finished("Saved with a warning")
-    for noun, name in (("host", "joins"), ("group", "doomed"), ("profile", "wipe")):
+    assert "an unattended installer for host joins" in user.finished("Saved with a warning")
+    for noun, name in (("host", "joins"), ("group", "doomed"), ("profile", "wiping"), ("profile", "wipe")):
         node.pxectl(noun, "remove", name)
 
 
@@ -416,7 +417,7 @@ def test_a_rack_is_changed_reinstalled_followed_and_powered(healthy, node, user,
     user.click("Import CSV")
     user.fill({"file": table})
     user.click("Preview")
-    user.sees("becomes the usual profile of host r9", "choose Install")
+    user.sees("cannot be the usual profile of host r9")
 
 
 def test_ten_thousand_hosts_by_keyboard_and_on_a_phone(node, client, user):

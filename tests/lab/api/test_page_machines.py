@@ -42,7 +42,7 @@ def racks(lab, tmp_path_factory):
     first.pxectl("image", "add-loaders", "ipxe", timeout=120)
     push_placeholder_agent(first, folder / "agent")
     first.pxectl("profile", "add", "inspect", "--ends", "inventory")
-    for name, options in (("tiny", ["--erases", "no"]), ("installer", ["--ends", "report"])):
+    for name, options in (("tiny", ["--erases", "no"]), ("installer", ["--ends", "report", "--every-boot", "yes"])):
         first.pxectl("profile", "add", name, "--image", "agent", "--kernel", "vmlinuz", *options)
     for rack in range(1, 11):
         first.pxectl("group", "add", f"rack{rack}", "--profile", "local", *(["--locked", "yes"] if rack == 3 else []))

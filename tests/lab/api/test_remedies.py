@@ -52,7 +52,8 @@ def test_an_installation_without_a_loader_or_a_key_is_warned_of(healthy):
     node.pxectl("boot", "cancel", "n1")
     node.pxectl("image", "add-loaders", "ipxe", timeout=120)
     assert "loader_missing" not in warnings(node.json("boot", "once", "n1", "cloud", "--dry-run")["check"])
-    node.pxectl("host", "set", "n1", "--profile", "cloud")
+    node.pxectl("profile", "add", "choice", "--menu-item", "Install=cloud", "--menu-item", "Disk=local", "--menu-timeout", "5s")
+    node.pxectl("host", "set", "n1", "--profile", "choice")
     assert "pxectl boot once" in warnings(node.json("status"))["erasing_profile"][1]
 
 

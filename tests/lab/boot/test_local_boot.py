@@ -72,7 +72,7 @@ def installer(lab):
     node = lab.nodes[0]
     node.pxectl("image", "add-loaders", "ipxe")
     (lab.dir / "wipe.ipxe").write_text("#!ipxe\necho THE-INSTALLER-HAS-STARTED\nexit 1\n")
-    node.pxectl("profile", "add", "wipe", "--script", lab.dir / "wipe.ipxe", "--erases", "yes")
+    node.pxectl("profile", "add", "wipe", "--script", lab.dir / "wipe.ipxe", "--erases", "yes", "--every-boot", "yes")
     return "wipe"
 
 

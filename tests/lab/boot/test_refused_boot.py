@@ -186,7 +186,7 @@ def test_a_large_initrd_that_is_not_the_last_gets_a_warning(node, tmp_path):
 def test_any_installers_answers_that_partition_a_disk_make_a_profile_erasing(node, client, tmp_path, text):
     (tmp_path / "answers").write_text(text)
     node.pxectl("profile", "add", client.name, "--image", "own", "--kernel", "own.efi", "--template", f"answers={tmp_path / 'answers'}")
-    assert "ERASES A DISK" in node.pxectl("host", "add", client.name, "--mac", client.mac, "--profile", client.name).stderr
+    assert "erases a disk" in node.pxectl("host", "add", client.name, "--mac", client.mac, "--profile", client.name, check=False).stderr
 
 
 def test_a_boot_file_name_that_does_not_fit_is_reported(node, client):

@@ -269,8 +269,12 @@ def test_a_boot_without_its_seed_fails(lab, password):
 @pytest.mark.full
 def test_a_profile_with_secrets_cannot_be_chosen_from_a_menu(lab, password):
     machine = Machine(lab).lease()
-    script = machine.get(f"/boot/{machine.mac}.ipxe?profile=install")[1].decode()
-    assert "only a one-time boot" in script and "vmlinuz" not in script
+    script = machine.get(path := f"/boot/{machine.mac}.ipxe?profile=install")[1].decode()
+    assert "pxectl boot once" in script and "vmlinuz" not in script
+    lab.nodes[0].pxectl("profile", "set", "install", "--every-boot", "yes")
+    script = wait_for("the other reason", lambda: "only a one-time boot" in (text := machine.get(path)[1].decode()) and text)
+    lab.nodes[0].pxectl("profile", "set", "install", "--every-boot", "no")
+    assert "vmlinuz" not in script
 
 
 @pytest.mark.full

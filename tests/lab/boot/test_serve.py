@@ -179,6 +179,7 @@ def test_mistakes_are_explained(host, router, linux, tmp_path):
             ([linux, "--gateway", "10.77.0.1"], 2, "require --range"),
             ([linux, *RANGE], 2, f"{router.ip} already assigns addresses"),
             ([linux, "--unattended", "--no-menu"], 2, "would erase every machine"),
+            ([linux, "--args", "inst.ks=http://10.77.0.1/ks.cfg"], 2, "add --unattended"),
             ([linux, "--data", tmp_path], 7, "is not empty"),
             ([tmp_path / "readme"], 2, "is not an ISO, an archive, a kernel or an initrd"),
             ([linux / "vmlinuz", tmp_path / "other"], 2, "are both kernels"),

@@ -165,6 +165,7 @@ def test_a_machine_that_the_new_rules_would_give_an_installer_does_not_get_it(re
         for command in commands:
             node.pxectl(*command.split())
         convert(node)
+        node.pxectl("profile", "set", "installer", "--every-boot", "yes")
         assert not gets_installer() and "hold-installers" in node.pxectl("status", check=False).stdout
         node.pxectl("cluster", "set", "hold-installers=no", "--yes")
         assert gets_installer()

@@ -208,12 +208,12 @@ def test_the_next_task_of_a_playbook(site, ansible, cluster):  # noqa: F811
 
 # ---- nodes that cannot keep up
 
-def test_a_lagging_node_warns_of_a_profile_that_has_just_begun_to_erase(cluster):
+def test_a_lagging_node_refuses_a_profile_that_has_just_begun_to_erase(cluster):
     cluster.leader.pxectl("profile", "add", "wipe", "--image", "os", "--kernel", "vmlinuz")
     set_sync_ms(cluster.slow, 1500)
     cluster.leader.pxectl("profile", "set", "wipe", "--erases", "yes")
     report = cluster.slow.json("host", "add", "late", "--mac", "52:54:00:7c:00:01", "--profile", "wipe", check=False)
-    assert report.get("errors") or "erasing_profile" in [warning["kind"] for warning in report["warnings"]], report
+    assert report.get("errors"), report
 
 
 @pytest.mark.parametrize("fault", ["killed", "paused", "cut off", "stalled disk"])

@@ -280,7 +280,7 @@ def outcomes(report):
 def test_a_plan_has_its_changes_warnings_and_revision(healthy, tmp_path, files):
     node, table = healthy.nodes[0], tmp_path / "rack.csv"
     node.pxectl("image", "push", "installer", files)
-    node.pxectl("profile", "add", "install", "--image", "installer", "--kernel", "vmlinuz", "--ends", "report")
+    node.pxectl("profile", "add", "install", "--image", "installer", "--kernel", "vmlinuz", "--ends", "report", "--every-boot", "yes")
     node.pxectl("host", "add", "p1", "--mac", "52:54:00:0b:00:01", "--var", "disk=sda")
     table.write_text("name,mac,ip,boot\np1,52:54:00:0b:00:01,,install\np2,52:54:00:0b:00:02,auto,\n")
     diff = run(node, "diff", "-f", table, code=1)
@@ -294,7 +294,7 @@ def test_a_plan_has_its_changes_warnings_and_revision(healthy, tmp_path, files):
                for change in diff["changes"]}
     assert changes == {"p1": ("change", {"boot": ("", "install"), "vars.disk": ("sda", "")}),
                        "p2": ("add", {"mac": ("", "52:54:00:0b:00:02"), "ip": ("", "auto")})}
-    assert [warning["kind"] for warning in diff["warnings"]] == ["erases_settings", "erasing_profile"]
+    assert [warning["kind"] for warning in diff["warnings"]] == ["erases_settings"]
     applied = run(node, "-q", "apply", "-f", table, "--if-revision", revision)
     assert applied["changes"][1].pop("chosen_ip") == node.json("host", "show", "p2")["ip"]
     assert applied["plan"]["applied"] and applied["changes"] == diff["changes"] and applied["warnings"] == diff["warnings"]

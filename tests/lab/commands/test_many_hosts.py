@@ -174,7 +174,8 @@ def test_ctrl_c_ends_a_removal_after_the_current_host(node):
 def test_a_confirmation_does_not_cover_a_host_that_joins_the_group_later(node, bootable):
     declare(node, "h", 2)
     node.pxectl("profile", "add", "wipe", "--image", "tiny", "--kernel", "vmlinuz", "--erases", "yes")
-    with at_terminal(node, "host", "set", "@h", "--profile", "wipe") as (process, question, answer):
+    node.pxectl("profile", "add", "wiping", "--menu-item", "Wipe=wipe", "--menu-item", "Disk=local", "--menu-timeout", "5s")
+    with at_terminal(node, "host", "set", "@h", "--profile", "wiping") as (process, question, answer):
         question()
         declare(node, "h", 3)
         answer(b"y\n")

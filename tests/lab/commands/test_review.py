@@ -18,20 +18,29 @@ pytestmark = pytest.mark.full
 
 B, K = ["b1", "b2", "b3"], ["k1", "k2"]
 BOOTS = {"image": "tiny", "kernel": "vmlinuz"}
+
+
+def starting(profile):
+    """A menu that starts the profile by default. An installer itself cannot be a usual profile."""
+    return {"menu": {"timeout": "5s", "items": [{"text": "System", "profile": profile}, {"text": "Disk", "profile": "local"}]}}
+
+
 SITE = {
     "subnet": {"fixed": {"cidr": "10.98.0.0/24", "gateway": "10.98.0.1", "addressing": "static"}, "far": {"cidr": "10.99.0.0/24"}},
     "profile": {"live": BOOTS | {"erases": "no"}, "install": BOOTS | {"ends": "report"}, "vague": {"script": "#!ipxe\nchain http://10.77.0.9/x\n"},
-                "slotted": BOOTS | {"args": "slot={{vars.slot}}", "erases": "no"}},
+                "slotted": BOOTS | {"args": "slot={{vars.slot}}", "erases": "no"},
+                "spare": BOOTS | {"erases": "no"}, "hasty": starting("install"), "picky": starting("spare")},
     "group": {"rack": {"vars": {"row": "1"}}, "vault": {"locked": "yes"}},
     "host": {**{name: {"mac": [f"52:54:00:c5:00:0{name[1]}"], "ip": [f"10.98.0.1{name[1]}"], "boot": "live"} for name in B},
              **{name: {"mac": [f"52:54:00:c5:01:0{name[1]}"], "groups": ["vault"], "boot": "live"} for name in K},
              "loose": {"mac": ["52:54:00:c5:02:02"], "locked": "no", "boot": "vague"},
+             "picks": {"mac": ["52:54:00:c5:02:03"], "boot": "picky"},
              "own": {"mac": ["52:54:00:c5:02:01"], "locked": "yes", "vars": {"slot": "1"}}},
 }
 # the noun, the objects, the options of `set`, the same as keys of a form (None removes the objects), and the codes that each object gets
 CASES = [
     ("host", B, "--bond lacp", {"bond": "lacp"}, ["bond_cards"]),
-    ("host", B, "--profile install", {"boot": "install"}, ["erasing_profile"]),
+    ("host", B, "--profile hasty", {"boot": "hasty"}, ["erasing_profile"]),
     ("host", B, "--var ssh_key=key.pub --var Row=2", {"vars": {"Row": "2", "ssh_key": "key.pub"}}, ["letter_case", "ssh_key_invalid"]),
     ("host", B, "--var first_boot=date;fi", {"vars": {"first_boot": "date;fi"}}, ["first_boot_invalid"]),
     ("host", B, "--lease 5s", {"lease": "5s"}, ["lease_short"]),
@@ -41,10 +50,10 @@ CASES = [
     ("host", B, "--var role=web", {"vars": {"role": "web"}}, []),
     ("host", ["loose"], "--locked yes", {"locked": "yes"}, ["lock_uncovered"]),
     ("group", ["vault"], "--var Slot=2", {"vars": {"Slot": "2"}}, ["letter_case"]),
-    ("group", ["rack"], "--profile install", {"boot": "install"}, ["erasing_profile"]),
+    ("group", ["rack"], "--profile hasty", {"boot": "hasty"}, ["erasing_profile"]),
     ("subnet", ["fixed"], "--gateway 10.98.0.12", {"gateway": "10.98.0.12"}, ["gateway_reserved"]),
     ("subnet", ["far"], "--profile slotted", {"boot": "slotted"}, ["variable_of_some_hosts"]),
-    ("profile", ["live"], "--erases yes", {"erases": "yes"}, ["erasing_profile"]),
+    ("profile", ["spare"], "--erases yes", {"erases": "yes"}, ["erasing_profile"]),
     ("profile", ["slotted"], "--kernel vmlinux --args {{vars.x}}", {"kernel": "vmlinux", "args": "{{vars.x}}"}, ["file_missing", "variable_unset"]),
 ]
 
@@ -161,11 +170,11 @@ def test_the_settings_get_the_same_warnings(node, tools):  # noqa: F811
         node.pxectl("cluster", "set", "domain=none", "profile=none")
         return values(found)
 
-    (path := node.lab.dir / "settings.yaml").write_text("cluster: {domain: lab.example, boot: install}\n")
-    expected = undone(warnings(node, "cluster", "set", "domain=lab.example", "profile=install"))
+    (path := node.lab.dir / "settings.yaml").write_text("cluster: {domain: lab.example, boot: hasty}\n")
+    expected = undone(warnings(node, "cluster", "set", "domain=lab.example", "profile=hasty"))
     assert [one[2] for one in expected] == ["authority_names", "erasing_profile"]
     assert undone(warnings(node, "apply", "-f", path)) == expected
-    assert undone(by_api(node, tools["admin"], ["/settings"], {"domain": "lab.example", "boot": "install"})) == expected
+    assert undone(by_api(node, tools["admin"], ["/settings"], {"domain": "lab.example", "boot": "hasty"})) == expected
 
 
 def test_a_table_and_offline_validation_use_the_same_rules(node):
@@ -203,9 +212,9 @@ def test_a_preview_that_would_pause_a_rollout_leaves_the_nodes_equal(node):
 
 
 def test_the_erasures_of_many_hosts_do_not_hide_that_of_the_cluster(node):
-    path = write_site(node, {"host": {f"m{i}": {"mac": [f"52:54:02:00:{i >> 8:02x}:{i & 255:02x}"], "boot": "install"} for i in range(2100)}})
-    path.write_text(path.read_text() + "cluster: {boot: install}\n")
-    assert "the usual profile of the cluster" in node.pxectl("diff", "-f", path, check=False).stderr
+    path = write_site(node, {"host": {f"m{i}": {"mac": [f"52:54:02:00:{i >> 8:02x}:{i & 255:02x}"], "boot": "hasty"} for i in range(2100)}})
+    path.write_text(path.read_text() + "cluster: {boot: hasty}\n")
+    assert "an unattended installer for the cluster" in node.pxectl("diff", "-f", path, check=False).stderr
 
 
 @pytest.mark.sanitized
@@ -213,7 +222,7 @@ def test_large_plans_of_several_operators_are_each_reviewed_as_a_whole(node):
     def diff(rack):
         hosts = {f"r{rack}n{i:04}": {"mac": [f"52:54:01:0{rack}:{i >> 8:02x}:{i & 255:02x}"], "lease": "5s"} for i in range(2200)}
         # The last step has the only erasure, after more notes than a review lists, and sets the variable of the first step's profile.
-        hosts[f"r{rack}n2199"] |= {"boot": "install", "vars": {"late": "1"}}
+        hosts[f"r{rack}n2199"] |= {"boot": "hasty", "vars": {"late": "1"}}
         site = {"profile": {"early": BOOTS | {"args": "{{vars.late}}"}}, "group": {"vault": {"locked": "no"}}, "host": hosts}
         return json.loads(node.pxectl("-o", "json", "diff", "-f", write_site(node, site, f"rack{rack}.yaml"), check=False).stdout)
 

@@ -21,7 +21,7 @@ def switch(lab):
     node.pxectl("image", "push", "tiny", GUEST, "--only", "vmlinuz", "--only", "initrd.img")
     (answers := lab.dir / "answers").write_text("{{permit_url}}")
     node.pxectl("profile", "add", "install", "--image", "tiny", "--kernel", "vmlinuz", "--initrd", "initrd.img", "--ends", "report",
-                "--template", f"answers={answers}", "--var", "role=none",
+                "--template", f"answers={answers}", "--var", "role=none", "--every-boot", "yes",
                 "--args", "console=ttyS0 loglevel=6 host={{name}}/{{vars.role}} phone={{phone_home}}")
     node.pxectl("group", "add", "new", "--match", "known=no", "--profile", "install")
     with Switch(lab, 78) as made:

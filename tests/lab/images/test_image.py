@@ -436,7 +436,8 @@ def test_a_profile_for_the_debian_installer_is_made_of_its_image(healthy):
     done = node.pxectl("profile", "add-os", "fedora", "wrong", "--image", "debian-12", check=False)
     assert done.returncode == 6 and "images/pxeboot/vmlinuz" in done.stderr, done
     assert node.pxectl("profile", "add-os", "plan9", "wrong", check=False).returncode == 2
-    node.pxectl("profile", "add-os", "debian-12", "install", "--args", "console=ttyS0", "--var", "disk=/dev/vda", "--var", "mirror=10.77.0.1")
+    node.pxectl("profile", "add-os", "debian-12", "install", "--args", "console=ttyS0", "--var", "disk=/dev/vda", "--var", "mirror=10.77.0.1",
+                "--every-boot", "yes")
     node.pxectl("host", "add", "victim", "--mac", "52:54:00:77:00:01", "--ip", "10.77.0.60", "--profile", "install")
     script = node.pxectl("boot", "explain", "52:54:00:77:00:01", "--arch", "bios", "--script").stdout
     assert "debian-installer/amd64/linux" in script and "/t/52-54-00-77-00-01/preseed.cfg" in script and "console=ttyS0" in script

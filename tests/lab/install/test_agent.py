@@ -184,6 +184,7 @@ def test_an_image_that_does_not_fit_writes_nothing(node, client, disk, tmp_path,
 def test_only_an_armed_boot_writes(lab, node, client, disk):
     seed = arm(node, client)
     node.pxectl("boot", "cancel", client.name)
+    node.pxectl("profile", "set", "gpt", "--every-boot", "yes")
     node.pxectl("host", "set", client.name, "--profile", "gpt")
     for each in lab.nodes:
         wait_for("the refusal", lambda each=each: "only as a one-time boot" in script(client, each, client.mac))

@@ -139,6 +139,7 @@ def test_no_command_resets_a_writing_host_without_again(machine):
     assert succeed(machine) == 200
     node.pxectl(*cycle, "--yes")
 
+    node.pxectl("profile", "set", machine.profile, "--every-boot", "yes")
     node.pxectl("host", "set", machine.name, "--profile", machine.profile)
     load_installer(machine)
     assert permit(machine, "k2")[0] == 200
@@ -167,7 +168,7 @@ def test_a_host_that_was_switched_off_is_not_writing(machine):
 @pytest.mark.parametrize("declared, address, after_refusal", [("always", 44, 0), ("none", 45, 7)])
 def test_a_usual_installer_that_got_no_permit_is_not_writing(machine, declared, address, after_refusal):
     node, bmc = machine.node, Redfish(machine.lab, declared, address)
-    node.pxectl("profile", "set", machine.profile, "--permit", declared)
+    node.pxectl("profile", "set", machine.profile, "--permit", declared, "--every-boot", "yes")
     node.pxectl("host", "set", machine.name, "--bmc", bmc.url, "--profile", machine.profile)
     node.pxectl("host", "power", "login", machine.name, "--user", "admin", "--password-file", "-", input="s3cret\n")
     load_installer(machine)
@@ -233,6 +234,7 @@ def test_an_installer_without_a_report_is_writing_only_until_the_machine_boots_i
 
     if way == "usual":
         cancel(blind)
+        node.pxectl("profile", "set", blind.profile, "--every-boot", "yes")
         node.pxectl("host", "set", blind.name, "--profile", blind.profile)
     assert blind.boot() and blind.client.udhcpc()
     wait_for("the installer", lambda: way == "usual" or phase(blind) == "SUCCEEDED")

@@ -92,7 +92,7 @@ def test_a_list_may_have_one_item_on_each_line(node, client, tmp_path):
                                                    ("vars", {"suite": "a\nb"}, "several lines")], ids=["name", "key", "lines"])
 def test_site_files_rollouts_and_explain_name_the_cause(lab, client, tmp_path, setting, value, cause):
     node, host = lab.nodes[0], {"name": client.name, "mac": client.mac, "boot": client.name, setting: value}
-    add_os(node, client, tmp_path, "debian")
+    add_os(node, client, tmp_path, "debian", "--every-boot", "yes")
     site = tmp_path / "site.yaml"
     site.write_text(json.dumps({"version": 1, "hosts": [host | {"once": {"profile": client.name, "serial": 1}}]}))
     for words in ("diff", site), ("apply", site, "--yes"):

@@ -124,6 +124,7 @@ def test_an_installer_from_the_menu_is_permitted_unless_the_host_is_locked(host)
     host.node.pxectl("boot", "once", host.name, host.profile)
     load_installer(host)
     assert result(host, host.node) == 200
+    host.node.pxectl("profile", "set", host.profile, "--every-boot", "yes")
     host.node.pxectl("host", "set", host.name, "--profile", "menu")
     host.permit_path = f"/phone-home/{host.client.mac}?status=permit"
     assert permit(host, "k2")[0] == 403
@@ -143,7 +144,7 @@ def test_a_usual_profile_that_only_asks_for_a_permit_gets_it_after_a_one_time_bo
     host.node.pxectl("boot", "once", host.name, host.profile)
     load_installer(host)
     assert result(host, host.node) == 200
-    host.node.pxectl("profile", "set", host.profile, "--ends", "address")
+    host.node.pxectl("profile", "set", host.profile, "--ends", "address", "--every-boot", "yes")
     host.node.pxectl("host", "set", host.name, "--profile", host.profile)
     wait_for("the usual profile", lambda: "vmlinuz" in host.script("2"))
     read_answers(host)
@@ -153,7 +154,7 @@ def test_a_usual_profile_that_only_asks_for_a_permit_gets_it_after_a_one_time_bo
 @pytest.mark.full
 def test_a_usual_installer_on_another_card_gives_no_permit_to_the_installer_of_an_ended_boot(host):
     other, usual = "02:00:00:00:71:01", f"usual-{host.name}"
-    host.node.pxectl("profile", "add", usual, "--image", "tiny", "--kernel", "vmlinuz", "--ends", "report")
+    host.node.pxectl("profile", "add", usual, "--image", "tiny", "--kernel", "vmlinuz", "--ends", "report", "--every-boot", "yes")
     host.node.pxectl("host", "set", host.name, "--mac", host.client.mac, "--mac", other, "--profile", usual)
     host.node.pxectl("boot", "once", host.name, host.profile)
     assert host.boot()
@@ -169,6 +170,7 @@ def test_a_usual_installer_on_another_card_gives_no_permit_to_the_installer_of_a
 @pytest.mark.full
 def test_a_cancel_withholds_the_answers_from_a_machine_whose_usual_profile_is_the_menu(host):
     answers = f"/t/{host.client.mac}/answers"
+    host.node.pxectl("profile", "set", host.profile, "--every-boot", "yes")
     host.node.pxectl("host", "set", host.name, "--profile", "menu")
     host.node.pxectl("boot", "once", host.name, host.profile)
     assert host.client.udhcpc(*IPXE) and "vmlinuz" in host.script("1")
@@ -182,6 +184,7 @@ def test_a_cancel_withholds_the_answers_from_a_machine_whose_usual_profile_is_th
 
 @pytest.mark.full
 def test_without_a_quorum_a_usual_installer_gives_way_to_the_disk(host, healthy):
+    host.node.pxectl("profile", "set", host.profile, "--every-boot", "yes")
     host.node.pxectl("host", "set", host.name, "--profile", "menu")
     assert host.client.udhcpc()
     isolate(healthy, host.node)

@@ -28,7 +28,7 @@ class Machine:
         return self.client.dir / name
 
     def add(self, *options):
-        self.node.pxectl("profile", "add", self.profile, *options)
+        self.node.pxectl("profile", "add", self.profile, *options, "--every-boot", "yes")
 
     def set(self, *options):
         return self.node.pxectl("host", "set", self.name, *options)
@@ -106,7 +106,7 @@ def test_no_host_of_a_selection_is_armed_if_one_would_lose_its_disk(machine):
 
 def test_an_unattended_profile_erases_whatever_its_answers_say(machine):
     answers = machine.file('{"storage": {"drives": [{"partitions": [{"search": "*", "delete": true}]}]}}')
-    machine.node.pxectl("profile", "add-os", machine.profile, "--image", "os", "--answers", answers)
+    machine.node.pxectl("profile", "add-os", machine.profile, "--image", "os", "--answers", answers, "--every-boot", "yes")
     assert machine.stored() == "ERASES_YES" and machine.arm().returncode == 7
     machine.set("--profile", machine.profile)
     assert not machine.boots() and machine.get(f"/t/{machine.client.mac}/profile.jsonnet") == ""
@@ -182,7 +182,7 @@ def test_the_api_gives_the_answer_of_the_node(machine, tools):  # noqa: F811
         return found["job"], found["erases"]
 
     schemas = tools["admin"].get(machine.node, "/openapi.json")["components"]["schemas"]
-    path, plain = f"/profiles/{machine.profile}", {"image": "os", "kernel": "vmlinuz"}
+    path, plain = f"/profiles/{machine.profile}", {"image": "os", "kernel": "vmlinuz", "every_boot": True}
     machine.add(*KERNEL)
     assert effect() == ("boot", "ERASES_UNKNOWN")
     change("PATCH", f"/hosts/{machine.name}", {"profile": machine.profile, "locked": False})

@@ -46,7 +46,7 @@ def profiles(lab):
     push(node, "site", {DEFAULT: OFFERS})
     node.pxectl("profile", "add", "site", "--image", "site", "--loader", "any=pxelinux.0")
     node.pxectl("profile", "add", "manual", "--image", "site", "--kernel", "vmlinuz", "--args", "{{vars.how}}", "--var", "how=quiet")
-    node.pxectl("profile", "add", "install", "--image", "site", "--kernel", "vmlinuz", "--ends", "report")
+    node.pxectl("profile", "add", "install", "--image", "site", "--kernel", "vmlinuz", "--ends", "report", "--every-boot", "yes")
 
 
 @pytest.fixture
@@ -56,20 +56,6 @@ def node(lab, profiles, client):
     node.pxectl("host", "add", client.name, "--mac", client.mac, "--group", client.name)
     yield node
     node.pxectl("host", "remove", client.name, "--force", check=False)
-
-
-@pytest.mark.parametrize("kind, option", [("group", ("--more-args", KICKSTART)), ("group", ("--var", f"how={KICKSTART}")),
-                                          ("host", ("--more-args", KICKSTART))], ids=["group argument", "group variable", "host argument"])
-def test_a_value_that_makes_a_usual_profile_erase_is_confirmed_once(node, client, kind, option):
-    node.pxectl("host", "set", client.name, "--profile", "manual")
-    assert typed(node, b"n\n", kind, "set", client.name, *option).returncode == 1
-    assert (listed(node), explained(node, client.name)) == ("", "unknown")
-    assert "erasing_profile" in codes(node, kind, "set", client.name, *option)
-    assert client.name in listed(node) and explained(node, client.name) == "yes"
-    assert node.pxectl("doctor", check=False).stdout.count("unattended installer") == 1
-    assert "erasing_profile" not in codes(node, kind, "set", client.name, "--var", "other=1")
-    assert codes(node, "group", "set", client.name, "--locked", "yes") == [] and listed(node) == ""
-    assert "erasing_profile" in codes(node, "group", "set", client.name, "--locked", "no")
 
 
 @pytest.mark.promise("P10")
@@ -150,6 +136,7 @@ def test_a_restore_withholds_usual_installers_until_they_are_confirmed(lab, node
         return "vmlinuz" in http(client, node, f"boot/{client.mac}.ipxe?arch=0")
 
     push(node, "tftp", {DEFAULT: INSTALLS})
+    node.pxectl("profile", "set", "manual", "--every-boot", "yes")
     node.pxectl("host", "set", client.name, "--profile", "manual", "--more-args", KICKSTART)
     start(client, "os")
     (lab.dir / "site.yaml").write_text(node.pxectl("export").stdout)

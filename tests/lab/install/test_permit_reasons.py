@@ -59,7 +59,7 @@ def test_an_installer_that_the_machine_has_chosen_gets_a_permit_until_its_profil
 @full
 def test_answers_on_another_server_need_no_declaration_for_their_permit(room):  # noqa: F811
     machine = room.host("mac")
-    room.add_profile("elsewhere", "")
+    room.add_profile("elsewhere", "", every_boot="yes")
     room.node.pxectl("host", "set", machine.name, "--profile", "elsewhere", "--more-args", "permit={{permit_url}}")
     machine.boot()
     wait_for("the boot's record", lambda: "elsewhere" in room.node.pxectl("machine", "show", machine.mac, check=False).stdout)
@@ -108,7 +108,7 @@ def test_a_machine_that_has_left_a_port_unseen_does_not_get_its_installer(room):
 def test_without_dhcp_and_hosts_an_unidentified_machine_is_installed(lab, tmp_path):
     node = lab.nodes[0]
     (script := tmp_path / "script").write_text("#!ipxe\necho installer\n")
-    node.pxectl("profile", "add", "install", "--script", script, "--erases", "yes")
+    node.pxectl("profile", "add", "install", "--script", script, "--erases", "yes", "--every-boot", "yes")
     node.pxectl("cluster", "set", "dhcp=off", "profile=install", "--yes")
 
     def get(path):
@@ -225,7 +225,7 @@ def test_a_node_withholds_the_disk_from_the_first_moment_of_its_isolation(room, 
     alone, machine = room.lab.nodes[2], room.host("mac")
     (answers := tmp_path / "answers").write_text("erase {{vars.disk}}")
     room.node.pxectl("profile", "add", machine.name, "--image", "tiny", "--kernel", "vmlinuz", "--erases", "yes",
-                     "--template", f"answers={answers}", "--seed", "answers", "--var", "disk=sda")
+                     "--template", f"answers={answers}", "--seed", "answers", "--var", "disk=sda", "--every-boot", "yes")
     room.node.pxectl("host", "set", machine.name, "--profile", machine.name)
     machine.boot()
     seed = next(url for url in machine.urls if "/@seed/" in url).split("/", 3)[3]

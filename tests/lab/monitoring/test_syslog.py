@@ -26,7 +26,7 @@ def lab(tmp_path_factory):
         node.pxectl("cluster", "set", "syslog=yes", f"service={SERVICE},{ipv6.SERVICE}")
         node.pxectl("image", "add-loaders", "ipxe")
         node.pxectl("image", "push", "rhel", make_medium("rhel", tmp_path_factory.mktemp("medium")))
-        node.pxectl("profile", "add-os", "rhel", "--image", "rhel")
+        node.pxectl("profile", "add-os", "rhel", "--image", "rhel", "--every-boot", "yes")
         wait_for("the listeners", lambda: all(len(listeners(each)) == 2 for each in made.nodes) and made.holders(SERVICE))
         yield made
 

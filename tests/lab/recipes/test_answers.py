@@ -33,7 +33,7 @@ class Target:
         if self.node.pxectl("image", "show", recipe, check=False).returncode != 0:
             self.node.pxectl("image", "push", recipe, make_medium(recipe, tmp_path / "medium"))
         settings = [word for name, value in variables.items() for word in ("--var", f"{name}={value}")]
-        self.node.pxectl("profile", "add-os", client.name, "--image", recipe, *settings)
+        self.node.pxectl("profile", "add-os", client.name, "--image", recipe, "--every-boot", "yes", *settings)
         self.node.pxectl("host", "add", client.name, "--mac", client.mac, "--ip", "auto", "--profile", client.name)
         assert client.udhcpc()
         self.shell = InstallerShell(client, tmp_path / "root", disks)

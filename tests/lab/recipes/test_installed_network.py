@@ -382,7 +382,7 @@ def test_without_settings_the_sections_for_the_files_leave_no_trace(node, client
             path.write_text(without_sections(path.read_text()))
     add_host(node, client, ["10.77.0."])
     node.pxectl("image", "push", client.name, make_medium(recipe, tmp_path / "medium"))
-    node.pxectl("profile", "add-os", client.name, "--image", client.name)
+    node.pxectl("profile", "add-os", client.name, "--image", client.name, "--every-boot", "yes")
     node.pxectl("host", "set", client.name, "--profile", client.name)
     names = [template["name"] for template in node.json("profile", "show", client.name)["templates"]]
     files = {name: render(node, client, name) for name in names}

@@ -74,7 +74,7 @@ def test_a_second_port_gets_the_answers_only_while_the_host_installs(lab, node):
 @pytest.mark.parametrize("status", ["ok", "failed"])
 def test_erasing_answers_are_withheld_after_the_end_and_under_a_lock(lab, node, tmp_path, status):
     (tmp_path / "late").write_text("for the installed system")
-    node.pxectl("profile", "add-os", f"again-{status}", "--image", "pve", "--var", "disk=sda")
+    node.pxectl("profile", "add-os", f"again-{status}", "--image", "pve", "--var", "disk=sda", "--every-boot", "yes")
     node.pxectl("profile", "set", f"again-{status}", "--template", f"late={tmp_path / 'late'}")
     port = Port(lab, "local").arm(f"again-{status}").boot()
     assert port.host_in_answers() == port.name

@@ -109,6 +109,7 @@ def fetch(node, urls):
 
 def check_boots(node, name, files):
     """Everything that the profile makes a machine fetch from the cluster is there. Returns the kernel's line of the script."""
+    node.pxectl("profile", "set", name, "--every-boot", "yes")
     node.pxectl("host", "set", "n01", "--profile", name)
     script = node.pxectl("boot", "explain", "n01", "--arch", "bios", "--render", "boot.ipxe").stdout.replace("${base}", f"http://{node.ip}")
     stored, templates = profile(node, name), f"http://{node.ip}/t/{MAC.replace(':', '-')}/"
@@ -369,7 +370,7 @@ def test_a_copy_of_the_shipped_answers_still_ends_with_a_report(node, tmp_path, 
     name = f"copied-{recipe}"
     done = add_os(node, name, "--image", "copied", "--answers", SYSTEMS / answers, "--var", "ssh_key=key.pub")
     assert profile(node, name)["ends"] == "ENDS_REPORT" and "ssh_key is not a public key" in done.stderr, done
-    assert "at every network boot" in node.pxectl("host", "set", "n01", "--profile", name).stderr
+    assert "erases a disk" in node.pxectl("host", "set", "n01", "--profile", name, check=False).stderr
 
 
 @pytest.mark.parametrize("info", ["Ubuntu-MATE 24.04.1 LTS", "neon 24.04"])

@@ -30,6 +30,9 @@ options:
   erases:
     description: Whether the profile erases a disk without asking, so that locked hosts must not get it.
     type: bool
+  every_boot:
+    description: An unattended installer may be a usual profile, which erases a disk at every network boot, and the built-in menu offers it to every machine.
+    type: bool
   more:
     description: Other fields, in the format that C(GET /profiles/NAME) returns.
     type: dict
@@ -61,6 +64,7 @@ FIELDS = {
     "args": {"type": "str"},
     "script": {"type": "str"},
     "erases": {"type": "bool"},
+    "every_boot": {"type": "bool"},
     "vars": {"type": "dict"},
 }
 

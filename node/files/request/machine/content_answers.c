@@ -106,6 +106,9 @@ static bool withhold_erasure(
 		choice->bar[0] != '\0' ? choice->bar
 		: choice->is_locked
 			? "these answers erase a disk, and the host or one of its groups is locked"
+		: choice->needs_arming
+			? "these answers erase a disk, and the machine is not armed. To install it, run "
+			  "pxectl boot once"
 		: choice->is_held
 			? "these answers erase a disk, and the cluster has the setting hold-installers"
 		: has_earlier_installer(choice)

@@ -459,17 +459,27 @@ void content_boot_fail(
 
 /* ---- claims */
 
-static bool find_erasing(void *is_found, const void *profile)
+struct erasing_search {
+	const struct content_boot *boot;
+	bool is_found;
+};
+
+static bool find_erasing(void *ctx, const void *profile)
 {
-	*(bool *)is_found = erases_for_certain(profile);
-	return !*(bool *)is_found;
+	struct erasing_search *search = ctx;
+	const struct content_boot *boot = search->boot;
+
+	search->is_found =
+		erases_for_certain(profile) &&
+		!boot_erases_is_omitted(&boot->source, &boot->client, &boot->choice, profile);
+	return !search->is_found;
 }
 
 bool content_boot_erases(const struct content_boot *boot)
 {
 	const struct boot_choice *choice = &boot->choice;
 	const Pxe__PxeMenu *menu = choice->profile != NULL ? choice->profile->menu : NULL;
-	bool is_found = false;
+	struct erasing_search search = {boot, false};
 
 	if (choice->is_once || choice->bars_erasure)
 		return false;
@@ -477,14 +487,14 @@ bool content_boot_erases(const struct content_boot *boot)
 		return choice->erases;
 	if (choice->builtin == BOOT_BUILTIN_MENU)
 		model_each(boot->state->model, PXE__OBJECT_KIND__OBJECT_PROFILE, find_erasing,
-			&is_found);
-	for (size_t i = 0; !is_found && menu != NULL && i < menu->n_items; i++) {
+			&search);
+	for (size_t i = 0; !search.is_found && menu != NULL && i < menu->n_items; i++) {
 		const Pxe__Profile *item =
 			model_profile(boot->state->model, menu->items[i]->profile);
 
-		is_found = item != NULL && erases_for_certain(item);
+		search.is_found = item != NULL && erases_for_certain(item);
 	}
-	return is_found || choice->erases;
+	return search.is_found || choice->erases;
 }
 
 /* Even a repeated request needs the log: this node's state may be out of date [P10], and the log

@@ -21,7 +21,8 @@ static bool add_object(void *ctx, const void *object)
 	return true;
 }
 
-void *admin_source_objects(const struct model *model, Pxe__ObjectKind kind, size_t *ret_count)
+/* The caller frees the array. */
+static void *list_objects(const struct model *model, Pxe__ObjectKind kind, size_t *ret_count)
 {
 	struct objects objects = {0};
 
@@ -96,34 +97,13 @@ static const Pxe__Host *host_of_ip(void *ctx, ipaddr ip)
 	return model_host_of_ip(((const struct admin_source *)ctx)->model, ip);
 }
 
-static const Pxe__ObjectList *hosts_of(void *ctx, const char *profile)
-{
-	static const Pxe__ObjectList none = PXE__OBJECT_LIST__INIT;
-	struct admin_source *source = ctx;
-
-	if (!tally_has(&model_census(source->model)->host_profiles, profile))
-		return &none;
-	if (source->hosts.hosts == NULL)
-		source->hosts.hosts =
-			admin_source_objects(source->model, KIND(HOST), &source->hosts.n_hosts);
-	return &source->hosts;
-}
-
-static bool may_erase(void *ctx, const char *profile)
-{
-	const struct admin_source *source = ctx;
-
-	return tally_has(&model_census(source->model)->suspect_profiles, profile);
-}
-
 void admin_source_init(struct admin_source *source, const struct model *model,
 	struct boot_lists files, uint64_t now_ms)
 {
 	const struct tally_entry *name;
 	size_t cursor = 0;
 
-	*source = (struct admin_source){
-		.model = model, .files = files, .now_ms = now_ms, .hosts = PXE__OBJECT_LIST__INIT};
+	*source = (struct admin_source){.model = model, .files = files, .now_ms = now_ms};
 	source->source = (struct review_source){.config = PXE__OBJECT_LIST__INIT,
 		.lookups = {.ctx = source,
 			.lease = find_lease,
@@ -131,9 +111,7 @@ void admin_source_init(struct admin_source *source, const struct model *model,
 			.has_file = has_file,
 			.suggest_file = suggest_file},
 		.host_variables = &source->host_variables,
-		.host_of_ip = host_of_ip,
-		.hosts_of = hosts_of,
-		.may_erase = may_erase};
+		.host_of_ip = host_of_ip};
 	while ((name = tally_next(&model_census(model)->host_variables, &cursor)) != NULL)
 		text_set_add(&source->host_variables, name->key);
 }
@@ -145,11 +123,11 @@ const struct review_source *admin_source_read(struct admin_source *source)
 
 	config->level = model_state_level(model);
 	config->settings = (Pxe__Settings *)(uintptr_t)model_settings(model); /* only read */
-	config->subnets = admin_source_objects(model, KIND(SUBNET), &config->n_subnets);
-	config->pools = admin_source_objects(model, KIND(POOL), &config->n_pools);
-	config->groups = admin_source_objects(model, KIND(GROUP), &config->n_groups);
-	config->profiles = admin_source_objects(model, KIND(PROFILE), &config->n_profiles);
-	config->members = admin_source_objects(model, KIND(MEMBER), &config->n_members);
+	config->subnets = list_objects(model, KIND(SUBNET), &config->n_subnets);
+	config->pools = list_objects(model, KIND(POOL), &config->n_pools);
+	config->groups = list_objects(model, KIND(GROUP), &config->n_groups);
+	config->profiles = list_objects(model, KIND(PROFILE), &config->n_profiles);
+	config->members = list_objects(model, KIND(MEMBER), &config->n_members);
 	return &source->source;
 }
 
@@ -160,6 +138,5 @@ void admin_source_fini(struct admin_source *source)
 	free(source->source.config.groups);
 	free(source->source.config.profiles);
 	free(source->source.config.members);
-	free(source->hosts.hosts);
 	text_set_fini(&source->host_variables);
 }

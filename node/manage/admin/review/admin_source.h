@@ -12,7 +12,6 @@ struct admin_source {
 	struct boot_lists files;
 	uint64_t now_ms;
 	struct text_set host_variables;
-	Pxe__ObjectList hosts;
 };
 
 /* Call it before the model changes. `now_ms` is the cluster time. */
@@ -21,7 +20,5 @@ void admin_source_init(struct admin_source *source, const struct model *model,
 void admin_source_fini(struct admin_source *source);
 /* Call it once, after the last change. The result borrows from the model. */
 const struct review_source *admin_source_read(struct admin_source *source);
-/* Returns an array of the model's objects of one kind. The caller frees the array. */
-void *admin_source_objects(const struct model *model, Pxe__ObjectKind kind, size_t *ret_count);
 
 #endif

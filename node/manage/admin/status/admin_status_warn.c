@@ -1,7 +1,6 @@
 /* The warnings of a status that need more than the Status itself; proto/finding has the others. */
 #include "node/boot/boot_survey.h"
 #include "node/manage/admin/cluster/admin_authority.h"
-#include "node/manage/admin/requests/admin_usual.h"
 #include "node/manage/admin/server/admin_rollback.h"
 #include "node/manage/admin/status/admin_status_impl.h"
 #include "node/manage/admin/status/admin_uuid.h"
@@ -210,11 +209,6 @@ static void on_finding(void *ctx, enum warning_kind kind, const struct diag *war
 		admin_status_advise(warnings->status, warning_kind_name(kind), DIAG_AS(warning));
 }
 
-static void on_usual(void *warnings, const struct diag *warning)
-{
-	on_finding(warnings, WARNING_ERASING_PROFILE, warning);
-}
-
 static void warn_of_erasures(struct status *status)
 {
 	const struct model *model = admin_model(status->admin);
@@ -223,7 +217,6 @@ static void warn_of_erasures(struct status *status)
 	if (model_settings(model)->hold_installers)
 		admin_status_warn(status, CODE(installers_held),
 			"usual profiles that erase a disk are withheld, because a restore may have lost locks, or a conversion of old data may have changed which machines get them");
-	admin_usual_list(model, on_usual, &warnings);
 	boot_survey_report(admin_warn_survey(status->admin, true), NULL, on_finding, &warnings);
 	if (warnings.erasing_count > USUAL_WARNINGS_MAX)
 		admin_status_warn(status, CODE(erasing_profile__many),

@@ -18,6 +18,7 @@ export const REMEDIES = {
 	image_missing: "Add the image under Images, or choose another one in the profile.",
 	image_not_disk: "Open the profile, and choose a disk image.",
 	image_unavailable: "Start a node that has the image, or upload it again with the same name.",
+	installer_needs_arming: "To install once, select the hosts under Machines and choose Install. To erase at every network boot, open the profile and turn Every boot on.",
 	ip6_service_missing: "Unless the nodes have IPv6 addresses of their own, set an IPv6 service address under Subnets.",
 	iso_limits: "For a distribution's installer or live system, upload its ISO under Images and choose Make a profile.",
 	kernel_is_iso: "Open the profile, and move the path from Kernel to ISO.",

@@ -103,6 +103,7 @@ profiles:
     accepts: {disk: "/dev/* a device path"}
     memory_mib: 2048
     erases: yes
+    every_boot: true
     permit: always
   - name: rescue
     image: debian12

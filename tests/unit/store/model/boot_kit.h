@@ -34,6 +34,8 @@ KIT void put_profile(struct kit *kit, const char *name, Pxe__Ends ends, const ch
 	profile.name = profile.kernel = profile.image = text(name);
 	profile.ends = ends;
 	profile.permit = text("always");
+	/* Some tests load it as a usual profile. */
+	profile.every_boot = state_level_is(kit->model, STATE_LEVEL_EVERY_BOOT);
 	profile.templates = templates;
 	profile.n_templates = 1;
 	put.object_case = PXE__PUT__OBJECT_PROFILE;

@@ -615,7 +615,9 @@ static void test_a_profile_with_secrets_is_only_booted_once(void **state)
 	settings.profiles = entries;
 	settings.n_profiles = 1;
 	kit_expect(kit, put_settings(kit, &settings), V(INVALID), "use pxectl boot once");
-	kit_expect(kit, put_profile(kit, "plain", "none"), V(OK), "");
+	fill_profile(&made, "plain", "none");
+	made.put.profile->every_boot = true;
+	kit_expect(kit, kit_put(kit, &made.put), V(OK), "");
 	host.profile = TEXT("plain");
 	kit_expect(kit, kit_put_host(kit, &host), V(OK), "");
 	kit_expect(kit, put_profile(kit, "plain", "{{secret.pw}}"), V(INVALID), "used by host n1");

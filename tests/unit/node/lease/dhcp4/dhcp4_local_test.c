@@ -170,6 +170,7 @@ static void a_locked_host_leaves_instead_of_its_installer(void **state)
 	profile.image = pxe_text("debian12");
 	profile.kernel = pxe_text("vmlinuz");
 	profile.erases = PXE__ERASES__ERASES_YES;
+	profile.every_boot = true;
 	pxe_put_profile(rig, &profile);
 	rig_subnet(rig, "lab", IP(10, 0, 0, 0), "wipe");
 	put_host(rig, true);
