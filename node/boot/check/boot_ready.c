@@ -424,14 +424,6 @@ static const char *usual_netboot(const struct model *model, const char *host)
 	return choice.profile_name != NULL ? netboot_of(&source, choice.profile_name) : NULL;
 }
 
-/* The first sentence. Others advise a change of the profile, which its installer may not allow. */
-static size_t fact_bytes(const struct diag *flaw)
-{
-	const char *end = memmem(flaw->text, flaw->fact_bytes, ". ", strlen(". "));
-
-	return end != NULL ? (size_t)(end - flaw->text) : flaw->fact_bytes;
-}
-
 bool boot_ready_is_confirmable(const struct model *model, struct boot_lists lists, const char *host,
 	const char *profile, struct diag *ret_error)
 {
@@ -446,7 +438,7 @@ bool boot_ready_is_confirmable(const struct model *model, struct boot_lists list
 	if (!run(check_report, model, lists, host, profile, &flaw))
 		return diag_fail(false, ret_error, CODE(rollout_cannot_confirm__report),
 			"the system of profile %s cannot report that host %s has booted, because %.*s",
-			profile, host, (int)fact_bytes(&flaw), flaw.text);
+			profile, host, DIAG_FACT(&flaw));
 	return usual == NULL ||
 	       diag_fail(false, ret_error, CODE(rollout_cannot_confirm, host),
 		       "after its installation, host %s would boot profile %s instead of its disk",

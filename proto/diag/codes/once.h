@@ -29,8 +29,7 @@ DIAG_CODE(once_failed, "One-time boots did not succeed.", ". For details: pxectl
 DIAG_CODE(once_unknown, "Installers have reported no result.",
 	". Check the machines themselves. An installer whose answers report to {{phone_home}} gives a result",
 	"");
-DIAG_CODE(serial_recorded,
-	"The first serial of a host was recorded without arming.",
+DIAG_CODE(serial_recorded, "The first serial of a host was recorded without arming.",
 	". To arm it, repeat the request with \"serial_is_new\": true, or raise the serial", "");
 DIAG_CODE(serial_used, "The serial arms nothing.", ". To arm it, %suse a higher serial", "");
 DIAG_CODE(serial_in_doubt, "Serials may have run before a restore or recovery.", "", "");
@@ -40,7 +39,8 @@ DIAG_CODE(rollout_needs_report, "The profile does not report its result.",
 	". If %s does, run: pxectl profile set %s --ends report", "");
 DIAG_CODE(rollout_cannot_confirm, "The cluster could not see the installed system boot.",
 	": run pxectl host set %s --profile local", "");
-DIAG_VARIANT(rollout_cannot_confirm, report, ". Use --until installed");
+DIAG_VARIANT(
+	rollout_cannot_confirm, report, ". To wait only for the installer, use --until installed");
 DIAG_CODE(rollout_hosts_not_ready, "Some of the hosts cannot start, so none was armed.", "", "");
 DIAG_CODE(
 	rollout_not_started, "The rollout was not started in time.", ": run the command again", "");

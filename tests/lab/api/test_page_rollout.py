@@ -109,3 +109,16 @@ def test_cancelling_the_boots_of_a_rack_does_not_start_its_next_batch(bootable, 
     user.finished("Cancel the one-time boot")
     hosts = node.json("rollout", "show", number)["hosts"]
     assert [(host["state"], host["attempts"]) for host in hosts] == [("ROLLOUT_HOST_WITHDRAWN", attempts) for attempts in (1, 0, 0)]
+
+
+def test_a_profile_that_cannot_report_its_boot_is_refused(bootable, node, user):  # noqa: F811
+    node.pxectl("profile", "add", "silent", "--image", "tiny", "--kernel", "vmlinuz", "--ends", "report", "--erases", "yes")
+    node.pxectl("host", "add", "mute", "--mac", "52:54:00:7b:09:01", "--profile", "local")
+    user.click("#machines")
+    user.click("select mute")
+    user.click("Install…")
+    user.fill({"profile": "silent"})
+    user.click("until_booted")
+    user.click("Check mute")
+    user.sees("cannot report that host mute has booted", "To wait only until the host is installed")
+    assert node.pxectl("boot", "show", "mute", check=False).returncode != 0
