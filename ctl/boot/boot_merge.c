@@ -13,7 +13,8 @@ static bool is_replaced_by(const Pxe__Boot *first, const Pxe__Boot *next)
 {
 	bool came_up = first->state == PXE__BOOT_STATE__BOOT_UP ||
 		       first->state == PXE__BOOT_STATE__BOOT_REPORTED ||
-		       first->state == PXE__BOOT_STATE__BOOT_INSTALLED;
+		       first->state == PXE__BOOT_STATE__BOOT_INSTALLED ||
+		       first->cause == PXE__BOOT_CAUSE__BOOT_CAUSE_NO_RESULT;
 	bool starts_anew =
 		next->n_steps > 0 && next->steps[0]->kind == PXE__EVENT_KIND__EVENT_DHCP_DISCOVER;
 

@@ -290,18 +290,31 @@ static void print_once(
 }
 
 /* The result of an earlier boot must not pass for that of the boot which a rollout has yet to arm. */
+static int wait_for_boots(
+	struct ctl *ctl, const Pxe__ObjectList *list, const Pxe__ObjectList *hosts)
+{
+	struct select_names names = {0}; /* the names are borrowed */
+
+	for (size_t i = 0; i < hosts->n_next_boots; i++)
+		if (hosts->next_boots[i]->status == ONCE_STATUS(WAITING))
+			return fail_waiting(ctl, CTL_NO, hosts->next_boots[i]->host,
+				hosts->next_boots[i]->waits_in_rollout);
+	if (list->n_once == 0)
+		return ctl_fail_as(ctl, CTL_NOT_FOUND, CODE(not_armed),
+			"no matching host has a one-time boot to wait for");
+	for (size_t i = 0; i < list->n_once; i++)
+		ARRAY_PUSH(names.name, names.count, list->once[i]->host);
+	const int result = once_wait(ctl, &names, NULL);
+
+	free(names.name);
+	return result;
+}
+
 static int show_boots(struct ctl *ctl, const struct invocation *in, const Pxe__ObjectList *list,
 	const Pxe__ObjectList *hosts)
 {
-	if (command_flag(in, "wait") && list->n_once > 0) {
-		const Pxe__Once *once = list->once[0];
-		const struct select_names names = {&list->once[0]->host, 1};
-		const Pxe__NextBoot *next = client_list_next_boot(hosts, once->host);
-
-		if (next != NULL && next->waits_in_rollout != 0 && !once_is_open(once))
-			return fail_waiting(ctl, CTL_NO, once->host, next->waits_in_rollout);
-		return once_wait(ctl, &names, once->profile);
-	}
+	if (command_flag(in, "wait"))
+		return wait_for_boots(ctl, list, hosts);
 	for (size_t i = 0; i < list->n_once; i++)
 		print_once(ctl, list->once[i], client_list_next_boot(hosts, list->once[i]->host),
 			client_list_now_ms(list));
@@ -334,10 +347,10 @@ int cmd_boot_show(struct ctl *ctl, const struct invocation *in)
 	return result == CTL_OK ? show_host(ctl, in, host) : result;
 }
 
-#define WAIT_FOR_BOOT_OPTION                                                                                                  \
-	{                                                                                                                     \
-		"wait", NULL, false,                                                                                          \
-			"show progress until the boot has ended; exit code 1 if it failed, or has not ended within --timeout" \
+#define WAIT_FOR_BOOT_OPTION                                                                                                                               \
+	{                                                                                                                                                  \
+		"wait", NULL, false,                                                                                                                       \
+			"show progress until the boot has ended; exit code 1 if it failed, or has not ended within --timeout; 10 if its result is unknown" \
 	}
 static const struct command_option boot_once_options[] = {
 	{"tries", "N", false,
@@ -406,7 +419,7 @@ const struct command once_commands[] = {
 		" Every selected host that is armed is disarmed, one that a rollout could still arm is "
 		"taken out of it, and the others are skipped. The output "
 		"says for each host whether its installer was loaded, and whether it may have erased a "
-		"disk. The exit code is 6 if no host was armed, or if a host that is given by name was not.",
+		"disk; the exit code is then 1. It is 6 if no host was armed, or if a host that is given by name was not.",
 		"  pxectl boot cancel @rack7", OPTIONS(boot_cancel_options), cmd_boot_cancel},
 	{"boot", "show", "HOST|MAC|IP", 1, 1, "show a host's one-time boot and its result", NULL,
 		NULL, OPTIONS(boot_show_options), cmd_boot_show},

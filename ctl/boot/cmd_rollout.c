@@ -6,6 +6,7 @@
 #include "ctl/client/client.h"
 #include "ctl/client/select.h"
 #include "proto/base/text.h"
+#include "proto/codec/outcome.h"
 #include "proto/diag/codes/erasure.h"
 #include "proto/diag/codes/general.h"
 #include "proto/diag/codes/once.h"
@@ -60,6 +61,9 @@ static void add_row(struct table *table, const Pxe__Rollout *rollout, uint64_t n
 	table_cell(table, rollout->who);
 	if (rollout->stalled > 0)
 		table_cellf(table, "%" PRIu32 " stalled%s%s", rollout->stalled,
+			rollout->reason[0] != '\0' ? "; " : "", rollout->reason);
+	else if (rollout->unknown > 0)
+		table_cellf(table, "%" PRIu32 " unknown%s%s", rollout->unknown,
 			rollout->reason[0] != '\0' ? "; " : "", rollout->reason);
 	else
 		table_cell(table, rollout->state != ROLLOUT_STATE(DONE) ? rollout->reason : NULL);
@@ -158,14 +162,20 @@ static Pxe__RolloutState show_effect(struct ctl *ctl, uint64_t number)
 
 static int stop(struct ctl *ctl, const struct invocation *in, Pxe__RolloutAction action)
 {
-	uint64_t number;
-	int result = read_number(ctl, in, &number);
+	Pxe__RolloutChange change = PXE__ROLLOUT_CHANGE__INIT;
+	Pxe__Command command = client_command(&change.base);
+	struct client_done done;
+	int result = read_number(ctl, in, &change.number);
 
+	change.action = action;
 	if (result == CTL_OK)
-		result = client_report(ctl, rollout_change(ctl, number, action));
-	if (result == CTL_OK)
-		(void)show_effect(ctl, number);
-	return result;
+		result = client_report(ctl, client_try_change(ctl, &command, &done, NULL, 0));
+	if (result != CTL_OK)
+		return result;
+	(void)show_effect(ctl, change.number);
+	return outcome_is_late(done.cancelled)
+		       ? ctl_fail_as(ctl, CTL_NO, CODE(cancelled_late), "%s", done.detail)
+		       : CTL_OK;
 }
 
 static int cmd_rollout_pause(struct ctl *ctl, const struct invocation *in)
@@ -297,7 +307,9 @@ static int cmd_rollout_resume(struct ctl *ctl, const struct invocation *in)
 		warn_of_change(ctl, number);
 		return wait_for_end(ctl, number, ROLLOUT_WAIT_RESUME);
 	}
-	if (show_effect(ctl, number) != ROLLOUT_STATE(FAILED))
+	const Pxe__RolloutState state = show_effect(ctl, number);
+
+	if (state != ROLLOUT_STATE(FAILED) && state != ROLLOUT_STATE(UNKNOWN))
 		return CTL_OK;
 	return ctl_fail(ctl, CTL_NO,
 		"rollout %" PRIu64
@@ -305,11 +317,11 @@ static int cmd_rollout_resume(struct ctl *ctl, const struct invocation *in)
 		number);
 }
 
-#define WAIT_OPTION                                                                                \
-	{                                                                                          \
-		"wait", NULL, false,                                                               \
-			"show progress until it has stopped; exit code 1 unless every host has "   \
-			"succeeded. Ctrl-C and --timeout leave it running"                         \
+#define WAIT_OPTION                                                                                                \
+	{                                                                                                          \
+		"wait", NULL, false,                                                                               \
+			"show progress until it has stopped; exit code 1 unless every host has "                   \
+			"succeeded, or 10 if the other results are unknown. Ctrl-C and --timeout leave it running" \
 	}
 static const struct command_option show_options[] = {WAIT_OPTION};
 static const struct command_option resume_options[] = {
@@ -341,7 +353,7 @@ const struct command rollout_commands[] = {
 		cmd_rollout_resume},
 	{"rollout", "cancel", "NUMBER", 1, 1, "end a rollout permanently",
 		"Every host that cannot have begun to erase a disk is disarmed. The others finish their "
-		"installation.",
+		"installation, and the exit code is then 1.",
 		NULL, NO_OPTIONS, cmd_rollout_cancel},
 	{0},
 };

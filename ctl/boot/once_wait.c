@@ -26,7 +26,7 @@ struct watched {
 	uint64_t armed_ms; /* identifies the boot; 0: not read yet */
 	uint32_t tries;
 	size_t erasures; /* that were printed */
-	bool is_over, is_good, is_listed;
+	bool is_over, is_good, is_unknown, is_listed;
 	char line[ONCE_WAIT_LINE_BYTES]; /* the latest state or result */
 };
 
@@ -35,7 +35,7 @@ struct once_wait {
 	const char *profile;
 	struct watched *hosts;    /* in the order of the names */
 	struct watched **by_name; /* sorted */
-	size_t count, over, good;
+	size_t count, over, good, unknown;
 };
 
 static int compare_hosts(const void *a, const void *b)
@@ -93,7 +93,9 @@ bool once_wait_note_advice(const struct ctl *ctl, const char *host, const Pxe__O
 
 static void record(const struct once_wait *wait, const struct watched *watched)
 {
-	const char *result = watched->is_good ? REPORT_DONE : REPORT_FAILED;
+	const char *result = watched->is_good      ? REPORT_DONE
+			     : watched->is_unknown ? REPORT_UNKNOWN
+						   : REPORT_FAILED;
 
 	ctl_record_result(wait->ctl, watched->host, watched->is_over ? result : REPORT_RUNNING,
 		json_pack("{s:o}", "text", msg_json_text(watched->line)));
@@ -119,19 +121,22 @@ static void finish(struct once_wait *wait, struct watched *watched, const Pxe__O
 	(void)once_wait_note_advice(wait->ctl, watched->host, once);
 	watched->is_over = true;
 	watched->is_good = has_succeeded(once);
+	watched->is_unknown = once_lacks_result(once);
 	wait->over++;
 	wait->good += watched->is_good;
+	wait->unknown += watched->is_unknown;
 	record(wait, watched);
 }
 
-/* An installer or its system may report a failure after the success, while other hosts are still awaited. */
+/* While other hosts are still awaited, a report may follow an unknown result, and a failure a success. */
 static void revise(struct once_wait *wait, struct watched *watched, const Pxe__Once *once)
 {
-	if (once->armed_ms != watched->armed_ms || once_status(once) != ONCE_STATUS(FAILED) ||
-		has_succeeded(once))
+	if (once->armed_ms != watched->armed_ms ||
+		(has_succeeded(once) ? watched->is_good : once_status(once) != ONCE_STATUS(FAILED)))
 		return;
 	wait->over--;
-	wait->good--;
+	wait->good -= watched->is_good;
+	wait->unknown -= watched->is_unknown;
 	once_wait_describe(once, watched->line);
 	finish(wait, watched, once);
 }
@@ -153,8 +158,9 @@ static void follow(struct once_wait *wait, struct watched *watched, const Pxe__O
 	bool is_news;
 
 	/* A boot can also be replaced before it is first read, while machines are powered on. */
-	if (watched->armed_ms != 0 ? watched->armed_ms != once->armed_ms
-				   : strcmp(once->profile, wait->profile) != 0) {
+	if (watched->armed_ms != 0
+			? watched->armed_ms != once->armed_ms
+			: wait->profile != NULL && strcmp(once->profile, wait->profile) != 0) {
 		abandon(wait, watched, "was replaced by another one");
 		return;
 	}
@@ -189,7 +195,7 @@ static void follow_all(struct once_wait *wait, Pxe__Once *const *boots, size_t c
 		if (watched != NULL && !watched->is_over) {
 			watched->is_listed = true;
 			follow(wait, watched, boots[i]);
-		} else if (watched != NULL && watched->is_good) {
+		} else if (watched != NULL && (watched->is_good || watched->is_unknown)) {
 			revise(wait, watched, boots[i]);
 		}
 	}
@@ -216,6 +222,14 @@ static int poll_cluster(void *ctx)
 	return CTL_OK;
 }
 
+int once_wait_fail_unknown(const struct ctl *ctl, size_t unknown, size_t total)
+{
+	return ctl_fail_as(ctl, CTL_NO_RESULT, CODE(once_unknown),
+		"the result of %zu of %zu one-time boots is unknown, because their installers have "
+		"not reported one",
+		unknown, total);
+}
+
 static int verdict(const struct once_wait *wait)
 {
 	for (size_t i = 0; i < wait->count; i++) {
@@ -230,6 +244,8 @@ static int verdict(const struct once_wait *wait)
 	}
 	if (wait->good == wait->count)
 		return CTL_OK;
+	if (wait->good + wait->unknown == wait->count)
+		return once_wait_fail_unknown(wait->ctl, wait->unknown, wait->count);
 	return ctl_fail_as(wait->ctl, CTL_NO,
 		CODE(once_failed, wait->count == 1 ? wait->hosts[0].host : "HOST"),
 		"%zu of %zu one-time boots did not succeed", wait->count - wait->good, wait->count);

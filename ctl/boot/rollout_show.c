@@ -19,6 +19,7 @@
 /* What has happened to a host. Those from ARMED on have no result yet. */
 enum fate {
 	SUCCEEDED,
+	UNKNOWN,
 	FAILED,
 	WITHDRAWN,
 	ARMED,
@@ -34,6 +35,7 @@ static const struct {
 	const char *words, *outcome;
 } fates[FATES] = {
 	[SUCCEEDED] = {"succeeded", REPORT_DONE},
+	[UNKNOWN] = {"unknown", REPORT_UNKNOWN},
 	[FAILED] = {"failed", REPORT_FAILED},
 	[WITHDRAWN] = {"withdrawn", REPORT_FAILED},
 	[ARMED] = {"still armed", REPORT_RUNNING},
@@ -55,6 +57,7 @@ static enum fate fate_of(const Pxe__RolloutHost *host)
 	case ROLLOUT_HOST(RUNNING): return RUNNING;
 	case ROLLOUT_HOST(RESTARTING): return RESTARTING;
 	case ROLLOUT_HOST(DONE): return SUCCEEDED;
+	case ROLLOUT_HOST(UNKNOWN): return UNKNOWN;
 	case ROLLOUT_HOST(WITHDRAWN): return WITHDRAWN;
 	default: return FAILED;
 	}

@@ -115,8 +115,9 @@ static void print_change(
 	const struct waiter *waiter, const Pxe__RolloutHost *host, const char *line)
 {
 	const struct ctl *ctl = waiter->ctl;
-	const bool has_result =
-		host->state == ROLLOUT_HOST(DONE) || host->state == ROLLOUT_HOST(FAILED);
+	const bool has_result = host->state == ROLLOUT_HOST(DONE) ||
+				host->state == ROLLOUT_HOST(FAILED) ||
+				host->state == ROLLOUT_HOST(UNKNOWN);
 
 	if (!has_result || !is_boot_once(waiter))
 		ctl_note(ctl, "%s: %s", host->host, line);
@@ -277,6 +278,8 @@ static int verdict(const struct waiter *waiter)
 		return fail_uncertain(waiter);
 	if (rollout->done == rollout->total)
 		return CTL_OK;
+	if (rollout->done + rollout->unknown == rollout->total)
+		return once_wait_fail_unknown(ctl, rollout->unknown, rollout->total);
 	if (rollout->failed + rollout->withdrawn > 0)
 		ctl_fail(ctl, CTL_NO,
 			"%" PRIu32 " of %" PRIu32

@@ -26,7 +26,8 @@ const char *ctl_exit_name(enum ctl_exit code)
 		[CTL_NOT_FOUND] = "not_found",
 		[CTL_CONFLICT] = "conflict",
 		[CTL_UNKNOWN] = "unknown",
-		[CTL_REFUSED] = "refused"};
+		[CTL_REFUSED] = "refused",
+		[CTL_NO_RESULT] = "no_result"};
 
 	return (size_t)code < ARRAY_COUNT(names) ? names[code] : NULL;
 }

@@ -8,7 +8,6 @@
 #include "ctl/object/edit.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
-#include "proto/diag/codes/once.h"
 #include "proto/msg/msg_address.h"
 #include "proto/msg/msg_copy.h"
 #include "proto/rule/kind.h"
@@ -77,18 +76,6 @@ static void record_outcome(void *ctx, const char *host, const char *outcome, con
 		text != NULL ? json_pack("{s:o}", "text", msg_json_text(text)) : NULL);
 }
 
-/* A cancel that may have come too late is a warning, so that --quiet does not hide it. */
-static void warn_of_late_cancel(const struct ctl *ctl, const char *host, const char *detail)
-{
-	if (ctl->quiet)
-		ctl_warn(ctl, "cancelled_late", CODE(cancelled_late), "host %s: %s", host, detail);
-	else
-		ctl_record_remark(ctl, "warnings",
-			&(struct report_remark){.kind = "cancelled_late",
-				.advice = CODE(cancelled_late),
-				.text = detail});
-}
-
 static void print_warnings(const struct run *run, const Pxe__HostsPlan *plan)
 {
 	for (size_t i = 0; i < plan->n_notes; i++)
@@ -105,8 +92,6 @@ static void print_done(void *ctx, const char *host, const Pxe__AdminReply *reply
 
 	(void)reply;
 	ctl_record_subject(ctl, host);
-	if (host != NULL && hosts_job_is_late(done))
-		warn_of_late_cancel(ctl, host, done->detail);
 	ctl_record_done(ctl, report_part_message(&done->base));
 	ctl_record_subject(ctl, NULL);
 	if (!ctl->quiet)

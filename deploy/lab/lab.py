@@ -256,6 +256,16 @@ class Node:
     def json(self, *args, **kwargs):
         return json.loads(self.pxectl("-o", "json", *args, **kwargs).stdout)
 
+    def cancel(self, noun, *args):
+        """Cancels a boot or a rollout whose installer may be running, and returns the report. Only that may make the command fail."""
+        done = self.pxectl("-o", "json", noun, "cancel", *args, check=False)
+        report = json.loads(done.stdout)
+        is_late = "cancelled_late" in [error["code"] for error in report["errors"]]
+        assert done.returncode == is_late, done
+        if "cancelled" in report and len(report["results"]) == 1:
+            assert is_late == (report["cancelled"] in ("CANCELLED_PERMITTED", "CANCELLED_MAY_ERASE")), done
+        return report
+
     def tail(self, lines=15):
         return "\n".join(self.log.read_text(errors="replace").splitlines()[-lines:]) if self.log.exists() else "(no log)"
 

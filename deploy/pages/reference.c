@@ -335,6 +335,9 @@ static const struct {
 		"timed out with an unknown outcome; a retry is safe, but check the power state "
 		"before you repeat a power command"},
 	{CTL_REFUSED, "the request was refused, or an error occurred on this host"},
+	{CTL_NO_RESULT,
+		"an erasing one-time boot has ended with an [unknown result](boot-status.md#unknown-results); "
+		"a retry erases the machine again"},
 };
 
 static void put_conventions(void)

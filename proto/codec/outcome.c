@@ -3,7 +3,6 @@
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
 #include "proto/codec/report.h"
-#include "proto/msg/admin.pb-c.h"
 
 #define STATUS(name) PXE__ADMIN_STATUS__ADMIN_##name
 #define UNREACHABLE  3 /* only a client finds this, so it is no AdminStatus */
@@ -19,6 +18,12 @@ bool outcome_ends_all(int code)
 {
 	return code == STATUS(UNKNOWN_OUTCOME) || code == UNREACHABLE ||
 	       code == STATUS(NO_QUORUM) || code == STATUS(NOT_ALLOWED);
+}
+
+bool outcome_is_late(Pxe__Cancelled cancelled)
+{
+	return cancelled == PXE__CANCELLED__CANCELLED_PERMITTED ||
+	       cancelled == PXE__CANCELLED__CANCELLED_MAY_ERASE;
 }
 
 const char *outcome_word(enum outcome outcome)

@@ -3,6 +3,8 @@
 #ifndef PROTO_CODEC_OUTCOME_H
 #define PROTO_CODEC_OUTCOME_H
 
+#include "proto/msg/admin.pb-c.h"
+
 #include <stdbool.h>
 #include <stddef.h>
 
@@ -26,6 +28,8 @@ struct outcomes {
 enum outcome outcome_of_code(int code);
 /* Returns true if the code is a failure of the cluster or of the key, which the next name would get too. */
 bool outcome_ends_all(int code);
+/* May a cancel have come too late to save a disk? It is committed, but every interface reports a failure. */
+bool outcome_is_late(Pxe__Cancelled cancelled);
 /* REPORT_DONE or one of its like. */
 const char *outcome_word(enum outcome outcome);
 size_t outcome_count(const struct outcomes *all, enum outcome outcome);

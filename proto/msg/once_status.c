@@ -32,6 +32,8 @@ Pxe__OnceStatus once_status(const Pxe__Once *once)
 		return is_given_up(once) ? ONCE_STATUS(FAILED) : ONCE_STATUS(WITHDRAWN);
 	if (phase == ONCE_PHASE(FAILED) || once_first_boot_failed(once))
 		return ONCE_STATUS(FAILED);
+	if (once_lacks_result(once))
+		return ONCE_STATUS(UNKNOWN);
 	if (once_awaits_system(once))
 		return is_stalled(once) ? ONCE_STATUS(FAILED) : ONCE_STATUS(RESTARTING);
 	return ONCE_STATUS(SUCCEEDED);

@@ -5,6 +5,7 @@
 #include "proto/codec/outcome.h"
 #include "proto/codec/report.h"
 #include "proto/diag/codes/object.h"
+#include "proto/diag/codes/once.h"
 #include "proto/diag/codes/review.h"
 #include "proto/filter/filter_notes.h"
 #include "proto/msg/msg_copy.h"
@@ -61,12 +62,6 @@ void hosts_job_free(struct hosts_job *job)
 const Pxe__HostsPlan *hosts_job_plan(const struct hosts_job *job)
 {
 	return job->plan;
-}
-
-bool hosts_job_is_late(const Pxe__ChangeDone *done)
-{
-	return done->cancelled == PXE__CANCELLED__CANCELLED_PERMITTED ||
-	       done->cancelled == PXE__CANCELLED__CANCELLED_MAY_ERASE;
 }
 
 /* ---- reporting */
@@ -130,7 +125,7 @@ static void adopt_plan(struct hosts_job *job, const Pxe__HostsPlan *plan)
 	for (size_t i = 0; i < plan->n_hosts; i++)
 		job->names[i] = job->plan->hosts[i]->name;
 	job->outcomes = (struct outcomes){.plural = "hosts",
-		.done = job->change->action == HOSTS_ACTION(REMOVE) ? "removed" : "disarmed",
+		.done = job->change->action == HOSTS_ACTION(REMOVE) ? "removed" : "stopped",
 		.names = (const char *const *)job->names,
 		.of = mem_realloc(job->outcomes.of, plan->n_hosts, sizeof(enum outcome)),
 		.count = plan->n_hosts};
@@ -253,6 +248,22 @@ static char *describe(const struct hosts_job *job, const char *host, uint64_t ro
 			    : mem_printf("host %s boots normally again", host);
 }
 
+/* A script may accept the code for a host that was not armed, which must therefore not hide this one. */
+static void fail_late(struct hosts_job *job, const char *host, const char *detail)
+{
+	Pxe__Refusal refusal = PXE__REFUSAL__INIT;
+
+	refusal.code = (char *)(uintptr_t)CODE_NAME(cancelled_late); /* only read */
+	refusal.fact = mem_printf(
+		"host %s is disarmed, but what it has loaded may be erasing a disk", host);
+	if (job->code == STATUS(NOT_FOUND))
+		job->code = 0;
+	fail(job, host, STATUS(NO), &refusal, refusal.fact);
+	job->outcomes.of[job->next] = OUTCOME_FAILED;
+	job->view->outcome(job->ctx, host, REPORT_FAILED, detail);
+	free(refusal.fact);
+}
+
 /* A host without an armed boot is an error only if its name was typed, because it may be mistyped. A
  * refusal ends a removal. A cancel continues, so that no other host stays armed. */
 static void take_host(struct hosts_job *job, const Pxe__AdminReply *reply)
@@ -272,6 +283,8 @@ static void take_host(struct hosts_job *job, const Pxe__AdminReply *reply)
 
 		set_outcomes(job, job->next, job->end, OUTCOME_DONE);
 		report_done(job, host->name, reply, reply->done, what);
+		if (outcome_is_late(reply->done->cancelled))
+			fail_late(job, host->name, reply->done->detail);
 		free(what);
 	} else {
 		end_malformed(job);

@@ -55,7 +55,4 @@ int hosts_job_finish(struct hosts_job *job);
 /* The newest plan, or NULL. */
 const Pxe__HostsPlan *hosts_job_plan(const struct hosts_job *job);
 
-/* Returns true if the change is a cancel that may have come too late to save a disk. */
-bool hosts_job_is_late(const Pxe__ChangeDone *done);
-
 #endif

@@ -68,6 +68,8 @@ Pxe__OnceSummary *once_summary_of(const Pxe__Once *once, struct once_summary *ro
 		strbuf_add(&reason, "waiting for the installed system to start");
 	else
 		strbuf_add(&reason, once_text_reason(once));
+	if (status == ONCE_STATUS(UNKNOWN))
+		summary->cause = CAUSE(NO_RESULT);
 	return summary;
 }
 

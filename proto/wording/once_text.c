@@ -30,7 +30,7 @@ const char *once_text_phase(Pxe__OncePhase phase)
 
 const char *once_text_word(const Pxe__Once *once)
 {
-	const Pxe__OncePhase phase = once_phase(once);
+	const Pxe__OncePhase phase = once_shown_phase(once);
 
 	if (phase == ONCE_PHASE(CANCELLED))
 		return once_stop_cause(once) == ONCE_STOP(CANCEL) ? "cancelled" : "disarmed";

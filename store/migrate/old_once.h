@@ -98,7 +98,8 @@ static inline Pxe__OnceTry old_once_try(const Pxe__Once *once)
  * whether its profile erases now. */
 static inline void old_once_convert(Pxe__Once *once, Pxe__OnceTry *last, bool erases)
 {
-	*once = once_published(once);
+	*once = old_once_read(once);
+	once->state = once_state_of_phase(once->phase);
 	once->erases = erases ? PXE__ERASES__ERASES_YES : PXE__ERASES__ERASES_UNKNOWN;
 	if (last->erases == PXE__ERASES__ERASES_UNKNOWN)
 		last->erases = once->erases;

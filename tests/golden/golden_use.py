@@ -150,7 +150,7 @@ def cancels(site: Site) -> Iterator[str]:
     site.node.pxectl("boot", "once", "promised", "promised")
     site.script("promised")
     for host, verdict in (("promised", "CANCELLED_NO_PERMIT"), ("served", "CANCELLED_MAY_ERASE")):
-        yield from expect(f"the cancel of {host}", site.node.json("boot", "cancel", host)["cancelled"], verdict)
+        yield from expect(f"the cancel of {host}", site.node.json("boot", "cancel", host, check=False)["cancelled"], verdict)
 
 
 def earlier_installers(site: Site) -> Iterator[str]:

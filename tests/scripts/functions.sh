@@ -81,9 +81,9 @@ with_machines() {
 	wait "$command"
 }
 
-# says_in_time HOST: cancels the one-time boot, and prints whether pxectl claims that no disk will be erased.
+# says_in_time HOST: cancels the one-time boot, and prints whether pxectl claims that no disk will be erased. Otherwise its exit code may be 1.
 says_in_time() {
-	pxectl -o json boot cancel "$1" | jq -s 'any(.[].results[]?; .cancelled | IN("CANCELLED_NOT_LOADED", "CANCELLED_HARMLESS", "CANCELLED_NO_PERMIT"))'
+	{ pxectl -o json boot cancel "$1" || [ $? = 1 ]; } | jq -s 'any(.[].results[]?; .cancelled | IN("CANCELLED_NOT_LOADED", "CANCELLED_HARMLESS", "CANCELLED_NO_PERMIT"))'
 }
 
 # system_lease MAC [OPTION...]: requests an address as an operating system does, and prints the reply.

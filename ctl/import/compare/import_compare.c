@@ -31,6 +31,7 @@ struct compare {
 	const char *name; /* of the client; NULL: as the files call it */
 	size_t differing;
 	bool has_exceptions; /* A warning has named clients that would get a different reply. */
+	bool has_lost_url;   /* see import_servers_report() */
 	int result;
 	struct progress progress; /* total 0: it is not worth while */
 	/* The kinds of one client. */
@@ -174,22 +175,6 @@ static void check_spellings(struct compare *compare, const struct old_traits *tr
 	free(probe->rows.told);
 	compare->has_exceptions = probe->differing > 0;
 	compare->result = probe->result;
-}
-
-static void check_vendor_echo(struct compare *compare)
-{
-	const struct old *old = compare->old;
-	const struct old_value *value = old_next_value(old, NULL);
-
-	while (value != NULL && value->option.space != IMPORT_VENDOR)
-		value = old_next_value(old, value);
-	if (value == NULL || !old->rules.echoes_vendor_class)
-		return;
-	compare->has_exceptions = true;
-	ctl_caution(compare->ctl, CODE(import_incomplete),
-		"%s:%u: with vendor options, %s also echoed the client's option 60, and the cluster "
-		"does not. If a device other than PXE firmware needs it, set option 60 in its group",
-		value->at.file, value->at.line, old->server);
 }
 
 /* ---- addresses that the old server found in /etc/hosts */
@@ -434,6 +419,9 @@ static void conclude(const struct compare *compare)
 			machines, machines == 1 ? "machine" : "machines", compare->differing,
 			compare->has_exceptions ? ", apart from the clients in the warnings above"
 						: "");
+	if (compare->has_lost_url)
+		ctl_note(compare->ctl,
+			"the comparison has failed, because the cluster does not serve the URLs above");
 	ctl_note(compare->ctl,
 		"this covers the DHCPv4 replies%s. It does not cover DNS, the files of a web server, or "
 		"whether requests reach the nodes",
@@ -471,15 +459,14 @@ int import_compare(struct ctl *ctl, struct old *old, const char *const *machines
 		compare_one(compare, machines[i]);
 	if (compare->result == CTL_OK) {
 		show(compare, count > 0);
-		check_vendor_echo(compare);
-		import_servers_report(compare->rows.servers);
+		compare->has_lost_url = import_servers_report(compare->rows.servers);
 		subnet_reach_warn(ctl);
 		conclude(compare);
 		advise(compare, cluster);
 		compare->result = compare->trees.result;
 	}
 	free(compare->rows.told);
-	return compare->result != CTL_OK ? compare->result
-	       : compare->differing > 0  ? CTL_NO
-					 : CTL_OK;
+	return compare->result != CTL_OK                         ? compare->result
+	       : compare->differing > 0 || compare->has_lost_url ? CTL_NO
+								 : CTL_OK;
 }

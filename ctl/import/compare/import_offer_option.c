@@ -153,6 +153,31 @@ static bool is_servers_own(const struct import_pair *pair, uint8_t code)
 		       memchr(of_pxe, code, sizeof of_pxe) != NULL);
 }
 
+/* The questions have only the part of a class that the configuration tests, so any value will do. */
+static void compare_vendor_echo(const struct import_pair *pair)
+{
+	const struct import_option option = {.code = DHCP4_VENDOR_CLASS};
+	const struct dhcp4_value_option named = {.code = DHCP4_VENDOR_CLASS};
+	char name[DHCP4_VALUE_NAME_BYTES];
+
+	if (sent(pair->offer, &option).data == NULL)
+		import_offer_row(pair, dhcp4_value_format_name(&named, name),
+			"(the client's own, with vendor options)", NULL);
+}
+
+static bool echoes_vendor_class(const struct import_pair *pair)
+{
+	const struct old_asker *asker = &pair->question->asker;
+	bool has_class = false, has_vendor_option = false;
+
+	for (size_t at = 0; at + 1 < asker->bytes; at += 2u + asker->options[at + 1])
+		has_class |= asker->options[at] == DHCP4_VENDOR_CLASS;
+	for (size_t i = 0; i < pair->answer->option_count; i++)
+		has_vendor_option |= pair->answer->option[i]->option.space == IMPORT_VENDOR;
+	return pair->rows->old->rules.echoes_vendor_class && has_class && has_vendor_option &&
+	       !old_kind_is_pxe(pair->question->arch);
+}
+
 void import_offer_options(const struct import_pair *pair)
 {
 	const struct old_answer *answer = pair->answer;
@@ -174,6 +199,10 @@ void import_offer_options(const struct import_pair *pair)
 		is_done[option->space == IMPORT_VENDOR  ? DHCP4_VENDOR_INFO
 			: option->space == IMPORT_VIVSO ? VIVSO
 							: (uint8_t)option->code] = true;
+	}
+	if (!is_done[DHCP4_VENDOR_CLASS] && echoes_vendor_class(pair)) {
+		compare_vendor_echo(pair);
+		is_done[DHCP4_VENDOR_CLASS] = true;
 	}
 	msg_ip4_put(text_ip4_mask(pair->question->client->subnet->prefix), mask);
 	for (unsigned code = 1; code < DHCP4_END; code++) {

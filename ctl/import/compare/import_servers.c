@@ -44,6 +44,7 @@ struct named_file {
 };
 
 struct import_servers {
+	bool has_lost_url;
 	struct import_trees *trees;
 	struct import *im;
 	const Pxe__Settings *settings;
@@ -302,8 +303,11 @@ static void search_word(
 	else if (begin == NULL)
 		return;
 	else if (is_cluster(servers, url.host) || is_next_server(url.host)) {
-		if (!is_served(servers, &url))
-			add_reference(servers, UNSERVED, word, place);
+		if (is_served(servers, &url))
+			return;
+		add_reference(servers, UNSERVED, word, place);
+		/* The old TFTP server may have lacked the file too, which the comparison of its root shows. */
+		servers->has_lost_url |= strcmp(url.scheme, "tftp") != 0;
 	} else if (is_loaded || strchr(word, '=') != NULL)
 		add_reference(servers, url.host, word, place);
 }
@@ -439,7 +443,7 @@ static void report_server(const struct import_servers *servers, struct server *s
 	free(list);
 }
 
-void import_servers_report(struct import_servers *servers)
+bool import_servers_report(struct import_servers *servers)
 {
 	for (const struct import_tree *tree = servers->trees->compared; tree != NULL;
 		tree = tree->next)
@@ -454,4 +458,5 @@ void import_servers_report(struct import_servers *servers)
 	}
 	for (struct server *at = servers->first; at != NULL; at = at->next)
 		report_server(servers, at);
+	return servers->has_lost_url;
 }

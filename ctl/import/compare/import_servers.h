@@ -23,7 +23,8 @@ bool import_servers_is_moved(struct import_servers *servers, const char *old, co
 /* `script` is the cluster's iPXE script, or "". */
 void import_servers_search_reply(
 	struct import_servers *servers, const struct dhcp4_message *offer, const char *script);
-/* Searches the files, and prints everything that was found. */
-void import_servers_report(struct import_servers *servers);
+/* Searches the files, and prints everything that was found. Returns true if a URL that the old host
+ * answered now leads to the cluster, which does not serve it. */
+bool import_servers_report(struct import_servers *servers);
 
 #endif

@@ -5,8 +5,8 @@
 #include "proto/base/array.h"
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
+#include "proto/codec/outcome.h"
 #include "proto/msg/msg_copy.h"
-#include "proto/patch/hosts_job.h"
 
 #include <sodium.h>
 #include <stdlib.h>
@@ -104,7 +104,7 @@ static void on_refused(void *ctx, const Pxe__AdminReply *reply)
 		if (done->done[i]->revision > commit->revision)
 			commit->revision = done->done[i]->revision;
 		if (i < commit->end - commit->first && commit->steps[i].too_late == NULL &&
-			hosts_job_is_late(done->done[i]))
+			outcome_is_late(done->done[i]->cancelled))
 			commit->steps[i].too_late = mem_strdup(done->done[i]->detail);
 	}
 }

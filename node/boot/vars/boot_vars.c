@@ -287,7 +287,8 @@ static void fill_urls(struct boot_vars *vars)
 
 	snprintf(token, sizeof token, "%s", vars->ticket);
 	if (token[0] == '\0' && vars->choice->is_once &&
-		(once_is_under_way(once) || once_awaits_medium(once)) && once->last_try != NULL)
+		(once_is_under_way(once) || once_awaits_medium(once) || once_lacks_result(once)) &&
+		once->last_try != NULL)
 		boot_ticket_encode_try(once->last_try, token);
 	if (vars->base_url[0] != '\0' && vars->image[0] != '\0') {
 		snprintf(vars->image_url, sizeof vars->image_url, "%s/%s", vars->base_url,

@@ -25,10 +25,11 @@ Pxe__Rollout rollout_view_counted(const struct model *model, const Pxe__Rollout 
 	Pxe__Rollout shown = *stored;
 
 	shown.stalled = count_of(&census->stalled_boots, stored->number);
-	shown.done -= failed_late;
+	shown.unknown = count_of(&census->unknown_results, stored->number);
+	shown.done -= failed_late + shown.unknown;
 	shown.failed += failed_late;
-	if (failed_late > 0 && shown.state == ROLLOUT_STATE(DONE))
-		shown.state = ROLLOUT_STATE(FAILED);
+	if (shown.state == ROLLOUT_STATE(DONE) && shown.done < shown.total)
+		shown.state = failed_late > 0 ? ROLLOUT_STATE(FAILED) : ROLLOUT_STATE(UNKNOWN);
 	return shown;
 }
 
@@ -52,6 +53,8 @@ static void add_host(struct rollout_view *view, const struct model *model,
 		host->state = ROLLOUT_HOST(FAILED);
 		host->cause = ROLLOUT_CAUSE(FIRST_BOOT);
 		host->is_final = true;
+	} else if (host->state == ROLLOUT_HOST(DONE) && once_lacks_result(host->boot)) {
+		host->state = ROLLOUT_HOST(UNKNOWN);
 	}
 	/* The rollout's own text lacks the stall that has made the host run out of time. */
 	if (host->state == ROLLOUT_HOST(FAILED) &&

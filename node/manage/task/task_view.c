@@ -4,7 +4,6 @@
 #include "proto/base/url_mask.h"
 #include "proto/codec/diagnostic.h"
 #include "proto/codec/msg_json_text.h"
-#include "proto/diag/codes/once.h"
 #include "proto/diag/codes/review.h"
 #include "proto/filter/filter_notes.h"
 #include "proto/rule/review/review_style.h"
@@ -122,16 +121,12 @@ static void on_done(void *ctx, const char *host, const Pxe__AdminReply *reply,
 	const Pxe__ChangeDone *done, const char *line)
 {
 	struct task_view *view = ctx;
-	const struct report_remark late = {
-		.kind = "cancelled_late", .advice = CODE(cancelled_late), .text = done->detail};
 	json_t *members = report_part_message(&done->base);
 
 	if (host == NULL)
 		warn_of_plan(view, hosts_job_plan(view->job));
 	for (size_t i = 0; i < reply->n_diagnostics; i++)
 		warn(view, host, reply->diagnostics[i], REVIEW_EFFECT);
-	if (hosts_job_is_late(done))
-		record(view, report_part_remark("warnings", &late, host));
 	if (host != NULL)
 		record(view, report_part_success(host, members));
 	record(view, members);

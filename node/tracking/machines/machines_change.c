@@ -18,7 +18,7 @@ void machines_change_begin(
 	if (once != NULL) {
 		snprintf(change->profile, sizeof change->profile, "%s", once->profile);
 		change->before.profile = change->profile;
-		change->before.phase = once_phase(once);
+		change->before.phase = once_shown_phase(once);
 		change->before.tries = once->tries;
 		change->before.armed_ms = once->armed_ms;
 	}
@@ -61,9 +61,11 @@ void machines_change_report(const struct machines_change *change,
 	if (after == NULL || !machines_end_text(change->existed ? &change->before : NULL, after,
 				     event.text, sizeof event.text))
 		return;
+	if (once_lacks_result(after))
+		event.cause = PXE__BOOT_CAUSE__BOOT_CAUSE_NO_RESULT;
 	event.failed = once_phase(after) >= ONCE_PHASE(FAILED) &&
 		       once_stop_cause(after) != ONCE_STOP(CANCEL);
-	if (once_phase(after) == ONCE_PHASE(FAILED))
+	if (once_phase(after) == ONCE_PHASE(FAILED) || once_lacks_result(after))
 		event_facts_set_detail(
 			&event, strnlen(once_text_reason(after), MACHINES_END_REASON_MAX));
 	machines_change_post(config, host, &event);

@@ -114,7 +114,7 @@ bool machines_end_text(
 	}
 	if (before != NULL && before->tries == after->tries &&
 		before->armed_ms == after->armed_ms &&
-		(once_phase(before) == once_phase(after) ||
+		(once_shown_phase(before) == once_shown_phase(after) ||
 			(once_is_under_way(before) && once_is_under_way(after))))
 		return false;
 	if (once_phase(after) == ONCE_PHASE(ARMED))

@@ -153,14 +153,15 @@ static bool is_in_every_quorum(
 static bool is_assumed(const struct machines_results *results, const Pxe__BootEnd *end)
 {
 	const struct replica *replica = results->config->replica;
+	const Pxe__Once *once = model_once(model_of(results), end->host);
 	struct replica_view view;
 
 	replica_get_view(replica, &view);
-	if (end->kind == END(OK) && end->once_ms != 0)
+	if (end->once_ms != 0 &&
+		(end->kind == END(OK) || (end->kind == END(FAILED) && once_lacks_result(once))))
 		return false;
 	return !is_in_every_quorum(results, &view) ||
-	       !once_expects_report(
-		       model_once(model_of(results), end->host), replica_now_ms(replica));
+	       !once_expects_report(once, replica_now_ms(replica));
 }
 
 /* ---- the queue */

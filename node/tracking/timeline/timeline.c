@@ -489,7 +489,8 @@ static struct timeline_boot *boot_of_host(
 static struct timeline_boot *boot_of_event(struct timeline *timeline, const Pxe__Event *event)
 {
 	struct timeline_boot *boot =
-		event->kind == PXE__EVENT_KIND__EVENT_BOOT_ONCE && event->failed
+		event->kind == PXE__EVENT_KIND__EVENT_BOOT_ONCE &&
+				(event->failed || event->cause == BOOT_CAUSE(NO_RESULT))
 			? boot_of_host(timeline, event->host, false)
 			: NULL;
 
@@ -639,6 +640,8 @@ static void take(struct timeline *timeline, struct timeline_boot *boot, const Px
 		boot->answered_ms = MAX(boot->answered_ms, event->at_ms);
 	if (event->kind == EVENT_KIND(PHONE_HOME))
 		boot->reported_ms = MAX(boot->reported_ms, event->at_ms);
+	if (event->cause == BOOT_CAUSE(NO_RESULT))
+		boot->verdict.needs_result = true;
 	if (is_unrelated_system(boot, event) || is_unrelated_change(boot, event))
 		return;
 	if (event->kind == EVENT_KIND(SYSTEM_UP) && boot->verdict.system_ms != 0) {

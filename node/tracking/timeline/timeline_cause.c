@@ -145,7 +145,7 @@ static const struct timeline_cause causes[] = {
 		"the command that should start the machine has failed",
 		"start the machine by hand, or repair its power control; see: pxectl host power status %s"),
 	ROW(NO_RESULT, UNKNOWN, AT_ONCE,
-		"the installer has reported no result for a day",
+		"the installer has reported no result",
 		"read the machine's console; " LOG),
 	ROW(EVENTS_MISSED, UNKNOWN, AT_ONCE,
 		"nothing more is known, because this node may have missed events",

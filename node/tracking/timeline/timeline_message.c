@@ -93,12 +93,14 @@ void timeline_message_fill(struct timeline_message *message, const struct timeli
 		to->ip6 = msg_ip_field(boot->ip6, message->ip6);
 	fill_steps(message, timeline, boot);
 
-	to->state = boot->verdict.state;
-	to->ended = boot->verdict.ended;
-	to->cause = boot->verdict.cause;
-	timeline_verdict_why(&boot->verdict, &why);
-	timeline_verdict_advice(&boot->verdict,
-		host[0] != '\0' ? host : TEXT_HWADDR(boot->mac, boot->mac_bytes), &advice);
+	const struct timeline_verdict shown = timeline_verdict_shown(&boot->verdict);
+
+	to->state = shown.state;
+	to->ended = shown.ended;
+	to->cause = shown.cause;
+	timeline_verdict_why(&shown, &why);
+	timeline_verdict_advice(
+		&shown, host[0] != '\0' ? host : TEXT_HWADDR(boot->mac, boot->mac_bytes), &advice);
 	if (boot->obstacle[0] != '\0')
 		strbuf_item(&advice, "; also, ", "%s", boot->obstacle);
 	to->why = message->why;

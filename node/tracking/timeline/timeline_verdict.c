@@ -48,6 +48,17 @@ static void conclude(struct timeline_verdict *verdict, Pxe__BootCause cause)
 			 state == BOOT_STATE(TO_DISK) || state == BOOT_STATE(REPLACED);
 }
 
+struct timeline_verdict timeline_verdict_shown(const struct timeline_verdict *verdict)
+{
+	struct timeline_verdict shown = *verdict;
+
+	if (verdict->needs_result && !verdict->has_result && timeline_verdict_is_up(verdict)) {
+		shown.state = BOOT_STATE(UNKNOWN);
+		shown.cause = BOOT_CAUSE(NO_RESULT);
+	}
+	return shown;
+}
+
 /* ---- a boot without a system */
 
 static Pxe__BootCause cause_of_silence(const struct timeline_verdict *verdict)
@@ -275,7 +286,8 @@ static uint64_t open_for_ms(const struct timeline_verdict *verdict)
 		return TIMELINE_LATE_FAILURE_MS;
 	if (!has_loaded)
 		return TIMELINE_LATE_MS;
-	return installs(verdict) ? TIMELINE_INSTALL_MS : TIMELINE_SYSTEM_MS;
+	return installs(verdict) || verdict->needs_result ? TIMELINE_INSTALL_MS
+							  : TIMELINE_SYSTEM_MS;
 }
 
 bool timeline_verdict_advance(struct timeline_verdict *verdict, uint64_t now_ms, bool has_gap)

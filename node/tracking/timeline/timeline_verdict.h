@@ -27,8 +27,9 @@ struct timeline_verdict {
 	Pxe__BootCause cause;
 	Pxe__BootCause stall; /* why it had stalled when its one-time boot failed; otherwise none */
 	bool ended;
-	bool has_result; /* a report of success or failure has arrived */
-	bool has_root;   /* the machine has read by NFS, or has downloaded a root file system */
+	bool has_result;   /* a report of success or failure has arrived */
+	bool needs_result; /* its one-time boot erases, and has ended without such a report */
+	bool has_root;     /* the machine has read by NFS, or has downloaded a root file system */
 	unsigned traits; /* of the profile that the machine boots; the caller keeps them current */
 	uint64_t system_ms;              /* when a system first requested an address; 0: none has */
 	struct timeline_finding finding; /* after a report, its detail is the report's text */
@@ -45,6 +46,8 @@ bool timeline_verdict_advance(struct timeline_verdict *verdict, uint64_t now_ms,
 /* The machine has begun another boot. */
 void timeline_verdict_end(struct timeline_verdict *verdict, bool has_gap);
 
+/* A copy for replies, in which a system that is up but owes its result is UNKNOWN. */
+struct timeline_verdict timeline_verdict_shown(const struct timeline_verdict *verdict);
 /* UP, REPORTED or INSTALLED. */
 bool timeline_verdict_is_up(const struct timeline_verdict *verdict);
 /* Append the sentence, and the next step for the machine with this name or MAC address. */

@@ -421,6 +421,7 @@ static Pxe__Verdict boot_end_named(struct apply *a, const Pxe__BootEnd *end)
 			"host %s has no one-time boot in progress", end->host);
 	struct once_event event = model_once_event(a->model, once, kinds[end->kind]);
 	event.end = end;
+	event.takes_late_result = state_level_is(a->model, STATE_LEVEL_LATE_RESULTS);
 	event.cause = ONCE_STOP(TIME_LIMIT);
 	const Pxe__Verdict verdict = once_apply(a, once, &event);
 	rollout_on_report(a, end->host);

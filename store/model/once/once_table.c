@@ -622,6 +622,17 @@ static bool explains_end(const struct once_draft *d)
 	return is_installation(d) && !d->last.superseded && d->last.end != TRY_END(FAILURE);
 }
 
+static bool settles_result(const struct once_draft *d)
+{
+	return d->event->takes_late_result && once_lacks_result(d->old) && !d->last.superseded;
+}
+
+/* A failure that a node has inferred names the arming, and may have been overtaken by the boot's end. */
+static bool settles_failure(const struct once_draft *d)
+{
+	return settles_result(d) && (d->event->end->armed_ms == 0 || d->once.secrets);
+}
+
 static bool is_in_last_try(const struct once_draft *d)
 {
 	return d->once.tries >= d->once.tries_max;
@@ -741,6 +752,7 @@ const struct once_row once_table[] = {
 	{ONCE_ON_SUCCESS, IN(ARMED) | IN(FAILED) | IN(CANCELLED), completes_installation, TO(SUCCEEDED), take_result, "late success of the newest try"},
 	{ONCE_ON_SUCCESS, IN(ARMED), completes_before_change, TO(SUCCEEDED), take_result_before_change, "late success of the newest try"},
 	{ONCE_ON_SUCCESS, IN(ARMED), precedes_change, TO(FAILED), fail_before_change, "success without the permit or the secrets"},
+	{ONCE_ON_SUCCESS, IN(SUCCEEDED), settles_result, SAME, take_result, NULL},
 	{ONCE_ON_SUCCESS, ANY, has_written, SAME, end_try, NULL},
 
 	REPORT_CHECKS(ONCE_ON_FAILURE),
@@ -749,6 +761,7 @@ const struct once_row once_table[] = {
 	{ONCE_ON_FAILURE, ANY, may_resume, SAME, NULL, NULL},
 	{ONCE_ON_FAILURE, OPEN, is_of_current_job, TO(FAILED), take_result, "failure"},
 	{ONCE_ON_FAILURE, IN(SUCCEEDED) | IN(FAILED), explains_end, TO(FAILED), take_result, "failure just after a success"},
+	{ONCE_ON_FAILURE, IN(SUCCEEDED), settles_failure, TO(FAILED), take_result, "failure after an unknown result"},
 	{ONCE_ON_FAILURE, ANY & ~IN(SUCCEEDED), has_no_result, SAME, end_try, NULL},
 
 	REPORT_CHECKS(ONCE_ON_RESTART),

@@ -307,17 +307,25 @@ static void explain_first_boot(Pxe__RolloutHost *host, char ret_text[ROLLOUT_TEX
 	host->text = ret_text;
 }
 
+/* Has a report given the host's boot the result that it lacked? */
+static bool is_settled(const struct apply *a, const Pxe__RolloutHost *old, const Pxe__Once *once)
+{
+	return state_level_is(a->model, STATE_LEVEL_LATE_RESULTS) && once_lacks_result(old->boot) &&
+	       once_last_try(once).end != TRY_END(NONE);
+}
+
 /* The rollout no longer waits for this host, or never did. A host that is done stays so, because a
  * retry would otherwise erase it [P10]. Further hosts would probably fail like a canary. */
-static void note_late_first_boot(struct apply *a, const Pxe__Rollout *stored,
+static void note_late_report(struct apply *a, const Pxe__Rollout *stored,
 	const Pxe__RolloutHost *old, const Pxe__Once *once)
 {
 	Pxe__Rollout rollout = *stored;
 	Pxe__RolloutHost host = *old;
 	char text[ROLLOUT_TEXT_BYTES];
 
-	if (once == NULL || once->first_boot == NULL || old->boot == NULL ||
-		old->boot->first_boot != NULL)
+	if (once == NULL || old->boot == NULL ||
+		((once->first_boot == NULL || old->boot->first_boot != NULL) &&
+			!is_settled(a, old, once)))
 		return;
 	host.boot = (Pxe__Once *)(uintptr_t)once; /* only read */
 	explain_first_boot(&host, text);
@@ -337,12 +345,14 @@ static void follow(struct apply *a, const Pxe__Rollout *stored, const Pxe__Rollo
 	host.state = state_of(once);
 	if (!is_change(old, host.state)) {
 		if (host.state == old->state)
-			note_late_first_boot(a, stored, old, once);
+			note_late_report(a, stored, old, once);
 		return;
 	}
 	if (old->state == ROLLOUT_HOST(FAILED) && old->run == rollout.run && rollout.failures > 0)
 		rollout.failures--;
-	host.is_final = host.is_final || old->state == ROLLOUT_HOST(WITHDRAWN);
+	/* No cancel or lock has been noted for a host whose result was unknown, so it is not repeated. */
+	host.is_final =
+		host.is_final || old->state == ROLLOUT_HOST(WITHDRAWN) || is_settled(a, old, once);
 	host.cause = host.state == ROLLOUT_HOST(FAILED) ? ROLLOUT_CAUSE(BOOT) : ROLLOUT_CAUSE(NONE);
 	host.text = text;
 	if (once != NULL && !once_is_open(once)) {

@@ -32,6 +32,7 @@ void census_fini(struct census *census)
 	tally_fini(&census->stalled_boots);
 	tally_fini(&census->waiting_rollouts);
 	tally_fini(&census->failed_first_boots);
+	tally_fini(&census->unknown_results);
 	*census = (struct census){0};
 }
 
@@ -140,6 +141,8 @@ static void census_note_rollout_host(
 {
 	if (host->state == ROLLOUT_HOST(DONE) && once_first_boot_failed(host->boot))
 		census_note_number(&census->failed_first_boots, host->number, is_added);
+	else if (host->state == ROLLOUT_HOST(DONE) && once_lacks_result(host->boot))
+		census_note_number(&census->unknown_results, host->number, is_added);
 }
 
 static void census_note_rollout(struct census *census, const Pxe__Rollout *rollout, bool is_added)
@@ -150,7 +153,7 @@ static void census_note_rollout(struct census *census, const Pxe__Rollout *rollo
 
 void census_count_boot(struct census_boots *boots, const Pxe__Once *once, bool is_added)
 {
-	const Pxe__OncePhase phase = once_phase(once);
+	const Pxe__OncePhase phase = once_shown_phase(once);
 	const Pxe__OnceState state =
 		once_state_of_phase(once_first_boot_failed(once) ? ONCE_PHASE(FAILED) : phase);
 	const uint64_t change = is_added ? 1 : UINT64_MAX;

@@ -123,7 +123,8 @@ def test_an_installer_that_reports_nothing_has_an_unknown_result(node, client, t
     fetch(client, node, f"boot/{client.mac}.ipxe?arch=7&boot=1a")
     node.lab.wait_equal()
     assert client.udhcpc()
-    assert "the result of the installation is unknown" in ending(node, client)["text"]
+    assert node.pxectl("boot", "show", client.name, "--wait", check=False).returncode == 10
+    assert "the result of the installation is unknown" in node.json("boot", "show", client.name)["text"]
 
 
 def test_settings_that_would_hide_a_failure_get_a_warning(node, tmp_path):

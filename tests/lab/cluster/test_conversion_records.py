@@ -15,7 +15,7 @@ from previous_release import built, cluster_of
 from rawclient import RawClient
 from ssh_keys import KEY
 from test_answers import make_medium as make_linux_medium
-from test_conversion import NEW, NEW_LEVEL, OLD, PROGRAMS, install
+from test_conversion import LAST_AT_OLD_LEVEL, NEW, NEW_LEVEL, OLD, PROGRAMS, install
 from test_serials import restore
 from windows_media import build_programs, make_medium, write
 
@@ -86,7 +86,7 @@ def load(node, client, profile):
 
 def cancel_loaded(node, client, profile):
     load(node, client, profile)
-    return node.json("boot", "cancel", "pc")["cancelled"]
+    return node.cancel("boot", "pc")["cancelled"]
 
 
 @pytest.mark.parametrize("programs", PROGRAMS)
@@ -123,14 +123,14 @@ def test_a_permit_that_an_early_level_has_guessed_makes_no_cancel_safe(tmp_path)
         load(node, client, "own")
         assert node.json("boot", "show", "pc")["tries"] == 1
         convert(node)
-        assert node.json("boot", "cancel", "pc")["cancelled"] == "CANCELLED_MAY_ERASE"
+        assert node.cancel("boot", "pc")["cancelled"] == "CANCELLED_MAY_ERASE"
 
 
 def test_replace_renews_the_answer_file_of_a_release_unless_it_was_edited(tmp_path):
     def answers(profile):
         return next(each["text"] for each in node.json("profile", "show", profile)["templates"] if each["name"] == "user-data")
 
-    with cluster_of(OLD, prefix="pxw") as lab:
+    with cluster_of(LAST_AT_OLD_LEVEL, prefix="pxw") as lab:
         [node] = lab.nodes
         node.pxectl("image", "push", "ubuntu", make_linux_medium("ubuntu", tmp_path / "medium"))
         for name in ("shipped", "edited"):
@@ -169,3 +169,23 @@ def test_a_machine_that_the_new_rules_would_give_an_installer_does_not_get_it(re
         assert not gets_installer() and "hold-installers" in node.pxectl("status", check=False).stdout
         node.pxectl("cluster", "set", "hold-installers=no", "--yes")
         assert gets_installer()
+
+
+@pytest.mark.needs(f"build/{LAST_AT_OLD_LEVEL}")
+def test_a_success_that_the_previous_release_has_only_assumed_is_unknown(tmp_path):
+    with cluster_of(LAST_AT_OLD_LEVEL, prefix="pxw") as lab:
+        [node] = lab.nodes
+        client = add_machine(node)
+        node.pxectl("image", "push", "own", write(tmp_path, {"vmlinuz": b"kernel", "answers": b"{{phone_home}}"}))
+        node.pxectl("profile", "add", "own", "--image", "own", "--kernel", "vmlinuz", "--erases", "yes",
+                    "--template", f"answers={tmp_path / 'answers'}")
+        node.pxectl("profile", "set", "own", "--ends", "address")
+        load(node, client, "own")
+        client.run("curl", "-s", "--noproxy", "*", f"http://{node.ip}/phone-home/{client.mac}?status=installing")
+        node.pxectl("boot", "show", "pc", "--wait")
+        install(node, NEW)
+        wait_for("the upgrade", lambda: (node.own_status() or {}).get("level") == NEW_LEVEL)
+        assert node.pxectl("boot", "show", "pc", "--wait", check=False).returncode == 10
+        token = f"try.{node.json('boot', 'show', 'pc')['armed_ms']}.1"
+        client.run("curl", "-s", "--noproxy", "*", f"http://{node.ip}/phone-home/{client.mac}/{token}?status=failed")
+        assert node.json("boot", "show", "pc")["phase"] == "PHASE_FAILED"

@@ -133,7 +133,7 @@ def test_an_own_profile_keeps_its_variables(node, client, tmp_path):
     assert client.udhcpc()
     served = client.run("curl", "-fsS", "--noproxy", "*", f"http://{node.ip}/t/{client.mac}/ks.cfg").stdout
     assert "fetch-keys gh:kim db_1" in served and tls_key in served
-    node.pxectl("boot", "cancel", client.name)
+    node.cancel("boot", client.name)
     node.pxectl("profile", "set", "own", "--accepts", "_login=*")
     done = node.pxectl("boot", "once", client.name, "own", check=False)
     assert done.returncode == 2 and NO_KEY in done.stderr, done

@@ -61,7 +61,7 @@ def delivered(lab, client, name=None):
     lab.nodes[0].pxectl("boot", "once", name or client.name, "install")
     script = curl(client, lab.nodes[1], f"boot/{client.mac}.ipxe?boot={os.urandom(4).hex()}")
     seed = curl(client, lab.nodes[1], re.search(r"(@|%40)seed/\S+", script).group())
-    lab.nodes[0].pxectl("boot", "cancel", name or client.name)
+    lab.nodes[0].cancel("boot", name or client.name)
     return re.search(r"pw=\[(.*)\]\n", seed, re.S).group(1)
 
 

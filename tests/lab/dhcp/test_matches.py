@@ -104,7 +104,7 @@ def test_a_match_reaches_every_consumer(room, kind):  # noqa: F811
 
         if kind in ("circuit", "remote", "client-id"):
             assert node.pxectl("group", "set", "matched", "--locked", "yes", check=False).returncode == 2
-            node.pxectl("boot", "cancel", name)
+            node.cancel("boot", name)
         else:
             for value in ("yes", "no"):
                 node.pxectl("group", "set", "matched", "--locked", value, "--yes")

@@ -237,7 +237,7 @@ def test_an_installer_without_a_report_is_writing_only_until_the_machine_boots_i
         node.pxectl("profile", "set", blind.profile, "--every-boot", "yes")
         node.pxectl("host", "set", blind.name, "--profile", blind.profile)
     assert blind.boot() and blind.client.udhcpc()
-    wait_for("the installer", lambda: way == "usual" or phase(blind) == "SUCCEEDED")
+    wait_for("the installer", lambda: way == "usual" or phase(blind) == "UNKNOWN")
     node.pxectl("host", "set", blind.name, "--profile", "local")
     assert cycle() == 7
     if way == "result":

@@ -165,7 +165,7 @@ def test_a_cancel_says_whether_it_came_in_time(host):  # noqa: F811
         host.node.pxectl("boot", "once", host.name, profile)
         for step in steps:
             step()
-        done = host.node.json("boot", "cancel", host.name)
+        done = host.node.cancel("boot", host.name)
         return done["cancelled"], done["detail"]
 
     def load():
@@ -186,4 +186,5 @@ def test_a_cancel_says_whether_it_came_in_time(host):  # noqa: F811
     host.node.pxectl("profile", "set", host.profile, "--template", f"answers={host.client.dir / 'answers'}")
     host.node.pxectl("boot", "once", host.name, host.profile)
     load()
-    assert "may be erasing a disk" in host.node.pxectl("-q", "boot", "cancel", host.name).stderr
+    quiet = host.node.pxectl("-q", "boot", "cancel", host.name, check=False)
+    assert quiet.returncode == 1 and "may be erasing a disk" in quiet.stderr, quiet

@@ -199,7 +199,7 @@ def test_a_cancel_is_judged_by_the_answers_of_this_host(room, when, cancelled): 
         machine.boot()
         if when == "after":
             room.node.pxectl("group", "set", "matched", "--var", "raid=yes")
-        assert room.node.json("boot", "cancel", machine.name)["cancelled"] == f"CANCELLED_{cancelled}"
+        assert room.node.cancel("boot", machine.name)["cancelled"] == f"CANCELLED_{cancelled}"
 
 
 @full

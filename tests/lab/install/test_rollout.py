@@ -84,9 +84,9 @@ def rack(healthy, bootable, machines):
         machines.process.kill()
         machines.process.communicate()
     for rollout in machines.node.json("rollout", "list")["rollouts"][-2:]:
-        machines.node.pxectl("rollout", "cancel", rollout["number"])
+        machines.node.cancel("rollout", rollout["number"])
     for name in machines.armed():
-        machines.node.pxectl("boot", "cancel", name)
+        machines.node.cancel("boot", name)
 
 
 def test_the_others_start_only_after_the_canary_has_succeeded(rack):

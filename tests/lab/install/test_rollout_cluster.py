@@ -141,7 +141,7 @@ def servers(healthy, bootable, machines):
     yield machines
     for rollout in control(healthy).json("rollout", "list")["rollouts"]:
         if rollout["state"] in ("ROLLOUT_RUNNING", "ROLLOUT_PAUSED") or rollout["stop"] != "ROLLOUT_STOP_NONE":
-            control(healthy).pxectl("rollout", "cancel", rollout["number"])
+            control(healthy).cancel("rollout", rollout["number"])
 
 
 @pytest.fixture

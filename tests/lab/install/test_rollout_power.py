@@ -209,7 +209,7 @@ def test_arming_a_host_that_is_being_installed_says_so(healthy, servers):
     assert "being installed" not in node.pxectl("boot", "once", "s5", "install").stderr
     servers[5].erase()
     assert "host s5 is being installed" in node.pxectl("boot", "once", "s5", "install").stderr
-    node.pxectl("boot", "cancel", "s5")
+    assert node.cancel("boot", "s5")["code"] == 1
 
 
 def test_a_changed_profile_is_not_resumed_unasked(healthy, servers, tools):

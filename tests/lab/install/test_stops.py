@@ -42,7 +42,7 @@ def phase(machine):
 
 
 def cancel(machine):
-    return machine.node.json("boot", "cancel", machine.name)
+    return machine.node.cancel("boot", machine.name)
 
 
 @pytest.mark.parametrize("stop", ["CANCEL", "LOCK", "ROLLOUT"])
@@ -51,8 +51,9 @@ def test_a_stop_leaves_no_try_and_no_further_permit(machine, stop, has_permit):
     number = start_rollout(machine)
     load_installer(machine)
     assert not has_permit or permit(machine)[0] == 200
-    machine.node.pxectl(*{"CANCEL": ("boot", "cancel", machine.name), "LOCK": ("host", "set", machine.name, "--locked", "yes"),
-                          "ROLLOUT": ("rollout", "cancel", number)}[stop])
+    done = machine.node.pxectl(*{"CANCEL": ("boot", "cancel", machine.name), "LOCK": ("host", "set", machine.name, "--locked", "yes"),
+                                 "ROLLOUT": ("rollout", "cancel", number)}[stop], check=False)
+    assert done.returncode == (has_permit and stop != "LOCK"), done
     assert machine.once()["stop"] == f"ONCE_STOP_{stop}"
     machine.node.pxectl("host", "set", machine.name, "--locked", "no")
     assert has_permit or permit(machine)[0] == 403

@@ -111,14 +111,14 @@ def test_after_a_cancelled_rollout(server):
     server.machine.start()
     wait_for("the agent's first write", lambda: server.digest() != old or "pxe-agent: stopped" in server.machine.console(), BOOT_S, every=1)
     assert server.once()["phase"] == "PHASE_ERASING", server.machine.console()[-3000:]
-    server.node.pxectl("rollout", "cancel", server.once()["rollout"])
+    assert server.node.cancel("rollout", server.once()["rollout"])["code"] == 1
     server.restart_leaves_the_disk()
 
 
 def test_after_boot_cancel(server):
     server.arm()
     server.begin_to_erase()
-    server.node.pxectl("boot", "cancel", server.name)
+    assert server.node.cancel("boot", server.name)["code"] == 1
     server.restart_leaves_the_disk()
 
 

@@ -107,8 +107,7 @@ def test_a_tag_that_no_line_sets_fails_only_if_a_client_may_have_it(lab, tmp_pat
     ("dhcpd", "omapi-port 7911;", 1, "lease file"),
     ("dhcpd", "default-lease-time = 1;", 1, "without '='"),
     ("dhcpd", 'subnet 10.2.0.0 netmask 255.255.255.0 { option routers 10.2.0.1; class "a" { match if exists user-class; } }', 1, "top level"),
-    ("dhcpd", 'if option user-class = "1*2" { option nis-domain "a"; }', 0, "user_class 1x2"),
-    ("dnsmasq", 'dhcp-option=vendor:Juniper,0,"junos.tgz"', 0, "option 60")])
+    ("dhcpd", 'if option user-class = "1*2" { option nis-domain "a"; }', 0, "user_class 1x2")])
 def test_compare_names_the_line_that_limits_its_verdict(lab, tmp_path, kind, lines, code, message):  # noqa: F811
     subnet = {"dhcpd": "subnet 10.77.0.0 netmask 255.255.255.0 { range 10.77.0.100 10.77.0.150; }",
               "dnsmasq": "port=0\ndhcp-range=10.77.0.100,10.77.0.150,255.255.255.0\ndhcp-option=3,10.77.0.254"}[kind]
@@ -117,3 +116,15 @@ def test_compare_names_the_line_that_limits_its_verdict(lab, tmp_path, kind, lin
     new.raw.close()
     done = new.node.pxectl("import", kind, path, "--compare", check=False)
     assert done.returncode == code and any(f"{path}:1: " in line and message in line for line in done.stderr.splitlines()), done
+
+
+def test_a_device_that_would_lose_the_echo_of_its_class_fails_the_comparison(lab, tmp_path):  # noqa: F811
+    (path := tmp_path / "old.dnsmasq").write_text(
+        'dhcp-option=vendor:Juniper,0,"junos.tgz"\nport=0\ndhcp-range=10.77.0.100,10.77.0.150,255.255.255.0\ndhcp-option=3,10.77.0.254\n')
+    new = Imported(lab, path)
+    new.raw.close()
+    done = new.node.pxectl("import", "dnsmasq", path, "--compare", check=False)
+    assert done.returncode == 1 and "with vendor options" in done.stdout, done
+    [group] = new.node.pxectl("-o", "name", "group", "list").stdout.split()
+    new.node.pxectl("group", "set", group, "--option", "60=Juniper")
+    new.node.pxectl("import", "dnsmasq", path, "--compare")

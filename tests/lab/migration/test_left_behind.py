@@ -131,7 +131,7 @@ def test_the_old_web_server_is_listed_until_its_files_have_moved(lab, tmp_path, 
              "other.ipxe": "chain http://${next-server}/ks/a.cfg\nkernel http://mirror.example/linux\n"}
     new = migrate(lab, tmp_path, f"port=0\n{listen}\n{RANGE}dhcp-option=3,10.77.0.254\ndhcp-userclass=set:i,iPXE\n"
                                  f"dhcp-boot=tag:!i,undionly.kpxe\ndhcp-boot=tag:i,{old}menu.ipxe\n", files)
-    report = compare(new, 0)
+    report = compare(new, 1)  # The cluster does not serve the URL in other.ipxe.
     for line in (f"DHCP: {old}menu.ipxe", f"linux.menu: inst.ks={old}ks/a.cfg", "also load from mirror.example",
                  "which does not serve them", "other.ipxe: http://${next-server}/ks/a.cfg"):
         assert line in report, report

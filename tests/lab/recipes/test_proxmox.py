@@ -66,7 +66,7 @@ def test_a_second_port_gets_the_answers_only_while_the_host_installs(lab, node):
     assert node.json("boot", "show", first.name)["state"] == "ONCE_DONE"
     assert second.answers(first, second) == ""
     first.arm().boot()
-    node.pxectl("boot", "cancel", first.name)
+    assert node.cancel("boot", first.name)["cancelled"] == "CANCELLED_MAY_ERASE"
     assert second.answers(first, second) == ""
 
 

@@ -47,7 +47,8 @@ options:
     default: 0
   wait_until:
     description:
-      - Waits for the boot, and fails unless it succeeds. To restart the machine first, arm it in an earlier task with the same I(serial).
+      - Waits for the boot, and fails unless it succeeds, also if its result is unknown.
+      - To restart the machine first, arm it in an earlier task with the same I(serial).
       - C(booted) also waits for the report of the installed system's first boot. If the task arms the host, it sets up that report,
         and arms nothing if the profile cannot send it. After an earlier task has armed the host, the report needs the variable C(first_boot).
     type: str
@@ -59,7 +60,9 @@ options:
     default: 7200
     version_added: 0.5.0
   state:
-    description: C(absent) cancels a boot that has not finished, and takes the host out of a rollout in which it waits.
+    description:
+      - C(absent) cancels a boot that has not finished, and takes the host out of a rollout in which it waits.
+      - The task then fails if the installer may be erasing a disk nonetheless.
     type: str
     choices: [present, absent]
     default: present
@@ -105,6 +108,7 @@ FIELDS = {
 }
 OPEN = ("PHASE_ARMED", "PHASE_LOADING", "PHASE_RUNNING", "PHASE_ERASING")
 FAILED, STALLED, WITHDRAWN = "ONCE_STATUS_FAILED", "ONCE_STATUS_STALLED", "ONCE_STATUS_WITHDRAWN"
+UNKNOWN = "PHASE_UNKNOWN"
 POLL_S = 2
 
 
@@ -154,12 +158,19 @@ def cancel(cluster: Cluster, host: str, before: Object, check: bool) -> Object:
     """Returns the task's result."""
     is_open, after = before.get("phase") in OPEN, before
     is_needed = is_open or is_waiting(cluster, host)
-    if is_needed and not check:
-        cluster.ask("POST", "/boot-cancel", {"host": host})
+    late = {}
+    if (is_needed or before.get("phase") == UNKNOWN) and not check:
+        try:
+            cluster.ask("POST", "/boot-cancel", {"host": host})
+        except Refused as error:
+            if error.status == 409:
+                late = {"failed": True, "changed": True, "msg": f"host {host} is disarmed, but not stopped: {error}"}
+            elif is_needed or error.status != 404:  # an installer without a result is taken to have ended after its time limit
+                raise
         after = read(cluster, host)
     elif is_open:
         after = {**before, "state": "ONCE_FAILED", "phase": "PHASE_CANCELLED", "summary": None} if before["serial"] or before["tries"] else {}
-    return {**result(before, after), "changed": is_needed, "armed": False}
+    return {**result(before, after), "changed": is_needed, "armed": False, **late}
 
 
 def arm(cluster: Cluster, before: Object, values: Object, check: bool) -> tuple[Object, bool]:
@@ -210,6 +221,8 @@ def is_awaited(once: Object, goal: str) -> bool:
 def failure_of(once: Object, goal: str) -> str:
     """Why a boot that is no longer awaited has missed the goal; empty if it has reached it."""
     report = once.get("first_boot") or {}
+    if once["phase"] == UNKNOWN:
+        return f"has no result ({describe(once)})"
     if is_unsuccessful(once):
         return f"did not succeed ({describe(once)})\n{report.get('output', '')}".strip()
     if goal == "booted" and not report:
@@ -254,7 +267,7 @@ def change(cluster: Cluster, values: Object, check: bool) -> Object:
     if (is_declined or is_in_doubt(after)) and values["serial_is_new"] is not False:
         return {**outcome, "failed": True, "msg": refusal(after, values)}
     # A replaced network card looks like a new machine, and must not fail every later run of the playbook.
-    if after.get("summary") and is_unsuccessful(after) and after["profile"] == values["profile"]:
+    if after.get("summary") and (is_unsuccessful(after) or after["phase"] == UNKNOWN) and after["profile"] == values["profile"]:
         cluster.warnings.append(f"serial {values['serial']} arms nothing, and host {values['host']} has no successful boot for it "
                                 f"({describe(after)}). To boot {values['profile']} again, set serial: {after['serial'] + 1}")
     return outcome

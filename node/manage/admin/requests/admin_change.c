@@ -229,6 +229,9 @@ void admin_on_change(
 		if (command->op_case == PXE__COMMAND__OP_BOOT_CANCEL)
 			pending->left_rollout =
 				admin_rollout_of_host(admin_model(admin), pending->boot_of);
+		if (command->op_case == PXE__COMMAND__OP_ROLLOUT_CHANGE &&
+			command->rollout_change->action == ROLLOUT_ACTION(CANCEL))
+			pending->cancels_rollout = command->rollout_change->number;
 		snprintf(pending->profile, sizeof pending->profile, "%s",
 			admin_rollout_profile_of(command));
 		pending->may_disarm = may_disarm(command);

@@ -149,11 +149,11 @@ static void describe_host(
 	if (action == HOSTS_ACTION(CANCEL)) {
 		const Pxe__Rollout *rollout =
 			host != NULL ? model_rollout_holding(model, host->name) : NULL;
+		const Pxe__Once *once = host != NULL ? model_once(model, host->name) : NULL;
 
 		planned->rollout = rollout != NULL ? rollout->number : 0;
 		planned->is_idle =
-			host == NULL ||
-			(rollout == NULL && !once_is_open(model_once(model, host->name)));
+			rollout == NULL && !once_is_open(once) && !once_lacks_result(once);
 	}
 }
 

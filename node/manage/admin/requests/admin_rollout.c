@@ -205,7 +205,8 @@ static void post_state(struct admin *admin, const Pxe__Rollout *rollout)
 	static const char *const words[] = {[ROLLOUT_STATE(PAUSED)] = "is paused",
 		[ROLLOUT_STATE(DONE)] = "is done",
 		[ROLLOUT_STATE(FAILED)] = "has failed",
-		[ROLLOUT_STATE(CANCELLED)] = "was cancelled"};
+		[ROLLOUT_STATE(CANCELLED)] = "was cancelled",
+		[ROLLOUT_STATE(UNKNOWN)] = "has ended with unknown results"};
 	struct event event = {.kind = PXE__EVENT_KIND__EVENT_CONFIG_CHANGED};
 
 	snprintf(event.text, sizeof event.text,

@@ -125,13 +125,14 @@ struct admin_pending {
 	enum admin_pending_kind kind;
 	uint8_t request_id[16];
 	bool has_request_id;
-	char boot_of[64];      /* CHANGE: it arms or cancels the next boot of this host; "": no */
-	bool cancels;          /* CHANGE: ... it cancels */
-	uint64_t left_rollout; /* CHANGE: ... a host of this rollout; 0: of none */
-	char profile[64];      /* CHANGE: it writes this profile; "": no */
-	bool may_disarm;       /* CHANGE: it writes or removes an object */
-	bool member_removed;   /* CHANGE: it takes a node out */
-	bool imported;         /* CHANGE: a lease of another server */
+	char boot_of[64]; /* CHANGE: it arms or cancels the next boot of this host; "": no */
+	bool cancels;     /* CHANGE: ... it cancels */
+	uint64_t cancels_rollout;   /* CHANGE: the number of the rollout that it cancels; 0: none */
+	uint64_t left_rollout;      /* CHANGE: ... a host of this rollout; 0: of none */
+	char profile[64];           /* CHANGE: it writes this profile; "": no */
+	bool may_disarm;            /* CHANGE: it writes or removes an object */
+	bool member_removed;        /* CHANGE: it takes a node out */
+	bool imported;              /* CHANGE: a lease of another server */
 	struct boot_survey *survey; /* from before a change of an image, or NULL; freed with this */
 	char *warnings;           /* CHANGE: lines for the message of a success; freed with this */
 	struct admin_asked asked; /* JOIN, PUSH */

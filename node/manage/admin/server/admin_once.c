@@ -3,11 +3,14 @@
 #include "proto/base/array.h"
 #include "proto/base/text.h"
 #include "proto/diag/codes/erasure.h"
+#include "proto/filter/filter_notes.h"
 #include "proto/wording/once_text.h"
 #include "store/model/lookup/lookup_load.h"
 #include "store/model/lookup/lookup_once.h"
+#include "store/model/lookup/lookup_rollout.h"
 #include "store/model/state/disarm_index.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -187,4 +190,34 @@ Pxe__Cancelled admin_once_cancelled(
 	else
 		snprintf(ret_text, ADMIN_ONCE_TEXT_BYTES, "%s", words[cancelled]);
 	return cancelled;
+}
+
+/* A try that a stop has left under way has its permit, or is not expected to request one. */
+static bool may_be_erasing(const Pxe__Once *once, uint64_t now_ms)
+{
+	return once_may_be_writing(once, now_ms) ||
+	       (once_is_under_way(once) && once_last_try(once).erases != ERASES(NO)) ||
+	       (once_is_withdrawn(once) && once_has_served(once) &&
+		       now_ms < once->ended_ms + ONCE_TIME_LIMIT_MS);
+}
+
+Pxe__Cancelled admin_once_cancelled_rollout(
+	const struct model *model, uint64_t number, char ret_text[ADMIN_ONCE_TEXT_BYTES])
+{
+	struct model_rollout_hosts hosts = model_rollout_hosts(model, number, NULL);
+	char **names = NULL, list[FILTER_NAMES_BYTES];
+	size_t count = 0;
+
+	for (const Pxe__RolloutHost *host; (host = model_rollout_next(&hosts)) != NULL;)
+		if (may_be_erasing(model_rollout_boot_of(model, host), model_stamp_ms(model)))
+			ARRAY_PUSH(names, count, host->host);
+	ret_text[0] = '\0';
+	if (count > 0)
+		snprintf(ret_text, ADMIN_ONCE_TEXT_BYTES,
+			"rollout %" PRIu64
+			" starts no further host, but the installer may be erasing "
+			"a disk on %.300s. To stop an installer, switch its machine off",
+			number, filter_notes_names(names, count, count, list));
+	free(names);
+	return count > 0 ? PXE__CANCELLED__CANCELLED_MAY_ERASE : PXE__CANCELLED__CANCELLED_UNKNOWN;
 }

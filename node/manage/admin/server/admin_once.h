@@ -27,5 +27,8 @@ char *admin_once_armed(
 /* How far the host's boot was when it was cancelled. The words are empty if that is unknown. */
 Pxe__Cancelled admin_once_cancelled(
 	const struct model *model, const char *host, char ret_text[ADMIN_ONCE_TEXT_BYTES]);
+/* The same for the hosts of a rollout: CANCELLED_MAY_ERASE, with their names, if any may be erasing. */
+Pxe__Cancelled admin_once_cancelled_rollout(
+	const struct model *model, uint64_t number, char ret_text[ADMIN_ONCE_TEXT_BYTES]);
 
 #endif

@@ -59,6 +59,10 @@ static void reply_changed(struct admin *admin, const struct admin_pending *pendi
 	if (pending->cancels) {
 		done.cancelled = admin_once_cancelled(admin_model(admin), pending->boot_of, text);
 		done.detail = text;
+	} else if (pending->cancels_rollout != 0) {
+		done.cancelled = admin_once_cancelled_rollout(
+			admin_model(admin), pending->cancels_rollout, text);
+		done.detail = text;
 	} else if (pending->boot_of[0] != '\0' && detail[0] == '\0') {
 		done.detail = admin_once_armed(admin_model(admin), pending->boot_of, text);
 	}

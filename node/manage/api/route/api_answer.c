@@ -7,8 +7,10 @@
 #include "proto/codec/diagnostic.h"
 #include "proto/codec/msg_json.h"
 #include "proto/codec/msg_json_text.h"
+#include "proto/codec/outcome.h"
 #include "proto/codec/refusal.h"
 #include "proto/diag/codes/object.h"
+#include "proto/diag/codes/once.h"
 #include "proto/finding/health.h"
 #include "proto/msg/msg_copy.h"
 #include "proto/msg/msg_field.h"
@@ -303,6 +305,21 @@ static void add_warnings(struct api_answer *answer, const struct api_part *done)
 	free(lines);
 }
 
+/* The answer keeps the members of the change, which was committed. */
+static void fail_if_late(struct api_answer *answer, const struct api_part *last)
+{
+	Pxe__ChangeDone *done = pxe__change_done__unpack(NULL, last->body_bytes, last->body);
+
+	if (done != NULL && outcome_is_late(done->cancelled)) {
+		answer->status = http_status_of(PXE__ADMIN_STATUS__ADMIN_NO);
+		add_members(
+			answer, json_pack("{s:o, s:s, s:i}", "error", msg_json_text(done->detail),
+					"error_code", CODE_NAME(cancelled_late), "code",
+					PXE__ADMIN_STATUS__ADMIN_NO));
+	}
+	pxe__change_done__free_unpacked(done, NULL);
+}
+
 void api_answer_read(
 	struct api_answer *answer, const struct api_route *route, const struct api_replies *replies)
 {
@@ -327,7 +344,9 @@ void api_answer_read(
 	if (answer->body == NULL) {
 		api_answer_refuse(answer, PXE__ADMIN_STATUS__ADMIN_REFUSED,
 			"this node has too little memory for the response; request less data");
-	} else if (last.body_case == PXE__ADMIN_REPLY__BODY_DONE && last.message_bytes > 0) {
-		add_warnings(answer, &last);
+	} else if (last.body_case == PXE__ADMIN_REPLY__BODY_DONE) {
+		if (last.message_bytes > 0)
+			add_warnings(answer, &last);
+		fail_if_late(answer, &last);
 	}
 }

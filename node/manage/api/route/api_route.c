@@ -94,7 +94,7 @@ static const struct api_route single_routes[] = {
 	{"GET", "/boot-once", API_LIST, LIST, .kind = KIND(ONCE), .help = "one-time boots of "
 	                                                                  "hosts, and their outcome"},
 	{"POST", "/boot-once", API_COMMAND, OP(BOOT_ONCE), .help = "arm a one-time boot of a host"},
-	{"POST", "/boot-cancel", API_COMMAND, OP(BOOT_CANCEL), .help = "cancel a host's one-time boot"},
+	{"POST", "/boot-cancel", API_COMMAND, OP(BOOT_CANCEL), .help = "cancel a host's one-time boot; 409 if its installer may be erasing a disk nonetheless"},
 
 	{"GET", "/rollouts", API_READ, .asks = PXE__ADMIN_REQUEST__BODY_ROLLOUTS, .help = "all rollouts, without their hosts"},
 	{"POST", "/rollouts", API_COMMAND, .asks = PXE__ADMIN_REQUEST__BODY_ROLLOUT_START,
@@ -106,7 +106,7 @@ static const struct api_route single_routes[] = {
 	{"POST", "/rollouts/{number}/retry-failed", API_COMMAND, ROLLOUT("RESUME", ", \"retry_failed\": true"),
 		.help = "resume, and also repeat the hosts that have failed"},
 	{"POST", "/rollouts/{number}/cancel", API_COMMAND, ROLLOUT("CANCEL", ""),
-		.help = "end the rollout, and disarm the hosts that have no permit to erase a disk"},
+		.help = "end the rollout, and disarm the hosts that have no permit to erase a disk; 409 if an installer may be erasing one"},
 
 	{"GET", "/secrets", API_READ, .asks = PXE__ADMIN_REQUEST__BODY_SECRETS,
 		.help = "the secrets of templates, without their values"},

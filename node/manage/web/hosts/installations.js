@@ -10,6 +10,7 @@ import {linkTo, matches, nowMs, seen} from "../view.js";
 const STATUSES = {
 	ONCE_STATUS_FAILED: {level: "bad", share: "failed"},
 	ONCE_STATUS_STALLED: {level: "warn", share: "stalled", isPending: true},
+	ONCE_STATUS_UNKNOWN: {level: "warn", share: "unknown"},
 	ONCE_STATUS_RUNNING: {level: "busy", share: "running", isPending: true},
 	ONCE_STATUS_RESTARTING: {level: "busy", share: "restarting"},
 	ONCE_STATUS_ARMED: {level: "busy", share: "armed", isPending: true},

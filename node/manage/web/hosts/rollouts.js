@@ -68,10 +68,10 @@ export async function readRollouts() {
 /** @type {Record<string, string[]>} a level and a word */
 const ROLLOUT_WORDS = {
 	ROLLOUT_RUNNING: ["busy", "running"], ROLLOUT_PAUSED: ["warn", "paused"], ROLLOUT_DONE: ["good", "done"], ROLLOUT_FAILED: ["bad", "failed"],
-	ROLLOUT_CANCELLED: ["soft", "cancelled"],
+	ROLLOUT_CANCELLED: ["soft", "cancelled"], ROLLOUT_UNKNOWN: ["warn", "unknown"],
 	/* The hosts' states, in the order of the table. */
-	ROLLOUT_HOST_FAILED: ["bad", "failed"], ROLLOUT_HOST_WITHDRAWN: ["warn", "withdrawn"], ROLLOUT_HOST_RUNNING: ["busy", "running"],
-	ROLLOUT_HOST_RESTARTING: ["busy", "awaiting its system"], ROLLOUT_HOST_ARMED: ["busy", "armed"], ROLLOUT_HOST_WAITING: ["soft", "not started"],
+	ROLLOUT_HOST_FAILED: ["bad", "failed"], ROLLOUT_HOST_WITHDRAWN: ["warn", "withdrawn"], ROLLOUT_HOST_UNKNOWN: ["warn", "unknown"],
+	ROLLOUT_HOST_RUNNING: ["busy", "running"], ROLLOUT_HOST_RESTARTING: ["busy", "awaiting its system"], ROLLOUT_HOST_ARMED: ["busy", "armed"], ROLLOUT_HOST_WAITING: ["soft", "not started"],
 	ROLLOUT_HOST_DONE: ["good", "succeeded"],
 };
 
@@ -79,8 +79,8 @@ const ROLLOUT_WORDS = {
 const drawRolloutState = (state, more = "") => h(`span${more}.${ROLLOUT_WORDS[state][0]}`, {key: state}, ROLLOUT_WORDS[state][1]);
 
 /** @param {Api.Rollout} rollout */
-const rolloutShares = ({done, failed, withdrawn, active, waiting, stalled = 0}) => [["good", "succeeded", done], ["bad", "failed", failed], ["warn", "withdrawn", withdrawn],
-	["warn", "stalled", stalled], ["busy", "in progress", active - stalled], ["soft", "not started", waiting]].filter(([, , many]) => many > 0);
+const rolloutShares = ({done, failed, withdrawn, active, waiting, stalled = 0, unknown = 0}) => [["good", "succeeded", done], ["bad", "failed", failed],
+	["warn", "withdrawn", withdrawn], ["warn", "unknown", unknown], ["warn", "stalled", stalled], ["busy", "in progress", active - stalled], ["soft", "not started", waiting]].filter(([, , many]) => many > 0);
 
 /** @param {Api.Rollout} rollout */
 const rolloutCounts = (rollout) => rolloutShares(rollout).map(([, word, many]) => `${many} ${word}`).join(", ");

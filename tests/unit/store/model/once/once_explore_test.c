@@ -359,6 +359,7 @@ static bool send_report(struct world *w, enum once_event_kind kind, Pxe__BootEnd
 	if (end.first_boot == NULL)
 		end.first_boot = &success;
 	event.end = &end;
+	event.takes_late_result = true;
 	event.cause = ONCE_STOP(TIME_LIMIT);
 	return step(w, event);
 }

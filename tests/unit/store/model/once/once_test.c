@@ -1,5 +1,6 @@
 /* What the phases of a one-time boot promise [P10]: every stop stops, and every success is true. */
 #include "proto/msg/msg_copy.h"
+#include "proto/msg/once_status.h"
 #include "tests/unit/store/model/once/once_kit.h"
 
 static void start_over(struct kit *kit)
@@ -473,9 +474,65 @@ static void a_menu_is_cancelled_in_time_only_if_all_its_choices_are_known(void *
 	assert_int_equal(cancel_n1(kit), TOLD(MAY_ERASE));
 }
 
+/* The profile "own" is a site's kickstart, which requests no permit and needs no report. */
+static void end_by_address(struct kit *kit)
+{
+	put_profile(kit, "own", PXE__ENDS__ENDS_ADDRESS, BLIND);
+	begin(kit, "own");
+	MUST(report(kit, 1, END(ADDRESS)));
+}
+
+static void expect_shown(const struct kit *kit, Pxe__OnceStatus status, Pxe__OncePhase phase)
+{
+	assert_int_equal(once_status(n1(kit)), status);
+	assert_int_equal(once_published(n1(kit)).phase, phase);
+	assert_int_equal(once_published(n1(kit)).state, once_state_of_phase(phase));
+	assert_false(once_applies(n1(kit), "b", kit->now_ms));
+}
+
+#define EXPECT_SHOWN(name) expect_shown(kit, ONCE_STATUS(name), ONCE_PHASE(name))
+
+static void only_a_report_gives_an_erasing_boot_a_result(void **state)
+{
+	struct kit *kit = *state;
+
+	end_by_address(kit);
+	EXPECT_SHOWN(UNKNOWN);
+	MUST(report(kit, 1, END(OK)));
+	EXPECT_SHOWN(SUCCEEDED);
+	assert_null(strstr(n1(kit)->text, "unknown"));
+
+	begin(kit, "quiet");
+	MUST(report(kit, 1, END(ADDRESS)));
+	MUST(permit(kit, 1, "k1"));
+	EXPECT_SHOWN(UNKNOWN);
+	MUST(report(kit, 1, END(FAILED)));
+	EXPECT_SHOWN(FAILED);
+	NEVER(permit(kit, 1, "k2"));
+
+	begin(kit, "live");
+	MUST(report(kit, 1, END(ADDRESS)));
+	EXPECT_SHOWN(SUCCEEDED);
+}
+
+static void a_success_of_the_previous_level_without_a_report_is_unknown(void **state)
+{
+	struct kit *kit = *state;
+
+	kit_fini(kit);
+	init_at(kit, STATE_LEVEL_MIN);
+	end_by_address(kit);
+	EXPECT(SUCCEEDED);
+	EXPECT_SHOWN(UNKNOWN);
+	NEVER(report(kit, 1, END(FAILED)));
+	EXPECT_SHOWN(UNKNOWN);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		TEST(only_a_report_gives_an_erasing_boot_a_result),
+		TEST(a_success_of_the_previous_level_without_a_report_is_unknown),
 		TEST(each_stop_leaves_no_try_and_no_permit),
 		TEST(a_boot_that_has_succeeded_but_can_get_a_permit_can_be_stopped),
 		TEST(a_group_lock_stops_a_boot_that_has_succeeded_but_can_get_a_permit),
