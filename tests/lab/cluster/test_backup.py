@@ -223,7 +223,7 @@ def test_nothing_is_deleted_before_all_files_are_verified(alone, tmp_path):
 @pytest.mark.full
 def test_nothing_is_deleted_if_a_corrupt_file_cannot_be_fetched_again(alone, tmp_path):
     folder = tmp_path / "backups"
-    alone.wait_logged("image published  three")  # the node looks at its files when it publishes, and would notice the loss before the backup
+    alone.pxectl("image", "verify")  # the node looks for the files of a new image just after the push, and must not notice the loss then
     older, victim = older_backup(alone, folder), next(folder.glob("files/*/*"))
     damage(victim)
     next((alone.dir / "data" / "blobs").rglob(f"*{victim.name[4:]}")).unlink()
