@@ -177,7 +177,7 @@ static const struct command_section sections[] = {
 	{"profile add-os", "boot", "args, chain, by, drivers, every-boot"},
 	{"boot once", "power", "power-cycle, wake, boot-mode"},
 	{"boot once", "rollout", "batch, parallel, canary, max-failures, skip-locked, again"},
-	{"boot once", "result", "tries, time-limit, until, wait, detach"},
+	{"boot once", "result", "tries, within, time-limit, until, wait, detach"},
 };
 
 /* The commands that print something other than one report with -o json. NULL matches any word. */

@@ -58,11 +58,29 @@ static int read_options(struct ctl *ctl, const struct invocation *in, struct onc
 	return CTL_OK;
 }
 
+/* Leaves *ret_s as it is if the option is not given. */
+static int read_seconds(const struct ctl *ctl, const struct invocation *in, const char *option,
+	uint32_t min_s, uint32_t max_s, uint32_t *ret_s)
+{
+	const char *text = command_text(in, option);
+	uint64_t ms;
+
+	if (text == NULL)
+		return CTL_OK;
+	if (text_duration_parse(text, &ms) != 0 || ms / 1000 < min_s || ms / 1000 > max_s)
+		return ctl_fail_field(ctl, option, CTL_USAGE,
+			"--%s '%s': write a duration from %s to %s, such as 45m", option, text,
+			TEXT_DURATION(UINT64_C(1000) * min_s),
+			TEXT_DURATION(UINT64_C(1000) * max_s));
+	*ret_s = (uint32_t)(ms / 1000);
+	return CTL_OK;
+}
+
 static int read_limits(
 	const struct ctl *ctl, const struct invocation *in, Pxe__RolloutOptions *options)
 {
-	const char *until = command_text(in, "until"), *limit = command_text(in, "time-limit");
-	uint64_t canaries = 0, max_failures = 0, limit_ms = 0, tries = 0, parallel = 0;
+	const char *until = command_text(in, "until");
+	uint64_t canaries = 0, max_failures = 0, tries = 0, parallel = 0;
 
 	if (command_number(ctl, in, "tries", 20, &tries) != CTL_OK ||
 		command_number(ctl, in, "parallel", ROLLOUT_BATCH_MAX, &parallel) != CTL_OK ||
@@ -72,19 +90,16 @@ static int read_limits(
 	if (until != NULL && strcmp(until, "booted") != 0 && strcmp(until, "installed") != 0)
 		return ctl_fail_field(
 			ctl, "until", CTL_USAGE, "--until '%s': write installed or booted", until);
-	if (limit != NULL && (text_duration_parse(limit, &limit_ms) != 0 ||
-				     limit_ms / 1000 < RULE_TIME_LIMIT_MIN_S ||
-				     limit_ms / 1000 > RULE_TIME_LIMIT_MAX_S))
-		return ctl_fail_field(ctl, "time-limit", CTL_USAGE,
-			"--time-limit '%s': write a duration from %s to %s, such as 45m", limit,
-			TEXT_DURATION(UINT64_C(1000) * RULE_TIME_LIMIT_MIN_S),
-			TEXT_DURATION(UINT64_C(1000) * RULE_TIME_LIMIT_MAX_S));
+	if (read_seconds(ctl, in, "time-limit", RULE_TIME_LIMIT_MIN_S, RULE_TIME_LIMIT_MAX_S,
+		    &options->time_limit_s) != CTL_OK ||
+		read_seconds(ctl, in, "within", RULE_ARMING_MIN_S, RULE_ARMING_MAX_S,
+			&options->within_s) != CTL_OK)
+		return CTL_USAGE;
 	options->tries = (uint32_t)tries;
 	options->parallel = (uint32_t)parallel;
 	options->canaries = (uint32_t)canaries;
 	options->max_failures = (uint32_t)max_failures;
 	options->until_booted = until != NULL && strcmp(until, "booted") == 0;
-	options->time_limit_s = (uint32_t)(limit_ms / 1000);
 	return CTL_OK;
 }
 
@@ -241,7 +256,7 @@ static void show_once(const struct ctl *ctl, const Pxe__Once *once, uint64_t now
 	show_pair(ctl, "tries", text);
 	show_pair(ctl, "image", once->image);
 	show_pair(ctl, "armed", show_when(once->armed_ms, now_ms, text));
-	if (once_is_unused(once))
+	if (once_phase(once) == ONCE_PHASE(ARMED))
 		show_pair(ctl, "lapses", show_when(once->lapses_ms, now_ms, text));
 	show_pair(ctl, "started", show_when(once->claimed_ms, now_ms, text));
 	if (once->planned_disk != NULL)
@@ -253,7 +268,7 @@ static void show_once(const struct ctl *ctl, const Pxe__Once *once, uint64_t now
 		show_erasure(ctl, once->erasures[i], false, now_ms);
 	if (once->secrets)
 		show_secrets(ctl, once, now_ms);
-	if (once_is_installation(once) && once_is_under_way(once))
+	if (once_is_under_way(once))
 		show_pair(ctl, "time limit", show_when(once->deadline_ms, now_ms, text));
 	show_pair(ctl, "ended", show_when(once->ended_ms, now_ms, text));
 	if (once->first_boot != NULL)
@@ -356,6 +371,9 @@ static const struct command_option boot_once_options[] = {
 	{"tries", "N", false,
 		"how many times the machine may try to boot the profile, 1 to 20 (default 3; 1 "
 		"for systems that never report)"},
+	{"within", "DURATION", false,
+		"the boot lapses unless the machine starts it within this time (default: the "
+		"cluster's arming-limit, which is 1d; a harmless profile has no limit)"},
 	{"power-cycle", NULL, false,
 		"then power-cycle the machines, or power them on, to boot from the network; asks "
 		"first"},
@@ -379,7 +397,7 @@ static const struct command_option boot_once_options[] = {
 		"installed system has reported its first boot, which not every profile can"},
 	{"time-limit", "DURATION", false,
 		"rollout: for a machine to begin its boot, and again for the installed system to "
-		"start (default 30m; without --power-cycle, a machine may begin at any time)"},
+		"start (default 30m; without --power-cycle, a machine may begin until its boot lapses)"},
 	{"detach", NULL, false, "start a rollout that continues without this command"},
 	{"dry-run", NULL, false,
 		"arm nothing; check every host, and show the disk that it would lose"},

@@ -41,6 +41,7 @@ static int arm(struct ctl *ctl, const char *host, const void *ctx)
 	once.host = (char *)(uintptr_t)host; /* only read */
 	once.profile = order->profile;
 	once.tries = order->options->tries;
+	once.within_s = order->options->within_s;
 	result = client_change(ctl, &command, &done);
 	if (result == CTL_OK)
 		once_arm_print(ctl, order, host, done.revision, done.detail);
@@ -59,7 +60,7 @@ int once_arm_all(struct ctl *ctl, const struct select_names *names, const struct
 	return result;
 }
 
-/* This precedes the arming: a host left armed might boot the profile weeks later. */
+/* This precedes the arming: a host left armed might boot the profile when nobody expects it. */
 int once_arm_check_power(
 	struct ctl *ctl, const struct select_names *names, const struct power_order *power)
 {

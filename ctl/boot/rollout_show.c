@@ -204,6 +204,9 @@ static void show_options(const struct ctl *ctl, const Pxe__RolloutOptions *optio
 		strbuf_printf(&words, " --max-failures %" PRIu32, options->max_failures);
 	if (options->tries != 0)
 		strbuf_printf(&words, " --tries %" PRIu32, options->tries);
+	if (options->within_s != 0)
+		strbuf_printf(
+			&words, " --within %s", TEXT_DURATION(UINT64_C(1000) * options->within_s));
 	if (rollout_switches_power(options))
 		strbuf_add(&words, options->power_cycle ? " --power-cycle" : " --wake");
 	if (options->boot_mode[0] != '\0')

@@ -8,6 +8,7 @@
 #include "ctl/client/node_warning.h"
 #include "proto/base/array.h"
 #include "proto/base/strbuf.h"
+#include "proto/base/text.h"
 #include "proto/diag/codes/erasure.h"
 #include "proto/diag/codes/once.h"
 #include "proto/wording/event_text.h"
@@ -245,6 +246,9 @@ static int begin(
 				start->options.tries != 0 ? start->options.tries
 							  : ONCE_DEFAULT_TRIES,
 				(char[ONCE_TEXT_PLAN_BYTES]){0}));
+	if (plan->rollout->erases && plan->rollout->lapses_ms != 0)
+		ctl_note(ctl, "The rollout pauses if it waits for a machine for more than %s.",
+			TEXT_DURATION(plan->rollout->lapses_ms - plan->rollout->started_ms));
 	if (start->waits) {
 		ctl_note(ctl, "rollout %" PRIu64 " has started", number);
 		note_manual_start(ctl, request, true);

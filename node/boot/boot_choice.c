@@ -57,7 +57,7 @@ static void choose_by_levels(const struct model_levels *levels, const struct boo
 /* An installer that asks for no permit is stopped by the lack of its answers. */
 static bool withholds_answers(const Pxe__Once *once)
 {
-	return once_is_withdrawn(once) && once->n_erasures == 0;
+	return once_ended_unused(once) || (once_is_withdrawn(once) && once->n_erasures == 0);
 }
 
 /* The system that asks is the one that the ended one-shot boot has started: an installer asks for

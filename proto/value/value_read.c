@@ -431,7 +431,9 @@ static bool takes_back(
 
 void value_read(struct value_in *in, const struct field *field, const struct yaml_node *value)
 {
-	if (takes_back(in, field, value))
+	if (field->has_none && value->kind == YAML_TEXT && word_is(value->text, "none"))
+		*(uint32_t *)field_at(in->message, field->json, NULL) = FIELD_NO_LIMIT;
+	else if (takes_back(in, field, value))
 		value_clear(in->message, field);
 	else if (field->type == FIELD_BOOT)
 		read_boot(in, field, value);

@@ -253,7 +253,9 @@ static void write_scalar(const struct value_out *out, const struct field *field,
 		return;
 	case FIELD_SECONDS:
 	case FIELD_MS:
-		if (number != 0)
+		if (field->has_none && number == FIELD_NO_LIMIT)
+			put(out, "none");
+		else if (number != 0)
 			put_time(out, (uint64_t)number * (field->type == FIELD_MS ? 1 : 1000));
 		return;
 	default:

@@ -101,6 +101,9 @@ char *once_text_plan(const Pxe__Once *once, bool requests_permit, char buffer[ON
 	if (once->erases == PXE__ERASES__ERASES_YES)
 		strbuf_item(&out, "; ", "%s",
 			once_text_promise(requests_permit, once->tries_max, text));
+	if (once_phase(once) == ONCE_PHASE(ARMED) && once->lapses_ms != 0)
+		strbuf_item(&out, "; ", "it lapses in %s",
+			TEXT_DURATION(once->lapses_ms - once->armed_ms));
 	return buffer;
 }
 

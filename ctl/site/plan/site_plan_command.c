@@ -18,6 +18,7 @@ void site_plan_command(const struct site_step *step, struct site_command *ret_co
 		ret_command->once.host = (char *)(uintptr_t)step->name;
 		ret_command->once.profile = (char *)(uintptr_t)step->object->once_profile;
 		ret_command->once.serial = step->object->once_serial;
+		ret_command->once.within_s = step->object->once_within_s;
 		ret_command->once.serial_is_new = step->serial_is_new;
 		ret_command->once.file = (char *)(uintptr_t)step->file;
 		ret_command->once.revision = step->revision;

@@ -7,6 +7,7 @@
 #include "proto/rule/profile/erases.h"
 #include "proto/value/edit_message.h"
 #include "proto/value/value_diff.h"
+#include "store/model/model.h"
 
 #include <string.h>
 
@@ -122,7 +123,19 @@ static const char *erasure_of(const struct site_step *step)
 					    : "; it is not known whether that erases a disk";
 }
 
-static void show_step(const struct site_step *step, FILE *out)
+static void print_arming(const struct site_plan *plan, const struct site_step *step, FILE *out)
+{
+	const Pxe__Once *once = model_once(plan->state, step->name);
+
+	fprintf(out, "once: boots %s the next time (serial %u)%s%s%s", step->object->once_profile,
+		step->object->once_serial, erasure_of(step), step->disk != NULL ? ": " : "",
+		step->disk != NULL ? step->disk : "");
+	if (once != NULL && once->lapses_ms != 0)
+		fprintf(out, "; it lapses in %s", TEXT_DURATION(once->lapses_ms - once->armed_ms));
+	fputc('\n', out);
+}
+
+static void show_step(const struct site_plan *plan, const struct site_step *step, FILE *out)
 {
 	struct shown shown = {step, out, 0};
 
@@ -148,10 +161,7 @@ static void show_step(const struct site_step *step, FILE *out)
 			fprintf(out, "once: serial %u is recorded, but %s is not armed\n",
 				step->object->once_serial, step->object->once_profile);
 		else
-			fprintf(out, "once: boots %s the next time (serial %u)%s%s%s\n",
-				step->object->once_profile, step->object->once_serial,
-				erasure_of(step), step->disk != NULL ? ": " : "",
-				step->disk != NULL ? step->disk : "");
+			print_arming(plan, step, out);
 		break;
 	case SITE_DISARM:
 		print_name(&shown, '~');
@@ -167,7 +177,7 @@ void site_plan_show(const struct site_plan *plan, bool removals_only, FILE *out)
 {
 	for (size_t i = 0; i < plan->count; i++)
 		if (!removals_only || plan->steps[i].step == SITE_REMOVE)
-			show_step(&plan->steps[i], out);
+			show_step(plan, &plan->steps[i], out);
 	for (size_t i = 0; i < plan->yield_count; i++)
-		show_step(&plan->yields[i].step, out);
+		show_step(plan, &plan->yields[i].step, out);
 }

@@ -4,6 +4,8 @@
 
 #include "ctl/site/read/site_var_file.h"
 #include "proto/base/array.h"
+#include "proto/base/text.h"
+#include "proto/rule/field/rule.h"
 #include "proto/rule/profile/system_name.h"
 #include "proto/value/value.h"
 
@@ -83,15 +85,32 @@ static const char *read_script(struct value_in *in, const struct yaml_node *node
 
 /* ---- what is in no record */
 
+static void read_within(
+	struct value_in *in, const struct yaml_node *value, struct site_object *object)
+{
+	const char *text = value_text(in, value);
+	uint64_t ms;
+
+	if (text != NULL && text_duration_parse(text, &ms) == 0 && ms / 1000 >= RULE_ARMING_MIN_S &&
+		ms / 1000 <= RULE_ARMING_MAX_S)
+		object->once_within_s = (uint32_t)(ms / 1000);
+	else if (text != NULL)
+		value_wrong(in, value, "write a time from 1m to 365d, such as 60d");
+}
+
 static void read_once(
 	struct value_in *in, const struct yaml_node *value, struct site_object *object)
 {
 	const struct yaml_node *profile = yaml_tree_get(value, "profile");
 	const struct yaml_node *serial = yaml_tree_get(value, "serial");
+	const struct yaml_node *within = yaml_tree_get(value, "within");
 
-	if (value->kind != YAML_MAP || profile == NULL || serial == NULL || value->count != 2) {
+	if (within != NULL)
+		read_within(in, within, object);
+	if (value->kind != YAML_MAP || profile == NULL || serial == NULL ||
+		value->count != (within != NULL ? 3 : 2)) {
 		value_bad(in, value,
-			"once: write {profile: NAME, serial: N}; it is armed again when N "
+			"once: write {profile: NAME, serial: N}, optionally with within: TIME; it is armed again when N "
 			"increases");
 	} else if (value_number(in, serial, 1, UINT32_MAX, &object->once_serial)) {
 		object->once_profile = value_text(in, profile);

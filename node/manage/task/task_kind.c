@@ -93,6 +93,7 @@ static const struct task_kind kinds[] = {
 		HOSTS,
 		ARGUMENT("profile", TASK_TEXT, "what they boot"),
 		OPTION("tries", TASK_NUMBER, "tries", "how often each may try"),
+		OPTION("within", TASK_TEXT, "within", "each boot lapses unless its machine starts it within this time, such as 60d"),
 		OPTION("power_cycle", TASK_FLAG, "power-cycle", "then restart them through their BMCs"),
 		OPTION("wait", TASK_FLAG, "wait", "run until all boots have ended, and fail if one fails"),
 		OPTION("skip_locked", TASK_FLAG, "skip-locked", "leave out the locked hosts"),

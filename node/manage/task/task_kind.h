@@ -13,7 +13,7 @@
 #include <stdbool.h>
 
 #define TASK_KINDS       21
-#define TASK_MEMBERS_MAX 17
+#define TASK_MEMBERS_MAX 18
 #define TASK_LIST_MAX    4096
 
 enum task_type {

@@ -197,7 +197,7 @@ static const struct field fields[] = {
 		.example = "always"},
 	{OF(PROFILE), "time_limit_s", "time_limit", "time-limit", FIELD_SECONDS,
 		RULE_TIME_LIMIT_MIN_S, RULE_TIME_LIMIT_MAX_S, .preset = DEFAULT_TIME_LIMIT_H * 3600,
-		HELP("an installation that ends with a report fails if a try takes longer",
+		HELP("a one-time boot fails if a try takes longer",
 			"; default " DIGITS(DEFAULT_TIME_LIMIT_H) "h"),
 		.example = "90m"},
 	{OF(PROFILE), "memory_mib", "memory_mib", "memory-mib", FIELD_NUMBER, 1, 16777216, "MIB",
@@ -423,9 +423,10 @@ static const struct field fields[] = {
 		.help = "the last running server keeps all machines, also with three or more voters; "
 			"while a server is down, the addresses of machines that have left stay "
 			"blocked"},
-	{OF(SETTINGS), "arming_limit_s", "arming_limit", "arming-limit", FIELD_SECONDS, 60,
-		365 * DAY_S, .usual = "none",
-		.help = "a one-time boot that erases a disk lapses if the machine has not started it "
+	{OF(SETTINGS), "arming_limit_s", "arming_limit", "arming-limit", FIELD_SECONDS,
+		RULE_ARMING_MIN_S, RULE_ARMING_MAX_S, .preset = DEFAULT_ARMING_LIMIT_S,
+		.has_none = true,
+		.help = "a one-time boot that may erase a disk lapses if the machine has not started it "
 			"within this time; none: the host stays armed"},
 	{OF(SETTINGS), "hold_installers", "hold_installers", "hold-installers", FIELD_BOOL,
 		.help = "only one-time boots get a profile that erases a disk; a restore sets this if "

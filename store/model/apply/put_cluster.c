@@ -165,10 +165,13 @@ Pxe__Verdict put_settings(struct apply *a, const Pxe__Put *put)
 	copy->next_member_id = old->next_member_id;
 	copy->epoch = old->epoch;
 	uint64_t mclt_was_ms = model_mclt_bound_ms(a->model);
+	const uint32_t arming_limit_was_s = once_arming_limit_s(a->model);
 	mutate_put(a, RECORD_SETTINGS, &copy->base);
 	internal_place_on_settings(a, copy);
 	put_keep_mclt(a, mclt_was_ms);
-	once_follow_arming_limit(a);
+	if (once_arming_limit_s(a->model) != arming_limit_was_s ||
+		!state_level_is(a->model, STATE_LEVEL_LAPSE))
+		once_follow_arming_limit(a);
 	return OK;
 }
 

@@ -23,6 +23,8 @@ Pxe__Verdict apply_level_raise(struct apply *a, const Pxe__LevelRaise *raise)
 	a->model->level = raise->level;
 	if (level < STATE_LEVEL_FIRM_LOCKS)
 		once_machine_on_lock(a, NULL);
+	if (level < STATE_LEVEL_LAPSE)
+		once_start_limits(a);
 	mutate_next_revision(a);
 	return OK;
 }

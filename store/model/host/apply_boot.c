@@ -169,30 +169,6 @@ Pxe__Verdict once_check_arming(struct apply *a, const Pxe__Host *host, const Pxe
 	return verdict;
 }
 
-static uint64_t boot_lapses_ms(const struct model *model, uint64_t armed_ms)
-{
-	const uint64_t limit_s = model_settings(model)->arming_limit_s;
-
-	return limit_s != 0 ? internal_after(armed_ms, 1000 * limit_s) : 0;
-}
-
-void once_follow_arming_limit(struct apply *a)
-{
-	const Pxe__Once *once;
-
-	for (size_t i = 0; (once = internal_at(a->model, RECORD_ONCE, i)) != NULL; i++) {
-		const uint64_t lapses_ms = boot_lapses_ms(a->model, once->armed_ms);
-
-		if (!once_is_unused(once) || once->lapses_ms == lapses_ms ||
-			once_has_lapsed(once, a->now_ms))
-			continue;
-		Pxe__Once *next = msg_copy(&once->base);
-
-		next->lapses_ms = lapses_ms;
-		mutate_put(a, RECORD_ONCE, &next->base);
-	}
-}
-
 Pxe__Verdict once_check_request(struct apply *a, const char *profile, uint32_t tries)
 {
 	Pxe__Verdict verdict = boot_check_profile(a, profile);
@@ -289,6 +265,7 @@ Pxe__Verdict once_arm(struct apply *a, const Pxe__BootOnce *once, const struct o
 	boot_set_source(a->model, old, once, SERIAL_USE(ARMED), &draft);
 	draft.tries_max = boot_tries(once, profile);
 	draft.armed_ms = a->now_ms;
+	draft.within_s = once->within_s;
 	draft.mac = host->mac;
 	draft.n_mac = host->n_mac;
 	struct once_event event = model_once_event(a->model, old, ONCE_ON_ARM);
@@ -297,8 +274,7 @@ Pxe__Verdict once_arm(struct apply *a, const Pxe__BootOnce *once, const struct o
 	event.leaves_power = origin->leaves_power;
 	event.load = model_once_load(
 		a->model, host, once->profile, profile, once_is_open(old) ? old->last_try : NULL);
-	if (event.load.erases == ERASES(YES))
-		draft.lapses_ms = boot_lapses_ms(a->model, a->now_ms);
+	draft.lapses_ms = once_lapses_ms(a->model, &draft, event.load.erases, a->now_ms);
 	rollout_on_arming(a, once->host, origin->rollout, event.load.erases);
 	if (event.load.erases != ERASES(NO))
 		boot_set_target(a->model, host, profile, &draft);
@@ -357,6 +333,8 @@ Pxe__Verdict apply_boot_once(struct apply *a, const Pxe__BootOnce *once)
 	if (!apply_serial_check_file(a, once->file))
 		return INVALID;
 	verdict = once_check_request(a, once->profile, once->tries);
+	if (verdict == OK)
+		verdict = once_check_within(a, once->profile, once->within_s);
 	if (verdict != OK)
 		return verdict;
 	const struct once_origin origin = {.profile = model_profile(a->model, once->profile),

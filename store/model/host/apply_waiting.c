@@ -11,7 +11,8 @@
 
 static bool has_running_limit(const Pxe__Once *once, uint64_t now_ms)
 {
-	return once_is_under_way(once) && once->deadline_ms > now_ms;
+	return once_is_under_way(once) && once->deadline_ms > now_ms &&
+	       once->deadline_ms < once_latest_deadline_ms(once);
 }
 
 /* Returns the host's entry in its rollout if that needs more time, or else NULL. */
@@ -51,7 +52,9 @@ void apply_waiting(struct apply *a, const char *host)
 	if (has_running_limit(once, a->now_ms)) {
 		Pxe__Once next = *once;
 
-		next.deadline_ms = internal_after(once->deadline_ms, WAITING_REPORT_MS);
+		next.deadline_ms =
+			internal_min(internal_after(once->deadline_ms, WAITING_REPORT_MS),
+				once_latest_deadline_ms(once));
 		mutate_put(a, RECORD_ONCE, msg_copy(&next.base));
 	}
 }

@@ -205,6 +205,7 @@ static void note_change(struct apply *a, const Pxe__Once *once, uint64_t revisio
 	else
 		event.load.erases = model_once_erases(a->model, host, name, profile);
 	event.revision = revision;
+	event.is_unbounded = !state_level_is(a->model, STATE_LEVEL_LAPSE);
 	event.erases = event.load.erases == ERASES(YES); /* also for the built-in menu */
 	(void)once_notify(a, once, &event);
 }

@@ -58,10 +58,10 @@ bool model_once_is_lockable(const struct model *model, const Pxe__Once *once)
 struct once_event model_once_event(
 	const struct model *model, const Pxe__Once *once, enum once_event_kind kind)
 {
-	return (struct once_event){kind, .erases = once != NULL &&
-						   once->phase == ONCE_PHASE(NONE) &&
-						   (once_is_open(once) || once_may_run(once)) &&
-						   model_once_may_erase(model, once)};
+	return (struct once_event){kind, .is_unbounded = !state_level_is(model, STATE_LEVEL_LAPSE),
+		.erases = once != NULL && once->phase == ONCE_PHASE(NONE) &&
+			  (once_is_open(once) || once_may_run(once)) &&
+			  model_once_may_erase(model, once)};
 }
 
 /* ---- locks */

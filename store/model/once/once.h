@@ -129,6 +129,8 @@ uint64_t once_latest_deadline_ms(const Pxe__Once *once);
 bool once_exceeds_arming_limit(const Pxe__Once *once, uint64_t now_ms);
 /* The same, or have its secrets waited too long? Whoever takes the host's MAC address could fetch them. */
 bool once_has_lapsed(const Pxe__Once *once, uint64_t now_ms);
+/* Has it failed because it lapsed before its first try? */
+bool once_ended_unused(const Pxe__Once *once);
 bool once_is_overdue(const Pxe__Once *once, uint64_t now_ms);
 /* Has an installation succeeded so recently that a failure in its last steps still counts? */
 bool once_may_still_fail(const Pxe__Once *once, uint64_t now_ms);

@@ -49,10 +49,16 @@ void once_draft_end_silent(struct once_draft *d)
 
 	if (once_is_late(once, d->now_ms))
 		once_draft_end(d, "no result within the time limit of %s",
-			TEXT_DURATION_SHORT(once->deadline_ms - once->claimed_ms));
-	else if (once_exceeds_arming_limit(once, d->now_ms))
+			TEXT_DURATION_SHORT(once->time_limit_s != 0
+						    ? UINT64_C(1000) * once->time_limit_s
+						    : once->deadline_ms - once->claimed_ms));
+	else if (once_exceeds_arming_limit(once, d->now_ms) && d->event->is_unbounded)
 		once_draft_end(d,
 			"lapsed: the machine did not start it within the arming-limit of %s",
+			TEXT_DURATION_SHORT(once->lapses_ms - once->armed_ms));
+	else if (once_exceeds_arming_limit(once, d->now_ms) &&
+		 (!once->secrets || once->lapses_ms - once->armed_ms < ONCE_GIVE_WITHIN_MS))
+		once_draft_end(d, "lapsed: the machine did not start it within %s",
 			TEXT_DURATION_SHORT(once->lapses_ms - once->armed_ms));
 	else if (once_has_lapsed(once, d->now_ms))
 		once_draft_end(d, "lapsed: the secrets were not fetched within %s",
@@ -106,6 +112,19 @@ void once_draft_record_first_boot(struct once_draft *d)
 
 /* ---- claims */
 
+void once_draft_start_clock(struct once_draft *d)
+{
+	const struct once_load *load = &d->event->load;
+	const uint64_t deadline_ms = internal_after(d->now_ms, load->time_limit_ms);
+
+	if (d->event->is_unbounded) {
+		d->once.deadline_ms = load->ends == PXE__ENDS__ENDS_REPORT ? deadline_ms : 0;
+		return;
+	}
+	d->once.time_limit_s = (uint32_t)(load->time_limit_ms / 1000);
+	d->once.deadline_ms = internal_min(deadline_ms, once_latest_deadline_ms(&d->once));
+}
+
 void once_draft_begin_try(struct once_draft *d)
 {
 	const Pxe__BootClaim *claim = d->event->claim;
@@ -118,9 +137,7 @@ void once_draft_begin_try(struct once_draft *d)
 	}
 	once->tries++;
 	once->claimed_ms = d->now_ms;
-	once->deadline_ms = d->event->load.ends == PXE__ENDS__ENDS_REPORT
-				    ? internal_after(d->now_ms, d->event->load.time_limit_ms)
-				    : 0;
+	once_draft_start_clock(d);
 	once->progress = (char *)(uintptr_t)protobuf_c_empty_string;
 	once->node = d->event->node;
 	once->boot = claim->boot;
@@ -261,7 +278,10 @@ void once_draft_add_permit(struct once_draft *d, bool is_next_try)
 
 	if (is_next_try) {
 		once->tries++;
-		if (once->deadline_ms != 0)
+		if (once->time_limit_s != 0)
+			once->deadline_ms =
+				internal_after(d->now_ms, UINT64_C(1000) * once->time_limit_s);
+		else if (once->deadline_ms != 0)
 			once->deadline_ms += d->now_ms - once->claimed_ms;
 		once->claimed_ms = d->now_ms;
 	}

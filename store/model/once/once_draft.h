@@ -37,6 +37,9 @@ void once_draft_end_silent(struct once_draft *d);
 /* Sets Once.first_boot to the event's report, without its control characters. */
 void once_draft_record_first_boot(struct once_draft *d);
 
+/* Starts the time limit of the event's `load` for the current try. */
+void once_draft_start_clock(struct once_draft *d);
+
 /* These take the event's claim. */
 void once_draft_begin_try(struct once_draft *d);
 void once_draft_repeat_claim(struct once_draft *d);

@@ -22,7 +22,8 @@ bool once_wants_claim(const Pxe__Once *once, const char *boot, uint64_t now_ms)
 
 bool once_applies(const Pxe__Once *once, const char *boot, uint64_t now_ms)
 {
-	if (!once_is_open(once) || once_has_lapsed(once, now_ms))
+	if (!once_is_open(once) || once_has_lapsed(once, now_ms) ||
+		(once->time_limit_s != 0 && once_is_late(once, now_ms)))
 		return false;
 	return !once_is_under_way(once) || once_is_of_boot(once, boot, now_ms) ||
 	       (once->tries < once->tries_max && !once_is_late(once, now_ms));
@@ -45,9 +46,18 @@ bool once_is_late(const Pxe__Once *once, uint64_t now_ms)
 	return once_is_under_way(once) && once->deadline_ms != 0 && now_ms >= once->deadline_ms;
 }
 
+uint64_t once_latest_deadline_ms(const Pxe__Once *once)
+{
+	if (once->lapses_ms == 0 || once->time_limit_s == 0)
+		return UINT64_MAX;
+	return internal_after(internal_max(once->lapses_ms, once->claimed_ms),
+		UINT64_C(1000) * once->time_limit_s);
+}
+
 bool once_exceeds_arming_limit(const Pxe__Once *once, uint64_t now_ms)
 {
-	return once_is_unused(once) && once->lapses_ms != 0 && now_ms >= once->lapses_ms;
+	return once_phase(once) == ONCE_PHASE(ARMED) && once->lapses_ms != 0 &&
+	       now_ms >= once->lapses_ms;
 }
 
 bool once_has_lapsed(const Pxe__Once *once, uint64_t now_ms)
@@ -57,6 +67,12 @@ bool once_has_lapsed(const Pxe__Once *once, uint64_t now_ms)
 	return once_is_open(once) && once->secrets && once->given_ms == 0 &&
 	       now_ms >= internal_after(internal_max(once->armed_ms, once->claimed_ms),
 				 ONCE_GIVE_WITHIN_MS);
+}
+
+bool once_ended_unused(const Pxe__Once *once)
+{
+	return once_phase(once) == ONCE_PHASE(FAILED) && once->tries == 0 && once->lapses_ms != 0 &&
+	       once->ended_ms >= once->lapses_ms;
 }
 
 bool once_is_overdue(const Pxe__Once *once, uint64_t now_ms)
@@ -97,7 +113,9 @@ bool once_may_erase_late(const Pxe__Once *once, uint64_t now_ms)
 	return once_phase(once) == ONCE_PHASE(SUCCEEDED) && last.armed_ms != 0 &&
 	       last.end == TRY_END(NONE) && once_stop_cause(once) == ONCE_STOP(NONE) &&
 	       once_ends(once) == PXE__ENDS__ENDS_ADDRESS &&
-	       now_ms < internal_after(once->claimed_ms, ONCE_TIME_LIMIT_MS);
+	       now_ms < (once->time_limit_s != 0
+					? once->deadline_ms
+					: internal_after(once->claimed_ms, ONCE_TIME_LIMIT_MS));
 }
 
 bool once_awaits_inventory(const Pxe__Once *once)

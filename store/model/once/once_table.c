@@ -72,8 +72,13 @@ static void keep_try(struct once_draft *d)
 	const Pxe__Once *request = d->event->other;
 
 	d->once.tries_max = d->once.tries + request->tries_max;
-	if (d->once.deadline_ms != 0)
+	if (!d->event->is_unbounded) {
+		d->once.within_s = request->within_s;
+		d->once.lapses_ms = request->lapses_ms;
+		once_draft_start_clock(d);
+	} else if (d->once.deadline_ms != 0) {
 		d->once.deadline_ms = internal_after(d->now_ms, d->event->load.time_limit_ms);
+	}
 	d->once.serial_use = request->serial_use;
 	d->once.rollout = request->rollout;
 	d->once.rollout_position = request->rollout_position;
@@ -241,8 +246,11 @@ static void refuse_nothing_to_stop(struct once_draft *d)
 
 /* ---- claims */
 
+/* The arming of a harmless profile does not lapse, so it cannot outlast that profile's declaration. */
 static bool has_begun_to_erase(const struct once_draft *d)
 {
+	if (!d->event->is_unbounded && d->once.erases == PXE__ERASES__ERASES_NO)
+		return d->event->load.erases != PXE__ERASES__ERASES_NO;
 	return d->event->load.erases == ERASES_YES && d->once.erases != ERASES_YES;
 }
 
@@ -254,6 +262,8 @@ static void disarm_unarmed_erasure(struct once_draft *d)
 	disarm_for(d, ONCE_STOP(CHANGE),
 		is_by_request
 			? "its profile erases a disk of this machine, which the arming did not know; to allow that, set the profile's erases to yes"
+		: d->event->load.erases != ERASES_YES
+			? "its profile is no longer known to be harmless"
 			: "its profile erases a disk now, which it did not when the host was armed");
 	once_draft_refuse(d, CONFLICT, "host %s was not armed for an erasure", d->once.host);
 }
@@ -294,9 +304,7 @@ static void repeat_claim(struct once_draft *d)
 		return;
 	once_draft_load(d);
 	d->once.image = d->event->claim->image;
-	d->once.deadline_ms = d->once.ends == PXE__ENDS__ENDS_REPORT
-				      ? internal_after(d->now_ms, d->event->load.time_limit_ms)
-				      : 0;
+	once_draft_start_clock(d);
 }
 
 /* A system fetches its answers long after the claim, so it may get either version. */
@@ -314,6 +322,18 @@ static void note_change(struct once_draft *d)
 }
 
 /* ---- answers */
+
+static bool asks_too_late(const struct once_draft *d)
+{
+	return !d->event->is_unbounded && is_overdue(d);
+}
+
+static void refuse_answers(struct once_draft *d)
+{
+	once_draft_refuse(d, CONFLICT,
+		"the one-time boot of host %s has lapsed: to retry, run pxectl boot once",
+		d->once.host);
+}
 
 static bool leaves_loader(const struct once_draft *d)
 {
@@ -517,7 +537,8 @@ static bool awaits_permit(const struct once_draft *d)
 static void await_permit(struct once_draft *d)
 {
 	d->once.tries_max = d->once.tries;
-	d->once.deadline_ms = internal_after(d->once.claimed_ms, ONCE_TIME_LIMIT_MS);
+	if (d->event->is_unbounded)
+		d->once.deadline_ms = internal_after(d->once.claimed_ms, ONCE_TIME_LIMIT_MS);
 }
 
 static bool needs_report(const struct once_draft *d)
@@ -718,6 +739,7 @@ const struct once_row once_table[] = {
 	{ONCE_ON_CHANGE, OPEN, NULL, SAME, note_change, NULL},
 	{ONCE_ON_GIVE, UNDER_WAY, NULL, SAME, once_draft_give, NULL},
 
+	{ONCE_ON_ANSWERS, OPEN, asks_too_late, SAME, refuse_answers, NULL},
 	{ONCE_ON_ANSWERS, IN(LOADING), leaves_loader, TO(RUNNING), NULL, "the installer starts"},
 	{ONCE_ON_ANSWERS, OPEN, NULL, SAME, note_served, NULL},
 

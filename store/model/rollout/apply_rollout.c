@@ -103,6 +103,7 @@ static void add_hosts(struct apply *a, const Pxe__Rollout *draft, const Pxe__Rol
 	if (added(&rollout) == rollout.total) {
 		rollout.state = ROLLOUT_STATE(RUNNING);
 		rollout.started_ms = a->now_ms;
+		rollout_renew(a, &rollout);
 		if (rollout.options->followed)
 			rollout.followed_until_ms = internal_after(a->now_ms, ROLLOUT_CLIENT_MS);
 		/* Many such commands at once must not queue for the leader's steps. */
@@ -232,6 +233,7 @@ static Pxe__Verdict resume(struct apply *a, Pxe__Rollout *rollout, const Pxe__Ro
 	}
 	rollout->followed_until_ms = 0;
 	rollout->awaits_client = false;
+	rollout_renew(a, rollout);
 	clear_stop(rollout);
 	return OK;
 }

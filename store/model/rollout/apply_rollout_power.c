@@ -8,6 +8,7 @@
 
 #include "proto/wording/event_text.h"
 #include "store/model/host/apply_finding.h"
+#include "store/model/once/once.h"
 
 #include <stdio.h>
 
@@ -25,7 +26,9 @@ static bool assign(
 	const bool is_running = rollout->state == ROLLOUT_STATE(RUNNING) &&
 				!rollout_lost_client(rollout, a->now_ms);
 
-	if (host->state != ROLLOUT_HOST(ARMED))
+	if (host->state != ROLLOUT_HOST(ARMED) ||
+		(state_level_is(a->model, STATE_LEVEL_LAPSE) &&
+			once_has_lapsed(model_rollout_boot_of(a->model, host), a->now_ms)))
 		return false;
 	if (sends && is_held && (is_running || host->sending_ms != 0)) {
 		host->sending_ms = internal_max(a->now_ms, host->sending_ms + 1);

@@ -101,6 +101,8 @@ Pxe__Verdict rollout_check_options(
 				ROLLOUT_BATCH_MAX));
 	Pxe__Verdict verdict = check_power(a, options);
 	if (verdict == OK)
+		verdict = once_check_within(a, options->profile, options->within_s);
+	if (verdict == OK)
 		verdict =
 			options->together ? check_together(a, options) : check_profile(a, options);
 	return verdict == OK ? check_room(a, options->together, total) : verdict;

@@ -23,6 +23,7 @@ static const char *const reasons[] = {
 	[ROLLOUT_STOP(RECOVERY)] =
 		("the cluster was restored or recovered, so further hosts may have "
 		 "been installed than it shows"),
+	[ROLLOUT_STOP(LAPSED)] = "it has waited too long for its machines",
 };
 
 uint64_t rollout_time_limit_ms(const Pxe__Rollout *rollout)
@@ -340,6 +341,9 @@ static void follow(struct apply *a, const Pxe__Rollout *stored, const Pxe__Rollo
 	const Pxe__Once *once = model_rollout_boot_of(a->model, old);
 	Pxe__Rollout rollout = *stored;
 	Pxe__RolloutHost host = *old;
+	const bool was_active = rollout_host_is_active(old->state);
+	const bool is_lapse =
+		state_level_is(a->model, STATE_LEVEL_LAPSE) && once_ended_unused(once);
 	char text[ROLLOUT_TEXT_BYTES] = "";
 
 	host.state = state_of(once);
@@ -373,6 +377,11 @@ static void follow(struct apply *a, const Pxe__Rollout *stored, const Pxe__Rollo
 		put_failure(a, &rollout, old, &host);
 	else
 		rollout_put_host(a, &rollout, old, &host);
+	if (host.state == ROLLOUT_HOST(DONE) && was_active)
+		rollout_renew(a, &rollout);
+	/* Nobody has attended to this batch, so nobody expects the next one to be armed [P10]. */
+	if (is_lapse && rollout.waiting > 0 && rollout.state == ROLLOUT_STATE(RUNNING))
+		rollout_stop(a, &rollout, ROLLOUT_STOP(LAPSED));
 	rollout_put(a, &rollout);
 }
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import time
 from contextlib import suppress
 from urllib.parse import quote
@@ -45,6 +46,12 @@ options:
     description: Maximum number of tries. 0 selects the cluster's default.
     type: int
     default: 0
+  within:
+    description:
+      - The boot lapses unless the machine starts it within this time, such as C(60d).
+      - By default, a boot that may erase a disk has the cluster's C(arming_limit), which is one day.
+    type: str
+    version_added: 0.9.0
   wait_until:
     description:
       - Waits for the boot, and fails unless it succeeds, also if its result is unknown.
@@ -102,6 +109,7 @@ FIELDS = {
     "serial": {"type": "int", "default": 0},
     "serial_is_new": {"type": "bool"},
     "tries": {"type": "int", "default": 0},
+    "within": {"type": "str"},
     "wait_until": {"type": "str", "choices": ["installed", "booted"]},
     "wait_timeout": {"type": "int", "default": 7200},
     "state": STATE,
@@ -110,6 +118,7 @@ OPEN = ("PHASE_ARMED", "PHASE_LOADING", "PHASE_RUNNING", "PHASE_ERASING")
 FAILED, STALLED, WITHDRAWN = "ONCE_STATUS_FAILED", "ONCE_STATUS_STALLED", "ONCE_STATUS_WITHDRAWN"
 UNKNOWN = "PHASE_UNKNOWN"
 POLL_S = 2
+UNITS_S = {"s": 1, "m": 60, "h": 3600, "d": 86400}
 
 
 def read(cluster: Cluster, host: str) -> Object:
@@ -130,7 +139,8 @@ def is_set(once: Object, values: Object) -> bool:
     """Is there nothing to send?"""
     if values["serial"] == 0:
         return (is_armed(once, values) and once["phase"] == "PHASE_ARMED" and values["tries"] in (0, once["tries_max"])
-                and (values["wait_until"] != "booted" or bool(once.get("awaits_system"))))
+                and (values["wait_until"] != "booted" or bool(once.get("awaits_system")))
+                and values["within_s"] in (0, once.get("within_s")))
     if once.get("serial") == values["serial"]:
         return not (values["serial_is_new"] and is_in_doubt(once))
     return once.get("serial", 0) > values["serial"]
@@ -186,7 +196,7 @@ def arm(cluster: Cluster, before: Object, values: Object, check: bool) -> tuple[
     if check:
         return {"host": values["host"], "profile": values["profile"], "state": "ONCE_ARMED", "phase": "PHASE_ARMED",
                 "serial": values["serial"] or before.get("serial"), "tries_max": values["tries"]}, False
-    names = ["host", "profile", "serial", "tries"] + (["serial_is_new"] if values["serial_is_new"] else [])
+    names = ["host", "profile", "serial", "tries"] + [name for name in ("serial_is_new", "within_s") if values[name]]
     request = {name: values[name] for name in names}
     if is_done:
         with suppress(Refused):  # the profile may be gone
@@ -275,7 +285,11 @@ def change(cluster: Cluster, values: Object, check: bool) -> Object:
 
 def main() -> None:
     module = load(FIELDS, CONNECTION, required_if=[("state", "present", ["profile"])])
-    run(module, lambda cluster: change(cluster, module.params, module.check_mode))
+    within = module.params["within"] or ""
+    if not re.fullmatch(r"([1-9]\d*[smhd])*", within):
+        module.fail_json(msg=f"within '{within}': write a time such as 12h or 60d")
+    values = {**module.params, "within_s": sum(int(number) * UNITS_S[unit] for number, unit in re.findall(r"(\d+)(.)", within))}
+    run(module, lambda cluster: change(cluster, values, module.check_mode))
 
 
 if __name__ == "__main__":

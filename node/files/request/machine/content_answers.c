@@ -36,7 +36,19 @@ static bool has_earlier_installer(const struct boot_choice *choice)
 	       last.end == TRY_END(NONE);
 }
 
-/* A guess withholds answers only from a barred machine: an installed system may read them again. */
+/* A boot that needs no report has ended before its installer asks, so only the time tells. A machine
+ * that has booted since the deadline has got the profile in another way. */
+static bool is_past_deadline(const struct content_boot *boot)
+{
+	const Pxe__Once *once = boot->choice.once;
+
+	return boot->choice.is_once && once->erases != ERASES(NO) && once_may_run(once) &&
+	       once->deadline_ms != 0 && boot->client.now_ms >= once->deadline_ms &&
+	       (once_is_open(once) || boot->client.last_boot_ms < once->deadline_ms);
+}
+
+/* Until its try's deadline, a guess withholds answers only from a barred machine, because an installed
+ * system may read them again. */
 static bool is_barred(const struct content_boot *boot, const Pxe__Template *template)
 {
 	const struct boot_choice *choice = &boot->choice;
@@ -44,8 +56,9 @@ static bool is_barred(const struct content_boot *boot, const Pxe__Template *temp
 	if (choice->is_locked || choice->is_held || choice->bar[0] != '\0')
 		return erases_is_answer_file(choice->profile, template) &&
 		       boot_erases_is_barred(&boot->source, &boot->client, choice, choice->profile);
-	return (has_ended(choice) || has_earlier_installer(choice)) &&
-	       erases_partitions_disk(template) && erases_for_certain(choice->profile);
+	return (is_past_deadline(boot) || ((has_ended(choice) || has_earlier_installer(choice)) &&
+						  erases_for_certain(choice->profile))) &&
+	       erases_partitions_disk(template);
 }
 
 /* A medium that stays in its drive starts the installer again after the boot has ended. */

@@ -39,6 +39,8 @@ static json_t *stored_form(
 		return enum_name(member, 0);
 	if (field->type == FIELD_WORD)
 		return enum_name(member, field_word_number(field, text));
+	if (field->has_none && word_is(text, "none"))
+		return json_integer(FIELD_NO_LIMIT);
 	/* A number without a unit would mean seconds, even in a field of milliseconds. */
 	if ((field->type == FIELD_SECONDS || field->type == FIELD_MS ||
 		    field->type == FIELD_WAIT) &&

@@ -100,7 +100,8 @@ export const erasureWords = ({disk, attempt, permitted_ms: ms}) => `${diskWords(
 /** @param {Api.Once} once */
 function installationWords(once) {
 	const {word, reason} = once.summary, tries = isPending(once) && once.tries > 0 ? `, try ${once.tries} of ${once.tries_max}` : "";
-	return `${once.profile}, ${word}${tries}${reason && `: ${reason}`}`;
+	const lapse = once.phase === "PHASE_ARMED" && once.lapses_ms > 0 ? `; it lapses in ${duration(Math.max(0, once.lapses_ms - nowMs()))}` : "";
+	return `${once.profile}, ${word}${tries}${reason && `: ${reason}`}${lapse}`;
 }
 
 function drawMachineStory(name) {

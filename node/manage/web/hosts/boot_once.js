@@ -105,7 +105,15 @@ function bootFields(action, hosts) {
 		help: "Running systems are not shut down first."
 	};
 	const profile = {name: "profile", shape: "text", required: true, options};
-	return hosts.every((host) => host.bmc) ? [profile, cycle] : [profile];
+	const days = {
+		name: "days",
+		member: "within_s",
+		label: "Days to wait for the machine",
+		shape: "text",
+		help: "The boot then lapses. By default, a boot that may erase a disk has the cluster's arming limit.",
+		example: "60"
+	};
+	return [profile, ...(hosts.every((host) => host.bmc) ? [cycle] : []), ...(action === "Inspect" ? [] : [days])];
 }
 
 /** @param {Target[]} hosts */
@@ -117,7 +125,9 @@ function restartWords(hosts) {
 
 /** Arms all hosts at once, without a rollout's check.
  * @param {Action} action @param {Target[]} hosts @param {Values} values */
-async function arm(action, hosts, {profile, cycle, vars = [], accepted}) {
+async function arm(action, hosts, {profile, cycle, days, vars = [], accepted}) {
+	if (days && !/^\d{1,3}$/.test(days))
+		throw flawed({field: "days", error: "Enter a whole number."});
 	await verifyAction(action, hosts, profile, accepted);
 	if (vars.length > 0) {
 		const locked = (await readTargets(hosts)).filter(isLocked);
@@ -126,7 +136,7 @@ async function arm(action, hosts, {profile, cycle, vars = [], accepted}) {
 		await saveVariables(hosts, vars);
 	}
 	const title = `${cycle ? "Arm and restart" : "Arm"} ${hostWords(hosts)} for ${profile}`;
-	const body = {hosts: namesOf(hosts), profile, power_cycle: Boolean(cycle)};
+	const body = {hosts: namesOf(hosts), profile, power_cycle: Boolean(cycle), ...(days && {within: `${days}d`})};
 	return inBackground({title}, (work) => runTask("boot-once", body, work));
 }
 

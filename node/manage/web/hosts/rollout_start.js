@@ -51,7 +51,7 @@ function rolloutOptions(values) {
 	};
 	return {profile: values.profile, canaries: number("canaries"), batch: number("batch"), max_failures: number("max_failures"),
 		...(number("parallel") > 0 && {parallel: number("parallel")}), tries: number("tries"), time_limit_s: 60 * number("minutes"), until_booted: Boolean(values.until_booted),
-		power_cycle: Boolean(values.cycle), wake: Boolean(values.wake), boot_mode: values.boot_mode || ""};
+		...(number("days") > 0 && {within_s: 86400 * number("days")}), power_cycle: Boolean(values.cycle), wake: Boolean(values.wake), boot_mode: values.boot_mode || ""};
 }
 
 /** The remedies of the page, in place of the commands that the texts name.
