@@ -108,3 +108,37 @@ void once_start_limits(struct apply *a)
 		mutate_put(a, RECORD_ROLLOUT, msg_copy(&rollout.base));
 	}
 }
+
+static uint64_t brought_forward(const struct apply *a, uint64_t lapses_ms, uint64_t lost_ms)
+{
+	if (lapses_ms <= a->now_ms)
+		return lapses_ms;
+	return lapses_ms - internal_min(lost_ms, lapses_ms - a->now_ms);
+}
+
+/* The servers may have been off or suspended for weeks. Their clocks may also be wrong, so a try that
+ * is under way may finish. */
+void once_count_lost_time(struct apply *a, uint64_t lost_ms)
+{
+	const Pxe__Once *once;
+	const Pxe__Rollout *stored;
+
+	for (size_t i = 0; (once = internal_at(a->model, RECORD_ONCE, i)) != NULL; i++) {
+		if (!once_is_open(once) || once->lapses_ms == 0)
+			continue;
+		Pxe__Once next = *once;
+
+		next.lapses_ms = brought_forward(a, once->lapses_ms, lost_ms);
+		if (once_is_under_way(once) &&
+			once_is_late(once, internal_after(a->now_ms, lost_ms)))
+			next.tries_max = once->tries;
+		mutate_put(a, RECORD_ONCE, msg_copy(&next.base));
+	}
+	for (size_t i = 0; (stored = model_rollout_at(a->model, i)) != NULL; i++) {
+		Pxe__Rollout rollout = *stored;
+
+		rollout.lapses_ms = brought_forward(a, stored->lapses_ms, lost_ms);
+		if (rollout.lapses_ms != stored->lapses_ms)
+			mutate_put(a, RECORD_ROLLOUT, msg_copy(&rollout.base));
+	}
+}

@@ -58,8 +58,7 @@ void once_draft_end_silent(struct once_draft *d)
 			TEXT_DURATION_SHORT(once->lapses_ms - once->armed_ms));
 	else if (once_exceeds_arming_limit(once, d->now_ms) &&
 		 (!once->secrets || once->lapses_ms - once->armed_ms < ONCE_GIVE_WITHIN_MS))
-		once_draft_end(d, "lapsed: the machine did not start it within %s",
-			TEXT_DURATION_SHORT(once->lapses_ms - once->armed_ms));
+		once_draft_end(d, "lapsed: the machine did not start it in time");
 	else if (once_has_lapsed(once, d->now_ms))
 		once_draft_end(d, "lapsed: the secrets were not fetched within %s",
 			TEXT_DURATION_SHORT(ONCE_GIVE_WITHIN_MS));

@@ -2,8 +2,8 @@
  *
  * Every time in the state is cluster time, which only measures what has passed and is never set
  * (store/replica/cluster_time.h). It differs from real time if the cluster was created with a wrong
- * clock, or could not measure an outage. The leader then commits an offset (TimeCorrect). No lease,
- * one-time boot or rollout depends on it, so a wrong offset is harmless once it has been replaced.
+ * clock, or could not measure an outage. The leader then commits an offset (TimeCorrect). No lease
+ * depends on it, and a wrong offset can only make an arming or a rollout lapse early.
  * Real time is used for all times that are shown, for certificates and for Operator.expires_ms.
  *
  * Earlier offsets are kept, so that past events keep their dates after an outage. Real time never

@@ -55,6 +55,8 @@ uint64_t once_lapses_ms(
 void once_follow_arming_limit(struct apply *a);
 /* When the state has reached STATE_LEVEL_LAPSE: starts the limits of what has had none. */
 void once_start_limits(struct apply *a);
+/* The clocks show that this much more time has passed than the cluster has counted. */
+void once_count_lost_time(struct apply *a, uint64_t lost_ms);
 
 /* ---- apply_permit.c */
 /* Returns DENIED for a card outside the target. An arming that would wait in vain ends with this reason. */
