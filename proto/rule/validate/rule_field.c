@@ -2,7 +2,6 @@
 #include "proto/rule/field/rule.h"
 
 #include "proto/rule/field/field.h"
-#include "proto/rule/rule_level.h"
 
 #include <stdio.h>
 
@@ -31,10 +30,7 @@ bool rule_field(struct rule *rule, const char *what, const ProtobufCMessage *mes
 	case FIELD_MS: return rule_number(rule, what, field, *(const uint32_t *)at);
 	case FIELD_SECONDS:
 		if (field->has_none && *(const uint32_t *)at == FIELD_NO_LIMIT)
-			return rule->level == 0 || rule->level >= STATE_LEVEL_LAPSE ||
-			       rule_refuse(rule,
-				       "%s=none needs a finished upgrade; until then, %s=default sets no limit",
-				       field->option, field->option);
+			return true;
 		return rule_seconds(
 			rule, field->option, *(const uint32_t *)at, field->min, field->max);
 	case FIELD_TOGGLE:

@@ -141,6 +141,11 @@ Pxe__Verdict put_settings(struct apply *a, const Pxe__Put *put)
 	if (put->precondition == PXE__PRECONDITION__PUT_CREATE)
 		return internal_refuse(
 			a, PXE__VERDICT__VERDICT_EXISTS, "the cluster's settings already exist");
+	if (settings->arming_limit_s == FIELD_NO_LIMIT &&
+		!state_level_is(a->model, STATE_LEVEL_LAPSE))
+		return check_field(a, "arming_limit_s",
+			internal_refuse(a, INVALID,
+				"arming-limit is none until the upgrade is finished: set it afterwards"));
 	Pxe__Settings checked = *settings;
 	/* A malformed domain that an earlier level accepted does not block other changes. */
 	if (strcmp(old->domain, settings->domain) == 0)

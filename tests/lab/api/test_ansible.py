@@ -206,6 +206,18 @@ def test_a_host_boots_once_for_each_serial_or_until_it_has(lab, ansible):
     assert "o9" in ansible.task("boot_once", host="o9", profile="menu")["msg"]
 
 
+def test_a_host_is_armed_ahead_of_its_delivery(lab, ansible):
+    lab.nodes[0].pxectl("host", "add", "ordered", "--mac", "52:54:00:5d:00:7a")
+
+    def boot(**options):
+        done = ansible.task("boot_once", host="ordered", profile="menu", **options)
+        return done["changed"], (done["object"]["lapses_ms"] - done["object"]["armed_ms"]) / 86400000
+
+    assert [boot(), boot(within="60d"), boot(within="60d")] == [(True, 1), (True, 60), (False, 60)]
+    assert "write a time" in ansible.task("boot_once", host="ordered", profile="menu", within="soon")["msg"]
+    lab.nodes[0].pxectl("host", "remove", "ordered", "--yes")
+
+
 def test_a_task_warns_if_a_new_host_only_inherits_its_serial(lab, ansible):
     node, mac = lab.nodes[0], "52:54:00:5d:00:22"
     client = lab.client("heir", mac)

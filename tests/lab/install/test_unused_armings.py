@@ -10,7 +10,6 @@ from conftest import finish, make_lab
 from page_user import User
 from pair_site import Clock
 from rollout_api import Rollouts
-from test_ansible import ansible  # noqa: F401 (fixture)
 from test_causes import IPXE, LOCAL, Scripted, add_profiles
 from test_page import browser  # noqa: F401 (fixture)
 
@@ -35,11 +34,6 @@ def node():
         finish(lab)
     finally:
         remove(name)
-
-
-@pytest.fixture
-def lab(node):
-    return node.lab
 
 
 @pytest.fixture
@@ -156,13 +150,6 @@ def test_the_api_says_when_an_arming_lapses(node):
     assert days_of(node, "n1") == 60
 
 
-def test_a_playbook_arms_ahead_of_a_delivery(node, ansible):  # noqa: F811
-    declare(node, "n1")
-    assert ansible.task("boot_once", host="n1", profile="patient")["changed"] and days_of(node, "n1") == 1
-    assert [ansible.task("boot_once", host="n1", profile="patient", within="60d")["changed"] for _ in range(2)] == [True, False]
-    assert ansible.task("boot_once", host="n1", profile="patient", within="soon")["failed"] and days_of(node, "n1") == 60
-
-
 def test_a_try_without_a_report_ends_at_the_time_limit_of_its_profile(node):
     add_kickstart(node, "own")
     add_kickstart(node, "slow", "--time-limit", "8h")
@@ -227,7 +214,7 @@ def test_the_page_arms_ahead_of_a_delivery(node, browser, action, profile, butto
     declare(node, "n1")
     user = User(browser)
     user.sign_in(node, token)
-    user.visit("machines")
+    user.visit("#machines")
     user.click("select all listed hosts")
     user.click(action)
     user.fill({"profile": profile, "days": "60"})

@@ -1,6 +1,7 @@
 #include "store/compat/model/update/put_level8.h"
 
 #include "proto/base/array.h"
+#include "proto/rule/field/field.h"
 #include "proto/rule/profile/erases.h"
 #include "store/model/update/state_level_fields.h"
 
@@ -42,6 +43,9 @@ void put_level8_encode(Pxe__Put *put)
 	if (put->keep_protection)
 		put->level = (is_profile ? LEVEL_OF_ERASES : LEVEL_OF_LOCKED) - 1;
 	put->keep_protection = put->replaces_machine = false;
+	if (put->object_case == PXE__PUT__OBJECT_SETTINGS &&
+		put->settings->arming_limit_s == FIELD_NO_LIMIT)
+		put->settings->arming_limit_s = 0;
 }
 
 void put_level8_keep(uint32_t writer, const ProtobufCMessage *old, ProtobufCMessage *now)

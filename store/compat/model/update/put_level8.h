@@ -10,7 +10,7 @@
 #include "proto/msg/records.pb-c.h"
 
 /* Replaces Put.keep_protection by the level that has its effect in 0.8.0, which needs no
- * Put.replaces_machine. */
+ * Put.replaces_machine, and the arming limit "none" by 0. */
 void put_level8_encode(Pxe__Put *put);
 /* As state_level_keep(), for the fields of levels 2 to 8. */
 void put_level8_keep(uint32_t writer, const ProtobufCMessage *old, ProtobufCMessage *now);
