@@ -249,7 +249,8 @@ static void refuse_nothing_to_stop(struct once_draft *d)
 /* The arming of a harmless profile does not lapse, so it cannot outlast that profile's declaration. */
 static bool has_begun_to_erase(const struct once_draft *d)
 {
-	if (!d->event->is_unbounded && d->once.erases == PXE__ERASES__ERASES_NO)
+	if (!d->event->is_unbounded && d->once.phase == ONCE_PHASE(ARMED) &&
+		d->once.erases == PXE__ERASES__ERASES_NO)
 		return d->event->load.erases != PXE__ERASES__ERASES_NO;
 	return d->event->load.erases == ERASES_YES && d->once.erases != ERASES_YES;
 }

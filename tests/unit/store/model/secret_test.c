@@ -552,6 +552,7 @@ static void test_a_claimed_boot_that_fetches_nothing_lapses(void **state)
 	struct kit *kit = *state;
 	struct profile made;
 	fill_profile(&made, "install", "{{secret.pw}}")->ends = PXE__ENDS__ENDS_ADDRESS;
+	made.put.profile->time_limit_s = 8 * 3600;
 	kit_expect(kit, kit_put(kit, &made.put), V(OK), "");
 	arm(kit, "install");
 	kit_at(kit, 5 * HOUR_MS);

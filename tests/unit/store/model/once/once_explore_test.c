@@ -271,6 +271,11 @@ static bool choose_item(struct world *w, unsigned argument)
 	if (w->system.kind != MENU || !w->system.is_running || !w->system.is_of_arming ||
 		once_phase(w->once) != ONCE_PHASE(LOADING))
 		return false;
+	if (claims && once_is_overdue(w->once, w->now_ms)) {
+		require(w, !claim(w, item, item), "a menu starts nothing after its time limit");
+		close_ledger(w);
+		return true;
+	}
 	if (claims && !w->ledger.is_open && load_of(item, item).erases == PXE__ERASES__ERASES_YES) {
 		require(w, !claim(w, item, item), "a stopped menu starts no installer");
 		return true;

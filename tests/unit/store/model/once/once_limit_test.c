@@ -163,8 +163,9 @@ static void a_try_without_a_report_has_the_time_limit(void **state)
 	MUST(claim(kit, "n1", 1, "b"));
 	pass(kit, LIMIT_MS);
 	NEVER(request(kit, "", true));
-	expect_stopped(kit);
+	NEVER(claim(kit, "n1", 1, "c"));
 	assert_string_equal(n1(kit)->text, "no result within the time limit of 2h");
+	expect_stopped(kit);
 }
 
 static void a_slow_installer_has_the_time_limit_of_its_profile(void **state)
