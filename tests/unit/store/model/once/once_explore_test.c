@@ -620,6 +620,15 @@ static struct world branch_of(const struct world *w)
 	return branch;
 }
 
+static void probe_late_answers(const struct world *from)
+{
+	struct world late = branch_of(from);
+
+	if (once_is_overdue(from->once, from->now_ms))
+		require(&late, !request_answers(&late, true), "an overdue boot gets no answers");
+	set_record(&late, NULL);
+}
+
 /* The machine fetches those answers, from its old system or from another medium. */
 static void probe_uncounted_answers(const struct world *from)
 {
@@ -830,6 +839,7 @@ static void try_move(struct search *search, const struct world *from, const stru
 	if (w.once != NULL && add_key(search->record_keys, record_key))
 		probe_record(&w);
 	probe_arming(&w);
+	probe_late_answers(&w);
 }
 
 static void every_sequence_of_events_keeps_the_promises(void **state)
