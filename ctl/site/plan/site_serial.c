@@ -19,7 +19,7 @@
 
 static const Pxe__Once *stored_once(const struct site_have *have, const char *host)
 {
-	return (const void *)kind_find(have->once, KIND(ONCE), host);
+	return have->once != NULL ? (const void *)kind_find(have->once, KIND(ONCE), host) : NULL;
 }
 
 /* ---- serials that arm nothing */
@@ -131,7 +131,7 @@ static const Pxe__Once *find_armed(
 		while (once == NULL &&
 			plan_state_next_former(plan->state, (const void *)host->message, &former))
 			once = former.host != NULL ? stored_once(have, former.host->name) : NULL;
-	return model_serial_is_armed(once, have->once->now_ms) ? once : NULL;
+	return once != NULL && model_serial_is_armed(once, have->once->now_ms) ? once : NULL;
 }
 
 /* A copy of a file may have any name, so a lower serial counts in every file. But only the file that
