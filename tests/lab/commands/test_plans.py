@@ -133,6 +133,9 @@ def test_generated_files_have_the_exit_codes_and_plans_of_the_last_release(daemo
                 site = {"name": "rack", "hosts": site["hosts"][:2]}
             for words in ["validate"], ["diff", *options]:
                 (old_code, old), (code, new) = (run(node, site, *words, client=client) for client in (OLD, BUILD))
+                if any(change["action"] == "disarm" for change in new.get("changes", [])):  # the last release leaves the host armed
+                    assert [change for change in new["changes"] if change["action"] != "disarm"] == old["changes"], json.dumps([site, old, new])
+                    continue
                 assert (code, new.get("changes")) == (old_code, old.get("changes")), json.dumps([site, old, new])
                 assert old.get("plan", {}).items() <= new.get("plan", {}).items(), json.dumps([site, old, new])
             applied.append(run(node, site, "apply", *options, client=rng.choice([OLD, BUILD]))[0])

@@ -4,9 +4,11 @@ import json
 import os
 import re
 import signal
+from pathlib import Path
 
 import pytest
-from conftest import finish, make_lab, remove
+from conftest import BUILD, finish, make_lab, remove
+from previous_release import PREVIOUS, cluster_of, needs_previous
 from test_backup import restore_options
 from test_tables import typed
 
@@ -289,3 +291,22 @@ def test_after_a_restore_each_file_first_records_its_serials(alone, tmp_path):
     assert "boots install" in alone.pxectl("apply", "-f", two, OPTION).stdout and armed(alone, "other") == ["other"]
     alone.pxectl("boot", "cancel", "other")
     assert "0 changes" in alone.pxectl("apply", "-f", two, OPTION).stdout
+
+
+# ---- an upgrade
+
+@needs_previous
+def test_a_file_of_the_previous_release_still_arms_and_now_disarms(tmp_path):
+    with cluster_of(PREVIOUS) as old:
+        node, path = old.nodes[0], tmp_path / "rack.yaml"
+        add_installer(node)
+        node.pxectl("apply", "-f", site_file(path, raised=(1, 1), reverted=(2, 2), deleted=(3, 1), kept=(4, 1)))
+        node.pxectl("boot", "cancel", "raised")
+        node.kill(signal.SIGTERM)
+        node.bin = Path(BUILD)
+        node.start()
+        old.wait_serving()
+        wait_for("the upgrade to be accepted", lambda: node.pxectl("cluster", "upgrade", "--yes", check=False).returncode == 0)
+        node.pxectl("diff", "-f", path)
+        node.pxectl("apply", "-f", site_file(path, raised=(1, 2), reverted=(2, 1), deleted=(3, 0), kept=(4, 1), added=(5, 1)))
+        assert armed(node, "raised", "reverted", "deleted", "kept", "added") == ["raised", "kept"]
