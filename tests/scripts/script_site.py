@@ -73,6 +73,7 @@ class Site:
             self.node.pxectl("cluster", "set", "hold-upgrade=no")
             wait_for("the node to offer a higher level", lambda: int(self.node.json("status")["nodes"][0]["level_max"]) > self.release_level)
             self.node.pxectl("cluster", "upgrade", "--yes")
+            self.node.pxectl("profile", "set", "install", "--every-boot", "yes")  # the changelog's step for a usual installer
             self.node.pxectl("cluster", "set", "hold-upgrade=yes")
             self.save()
 

@@ -54,7 +54,8 @@ class Machine:
         return self.script()
 
     def script(self, query=""):
-        return wait_for("a decision", lambda: "Trying again" not in (text := self.get(f"boot/{self.mac}.ipxe?arch=0&boot={self.boot}{query}")) and text)
+        path = f"boot/{self.mac}.ipxe?arch=0&boot={self.boot}{query}"
+        return wait_for("a decision", lambda: "Trying again" not in (text := self.get(path)) and text)
 
     def grub(self):
         return self.get(f"grub.cfg-01-{self.mac.replace(':', '-')}")

@@ -31,7 +31,9 @@ options:
     description: Whether the profile erases a disk without asking, so that locked hosts must not get it.
     type: bool
   every_boot:
-    description: An unattended installer may be a usual profile, which erases a disk at every network boot, and the built-in menu offers it to every machine.
+    description:
+      - An unattended installer may be a usual profile, which erases a disk at every network boot.
+      - The built-in menu then offers it to every machine.
     type: bool
   more:
     description: Other fields, in the format that C(GET /profiles/NAME) returns.
