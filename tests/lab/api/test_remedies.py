@@ -67,7 +67,7 @@ def test_the_check_of_a_rollout_marks_the_command_for_each_cause(healthy, files,
     node, name = healthy.nodes[0], request.node.callspec.id
     node.pxectl("image", "push", "os", files)
     node.pxectl("cluster", "set", "nfs=no")
-    node.pxectl("profile", "add", f"for-{name}", "--image", "os", "--kernel", "vmlinuz", "--ends", "report", *profile)
+    node.pxectl("profile", "add", f"for-{name}", "--image", "os", "--kernel", "vmlinuz", "--ends", "report", "--every-boot", "yes", *profile)
     node.pxectl("host", "add", name, "--mac", f"52:54:00:7b:04:{sum(name.encode()) % 256:02x}", "--profile", "local", *host)
     check, = json.loads(node.pxectl("-o", "json", "boot", "once", name, f"for-{name}", "--dry-run", check=False).stdout)["check"]["hosts"]
     assert check["text"].isprintable() and "pxectl" in check["remedy"]

@@ -265,7 +265,7 @@ def test_values_that_are_known_only_at_boot_time_do_not_prevent_arming(make_host
 
 @pytest.mark.parametrize("built_in", [True, False])
 def test_every_node_remembers_a_choice_from_a_menu(make_host, healthy, built_in):
-    host = make_host("--ends", "report")
+    host = make_host("--ends", "report", "--every-boot", "yes" if built_in else "no")
     menu = "menu" if built_in else f"menu-{host.name}"
     if not built_in:
         host.node.pxectl("profile", "add", menu, "--menu-timeout", "9s", "--menu-item", "Disk=local", "--menu-item", f"Install={host.profile}")

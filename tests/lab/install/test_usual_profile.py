@@ -123,6 +123,7 @@ def test_a_change_that_makes_an_installer_usual_is_refused_even_with_yes(node, c
     done = node.pxectl(*command.format(dir=node.lab.dir).split(), "--yes", check=False)
     assert (done.returncode, revision(node)) == (2, before), done
     assert all(words in done.stderr for words in (f"usual profile of {scope}.", "pxectl boot once", "--every-boot yes")), done.stderr
+    assert "withheld" not in done.stderr
 
 
 def test_the_api_refuses_and_permits_alike(node, tools):  # noqa: F811

@@ -201,7 +201,8 @@ def add_profiles(lab):
     node.pxectl("image", "add-loaders", "ipxe", "shim")
     node.pxectl("image", "push", "os", files)
     linux = ("--kernel", "vmlinuz", "--initrd", "initrd.img")
-    for name, options in {"os": linux, "shim": (*linux, "--chain", "shim"), "erase": (*linux, "--erases", "yes"), "typo": ("--kernel", "vmlinux"),
+    for name, options in {"os": linux, "shim": (*linux, "--chain", "shim"), "erase": (*linux, "--erases", "yes", "--every-boot", "yes"),
+                          "typo": ("--kernel", "vmlinux"),
                           "memtest": linux[:2], "uki": (*linux[:2], "--uki", "yes"), "custom": ("--script", lab.dir / "script"),
                           "by-nfs": (*linux, "--args", "nfsroot={{root_server}}:/{{image}}"), "tree": ("--loader", "any=pxelinux.0"),
                           "by-http": (*linux, "--args", "fetch={{image_url}}/root.squashfs"),

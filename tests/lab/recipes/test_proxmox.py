@@ -18,7 +18,7 @@ NUMBERS = itertools.count(1)
 def node(lab, tmp_path_factory):
     node = lab.nodes[0]
     node.pxectl("image", "push", "pve", make_medium("proxmox-pxe", tmp_path_factory.mktemp("pve")))
-    node.pxectl("profile", "add-os", "pve", "--var", "disk=sda")
+    node.pxectl("profile", "add-os", "pve", "--var", "disk=sda", "--every-boot", "yes")
     return node
 
 

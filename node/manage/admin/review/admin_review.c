@@ -10,6 +10,7 @@
 #include "node/manage/admin/server/admin_rollout_warn.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
+#include "proto/diag/codes/erasure.h"
 #include "proto/msg/msg_address.h"
 #include "proto/msg/msg_cards.h"
 #include "proto/msg/msg_copy.h"
@@ -18,6 +19,7 @@
 #include "store/plan/plan.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #define COMMANDS_MAX (5 * (size_t)RULE_HOSTS_MAX) /* a plan may replace and arm all hosts */
 
@@ -313,6 +315,13 @@ static void check_rules(struct admin_review *review, const struct entry *entry, 
 	review->list.ignored = ignored;
 }
 
+/* A change that is refused withholds nothing, and its refusal has the same remedy. */
+static void warn_unless_withheld(void *check, enum warning_kind kind, const struct diag *warning)
+{
+	if (strcmp(warning->code, CODE_NAME(installer_needs_arming)) != 0)
+		boot_survey_warn_check(check, kind, warning);
+}
+
 static void survey_after(
 	struct admin_review *review, const struct entry *entry, struct warning_check check)
 {
@@ -321,7 +330,8 @@ static void survey_after(
 	else if (entry->change.subject.kind == KIND(HOST))
 		boot_survey_add_host(review->after, review->model,
 			(const void *)entry->change.after, (const void *)entry->before);
-	boot_survey_report(review->after, review->before, boot_survey_warn_check, &check);
+	boot_survey_report(review->after, review->before,
+		entry->is_refused ? warn_unless_withheld : boot_survey_warn_check, &check);
 	boot_survey_clear(review->after);
 }
 
