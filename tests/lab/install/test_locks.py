@@ -4,6 +4,7 @@ import json
 
 import pytest
 from test_api import tools  # noqa: F401 (a fixture)
+from test_api_tasks import Caller
 
 pytestmark = pytest.mark.promise("P10")
 
@@ -115,7 +116,7 @@ def test_the_api_and_the_tasks_of_the_page_end_no_lock_as_a_side_effect(site, to
                     ("PUT", "/hosts/{member}", {"mac": ["{mac[2]}"]}), ("PATCH", "/hosts/{member}", {"groups": ["{rack}"]})):
         status, answer = ask(*request)
         assert (status, answer["error_code"], answer["cause"]) == (409, "locked", "locked"), request
-    assert ask("POST", "/run/host-remove", {"hosts": ["{own}"], "yes": True})[1]["state"] == "failed"
+    Caller(tools["admin"], site.node).run("host-remove", 7, hosts=[site.fill("{own}")])
     assert site.is_locked("{own}") and site.is_locked("{member}")
     assert ask("PATCH", "/hosts/{own}", {"locked": False})[0] == ask("DELETE", "/hosts/{own}")[0] == 200
 

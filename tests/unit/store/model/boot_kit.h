@@ -44,6 +44,18 @@ KIT void put_profile(struct kit *kit, const char *name, Pxe__Ends ends, const ch
 	kit_expect(kit, kit_put(kit, &put), V(OK), "");
 }
 
+KIT void declare_harmless(struct kit *kit, const char *name)
+{
+	Pxe__Put put = PXE__PUT__INIT;
+
+	put.object_case = PXE__PUT__OBJECT_PROFILE;
+	put.profile = msg_copy(&model_profile(kit->model, name)->base);
+	put.profile->erases = ERASES(NO);
+	put.level = state_level_max();
+	kit_expect(kit, kit_put(kit, &put), V(OK), "");
+	pxe__profile__free_unpacked(put.profile, NULL);
+}
+
 KIT int teardown(void **state)
 {
 	struct kit *kit = *state;

@@ -238,8 +238,11 @@ static void plan_and_commit(
 		check_refusal(&result, &planned, plan, coverage);
 	for (size_t i = 0; result.verdict == V(OK) && i < plan->n_steps; i++) {
 		check_step(kit, changes->commands[i], plan->steps[i], coverage);
-		/* Without the leases, there may be no address to choose. */
-		if (of_lists->steps[i]->n_refusals > 0)
+		/* Without the leases, there may be no address to choose. At feature level 8, only the
+		 * trial of a whole site guards the locks. */
+		if (of_lists->steps[i]->n_refusals > 0 &&
+			(state_level_is(kit->model, STATE_LEVEL_FIRM_LOCKS) ||
+				of_lists->steps[i]->refusals[0]->cause != REFUSAL(LOCKED)))
 			assert_string_equal(of_lists->steps[i]->refusals[0]->code, "pool_full");
 	}
 	bool is_comparable = result.verdict == V(OK);

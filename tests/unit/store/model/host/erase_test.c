@@ -155,7 +155,7 @@ static void a_profile_that_asks_for_a_permit_erases(void **state)
 	put_profile(kit, "comment", PXE__ENDS__ENDS_ADDRESS, "# {{permit_url}}");
 	lock_host(kit, "n1");
 	kit_expect(kit, arm(kit, "n1", "own", 0, 0), V(CONFLICT), "erases a disk");
-	kit_expect(kit, arm(kit, "n1", "comment", 0, 0), V(OK), "");
+	kit_expect(kit, arm(kit, "n1", "comment", 0, 0), V(CONFLICT), "cannot tell whether");
 }
 
 static void an_item_of_the_built_in_menu_gets_the_permit_of_a_one_time_menu(void **state)
@@ -354,6 +354,7 @@ static void a_lock_disarms_and_refuses_only_what_erases(void **state)
 	by_other_card.n_own_mac = 2;
 	kit_expect(kit, apply(kit, PXE__COMMAND__OP_BOOT_PERMIT, &by_other_card), V(DENIED),
 		"n1 is locked");
+	declare_harmless(kit, "live");
 	kit_expect(kit, arm(kit, "n1", "live", 0, 0), V(OK), "");
 	put_profile(kit, "live", PXE__ENDS__ENDS_REPORT, "");
 	assert_string_equal(once_of(kit, "n1")->text, "disarmed: host n1 was locked");

@@ -456,11 +456,15 @@ static void two_relays_without_remote_ids_are_two_switches(void **state)
 static void a_lock_keeps_covering_a_machine_when_its_host_is_edited(void **state)
 {
 	struct kit *kit = *state;
+	struct declared moved;
 	Pxe__HostRename rename = PXE__HOST_RENAME__INIT;
 
 	declare(kit, "slot", IDS(.circuit = "p12", .ip = "10.30.0.12", .locked = true));
 	request(kit, IDS(.machine = 1, .uuid = U1, .circuit = "p12"));
-	declare(kit, "slot", IDS(.circuit = "p12", .ip = "10.31.0.12", .locked = true));
+	describe("slot", IDS(.circuit = "p12", .ip = "10.31.0.12", .locked = true), &moved);
+	kit_expect(kit, kit_put(kit, &moved.put), V(CONFLICT), "would lose the lock");
+	moved.put.replaces_machine = true;
+	kit_expect(kit, kit_put(kit, &moved.put), V(OK), "");
 	request(kit, IDS(.machine = 1, .uuid = U1, .circuit = "p12"));
 	request(kit, IDS(.machine = 2, .uuid = U1, .circuit = "p13"));
 	assert_string_equal(host_of(kit, 1), "");

@@ -356,6 +356,8 @@ static void a_lock_stops_the_erasing_item_of_the_built_in_menu(void **state)
 	lock_host(kit, "n1");
 	begin(kit, "menu");
 	kit_expect(kit, choose(kit, "a", "blind"), V(DENIED), "is locked");
+	kit_expect(kit, choose(kit, "a", "live"), V(DENIED), "cannot tell whether");
+	declare_harmless(kit, "live");
 	MUST(choose(kit, "a", "live"));
 }
 
