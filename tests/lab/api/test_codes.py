@@ -94,4 +94,5 @@ def test_refused_permits_and_templates_have_codes(healthy, client, tmp_path):
         node.pxectl("host", "set", "n2", "--locked", locked, "--yes")
         assert client.run("curl", "-s", f"http://{node.ip}/phone-home/{client.mac}?status=permit{query}").stdout.startswith("refused")
         event_with(node, "n2", code)
+    node.pxectl("host", "set", "n2", "--locked", "no")
     node.pxectl("host", "remove", "n2", "--yes")

@@ -217,7 +217,8 @@ def test_an_erasing_tree_reaches_neither_a_locked_host_nor_a_client_without_its_
             assert "LOCALBOOT" in tftp(client, node, name)
         assert tftp(client, node, "vmlinuz") is None
         node.pxectl("subnet", "set", "lab", "--profile", "wipe", "--yes")
-        node.pxectl("host", "set", client.name, "--profile", "other")
+        node.pxectl("host", "set", client.name, "--profile", "other", "--locked", "no")
+        node.pxectl("host", "set", client.name, "--locked", "yes")
         assert start(client).startswith("other@"), "a node that lacks the lease would serve the subnet's tree"
     finally:
         node.pxectl("subnet", "set", "lab", "--profile", "none")

@@ -199,7 +199,8 @@ def test_the_tasks_need_no_process_and_report_what_pxectl_reports(node, tools): 
     steps = [("host-set", {"groups": ["other"], "locked": "yes"}, "--group other --locked yes"),
              ("host-set", {"profile": "absent"}, "--profile absent"),
              ("host-set", {"more_args": "{{nothing}}"}, "--more-args {{nothing}}"),
-             ("boot-cancel", {}, ""), ("boot-cancel", {}, ""), ("host-remove", {}, "")]
+             ("boot-cancel", {}, ""), ("boot-cancel", {}, ""), ("host-remove", {}, ""), ("host-set", {"locked": "no"}, "--locked no"),
+             ("host-remove", {}, "")]
 
     def prepare():
         declare(node, "j", 3)
@@ -215,7 +216,7 @@ def test_the_tasks_need_no_process_and_report_what_pxectl_reports(node, tools): 
     node.pxectl("group", "add", "other")
     prepare()
     reports = [reported(node, *kind.split("-"), "j*", *options.split()) for kind, _, options in steps]
-    assert [report["code"] for report in reports] == [0, 2, 2, 0, 6, 0]
+    assert [report["code"] for report in reports] == [0, 2, 2, 0, 6, 7, 0, 0]
     prepare()
     faults = child_faults()
     for (kind, body, _), report in zip(steps, reports):

@@ -35,6 +35,7 @@ class Room:
             site.images.add("tiny")
             site.operator.push("tiny", serving.make_tree(self.lab.dir / "tiny", {"vmlinuz": b"kernel" * 1000}))
             self.add_profile("live", "")
+            self.node.pxectl("profile", "set", "live", "--erases", "no")
             self.add_profile("install", "{{permit_url}}", ends="report", every_boot="yes")
             self.add("group", "new", match={"known": "no"}, profile="install")
 

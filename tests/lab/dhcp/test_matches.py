@@ -27,6 +27,7 @@ def group(node, *options):
     try:
         yield [warning["kind"] for warning in done["warnings"]]
     finally:
+        node.pxectl("group", "set", "matched", "--locked", "no", "--yes")
         node.pxectl("group", "remove", "matched", "--yes")
 
 

@@ -22,6 +22,8 @@ def node(healthy, bootable, tmp_path):
     node.pxectl("group", "add", "rack")
     node.pxectl("apply", "-f", node.table)
     yield node
+    node.pxectl("host", "set", "d?", "--locked", "no")
+    node.pxectl("group", "set", "rack", "--locked", "no")
     node.pxectl("host", "remove", "d?", "--yes")
     node.pxectl("group", "remove", "rack", "--yes")
     node.pxectl("profile", "remove", "install", "--yes")
@@ -80,7 +82,7 @@ def test_a_lock_is_shown_and_stops_the_arming_of_the_whole_selection(node):
         done = node.pxectl("boot", "once", "@rack", "install", check=False)
         assert done.returncode == 7 and "pxectl group set precious --locked no" in done.stderr and "No host was armed" in done.stderr, done
         assert node.pxectl("boot", "show", "d1", check=False).returncode == 6
-        node.pxectl("boot", "once", "@rack", "tiny")
+        node.pxectl("boot", "once", "@rack", "local")
     finally:
         node.pxectl("group", "set", "precious", "--locked", "no")
         node.pxectl("group", "remove", "precious", "--yes")

@@ -161,7 +161,7 @@ def test_a_site_file_keeps_a_declaration_and_an_export_applies_without_a_differe
 
     node = machine.node
     host = f"hosts:\n  - {{name: {machine.name}, mac: '{machine.client.mac}', boot: local, once: {{profile: {machine.profile}, serial: 1}}}}\n"
-    assert UNCOVERED in node.pxectl("apply", "-f", site("", host), "--arm-after-restore").stderr
+    assert "cannot tell whether" in node.pxectl("apply", "-f", site("", host), "--arm-after-restore", check=False).stderr
     node.pxectl("apply", "-f", site(", erases: false"))
     assert machine.stored() == "ERASES_NO"
     assert node.pxectl("diff", "-f", site(""), check=False).returncode == 0

@@ -113,6 +113,7 @@ def make_host(healthy, bootable, client):
         if getattr(host, "waiting", None) and host.waiting.poll() is None:
             host.waiting.kill()
             host.waiting.communicate()
+        host.node.pxectl("host", "set", host.name, "--locked", "no", "--yes")
         host.node.pxectl("host", "remove", host.name, "--yes")
 
 

@@ -55,6 +55,7 @@ def node(lab, profiles, client):
     node.pxectl("group", "add", client.name)
     node.pxectl("host", "add", client.name, "--mac", client.mac, "--group", client.name)
     yield node
+    node.pxectl("host", "set", client.name, "--locked", "no", check=False)
     node.pxectl("host", "remove", client.name, "--force", check=False)
 
 
@@ -99,7 +100,8 @@ def test_the_configuration_of_the_machine_decides_in_a_tree(node, client):
 
 def test_an_installer_that_no_loader_starts_does_not_stop_a_locked_host(node, client):
     entry, own = f"menuentry os {{\n  linux /vmlinuz {KICKSTART}\n}}\n", f"grub/system/{client.mac}"
-    node.pxectl("host", "set", client.name, "--profile", "site", "--locked", "yes")
+    node.pxectl("host", "set", client.name, "--profile", "site")
+    node.pxectl("host", "set", client.name, "--locked", "yes")
     for default in ("os", "local"):
         push(node, "site", {DEFAULT: OFFERS, "rocky/EFI/BOOT/grub.cfg": entry, own: f"set default='{default}'\n{entry}"})
         node.lab.wait_equal()
@@ -114,7 +116,7 @@ def test_a_lock_covers_the_tftp_root(node, client):
     node.pxectl("host", "set", client.name, "--locked", "yes")
     for name in (DEFAULT, f"tftp/{DEFAULT}"):
         assert KICKSTART not in (tftp(client, node, name) or "")
-    assert "erasing_profile" in codes(node, "host", "remove", client.name, "--force")
+    assert "erasing_profile" in codes(node, "host", "set", client.name, "--locked", "no")
     assert not push(node, "tftp", {DEFAULT: OFFERS}) and listed(node) == ""
 
 

@@ -325,6 +325,8 @@ static void warn_unless_withheld(void *check, enum warning_kind kind, const stru
 static void survey_after(
 	struct admin_review *review, const struct entry *entry, struct warning_check check)
 {
+	/* The refusal of an undeclared profile needs no warning and no question before it. */
+	check.ignored |= entry->is_refused ? WARNING_BIT(WARNING_LOCK_UNCOVERED) : 0;
 	if (entry == review->wide)
 		boot_survey_add_all(review->after, review->model);
 	else if (entry->change.subject.kind == KIND(HOST))
