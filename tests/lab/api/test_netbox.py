@@ -14,7 +14,7 @@ from conftest import ROOT, finish, make_lab
 from jinja2.sandbox import SandboxedEnvironment
 from test_api import tools  # noqa: F401 (a fixture)
 
-from lab import remove, wait_for
+from lab import remove
 
 TEMPLATE = ROOT / "deploy" / "examples" / "netbox-hosts.j2"
 PRUNE = ("apply", "-f", "-", "--prune", "--yes")
