@@ -125,7 +125,7 @@ static void adopt_plan(struct hosts_job *job, const Pxe__HostsPlan *plan)
 	for (size_t i = 0; i < plan->n_hosts; i++)
 		job->names[i] = job->plan->hosts[i]->name;
 	job->outcomes = (struct outcomes){.plural = "hosts",
-		.done = job->change->action == HOSTS_ACTION(REMOVE) ? "removed" : "stopped",
+		.done = job->change->action == HOSTS_ACTION(REMOVE) ? "removed" : "disarmed",
 		.names = (const char *const *)job->names,
 		.of = mem_realloc(job->outcomes.of, plan->n_hosts, sizeof(enum outcome)),
 		.count = plan->n_hosts};
@@ -260,6 +260,7 @@ static void fail_late(struct hosts_job *job, const char *host, const char *detai
 		job->code = 0;
 	fail(job, host, STATUS(NO), &refusal, refusal.fact);
 	job->outcomes.of[job->next] = OUTCOME_FAILED;
+	job->outcomes.done = "stopped in time"; /* this host is disarmed too */
 	job->view->outcome(job->ctx, host, REPORT_FAILED, detail);
 	free(refusal.fact);
 }

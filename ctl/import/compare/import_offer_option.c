@@ -165,6 +165,18 @@ static void compare_vendor_echo(const struct import_pair *pair)
 			"(the client's own, with vendor options)", NULL);
 }
 
+/* old_join_vendor_parts() may have made a whole option 43 of the line. */
+static bool is_vendor_option(const struct old *old, const struct old_value *value)
+{
+	if (value->option.space != IMPORT_DHCP || value->option.code != DHCP4_VENDOR_INFO)
+		return value->option.space == IMPORT_VENDOR;
+	for (const struct old_value *at = NULL; (at = old_next_value(old, at)) != NULL;)
+		if (at->option.space == IMPORT_VENDOR && at->at.line == value->at.line &&
+			at->at.file == value->at.file)
+			return true;
+	return false;
+}
+
 static bool echoes_vendor_class(const struct import_pair *pair)
 {
 	const struct old_asker *asker = &pair->question->asker;
@@ -173,7 +185,7 @@ static bool echoes_vendor_class(const struct import_pair *pair)
 	for (size_t at = 0; at + 1 < asker->bytes; at += 2u + asker->options[at + 1])
 		has_class |= asker->options[at] == DHCP4_VENDOR_CLASS;
 	for (size_t i = 0; i < pair->answer->option_count; i++)
-		has_vendor_option |= pair->answer->option[i]->option.space == IMPORT_VENDOR;
+		has_vendor_option |= is_vendor_option(pair->rows->old, pair->answer->option[i]);
 	return pair->rows->old->rules.echoes_vendor_class && has_class && has_vendor_option &&
 	       !old_kind_is_pxe(pair->question->arch);
 }

@@ -147,7 +147,7 @@ def test_a_killed_command_starts_no_further_machine(healthy, servers):
 def test_a_cancel_during_the_login_prevents_the_reset(healthy, slow):
     control(healthy).pxectl("boot", "once", "s0", "install", *CYCLE, "--detach")
     wait_for("the login", lambda: requests(slow[0]))
-    control(healthy).pxectl("boot", "cancel", "s0")
+    control(healthy).cancel("boot", "s0")
     wait_for("the logout", lambda: "DELETE" in requests(slow[0]))
     assert slow[0].resets() == 0
 
@@ -262,7 +262,7 @@ def test_the_table_shows_the_disks_of_every_attempt(healthy, servers):
     assert server.get(f"{url.path}?{url.query}&boot_id=second&macs={server.client.mac}&disk=sdb&serial=other") == "granted\n"
     node.pxectl("boot", "once", server.name, "local")
     assert "sda (serial of-s6), sdb (serial other)" in node.pxectl("rollout", "show", number).stdout
-    node.pxectl("boot", "cancel", server.name)
+    assert node.cancel("boot", server.name)["code"] == 1
 
 
 def test_only_a_retry_changes_the_planned_disk(healthy, servers):
