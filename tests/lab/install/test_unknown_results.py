@@ -86,7 +86,7 @@ def test_every_view_shows_an_unknown_result(api, ansible, client, browser):  # n
 
     task = {"host": "playbook", "profile": "own", "serial": 1}
     other = machine_of(api, "playbook")
-    assert ansible.task("boot_once", **task)["changed"]
+    assert ansible.task("boot_once", **task, serial_is_new=True)["armed"]
     start(other)
     done = ansible.task("boot_once", **task, wait_until="installed")
     assert done["failed"] and "has no result" in done["msg"], done
