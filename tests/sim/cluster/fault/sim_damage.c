@@ -1,6 +1,7 @@
 #include "tests/sim/cluster/fault/sim_damage.h"
 
 #include "store/replica/replica_impl.h"
+#include "tests/sim/cluster/fault/sim_fault.h"
 #include "tests/sim/cluster/sim_trace.h"
 
 #include <stdlib.h>
@@ -254,9 +255,7 @@ static bool damage_meets_second_voter(const struct sim_node *node)
 			return true;
 		if (!other->up)
 			continue;
-		const struct raft *raft = &other->replica->raft;
-		const bool has_newer = raft->conf_count == 2 && raft->conf[1].index <= raft->commit;
-		const struct raft_conf *committed = &raft->conf[has_newer].conf;
+		const struct raft_conf *committed = sim_fault_committed_conf(other);
 
 		if (raft_conf_majority(committed) == 1 && raft_conf_is_voter(committed, node->id))
 			return true;

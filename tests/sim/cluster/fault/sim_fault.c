@@ -9,6 +9,8 @@
 #include "tests/sim/cluster/sim_event.h"
 #include "tests/sim/cluster/sim_trace.h"
 
+#include "store/replica/replica_impl.h"
+
 #include <stddef.h>
 
 #define DAY_MS  86400000
@@ -191,6 +193,14 @@ static void fault_disk_short(struct sim *sim)
 
 /* ---- members: those that go are replaced, and no majority is destroyed */
 
+const struct raft_conf *sim_fault_committed_conf(const struct sim_node *node)
+{
+	const struct raft *raft = &node->replica->raft;
+	const bool has_newer = raft->conf_count == 2 && raft->conf[1].index <= raft->commit;
+
+	return &raft->conf[has_newer].conf;
+}
+
 bool sim_fault_may_lose_one(struct sim *sim)
 {
 	struct sim_node *leader = sim_node_leader(sim);
@@ -207,8 +217,12 @@ bool sim_fault_may_lose_one(struct sim *sim)
 
 		if (!stays || !view.member[i].live)
 			return false;
-		voters += view.member[i].voter;
-		serving += stays && view.member[i].voter && !node->witness;
+		/* The entry that gives a member its vote may be lost with the leader. */
+		const bool votes = view.member[i].voter &&
+				   raft_conf_is_voter(sim_fault_committed_conf(leader), node->id);
+
+		voters += votes;
+		serving += votes && !node->witness;
 	}
 	for (unsigned i = 0; i < sim->node_count; i++)
 		if (sim->node[i].leaving &&

@@ -5,7 +5,9 @@
 #include "tests/sim/cluster/sim.h"
 
 /* ---- sim_fault.c */
-/* All that vote are there, nobody is on the way out, and two that serve are left. */
+/* The newest Raft configuration that the running node knows to be committed. */
+const struct raft_conf *sim_fault_committed_conf(const struct sim_node *node);
+/* All members are there and none is leaving. Three are committed voters, and two of those serve. */
 bool sim_fault_may_lose_one(struct sim *sim);
 /* All other nodes are destroyed, and this one continues alone, if it may. */
 void sim_fault_recover(struct sim_node *node);
