@@ -363,9 +363,12 @@ static void start_installer(struct sim *sim, const struct sim_request *request, 
 
 /* A node that has no state yet knows no profile. One whose disk has lost the profile's record notices that
  * only at its next check. */
-static bool means_disk(struct sim *sim, const char *script)
+static bool means_disk(struct sim *sim, const struct sim_request *request)
 {
-	if (sim_damage_victim(sim) != NULL && strstr(script, ") does not exist") != NULL)
+	const char *script = request->text;
+
+	if (request->answerer == sim_damage_victim(sim) &&
+		strstr(script, ") does not exist") != NULL)
 		return true;
 	return strstr(script, "from the local disk") != NULL ||
 	       strstr(script, "erases a disk, but") != NULL ||
@@ -387,7 +390,7 @@ static bool on_script(struct sim *sim, const struct sim_request *request)
 	}
 	if (line != NULL)
 		start_installer(sim, request, line + strlen(command));
-	else if (means_disk(sim, request->text))
+	else if (means_disk(sim, request))
 		begin_dhcp(sim, machine, SIM_STAGE_DISK);
 	else
 		sim_fail(sim, SIM_CONTRACT, "%s is an unknown script: %.300s", request->url,

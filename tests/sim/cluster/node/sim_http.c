@@ -100,6 +100,7 @@ static void reply(struct exchange *exchange, unsigned status, const char *text)
 		sim_chance(sim, sim->chaos.segment_loss_permille))
 		return;
 	request->status = status;
+	request->answerer = exchange->node;
 	snprintf(request->text, sizeof request->text, "%s", text);
 	data = mem_alloc(sizeof(struct sim_request *));
 	*data = request;

@@ -22,7 +22,8 @@ struct sim_request {
 	struct sim_request *next;
 	char url[2 * SIM_URL_BYTES];
 	uint64_t sent_us;
-	unsigned status; /* 0: no reply yet */
+	const struct sim_node *answerer; /* NULL: no reply yet */
+	unsigned status;                 /* 0: no reply yet */
 	char text[2048];
 };
 
