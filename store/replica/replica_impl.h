@@ -215,6 +215,7 @@ struct replica_clock {
 	uint64_t term;         /* PeerStatus.time_term */
 	uint64_t
 		differs_ms; /* leader: since when most clocks differ from real time; 0: they do not */
+	bool is_unstamped; /* leader: it has stamped nothing since it took up the time */
 };
 
 /* A message of the core that waits for the vote before it to be durable. */
@@ -1008,6 +1009,9 @@ void replica_room_tick(struct replica *r);
 void replica_time_lead(struct replica *r); /* leader: may it stamp? */
 /* Leader, once it may stamp: returns true if this offset of real time is to be proposed. */
 bool replica_time_correction(struct replica *r, int64_t *ret_offset_ms);
+/* The same before each batch. If the clocks show a new leader that cluster time has missed an outage, the
+ * correction must precede all other commands, or an arming that has lapsed meanwhile could be claimed [P10]. */
+bool replica_time_first_correction(struct replica *r, int64_t *ret_offset_ms);
 
 /* replica_sight.c */
 /* *ret_own: what we tell of ourselves, as far as duties look at it; the view points to it. */

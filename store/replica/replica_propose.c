@@ -213,9 +213,24 @@ static void propose_batch_put(struct propose_batch *batch, const uint8_t *bytes,
 	batch->command_count++;
 }
 
+/* The command is never forwarded or repeated, so it needs no origin. */
+static void propose_batch_put_correction(struct replica *r, struct propose_batch *batch)
+{
+	Pxe__TimeCorrect correct = PXE__TIME_CORRECT__INIT;
+	Pxe__Command command = PXE__COMMAND__INIT;
+	uint8_t bytes[4 * PROPOSE_VARINT_MAX];
+
+	if (!replica_time_first_correction(r, &correct.offset_ms))
+		return;
+	command.op_case = PXE__COMMAND__OP_TIME_CORRECT;
+	command.time_correct = &correct;
+	propose_batch_put(batch, bytes, pxe__command__pack(&command, bytes));
+}
+
 static void propose_batch_fill(struct replica *r, struct propose_batch *batch)
 {
 	struct replica_proposals *proposals = &r->proposals;
+	propose_batch_put_correction(r, batch);
 	if (proposals->unsent) {
 		proposals->unsent = false;
 		for (uint64_t seq = proposals->oldest_seq; seq < proposals->next_seq; seq++) {

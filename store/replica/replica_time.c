@@ -98,9 +98,11 @@ void replica_time_lead(struct replica *r)
 	r->time_ready = true;
 	r->clock.term = r->raft.term;
 	r->clock.differs_ms = 0;
+	r->clock.is_unstamped = true;
 }
 
-bool replica_time_correction(struct replica *r, int64_t *ret_offset_ms)
+/* By how much most clocks are ahead of real time; 0 if they tell nothing, or the difference is small. */
+static int64_t time_difference_ms(const struct replica *r)
 {
 	struct cluster_time_sample sample[CLUSTER_TIME_SAMPLES_MAX];
 	size_t count = time_samples(r, sample, CLUSTER_TIME_SAMPLES_MAX);
@@ -108,10 +110,33 @@ bool replica_time_correction(struct replica *r, int64_t *ret_offset_ms)
 	uint64_t wall_ms = cluster_time_agreed_ms(sample, count, majority);
 	if (wall_ms == 0 && count >= majority)
 		wall_ms = cluster_time_nearest_ms(sample, count, replica_real_ms(r));
-	int64_t offset_ms = (int64_t)wall_ms - (int64_t)cluster_time_now(&r->time, r->now_ms);
+	const int64_t difference_ms = (int64_t)wall_ms -
+				      (int64_t)cluster_time_now(&r->time, r->now_ms) -
+				      real_time_offset_ms(model_real_time(r->model));
+
 	if (wall_ms == 0 || wall_ms > REAL_TIME_MAX_MS ||
-		llabs(offset_ms - real_time_offset_ms(model_real_time(r->model))) <=
-			CLUSTER_TIME_SKEW_MS) {
+		llabs(difference_ms) <= CLUSTER_TIME_SKEW_MS)
+		return 0;
+	return difference_ms;
+}
+
+bool replica_time_first_correction(struct replica *r, int64_t *ret_offset_ms)
+{
+	const int64_t difference_ms = r->clock.is_unstamped ? time_difference_ms(r) : 0;
+
+	r->clock.is_unstamped = false;
+	if (difference_ms <= 0)
+		return false;
+	*ret_offset_ms = real_time_offset_ms(model_real_time(r->model)) + difference_ms;
+	return true;
+}
+
+bool replica_time_correction(struct replica *r, int64_t *ret_offset_ms)
+{
+	const int64_t difference_ms = time_difference_ms(r);
+	const int64_t offset_ms = real_time_offset_ms(model_real_time(r->model)) + difference_ms;
+
+	if (difference_ms == 0) {
 		r->clock.differs_ms = 0;
 		return false;
 	}
