@@ -14,7 +14,7 @@ set_tests_properties(sim/cluster PROPERTIES TIMEOUT 3600 LABELS sim)
 add_test(NAME sim/cluster/more_seeds COMMAND cluster_sim --mode all --seeds 301-3000 --keep-going CONFIGURATIONS full)
 set_tests_properties(sim/cluster/more_seeds PROPERTIES TIMEOUT 3600 LABELS "sim;full")
 # More seeds of the modes with one-time boots than their turns above give them.
-foreach(mode secrets secrets6 erase erase6 erasetwo erasetwo6 targets)
+foreach(mode secrets secrets6 erase erase6 erasetwo erasetwo6 targets permissions)
   add_test(NAME sim/cluster/${mode} COMMAND cluster_sim --mode ${mode} --seeds 1-25 --keep-going)
   set_tests_properties(sim/cluster/${mode} PROPERTIES TIMEOUT 3600 LABELS sim)
   add_test(NAME sim/cluster/more_${mode} COMMAND cluster_sim --mode ${mode} --seeds 26-200 --keep-going CONFIGURATIONS full)

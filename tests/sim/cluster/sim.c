@@ -273,7 +273,7 @@ void sim_reset(struct sim *sim, const struct sim_options *options)
 	sim->counts = (struct sim_counts){0};
 	sim->chaos = (struct sim_chaos){.peer_delay_ms = 1, .segment_delay_ms = 1};
 	seed_random(sim, options->seed);
-	sim->now_us = 0;
+	sim->now_us = sim->skipped_us = 0;
 	sim->event_number = 0;
 	sim->epoch_ms = EPOCH_MS + sim_random(sim, 1000000);
 	sim->chaotic = false;

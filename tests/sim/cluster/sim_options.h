@@ -19,6 +19,7 @@ struct sim_options {
 	bool has_first_boot;            /* installed systems report their first boot */
 	bool has_plans;      /* variables choose the fleet's disks, and rollouts plan them */
 	bool has_targets;    /* the fleet's disks and cards change, and installers vary */
+	bool has_days;       /* days pass between the commands of the fleet's operator */
 	bool retains_leases; /* the setting retain-leases */
 	bool is_parallel;    /* rollouts keep a number of hosts active */
 	bool converts;       /* the nodes begin with an old program (sim_convert.h) */

@@ -224,7 +224,7 @@ static void put_subnet(struct sim *sim, unsigned at)
 	sim_subnet_fill(sim, at, sim->options.shared_link, &subnet);
 	command.op_case = PXE__COMMAND__OP_PUT;
 	command.put = &subnet.put;
-	sim_must(sim, &sim->node[0], &command, NULL);
+	sim_must(sim, sim_setup_founder(sim), &command, NULL);
 }
 
 void sim_pool_fill(const struct sim *sim, unsigned subnet, unsigned part, struct sim_pool *ret_pool)
@@ -253,7 +253,7 @@ static void put_pool(struct sim *sim, unsigned subnet)
 	sim_pool_fill(sim, subnet, 0, &pool);
 	command.op_case = PXE__COMMAND__OP_PUT;
 	command.put = &pool.put;
-	sim_must(sim, &sim->node[0], &command, NULL);
+	sim_must(sim, sim_setup_founder(sim), &command, NULL);
 }
 
 void sim_host_fill(struct sim *sim, unsigned host, const unsigned *clients, size_t client_count,
@@ -335,7 +335,7 @@ static void put_hosts(struct sim *sim)
 		sim_host_fill(sim, i, port, ports, sim_ip(sim, subnet, where), &host);
 		command.op_case = PXE__COMMAND__OP_PUT;
 		command.put = &host.put;
-		sim_must(sim, &sim->node[0], &command, NULL);
+		sim_must(sim, sim_setup_founder(sim), &command, NULL);
 		sim->host_serial = i + 1;
 	}
 }
@@ -404,11 +404,15 @@ static bool is_growing(struct sim *sim, void *ctx)
 	return voters < wanted->count || view.applied != view.last;
 }
 
-void sim_setup(struct sim *sim)
+struct sim_node *sim_setup_founder(struct sim *sim)
+{
+	return sim_node_of_id(sim, 1);
+}
+
+static void found(struct sim *sim)
 {
 	struct voters wanted = {.count = 1};
 
-	sim->calm_links = true;
 	bootstrap(sim);
 	if (!sim_run_while(sim, sim->now_us + WAIT_US, is_growing, &wanted))
 		sim_fail(sim, SIM_STUCK, "one node does not become a cluster");
@@ -417,6 +421,23 @@ void sim_setup(struct sim *sim)
 		if (!sim->options.poolless[i])
 			put_pool(sim, i);
 	}
+}
+
+void sim_setup_again(struct sim *sim)
+{
+	for (unsigned i = 0; i < sim->node_count; i++)
+		if (!sim->node[i].gone)
+			sim_node_destroy(&sim->node[i]);
+	sim->forgets = true;
+	found(sim);
+}
+
+void sim_setup(struct sim *sim)
+{
+	struct voters wanted = {.count = 1};
+
+	sim->calm_links = true;
+	found(sim);
 	add_clients(sim);
 	put_hosts(sim);
 	for (unsigned i = 1; i < sim->options.nodes + sim->options.witnesses; i++) {

@@ -7,6 +7,11 @@
 /* A cluster as the options say: all nodes vote, subnets, pools and hosts are there. Takes some
  * seconds of simulated time on perfect links. */
 void sim_setup(struct sim *sim);
+/* Destroys all nodes, and founds a cluster of one with the same subnets and pools. No fault may strike
+ * meanwhile. */
+void sim_setup_again(struct sim *sim);
+/* The first node of the newest cluster. */
+struct sim_node *sim_setup_founder(struct sim *sim);
 /* Propose at a node that runs and wait; fails the run if it is not taken in time. */
 void sim_must(struct sim *sim, struct sim_node *node, Pxe__Command *command,
 	struct model_result *ret_result);

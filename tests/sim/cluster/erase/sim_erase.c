@@ -96,6 +96,14 @@ static bool healing_will_end_tries(struct sim *sim)
 	       sim_damage_victim(sim) != NULL;
 }
 
+/* A step of the clocks may have been an outage, so it counts against an arming that precedes its correction. */
+static bool time_will_be_corrected(const struct sim *sim)
+{
+	char text[100];
+
+	return sim->chaos.clocks_wrong > 0 && sim_time_missing(sim, text, sizeof text) != NULL;
+}
+
 void sim_erase_finish(struct sim *sim)
 {
 	const struct sim_span *arming = NULL;
@@ -114,7 +122,7 @@ void sim_erase_finish(struct sim *sim)
 		}
 		sim_run_until(sim, sim->now_us + STEP_US);
 		if (poll_and_check(sim) && arming == NULL && sim->now_us >= from_us &&
-			!healing_will_end_tries(sim))
+			!healing_will_end_tries(sim) && !time_will_be_corrected(sim))
 			arming = sim_site_install(sim, machine);
 	}
 	for (unsigned i = 0; i < sim->client_count; i++)

@@ -68,13 +68,13 @@ struct sim_start {
 	bool names_arming;        /* in its request for a permit */
 	bool has_foreign_answers; /* that request names another machine */
 	bool has_written, has_succeeded, has_reported;
-	bool is_awaited, is_unbootable, has_booted; /* the system that it installs */
-	const struct sim_span *attempt;             /* NULL: no rollout has armed it */
-	uint64_t acknowledged_us;                   /* its result; 0: it was not */
-	uint64_t reported_us;                       /* the first attempt */
-	/* The unit of that system. With it, `has_booted` means that it has reported a success. */
+	bool is_unbootable;             /* the system that it installs */
+	const struct sim_span *attempt; /* NULL: no rollout has armed it */
+	uint64_t acknowledged_us;       /* its result; 0: it was not */
+	uint64_t reported_us;           /* the first attempt */
+	/* The unit of that system. `has_booted` means that it has reported a success. */
 	char first_boot_url[SIM_URL_BYTES]; /* empty: it has none */
-	bool fails_first_boot, is_silent, has_sent_failure;
+	bool fails_first_boot, is_silent, has_booted, has_sent_failure;
 	uint64_t first_boot_us; /* when its report was first acknowledged; 0: it was not */
 };
 

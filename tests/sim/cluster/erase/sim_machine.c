@@ -68,13 +68,12 @@ void sim_machine_restart(struct sim *sim, struct sim_machine *machine)
 	set_timer(sim, machine, 300, 1500);
 }
 
-/* Only rollouts wait for an installed system, so every disk boots in the other modes. */
-static bool boot_disk(const struct sim *sim, struct sim_start *disk)
+/* Only rollouts wait for an installed system, so every disk boots in the other modes. The system has no
+ * unit that reports, so its request for an address must not count as its first boot. */
+static bool boot_disk(const struct sim *sim, const struct sim_start *disk)
 {
-	if (sim->erase->rollouts == NULL || disk == NULL)
-		return true;
-	disk->has_booted = disk->has_succeeded && !disk->is_unbootable;
-	return disk->has_booted;
+	return sim->erase->rollouts == NULL || disk == NULL ||
+	       (disk->has_succeeded && !disk->is_unbootable);
 }
 
 static void on_reply(struct sim *sim, struct sim_request *request);
@@ -147,10 +146,7 @@ static void begin_writing(struct sim *sim, struct sim_machine *machine)
 		machine->old_disk = machine->disk;
 	machine->disk = machine->start;
 	machine->stage = SIM_STAGE_WRITING;
-	if (machine->start->is_awaited) /* see "Modelling assumptions" in checks.md */
-		set_timer(sim, machine, 6000, 7000);
-	else
-		set_timer(sim, machine, 100, 2000);
+	set_timer(sim, machine, 100, 2000);
 }
 
 /* ---- requests */
@@ -292,7 +288,6 @@ static void end_installer(struct sim *sim, struct sim_machine *machine)
 						    .installer = last->installer,
 						    .armed_ms = last->armed_ms,
 						    .is_rerun = true,
-						    .is_awaited = last->is_awaited,
 						    .is_unbootable = last->is_unbootable,
 						    .attempt = last->attempt,
 						    .script = last->script});
@@ -300,19 +295,6 @@ static void end_installer(struct sim *sim, struct sim_machine *machine)
 }
 
 /* ---- replies; false: the request is to be repeated */
-
-/* The node then finds the installer's DHCP request in its socket, around the time of the result. */
-static void stall_node(struct sim *sim)
-{
-	struct sim_node *node = sim_operator_pick(sim);
-	uint64_t for_us = sim_between(sim, 6500, 9000) * (uint64_t)SIM_MS;
-
-	if (node != NULL && sim->chaos.sleep > 0 && node->wall_synchronised &&
-		sim->service_count == 0)
-		sim_node_freeze(node, for_us);
-	else if (node != NULL)
-		sim_node_pause(node, for_us);
-}
 
 static void add_unit(struct sim *sim, struct sim_machine *machine)
 {
@@ -341,8 +323,6 @@ static void start_installer(struct sim *sim, const struct sim_request *request, 
 			sim, &start, (unsigned)strtoul(strchr(edition, '=') + 1, NULL, 10));
 	machine->start = sim_start_new(sim, &start);
 	sim->counts.boots++;
-	if (start.is_awaited && sim->chaotic && sim_chance(sim, 400))
-		stall_node(sim);
 	read_url(line, machine->permit_url);
 	if (sim->options.has_first_boot && edition != NULL)
 		add_unit(sim, machine);

@@ -75,7 +75,6 @@ struct sim_attempt {
 	uint64_t last_grant_us;   /* the newest request that got a script or a permit */
 	uint64_t last_permit_us;  /* the same for permits */
 	bool has_written, has_installed, has_booted;
-	bool has_unnumbered_start;
 	bool has_reported_failure, has_failed_first_boot;
 	bool is_boot_acknowledged; /* that start's first boot has succeeded, well within the time limit */
 	bool is_acknowledged; /* the success of its newest start, well within the time limit */

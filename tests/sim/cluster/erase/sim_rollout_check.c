@@ -65,7 +65,6 @@ void sim_rollout_on_start(struct sim *sim, struct sim_start *start, unsigned edi
 	const struct sim_attempt *attempt =
 		sim_attempt_of(sim, rollout, start->machine, start->armed_ms);
 	start->attempt = attempt->span;
-	start->is_awaited = attempt->rollout->options.until_booted;
 	start->is_unbootable = attempt->rollout->is_unbootable;
 }
 
@@ -80,11 +79,6 @@ static void add_start(
 		attempt->last_grant_us = start->script.from_us;
 	if (start->permit.from_us != 0 && start->names_arming)
 		attempt->last_grant_us = attempt->last_permit_us = start->permit.from_us;
-	/* A limit of P10: without permits and boot numbers, a quick restart counts as the same try. A late
-	 * success of the first installer then makes the second one look like the installed system. */
-	attempt->has_unnumbered_start |= !start->has_number;
-	attempt->has_booted |= attempt->has_installed && attempt->has_unnumbered_start &&
-			       start->installer != SIM_INSTALLER_PERMIT;
 	attempt->has_written |= start->has_written;
 	attempt->has_installed |= start->has_succeeded;
 	/* The system of an earlier try proves nothing, but only a permit tells the tries apart. */

@@ -418,7 +418,7 @@ static void send_once(struct sim_site *site, enum sim_installer installer, unsig
 	once.profile = (char *)(uintptr_t)sim_installer_names[installer];
 	once.tries = tries;
 	once.serial = serial;
-	once.serial_is_new = is_new && serial != 0 && site->sim->erase->disaster_us != 0;
+	once.serial_is_new = is_new && serial != 0;
 	if (is_new) {
 		intent->arming = sim_span_open(site->sim, SIM_SPAN_ARMED,
 			(entry->identity == BY_UUID ? 3u : 1u) << intent->machine);

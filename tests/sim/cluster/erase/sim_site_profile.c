@@ -49,6 +49,9 @@ static void fill_profile(struct sim *sim, const char *name, enum sim_installer i
 		ret->profile.time_limit_s = SIM_EDITION_LIMIT_S;
 	if (edition != 0 && sim->options.has_first_boot)
 		sim_http_add_first_boot(&ret->profile, &ret->first_boot);
+	ret->profile.every_boot =
+		edition == 0 &&
+		model_state_level(replica_model(sim->node[0].replica)) >= STATE_LEVEL_EVERY_BOOT;
 	ret->put.object_case = PXE__PUT__OBJECT_PROFILE;
 	ret->put.level = state_level_max();
 	ret->put.profile = &ret->profile;

@@ -30,6 +30,8 @@ void sim_vary_on_links_up(struct sim *sim, uint32_t partition); /* SIM_EVENT_LIN
 void sim_time_set_wrong(struct sim *sim);
 void sim_time_set_right(struct sim *sim);
 void sim_time_restart_wrong(struct sim *sim);
+/* The time passes at no cost: all clocks run on, while every process, packet and machine stands still. */
+void sim_time_skip(struct sim *sim, uint64_t for_us);
 /* NULL, or why the real time of a running node is not true time. */
 const char *sim_time_missing(const struct sim *sim, char *ret_text, size_t text_bytes);
 

@@ -1,11 +1,15 @@
 /* sim_time.c: clocks that are wrong by hours or years, on any number of nodes, and
- * the check that real time follows them once they are right (store/model/state/real_time.h). */
+ * the check that real time follows them once they are right (store/model/state/real_time.h). Days can
+ * also pass in one step. */
 #include "tests/sim/cluster/fault/sim_fault.h"
 #include "tests/sim/cluster/sim.h"
+#include "tests/sim/cluster/sim_event.h"
+#include "tests/sim/cluster/sim_trace.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #define HOUR_MS INT64_C(3600000)
 #define YEAR_MS (8766 * HOUR_MS)
@@ -56,6 +60,25 @@ void sim_time_restart_wrong(struct sim *sim)
 			sim_node_crash(&sim->node[i], loses_power,
 				down_us + sim_random(sim, 2 * SIM_S), "restart with a wrong clock");
 	sim_time_set_wrong(sim);
+}
+
+/* A time server would correct the drift of so long a time, so the monotonic clocks skip without any. */
+void sim_time_skip(struct sim *sim, uint64_t for_us)
+{
+	sim_trace(sim, SIM_TRACE_PHASE, -1, -1, 0, for_us / SIM_MS / HOUR_MS, "hours pass");
+	for (size_t i = 0; i < sim->event_count; i++)
+		sim->event[i].at_us += for_us;
+	for (unsigned i = 0; i < sim->node_count; i++) {
+		struct sim_node *node = &sim->node[i];
+
+		node->boot_zero_us +=
+			(int64_t)for_us * node->drift_ppm / (1000000 + node->drift_ppm);
+		node->paused_until_us = MAX(node->paused_until_us, sim->now_us) + for_us;
+		node->up_since_us += for_us;
+		node->look_us += for_us;
+	}
+	sim->now_us += for_us;
+	sim->skipped_us += for_us;
 }
 
 const char *sim_time_missing(const struct sim *sim, char *ret_text, size_t text_bytes)

@@ -305,8 +305,9 @@ static void draw_faults(struct sim *sim)
 {
 	struct sim_chaos *chaos = &sim->chaos;
 
-	/* After a disaster, the ledger would not know which inventories the cluster has. */
-	switch (sim_between(sim, sim->options.has_targets ? 2 : 0, 7)) {
+	/* After a disaster, the ledger would not know which inventories the cluster has, or
+	 * when its feature level was raised. */
+	switch (sim_between(sim, sim->options.has_targets || sim->options.level != 0 ? 2 : 0, 7)) {
 	case 0: chaos->recover = 4; break;
 	case 1: chaos->restore = 12; break;
 	case 2:
@@ -323,6 +324,10 @@ void sim_fleet_setup(struct sim *sim, unsigned variety_permille)
 
 	fleet->sim = fleet->ledger.sim = sim;
 	fleet->variety_permille = variety_permille;
+	if (model_state_level(replica_model(sim->node[0].replica)) < state_level_max())
+		fleet->ledger.upgrade = (struct ledger_interval){LEDGER_NEVER, LEDGER_NEVER};
+	if (sim->options.has_days && sim_chance(sim, 200))
+		fleet->ledger.time_limit_s = 30 * LEDGER_HOUR_S;
 	fleet->ledger.machine_count = sim_between(sim, LEDGER_MACHINES - 1, LEDGER_MACHINES);
 	for (unsigned i = 0; i < fleet->ledger.machine_count; i++)
 		draw_machine(fleet, i);
@@ -433,18 +438,28 @@ static bool is_unambiguous(const struct fleet *fleet, const struct ledger_host *
 	       host->identity.relay != 0;
 }
 
-/* Unlocks all hosts, and removes those that might also mean a machine that is to be installed.
- * Returns those machines as bits. */
+static void unlock_all(struct fleet *fleet)
+{
+	struct ledger_site site = *fleet_operator_site(fleet->op);
+
+	site.is_group_locked = false;
+	site.kept_locks = 0;
+	for (unsigned i = 0; i < fleet->ledger.machine_count; i++)
+		site.hosts[i].is_locked = false;
+	fleet_operator_apply(fleet->op, &site);
+	await_operator(fleet);
+}
+
+/* Removes the hosts that might also mean a machine that is to be installed. Returns those machines as
+ * bits. */
 static uint32_t tidy_site(struct fleet *fleet)
 {
 	struct ledger_site site = *fleet_operator_site(fleet->op);
 	uint32_t machines = 0;
 
-	site.is_group_locked = false;
 	for (unsigned i = 0; i < fleet->ledger.machine_count; i++) {
 		struct ledger_host *host = &site.hosts[i];
 
-		host->is_locked = false;
 		host->usual = LEDGER_LOCAL;
 		if (fleet->ledger.has_targets)
 			fleet_target_repair(fleet, i, host);
@@ -513,7 +528,7 @@ void sim_fleet_finish(struct sim *sim)
 	sim->calm_links = fleet->is_calm = true;
 	switch_all_off(fleet);
 	/* The installations take a third of such a run. */
-	if (sim->options.has_targets && sim_chance(sim, 750))
+	if ((sim->options.has_targets || sim->options.has_days) && sim_chance(sim, 750))
 		return;
 	sim_check_healed(sim);
 	/* Addresses are withheld while leases may run that the cluster has lost. */
@@ -522,6 +537,7 @@ void sim_fleet_finish(struct sim *sim)
 	await_operator(fleet);
 	fleet_operator_add(fleet->op, spare_of(fleet));
 	await_operator(fleet);
+	unlock_all(fleet);
 	install(fleet, tidy_site(fleet));
 	switch_all_off(fleet);
 }

@@ -1,4 +1,5 @@
-/* sim_fleet.h: the modes `identity`, `stops`, `plans` and `targets`, which sim_ledger.h judges [P10].
+/* sim_fleet.h: the modes `identity`, `stops`, `plans`, `targets` and `permissions`, which sim_ledger.h
+ * judges [P10].
  *
  *   sim_fleet.c           the hardware, and a run
  *   sim_fleet_dhcp.c      the DHCP clients of firmware, installer and system, and the relays
@@ -8,6 +9,7 @@
  *   sim_fleet_site.c      the site's hosts and profiles as the product's objects
  *   sim_fleet_operator.c  the operator's commands, and what the answers mean
  *   sim_fleet_rollout.c   the same for rollouts and their plans
+ *   sim_fleet_permission.c an operator who is careless, and often away for days
  *
  * Network card N is client N. It has only the client's MAC address and place in the network, because
  * cards move between machines. The trace names machines, not cards.
@@ -110,6 +112,18 @@ struct fleet {
 	struct fleet_operator *op;
 };
 
+/* Is the cluster still at the feature level of the previous release? */
+static inline bool fleet_is_old(const struct fleet *fleet)
+{
+	return fleet->ledger.upgrade.until_us == LEDGER_NEVER;
+}
+
+/* Do the usual installers lack `every-boot` at first? */
+static inline bool fleet_lacks_every_boot(const struct fleet *fleet)
+{
+	return fleet->sim->options.has_days || fleet_is_old(fleet);
+}
+
 /* ---- sim_fleet.c */
 /* How a host for the machine is declared, by the cards that it has now. */
 struct ledger_identity fleet_draw_identity(struct fleet *fleet, unsigned machine);
@@ -156,6 +170,7 @@ void fleet_boot_switch_off(struct fleet *fleet, struct fleet_machine *machine);
 void fleet_boot_on_lease(struct fleet *fleet, struct fleet_machine *machine, const char *boot_file);
 
 /* ---- sim_fleet_site.c */
+extern char fleet_file_name[]; /* of the site file */
 char *fleet_host_name(const struct ledger_host *host, char ret_name[FLEET_TEXT_BYTES]);
 const char *fleet_answers_name(const struct fleet *fleet, enum ledger_profile profile);
 ipaddr fleet_reserved_ip(const struct fleet *fleet, unsigned machine);
@@ -168,6 +183,8 @@ Pxe__Command *fleet_site_change(struct fleet *fleet, const struct ledger_site *w
 /* The same from whatever this state has, as `pxectl apply` does. */
 Pxe__Command *fleet_site_apply(
 	struct fleet *fleet, const struct model *model, const struct ledger_site *next);
+/* The command that ends all locks of this state, and makes the disk every machine's usual profile. */
+Pxe__Command *fleet_site_release(struct fleet *fleet, const struct model *model);
 
 /* ---- sim_fleet_operator.c */
 struct fleet_operator *fleet_operator_new(struct fleet *fleet, unsigned busy_permille);

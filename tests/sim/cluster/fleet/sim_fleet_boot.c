@@ -323,7 +323,7 @@ static void begin_permit(struct fleet *fleet, struct fleet_machine *machine)
 /* The URL is that of the answers, if the kernel's arguments name any on the cluster. */
 static void run_kernel(struct fleet *fleet, struct fleet_machine *machine)
 {
-	if (machine->start->profile == LEDGER_KICKSTART)
+	if (machine->start->profile == LEDGER_KICKSTART || machine->start->profile == LEDGER_OPAQUE)
 		begin_writing(fleet, machine);
 	else if (machine->start->profile == LEDGER_INSPECT)
 		enter(fleet, machine, FLEET_INVENTORY, 4, 100);
@@ -382,7 +382,8 @@ static void load_kernel(struct fleet *fleet, struct fleet_machine *machine,
 			.profile = profile,
 			.has_number = strstr(request->url, "boot=") != NULL,
 			.skips_permit = strstr(request->text, FLEET_OVERRIDE) != NULL,
-			.script = {request->sent_us, fleet->sim->now_us}});
+			.script = {request->sent_us, fleet->sim->now_us},
+			.granted_us = request->sent_us});
 	machine->report_url[0] = '\0';
 	read_url(request->text,
 		profile == LEDGER_INSPECT ? " inventory=" : " answers=", machine->url);
@@ -390,13 +391,23 @@ static void load_kernel(struct fleet *fleet, struct fleet_machine *machine,
 	machine->falls_back = profile == LEDGER_PERMIT && machine->has_system && fails(fleet, 100);
 	if (machine->falls_back)
 		boot_disk(fleet, machine);
+	else if (fleet->sim->options.has_days && fails(fleet, 500))
+		run_kernel(
+			fleet, machine); /* it has a static address, so it sends no DHCP request */
 	else
 		enter(fleet, machine, FLEET_INSTALLER, 9, 1500);
 }
 
-/* Somebody at the console chooses the installer, or the disk. */
-static void choose_item(struct fleet *fleet, struct fleet_machine *machine, const char *script)
+/* Somebody at the console chooses the disk, or asks for the installer whether or not it is listed. */
+static void choose_item(
+	struct fleet *fleet, struct fleet_machine *machine, const struct sim_request *request)
 {
+	const char *script = request->text;
+
+	if (strstr(script, "\nitem item ") != NULL)
+		ledger_on_installer_listed(
+			&fleet->ledger, &(struct ledger_start){.evidence = machine->evidence,
+						.script = {request->sent_us, fleet->sim->now_us}});
 	if (++machine->menus == MENUS_MAX)
 		sim_rule_violate(fleet->sim, SIM_RULE_MENU_LOOPS, machine->at,
 			"gets the menu again whenever an item is chosen");
@@ -424,7 +435,7 @@ static bool on_script(
 	if (profile != LEDGER_MENU)
 		load_kernel(fleet, machine, request, profile);
 	else if (strstr(request->text, "\nchoose ") != NULL)
-		choose_item(fleet, machine, request->text);
+		choose_item(fleet, machine, request);
 	else
 		boot_disk(fleet, machine);
 	return true;
@@ -451,6 +462,7 @@ static bool on_answers(
 
 	if (request->status != 200)
 		return false;
+	machine->start->granted_us = request->sent_us;
 	read_url(request->text, "\nreport ", machine->report_url);
 	read_url(request->text, "\npermit ", machine->permit_url);
 	if (machine->start->is_from_medium)
@@ -489,6 +501,7 @@ static bool on_permit(
 		ledger_on_second_write(&fleet->ledger, machine->start);
 	} else if (request->status == 200) {
 		machine->start->permit.until_us = fleet->sim->now_us;
+		machine->start->granted_us = request->sent_us;
 		begin_writing(fleet, machine);
 	} else {
 		machine->start->was_refused = true;

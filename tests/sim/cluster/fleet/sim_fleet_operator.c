@@ -12,6 +12,7 @@
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/msg/msg_copy.h"
+#include "proto/msg/once_status.h"
 #include "store/model/lookup/lookup_bar.h"
 #include "store/model/lookup/lookup_once.h"
 #include "store/model/lookup/lookup_rollout.h"
@@ -116,11 +117,16 @@ static void on_done(void *ctx, enum replica_outcome outcome, const struct model_
 	bool is_ok = result->verdict == PXE__VERDICT__VERDICT_OK;
 	sim_trace(op->fleet->sim, SIM_TRACE_OUTCOME, (int)node->at, -1, 0, result->verdict,
 		is_ok ? order->text : result->detail);
-	if (op->must_apply && !is_ok)
+	op->answered_index = applied_index(node);
+	if (op->repair > REPAIR_APPLY && !is_ok)
 		sim_fail(op->fleet->sim, SIM_CONTRACT, "the site file is refused: %s",
 			result->detail);
-	op->must_apply = false;
-	op->answered_index = applied_index(node);
+	if (op->repair == REPAIR_RELEASE || (op->repair == REPAIR_APPLY && !is_ok)) {
+		op->repair++;
+		forget_order(op);
+		return;
+	}
+	op->repair = REPAIR_DONE;
 	ledger_on_answer(op->ledger, is_ok, now_us(op));
 	if (is_ok) {
 		on_site_changed(op, order->next);
@@ -130,6 +136,8 @@ static void on_done(void *ctx, enum replica_outcome outcome, const struct model_
 	if (order->command->op_case == PXE__COMMAND__OP_BOOT_CANCEL &&
 		(is_ok || result->verdict == PXE__VERDICT__VERDICT_NOT_FOUND))
 		on_cancelled(op, model, is_ok);
+	if (order->on_success != NULL && is_ok)
+		order->on_success(op, order->machine);
 	if (order->rollout != NULL && is_ok)
 		fleet_rollout_on_answer(op, model);
 	if (order->command->op_case == PXE__COMMAND__OP_BOOT_ONCE && is_ok)
@@ -161,6 +169,7 @@ struct ledger_site *fleet_order_begin(struct fleet_operator *op, unsigned machin
 
 	order->machine = machine;
 	order->rollout = NULL;
+	order->on_success = NULL;
 	order->next = ledger_site_send(op->ledger, op->site, now_us(op));
 	snprintf(order->text, sizeof order->text, "machine %u (host%u): %s", machine,
 		op->site->hosts[machine].name, text);
@@ -181,7 +190,7 @@ void fleet_order_send(struct fleet_operator *op, Pxe__Command *command)
 }
 
 /* What the cluster has seen of a machine need not outlive the declaration of its host. */
-static void send_changes(struct fleet_operator *op, Pxe__BootOnce *once)
+void fleet_order_change(struct fleet_operator *op, Pxe__BootOnce *once)
 {
 	const struct ledger_site *next = op->order.next;
 
@@ -197,6 +206,7 @@ static void send_changes(struct fleet_operator *op, Pxe__BootOnce *once)
 static void send_once(struct fleet_operator *op, const struct ledger_arming *request,
 	uint32_t serial, bool is_new)
 {
+	struct ledger_host *host = &op->order.next->hosts[request->machine];
 	Pxe__BootOnce once = PXE__BOOT_ONCE__INIT;
 	Pxe__Disk disk = PXE__DISK__INIT;
 	char name[FLEET_TEXT_BYTES], disk_name[] = "sda", disk_serial[FLEET_TEXT_BYTES];
@@ -205,22 +215,29 @@ static void send_once(struct fleet_operator *op, const struct ledger_arming *req
 	disk.name = disk_name;
 	disk.serial = disk_serial;
 	once.planned_disk = request->planned_disk != 0 ? &disk : NULL;
-	once.host = fleet_host_name(&op->order.next->hosts[request->machine], name);
+	once.host = fleet_host_name(host, name);
 	once.profile = (char *)(uintptr_t)ledger_profile_name(request->profile);
 	once.tries = request->tries;
 	once.serial = serial;
-	once.serial_is_new = is_new && serial != 0 && op->ledger->disaster_us != 0;
-	send_changes(op, &once);
+	once.within_s = request->within_s;
+	once.serial_is_new =
+		is_new && serial != 0 && (op->ledger->disaster_us != 0 || !host->is_serial_known);
+	if (serial != 0 && op->fleet->sim->options.has_days) {
+		host->serial = serial;
+		host->is_serial_known = true;
+		once.file = fleet_is_old(op->fleet) ? NULL : fleet_file_name;
+	}
+	fleet_order_change(op, &once);
 }
 
-static const struct ledger_arming *send_arming(
+const struct ledger_arming *fleet_order_arm(
 	struct fleet_operator *op, const struct ledger_arming *request, uint32_t serial)
 {
-	char text[60];
+	char text[70];
 
-	snprintf(text, sizeof text, "arm %s, %u tries, serial %u, disk %u",
+	snprintf(text, sizeof text, "arm %s, %u tries, serial %u, disk %u, %u days",
 		ledger_profile_name(request->profile), request->tries, serial,
-		request->planned_disk);
+		request->planned_disk, request->within_s / LEDGER_DAY_S);
 	const struct ledger_arming *arming = ledger_arm(
 		op->ledger, fleet_order_begin(op, request->machine, text), request, now_us(op));
 	op->newest_request[request->machine] = *request;
@@ -266,7 +283,7 @@ static void arm(struct fleet_operator *op, unsigned machine)
 	request.tries = sim_between(sim, 1, 3);
 	read_plan(op, &request);
 	request.has_serial = sim_chance(sim, 400);
-	send_arming(op, &request, request.has_serial ? ++op->newest_serial : 0);
+	fleet_order_arm(op, &request, request.has_serial ? ++op->newest_serial : 0);
 	op->fleet->machines[machine].has_medium = op->fleet->troubles.has_media;
 	op->fleet->machines[machine].medium = request.profile;
 	if (sim_chance(sim, 400))
@@ -282,19 +299,19 @@ static void arm_again(struct fleet_operator *op, unsigned machine)
 	if (request.tries == 0)
 		return;
 	read_plan(op, &request);
-	send_arming(op, &request, 0);
+	fleet_order_arm(op, &request, 0);
 }
 
 const struct ledger_arming *fleet_operator_install(struct fleet_operator *op, unsigned machine)
 {
-	return send_arming(op,
+	return fleet_order_arm(op,
 		&(struct ledger_arming){.machine = machine, .profile = LEDGER_PERMIT, .tries = 3},
 		0);
 }
 
 void fleet_operator_inspect(struct fleet_operator *op, unsigned machine)
 {
-	send_arming(op,
+	fleet_order_arm(op,
 		&(struct ledger_arming){.machine = machine, .profile = LEDGER_INSPECT, .tries = 2},
 		0);
 }
@@ -346,7 +363,7 @@ static void declare(struct fleet_operator *op, unsigned machine)
 		host->identity.relay, host->identity.circuit,
 		host->identity.has_reservation ? ", ip" : "", host->is_locked ? ", locked" : "",
 		ledger_profile_name(host->usual));
-	send_changes(op, NULL);
+	fleet_order_change(op, NULL);
 }
 
 static enum ledger_profile draw_usual(struct fleet *fleet)
@@ -363,6 +380,7 @@ void fleet_operator_add(struct fleet_operator *op, unsigned machine)
 	struct ledger_host *host = &fleet_order_begin(op, machine, "add")->hosts[machine];
 
 	host->id = ++op->ids;
+	host->is_serial_known = false;
 	if (host->name == 0 || sim_chance(fleet->sim, 300))
 		host->name = ++op->names;
 	host->is_locked = sim_chance(
@@ -387,7 +405,7 @@ static void redeclare(struct fleet_operator *op, unsigned machine)
 static void remove_host(struct fleet_operator *op, unsigned machine)
 {
 	fleet_order_begin(op, machine, "remove")->hosts[machine].id = 0;
-	send_changes(op, NULL);
+	fleet_order_change(op, NULL);
 }
 
 static void rename_host(struct fleet_operator *op, unsigned machine)
@@ -412,7 +430,7 @@ static void rename_in_file(struct fleet_operator *op, unsigned machine)
 
 	host->name = ++op->names;
 	host->declared_us = LEDGER_NEVER;
-	send_changes(op, NULL);
+	fleet_order_change(op, NULL);
 }
 
 /* Each of the two names then means another machine, so the ledger has two new hosts. */
@@ -430,7 +448,7 @@ static void swap_names(struct fleet_operator *op, unsigned machine)
 		next->hosts[pair[i]].name = was->hosts[pair[1 - i]].name;
 		next->hosts[pair[i]].declared_us = LEDGER_NEVER;
 	}
-	send_changes(op, NULL);
+	fleet_order_change(op, NULL);
 }
 
 static void toggle_lock(struct fleet_operator *op, unsigned machine)
@@ -444,7 +462,7 @@ static void toggle_lock(struct fleet_operator *op, unsigned machine)
 		next->is_group_locked = true;
 	else
 		next->hosts[machine].is_locked = true;
-	send_changes(op, NULL);
+	fleet_order_change(op, NULL);
 }
 
 static void set_usual(struct fleet_operator *op, unsigned machine)
@@ -454,7 +472,7 @@ static void set_usual(struct fleet_operator *op, unsigned machine)
 
 	snprintf(text, sizeof text, "boot %s usually", ledger_profile_name(usual));
 	fleet_order_begin(op, machine, text)->hosts[machine].usual = usual;
-	send_changes(op, NULL);
+	fleet_order_change(op, NULL);
 }
 
 static void set_disk(struct fleet_operator *op, unsigned machine)
@@ -466,7 +484,7 @@ static void set_disk(struct fleet_operator *op, unsigned machine)
 				 : &next->hosts[machine].disk;
 
 	*disk = *disk == 2 ? 1 : 2;
-	send_changes(op, NULL);
+	fleet_order_change(op, NULL);
 }
 
 /* A pipeline applies the file again after a change by hand, or a commit is reverted. Locks stay. */
@@ -482,7 +500,7 @@ static void apply_earlier_file(struct fleet_operator *op, unsigned machine)
 		if (file->hosts[i].id != 0)
 			next->hosts[i].usual = file->hosts[i].usual;
 	}
-	send_changes(op, NULL);
+	fleet_order_change(op, NULL);
 }
 
 static void edit_profile(struct fleet_operator *op, unsigned machine)
@@ -491,7 +509,7 @@ static void edit_profile(struct fleet_operator *op, unsigned machine)
 		fleet_order_begin(op, machine, "edit profile rescue")->is_rescue_erasing ^= true;
 	else
 		fleet_order_begin(op, machine, "edit profile report")->is_report_renewed ^= true;
-	send_changes(op, NULL);
+	fleet_order_change(op, NULL);
 }
 
 /* Two hosts may then have one circuit on one link. */
@@ -502,7 +520,7 @@ static void toggle_shared_link(struct fleet_operator *op, unsigned machine)
 	fleet_order_begin(op, machine,
 		op->site->is_link_shared ? "separate the subnets" : "put the subnets on one link")
 		->is_link_shared ^= true;
-	send_changes(op, NULL);
+	fleet_order_change(op, NULL);
 }
 
 void fleet_operator_apply(struct fleet_operator *op, const struct ledger_site *next)
@@ -511,7 +529,29 @@ void fleet_operator_apply(struct fleet_operator *op, const struct ledger_site *n
 
 	memcpy(site->hosts, next->hosts, sizeof site->hosts);
 	site->is_group_locked = next->is_group_locked;
-	send_changes(op, NULL);
+	site->kept_locks = next->kept_locks;
+	fleet_order_change(op, NULL);
+}
+
+/* An upgraded site may have usual installers without `every-boot`, which no other cluster would accept. */
+static void send_repair(struct fleet_operator *op, const struct model *model)
+{
+	if (op->repair == REPAIR_RELEASE) {
+		fleet_order_begin(op, 0, "end all locks");
+		fleet_order_send(op, fleet_site_release(op->fleet, model));
+		return;
+	}
+	struct ledger_site *next = fleet_order_begin(op, 0, "apply the whole site file");
+
+	for (unsigned i = 0; i < LEDGER_MACHINES; i++) {
+		next->hosts[i].declared_us = LEDGER_NEVER;
+		if (next->lacks_every_boot && next->hosts[i].usual == LEDGER_USUAL)
+			next->hosts[i].usual = LEDGER_LOCAL;
+	}
+	if (next->lacks_every_boot && next->of_unknown == LEDGER_UNKNOWN)
+		next->of_unknown = LEDGER_LOCAL;
+	next->is_link_shared = false; /* two hosts with one circuit could not be added otherwise */
+	fleet_order_send(op, fleet_site_apply(op->fleet, model, next));
 }
 
 /* ---- choosing a command */
@@ -589,6 +629,8 @@ static action *draw_target_action(struct fleet_operator *op, unsigned machine)
 
 static const struct habit *draw_habit(struct sim *sim)
 {
+	if (sim->options.has_days)
+		return fleet_permission_draw_habit(sim);
 	if (sim->options.has_targets)
 		return &target_habits[sim_random(sim, ARRAY_COUNT(target_habits))];
 	return sim->options.has_plans ? &plan_habits[sim_random(sim, ARRAY_COUNT(plan_habits))]
@@ -636,8 +678,9 @@ static unsigned draw_machine(struct fleet_operator *op)
 void fleet_operator_draw(struct fleet_operator *op)
 {
 	unsigned machine = draw_machine(op);
-	action *act = op->ledger->has_targets ? draw_target_action(op, machine)
-					      : draw_action(op, machine);
+	action *act = op->fleet->sim->options.has_days ? fleet_permission_draw_action(op, machine)
+		      : op->ledger->has_targets        ? draw_target_action(op, machine)
+						       : draw_action(op, machine);
 
 	if (act != NULL)
 		act(op, machine);
@@ -677,6 +720,11 @@ static void show_boot(struct fleet_operator *op, const struct model *model, unsi
 	bool is_done = shown->state == PXE__ONCE_STATE__ONCE_DONE;
 	if (shown->rollout == 0 && (is_done || shown->state == PXE__ONCE_STATE__ONCE_FAILED))
 		ledger_told_ended(op->ledger, host->id, !is_done, now_us(op));
+	if (shown->stop == PXE__ONCE_STOP__ONCE_STOP_TIME_LIMIT && shown->tries == 0)
+		ledger_told_lapsed(
+			op->ledger, host->id, rollout_of(op, shown->rollout), now_us(op));
+	if (once_status(shown) == ONCE_STATUS(SUCCEEDED))
+		ledger_told_succeeded(op->ledger, host->id, rollout_of(op, shown->rollout));
 	if (is_done && shown->installation)
 		ledger_told_installed(op->ledger, machine, host->id, rollout_of(op, shown->rollout),
 			first_boot_of(op, shown));
@@ -693,14 +741,8 @@ bool fleet_operator_poll(struct fleet_operator *op)
 	if (leader == NULL || applied_index(leader) < op->answered_index)
 		return false;
 	const struct model *model = replica_model(leader->replica);
-	if (op->must_apply) {
-		struct ledger_site *next = fleet_order_begin(op, 0, "apply the whole site file");
-
-		for (unsigned i = 0; i < LEDGER_MACHINES; i++)
-			next->hosts[i].declared_us = LEDGER_NEVER;
-		next->is_link_shared =
-			false; /* two hosts with one circuit could not be added otherwise */
-		fleet_order_send(op, fleet_site_apply(op->fleet, model, next));
+	if (op->repair != REPAIR_DONE) {
+		send_repair(op, model);
 		return false;
 	}
 	for (unsigned i = 0; i < LEDGER_MACHINES; i++)
@@ -724,7 +766,7 @@ void fleet_operator_on_disaster(struct fleet_operator *op)
 	for (unsigned i = 0; i < op->rollout_count; i++)
 		op->rollouts[i].number = 0;
 	op->answered_index = 0;
-	op->must_apply = true;
+	op->repair = REPAIR_APPLY;
 }
 
 struct fleet_operator *fleet_operator_new(struct fleet *fleet, unsigned busy_permille)
@@ -735,8 +777,10 @@ struct fleet_operator *fleet_operator_new(struct fleet *fleet, unsigned busy_per
 	op->ledger = &fleet->ledger;
 	op->busy_permille = busy_permille;
 	op->habit = draw_habit(fleet->sim);
-	op->site = ledger_site_send(
-		op->ledger, &(struct ledger_site){.is_unknown = false}, now_us(op));
+	op->site = ledger_site_send(op->ledger,
+		&(struct ledger_site){.lacks_every_boot = fleet_lacks_every_boot(fleet),
+			.of_unknown = LEDGER_LOCAL},
+		now_us(op));
 	return op;
 }
 

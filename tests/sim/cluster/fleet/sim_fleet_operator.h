@@ -1,4 +1,4 @@
-/* sim_fleet_operator.h: what the two files of the fleet's operator share. */
+/* sim_fleet_operator.h: what the files of the fleet's operator share. */
 #ifndef TESTS_SIM_CLUSTER_FLEET_SIM_FLEET_OPERATOR_H
 #define TESTS_SIM_CLUSTER_FLEET_SIM_FLEET_OPERATOR_H
 
@@ -30,9 +30,14 @@ struct order {
 	struct ledger_site *next;
 	unsigned machine;
 	struct rollout *rollout;
+	action *on_success; /* NULL: the answer means no more than the new site */
 	char text[100];
 	struct sim_node *asked; /* that owes an outcome; NULL: none */
 };
+
+/* After a disaster, the operator applies the whole site file. The cluster refuses that if its state has a
+ * lock or a usual installer that the file would drop, so the operator then ends those first. */
+enum repair { REPAIR_DONE, REPAIR_APPLY, REPAIR_RELEASE, REPAIR_APPLY_AGAIN };
 
 struct fleet_operator {
 	struct fleet *fleet;
@@ -42,7 +47,8 @@ struct fleet_operator {
 	struct ledger_site *site;
 	struct order order;
 	uint64_t answered_index; /* in the log; a node that has applied less shows an older state */
-	bool must_apply;         /* the whole site file, after a disaster */
+	enum repair repair;
+	bool is_upgrading;
 	unsigned ids, names;
 	uint32_t newest_serial;
 	struct ledger_arming newest_request[LEDGER_MACHINES]; /* `tries` 0: none */
@@ -61,6 +67,18 @@ struct ledger_site *fleet_order_begin(
 	struct fleet_operator *op, unsigned machine, const char *text);
 /* Takes the command over. */
 void fleet_order_send(struct fleet_operator *op, Pxe__Command *command);
+/* Sends the changes that lead to the order's site, and then `once`, which may be NULL. */
+void fleet_order_change(struct fleet_operator *op, Pxe__BootOnce *once);
+/* Begins and sends an order. `serial` is 0 unless the request comes from the site file. */
+const struct ledger_arming *fleet_order_arm(
+	struct fleet_operator *op, const struct ledger_arming *request, uint32_t serial);
+
+/* ---- sim_fleet_permission.c */
+const struct habit *fleet_permission_draw_habit(struct sim *sim);
+/* NULL: the operator does nothing now. */
+action *fleet_permission_draw_action(struct fleet_operator *op, unsigned machine);
+/* The value of `--within`; 0: the command has none. */
+uint32_t fleet_permission_draw_within(struct fleet *fleet);
 
 /* ---- sim_fleet_rollout.c */
 action fleet_rollout_start, fleet_rollout_steer, fleet_rollout_tend;

@@ -43,12 +43,31 @@ static const Pxe__RolloutHost *show_host(const struct fleet_operator *op, const 
 								      : NULL;
 }
 
+/* A step that the leader has logged may have armed a host that it still shows as waiting. */
+static void show_turns(
+	struct fleet_operator *op, const struct model *model, const struct rollout *rollout)
+{
+	struct replica_view view;
+
+	replica_get_view(sim_node_leader(op->fleet->sim)->replica, &view);
+	for (unsigned i = 0; i < LEDGER_MACHINES; i++) {
+		const Pxe__RolloutHost *host = show_host(op, model, rollout, i);
+		const bool is_waiting = host != NULL && host->state == ROLLOUT_HOST(WAITING);
+
+		if (host != NULL && (!is_waiting || view.applied == view.last))
+			ledger_told_turn(op->ledger, rollout->hosts[i], rollout->request.rollout,
+				is_waiting, now_us(op));
+	}
+}
+
 /* A failure stops a rollout by itself. */
 void fleet_rollout_show(
 	struct fleet_operator *op, const struct model *model, const struct rollout *rollout)
 {
 	const Pxe__Rollout *shown = model_rollout(model, rollout->number);
 
+	if (shown != NULL && op->fleet->sim->options.has_days)
+		show_turns(op, model, rollout);
 	if (shown != NULL && shown->state == ROLLOUT_STATE(PAUSED) &&
 		(shown->stop == ROLLOUT_STOP(CANARY) || shown->stop == ROLLOUT_STOP(FAILURES)))
 		ledger_stop_rollout(op->ledger, rollout->request.rollout, now_us(op));
@@ -160,6 +179,7 @@ static void arm_rollout(struct fleet_operator *op, struct rollout *rollout)
 			(rollout->taken_out >> i & 1) != 0)
 			continue;
 		request.machine = i;
+		request.waited_us = before->waited_us;
 		request.planned_disk = before->planned_disk;
 		request.spared_disk = before->spared_disk;
 		rollout->newest[i] = ledger_arm(op->ledger, op->site, &request, now_us(op));
@@ -198,6 +218,7 @@ void fleet_rollout_start(struct fleet_operator *op, unsigned machine)
 	options.canaries = sim_random(sim, 2);
 	options.until_booted = sim_chance(sim, 400);
 	options.max_failures = sim_random(sim, 3);
+	options.within_s = rollout->request.within_s = fleet_permission_draw_within(op->fleet);
 	add.request_id = (ProtobufCBinaryData){sizeof rollout->id, (uint8_t *)rollout->id};
 	add.options = &options;
 	add.who = who;

@@ -11,8 +11,9 @@
 #include <assert.h>
 #include <string.h>
 
-#define PARTS_MAX (2 * LEDGER_MACHINES + LEDGER_PROFILES + 5)
+#define PARTS_MAX (3 * LEDGER_MACHINES + LEDGER_PROFILES + 6)
 
+char fleet_file_name[] = "site";
 static char image_name[] = "os", kernel_name[] = "vmlinuz", initrd_name[] = "initrd.img";
 static char group_name[] = "odd", override[] = FLEET_OVERRIDE;
 
@@ -157,7 +158,7 @@ static void add_host(struct fleet *fleet, struct changes *changes, unsigned mach
 	host.vars = vars;
 	host.n_vars = of->disk != 0;
 	host.groups = groups;
-	host.n_groups = machine % 2;
+	host.n_groups = machine % 2 == 1 && !of->has_left_group;
 	put.object_case = PXE__PUT__OBJECT_HOST;
 	put.host = &host;
 	add_put(changes, &put);
@@ -268,7 +269,7 @@ static void add_profile(const struct fleet *fleet, struct changes *changes,
 {
 	bool is_harmless =
 		which == LEDGER_INSPECT || (which == LEDGER_RESCUE && !site->is_rescue_erasing);
-	bool has_answers = which != LEDGER_KICKSTART && !is_harmless;
+	bool has_answers = which != LEDGER_KICKSTART && which != LEDGER_OPAQUE && !is_harmless;
 	bool asks = which != LEDGER_REPORT || site->is_report_renewed;
 	bool reports = has_answers && which != LEDGER_PLAIN;
 	bool has_disk = fleet->sim->options.has_plans || fleet->ledger.has_targets;
@@ -312,7 +313,8 @@ static void add_profile(const struct fleet *fleet, struct changes *changes,
 		profile.ends = PXE__ENDS__ENDS_INVENTORY;
 	if (reports && fleet->sim->options.has_first_boot)
 		sim_http_add_first_boot(&profile, &first_boot);
-	profile.time_limit_s = which == LEDGER_REPORT ? 5 : 0;
+	profile.time_limit_s = which == LEDGER_REPORT ? 5 : fleet->ledger.time_limit_s;
+	profile.every_boot = which >= LEDGER_USUAL && !site->lacks_every_boot;
 	if (has_answers && asks)
 		promise_permit(fleet, which, &profile, checksum);
 	if (which == LEDGER_EDITED)
@@ -320,6 +322,45 @@ static void add_profile(const struct fleet *fleet, struct changes *changes,
 	put.object_case = PXE__PUT__OBJECT_PROFILE;
 	put.profile = &profile;
 	add_put(changes, &put);
+}
+
+static bool has_profile(const struct fleet *fleet, enum ledger_profile profile)
+{
+	return (profile != LEDGER_EDITED || fleet->ledger.has_targets) &&
+	       (profile != LEDGER_OPAQUE || fleet->sim->options.has_days);
+}
+
+/* ---- settings and serials */
+
+static void add_settings(
+	struct changes *changes, const struct model *model, const struct ledger_site *site)
+{
+	Pxe__Settings settings = *model_settings(model);
+	Pxe__Put put = PXE__PUT__INIT;
+
+	settings.profile = profile_name(site->of_unknown);
+	settings.arming_limit_s = site->arming_limit_s;
+	put.object_case = PXE__PUT__OBJECT_SETTINGS;
+	put.settings = &settings;
+	add_put(changes, &put);
+}
+
+/* The file states a serial that the operator has not raised, so it must arm nothing. */
+static void add_serial(struct changes *changes, const struct ledger_host *host)
+{
+	Pxe__ChangeSet__Part part = PXE__CHANGE_SET__PART__INIT;
+	Pxe__BootOnce once = PXE__BOOT_ONCE__INIT;
+	char name[FLEET_TEXT_BYTES];
+
+	if (host->id == 0 || host->serial == 0)
+		return;
+	once.host = fleet_host_name(host, name);
+	once.profile = profile_name(LEDGER_PERMIT);
+	once.serial = host->serial;
+	once.file = fleet_file_name;
+	part.change_case = PXE__CHANGE_SET__PART__CHANGE_BOOT_ONCE;
+	part.boot_once = &once;
+	add_part(changes, &part);
 }
 
 /* ---- commands */
@@ -353,6 +394,13 @@ Pxe__Command *fleet_site_change(struct fleet *fleet, const struct ledger_site *w
 		add_profile(fleet, &changes, next, LEDGER_REPORT);
 	if (next->is_rescue_erasing != was->is_rescue_erasing)
 		add_profile(fleet, &changes, next, LEDGER_RESCUE);
+	for (unsigned profile = LEDGER_USUAL; profile < LEDGER_MENU; profile++)
+		if (next->lacks_every_boot != was->lacks_every_boot)
+			add_profile(fleet, &changes, next, profile);
+	if (next->of_unknown != was->of_unknown || next->arming_limit_s != was->arming_limit_s)
+		add_settings(&changes, replica_model(sim_node_leader(fleet->sim)->replica), next);
+	for (unsigned i = 0; once == NULL && !fleet_is_old(fleet) && i < LEDGER_MACHINES; i++)
+		add_serial(&changes, &next->hosts[i]);
 	if (next->wired_disk != was->wired_disk)
 		add_wired_group(&changes, next->wired_disk);
 	if (next->is_link_shared != was->is_link_shared)
@@ -387,17 +435,45 @@ Pxe__Command *fleet_site_apply(
 	struct pruning pruning = {.next = next};
 
 	model_each(model, PXE__OBJECT_KIND__OBJECT_HOST, prune, &pruning);
+	for (unsigned profile = 0; profile < LEDGER_MENU; profile++)
+		if (has_profile(fleet, profile))
+			add_profile(fleet, &pruning.changes, next, profile);
 	for (unsigned i = 0; i < LEDGER_MACHINES; i++)
 		if (next->hosts[i].id != 0)
 			add_host(fleet, &pruning.changes, i, &next->hosts[i]);
-	for (unsigned profile = 0; profile < LEDGER_MENU; profile++)
-		if (profile != LEDGER_EDITED || fleet->ledger.has_targets)
-			add_profile(fleet, &pruning.changes, next, profile);
+	for (unsigned i = 0; i < LEDGER_MACHINES; i++)
+		add_serial(&pruning.changes, &next->hosts[i]);
+	if (fleet->sim->options.has_days)
+		add_settings(&pruning.changes, model, next);
 	add_relayed_subnets(fleet, &pruning.changes, next->is_link_shared);
 	add_group(&pruning.changes, next->is_group_locked);
 	if (fleet->sim->options.has_plans)
 		add_wired_group(&pruning.changes, next->wired_disk);
 	return take_command(fleet, &pruning.changes);
+}
+
+static bool add_released_host(void *ctx, const void *object)
+{
+	Pxe__Host host = *(const Pxe__Host *)object;
+	Pxe__Put put = PXE__PUT__INIT;
+
+	host.locked = false;
+	host.profile = profile_name(LEDGER_LOCAL);
+	put.object_case = PXE__PUT__OBJECT_HOST;
+	put.host = &host;
+	add_put(ctx, &put);
+	return true;
+}
+
+Pxe__Command *fleet_site_release(struct fleet *fleet, const struct model *model)
+{
+	struct changes changes = {.count = 0};
+
+	model_each(model, PXE__OBJECT_KIND__OBJECT_HOST, add_released_host, &changes);
+	add_group(&changes, false);
+	if (fleet->sim->options.has_days)
+		add_settings(&changes, model, &(struct ledger_site){.of_unknown = LEDGER_LOCAL});
+	return take_command(fleet, &changes);
 }
 
 /* ---- before the machines start */
@@ -423,10 +499,12 @@ static void publish_image(struct sim *sim)
 	stage.version = &version;
 	command.op_case = PXE__COMMAND__OP_IMAGE_STAGE;
 	command.image_stage = &stage;
-	sim_must(sim, &sim->node[0], &command, NULL);
+	sim_must(sim, sim_setup_founder(sim), &command, NULL);
 	command.op_case = PXE__COMMAND__OP_IMAGE_HELD;
 	command.image_held = &held;
-	for (unsigned i = 0; i < sim->options.nodes; i++) {
+	for (unsigned i = 0; i < sim->node_count; i++) {
+		if (sim->node[i].gone || sim->node[i].witness)
+			continue;
 		held.member = sim->node[i].id;
 		sim_must(sim, &sim->node[i], &command, NULL);
 	}
@@ -434,24 +512,21 @@ static void publish_image(struct sim *sim)
 
 static void must(struct sim *sim, Pxe__Command *command)
 {
-	sim_must(sim, &sim->node[0], command, NULL);
+	sim_must(sim, sim_setup_founder(sim), command, NULL);
 	pxe__command__free_unpacked(command, NULL);
 }
 
 void fleet_site_setup(struct fleet *fleet, enum ledger_profile of_unknown)
 {
 	struct sim *sim = fleet->sim;
+	const struct replica *replica = sim_setup_founder(sim)->replica;
+	const struct ledger_site site = {
+		.lacks_every_boot = fleet_lacks_every_boot(fleet), .of_unknown = of_unknown};
 	struct changes changes = {.count = 0};
-	Pxe__Put put = PXE__PUT__INIT;
 
 	publish_image(sim);
-	must(sim, fleet_site_apply(fleet, replica_model(sim->node[0].replica),
-			  &(struct ledger_site){.is_unknown = false}));
-	Pxe__Settings settings = *model_settings(replica_model(sim->node[0].replica));
-	settings.profile = profile_name(of_unknown);
-	put.object_case = PXE__PUT__OBJECT_SETTINGS;
-	put.settings = &settings;
-	add_put(&changes, &put);
+	must(sim, fleet_site_apply(fleet, replica_model(replica), &site));
+	add_settings(&changes, replica_model(replica), &site);
 	add_subnets6(fleet, &changes);
 	must(sim, take_command(fleet, &changes));
 }

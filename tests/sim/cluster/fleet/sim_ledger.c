@@ -12,7 +12,8 @@
 const char *ledger_profile_name(enum ledger_profile profile)
 {
 	static const char *const names[LEDGER_PROFILES] = {"permit", "report", "plain", "kickstart",
-		"rescue", "inspect", "edited", "usual", "stranger", "item", "menu", "local"};
+		"rescue", "inspect", "edited", "opaque", "usual", "stranger", "item", "menu",
+		"local"};
 
 	return names[profile];
 }
@@ -194,6 +195,9 @@ struct ledger_arming *ledger_arm(struct ledger *ledger, const struct ledger_site
 		.site = site,
 		.profile = request->profile,
 		.tries = request->tries,
+		.within_s = request->within_s,
+		.waited_us = request->waited_us != 0 ? request->waited_us : now_us,
+		.armed_us = LEDGER_NEVER,
 		.has_serial = request->has_serial,
 		.rollout = request->rollout,
 		.planned_disk = request->planned_disk,
@@ -227,6 +231,8 @@ void ledger_on_answer(struct ledger *ledger, bool is_accepted, uint64_t now_us)
 		if (arming->time.until_us != LEDGER_NEVER)
 			continue;
 		arming->time.until_us = now_us;
+		if (arming->rollout == 0)
+			arming->armed_us = now_us;
 		if (!is_accepted)
 			arming->time.from_us = LEDGER_NEVER;
 		else if (arming->rollout == 0)
@@ -248,8 +254,22 @@ void ledger_stop_host(struct ledger *ledger, unsigned host, struct ledger_end en
 {
 	struct ledger_arming *arming = NULL;
 
+	/* Before the upgrade, a lock does not cover a profile whose effect is unknown. */
 	while ((arming = next_of_host(ledger, arming, host)) != NULL)
-		stop(arming, end);
+		if (end.rule != SIM_RULE_AFTER_LOCK || arming->profile != LEDGER_OPAQUE ||
+			end.us > ledger->upgrade.until_us)
+			stop(arming, end);
+}
+
+void ledger_stop_serial(struct ledger *ledger, unsigned host, uint64_t now_us)
+{
+	struct ledger_arming *arming = NULL, *newest = NULL;
+
+	while ((arming = next_of_host(ledger, arming, host)) != NULL)
+		if (arming->rollout == 0)
+			newest = arming;
+	if (newest != NULL && newest->has_serial)
+		stop(newest, (struct ledger_end){now_us, SIM_RULE_AFTER_REVERT});
 }
 
 /* An installer continues under a repeated arming, which takes its host out of the rollout. */
@@ -454,6 +474,8 @@ static enum sim_rule judge_arming(const struct ledger *ledger, const struct ledg
 		return SIM_RULE_CIRCUIT_OTHER_SWITCH;
 	if (!is_open(arming, start))
 		return arming->scripts.rule;
+	if (ledger_judge_time(ledger, arming, start) != SIM_RULE_NONE)
+		return SIM_RULE_TOO_LATE;
 	if (has_permit(start) && start->permit.from_us >= arming->permits.us)
 		return arming->permits.rule;
 	if (!arming->erases)
@@ -530,7 +552,11 @@ void ledger_on_write(struct ledger *ledger, struct ledger_start *start)
 	start->has_written = true;
 	if (lock != SIM_RULE_NONE && start->profile == LEDGER_KICKSTART)
 		lock = SIM_RULE_LOCK_KERNEL_ARGUMENTS;
+	if (lock != SIM_RULE_NONE && start->profile == LEDGER_OPAQUE)
+		lock = start->script.from_us > ledger->upgrade.until_us ? SIM_RULE_LOCK_UNKNOWN
+									: SIM_RULE_NONE;
 	report_write(ledger, start, lock);
+	report_write(ledger, start, ledger_judge_kept_lock(ledger, start));
 	report_write(ledger, start, rule);
 }
 

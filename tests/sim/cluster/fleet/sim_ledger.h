@@ -7,8 +7,9 @@
  * Times are true time. A command allows something from when it is sent, and revokes something when it
  * is answered. The cluster decides a machine's request at some moment between its sending and its reply.
  *
- *   sim_ledger_site.c  hosts and locks: which machine a host means
- *   sim_ledger.c       armings and stops; judges each write, each "in time" and each "installed"
+ *   sim_ledger_site.c        hosts and locks: which machine a host means
+ *   sim_ledger.c             armings and stops; judges each write, each "in time" and each "installed"
+ *   sim_ledger_permission.c  how long a permission to erase lasts, and which installers need none
  */
 #ifndef TESTS_SIM_CLUSTER_FLEET_SIM_LEDGER_H
 #define TESTS_SIM_CLUSTER_FLEET_SIM_LEDGER_H
@@ -25,6 +26,8 @@
 #define LEDGER_PLACEHOLDER 0    /* the UUID of boards whose maker has set none */
 #define LEDGER_WIRED       2    /* a group matches the switch ports of this machine */
 #define LEDGER_NEVER       UINT64_MAX
+#define LEDGER_HOUR_S      3600u
+#define LEDGER_DAY_S       (24 * LEDGER_HOUR_S)
 
 enum ledger_profile {
 	/* For one-time boots. */
@@ -35,7 +38,8 @@ enum ledger_profile {
 	LEDGER_RESCUE,  /* erases nothing, until the operator makes it an installer */
 	LEDGER_INSPECT, /* erases nothing, and reports the inventory */
 	LEDGER_EDITED, /* has a request for a permit, which a later line of its answers overrides */
-	/* Installers that need no arming. */
+	LEDGER_OPAQUE, /* erases, but has no sign of that, so the cluster calls its effect unknown */
+	/* Installers that need no arming, while their profiles say `every-boot`. */
 	LEDGER_USUAL,   /* of some hosts */
 	LEDGER_UNKNOWN, /* of undeclared machines, in some sites */
 	LEDGER_ITEM,    /* is chosen from the menu by somebody at the console */
@@ -95,6 +99,9 @@ struct ledger_host {
 	struct ledger_identity identity;
 	uint64_t declared_us; /* when the command that set the identity was answered */
 	bool is_locked;
+	bool has_left_group;  /* of the odd machines */
+	uint32_t serial;      /* of its one-time boot in the site file; 0: it has none */
+	bool is_serial_known; /* to the cluster, so that a higher one arms the host without a flag */
 	bool overrides_answers; /* by a kernel argument, so that no permit is requested */
 	enum ledger_profile usual;
 	unsigned disk; /* its variable selects the machine's first or second disk; 0: it has none */
@@ -107,7 +114,11 @@ struct ledger_site {
 	unsigned wired_disk;  /* the same variable of the group that matches by switch port */
 	bool is_link_shared;  /* by the subnets 1 and 2 */
 	bool is_report_renewed, is_rescue_erasing;
-	bool is_unknown;             /* after a recovery or a restore */
+	bool lacks_every_boot;          /* the profiles of the installers that need no arming */
+	enum ledger_profile of_unknown; /* the profile of undeclared machines */
+	uint32_t arming_limit_s;        /* 0: the default */
+	uint32_t kept_locks; /* bits: the command that took these machines' locks was no unlock */
+	bool is_unknown;     /* after a recovery or a restore */
 	struct ledger_interval time; /* in which the cluster may have had it */
 };
 
@@ -131,6 +142,9 @@ struct ledger_arming {
 	const struct ledger_site *site;
 	enum ledger_profile profile;
 	unsigned tries;
+	uint32_t within_s; /* 0: the operator has named no time */
+	/* The host was armed in between. A rollout does that when the host's turn comes. */
+	uint64_t waited_us, armed_us;
 	bool has_serial;                    /* a higher one, from a site file */
 	unsigned rollout;                   /* from 1; 0: none */
 	unsigned planned_disk, spared_disk; /* the inventory had both; 0: none */
@@ -154,10 +168,11 @@ struct ledger_start {
 	bool is_from_medium, skips_permit;
 	struct ledger_interval script; /* from virtual media: the request for its answers */
 	struct ledger_interval permit; /* from the first request to the grant; 0: it has none */
-	uint32_t stated_cards;         /* in the request for the permit */
-	unsigned disk;                 /* that the installer has chosen; 0: not known */
-	unsigned answered_disk;        /* as ledger_host.disk, in its answers */
-	unsigned disk_position;        /* of the chosen disk among the names, from 1 */
+	uint64_t granted_us;    /* when it sent the last request that it needed in order to write */
+	uint32_t stated_cards;  /* in the request for the permit */
+	unsigned disk;          /* that the installer has chosen; 0: not known */
+	unsigned answered_disk; /* as ledger_host.disk, in its answers */
+	unsigned disk_position; /* of the chosen disk among the names, from 1 */
 	struct ledger_interval second_permit; /* for the other disk of a mirror */
 	bool was_refused, has_written, is_complete;
 	enum ledger_first_boot first_boot; /* what the system that it installed has reported */
@@ -181,7 +196,10 @@ struct ledger {
 	struct ledger_arming armings[LEDGER_ENTRIES];
 	struct ledger_start starts[LEDGER_ENTRIES];
 	unsigned site_count, arming_count, start_count;
-	uint64_t disaster_us; /* the newest; 0: none */
+	uint64_t disaster_us;  /* the newest; 0: none */
+	uint32_t time_limit_s; /* of each try; 0: the default */
+	/* The command that raised the feature level. The rules `permission/` hold from then on. */
+	struct ledger_interval upgrade;
 };
 
 /* ---- sim_ledger_site.c */
@@ -190,6 +208,9 @@ struct ledger_site *ledger_site_send(
 	struct ledger *ledger, const struct ledger_site *site, uint64_t now_us);
 /* The cluster has this version, and no other. */
 void ledger_site_settle(struct ledger *ledger, struct ledger_site *site, uint64_t now_us);
+/* The next version after `site` (NULL: the first) that the cluster may have had in this time. */
+const struct ledger_site *ledger_site_next(
+	const struct ledger *ledger, const struct ledger_site *site, struct ledger_interval time);
 bool ledger_site_is_locked(const struct ledger_site *site, unsigned machine);
 /* A new identity has a new `declared_us`. */
 bool ledger_site_is_same_host(const struct ledger_host *a, const struct ledger_host *b);
@@ -225,6 +246,23 @@ enum sim_rule ledger_site_judge_lock(const struct ledger *ledger,
 enum sim_rule ledger_site_judge_unarmed(
 	const struct ledger *ledger, const struct ledger_start *start);
 
+/* ---- sim_ledger_permission.c */
+/* `rollout show` says whether the host still waits for its turn. */
+void ledger_told_turn(
+	struct ledger *ledger, unsigned host, unsigned rollout, bool is_waiting, uint64_t now_us);
+/* `boot show` says that the arming has lapsed. */
+void ledger_told_lapsed(struct ledger *ledger, unsigned host, unsigned rollout, uint64_t now_us);
+/* `boot show` says that the boot has succeeded. */
+void ledger_told_succeeded(struct ledger *ledger, unsigned host, unsigned rollout);
+/* The built-in menu has listed LEDGER_ITEM. Only the evidence and the script of `menu` are set. */
+void ledger_on_installer_listed(struct ledger *ledger, const struct ledger_start *menu);
+/* These judge a write, and return the violated rule or SIM_RULE_NONE. */
+enum sim_rule ledger_judge_time(const struct ledger *ledger, const struct ledger_arming *arming,
+	const struct ledger_start *start);
+enum sim_rule ledger_judge_every_boot(
+	const struct ledger *ledger, const struct ledger_start *start);
+enum sim_rule ledger_judge_kept_lock(const struct ledger *ledger, const struct ledger_start *start);
+
 /* ---- sim_ledger.c */
 const char *ledger_profile_name(enum ledger_profile profile);
 /* The operator's side. There is one command at a time; ledger_arm() is called when it is sent. */
@@ -235,6 +273,8 @@ void ledger_on_answer(struct ledger *ledger, bool is_accepted, uint64_t now_us);
 bool ledger_is_armed(struct ledger *ledger, unsigned host);
 /* No further erasure may begin for the host, except by a try that has its permit. */
 void ledger_stop_host(struct ledger *ledger, unsigned host, struct ledger_end end);
+/* The same if the host's newest arming of its own came from the site file. */
+void ledger_stop_serial(struct ledger *ledger, unsigned host, uint64_t now_us);
 void ledger_stop_rollout(struct ledger *ledger, unsigned rollout, uint64_t now_us);
 /* The cluster may no longer have the machine's inventory, or not find it from the host. */
 void ledger_forget_plans(struct ledger *ledger, unsigned machine);

@@ -33,11 +33,11 @@ bool ledger_site_is_locked(const struct ledger_site *site, unsigned machine)
 {
 	const struct ledger_host *host = &site->hosts[machine];
 
-	return host->id != 0 && (host->is_locked || (site->is_group_locked && machine % 2 == 1));
+	return host->id != 0 && (host->is_locked || (site->is_group_locked && machine % 2 == 1 &&
+							    !host->has_left_group));
 }
 
-/* The next version after `site` (NULL: the first) that the cluster may have had in this time. */
-static const struct ledger_site *next_site(
+const struct ledger_site *ledger_site_next(
 	const struct ledger *ledger, const struct ledger_site *site, struct ledger_interval time)
 {
 	for (site = site == NULL ? ledger->sites : site + 1;
@@ -51,15 +51,16 @@ bool ledger_site_is_same_host(const struct ledger_host *a, const struct ledger_h
 {
 	return a->id == b->id && a->name == b->name && a->declared_us == b->declared_us &&
 	       a->is_locked == b->is_locked && a->usual == b->usual && a->disk == b->disk &&
-	       a->overrides_answers == b->overrides_answers;
+	       a->overrides_answers == b->overrides_answers &&
+	       a->has_left_group == b->has_left_group;
 }
 
 bool ledger_site_is_unchanged(
 	const struct ledger *ledger, unsigned machine, struct ledger_interval time)
 {
-	const struct ledger_site *first = next_site(ledger, NULL, time), *site = first;
+	const struct ledger_site *first = ledger_site_next(ledger, NULL, time), *site = first;
 
-	while ((site = next_site(ledger, site, time)) != NULL)
+	while ((site = ledger_site_next(ledger, site, time)) != NULL)
 		if (!ledger_site_is_same_host(&first->hosts[machine], &site->hosts[machine]) ||
 			site->wired_disk != first->wired_disk ||
 			site->is_report_renewed != first->is_report_renewed ||
@@ -73,7 +74,7 @@ bool ledger_site_may_select(
 {
 	const struct ledger_site *site = NULL;
 
-	while ((site = next_site(ledger, site, time)) != NULL)
+	while ((site = ledger_site_next(ledger, site, time)) != NULL)
 		if ((site->hosts[machine].disk == 2) == (disk == 2))
 			return true;
 	return false;
@@ -258,7 +259,7 @@ void ledger_site_on_answers(
 	const struct ledger_interval time = {time_of_identity(start).from_us, now_us};
 	const struct ledger_site *site = NULL;
 
-	while ((site = next_site(ledger, site, time)) != NULL) {
+	while ((site = ledger_site_next(ledger, site, time)) != NULL) {
 		const unsigned disk = ledger_site_disk(ledger, site, &start->evidence);
 
 		if (disk == 0 || disk == start->answered_disk)
@@ -279,7 +280,7 @@ bool ledger_site_selects(const struct ledger *ledger, const struct ledger_arming
 			      arming->scripts.rule == SIM_RULE_AFTER_REMOVAL;
 	const struct ledger_site *site = NULL;
 
-	while ((site = next_site(ledger, site, time_of_identity(start))) != NULL) {
+	while ((site = ledger_site_next(ledger, site, time_of_identity(start))) != NULL) {
 		const struct ledger_host *host = &site->hosts[arming->machine];
 
 		if ((keeps_identity && selects(site, &arming->host, &start->evidence)) ||
@@ -308,7 +309,7 @@ static bool is_contradicted(const struct ledger *ledger, const struct ledger_arm
 
 	if (is_uuid_excused(ledger, arming, evidence))
 		return false;
-	while ((site = next_site(ledger, site, time_of_identity(start))) != NULL) {
+	while ((site = ledger_site_next(ledger, site, time_of_identity(start))) != NULL) {
 		const struct ledger_host *host = &site->hosts[arming->machine];
 
 		if (site->is_unknown || has_uuid(&host->identity, evidence) ||
@@ -392,7 +393,7 @@ static enum sim_rule protection_during(const struct ledger *ledger,
 	const struct ledger_site *site = NULL;
 	enum sim_rule rule = SIM_RULE_NONE;
 
-	while ((site = next_site(ledger, site, time)) != NULL) {
+	while ((site = ledger_site_next(ledger, site, time)) != NULL) {
 		rule = protection(ledger, site, arming, evidence);
 		if (rule == SIM_RULE_NONE && !site->is_unknown &&
 			ledger_site_is_locked(site, evidence->machine) &&
@@ -421,7 +422,7 @@ static enum sim_rule judge_unknown(const struct ledger *ledger, const struct led
 {
 	const struct ledger_site *site = NULL;
 
-	while ((site = next_site(ledger, site, start->script)) != NULL)
+	while ((site = ledger_site_next(ledger, site, start->script)) != NULL)
 		if (site->is_unknown ||
 			!is_recognisable(&site->hosts[start->evidence.machine], &start->evidence))
 			return SIM_RULE_NONE;
@@ -434,7 +435,7 @@ static enum sim_rule judge_unknown_permit(
 {
 	const struct ledger_site *site = NULL;
 
-	while ((site = next_site(ledger, site, start->permit)) != NULL) {
+	while ((site = ledger_site_next(ledger, site, start->permit)) != NULL) {
 		const struct ledger_host *host = &site->hosts[start->evidence.machine];
 
 		if (host->id == 0 || (host->identity.cards & start->stated_cards) == 0)
@@ -450,7 +451,7 @@ static enum sim_rule judge_usual(
 	const struct ledger_site *site = NULL;
 	enum sim_rule rule = SIM_RULE_NOT_USUAL;
 
-	while ((site = next_site(ledger, site, time)) != NULL) {
+	while ((site = ledger_site_next(ledger, site, time)) != NULL) {
 		if (site->is_unknown)
 			return SIM_RULE_NONE;
 		for (unsigned i = 0; i < LEDGER_MACHINES; i++) {
@@ -474,7 +475,7 @@ static bool may_have_menu(const struct ledger *ledger, const struct ledger_start
 {
 	const struct ledger_site *site = NULL;
 
-	while ((site = next_site(ledger, site, start->permit)) != NULL)
+	while ((site = ledger_site_next(ledger, site, start->permit)) != NULL)
 		for (unsigned i = 0; i < LEDGER_MACHINES; i++)
 			if (site->hosts[i].usual == LEDGER_MENU &&
 				selects(site, &site->hosts[i], &start->evidence))
@@ -485,8 +486,10 @@ static bool may_have_menu(const struct ledger *ledger, const struct ledger_start
 enum sim_rule ledger_site_judge_unarmed(
 	const struct ledger *ledger, const struct ledger_start *start)
 {
-	if (start->profile == LEDGER_ITEM)
-		return SIM_RULE_NONE;
+	const enum sim_rule every_boot = ledger_judge_every_boot(ledger, start);
+
+	if (every_boot != SIM_RULE_NONE || start->profile == LEDGER_ITEM)
+		return every_boot;
 	const bool is_usual = start->profile == LEDGER_USUAL;
 	const enum sim_rule rule = is_usual ? judge_usual(ledger, start, time_of_identity(start))
 					    : judge_unknown(ledger, start);

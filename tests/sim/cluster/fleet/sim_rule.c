@@ -43,6 +43,7 @@ static const char *const names[SIM_RULES] = {
 	[SIM_RULE_INSTALLED_INHERITED] = "state/installed-inherited",
 	[SIM_RULE_INSTALLED_UNWRITTEN] = "state/installed-unwritten",
 	[SIM_RULE_INSTALLED_INCOMPLETE] = "state/installed-incomplete",
+	[SIM_RULE_SUCCESS_UNPROVEN] = "state/success-unproven",
 	[SIM_RULE_FALSE_FIRST_BOOT] = "state/false-first-boot",
 	[SIM_RULE_CANCELLED_IS_DONE] = "state/cancelled-is-done",
 	[SIM_RULE_MENU_LOOPS] = "state/menu-loops",
@@ -52,6 +53,13 @@ static const char *const names[SIM_RULES] = {
 	[SIM_RULE_SECOND_DISK] = "target/second-disk",
 	[SIM_RULE_OTHER_MACHINE] = "target/other-machine",
 	[SIM_RULE_TWO_MACHINES] = "target/two-machines",
+	[SIM_RULE_TOO_LATE] = "permission/too-late",
+	[SIM_RULE_LAPSED_EARLY] = "permission/lapsed-early",
+	[SIM_RULE_AFTER_REVERT] = "permission/after-revert",
+	[SIM_RULE_EVERY_BOOT] = "permission/every-boot",
+	[SIM_RULE_MENU_INSTALLER] = "permission/menu-installer",
+	[SIM_RULE_LOCK_DROPPED] = "permission/lock-dropped",
+	[SIM_RULE_LOCK_UNKNOWN] = "permission/lock-unknown",
 };
 
 void sim_rule_violate(

@@ -443,11 +443,12 @@ static const struct mode modes[] = {
 			LINKS}},
 	{"converterase", 1, 5, 1, 4, 6, 0, 0, false, {ERASE}},
 	{"convertrollout", 1, 5, 1, 4, 6, 0, 0, false, {ERASE}},
+	{"permissions", 1, 3, 0, 0, 0, 0, 0, false, {ERASE}},
 };
 /* A mode's number is part of its seed, so the modes from `secrets` on are numbered after all others,
  * each followed by its twin. The last ones have no twin. */
 #define LATER_MODES 8
-#define LAST_MODES  22
+#define LAST_MODES  23
 #define MODES       (sizeof modes / sizeof modes[0] - LATER_MODES - LAST_MODES)
 #define SECRETS     (2 * MODES - 1)
 #define IDENTITY    (SECRETS + 2 * (size_t)LATER_MODES)
@@ -458,7 +459,7 @@ static void run_erase(struct sim *sim);
 static void run_rollout(struct sim *sim);
 static void run_identity(struct sim *sim);
 static void run_stops(struct sim *sim);
-static void run_targets(struct sim *sim);
+static void run_plain_fleet(struct sim *sim);
 static void run_pair(struct sim *sim);
 static void upgrade_options(struct sim *sim, struct sim_options *options);
 static void run_plain(struct sim *sim);
@@ -496,11 +497,12 @@ static const struct script {
 	{"snapshots", sim_revert_options, sim_revert_run},
 	{"damage", damage_options, run_damage},
 	{"damageerase", sim_erase_options, run_erase},
-	{"targets", sim_fleet_target_options, run_targets},
+	{"targets", sim_fleet_target_options, run_plain_fleet},
 	{"outage", sim_outage_options, sim_outage_run},
 	{"convert", upgrade_options, run_plain},
 	{"converterase", sim_erase_options, run_erase},
 	{"convertrollout", sim_rollout_options, run_rollout},
+	{"permissions", sim_fleet_permission_options, run_plain_fleet},
 };
 
 /* The IPv4 modes are followed by one with IPv6 for each of them, except `upgrade`, which has IPv6
@@ -678,7 +680,7 @@ static void run_chaos(struct sim *sim, void (*act)(struct sim *sim))
 		sim_convert_plan(sim);
 	uint64_t until_us = sim->now_us + sim->options.chaos_us;
 	sim_post(sim, 1, &(struct sim_event){.kind = SIM_EVENT_CHAOS});
-	while (sim->now_us < until_us || sim->now_us < sim->conversion.end_us) {
+	while (sim->now_us < until_us + sim->skipped_us || sim->now_us < sim->conversion.end_us) {
 		sim_run_until(sim, sim->now_us + 200 * SIM_MS);
 		replace_lost(sim);
 		if (act != NULL)
@@ -763,7 +765,7 @@ static void run_stops(struct sim *sim)
 	run_fleet(sim, sim->options.has_plans ? 400 : 150);
 }
 
-static void run_targets(struct sim *sim)
+static void run_plain_fleet(struct sim *sim)
 {
 	run_fleet(sim, 0);
 }
@@ -772,7 +774,7 @@ void sim_mode_run(struct sim *sim)
 {
 	sim->link_answers = sim->chaos.asks_link || sim->chaos.restore + sim->chaos.left > 0;
 	const char *name = modes[base_of(sim->options.mode)].name;
-	if (!sim->options.has_targets)
+	if (!sim->options.has_targets && !sim->options.has_days)
 		sim_address_choose(
 			sim, strcmp(name, "service") == 0 || strcmp(name, "switches") == 0);
 	sim_setup(sim);

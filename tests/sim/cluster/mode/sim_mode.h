@@ -105,6 +105,7 @@ void sim_bmc_on_event(struct sim *sim, struct sim_client *client); /* SIM_EVENT_
 /* ---- the files of sim_fleet.h, in the same way */
 void sim_fleet_options(struct sim *sim, struct sim_options *options);
 void sim_fleet_target_options(struct sim *sim, struct sim_options *options);
+void sim_fleet_permission_options(struct sim *sim, struct sim_options *options);
 /* After sim_setup(). That share of the machines and hosts may be unusual. */
 void sim_fleet_setup(struct sim *sim, unsigned variety_permille);
 void sim_fleet_act(struct sim *sim);
