@@ -367,17 +367,17 @@ static void print_sum(const struct run *run, FILE *out)
 /* Printed even with --quiet, because a boot that the file asks for will not happen, or another one will. */
 static void note_serials(const struct run *run)
 {
-	const size_t count = run->plan.recorded;
+	const size_t count = run->plan.offered;
 
 	ctl_print_remarks(
 		run->ctl, CTL_HINT, "serial", CODE_ONLY(serial_used), run->plan.notes.text);
 	if (count > 0)
 		ctl_warn(run->ctl, "serial", CODE_ONLY(serial_recorded),
-			"%zu once serial%s recorded without arming, because the first serial that the "
-			"cluster sees for a host in the file '%s' may have run already. If these "
-			"machines are to be installed, apply the file with --arm-after-restore. To arm "
-			"one of them, raise its serial",
-			count, count == 1 ? " is" : "s are", site_owner(run->site));
+			"the first serial that the cluster sees for a host in the file '%s' is only "
+			"recorded, because it may have run already. To arm one host, raise its serial. "
+			"For a day, applying the file with --arm-after-restore arms %s%zu host%s: %s",
+			site_owner(run->site), count == 1 ? "" : "all of these ", count,
+			count == 1 ? "" : "s", run->plan.offered_hosts.text);
 	site_armed_warn(run->ctl, run->site, &run->have, &run->plan, run->outcome.made > 0);
 }
 

@@ -14,6 +14,7 @@
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/diag/codes/address.h"
+#include "proto/diag/codes/once.h"
 #include "proto/msg/msg_copy.h"
 #include "proto/msg/msg_settings.h"
 #include "proto/rule/field/field.h"
@@ -462,6 +463,10 @@ static void note_refusal(void *ctx, size_t index, const struct model_result *res
 		result->refusal.cause == PXE__REFUSAL_CAUSE__REFUSAL_LOCKED)
 		site_error(trial->site, NULL, "--prune cannot remove %s %s: %s",
 			kind_noun(step->kind), step->name, result->detail);
+	/* The step has no effect, so no node will see it. */
+	if (step->step == SITE_ARM && result->refusal.code != NULL &&
+		strcmp(result->refusal.code, CODE_NAME(serial_used)) == 0)
+		site_error(trial->site, step->object->node, "%s", result->detail);
 	if (result->refusal.code != NULL &&
 		strcmp(result->refusal.code, CODE_NAME(subnet_has_leases)) == 0)
 		ARRAY_PUSH(
@@ -570,6 +575,7 @@ void site_plan_fini(struct site_plan *plan)
 	free(plan->yields);
 	free(plan->steps);
 	free(plan->notes.text);
+	free(plan->offered_hosts.text);
 	model_free(plan->state);
 	memset(plan, 0, sizeof *plan);
 }

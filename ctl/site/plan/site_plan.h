@@ -59,7 +59,9 @@ struct site_plan {
 	size_t recorded; /* of `armed`: those that only record a serial */
 	size_t erasing;  /* of `armed`: those whose boot erases a disk */
 	size_t unused;   /* other serials that arm nothing, although their host has not run them */
-	struct strbuf notes; /* lines about serials that arm nothing */
+	size_t offered;  /* recorded serials that --arm-after-restore would arm */
+	struct strbuf offered_hosts; /* their hosts, separated by commas */
+	struct strbuf notes;         /* lines about serials that arm nothing */
 	struct model *
 		state; /* the cluster (site_state.h); in the end, as the plan leaves it; may be empty without steps */
 	bool together; /* one change of the cluster: all of it is made, or nothing */

@@ -25,7 +25,7 @@ static const Pxe__Once *stored_once(const struct site_have *have, const char *ho
 /* ---- serials that arm nothing */
 
 static void note_unused(struct site_plan *plan, const struct site_object *host,
-	const Pxe__Once *record, bool is_brought, bool option_arms)
+	const Pxe__Once *record, bool is_brought)
 {
 	struct strbuf *notes = &plan->notes;
 
@@ -43,8 +43,13 @@ static void note_unused(struct site_plan *plan, const struct site_object *host,
 		strbuf_printf(notes, "it is recorded already (%s)", once_published(record).text);
 	if (!is_brought && once_is_open(record))
 		strbuf_printf(notes, ". The host is still armed with %s", record->profile);
-	strbuf_printf(notes, ". To boot %s again, use serial %" PRIu64 "%s\n", host->once_profile,
-		(uint64_t)record->serial + 1, option_arms ? " or --arm-after-restore" : "");
+	strbuf_printf(notes, ". To boot %s again, use serial %" PRIu64 "\n", host->once_profile,
+		(uint64_t)record->serial + 1);
+}
+
+static void note_offered(struct site_plan *plan, const struct site_object *host)
+{
+	strbuf_printf(&plan->offered_hosts, "%s%s", plan->offered++ > 0 ? ", " : "", host->name);
 }
 
 static void note_former(
@@ -53,7 +58,7 @@ static void note_former(
 	/* The record that a removed host leaves behind keeps its phase. */
 	if (former->host == NULL || !once_is_open(former->once) ||
 		model_once(plan->state, host->name) != NULL)
-		note_unused(plan, host, former->once, true, false);
+		note_unused(plan, host, former->once, true);
 	else if (plan->unused++ < NOTED_MAX)
 		strbuf_printf(&plan->notes,
 			"host %s: once serial %" PRIu32
@@ -104,7 +109,14 @@ static uint64_t newest_revision(const struct site *site, const struct site_have 
 	return newest;
 }
 
-/* The cluster trusts serial_is_new, so a serial that the machine has had under another name is never sent. */
+/* Would --arm-after-restore arm the serial that the record holds? */
+static bool is_offered(const struct site_plan *plan, const Pxe__Once *own, uint64_t newest)
+{
+	return model_serial_is_offered(own, model_stamp_ms(plan->state)) &&
+	       own->serial_revision == newest;
+}
+
+/* The cluster trusts serial_is_new, so a serial that the machine has had under another name is never new. */
 static void add_serial(struct site_step step, uint64_t newest, struct site_plan *plan)
 {
 	const struct site_object *host = step.object;
@@ -113,8 +125,11 @@ static void add_serial(struct site_step step, uint64_t newest, struct site_plan 
 	const struct plan_former former = find_former(plan->state, (const void *)host->message,
 		is_higher ? host->once_serial : own->serial);
 
-	step.serial_is_new = step.serial_is_new && (is_higher || own->serial_revision == newest);
-	if (former.once != NULL)
+	step.serial_is_new = step.serial_is_new && former.once == NULL &&
+			     (is_higher || is_offered(plan, own, newest));
+	/* A renamed host keeps its boot, so the model has to judge an edit of it. */
+	if (former.once != NULL && !model_serial_is_edited(step.armed, host->once_serial,
+					   host->once_profile, host->once_within_s))
 		note_former(plan, host, &former);
 	else
 		ARRAY_PUSH(plan->steps, plan->count, step);
@@ -181,18 +196,22 @@ void site_serials_add(const struct site *site, const struct site_have *have, boo
 	}
 }
 
-/* A serial that has simply had its boot needs no note. */
+/* A serial that has simply had its boot, or was recorded more than a day ago, needs no note. */
 static void note_spent(const struct site_have *have, const struct site_object *host,
 	uint64_t newest, struct site_plan *plan)
 {
 	const Pxe__Once *own = stored_once(have, host->name);
 
-	if (own == NULL || own->serial < host->once_serial)
-		note_unused(plan, host, model_once(plan->state, host->name), false, false);
-	else if (own->serial == host->once_serial && model_serial_is_recorded(own))
-		note_unused(plan, host, own, false, own->serial_revision == newest);
-	else if (own->serial > host->once_serial || was_withdrawn(own, host))
-		note_unused(plan, host, own, false, false);
+	if (own == NULL || own->serial < host->once_serial) {
+		note_unused(plan, host, model_once(plan->state, host->name), false);
+	} else if (own->serial == host->once_serial && model_serial_is_recorded(own)) {
+		if (model_serial_is_offered(own, model_stamp_ms(plan->state)))
+			note_unused(plan, host, own, false);
+		if (is_offered(plan, own, newest))
+			note_offered(plan, host);
+	} else if (own->serial > host->once_serial || was_withdrawn(own, host)) {
+		note_unused(plan, host, own, false);
+	}
 }
 
 void site_serials_settle(const struct site *site, const struct site_have *have,
@@ -214,6 +233,9 @@ void site_serials_settle(const struct site *site, const struct site_have *have,
 			plan->armed++;
 			plan->recorded += step.only_records;
 			plan->erasing += step.erases == ERASES(YES);
+			if (step.only_records &&
+				is_offered(plan, model_once(plan->state, step.name), step.revision))
+				note_offered(plan, step.object);
 		}
 		plan->steps[kept++] = step;
 	}

@@ -321,6 +321,27 @@ static void boot_record_serial(struct apply *a, const Pxe__BootOnce *once)
 	(void)once_apply(a, old, &event);
 }
 
+/* A repeated serial changes nothing, so a request that expects a change must not succeed. */
+static Pxe__Verdict boot_check_repeated(struct apply *a, const Pxe__BootOnce *once)
+{
+	const Pxe__Once *old = model_once(a->model, once->host);
+
+	if (!state_level_is(a->model, STATE_LEVEL_SERIAL_SOURCES) || old->serial != once->serial)
+		return OK;
+	if (once->serial_is_new && model_serial_is_recorded(old))
+		return internal_refuse_as(a, CONFLICT,
+			ABOUT("host", once->host, CODE(serial_used, "")),
+			"serial %u of host %s was only recorded, and is no longer new after a day",
+			once->serial, once->host);
+	if (!model_serial_is_edited(old, once->serial, once->profile, once->within_s))
+		return OK;
+	return internal_refuse_as(a, CONFLICT, ABOUT("host", once->host, CODE(serial_used, "")),
+		"host %s is still armed with %s by serial %u, and the same serial cannot arm a boot "
+		"with another %s",
+		once->host, old->profile, once->serial,
+		strcmp(old->profile, once->profile) != 0 ? "profile" : "'within'");
+}
+
 Pxe__Verdict apply_boot_once(struct apply *a, const Pxe__BootOnce *once)
 {
 	Pxe__Verdict verdict = once_check_host(a, once->host);
@@ -344,6 +365,8 @@ Pxe__Verdict apply_boot_once(struct apply *a, const Pxe__BootOnce *once)
 		verdict = once_arm(a, once, &origin);
 	else if (arming == MODEL_ARMING_RECORDS)
 		boot_record_serial(a, once);
+	else
+		verdict = boot_check_repeated(a, once);
 	if (verdict == OK && once->serial != 0 &&
 		once->serial == model_once(a->model, once->host)->serial)
 		apply_serial_on_stated(a, once);

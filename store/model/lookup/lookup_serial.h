@@ -4,7 +4,8 @@
  * source has stated that one (Once.serial_source). A source is a site file or the API. Any other higher
  * serial is the first that the cluster sees of its source, and may have run before the cluster was
  * created, restored or recovered. It is recorded without arming, unless the request says that it has not
- * run (BootOnce.serial_is_new). Such a request also arms a serial that was only recorded.
+ * run (BootOnce.serial_is_new). Such a request also arms a serial that was only recorded, for a day.
+ * A serial whose boot is open cannot be stated with another profile or time limit.
  *
  * Below STATE_LEVEL_SERIAL_SOURCES, a serial is in doubt only after a restore or a recovery, until it
  * has been stated once (KnownHost.has_serial).
@@ -31,10 +32,15 @@ bool model_serial_is_in_doubt(const struct model *model, const char *host);
 /* The source that the command states its serial for. */
 const char *model_serial_source(const Pxe__BootOnce *once);
 
-/* `once` may be NULL in these three. */
+/* `once` may be NULL in these five. */
 bool model_serial_is_from(const Pxe__Once *once, const char *source);
 /* Was its serial recorded without arming? */
 bool model_serial_is_recorded(const Pxe__Once *once);
+/* Was that at most a day ago, so that BootOnce.serial_is_new can still arm it? */
+bool model_serial_is_offered(const Pxe__Once *once, uint64_t now_ms);
+/* Has this serial armed it with another profile or time limit, and is it still open? */
+bool model_serial_is_edited(
+	const Pxe__Once *once, uint32_t serial, const char *profile, uint32_t within_s);
 /* Has its serial armed it, and can a stop still affect it? */
 bool model_serial_is_armed(const Pxe__Once *once, uint64_t now_ms);
 

@@ -206,6 +206,17 @@ def test_a_host_boots_once_for_each_serial_or_until_it_has(lab, ansible):
     assert "o9" in ansible.task("boot_once", host="o9", profile="menu")["msg"]
 
 
+def test_a_task_does_not_edit_an_armed_boot_with_the_same_serial(lab, ansible):
+    lab.nodes[0].pxectl("host", "add", "edited", "--mac", "52:54:00:5d:00:7b")
+    task = {"host": "edited", "profile": "menu", "serial": 1}
+    assert ansible.task("boot_once", **task, within="60d", serial_is_new=True)["armed"]
+    assert changed([ansible.task("boot_once", **task)]) == [False], "a task that only waits need not repeat the limit"
+    for edit in {"profile": "local"}, {"within": "1h"}:
+        done = ansible.task("boot_once", **task | edit)
+        assert done["failed"] and "set serial: 2" in done["msg"], done
+    lab.nodes[0].pxectl("host", "remove", "edited", "--yes")
+
+
 def test_a_host_is_armed_ahead_of_its_delivery(lab, ansible):
     lab.nodes[0].pxectl("host", "add", "ordered", "--mac", "52:54:00:5d:00:7a")
 

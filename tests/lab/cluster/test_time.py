@@ -181,3 +181,20 @@ def test_a_directory_can_be_pushed_again_after_the_clock_was_corrected(lab, tmp_
         set_clocks(lab.nodes, -DAY, True)
         wait_time(lab, -DAY)
     assert len(digests) == 3
+
+
+@pytest.mark.full
+@pytest.mark.parametrize("lab", [1], indirect=True, scope="function")
+def test_the_option_for_new_machines_spares_a_site_that_was_rebuilt_long_ago(lab, tmp_path):
+    lab.form()
+    node, path, option = lab.nodes[0], tmp_path / "rack.yaml", "--arm-after-restore"
+    path.write_text('version: 1\nhosts:\n  - {name: f1, mac: "52:54:00:5e:01:01", once: {profile: menu, serial: 2}}\n')
+    assert option in node.pxectl("apply", "-f", path).stderr
+    set_clocks(lab.nodes, 60 * DAY, True)
+    wait_time(lab, 60 * DAY)
+    for words in [], [option]:
+        done = node.pxectl("apply", "-f", path, *words)
+        assert "0 changes" in done.stdout and "serial" not in done.stdout + done.stderr, done
+    path.write_text(path.read_text().replace("serial: 2", "serial: 3"))
+    node.pxectl("apply", "-f", path)
+    assert node.json("boot", "show", "f1")["phase"] == "PHASE_ARMED"

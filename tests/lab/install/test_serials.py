@@ -164,6 +164,30 @@ def test_the_option_for_an_added_host_spares_the_others_of_a_rebuilt_site(node, 
     assert armed(node, *hosts) == ["g2", "g3"]
 
 
+def test_the_option_is_named_once_with_all_its_hosts(node, tmp_path):
+    path = site_file(tmp_path / "named.yaml", f1=(0x71, 2), f2=(0x72, 1), f3=(0x73, 1))
+    for _ in range(2):
+        [line] = [line for line in node.pxectl("apply", "-f", path).stderr.splitlines() if OPTION in line]
+        assert line.endswith("all of these 3 hosts: f1, f2, f3")
+
+
+def test_an_armed_boot_is_not_edited_without_a_new_serial(node, tmp_path):
+    def apply(name="edited", **edit):
+        once = {"profile": "install", "serial": 1, "within": "60d", **edit}
+        path = tmp_path / "edited.yaml"
+        path.write_text(json.dumps({"version": 1, "hosts": [{"name": name, "mac": mac(0x74), "once": once}]}))
+        return node.pxectl("apply", "-f", path, OPTION, "--prune", "--yes", check=False)
+
+    assert apply().returncode == 0 and "0 changes" in apply().stdout
+    for edit in {"within": "1h"}, {"profile": "local"}, {"name": "edited2", "profile": "local"}:
+        done = apply(**edit)
+        assert done.returncode == 2 and "use a higher serial" in done.stderr, done
+    assert armed(node, "edited", "edited2") == ["edited"]
+    assert apply(serial=2, within="1h").returncode == 0 and node.json("boot", "show", "edited")["within_s"] == 3600
+    node.pxectl("boot", "once", "edited", "local")
+    assert "0 changes" in apply(serial=2, within="1h").stdout
+
+
 def test_a_renamed_file_takes_over_its_serials(node, tmp_path):
     use_serials(node, tmp_path / "first.yaml", moved=(0x54, 1))
     path = site_file(tmp_path / "second.yaml", moved=(0x54, 1))

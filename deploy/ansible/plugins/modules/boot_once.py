@@ -31,6 +31,7 @@ options:
     description:
       - The host boots once per serial number, however often the task runs. A higher number arms a new boot.
       - The first number for a host needs I(serial_is_new).
+      - While the boot is armed or running, the task fails if it has the same number with another I(profile) or I(within).
       - Without a serial number, the task changes nothing while the boot is armed, and arms another once it has begun.
     type: int
     default: 0
@@ -38,7 +39,8 @@ options:
     description:
       - The first serial that a new, restored or recovered cluster sees for a host may have run already, and is only recorded.
         The task then fails, unless this option decides.
-      - C(true) arms the boot. Set it for one run only, because it would repeat the boot whenever the cluster is rebuilt or restored.
+      - C(true) arms the boot, until a day after the serial was recorded.
+        Set it for one run only, because it would repeat the boot whenever the cluster is rebuilt or restored.
       - C(false) leaves the machine as it is, and lets the task succeed.
     type: bool
     version_added: 0.5.0
@@ -146,10 +148,17 @@ def is_set(once: Object, values: Object) -> bool:
     return once.get("serial", 0) > values["serial"]
 
 
+def is_edited(once: Object, values: Object) -> bool:
+    """Has the serial armed a different boot that is still open? A harmless one from before an upgrade may be an operator's."""
+    return (once.get("phase") in OPEN and once.get("serial_use") == "SERIAL_ARMED" and once["serial"] == values["serial"]
+            and (once["serial_source"], once["erases"]) != ("*", "ERASES_NO")
+            and (once["profile"] != values["profile"] or values["within_s"] not in (0, once["within_s"])))
+
+
 def refusal(once: Object, values: Object) -> str:
     can_vouch = is_in_doubt(once) and once["serial"] == values["serial"]
     return (f"serial {values['serial']} has armed nothing on host {values['host']} ({once['text'] or 'it has another one-time boot'}). "
-            f"To boot {values['profile']}, set {'serial_is_new: true, or ' if can_vouch else ''}serial: {once['serial'] + 1}. "
+            f"To boot {values['profile']}, set {'serial_is_new: true (only for a day), or ' if can_vouch else ''}serial: {once['serial'] + 1}. "
             "To leave the machine as it is, set serial_is_new: false")
 
 
@@ -259,6 +268,10 @@ def change(cluster: Cluster, values: Object, check: bool) -> Object:
     before = read(cluster, values["host"])
     if values["state"] == "absent":
         return cancel(cluster, values["host"], before, check)
+    if is_edited(before, values):
+        return {**result(before, before), "armed": is_armed(before, values), "failed": True,
+                "msg": f"host {values['host']} is still armed with {before['profile']} by serial {before['serial']}. "
+                       f"To change its profile or within, set serial: {before['serial'] + 1}"}
     after, is_declined = arm(cluster, before, values, check)
     outcome = {**result(before, after), "armed": is_armed(after, values)}
     rollout = after.get("summary", {}).get("waits_in_rollout")

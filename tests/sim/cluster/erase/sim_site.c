@@ -28,7 +28,8 @@ struct entry {
 	unsigned name; /* the host is "hostN"; 0: the machine is not declared */
 	enum identity identity;
 	bool is_locked, erases_usually;
-	uint32_t serial; /* in the site file, which outlives a disaster; 0: none */
+	uint32_t serial;              /* in the site file, which outlives a disaster; 0: none */
+	enum sim_installer installer; /* that the file states with the serial */
 };
 
 struct config {
@@ -443,6 +444,7 @@ static void arm(struct sim_site *site, unsigned machine)
 		tries, serial);
 	struct entry *entry = &begin(site, machine, text)->next.entries[machine];
 	entry->serial = serial != 0 ? serial : entry->serial;
+	entry->installer = serial != 0 ? installer : entry->installer;
 	send_once(site, installer, tries, serial, true);
 }
 
@@ -453,7 +455,7 @@ static void apply_again(struct sim_site *site, unsigned machine)
 	if (serial == 0)
 		return;
 	begin(site, machine, "apply its serial again");
-	send_once(site, SIM_INSTALLER_REPORT, 1, serial, false);
+	send_once(site, site->config.entries[machine].installer, 1, serial, false);
 }
 
 static void cancel(struct sim_site *site, unsigned machine)
@@ -497,7 +499,7 @@ static void rename_in_file(struct sim_site *site, unsigned machine)
 	intent->withdraws = 1u << machine;
 	intent->disarms = entry->identity == BY_UUID ? 1u << machine : 0;
 	if (entry->serial != 0)
-		send_once(site, SIM_INSTALLER_REPORT, 1, entry->serial, false);
+		send_once(site, entry->installer, 1, entry->serial, false);
 	else
 		send_changes(site, NULL);
 }

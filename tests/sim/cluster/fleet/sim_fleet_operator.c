@@ -224,6 +224,8 @@ static void send_once(struct fleet_operator *op, const struct ledger_arming *req
 		is_new && serial != 0 && (op->ledger->disaster_us != 0 || !host->is_serial_known);
 	if (serial != 0 && op->fleet->sim->options.has_days) {
 		host->serial = serial;
+		host->once_profile = request->profile;
+		host->once_within_s = request->within_s;
 		host->is_serial_known = true;
 		once.file = fleet_is_old(op->fleet) ? NULL : fleet_file_name;
 	}

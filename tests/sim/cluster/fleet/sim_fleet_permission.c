@@ -123,6 +123,7 @@ static void state_serial(struct fleet_operator *op, unsigned machine)
 
 	if (host->serial == 0) {
 		host->serial = op->newest_serial += SERIAL_STEP;
+		host->once_profile = LEDGER_PERMIT;
 		host->is_serial_known = true;
 	}
 	fleet_order_change(op, NULL);

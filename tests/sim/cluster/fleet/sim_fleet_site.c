@@ -355,7 +355,8 @@ static void add_serial(struct changes *changes, const struct ledger_host *host)
 	if (host->id == 0 || host->serial == 0)
 		return;
 	once.host = fleet_host_name(host, name);
-	once.profile = profile_name(LEDGER_PERMIT);
+	once.profile = profile_name(host->once_profile);
+	once.within_s = host->once_within_s;
 	once.serial = host->serial;
 	once.file = fleet_file_name;
 	part.change_case = PXE__CHANGE_SET__PART__CHANGE_BOOT_ONCE;

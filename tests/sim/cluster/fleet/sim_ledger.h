@@ -99,8 +99,10 @@ struct ledger_host {
 	struct ledger_identity identity;
 	uint64_t declared_us; /* when the command that set the identity was answered */
 	bool is_locked;
-	bool has_left_group;  /* of the odd machines */
-	uint32_t serial;      /* of its one-time boot in the site file; 0: it has none */
+	bool has_left_group; /* of the odd machines */
+	uint32_t serial;     /* of its one-time boot in the site file; 0: it has none */
+	enum ledger_profile once_profile; /* these two are stated with the serial */
+	uint32_t once_within_s;
 	bool is_serial_known; /* to the cluster, so that a higher one arms the host without a flag */
 	bool overrides_answers; /* by a kernel argument, so that no permit is requested */
 	enum ledger_profile usual;

@@ -147,6 +147,63 @@ static void a_recorded_serial_is_armed_once_on_request(void **state)
 	assert_int_equal(model_once(kit->model, "n2")->state, ONCE(DONE));
 }
 
+static Pxe__Verdict restate(struct kit *kit, const char *profile, uint32_t within_s, bool is_new)
+{
+	Pxe__BootOnce once = PXE__BOOT_ONCE__INIT;
+
+	once.host = text("n1");
+	once.profile = text(profile);
+	once.serial = 1;
+	once.within_s = within_s;
+	once.serial_is_new = is_new;
+	return apply(kit, PXE__COMMAND__OP_BOOT_ONCE, &once);
+}
+
+static void a_recorded_serial_is_new_for_a_day(void **state)
+{
+	struct kit *kit = *state;
+
+	assert_false(arms(kit, API, "n1", 1));
+	assert_false(arms(kit, API, "n2", 1));
+	kit_at(kit, 23 * 3600 * 1000);
+	assert_false(arms(kit, API, "n1", 1));
+	assert_true(request(kit, API, "n2", 1, true));
+	kit_at(kit, 25 * 3600 * 1000);
+	kit_expect(kit, restate(kit, "os", 0, true), V(CONFLICT), "higher serial");
+	assert_false(arms(kit, API, "n1", 1));
+	assert_true(arms(kit, API, "n1", 2));
+}
+
+static void an_open_boot_is_not_edited_with_the_same_serial(void **state)
+{
+	struct kit *kit = *state;
+
+	kit_expect(kit, restate(kit, "os", 7200, true), V(OK), "");
+	kit_expect(kit, restate(kit, "os", 7200, false), V(OK), "");
+	kit_expect(kit, restate(kit, "os", 3600, false), V(CONFLICT), "'within'");
+	kit_expect(kit, restate(kit, "os", 0, false), V(CONFLICT), "'within'");
+	kit_expect(kit, restate(kit, "live", 7200, false), V(CONFLICT), "higher serial");
+	kit_expect(kit, claim(kit, "n1", 1, "a"), V(OK), "");
+	kit_expect(kit, restate(kit, "live", 7200, false), V(CONFLICT), "higher serial");
+	install(kit, "n1", 1);
+	kit_expect(kit, restate(kit, "live", 0, false), V(OK), "");
+	kit_expect(kit, arm(kit, "n1", "live", 0, 0), V(OK), "");
+	kit_expect(kit, restate(kit, "os", 7200, false), V(OK), "");
+}
+
+static void at_level_8_a_repeated_serial_is_never_refused(void **state)
+{
+	struct kit *kit = *state;
+
+	restore(kit);
+	assert_false(arms(kit, API, "n1", 1));
+	kit_at(kit, 48 * 3600 * 1000);
+	assert_true(request(kit, API, "n1", 1, true));
+	kit_expect(kit, restate(kit, "live", 0, false), V(OK), "");
+	raise_level(kit);
+	kit_expect(kit, restate(kit, "live", 0, false), V(CONFLICT), "higher serial");
+}
+
 static void a_boot_of_another_profile_does_not_stand_for_a_serial(void **state)
 {
 	struct kit *kit = *state;
@@ -289,6 +346,9 @@ int main(void)
 		TEST(after_a_restore_each_serial_is_a_first_one),
 		TEST(a_removed_host_leaves_its_source_with_the_machine_until_a_restore),
 		TEST(a_recorded_serial_is_armed_once_on_request),
+		TEST(a_recorded_serial_is_new_for_a_day),
+		TEST(an_open_boot_is_not_edited_with_the_same_serial),
+		OLD_TEST(at_level_8_a_repeated_serial_is_never_refused),
 		TEST(a_boot_of_another_profile_does_not_stand_for_a_serial),
 		TEST(a_recorded_serial_does_not_show_an_earlier_success),
 		TEST(a_serial_that_is_taken_back_in_time_arms_again),
