@@ -3,11 +3,28 @@
 #include "ctl/object/hosts_change.h"
 #include "ctl/object/objects.h"
 
+static void note_group_lock(struct ctl *ctl, const char *name)
+{
+	const Pxe__ObjectList *list;
+
+	if (client_try_objects_with(ctl, KIND(HOST), name, CLIENT_LOCKS, &list) != CTL_OK ||
+		list->n_hosts != 1 || list->hosts[0]->locked)
+		return;
+	const char *lock = client_list_lock(list, list->hosts[0]->name);
+
+	if (lock != NULL)
+		ctl_hint(ctl, "host %s is still locked by %s", name, lock);
+}
+
 static int cmd_host_set(struct ctl *ctl, const struct invocation *in)
 {
-	if (in->given_count == 0 || (in->arg_count == 1 && select_is_plain(in->args[0])))
-		return objects_set(ctl, in);
-	return hosts_change_run(ctl, in, HOSTS_ACTION(SET));
+	if (in->given_count > 0 && (in->arg_count != 1 || !select_is_plain(in->args[0])))
+		return hosts_change_run(ctl, in, HOSTS_ACTION(SET));
+	const int result = objects_set(ctl, in);
+
+	if (result == CTL_OK && command_text(in, "locked") != NULL)
+		note_group_lock(ctl, in->args[0]);
+	return result;
 }
 
 static const struct command_option options[] = {

@@ -55,7 +55,7 @@ const struct command object_commands[] = {
 		"  pxectl host add db1 --mac d4:be:d9:00:10:01 --ip 10.20.0.50,2001:db8:20::50",
 		FIELDS(OF(HOST)), objects_add},
 	{"host", "remove", "NAME ...", 1, COMMAND_ARGS_MAX,
-		"remove hosts with their locks and secrets",
+		"remove unlocked hosts with their secrets",
 		SELECT_HELP
 		" If several are selected, pxectl lists them and asks for confirmation.",
 		"  pxectl host remove 'n[01-16]'", OPTIONS(command_force_options), cmd_host_remove},

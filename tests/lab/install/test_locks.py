@@ -59,6 +59,7 @@ def test_no_command_ends_a_lock_as_a_side_effect(site):
 def test_the_refusal_says_how_to_unlock_one_host_of_a_group(site):
     remedy = "host set {member} --locked yes --remove-group {vault}"
     assert site.fill(remedy) in site.refuses("host remove {member}")
+    assert site.fill("still locked by group {vault}") in site.do("host set {member} --locked no").stderr
     site.do(remedy)
     assert site.is_locked("{member}")
     site.do("host set {member} --locked no")
@@ -116,8 +117,13 @@ def test_the_api_and_the_tasks_of_the_page_end_no_lock_as_a_side_effect(site, to
                     ("PUT", "/hosts/{member}", {"mac": ["{mac[2]}"]}), ("PATCH", "/hosts/{member}", {"groups": ["{rack}"]})):
         status, answer = ask(*request)
         assert (status, answer["error_code"], answer["cause"]) == (409, "locked", "locked"), request
+    for path in ("/hosts/{own}", "/hosts/{own}?view=form", "/groups/{vault}"):
+        status, answer = ask("PATCH", path, {"locked": None})
+        assert status == 400 and "write false" in answer["error"], path
+    assert ask("PUT", "/hosts/{own}", {"mac": ["{mac[3]}"], "locked": None})[0] == ask("PUT", "/groups/{vault}", {"locked": None})[0] == 200
     Caller(tools["admin"], site.node).run("host-remove", 7, hosts=[site.fill("{own}")])
     assert site.is_locked("{own}") and site.is_locked("{member}")
+    assert ask("PATCH", "/groups/{vault}?view=form", {"locked": "false"})[0] == 200 and not site.is_locked("{member}")
     assert ask("PATCH", "/hosts/{own}", {"locked": False})[0] == ask("DELETE", "/hosts/{own}")[0] == 200
 
 

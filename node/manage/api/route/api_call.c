@@ -190,12 +190,16 @@ static enum api_next parse(struct api_call *call)
 static bool take_body(struct api_call *call, ProtobufCMessage *object)
 {
 	const char *name = json_string_value(json_object_get(call->body, "name"));
+	const protobuf_c_boolean *locked = field_at(object, "locked", NULL);
 
 	if (name != NULL && call->name[0] != '\0' && strcmp(name, call->name) != 0)
 		return api_answer_refuse(&call->answer, PXE__ADMIN_STATUS__ADMIN_INVALID,
 			"the path names %.63s and the body %.63s: objects cannot be renamed here; "
 			"create a new one and remove the old one",
 			call->name, name);
+	if (locked != NULL && *locked && json_is_null(json_object_get(call->body, "locked")))
+		return api_answer_refuse(&call->answer, PXE__ADMIN_STATUS__ADMIN_INVALID,
+			"locked cannot be null: write false to end a lock, or omit it to keep one");
 	if (call->route->kind == KIND(HOST) && json_object_get(call->body, "mac") != NULL)
 		msg_cards_clear_marks((Pxe__Host *)(void *)object);
 	return call->is_form ? take_form(call, object)
@@ -231,11 +235,13 @@ static enum api_next put(struct api_call *call, ProtobufCMessage *object,
 	}
 	Pxe__AdminRequest *request = api_build_put(object, precondition, if_revision,
 		call->auto_ip.is_wanted ? call->auto_ip.subnet : NULL);
+	const json_t *locked = json_object_get(call->body, "locked");
+
 	if (call->route->what == API_REPLACE)
 		request->change->command->put->keep_protection =
 			lacks_erases(call, object) ||
 			(field_at(object, "locked", NULL) != NULL &&
-				json_object_get(call->body, "locked") == NULL);
+				(locked == NULL || json_is_null(locked)));
 	return ask(call, request, CALL_CHANGE);
 }
 

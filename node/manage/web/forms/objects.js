@@ -108,7 +108,8 @@ export async function editQuestion(kind, name) {
 	let version = await readVersion(path);
 	const run = async (/** @type {Values} */ values, /** @type {Values} */ draft) => {
 		const before = version.values, old = draftOf(fields, before);
-		const body = Object.fromEntries(fields.filter((field) => !isSame(old[field.name], draft[field.name])).map((field) => [field.name, values[field.name] ?? null]));
+		const body = Object.fromEntries(fields.filter((field) => !isSame(old[field.name], draft[field.name]))
+			.map(({name: key}) => [key, values[key] ?? (key === "locked" ? "false" : null)]));
 		if (Object.keys(body).length === 0)
 			return "Nothing was changed.";
 		try {
