@@ -7,6 +7,7 @@
 #include "proto/base/strbuf.h"
 #include "proto/base/url_mask.h"
 #include "proto/codec/diagnostic.h"
+#include "proto/diag/codes/erasure.h"
 #include "proto/diag/codes/review.h"
 #include "proto/diag/codes/security.h"
 #include "proto/rule/kind.h"
@@ -135,7 +136,7 @@ static bool remember(struct review_memory *memory, const Pxe__Diagnostic *warnin
 const char *review_print(const struct ctl *ctl, const struct review_item *items, size_t count)
 {
 	struct review_item *added = NULL;
-	const char *question = NULL;
+	const char *question = NULL, *withholding = NULL;
 	size_t added_count = 0;
 
 	for (size_t i = 0; i < count; i++) {
@@ -145,14 +146,16 @@ const char *review_print(const struct ctl *ctl, const struct review_item *items,
 			continue;
 		ARRAY_PUSH(added, added_count, items[i]);
 		record(ctl, &items[i]);
-		if (kind == WARNING_ERASING_PROFILE)
+		if (strcmp(items[i].warning->code, CODE_NAME(installer_needs_arming)) == 0)
+			withholding = "A usual profile will be withheld.";
+		else if (kind == WARNING_ERASING_PROFILE)
 			question = "A usual profile will be an unattended installer.";
 		else if (kind == WARNING_LOCK_UNCOVERED && question == NULL)
 			question = "A locked machine will boot a profile that may erase a disk.";
 	}
 	show(ctl, added, added_count);
 	free(added);
-	return question;
+	return question != NULL ? question : withholding;
 }
 
 void review_print_omitted(const struct ctl *ctl, const Pxe__Review *review)

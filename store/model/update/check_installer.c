@@ -134,8 +134,11 @@ bool check_installer_scope(
 
 bool check_installer_is_stored(const struct model *model, const char *name)
 {
-	return tally_has(&model->census.suspect_profiles, name) &&
-	       installer_may_need_arming(model_profile(model, name));
+	const Pxe__Profile *profile = model_profile(model, name);
+
+	return profile != NULL &&
+	       (profile->every_boot || (tally_has(&model->census.suspect_profiles, name) &&
+					       installer_may_need_arming(profile)));
 }
 
 bool check_installer_profile(struct apply *a, const Pxe__Profile *profile)

@@ -11,7 +11,8 @@
 /* For the settings, a subnet, a group or a host, before it is stored. `old` may be NULL. */
 bool check_installer_scope(
 	struct apply *a, const ProtobufCMessage *old, const ProtobufCMessage *next);
-/* Does the stored profile of this name need an arming, whichever machine boots it? */
+/* Does the stored profile of this name need an arming, whichever machine boots it? One with
+ * Profile.every_boot counts too, because turning that off must never be refused. */
 bool check_installer_is_stored(const struct model *model, const char *name);
 /* For a profile of which that was not true before the change. */
 bool check_installer_profile(struct apply *a, const Pxe__Profile *profile);

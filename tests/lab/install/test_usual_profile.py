@@ -166,8 +166,9 @@ def test_a_lab_reimages_at_each_boot(node, machine):
     assert done.returncode == 0 and "warning" not in done.stderr, done
     assert machine.installs() and machine.installs()
     assert listed(node) == listed(node, "erasing_profile") == ""
-    assert f"host {machine.name}" in node.pxectl("profile", "set", "install", "--every-boot", "no", check=False).stderr
     assert "every_boot: true" in node.pxectl("export").stdout
+    assert f"withheld from host {machine.name}" in node.pxectl("profile", "set", "install", "--every-boot", "no").stderr
+    assert "vmlinuz" not in machine.start() and not machine.is_permitted()
 
 
 def test_a_site_file_brings_the_property_together_with_its_users(node, machine):
@@ -178,7 +179,8 @@ def test_a_site_file_brings_the_property_together_with_its_users(node, machine):
         return node.pxectl("apply", "-f", path, "--yes", check=False).returncode
 
     assert (apply(False, "reimage"), apply(True, "reimage")) == (2, 0) and "vmlinuz" in machine.start()
-    assert (apply(False, "reimage"), apply(False, "local")) == (2, 0)
+    assert apply(False, "reimage") == 0 and "vmlinuz" not in machine.start()
+    assert apply(False, "local") == 0
     node.pxectl("profile", "remove", "reimage")
 
 

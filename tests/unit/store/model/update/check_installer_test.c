@@ -63,9 +63,9 @@ static void neither_the_host_nor_the_profile_can_bring_it_about(void **state)
 	kit_expect(kit, put_os(kit, KICKSTART, false), V(INVALID), "--every-boot");
 	kit_expect(kit, put_os(kit, KICKSTART, true), V(OK), "");
 	kit_expect(kit, load_and_permit(kit), V(OK), "");
-	kit_expect(kit, put_os(kit, KICKSTART, false), V(INVALID), "pxectl boot once");
-	kit_expect(kit, put_user(kit, "local", ""), V(OK), "");
 	kit_expect(kit, put_os(kit, KICKSTART, false), V(OK), "");
+	kit_expect(kit, load_and_permit(kit), V(DENIED), "--every-boot");
+	kit_expect(kit, put_user(kit, "local", ""), V(OK), "");
 	kit_expect(kit, put_user(kit, "os", ""), V(INVALID), "pxectl boot once");
 }
 
