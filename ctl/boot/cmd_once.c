@@ -125,7 +125,10 @@ static int read_rollout(const struct ctl *ctl, const struct invocation *in,
 		return CTL_USAGE;
 	if (cause != NULL && options->followed && !order->waits && !ret_start->is_dry_run)
 		return ctl_fail_field(ctl, cause, CTL_USAGE,
-			"--parallel, --canary, --max-failures, --until and --time-limit need --wait or --detach");
+			"--parallel, --canary, --max-failures, --until and --time-limit need --wait or --detach%s",
+			options->time_limit_s == 0
+				? ""
+				: ". Here, --time-limit only limits a rollout's wait for a machine to start. To give an installer more time, run: pxectl profile set NAME --time-limit TIME");
 	return CTL_OK;
 }
 
@@ -397,7 +400,8 @@ static const struct command_option boot_once_options[] = {
 		"installed system has reported its first boot, which not every profile can"},
 	{"time-limit", "DURATION", false,
 		"rollout: for a machine to begin its boot, and again for the installed system to "
-		"start (default 30m; without --power-cycle, a machine may begin until its boot lapses)"},
+		"start (default 30m; without --power-cycle, a machine may begin until its boot lapses). "
+		"It does not limit the installer: for that, use profile set --time-limit"},
 	{"detach", NULL, false, "start a rollout that continues without this command"},
 	{"dry-run", NULL, false,
 		"arm nothing; check every host, and show the disk that it would lose"},

@@ -298,6 +298,7 @@ static int make_profile(struct add_os *add)
 		profile->chain = job->replaced->chain;
 		profile->own_ipxe = job->replaced->own_ipxe;
 		profile->every_boot = job->replaced->every_boot;
+		profile->time_limit_s = job->replaced->time_limit_s;
 		profile->secrets_by = job->replaced->secrets_by;
 	}
 	if (job->match.recipe->uses_wimboot)
@@ -493,7 +494,7 @@ static const struct command_option add_os_options[] = {
 		"and the built-in menu offers it to every machine"},
 	{"replace", NULL, false,
 		"replace the profile if it exists, keeping its image, chain, variables, secrets, "
-		"--by, --every-boot and your own answer file"},
+		"--by, --every-boot, --time-limit and your own answer file"},
 	{"recipe", "DIR", false,
 		"use the recipe in this directory, or prefer the recipes below it"},
 	NAMED_MIRROR_OPTION,

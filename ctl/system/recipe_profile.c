@@ -301,7 +301,8 @@ static void set_end(const struct recipe_job *job, Pxe__Profile *profile)
 	if (!recipe->ends_with_report || !has_final_report(job, profile))
 		return;
 	profile->ends = PXE__ENDS__ENDS_REPORT;
-	profile->time_limit_s = recipe->time_limit_s;
+	if (profile->time_limit_s == 0)
+		profile->time_limit_s = recipe->time_limit_s;
 }
 
 int recipe_profile_make(const struct recipe_job *job, Pxe__Profile *profile)

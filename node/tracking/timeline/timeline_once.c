@@ -137,6 +137,19 @@ static const char *advice_of(const Pxe__OnceSummary *summary)
 							 : cause->advice;
 }
 
+/* Names the option that lengthens the limit at which the boot has failed, if there is one. */
+static void advise_on_limit(const Pxe__Once *once, struct strbuf *out)
+{
+	if (once_phase(once) != ONCE_PHASE(FAILED) || once->stop != ONCE_STOP(TIME_LIMIT))
+		return;
+	if (once_ended_unused(once) && !once->secrets)
+		strbuf_add(out, "arm the host again, with --within if it must wait longer");
+	else if (once->deadline_ms != 0 && once->ended_ms >= once->deadline_ms)
+		strbuf_printf(out,
+			"if it needs longer, run pxectl profile set %s --time-limit TIME and arm the host again",
+			once_loaded_profile(once));
+}
+
 Pxe__Once *timeline_once_show(const Pxe__Once *stored, struct timeline_once_shown *room)
 {
 	struct strbuf advice = strbuf_over(room->advice, sizeof room->advice);
@@ -145,7 +158,11 @@ Pxe__Once *timeline_once_show(const Pxe__Once *stored, struct timeline_once_show
 	room->once.finding = NULL;
 	room->once.target = NULL;
 	room->once.summary = once_summary_of(stored, &room->summary);
-	timeline_cause_put(&advice, advice_of(room->once.summary), stored->host);
+	advise_on_limit(stored, &advice);
+	if (advice.bytes == 0)
+		timeline_cause_put(&advice, advice_of(room->once.summary), stored->host);
+	else if (stored->tries > 0)
+		strbuf_printf(&advice, "; see: pxectl boot log %s", stored->host);
 	room->once.summary->advice = room->advice;
 	return &room->once;
 }

@@ -163,6 +163,7 @@ def test_a_silent_installation_fails_at_its_time_limit(make_host):
         host.report("", *unreadable)
     code, out = host.result()
     assert code == 1 and json.loads(out)["text"] == "no result within the time limit of 5s", out
+    assert f"pxectl profile set {host.profile} --time-limit" in json.loads(out)["summary"]["advice"], out
     host.shows("failed", "ONCE_FAILED", "BOOT_FAILED")
     assert not host.boot()
 

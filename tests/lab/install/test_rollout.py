@@ -312,6 +312,7 @@ def test_a_canary_that_retracts_its_success_stops_the_next_batch(rack):
 @pytest.mark.parametrize("words, message", [(("install", "--canary", 1), "need --wait"), (("tiny", "--canary", 1, "--wait"), "--ends report"),
                                             (("install", "--max-failures", 0, "--wait"), "from 1"),
                                             (("install", "--until", "up", "--wait"), "installed or booted"),
+                                            (("install", "--time-limit", "8h"), "pxectl profile set NAME --time-limit"),
                                             (("install", "--time-limit", "1s", "--detach"), "from 5s")])
 def test_bad_options_arm_no_host(rack, words, message):
     done = rack.node.pxectl("boot", "once", "@rack", *words, check=False)

@@ -100,6 +100,7 @@ def test_an_arming_lapses_after_a_day_unless_it_is_harmless(node):
     elapse(node, HOUR)
     assert not gets_installer(known) and not gets_installer(unknown)
     wait_for("the arming to lapse", lambda: phase(node, "medium") == "FAILED")
+    assert "arm the host again, with --within" in node.pxectl("boot", "show", "medium").stdout
     assert not gets_answers(medium.dhcp())
     assert phase(node, "harmless") == "ARMED"
 

@@ -224,11 +224,13 @@ def test_replace_keeps_the_variables_but_follows_the_release(node, tmp_path):
     push_own(node, "rolling", tmp_path)
     node.pxectl("profile", "add-os", "follows", "--image", "rolling", "--var", "disk=sdb")
     node.pxectl("profile", "add-os", "stays", "--image", "rolling", "--var", "suite=mine")
+    node.pxectl("profile", "set", "stays", "--time-limit", "8h", "--every-boot", "yes")
     push_own(node, "rolling", tmp_path, "2")
     assert add_os(node, "follows", "--image", "rolling").returncode == 7
     for name in ("follows", "stays"):
         node.pxectl("profile", "add-os", name, "--replace")
     assert (variables(node, "follows"), variables(node, "stays")) == ({"disk": "sdb", "suite": "two"}, {"suite": "mine"})
+    assert [profile(node, name)[key] for name in ("follows", "stays") for key in ("time_limit_s", "every_boot")] == [5400, False, 28800, True]
 
 
 def test_replace_reports_the_shim_and_the_end_that_were_set_by_hand(node, tmp_path):
