@@ -79,11 +79,12 @@ def set_disks(root, disks):
 
 
 class Installer:
-    """A host that is installed with `profile` at every boot, and whose scripts run in `root`."""
+    """A host that starts `profile` at every boot, and whose scripts run in `root`."""
 
     def __init__(self, lab, client, profile, *options):
         self.node, self.client = lab.nodes[0], client
-        self.node.pxectl("profile", "set", profile, "--every-boot", "yes")
+        if profile != "local":
+            self.node.pxectl("profile", "set", profile, "--every-boot", "yes")
         self.node.pxectl("host", "add", client.name, "--mac", client.mac, "--ip", "auto", "--profile", profile, *options)
         address = self.node.json("host", "show", client.name)["ip"]
         run("ip", "-n", client.ns, "addr", "add", f"{address}/24", "dev", "eth0")

@@ -32,6 +32,7 @@ MACHINES = 8  # boot in each step
 FILES = {"snponly.efi": 200 << 10, "kernel": 1 << 20, "initrd": 2 << 20}
 INSTALLING = {name: f"52:54:00:13:00:0{number}" for number, name in enumerate(("early", "finishes", "cancelled"))}
 REFUSED = 9  # exit code of pxectl
+LATE_CANCEL_FAILS = 9  # the feature level of the first pxectl that exits with 1 if a cancel may be too late
 LISTS = [("host", "list"), ("group", "list"), ("subnet", "list"), ("pool", "list"), ("profile", "list"), ("image", "list"), ("lease", "list"),
          ("cluster", "info")]
 NEXT = pytest.param("next", marks=[pytest.mark.release, pytest.mark.needs("build/next")])
@@ -286,7 +287,8 @@ def test_a_new_node_judges_permits_while_old_ones_run(lab):
     bring(lab, lab.old, lab.new, lab.new)
     old, new = lab.nodes[:2]
     assert permit(lab, new, "early") == "granted\n"
-    old.pxectl("boot", "cancel", "early")
+    done = old.pxectl("-o", "json", "boot", "cancel", "early", check=False)
+    assert json.loads(done.stdout)["cancelled"] == "CANCELLED_PERMITTED" and done.returncode == (lab.level >= LATE_CANCEL_FAILS), done
     assert permit(lab, new, "early").startswith("refused: ")
     assert not is_given_installer(lab, new, "early", 1)
 
@@ -356,7 +358,7 @@ def end_installations(lab):
     assert fetch(lab, second, f"/phone-home/{INSTALLING['finishes']}?status=ok") == "ok\n"
     shown = second.json("boot", "show", "finishes")
     assert (shown["state"], shown["tries"], len(shown["erasures"])) == ("ONCE_DONE", 1, 1)
-    first.pxectl("boot", "cancel", "cancelled")
+    assert first.cancel("boot", "cancelled")["cancelled"] == "CANCELLED_MAY_ERASE"
     assert "was cancelled" in permit(lab, second, "cancelled")
     assert not any(is_given_installer(lab, first, name, 2) for name in ("finishes", "cancelled"))
 
