@@ -24,7 +24,7 @@
 struct topic {
 	char profile[MODEL_NAME_MAX + 1]; /* "": the TFTP root */
 	char reason[ERASES_REASON_BYTES];
-	bool is_locked, is_withheld;
+	bool is_locked, is_withheld, is_every_boot;
 };
 
 struct finding {
@@ -65,6 +65,7 @@ struct visit {
 	Pxe__ObjectKind kind;
 	struct model_levels levels;
 	struct boot_tree_machine machine;
+	bool leaves_host; /* nobody has chosen what it boots next, so Profile.every_boot is no consent */
 };
 
 static uint64_t hash_with(uint64_t hash, const char *text)
@@ -164,11 +165,13 @@ static void judge(const struct visit *visit, const Pxe__Profile *profile, bool i
 	const bool is_locked = visit->levels.locked;
 
 	if (profile == NULL || profile->erases == ERASES(NO) ||
-		(is_locked ? visit->levels.host == NULL : is_intended(survey, profile)))
+		(is_locked ? visit->levels.host == NULL
+			   : !visit->leaves_host && is_intended(survey, profile)))
 		return;
 	const struct verdict *verdict = verdict_of(visit, profile);
-	const struct topic topic = {
-		.is_locked = is_locked, .is_withheld = verdict->needs_arming && !is_item};
+	const struct topic topic = {.is_locked = is_locked,
+		.is_withheld = verdict->needs_arming && !is_item,
+		.is_every_boot = profile->every_boot};
 
 	if (verdict->answer.erases != (is_locked ? ERASES(UNKNOWN) : ERASES(YES)))
 		return;
@@ -374,6 +377,7 @@ static bool begin_visit(struct visit *visit, struct boot_survey *survey, const s
 		return false;
 	visit->survey = survey;
 	visit->model = model;
+	visit->leaves_host = false;
 	boot_source_of_model(model, &visit->source);
 	visit->source.lists = survey->options.lists;
 	if (!survey->is_prepared) {
@@ -420,7 +424,8 @@ void boot_survey_add_host(struct boot_survey *survey, const struct model *model,
 		return;
 	if (host != NULL)
 		visit_host(&visit, host);
-	for (size_t i = 0; former != NULL && survey->has_open_default && i < former->n_mac; i++) {
+	visit.leaves_host = true;
+	for (size_t i = 0; former != NULL && i < former->n_mac; i++) {
 		name_scope(&visit, KIND(HOST), "machines that leave host ", former->name);
 		if (model_host_of_mac(model, former->mac[i].data, former->mac[i].len) == NULL)
 			visit_machine(&visit, (struct resolve_query){.mac = former->mac[i],
@@ -490,7 +495,10 @@ static void word_warning(
 			"profile %s is an unattended installer (%s), so it is withheld from %s",
 			profile, topic->reason, scopes);
 	else if (profile[0] != '\0')
-		diag_set(ret_warning, ABOUT("profile", profile, CODE(erasing_profile, profile)),
+		diag_set(ret_warning,
+			ABOUT("profile", profile,
+				topic->is_every_boot ? CODE(erasing_profile__left)
+						     : CODE(erasing_profile, profile)),
 			"profile %s %s an unattended installer for %s (%s). It ERASES A DISK "
 			"at every network boot",
 			profile, verb, scopes, topic->reason);

@@ -25,6 +25,8 @@ DIAG_CODE(erasing_profile, "A machine starts an unattended installer without an 
 	"To install once, set the profile to local, then select the hosts under Machines and "
 	"choose Install.");
 DIAG_VARIANT(erasing_profile, many, "; pxectl profile list shows which profiles erase");
+DIAG_VARIANT(erasing_profile, left,
+	". To keep a machine's disk, declare it as a host with the profile local");
 DIAG_VARIANT(erasing_profile, root,
 	". Change the default entry and push the image tftp again, or give the machines a profile, such as local");
 DIAG_CODE(installer_needs_arming, "An unattended installer starts only on armed hosts.",
