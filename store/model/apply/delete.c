@@ -91,52 +91,15 @@ static bool delete_menu_names(const Pxe__Profile *of, const char *profile)
 	return strcmp(of->name, profile) != 0 && menu_has_profile(of->menu, profile);
 }
 
-/* Is it the profile of a level, or one of its profiles by architecture? */
-static bool delete_boots(
-	const char *own, Pxe__ArchProfile *const *profiles, size_t count, const char *profile)
-{
-	for (size_t i = 0; i < count; i++)
-		if (strcmp(profiles[i]->profile, profile) == 0)
-			return true;
-	return strcmp(own, profile) == 0;
-}
-
-static struct put_user delete_named_scope(const struct model *model, const char *profile)
-{
-	const bool has_host = tally_has(&model->census.host_profiles, profile);
-	const Pxe__Host *host;
-	for (size_t i = 0; has_host && (host = internal_at(model, RECORD_HOST, i)) != NULL; i++)
-		if (delete_boots(host->profile, host->profiles, host->n_profiles, profile))
-			return (struct put_user){"host", KIND(HOST), host->name};
-	const Pxe__Subnet *subnet;
-	for (size_t i = 0; (subnet = internal_at(model, RECORD_SUBNET, i)) != NULL; i++)
-		if (delete_boots(subnet->profile, subnet->profiles, subnet->n_profiles, profile))
-			return (struct put_user){"subnet", KIND(SUBNET), subnet->name};
-	const Pxe__Group *group;
-	for (size_t i = 0; (group = internal_at(model, RECORD_GROUP, i)) != NULL; i++)
-		if (delete_boots(group->profile, group->profiles, group->n_profiles, profile))
-			return (struct put_user){"group", KIND(GROUP), group->name};
-	return (struct put_user){0};
-}
-
 static struct put_user delete_scope_user(const struct model *model, const char *profile)
 {
-	const struct put_user user = delete_named_scope(model, profile);
+	const struct put_user user = put_profile_named_scope(model, profile);
 	const Pxe__Profile *other;
 	for (size_t i = 0;
 		user.phrase == NULL && (other = internal_at(model, RECORD_PROFILE, i)) != NULL; i++)
 		if (delete_menu_names(other, profile))
 			return (struct put_user){"the menu of profile", KIND(PROFILE), other->name};
 	return user;
-}
-
-struct put_user put_profile_scope(const struct model *model, const char *profile)
-{
-	const Pxe__Settings *settings = model_settings(model);
-	if (settings != NULL &&
-		delete_boots(settings->profile, settings->profiles, settings->n_profiles, profile))
-		return (struct put_user){"the cluster's", KIND(SETTINGS), "default"};
-	return delete_named_scope(model, profile);
 }
 
 static struct put_user delete_cluster_user(const struct model *model, const char *profile)

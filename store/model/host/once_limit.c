@@ -72,6 +72,26 @@ void once_follow_arming_limit(struct apply *a)
 	}
 }
 
+/* An operator who gives a machine longer than the arming limit to begin its boot has chosen that time. */
+uint32_t rollout_within_s(const struct model *model, const Pxe__RolloutOptions *options)
+{
+	const uint32_t limit_s = once_arming_limit_s(model);
+
+	if (options->within_s == 0 && state_level_is(model, STATE_LEVEL_LAPSE) && limit_s != 0 &&
+		options->time_limit_s > limit_s)
+		return options->time_limit_s;
+	return options->within_s;
+}
+
+void rollout_renew(const struct apply *a, Pxe__Rollout *rollout)
+{
+	const uint32_t own_s = rollout_within_s(a->model, rollout->options);
+	const uint64_t limit_s = own_s != 0 ? own_s : once_arming_limit_s(a->model);
+
+	if (state_level_is(a->model, STATE_LEVEL_LAPSE))
+		rollout->lapses_ms = limit_s != 0 ? internal_after(a->now_ms, 1000 * limit_s) : 0;
+}
+
 static void start_limits_of_boot(struct apply *a, const Pxe__Once *once)
 {
 	Pxe__Once next = *once;
@@ -84,8 +104,9 @@ static void start_limits_of_boot(struct apply *a, const Pxe__Once *once)
 			model_once_profile(a->model, once), NULL);
 
 		next.time_limit_s = (uint32_t)(load.time_limit_ms / 1000);
+		/* In a conversion, a->now_ms includes lost time, which is deducted only from lapses. */
 		if (once->deadline_ms == 0)
-			next.deadline_ms = internal_after(a->now_ms, load.time_limit_ms);
+			next.deadline_ms = internal_after(a->model->stamp_ms, load.time_limit_ms);
 	}
 	if (!msg_equal(&next.base, &once->base))
 		mutate_put(a, RECORD_ONCE, msg_copy(&next.base));

@@ -15,26 +15,6 @@
 
 /* ---- arming */
 
-/* An operator who gives a machine longer than the arming limit to begin its boot has chosen that time. */
-static uint32_t within_s(const struct model *model, const Pxe__RolloutOptions *options)
-{
-	const uint32_t limit_s = once_arming_limit_s(model);
-
-	if (options->within_s == 0 && state_level_is(model, STATE_LEVEL_LAPSE) && limit_s != 0 &&
-		options->time_limit_s > limit_s)
-		return options->time_limit_s;
-	return options->within_s;
-}
-
-void rollout_renew(const struct apply *a, Pxe__Rollout *rollout)
-{
-	const uint32_t own_s = within_s(a->model, rollout->options);
-	const uint64_t limit_s = own_s != 0 ? own_s : once_arming_limit_s(a->model);
-
-	if (state_level_is(a->model, STATE_LEVEL_LAPSE))
-		rollout->lapses_ms = limit_s != 0 ? internal_after(a->now_ms, 1000 * limit_s) : 0;
-}
-
 /* A host that waits for a resume is disarmed by the same changes of an unpinned profile as an armed one. */
 static Pxe__Verdict check_unpinned(struct apply *a, const Pxe__Rollout *rollout)
 {
@@ -70,7 +50,7 @@ static void arm(struct apply *a, Pxe__Rollout *rollout, const Pxe__RolloutHost *
 	host.planned_rule = old->planned_rule;
 	request.profile = options->profile;
 	request.tries = options->tries;
-	request.within_s = within_s(a->model, options);
+	request.within_s = rollout_within_s(a->model, options);
 	if (once_check_host(a, old->host) != OK || check_unpinned(a, rollout) != OK ||
 		once_arm(a, &request, &origin) != OK) {
 		host = *old; /* It keeps the record of an earlier attempt. */

@@ -6,6 +6,8 @@
 #include "proto/rule/kind.h"
 #include "store/model/update/put_keep.h"
 
+#include <string.h>
+
 const ProtobufCMessage *put_old(const struct apply *a, const Pxe__Put *put)
 {
 	const ProtobufCMessage *object = put_message(put);
@@ -34,4 +36,43 @@ Pxe__Verdict put_admit(
 ProtobufCMessage *put_keep_old(const struct apply *a, const Pxe__Put *put)
 {
 	return put_message(put) != NULL ? put_keep(put_old(a, put), put) : NULL;
+}
+
+/* ---- scopes that boot a profile */
+
+/* Is it the profile of a level, or one of its profiles by architecture? */
+static bool put_boots(
+	const char *own, Pxe__ArchProfile *const *profiles, size_t count, const char *profile)
+{
+	for (size_t i = 0; i < count; i++)
+		if (strcmp(profiles[i]->profile, profile) == 0)
+			return true;
+	return strcmp(own, profile) == 0;
+}
+
+struct put_user put_profile_named_scope(const struct model *model, const char *profile)
+{
+	const bool has_host = tally_has(&model->census.host_profiles, profile);
+	const Pxe__Host *host;
+	for (size_t i = 0; has_host && (host = internal_at(model, RECORD_HOST, i)) != NULL; i++)
+		if (put_boots(host->profile, host->profiles, host->n_profiles, profile))
+			return (struct put_user){"host", KIND(HOST), host->name};
+	const Pxe__Subnet *subnet;
+	for (size_t i = 0; (subnet = internal_at(model, RECORD_SUBNET, i)) != NULL; i++)
+		if (put_boots(subnet->profile, subnet->profiles, subnet->n_profiles, profile))
+			return (struct put_user){"subnet", KIND(SUBNET), subnet->name};
+	const Pxe__Group *group;
+	for (size_t i = 0; (group = internal_at(model, RECORD_GROUP, i)) != NULL; i++)
+		if (put_boots(group->profile, group->profiles, group->n_profiles, profile))
+			return (struct put_user){"group", KIND(GROUP), group->name};
+	return (struct put_user){0};
+}
+
+struct put_user put_profile_scope(const struct model *model, const char *profile)
+{
+	const Pxe__Settings *settings = model_settings(model);
+	if (settings != NULL &&
+		put_boots(settings->profile, settings->profiles, settings->n_profiles, profile))
+		return (struct put_user){"the cluster's", KIND(SETTINGS), "default"};
+	return put_profile_named_scope(model, profile);
 }

@@ -59,6 +59,8 @@ struct put_user {
 struct put_user put_profile_user(const struct model *model, const char *profile);
 /* The same without menus: a scope whose usual profile it is. */
 struct put_user put_profile_scope(const struct model *model, const char *profile);
+/* The same without the cluster. */
+struct put_user put_profile_named_scope(const struct model *model, const char *profile);
 /* Does anything need the subnet? It may be off its shelf already. */
 Pxe__Verdict delete_check_subnet(struct apply *a, const Pxe__Subnet *subnet);
 

@@ -88,9 +88,13 @@ uint64_t rollout_time_limit_ms(const Pxe__Rollout *rollout);
 void rollout_follow(struct apply *a, bool has_new_revision);
 void rollout_on_recover(struct apply *a);
 
-/* ---- apply_rollout_step.c */
+/* ---- once_limit.c */
+/* BootOnce.within_s for the hosts of a rollout. */
+uint32_t rollout_within_s(const struct model *model, const Pxe__RolloutOptions *options);
 /* Sets Rollout.lapses_ms, after an operator's command or a host's success. */
 void rollout_renew(const struct apply *a, Pxe__Rollout *rollout);
+
+/* ---- apply_rollout_step.c */
 void rollout_arm_batch(struct apply *a, Pxe__Rollout *rollout);
 
 /* ---- the commands */
