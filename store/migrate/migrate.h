@@ -4,7 +4,7 @@
  * The format of a state is its feature level. model_load() accepts the records of every format unchanged,
  * and members, settings and keys can be looked up in them. No command may be applied to such a state.
  *
- * The tail is applied under the current rules, so the result depends on where the tail begins. Only one
+ * The tail is applied under the rules of STATE_LEVEL_MIN, so the result depends on where the tail begins. Only one
  * node of a cluster may therefore convert, and the others must copy its state.
  */
 #ifndef STORE_MIGRATE_MIGRATE_H
@@ -31,9 +31,15 @@ bool migrate_is_first_format(const struct model *model);
 struct migrate_tail migrate_state(
 	struct model *model, uint32_t level, const struct model_sink *sink);
 
-/* Applies the next entry of the tail to the converted state. It includes model_begin(). */
+/* Applies the next entry of the tail to a state that was converted to STATE_LEVEL_MIN. Later levels refuse
+ * commands that old programs have acknowledged. It includes model_begin(). */
 void migrate_batch(struct model *model, struct migrate_tail *tail, const Pxe__Batch *batch,
 	const struct model_sink *sink);
+
+/* After the tail. The limits that the level brings count from `now_ms`, the cluster time that the clock shows,
+ * because the nodes may have been stopped long after the state's last entry. */
+void migrate_raise(
+	struct model *model, uint32_t level, uint64_t now_ms, const struct model_sink *sink);
 
 /* Describes the refused commands of a recent conversion, newest first, and returns their number. Each
  * text begins with "refused", and is borrowed from the audit log. */

@@ -147,12 +147,29 @@ bool migrate_is_first_format(const struct model *model)
 	return model_state_level(model) == 1;
 }
 
+void migrate_raise(
+	struct model *model, uint32_t level, uint64_t now_ms, const struct model_sink *sink)
+{
+	Pxe__LevelRaise raise = PXE__LEVEL_RAISE__INIT;
+	Pxe__Command command = PXE__COMMAND__INIT;
+	struct model_result result = {0};
+	struct apply a = {
+		model, sink, &command, &result, .now_ms = internal_max(now_ms, model->stamp_ms)};
+
+	if (level <= model_state_level(model))
+		return;
+	raise.level = level;
+	(void)apply_level_raise(&a, &raise);
+	a.now_ms = model->stamp_ms;
+	once_machine_on_scopes(&a);
+	rollout_follow(&a, true);
+}
+
 struct migrate_tail migrate_state(
 	struct model *model, uint32_t level, const struct model_sink *sink)
 {
 	const uint32_t format = model_state_level(model);
 	const uint64_t revision = model->revision;
-	Pxe__LevelRaise raise = PXE__LEVEL_RAISE__INIT;
 	Pxe__Command command = PXE__COMMAND__INIT;
 	struct model_result result = {0};
 	struct apply a = {model, sink, &command, &result, .now_ms = model->stamp_ms};
@@ -166,12 +183,7 @@ struct migrate_tail migrate_state(
 	mutate_next_revision(&a);
 	once_machine_on_scopes(&a);
 	rollout_follow(&a, true);
-	if (level > STATE_LEVEL_MIN) {
-		raise.level = level;
-		command.op_case = PXE__COMMAND__OP_LEVEL_RAISE;
-		command.level_raise = &raise;
-		model_apply(model, &command, sink, &result);
-	}
+	migrate_raise(model, level, 0, sink);
 	return (struct migrate_tail){
 		.format = format, .revision_shift = model->revision - revision};
 }

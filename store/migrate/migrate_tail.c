@@ -1,4 +1,4 @@
-/* store/migrate/migrate_tail.c: applies the commands of an old program under the current rules. Pure. */
+/* store/migrate/migrate_tail.c: applies the commands of an old program under the rules of STATE_LEVEL_MIN. Pure. */
 #include "store/migrate/migrate_impl.h"
 
 #include "store/model/update/once.h"

@@ -107,7 +107,7 @@ static void convert_search(struct replica *r, uint64_t last)
 struct model *replica_convert_model(struct replica *r, uint64_t last)
 {
 	struct model *model = replica_model_copy(r->model);
-	struct migrate_tail tail = migrate_state(model, REPLICA_CONVERT_LEVEL, NULL);
+	struct migrate_tail tail = migrate_state(model, STATE_LEVEL_MIN, NULL);
 	bool exists;
 
 	convert_search(r, last);
@@ -118,6 +118,8 @@ struct model *replica_convert_model(struct replica *r, uint64_t last)
 			migrate_batch(model, &tail, batch, NULL);
 		pxe__batch__free_unpacked(batch, NULL);
 	}
+	migrate_raise(model, REPLICA_CONVERT_LEVEL,
+		real_time_to_cluster(model_real_time(model), replica_clock_own_ms(r)), NULL);
 	return model;
 }
 

@@ -270,10 +270,14 @@ static void check_cut(const struct log *log, size_t first)
 
 	kit_dump(entries[first].before, &cut.disk);
 	cut.model = kit_load(&cut.disk);
-	struct migrate_tail tail = migrate_state(cut.model, state_level_max(), &sink);
+	struct migrate_tail tail = migrate_state(cut.model, STATE_LEVEL_MIN, &sink);
 	const unsigned long failures = failure_count;
 
-	check_records(entries[first].before, cut.model);
+	struct model *without_tail = kit_load(&cut.disk);
+
+	migrate_raise(without_tail, state_level_max(), 0, NULL);
+	check_records(entries[first].before, without_tail);
+	model_free(without_tail);
 	while (entries[cut.next].batch != NULL && failure_count == failures) {
 		const struct entry *entry = &entries[cut.next];
 
@@ -286,6 +290,9 @@ static void check_cut(const struct log *log, size_t first)
 		check_requests(&cut, entry);
 		check_result(&cut);
 	}
+	migrate_raise(cut.model, state_level_max(), 0, &sink);
+	if (failure_count == failures)
+		check_result(&cut);
 	check_state(&cut);
 	model_free(cut.model);
 	kit_disk_fini(&cut.disk);

@@ -23,6 +23,12 @@ static void append(struct kit *kit, Pxe__Command__OpCase op, void *message, uint
 	migrate_batch(kit->model, &tail, &batch, &kit->sink);
 }
 
+static struct migrate_tail convert_for_tail(struct kit *kit, uint32_t format)
+{
+	set_format(kit, format);
+	return migrate_state(kit->model, STATE_LEVEL_MIN, &kit->sink);
+}
+
 static size_t refused_count(const struct kit *kit)
 {
 	return migrate_refused(kit->model, kit->now_ms, refused);
@@ -74,7 +80,7 @@ static void a_report_gets_the_token_of_a_try_that_began_before_it(void **state)
 	const Pxe__Once once = old_boot(kit, "n1", ONCE(CLAIMED));
 
 	store(kit, RECORD_ONCE, &once.base);
-	tail = convert(kit, 4);
+	tail = convert_for_tail(kit, 4);
 	append_success(kit, "n1", once.claimed_ms - 1);
 	PHASE("n1", LOADING);
 	append_success(kit, "n1", once.claimed_ms);
@@ -89,11 +95,11 @@ static void a_raise_changes_only_the_format_of_the_tail(void **state)
 	const Pxe__Once once = old_boot(kit, "n1", ONCE(CLAIMED));
 
 	store(kit, RECORD_ONCE, &once.base);
-	tail = convert(kit, 4);
+	tail = convert_for_tail(kit, 4);
 	append_raise(kit, 5);
 	append_success(kit, "n1", kit->now_ms);
 	PHASE("n1", LOADING);
-	assert_int_equal(model_state_level(kit->model), state_level_max());
+	assert_int_equal(model_state_level(kit->model), STATE_LEVEL_MIN);
 	assert_int_equal(refused_count(kit), 0);
 }
 
@@ -102,7 +108,7 @@ static void a_conditional_change_names_a_revision_of_the_old_cluster(void **stat
 	struct kit *kit = *state;
 	const uint64_t revision = model_revision(kit->model);
 
-	tail = convert(kit, 4);
+	tail = convert_for_tail(kit, 4);
 	append_host(kit, "port", 1, revision, false);
 	assert_true(model_settings(kit->model)->hold_installers);
 	append_raise(kit, 7);
@@ -140,7 +146,7 @@ static void a_swept_lease_leaves_no_record(void **state)
 	const ipaddr ip = lease_one(kit);
 	Pxe__Sweep sweep = PXE__SWEEP__INIT;
 
-	tail = convert(kit, 6);
+	tail = convert_for_tail(kit, 6);
 	append(kit, OP(SWEEP), &sweep, 0);
 	assert_non_null(internal_lease_at(kit->model, ip));
 	kit->now_ms += DAY_MS;
@@ -155,7 +161,7 @@ static void the_lease_of_a_pair_ends_only_by_agreement(void **state)
 	Pxe__Sweep sweep = PXE__SWEEP__INIT;
 
 	assert_int_equal(kit_join(kit, 2, PXE__MEMBER_ROLE__MEMBER_FULL), 2);
-	tail = convert(kit, 7);
+	tail = convert_for_tail(kit, 7);
 	append_agree(kit, 0, false);
 	kit->now_ms += DAY_MS;
 	append_agree(kit, 0, true);
@@ -190,7 +196,7 @@ static void a_refused_permit_stops_its_host_and_pauses_the_rollout(void **state)
 	start(kit, options_of(0, 2, 0));
 	load(kit, 1);
 	load(kit, 2);
-	tail = convert(kit, 6);
+	tail = convert_for_tail(kit, 6);
 	request.once_ms = 1;
 	append(kit, OP(BOOT_PERMIT), &request, 0);
 	EXPECT(PAUSED, "Fr....");
@@ -206,7 +212,7 @@ static void a_refused_claim_takes_a_waiting_host_out(void **state)
 	Pxe__RolloutChange resume = PXE__ROLLOUT_CHANGE__INIT;
 
 	start(kit, options_of(0, 1, 0));
-	tail = convert(kit, 5);
+	tail = convert_for_tail(kit, 5);
 	append_claim(kit, 3, false);
 	EXPECT(PAUSED, "a.W...");
 	resume.number = 1;
@@ -222,7 +228,7 @@ static void answers_that_began_a_try_in_format_7_stop_the_boot(void **state)
 
 	MUST(arm(kit, "n1", "bold", 0, 0));
 	MUST(arm(kit, "n2", "bold", 0, 0));
-	tail = convert(kit, 7);
+	tail = convert_for_tail(kit, 7);
 	append_claim(kit, 1, true);
 	PHASE("n1", FAILED);
 	append_raise(kit, 8);
@@ -237,7 +243,7 @@ static void ordinary_refusals_are_not_named(void **state)
 
 	MUST(arm(kit, "n1", "os", 1, 0));
 	load(kit, 1);
-	tail = convert(kit, 6);
+	tail = convert_for_tail(kit, 6);
 	append_claim(kit, 1, false);
 	PHASE("n1", FAILED);
 	append_claim(kit, 2, false);
@@ -249,7 +255,7 @@ static void refused_changes_are_named_for_a_week(void **state)
 {
 	struct kit *kit = *state;
 
-	tail = convert(kit, 2);
+	tail = convert_for_tail(kit, 2);
 	append_host(kit, "N1", 1, 0, true);
 	append_host(kit, "N1", 1, 0, true);
 	assert_int_equal(refused_count(kit), 1);
