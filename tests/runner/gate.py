@@ -16,7 +16,7 @@ from choose import matches, matching, names_in, narrowed, with_prerequisites
 from collect import Collected
 from job import CORES, PYTHON, ROOT, Job, Tier
 from plan import DEV, LINT, TIDY_FILES, plan
-from plan_pytest import ASAN
+from plan_pytest import ASAN, COUNTS_TEST
 from reports import CtestReport, PytestReport
 
 # The phases. A failure is most likely, and cheapest to find, in the early ones.
@@ -26,7 +26,6 @@ ALLOWANCE_S = 1500
 OTHERS = {"runner": NEW_TESTS, "long unit tests": SLOW, "deploy/demo": SLOWEST}  # jobs of --full that a change may select
 SANITIZED = ["unit tests+asan", "corpora+asan"]
 SINGLE_FILES = "changed sources compile alone"
-COUNTS = "test_instructions"  # any source of the daemon can make a request cost more
 SUITES = {"raft": "store/raft/", "cluster": ""}  # of planted bugs, with the folder that their file names start from
 
 
@@ -118,7 +117,7 @@ def lab_jobs(jobs: Sequence[Job], changes: Sequence[Change], planned: set[str]) 
     own, candidates = [], []
     for job in jobs:
         tests = [(test, name) for test, name in lab_tests(job) if name not in planned]
-        if names := {name for test, name in tests if (test.file, test.name.partition("[")[0]) in written or (counts and test.file.stem == COUNTS)}:
+        if names := {name for test, name in tests if (test.file, test.name.partition("[")[0]) in written or (counts and test.file.stem == COUNTS_TEST)}:
             own.append(part_of(job, names, SLOW if job.lane == "machines" else NEW_TESTS))
         found = {name: {path for pattern, paths in sources.items() if matches(name, pattern) for path in paths
                         if not needs_another_build(test) or path.startswith("tests/") or ("/compat/" in path and path.endswith(".c"))}

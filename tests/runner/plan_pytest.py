@@ -12,6 +12,7 @@ PROGRAMS, ASAN, GUEST = "build/programs", "build/asan", "build/guest"  # names o
 PACKAGE_TEST, CONTAINER_TEST, ARM64_TEST = "test_package", "test_container", "test_arm64"  # belong to the stage "packages"
 PORTABLE_TEST, GUEST_NODES_TEST = "test_portable", "test_guest_nodes"  # and so do these
 INSTALLATIONS_TEST = "test_install_debian_whole"
+COUNTS_TEST = "test_instructions"
 # These start first, so that none of them is left to run alone at the end.
 LONGEST = ["test_scripts", "test_golden", "test_pair", "test_matrix_failover", "test_matrix", "test_upgrade", "test_conversion", "test_nodes",
            "test_durable", "test_chaos", "test_service", "test_imported_site", "test_takeover", "test_clients", "test_hostile", "test_webhook",
@@ -105,6 +106,8 @@ def lab_job(stage: str, name: str, tests: Sequence[Collected], build: str, *opti
     job.real_time = True
     if tests[0].file.stem == INSTALLATIONS_TEST:
         job.timeout_s = 3 * 3600  # each installation takes an emulated machine a quarter of an hour or more
+    if tests[0].file.stem == COUNTS_TEST:  # a node that other labs delay stores its state more often for each lease
+        job.lane, job.size = "machines", 2
     if build == ASAN:
         job.tier = max(job.tier, Tier.FULL)
     elif any(map(is_only_sanitized, tests)):

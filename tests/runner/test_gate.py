@@ -40,7 +40,7 @@ def test_the_short_run_stands_for_the_build_system_and_the_shared_lab_code(lab, 
 
 @pytest.mark.parametrize("path", ["proto/base/hash.c", "store/kv/kv_read.c", "node/log/log.c"])
 def test_any_source_of_the_daemon_selects_the_counts_of_instructions(lab, path):
-    assert f"lab/{gate.COUNTS}" in {job.name for job in beyond_the_short_run(lab, path)}
+    assert f"lab/{gate.COUNTS_TEST}" in {job.name for job in beyond_the_short_run(lab, path)}
 
 
 def test_no_source_file_alone_exceeds_the_allowance(lab):

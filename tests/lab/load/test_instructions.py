@@ -1,4 +1,4 @@
-"""Requests stay cheap. Instructions are counted instead of time, so a busy computer does not matter."""
+"""Requests stay cheap. Instructions are counted instead of time, so the speed of the computer matters little."""
 
 from pathlib import Path
 
