@@ -33,6 +33,10 @@ class Outage:
         """Whether this is a one-time boot, a version of an image or a key that may have run out of time."""
         if not isinstance(old, dict) or int(old.get("ended_ms", 0)) != 0:
             return False
+        if old.get("secrets") is True:  # their six hours also count the time that the nodes could not measure
+            return True
+        if old.get("state") == "ONCE_CLAIMED" and int(old.get("deadline_ms", 0)) == 0:  # the conversion gives this try a time limit
+            return True
         return any(0 < int(old.get(member, 0)) <= self.due_ms for member in ("deadline_ms", "until_ms"))
 
     def may_change(self, member: str, old: Any, new: Any) -> bool:
@@ -45,6 +49,8 @@ class Outage:
         if self.is_due(old):
             return new
         if isinstance(old, dict) and isinstance(new, dict):
+            if old.get("state") == "ONCE_CLAIMED" and int(old["deadline_ms"]) <= time.time() * 1000 and new.get("tries_max") == old["tries"]:
+                old = {**old, "tries_max": old["tries"]}  # no further try follows a deadline that has passed in real time
             return {member: new[member] if member in new and self.may_change(member, value, new[member]) else self.expected(value, new.get(member))
                     for member, value in old.items()}
         if isinstance(old, list) and isinstance(new, list):

@@ -21,6 +21,8 @@ ROOT = HERE.parents[1]
 UNRELEASED: set[str] = set()
 # Samples are counted in a backup, which leaves out tasks. golden_make.py checks that the nodes have stored one.
 NOT_IN_BACKUPS = {"t"}
+# Only the previous feature level stores these, so a new recording cannot have them.
+SUPERSEDED = {"e"}
 SECRET = "x"
 HOLD, HOLD_TIME_BYTES = "h", 8
 
@@ -57,7 +59,7 @@ def kinds_of_archive(file: Path) -> set[str]:
 
 
 def without_sample(tree: Path, archives: Iterable[Path]) -> set[str]:
-    return kinds_of_source(tree).difference(NOT_IN_BACKUPS, *map(kinds_of_archive, archives))
+    return kinds_of_source(tree).difference(NOT_IN_BACKUPS, SUPERSEDED, *map(kinds_of_archive, archives))
 
 
 def main(words: list[str]) -> str | None:

@@ -206,7 +206,7 @@ ROWS: dict[str, list[str]] = {
     "node/manage/admin/cluster/": lab("nodes operator keys backup pair"),
     "node/manage/admin/cluster/admin_level": UPGRADE,
     "node/manage/admin/requests/": lab("commands site site_steps many_hosts filters limits"),
-    "node/manage/admin/requests/admin_{boot,disarm,uncovered}": lab("install_states disarm usual_profile"),
+    "node/manage/admin/requests/admin_{boot,disarm}": lab("install_states disarm usual_profile"),
     "node/manage/admin/requests/admin_dns": lab("dns"),
     "node/manage/admin/requests/admin_import": lab("import lease_files"),
     "node/manage/admin/requests/admin_power": POWER,

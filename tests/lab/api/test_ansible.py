@@ -195,13 +195,18 @@ def test_a_host_boots_once_for_each_serial_or_until_it_has(lab, ansible):
     def boot(**options):
         return changed([ansible.task("boot_once", host="o1", **options)])[0]
 
+    def cancel_is_late():
+        """The machine has loaded a menu, from which it may still start an installer."""
+        done = ansible.task("boot_once", host="o1", state="absent")
+        return done["failed"] and done["changed"] and not done["armed"]
+
     assert boot(profile="menu") and not boot(profile="menu")
     client.run("curl", "-sf", f"http://{node.ip}/boot/{client.mac.replace(':', '-')}.ipxe")
     wait_for("the boot to begin", lambda: node.json("boot", "show", "o1")["state"] != "ONCE_ARMED")
     assert boot(profile="menu") and boot(profile="local")
-    assert boot(state="absent") and not boot(state="absent")
+    assert cancel_is_late() and not boot(state="absent")
     assert boot(profile="menu", serial=4, serial_is_new=True) and not boot(profile="menu", serial=4)
-    assert boot(state="absent") and not boot(profile="menu", serial=4), "that serial has had its boot"
+    assert cancel_is_late() and not boot(profile="menu", serial=4), "that serial has had its boot"
     assert boot(profile="menu", serial=5)
     assert "o9" in ansible.task("boot_once", host="o9", profile="menu")["msg"]
 

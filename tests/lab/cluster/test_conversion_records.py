@@ -130,7 +130,7 @@ def test_replace_renews_the_answer_file_of_a_release_unless_it_was_edited(tmp_pa
     def answers(profile):
         return next(each["text"] for each in node.json("profile", "show", profile)["templates"] if each["name"] == "user-data")
 
-    with cluster_of(LAST_AT_OLD_LEVEL, prefix="pxw") as lab:
+    with cluster_of(OLD, prefix="pxw") as lab:
         [node] = lab.nodes
         node.pxectl("image", "push", "ubuntu", make_linux_medium("ubuntu", tmp_path / "medium"))
         for name in ("shipped", "edited"):
@@ -175,6 +175,7 @@ def test_a_machine_that_the_new_rules_would_give_an_installer_does_not_get_it(re
 def test_a_success_that_the_previous_release_has_only_assumed_is_unknown(tmp_path):
     with cluster_of(LAST_AT_OLD_LEVEL, prefix="pxw") as lab:
         [node] = lab.nodes
+        node.pxectl("subnet", "add", "lab", "10.77.0.0/24")
         client = add_machine(node)
         node.pxectl("image", "push", "own", write(tmp_path, {"vmlinuz": b"kernel", "answers": b"{{phone_home}}"}))
         node.pxectl("profile", "add", "own", "--image", "own", "--kernel", "vmlinuz", "--erases", "yes",
@@ -184,7 +185,8 @@ def test_a_success_that_the_previous_release_has_only_assumed_is_unknown(tmp_pat
         client.run("curl", "-s", "--noproxy", "*", f"http://{node.ip}/phone-home/{client.mac}?status=installing")
         node.pxectl("boot", "show", "pc", "--wait")
         install(node, NEW)
-        wait_for("the upgrade", lambda: (node.own_status() or {}).get("level") == NEW_LEVEL)
+        wait_for("the node to offer the new level", lambda: node.json("status")["nodes"][0]["level_max"] == NEW_LEVEL)
+        node.pxectl("cluster", "upgrade", "--yes")
         assert node.pxectl("boot", "show", "pc", "--wait", check=False).returncode == 10
         token = f"try.{node.json('boot', 'show', 'pc')['armed_ms']}.1"
         client.run("curl", "-s", "--noproxy", "*", f"http://{node.ip}/phone-home/{client.mac}/{token}?status=failed")

@@ -123,7 +123,7 @@ def test_a_match_that_is_not_stored_gives_options_and_a_profile_and_warns_of_the
     machine = room.machine()
     machine.send(61, b"lab", "firmware", "ipxe")
     machine.send(77, b"\3lab\4iPXE", "ipxe")
-    room.add_profile(profile := f"for-{machine.name}", "{{permit_url}}", ends="report")
+    room.add_profile(profile := f"for-{machine.name}", "{{permit_url}}", ends="report", every_boot="yes")
     with group(room.node, "--match", match, "--option", "mtu=1400", "--more-args", "from=group", "--profile", profile, "--order", 900) as warnings:
         assert "match_unstored" in warnings
         assert offered_mtu(machine, "ipxe") == MTU

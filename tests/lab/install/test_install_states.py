@@ -236,7 +236,7 @@ def test_an_answer_file_with_a_bare_report_installs_once_and_claims_no_result(ma
     host.node.pxectl("boot", "once", host.name, host.profile)
     assert host.client.udhcpc(*IPXE) and "initrd.gz" in host.script("1")
     host.report("")
-    wait_for("the end of the boot", lambda: host.once()["state"] == "ONCE_DONE")
+    wait_for("the end of the boot", lambda: host.once()["state"] == "ONCE_UNKNOWN")
     assert not host.once().get("installation") and "initrd.gz" not in host.script("2")
 
 

@@ -372,7 +372,7 @@ def test_the_api_starts_one_rollout_for_a_key_and_controls_it(healthy, servers, 
     assert states() == ["DONE", "WAITING", "WAITING"] and not servers[1].is_armed()
     first.send("POST", f"{path}/resume")
     servers[1].erase()
-    first.send("POST", f"{path}/cancel")
+    assert first.send("POST", f"{path}/cancel", expect=409)["error_code"] == "cancelled_late"
     servers[1].report()
     assert states() == ["DONE", "DONE", "WAITING"]
     first.send("POST", f"{path}/resume", expect=409)

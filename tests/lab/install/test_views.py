@@ -180,8 +180,8 @@ def test_commands_change_no_boot_and_a_new_arming_forgets_the_stall(node, machin
     wait_for("the installer", lambda: boots(node, machine.mac)[0]["state"] == "BOOT_INSTALLING")
     for name in ("rearmed", "no-loader"):
         before = boots(node, name)
-        for command in (("boot", "cancel", name), ("boot", "once", name, "patient"), ("host", "set", name, "--locked", "yes"),
-                        ("host", "set", name, "--locked", "no")):
+        node.cancel("boot", name)
+        for command in (("boot", "once", name, "patient"), ("host", "set", name, "--locked", "yes"), ("host", "set", name, "--locked", "no")):
             node.pxectl("--yes", *command)
         done = node.pxectl("boot", "once", name, "patient", "--time-limit", "5s", "--again", "--wait", "--yes", check=False)
         assert done.returncode == 1 and reaches(node, name, "FAILED", "NOT_SEEN")["advice"] in done.stderr, done
