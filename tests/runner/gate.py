@@ -117,7 +117,8 @@ def lab_jobs(jobs: Sequence[Job], changes: Sequence[Change], planned: set[str]) 
     own, candidates = [], []
     for job in jobs:
         tests = [(test, name) for test, name in lab_tests(job) if name not in planned]
-        if names := {name for test, name in tests if (test.file, test.name.partition("[")[0]) in written or (counts and test.file.stem == COUNTS_TEST)}:
+        if names := {name for test, name in tests
+                     if (test.file, test.name.partition("[")[0]) in written or (counts and test.file.stem == COUNTS_TEST)}:
             own.append(part_of(job, names, SLOW if job.lane == "machines" else NEW_TESTS))
         found = {name: {path for pattern, paths in sources.items() if matches(name, pattern) for path in paths
                         if not needs_another_build(test) or path.startswith("tests/") or ("/compat/" in path and path.endswith(".c"))}
