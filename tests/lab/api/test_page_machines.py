@@ -194,11 +194,11 @@ def test_inspect_and_boot_once_never_arm_a_profile_that_erases(node, user):  # n
     user.fill({"profile": "tiny"})
     user.sees("Afterwards, rack7-n20 may boot a profile that erases")
     user.picture("boot-once")
-    node.pxectl("profile", "set", "tiny", "--erases", "yes", "--yes")
+    node.pxectl("profile", "set", "tiny", "--erases", "yes", "--every-boot", "yes", "--yes")
     user.click("Boot 20 hosts once and accept the erasure")
     user.sees("the profile tiny has changed")
     assert armed(node) == []
-    node.pxectl("profile", "set", "tiny", "--erases", "no", "--yes")
+    node.pxectl("profile", "set", "tiny", "--erases", "no", "--every-boot", "no", "--yes")
     node.pxectl("host", "set", "rack7-n2", "--profile", "installer", "--yes")
     user.click("Boot 20 hosts once and accept the erasure")
     user.sees("the usual profile of rack7-n2 now erases")

@@ -36,7 +36,8 @@ class Room:
             site.operator.push("tiny", serving.make_tree(self.lab.dir / "tiny", {"vmlinuz": b"kernel" * 1000}))
             self.add_profile("live", "")
             self.node.pxectl("profile", "set", "live", "--erases", "no")
-            self.add_profile("install", "{{permit_url}}", ends="report", every_boot="yes")
+            every_boot = {"every_boot": "yes"} if self.node.json("status")["level"] >= 9 else {}  # an unfinished upgrade needs none
+            self.add_profile("install", "{{permit_url}}", ends="report", **every_boot)
             self.add("group", "new", match={"known": "no"}, profile="install")
 
     def add_profile(self, name, permit_url, **fields):
