@@ -1,5 +1,7 @@
 #include "node/tracking/timeline/timeline_once.h"
 
+#include "store/model/once/once.h"
+
 #include <string.h>
 #include <sys/param.h>
 
