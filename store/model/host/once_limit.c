@@ -151,8 +151,12 @@ void once_count_lost_time(struct apply *a, uint64_t lost_ms)
 
 		next.lapses_ms = brought_forward(a, once->lapses_ms, lost_ms);
 		if (once_is_under_way(once) &&
-			once_is_late(once, internal_after(a->now_ms, lost_ms)))
+			once_is_late(once, internal_after(a->now_ms, lost_ms))) {
 			next.tries_max = once->tries;
+			/* A machine that starts after the outage must not pass for the same boot. */
+			next.claimed_ms = internal_min(once->claimed_ms,
+				a->now_ms - internal_min(a->now_ms, ONCE_SAME_BOOT_MS));
+		}
 		mutate_put(a, RECORD_ONCE, msg_copy(&next.base));
 	}
 	for (size_t i = 0; (stored = model_rollout_at(a->model, i)) != NULL; i++) {
