@@ -578,7 +578,8 @@ void ledger_on_second_write(struct ledger *ledger, const struct ledger_start *st
 }
 
 /* The success also ends a repetition of the same command that has met the running installer. A
- * higher serial, or a change of the host or the profile, asks for another installation. */
+ * higher serial, or a change of the host or the profile, asks for another installation. So does a
+ * command after the time limit has failed the try. */
 void ledger_on_success(struct ledger *ledger, const struct ledger_start *start, uint64_t now_us)
 {
 	struct ledger_arming *arming = start->arming;
@@ -593,6 +594,7 @@ void ledger_on_success(struct ledger *ledger, const struct ledger_start *start, 
 		return;
 	while ((arming = next_of_host(ledger, arming, arming->host.id)) != NULL &&
 		!arming->has_serial && arming->rollout == 0 && arming->profile == start->profile)
-		if (arming->time.until_us <= start->reported_us)
+		if (arming->time.until_us <= start->reported_us &&
+			arming->time.until_us < start->script.from_us + ledger_try_us(ledger))
 			stop(arming, (struct ledger_end){now_us, SIM_RULE_SUCCESS_DISCARDED});
 }

@@ -261,6 +261,8 @@ void ledger_on_installer_listed(struct ledger *ledger, const struct ledger_start
 /* These judge a write, and return the violated rule or SIM_RULE_NONE. */
 enum sim_rule ledger_judge_time(const struct ledger *ledger, const struct ledger_arming *arming,
 	const struct ledger_start *start);
+/* The time limit of one try. */
+uint64_t ledger_try_us(const struct ledger *ledger);
 enum sim_rule ledger_judge_every_boot(
 	const struct ledger *ledger, const struct ledger_start *start);
 enum sim_rule ledger_judge_kept_lock(const struct ledger *ledger, const struct ledger_start *start);

@@ -50,17 +50,20 @@ static struct ledger_interval limits_of(
 	return limits;
 }
 
+uint64_t ledger_try_us(const struct ledger *ledger)
+{
+	return us_of(ledger->time_limit_s != 0 ? ledger->time_limit_s : DEFAULT_TIME_LIMIT_S);
+}
+
 enum sim_rule ledger_judge_time(const struct ledger *ledger, const struct ledger_arming *arming,
 	const struct ledger_start *start)
 {
 	const uint64_t from_us = MAX(arming->armed_us, ledger->upgrade.until_us);
-	const uint64_t try_s =
-		ledger->time_limit_s != 0 ? ledger->time_limit_s : DEFAULT_TIME_LIMIT_S;
 
 	if (start->granted_us <= from_us)
 		return SIM_RULE_NONE;
 	const uint64_t limit_us = limits_of(ledger, arming, start->granted_us).until_us +
-				  arming->tries * us_of(try_s);
+				  arming->tries * ledger_try_us(ledger);
 
 	return start->granted_us - from_us > limit_us + slack_us(limit_us) ? SIM_RULE_TOO_LATE
 									   : SIM_RULE_NONE;
