@@ -136,7 +136,8 @@ def test_the_api_refuses_and_permits_alike(node, tools):  # noqa: F811
     assert change("PATCH", "/groups/rack", {"profile": "install"}) is False
     assert change("PATCH", "/profiles/install", {"every_boot": True}) is True
     assert change("PATCH", "/groups/rack", {"profile": "install"}) is True
-    assert change("PUT", "/profiles/install", {"image": "os", "kernel": "vmlinuz", "ends": "report"}) is False
+    assert change("PUT", "/profiles/install", {"image": "os", "kernel": "vmlinuz", "ends": "report"}) is True
+    assert not node.json("profile", "show", "install").get("every_boot"), "a change that ends the erasures is never refused"
 
 
 @pytest.mark.parametrize("way", ["group's argument", "group's variable", "image"])
