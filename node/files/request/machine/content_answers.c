@@ -25,15 +25,17 @@ static bool has_ended(const struct boot_choice *choice)
 }
 
 /* Has the host been armed again while an installer of an earlier arming may wait for its permit? A
- * cancel may have promised that this installer erases nothing, and no try would count its erasure. */
+ * cancel may have promised that this installer erases nothing, and no try would count its erasure. An
+ * arming with another profile does not allow the earlier installer either, whether or not that asks. */
 static bool has_earlier_installer(const struct boot_choice *choice)
 {
 	const Pxe__OnceTry last = once_last_try(choice->once);
 
 	return choice->is_once && once_phase(choice->once) == ONCE_PHASE(ARMED) &&
 	       last.number > 0 && last.erases == ERASES(YES) &&
-	       last.asks_permit != PXE__TOGGLE__TOGGLE_NO && !last.has_permit &&
-	       last.end == TRY_END(NONE);
+	       (last.asks_permit != PXE__TOGGLE__TOGGLE_NO ||
+		       strcmp(last.profile, choice->once->profile) != 0) &&
+	       !last.has_permit && last.end == TRY_END(NONE);
 }
 
 /* A boot that needs no report has ended before its installer asks, so only the time tells. A machine
