@@ -138,7 +138,7 @@ static uint64_t brought_forward(const struct apply *a, uint64_t lapses_ms, uint6
 }
 
 /* The servers may have been off or suspended for weeks. Their clocks may also be wrong, so a try that
- * is under way may finish. */
+ * is under way may finish, unless it has no permit yet and the arming would have lapsed as well. */
 void once_count_lost_time(struct apply *a, uint64_t lost_ms)
 {
 	const Pxe__Once *once;
@@ -156,6 +156,9 @@ void once_count_lost_time(struct apply *a, uint64_t lost_ms)
 			/* A machine that starts after the outage must not pass for the same boot. */
 			next.claimed_ms = internal_min(once->claimed_ms,
 				a->now_ms - internal_min(a->now_ms, ONCE_SAME_BOOT_MS));
+			if (!once_last_try(once).has_permit &&
+				internal_after(a->now_ms, lost_ms) >= once_latest_deadline_ms(once))
+				next.deadline_ms = internal_min(once->deadline_ms, a->now_ms);
 		}
 		mutate_put(a, RECORD_ONCE, msg_copy(&next.base));
 	}

@@ -147,9 +147,13 @@ static void an_outage_that_only_the_clocks_show_counts(void **state)
 	NEVER(claim(kit, "n1", 1, "a"));
 
 	begin(kit, "os");
-	correct_time(kit, (int64_t)(30 * DAY_MS));
+	correct_time(kit, (int64_t)(DAY_MS + 12 * HOUR_MS));
 	MUST(permit(kit, 1, "k1"));
 	NEVER(claim(kit, "n1", 1, "b"));
+
+	begin(kit, "os");
+	correct_time(kit, (int64_t)(30 * DAY_MS));
+	NEVER(permit(kit, 1, "k2"));
 }
 
 /* ---- tries */
