@@ -62,7 +62,9 @@ def add_kickstart(node, name, *options):
 
 
 def gets_answers(machine):
-    return "clearpart" in machine.client.run("curl", "-s", "--noproxy", "*", f"http://{machine.node.ip}/t/{machine.mac}/ks.cfg").stdout
+    reply = machine.client.run("curl", "-si", "--noproxy", "*", f"http://{machine.node.ip}/t/{machine.mac}/ks.cfg").stdout
+    print(reply)  # a failure then shows the reason for a refusal
+    return "clearpart" in reply
 
 
 def elapse(node, seconds):
