@@ -62,9 +62,11 @@ def add_kickstart(node, name, *options):
 
 
 def gets_answers(machine):
-    reply = machine.client.run("curl", "-si", "--noproxy", "*", f"http://{machine.node.ip}/t/{machine.mac}/ks.cfg").stdout
-    print(reply)  # a failure then shows the reason for a refusal
-    return "clearpart" in reply
+    """After a pause, a node gives no verdict on erasing answers until it has confirmed that its state is current, which takes up to a second."""
+    def verdict():
+        reply = machine.client.run("curl", "-si", "--noproxy", "*", f"http://{machine.node.ip}/t/{machine.mac}/ks.cfg").stdout
+        return not reply.startswith("HTTP/1.1 503") and reply
+    return "clearpart" in wait_for("the answers or their refusal", verdict)
 
 
 def elapse(node, seconds):
