@@ -153,9 +153,7 @@ void once_count_lost_time(struct apply *a, uint64_t lost_ms)
 		if (once_is_under_way(once) &&
 			once_is_late(once, internal_after(a->now_ms, lost_ms))) {
 			next.tries_max = once->tries;
-			/* A machine that starts after the outage must not pass for the same boot. */
-			next.claimed_ms = internal_min(once->claimed_ms,
-				a->now_ms - internal_min(a->now_ms, ONCE_SAME_BOOT_MS));
+			next.outlasted = true;
 			if (!once_last_try(once).has_permit &&
 				internal_after(a->now_ms, lost_ms) >= once_latest_deadline_ms(once))
 				next.deadline_ms = internal_min(once->deadline_ms, a->now_ms);

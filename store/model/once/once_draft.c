@@ -136,6 +136,7 @@ void once_draft_begin_try(struct once_draft *d)
 	}
 	once->tries++;
 	once->claimed_ms = d->now_ms;
+	once->outlasted = false;
 	once_draft_start_clock(d);
 	once->progress = (char *)(uintptr_t)protobuf_c_empty_string;
 	once->node = d->event->node;

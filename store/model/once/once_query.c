@@ -12,7 +12,7 @@ bool once_is_of_boot(const Pxe__Once *once, const char *boot, uint64_t now_ms)
 	/* The boot that has the secrets cannot acquire a number afterwards: that is another boot. */
 	if (boot[0] != '\0' && (once->boot[0] != '\0' || once->given_ms != 0))
 		return strcmp(boot, once->boot) == 0;
-	return now_ms < internal_after(once->claimed_ms, ONCE_SAME_BOOT_MS);
+	return !once->outlasted && now_ms < internal_after(once->claimed_ms, ONCE_SAME_BOOT_MS);
 }
 
 bool once_wants_claim(const Pxe__Once *once, const char *boot, uint64_t now_ms)

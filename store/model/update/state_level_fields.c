@@ -26,6 +26,7 @@ static const struct state_level_item items[] = {
 	{&pxe__rollout_options__descriptor, "within_s", STATE_LEVEL_LAPSE, "--within"},
 	{&pxe__once__descriptor, "within_s", STATE_LEVEL_LAPSE, NULL},
 	{&pxe__once__descriptor, "time_limit_s", STATE_LEVEL_LAPSE, NULL},
+	{&pxe__once__descriptor, "outlasted", STATE_LEVEL_LAPSE, NULL},
 	{&pxe__rollout__descriptor, "lapses_ms", STATE_LEVEL_LAPSE, NULL},
 	{&pxe__rollout_stop__descriptor, "ROLLOUT_STOP_LAPSED", STATE_LEVEL_LAPSE, NULL},
 };

@@ -147,7 +147,12 @@ static void an_outage_that_only_the_clocks_show_counts(void **state)
 	NEVER(claim(kit, "n1", 1, "a"));
 
 	begin(kit, "os");
+	const uint64_t claimed_ms = n1(kit)->claimed_ms;
+
+	assert_true(once_is_of_boot(n1(kit), "", kit->now_ms));
 	correct_time(kit, (int64_t)(DAY_MS + 12 * HOUR_MS));
+	assert_int_equal(n1(kit)->claimed_ms, claimed_ms);
+	assert_false(once_is_of_boot(n1(kit), "", kit->now_ms));
 	MUST(permit(kit, 1, "k1"));
 	NEVER(claim(kit, "n1", 1, "b"));
 
