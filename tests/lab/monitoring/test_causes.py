@@ -184,7 +184,7 @@ CASES = {
 LATE_CASES = {
     "slow-link": Case("TRANSFER_UNFINISHED", "STALLED", "has not finished", profile("large"), lambda m: m.script().crawl("large/vmlinuz")),
     "silent": Case("SYSTEM_SILENT", "STALLED", "no system has requested an address", OS, lambda m: m.kernel()),
-    "no-result": Case("NO_RESULT", "UNKNOWN", "no result for a day", LOCAL, lambda m: m.install("patient")),
+    "no-result": Case("NO_RESULT", "UNKNOWN", "has reported no result", LOCAL, lambda m: m.install("patient")),
     "at-the-menu": Case("MENU", "NOTHING", "has requested no item", profile("menu"), lambda m: m.script()),
     "waiting": Case("WAITING", "NOTHING", "'wait'", profile("wait"), lambda m: m.script()),
 }

@@ -159,8 +159,8 @@ def test_a_shipped_recipe_recognises_and_boots_its_medium(node, tmp_path, name):
 
 def test_the_name_opensuse_makes_an_installer_that_asks_only_with_ask(node, tmp_path):
     node.pxectl("image", "push", "leap", write(tmp_path, layout("opensuse")))
-    assert "ERASES" not in add_os(node, "opensuse", "asks", "--image", "leap", "--ask").stderr
-    assert "autoyast" not in profile(node, "asks")["args"]
+    assert "ERASES" not in add_os(node, "opensuse", "interactive-leap", "--image", "leap", "--ask").stderr
+    assert "autoyast" not in profile(node, "interactive-leap")["args"]
     assert "ERASES" in add_os(node, "opensuse", "leap").stderr
     assert "autoyast" in profile(node, "leap")["args"]
 
