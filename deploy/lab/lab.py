@@ -170,7 +170,8 @@ class Node:
     def answers(self):
         if self.process is not None and self.process.poll() is not None:
             raise LabError(f"{self.name} ended with exit code {self.process.returncode}:\n{self.tail()}")
-        return self.pxectl("-o", "json", "status", check=False).returncode in (0, 1, 4)
+        # While this daemon has no socket yet, pxectl gets its reply from another node.
+        return bool(run("ss", "--net", self.ns, "-Hxl").stdout) and self.pxectl("-o", "json", "status", check=False).returncode in (0, 1, 4)
 
     def kill(self, sig=signal.SIGKILL):
         """Send a signal; one that ends the process is waited for. Returns the exit code, None while it lives or when it was not there."""
