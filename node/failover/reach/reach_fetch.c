@@ -10,8 +10,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#define ROUNDS_MAX 4u
-#define STATUS_OK  "HTTP/1.1 200"
+#define STATUS_OK "HTTP/1.1 200"
 
 struct reach_fetch {
 	struct reach_fetch_target target;
@@ -62,7 +61,7 @@ static void step_tftp(struct reach_fetch *fetch)
 	if (recvfrom(fetch->udp, NULL, 0, MSG_TRUNC, &from.any, &from_bytes) >= TFTP_HEADER_BYTES &&
 		net_address_ip(&from.any) == fetch->target.ip) {
 		fetch->passed |= REACH_TFTP;
-	} else if (fetch->rounds < ROUNDS_MAX) {
+	} else if (fetch->rounds < REACH_FETCH_ROUNDS) {
 		(void)send_to(fetch, FETCH_PROBE_DATA_PORT, "", 0); /* opens this host's firewall */
 		(void)send_request(fetch);
 	}
@@ -161,7 +160,7 @@ bool reach_fetch_step(struct reach_fetch *fetch, struct reach_result *ret_result
 	fetch->rounds++;
 	if ((fetch->sent & ~fetch->passed & REACH_TFTP) != 0)
 		step_tftp(fetch);
-	if (fetch->passed != fetch->sent && fetch->rounds < ROUNDS_MAX)
+	if (fetch->passed != fetch->sent && fetch->rounds < REACH_FETCH_ROUNDS)
 		return false;
 	*ret_result = (struct reach_result){
 		fetch->passed & family, fetch->sent & ~fetch->passed & family};

@@ -11,6 +11,8 @@
 
 #include <uv.h>
 
+#define REACH_FETCH_ROUNDS 4u /* after which a probe has failed */
+
 struct reach_fetch;
 
 struct reach_fetch_target {

@@ -5,8 +5,6 @@
 #include <netinet/in.h>
 #include <unistd.h>
 
-#define MISSED_CLOSED 3u /* in a row; a firewall that is being reloaded drops packets briefly */
-
 /* ---- one probe */
 
 static bool is_rewritten(const struct firewall_flow *flow, enum firewall_service service)
@@ -32,7 +30,7 @@ static void probe_service(
 	bool was_late = *fd >= 0 && firewall_loop_has_returned(*fd);
 
 	if (*fd >= 0 && !was_late) {
-		firewall->missed[service] += firewall->missed[service] < MISSED_CLOSED;
+		firewall->missed[service] += firewall->missed[service] < REACH_MISSED_CLOSED;
 		firewall->tries_alternative[service] = !firewall->tries_alternative[service];
 	}
 	if (firewall->tries_alternative[service] && flow.destination_port != 0 &&
@@ -99,7 +97,7 @@ uint64_t reach_firewall_closed(const struct reach_firewall *firewall, bool is6)
 	uint64_t ports = 0;
 
 	for (unsigned i = 0; i < FIREWALL_SERVICES; i++)
-		if (firewall_is6(i) == is6 && firewall->missed[i] == MISSED_CLOSED)
+		if (firewall_is6(i) == is6 && firewall->missed[i] == REACH_MISSED_CLOSED)
 			ports |= firewall_ports_of(i, firewall->plan.flow[i].destination_port);
 	return ports;
 }

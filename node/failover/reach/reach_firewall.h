@@ -11,6 +11,9 @@
 #include "node/failover/reach/reach_plan.h"
 #include "node/failover/reach/reach_rewrite.h"
 
+/* In a row, because a firewall that is being reloaded drops packets briefly. */
+#define REACH_MISSED_CLOSED 3u
+
 struct reach_firewall {
 	struct reach_plan plan;
 	struct reach_rewrite rewrite;

@@ -15,6 +15,8 @@
 #define REACH_ROUND_MS  500u
 #define REACH_SILENT_MS 3000u /* after which a peer's last beacon no longer counts */
 #define REACH_BYTES_MAX 9216u /* the largest frame that is tested */
+/* A test must find its fault within these rounds, so that `health` names it within 15 s [P11]. */
+#define REACH_NOTICE_ROUNDS (10000u / REACH_ROUND_MS)
 
 struct reach_peer {
 	uint64_t id;

@@ -1,10 +1,16 @@
 #include "node/failover/reach/reach_prober.h"
 
+#include "node/failover/reach/reach_peers.h"
 #include "proto/msg/msg_ip.h"
 #include "store/model/lookup/lookup_interface.h"
 
+#include <assert.h>
+
 #define PERIOD_ROUNDS 5u
 #define RARE_ROUNDS   120u /* for a node's own address, while machines use its service addresses */
+
+static_assert(PERIOD_ROUNDS + REACH_FETCH_ROUNDS + REACH_CONFIRM_ROUNDS <= REACH_NOTICE_ROUNDS,
+	"failing probes are found in time");
 
 static bool is_doubted(const struct reach_member *member)
 {

@@ -27,6 +27,10 @@
 #define LINK_ROUNDS     4u   /* between two searches for a missing interface, which are slow */
 #define FRAMES_MAX      256u /* read in one round */
 
+static_assert(FIREWALL_ROUNDS <= PROBED_ROUNDS &&
+		      PROBED_ROUNDS + REACH_MISSED_CLOSED <= REACH_NOTICE_ROUNDS,
+	"a closed port is found in time");
+
 struct reach_watch {
 	struct reach_watch_config config;
 	uv_timer_t timer;

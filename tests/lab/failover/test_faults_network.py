@@ -12,7 +12,7 @@ import pytest
 import serving
 from conftest import GUEST, finish, make_lab
 from fabric import Cache, Prober, packed, rules
-from half_alive import REPORTED_S, broken_link, neighbour, one_way_link
+from half_alive import REPORTED_S, broken_link, neighbour, one_way_link, print_figure
 from matrix.machine import Machine
 from test_service import others, spread
 
@@ -88,13 +88,10 @@ def health(node):
 
 
 def wait_reason(asked, pattern):
-    """Returns the seconds that it took."""
     began = time.monotonic()
     wait_for(f"the health of {asked.name} to say '{pattern}'", lambda: re.search(pattern, "\n".join(health(asked)["reasons"])), every=0.5)
+    print_figure("health", time.monotonic() - began, REPORTED_S)
     assert not health(asked)["healthy"]
-    seconds = time.monotonic() - began
-    assert seconds <= REPORTED_S
-    return seconds
 
 
 def node_in(lab, role):
@@ -133,12 +130,12 @@ def test_a_port_drops_large_frames(site, role):
     cause = f"switch port of {odd.name} drops frames of 1500 bytes"
     drops = [f"{side} {odd.port} meta length > 1200 drop" for side in ("iifname", "oifname")]
     with probing(site) as prober, rules(site.sw, "bridge", "forward", *drops):
-        named_s = wait_reason(others(site, odd)[0], cause)
+        wait_reason(others(site, odd)[0], cause)
         wait_given_up(site, odd)
         prober.wait_served()
         boots(site)
         assert any(cause in text for text in doctor(odd))
-    print(f"named after {named_s:.1f} s, interruption {prober.longest_gap():.1f} s")
+    print(f"interruption {prober.longest_gap():.1f} s")
 
 
 @pytest.mark.parametrize("fault", [one_way_link, broken_link])
@@ -233,12 +230,12 @@ def test_a_port_is_learning_while_its_node_starts(site, role):
             late.start()
             site.sw("/usr/bin/python3", "-c", BPDU, late.port)
             if others(site, late):
-                named_s = wait_reason(late, rf"{late.name} has received no traffic .* Spanning tree")
+                wait_reason(late, rf"{late.name} has received no traffic .* Spanning tree")
                 wait_reason(others(site, late)[0], rf"{late.name}\b.* down")
                 boots(site)
                 prober.wait_served()
                 assert "address acquired" not in late.logged()
-                print(f"named after {named_s:.1f} s, interruption {prober.longest_gap():.1f} s")
+                print(f"interruption {prober.longest_gap():.1f} s")
     finally:
         site.sw("bridge", "link", "set", "dev", late.port, "state", "3")
     boots(site)
@@ -298,12 +295,12 @@ FIREWALLS = {"dhcp": ("udp dport 67 drop", r"DHCP \(UDP 67\) from.* from 0.0.0.0
 def test_the_hosts_firewall_drops_a_service(site, role, name):
     closed, (rule, cause) = node_in(site, role), FIREWALLS[name]
     with probing(site) as prober, rules(closed.exec, "inet", "input", *STATEFUL, rule):
-        named_s = wait_reason((others(site, closed) or [closed])[0], f"firewall of {closed.name} drops {cause}")
+        wait_reason((others(site, closed) or [closed])[0], f"firewall of {closed.name} drops {cause}")
         if others(site, closed):
             wait_given_up(site, closed)
             prober.wait_served()
             boots(site, "6" if name == "ipv6" else "4")
-            print(f"named after {named_s:.1f} s, interruption {prober.longest_gap():.1f} s")
+            print(f"interruption {prober.longest_gap():.1f} s")
 
 
 @pytest.mark.parametrize("site", [1], indirect=True)

@@ -14,7 +14,7 @@ from typing import NamedTuple
 import half_alive
 import pytest
 from conftest import GUEST, faults
-from half_alive import OUT_OF_SERVICE_S, REPORTED_S, frozen_disk, health
+from half_alive import OUT_OF_SERVICE_S, REPORTED_S, frozen_disk, health, print_figure
 from matrix import jobs
 from matrix.leases import open_socket
 from rawclient import RawClient
@@ -200,15 +200,14 @@ def test_machines_boot_and_health_names_the_cause(clusters, nodes, role, name):
                 clusters.lease(site)
                 seconds["lease"] = time.monotonic() - began
             seconds |= seconds_until(began, conditions)
-            print(f"\nFIGURES {nodes} nodes, {role}, {name}:", ", ".join(f"{what} {s:.1f} s" for what, s in seconds.items()), health(asked))
-            assert max(seconds["health"], seconds.get("cause", 0)) <= REPORTED_S
+            for what, value in seconds.items():
+                print_figure(what, value, OUT_OF_SERVICE_S if "addresses" in conditions and what != "health" else REPORTED_S)
             if "addresses" in conditions:
-                assert seconds["lease"] <= OUT_OF_SERVICE_S and seconds["addresses"] <= OUT_OF_SERVICE_S
                 wait_for("another leader, or none", lambda: asked.own_status().get("leader") != victim.name)
             if (nodes, name) == (3, "loss"):  # only a third node shows which end of a link is at fault
                 stalled = f"{victim.name} is stalled: packets are lost"
                 wait_for("the node to withdraw", lambda: stalled in " ".join(health(asked)) and is_replaced(site, victim))
-                print(f"FIGURES withdrawn after {time.monotonic() - began:.1f} s")
+                print(f"withdrawn after {time.monotonic() - began:.1f} s")
             if can_serve:
                 jobs.boot_kernel(site, machine, "system")
 

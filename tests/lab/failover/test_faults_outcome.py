@@ -136,13 +136,12 @@ def test_a_node_that_serves_worse_than_another_stands_aside_and_returns(clusters
         odd, rack = node_in(lab, role), Rack(lab, family, is_far=True)
         wait_probed(odd, 2)
         with fault(odd):
-            named_s = wait_reason(others(lab, odd)[0], f"{odd.name} {cause}")
+            wait_reason(others(lab, odd)[0], f"{odd.name} {cause}")
             wait_given_up(lab, odd)
             assert rack.boots(rack.new_mac())
             findings = doctor(odd)
             assert any(re.search(cause, text) for text in findings) and not any("firewall" in text for text in findings), findings
             assert not any("leaves the machines" in node.logged() for node in others(lab, odd))
-        print(f"named after {named_s:.1f} s")
 
 
 def test_a_node_does_not_leave_its_work_to_one_that_is_faulty_too(clusters):

@@ -11,9 +11,14 @@ from matrix.site import Site
 
 from lab import PATIENCE, PREFIX, remove, run
 
-# The guarantee states these limits. Without them, a test would pass for a node that withdraws after firmware has given up.
+# The limits of the guarantee. The simulator checks them in simulated time, and tests/bench/detection.py on an idle host.
 OUT_OF_SERVICE_S, REPORTED_S = 10, 15
 PTRACE_DETACH, PTRACE_SEIZE, PTRACE_INTERRUPT = 17, 0x4206, 0x4207
+
+
+def print_figure(what, seconds, limit_s):
+    """For tests/bench/detection.py. A test does not compare the two, because a busy host would fail it."""
+    print(f"FIGURE {seconds:.1f} s of {limit_s} s: {what}")
 
 
 def set_delay(node, kind, ms):

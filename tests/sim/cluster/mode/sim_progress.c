@@ -58,12 +58,13 @@ void sim_progress_options(struct sim *sim, struct sim_options *options)
 void sim_progress_check(struct sim_node *node)
 {
 	uint64_t wait_us = node->read_hangs_us == 0 ? 0 : node->sim->now_us - node->read_hangs_us;
-	bool fails = node->read_hangs_us / SIM_MS % 2 !=
-		     0; /* in half of the rounds, reads fail at once */
+	/* Reads hang, fail at once, or find no file descriptor. */
+	uint64_t kind = node->read_hangs_us / SIM_MS % 3;
+	struct replica_signs signs = {.read_wait_ms = kind == 0 ? wait_us / SIM_MS : 0,
+		.has_read_errors = kind == 1,
+		.lacks_descriptors = kind == 2};
 
-	replica_check_progress(
-		node->replica, &(struct replica_signs){.read_wait_ms = fails ? 0 : wait_us / SIM_MS,
-				       .has_read_errors = fails});
+	replica_check_progress(node->replica, &signs);
 }
 
 static void run_for(struct sim *sim, uint64_t us)
