@@ -6,12 +6,12 @@ export SSH_KEY='ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIPq1cW0y3m8uE0vJX5n2kq7yHfLr
 # shellcheck disable=SC2016 # a password hash
 export HASH='$6$rack$V0cqzT1mYk8uJb3xWn5eRd7aLs9fGh2iPo4tKy6vBc0zXm1nQw3eRt5yUi7oPa9sDf2gHj4kLz6xCv8bNm0qW.'
 
-# await COMMAND...: waits until the command succeeds.
+# await COMMAND...: waits until the command succeeds. Each try starts processes, so a long wait polls less often.
 await() {
-	local end=$((SECONDS + PATIENCE))
+	local began=$SECONDS
 	until "$@" > /dev/null 2>&1; do
-		((SECONDS < end)) || { echo "gave up waiting for: $*" >&2; return 124; }
-		sleep 0.05
+		((SECONDS < began + PATIENCE)) || { echo "gave up waiting for: $*" >&2; return 124; }
+		if ((SECONDS < began + 2)); then sleep 0.05; else sleep 0.5; fi
 	done
 }
 
