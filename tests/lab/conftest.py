@@ -1,4 +1,4 @@
-"""Fixtures of the lab tests: a cluster of three nodes for each file that asks for one."""
+"""Fixtures of the lab tests: a cluster for each file that asks for one."""
 
 import contextlib
 import os
@@ -27,7 +27,8 @@ FAULTS = re.compile(r"AddressSanitizer|LeakSanitizer|ThreadSanitizer|MemorySanit
                     r"assertion failed|state differs from|merge conflict|stack smashing|corrupted size")
 HOST_STALLS = stalls.HostStalls()
 LABS = []  # every lab of this process
-MARKS = {"full": "left to tests/run --full; with vm, to --release unless tests/runner/plan_pytest.py lists the test",
+MARKS = {"full": "left to tests/run --full; tests/runner/plan_pytest.py names the files and virtual machines that are left to larger runs",
+         "targeted": "left to the changes and patterns that select it, and to tests/run --release",
          "release": "left to tests/run --release",
          "vm": "boots a virtual machine: runs after the other lab tests",
          "sanitized": "with --full, runs on the build with ASan and UBSan; on the plain build in the short run, or else with --release",
@@ -110,10 +111,11 @@ def sound(request):
 
 @pytest.fixture(scope="module")
 def lab(request):
-    """Three formed nodes with subnet `lab` 10.77.0.0/24 and a pool of 100 addresses; removed afterwards, whatever happens. See also modes.py."""
+    """A cluster with subnet `lab` 10.77.0.0/24 and a pool of 100 addresses; removed afterwards, whatever happens. It has three nodes, unless
+    the test file sets LAB_NODES. See also modes.py."""
     name = f"pxt{os.getpid()}"
     try:
-        lab = make_lab(name, 3)
+        lab = make_lab(name, getattr(request.module, "LAB_NODES", 3))
         lab.form()
         first = lab.nodes[0]
         first.pxectl("subnet", "add", "lab", "10.77.0.0/24", "--gateway", "10.77.0.1", "--lease", "10m")
@@ -153,7 +155,7 @@ def big_lab():
 
 @pytest.fixture
 def healthy(lab):
-    """All three nodes run, hear each other and agree, before and after the test."""
+    """All nodes run, hear each other and agree, before and after the test."""
     yield lab
     lab.heal()
     fallen = [text for node in lab.nodes for text in died(node)]

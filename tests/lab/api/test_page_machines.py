@@ -15,6 +15,7 @@ from test_serve import UBUNTU
 from lab import wait_for
 
 pytestmark = pytest.mark.full
+LAB_NODES = 1
 
 NAMES = [f"rack{rack}-n{slot}" for rack in range(1, 11) for slot in range(1, 21)]
 ODD_MODEL = "VMware7,1 (2U), rev. B"

@@ -10,6 +10,7 @@ from test_page_jobs import node, user  # noqa: F401 (fixtures)
 from lab import wait_for
 
 pytestmark = pytest.mark.full
+LAB_NODES = 1
 
 FAILURE = "the disk reports " + "a bad sector, " * 6 + MARKUP[:30]
 

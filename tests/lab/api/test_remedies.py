@@ -11,6 +11,7 @@ from disk_images import make_image, push_placeholder_agent
 from lab import wait_for
 
 pytestmark = pytest.mark.full
+LAB_NODES = 1
 
 MAC = "52:54:00:7b:03:01"
 

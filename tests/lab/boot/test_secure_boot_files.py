@@ -10,6 +10,7 @@ from secure_site import SecureSite
 from lab import wait_for
 
 pytestmark = pytest.mark.full
+LAB_NODES = 1
 
 
 @pytest.fixture(scope="module")

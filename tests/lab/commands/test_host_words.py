@@ -8,6 +8,7 @@ import pytest
 from lab import wait_for
 
 pytestmark = pytest.mark.full
+LAB_NODES = 1
 
 MAC, SECOND, UNKNOWN = "52:54:00:c5:00:01", "52:54:00:c5:00:02", "52:54:00:c5:00:99"
 # The further words of the commands that need any.

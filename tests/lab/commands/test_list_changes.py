@@ -5,6 +5,7 @@ import json
 import pytest
 
 pytestmark = pytest.mark.full
+LAB_NODES = 1
 
 
 @pytest.fixture(scope="module")

@@ -10,6 +10,7 @@ from test_api import tools  # noqa: F401 (a fixture)
 from test_api_tasks import Caller
 
 pytestmark = pytest.mark.full
+LAB_NODES = 1
 
 MACS = {"a": "52:54:00:7b:00:01 52:54:00:7b:01:01", "b": "52:54:00:7b:00:02 52:54:00:7b:01:02"}
 KERNEL = ["--image", "debian", "--kernel", "debian-installer/amd64/linux"]

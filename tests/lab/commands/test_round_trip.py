@@ -9,6 +9,7 @@ import re
 import pytest
 
 pytestmark = pytest.mark.full
+LAB_NODES = 1
 MATCHES = "the cluster matches the file"
 TEXTS = ["", " ", "=1+1", "@SUM(1)", "-5", "+", ";=A1", "#N/A", "###", "'", '"', ",", ";", "|", "\t", "\n", "a,b,c\n", "\u00a0", "\u2028",
          "Jürgen €", "007", "none", "auto", "true", "null", "~", "\\", ": ", " #", "{file: x}", "plain"]

@@ -7,6 +7,7 @@ from disk_images import make_image, push_placeholder_agent
 from ssh_keys import KEY
 
 pytestmark = pytest.mark.full
+LAB_NODES = 1
 
 SCRIPT = "#!/bin/sh\necho 'Grüße, {{x}}' >/etc/motd"
 

@@ -9,6 +9,7 @@ from ssh_keys import KEY
 from test_api import tools  # noqa: F401 (a fixture)
 
 pytestmark = pytest.mark.full
+LAB_NODES = 1
 
 SECRET = "NoMessageQuotesThis"
 MAC = "52:54:00:c4:ec:01"

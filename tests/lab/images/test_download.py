@@ -22,6 +22,7 @@ from test_image import files_of
 from lab import wait_for
 
 pytestmark = pytest.mark.full
+LAB_NODES = 1
 
 SIZE, CUT = 300_000, 100_001
 OLD, NEW = random.Random(1).randbytes(SIZE), random.Random(2).randbytes(SIZE)

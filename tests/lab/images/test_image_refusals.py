@@ -10,6 +10,7 @@ from test_image import files_of, tree_of
 from test_media import make
 
 pytestmark = pytest.mark.full
+LAB_NODES = 1
 
 PAGE = "<!DOCTYPE html><title>Sign in</title>"
 ERROR = '{"error": "sign in first"}'

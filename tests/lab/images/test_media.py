@@ -14,6 +14,7 @@ import pytest
 from test_image import files_of, tree_of
 
 pytestmark = pytest.mark.full
+LAB_NODES = 1
 
 XORRISO = "xorriso -as mkisofs"
 # File name: the command that makes it of the current directory.

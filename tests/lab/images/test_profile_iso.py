@@ -3,6 +3,7 @@
 import pytest
 
 pytestmark = pytest.mark.full
+LAB_NODES = 1
 
 
 @pytest.fixture(scope="module")

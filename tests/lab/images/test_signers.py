@@ -15,6 +15,7 @@ import pytest
 from conftest import GUEST
 
 pytestmark = pytest.mark.full
+LAB_NODES = 1
 
 SHIM = Path("/usr/lib/shim/shimx64.efi.signed")
 GRUB = Path("/usr/lib/grub/x86_64-efi-signed/grubnetx64.efi.signed")

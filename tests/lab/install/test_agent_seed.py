@@ -13,6 +13,7 @@ from volumes import lvm, put
 from lab import run
 
 pytestmark = [pytest.mark.full, pytest.mark.sanitized]
+LAB_NODES = 1
 
 MEBIBYTES = {"ext4": 8, "xfs": 300, "btrfs": 120}
 SYSTEM = ("mkdir -p etc/cloud/cloud.cfg.d usr/bin var/lib; touch usr/bin/cloud-init; ln -s ../usr/lib/os-release etc; "

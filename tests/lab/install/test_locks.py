@@ -7,6 +7,7 @@ from test_api import tools  # noqa: F401 (a fixture)
 from test_api_tasks import Caller
 
 pytestmark = pytest.mark.promise("P10")
+LAB_NODES = 1
 
 
 class Site:

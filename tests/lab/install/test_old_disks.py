@@ -14,6 +14,7 @@ from volumes import ext4, fat, lvm, put, raid, table
 from lab import run
 
 pytestmark = [pytest.mark.full, pytest.mark.sanitized]
+LAB_NODES = 1
 
 ROOT_UUID, PARTITION_UUID, TABLE_ID = (f"{digit * 8}-aaaa-4aaa-8aaa-aaaaaaaaaaaa" for digit in "123")
 TARGET_BYTES = 64 * MIB + 512

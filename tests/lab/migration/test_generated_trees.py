@@ -11,6 +11,7 @@ import pytest
 from lab import spawn, wait_for
 
 pytestmark = pytest.mark.full
+LAB_NODES = 1
 CONFIG = "port=0\nuser=nobody\ndhcp-range=10.77.0.100,10.77.0.199,255.255.255.0,1h\nenable-tftp\ntftp-root={root}\n"
 TRAITS = ["capitals", "address", "mode", "directory mode", "parent link", "file link", "root path", "wrong case", "backslash", "owner",
           "installer", "image name", "hard link"]

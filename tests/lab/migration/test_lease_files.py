@@ -9,6 +9,7 @@ from old_server import OldServer
 from lab import wait_for
 
 pytestmark = pytest.mark.full
+LAB_NODES = 1
 HEAD = "address,hwaddr,client_id,valid_lifetime,expire,subnet_id,fqdn_fwd,fqdn_rev,hostname,state,user_context\n"
 
 

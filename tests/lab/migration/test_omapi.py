@@ -9,6 +9,7 @@ from rawclient import RawClient
 from lab import run, wait_for
 
 pytestmark = pytest.mark.full
+LAB_NODES = 1
 CONF = """omapi-port 7911;
 subnet 10.77.0.0 netmask 255.255.255.0 { range 10.77.0.100 10.77.0.199; option routers 10.77.0.1; }
 host static { hardware ethernet 52:54:00:0a:00:01; fixed-address 10.77.0.21; }

@@ -18,6 +18,7 @@ from ssh_keys import KEY, OTHER_KEY
 from lab import LabError, run, wait_for
 
 pytestmark = pytest.mark.full
+LAB_NODES = 1
 
 KEYS = [KEY + " Kim's \"old\" key: #1 $(id) `id` \\n <a&b> ]]> %end", OTHER_KEY + " zoë@example.org"]
 HASH = "$6$rounds=5000$a/b.c$" + "Xy0/z." * 14 + "a1"

@@ -8,6 +8,7 @@ import yaml
 from test_answers import Target, anaconda, kickstart, subiquity
 
 pytestmark = pytest.mark.full
+LAB_NODES = 1
 
 PROXY = "http://kim:a$b&c@127.0.0.1:1"
 LIST = "chrony, 2048\n# editors\nvim libstdc++ yes\n@development a:b]\"\n"

@@ -16,6 +16,7 @@ from test_answers import HASH, KEYS, Target, make_medium
 from lab import run, wait_for
 
 pytestmark = pytest.mark.full
+LAB_NODES = 1
 
 AWKWARD = HASH + " Kim's \"x\": #1 $(id) `id` \\n <a&b> ]]> %end {{mac}} zoë"
 INSTALLERS = {name: test_answers.CHOOSING[name] for name in ("ubuntu", "rhel", "opensuse", "agama", "fedora-coreos")}

@@ -12,6 +12,7 @@ from unpacked import unpacked
 from lab import run
 
 pytestmark = pytest.mark.full
+LAB_NODES = 1
 
 BODY = "runcmd: [id]\n"
 MIME = 'Content-Type: multipart/mixed; boundary="B"\n{}\n--B\nContent-Type: text/cloud-config\n\n' + BODY + "--B--\n"

@@ -20,6 +20,7 @@ from unpacked import unpacked
 from lab import run
 
 pytestmark = pytest.mark.full
+LAB_NODES = 1
 
 UNITS = "usr/lib/systemd/system"
 NETWORKD = ["usr/lib/systemd/systemd-networkd", f"{UNITS}/systemd-networkd.service", f"{UNITS}/systemd-networkd-wait-online.service"]

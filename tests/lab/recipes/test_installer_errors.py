@@ -8,6 +8,7 @@ from test_answers_secrets import SECRET, SeededTarget
 from lab import wait_for
 
 pytestmark = pytest.mark.full
+LAB_NODES = 1
 
 CURTIN, SERVER = "/var/log/installer/curtin-install.log", "/var/log/installer/subiquity-server-debug.log"
 STARTED = "curtin: Installation started. (24.0)\nE: of an earlier step\ncurtin: Installation started. (24.0)\n"

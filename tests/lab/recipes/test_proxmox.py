@@ -10,6 +10,7 @@ from test_answers import make_medium
 from lab import wait_for
 
 pytestmark = pytest.mark.full
+LAB_NODES = 1
 
 NUMBERS = itertools.count(1)
 

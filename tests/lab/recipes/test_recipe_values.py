@@ -7,6 +7,7 @@ from test_answers import make_medium
 from lab import wait_for
 
 pytestmark = pytest.mark.full
+LAB_NODES = 1
 
 REFUSAL = "cannot use the value of the variable "
 # For each variable: the values that are armed, and those that are refused.

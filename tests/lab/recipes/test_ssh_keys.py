@@ -17,6 +17,7 @@ from test_serials import restore
 from lab import remove, run
 
 pytestmark = pytest.mark.full
+LAB_NODES = 1
 
 UNUSABLE = "ssh_key is the only login, and has no usable key"
 PRIVATE = "ssh_key is a private key"

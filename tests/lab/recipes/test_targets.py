@@ -17,6 +17,7 @@ from test_boot_trees import start
 from lab import wait_for
 
 pytestmark = [pytest.mark.full, pytest.mark.promise("P10")]
+LAB_NODES = 1
 
 SECTORS = {"SYS-1": 2000, "DATA": 8000, "NEW": 4000}
 
