@@ -23,7 +23,7 @@ from reports import CtestReport, PytestReport
 BASE, NEW_TESTS, SOURCES, SLOW, SLOWEST = range(5)
 # The processor time for lab tests beyond the short run. It is spent by guessed costs, so that the selection is the same on every host.
 ALLOWANCE_S = 1500
-OTHERS = {"runner": NEW_TESTS, "long unit tests": SLOW, "deploy/demo": SLOWEST}  # jobs of --full that a change may select
+OTHERS = {"runner": NEW_TESTS, "long unit tests": SLOW, "deploy/demo": SLOWEST}  # further jobs that a change may select
 SANITIZED = ["unit tests+asan", "corpora+asan"]
 SINGLE_FILES = "changed sources compile alone"
 SUITES = {"raft": "store/raft/", "cluster": ""}  # of planted bugs, with the folder that their file names start from
@@ -138,7 +138,7 @@ class Gate:
 
 def gate(lab: Sequence[Collected], own: Sequence[Collected], since: str, changes: Sequence[Change], with_ctest: bool = True) -> Gate:
     """Without ctest, whose tests need a configured build, the slow unit tests are missing."""
-    full = plan(lab, own, Tier.FULL)
+    full = plan(lab, own, Tier.TARGETED)
     by_name = {job.name: job for job in full}
     short = [job for job in plan(lab, own, Tier.SHORT) if job.stage != "build" and job.name != "clang-tidy"]
     planned = {name for job in short for _, name in lab_tests(job)}

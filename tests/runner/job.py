@@ -28,12 +28,13 @@ class Tier(IntEnum):
 
     SHORT = 0
     FULL = 1
-    RELEASE = 2
-    LONG = 3
+    TARGETED = 2  # the tests from which a change or a pattern selects; no option runs this size as a whole
+    RELEASE = 3
+    LONG = 4
 
     @property
     def command(self) -> str:
-        return "tests/run" if self == Tier.SHORT else f"tests/run --{self.name.lower()}"
+        return "tests/run" if self == Tier.SHORT else f"tests/run --{(Tier.RELEASE if self == Tier.TARGETED else self).name.lower()}"
 
 
 @dataclass

@@ -43,16 +43,16 @@ def parse(words: list[str]) -> argparse.Namespace:
                                      description="Without options: the short run. CI adds --lint.",
                                      epilog="stages:\n" + "\n".join(f"{name:9} {what}" for name, what in STAGES.items()))
     parser.add_argument("words", nargs="*", metavar="STAGE|PATTERN",
-                        help="only these stages, and the tests of --full that have a pattern in their name; * stands for any text")
+                        help="only these stages, and the tests that have a pattern in their name; * stands for any text")
     size = parser.add_mutually_exclusive_group()
-    for tier, text in ((Tier.FULL, "also slow lab tests, virtual machines, upgrades, TSan, planted bugs; one to two hours"),
-                       (Tier.RELEASE, "every test: also the other virtual machines, packages, the container image, arm64, Debian 13"),
-                       (Tier.LONG, "--release and campaigns of hours: more seeds, storms, faults, fuzzing, deeper analysis")):
+    for tier, text in ((Tier.FULL, "also the slow lab tests of each subject, a virtual machine for each loader, upgrades, sanitizers, fuzzing"),
+                       (Tier.RELEASE, "also the other lab tests and virtual machines, packages, the container image, arm64, Debian 13"),
+                       (Tier.LONG, "--release and campaigns of hours: more seeds, all planted bugs, storms, faults, fuzzing, deeper analysis")):
         size.add_argument(f"--{tier.name.lower()}", dest="tier", action="store_const", const=tier, default=Tier.SHORT, help=text)
     part = parser.add_mutually_exclusive_group()
     part.add_argument("--gate", metavar="COMMIT",
                       help="the short run, the linters, the unit tests under ASan, and the lab tests and planted bugs of what changed since COMMIT")
-    part.add_argument("--changed", nargs="?", const="HEAD", metavar="COMMIT", help="the tests of --full for what changed since COMMIT (HEAD)")
+    part.add_argument("--changed", nargs="?", const="HEAD", metavar="COMMIT", help="the tests of what changed since COMMIT (HEAD)")
     part.add_argument("--failed", action="store_true", help="the tests that failed and have not passed since")
     parser.add_argument("--lint", action="store_true", help="also the linters, as in CI; larger runs always have them")
     parser.add_argument("--minutes", type=minutes, metavar="N",
@@ -148,18 +148,18 @@ def select(args: argparse.Namespace, lab: Sequence[Collected], own: Sequence[Col
     if args.failed:
         return failed_tests(lab, own, max(args.tier, Tier.RELEASE))
     if args.changed:
-        return changed_tests(lab, own, max(args.tier, Tier.FULL), args.changed)
+        return changed_tests(lab, own, max(args.tier, Tier.TARGETED), args.changed)
     jobs = plan(lab, own, args.tier)
     left_out = ("build", "lint") if args.tier == Tier.SHORT else ("build",)
     chosen = [job for job in jobs if job.stage in args.stages or (not args.words and job.stage not in left_out)]
     if args.patterns:
-        jobs = plan(lab, own, max(args.tier, Tier.FULL))
+        jobs = plan(lab, own, max(args.tier, Tier.TARGETED))
         found = some_tests(jobs, matching(args.patterns))
         names = [*names_in(found), *(job.name for job in found)]
         for pattern in args.patterns:
             if not any(matches(name, pattern) for name in names):
-                print(f"tests/run: '{pattern}' is not a stage, and no test of {max(args.tier, Tier.FULL).command} has it in its name.\n"
-                      "  tests/run --list names the stages, and tests/run --release --list all tests.", file=sys.stderr)
+                print(f"tests/run: '{pattern}' is not a stage, and no test that a pattern selects has it in its name.\n"
+                      "  tests/run --list names the stages. Some tests need --release; tests/run --release --list names all tests.", file=sys.stderr)
                 sys.exit(2)
         chosen = joined(jobs, found, chosen)
     return with_prerequisites(jobs, chosen)

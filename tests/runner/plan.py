@@ -1,4 +1,4 @@
-"""The jobs of the four sizes of the test run, in the order in which each lane starts them."""
+"""The jobs of the sizes of the test run, in the order in which each lane starts them."""
 
 import os
 import re
@@ -12,11 +12,11 @@ from plan_pytest import (ARM64_TEST, ASAN, CONTAINER_TEST, GUEST, GUEST_NODES_TE
                          needs_of, pytest_job, within)
 from reports import CtestReport
 
-STAGES = {"build": "gcc; warnings are errors. With --full: clang with ASan and UBSan, TSan, the fuzzers, releases from git, the portable packages",
+STAGES = {"build": "gcc; warnings are errors. With --full: clang with ASan and UBSan, TSan, the fuzzers, releases from git",
           "runner": "tests of this runner and of the linters' file selection",
           "lab": "real daemons and real clients in network namespaces",
           "unit": "unit tests. With --full: also under ASan and UBSan",
-          "sim": "simulations of the Raft core and of whole clusters, and the logs of the previous release. With --full: more seeds, planted bugs",
+          "sim": "simulations of the Raft core and of whole clusters, and the logs of the previous release. With --long: more seeds, planted bugs",
           "fuzz": "each fuzzer's corpus. With --full: under ASan and UBSan, and some seconds of fuzzing",
           "style": "the manual's commands; nothing is gone that the previous release had. Naming this stage also runs the linters",
           "lint": "linters and type checkers, and the packet codecs under ASan and UBSan; the short run has them only with --lint",
@@ -131,6 +131,7 @@ def package_jobs(tests: Sequence[Collected], long: bool) -> Iterator[Job]:
 def campaigns() -> Iterator[Job]:
     """What --long adds: hours."""
     dev = ROOT / DEV
+    yield replace(ctest("sim", "further seeds and all planted bugs", DEV, "-C", "full", "-L", "long", real_time=False), timeout_s=DAY)
     yield Job("sim", "100 000 seeds of the Raft core", [dev / "tests" / "sim" / "raft" / "raft_sim", "--mode", "all", "--seeds", "1-100000"],
               needs=[DEV], timeout_s=DAY)
     yield Job("sim", "100 000 seeds of clusters", ["tests/sim/run", "--seeds", "1-100000", "--keep-going"], size=CORES, needs=[DEV], timeout_s=DAY)
@@ -152,8 +153,8 @@ def all_jobs(lab: Sequence[Collected], own: Sequence[Collected], tier: Tier) -> 
     yield Job("build", GUEST, ["deploy/lab/guest", GUEST], lane="downloads")
     yield from upgrade_builds(lab)
     yield from from_tier(Tier.FULL, Job("build", "root file system", ["tests/root-tree", "bookworm"], lane="downloads"),
-                         Job("build", "cloud image", ["tests/cloud-image"], lane="downloads"),
-                         Job("build", "root tree of Debian 12", ["deploy/debian-tree", "bookworm"], lane="downloads"),
+                         Job("build", "cloud image", ["tests/cloud-image"], lane="downloads"))
+    yield from from_tier(Tier.TARGETED, Job("build", "root tree of Debian 12", ["deploy/debian-tree", "bookworm"], lane="downloads"),
                          Job("build", "portable packages", ["deploy/package", "portable"], size=CORES, needs=["root tree of Debian 12"]))
     yield from from_tier(Tier.RELEASE, Job("build", "NetworkManager image", ["tests/network-manager-image"], lane="downloads"))
     yield from lab_jobs(lab, tier)
@@ -173,11 +174,11 @@ def all_jobs(lab: Sequence[Collected], own: Sequence[Collected], tier: Tier) -> 
         Job("demo", "deploy/demo", ["deploy/demo"], lane="machines", needs=[DEV, GUEST], real_time=True),
         ctest("unit", "unit tests+asan", ASAN, "-L", "unit", "-LE", "codecs"),
         ctest("fuzz", "corpora+asan", ASAN, "-L", "corpus", "-LE", "codecs", real_time=False),
-        ctest("unit", "long unit tests", ASAN, "-C", "full", "-L", "slow"),
-        ctest("sim", "long simulations", DEV, "-C", "full", "-L", "full", real_time=False),
         build(TSAN, "-DCMAKE_BUILD_TYPE=None", "-DCMAKE_C_FLAGS=-O1 -g1", "-DPXE_SANITIZE=thread", "-DPXE_WERROR=OFF", targets="unit_programs"),
         ctest("threads", "thread tests", TSAN, "-L", "threads"),
         *fuzz_jobs(tier == Tier.LONG))
+    yield from from_tier(Tier.TARGETED, ctest("unit", "long unit tests", ASAN, "-C", "full", "-L", "slow"),
+                         ctest("sim", "long simulations", DEV, "-C", "full", "-L", "full", real_time=False))
     yield from from_tier(Tier.RELEASE, Job("cmake", "cmake and ctest as an ordinary user", ["tests/as-contributor", "-DPXE_WERROR=ON"],
                                            size=CORES, real_time=True),
                          Job("sim", "branch coverage of the simulator", ["tests/sim/coverage.py", "--build", ROOT / DEV], size=CORES, needs=[DEV]),

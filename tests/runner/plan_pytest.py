@@ -19,18 +19,28 @@ LONGEST = ["test_scripts", "test_golden", "test_pair", "test_matrix_failover", "
            INSTALLATIONS_TEST, "test_week", "test_install", "test_boot_storm", "test_loaders", "test_ipxe_releases", "test_retry", "test_root_boot",
            "test_faults_node", "test_faults_outcome", "test_waits", "test_rollout", "test_storm", "test_rack", "test_service_alone"]
 # The slow tests of these files mostly wait. They are split into this many jobs, so that no run waits for one file alone.
-SHARDS = {"test_scripts": 4, "test_golden": 3, "test_pair": 2}
+SHARDS = {"test_scripts": 6, "test_golden": 3, "test_pair": 2}
 LONG = {"PXE_DAMAGE_FLIPS": "1000",
         "PXE_STORM": "500", "PXE_RETRIES": "3", "PXE_DURABLE_ROUNDS": "50", "PXE_UPGRADES": "30", "PXE_INSTALLS": "all", "PXE_ROOTS": "all",
         "PXE_LARGE": "all", "PXE_CUTS": "200", "PXE_SLOW_DISK_SECONDS": "3600"}
-# The virtual machines that --full adds: one for each firmware, loader and transport, and the jobs that write to a disk. The other tests
-# with the marks "vm" and "full" are left to --release.
+# The virtual machines that --full adds: one for each firmware, loader and transport, and two that write to a disk.
 FULL_MACHINES = [
-    "test_boot.test_bios_and_uefi_machines_boot",
     "test_loaders.test_ipxe_as_the_rom_and_undionly_loaded_by_it[on]",
     "test_loaders.test_uefi_by_pxe_and_by_http[on]",
     "test_loaders.test_shim_and_grub_boot_with_and_without_secure_boot[on]",
     "test_loaders.test_pxelinux_finds_its_configuration_by_hardware_address[on]",
+    "test_secure_boot.test_signed_ipxe_starts_debians_kernel_through_the_profiles_shim[uefi-secure]",
+    "test_proxy_boot.test_bios_and_uefi_boot_beside_another_server[proxy]",
+    "test_ipv6_boot.test_a_subnet_and_a_service_address_are_enough_for_uefi_pxe",
+    "test_https_boot.test_https_boot_survives_the_loss_of_its_node_in_the_loaders_download",
+    "test_root_boot.test_a_machine_reads_its_root_from_the_nodes_and_loses_one",
+    "test_media_boot.test_uefi_boots_the_iso_once[uefi]",
+    "test_install.test_a_machine_installs_once_and_then_boots_its_disk[on]",
+    "test_erase_boot.test_restarts_count_as_tries_and_a_stale_node_does_not_install_again",
+]
+# The further virtual machines that a change may select. The other tests with the marks "vm" and "full" are left to --release.
+TARGETED_MACHINES = [
+    "test_boot.test_bios_and_uefi_machines_boot",
     "test_retry.test_a_boot_goes_on_when_the_node_dies_that_gives_it_its_files[0-grub-uefi-kernel-service]",
     "test_copied_args.test_copied_arguments_boot[1-ipxe-uefi]",
     *(f"test_whole_boots.test_a_machine_boots_as_it_did_from_dnsmasq[{kind}]" for kind in ("pxelinux", "grub-uefi")),
@@ -38,13 +48,7 @@ FULL_MACHINES = [
     "test_week.test_a_site_keeps_its_addresses_and_names_through_a_week",
     "test_ipxe_releases.test_each_machine_boots_its_own_profile[trixie-on]",
     "test_local_boot.test_secure_boot_leaves_pxe_and_http_boot_in_both_families",
-    "test_proxy_boot.test_bios_and_uefi_boot_beside_another_server[proxy]",
-    "test_ipv6_boot.test_a_subnet_and_a_service_address_are_enough_for_uefi_pxe",
-    "test_https_boot.test_https_boot_survives_the_loss_of_its_node_in_the_loaders_download",
-    "test_secure_boot.test_signed_ipxe_starts_debians_kernel_through_the_profiles_shim[uefi-secure]",
     "test_faults_network.test_a_machine_boots_behind_a_cache_while_its_node_is_killed[3]",
-    "test_root_boot.test_a_machine_reads_its_root_from_the_nodes_and_loses_one",
-    "test_media_boot.test_uefi_boots_the_iso_once[uefi]",
     "test_secrets_boot.test_ipxe_on_a_bios_gets_the_seed_although_the_node_of_its_claim_dies",
     *(f"test_serve_boot.{test}[{firmware}]" for firmware in ("bios", "uefi") for test in (
         "test_debians_installer_reaches_its_mirror", "test_debians_unattended_installer_gets_its_answers", "test_memtest_runs",
@@ -54,9 +58,7 @@ FULL_MACHINES = [
     "test_serve_boot.test_a_machine_without_an_operator_starts_its_disk",
     *(f"test_create.test_a_machine_boots_although_the_node_of_its_menu_is_lost[{case}]" for case in ("three-uefi", "pair-bios", "router-bios")),
     "test_readme.test_a_machine_boots_after_the_commands_of_the_readme",
-    "test_install.test_a_machine_installs_once_and_then_boots_its_disk[on]",
     *(f"test_identity_boot.test_a_host_by_circuit_installs_once_and_not_when_locked[{firmware}]" for firmware in ("bios", "uefi")),
-    "test_erase_boot.test_restarts_count_as_tries_and_a_stale_node_does_not_install_again",
     *(f"test_stops_boot.test_after_{stop}" for stop in (
         "a_cancelled_rollout", "boot_cancel", "a_lock_that_was_lifted_again", "a_failed_rollout", "the_host_was_removed_and_added_again",
         "the_time_limit", "the_restore_of_a_backup_in_which_the_host_is_armed")),
@@ -69,14 +71,34 @@ FULL_MACHINES = [
     "test_disks_boot.test_a_mounted_disk_is_not_wiped",
     "test_disks_boot.test_the_mirror_and_the_volume_group_keep_their_members_on_the_other_disk",
 ]
+# The slow tests of these files are left to the changes that select them, and to --release. Each subject keeps its main files in --full.
+TARGETED_FILES = {f"test_{name}" for names in (
+    # The recipes of single systems, and single media.
+    "answers_anaconda answers_packages answers_secrets cloud_init install_debian_steps install_scripts installed_files installed_network "
+    "installer_errors proxmox recipe_values seed_partition agent_seed ssh_keys windows media names_keys secure_boot_files",
+    # The forms of the web page, and other clients of the API.
+    "page_forms page_images page_jobs page_machines page_rollout page_second_day page_upgrade ansible handover handover_upgrade netbox terminal",
+    # Sites at the documented limits.
+    "limits api_limits api_tasks_limits image_many rollout_power load idle_port full_ports queue storm_reports",
+    # Comparisons with other servers, and imports from them.
+    "pairs_compared generated_configurations generated_trees imported_site below_another_tool left_behind",
+    # The commands of the manual, and the host's installation.
+    "rack_page daily_jobs html_manual host_safety host_check",
+    # Rare faults and repairs.
+    "backup_remedies conversion_records renumber push_power readers tunnel two_buildings service_mac") for name in names.split()}
 
 
 def tier_of(test: Collected) -> Tier:
     if "release" in test.marks or test.file.stem in (PACKAGE_TEST, CONTAINER_TEST, ARM64_TEST):
         return Tier.RELEASE
+    if "targeted" in test.marks:
+        return Tier.TARGETED
     if "full" not in test.marks:
         return Tier.SHORT
-    return Tier.RELEASE if "vm" in test.marks and f"{test.file.stem}.{test.name}" not in FULL_MACHINES else Tier.FULL
+    if "vm" in test.marks:
+        name = f"{test.file.stem}.{test.name}"
+        return Tier.FULL if name in FULL_MACHINES else Tier.TARGETED if name in TARGETED_MACHINES else Tier.RELEASE
+    return Tier.TARGETED if test.file.stem in TARGETED_FILES else Tier.FULL
 
 
 def within(tests: Sequence[Collected], tier: Tier) -> list[Collected]:

@@ -35,7 +35,7 @@ def print_left_by_gate(jobs: Sequence[Job], since: str) -> None:
 def print_left_out(lab: Sequence[Collected], own: Sequence[Collected], done: Tier) -> None:
     for tier in (Tier.FULL, Tier.RELEASE):
         if tier > done:
-            tests = sum(tier_of(test) == tier for test in lab)
-            others = [job for job in all_jobs(lab, own, tier) if job.tier == tier and job.stage not in ("build", "lab")]
+            tests = sum(tier_of(test).command == tier.command for test in lab)
+            others = [job for job in all_jobs(lab, own, tier) if job.tier.command == tier.command and job.stage not in ("build", "lab")]
             stages = ", ".join(dict.fromkeys(job.stage for job in others))
             print(f"left to {tier.command}: {tests} of {len(lab)} lab tests, and {len(others)} other jobs ({stages})")

@@ -15,7 +15,7 @@ from reports import CtestReport, Result
 from source_tree import files
 
 
-def without_ctest(lab, tier=Tier.FULL):
+def without_ctest(lab, tier=Tier.TARGETED):
     return [job for job in plan(lab, lab[:1], tier) if not isinstance(job.report, CtestReport)]
 
 

@@ -44,7 +44,7 @@ def test_any_source_of_the_daemon_selects_the_counts_of_instructions(lab, path):
 
 
 def test_no_source_file_alone_exceeds_the_allowance(lab):
-    jobs = [job for job in plan(lab, lab[:1], Tier.FULL) if job.stage == "lab"]
+    jobs = [job for job in plan(lab, lab[:1], Tier.TARGETED) if job.stage == "lab"]
     short = set(names_in(job for job in plan(lab, lab[:1], Tier.SHORT) if job.stage == "lab"))
     one_of_each_row = {tuple(patterns_for([Change(path)])): path for path in files("proto", "store", "node", "ctl")}
     assert [path for path in one_of_each_row.values() if gate.lab_jobs(jobs, [Change(path)], short)[1]] == []

@@ -8,7 +8,7 @@ from changed_table import NEWEST
 from choose import names_in
 from job import ROOT, Tier
 from plan import plan
-from plan_pytest import ASAN, FULL_MACHINES, needs_of, tier_of, within
+from plan_pytest import ASAN, FULL_MACHINES, TARGETED_FILES, TARGETED_MACHINES, needs_of, tier_of, within
 from reports import CtestReport, PytestReport
 
 
@@ -35,8 +35,24 @@ def test_the_short_run_boots_real_firmware(lab, firmware):
     assert any("vm" in test.marks and firmware in test.name for test in short(lab))
 
 
-def test_the_full_run_has_each_machine_of_its_list(lab):
-    assert {f"{test.file.stem}.{test.name}" for test in lab if "vm" in test.marks and tier_of(test) == Tier.FULL} == set(FULL_MACHINES)
+@pytest.mark.parametrize(("tier", "machines"), [(Tier.FULL, FULL_MACHINES), (Tier.TARGETED, TARGETED_MACHINES)])
+def test_a_size_has_each_machine_of_its_list(lab, tier, machines):
+    assert {f"{test.file.stem}.{test.name}" for test in lab if "vm" in test.marks and tier_of(test) == tier} == set(machines)
+
+
+def test_each_targeted_file_has_such_a_test(lab):
+    assert TARGETED_FILES - {test.file.stem for test in lab if "vm" not in test.marks and tier_of(test) == Tier.TARGETED} == set()
+
+
+def test_the_full_run_has_slow_tests_of_each_subject(lab):
+    assert {test.file.parent for test in lab if tier_of(test) == Tier.FULL} == {test.file.parent for test in lab}
+
+
+@pytest.mark.parametrize("file", ["test_matrix", "test_matrix_failover"])
+def test_the_full_run_has_each_job_and_each_mode_of_the_matrix(lab, file):
+    def parts(tier):
+        return {part for test in within(lab, tier) if test.file.stem == file for part in test.name[:-1].partition("[")[2].split("-")}
+    assert parts(Tier.FULL) == parts(Tier.RELEASE)
 
 
 @pytest.mark.parametrize("tier", [Tier.FULL, Tier.RELEASE, Tier.LONG])
@@ -52,7 +68,8 @@ def test_the_full_run_has_each_marked_test_under_sanitizers(lab):
 
 @pytest.mark.parametrize(("tier", "selections"), [
     (Tier.SHORT, {"-L codecs"}),
-    (Tier.FULL, {"-L codecs", "-L unit -LE codecs", "-L corpus -LE codecs", "-C full -L slow"})])
+    (Tier.FULL, {"-L codecs", "-L unit -LE codecs", "-L corpus -LE codecs"}),
+    (Tier.TARGETED, {"-L codecs", "-L unit -LE codecs", "-L corpus -LE codecs", "-C full -L slow"})])
 def test_unit_tests_and_corpora_run_under_sanitizers(lab, tier, selections):
     reports = [job.report for job in jobs(lab, tier) if isinstance(job.report, CtestReport) and job.needs == [ASAN]]
     assert {" ".join(report.selection[3:]) for report in reports} == selections
@@ -75,11 +92,13 @@ def test_only_the_conversion_tests_need_the_programs_of_an_older_release(lab):
     assert [name for name in needs_of(others) if re.fullmatch(r"build/[\d.]+", name)] == [f"build/{NEWEST}"]
 
 
-def test_the_full_run_has_the_script_of_the_previous_release(lab):
-    parts = [job for job in jobs(lab, Tier.FULL) if job.name.startswith("lab/test_scripts")]
-    assert all(f"build/{NEWEST}" in job.needs for job in parts)
+@pytest.mark.parametrize(("tier", "left_out"), [(Tier.FULL, "-unfinished-"), (Tier.TARGETED, "nothing is left out")])
+def test_the_larger_runs_have_the_script_of_the_previous_release(lab, tier, left_out):
+    parts = [job for job in jobs(lab, tier) if job.name.startswith("lab/test_scripts")]
     assert len({job.report.path for job in parts}) == len(parts) > 1
-    assert sorted(names_in(parts)) == sorted(f"lab/test_scripts.{test.name}" for test in lab if test.file.stem == "test_scripts")
+    assert all(f"build/{NEWEST}" in job.needs for job in parts if any(NEWEST in name for name in names_in([job])))
+    assert sorted(names_in(parts)) == sorted(f"lab/test_scripts.{test.name}" for test in lab
+                                             if test.file.stem == "test_scripts" and left_out not in test.name)
 
 
 @pytest.mark.parametrize("tier", Tier)

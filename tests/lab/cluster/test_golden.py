@@ -60,7 +60,7 @@ def test_the_state_of_the_previous_release_keeps_its_meaning_after_the_upgrade()
         assert check_use(site) == []
 
 
-@pytest.mark.full
+@pytest.mark.targeted
 @pytest.mark.needs("build/dev")
 def test_this_tree_can_be_recorded_with_every_kind_of_record_and_command(tmp_path):
     file = tmp_path / "next.tar.gz"

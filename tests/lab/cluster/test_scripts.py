@@ -39,10 +39,10 @@ def sites():
         remove(name)
 
 
-@pytest.mark.full
 @needs_previous
-@pytest.mark.parametrize("phase, chapter",
-                         [pytest.param(phase, chapter, id=f"{PREVIOUS}-{phase}-{chapter}") for phase in PHASES for chapter in CHAPTERS])
+@pytest.mark.parametrize("phase, chapter", [
+    pytest.param(phase, chapter, id=f"{PREVIOUS}-{phase}-{chapter}", marks=pytest.mark.full if phase == "finished" else pytest.mark.targeted)
+    for phase in PHASES for chapter in CHAPTERS])
 def test_the_results_are_those_of_the_release(sites, phase, chapter):
     site = sites(phase)
     site.node.mark_log()

@@ -11,10 +11,11 @@ from .modes import site_in
 from .table import IDENTITIES, JOBS, MODES, REFUSED, Refused
 
 
-def cells(short=()):
-    """The parameters of a test. Only the cells in `short` belong to the short run."""
+def cells(full, short=()):
+    """The parameters of a test. The short run has the cells in `short`. --full adds those in `full` and the default mode."""
     def marks(job, mode):
-        return ([] if (job, mode) in short else [pytest.mark.full]) + ([needs_previous] if mode == "upgrade" else [])
+        size = [] if (job, mode) in short else [pytest.mark.full if (job, mode) in full or mode == "default" else pytest.mark.targeted]
+        return size + ([needs_previous] if mode == "upgrade" else [])
     return [pytest.param(job, mode, id=f"{mode}-{job}", marks=marks(job, mode)) for mode in MODES | IDENTITIES for job in JOBS]
 
 

@@ -8,7 +8,7 @@ foreach(mode time young walk epochs)
   add_test(NAME sim/raft/${mode} COMMAND raft_sim --mode ${mode} --seeds 1-500)
   set_tests_properties(sim/raft/${mode} PROPERTIES TIMEOUT 3600 LABELS sim)
   add_test(NAME sim/raft/more_${mode} COMMAND raft_sim --mode ${mode} --seeds 501-3000 CONFIGURATIONS full)
-  set_tests_properties(sim/raft/more_${mode} PROPERTIES TIMEOUT 3600 LABELS "sim;full")
+  set_tests_properties(sim/raft/more_${mode} PROPERTIES TIMEOUT 3600 LABELS "sim;long")
 endforeach()
 
 # The test of the tests: planted bugs must be found. It compiles and links as the build does, outside of it.
@@ -16,5 +16,5 @@ find_package(Python3 COMPONENTS Interpreter)
 if(Python3_FOUND AND NOT PXE_SANITIZE AND CMAKE_GENERATOR STREQUAL "Ninja")
   add_test(NAME sim/raft/mutants COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/../mutants.py
     raft --build ${PROJECT_BINARY_DIR} --seeds 100 --jobs 2 CONFIGURATIONS full)
-  set_tests_properties(sim/raft/mutants PROPERTIES TIMEOUT 3600 LABELS "sim;full" PROCESSORS 2)
+  set_tests_properties(sim/raft/mutants PROPERTIES TIMEOUT 3600 LABELS "sim;long" PROCESSORS 2)
 endif()
