@@ -16,7 +16,8 @@ static bool is_firmware(const struct event *event)
 
 static bool has_restarted(const Pxe__Once *once, const struct event *event, uint64_t now_ms)
 {
-	return is_firmware(event) && now_ms >= once->claimed_ms + MACHINES_BACK_MS;
+	return is_firmware(event) &&
+	       (once->outlasted || now_ms >= once->claimed_ms + MACHINES_BACK_MS);
 }
 
 /* A machine whose usual boot is the disk may fetch nothing that would have to be claimed. */
@@ -31,7 +32,7 @@ bool machines_end_begins_again(const Pxe__Once *once, const struct event *event,
 	return once_is_under_way(once) && once->tries < once->tries_max &&
 	       event->kind == PXE__EVENT_KIND__EVENT_DHCP_DISCOVER &&
 	       event->arch == 1u + DHCP4_ARCH_RPI && !event->is_ipxe &&
-	       now_ms >= once->claimed_ms + ONCE_SAME_BOOT_MS;
+	       (once->outlasted || now_ms >= once->claimed_ms + ONCE_SAME_BOOT_MS);
 }
 
 /* An installation ends only with a final report, or when the machine has used up its tries. */

@@ -284,6 +284,7 @@ void once_draft_add_permit(struct once_draft *d, bool is_next_try)
 		else if (once->deadline_ms != 0)
 			once->deadline_ms += d->now_ms - once->claimed_ms;
 		once->claimed_ms = d->now_ms;
+		once->outlasted = false;
 	}
 	pxe__disk__init(&d->disk);
 	d->disk.bytes = permit->disk->bytes;

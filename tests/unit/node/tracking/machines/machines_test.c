@@ -238,6 +238,10 @@ static void firmware_that_is_back_without_tries_left_ends_it(void **state)
 	assert_int_equal(machines_end_of(&once, &event, 1000 + MACHINES_BACK_MS, text, sizeof text),
 		PXE__BOOT_END_KIND__BOOT_END_FAILED);
 	assert_string_equal(text, "the machine restarted 2 times without reporting a result");
+	once.outlasted = true; /* cluster time has missed the outage */
+	assert_int_equal(machines_end_of(&once, &event, 1001, text, sizeof text),
+		PXE__BOOT_END_KIND__BOOT_END_FAILED);
+	once.outlasted = false;
 	once.tries = 1;
 	assert_int_equal(machines_end_of(&once, &event, 100000, text, sizeof text),
 		PXE__BOOT_END_KIND__BOOT_END_NONE);
