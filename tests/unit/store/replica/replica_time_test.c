@@ -179,7 +179,9 @@ static void test_a_synchronised_clock_gives_the_time_after_a_restart(void **stat
 	uint64_t error_ms = view_of(node).time_error_ms;
 	assert_in_range(error_ms, 2000, 2000 + 60);
 	uint64_t wall_ms = replica_env_system()->now_wall_ms(NULL) + 2000000;
-	assert_in_range(replica_now_ms(node->replica), wall_ms - 2000, wall_ms + 2000);
+	uint64_t now_ms = replica_now_ms(node->replica);
+	uint64_t later_wall_ms = replica_env_system()->now_wall_ms(NULL) + 2000000;
+	assert_in_range(now_ms, wall_ms - 2000, later_wall_ms + 2000);
 	assert_true(replica_now_ms(node->replica) >= model_stamp_ms(replica_model(node->replica)));
 	/* From then on it counts for itself, whatever the clock does. */
 	clocks.wall_offset_ms = 0;
