@@ -12,7 +12,6 @@ from previous_release import PREVIOUS_BUILD, needs_previous
 
 from lab import PREFIX, remove
 
-LAB_NODES = 1
 OLD = PREVIOUS_BUILD
 WITH_OLD = [pytest.mark.full, needs_previous]
 UNATTENDED = {"mode": "auto=true priority=critical"}

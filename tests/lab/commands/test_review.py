@@ -15,7 +15,6 @@ from test_tables import typed
 from lab import remove, wait_for
 
 pytestmark = pytest.mark.full
-LAB_NODES = 1
 
 B, K = ["b1", "b2", "b3"], ["k1", "k2"]
 BOOTS = {"image": "tiny", "kernel": "vmlinuz"}

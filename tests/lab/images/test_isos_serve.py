@@ -12,7 +12,6 @@ from test_serve import INITRD, KERNEL, get, host, lab, router  # noqa: F401
 from lab import run
 
 pytestmark = pytest.mark.full
-LAB_NODES = 1
 
 
 def script(client, server, arch, profile=None):

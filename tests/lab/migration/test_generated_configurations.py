@@ -8,7 +8,6 @@ from old_server import OldServer
 from test_imported_site import Imported, ask_each, compared, lab, questions  # noqa: F401
 
 pytestmark = pytest.mark.full
-LAB_NODES = 1
 SEEDS = 12
 MACS = ["52:54:00:aa:00:01", "52:54:00:aa:00:02"]
 FILES = ["pxelinux.0", "memtest.0", "http://10.77.0.250/menu"]
