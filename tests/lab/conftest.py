@@ -31,7 +31,7 @@ MARKS = {"full": "left to tests/run --full; tests/runner/plan_pytest.py names th
          "targeted": "left to the changes and patterns that select it, and to tests/run --release",
          "release": "left to tests/run --release",
          "vm": "boots a virtual machine: runs after the other lab tests",
-         "sanitized": "with --full, runs on the build with ASan and UBSan; on the plain build in the short run, or else with --release",
+         "sanitized": "beyond the short run, runs on the build with ASan and UBSan; on the plain build in the short run, or else with --release",
          "needs(job)": "starts after this job of the runner",
          "promise(*numbers)": "fails when these promises of the README are broken; the short run has one for each"}
 

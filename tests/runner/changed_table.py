@@ -35,7 +35,7 @@ UPGRADE = lab("upgrade golden")
 INSTALLS = lab("install_states erase stops disarm assurances")
 ROLLOUTS = lab("rollout rollout_booted rollout_cluster rollout_hosts")
 FIRMWARE = lab("boot loaders")
-SECRETS = lab("secrets secret_values")
+SECRETS = lab("secrets secret_values answers_secrets")
 POWER = lab("power rollout_power")
 IMAGES = lab("image image_many push damage")
 RECIPES = lab("recipes recipe_values answers* install_scripts install_debian_steps")
@@ -71,7 +71,7 @@ ROWS: dict[str, list[str]] = {
     "proto/msg/service_mac": lab("service_mac ipv6_service_mac"),
     "proto/patch/": ["unit/ctl/", "unit/node/manage/admin/", *lab("many_hosts commands list_changes api_tasks")],
     "proto/rule/kind": [SHORT, *lab("site json")],
-    "proto/rule/rule_level": [SHORT, *UPGRADE],
+    "proto/rule/rule_level": [SHORT, *UPGRADE, *lab("scripts:-unfinished-")],
     "proto/rule/field/": lab("config site tables refused"),
     "proto/rule/machine/": lab("matches identity"),
     "proto/rule/machine/bmc": lab("power"),
@@ -110,7 +110,7 @@ ROWS: dict[str, list[str]] = {
     "store/leader/": [*CLUSTER, *lab("drain time")],
     "store/model/": ["unit/node/", "unit/store/plan/", "unit/store/leader/", "golden/", "corpus/command", *SIM, *lab("config site golden differ")],
     "store/model/state_level": ["golden/", *SIM, *UPGRADE],
-    "store/model/apply/state_level": ["golden/", *SIM, *UPGRADE, *lab("conversion_records")],
+    "store/model/apply/state_level": ["golden/", *SIM, *UPGRADE, *lab("conversion_records scripts:-unfinished-")],
     "store/model/{apply/apply_image,update/image_keep,lookup/lookup_copies}": ["golden/", *lab("image push")],
     "store/model/apply/apply_{member,keys,api_key}": ["golden/", *SIM, *lab("nodes keys")],
     "store/model/{update/apply_vault,update/check_secret,lookup/lookup_secret,state/secret_map}": ["golden/", *SIM, *SECRETS],

@@ -62,7 +62,7 @@ def installs(lab, machine, name, words):
     wait_for(f"'{words}' in its log", lambda: words in lab.nodes[1].pxectl("boot", "log", machine.mac).stdout, 300, every=1)
 
 
-@pytest.mark.skipif("PXE_INSTALLS" not in os.environ, reason="left to --long; test_install_debian.py starts the installer with --full")
+@pytest.mark.skipif("PXE_INSTALLS" not in os.environ, reason="left to --long; test_install_debian.py starts the installer in a smaller run")
 def test_debians_installer_fetches_its_own_preseed_and_its_log_arrives(healthy, site):
     name, mac, profile = "di-bios", "52:54:00:71:00:01", "debian12"
     words = f"early command of {name}"

@@ -11,7 +11,7 @@ from matrix.site import Site
 
 from lab import PATIENCE, PREFIX, remove, run
 
-# The limits of the guarantee. The simulator checks them in simulated time, and tests/bench/detection.py on an idle host.
+# The limits of the guarantee. tests/bench/detection.py checks them for all faults on an idle host, and the simulator for disks and links.
 OUT_OF_SERVICE_S, REPORTED_S = 10, 15
 PTRACE_DETACH, PTRACE_SEIZE, PTRACE_INTERRUPT = 17, 0x4206, 0x4207
 
