@@ -17,7 +17,9 @@ COUNTS_TEST = "test_instructions"
 LONGEST = ["test_scripts", "test_golden", "test_pair", "test_matrix_failover", "test_matrix", "test_upgrade", "test_conversion", "test_nodes",
            "test_durable", "test_chaos", "test_service", "test_imported_site", "test_takeover", "test_clients", "test_hostile", "test_webhook",
            INSTALLATIONS_TEST, "test_week", "test_install", "test_boot_storm", "test_loaders", "test_ipxe_releases", "test_retry", "test_root_boot",
-           "test_faults_node", "test_faults_outcome", "test_waits", "test_rollout", "test_storm", "test_rack", "test_service_alone"]
+           "test_faults_node", "test_faults_outcome", "test_waits", "test_rollout", "test_storm", "test_rack", "test_service_alone",
+           "test_faults_network", "test_healing", "test_serve", "test_reservations", "test_switches", "test_views", "test_unused_armings",
+           "test_time", "test_reverted", "test_retention", "test_stops_cluster"]
 # The slow tests of these files mostly wait. They are split into this many jobs, so that no run waits for one file alone.
 SHARDS = {"test_scripts": 6, "test_golden": 3, "test_pair": 2}
 LONG = {"PXE_DAMAGE_FLIPS": "1000",
