@@ -159,7 +159,8 @@ def select(args: argparse.Namespace, lab: Sequence[Collected], own: Sequence[Col
         for pattern in args.patterns:
             if not any(matches(name, pattern) for name in names):
                 print(f"tests/run: '{pattern}' is not a stage, and no test that a pattern selects has it in its name.\n"
-                      "  tests/run --list names the stages. Some tests need --release or --long; with --list, these name their tests.", file=sys.stderr)
+                      "  tests/run --list names the stages. Some tests need --release or --long; with --list, these name their tests.",
+                      file=sys.stderr)
                 sys.exit(2)
         chosen = joined(jobs, found, chosen)
     return with_prerequisites(jobs, chosen)
