@@ -180,7 +180,7 @@ def test_only_the_signed_part_of_a_list_counts(site, key):
 @pytest.mark.full
 @pytest.mark.sanitized
 def test_a_key_must_be_known_and_valid(site, key):
-    with Key("Stranger") as stranger, Key("Former", "--faked-system-time", "20200101T000000", expiry="1y") as former:
+    with Key("Stranger") as stranger, Key("Former", "--faked-system-time", "20200101T000000!", expiry="1y") as former:
         trust(site.node.conf, former, key)
         Mirror(site.mirror.root, stranger).fedora("44")
         assert f"unknown key {stranger.fingerprint[-16:]}" in site.refusal("fedora:44")
