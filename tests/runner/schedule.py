@@ -5,15 +5,24 @@ priority. Virtual machines take a whole processor each: they start when the othe
 the results that matter most forward: no job starts while one of an earlier phase waits.
 """
 
+import os
 import time
 from collections.abc import Sequence
+from pathlib import Path
 
 from job import CORES, Execution, Job
 from reports import Result
 from tally import Tally, judge
 
 LANES = {"compute": CORES, "unit": 1, "lab": 8, "machines": 2, "downloads": 1}
+# A lab file may exceed its lane, up to this total, after a sample in which the processors were idle for this share of the time.
+LAB_MAX, IDLE_SHARE, SAMPLE_S = 14, 0.2, 2
 SILENCE_S = 20  # after this time without a result, the running jobs are named
+
+
+def idle_seconds() -> float:
+    """Since the machine started, as an average of its processors."""
+    return float(Path("/proc/uptime").read_text().split()[1]) / (os.cpu_count() or 1)
 
 
 class Schedule:
@@ -25,6 +34,17 @@ class Schedule:
         self.passed: dict[str, bool] = {}
         self.tally = tally
         self.last_output = time.monotonic()
+        self.sample = (time.monotonic(), idle_seconds())
+
+    def has_room_for(self, job: Job) -> bool:
+        size = sum(execution.job.size for execution in self.running if execution.job.lane == job.lane) + job.size
+        began, idle_s = self.sample
+        if size <= LANES[job.lane]:
+            return True
+        if job.lane != "lab" or size > LAB_MAX or time.monotonic() - began < SAMPLE_S:
+            return False
+        self.sample = (time.monotonic(), idle_seconds())
+        return self.sample[1] - idle_s > IDLE_SHARE * (self.sample[0] - began)
 
     def has_time_for(self, job: Job) -> bool:
         """Is asked once, when the job could start. If not, it is postponed with the jobs that need it."""
@@ -72,7 +92,7 @@ class Schedule:
             elif any(other.name in job.needs for other in self.postponed):
                 self.postpone(job)
             elif all(name in self.passed for name in job.needs):
-                if sum(execution.job.size for execution in self.running if execution.job.lane == lane) + job.size > LANES[lane]:
+                if not self.has_room_for(job):
                     return
                 if self.has_time_for(job):
                     self.running.append(Execution(job))
