@@ -436,7 +436,7 @@ def test_a_pair_goes_up_and_back_and_up_again_and_then_finishes():
         level = lab.nodes[0].json("status")["level"]
         configure(lab)
         populate(lab, stack)
-        lab.operator.repeated += (UNREACHABLE, NO_QUORUM)
+        lab.operator.outages = (UNREACHABLE, NO_QUORUM)
         for build in (lab.new, lab.old, lab.new):
             for node in lab.nodes:
                 under_way(lab, lambda: act(node, build))

@@ -9,6 +9,7 @@ import random
 import threading
 import time
 from pathlib import Path
+from subprocess import CompletedProcess
 from types import TracebackType
 from typing import Self
 
@@ -122,13 +123,17 @@ class Operator(Busy):
         self.hosts: dict[str, str] = {}  # name -> host name
         self.removed: set[str] = set()
         self.repeats = 0
-        self.repeated: tuple[int, ...] = (ABSENT, UNKNOWN)  # the exit codes after which a change is repeated
+        self.outages: tuple[int, ...] = ()  # the exit codes that mean an outage which the test causes
 
     def pxectl(self, node: Node, build: Path, *words: str, code: int = 0) -> None:
         """A change that must end with this exit code; asked again as pxectl says, or when a node has not heard of the host yet."""
-        for _ in range(5):
+        def outside_outage() -> CompletedProcess[str] | None:
             done = node.exec(build / "ctl" / "pxectl", "--dir", node.conf, *words, check=False)
-            if done.returncode not in self.repeated:
+            return None if done.returncode in self.outages else done
+
+        for _ in range(5):
+            done = wait_for("the end of the outage", outside_outage)
+            if done.returncode not in (ABSENT, UNKNOWN):
                 break
             time.sleep(0.2)
             self.repeats += 1
