@@ -36,9 +36,11 @@ class Host:
         return self.client.run("curl", "-s", "--noproxy", "*", *more, self.base + path).stdout
 
     def boot(self, query=""):
-        """From the firmware's DHCP request to the system's. Returns whether it got a kernel."""
+        """From the firmware's DHCP request to the system's. Returns whether it got a kernel.
+        Repeats the request, as iPXE does, while a cluster that has just gained its quorum holds a try back."""
         assert self.client.udhcpc(*IPXE)
-        if "vmlinuz" not in self.script(os.urandom(4).hex(), query):
+        number = os.urandom(4).hex()
+        if "vmlinuz" not in wait_for("a decision", lambda: "Trying again" not in (text := self.script(number, query)) and text):
             return False
         self.start_installer()
         return True
@@ -53,12 +55,7 @@ class Host:
         assert self.client.udhcpc("-V", "d-i")
 
     def boot_again(self):
-        """Repeats the request, as iPXE does, while a cluster that has just gained its quorum holds another try back."""
-        assert self.client.udhcpc(*IPXE)
-        number = os.urandom(4).hex()
-        script = wait_for("a decision", lambda: "Trying again" not in (text := self.script(number)) and text)
-        assert "vmlinuz" in script, "a machine that was reset must get the installer again, not its half-written disk"
-        self.start_installer()
+        assert self.boot(), "a machine that was reset must get the installer again, not its half-written disk"
 
     def report(self, query, *more):
         assert self.get(f"/phone-home/{self.client.mac}?{query}", *more) == "ok\n"
