@@ -14,7 +14,7 @@ from typing import Any, Callable, Iterator, Optional
 
 import pytest
 
-from lab import spawn
+from lab import run, spawn, wait_for
 
 # Tests inspect these exports of the page's modules as if they were globals.
 EXPORTED = ["seen", "talk", "ask", "soon", "nowMs", "errorText", "TABS"]
@@ -36,6 +36,8 @@ class Browser:
     def __init__(self, words: Callable[..., list[str]], folder: Path, *flags: str) -> None:
         if platform.freedesktop_os_release()["ID"] != "debian":
             pytest.skip("needs Debian's package chromium")
+        # Chromium aborts its requests when an address becomes usable.
+        wait_for("duplicate address detection", lambda: not run(*words("ip", "-6", "address", "show", "tentative")).stdout)
         theirs_in, self.out = os.pipe()
         self.inward, theirs_out = os.pipe()
         command = words("bash", "-c", f'exec 3<&{theirs_in} 4>&{theirs_out}; exec "$@"', "bash", "env", f"HOME={folder}", "chromium", "--headless",

@@ -34,8 +34,6 @@ def tokens(healthy, bootable, client):
 
 @pytest.fixture
 def browser(client):
-    # Chromium aborts its requests when an address becomes usable.
-    wait_for("duplicate address detection", lambda: not client.run("ip", "-6", "address", "show", "tentative").stdout)
     with Browser(client.isolated, client.dir, "--ignore-certificate-errors") as browser:
         browser.look(1280, 900)
         yield browser
