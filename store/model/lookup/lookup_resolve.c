@@ -154,8 +154,7 @@ static void drop_unconfirmed_profiles(const struct model *model, const struct re
 
 	for (size_t i = 0; i < levels->count; i++) {
 		struct model_level *level = &levels->level[i];
-		const Pxe__Group *group =
-			strcmp(level->kind, "group") == 0 ? model_group(model, level->name) : NULL;
+		const Pxe__Group *group = level->group;
 
 		if (group == NULL || !model_group_matches_dhcp_options(group) ||
 			(levels->host != NULL && msg_host_names_group(levels->host, group->name)) ||

@@ -216,6 +216,7 @@ static void levels_add_group(struct model_levels *levels, const Pxe__Group *grou
 	levels->locked = levels->locked || group->locked;
 	levels_add(levels, (struct model_level){.kind = "group",
 				   .name = group->name,
+				   .group = group,
 				   LEVELS_DHCP(group),
 				   LEVELS_BOOT(group),
 				   .more_args = group->more_args,
@@ -238,7 +239,12 @@ static void levels_add_host(struct model_levels *levels, const Pxe__Host *host)
 				   .bond = host->bond});
 }
 
-/* By `order`, then by name, which is how the shelf stands: few groups, a plain selection. */
+bool model_group_overrides(const Pxe__Group *group, const Pxe__Group *other)
+{
+	return group->order != other->order ? group->order > other->order
+					    : strcmp(group->name, other->name) > 0;
+}
+
 static void levels_add_groups(struct model_levels *levels, const struct model *model,
 	const Pxe__Subnet *subnet, const Pxe__ClientInfo *who, const Pxe__Machine *machine)
 {
@@ -253,7 +259,7 @@ static void levels_add_groups(struct model_levels *levels, const struct model *m
 		if (!levels_admits(model, group, subnet, who, machine, levels->host))
 			continue;
 		size_t at = count++;
-		for (; at > 0 && mine[at - 1]->order > group->order; at--)
+		for (; at > 0 && model_group_overrides(mine[at - 1], group); at--)
 			mine[at] = mine[at - 1];
 		mine[at] = group;
 	}

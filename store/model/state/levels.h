@@ -16,8 +16,9 @@
 
 /* What one level says; fields that it does not have are 0 or NULL. */
 struct model_level {
-	const char *kind; /* "cluster", "subnet", "pool", "group", "host" */
-	const char *name; /* "" for the cluster */
+	const char *kind;        /* "cluster", "subnet", "pool", "group", "host" */
+	const char *name;        /* "" for the cluster */
+	const Pxe__Group *group; /* NULL: it is another scope */
 	uint32_t lease_s, lease_min_s, lease_max_s; /* 0: not said */
 	Pxe__Option *const *options;
 	size_t option_count;
@@ -44,6 +45,8 @@ struct model_levels {
 
 const Pxe__Group *model_group(const struct model *model, const char *name); /* NULL: none */
 
+/* The precedence of groups: by `order`, and then by name. */
+bool model_group_overrides(const Pxe__Group *group, const Pxe__Group *other);
 /* Does the machine belong to the group, by its match or because its host names it? `name` may be
  * "known" or "unknown" without a group of that name. */
 bool model_in_group(const struct model *model, const Pxe__Subnet *subnet,

@@ -51,8 +51,7 @@ static bool collect_group(void *ctx, const void *object)
 	return search->group_count < MODEL_GROUPS_MAX;
 }
 
-/* Whether the group would match if the machine sent suitable values for what its record lacks. */
-static bool may_match(const Pxe__Group *group, const struct resolved *card)
+bool boot_variable_may_match(const Pxe__Group *group, const struct resolved *card)
 {
 	const Pxe__ClientInfo *who = &card->who;
 	Pxe__Match known = *group->match;
@@ -66,19 +65,12 @@ static bool may_match(const Pxe__Group *group, const struct resolved *card)
 		known.n_vendor_class = 0;
 	if (!who->has_arch)
 		known.n_arch = 0;
+	if (who->mac.len == 0)
+		known.n_mac = known.n_hardware = 0;
 	if (who->uuid.len == 0)
 		known.n_uuid = 0;
 	return match_holds(
 		&known, card->subnet != NULL ? card->subnet->name : NULL, who, card->machine, true);
-}
-
-/* `source` is the group that has set the value, or NULL for a weaker level. */
-static bool overrides(const Pxe__Group *group, const Pxe__Group *source)
-{
-	if (source == NULL)
-		return true;
-	return group->order != source->order ? group->order > source->order
-					     : strcmp(group->name, source->name) > 0;
 }
 
 static void try_boot(struct search *search, ProtobufCBinaryData mac, const Pxe__Subnet *subnet)
@@ -93,9 +85,7 @@ static void try_boot(struct search *search, ProtobufCBinaryData mac, const Pxe__
 	}
 	const struct resolved card = model_resolve(search->model, &query, &levels);
 	const char *value = model_var_of_levels(&levels, search->profile, search->name, &level);
-	const Pxe__Group *source = level != NULL && strcmp(level->kind, "group") == 0
-					   ? model_group(search->model, level->name)
-					   : NULL;
+	const Pxe__Group *source = level != NULL ? level->group : NULL;
 
 	if (search->boot_count++ == 0)
 		search->value = value;
@@ -103,9 +93,9 @@ static void try_boot(struct search *search, ProtobufCBinaryData mac, const Pxe__
 	for (size_t i = 0; i < search->group_count && search->is_certain; i++) {
 		const Pxe__Group *group = search->groups[i];
 
-		search->is_certain = !overrides(group, source) ||
+		search->is_certain = (source != NULL && !model_group_overrides(group, source)) ||
 				     is_same(value, value_in(search, group->vars, group->n_vars)) ||
-				     !may_match(group, &card);
+				     !boot_variable_may_match(group, &card);
 	}
 }
 
@@ -120,7 +110,8 @@ static bool is_plain(const struct search *search, const Pxe__Subnet *subnet)
 static void try_subnet(struct search *search, const Pxe__Subnet *subnet)
 {
 	/* The card matters only to the match of a group. */
-	const size_t cards = search->group_count > 0 ? search->host->n_mac : 1;
+	const size_t cards =
+		search->group_count > 0 && search->host->n_mac > 0 ? search->host->n_mac : 1;
 
 	if (is_plain(search, subnet)) {
 		if (search->has_plain_subnet)
@@ -128,7 +119,9 @@ static void try_subnet(struct search *search, const Pxe__Subnet *subnet)
 		search->has_plain_subnet = true;
 	}
 	for (size_t i = 0; i < cards && search->is_certain; i++)
-		try_boot(search, search->host->mac[i], subnet);
+		try_boot(search,
+			search->host->n_mac > 0 ? search->host->mac[i] : (ProtobufCBinaryData){0},
+			subnet);
 }
 
 static bool try_unreserved(void *ctx, const void *subnet)
@@ -168,4 +161,12 @@ bool boot_variable_predict(const struct model *model, const Pxe__Host *host,
 		try_subnet(&search, NULL);
 	*ret_value = search.value;
 	return search.is_certain;
+}
+
+bool boot_variable_is_unset(const struct model *model, const Pxe__Host *host,
+	const Pxe__Profile *profile, const char *name)
+{
+	const char *value;
+
+	return boot_variable_predict(model, host, profile, name, &value) && value == NULL;
 }

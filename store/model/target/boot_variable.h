@@ -9,9 +9,15 @@
 
 #include "store/model/model.h"
 
-/* The host has a MAC address. Returns false if the value is not certain. *ret_value is borrowed, or
+/* Returns false if the value is not certain. *ret_value is borrowed, or
  * NULL if the variable is not set. */
 bool boot_variable_predict(const struct model *model, const Pxe__Host *host,
 	const Pxe__Profile *profile, const char *name, const char **ret_value);
+struct resolved;
+/* Would the group, which has a match, apply if the host sent suitable values for what its record lacks? */
+bool boot_variable_may_match(const Pxe__Group *group, const struct resolved *card);
+/* Is it certain that no scope sets the variable? */
+bool boot_variable_is_unset(const struct model *model, const Pxe__Host *host,
+	const Pxe__Profile *profile, const char *name);
 
 #endif
