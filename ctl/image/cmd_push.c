@@ -5,6 +5,7 @@
 #include "ctl/image/download/fetch_proxy.h"
 #include "ctl/image/media/disc_whole.h"
 #include "ctl/image/media/image_hash.h"
+#include "ctl/image/root/root_facts.h"
 #include "ctl/image/root/root_image.h"
 #include "ctl/image/transfer/disk_image.h"
 #include "ctl/image/transfer/image_system.h"
@@ -235,7 +236,14 @@ static int cmd_image_push(struct ctl *ctl, const struct invocation *in)
 		result = verify_sources(ctl, in);
 		ctl->yes = true; /* a checksum confirms the content, as in image add */
 	}
-	if (result == CTL_OK && command_flag(in, "root"))
+	bool is_root = command_flag(in, "root");
+
+	if (result == CTL_OK && in->arg_count == 2 && !command_flag(in, "disk"))
+		result = root_facts_must_pack(ctl, in->args[0], in->args[1], &is_root);
+	if (result == CTL_OK && is_root && !command_flag(in, "root"))
+		ctl_note(ctl, "image %s is a root file system, so this push implies --root",
+			in->args[0]);
+	if (result == CTL_OK && is_root)
 		return push_root(ctl, in);
 	if (result == CTL_OK &&
 		(command_text(in, "kernel") != NULL || command_text(in, "initrd") != NULL))
@@ -269,7 +277,7 @@ const struct command push_commands[] = {
 		"serves the files by reading them from the other nodes.\n\n"
 		"A root file system (--root) comes from a directory, a tar archive (- reads it "
 		"from a pipe) or a finished squashfs file; squashfs-tools must be installed on "
-		"this host. Then run: pxectl profile add --root.",
+		"this host. Then run: pxectl profile add --root. Later pushes of that image imply --root.",
 		"  pxectl image push debian12 ./images/debian12\n"
 		"  pxectl image push rescue systemrescue.iso\n"
 		"  podman export CONTAINER | pxectl image push rocky9 - --root",

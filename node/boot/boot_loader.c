@@ -6,6 +6,7 @@
 #include "proto/diag/codes/boot.h"
 #include "proto/diag/codes/image.h"
 #include "proto/rule/profile/nbp.h"
+#include "proto/rule/profile/root_args.h"
 #include "proto/wire/dhcp/dhcp4_names.h"
 
 #include <stdio.h>
@@ -326,7 +327,7 @@ static bool is_root_image(const struct boot_source *source, const struct boot_ch
 
 	return choice->profile != NULL && !choice->local &&
 	       boot_image_open(source, choice->image, &image, &problem) &&
-	       boot_image_look(&image, "root.yaml") == 1;
+	       boot_image_look(&image, ROOT_IMAGE_FACTS) == 1;
 }
 
 bool boot_choice_fits_arch(const struct boot_source *source, const struct boot_choice *choice,

@@ -175,8 +175,8 @@ const struct command profile_commands[] = {
 		PROFILE_OPTIONS, cmd_profile_add},
 	{"profile", "set", "NAME", 1, 1, "change the given settings, keep all others",
 		"A profile created with --root keeps its root file system: --args replaces only "
-		"the additional arguments, unless the new arguments specify a root. A new --root "
-		"keeps the additional arguments, --by and --in-memory. --by nfs turns off "
+		"the additional arguments, unless the new arguments specify a root, or --image and --kernel another system. A new --root "
+		"keeps the additional arguments and initrds, --by and --in-memory. --by nfs turns off "
 		"--in-memory.",
 		"  pxectl profile set diskless --root node13", PROFILE_OPTIONS, cmd_profile_set},
 	{0},

@@ -7,95 +7,28 @@
 #include "ctl/image/transfer/image_list.h"
 #include "ctl/object/edit.h"
 #include "proto/base/array.h"
-#include "proto/base/mem.h"
 #include "proto/rule/field/defaults.h"
 #include "proto/rule/profile/root_args.h"
 
+#include <stdlib.h>
 #include <string.h>
-
-#define TREE_URL   "{{image_url}}/" ROOT_IMAGE_TREE
-#define TREE_MOUNT "{{root_server}}:/{{image}}"
-
-enum root_way { ROOT_BY_NFS, ROOT_BY_HTTP };
-
-static const struct {
-	enum root_system system;
-	enum root_way way;
-	const char *args, *in_memory; /* what --in-memory adds; NULL: it is so anyway */
-	bool tried;
-} lines[] = {
-	{ROOT_LIVE_BOOT, ROOT_BY_NFS,
-		"boot=live netboot=nfs nfsroot=" TREE_MOUNT ROOT_ARGS_LIVE_BOOT, " toram", true},
-	{ROOT_LIVE_BOOT, ROOT_BY_HTTP, "boot=live fetch=" TREE_URL ROOT_ARGS_LIVE_BOOT, NULL, true},
-	{ROOT_DRACUT, ROOT_BY_NFS,
-		"root=live:nfs://{{root_server}}/{{image}}/" ROOT_IMAGE_TREE ROOT_ARGS_DRACUT,
-		" rd.live.ram=1", true},
-	{ROOT_DRACUT, ROOT_BY_HTTP, "root=live:" TREE_URL ROOT_ARGS_DRACUT, NULL, true},
-	{ROOT_CASPER, ROOT_BY_NFS, "boot=casper netboot=nfs nfsroot=" TREE_MOUNT ROOT_ARGS_CASPER,
-		" toram", false},
-};
-
-static int find_line(enum root_system system, enum root_way way)
-{
-	for (size_t i = 0; i < ARRAY_COUNT(lines); i++)
-		if (lines[i].system == system && lines[i].way == way)
-			return (int)i;
-	return -1;
-}
-
-/* ---- arguments that are there */
-
-struct written {
-	int line; /* -1: --root did not write them */
-	bool in_memory, names_card;
-	const char *more; /* what was added; "" nothing */
-};
-
-static bool is_end_of_word(char next)
-{
-	return next == ' ' || next == '\0';
-}
-
-static struct written read_written(const char *args)
-{
-	for (size_t i = 0; i < ARRAY_COUNT(lines); i++) {
-		const char *memory = lines[i].in_memory, *rest;
-		struct written written = {.line = (int)i};
-		if (strncmp(args, lines[i].args, strlen(lines[i].args)) != 0)
-			continue;
-		rest = args + strlen(lines[i].args);
-		if (memory != NULL && strncmp(rest, memory, strlen(memory)) == 0 &&
-			is_end_of_word(rest[strlen(memory)])) {
-			written.in_memory = true;
-			rest += strlen(memory);
-		}
-		written.names_card = strncmp(rest, ROOT_ARGS_CARD, strlen(ROOT_ARGS_CARD)) == 0;
-		if (written.names_card)
-			rest += strlen(ROOT_ARGS_CARD);
-		if (is_end_of_word(rest[0])) {
-			written.more = rest + strspn(rest, " ");
-			return written;
-		}
-	}
-	return (struct written){.line = -1, .more = ""};
-}
 
 bool profile_root_is_diskless(const Pxe__Profile *profile)
 {
-	return read_written(profile->args).line >= 0;
+	return root_args_read(profile->args).system != ROOT_SYSTEM_NONE;
 }
 
 bool profile_root_needs_nfs(const Pxe__Profile *profile)
 {
-	struct written written = read_written(profile->args);
+	const struct root_args root = root_args_read(profile->args);
 
-	return written.line >= 0 && lines[written.line].way == ROOT_BY_NFS && !written.in_memory;
+	return root.system != ROOT_SYSTEM_NONE && !root.by_http && !root.in_memory;
 }
 
 /* Do they say by themselves where the root is? */
 static bool names_root(const char *args)
 {
-	static const char *const words[] = {"root=", "boot=", "nfsroot=", "fetch="};
+	static const char *const words[] = {"root=", "nfsroot=", "fetch="};
 
 	for (const char *at = args; *at != '\0'; at += strspn(at, " ")) {
 		for (size_t i = 0; i < ARRAY_COUNT(words); i++)
@@ -140,31 +73,35 @@ static int find_facts(struct ctl *ctl, const char *image, struct root_facts *ret
 
 /* ---- the profile */
 
-static void set_args(
-	int line, bool in_memory, bool names_card, const char *more, Pxe__Profile *profile)
+/* Returns false if the system cannot load its root that way. */
+static bool set_args(const struct invocation *in, struct root_args root, Pxe__Profile *profile)
 {
-	const char *memory =
-		in_memory && lines[line].in_memory != NULL ? lines[line].in_memory : "";
-	char *all = mem_printf("%s%s%s%s%s", lines[line].args, memory,
-		names_card ? ROOT_ARGS_CARD : "", more[0] != '\0' ? " " : "", more);
+	const char *more = command_text(in, "args");
 
-	edit_set_text(&profile->args, all);
-	free(all);
+	if (more != NULL)
+		root.more = edit_is_none(more) ? "" : more;
+	char *args = root_args_write(&root);
+
+	if (args == NULL)
+		return false;
+	edit_set_text(&profile->args, args);
+	free(args);
+	return true;
 }
 
-/* --args without --root: the machine keeps its root. */
+/* --args without --root: the machine keeps its root, unless the command names another system. */
 static int keep_root(const struct ctl *ctl, const struct invocation *in, const char *args_before,
 	Pxe__Profile *profile)
 {
 	const char *more = command_text(in, "args");
-	struct written written = read_written(args_before);
+	const struct root_args root = root_args_read(args_before);
 
-	if (more == NULL || names_root(more) || command_text(in, "kernel") != NULL ||
-		command_text(in, "initrd") != NULL)
+	if (more == NULL || names_root(more) ||
+		(command_text(in, "image") != NULL &&
+			(command_text(in, "kernel") != NULL || command_text(in, "initrd") != NULL)))
 		return CTL_OK;
-	if (written.line >= 0) {
-		set_args(written.line, written.in_memory, written.names_card,
-			edit_is_none(more) ? "" : more, profile);
+	if (root.system != ROOT_SYSTEM_NONE) {
+		(void)set_args(in, root, profile);
 	} else if (strstr(args_before, "{{root_server}}") != NULL ||
 		   strstr(args_before, ROOT_IMAGE_TREE) != NULL) {
 		return ctl_fail(ctl, CTL_USAGE,
@@ -175,14 +112,11 @@ static int keep_root(const struct ctl *ctl, const struct invocation *in, const c
 	return CTL_OK;
 }
 
-static enum root_way way_of(const struct invocation *in, const char *args_before)
+static bool is_by_http(const struct invocation *in, const char *args_before)
 {
 	const char *by = command_text(in, "by");
-	int line = read_written(args_before).line;
 
-	if (by != NULL)
-		return strcmp(by, "http") == 0 ? ROOT_BY_HTTP : ROOT_BY_NFS;
-	return line >= 0 ? lines[line].way : ROOT_BY_NFS;
+	return by != NULL ? strcmp(by, "http") == 0 : root_args_read(args_before).by_http;
 }
 
 static int check_options(const struct ctl *ctl, const struct invocation *in)
@@ -193,7 +127,8 @@ static int check_options(const struct ctl *ctl, const struct invocation *in)
 	if (command_text(in, "root") == NULL) {
 		return by == NULL && !command_flag(in, "in-memory")
 			       ? CTL_OK
-			       : ctl_fail(ctl, CTL_USAGE, "--by and --in-memory require --root");
+			       : ctl_fail(ctl, CTL_USAGE,
+					 "--by and --in-memory require --root IMAGE, even if the profile has a root");
 	}
 	for (size_t i = 0; i < ARRAY_COUNT(others); i++) {
 		const char *value = command_text(in, others[i]);
@@ -254,7 +189,7 @@ static int check_others(
 static int check_args(const struct ctl *ctl, const struct invocation *in, const char *args_before)
 {
 	return command_text(in, "args") != NULL || args_before[0] == '\0' ||
-			       read_written(args_before).line >= 0
+			       root_args_read(args_before).system != ROOT_SYSTEM_NONE
 		       ? CTL_OK
 		       : ctl_fail(ctl, CTL_USAGE,
 				 "the profile already has kernel arguments; choose which to keep "
@@ -285,31 +220,31 @@ static int check_nfs(struct ctl *ctl)
 int profile_root_write(const struct ctl *ctl, const struct invocation *in, enum root_system system,
 	const char *args_before, Pxe__Profile *profile)
 {
-	static const char initrd[] = ROOT_IMAGE_INITRD;
-	struct written before = read_written(args_before);
-	enum root_way way = way_of(in, args_before);
-	const char *more = command_text(in, "args");
-	int line = find_line(system, way);
+	struct root_args root = root_args_read(args_before);
+	const bool was_root = root.system != ROOT_SYSTEM_NONE;
 
-	if (line < 0) {
+	root.system = system;
+	root.by_http = is_by_http(in, args_before);
+	root.in_memory =
+		command_flag(in, "in-memory") || (root.in_memory && command_text(in, "by") == NULL);
+	if (!set_args(in, root, profile)) {
 		return ctl_fail(ctl, CTL_USAGE,
 			"the system in image %s (%s) cannot load its root file system by %s",
 			command_text(in, "root"), root_system_name(system),
-			way == ROOT_BY_HTTP ? "HTTP" : "NFS");
+			root.by_http ? "HTTP" : "NFS");
 	}
-	if (!lines[line].tried) {
-		ctl_hint(ctl, "%s has not been tested in this mode; try it on one machine first",
-			root_system_name(system));
-	}
-	more = more == NULL ? before.more : edit_is_none(more) ? "" : more;
-	set_args(line,
-		command_flag(in, "in-memory") ||
-			(before.in_memory && command_text(in, "by") == NULL),
-		before.line < 0 || before.names_card, more, profile);
+	if (system == ROOT_CASPER)
+		ctl_hint(ctl,
+			"casper has not been tested in this mode; try it on one machine first");
 	edit_set_text(&profile->image, command_text(in, "root"));
 	edit_set_text(&profile->kernel, ROOT_IMAGE_KERNEL);
-	edit_clear_texts(&profile->initrd, &profile->n_initrd);
-	edit_append_text(&profile->initrd, &profile->n_initrd, initrd, strlen(initrd));
+	/* Further initrds of a root profile are the operator's own. */
+	if (!was_root || profile->n_initrd == 0 ||
+		strcmp(profile->initrd[0], ROOT_IMAGE_INITRD) != 0) {
+		edit_clear_texts(&profile->initrd, &profile->n_initrd);
+		edit_append_text(&profile->initrd, &profile->n_initrd, ROOT_IMAGE_INITRD,
+			strlen(ROOT_IMAGE_INITRD));
+	}
 	profile->local = false;
 	return CTL_OK;
 }
@@ -326,7 +261,7 @@ int profile_root_edit(struct ctl *ctl, const struct invocation *in, const char *
 		result = check_others(ctl, in, profile);
 	if (result == CTL_OK)
 		result = check_args(ctl, in, args_before);
-	if (result == CTL_OK && way_of(in, args_before) == ROOT_BY_NFS)
+	if (result == CTL_OK && !is_by_http(in, args_before))
 		result = check_nfs(ctl);
 	if (result == CTL_OK)
 		result = find_facts(ctl, command_text(in, "root"), &facts);

@@ -2,9 +2,12 @@
 
 #include "ctl/image/root/root_image.h"
 #include "ctl/image/transfer/image_fetch.h"
+#include "ctl/image/transfer/image_list.h"
 #include "proto/yaml/yaml_tree.h"
 
+#include <limits.h>
 #include <string.h>
+#include <unistd.h>
 
 #define FACTS_BYTES_MAX 4096
 
@@ -18,6 +21,26 @@ const Pxe__ImageFile *root_facts_file(const Pxe__ImageVersion *version)
 	return NULL;
 }
 
+int root_facts_must_pack(struct ctl *ctl, const char *image, const char *source, bool *must)
+{
+	struct image_ref ref = {.previous = false};
+	struct image_lists lists;
+	char error[256], facts[PATH_MAX];
+	const int result = image_lists_load_one(ctl, image, &lists);
+
+	snprintf(ref.name, sizeof ref.name, "%s", image);
+	snprintf(facts, sizeof facts, "%s/" ROOT_IMAGE_FACTS, source);
+	const Pxe__ImageVersion *version =
+		result == CTL_OK ? image_lists_find(&lists, &ref, error, sizeof error) : NULL;
+
+	if (version != NULL)
+		image_list_try(ctl, &lists, version);
+	*must = access(facts, F_OK) != 0 &&
+		(*must || (image_files_look_up(version, ROOT_IMAGE_FACTS) != NULL &&
+				  image_files_look_up(version, ROOT_IMAGE_TREE) != NULL));
+	return result;
+}
+
 static struct root_facts read_facts(const char *text)
 {
 	struct root_facts facts = {.system = ROOT_SYSTEM_NONE};
@@ -27,8 +50,10 @@ static struct root_facts read_facts(const char *text)
 	const struct yaml_node *system = yaml_tree_get(root, "system");
 	const struct yaml_node *format = yaml_tree_get(root, "format");
 
-	if (system != NULL && system->kind == YAML_TEXT)
-		facts.system = root_system_of_name(system->text);
+	for (enum root_system known = ROOT_LIVE_BOOT; known < ROOT_SYSTEMS; known++)
+		if (system != NULL && system->kind == YAML_TEXT &&
+			strcmp(system->text, root_system_name(known)) == 0)
+			facts.system = known;
 	facts.is_outdated = format == NULL;
 	facts.breaks_ssh_socket =
 		format == NULL || (format->kind == YAML_TEXT && strcmp(format->text, "2") == 0);

@@ -23,6 +23,9 @@ struct root_facts {
 
 /* The version's root.yaml; NULL: it is no root image. */
 const Pxe__ImageFile *root_facts_file(const Pxe__ImageVersion *version);
+/* Is `source` a tree that updates a root, rather than the files of a root that was pulled? *must is true at
+ * first if the image is declared as a root. Returns an exit code, and prints any error. */
+int root_facts_must_pack(struct ctl *ctl, const char *image, const char *source, bool *must);
 /* Of a version that has that file. An exit code, told unless CTL_OK. */
 int root_facts_fetch(struct ctl *ctl, const struct image_lists *lists,
 	const Pxe__ImageVersion *version, struct root_facts *ret_facts);

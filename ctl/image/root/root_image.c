@@ -5,6 +5,7 @@
 #include "ctl/image/root/root_initrd.h"
 #include "ctl/image/root/root_pack.h"
 #include "ctl/image/root/root_squashfs.h"
+#include "proto/base/array.h"
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
 
@@ -279,14 +280,15 @@ static int list_files(const struct making *making, struct root_image *image)
 {
 	const struct {
 		const char *path, *source;
-	} files[ROOT_IMAGE_FILES] = {
+	} files[] = {
 		{ROOT_IMAGE_INITRD, making->initrd},
 		{ROOT_IMAGE_TREE, making->is_packed ? making->source : making->packed},
+		{root_system_file(making->system), making->facts},
 		{ROOT_IMAGE_FACTS, making->facts},
 		{ROOT_IMAGE_KERNEL, making->kernel},
 	};
 
-	for (size_t i = 0; i < ROOT_IMAGE_FILES; i++) {
+	for (size_t i = 0; i < ARRAY_COUNT(files); i++) {
 		struct stat st;
 		if (stat(files[i].source, &st) != 0 || !S_ISREG(st.st_mode)) {
 			return ctl_fail(making->ctl, CTL_USAGE, "cannot read %s as a file",

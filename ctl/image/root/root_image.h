@@ -3,6 +3,7 @@
  *   vmlinuz, initrd.img        the tree's newest kernel, or the one that is named
  *   live/filesystem.squashfs   the whole tree
  *   root.yaml                  what its initrd is, for whoever makes a profile of it (root_facts.h)
+ *   root.SYSTEM                the same, under the name of the initrd's system (root_args.h)
  *   others                     what some clients load before the kernel (root_firmware.h)
  *
  * Blocks on the disk and on the programs of squashfs-tools. A source is read twice: before anything
@@ -14,12 +15,7 @@
 #include "ctl/image/media/temp_tree.h"
 #include "ctl/image/root/root_survey.h"
 #include "ctl/image/transfer/image_files.h"
-
-#define ROOT_IMAGE_KERNEL "vmlinuz"
-#define ROOT_IMAGE_INITRD "initrd.img"
-#define ROOT_IMAGE_TREE   "live/filesystem.squashfs"
-#define ROOT_IMAGE_FACTS  "root.yaml"
-#define ROOT_IMAGE_FILES  4
+#include "proto/rule/profile/root_args.h"
 
 struct root_image {
 	struct temp_tree tree;

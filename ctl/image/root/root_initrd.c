@@ -17,13 +17,6 @@
 #define NEWC_SIZE_AT      54 /* eight hexadecimal digits each */
 #define NEWC_NAME_AT      94
 
-static const char *const names[] = {
-	[ROOT_SYSTEM_NONE] = "none",
-	[ROOT_LIVE_BOOT] = "live-boot",
-	[ROOT_CASPER] = "casper",
-	[ROOT_DRACUT] = "dracut",
-};
-
 /* What an initrd is seen to hold. */
 enum part {
 	LIVE_BOOT = 1 << 0,
@@ -51,19 +44,6 @@ static const struct {
 	{"*nm-initrd-generator", NETROOT},
 	{"*99-networkd-run.sh", NETROOT},
 };
-
-const char *root_system_name(enum root_system system)
-{
-	return names[system];
-}
-
-enum root_system root_system_of_name(const char *name)
-{
-	for (size_t i = 0; i < ARRAY_COUNT(names); i++)
-		if (strcmp(names[i], name) == 0)
-			return (enum root_system)i;
-	return ROOT_SYSTEM_NONE;
-}
 
 static void look_at(const char *path, unsigned *parts)
 {

@@ -6,13 +6,9 @@
 #ifndef CTL_IMAGE_ROOT_ROOT_INITRD_H
 #define CTL_IMAGE_ROOT_ROOT_INITRD_H
 
+#include "proto/rule/profile/root_args.h"
+
 #include <stddef.h>
-
-enum root_system { ROOT_SYSTEM_NONE, ROOT_LIVE_BOOT, ROOT_CASPER, ROOT_DRACUT };
-
-/* The word for it in root.yaml: "live-boot", "casper", "dracut"; "none". */
-const char *root_system_name(enum root_system system);
-enum root_system root_system_of_name(const char *name);
 
 /* 0, or -EINVAL with what is wrong. */
 int root_initrd_read(

@@ -9,6 +9,7 @@
 #include "ctl/image/transfer/loaders.h"
 #include "proto/base/mem.h"
 #include "proto/diag/codes/image.h"
+#include "proto/rule/profile/root_args.h"
 
 #include <fnmatch.h>
 #include <stdlib.h>
@@ -348,10 +349,30 @@ int image_guard_loaders(struct ctl *ctl, const char *name, const Pxe__ImageVersi
 	return CTL_OK;
 }
 
+static bool is_root(const Pxe__ImageVersion *version)
+{
+	return image_files_look_up(version, ROOT_IMAGE_FACTS) != NULL &&
+	       image_files_look_up(version, ROOT_IMAGE_TREE) != NULL;
+}
+
+static int check_root(struct ctl *ctl, const Pxe__ImageVersion *next)
+{
+	struct guard guard = {.ctl = ctl};
+	const int result = is_root(next) ? CTL_OK : load_current(&guard, next->image);
+
+	if (result != CTL_OK || !is_root(guard.current))
+		return result;
+	return ctl_fail_as(ctl, CTL_REFUSED, CODE(image_is_root, next->image),
+		"image %s is a root file system, which these files would replace", next->image);
+}
+
 int image_guard_confirm(struct ctl *ctl, const struct image_files *files)
 {
 	bool has_asked = false;
-	int result = check(ctl, files, (struct image_planned){0}, true, &has_asked);
+	int result = check_root(ctl, files->version);
+
+	if (result == CTL_OK)
+		result = check(ctl, files, (struct image_planned){0}, true, &has_asked);
 
 	/* Without a terminal, image_needs_warn() names the missing loaders after the push. */
 	if (result != CTL_OK || has_asked || !can_ask(ctl))

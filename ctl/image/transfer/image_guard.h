@@ -10,7 +10,7 @@
  * That needs a confirmation if the file is a download, or if the old one is booted (image_booted.h).
  * Any other file may have been changed on purpose, and gets a warning.
  *
- * It also keeps boot loaders from being removed or replaced by accident. */
+ * It also keeps boot loaders and root file systems from being removed or replaced by accident. */
 #ifndef CTL_IMAGE_TRANSFER_IMAGE_GUARD_H
 #define CTL_IMAGE_TRANSFER_IMAGE_GUARD_H
 

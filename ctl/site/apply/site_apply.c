@@ -2,6 +2,8 @@
 
 #include "ctl/cli/ctl_report.h"
 #include "ctl/cli/show.h"
+#include "ctl/image/root/root_facts.h"
+#include "ctl/image/root/root_image.h"
 #include "ctl/image/transfer/image_guard.h"
 #include "ctl/image/transfer/image_needs.h"
 #include "ctl/image/transfer/image_push.h"
@@ -51,21 +53,37 @@ static int preview_push(
 	return result;
 }
 
+/* The files are in `source` or `root`, which the caller closes in any case. */
+static int read_files(struct ctl *ctl, const struct site_object *object,
+	struct image_source *source, struct root_image *root, struct image_files *ret_files)
+{
+	bool is_root = object->is_root;
+	int result = root_facts_must_pack(ctl, object->name, object->from, &is_root);
+
+	if (result == CTL_OK)
+		result =
+			is_root ? root_image_make(ctl, object->from, &(struct root_wanted){0}, root)
+				: image_source_open(
+					  ctl, object->from, IMAGE_UNPACK_BY_NAME, source);
+	if (result != CTL_OK)
+		return result;
+	return is_root ? image_files_of(ctl, object->name, root->files, root->file_count, ret_files)
+		       : image_files_read(ctl, object->name, source->path, ret_files);
+}
+
 static int do_image(struct ctl *ctl, struct site *site, const struct site_object *object,
 	const Pxe__Image *image, bool push, FILE *out, struct site_images *images)
 {
-	struct image_source source;
+	struct image_source source = {0};
+	struct root_image root = {0};
 	struct image_files files;
 	char was[SHOW_BYTES], is[SHOW_BYTES], bytes[SHOW_BYTES];
 	struct image_live live = {.tries = 0};
 
 	if (push)
 		image_live_begin(ctl, object->name, &live);
-	int result = image_source_open(ctl, object->from, IMAGE_UNPACK_BY_NAME, &source);
+	int result = read_files(ctl, object, &source, &root, &files);
 
-	if (result != CTL_OK)
-		return result;
-	result = image_files_read(ctl, object->name, source.path, &files);
 	if (result == CTL_OK) {
 		const ProtobufCBinaryData *digest = &files.version->digest;
 		if (object->digest != NULL && !begins_with(digest, object->digest)) {
@@ -95,6 +113,7 @@ static int do_image(struct ctl *ctl, struct site *site, const struct site_object
 		image_files_fini(&files);
 	}
 	image_source_close(&source);
+	root_image_fini(&root);
 	return result;
 }
 

@@ -18,6 +18,9 @@ static void check_keys(struct site *site, const struct site_object *object)
 		site_error(site, site_key_node(object, "digest"),
 			"digest cannot be combined with the name of a system, whose files change; the "
 			"image is never updated by itself");
+	if (object->is_root && (object->is_named || object->from == NULL))
+		site_error(site, site_key_node(object, "root"),
+			"this key requires 'from' with a directory, a tar archive or a squashfs file");
 	if (!object->is_named && (object->is_disk || object->mirror != NULL))
 		site_error(site, site_key_node(object, object->is_disk ? "disk" : "mirror"),
 			"this key requires the name of a system, such as 'from: debian:13'");

@@ -5,6 +5,7 @@
 #include "ctl/object/image_ref.h"
 #include "proto/diag/codes/image.h"
 #include "proto/rule/profile/initrd.h"
+#include "proto/rule/profile/root_args.h"
 #include "proto/rule/warning/warning.h"
 
 #include <dirent.h>
@@ -95,6 +96,20 @@ static void check_directory(const struct files *files, const char *directory)
 	}
 }
 
+/* Only the image tells the nodes which arguments the key `root` stands for. */
+static void check_root(const struct files *files, const Pxe__ImageVersion *version)
+{
+	const struct yaml_node *root = yaml_tree_get(files->profile->node, "root");
+
+	for (enum root_system system = ROOT_LIVE_BOOT; system < ROOT_SYSTEMS; system++)
+		if (root == NULL || warning_find_file(version, root_system_file(system)) != NULL)
+			return;
+	site_error(files->site, root,
+		"image %s is not a root file system, or was packed before 0.9.0. Push its tree: "
+		"pxectl image push %s DIR --root",
+		version->image, version->image);
+}
+
 /* An image whose source the file names is checked there. site_check() reports missing images. */
 static const Pxe__ImageVersion *find_image(void *ctx, const char *reference, bool *ret_is_missing)
 {
@@ -110,8 +125,13 @@ static const Pxe__ImageVersion *find_image(void *ctx, const char *reference, boo
 		return NULL;
 	image = site_find(files->site, KIND(IMAGE), ref.name);
 	if (image != NULL && image->from != NULL) {
-		if (!image->is_named && reference == profile->image &&
-			strchr(reference, '@') == NULL)
+		if (!image->is_root && yaml_tree_get(files->profile->node, "root") != NULL)
+			site_error(files->site, site_key_node(files->profile, "root"),
+				"image %s is not declared as a root file system: give it 'root: yes'",
+				image->name);
+		if (!image->is_named && !image->is_root && reference == profile->image &&
+			strchr(reference, '@') == NULL &&
+			root_args_read(profile->args).system == ROOT_SYSTEM_NONE)
 			check_directory(files, image->from);
 		return NULL;
 	}
@@ -123,6 +143,8 @@ static const Pxe__ImageVersion *find_image(void *ctx, const char *reference, boo
 		version = image_lists_find(&files->lists, &ref, error, sizeof error);
 	if (version != NULL)
 		image_list_try(files->ctl, &files->lists, version);
+	if (version != NULL && version->list_files == 0)
+		check_root(files, version);
 	return version;
 }
 

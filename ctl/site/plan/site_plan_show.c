@@ -44,6 +44,16 @@ static unsigned first_other_line(const char *a, const char *b)
 	return line;
 }
 
+/* Returns the length of the whole words with which both texts begin. */
+static size_t count_same_words(const char *a, const char *b)
+{
+	size_t same = 0;
+
+	for (size_t i = 0; a[i] != '\0' && a[i] == b[i]; i++)
+		same = a[i] == ' ' ? i + 1 : same;
+	return same;
+}
+
 static void print_name(const struct shown *shown, char sign)
 {
 	char name[96];
@@ -62,9 +72,15 @@ static void print_change(void *ctx, const char *key, const char *before, const c
 		fprintf(shown->out, "text differs from line %u (%zu -> %zu bytes)",
 			first_other_line(before, after), strlen(before), strlen(after));
 	} else {
-		print_value(shown->out, before);
-		fputs(" -> ", shown->out);
-		print_value(shown->out, after);
+		/* Long texts, such as the arguments of a root, would otherwise look the same. */
+		const size_t same = strlen(before) > SHOWN_BYTES && strlen(after) > SHOWN_BYTES
+					    ? count_same_words(before, after)
+					    : 0;
+
+		fputs(same > 0 ? "... " : "", shown->out);
+		print_value(shown->out, before + same);
+		fputs(same > 0 ? " -> ... " : " -> ", shown->out);
+		print_value(shown->out, after + same);
 	}
 	fputc('\n', shown->out);
 }

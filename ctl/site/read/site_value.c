@@ -6,9 +6,12 @@
 #include "proto/base/array.h"
 #include "proto/base/text.h"
 #include "proto/rule/field/rule.h"
+#include "proto/rule/profile/root_args.h"
 #include "proto/rule/profile/system_name.h"
+#include "proto/value/edit_message.h"
 #include "proto/value/value.h"
 
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 
@@ -155,13 +158,47 @@ static void read_elsewhere(
 		read_digest(in, value, reading->object);
 	else if (strcmp(field->key, "from") == 0 && value_text(in, value) != NULL)
 		read_from(reading->site, value, reading->object);
+	else if (strcmp(field->key, "root") == 0 && reading->object->kind == KIND(IMAGE))
+		reading->object->is_root = value_bool(in, value);
 	else if (strcmp(field->key, "disk") == 0)
 		reading->object->is_disk = value_bool(in, value);
 	else if (strcmp(field->key, "mirror") == 0 && value_text(in, value) != NULL)
 		reading->object->mirror = strstr(value->text, "://") != NULL
 						  ? value->text
 						  : site_path(reading->site, value);
-	/* Names and pools were read before. */
+	/* Names and pools were read before, and a profile's root is read last. */
+}
+
+/* It writes live-boot's arguments, which the nodes replace if the image has another initrd. */
+static void read_root(struct value_in *in, const struct yaml_node *map, Pxe__Profile *profile)
+{
+	static const char *const others[] = {"image", "kernel", "initrd", "script", "local"};
+	const struct yaml_node *root = yaml_tree_get(map, "root"), *by = yaml_tree_get(map, "by");
+	const struct yaml_node *in_memory = yaml_tree_get(map, "in_memory"), *other;
+	const char *way = by != NULL ? value_text(in, by) : "nfs";
+
+	if (root == NULL && (by != NULL || in_memory != NULL))
+		value_bad(
+			in, (by != NULL ? by : in_memory)->key, "this key requires 'root: IMAGE'");
+	if (root == NULL || value_text(in, root) == NULL || way == NULL)
+		return;
+	for (size_t i = 0; i < ARRAY_COUNT(others); i++)
+		if ((other = yaml_tree_get(map, others[i])) != NULL)
+			value_bad(in, other->key, "root determines what boots: remove this key");
+	if (strcmp(way, "nfs") != 0 && strcmp(way, "http") != 0)
+		value_wrong(in, by, "write nfs or http");
+	char *args = root_args_write(&(struct root_args){.system = ROOT_LIVE_BOOT,
+		.by_http = strcmp(way, "http") == 0,
+		.in_memory = in_memory != NULL && value_bool(in, in_memory),
+		.names_card = true,
+		.more = profile->args});
+
+	edit_set_text(&profile->args, args);
+	edit_set_text(&profile->image, root->text);
+	edit_set_text(&profile->kernel, ROOT_IMAGE_KERNEL);
+	edit_append_text(
+		&profile->initrd, &profile->n_initrd, ROOT_IMAGE_INITRD, strlen(ROOT_IMAGE_INITRD));
+	free(args);
 }
 
 /* ---- the object */
@@ -178,6 +215,8 @@ void site_read_values(struct site *site, struct site_object *object, const struc
 
 	site_var_file_expand(site, map);
 	value_read_keys(&in, map);
+	if (object->kind == KIND(PROFILE))
+		read_root(&in, map, (void *)object->message);
 	object->ip_auto = in.ip_auto != NULL;
 	object->ip_subnet = in.ip_auto;
 }

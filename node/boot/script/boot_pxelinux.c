@@ -10,6 +10,7 @@
 #include "proto/base/strbuf.h"
 #include "proto/diag/codes/boot.h"
 #include "proto/rule/profile/args.h"
+#include "proto/rule/profile/root_args.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -177,7 +178,7 @@ static void put_label(const struct writer *writer, const char *label, const char
 			i + 1 == initrds->count && !is_initrd_first ? "\n" : "");
 	}
 	/* See ctl/image/root/root_firmware.h. U-Boot passes its own device tree if it finds none there. */
-	if (writer->uboot && boot_image_look(&kernel->image, "root.yaml") == 1 &&
+	if (writer->uboot && boot_image_look(&kernel->image, ROOT_IMAGE_FACTS) == 1 &&
 		boot_image_look(&kernel->image, "dtb/README") == 1)
 		strbuf_printf(out, "  FDTDIR /%s/dtb/\n", kernel->image.reference);
 	if (is_initrd_first)

@@ -7,6 +7,7 @@
 #include "proto/diag/codes/boot.h"
 #include "proto/rule/profile/args_copied.h"
 
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -42,9 +43,10 @@ int boot_vars_check_ip4(const struct boot_vars *vars, struct diag *ret_error)
 
 int boot_vars_render_args(const struct boot_vars *vars, char **ret_args, struct diag *ret_error)
 {
-	char *stored = args_text(vars), *text = boot_root_complete(vars, stored);
-	int err =
-		boot_vars_render(vars, "args", text + strspn(text, " "), ret_args, NULL, ret_error);
+	char *stored = args_text(vars), *text = boot_root_complete(vars, stored, ret_error);
+	int err = text == NULL ? -EINVAL
+			       : boot_vars_render(vars, "args", text + strspn(text, " "), ret_args,
+					 NULL, ret_error);
 
 	free(stored);
 	free(text);

@@ -3,6 +3,7 @@
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
+#include "proto/diag/codes/boot.h"
 #include "proto/rule/profile/root_args.h"
 
 #include <stdlib.h>
@@ -44,7 +45,7 @@ static void add_dracut_address(const struct boot_vars *vars, struct strbuf *out)
 		strbuf_add(out, ROOT_ARGS_STATIC);
 }
 
-char *boot_root_complete(const struct boot_vars *vars, const char *args)
+static char *add_network(const struct boot_vars *vars, const char *args)
 {
 	const char *dracut = strstr(args, ROOT_ARGS_DRACUT);
 	const char *live_boot = strstr(args, ROOT_ARGS_LIVE_BOOT);
@@ -73,4 +74,42 @@ char *boot_root_complete(const struct boot_vars *vars, const char *args)
 	}
 	strbuf_add(&out, rest);
 	return strbuf_take(&out);
+}
+
+/* Returns ROOT_SYSTEM_NONE if the version does not name it, or if the profile has another initrd. */
+static enum root_system system_of_image(const struct boot_vars *vars)
+{
+	const Pxe__Profile *profile = vars->choice->profile;
+	struct boot_image image;
+	struct diag problem;
+
+	if (profile->n_initrd == 0 || strcmp(profile->initrd[0], ROOT_IMAGE_INITRD) != 0 ||
+		!boot_image_open(vars->source, vars->choice->image, &image, &problem))
+		return ROOT_SYSTEM_NONE;
+	for (enum root_system system = ROOT_LIVE_BOOT; system < ROOT_SYSTEMS; system++)
+		if (boot_image_look(&image, root_system_file(system)) == 1)
+			return system;
+	return ROOT_SYSTEM_NONE;
+}
+
+char *boot_root_complete(const struct boot_vars *vars, const char *args, struct diag *ret_error)
+{
+	struct root_args root = root_args_read(args);
+
+	if (root.system != ROOT_SYSTEM_NONE)
+		root.system = system_of_image(vars);
+	if (root.system == ROOT_SYSTEM_NONE)
+		return add_network(vars, args);
+	char *adapted = root_args_write(&root);
+
+	if (adapted == NULL) {
+		diag_set(ret_error, CODE_ONLY(args_invalid),
+			"the initrd of image %s (%s) cannot load its root by HTTP: use --by nfs",
+			vars->choice->image, root_system_name(root.system));
+		return NULL;
+	}
+	char *complete = add_network(vars, adapted);
+
+	free(adapted);
+	return complete;
 }

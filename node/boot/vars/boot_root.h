@@ -1,13 +1,15 @@
-/* node/boot/vars/boot_root.h: the card and the MTU through which a diskless machine reads its root. Pure.
+/* node/boot/vars/boot_root.h: the kernel arguments with which a diskless machine reads its root. Pure.
  *
- * The node adds them, because they depend on the machine and on the arguments of its host and groups.
+ * The node completes them, because they depend on the initrd of the version that boots, on the machine's
+ * card and MTU, and on the arguments of its host and groups.
  */
 #ifndef NODE_BOOT_BOOT_ROOT_H
 #define NODE_BOOT_BOOT_ROOT_H
 
 #include "node/boot/vars/boot_vars.h"
 
-/* Returns the unrendered `args` on the heap. They are unchanged unless `profile add --root` wrote them. */
-char *boot_root_complete(const struct boot_vars *vars, const char *args);
+/* Returns the unrendered `args` on the heap. They are unchanged unless `profile add --root` wrote them.
+ * Returns NULL with ret_error if the initrd cannot load its root in the profile's way. */
+char *boot_root_complete(const struct boot_vars *vars, const char *args, struct diag *ret_error);
 
 #endif

@@ -36,6 +36,9 @@ DIAG_CODE(image_not_disk, "The image is not a disk image.",
 	": push one with pxectl image push NAME FILE --disk",
 	"Open the profile, and choose a disk image.");
 DIAG_VARIANT(image_not_disk, iso, ": push it without --disk, then run pxectl profile add-os");
+DIAG_CODE(image_is_root, "A push would replace a root file system with other files.",
+	". Update it with pxectl image push %s DIR, or give the files another name",
+	"Give the files another name.");
 DIAG_CODE(image_reference_invalid, "A reference to an image or to its file is malformed.", "", "");
 DIAG_CODE(image_link_outside, "A link leads out of the directory that is pushed.",
 	", or exclude it with --only", "");

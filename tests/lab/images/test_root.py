@@ -253,6 +253,65 @@ def test_a_machine_is_told_to_fetch_its_root(healthy, tree, push, client, tmp_pa
         assert done.returncode != 0 and told in done.stderr, done
 
 
+DRACUT = ["usr/sbin/livenetroot", "usr/sbin/mount.nfs", "etc/protocols", "usr/sbin/ifup"]
+
+
+def kernel_line(node, host):
+    return re.search(r"(?m)^\s*kernel .*", node.pxectl("boot", "explain", host, "--render", "boot.ipxe").stdout)[0]
+
+
+def test_an_update_keeps_the_root_and_its_arguments_follow_the_initrd(healthy, tree, tmp_path):
+    node = healthy.nodes[0]
+    node.pxectl("image", "push", "kept", tree, "--root")
+    node.pxectl("profile", "add", "kept", "--root", "kept", "--by", "http", "--args", "quiet")
+    node.pxectl("host", "add", "k1", "--mac", "52:54:00:71:00:02", "--ip", "auto", "--profile", "kept", "--more-args", "debug")
+    make_initrd(tree / f"boot/initrd.img-{NEW}", *DRACUT)
+    node.pxectl("image", "push", "kept", tree)
+    line = kernel_line(node, "k1")
+    assert " root=live:" in line and "boot=live" not in line and " quiet debug " in line, line
+    node.pxectl("image", "tag", "kept@prev")
+    assert " boot=live fetch=" in kernel_line(node, "k1")
+
+    before = node.json("image", "show", "kept")["images"][0]["current_digest"]
+    node.pxectl("image", "pull", "kept", tmp_path / "pulled")
+    node.pxectl("image", "push", "kept", tmp_path / "pulled", "--root")
+    (tmp_path / "pulled/live/filesystem.squashfs").unlink()
+    for sources in ([tree / "etc/hostname", tree / "etc/passwd"], [tmp_path / "pulled"]):
+        done = node.pxectl("-o", "json", "image", "push", "kept", *sources, "--yes", check=False)
+        assert done.returncode == 9 and "image_is_root" in done.stdout, done
+    assert node.json("image", "show", "kept")["images"][0]["current_digest"] == before
+
+    (tmp_path / "hello").write_text("{{name}}\n")
+    node.pxectl("profile", "set", "kept", "--template", f"hello={tmp_path / 'hello'}", "--initrd", "initrd.img", "--initrd", "hello=etc/hello",
+                "--args", "console=ttyS0")
+    node.pxectl("profile", "set", "kept", "--root", "kept")
+    line = kernel_line(node, "k1")
+    assert " boot=live fetch=" in line and " console=ttyS0 debug " in line, line
+    assert node.json("profile", "show", "kept")["initrd"] == ["initrd.img", "hello=etc/hello"]
+
+
+def test_a_site_file_declares_a_root(healthy, tree, tmp_path):
+    node, site = healthy.nodes[0], tmp_path / "site.yaml"
+    make_initrd(tree / f"boot/initrd.img-{NEW}", *DRACUT)
+    text = ("version: 1\nimages: [{name: filed, from: tree, root: yes}]\nprofiles: [{name: filed, root: filed, by: http, args: [quiet, splash]}]\n"
+            "hosts: [{name: f1, mac: '52:54:00:71:00:03', ip: auto, boot: filed}]\n")
+    site.write_text(text)
+    assert "warning" not in node.pxectl("validate", "-f", site).stderr
+    node.pxectl("apply", "-f", site)
+    line = kernel_line(node, "f1")
+    assert " root=live:" in line and " quiet splash " in line, line
+    node.pxectl("diff", "-f", site)
+    site.write_text(text.replace("splash", "debug"))
+    assert "args: ... splash -> ... debug" in node.pxectl("diff", "-f", site, check=False).stdout
+    node.pxectl("apply", "-f", site)
+    assert " quiet debug " in kernel_line(node, "f1")
+    for old, new, message in ((", root: yes", "", "give it 'root: yes'"), ("by: http", "by: ftp", "write nfs or http"),
+                              ("by: http", "kernel: k", "root determines what boots"), ("root: filed,", "image: filed,", "requires 'root: IMAGE'")):
+        site.write_text(text.replace(old, new))
+        done = node.pxectl("validate", "-f", site, check=False)
+        assert done.returncode == 2 and message in done.stderr, done
+
+
 def test_an_image_of_an_older_release_is_pointed_out_until_it_is_pushed_again(healthy, tree, push, tmp_path):
     node = healthy.nodes[0]
     push(tree)
@@ -354,7 +413,7 @@ def test_the_image_has_the_files_that_firmware_loads(healthy, tree, push, tmp_pa
     assert "--shim efi/shimaa64.efi" in notes and "and push again" not in notes, notes
     got = pull(healthy, tmp_path / "got")
     assert {str(path.relative_to(got)) for path in got.rglob("*") if path.is_file()} == {
-        *origins, "vmlinuz", "initrd.img", "root.yaml", "live/filesystem.squashfs", "config.txt", "more.txt", "dtb/README"}
+        *origins, "vmlinuz", "initrd.img", "root.yaml", "root.live-boot", "live/filesystem.squashfs", "config.txt", "more.txt", "dtb/README"}
     assert {path: (got / path).read_text() for path in origins} == origins
     assert (got / "vmlinuz").read_bytes() == ARM64_KERNEL
     assert (got / "config.txt").read_text() == (

@@ -14,6 +14,7 @@ export const REMEDIES = {
 	file_missing: "Open the profile, and choose one of the image's files.",
 	first_boot_invalid: "Paste the text of a working script as the value of first_boot.",
 	host_writing: "Wait for its result, or power the machine off and then on.",
+	image_is_root: "Give the files another name.",
 	image_lost: "Under Images, choose Upload an image, and upload it again with the same name.",
 	image_missing: "Add the image under Images, or choose another one in the profile.",
 	image_not_disk: "Open the profile, and choose a disk image.",
