@@ -1,5 +1,5 @@
 # pxecluster: redundant PXE boot servers that act as one.
-# One library per directory, so that the dependency rule (proto <- store <- node, ctl -> proto) is what links.
+# One library per directory, so that the dependency rule (proto <- store <- node, ctl -> proto, store/plan, node/boot) is what links.
 cmake_minimum_required(VERSION 3.25)
 project(pxecluster VERSION 0.9.0 LANGUAGES C)
 

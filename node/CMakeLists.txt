@@ -2,9 +2,12 @@
 file(GLOB_RECURSE dirs RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} CONFIGURE_DEPENDS *.c)
 list(TRANSFORM dirs REPLACE "/.*" "")
 list(REMOVE_DUPLICATES dirs)
-list(FILTER dirs EXCLUDE REGEX "^(agent|.*[.]c)$")
+list(FILTER dirs EXCLUDE REGEX "^(agent|boot|.*[.]c)$")
+# pxectl links this library too, to preview the boots of a site file.
+pxe_library(pxe_boot DIRS boot LIBS pxe_plan pxe_wire pxe_msg pxe_cred pxe_template pxe_rule)
+target_include_directories(pxe_boot PRIVATE ${PROJECT_BINARY_DIR}/gen)
 pxe_library(pxe_node DIRS ${dirs}
-  LIBS pxe_replica pxe_plan pxe_blob pxe_wire pxe_msg pxe_cred pxe_value pxe_filter pxe_patch pxe_finding pxe_host pxe_download PkgConfig::MHD PkgConfig::SYSTEMD
+  LIBS pxe_boot pxe_replica pxe_plan pxe_blob pxe_wire pxe_msg pxe_cred pxe_value pxe_filter pxe_patch pxe_finding pxe_host pxe_download PkgConfig::MHD PkgConfig::SYSTEMD
   PkgConfig::MNL)
 
 # The web page, as bytes: "node/manage/web/page_bytes.h".

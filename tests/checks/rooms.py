@@ -14,7 +14,8 @@ from pathlib import Path, PurePath
 
 ROOT = Path(__file__).resolve().parents[2]
 # The parts of the product. The agent is a program of its own, so it is not a layer of node/.
-MAY_INCLUDE = {"node/agent": ["proto"], "proto": [], "store": ["proto"], "node": ["proto", "store"], "ctl": ["proto", "store/model", "store/plan"]}
+MAY_INCLUDE = {"node/agent": ["proto"], "proto": [], "store": ["proto"], "node": ["proto", "store"],
+               "ctl": ["proto", "store/model", "store/plan", "node/boot"]}
 # The subdirectories of a directory, from the lowest layer up. Those of one layer are independent of each other; "." is the directory's own files.
 LAYERS = {
     "proto": [". base", "wire yaml template download diag", "msg host", "wording", "codec", "cred rule", "value finding filter", "patch"],

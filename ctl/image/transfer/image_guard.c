@@ -3,10 +3,10 @@
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
 #include "ctl/image/media/sniff.h"
-#include "ctl/image/transfer/image_booted.h"
 #include "ctl/image/transfer/image_fetch.h"
 #include "ctl/image/transfer/image_list.h"
 #include "ctl/image/transfer/loaders.h"
+#include "node/boot/check/boot_files.h"
 #include "proto/base/mem.h"
 #include "proto/diag/codes/image.h"
 #include "proto/rule/profile/root_args.h"
@@ -14,6 +14,7 @@
 #include <fnmatch.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <unistd.h>
 
 #define GUARD_TEXT_BYTES 1000
@@ -75,23 +76,47 @@ static enum content guess_content(
 	return guard->sniffs[index] != SNIFF_CONTENT || has_shrunk ? CONTENT_BINARY : CONTENT_TEXT;
 }
 
-static enum image_booted higher(enum image_booted a, enum image_booted b)
+/* How the configuration uses one file of the current version. The nodes ignore its letter case. */
+struct usage {
+	const struct guard *guard;
+	const char *path;
+	bool is_booted, is_kernel;
+	bool has_system; /* a profile boots the image, and its system may load the file unnamed */
+};
+
+static void on_file(void *ctx, const char *path, enum boot_file_use use)
 {
-	return a > b ? a : b;
+	struct usage *usage = ctx;
+
+	usage->is_booted |= use != BOOT_FILE_IN_TEXT && strcasecmp(path, usage->path) == 0;
+	usage->is_kernel |= use == BOOT_FILE_KERNEL && strcasecmp(path, usage->path) == 0;
 }
 
-static enum image_booted how_booted(const struct guard *guard, const char *path)
+static bool has_file(void *ctx, const char *path)
+{
+	return image_files_look_up(((const struct usage *)ctx)->guard->current, path) != NULL;
+}
+
+static struct usage usage_of_file(const struct guard *guard, const char *path)
 {
 	const char *image = guard->next->image;
-	enum image_booted booted = image_booted_by_cluster(guard->settings->settings, image, path);
+	const struct loader_image *builtin = loader_image_find(image);
+	const size_t stored = guard->profiles->n_profiles;
+	struct usage usage = {.guard = guard, .path = path};
+	const struct boot_files files = {image, on_file, has_file, &usage};
 
-	for (size_t i = 0; i < guard->profiles->n_profiles; i++)
-		booted = higher(
-			booted, image_booted_by_profile(guard->profiles->profiles[i], image, path));
-	for (size_t i = 0; i < guard->planned.count; i++)
-		booted = higher(
-			booted, image_booted_by_profile(guard->planned.profiles[i], image, path));
-	return booted;
+	for (size_t i = 0; builtin != NULL && i < builtin->file_count; i++)
+		on_file(&usage, builtin->files[i].path, BOOT_FILE_LOADED);
+	boot_files_of_settings(&files, guard->settings->settings);
+	for (size_t i = 0; i < stored + guard->planned.count; i++) {
+		const Pxe__Profile *profile = i < stored ? guard->profiles->profiles[i]
+							 : guard->planned.profiles[i - stored];
+
+		boot_files_of_profile(&files, profile);
+		usage.is_booted |= strcmp(profile->disk_image, image) == 0;
+		usage.has_system |= strcmp(profile->image, image) == 0;
+	}
+	return usage;
 }
 
 static bool has_name(const char *path, const char *pattern)
@@ -104,15 +129,7 @@ static bool has_name(const char *path, const char *pattern)
 /* Scripts name their kernels too, and a download may precede its profile, so the name also counts. */
 static bool is_kernel(const struct guard *guard, const char *path)
 {
-	const char *image = guard->next->image;
-
-	for (size_t i = 0; i < guard->profiles->n_profiles; i++)
-		if (image_booted_as_kernel(guard->profiles->profiles[i], image, path))
-			return true;
-	for (size_t i = 0; i < guard->planned.count; i++)
-		if (image_booted_as_kernel(guard->planned.profiles[i], image, path))
-			return true;
-	return has_name(path, KERNEL_NAMES);
+	return usage_of_file(guard, path).is_kernel || has_name(path, KERNEL_NAMES);
 }
 
 /* An iPXE script may replace any file, even a kernel. Another text, such as a configuration file, may
@@ -144,10 +161,10 @@ static void describe(struct guard *guard, size_t index, const char *old, uint64_
  * `least`, and returns true if it also needs a confirmation. */
 static bool judge(struct guard *guard, size_t index, const Pxe__ImageFile *old, enum content least)
 {
-	const enum image_booted booted = how_booted(guard, old->path);
-	const bool is_guarded = guard->is_download[index] || booted == IMAGE_FILE_BOOTED;
+	const struct usage usage = usage_of_file(guard, old->path);
+	const bool is_guarded = guard->is_download[index] || usage.is_booted;
 	const bool may_ask =
-		(is_guarded || booted == IMAGE_BOOTED) && !may_be_intended(guard, index, old);
+		(is_guarded || usage.has_system) && !may_be_intended(guard, index, old);
 
 	/* One warning is enough, and reading a file costs a request. */
 	if (!may_ask && guard->text[0] != '\0')
@@ -169,7 +186,7 @@ static bool judge(struct guard *guard, size_t index, const Pxe__ImageFile *old, 
 static bool is_suspect_text(const struct guard *guard, size_t index, const Pxe__ImageFile *old)
 {
 	return (guard->is_download[index] || guard->next->files[index]->bytes <= old->bytes / 2 ||
-		       how_booted(guard, old->path) == IMAGE_FILE_BOOTED) &&
+		       usage_of_file(guard, old->path).is_booted) &&
 	       sniff_path_is_text(guard->sources[index]);
 }
 

@@ -7,7 +7,7 @@
  *
  * A text, such as a JSON error or a Git LFS pointer, counts as such a file if it replaces a binary one.
  *
- * That needs a confirmation if the file is a download, or if the old one is booted (image_booted.h).
+ * That needs a confirmation if the file is a download, or if the old one is booted (boot_files.h).
  * Any other file may have been changed on purpose, and gets a warning.
  *
  * It also keeps boot loaders and root file systems from being removed or replaced by accident. */

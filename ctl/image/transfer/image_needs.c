@@ -1,19 +1,14 @@
 #include "ctl/image/transfer/image_needs.h"
 
 #include "ctl/client/client.h"
-#include "ctl/image/transfer/image_booted.h"
 #include "ctl/image/transfer/image_list.h"
 #include "ctl/image/transfer/loaders.h"
-#include "proto/base/mem.h"
+#include "node/boot/check/boot_files.h"
 #include "proto/diag/codes/image.h"
-#include "proto/rule/profile/nbp.h"
 #include "proto/rule/warning/warning.h"
-#include "proto/wire/disk/disk_map.h"
 #include "proto/wording/event_text.h"
 
 #include <string.h>
-
-#define NEEDS_PATH_BYTES 512
 
 struct needs {
 	struct ctl *ctl;
@@ -74,60 +69,16 @@ static void check_if_removed(struct needs *needs, const char *path)
 		check_path(needs, path);
 }
 
-/* Checks the path behind each occurrence of `prefix`. */
-static void check_text(struct needs *needs, const char *text, const char *prefix)
+static void on_file(void *needs, const char *path, enum boot_file_use use)
 {
-	char path[NEEDS_PATH_BYTES];
-
-	for (const char *at = strstr(text, prefix); at != NULL; at = strstr(at, prefix)) {
-		at += strlen(prefix);
-		snprintf(path, sizeof path, "%.*s", (int)strcspn(at, IMAGE_PATH_ENDS), at);
-		check_if_removed(needs, path);
-	}
+	(use >= BOOT_FILE_LOADED ? check_path : check_if_removed)(needs, path);
 }
 
-static void check_texts(struct needs *needs, const Pxe__Profile *profile, const char *prefix)
+static bool has_file(void *ctx, const char *path)
 {
-	check_text(needs, profile->args, prefix);
-	check_text(needs, profile->script, prefix);
-	check_text(needs, profile->grub_script, prefix);
-	check_text(needs, profile->pxelinux_script, prefix);
-	for (size_t i = 0; i < profile->n_templates; i++)
-		check_text(needs, profile->templates[i]->text, prefix);
-}
+	struct needs *needs = ctx;
 
-static void check_profile(struct needs *needs, const Pxe__Profile *profile)
-{
-	char by_name[96];
-
-	begin_user(needs, "profile", profile->name);
-	needs->profile = profile->name;
-	snprintf(by_name, sizeof by_name, "{{base_url}}/%.63s/", needs->image);
-	check_texts(needs, profile, by_name);
-	if (strcmp(profile->disk_image, needs->image) == 0)
-		check_path(needs, DISK_MAP_FILE);
-	if (strcmp(profile->image, needs->image) != 0 || !has_files(needs, &needs->current))
-		return;
-	warning_check_files(&(struct warning_check){.report = on_missing, .ctx = needs}, profile,
-		needs->current);
-	for (size_t i = 0; i < profile->n_loaders; i++)
-		if (!nbp_is_remote(profile, profile->loaders[i]->path))
-			check_path(needs, profile->loaders[i]->path);
-	check_texts(needs, profile, "{{image_url}}/");
-	check_texts(needs, profile, "{{image}}/");
-}
-
-static void check_cluster(struct needs *needs)
-{
-	const Pxe__Settings *settings = needs->settings->settings;
-	size_t bytes = strlen(needs->image);
-
-	begin_user(needs, "the", "cluster");
-	for (size_t i = 0; settings != NULL && i < settings->n_loaders; i++) {
-		const char *path = settings->loaders[i]->path;
-		if (strncmp(path, needs->image, bytes) == 0 && path[bytes] == '/')
-			check_path(needs, path + bytes + 1);
-	}
+	return has_files(needs, &needs->current) && warning_find_file(needs->current, path) != NULL;
 }
 
 /* The nodes look for these by the image's name, without any setting. */
@@ -142,6 +93,7 @@ static void check_builtin_loaders(struct needs *needs)
 
 static void check_image(struct needs *needs, const char *image)
 {
+	const struct boot_files files = {image, on_file, has_file, needs};
 	struct image_ref ref = {.previous = false};
 	char error[256];
 
@@ -150,9 +102,13 @@ static void check_image(struct needs *needs, const char *image)
 	needs->current = image_lists_find(&needs->lists, &ref, error, sizeof error);
 	ref.previous = true;
 	needs->previous = image_lists_find(&needs->lists, &ref, error, sizeof error);
-	for (size_t i = 0; i < needs->profiles->n_profiles; i++)
-		check_profile(needs, needs->profiles->profiles[i]);
-	check_cluster(needs);
+	for (size_t i = 0; i < needs->profiles->n_profiles; i++) {
+		begin_user(needs, "profile", needs->profiles->profiles[i]->name);
+		needs->profile = needs->profiles->profiles[i]->name;
+		boot_files_of_profile(&files, needs->profiles->profiles[i]);
+	}
+	begin_user(needs, "the", "cluster");
+	boot_files_of_settings(&files, needs->settings->settings);
 }
 
 /* Of the images whose names begin with `prefix`. */

@@ -145,9 +145,6 @@ json_t *warning_json(const struct warning *warning);
 
 /* warning_files.c: the images of the profile exist, and have the files that it names. */
 void warning_check_images(const struct warning_check *check, const Pxe__Profile *profile);
-/* The same for a given version of its image. */
-void warning_check_files(const struct warning_check *check, const Pxe__Profile *profile,
-	const Pxe__ImageVersion *version);
 /* The same for one path, which is the value of `field`. */
 void warning_check_file(const struct warning_check *check, const Pxe__ImageVersion *version,
 	const char *path, const char *field, size_t index);

@@ -114,7 +114,7 @@ static void check_initrd(const struct warning_check *check, const Pxe__Profile *
 	}
 }
 
-void warning_check_files(const struct warning_check *check, const Pxe__Profile *profile,
+static void check_files(const struct warning_check *check, const Pxe__Profile *profile,
 	const Pxe__ImageVersion *version)
 {
 	warning_check_file(check, version, profile->kernel, "kernel", 0);
@@ -188,7 +188,7 @@ void warning_check_images(const struct warning_check *check, const Pxe__Profile 
 	uint64_t bytes;
 
 	if (version != NULL) {
-		warning_check_files(check, profile, version);
+		check_files(check, profile, version);
 		check_memory(check, profile, version);
 		check_initrd_order(check, profile, version);
 	}
