@@ -2,7 +2,7 @@
 
 #include "node/boot/boot_choice.h"
 #include "node/boot/boot_service.h"
-#include "node/boot/check/boot_nfs.h"
+#include "node/boot/check/boot_preview.h"
 #include "node/boot/steer/steer.h"
 #include "node/daemon/daemon_impl.h"
 #include "proto/msg/msg_ip.h"
@@ -57,7 +57,7 @@ static void on_event(void *ctx, const Pxe__Event *event)
 	const struct steer_context context = {.node = node != NULL ? node->id : 0,
 		.network_ip = subnet != NULL ? msg_ip_get(subnet->network_ip) : 0,
 		.loads_kernel = loads_kernel(profile),
-		.mount_node = loads_kernel(profile) && boot_nfs_is_needed(profile)
+		.mount_node = loads_kernel(profile) && boot_preview_needs_nfs(profile)
 				      ? mount_node(daemon, event, profile)
 				      : 0,
 		.self = daemon->conf.id};

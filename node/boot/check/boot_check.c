@@ -1,15 +1,9 @@
 #include "node/boot/check/boot_check.h"
 
-#include "node/boot/check/boot_nfs.h"
-#include "node/boot/script/boot_script.h"
-#include "node/boot/script/boot_wimboot.h"
+#include "node/boot/check/boot_preview.h"
 #include "proto/base/array.h"
 #include "proto/base/hash.h"
 #include "proto/base/hash_table.h"
-#include "proto/base/strbuf.h"
-#include "proto/diag/codes/boot.h"
-#include "proto/diag/codes/image.h"
-#include "proto/rule/profile/nbp.h"
 #include "proto/wire/dhcp/dhcp4_names.h"
 #include "store/model/state/census.h"
 
@@ -146,178 +140,6 @@ static void use_all(struct check *check)
 	}
 }
 
-/* ---- one profile. Each check returns false with a line in ret_cause if it finds a fault. */
-
-/* The version must exist, and some node must hold its files. */
-static bool check_image(const struct check *check, const char *reference,
-	struct boot_image *ret_image, struct diag *ret_cause)
-{
-	if (!boot_image_open(&check->source, reference, ret_image, ret_cause))
-		return false;
-	if (ret_image->version == NULL)
-		return diag_fail(false, ret_cause, CODE(version_missing, ret_image->name),
-			"version %s does not exist", ret_image->reference);
-	if (ret_image->version->n_holders == 0)
-		return diag_fail(false, ret_cause, CODE(image_lost__boot),
-			"no node has the files of image %s", ret_image->name);
-	return true;
-}
-
-static bool check_loader(const struct check *check, const struct boot_choice *choice, uint16_t arch,
-	struct boot_loader *ret_loader, struct diag *ret_cause)
-{
-	char reference[BOOT_FILE_MAX];
-	struct diag diag;
-	struct boot_image image;
-
-	if (boot_loader_find(&check->source, choice, arch, ret_loader, &diag)) {
-		snprintf(reference, sizeof reference, "%.*s", (int)strcspn(ret_loader->path, "/"),
-			ret_loader->path);
-		if (ret_loader->remote || check_image(check, reference, &image, &diag))
-			return true;
-	}
-	return diag_fail(false, ret_cause, CODE_FOR(loader_missing, ADVICE_OF(&diag)),
-		"no boot loader: %.*s", DIAG_FACT(&diag));
-}
-
-/* A loader that the operator named must exist, whatever other architectures can boot. */
-static bool check_named_loaders(const struct check *check, const struct boot_choice *choice,
-	Pxe__Loader *const *loaders, size_t count, struct diag *ret_cause)
-{
-	struct boot_loader loader;
-
-	for (size_t i = 0; i < count; i++) {
-		int32_t arch = dhcp4_arch_parse(loaders[i]->arch);
-		/* The path stays empty if the profile is not meant for this architecture. */
-		if (arch >= 0 && !check_loader(check, choice, (uint16_t)arch, &loader, ret_cause) &&
-			loader.path[0] != '\0')
-			return false;
-	}
-	return true;
-}
-
-/* The profile's files for "any" and "ipxe". */
-static bool check_client_loaders(
-	const struct check *check, const struct boot_choice *choice, struct diag *ret_cause)
-{
-	static const char *const kinds[] = {NBP_ANY, NBP_IPXE};
-	struct boot_loader loader;
-
-	for (size_t i = 0; i < ARRAY_COUNT(kinds); i++) {
-		const char *file = nbp_find(choice->profile, kinds[i]);
-		if (file != NULL &&
-			!boot_loader_of_file(&check->source, choice, file, &loader, ret_cause))
-			return false;
-	}
-	return true;
-}
-
-/* Does the profile ask for another boot program than iPXE? It may be NULL. */
-static bool has_chain(const Pxe__Profile *profile)
-{
-	return profile != NULL && profile->chain != PXE__CHAIN__CHAIN_DEFAULT &&
-	       profile->chain != PXE__CHAIN__CHAIN_IPXE;
-}
-
-/* A profile may serve iPXE alone, or name a server and no file. ROMs then get nothing, as meant. */
-static bool is_not_for_roms(const Pxe__Profile *profile, int32_t arch)
-{
-	return profile != NULL && !boot_profile_has_script(profile) && !has_chain(profile) &&
-	       (nbp_find(profile, NBP_IPXE) != NULL ||
-		       (profile->n_loaders == 0 && nbp_names_server(profile))) &&
-	       (arch >= 0 ? boot_profile_loader(profile, (uint16_t)arch) == NULL
-			  : profile->n_loaders == 0);
-}
-
-/* Finds an architecture that has a loader. If the profile asks for GRUB, shim or PXELINUX, the
- * architectures that merely fall back to iPXE do not count. */
-static bool check_any_loader(const struct check *check, const struct boot_choice *choice,
-	uint16_t *ret_arch, struct diag *ret_cause)
-{
-	static const uint16_t archs[] = {DHCP4_ARCH_BIOS, DHCP4_ARCH_UEFI_X64, DHCP4_ARCH_UEFI_X86,
-		DHCP4_ARCH_UEFI_ARM64, DHCP4_ARCH_RISCV64, DHCP4_ARCH_RPI};
-	struct diag cause;
-	bool found = false, lacks_chain = false;
-	struct boot_loader loader;
-
-	for (size_t i = 0; i < ARRAY_COUNT(archs); i++) {
-		if (check_loader(check, choice, archs[i], &loader, &cause)) {
-			if (!found || loader.chain)
-				*ret_arch = archs[i];
-			if (loader.chain || !has_chain(choice->profile))
-				return true;
-			found = true;
-		} else if (i == 0 || (loader.chain && !lacks_chain)) {
-			*ret_cause = cause;
-			lacks_chain = loader.chain;
-		}
-	}
-	return found && !lacks_chain;
-}
-
-/* Stores an architecture that can boot in *ret_arch. */
-static bool check_loaders(const struct check *check, const struct boot_choice *choice, int32_t arch,
-	uint16_t *ret_arch, struct diag *ret_cause)
-{
-	const Pxe__Profile *profile = choice->profile;
-	const Pxe__Settings *settings = choice->settings;
-	struct boot_loader loader;
-
-	if (is_not_for_roms(profile, arch))
-		return true;
-	if (arch < 0 && boot_wimboot_is_used(profile))
-		arch = DHCP4_ARCH_UEFI_X64;
-	if (arch >= 0) {
-		*ret_arch = (uint16_t)arch;
-		/* A BIOS ROM shows a menu by itself. */
-		return (arch == DHCP4_ARCH_BIOS && boot_profile_has_menu(profile)) ||
-		       check_loader(check, choice, *ret_arch, &loader, ret_cause);
-	}
-	if (settings != NULL && !check_named_loaders(check, choice, settings->loaders,
-					settings->n_loaders, ret_cause))
-		return false;
-	if (profile != NULL && profile->n_loaders > 0) {
-		*ret_arch = (uint16_t)dhcp4_arch_parse(profile->loaders[0]->arch);
-		if (!check_named_loaders(
-			    check, choice, profile->loaders, profile->n_loaders, ret_cause))
-			return false;
-		if (!has_chain(profile))
-			return true;
-	}
-	return boot_profile_has_menu(profile) ||
-	       check_any_loader(check, choice, ret_arch, ret_cause);
-}
-
-/* A GRUB or PXELINUX script of the profile's own replaces its kernel and initrds. */
-static bool starts_kernel(const struct boot_choice *choice, uint16_t arch)
-{
-	const Pxe__Profile *profile = choice->profile;
-
-	if (profile->kernel[0] == '\0' || profile->menu != NULL)
-		return false;
-	return boot_choice_has_script(choice, arch) ||
-	       (profile->grub_script[0] == '\0' && profile->pxelinux_script[0] == '\0');
-}
-
-static bool check_files(
-	const struct check *check, const struct boot_script_work *work, struct diag *ret_cause)
-{
-	bool has_files = starts_kernel(&work->choice, work->client->arch) ||
-			 boot_profile_boots_iso(work->choice.profile);
-	struct diag diag;
-	struct boot_image image;
-
-	if (!has_files && work->choice.image[0] == '\0')
-		return true;
-	if (!check_image(check, work->choice.image, &image, ret_cause))
-		return false;
-	if (boot_wimboot_is_used(work->choice.profile))
-		return boot_wimboot_check(work, ret_cause);
-	if (!has_files || boot_script_files_check(work, &image, &diag))
-		return true;
-	return diag_fail(false, ret_cause, CODE(file_missing__push), "%s", diag.text);
-}
-
 /* ---- the report */
 
 static void report_add(struct check *check, const struct use *use, const struct diag *cause)
@@ -389,29 +211,30 @@ static bool name_once(void *check, const void *object)
 static void report_use(struct check *check, const struct use *use)
 {
 	static const struct model_levels no_levels;
-	struct boot_client client = {.levels = &no_levels};
-	struct boot_script_work work = {.source = &check->source, .client = &client};
-	const struct boot_choice *choice = &work.choice;
+	struct boot_client client = {.levels = &no_levels,
+		.arch = use->arch != CHECK_ANY_ARCH ? (uint16_t)use->arch : UINT16_MAX};
+	const Pxe__Profile *profile = model_profile(check->model, use->profile);
 	struct diag cause;
 
-	snprintf(client.profile, sizeof client.profile, "%s", use->profile);
-	boot_choose(&check->source, &client, &work.choice);
-	if (choice->local || (choice->profile == NULL && strcmp(use->profile, "none") == 0))
+	/* Of a menu that is not shown, only the first item boots, which is a use of its own. */
+	if (profile == NULL ? strcmp(use->profile, "none") == 0
+			    : profile->menu != NULL && profile->menu->n_items > 0 &&
+				      !boot_profile_has_menu(profile))
 		return;
+	snprintf(client.profile, sizeof client.profile, "%s", use->profile);
+	struct boot_preview *preview = boot_preview_new(&check->source, &client, NULL);
+	const struct boot_choice *choice = &preview->work->choice;
+
 	if (choice->problem.text[0] != '\0') {
 		report_add(check, use, &choice->problem);
-		return;
+	} else {
+		if (!boot_preview_check(preview, BOOT_PART_LOADER, &cause))
+			report_add(check, use, &cause);
+		if (!boot_preview_check(preview, BOOT_PART_FILES, &cause) ||
+			!boot_preview_check(preview, BOOT_PART_NFS, &cause))
+			report_add(check, use, &cause);
 	}
-	if (choice->profile != NULL && choice->profile->menu != NULL &&
-		choice->profile->menu->n_items > 0 && !boot_profile_has_menu(choice->profile))
-		return; /* only its first item boots, which is a use of its own */
-	if (!check_loaders(check, choice, use->arch, &client.arch, &cause) ||
-		!check_client_loaders(check, choice, &cause))
-		report_add(check, use, &cause);
-	if (choice->profile != NULL &&
-		(!check_files(check, &work, &cause) ||
-			!boot_nfs_check(choice->settings, choice->profile, &cause)))
-		report_add(check, use, &cause);
+	boot_preview_free(preview);
 }
 
 void boot_check(const struct model *model, struct boot_lists lists, struct boot_report *report)

@@ -1,7 +1,7 @@
 /* node/boot/check/boot_check.h: finds the profiles that machines are configured to boot and cannot.
  *
  * A profile is checked if the cluster, a subnet, a group, a host or a pending one-shot boot names
- * it, or if the menu of such a profile does. The checks are those that a real boot makes. A profile
+ * it, or if the menu of such a profile does. The checks are the parts of boot_preview.h that no machine changes. A profile
  * that is named for one architecture must boot on that one. Any other must boot on at least one,
  * because a site needs boot loaders only for the machines that it has.
  *

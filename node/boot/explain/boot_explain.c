@@ -5,11 +5,9 @@
 #include "node/boot/boot_iso.h"
 #include "node/boot/boot_memory.h"
 #include "node/boot/boot_tree.h"
-#include "node/boot/check/boot_nfs.h"
+#include "node/boot/check/boot_preview.h"
 #include "node/boot/explain/boot_explain.h"
 #include "node/boot/script/boot_initrd.h"
-#include "node/boot/script/boot_wimboot.h"
-#include "node/boot/vars/boot_accept.h"
 #include "node/boot/vars/boot_ip4.h"
 #include "node/boot/vars/boot_network.h"
 #include "node/boot/vars/boot_vars.h"
@@ -18,13 +16,10 @@
 #include "proto/base/text.h"
 #include "proto/diag/codes/boot.h"
 #include "proto/diag/codes/erasure.h"
-#include "proto/diag/codes/image.h"
 #include "proto/diag/codes/security.h"
-#include "proto/diag/codes/variable.h"
 #include "proto/msg/msg_address.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/rule/machine/derived_ip.h"
-#include "proto/rule/profile/args.h"
 #include "proto/template/template_names.h"
 #include "proto/wire/dhcp/dhcp4_names.h"
 #include "proto/wording/once_summary.h"
@@ -178,19 +173,11 @@ static bool explain_name(void *ctx, const char *name, struct template_place plac
 	const char *value = boot_vars_value(used->vars, name, from);
 
 	(void)place;
+	(void)section;
 	snprintf(line, sizeof line, "{{%s}}", name);
 	if (strncmp(name, "vars.", 5) != 0 || boot_explain_has(used->explanation, line))
 		return true;
-	if (value != NULL) {
-		boot_explain_line(used->explanation, line, from, "%s", value);
-	} else if (section) {
-		boot_explain_line(used->explanation, line, "", "not set");
-	} else {
-		boot_explain_problem(used->explanation, "template", CODE_ONLY(variable_undefined),
-			"%s is not defined: pxectl host set, group set or profile set ... --var "
-			"%s=VALUE",
-			line, name + 5);
-	}
+	boot_explain_line(used->explanation, line, from, "%s", value != NULL ? value : "not set");
 	return true;
 }
 
@@ -210,38 +197,6 @@ static void explain_more_args(Pxe__BootExplanation *explanation, const struct mo
 	}
 }
 
-/* What starts the profile's kernel on this machine. */
-static enum args_program program_of(const struct boot_choice *choice, uint16_t arch)
-{
-	const char *name = dhcp4_arch_name(arch);
-
-	return name != NULL && strncmp(name, "uboot", 5) == 0 ? ARGS_UBOOT
-	       : boot_choice_has_script(choice, arch)         ? ARGS_IPXE
-	       : dhcp4_arch_is_uefi(arch)                     ? ARGS_GRUB
-							      : ARGS_PXELINUX;
-}
-
-/* Would its program change the kernel's arguments? What is not defined is told by its name. */
-static void explain_args(Pxe__BootExplanation *explanation, struct boot_vars *vars,
-	const struct boot_choice *choice, uint16_t arch)
-{
-	enum args_program program = program_of(choice, arch);
-	char *args = NULL;
-	struct diag error;
-	bool is_sound = true;
-
-	if (program == ARGS_IPXE) {
-		boot_vars_for_ipxe(vars, false);
-		is_sound = boot_vars_check_args(vars, &error) == 0;
-	}
-	is_sound = is_sound && boot_vars_check_ip4(vars, &error) == 0;
-	if (is_sound && boot_vars_render_args(vars, &args, &error) == 0)
-		is_sound = boot_args_check(program, args, &error);
-	free(args);
-	if (!is_sound)
-		boot_explain_problem(explanation, "args", DIAG_AS(&error));
-}
-
 static void explain_ip6(Pxe__BootExplanation *explanation, const struct boot_vars *vars)
 {
 	const Pxe__Profile *profile = vars->choice->profile;
@@ -258,20 +213,6 @@ static void explain_ip6(Pxe__BootExplanation *explanation, const struct boot_var
 	explanation->lines[explanation->n_lines - 1]->code = mem_strdup(CODE_NAME(args_need_ip4));
 }
 
-static void explain_wimboot(Pxe__BootExplanation *explanation, const struct boot_source *source,
-	const struct boot_client *client, const struct boot_choice *choice)
-{
-	struct boot_script_work *work = mem_calloc(1, sizeof *work);
-	struct diag error;
-
-	work->source = source;
-	work->client = client;
-	work->choice = *choice;
-	if (!boot_wimboot_check(work, &error))
-		boot_explain_problem(explanation, "wimboot", DIAG_AS(&error));
-	free(work);
-}
-
 static void explain_rpi(
 	Pxe__BootExplanation *explanation, const char *from, const Pxe__Profile *profile)
 {
@@ -284,15 +225,27 @@ static void explain_rpi(
 			profile->n_seed > 0 ? ", so it does not load the seed" : "");
 }
 
-static void explain_needs(
-	Pxe__BootExplanation *explanation, const char *from, const struct boot_vars *vars)
+static bool has_problem(const Pxe__BootExplanation *explanation, const struct diag *problem)
 {
-	struct diag error;
+	for (size_t i = 0; i < explanation->n_lines; i++)
+		if (strncmp(explanation->lines[i]->result, problem->text, problem->fact_bytes) == 0)
+			return true;
+	return false;
+}
 
-	if (!boot_accept_check(vars, NULL, &error))
-		boot_explain_problem(explanation, from, DIAG_AS(&error));
-	if (!boot_nfs_check(vars->choice->settings, vars->choice->profile, &error))
-		boot_explain_problem(explanation, from, DIAG_AS(&error));
+static void explain_problems(Pxe__BootExplanation *explanation, const char *from,
+	const struct boot_source *source, const struct boot_client *client)
+{
+	struct boot_preview *preview = boot_preview_new(source, client, NULL);
+	struct diag problem;
+
+	/* boot_explain_programs() has the loaders of this very client. */
+	for (unsigned part = BOOT_PART_NFS; part <= BOOT_PART_OTHER_TEXTS; part <<= 1)
+		if (!boot_preview_check(preview, part, &problem) &&
+			!has_problem(explanation, &problem))
+			boot_explain_problem(explanation, part == BOOT_PART_ARGS ? "args" : from,
+				DIAG_AS(&problem));
+	boot_preview_free(preview);
 }
 
 /* Each variable of the operator's own that the texts use. */
@@ -339,29 +292,12 @@ static void explain_texts(Pxe__BootExplanation *explanation, const struct boot_s
 		template_each_name(texts[i], explain_name, &used);
 	for (size_t i = 0; i < profile->n_templates; i++)
 		template_each_name(profile->templates[i]->text, explain_name, &used);
-	explain_needs(explanation, from, vars);
-	if (boot_wimboot_is_used(profile))
-		explain_wimboot(explanation, source, client, choice);
-	else if (client->arch == DHCP4_ARCH_RPI)
+	explain_problems(explanation, from, source, client);
+	if (client->arch == DHCP4_ARCH_RPI && !boot_wimboot_is_used(profile))
 		explain_rpi(explanation, from, profile);
-	else if (boot_is_set(profile->kernel))
-		explain_args(explanation, vars, choice, client->arch);
 	if (boot_is_set(profile->kernel) && boot_client_is6(client))
 		explain_ip6(explanation, vars);
 	free(vars);
-}
-
-/* A file of the profile's image, and whether it is there. */
-static void explain_file(Pxe__BootExplanation *explanation, const char *value, const char *from,
-	const struct boot_image *image, const char *path)
-{
-	boot_explain_line(explanation, value, from, "%s", path);
-	if (image != NULL && !boot_image_has(image, path)) {
-		boot_explain_problem(explanation, from, CODE_ONLY(file_missing),
-			"image %s has no file %s: push it again with that file, "
-			"or correct the profile",
-			image->name, path);
-	}
 }
 
 static void explain_initrd(Pxe__BootExplanation *explanation, const char *from,
@@ -378,10 +314,10 @@ static void explain_initrd(Pxe__BootExplanation *explanation, const char *from,
 	} else {
 		boot_explain_line(explanation, "initrd", from, "%s", profile->initrd[index]);
 	}
-	if (image != NULL && !is_good) {
+	/* The preview ends at the first file that is missing. */
+	if (image != NULL && !is_good)
 		boot_explain_problem(explanation, from, diag_recode(problem.code, NO_CODE),
 			"%s: push the image again, or correct the profile", problem.text);
-	}
 }
 
 static void explain_menu(Pxe__BootExplanation *explanation, const Pxe__Profile *profile)
@@ -406,16 +342,12 @@ static void explain_kernel(const struct boot_source *source, Pxe__BootExplanatio
 	struct diag problem;
 
 	snprintf(from, sizeof from, "profile %.63s", profile->name);
-	if (choice->image[0] != '\0') {
-		if (boot_image_open(source, choice->image, &image, &problem)) {
-			boot_explain_line(explanation, "image", from, "%s", image.reference);
-			found = &image;
-		} else {
-			boot_explain_problem(explanation, from, DIAG_AS(&problem));
-		}
+	if (boot_image_open(source, choice->image, &image, &problem)) {
+		boot_explain_line(explanation, "image", from, "%s", image.reference);
+		found = &image;
 	}
 	if (profile->iso[0] != '\0')
-		explain_file(explanation, "iso", from, found, profile->iso);
+		boot_explain_line(explanation, "iso", from, "%s", profile->iso);
 	struct el_torito disc = boot_iso_read(source, profile, choice->image);
 	char supported[EL_TORITO_TEXT_BYTES];
 
@@ -429,7 +361,7 @@ static void explain_kernel(const struct boot_source *source, Pxe__BootExplanatio
 	}
 	if (!boot_is_set(profile->kernel))
 		return;
-	explain_file(explanation, "kernel", from, found, boot_choice_kernel(choice, arch));
+	boot_explain_line(explanation, "kernel", from, "%s", boot_choice_kernel(choice, arch));
 	for (size_t i = 0; i < profile->n_initrd && i < EXPLAIN_INITRD_MAX; i++)
 		explain_initrd(explanation, from, found, profile, i);
 	if (boot_is_set(profile->args))

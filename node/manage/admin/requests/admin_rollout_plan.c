@@ -189,7 +189,8 @@ static void warn_of_loader(struct admin_plan *plan, const struct admin *admin, c
 	const char *profile = plan->start->options->profile;
 	struct diag diag;
 
-	if (!boot_ready_has_loader(admin_model(admin), admin->config.lists, host, profile, &diag) &&
+	if (!boot_ready_parts(admin_model(admin), admin->config.lists, host, profile,
+		    BOOT_PART_LOADER, &diag) &&
 		plan->without_loader++ == 0)
 		add_warning(plan->plan, WARNING_LOADER_MISSING,
 			diagnostic_new(

@@ -31,8 +31,9 @@ static bool can_boot(const void *ctx, const struct model *model, const Pxe__Boot
 {
 	const struct boot_lists *lists = ctx;
 
-	return (only_values ? boot_ready_values : boot_ready)(
-		model, *lists, once->host, once->profile, ret_cause);
+	return only_values ? boot_ready_parts(model, *lists, once->host, once->profile,
+				     BOOT_PART_VALUES, ret_cause)
+			   : boot_ready(model, *lists, once->host, once->profile, ret_cause);
 }
 
 static bool can_report(const void *ctx, const struct model *model, const Pxe__BootOnce *once,

@@ -30,6 +30,7 @@ enum { ARM64_SHIM = 5 };
 static const char *const nodes[] = {"http://10.0.0.1", "http://10.0.0.2"};
 static Pxe__ImageFile file[ARRAY_COUNT(paths)], *files[ARRAY_COUNT(paths)];
 static Pxe__ImageVersion version;
+static uint64_t holder = 1;
 static Pxe__Image image;
 static Pxe__Profile profile;
 static Pxe__Host host;
@@ -112,6 +113,8 @@ static int site_make(void **state)
 		file[i].bytes = 4;
 		files[i] = &file[i];
 	}
+	version.holders = &holder;
+	version.n_holders = 1;
 	version.files = files;
 	version.n_files = ARRAY_COUNT(paths);
 	pxe__image__init(&image);

@@ -29,6 +29,7 @@ static Pxe__Host hosts[14];
 static Pxe__Subnet subnet;
 static Pxe__Settings settings;
 static Pxe__ImageVersion version_ipxe;
+static uint64_t ipxe_holder = 1;
 static Pxe__ImageFile file_bios, file_x64;
 static Pxe__ImageFile *ipxe_files[] = {&file_x64, &file_bios};
 static uint8_t digest[32] = {0x9f, 0x86, 0xd0, 0x81, 0x88, 0x4c, 0x7d, 0x65, 0x9a};
@@ -206,6 +207,8 @@ static inline int site_make(void **state)
 	pxe__image_file__init(&file_x64);
 	file_bios.path = text("undionly.kpxe");
 	file_x64.path = text("snponly.efi");
+	version_ipxe.holders = &ipxe_holder;
+	version_ipxe.n_holders = 1;
 	version_ipxe.files = ipxe_files;
 	version_ipxe.n_files = 2;
 	return 0;
