@@ -9,6 +9,7 @@
 #include "proto/diag/codes/erasure.h"
 #include "proto/diag/codes/image.h"
 #include "proto/diag/codes/network.h"
+#include "proto/diag/codes/review.h"
 #include "proto/diag/codes/variable.h"
 #include "proto/rule/profile/answer_report.h"
 
@@ -98,6 +99,8 @@ static void check_usual_profiles(struct doctor *doctor)
 			strcmp(warning.code, CODE_NAME(installer_needs_arming)) == 0 ||
 			strcmp(warning.code, CODE_NAME(erasing_profile)) == 0)
 			finding_add(&doctor->list, FINDING_WARN, "erasure", DIAG_AS(&warning));
+		else if (strcmp(warning.code, CODE_NAME(group_tie)) == 0)
+			finding_add(&doctor->list, FINDING_WARN, "groups", DIAG_AS(&warning));
 	}
 }
 

@@ -19,6 +19,7 @@
 #include "proto/diag/codes/general.h"
 #include "proto/diag/codes/object.h"
 #include "proto/msg/msg_copy.h"
+#include "proto/rule/review/review_list.h"
 #include "proto/value/edit_message.h"
 
 #include <inttypes.h>
@@ -386,8 +387,9 @@ static int remove_one(struct ctl *ctl, const char *name, const void *ctx)
 	return objects_delete(ctl, kind->id, kind->noun, name, command_flag(in, "force"));
 }
 
-int objects_confirm_removal(
-	struct ctl *ctl, Pxe__ObjectKind kind, const char *const *names, size_t count)
+/* Asks for confirmation if the machines of these objects would inherit an erasing profile. */
+static int confirm_removal(struct ctl *ctl, Pxe__ObjectKind kind, const char *const *names,
+	size_t count, bool is_forced)
 {
 	struct {
 		Pxe__Delete body;
@@ -399,6 +401,7 @@ int objects_confirm_removal(
 	for (size_t i = 0; i < count; i++) {
 		pxe__delete__init(&removals[i].body);
 		removals[i].body.kind = kind;
+		removals[i].body.even_if_used = is_forced;
 		removals[i].body.name = (char *)(uintptr_t)names[i]; /* only read */
 		removals[i].command = client_command(&removals[i].body.base);
 		commands[i] = &removals[i].command;
@@ -409,12 +412,26 @@ int objects_confirm_removal(
 	return result;
 }
 
+/* The reply to each removal has its other warnings. */
+static bool is_about_boots(const Pxe__Diagnostic *warning)
+{
+	const enum warning_kind kind = review_kind_of(warning);
+
+	return kind == WARNING_CANNOT_BOOT || kind == WARNING_VARIABLE_UNSET ||
+	       kind == WARNING_GROUP_TIE;
+}
+
 int objects_remove(struct ctl *ctl, const struct invocation *in)
 {
 	const struct kind *kind = kind_of_noun(in->command->noun);
 	const struct each_job job = {
 		.plural = kind_plural(kind), .done = "removed", .step = remove_one, .ctx = in};
-	int result = objects_confirm_removal(ctl, kind->id, in->args, in->arg_count);
+	int result =
+		confirm_removal(ctl, kind->id, in->args, in->arg_count, command_flag(in, "force"));
 
-	return result == CTL_OK ? each_run(ctl, in->args, in->arg_count, &job) : result;
+	if (result == CTL_OK)
+		result = each_run(ctl, in->args, in->arg_count, &job);
+	if (result == CTL_OK)
+		change_review_print_if(ctl, is_about_boots);
+	return result;
 }

@@ -21,9 +21,6 @@ int objects_show(struct ctl *ctl, const struct invocation *in);
 int objects_add(struct ctl *ctl, const struct invocation *in);
 int objects_set(struct ctl *ctl, const struct invocation *in);
 int objects_remove(struct ctl *ctl, const struct invocation *in);
-/* Asks for confirmation if the machines of these objects would inherit an erasing profile. */
-int objects_confirm_removal(
-	struct ctl *ctl, Pxe__ObjectKind kind, const char *const *names, size_t count);
 
 /* Prints a list as `list` does; `in` names the kind of object. */
 int objects_print_list(struct ctl *ctl, const struct invocation *in, const Pxe__ObjectList *list);

@@ -1,6 +1,6 @@
 #include "node/daemon/daemon_offline.h"
 
-#include "node/boot/boot_survey.h"
+#include "node/boot/check/boot_survey.h"
 #include "node/files/content/cache/content_inspector.h"
 #include "proto/base/array.h"
 #include "proto/base/clock.h"

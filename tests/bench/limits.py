@@ -189,6 +189,8 @@ class Bench:
         self.api("/groups/rack007", "PATCH", {"lease_s": 7200})
         self.api("/profiles/install", "PATCH", {"args": "report={{phone_home}} a={{vars.unset}}"})
         self.api(f"/subnets/{subnet}", "PATCH", {"lease_s": 3600})
+        self.pxectl("group set rack007 --more-args model={{vars.model}}", title="a change after which most hosts of a rack cannot boot")
+        self.pxectl("group set rack007 --more-args none")
 
     def prune(self) -> None:
         """The site has no room for more profiles or hosts, so some of its own are removed first."""

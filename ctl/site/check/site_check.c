@@ -96,7 +96,6 @@ void site_check(struct site *site, const struct site_rest *rest)
 	for (size_t i = 0; i < site->object_count; i++)
 		check_names(view, site->objects[i]);
 	site_check_plan(view);
-	site_check_vars(view);
 	if (rest == NULL)
 		site_warnings_add_offline(site);
 	free(view->objects);

@@ -49,7 +49,8 @@ void site_check_plan(struct site_view *view);
 void site_check_files(struct ctl *ctl, struct site *site);
 /* site_check_vars.c: texts are sound; objects with others are marked as broken. */
 void site_check_texts(struct site *site);
-/* Every variable that texts use is said for every machine that can get them. */
-void site_check_vars(struct site_view *view);
+/* The file's machines can boot. `state` has the file's objects. */
+struct model;
+void site_check_boots(struct site_view *view, const struct model *state);
 
 #endif

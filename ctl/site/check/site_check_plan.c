@@ -357,6 +357,7 @@ void site_check_plan(struct site_view *view)
 			NULL);
 	for (size_t i = 0; i < site_count(view->site); i++)
 		check_prefixes(&check, site_at(view->site, i));
+	site_check_boots(view, check.state);
 	pxe__settings__free_unpacked(settings, NULL);
 	model_free(check.state);
 	free(check.steps);

@@ -5,7 +5,6 @@
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/codec/diagnostic.h"
-#include "proto/diag/codes/review.h"
 #include "proto/msg/msg_address.h"
 #include "proto/rule/review/review.h"
 
@@ -44,7 +43,7 @@ static bool is_about_local_image(
 	return image != NULL && image->from != NULL;
 }
 
-/* For a file, a missing image or variable is an error, and a prefix length has its own check. */
+/* For a file, a missing image is an error, and a prefix length has its own check. */
 static bool has_own_check(const struct site *site, const struct site_object *object,
 	const struct yaml_node *node, const Pxe__Diagnostic *warning)
 {
@@ -56,8 +55,7 @@ static bool has_own_check(const struct site *site, const struct site_object *obj
 		return is_about_local_image(site, (const void *)object->message, warning);
 	if (kind == WARNING_SERVICE_OUTSIDE)
 		return node != NULL && node->kind == YAML_TEXT && strchr(node->text, '/') != NULL;
-	return kind == WARNING_IMAGE_MISSING ||
-	       strcmp(warning->code, CODE_NAME(variable_lacking)) == 0;
+	return kind == WARNING_IMAGE_MISSING;
 }
 
 void site_warnings_place(
@@ -212,7 +210,7 @@ static bool has_rules(const struct site_object *object)
 	return !object->broken && object->message != NULL && object->kind != KIND(IMAGE);
 }
 
-/* site_check_vars() covers the unchanged profiles that machines can get. The others do no harm. */
+/* site_check_boots() covers the unchanged profiles that machines can get. The others do no harm. */
 static void check_unchanged(struct site *site, struct review *review,
 	const struct site_object *object, const ProtobufCMessage *record, uint64_t ignored)
 {

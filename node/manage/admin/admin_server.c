@@ -1,7 +1,7 @@
 /* The listeners: their sockets and who may connect; opening and closing the admin server. */
 #include "node/manage/admin/server/admin_impl.h"
 
-#include "node/boot/boot_survey.h"
+#include "node/boot/check/boot_survey.h"
 #include "node/manage/admin/requests/admin_rollout.h"
 #include "node/manage/admin/requests/admin_trial.h"
 #include "node/manage/admin/review/admin_probe.h"

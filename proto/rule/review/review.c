@@ -5,7 +5,6 @@
 #include "proto/diag/codes/review.h"
 #include "proto/msg/msg_address.h"
 #include "proto/msg/msg_host.h"
-#include "proto/rule/warning/variable_gap.h"
 
 #include <stdlib.h>
 
@@ -15,7 +14,7 @@ struct review *review_new(const struct review_source *source)
 
 	review->source = source;
 	for (size_t i = 0; i < source->host_variables->count; i++)
-		text_set_add(&review->host_variables, source->host_variables->texts[i]);
+		text_set_add(&review->variables, source->host_variables->texts[i]);
 	return review;
 }
 
@@ -23,10 +22,9 @@ void review_free(struct review *review)
 {
 	if (review == NULL)
 		return;
-	variable_gaps_free(review->gaps);
 	review_spellings_free(review->spellings);
 	review_view_fini(review);
-	text_set_fini(&review->host_variables);
+	text_set_fini(&review->variables);
 	free(review);
 }
 
@@ -51,7 +49,7 @@ static bool is_set(void *ctx, const char *variable)
 {
 	const struct review *review = ctx;
 
-	return variable_gaps_is_set(review->gaps, variable);
+	return text_set_has(&review->variables, variable);
 }
 
 static bool find_lease(void *ctx, ipaddr ip, struct warning_lease *ret_lease)
@@ -162,30 +160,17 @@ static void check_gateways(const struct review *review, const Pxe__Subnet *subne
 
 /* ---- the whole */
 
-static void on_gap(void *sink, const struct variable_gap *gap)
-{
-	if (gap->is_certain)
-		warning_add(sink, WARNING_VARIABLE_UNSET, "profile", 0,
-			CODE(variable_lacking, gap->variable), "%s", gap->text);
-	else
-		warning_add(sink, WARNING_VARIABLE_UNSET, "profile", 0,
-			CODE(variable_of_some_hosts), "%s, only some hosts do", gap->text);
-}
-
 void review_check(
 	struct review *review, const struct review_change *change, struct review_list *list)
 {
 	const Pxe__ObjectKind kind = change->subject.kind;
 
-	if (review->gaps == NULL) {
+	if (!review->has_view)
 		review_view_init(review);
-		review->gaps = variable_gaps_new(&review->after, &review->host_variables);
-	}
 	review->sink = review_list_about(list, change->subject);
 	if (change->after != NULL) {
 		check_object(review, change);
 		review_check_case(review, change);
-		variable_gaps_each(review->gaps, change->after, NULL, on_gap, &review->sink);
 	}
 	if (change->before == change->after)
 		return;

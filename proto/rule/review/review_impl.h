@@ -10,13 +10,14 @@ struct review {
 	struct hash_table changes;         /* struct review_change, by name */
 	const struct review_change **wide; /* those that are not of hosts */
 	size_t wide_count;
-	struct hash_table hosts_by_ip;  /* the changed hosts, by each of their new addresses */
-	struct text_set host_variables; /* of the source, and then of the changed hosts */
-	struct warning_check sink;      /* for the change that is being checked */
+	struct hash_table hosts_by_ip; /* the changed hosts, by each of their new addresses */
+	struct text_set
+		variables; /* that hosts set; with the view, also those of the other scopes */
+	struct warning_check sink; /* for the change that is being checked */
 
 	/* The following are made when they are first needed. The lists have no hosts. */
 	Pxe__ObjectList before, after;
-	struct variable_gaps *gaps;
+	bool has_view;
 	struct review_spellings *spellings;
 };
 

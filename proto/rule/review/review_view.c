@@ -56,14 +56,14 @@ void review_add(struct review *review, const struct review_change *change)
 {
 	const Pxe__Host *host = (const void *)change->after;
 
-	assert(review->gaps == NULL);
+	assert(!review->has_view);
 	hash_table_put(
 		&review->changes, hash_string(change->subject.name), (void *)(uintptr_t)change);
 	if (change->subject.kind != KIND(HOST)) {
 		ARRAY_PUSH(review->wide, review->wide_count, change);
 		return;
 	}
-	review_note_variables(&review->host_variables, change->after);
+	review_note_variables(&review->variables, change->after);
 	for (size_t i = 0; host != NULL && msg_host_ip(host, i) != 0; i++)
 		hash_table_put(&review->hosts_by_ip, hash_of_ip(msg_host_ip(host, i)),
 			(void *)(uintptr_t)host);
@@ -150,6 +150,12 @@ void review_view_init(struct review *review)
 {
 	review->before = config_of(review, false);
 	review->after = config_of(review, true);
+	review->has_view = true;
+	review_note_variables(&review->variables, (const void *)review->after.settings);
+	for (size_t i = 0; i < review->after.n_subnets; i++)
+		review_note_variables(&review->variables, &review->after.subnets[i]->base);
+	for (size_t i = 0; i < review->after.n_groups; i++)
+		review_note_variables(&review->variables, &review->after.groups[i]->base);
 }
 
 void review_view_fini(struct review *review)

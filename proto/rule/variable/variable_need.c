@@ -8,7 +8,6 @@
 #include <string.h>
 
 struct trial {
-	const char *missing; /* may be NULL */
 	const struct variable_scope *scope;
 	void (*visit)(void *ctx, const char *name);
 	void *ctx;
@@ -23,25 +22,10 @@ static const char *value_of(void *ctx, const char *name)
 
 	if (variable == NULL)
 		return "x";
-	if (trial->missing != NULL && strcmp(variable, trial->missing) == 0)
-		return NULL;
 	for (size_t i = 0; profile != NULL && i < profile->n_vars; i++)
 		if (strcmp(profile->vars[i]->name, variable) == 0)
 			return profile->vars[i]->value;
 	return trial->scope->is_set(trial->scope->ctx, variable) ? "x" : "";
-}
-
-bool variable_need(const char *text, const char *name, const struct variable_scope *scope)
-{
-	struct trial trial = {.missing = name, .scope = scope};
-	const struct template_values values = {.ctx = &trial, .value = value_of};
-	struct template_place place;
-	char *rendered, error[256];
-	size_t bytes;
-	int result = template_render(text, &values, &rendered, &bytes, &place, error, sizeof error);
-
-	free(rendered);
-	return result == -ENOENT;
 }
 
 static void on_shown(void *ctx, const char *name)

@@ -1,4 +1,4 @@
-/* proto/rule/variable/variable_need.h: does a template fail without a variable? Pure. */
+/* proto/rule/variable/variable_need.h: the variables that a template needs. Pure. */
 #ifndef PROTO_RULE_VARIABLE_NEED_H
 #define PROTO_RULE_VARIABLE_NEED_H
 
@@ -13,9 +13,6 @@ struct variable_scope {
 	const void *ctx;
 };
 
-/* Is {{vars.NAME}} reached when `text` is rendered without it? Not if it stands only in its own
- * section, or in another that is left out. */
-bool variable_need(const char *text, const char *name, const struct variable_scope *scope);
 /* Calls `visit` for each {{vars.NAME}} that is reached, in one pass over `text`. */
 void variable_need_each(const char *text, const struct variable_scope *scope,
 	void (*visit)(void *ctx, const char *name), void *ctx);

@@ -67,6 +67,8 @@ static const struct {
 	[WARNING_CARD_TAKEN] = {"card_taken", WARNING},
 	[WARNING_ADDRESS_UNUSABLE] = {"address_unusable", WARNING},
 	[WARNING_SUBNET_ASSUMED] = {"subnet_assumed", WARNING},
+	[WARNING_CANNOT_BOOT] = {"cannot_boot", WARNING},
+	[WARNING_GROUP_TIE] = {"group_tie", WARNING},
 };
 
 const char *warning_kind_name(enum warning_kind kind)

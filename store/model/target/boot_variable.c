@@ -3,6 +3,7 @@
 #include "proto/msg/msg_ip.h"
 #include "proto/msg/msg_settings.h"
 #include "proto/rule/machine/match.h"
+#include "proto/rule/machine/match_facts.h"
 #include "store/model/lookup/lookup_resolve.h"
 
 #include <string.h>
@@ -25,6 +26,7 @@ struct search {
 	size_t boot_count, boot_cost;
 	const char *value;
 	bool is_certain;
+	bool is_for_scripts; /* groups that only DHCP can match give them no variables */
 };
 
 static const char *value_in(const struct search *search, Pxe__Variable *const *vars, size_t count)
@@ -46,7 +48,8 @@ static bool collect_group(void *ctx, const void *object)
 	const Pxe__Group *group = object;
 
 	search->boot_cost += group->match != NULL;
-	if (group->match != NULL && value_in(search, group->vars, group->n_vars) != NULL)
+	if (group->match != NULL && value_in(search, group->vars, group->n_vars) != NULL &&
+		(!search->is_for_scripts || match_facts_are_stored(group->match)))
 		search->groups[search->group_count++] = group;
 	return search->group_count < MODEL_GROUPS_MAX;
 }
@@ -133,15 +136,16 @@ static bool try_unreserved(void *ctx, const void *subnet)
 	return search->is_certain;
 }
 
-bool boot_variable_predict(const struct model *model, const Pxe__Host *host,
-	const Pxe__Profile *profile, const char *name, const char **ret_value)
+static bool predict(const struct model *model, const Pxe__Host *host, const Pxe__Profile *profile,
+	const char *name, bool is_for_scripts, const char **ret_value)
 {
 	struct search search = {.model = model,
 		.host = host,
 		.profile = profile,
 		.name = name,
 		.boot_cost = BOOT_COST,
-		.is_certain = true};
+		.is_certain = true,
+		.is_for_scripts = is_for_scripts};
 
 	*ret_value = value_in(&search, host->vars, host->n_vars);
 	if (*ret_value != NULL)
@@ -163,10 +167,16 @@ bool boot_variable_predict(const struct model *model, const Pxe__Host *host,
 	return search.is_certain;
 }
 
+bool boot_variable_predict(const struct model *model, const Pxe__Host *host,
+	const Pxe__Profile *profile, const char *name, const char **ret_value)
+{
+	return predict(model, host, profile, name, false, ret_value);
+}
+
 bool boot_variable_is_unset(const struct model *model, const Pxe__Host *host,
 	const Pxe__Profile *profile, const char *name)
 {
 	const char *value;
 
-	return boot_variable_predict(model, host, profile, name, &value) && value == NULL;
+	return predict(model, host, profile, name, true, &value) && value == NULL;
 }

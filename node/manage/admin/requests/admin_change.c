@@ -1,7 +1,7 @@
 /* An operator's request for one change: the checks before it is proposed. */
 #include "node/manage/admin/server/admin_impl.h"
 
-#include "node/boot/boot_survey.h"
+#include "node/boot/check/boot_survey.h"
 #include "node/manage/admin/cluster/admin_copies.h"
 #include "node/manage/admin/cluster/admin_segment.h"
 #include "node/manage/admin/cluster/admin_take_over.h"

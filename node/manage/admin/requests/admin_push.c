@@ -7,7 +7,7 @@
  */
 #include "node/manage/admin/server/admin_impl.h"
 
-#include "node/boot/boot_survey.h"
+#include "node/boot/check/boot_survey.h"
 #include "node/files/images/intake/intake.h"
 #include "node/manage/admin/cluster/admin_copies.h"
 #include "proto/base/mem.h"

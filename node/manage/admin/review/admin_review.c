@@ -1,7 +1,7 @@
 #include "node/manage/admin/review/admin_review.h"
 
-#include "node/boot/boot_survey.h"
 #include "node/boot/check/boot_review.h"
+#include "node/boot/check/boot_survey.h"
 #include "node/lease/dhcp/protocol/dhcp_obstacle.h"
 #include "node/manage/admin/review/admin_arming.h"
 #include "node/manage/admin/review/admin_effect.h"

@@ -1,7 +1,7 @@
 /* Replies, and the records of requests that wait. */
 #include "node/manage/admin/server/admin_impl.h"
 
-#include "node/boot/boot_survey.h"
+#include "node/boot/check/boot_survey.h"
 #include "node/keys/vault/vault.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"

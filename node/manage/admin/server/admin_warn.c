@@ -1,6 +1,6 @@
 #include "node/manage/admin/server/admin_warn.h"
 
-#include "node/boot/boot_survey.h"
+#include "node/boot/check/boot_survey.h"
 #include "node/manage/admin/server/admin_impl.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"

@@ -1,12 +1,11 @@
 /* The warnings of a status that need more than the Status itself; proto/finding has the others. */
-#include "node/boot/boot_survey.h"
+#include "node/boot/check/boot_survey.h"
+#include "node/keys/cert/cert.h"
+#include "node/keys/vault/vault.h"
 #include "node/manage/admin/cluster/admin_authority.h"
 #include "node/manage/admin/server/admin_rollback.h"
 #include "node/manage/admin/status/admin_status_impl.h"
 #include "node/manage/admin/status/admin_uuid.h"
-
-#include "node/keys/cert/cert.h"
-#include "node/keys/vault/vault.h"
 #include "node/outbound/webhook/hook_service.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
@@ -196,20 +195,27 @@ static void warn_of_suspended_keys(struct status *status)
 
 struct usual_warnings {
 	struct status *status;
-	size_t erasing_count, uncovered_count;
+	size_t erasing_count, uncovered_count, tie_count, fault_count;
 };
 
 static void on_finding(void *ctx, enum warning_kind kind, const struct diag *warning)
 {
 	struct usual_warnings *warnings = ctx;
-	size_t *count = kind == WARNING_LOCK_UNCOVERED ? &warnings->uncovered_count
-						       : &warnings->erasing_count;
+	size_t *count = kind == WARNING_LOCK_UNCOVERED    ? &warnings->uncovered_count
+			: kind == WARNING_ERASING_PROFILE ? &warnings->erasing_count
+			: kind == WARNING_GROUP_TIE       ? &warnings->tie_count
+							  : &warnings->fault_count;
 
-	if (++*count <= USUAL_WARNINGS_MAX)
+	/* A site may intend that unknown machines, or some hosts, cannot get a text. */
+	if (kind == WARNING_VARIABLE_UNSET || ++*count > USUAL_WARNINGS_MAX)
+		return;
+	if (count == &warnings->fault_count)
+		admin_status_problem(warnings->status, "boot", DIAG_AS(warning));
+	else
 		admin_status_advise(warnings->status, warning_kind_name(kind), DIAG_AS(warning));
 }
 
-static void warn_of_erasures(struct status *status)
+static void warn_of_usual_boots(struct status *status)
 {
 	const struct model *model = admin_model(status->admin);
 	struct usual_warnings warnings = {.status = status};
@@ -218,6 +224,9 @@ static void warn_of_erasures(struct status *status)
 		admin_status_warn(status, CODE(installers_held),
 			"usual profiles that erase a disk are withheld, because a restore may have lost locks, or a conversion of old data may have changed which machines get them");
 	boot_survey_report(admin_warn_survey(status->admin, true), NULL, on_finding, &warnings);
+	if (warnings.fault_count > USUAL_WARNINGS_MAX)
+		admin_status_problem(status, "boot", CODE(omitted),
+			"more machines cannot boot; they are listed when those above are repaired");
 	if (warnings.erasing_count > USUAL_WARNINGS_MAX)
 		admin_status_warn(status, CODE(erasing_profile__many),
 			"%zu erasing profiles are usual profiles", warnings.erasing_count);
@@ -285,7 +294,7 @@ void admin_status_warn_of_settings(struct status *status, const Pxe__Settings *s
 		else
 			admin_status_warn(status, CODE_ONLY(no_quorum), "%.390s", text);
 	}
-	warn_of_erasures(status);
+	warn_of_usual_boots(status);
 	warn_of_rollouts(status);
 	warn_of_secrets(status);
 	warn_of_conversion(status);

@@ -13,6 +13,8 @@ export const REMEDIES = {
 	erasing_profile: "To install once, set the profile to local, then select the hosts under Machines and choose Install.",
 	file_missing: "Open the profile, and choose one of the image's files.",
 	first_boot_invalid: "Paste the text of a working script as the value of first_boot.",
+	group_tie: "Raise the order of the group that is to win.",
+	host_cannot_boot: "Open the host to see what it would boot.",
 	host_writing: "Wait for its result, or power the machine off and then on.",
 	image_is_root: "Give the files another name.",
 	image_lost: "Under Images, choose Upload an image, and upload it again with the same name.",

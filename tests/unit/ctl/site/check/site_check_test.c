@@ -161,8 +161,8 @@ static void a_variable_that_no_level_gives_is_told_for_the_machine(void **state)
 
 	(void)state;
 	check_report(text,
-		"x.yaml:6:45: warning: host b can get profile p, and {{vars.disk}} is used in its "
-		"script: no scope sets vars.disk in this file: the cluster must provide it\n"
+		"x.yaml:6:45: warning: host b cannot boot profile p: {{vars.disk}} is in its "
+		"script, and no scope sets vars.disk in this file: the cluster must provide it\n"
 		"    - {name: b, mac: \"52:54:00:00:00:02\", boot: p}\n"
 		"                                                ^\n");
 }
@@ -185,13 +185,35 @@ static void the_profile_that_a_host_really_gets_is_judged(void **state)
 		     "hosts:\n"
 		     "- {name: x, mac: \"52:54:00:00:00:01\", ip: 10.0.0.5, vars: {disk: sda}}\n"
 		     "- {name: y, mac: \"52:54:00:00:00:02\", ip: 10.0.0.6}\n",
-		"x.yaml:2:48: warning: subnet lab can get profile p, and {{vars.disk}} is used in its script: no scope sets vars.disk, only some hosts do\n"
+		"x.yaml:2:48: warning: unknown machines of subnet lab cannot boot profile p: {{vars.disk}} is in its script, and is set only for other machines\n"
 		"    subnets: [{name: lab, cidr: 10.0.0.0/24, boot: p}]\n"
 		"                                                   ^\n"
-		"x.yaml:5:3: warning: host y can get profile p, and {{vars.disk}} is used in its "
-		"script: no scope sets vars.disk in this file: the cluster must provide it\n"
+		"x.yaml:5:3: warning: host y cannot boot profile p: {{vars.disk}} is in its "
+		"script, and no scope sets vars.disk in this file: the cluster must provide it\n"
 		"    - {name: y, mac: \"52:54:00:00:00:02\", ip: 10.0.0.6}\n"
 		"      ^\n");
+}
+
+/* Each of these hosts may boot. */
+static void what_is_known_only_at_boot_is_not_held_against_a_host(void **state)
+{
+	static const char *const cases[][2] = {
+		{"{{vars.disk}}",
+			"{name: g, match: {hardware: [vendor=Dell*]}, vars: {disk: sda}}"},
+		{"{{vars.disk}}", "{name: g, match: {user_class: [x]}, boot: local}"},
+		{"{{#once}}{{vars.disk}}{{/once}} {{#ip6}}{{vars.gateway}}{{/ip6}}", "{name: g}"},
+	};
+	char text[400];
+
+	(void)state;
+	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+		snprintf(text, sizeof text,
+			"profiles: [{name: p, script: \"#!ipxe\\necho %s\\n\"}]\n"
+			"groups: [{name: all, boot: p}, %s]\n"
+			"hosts: [{name: x, mac: \"52:54:00:00:00:01\", groups: [all]}]\n",
+			cases[i][0], cases[i][1]);
+		check_report(text, "");
+	}
 }
 
 static void arguments_of_a_level_are_judged_where_they_stand(void **state)
@@ -357,6 +379,7 @@ int main(void)
 		cmocka_unit_test(two_addresses_in_one_shared_network_get_a_warning),
 		cmocka_unit_test(a_variable_that_no_level_gives_is_told_for_the_machine),
 		cmocka_unit_test(the_profile_that_a_host_really_gets_is_judged),
+		cmocka_unit_test(what_is_known_only_at_boot_is_not_held_against_a_host),
 		cmocka_unit_test(arguments_of_a_level_are_judged_where_they_stand),
 		cmocka_unit_test(what_nodes_would_refuse_is_told_with_its_place),
 		cmocka_unit_test(addresses_of_the_cluster_are_no_hosts),

@@ -115,7 +115,7 @@ static void what_the_cluster_has_is_not_missing_in_a_part_of_a_site(void **state
 static void what_the_cluster_has_not_is_an_error(void **state)
 {
 	static const char *const expected[] = {
-		"x.yaml:2:45: error: host a can get profile p, and {{vars.disk}} is used",
+		"x.yaml:2:45: error: host a cannot boot profile p: {{vars.disk}} is in",
 		"x.yaml:3:45: error: there is no profile 'pp'\n",
 		"x.yaml:3:58: error: there is no group 'other'\n",
 		"x.yaml:4:43: error: address 10.2.0.1 is in no subnet\n"};
