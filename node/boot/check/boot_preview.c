@@ -351,12 +351,10 @@ static bool may_be_defined(const struct boot_preview *preview, const char *name)
 /* Is called for each name that a text uses and that is not defined. */
 static const char *guess(void *ctx, const char *name)
 {
-	struct boot_preview *preview = ctx;
+	const struct boot_preview *preview = ctx;
 	const struct boot_choice *choice = &preview->work->choice;
 	const char *variable = template_name_variable(name);
 
-	snprintf(preview->missing.variable, sizeof preview->missing.variable, "%s",
-		variable != NULL ? variable : "");
 	if (variable != NULL)
 		return preview->model == NULL || boot_variable_is_unset(preview->model,
 							 choice->host, choice->profile, variable)
@@ -367,13 +365,11 @@ static const char *guess(void *ctx, const char *name)
 
 /* ---- texts */
 
-/* Frees the result of a rendering. If that lacks a variable, it is the last one that guess() saw. */
-static bool has_rendered(struct boot_preview *preview, int err, char *text, const char *noun,
-	const char *name, const struct diag *error)
+/* Frees the result of a rendering. */
+static bool has_rendered(
+	struct boot_preview *preview, int err, char *text, const char *noun, const char *name)
 {
 	free(text);
-	if (err != -ENOENT || strstr(error->text, preview->missing.variable) == NULL)
-		preview->missing.variable[0] = '\0';
 	snprintf(preview->missing.text, sizeof preview->missing.text, "%s%.80s", noun, name);
 	return err == 0;
 }
@@ -409,7 +405,7 @@ static bool check_args(struct boot_preview *preview, struct diag *ret_error)
 	if (err == 0 && preview->client.arch != DHCP4_ARCH_RPI &&
 		!boot_args_check(program, args, ret_error))
 		err = -EINVAL;
-	return has_rendered(preview, err, args, "args", "", ret_error);
+	return has_rendered(preview, err, args, "args", "");
 }
 
 /* Does the boot itself load the template, or pass its name on? */
@@ -443,7 +439,7 @@ static bool check_texts(struct boot_preview *preview, bool loaded, struct diag *
 					: boot_vars_render(vars, scripts[i].name, scripts[i].text,
 						  &text, NULL, ret_error);
 
-		if (!has_rendered(preview, err, text, scripts[i].name, "", ret_error))
+		if (!has_rendered(preview, err, text, scripts[i].name, ""))
 			return false;
 	}
 	for (size_t i = 0; i < profile->n_templates; i++) {
@@ -454,7 +450,7 @@ static bool check_texts(struct boot_preview *preview, bool loaded, struct diag *
 				? 0
 				: boot_vars_render_template(vars, template, &text, ret_error);
 
-		if (!has_rendered(preview, err, text, "template ", template->name, ret_error))
+		if (!has_rendered(preview, err, text, "template ", template->name))
 			return false;
 	}
 	return true;
@@ -482,6 +478,7 @@ struct boot_preview *boot_preview_new(const struct boot_source *source,
 		.source = *source, .client = *client, .model = model, .guesses = {preview, guess}};
 	preview->unknown = UNKNOWN;
 	preview->work = boot_config_new(&preview->source, &preview->client, base_urls, 1);
+	preview->work->vars.missing = preview->missing.variable;
 	preview->work->vars.fallback = &preview->guesses;
 	return preview;
 }

@@ -651,6 +651,8 @@ static void explain_error(const struct boot_vars *vars, const char *what, const 
 		return;
 	}
 	template_each_name(text, find_name_at, &search);
+	if (err == -ENOENT && vars->missing != NULL && template_name_variable(search.name) != NULL)
+		strcpy(vars->missing, template_name_variable(search.name));
 	advise(vars, search.name, fact, ret_error);
 }
 

@@ -27,6 +27,7 @@ struct boot_vars {
 	struct model_levels levels;
 	/* Asked for the names that a text uses and that are not defined; may be NULL. */
 	const struct template_values *fallback;
+	char *missing; /* optional: receives the variable that a rendering lacks, without "vars." */
 	bool lacks_ip4; /* it boots by IPv6 and has no IPv4 address: {{ip}} and its network are IPv6 */
 	bool is_ip6_only; /* nothing suggests that the machine can get an IPv4 address */
 	/* "" is not defined, unless it is said otherwise. */
