@@ -230,7 +230,7 @@ static void report_use(struct check *check, const struct use *use)
 	} else {
 		if (!boot_preview_check(preview, BOOT_PART_LOADER, &cause))
 			report_add(check, use, &cause);
-		if (!boot_preview_check(preview, BOOT_PART_FILES, &cause) ||
+		if (!boot_preview_check(preview, BOOT_PART_COPIES | BOOT_PART_FILES, &cause) ||
 			!boot_preview_check(preview, BOOT_PART_NFS, &cause))
 			report_add(check, use, &cause);
 	}

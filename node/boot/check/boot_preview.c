@@ -34,21 +34,25 @@
 
 /* ---- loaders and files. Each check returns false with ret_cause if it finds a fault. */
 
-/* The version must exist, and some node must hold its files. */
 static bool check_image(const struct boot_source *source, const char *reference,
 	struct boot_image *ret_image, struct diag *ret_cause)
 {
-	if (!boot_image_open(source, reference, ret_image, ret_cause))
-		return false;
-	if (source->version == NULL)
-		return true;
-	if (ret_image->version == NULL)
-		return diag_fail(false, ret_cause, CODE(version_missing, ret_image->name),
-			"version %s does not exist", ret_image->reference);
-	if (ret_image->version->n_holders == 0)
-		return diag_fail(false, ret_cause, CODE(image_lost__boot),
-			"no node has the files of image %s", ret_image->name);
-	return true;
+	return boot_image_open(source, reference, ret_image, ret_cause) &&
+	       (ret_image->version != NULL || source->version == NULL ||
+		       diag_fail(false, ret_cause, CODE(version_missing, ret_image->name),
+			       "version %s does not exist", ret_image->reference));
+}
+
+/* Some node must store the files of the version, if that exists. */
+static bool check_copies(
+	const struct boot_source *source, const char *reference, struct diag *ret_cause)
+{
+	struct boot_image image;
+
+	return !boot_image_open(source, reference, &image, ret_cause) || image.version == NULL ||
+	       image.version->n_holders > 0 ||
+	       diag_fail(false, ret_cause, CODE(image_lost__boot),
+		       "no node has the files of image %s", image.name);
 }
 
 static bool check_loader(const struct boot_source *source, const struct boot_choice *choice,
@@ -61,7 +65,8 @@ static bool check_loader(const struct boot_source *source, const struct boot_cho
 	if (boot_loader_find(source, choice, arch, ret_loader, &diag)) {
 		snprintf(reference, sizeof reference, "%.*s", (int)strcspn(ret_loader->path, "/"),
 			ret_loader->path);
-		if (ret_loader->remote || check_image(source, reference, &image, &diag))
+		if (ret_loader->remote || (check_image(source, reference, &image, &diag) &&
+						  check_copies(source, reference, &diag)))
 			return true;
 	}
 	return diag_fail(false, ret_cause, CODE_FOR(loader_missing, ADVICE_OF(&diag)),
@@ -506,8 +511,10 @@ bool boot_preview_check(struct boot_preview *preview, unsigned parts, struct dia
 		return false;
 	if (choice->profile == NULL)
 		return true;
-	if (((parts & BOOT_PART_NFS) != 0 &&
-		    !check_nfs(choice->settings, choice->profile, ret_problem)) ||
+	if (((parts & BOOT_PART_COPIES) != 0 &&
+		    !check_copies(source, choice->image, ret_problem)) ||
+		((parts & BOOT_PART_NFS) != 0 &&
+			!check_nfs(choice->settings, choice->profile, ret_problem)) ||
 		((parts & BOOT_PART_VALUES) != 0 && !check_values(preview, ret_problem)) ||
 		((parts & BOOT_PART_FILES) != 0 &&
 			!check_files(source, preview->work, ret_problem)))

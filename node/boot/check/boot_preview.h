@@ -18,12 +18,14 @@
 enum boot_part {
 	/* Without an architecture, any one will do, and the other parts then assume that one. */
 	BOOT_PART_LOADER = 1 << 0,
-	BOOT_PART_NFS = 1 << 1,
-	BOOT_PART_VALUES = 1 << 2, /* the installed system can use them (boot_accept.h) */
-	BOOT_PART_FILES = 1 << 3,
-	BOOT_PART_ARGS = 1 << 4,
-	BOOT_PART_TEXTS = 1 << 5, /* the loader's script, and the templates that the boot loads */
-	BOOT_PART_OTHER_TEXTS = 1 << 6, /* those that only some machines may fetch */
+	BOOT_PART_COPIES =
+		1 << 1, /* a node stores the image; after a restore, that takes a while */
+	BOOT_PART_NFS = 1 << 2,
+	BOOT_PART_VALUES = 1 << 3, /* the installed system can use them (boot_accept.h) */
+	BOOT_PART_FILES = 1 << 4,
+	BOOT_PART_ARGS = 1 << 5,
+	BOOT_PART_TEXTS = 1 << 6, /* the loader's script, and the templates that the boot loads */
+	BOOT_PART_OTHER_TEXTS = 1 << 7, /* those that only some machines may fetch */
 };
 
 /* The variable without which a text cannot be rendered. */

@@ -81,8 +81,8 @@ bool boot_ready(const struct model *model, struct boot_lists lists, const char *
 {
 	return boot_memory_check(model, lists, host, profile, ret_error) !=
 		       BOOT_MEMORY_IMPOSSIBLE &&
-	       boot_ready_parts(
-		       model, lists, host, profile, ~(unsigned)BOOT_PART_LOADER, ret_error);
+	       boot_ready_parts(model, lists, host, profile,
+		       ~(unsigned)(BOOT_PART_LOADER | BOOT_PART_COPIES), ret_error);
 }
 
 bool boot_ready_warn(const struct model *model, struct boot_lists lists, const char *host,

@@ -240,7 +240,7 @@ static void explain_problems(Pxe__BootExplanation *explanation, const char *from
 	struct diag problem;
 
 	/* boot_explain_programs() has the loaders of this very client. */
-	for (unsigned part = BOOT_PART_NFS; part <= BOOT_PART_OTHER_TEXTS; part <<= 1)
+	for (unsigned part = BOOT_PART_COPIES; part <= BOOT_PART_OTHER_TEXTS; part <<= 1)
 		if (!boot_preview_check(preview, part, &problem) &&
 			!has_problem(explanation, &problem))
 			boot_explain_problem(explanation, part == BOOT_PART_ARGS ? "args" : from,
