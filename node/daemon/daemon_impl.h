@@ -29,6 +29,7 @@
 #define NODE_DAEMON_DAEMON_IMPL_H
 
 #include "node/daemon/daemon.h"
+#include "node/daemon/daemon_backup.h"
 #include "node/daemon/daemon_events.h"
 #include "node/daemon/daemon_gather.h"
 #include "node/daemon/daemon_https.h"
@@ -149,6 +150,7 @@ struct daemon {
 	_Atomic uint32_t scripts;            /* boot scripts made so far; HTTP and TFTP threads */
 	uint32_t scripts_at[DAEMON_BOOTS_S]; /* as of each of the last seconds, a ring */
 	uint64_t ticks;
+	struct daily_backup backup;
 	uint64_t move_due_tick;   /* no update of its addresses is proposed before this one */
 	uint64_t server_due_tick; /* the same for Member.server */
 	struct daemon_reads reads;

@@ -1,5 +1,5 @@
+#include "node/daemon/daemon_backup.h"
 #include "node/daemon/daemon_impl.h"
-#include "node/daemon/daemon_level.h"
 #include "node/failover/clone/clone_watch.h"
 #include "node/log/log.h"
 #include "proto/base/strbuf.h"
@@ -46,7 +46,8 @@ static void on_level(void *ctx, uint32_t level)
 	struct daemon *daemon = ctx;
 
 	if (daemon->replica != NULL && model_settings(replica_model(daemon->replica)) != NULL)
-		daemon_level_keep(&daemon->loop, daemon->replica, daemon->conf.data_dir, level);
+		daemon_backup_before_level(
+			&daemon->loop, daemon->replica, daemon->conf.data_dir, level);
 }
 
 static void on_record(void *ctx, const uint8_t *key, size_t key_bytes)

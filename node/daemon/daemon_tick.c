@@ -97,6 +97,8 @@ void daemon_tick_on_timer(uv_timer_t *timer)
 	daemon_network_take_ports(daemon);
 	daemon_network_follow_ip6(daemon);
 	refresh_metrics(daemon);
-	if (!daemon->stopping)
-		api_tick(daemon->api);
+	if (daemon->stopping)
+		return;
+	api_tick(daemon->api);
+	daemon_backup_daily(&daemon->backup, &daemon->loop, daemon->replica, daemon->conf.data_dir);
 }

@@ -1,7 +1,7 @@
 /* The admin server: the level of the state, who holds it back, and raising it. */
 #include "tests/unit/node/manage/admin/admin_rig.h"
 
-#include "node/daemon/daemon_level.h"
+#include "node/daemon/daemon_backup.h"
 #include "node/manage/admin/server/admin_impl.h"
 #include "proto/codec/backup.h"
 #include "store/migrate/migrate.h"
@@ -225,7 +225,7 @@ static void test_the_state_before_the_raise_is_kept_as_a_backup(void **state)
 	FILE *file = NULL;
 
 	snprintf(path, sizeof path, "%s/before-level-9.pxb", node->directory);
-	daemon_level_keep(&node->loop, node->replica, node->directory, 9);
+	daemon_backup_before_level(&node->loop, node->replica, node->directory, 9);
 	for (unsigned i = 0; file == NULL && i < WAIT_MS; i++) {
 		turn(node);
 		file = fopen(path, "r");

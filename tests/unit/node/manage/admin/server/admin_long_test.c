@@ -2,7 +2,7 @@
  * asked for by the door of the HTTP API, whose replies come in the turn that makes them. */
 #include "tests/unit/node/manage/admin/admin_rig.h"
 
-#include "node/daemon/daemon_level.h"
+#include "node/daemon/daemon_backup.h"
 #include "node/manage/admin/server/admin_impl.h"
 #include "proto/codec/backup.h"
 #include "proto/msg/msg_ip.h"
@@ -305,7 +305,7 @@ static void test_the_backup_before_a_level_is_whole_though_the_node_stops(void *
 
 	assert_non_null(mkdtemp(directory));
 	snprintf(path, sizeof path, "%s/before-level-9.pxb", directory);
-	daemon_level_keep(&node->loop, node->replica, directory, 9);
+	daemon_backup_before_level(&node->loop, node->replica, directory, 9);
 	teardown(state);
 	FILE *file = fopen(path, "r");
 	assert_non_null(file);

@@ -1,0 +1,71 @@
+"""With default settings, a backup exists, a restore brings back the secrets, and `--keep` deletes no other cluster's backup."""
+
+import os
+
+import pytest
+from conftest import finish, make_lab
+from pair_site import Clock
+from test_backup import restore_options
+
+from lab import remove, wait_for
+
+pytestmark = pytest.mark.full
+DAY = 86400
+
+
+@pytest.fixture
+def node():
+    name = f"pxd{os.getpid()}"
+    try:
+        lab = make_lab(name, 1)
+        lab.clock = Clock(lab.nodes[0])
+        lab.form()
+        lab.nodes[0].pxectl("host", "add", "server", "--mac", "52:54:00:dd:00:01")
+        yield lab.nodes[0]
+        finish(lab)
+    finally:
+        remove(name)
+
+
+def daily_backups(node):
+    return sorted((node.dir / "data").glob("daily-????-??-??.pxb"))
+
+
+def wait_for_daily_backup(node):
+    """Lets days pass until the node has written a backup, and returns it."""
+    node.mark_log()
+    wait_for("a backup", lambda: "today's state is saved" in node.logged() or node.lab.clock.skip(DAY), every=2)
+    return daily_backups(node)[-1]
+
+
+def restore_own(node, name):
+    """The steps of the manual. Returns what the restore has printed."""
+    node.kill()
+    old = (node.dir / "data").rename(node.dir / "data.old")
+    (node.conf / "node.yaml").unlink()
+    notes = node.pxectl("backup", "restore", old / name, "--silent", *restore_options(node)).stderr
+    node.start()
+    wait_for("it to lead", lambda: node.json("status", check=False)["leader"])
+    return notes
+
+
+def test_a_node_restores_a_removed_host_from_its_daily_backup(node):
+    backup = wait_for_daily_backup(node)
+    assert backup.stat().st_mode & 0o077 == 0
+    assert backup.name in node.pxectl("backup", "list", backup.parent).stdout
+    node.pxectl("host", "remove", "server")
+    restore_own(node, backup.name)
+    assert node.json("host", "show", "server")["mac"] == ["52:54:00:dd:00:01"]
+
+
+def test_a_node_keeps_14_daily_backups_within_a_gibibyte(node):
+    old = [node.dir / "data" / f"daily-2020-01-{day:02}.pxb" for day in range(1, 21)]
+    own = node.dir / "data" / "daily-before-the-move.pxb"
+    for path in (*old, own):
+        path.touch()
+    wait_for_daily_backup(node)
+    kept = daily_backups(node)
+    assert len(kept) == 14 and old[-1] in kept and old[6] not in kept, kept
+    os.truncate(old[-2], 1 << 30)
+    wait_for_daily_backup(node)
+    assert daily_backups(node)[0] == old[-1] and own.exists()
