@@ -5,7 +5,7 @@
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
-#include "proto/codec/backup.h"
+#include "proto/msg/msg_copy.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -76,33 +76,50 @@ bool backup_state_is_of(const char *name, const char *cluster)
 	return strncmp(name, cluster, bytes) == 0 && stamp_of(name) == name + bytes;
 }
 
-static bool on_header(void *ctx, const Pxe__BackupHeader *header)
+static bool on_header(void *ret_header, const Pxe__BackupHeader *header)
 {
-	*(uint64_t *)ctx = header->created_ms;
+	*(Pxe__BackupHeader **)ret_header = msg_copy(&header->base);
 	return false; /* that is enough */
+}
+
+Pxe__BackupHeader *backup_read_header(const char *path, const struct seal_key *key)
+{
+	Pxe__BackupHeader *header = NULL;
+	struct backup_reader reader = {.ctx = &header, .on_header = on_header};
+	const int fd = open(path, O_RDONLY | O_CLOEXEC);
+	struct seal_reader *file = NULL;
+	uint8_t part[HEADER_BYTES];
+	struct seal_salt salt;
+	bool is_sealed;
+	ssize_t got;
+
+	if (fd < 0)
+		return NULL;
+	backup_read_begin(&reader);
+	if (seal_reader_open(fd, &file, &salt, &is_sealed) == 0 &&
+		(!is_sealed || (key != NULL && seal_reader_unlock(file, key) == 0)))
+		while ((got = seal_read(file, part, sizeof part)) > 0 &&
+			backup_read(&reader, part, (size_t)got) == 0)
+			continue;
+	(void)backup_read_end(&reader);
+	seal_reader_close(file);
+	close(fd);
+	return header;
 }
 
 uint64_t backup_taken_ms(const char *path)
 {
 	const char *stamp = stamp_of(path);
 	struct tm tm = {.tm_sec = 0};
-	uint64_t taken_ms = 0;
-	struct backup_reader reader = {.ctx = &taken_ms, .on_header = on_header};
-	int fd = open(path, O_RDONLY | O_CLOEXEC);
-	uint8_t start[HEADER_BYTES];
-	ssize_t got = fd < 0 ? -1 : read(fd, start, sizeof start);
+	Pxe__BackupHeader *header = backup_read_header(path, NULL);
+	uint64_t taken_ms = header != NULL ? header->created_ms : 0;
 	struct stat st;
 
-	backup_read_begin(&reader);
-	if (got > 0)
-		(void)backup_read(&reader, start, (size_t)got);
-	(void)backup_read_end(&reader);
+	pxe__backup_header__free_unpacked(header, NULL);
 	if (taken_ms == 0 && stamp != NULL && strptime(stamp, "-%Y%m%dT%H%M%SZ", &tm) != NULL)
 		taken_ms = (uint64_t)timegm(&tm) * 1000;
-	if (taken_ms == 0 && fd >= 0 && fstat(fd, &st) == 0)
+	if (taken_ms == 0 && stat(path, &st) == 0)
 		taken_ms = (uint64_t)st.st_mtime * 1000;
-	if (fd >= 0)
-		close(fd);
 	return taken_ms;
 }
 

@@ -14,6 +14,7 @@
 #define CTL_BACKUP_BACKUP_FOLDER_H
 
 #include "ctl/backup/passphrase.h"
+#include "proto/codec/backup.h"
 
 #include <limits.h>
 
@@ -60,6 +61,8 @@ int backup_folder_states(const struct ctl *ctl, const char *path, struct backup_
 void backup_states_fini(struct backup_states *states);
 /* "lab-20261122T021500Z.pxb" -> is it a state of this cluster, with such a name? Pure. */
 bool backup_state_is_of(const char *name, const char *cluster);
+/* Returns NULL if the header cannot be read with `key`, which may be NULL. The caller frees it. */
+Pxe__BackupHeader *backup_read_header(const char *path, const struct seal_key *key);
 /* When the backup of this path was taken, in ms since 1970: as it says itself; if it is sealed or
  * damaged, by its name; if that tells no time, by the file's. 0: there is none. */
 uint64_t backup_taken_ms(const char *path);

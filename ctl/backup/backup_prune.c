@@ -131,39 +131,47 @@ static void sweep(
 	}
 }
 
-/* The oldest of the cluster's, but for `keep`; their names are forgotten. */
-static int drop_states(const struct backup_folder *folder, const char *cluster, const char *newest,
-	size_t keep, struct backup_states *states, struct backup_pruned *pruned)
+/* A cluster that was created again has the name of its predecessor, but another identifier. */
+static bool is_of_cluster(
+	const struct backup_folder *folder, const char *path, const Pxe__BackupHeader *cluster)
+{
+	if (!backup_state_is_of(strrchr(path, '/') + 1, cluster->cluster))
+		return false;
+	Pxe__BackupHeader *header = backup_read_header(path, folder->key);
+	const bool is_same = header != NULL && header->cluster_id.len == cluster->cluster_id.len &&
+			     memcmp(header->cluster_id.data, cluster->cluster_id.data,
+				     cluster->cluster_id.len) == 0;
+
+	pxe__backup_header__free_unpacked(header, NULL);
+	return is_same;
+}
+
+/* Deletes the cluster's oldest backups, and sets their names to NULL. */
+static int drop_states(const struct backup_folder *folder, const Pxe__BackupHeader *cluster,
+	const char *newest, size_t keep, struct backup_states *states, struct backup_pruned *pruned)
 {
 	char path[PATH_MAX + NAME_MAX];
-	size_t own = 0, used = 0;
-	int result = CTL_OK;
+	size_t own = 1;
 
-	for (size_t i = 0; i < states->count; i++)
-		own += backup_state_is_of(states->name[i], cluster);
-	for (size_t i = 0; i < states->count; i++) {
-		bool is_old = own > keep && backup_state_is_of(states->name[i], cluster) &&
-			      strcmp(states->name[i], newest) != 0;
+	for (size_t i = states->count; i-- > 0;) {
 		snprintf(path, sizeof path, "%s/%s", folder->path, states->name[i]);
-		if (is_old && unlink(path) != 0 && result == CTL_OK) {
-			result = ctl_fail(folder->ctl, CTL_REFUSED, "cannot remove %s: %s", path,
+		if (strcmp(states->name[i], newest) == 0 || !is_of_cluster(folder, path, cluster) ||
+			++own <= keep)
+			continue;
+		if (unlink(path) != 0)
+			return ctl_fail(folder->ctl, CTL_REFUSED, "cannot remove %s: %s", path,
 				strerror(errno));
-		}
-		if (is_old)
-			(void)unlink(backup_folder_no_images(folder->path, states->name[i], path));
-		own -= is_old;
-		pruned->states += is_old;
-		if (is_old)
-			free(states->name[i]);
-		else
-			states->name[used++] = states->name[i];
+		(void)unlink(backup_folder_no_images(folder->path, states->name[i], path));
+		pruned->states++;
+		free(states->name[i]);
+		states->name[i] = NULL;
 	}
-	states->count = used;
-	return result;
+	return CTL_OK;
 }
 
 int backup_prune(const struct backup_folder *folder, struct passphrase *passphrase,
-	const char *cluster, const char *newest, size_t keep, struct backup_pruned *ret_pruned)
+	const Pxe__BackupHeader *cluster, const char *newest, size_t keep,
+	struct backup_pruned *ret_pruned)
 {
 	struct names names = {.count = 0};
 	struct backup_states states;
@@ -174,11 +182,12 @@ int backup_prune(const struct backup_folder *folder, struct passphrase *passphra
 	if (result == CTL_OK)
 		result = drop_states(folder, cluster, newest, keep, &states, ret_pruned);
 	for (size_t i = 0; i < states.count && result == CTL_OK; i++) {
-		result = add_state(folder, passphrase, states.name[i], &names);
+		if (states.name[i] != NULL)
+			result = add_state(folder, passphrase, states.name[i], &names);
 		if (result != CTL_OK) {
 			ctl_note(folder->ctl,
 				"  the image files that it needs are therefore unknown, so none "
-				"are removed");
+				"are removed until you delete that backup");
 		}
 	}
 	if (result == CTL_OK)

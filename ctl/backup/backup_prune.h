@@ -10,11 +10,11 @@ struct backup_pruned {
 	uint64_t bytes; /* of the files */
 };
 
-/* Of this cluster's states `newest` stays, whatever the clock said when it was named, and the newest
- * of the others, `keep` in all; those of other clusters and of other names always do.
- * When one of those that stay cannot be read, all files stay, which is told. An exit code, told
- * unless CTL_OK. */
+/* Keeps `keep` backups of the cluster: `newest`, whatever date its name has, and the newest of the others.
+ * Backups of other clusters and with other names always stay. If one that stays cannot be read, no image
+ * file is deleted. Returns an exit code, and has printed any error. */
 int backup_prune(const struct backup_folder *folder, struct passphrase *passphrase,
-	const char *cluster, const char *newest, size_t keep, struct backup_pruned *ret_pruned);
+	const Pxe__BackupHeader *cluster, const char *newest, size_t keep,
+	struct backup_pruned *ret_pruned);
 
 #endif

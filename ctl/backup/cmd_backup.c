@@ -325,8 +325,8 @@ static bool may_prune(const struct creating *creating, const struct backup_folde
 static int prune(struct creating *creating, const struct backup_folder *folder, const char *newest)
 {
 	struct backup_pruned pruned;
-	int result = backup_prune(folder, &creating->passphrase, creating->content.header->cluster,
-		newest, creating->keep, &pruned);
+	int result = backup_prune(folder, &creating->passphrase, creating->content.header, newest,
+		creating->keep, &pruned);
 
 	ctl_record(creating->ctl,
 		json_pack("{s:{s:I, s:I, s:I}}", "removed", "backups", (json_int_t)pruned.states,

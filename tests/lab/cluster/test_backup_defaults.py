@@ -1,11 +1,12 @@
 """With default settings, a backup exists, a restore brings back the secrets, and `--keep` deletes no other cluster's backup."""
 
 import os
+from pathlib import Path
 
 import pytest
 from conftest import finish, make_lab
 from pair_site import Clock
-from test_backup import restore_options
+from test_backup import older_backup, restore_options
 
 from lab import remove, wait_for
 
@@ -19,6 +20,8 @@ def node():
     try:
         lab = make_lab(name, 1)
         lab.clock = Clock(lab.nodes[0])
+        wipe = lab.nodes[0].wipe
+        lab.nodes[0].wipe = lambda: (wipe(), lab.clock.create())
         lab.form()
         lab.nodes[0].pxectl("host", "add", "server", "--mac", "52:54:00:dd:00:01")
         yield lab.nodes[0]
@@ -69,3 +72,13 @@ def test_a_node_keeps_14_daily_backups_within_a_gibibyte(node):
     os.truncate(old[-2], 1 << 30)
     wait_for_daily_backup(node)
     assert daily_backups(node)[0] == old[-1] and own.exists()
+
+
+def test_a_new_cluster_keeps_the_backups_of_its_predecessor(node, tmp_path):
+    predecessor = older_backup(node, tmp_path)
+    node.kill()
+    node.wipe()
+    node.lab.form()
+    own = Path(node.json("backup", "create", tmp_path)["file"]).rename(str(predecessor).replace("-2020", "-2021"))
+    assert node.json("backup", "create", "--keep", "1", tmp_path)["removed"]["backups"] == 1
+    assert predecessor.exists() and not own.exists()
