@@ -238,7 +238,7 @@ const struct command secret_commands[] = {
 	{"secret", "set", "NAME [-]", 1, 2, "set a value that templates use as {{secret.NAME}}",
 		"Asks for the value without showing it; - reads it from standard input. The value is "
 		"text of at most 4096 bytes. Final line breaks and a byte order mark are removed, and "
-		"CR LF becomes LF. No command shows the value again, and a backup cannot restore it.",
+		"CR LF becomes LF. No command shows the value again, and only an encrypted backup restores it on other nodes.",
 		"  mkpasswd | pxectl secret set root_hash -\n"
 		"  pxectl secret set join_token --for n07 --file ./n07.token",
 		OPTIONS(set_options), cmd_secret_set},

@@ -92,6 +92,8 @@ static bool on_record(
 							   : count_of(content, key[0]));
 	if (key[0] == 's' && key_bytes == 1 && content->settings == NULL)
 		content->settings = pxe__settings__unpack(NULL, value_bytes, value);
+	else if (key[0] == 'k' && content->vault == NULL)
+		content->vault = pxe__vault__unpack(NULL, value_bytes, value);
 	else if (key[0] == 'm')
 		keep_member(content, value, value_bytes);
 	else if (key[0] == 'V')
@@ -117,6 +119,7 @@ void backup_content_fini(struct backup_content *content)
 {
 	pxe__backup_header__free_unpacked(content->header, NULL);
 	pxe__settings__free_unpacked(content->settings, NULL);
+	pxe__vault__free_unpacked(content->vault, NULL);
 	for (size_t i = 0; i < content->member_count; i++)
 		pxe__member__free_unpacked(content->member[i], NULL);
 	for (size_t i = 0; i < content->version_count; i++)

@@ -11,6 +11,7 @@
 struct backup_content {
 	Pxe__BackupHeader *header;
 	Pxe__Settings *settings; /* NULL: the file holds none */
+	Pxe__Vault *vault;       /* or NULL */
 	Pxe__Member *member[BACKUP_MEMBERS_MAX];
 	size_t member_count; /* of those; `members` counts all */
 	Pxe__ImageVersion **version;
@@ -22,6 +23,7 @@ struct backup_content {
 	uint64_t subnets6; /* IPv6 subnets */
 	bool has_cert; /* its HTTP API was on once, so there are clients that know its certificate */
 	bool has_machine_cert; /* the same for HTTPS and firmware */
+	bool restores_secrets; /* set by a restore: its node can decrypt them */
 };
 
 /* Begin to gather with `reader`; both stay where they are until backup_content_fini(). */

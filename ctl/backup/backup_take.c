@@ -54,7 +54,12 @@ int backup_take(
 	struct taking taking = {.key = key, .fd = fd, .content = ret_content};
 	struct client_call call = {.on_reply = on_part, .on_restart = on_restart, .ctx = &taking};
 	int result = CTL_OK, end;
+	uint8_t public_key[sizeof key->public_key];
 
+	if (key != NULL) {
+		memcpy(public_key, key->public_key, sizeof public_key);
+		query.public_key = (ProtobufCBinaryData){sizeof public_key, public_key};
+	}
 	backup_content_begin(&taking.reader, ret_content);
 	taking.error = -seal_writer_open(fd, key, &taking.writer);
 	if (taking.error == 0)

@@ -135,8 +135,11 @@ static void tell_taken(const struct creating *creating, const char *path)
 
 static void tell_lacking(const struct creating *creating)
 {
-	ctl_note(creating->ctl, "  Not included: %skeys, node.yaml.%s",
+	ctl_note(creating->ctl, "  Not included: %s%snode.yaml.%s",
 		creating->has_images ? "" : "image files, ",
+		creating->content.header->vault_box.len > 0 ? ""
+		: creating->is_sealed ? "secrets (only an admin's backup has them), "
+				      : "secrets (add --encrypt), ",
 		creating->is_sealed
 			? " The backup cannot be read without the passphrase: store that "
 			  "separately."
@@ -486,7 +489,8 @@ const struct command backup_commands[] = {
 	{"backup", "create", "[FILE|DIR|-]", 0, 1,
 		"save the cluster's state to a file or directory",
 		"Included: settings, subnets, pools, hosts, profiles, leases, the file lists of "
-		"images, and public keys. Not included: secret keys and node.yaml. Profiles and "
+		"images, and public keys. With --encrypt, an admin's backup also has the secrets, BMC logins, "
+		"webhooks and the DNS key. Profiles and "
 		"variables may contain passwords: keep the backup safe, or --encrypt it.\n\n"
 		"With --images, image files are saved, too. The directory stores each file once "
 		"for all backups that need it, so only new and corrupt files are fetched. Without FILE, the "

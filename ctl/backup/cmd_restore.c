@@ -20,6 +20,7 @@
 
 #include "proto/base/array.h"
 #include "proto/base/file.h"
+#include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/diag/codes/erasure.h"
 #include "proto/msg/msg_ip.h"
@@ -49,6 +50,10 @@ static int prepare(struct ctl *ctl, const struct invocation *in,
 
 	if (result == CTL_OK)
 		result = node_setup_prepare(ctl, in, 0, conf);
+	if (result == CTL_CONFLICT)
+		ctl_note(ctl,
+			"  To restore one of this node's own backups with its secrets, then copy %s/keys back",
+			ctl->directory);
 	if (result != CTL_OK)
 		return result;
 	snprintf(conf->name, sizeof conf->name, "%s", node_name(in));
@@ -109,8 +114,39 @@ static int look_for_others(
 
 /* ---- this machine */
 
-static int write_files(
-	struct ctl *ctl, struct node_conf *conf, const struct backup_content *content, bool silent)
+/* Returns the data key of the secrets, encrypted for this node. It is NULL if the backup has no such key
+ * for `key`, which may be NULL. The caller frees it. */
+static Pxe__VaultCopy *copy_data_key(const struct backup_content *content,
+	const struct seal_key *key, const struct keyfile *node_key)
+{
+	const ProtobufCBinaryData saved = content->header->vault_box;
+	uint8_t data_key[32], box[sizeof data_key + crypto_box_SEALBYTES];
+
+	if (key == NULL || saved.len != sizeof box ||
+		crypto_box_seal_open(
+			data_key, saved.data, saved.len, key->public_key, key->secret_key) != 0)
+		return NULL;
+	Pxe__VaultCopy *copy = mem_alloc(sizeof *copy);
+
+	crypto_box_seal(box, data_key, sizeof data_key, node_key->public_key);
+	sodium_memzero(data_key, sizeof data_key);
+	pxe__vault_copy__init(copy);
+	edit_set_bytes(&copy->public_key, node_key->public_key, 32);
+	edit_set_bytes(&copy->box, box, sizeof box);
+	return copy;
+}
+
+static bool is_vault_for(const Pxe__Vault *vault, const struct keyfile *node_key)
+{
+	for (size_t i = 0; vault != NULL && i < vault->n_copies; i++)
+		if (vault->copies[i]->public_key.len == 32 &&
+			memcmp(vault->copies[i]->public_key.data, node_key->public_key, 32) == 0)
+			return true;
+	return false;
+}
+
+static int write_files(struct ctl *ctl, struct node_conf *conf, struct backup_content *content,
+	const struct seal_key *key, bool silent)
 {
 	struct keyfile node_key, api_key;
 	Pxe__Member self;
@@ -128,7 +164,11 @@ static int write_files(
 	node_setup_member(conf, &node_key, ip, &self);
 	self.id = conf->id;
 	edit_set_bytes(&content->settings->api_public_key, api_key.public_key, 32);
+	start.vault_copy = copy_data_key(content, key, &node_key);
+	content->restores_secrets =
+		start.vault_copy != NULL || is_vault_for(content->vault, &node_key);
 	result = node_setup_write(ctl, conf, &api_key, &start);
+	pxe__vault_copy__free_unpacked(start.vault_copy, NULL);
 	keyfile_wipe(&node_key);
 	keyfile_wipe(&api_key);
 	return result;
@@ -169,7 +209,8 @@ static void clear_unfinished(const struct ctl *ctl)
 }
 
 /* services: of the backup, "" if it has none. */
-static void tell_silent(struct ctl *ctl, const struct backup_content *content, const char *services)
+static void tell_silent(
+	struct ctl *ctl, const struct backup_content *content, const char *services, ipaddr dns_ip)
 {
 	bool has = services[0] != '\0';
 
@@ -179,6 +220,10 @@ static void tell_silent(struct ctl *ctl, const struct backup_content *content, c
 		"      pxectl cluster set %s%s%sdhcp=on",
 		has ? " and does not claim the service addresses (" : "", services, has ? ")" : "",
 		has ? "service=" : "", services, has ? " " : "");
+	if (dns_ip != 0)
+		ctl_note(ctl,
+			"  DNS updates are off, too; also run: pxectl cluster set dns-update=%s",
+			TEXT_IP(dns_ip));
 	if (content->proxied > 0) {
 		ctl_note(ctl,
 			"  Proxy DHCP is off, too; for subnets where another server assigns the "
@@ -216,6 +261,11 @@ static void tell(struct ctl *ctl, const struct node_conf *conf,
 	if (info->installers > 0)
 		ctl_warn(ctl, NULL, CODE(installers_held),
 			"usual profiles that erase a disk are withheld, because the backup may lack locks");
+	if (content->restores_secrets) {
+		ctl_note(ctl,
+			"  Secrets, BMC logins, webhooks, the DNS key and the certificate authorities are restored.");
+		return;
+	}
 	if (content->has_cert) {
 		ctl_note(ctl, "  Tools and browsers that use the HTTP API need its new "
 			      "certificate, once this node runs: pxectl cluster ca");
@@ -255,7 +305,7 @@ static char *images_text(const struct restore_files *files, char *ret_text, size
 }
 
 /* Whoever interrupts it gets the machine back as it was. */
-static int fill_node(struct ctl *ctl, struct node_conf *conf, const struct backup_content *content,
+static int fill_node(struct ctl *ctl, struct node_conf *conf, struct backup_content *content,
 	struct restore_files *files, int fd, bool silent, struct offline_info *ret_info)
 {
 	sigset_t before;
@@ -263,7 +313,7 @@ static int fill_node(struct ctl *ctl, struct node_conf *conf, const struct backu
 
 	ctl_hold_signals(&before);
 	(void)signal(SIGPIPE, SIG_IGN);
-	result = write_files(ctl, conf, content, silent);
+	result = write_files(ctl, conf, content, files->key, silent);
 	if (result == CTL_OK)
 		result = restore_files_run(files, conf->data_dir);
 	if (result == CTL_OK && lseek(fd, 0, SEEK_SET) != 0)
@@ -284,6 +334,7 @@ static int make_node(struct ctl *ctl, const struct invocation *in, struct backup
 	struct node_conf conf;
 	struct offline_info info;
 	char services[SHOW_BYTES], images[SHOW_BYTES + 128];
+	const ipaddr dns_ip = msg_ip_get(settings->dns_update_ip);
 	bool silent = command_flag(in, "silent");
 	int result = prepare(ctl, in, content, &conf);
 
@@ -295,6 +346,7 @@ static int make_node(struct ctl *ctl, const struct invocation *in, struct backup
 	if (silent) {
 		settings->dhcp = PXE__DHCP_MODE__DHCP_OFF;
 		edit_clear_bytes(&settings->service_ip, &settings->n_service_ip);
+		edit_set_bytes(&settings->dns_update_ip, NULL, 0);
 	}
 	result = fill_node(ctl, &conf, content, files, fd, silent, &info);
 	if (result != CTL_OK)
@@ -303,7 +355,7 @@ static int make_node(struct ctl *ctl, const struct invocation *in, struct backup
 	if (services[0] == '\0' && settings->server_ip.len > 0 && !ip_is6(conf.serve_ip))
 		tell_server_ip(ctl, &conf, settings);
 	if (silent)
-		tell_silent(ctl, content, services);
+		tell_silent(ctl, content, services, dns_ip);
 	return node_setup_start(ctl, in, conf.name, NULL);
 }
 

@@ -53,6 +53,9 @@ int seal_key_make(const char *passphrase, const struct seal_salt *salt, struct s
 	ret_key->of = *salt;
 	crypto_kdf_derive_from_key(ret_key->stream, sizeof ret_key->stream, 1, context, master);
 	crypto_kdf_derive_from_key(ret_key->names, sizeof ret_key->names, 2, context, master);
+	crypto_kdf_derive_from_key(
+		ret_key->secret_key, sizeof ret_key->secret_key, 3, context, master);
+	crypto_scalarmult_base(ret_key->public_key, ret_key->secret_key);
 	sodium_memzero(master, sizeof master);
 	return 0;
 }

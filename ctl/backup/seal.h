@@ -33,6 +33,8 @@ struct seal_key {
 	struct seal_salt of;
 	uint8_t stream[crypto_secretstream_xchacha20poly1305_KEYBYTES];
 	uint8_t names[crypto_generichash_KEYBYTES];
+	/* A node encrypts the data key of the cluster's secrets for this pair. */
+	uint8_t public_key[crypto_box_PUBLICKEYBYTES], secret_key[crypto_box_SECRETKEYBYTES];
 };
 
 /* A new salt at today's cost: 64 MiB for some tenths of a second. */

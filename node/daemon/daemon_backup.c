@@ -178,7 +178,8 @@ static struct kept_state *begin_backup(
 	kept->work.data = kept;
 	snprintf(kept->directory, sizeof kept->directory, "%s", directory);
 	snprintf(kept->path, sizeof kept->path, "%s/%s", directory, name);
-	kept->records = admin_backup_begin(replica, &kept->writer, kept, on_bytes);
+	kept->records = admin_backup_begin(
+		replica, (ProtobufCBinaryData){0}, &kept->writer, kept, on_bytes);
 	return kept;
 }
 

@@ -26,7 +26,8 @@ static bool damage_pack_backup(const struct replica *replica, char **ret_data, s
 
 	if (memory == NULL)
 		return false;
-	struct still *records = admin_backup_begin(replica, &writer, memory, damage_on_bytes);
+	struct still *records = admin_backup_begin(
+		replica, (ProtobufCBinaryData){0}, &writer, memory, damage_on_bytes);
 
 	while (admin_backup_next(records, &writer))
 		;

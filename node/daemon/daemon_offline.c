@@ -259,7 +259,8 @@ int daemon_offline_info(
 
 struct restoring {
 	struct longest longest;
-	const Pxe__Settings *settings; /* take the place of the backup's */
+	const Pxe__Settings *settings;    /* take the place of the backup's */
+	const Pxe__VaultCopy *vault_copy; /* is added to the backup's, unless it is NULL */
 	struct replica_offline_record *record;
 	size_t count;
 	bool silent; /* see struct node_start */
@@ -305,6 +306,23 @@ static bool keep_silent(struct restoring *restoring, const uint8_t *key, size_t 
 	return true;
 }
 
+/* The copies of the former members stay, so the restored cluster replaces the data key. */
+static bool keep_vault(struct restoring *restoring, const uint8_t *key, size_t key_bytes,
+	const uint8_t *value, size_t value_bytes)
+{
+	Pxe__Vault *vault = pxe__vault__unpack(NULL, value_bytes, value);
+
+	if (vault == NULL) {
+		restoring->failed = true;
+		return false;
+	}
+	vault->copies = mem_realloc(vault->copies, vault->n_copies + 1, sizeof(void *));
+	vault->copies[vault->n_copies++] = msg_copy(&restoring->vault_copy->base);
+	keep_message(restoring, key, key_bytes, &vault->base);
+	pxe__vault__free_unpacked(vault, NULL);
+	return true;
+}
+
 static bool on_record(
 	void *ctx, const uint8_t *key, size_t key_bytes, const uint8_t *value, size_t value_bytes)
 {
@@ -313,6 +331,8 @@ static bool on_record(
 	look_at_record(&restoring->longest, key, key_bytes, value, value_bytes);
 	if (key_bytes == 1 && key[0] == RECORD_SETTINGS)
 		keep_message(restoring, key, key_bytes, &restoring->settings->base);
+	else if (restoring->vault_copy != NULL && key_bytes == 1 && key[0] == RECORD_VAULT)
+		return keep_vault(restoring, key, key_bytes, value, value_bytes);
 	else if (restoring->silent && key_bytes > 1 && key[0] == RECORD_SUBNET)
 		return keep_silent(restoring, key, key_bytes, value, value_bytes);
 	else
@@ -483,6 +503,7 @@ int daemon_offline_restore(
 		return result;
 	restoring.settings = start.settings;
 	restoring.silent = start.silent;
+	restoring.vault_copy = start.vault_copy;
 	result = read_backup(&restoring, input, ret_error, error_bytes);
 	if (result == 0)
 		result = open_node(directory, &offline, ret_error, error_bytes);

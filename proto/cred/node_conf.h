@@ -92,6 +92,8 @@ struct node_start {
 	Pxe__Member *self;
 	Pxe__Member **members;
 	size_t member_count; /* at most 64 */
+	Pxe__VaultCopy
+		*vault_copy; /* restore: the data key of the secrets for this node, or NULL */
 	bool silent;         /* restore: no subnet answers DHCP by itself */
 };
 

@@ -70,6 +70,8 @@ static void read_value(
 		start->settings = read_record(file, value, &pxe__settings__descriptor);
 	} else if (strcmp(key, "self") == 0) {
 		start->self = read_record(file, value, &pxe__member__descriptor);
+	} else if (strcmp(key, "vault") == 0) {
+		start->vault_copy = read_record(file, value, &pxe__vault_copy__descriptor);
 	} else if (strcmp(key, "members") == 0) {
 		read_members(file, value, start);
 	} else {
@@ -144,6 +146,8 @@ char *node_start_format(const struct node_start *start)
 		strbuf_printf(&out, "# cluster %s\n", start->settings->cluster);
 		add_record(&out, "settings: ", &start->settings->base);
 	}
+	if (start->vault_copy != NULL)
+		add_record(&out, "vault: ", &start->vault_copy->base);
 	if (start->member_count > 0)
 		strbuf_add(&out, "members:\n");
 	for (size_t i = 0; i < start->member_count; i++) {
@@ -209,5 +213,6 @@ void node_start_fini(struct node_start *start)
 	for (size_t i = 0; i < start->member_count; i++)
 		pxe__member__free_unpacked(start->members[i], NULL);
 	free(start->members);
+	pxe__vault_copy__free_unpacked(start->vault_copy, NULL);
 	memset(start, 0, sizeof *start);
 }

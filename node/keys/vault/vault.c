@@ -122,6 +122,17 @@ int vault_open(struct vault *vault, const char *name, uint8_t ret_data[VAULT_SEC
 	return secret == NULL ? -ENOENT : open_secret(look(vault), secret, ret_data, ret_bytes);
 }
 
+ProtobufCBinaryData vault_export_key(struct vault *vault, const uint8_t public_key[32])
+{
+	const struct vault_keys *keys = look(vault);
+	uint8_t box[VAULT_KEY_BYTES + crypto_box_SEALBYTES];
+
+	if (keys->count == 0 ||
+		crypto_box_seal(box, keys->list[0].key, VAULT_KEY_BYTES, public_key) != 0)
+		return (ProtobufCBinaryData){0};
+	return (ProtobufCBinaryData){sizeof box, mem_dup(box, sizeof box)};
+}
+
 const char *vault_error(int error)
 {
 	switch (error) {

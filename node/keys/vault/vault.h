@@ -25,8 +25,9 @@
  * the secrets anew. Who was removed knows what there was, and reads nothing that is set later.
  * A node that is to leave with the only copy shares it first: until then it stays a member.
  *
- * A backup holds secrets sealed, and no key for them: a cluster that is restored from it on new
- * machines cannot open them (-ENOKEY), and `pxectl status` says which are to be set again.
+ * A backup contains the sealed secrets. A restored cluster can open them if its node has the key of a
+ * former member, or if the backup has a copy of the data key (vault_export_key()). Otherwise they are
+ * lost (-ENOKEY), and `pxectl status` names them.
  *
  * Pure but for heap memory and chance (libsodium): who proposes is node/daemon/daemon_vault.c.
  * Loop thread only.
@@ -65,6 +66,10 @@ int vault_seal(struct vault *vault, const char *name, const void *data, size_t b
  * -ENOKEY: nobody can open it any more, it must be set again. */
 int vault_open(struct vault *vault, const char *name, uint8_t ret_data[VAULT_SECRET_MAX],
 	size_t *ret_bytes);
+
+/* Returns the newest data key, encrypted for `public_key`. The caller frees it. It is empty if this node has
+ * no data key, or the public key is invalid. */
+ProtobufCBinaryData vault_export_key(struct vault *vault, const uint8_t public_key[32]);
 
 /* In words, for an operator. */
 const char *vault_error(int error);

@@ -1,8 +1,9 @@
 /* Backups: all records of the model as of one applied entry; they are visited over several turns of
- * the loop (admin_long.c), and leave in parts. What a backup does not hold: the bytes of images,
- * secret keys (the state has none), and this node's own files. */
+ * the loop (admin_long.c), and leave in parts. A backup contains neither image files nor this node's
+ * own files. */
 #include "node/manage/admin/cluster/admin_backup.h"
 
+#include "node/keys/vault/vault.h"
 #include "node/log/log.h"
 #include "node/manage/admin/server/admin_impl.h"
 #include "proto/base/mem.h"
@@ -29,7 +30,7 @@ struct backup {
 	struct still *records; /* those that are yet to be written */
 	size_t used;
 	uint64_t bytes;
-	bool is_stale;
+	bool is_stale, has_secrets;
 	bool failed; /* the client is gone, or too slow */
 	uint8_t data[BACKUP_PART_BYTES];
 };
@@ -97,8 +98,9 @@ static void on_record(
 	protobuf_c_message_free_unpacked(hidden, NULL);
 }
 
-struct still *admin_backup_begin(const struct replica *replica, struct backup_writer *writer,
-	void *ctx, void (*put)(void *ctx, const uint8_t *data, size_t bytes))
+struct still *admin_backup_begin(const struct replica *replica, ProtobufCBinaryData vault_box,
+	struct backup_writer *writer, void *ctx,
+	void (*put)(void *ctx, const uint8_t *data, size_t bytes))
 {
 	const struct model *model = replica_model(replica);
 	const Pxe__Settings *settings = model_settings(model);
@@ -119,6 +121,7 @@ struct still *admin_backup_begin(const struct replica *replica, struct backup_wr
 	header.level = model_state_level(model);
 	header.created_ms = replica_date_ms(replica);
 	header.program = program;
+	header.vault_box = vault_box;
 	if (self != NULL)
 		header.node = self->name;
 	backup_write_header(writer, ctx, put, &header);
@@ -167,8 +170,14 @@ static void *backup_begin(struct admin_pending *pending)
 	backup->admin = admin;
 	backup->is_stale = is_stale(admin->config.replica);
 	backup->client = &pending->client;
+	ProtobufCBinaryData box = {0};
+
+	if (admin->config.vault != NULL && !sodium_is_zero(pending->client.backup_key, 32))
+		box = vault_export_key(admin->config.vault, pending->client.backup_key);
+	backup->has_secrets = box.len > 0;
 	backup->records =
-		admin_backup_begin(admin->config.replica, &backup->writer, backup, on_bytes);
+		admin_backup_begin(admin->config.replica, box, &backup->writer, backup, on_bytes);
+	free(box.data);
 	return backup;
 }
 
@@ -185,8 +194,9 @@ static bool backup_next(void *work)
 	}
 	send_part(backup, false);
 	if (!backup->failed) {
-		log_info("backup created: %" PRIu64 " records, %" PRIu64 " bytes, for %s",
-			backup->writer.records, backup->bytes, backup->client->user);
+		log_info("backup created: %" PRIu64 " records, %" PRIu64 " bytes, for %s%s",
+			backup->writer.records, backup->bytes, backup->client->user,
+			backup->has_secrets ? ", with the key of the secrets" : "");
 	}
 	return false;
 }
@@ -203,7 +213,11 @@ void admin_on_backup(
 	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request)
 {
 	static const struct admin_maker maker = {backup_begin, backup_next, backup_free};
+	const ProtobufCBinaryData key = request->backup->public_key;
+	struct admin_client recipient = *client;
 
-	(void)request;
-	admin_long_ask(admin, client, &maker, NULL);
+	/* An admin could also obtain the secrets by joining a node. */
+	if (client->role == PXE__KEY_ROLE__KEY_ADMIN && key.len == sizeof recipient.backup_key)
+		memcpy(recipient.backup_key, key.data, key.len);
+	admin_long_ask(admin, &recipient, &maker, NULL);
 }

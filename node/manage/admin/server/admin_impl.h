@@ -63,6 +63,7 @@ struct admin_client {
 	bool is_task;                      /* see admin_web */
 	unsigned probe_rounds;             /* for which its request has waited: see admin_probe.h */
 	uint64_t probe_since_ms;           /* when the first one began */
+	uint8_t backup_key[32];            /* BackupQuery.public_key of an admin; else all zero */
 };
 
 typedef void admin_handler(

@@ -33,7 +33,7 @@
 	ROW(SECRETS,        admin_on_secrets,        VIEWER,   LOCAL,  AT_ONCE) /* has no values */ \
 	ROW(ROLLOUTS,       admin_on_rollouts,       VIEWER,   LOCAL,  AT_ONCE) \
 	ROW(AUTHORITY,      admin_on_authority,      VIEWER,   LOCAL,  SERVED) /* renew: ADMIN, QUORUM */ \
-	ROW(BACKUP,         admin_on_backup,         VIEWER,   QUORUM, AT_ONCE) /* has only what lists show */ \
+	ROW(BACKUP,         admin_on_backup,         VIEWER,   QUORUM, AT_ONCE) /* secrets: ADMIN */ \
 	ROW(CHANGE,         admin_on_change,         OPERATOR, QUORUM, SERVED) \
 	ROW(CHANGES,        admin_on_changes,        OPERATOR, QUORUM, SERVED) \
 	ROW(HOSTS_CHANGE,   admin_on_hosts_change,   OPERATOR, QUORUM, SERVED) \

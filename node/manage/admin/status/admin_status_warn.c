@@ -153,7 +153,7 @@ static void warn_of_secrets(struct status *status)
 			strbuf_printf(&list, "%s%s", shown++ == 0 ? "" : ", ", names[i]);
 	if (count > 0) {
 		admin_status_warn(status, CODE_ONLY(secret_lost),
-			"%zu secret%s from a backup cannot be decrypted, because backups omit the key; set again: %.200s%s",
+			"%zu secret%s from a backup cannot be decrypted, because it lacks their key; set again: %.200s%s",
 			count, count == 1 ? "" : "s", text, count > 3 ? ", ..." : "");
 	}
 }

@@ -132,7 +132,7 @@ static void test_after_a_restore_nobody_is_to_set_the_authority_again(void **sta
 	lose_key(&rig, true);
 	lost = get_lost(&rig);
 	assert_string_equal(lost,
-		"4 secrets from a backup cannot be decrypted, because backups omit the key; set again: power/n1, power/n2, power/n3, ...");
+		"4 secrets from a backup cannot be decrypted, because it lacks their key; set again: power/n1, power/n2, power/n3, ...");
 	free(lost);
 	close_rig(&rig);
 }
