@@ -46,7 +46,7 @@ struct run {
 	struct site_plan plan;
 	struct site_review review;
 	struct site_images images; /* that differ */
-	bool prune, allows_empty, merge, arms_all;
+	bool prune, allows_empty, arms_all;
 	struct site_agreed agreed;
 	uint64_t if_revision; /* 0: any */
 	size_t commits;       /* of the plan */
@@ -104,7 +104,7 @@ static int cmd_validate(struct ctl *ctl, const struct invocation *in)
 	if (file == NULL)
 		return CTL_USAGE;
 	run.site = site_open(file, NULL, false);
-	site_columns_settle(run.site, NULL, false);
+	site_columns_settle(run.site, NULL);
 	site_columns_note(ctl, run.site);
 	site_merge_spellings(run.site, NULL);
 	site_check(run.site, NULL);
@@ -177,12 +177,11 @@ static int run_open(struct run *run, const struct invocation *in)
 	if (result == CTL_OK) {
 		run->prune = command_flag(in, "prune");
 		run->allows_empty = command_flag(in, "allow-empty");
-		run->merge = command_flag(in, "merge");
 		run->arms_all = command_flag(in, "arm-after-restore");
 		run->site = site_open(file, NULL, false);
 		result = site_errors(run->site) > 0 ? report(run) : CTL_OK;
 	}
-	if (result == CTL_OK && run->merge && !site_has_tables(run->site))
+	if (result == CTL_OK && command_flag(in, "merge") && !site_has_tables(run->site))
 		result = ctl_fail(run->ctl, CTL_USAGE,
 			"--merge applies to tables of hosts (CSV), and there is none here. An "
 			"object in YAML always replaces the whole object");
@@ -240,11 +239,11 @@ static int run_plan(struct run *run, bool is_first)
 			run->have.revision, run->if_revision);
 	}
 	if (result == CTL_OK && is_first) {
-		site_columns_settle(run->site, &run->have, run->merge);
+		site_columns_settle(run->site, &run->have);
 		site_columns_note(run->ctl, run->site);
 		site_merge_spellings(run->site, &run->have);
 	}
-	if (result == CTL_OK && run->merge)
+	if (result == CTL_OK)
 		site_merge(run->site, &run->have);
 	if (result == CTL_OK && is_first) {
 		site_plan_rest(run->site, &run->have, run->prune, &rest);
@@ -402,12 +401,9 @@ static bool shows_text(const struct ctl *ctl)
 
 static int confirm(struct run *run)
 {
-	bool is_listed = shows_text(run->ctl) && run->plan.count <= SHOWN_STEPS;
-
 	record_plan(run, NULL);
 	note_steps(run);
-	return site_confirm(
-		run->ctl, run->site, &run->plan, run->review.effects, is_listed, &run->agreed);
+	return site_confirm(run->ctl, run->site, &run->plan, run->review.effects, &run->agreed);
 }
 
 /* The images are there now: what else is to change? Nothing that others changed meanwhile, if a
@@ -673,10 +669,9 @@ static int cmd_diff(struct ctl *ctl, const struct invocation *in)
 		print_sum(&run, ctl->out);
 		if (changes_of(&run) > 0) {
 			fprintf(ctl->out,
-				"   apply with: pxectl apply -f %s%s%s%s%s --if-revision %" PRIu64,
+				"   apply with: pxectl apply -f %s%s%s%s --if-revision %" PRIu64,
 				file_of(ctl, in), run.prune ? " --prune" : "",
 				run.allows_empty ? " --allow-empty" : "",
-				run.merge ? " --merge" : "",
 				run.arms_all ? " --arm-after-restore" : "", run.have.revision);
 			if (site_lock_ends_any(&run.plan))
 				fputs("   # a script also needs --yes", ctl->out);
@@ -782,7 +777,8 @@ static int cmd_apply(struct ctl *ctl, const struct invocation *in)
 	}
 #define SITE_MERGE                                                                                 \
 	{                                                                                          \
-		"merge", NULL, false, "hosts of a CSV table keep the settings that have no column" \
+		"merge", NULL, false,                                                              \
+			"the default: hosts of a table keep the settings that have no column"      \
 	}
 #define SITE_ARM_ALL                                                                                         \
 	{                                                                                                    \
@@ -823,7 +819,7 @@ const struct command site_commands[] = {
 		"Objects that are not in the file are kept. It is safe to run this again, even "
 		"after an interruption.",
 		"  pxectl apply -f site.yaml --dry-run\n"
-		"  pxectl apply -f rack7.csv --merge\n"
+		"  pxectl apply -f rack7.csv\n"
 		"  pxectl apply -f site.yaml --if-revision 18342",
 		OPTIONS(apply_options), cmd_apply},
 	{"export", NULL, "[HOST ...]", 0, COMMAND_ARGS_MAX,

@@ -2,7 +2,6 @@
 
 #include "ctl/client/select.h"
 #include "ctl/site/plan/site_lock.h"
-#include "ctl/site/plan/site_merge.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
@@ -21,7 +20,6 @@
 void site_agreed_fini(struct site_agreed *agreed)
 {
 	free(agreed->removals);
-	free(agreed->erasures);
 	text_set_fini(&agreed->unlocks);
 	free(agreed->armings);
 }
@@ -166,25 +164,10 @@ static int confirm_armings(
 		       : CTL_OK;
 }
 
-/* ---- settings without a column */
-
-/* Also with --quiet: values are lost. */
-static void warn(const struct ctl *ctl, const struct site_erasure *erasure)
-{
-	ctl_warn(ctl, "erases_settings", CODE(erases_settings),
-		"applying the table erases settings that it has no column for: %s. "
-		"--merge keeps them",
-		erasure->summary);
-}
+/* ---- all questions */
 
 void site_confirm_warn(struct ctl *ctl, const struct site_plan *plan, struct site_effects effects)
 {
-	struct site_erasure erasure;
-
-	site_erasure_init(&erasure, plan);
-	if (erasure.lines[0] != '\0')
-		warn(ctl, &erasure);
-	site_erasure_fini(&erasure);
 	if (plan->empty_file != NULL)
 		ctl_warn(ctl, "empty_file", CODE(empty_file), EMPTY_FILE_TEXT, plan->empty_file);
 	(void)confirm_unlocks(ctl, plan, NULL);
@@ -192,40 +175,14 @@ void site_confirm_warn(struct ctl *ctl, const struct site_plan *plan, struct sit
 	(void)review_print(ctl, effects.items, effects.count);
 }
 
-static int confirm_erasures(const struct ctl *ctl, const struct site_plan *plan, bool is_listed,
-	struct site_agreed *agreed)
-{
-	bool is_first = agreed->erasures == NULL;
-	struct site_erasure erasure;
-	int result = CTL_OK;
-
-	site_erasure_init(&erasure, plan);
-	if (erasure.lines[0] != '\0' &&
-		(is_first || strcmp(erasure.lines, agreed->erasures) != 0)) {
-		if (!is_first || !is_listed)
-			fputs(erasure.lines,
-				ctl->quiet || ctl->format == CTL_JSON ? ctl->err : ctl->out);
-		warn(ctl, &erasure);
-		if (isatty(STDIN_FILENO))
-			result = (int)ctl_confirm(ctl, "These settings will be erased.");
-	}
-	free(agreed->erasures);
-	agreed->erasures = erasure.lines;
-	erasure.lines = NULL;
-	site_erasure_fini(&erasure);
-	return result;
-}
-
 int site_confirm(struct ctl *ctl, const struct site *site, const struct site_plan *plan,
-	struct site_effects effects, bool is_listed, struct site_agreed *agreed)
+	struct site_effects effects, struct site_agreed *agreed)
 {
 	if (plan->empty_file != NULL)
 		return ctl_fail_as(
 			ctl, CTL_USAGE, CODE(empty_file), EMPTY_FILE_TEXT, plan->empty_file);
-	int result = confirm_erasures(ctl, plan, is_listed, agreed);
+	int result = confirm_unlocks(ctl, plan, agreed);
 
-	if (result == CTL_OK)
-		result = confirm_unlocks(ctl, plan, agreed);
 	if (result == CTL_OK)
 		result = confirm_armings(ctl, plan, agreed);
 	const char *question = review_print(ctl, effects.items, effects.count);

@@ -1,5 +1,5 @@
-/* ctl/site/apply/site_confirm.h: the questions before a plan loses something: removed objects, settings that
- * a table has no column for, locks, and disks (site_step.erases, ctl/client/review_print.h). */
+/* ctl/site/apply/site_confirm.h: the questions before a plan loses something: removed objects, locks, and
+ * disks (site_step.erases, ctl/client/review_print.h). */
 #ifndef CTL_SITE_SITE_CONFIRM_H
 #define CTL_SITE_SITE_CONFIRM_H
 
@@ -10,7 +10,7 @@
 /* What the operator has seen, so that a new plan asks again only if it loses something else. All
  * zero at first. */
 struct site_agreed {
-	char *removals, *erasures, *armings;
+	char *removals, *armings;
 	struct text_set unlocks; /* the texts of the warnings */
 };
 void site_agreed_fini(struct site_agreed *agreed);
@@ -22,9 +22,9 @@ struct site_effects {
 };
 
 /* Removals need a yes. The other warnings are always printed, but only a person at a terminal is asked.
- * `is_listed`: the first plan was printed in full. Returns CTL_OK to continue, or an exit code. */
+ * Returns CTL_OK to continue, or an exit code. */
 int site_confirm(struct ctl *ctl, const struct site *site, const struct site_plan *plan,
-	struct site_effects effects, bool is_listed, struct site_agreed *agreed);
+	struct site_effects effects, struct site_agreed *agreed);
 /* Only the warnings. */
 void site_confirm_warn(struct ctl *ctl, const struct site_plan *plan, struct site_effects effects);
 

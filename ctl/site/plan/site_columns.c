@@ -165,12 +165,12 @@ static void settle(const struct settler *settler, struct site_column *column)
 	}
 }
 
-void site_columns_settle(struct site *site, const struct site_have *have, bool merges)
+void site_columns_settle(struct site *site, const struct site_have *have)
 {
 	for (size_t at = 0; at < site->table_count; at++) {
 		struct site_table *table = site->tables[at];
 		const struct settler settler = {site, table, have,
-			merges && !has_column(table, field_by_json(OF(HOST), "circuit_id"))};
+			have != NULL && !has_column(table, field_by_json(OF(HOST), "circuit_id"))};
 
 		for (size_t i = 0; i < table->count; i++)
 			if (table->columns[i].is_tentative)

@@ -9,9 +9,8 @@
 #include "ctl/cli/ctl.h"
 #include "ctl/site/plan/site_plan.h"
 
-/* `have` is NULL without the cluster. `merges` says whether site_merge() follows. Call this once,
- * before site_merge() and site_check(). */
-void site_columns_settle(struct site *site, const struct site_have *have, bool merges);
+/* `have` is NULL without the cluster. Call this once, before site_merge() and site_check(). */
+void site_columns_settle(struct site *site, const struct site_have *have);
 /* Reports an error if the plan removes a host whose row seems to be inside a quoted cell. */
 void site_columns_check_removals(struct site *site, const struct site_plan *plan);
 /* After site_columns_settle(): prints a note for each column that has a setting's exact name. 0.4.0 left such a column out.

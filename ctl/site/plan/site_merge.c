@@ -5,7 +5,6 @@
 #include "ctl/site/read/site_table.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
-#include "proto/base/strbuf.h"
 #include "proto/msg/msg_cards.h"
 #include "proto/msg/msg_copy.h"
 #include "proto/msg/msg_field.h"
@@ -19,9 +18,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
-
-#define SUMMARY_KEYS_MAX 16
-#define KEY_BYTES        96
 
 bool site_has_tables(const struct site *site)
 {
@@ -291,77 +287,4 @@ void site_merge(struct site *site, const struct site_have *have)
 			merge_host(object, object->message,
 				site_plan_find(have, KIND(HOST), object->name));
 	}
-}
-
-/* ---- what is erased without merging */
-
-struct tally {
-	const struct site_step *step;
-	FILE *lines;
-	struct {
-		char key[KEY_BYTES];
-		size_t hosts;
-	} keys[SUMMARY_KEYS_MAX];
-	size_t key_count, others;
-};
-
-static void count_erased(void *ctx, const char *key, const char *kept, const char *planned)
-{
-	struct tally *tally = ctx;
-	const Pxe__Host *after = (const Pxe__Host *)(const void *)tally->step->after;
-	size_t at = 0;
-
-	/* Beside profiles by architecture, `boot` is written as boot.default. */
-	if (kept[0] == '\0' || (strcmp(key, "boot.default") == 0 && after->profile[0] != '\0'))
-		return;
-	site_plan_show_change(tally->step, key, kept, planned, tally->lines);
-	while (at < tally->key_count && strcmp(tally->keys[at].key, key) != 0)
-		at++;
-	if (at == SUMMARY_KEYS_MAX) {
-		tally->others++;
-		return;
-	}
-	if (at == tally->key_count)
-		snprintf(tally->keys[tally->key_count++].key, KEY_BYTES, "%s", key);
-	tally->keys[at].hosts++;
-}
-
-static char *summary_of(const struct tally *tally)
-{
-	struct strbuf text = {0};
-
-	for (size_t i = 0; i < tally->key_count; i++)
-		strbuf_item(&text, ", ", "%s of %zu host%s", tally->keys[i].key,
-			tally->keys[i].hosts, tally->keys[i].hosts == 1 ? "" : "s");
-	if (tally->others > 0)
-		strbuf_printf(&text, ", and %zu more", tally->others);
-	return strbuf_take(&text);
-}
-
-void site_erasure_init(struct site_erasure *erasure, const struct site_plan *plan)
-{
-	size_t bytes;
-	struct tally tally = {.lines = mem_check(open_memstream(&erasure->lines, &bytes))};
-
-	for (size_t i = 0; i < plan->count; i++) {
-		tally.step = &plan->steps[i];
-		if (tally.step->step != SITE_CHANGE || tally.step->object->table == NULL)
-			continue;
-		ProtobufCMessage *merged = msg_copy(tally.step->after);
-		merge_host(tally.step->object, merged, tally.step->before);
-		/* The plan keeps a lock that has no column (site_lock.h). */
-		((Pxe__Host *)(void *)merged)->locked = site_step_host(tally.step)->locked;
-		(void)value_diff(merged, tally.step->after, count_erased, &tally);
-		protobuf_c_message_free_unpacked(merged, NULL);
-	}
-	if (fclose(tally.lines) != 0)
-		abort();
-	erasure->summary = summary_of(&tally);
-}
-
-void site_erasure_fini(struct site_erasure *erasure)
-{
-	free(erasure->lines);
-	free(erasure->summary);
-	*erasure = (struct site_erasure){0};
 }

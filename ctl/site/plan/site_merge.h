@@ -1,7 +1,6 @@
 /* ctl/site/plan/site_merge.h: tables of hosts against the hosts that the cluster has. Pure.
  *
- * A row replaces its host, so a setting that the table has no column for is erased, unless it is
- * merged into the row first. An empty cell clears its setting either way.
+ * A row changes only the settings that its table has a column for. An empty cell clears its setting.
  */
 #ifndef CTL_SITE_SITE_MERGE_H
 #define CTL_SITE_SITE_MERGE_H
@@ -14,13 +13,5 @@ bool site_has_tables(const struct site *site);
 void site_merge_spellings(struct site *site, const struct site_have *have);
 /* Give each row the settings without a column that its host has now. May be called again. */
 void site_merge(struct site *site, const struct site_have *have);
-
-/* What a plan erases for lack of a column. Both texts are on the heap, and "" if there is nothing. */
-struct site_erasure {
-	char *lines;   /* "~ host db1  bmc: ipmi://10.0.0.7 -> (none)\n" for each value */
-	char *summary; /* "bmc of 2 hosts, vars.slot of 1 host" */
-};
-void site_erasure_init(struct site_erasure *erasure, const struct site_plan *plan);
-void site_erasure_fini(struct site_erasure *erasure);
 
 #endif

@@ -103,9 +103,6 @@ void site_plan_make(struct site *site, const struct site_have *have, unsigned fl
 void site_plan_fini(struct site_plan *plan);
 /* "~ host n07  ip: a -> b", "+ host n19  ...", "- host n3". */
 void site_plan_show(const struct site_plan *plan, bool removals_only, FILE *out);
-/* One such line of a change. */
-void site_plan_show_change(const struct site_step *step, const char *key, const char *before,
-	const char *after, FILE *out);
 /* The command of a step; what it points to lives as long as the plan. */
 struct site_command {
 	Pxe__Command command;

@@ -85,12 +85,6 @@ static void print_change(void *ctx, const char *key, const char *before, const c
 	fputc('\n', shown->out);
 }
 
-void site_plan_show_change(const struct site_step *step, const char *key, const char *before,
-	const char *after, FILE *out)
-{
-	print_change(&(struct shown){step, out, 0}, key, before, after);
-}
-
 static void print_field(void *ctx, const char *key, const char *before, const char *after)
 {
 	struct shown *shown = ctx;

@@ -292,9 +292,9 @@ def test_a_plan_has_its_changes_warnings_and_revision(healthy, tmp_path, files):
                             "applied": False, "erasing": 0, "not_armed": 0}
     changes = {change["name"]: (change["action"], {one["field"]: (one["before"], one["after"]) for one in change["fields"]})
                for change in diff["changes"]}
-    assert changes == {"p1": ("change", {"boot": ("", "install"), "vars.disk": ("sda", "")}),
+    assert changes == {"p1": ("change", {"boot": ("", "install")}),
                        "p2": ("add", {"mac": ("", "52:54:00:0b:00:02"), "ip": ("", "auto")})}
-    assert [warning["kind"] for warning in diff["warnings"]] == ["erases_settings"]
+    assert diff["warnings"] == []
     applied = run(node, "-q", "apply", "-f", table, "--if-revision", revision)
     assert applied["changes"][1].pop("chosen_ip") == node.json("host", "show", "p2")["ip"]
     assert applied["plan"]["applied"] and applied["changes"] == diff["changes"] and applied["warnings"] == diff["warnings"]

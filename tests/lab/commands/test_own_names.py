@@ -70,7 +70,7 @@ def test_a_wrong_cell_takes_no_setting_from_the_other_hosts(node, tmp_path, tabl
     node.pxectl("apply", path)
     before = node.pxectl("export").stdout
     path.write_text(f"{good}{row}\n")
-    for words in (["apply"], ["apply", "--merge"], ["apply", "--dry-run"], ["diff"]):
+    for words in (["apply"], ["apply", "--dry-run"], ["diff"]):
         done = node.pxectl("-o", "json", *words, "-f", path, check=False)
         assert done.returncode == 2 and json.loads(done.stdout)["errors"][0]["line"] == 4, done
     assert node.pxectl("export").stdout == before

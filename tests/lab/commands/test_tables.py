@@ -1,4 +1,4 @@
-"""Tables of hosts as files and against a cluster: encodings, standard input, what applying them erases, and what the audit keeps."""
+"""Tables of hosts as files and against a cluster: encodings, standard input, what applying them keeps, and what the audit keeps."""
 
 import json
 import os
@@ -81,21 +81,16 @@ def test_validate_prints_json_also_for_errors(healthy):
     assert missing.returncode == 2 and "No such file" in json.loads(missing.stdout)["errors"][0]["message"], missing
 
 
-def test_a_table_erases_only_after_saying_so_and_merge_keeps(healthy):
+def test_a_table_changes_only_its_columns(healthy):
     node = healthy.nodes[0]
     node.pxectl("host", "add", "db1", "--mac", "52:54:00:7a:00:11", "--bmc", "ipmi://10.77.0.99", "--var", "slot=1", "--var", "disk=sda")
     path = write(healthy, "db.csv", "name,mac,vars.slot\ndb1,52:54:00:7a:00:11,2\n")
-    refused = typed(node, b"n\n", "apply", path)
-    assert refused.returncode == 1 and "bmc of 1 host, vars.disk of 1 host" in refused.stderr, refused
-    assert variables(node, "db1") == {"slot": "1", "disk": "sda"}
-
-    merged = typed(node, b"n\n", "apply", path, "--merge")
-    assert merged.returncode == 0 and merged.stderr == "", merged
+    done = typed(node, b"n\n", "apply", path)
+    assert done.returncode == 0 and done.stderr == "", done
     assert variables(node, "db1") == {"slot": "2", "disk": "sda"} and node.json("host", "show", "db1")["bmc"] == "ipmi://10.77.0.99"
     assert node.pxectl("diff", path, "--merge").returncode == 0
 
-    script = node.pxectl("apply", path, "--quiet", input="")
-    assert "bmc: ipmi://10.77.0.99 -> (none)" in script.stderr, script
+    node.pxectl("apply", "-", input="name,bmc,vars.disk\ndb1,,\n")
     assert variables(node, "db1") == {"slot": "2"}
     assert last_changes(healthy.nodes[2]) == {("host db1", "bmc"): ("ipmi://10.77.0.99", ""), ("host db1", "vars.disk"): ("sda", "")}
 
@@ -160,9 +155,9 @@ def test_the_audit_has_the_values_of_every_kind_of_change_but_no_secrets(healthy
 def test_the_audit_of_a_large_change_keeps_old_values_first_and_counts_the_rest(healthy):
     node = healthy.nodes[0]
     node.pxectl("host", "add", "z1", "--mac", "52:54:00:7b:ff:ff", "--lease", "2h")
-    rows = [f"m{n},52:54:00:7b:{n // 256:02x}:{n % 256:02x}\n" for n in range(400)]
-    done = node.pxectl("apply", "-", input="".join(["name,mac\n", *rows, "z1,52:54:00:7b:ff:ff\n"]))
-    assert "lease: 2h -> (none)" in done.stdout and "+ host" not in done.stdout, done
+    rows = [f"m{n},52:54:00:7b:{n // 256:02x}:{n % 256:02x},\n" for n in range(400)]
+    done = node.pxectl("apply", "-", input="".join(["name,mac,lease\n", *rows, "z1,52:54:00:7b:ff:ff,\n"]))
+    assert "400 added, 1 changed" in done.stdout and "+ host" not in done.stdout, done
     entry = node.json("audit", "list")["entries"][-1]
     assert entry["changes"][0] == {"object": "host z1", "key": "lease", "before": "2h", "after": ""}
     assert entry["changes_omitted"] > 0 and len(entry["changes"]) + entry["changes_omitted"] == 401, entry

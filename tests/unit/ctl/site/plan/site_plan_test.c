@@ -277,7 +277,7 @@ static void a_bond_column_is_read_as_the_setting(void **state)
 	struct site *site = site_open("x.csv", "name,mac,bond\nh,52:54:00:00:00:01,lacp\n", true);
 	const Pxe__Host *host = (const void *)site_find(site, KIND(HOST), "h")->message;
 
-	site_columns_settle(site, &(struct site_have){.level = STATE_LEVEL_MIN}, false);
+	site_columns_settle(site, &(struct site_have){.level = STATE_LEVEL_MIN});
 	assert_int_equal(host->bond, PXE__BOND__BOND_LACP);
 	assert_int_equal(site_warnings(site), 0);
 	assert_int_equal(site_errors(site), 0);
@@ -311,28 +311,6 @@ static void merging_changes_only_what_has_a_column(void **state)
 	cluster_close(&cluster);
 }
 
-static void without_merging_all_that_has_no_column_is_listed_as_erased(void **state)
-{
-	struct site *site = site_open("x.csv", few_columns, true);
-	struct site_erasure erasure;
-	struct cluster cluster;
-	struct site_plan plan;
-
-	(void)state;
-	cluster_open(&cluster, full_host);
-	site_merge_spellings(site, &cluster.have);
-	site_plan_make(site, &cluster.have, 0, &plan);
-	site_erasure_init(&erasure, &plan);
-	assert_string_equal(erasure.summary,
-		"ip of 1 host, boot.bios of 1 host, lease of 1 host, options.ntp-servers of 1 host, "
-		"quirks.broadcast of 1 host, vars.disk of 1 host");
-	assert_non_null(strstr(erasure.lines, "ip: [10.0.0.7, 10.0.1.7] -> (none)\n"));
-	site_erasure_fini(&erasure);
-	site_plan_fini(&plan);
-	site_close(site);
-	cluster_close(&cluster);
-}
-
 static const char dual_stack[] =
 	"subnets:\n"
 	"- {name: lab, cidr: 10.0.0.0/24}\n"
@@ -345,7 +323,6 @@ static void print_change(void *out, const char *key, const char *before, const c
 	fprintf(out, "%s: %s\n", key, after);
 }
 
-/* With --merge. */
 static void check_dual_stack_plan(const char *file, const char *text, const char *expected)
 {
 	struct site *site = site_open(file, text, true);
@@ -538,7 +515,6 @@ int main(void)
 		cmocka_unit_test(a_bond_column_is_read_as_the_setting),
 		cmocka_unit_test(merging_changes_only_what_has_a_column),
 		cmocka_unit_test(a_plan_is_one_commit_unless_its_cost_forbids_that),
-		cmocka_unit_test(without_merging_all_that_has_no_column_is_listed_as_erased),
 		cmocka_unit_test(what_the_cluster_has_is_not_missing_in_a_part_of_a_site),
 		cmocka_unit_test(what_the_cluster_has_not_is_an_error),
 		cmocka_unit_test(what_is_wrong_in_the_cluster_already_refuses_nobody),
