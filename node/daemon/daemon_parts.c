@@ -4,6 +4,7 @@
 
 #include "node/daemon/daemon_steer.h"
 #include "node/files/images/version_list.h"
+#include "node/link/netlink/address_netlink.h"
 #include "node/link/netlink/nft.h"
 #include "proto/base/array.h"
 #include "proto/base/strbuf.h"
@@ -110,7 +111,8 @@ static int open_images(struct daemon *daemon)
 	const struct request_context_config requests = {.content = daemon->content,
 		.observed = daemon->observed,
 		.steer = daemon->steer,
-		.events = daemon->events};
+		.events = daemon->events,
+		.neighbour = address_netlink_neighbour};
 
 	daemon->requests = request_context_new(&requests);
 	/* Requests may arrive before the first tick. */

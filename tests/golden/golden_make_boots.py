@@ -143,7 +143,7 @@ def targets(site: Site) -> None:
 def served_answers(site: Site) -> None:
     """The answers of two armed hosts are fetched without a network boot, for one of them from its own address."""
     site.node.pxectl("boot", "once", "served", "from-medium", "kickstart")
-    site.get(f"t/{site.mac('served')}/ks", "-f")
+    site.get_on_node(f"t/{site.mac('served')}/ks")
     site.machine.run("ip", "addr", "add", f"{MEDIUM_IP}/24", "dev", "eth0")
     site.get(f"t/{site.mac('from-medium')}/ks", "-f", "--interface", MEDIUM_IP)
 

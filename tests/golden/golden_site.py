@@ -121,6 +121,11 @@ class Site:
     def mac(self, host: str) -> str:
         return self.node.json("host", "show", host)["mac"][0]
 
+    def get_on_node(self, path: str, *options: str | Path) -> str:
+        """For an installer's templates, which other machines do not get."""
+        url = f"http://{self.node.ip}/{path}"
+        return self.node.exec("curl", "-sf", "--retry", "20", "--retry-delay", "1", "--noproxy", "*", *options, url).stdout
+
     def script(self, host: str) -> str:
         """Starts a new boot. Repeats the request, as iPXE does, while the cluster defers its decision."""
         path = f"boot/{self.mac(host)}.ipxe?boot={os.urandom(4).hex()}"
@@ -133,7 +138,7 @@ class Site:
             raise LabError(f"the boot script of {host} loads no seed:\n{script}")
         directory = self.machine.dir / f"seed-{host}"
         directory.mkdir(exist_ok=True)
-        self.get(path.group(), "-f", "-o", directory / "cpio")
+        (self.get if "/tkt." in path.group() else self.get_on_node)(path.group(), "-f", "-o", directory / "cpio")
         run("cpio", "-iu", "--no-absolute-filenames", "-F", "cpio", cwd=directory)
         return directory
 
@@ -142,7 +147,7 @@ class Site:
 
     def keep_report_path(self, host: str) -> None:
         """An installed system keeps the URL with the token of its try, without which its report is ignored."""
-        path, = re.findall(r"^report=http://[^/]+/(.*)", self.get(f"t/{self.mac(host)}/answers"), re.M)
+        path, = re.findall(r"^report=http://[^/]+/(.*)", self.get_on_node(f"t/{self.mac(host)}/answers"), re.M)
         (self.lab.dir / "expect" / f"{host}.report").write_text(path)
 
     def report_first_boot(self, host: str, form: str) -> str:

@@ -8,6 +8,7 @@
 #include <libmnl/libmnl.h>
 #include <linux/if_addr.h>
 #include <linux/ipv6.h>
+#include <linux/neighbour.h>
 #include <linux/rtnetlink.h>
 #include <net/if.h>
 #include <net/if_arp.h>
@@ -398,4 +399,56 @@ int address_netlink_link(struct address_netlink *netlink, struct address_link *r
 	netlink->interface_index = (unsigned)link.index;
 	*ret_link = link;
 	return 0;
+}
+
+/* ---- neighbours */
+
+struct neighbour {
+	ipaddr ip;
+	bool has_mac;
+	uint8_t mac[6];
+};
+
+static int on_neighbour_attribute(const struct nlattr *attribute, void *data)
+{
+	struct neighbour *found = data;
+	const uint16_t type = mnl_attr_get_type(attribute),
+		       bytes = mnl_attr_get_payload_len(attribute);
+
+	if (type == NDA_DST)
+		found->ip = ip_read(mnl_attr_get_payload(attribute), bytes);
+	if (type == NDA_LLADDR && bytes == sizeof found->mac) {
+		found->has_mac = true;
+		memcpy(found->mac, mnl_attr_get_payload(attribute), bytes);
+	}
+	return MNL_CB_OK;
+}
+
+static int on_neighbour(const struct nlmsghdr *message, void *data)
+{
+	struct neighbour *wanted = data, found = {0};
+
+	(void)mnl_attr_parse(message, sizeof(struct ndmsg), on_neighbour_attribute, &found);
+	if (found.ip != wanted->ip || !found.has_mac)
+		return MNL_CB_OK;
+	*wanted = found;
+	return MNL_CB_STOP;
+}
+
+bool address_netlink_neighbour(ipaddr ip, uint8_t ret_mac[6])
+{
+	struct address_netlink *netlink = mem_calloc(1, sizeof *netlink);
+	struct neighbour wanted = {.ip = ip};
+
+	if (address_netlink_socket(NETLINK_ROUTE, &netlink->socket) == 0) {
+		struct nlmsghdr *message = begin(netlink, RTM_GETNEIGH, NLM_F_DUMP);
+		struct ndmsg *table = mnl_nlmsg_put_extra_header(message, sizeof *table);
+
+		table->ndm_family = (uint8_t)net_family(ip);
+		(void)ask(netlink, message, on_neighbour, &wanted);
+		mnl_socket_close(netlink->socket);
+	}
+	free(netlink);
+	memcpy(ret_mac, wanted.mac, sizeof wanted.mac);
+	return wanted.has_mac;
 }

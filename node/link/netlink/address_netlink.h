@@ -78,6 +78,10 @@ enum address_path {
 /* Between an address of this host, which may be 0, and another host. */
 enum address_path address_netlink_path(struct address_netlink *netlink, ipaddr own_ip, ipaddr ip);
 
+/* Reads the kernel's neighbour tables (ARP, NDP). Returns false if they have no Ethernet address for `ip`,
+ * as for a host behind a router. Any thread. */
+bool address_netlink_neighbour(ipaddr ip, uint8_t ret_mac[6]);
+
 struct address_usage {
 	uint64_t sent_bytes;
 	bool is_enslaved; /* it is a port of a bridge or bond */

@@ -30,6 +30,8 @@ DIAG_CODE(secret_missing, "A secret that the profile needs is not set.", ": see 
 	"");
 DIAG_CODE(secret_lost, "A secret from a backup cannot be decrypted.",
 	": pxectl secret set %.63s%s%.63s", "");
+DIAG_CODE(answers_private,
+	"The templates of an installer are sent only to the machine that boots it.", "", "");
 DIAG_CODE(secret_in_use, "A profile uses the secret that was removed.", "", "");
 DIAG_CODE(secret_as_variable, "A secret value is given as a variable.",
 	". To protect it, run 'pxectl secret set %s' and use --secret %s instead of --var", "");

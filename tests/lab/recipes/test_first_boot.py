@@ -308,7 +308,7 @@ def test_only_the_host_gets_its_script_from_a_recipe_or_a_disk_image(host):
     other = host.lab.client("fbother", "52:54:00:fb:00:02")
     assert other.udhcpc()
     node.pxectl("boot", "once", host.name, "install")
-    assert "pxecluster-first-boot" not in host.load() and "permit" in get(other, node, f"t/{mac}/answers")
+    assert "pxecluster-first-boot" not in host.load() and "being installed" in get(other, node, f"t/{mac}/answers")
     host.set(first_boot="echo s3cret")
     assert "s3cret" in host.load()
     assert "own address" in get(other, node, f"t/{mac}/answers")
@@ -319,7 +319,7 @@ def test_only_the_host_gets_its_script_from_a_recipe_or_a_disk_image(host):
     assert "s3cret" in (load_seed(host.client, node, mac) / "vendor-data").read_text()
     text = get(other, node, f"boot/{mac}.ipxe")
     for path in (text[text.index("@seed/"):].split()[0], f"t/{mac}/vendor-data"):
-        assert "own address" in get(other, node, path)
+        assert "may read" in get(other, node, path)
 
 
 def test_the_system_of_a_boot_with_secrets_reports_with_its_ticket(host):

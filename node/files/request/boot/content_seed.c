@@ -126,7 +126,7 @@ static int open_without_secrets(
 
 	for (size_t i = 0; i < profile->n_templates; i++)
 		if (rule_profile_seeds(profile, profile->templates[i]->name) &&
-			(content_answers_withhold_script(boot, profile->templates[i], content) ||
+			(content_answers_withhold_private(boot, profile->templates[i], content) ||
 				content_answers_wait(boot, profile->templates[i], content, &err)))
 			return err;
 	return render(boot, name, content);

@@ -15,6 +15,8 @@ struct request_context_config {
 	struct observed *observed;      /* borrowed; may be NULL */
 	struct steer *steer;            /* borrowed; may be NULL */
 	struct events *events;          /* for refusals; borrowed; may be NULL */
+	bool (*neighbour)(ipaddr ip,
+		uint8_t ret_mac[6]); /* the MAC address of a sender on the link; may be NULL */
 };
 
 struct request_context *request_context_new(const struct request_context_config *config);

@@ -10,7 +10,9 @@
 #include "node/boot/vars/boot_installed.h"
 #include "proto/base/mem.h"
 #include "proto/diag/codes/erasure.h"
+#include "proto/diag/codes/security.h"
 #include "proto/diag/codes/variable.h"
+#include "proto/msg/msg_ip.h"
 #include "store/model/lookup/lookup_load.h"
 #include "store/model/lookup/lookup_secret.h"
 
@@ -179,22 +181,85 @@ bool content_answers_bar_permit(
 	return finds_unusable_value(boot, NULL, content, ret_reason);
 }
 
+/* This only spares the client a wait that would be in vain. */
+static bool is_long_isolated(const struct content_boot *boot)
+{
+	const uint64_t until_ms = atomic_load(&boot->owner->current_until_ms);
+
+	return until_ms != 0 && boot->client.now_ms >= until_ms;
+}
+
+static bool is_card_of_machine(const struct content_boot *boot, const uint8_t *mac, size_t bytes)
+{
+	const Pxe__Host *host = boot->choice.host;
+
+	return (bytes == boot->client.mac_bytes && memcmp(mac, boot->client.mac, bytes) == 0) ||
+	       (host != NULL && model_host_of_mac(boot->state->model, mac, bytes) == host);
+}
+
 /* The path names a machine, but anyone can request it. */
 static bool is_from_machine(const struct content_boot *boot)
 {
-	const struct boot_client *client = &boot->client;
-	const Pxe__Host *host = boot->choice.host;
 	const ipaddr ip = boot->request->client_ip;
 	uint8_t mac[16];
 	const size_t bytes = content_boot_mac_of_ip(boot, ip, mac);
 
-	if (bytes == 0)
-		return model_ip_is_of_host(boot->state->model, host, ip, client->now_ms);
-	return (bytes == client->mac_bytes && memcmp(mac, client->mac, bytes) == 0) ||
-	       (host != NULL && model_host_of_mac(boot->state->model, mac, bytes) == host);
+	return bytes != 0 ? is_card_of_machine(boot, mac, bytes)
+			  : model_ip_is_of_host(
+				    boot->state->model, boot->choice.host, ip, boot->client.now_ms);
 }
 
-bool content_answers_withhold_script(
+/* Behind a router and beside another DHCP server, the cluster may know no other address of the machine. */
+static bool is_from_claiming_address(const struct content_boot *boot)
+{
+	const Pxe__Machine *machine = boot->client.machine;
+	const Pxe__Once *once = boot->choice.once;
+	const ipaddr ip = boot->request->client_ip;
+	uint8_t mac[16];
+
+	if (content_boot_mac_of_ip(boot, ip, mac) != 0)
+		return false;
+	if (boot->choice.is_once)
+		return ip == msg_ip_get(once_last_try(once).ip) &&
+		       once_last_try(once).armed_ms == once->armed_ms;
+	return machine != NULL && machine->usual_claim != NULL &&
+	       ip == msg_ip_get(machine->usual_claim->ip);
+}
+
+/* A refusal fails the installation, so every sign of the machine counts: its installer may have a static
+ * address, or one from another DHCP server. */
+static bool may_read_answers(const struct content_boot *boot)
+{
+	const struct request_context_config *config = &boot->owner->config;
+	uint8_t mac[6];
+
+	return boot->is_other_port || (boot->client.mac_bytes == 0 && boot->choice.host == NULL) ||
+	       is_from_machine(boot) || is_from_claiming_address(boot) ||
+	       (config->neighbour != NULL && config->neighbour(boot->request->client_ip, mac) &&
+		       is_card_of_machine(boot, mac, sizeof mac));
+}
+
+/* An installer's answers usually contain a password hash or a token. An operator on the node itself may
+ * read them. */
+static bool withhold_from_others(const struct content_boot *boot, struct content *content)
+{
+	if (!boot->choice.erases || boot->request->client_ip == boot->request->local_ip ||
+		(!boot->choice.needs_arming && may_read_answers(boot)))
+		return false;
+	/* This node may not have applied the machine's arming, claim or lease yet. */
+	if (!boot->request->claim_tried && atomic_load(&boot->owner->is_replica) &&
+		!is_long_isolated(boot))
+		content_answers_confirm(boot, content);
+	else
+		content_boot_refuse(boot, CODE_NAME(answers_private),
+			boot->choice.needs_arming
+				? "only a machine that is being installed may read these answers. To arm this one, run pxectl boot once"
+				: "only the machine being installed may read these answers. If this is it, use pxectl host set --mac or --ip",
+			content);
+	return true;
+}
+
+static bool withhold_script(
 	const struct content_boot *boot, const Pxe__Template *template, struct content *content)
 {
 	struct boot_vars vars;
@@ -211,13 +276,20 @@ bool content_answers_withhold_script(
 	return true;
 }
 
-bool content_answers_withhold(
+bool content_answers_withhold_private(
 	const struct content_boot *boot, const Pxe__Template *template, struct content *content)
 {
 	/* A boot with secrets has already checked the address, by its own rules. */
-	return (!boot_choice_has_secrets(&boot->choice) &&
-		       content_answers_withhold_script(boot, template, content)) ||
-	       withhold_erasure(boot, template, content) || withhold_value(boot, template, content);
+	return !boot_choice_has_secrets(&boot->choice) &&
+	       (withhold_script(boot, template, content) || withhold_from_others(boot, content));
+}
+
+bool content_answers_withhold(
+	const struct content_boot *boot, const Pxe__Template *template, struct content *content)
+{
+	return withhold_erasure(boot, template, content) ||
+	       content_answers_withhold_private(boot, template, content) ||
+	       withhold_value(boot, template, content);
 }
 
 /* ---- answers that must be current */
@@ -232,14 +304,6 @@ static bool must_be_current(const struct content_boot *boot, const Pxe__Template
 	return erasing_selects_disk(template) && erases_for_certain(choice->profile) &&
 	       !(choice->is_once && once_is_under_way(choice->once) &&
 		       (needs_permit(boot) || is_permitted(boot)));
-}
-
-/* This only spares the client a wait that would be in vain. */
-static bool is_long_isolated(const struct content_boot *boot)
-{
-	const uint64_t until_ms = atomic_load(&boot->owner->current_until_ms);
-
-	return until_ms != 0 && boot->client.now_ms >= until_ms;
 }
 
 void content_answers_confirm(const struct content_boot *boot, struct content *content)

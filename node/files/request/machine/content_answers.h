@@ -6,7 +6,8 @@
 #include "node/files/request/machine/content_boot.h"
 #include "proto/diag/diag.h"
 
-/* Returns true if the machine must not get this template of its profile. `content` is then the reply. */
+/* Returns true if the machine must not get this template of its profile. `content` is then the reply,
+ * or the claim of a confirmation after which this is decided. */
 bool content_answers_withhold(
 	const struct content_boot *boot, const Pxe__Template *template, struct content *content);
 
@@ -26,8 +27,9 @@ void content_answers_confirm(const struct content_boot *boot, struct content *co
  * such as its SSH keys, only after it has erased the disk. */
 bool content_answers_bar_permit(
 	const struct content_boot *boot, struct content *content, struct diag *ret_reason);
-/* The part of content_answers_withhold() that keeps the script first_boot from other machines. */
-bool content_answers_withhold_script(
+/* The part of content_answers_withhold() that keeps an installer's answers and the script first_boot from other
+ * machines. */
+bool content_answers_withhold_private(
 	const struct content_boot *boot, const Pxe__Template *template, struct content *content);
 
 #endif

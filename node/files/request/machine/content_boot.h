@@ -24,8 +24,9 @@ struct content_boot {
 	unsigned retry;            /* how often its claim was tried already */
 	uint64_t once_ms;          /* the token in the URL of a report; 0: it has none */
 	uint32_t attempt;
-	bool is_seen;      /* a record or a sighting has what its firmware sent */
-	bool embeds_items; /* its loader starts the items of a menu without asking again */
+	bool is_seen;       /* a record or a sighting has what its firmware sent */
+	bool is_other_port; /* content_port_follow() has replaced the sender */
+	bool embeds_items;  /* its loader starts the items of a menu without asking again */
 };
 
 /* By the path, the query, or the address that asks; and what was seen of the machine. `path` may

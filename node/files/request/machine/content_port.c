@@ -5,8 +5,8 @@
  * in many machines, such as that of a BMC's USB adapter. The list therefore counts only if it has
  * the address of the sender, and that of a port which has just started the profile [P10].
  *
- * It is no proof of identity. It only yields what t/MAC/NAME would yield to the same sender, and
- * content_ticket_guard_template() still judges the sender's own address [P9].
+ * It is no proof of identity. A client that forges the list gets the answers of a machine that is being
+ * installed, but no secret, because content_ticket_guard_template() checks the sender's own address [P9].
  */
 #include "node/files/request/machine/content_boot.h"
 
@@ -132,6 +132,7 @@ void content_port_follow(struct content_boot *boot, const struct content_path *p
 		return;
 	other = *boot;
 	choose_for_port(&other, path, found, boot);
+	boot->is_other_port = true;
 }
 
 /* Proxmox configures the address of the port with its default route statically, and renews no lease.
