@@ -40,6 +40,7 @@ struct add_os {
 	struct recipe_set recipes;
 	struct image_lists lists;
 	const Pxe__ObjectList *profiles; /* with --replace */
+	char *kept_args;                 /* of the replaced profile, or NULL */
 	uint64_t revision;               /* at which the replaced profile was read */
 	struct medium_image image;
 	struct winpe_image winpe;
@@ -275,6 +276,30 @@ static void promise_permit(const struct add_os *add)
 	edit_set_text(&add->profile->permit, checksum);
 }
 
+/* The profile does not name its recipe, so this takes the one that explains most of its arguments. A site's
+ * recipe may have been edited, and the words that it has lost would pass for the operator's. */
+static char *find_own_args(const struct add_os *add)
+{
+	char *shortest = NULL;
+
+	for (size_t i = 0;
+		i < add->recipes.count && recipe_set_is_shipped(add->job.match.recipe->folder);
+		i++) {
+		const struct recipe *recipe = add->recipes.recipes[i];
+		char *own = recipe->always.args != NULL || recipe == add->job.match.recipe
+				    ? recipe_profile_own_args(recipe, add->job.replaced)
+				    : NULL;
+		const bool is_shorter =
+			own != NULL && (shortest == NULL || strlen(own) < strlen(shortest));
+
+		free(is_shorter ? shortest : own);
+		shortest = is_shorter ? own : shortest;
+	}
+	if (shortest != NULL && shortest[strspn(shortest, " -")] == '\0')
+		shortest[0] = '\0';
+	return shortest;
+}
+
 static int make_profile(struct add_os *add)
 {
 	Pxe__Profile *profile = add->profile;
@@ -290,6 +315,8 @@ static int make_profile(struct add_os *add)
 		job->is_unattended = false;
 	}
 	job->more_args = command_text(add->in, "args");
+	if (job->more_args == NULL && job->replaced != NULL)
+		job->more_args = add->kept_args = find_own_args(add);
 	edit_set_text(&profile->name, add->name);
 	edit_set_text(&profile->image, image_of(add));
 	if (job->replaced != NULL) {
@@ -459,6 +486,7 @@ static int cmd_profile_add_os(struct ctl *ctl, const struct invocation *in)
 		result = lists ? list_recipes(&add) : add_profile(&add);
 	pxe__profile__free_unpacked(add.profile, NULL);
 	free(add.answers);
+	free(add.kept_args);
 	free(add.job.secrets.text);
 	winpe_image_fini(&add.winpe);
 	medium_fini(&add.image.medium);
@@ -493,7 +521,7 @@ static const struct command_option add_os_options[] = {
 		"the installer may be a usual profile, which erases a disk at every network boot, "
 		"and the built-in menu offers it to every machine"},
 	{"replace", NULL, false,
-		"replace the profile if it exists, keeping its image, chain, variables, secrets, "
+		"replace the profile if it exists, keeping its image, chain, title, --args (with a shipped recipe), variables, secrets, "
 		"--by, --every-boot, --time-limit and your own answer file"},
 	{"recipe", "DIR", false,
 		"use the recipe in this directory, or prefer the recipes below it"},

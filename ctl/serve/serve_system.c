@@ -15,10 +15,12 @@
 #include "proto/codec/manifest.h"
 #include "proto/diag/codes/object.h"
 #include "proto/diag/codes/system.h"
+#include "proto/msg/msg_copy.h"
 #include "proto/rule/profile/erases.h"
 #include "proto/rule/rule_level.h"
 #include "proto/wording/event_text.h"
 
+#include <fnmatch.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -35,6 +37,7 @@ struct system {
 	struct image_set set;
 	struct serve_name name;
 	bool has_replaced;               /* an image that existed was pushed */
+	Pxe__Profile *replaced;          /* the profile of that image, or NULL */
 	char recognised[RULE_TITLE_MAX]; /* the system, for the menu; "": none */
 };
 
@@ -140,7 +143,7 @@ bool serve_system_erases(const struct serve_systems *systems)
 {
 	const char *args = command_text(systems->in, "args");
 
-	return args != NULL && erases_sign_in(args) != NULL;
+	return args != NULL ? erases_sign_in(args) != NULL : systems->keeps_erasing_args;
 }
 
 /* Machines may boot that profile. Its image is replaced first, so a question would come too late. */
@@ -190,6 +193,7 @@ int serve_system_check_name(const struct serve_systems *systems, const char *pat
 static int push(struct system *system, struct image_file_at *files, size_t count)
 {
 	struct serve_systems *all = system->all;
+	const Pxe__ObjectList *old;
 	int result = serve_system_check_name(all, system->path);
 
 	system->name = choose_name(all, system->path);
@@ -202,6 +206,12 @@ static int push(struct system *system, struct image_file_at *files, size_t count
 
 	result = serve_step_push(all->ctl, system->name.text, files, count, system->origin);
 	system->has_replaced = replaces && result == CTL_OK;
+	if (system->has_replaced &&
+		client_try_objects(all->ctl, KIND(PROFILE), system->name.text, &old) == CTL_OK &&
+		old->n_profiles > 0)
+		system->replaced = msg_copy(&old->profiles[0]->base);
+	all->keeps_erasing_args = system->replaced != NULL && system->replaced->n_templates == 0 &&
+				  erases_sign_in(system->replaced->args) != NULL;
 	return result;
 }
 
@@ -234,6 +244,9 @@ static int add_os(const struct system *system, bool is_unattended)
 		words_add(&words, COMMAND_WORDS("--ask"));
 	if (is_unattended || serve_system_erases(system->all))
 		offer_installer(&words, system->all);
+	/* Each run of `serve` states all arguments, while `system add --replace` keeps them. */
+	if (!system->all->keeps_objects && command_text(system->all->in, "args") == NULL)
+		words_add(&words, COMMAND_WORDS("--args", ""));
 	words_forward(&words, system->all->in, "--args");
 	words_forward(&words, system->all->in, "--var");
 	/* The notes about the system were printed for its interactive item. */
@@ -456,7 +469,6 @@ static int add_kernel_files(struct system *system, const struct image_file_at *f
 {
 	struct image_file_at *sorted = mem_dup(files, count * sizeof *files);
 	Pxe__Profile profile = PXE__PROFILE__INIT;
-	const Pxe__ObjectList *old;
 	struct words words = {0};
 	int result;
 
@@ -466,14 +478,20 @@ static int add_kernel_files(struct system *system, const struct image_file_at *f
 		count - 1, count == 2 ? "" : "s");
 	result = push(system, sorted, count);
 	free(sorted);
-	/* This drops the settings of an earlier run. `profile set` then inspects the kernel. */
+	/* This drops the other settings of an earlier run. `profile set` then inspects the kernel. */
 	profile.name = profile.image = system->name.text;
 	profile.kernel = files[0].path;
 	for (size_t i = 1; i < count; i++)
 		ARRAY_PUSH(profile.initrd, profile.n_initrd, files[i].path);
-	if (system->has_replaced &&
-		client_try_objects(system->all->ctl, KIND(PROFILE), profile.name, &old) == CTL_OK)
-		profile.every_boot = old->n_profiles > 0 && old->profiles[0]->every_boot;
+	if (system->replaced != NULL) {
+		profile.every_boot = system->replaced->every_boot;
+		/* The kernel of a recipe's profile is in a directory, and its arguments are for that system. */
+		if (system->replaced->n_templates == 0 &&
+			strchr(system->replaced->kernel, '/') == NULL)
+			profile.args = system->replaced->args;
+		profile.vars = system->replaced->vars;
+		profile.n_vars = system->replaced->n_vars;
+	}
 	if (result == CTL_OK)
 		result = serve_step_put_profile(system->all->ctl, &profile);
 	free(profile.initrd);
@@ -520,6 +538,16 @@ static int add_set(struct system *system)
 	return result;
 }
 
+/* A generated title begins with the name of a file, which is outdated now. */
+static bool has_own_title(const struct system *system)
+{
+	const char *title = system->replaced != NULL ? system->replaced->title : "";
+
+	return title[0] != '\0' && strcmp(title, system->replaced->kernel) != 0 &&
+	       strncmp(title, basename(system->path), strlen(basename(system->path))) != 0 &&
+	       fnmatch("*.[a-z][a-z]*", title, 0) != 0 && strstr(title, " (release ") == NULL;
+}
+
 /* The file's name comes first, because it tells two media of one system apart. */
 static int set_titles(struct system *system)
 {
@@ -536,7 +564,8 @@ static int set_titles(struct system *system)
 		is_repeated = is_repeated || strcmp(all->names[i].title, title) == 0;
 	if (is_repeated)
 		strbuf_printf(&out, " [%s]", system->name.text);
-	result = serve_menu_set_title(all->ctl, system->name.text, title);
+	result = serve_menu_set_title(all->ctl, system->name.text,
+		has_own_title(system) ? system->replaced->title : title);
 	unattended = mem_printf("%s" UNATTENDED_SUFFIX, system->name.text);
 	if (result == CTL_OK && !all->keeps_objects && !is_taken(all, unattended))
 		result = serve_menu_set_title(all->ctl, unattended, title);
@@ -565,6 +594,7 @@ static int add_sources(struct system system, const char *const *sources, size_t 
 	if (result == CTL_OK)
 		ARRAY_PUSH(systems->names, systems->count, system.name);
 	image_set_fini(&system.set);
+	pxe__profile__free_unpacked(system.replaced, NULL);
 	return result;
 }
 

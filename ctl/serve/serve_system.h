@@ -22,6 +22,7 @@ struct serve_systems {
 	/* The cluster has the operator's own objects: no image or profile is removed, and one is replaced only
 	 * with --replace. */
 	bool keeps_objects;
+	bool keeps_erasing_args; /* of a profile that --replace has replaced */
 	/* If machines get no gateway, how to set one; otherwise NULL. Its warning resets it. */
 	const char *gateway_advice;
 };

@@ -1,5 +1,6 @@
 /* The texts of a recipe: placeholders, kernel arguments, variables in use. */
 #include "ctl/system/recipe_profile.h"
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/url.h"
@@ -175,6 +176,64 @@ char *recipe_profile_add_args(const char *args, const char *more)
 
 	free(part);
 	return all;
+}
+
+/* Returns the rest of the words from `at` to `end` if they begin with those from `made` to `made_end`, and
+ * otherwise NULL. A placeholder matches the rest of a word, because the medium may have changed. */
+static const char *skip_words(
+	const char *at, const char *end, const char *made, const char *made_end)
+{
+	for (; (made += strspn(made, " ")) < made_end; made += strcspn(made, " ")) {
+		const size_t bytes = strcspn(made, " ");
+		const char *placeholder = memmem(made, bytes, "@{", 2);
+
+		at += strspn(at, " ");
+		if (at >= end || placeholder == made ||
+			strncmp(at, made,
+				placeholder != NULL ? (size_t)(placeholder - made) : bytes) != 0 ||
+			(placeholder == NULL && strcspn(at, " ") != bytes))
+			return NULL;
+		at += strcspn(at, " ");
+	}
+	return at;
+}
+
+/* Returns NULL unless `args` consists of these two parts of a recipe and further words. */
+static char *subtract_args(const char *args, const char *always, const char *unattended)
+{
+	char *made = recipe_profile_join_args((const char *[]){always, unattended}, 2);
+	const char *dashes = find_dashes(args), *made_dashes = find_dashes(made);
+	const char *end = args + strlen(args);
+	const char *before = skip_words(args, dashes, made, made_dashes);
+	const char *after = skip_words(dashes, end, made_dashes, made + strlen(made));
+	const bool keeps_dashes = *made_dashes != '\0';
+
+	free(made);
+	if (before == NULL || after == NULL)
+		return NULL;
+	return mem_printf("%.*s%s %s", (int)(dashes - before), before, keeps_dashes ? " ---" : "",
+		after + strspn(after, " "));
+}
+
+char *recipe_profile_own_args(const struct recipe *recipe, const Pxe__Profile *profile)
+{
+	const bool is_unattended = profile->n_templates > recipe->always.template_count;
+	const char *const always[] = {recipe->always.args, recipe->nfs_args};
+	const char *const unattended[] = {recipe->unattended.args, recipe->secrets.args};
+	char *shortest = NULL;
+
+	for (size_t i = 0; i < 4; i++) {
+		if ((i % 2 == 1 && always[1] == NULL) || (i / 2 == 1 && unattended[1] == NULL))
+			continue;
+		char *own = subtract_args(
+			profile->args, always[i % 2], is_unattended ? unattended[i / 2] : NULL);
+		const bool is_shorter =
+			own != NULL && (shortest == NULL || strlen(own) < strlen(shortest));
+
+		free(is_shorter ? shortest : own);
+		shortest = is_shorter ? own : shortest;
+	}
+	return shortest;
 }
 
 /* ---- variables */

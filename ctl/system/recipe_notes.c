@@ -247,8 +247,7 @@ static void note_replaced(const struct recipe_job *job, const Pxe__Profile *prof
 	}
 	if (job->replaced->args[0] != '\0' && strcmp(job->replaced->args, profile->args) != 0) {
 		ctl_hint(job->ctl,
-			"the kernel arguments were replaced; pass your own again with --args. They "
-			"were: %s",
+			"the kernel arguments have changed; --args sets your own. They were: %s",
 			job->replaced->args);
 	}
 	if (job->replaced->shim[0] != '\0' && strcmp(job->replaced->shim, profile->shim) != 0) {

@@ -35,6 +35,10 @@ char *recipe_profile_join_args(const char *const *parts, size_t count);
  * the latter have none, all of the latter are for the installed system too. Heap. */
 char *recipe_profile_add_args(const char *args, const char *more);
 
+/* Returns the operator's part of the profile's arguments, in the form of --args. It is NULL if the recipe has
+ * not made the others. The caller frees it. */
+char *recipe_profile_own_args(const struct recipe *recipe, const Pxe__Profile *profile);
+
 /* The text of the profile's template; NULL: it has none of this name. */
 const char *recipe_profile_template(const Pxe__Profile *profile, const char *name);
 

@@ -37,6 +37,8 @@ def test_a_system_is_added_in_one_command_and_replaces_nothing(lab, files, tmp_p
     assert succeed(node, "pxectl export; pxectl image list -o name") == before
     assert query(node, f"pxectl system add {files} --replace --args new=1")["profiles"] == ["tiny"]
     assert "new=1" in query(node, "pxectl profile show tiny")["args"]
+    succeed(node, f"pxectl profile set tiny --title 'My rescue'; pxectl system add {files} --replace")
+    assert "new=1" in query(node, "pxectl profile show tiny")["args"] and query(node, "pxectl profile show tiny")["title"] == "My rescue"
     for again in ("", "--replace"):
         added = succeed(node, f"pxectl system add {files} --name wipe --args auto=true {again}")
         assert "ERASES A DISK" in added and "host add" not in added

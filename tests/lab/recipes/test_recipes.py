@@ -219,6 +219,34 @@ def test_a_site_recipe_makes_a_profile(node, tmp_path):
     assert stored["templates"][0]["text"] == "disk={{vars.disk}} release=1.5\n" and variables(node, "own")["suite"] == "one"
 
 
+@pytest.mark.parametrize("name", ["debian", "ubuntu", "rhel"])
+def test_replace_keeps_the_operators_arguments(node, tmp_path, name):
+    def args(*options):
+        node.pxectl("profile", "add-os", f"kept-{name}", "--replace", *options)
+        return profile(node, f"kept-{name}")["args"]
+
+    node.pxectl("image", "push", f"kept-{name}", write(tmp_path / "medium", layout(name)))
+    mine = "console=ttyS0 {{#vars.a}}a b{{/vars.a}} hostname=x --- nomodeset"
+    plain, own = args(), args("--args", mine)
+    assert "nomodeset" in own and args() == own
+    assert args("--ask") == args("--ask", "--args", mine)
+    node.pxectl("profile", "remove", f"kept-{name}")
+    assert args("--args", "x=1") != plain and args("--args", "") == plain == args()
+    node.pxectl("profile", "remove", f"kept-{name}")
+
+
+def test_replace_keeps_no_argument_of_a_recipe(node, tmp_path):
+    for name in ("nixos", "ubuntu", "debian", "rhel", "nixos"):
+        node.pxectl("image", "push", f"other-{name}", write(tmp_path / name, layout(name)))
+        node.pxectl("profile", "add-os", "fresh", "--image", f"other-{name}")
+        for _ in range(2):
+            node.pxectl("profile", "add-os", "changing", "--image", f"other-{name}", "--replace", "--ask" if name == "debian" else "--yes")
+        assert set(profile(node, "changing")["args"].split()) <= set(profile(node, "fresh")["args"].split()), name
+        assert len(profile(node, "changing")["args"]) <= len(profile(node, "fresh")["args"]), name
+        node.pxectl("profile", "remove", "fresh")
+    node.pxectl("profile", "remove", "changing")
+
+
 def test_replace_keeps_the_variables_but_follows_the_release(node, tmp_path):
     site_recipe(node, "own")
     push_own(node, "rolling", tmp_path)
