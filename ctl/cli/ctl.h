@@ -48,6 +48,8 @@ struct ctl_excerpt {
 struct client;
 struct ctl_report;
 
+struct invocation;
+
 struct ctl {
 	enum ctl_format format;
 	const char *node;      /* --node: ask this one only; NULL: any */
@@ -66,6 +68,7 @@ struct ctl {
 	bool reads_newest;
 	/* The command may read from a node whose state is older than STATE_LEVEL_MIN (ctl/client/client.h). */
 	bool reads_old_state;
+	const struct invocation *publishing; /* the command, if it has the option --publish */
 	bool told_stale;       /* that answers are given without the quorum: said once */
 	bool has_probed_dhcp;  /* this command has already looked for other DHCP servers */
 	bool has_checked_host; /* this command has already run ctl/preflight/host_check.h */

@@ -4,6 +4,7 @@
 #include "ctl/image/download/fetch_file.h"
 #include "ctl/image/download/fetch_proxy.h"
 #include "ctl/image/named/named.h"
+#include "ctl/image/transfer/image_secrets.h"
 #include "proto/base/mem.h"
 
 #include <string.h>
@@ -105,6 +106,7 @@ static int add_named(struct ctl *ctl, const struct invocation *in)
 
 static int cmd_image_add(struct ctl *ctl, const struct invocation *in)
 {
+	ctl->publishing = in;
 	for (size_t i = 1; i < in->arg_count; i++)
 		if (catalog_is_name(in->args[i]))
 			return in->arg_count == 2
@@ -128,6 +130,7 @@ static const struct command_option image_add_options[] = {
 	{"detect", NULL, false,
 		"imply --disk for a disk image, and --keep-iso for an ISO that no recipe recognises"},
 	NAMED_MIRROR_OPTION,
+	PUBLISH_OPTION,
 };
 
 const struct command image_add_commands[] = {

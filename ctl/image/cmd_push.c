@@ -8,8 +8,10 @@
 #include "ctl/image/root/root_facts.h"
 #include "ctl/image/root/root_image.h"
 #include "ctl/image/transfer/disk_image.h"
+#include "ctl/image/transfer/image_secrets.h"
 #include "ctl/image/transfer/image_system.h"
 #include "ctl/object/edit.h"
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/diag/codes/boot.h"
 
@@ -232,6 +234,7 @@ static int cmd_image_push(struct ctl *ctl, const struct invocation *in)
 {
 	int result = cmd_push_check(ctl, in);
 
+	ctl->publishing = in;
 	if (result == CTL_OK && checksum_option_is_given(in)) {
 		result = verify_sources(ctl, in);
 		ctl->yes = true; /* a checksum confirms the content, as in image add */
@@ -256,6 +259,7 @@ static int cmd_image_push(struct ctl *ctl, const struct invocation *in)
 static const struct command_option push_options[] = {
 	CHECKSUM_OPTIONS,
 	{"only", "PATTERN", true, "only files that match, such as \"*.efi\""},
+	PUBLISH_OPTION,
 	{"as-file", NULL, false, "keep an ISO image or archive as one file, do not unpack it"},
 	{"keep-iso", NULL, false, "also store the whole ISO, as image.iso beside its files"},
 	{"disk", NULL, false, "a raw or qcow2 disk image, for pxectl profile add --disk-image"},

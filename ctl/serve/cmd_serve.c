@@ -6,6 +6,7 @@
 #include "ctl/cluster/node_setup.h"
 #include "ctl/image/media/temp_tree.h"
 #include "ctl/image/named/named.h"
+#include "ctl/image/transfer/image_secrets.h"
 #include "ctl/serve/serve_events.h"
 #include "ctl/serve/serve_menu.h"
 #include "ctl/serve/serve_node.h"
@@ -244,6 +245,7 @@ static int cmd_serve(struct ctl *ctl, const struct invocation *in)
 	struct temp_tree tree;
 	int result = check_usage(ctl, in);
 
+	ctl->publishing = in;
 	ctl->omits_remedies = true;
 	ctl->has_probed_dhcp = true;
 	if (result == CTL_OK)
@@ -302,6 +304,7 @@ static const struct command_option serve_options[] = {
 	{"name", "NAME", false, "name of the cluster, in the first run (default pxe)"},
 	{"http-port", "PORT", false,
 		"HTTP port (default 80; if that is in use, a free one from 8080)"},
+	PUBLISH_OPTION,
 };
 
 static const struct command_option adopt_options[] = {

@@ -4,6 +4,7 @@
 #include "ctl/client/client.h"
 #include "ctl/image/download/fetch_proxy.h"
 #include "ctl/image/named/named.h"
+#include "ctl/image/transfer/image_secrets.h"
 #include "ctl/object/edit.h"
 #include "ctl/serve/serve_menu.h"
 #include "ctl/serve/serve_sources.h"
@@ -73,6 +74,7 @@ static int cmd_system_add(struct ctl *ctl, const struct invocation *in)
 		.ctl = ctl, .in = in, .name = command_text(in, "name"), .keeps_objects = true};
 	int result = systems.name != NULL ? edit_check_name(ctl, "profile", systems.name) : CTL_OK;
 
+	ctl->publishing = in;
 	ctl->reads_newest = true;
 	if (result == CTL_OK)
 		result = serve_sources_check(ctl, in);
@@ -94,6 +96,7 @@ static const struct command_option system_add_options[] = {
 	{"var", "NAME=VALUE", true, "variable for kernel arguments"},
 	VAR_FILE_ROW,
 	NAMED_MIRROR_OPTION,
+	PUBLISH_OPTION,
 };
 
 const struct command system_add_commands[] = {

@@ -3,7 +3,6 @@
 #include "proto/base/array.h"
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
-#include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/diag/codes/general.h"
 #include "proto/diag/codes/security.h"
@@ -144,21 +143,11 @@ static const char *kind_of_content(const char *path, const char *data, size_t by
 
 /* ---- the list */
 
-/* Packages bring keys for their tests, which must not displace the site's own from the list. */
+/* Packages bring keys for their tests and examples, which are public. */
 static bool is_of_package(const char *path)
 {
-	return (strncmp(path, "usr/", 4) == 0 && strncmp(path, "usr/local/etc/", 14) != 0) ||
-	       strstr(path, "/test") != NULL;
-}
-
-static struct key_found *find_slot(struct key_scan *scan, const char *path)
-{
-	if (scan->count < KEY_SCAN_SHOWN)
-		return &scan->shown[scan->count];
-	for (size_t i = 0; i < KEY_SCAN_SHOWN && !is_of_package(path); i++)
-		if (is_of_package(scan->shown[i].path))
-			return &scan->shown[i];
-	return NULL;
+	return (strncmp(path, "usr/", 4) == 0 && strncmp(path, "usr/local/", 10) != 0) ||
+	       strstr(path, "-packages/") != NULL || strstr(path, "/node_modules/") != NULL;
 }
 
 void key_scan_add(struct key_scan *scan, const char *path, const char *data, size_t bytes)
@@ -168,11 +157,11 @@ void key_scan_add(struct key_scan *scan, const char *path, const char *data, siz
 
 	if (kind == NULL && (kind = kind_of_content(path, data, bytes)) == NULL)
 		return;
-	struct key_found *found = find_slot(scan, path);
-
-	scan->count++;
-	if (found == NULL)
+	if (is_of_package(path) && scan->package_count++ > 0)
 		return;
+	struct key_found *found =
+		is_of_package(path) ? &scan->of_package : ARRAY_APPEND(scan->found, scan->count);
+
 	found->kind = kind;
 	snprintf(found->path, sizeof found->path, "%s", path);
 	for (char *c = found->path; *c != '\0'; c++)
@@ -198,21 +187,16 @@ void key_scan_add_file(struct key_scan *scan, const char *path, const char *sour
 
 void key_scan_warn(const struct ctl *ctl, const struct key_scan *scan)
 {
-	struct strbuf list = {0};
-
 	if (scan->is_incomplete)
 		ctl_warn(ctl, NULL, CODE(not_checked),
 			"some files could not be checked for private keys; anyone on the network can read the whole image");
-	if (scan->count == 0)
-		return;
-	for (size_t i = 0; i < scan->count && i < KEY_SCAN_SHOWN; i++)
-		strbuf_printf(&list, "\n    %s (%s)", scan->shown[i].path, scan->shown[i].kind);
-	if (scan->count > KEY_SCAN_SHOWN)
-		strbuf_printf(&list, "\n    and %zu more", scan->count - KEY_SCAN_SHOWN);
-	char *text = strbuf_take(&list);
+	if (scan->package_count > 0)
+		ctl_warn(ctl, NULL, CODE(keys_of_packages),
+			"files of packages contain keys, such as %s (%zu in all). They are probably test data; anyone on the network can read them",
+			scan->of_package.path, scan->package_count);
+}
 
-	ctl_warn(ctl, NULL, CODE(secrets_published),
-		"this push publishes secrets. Anyone on the network can read them, regardless of their file modes:%s",
-		text);
-	free(text);
+void key_scan_fini(struct key_scan *scan)
+{
+	free(scan->found);
 }

@@ -5,13 +5,16 @@
 #include "ctl/image/root/root_initrd.h"
 #include "ctl/image/root/root_pack.h"
 #include "ctl/image/root/root_squashfs.h"
+#include "ctl/image/transfer/image_secrets.h"
 #include "proto/base/array.h"
 #include "proto/base/file.h"
+#include "proto/base/hash.h"
 #include "proto/base/mem.h"
 
 #include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <locale.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -158,24 +161,19 @@ static int choose_kernel(struct making *making)
 }
 
 /* A finished squashfs is pushed as it is, and everybody on the network can read it. */
-static int check_secrets(const struct making *making)
+static void note_identity(const struct making *making)
 {
-	char question[IMAGE_PATH_BYTES + 400];
-
 	if (making->survey.has_machine_id) {
 		ctl_hint(making->ctl,
 			"%s contains a machine ID, which all machines would share. Before "
 			"packing it, run: truncate -s 0 etc/machine-id",
 			making->name);
 	}
-	if (!making->survey.has_host_keys)
-		return CTL_OK;
-	snprintf(question, sizeof question,
-		"%.400s contains private SSH host keys, which anyone on the network could read. "
-		"To have each machine generate its own, unpack the file and push the directory: "
-		"unsquashfs -d DIR FILE",
-		making->name);
-	return (int)ctl_confirm(making->ctl, question);
+	if (making->survey.has_host_keys)
+		ctl_hint(making->ctl,
+			"%s contains private SSH host keys. To have each machine generate its own, unpack the file "
+			"and push the directory: unsquashfs -d DIR FILE",
+			making->name);
 }
 
 static void note_network(const struct making *making)
@@ -300,6 +298,27 @@ static int list_files(const struct making *making, struct root_image *image)
 	return CTL_OK;
 }
 
+static int list_secrets(const struct making *making, struct root_image *image)
+{
+	char path[64], source[IMAGE_PATH_BYTES + 32], text[320], error[IMAGE_PATH_BYTES + 160];
+
+	for (size_t i = 0; i < making->survey.keys.count; i++) {
+		const struct key_found *found = &making->survey.keys.found[i];
+
+		snprintf(path, sizeof path, IMAGE_SECRETS_NOTE "%016" PRIx64,
+			hash_mixed(found->path, strlen(found->path), 0));
+		snprintf(source, sizeof source, "%s/%s", making->directory, basename(path));
+		snprintf(text, sizeof text, "%s\n%s\n", found->path, found->kind);
+		/* An archive may have a path twice. */
+		if (access(source, F_OK) == 0)
+			continue;
+		if (file_replace_text(source, 0600, text, error, sizeof error) != 0)
+			return ctl_fail(making->ctl, CTL_REFUSED, "%s", error);
+		image_files_add(&image->files, &image->file_count, path, source, strlen(text));
+	}
+	return CTL_OK;
+}
+
 /* ---- all of it */
 
 static int survey(struct making *making)
@@ -348,8 +367,10 @@ static int make(struct making *making, struct root_image *image)
 		result = survey(making);
 	if (result == CTL_OK)
 		key_scan_warn(making->ctl, &making->survey.keys);
-	if (result == CTL_OK)
-		result = making->is_packed ? check_secrets(making) : check_tree(making);
+	if (result == CTL_OK && making->is_packed)
+		note_identity(making);
+	else if (result == CTL_OK)
+		result = check_tree(making);
 	if (result == CTL_OK)
 		result = choose_kernel(making);
 	if (result == CTL_OK)
@@ -362,7 +383,12 @@ static int make(struct making *making, struct root_image *image)
 		result = pack(making);
 	if (result == CTL_OK)
 		result = write_facts(making);
-	return result == CTL_OK ? list_files(making, image) : result;
+	if (result == CTL_OK)
+		result = list_secrets(making, image);
+	if (result == CTL_OK)
+		result = list_files(making, image);
+	image_files_sort(image->files, image->file_count);
+	return result;
 }
 
 int root_image_make(const struct ctl *ctl, const char *source, const struct root_wanted *wanted,

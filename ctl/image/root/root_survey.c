@@ -156,6 +156,7 @@ void root_survey_fini(struct root_survey *survey)
 		free(survey->files[i].copy);
 	}
 	free(survey->files);
+	key_scan_fini(&survey->keys);
 	memset(survey, 0, sizeof *survey);
 }
 

@@ -268,6 +268,7 @@ static int read_list(const struct ctl *ctl, const char *image, struct image_file
 	ret_files->sources = mem_calloc(count, sizeof(char *));
 	ret_files->stamps = mem_calloc(count, sizeof *ret_files->stamps);
 	ret_files->is_download = mem_calloc(count, sizeof(bool));
+	ret_files->is_derived = false;
 	ret_files->churn = is_live ? mem_calloc(count, sizeof *ret_files->churn) : NULL;
 	image_files_sort(list, count);
 	take_files(list, count, ret_files, hashes);

@@ -21,6 +21,7 @@ struct image_files {
 	struct image_stamp *stamps; /* what each was when it was hashed */
 	bool *is_download;          /* as in struct image_file_at */
 	struct image_churn *churn;  /* NULL: a file that changes is an error */
+	bool is_derived;            /* pxectl has made the files from images that are published */
 };
 
 /* A file by the path that it has in the image, and where it is now. */

@@ -366,6 +366,15 @@ int image_guard_loaders(struct ctl *ctl, const char *name, const Pxe__ImageVersi
 	return CTL_OK;
 }
 
+int image_guard_current(struct ctl *ctl, const char *name, const Pxe__ImageVersion **ret_version)
+{
+	struct guard guard = {.ctl = ctl};
+	const int result = load_current(&guard, name);
+
+	*ret_version = guard.current;
+	return result;
+}
+
 static bool is_root(const Pxe__ImageVersion *version)
 {
 	return image_files_look_up(version, ROOT_IMAGE_FACTS) != NULL &&
@@ -374,10 +383,10 @@ static bool is_root(const Pxe__ImageVersion *version)
 
 static int check_root(struct ctl *ctl, const Pxe__ImageVersion *next)
 {
-	struct guard guard = {.ctl = ctl};
-	const int result = is_root(next) ? CTL_OK : load_current(&guard, next->image);
+	const Pxe__ImageVersion *current = NULL;
+	const int result = is_root(next) ? CTL_OK : image_guard_current(ctl, next->image, &current);
 
-	if (result != CTL_OK || !is_root(guard.current))
+	if (result != CTL_OK || !is_root(current))
 		return result;
 	return ctl_fail_as(ctl, CTL_REFUSED, CODE(image_is_root, next->image),
 		"image %s is a root file system, which these files would replace", next->image);

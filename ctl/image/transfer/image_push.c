@@ -8,18 +8,17 @@
 #include "ctl/cli/ctl_report.h"
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
-#include "ctl/image/media/key_scan.h"
 #include "ctl/image/transfer/image_guard.h"
 #include "ctl/image/transfer/image_list.h"
 #include "ctl/image/transfer/image_needs.h"
 #include "ctl/image/transfer/image_room.h"
+#include "ctl/image/transfer/image_secrets.h"
 #include "ctl/image/transfer/image_upload.h"
 #include "ctl/object/edit.h"
 #include "proto/base/array.h"
 #include "proto/codec/manifest.h"
 #include "proto/diag/codes/cluster.h"
 #include "proto/diag/codes/image.h"
-#include "proto/diag/codes/security.h"
 #include "proto/msg/msg_copy.h"
 
 #include <inttypes.h>
@@ -235,35 +234,6 @@ static int print_result(const struct push *push, const char *image, json_t *memb
 	return CTL_OK;
 }
 
-static void warn_of_keys(const struct ctl *ctl, const struct image_files *files)
-{
-	struct key_scan scan = {0};
-
-	for (size_t i = 0; i < files->version->n_files; i++)
-		key_scan_add_file(&scan, files->version->files[i]->path, files->sources[i],
-			files->version->files[i]->bytes);
-	key_scan_warn(ctl, &scan);
-}
-
-/* Other TFTP servers refuse such files, so their owners may rely on the mode. */
-static void warn_of_modes(const struct ctl *ctl, const struct image_files *files)
-{
-	const char *first = NULL;
-	size_t count = 0;
-	struct stat st;
-
-	if (strcmp(files->version->image, IMAGE_TFTP_ROOT) != 0)
-		return;
-	for (size_t i = 0; i < files->version->n_files; i++)
-		if (stat(files->sources[i], &st) == 0 && (st.st_mode & S_IROTH) == 0 &&
-			count++ == 0)
-			first = files->version->files[i]->path;
-	if (count > 0)
-		ctl_warn(ctl, NULL, CODE(secrets_published),
-			"this push publishes files that are not world-readable, such as %s (%zu in all). Anyone on the network can read them",
-			first, count);
-}
-
 /* Commits nothing if a file turns out to be stale. */
 static int push_version(
 	struct ctl *ctl, struct image_files *files, struct image_live *live, json_t *members)
@@ -304,10 +274,8 @@ static int push_files(
 
 		if (result == CTL_OK)
 			result = image_guard_confirm(ctl, files);
-		if (result == CTL_OK && is_first) {
-			warn_of_keys(ctl, files);
-			warn_of_modes(ctl, files);
-		}
+		if (result == CTL_OK)
+			result = image_secrets_check(ctl, files);
 		if (result == CTL_OK)
 			result = push_version(ctl, files, live, members);
 		if (result != CTL_OK)

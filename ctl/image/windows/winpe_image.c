@@ -247,6 +247,7 @@ static int push(struct ctl *ctl, struct winpe_image *image, const char *name)
 		return result;
 	ctl->out = ctl->err;
 	ctl->format = CTL_TABLE;
+	files.is_derived = true;
 	result = image_push(ctl, &files);
 	ctl->out = out;
 	ctl->format = format;

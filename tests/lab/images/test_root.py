@@ -123,14 +123,14 @@ def test_a_finished_squashfs_is_pushed_as_it_is(healthy, tree, push, tmp_path):
     run("mksquashfs", tree, whole, "-quiet", "-no-progress")
     run("mksquashfs", tree, bare, "-quiet", "-no-progress", "-e", "boot")
     done = push(whole, check=False)
-    assert done.returncode == 2 and "private SSH host keys" in done.stderr and "--yes" in done.stderr, done
-    push(whole, "--yes")
+    assert done.returncode == 9 and "private SSH host keys" in done.stderr and "--publish" in done.stderr, done
+    push(whole, "--publish", "etc/ssh")
     got = pull(healthy, tmp_path / "got")
     assert (got / "live/filesystem.squashfs").read_bytes() == whole.read_bytes()
     assert (got / "vmlinuz").read_text() == f"kernel {NEW}"
     done = push(bare, "--yes", check=False)
     assert done.returncode == 2 and "has no kernel" in done.stderr and "--kernel FILE" in done.stderr, done
-    push(bare, "--yes", "--kernel", tree / f"boot/vmlinuz-{OLD}", "--initrd", tree / f"boot/initrd.img-{OLD}")
+    push(bare, "--publish", "etc/ssh", "--kernel", tree / f"boot/vmlinuz-{OLD}", "--initrd", tree / f"boot/initrd.img-{OLD}")
     assert (pull(healthy, tmp_path / "got") / "vmlinuz").read_text() == f"kernel {OLD}"
     whole.write_bytes(whole.read_bytes()[:1000])
     done = push(whole, check=False)
@@ -154,7 +154,7 @@ def test_an_unpacked_image_is_packed_with_the_current_additions(healthy, tree, p
 def test_a_finished_squashfs_that_may_hang_at_reboot_gets_a_note(healthy, tree, push, tmp_path):
     def notes(name):
         run("mksquashfs", tree, tmp_path / name, "-quiet", "-no-progress")
-        return push(tmp_path / name, "--yes").stderr
+        return push(tmp_path / name, "--yes", "--publish", "etc/ssh").stderr
 
     assert "hang at reboot" not in notes("plain")
     (tree / "usr/lib/systemd/system/networking.service").write_text("[Unit]\n")
@@ -354,7 +354,7 @@ def named_secrets(done):
 
 
 @pytest.mark.parametrize("source", ["directory", "tar", "squashfs", "plain image"])
-def test_a_push_names_the_secrets_that_it_publishes(healthy, tree, push, tmp_path, source):
+def test_a_push_stops_at_secrets_until_they_are_allowed(healthy, tree, push, tmp_path, source):
     run("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", tmp_path / "ssh")
     run("ssh-keygen", "-q", "-t", "ecdsa", "-m", "PEM", "-N", "passphrase", "-f", tmp_path / "pem")
     run("openssl", "genpkey", "-algorithm", "RSA", "-outform", "DER", "-out", tmp_path / "der")
@@ -376,17 +376,45 @@ def test_a_push_names_the_secrets_that_it_publishes(healthy, tree, push, tmp_pat
         secrets["etc/ssh/ssh_host_rsa_key"] = "is left out of the other sources"
     if source == "plain image":
         write(packed, secrets | harmless)
-        done = healthy.nodes[0].pxectl("image", "push", "plain", packed)
-    else:
-        done = push(tree if source == "directory" else packed, "--yes")
-    assert named_secrets(done) == set(secrets), done.stderr
+
+    def attempt(*options):
+        return healthy.nodes[0].pxectl("image", "push", name, tree if source == "directory" else packed,
+                                       *([] if source == "plain image" else ["--root"]), *options, check=False)
+
+    name = f"secrets-{source.split()[0]}"
+    done = attempt()
+    assert done.returncode == 9 and attempt("--yes").returncode == 9 and named_secrets(done) == set(secrets), done.stderr
+    assert healthy.nodes[0].pxectl("image", "show", name, check=False).returncode == 6
+    assert named_secrets(attempt("--publish", "/etc/", "--publish", "opt/*")) == {"root/.ssh/id_ed25519", "var/lib/dkms/mok"}
+    assert attempt("--publish", "*").returncode == 0
+    if source in ("directory", "plain image"):
+        changed = tree if source == "directory" else packed
+        write(changed, {"etc/motd": "changed"})
+        assert attempt().returncode == 0
+        write(changed, {"root/.ssh/id_new": key})
+        assert named_secrets(attempt()) == {"root/.ssh/id_new"}
 
 
-def test_the_list_of_secrets_is_bounded_and_prefers_the_sites_own(healthy, tree, push):
+def test_the_list_of_secrets_is_bounded_and_omits_the_keys_of_packages(healthy, tree, push):
     assert "warning" not in push(tree).stderr
-    write(tree, {f"usr/share/examples/{number}.p12": "x" for number in range(99)} | {"var/\x1b[2J.keytab": "x"})
-    done = push(tree, "-q")
-    assert len(named_secrets(done)) == 30 and "var/?[2J.keytab" in named_secrets(done) and "and 70 more" in done.stderr, done.stderr
+    write(tree, {f"usr/share/examples/{number}.p12": "x" for number in range(99)})
+    assert "(99 in all)" in push(tree).stderr
+    write(tree, {f"var/\x1b[2J{number}.keytab": "x" for number in range(100)})
+    done = push(tree, "-q", check=False)
+    assert len(named_secrets(done)) == 30 and "var/?[2J" in done.stderr and "and 70 more" in done.stderr, done.stderr
+
+
+def test_a_push_stops_at_a_small_file_that_is_private_among_public_ones(healthy, tmp_path):
+    def attempt(name):
+        return healthy.nodes[0].pxectl("image", "push", name, tmp_path, check=False)
+
+    write(tmp_path, {"menu.cfg": "public", "token": "private", "initrd.img": "x" * 300_000})
+    for name in ("token", "initrd.img"):
+        (tmp_path / name).chmod(0o600)
+    done = attempt("modes")
+    assert done.returncode == 9 and "token (not world-readable)" in done.stderr and "initrd.img" not in done.stderr, done
+    (tmp_path / "menu.cfg").chmod(0o600)
+    assert attempt("modes").returncode == 0
 
 
 ARM64_KERNEL = bytes(56) + b"ARM\x64" + bytes(4) + b"code" * 50_000
@@ -408,7 +436,7 @@ def test_the_image_has_the_files_that_firmware_loads(healthy, tree, push, tmp_pa
     write(tree, {"boot/firmware/config.txt": "dtoverlay=a\nauto_initramfs=1\ninclude more.txt\n[pi4]\nkernel=kernel8.img\ninitramfs old",
                  "boot/firmware/more.txt": "gpu_mem=16\n"})
     if source == "squashfs":
-        run("mksquashfs", tree, tmp_path / "packed", "-quiet", "-no-progress")
+        run("mksquashfs", tree, tmp_path / "packed", "-quiet", "-no-progress", "-e", "etc/ssh")
     notes = push(tree if source == "directory" else tmp_path / "packed", "--yes").stderr
     assert "--shim efi/shimaa64.efi" in notes and "and push again" not in notes, notes
     got = pull(healthy, tmp_path / "got")

@@ -78,7 +78,7 @@ def test_compare_agrees_with_dnsmasq(lab, client, tmp_path, option):
         with tempfile.TemporaryDirectory() as root:
             names = generate(chance, trait, Path(root))
             conf.write_text(f"{CONFIG.format(root=root)}{option}\n")
-            node.pxectl("image", "push", "tftp", root)
+            node.pxectl("image", "push", "tftp", root, "--publish", "*")  # a trait makes a file private
             with dnsmasq(client, conf):
                 assert fetch(client, "127.0.0.1", "pxelinux.cfg/default")
                 differing = [name for name in names if fetch(client, "127.0.0.1", name) != fetch(client, node.ip, name)]

@@ -40,6 +40,7 @@ export const REMEDIES = {
 	rollout_host_left: "Rollouts are paused, resumed and cancelled under Installations.",
 	rollout_keeps_profile: "Rollouts are paused, resumed and cancelled under Installations.",
 	rollout_paused: "Rollouts are paused, resumed and cancelled under Installations.",
+	secrets_published: "Remove them from the upload.",
 	service_outside: "Choose Set service addresses under Subnets.",
 	ssh_key_invalid: "Paste the key itself, which is the line in its .pub file.",
 	ssh_key_missing: "Add the variable ssh_key to the profile or its hosts, with the line in your key's .pub file.",
