@@ -534,7 +534,7 @@ const struct command image_version_commands[] = {
 		"The current, previous and staged versions are kept, and so are those that a "
 		"profile names, that a one-time boot still needs, or that machines may still "
 		"use: for some hours after a version was replaced, and for a week after a "
-		"machine last read from it by NFS.",
+		"machine last read from it by NFS, or as long as that machine keeps its lease.",
 		"  pxectl image gc --dry-run", OPTIONS(gc_options), cmd_image_gc},
 	{"image", "remove", "NAME[@DIGEST] ...", 1, COMMAND_ARGS_MAX,
 		"remove an image or one of its versions; asks if it is in use", NULL, NULL,

@@ -27,6 +27,8 @@ enum state_level {
 	STATE_LEVEL_FIRM_LOCKS = 9,
 	/* A late report gives a one-time boot whose result was unknown its result. */
 	STATE_LEVEL_LATE_RESULTS = 9,
+	/* A replaced version stays while a machine that may have mounted it has a lease. */
+	STATE_LEVEL_MOUNTED_VERSIONS = 9,
 };
 
 /* The highest one. */

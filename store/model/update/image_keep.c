@@ -6,15 +6,21 @@
  * If machines could get such a version, it stays for MODEL_REPLACED_MS more: those that began to
  * boot it have its digits in their URLs, and go on with it. Of one image at most MODEL_REPLACED_MAX
  * stay so, the newest. One that machines read from by NFS stays for MODEL_READ_MS since they last
- * did: it may be their root. There are at most MODEL_READ_MAX of those.
+ * did, and while such a machine still has its lease: it may be their root. There are at
+ * most MODEL_READ_MAX of those.
  */
 #include "proto/base/text.h"
+#include "proto/msg/msg_ip.h"
 #include "store/model/lookup/lookup_rollout.h"
+#include "store/model/state_level.h"
 #include "store/model/update/mutate.h"
 #include <string.h>
 
 #define KEEP_PREVIOUS      "prev"
 #define KEEP_READ_AGAIN_MS 1800000 /* nodes tell it every hour, each for itself */
+#define KEEP_READ_LAG_MS                                                                           \
+	7200000 /* ImageVersion.read_ms may be this much older than the last read */
+#define KEEP_MOUNTED_MS 86400000 /* after which a mounted version is checked again */
 
 /* What follows "NAME@"; NULL: the reference is to another image, or to whatever is current. */
 static const char *keep_version_of(const char *ref, const char *image)
@@ -151,20 +157,58 @@ static bool keep_is_over(const Pxe__ImageVersion *version, uint64_t now_ms)
 	return version->until_ms != 0 && version->until_ms <= now_ms;
 }
 
-static bool keep_is_read(const struct model *model, const Pxe__ImageVersion *version)
+static bool keep_has_lease(
+	const struct model *model, const Pxe__Machine *machine, ProtobufCBinaryData ip)
 {
-	return version->read_ms != 0 &&
-	       model->stamp_ms < internal_after(version->read_ms, MODEL_READ_MS);
+	struct lease lease;
+
+	return model_lease_of_ip(model, msg_ip_get(ip), &lease) &&
+	       lease_state_at(&lease, model->stamp_ms) == PXE__LEASE_STATE__LEASE_BOUND &&
+	       internal_same_bytes((ProtobufCBinaryData){lease.mac_len, lease.mac}, machine->mac);
+}
+
+/* An idle machine may read nothing for weeks. The state does not say which version it has mounted, but
+ * it cannot be one that was pushed after the machine booted, or last read before that. */
+static bool keep_is_mounted(const struct model *model, const Pxe__ImageVersion *version)
+{
+	const Pxe__Machine *machine;
+
+	if (version->read_ms == 0 || !state_level_is(model, STATE_LEVEL_MOUNTED_VERSIONS))
+		return false;
+	for (size_t i = 0; (machine = internal_at(model, RECORD_MACHINE, i)) != NULL; i++) {
+		const Pxe__Profile *profile =
+			machine->boot_ms >= version->created_ms &&
+					machine->boot_ms <= version->read_ms + KEEP_READ_LAG_MS
+				? model_profile(model, machine->profile)
+				: NULL;
+
+		if (profile != NULL &&
+			(strcmp(profile->image, version->image) == 0 ||
+				keep_version_of(profile->image, version->image) != NULL) &&
+			(keep_has_lease(model, machine, machine->ip) ||
+				keep_has_lease(model, machine, machine->ip6)))
+			return true;
+	}
+	return false;
+}
+
+/* Returns 0 if no machine uses the version. */
+static uint64_t keep_used_until(const struct model *model, const Pxe__ImageVersion *version)
+{
+	const uint64_t until_ms = internal_after(version->read_ms, MODEL_READ_MS);
+
+	if (version->read_ms != 0 && model->stamp_ms < until_ms)
+		return until_ms;
+	return keep_is_mounted(model, version) ? internal_after(model->stamp_ms, KEEP_MOUNTED_MS)
+					       : 0;
 }
 
 /* How long one that nothing names any more stays. */
 static uint64_t keep_until(const struct apply *a, const Pxe__ImageVersion *version)
 {
-	uint64_t until_ms = version->until_ms != 0 ? version->until_ms
-						   : internal_after(a->now_ms, MODEL_REPLACED_MS);
-	if (!keep_is_read(a->model, version))
-		return until_ms;
-	return internal_max(until_ms, internal_after(version->read_ms, MODEL_READ_MS));
+	return internal_max(keep_used_until(a->model, version),
+		version->until_ms != 0 ? version->until_ms
+				       : internal_after(a->now_ms, MODEL_REPLACED_MS));
 }
 
 void internal_image_was_read(struct apply *a, ProtobufCBinaryData digest)
@@ -193,7 +237,7 @@ static const Pxe__ImageVersion *keep_surplus(
 	size_t count = 0, most = are_read ? MODEL_READ_MAX : MODEL_REPLACED_MAX;
 	for (size_t i = keep_first_version(model, image);
 		(version = keep_version_at(model, image, i)) != NULL; i++) {
-		if (version->until_ms == 0 || keep_is_read(model, version) != are_read)
+		if (version->until_ms == 0 || (keep_used_until(model, version) != 0) != are_read)
 			continue;
 		count++;
 		if (oldest == NULL || version->until_ms < oldest->until_ms)
@@ -208,7 +252,9 @@ void internal_image_tidy(struct apply *a, const Pxe__Image *image)
 	size_t at = keep_first_version(a->model, image->name);
 	while ((version = keep_version_at(a->model, image->name, at)) != NULL) {
 		bool is_named = keep_is_named(a->model, image, version->digest);
-		if (!is_named && (!version->published || keep_is_over(version, a->now_ms))) {
+		if (!is_named &&
+			(!version->published || (keep_is_over(version, a->now_ms) &&
+							!keep_is_mounted(a->model, version)))) {
 			mutate_remove_same(a, RECORD_IMAGE_VERSION, &version->base);
 			continue;
 		}
@@ -243,6 +289,8 @@ uint32_t apply_image_sweep(struct apply *a, uint32_t max)
 		/* A profile may have come to name it. */
 		if (image != NULL && keep_is_named(a->model, image, version->digest))
 			keep_set_until(a, version, 0);
+		else if (keep_is_mounted(a->model, version))
+			keep_set_until(a, version, internal_after(a->now_ms, KEEP_MOUNTED_MS));
 		else
 			mutate_remove_same(a, RECORD_IMAGE_VERSION, &version->base);
 		count++;

@@ -2,6 +2,9 @@
 #include "tests/unit/store/model/model_kit.h"
 
 #include "proto/codec/manifest.h"
+#include "proto/msg/msg_ip.h"
+
+#define HOUR_MS UINT64_C(3600000)
 
 static char *text(const char *t)
 {
@@ -273,6 +276,68 @@ static void test_a_replaced_version_stays_for_those_that_read_it(void **state)
 	assert_false(has_version(kit, "img", 1));
 }
 
+static void report_boot(struct kit *kit, ipaddr ip)
+{
+	uint8_t mac[6], bytes[IP_BYTES_MAX];
+	Pxe__Machine machine = PXE__MACHINE__INIT, *machines[] = {&machine};
+	Pxe__Seen seen = PXE__SEEN__INIT;
+	Pxe__Command command = PXE__COMMAND__INIT;
+
+	kit_mac(1, mac);
+	machine.mac = kit_bytes(mac, sizeof mac);
+	machine.ip = msg_ip_field(ip, bytes);
+	machine.boot_ms = kit->now_ms;
+	machine.profile = text("p");
+	seen.machines = machines;
+	seen.n_machines = 1;
+	command.op_case = PXE__COMMAND__OP_SEEN;
+	command.seen = &seen;
+	kit_expect(kit, kit_apply(kit, &command), V(OK), "");
+}
+
+/* A machine mounts version 1, which is then replaced, and renews its lease for a month without reading. */
+static ipaddr leave_machine_idle(struct kit *kit)
+{
+	put_profile(kit, "img");
+	kit_expect(kit, kit_offer(kit, 1, 0), V(OK), "");
+	const ipaddr ip = kit->result.lease.ip;
+
+	report_boot(kit, ip);
+	tell_read(kit, 1, 1000);
+	push(kit, "img", 3);
+	for (uint64_t hour = 0; hour <= UINT64_C(30) * 24; hour++) {
+		kit_at(kit, 1000 + hour * HOUR_MS);
+		kit_expect(kit, kit_bind(kit, 1, ip, 7200, true), V(OK), "");
+		sweep(kit);
+	}
+	for (uint8_t n = 4; n <= 6 + MODEL_REPLACED_MAX; n++)
+		push(kit, "img", n);
+	assert_true(has_version(kit, "img", 1));
+	return ip;
+}
+
+static void test_the_root_of_an_idle_machine_stays_until_its_lease_ends(void **state)
+{
+	struct kit *kit = *state;
+
+	(void)leave_machine_idle(kit);
+	kit_at(kit, HOUR_MS * 32 * 24);
+	sweep(kit);
+	assert_false(has_version(kit, "img", 1));
+}
+
+static void test_the_root_of_an_idle_machine_stays_until_it_boots_again(void **state)
+{
+	struct kit *kit = *state;
+	const ipaddr ip = leave_machine_idle(kit);
+
+	report_boot(kit, ip);
+	kit_at(kit, HOUR_MS * 32 * 24);
+	kit_expect(kit, kit_bind(kit, 1, ip, 7200, true), V(OK), "");
+	sweep(kit);
+	assert_false(has_version(kit, "img", 1));
+}
+
 /* Anybody can read: disks do not fill for that. */
 static void test_of_versions_that_are_read_so_many_stay(void **state)
 {
@@ -420,6 +485,8 @@ int main(void)
 		TEST(test_only_a_published_version_is_tagged),
 		TEST(test_a_replaced_version_stays_for_those_that_boot_it),
 		TEST(test_a_replaced_version_stays_for_those_that_read_it),
+		TEST(test_the_root_of_an_idle_machine_stays_until_its_lease_ends),
+		TEST(test_the_root_of_an_idle_machine_stays_until_it_boots_again),
 		TEST(test_of_versions_that_are_read_so_many_stay),
 		TEST(test_of_replaced_versions_the_newest_stay),
 		TEST(test_a_replaced_version_that_is_back_stays),
