@@ -390,6 +390,22 @@ static int remove_version(struct ctl *ctl, const char *text, bool force)
 		ctl, PXE__OBJECT_KIND__OBJECT_IMAGE_VERSION, "image version", name, force);
 }
 
+static int confirm_image_readers(struct ctl *ctl, const char *name)
+{
+	const Pxe__ImageVersion *newest = NULL;
+	struct image_lists lists;
+	const int result = image_lists_load(ctl, &lists);
+
+	for (size_t i = 0; result == CTL_OK && i < lists.versions->n_image_versions; i++) {
+		const Pxe__ImageVersion *version = lists.versions->image_versions[i];
+
+		if (strcmp(version->image, name) == 0 &&
+			(newest == NULL || version->read_ms > newest->read_ms))
+			newest = version;
+	}
+	return newest != NULL ? confirm_readers(ctl, &lists, newest, name) : result;
+}
+
 static int remove_image(struct ctl *ctl, const char *name, const void *in)
 {
 	bool force = command_flag(in, "force");
@@ -397,6 +413,9 @@ static int remove_image(struct ctl *ctl, const char *name, const void *in)
 	if (strchr(name, '@') != NULL)
 		return remove_version(ctl, name, force);
 	int result = force ? CTL_OK : image_guard_loaders(ctl, name, NULL);
+
+	if (result == CTL_OK && !force)
+		result = confirm_image_readers(ctl, name);
 	return result == CTL_OK ? objects_delete(ctl, KIND(IMAGE), "image", name, force) : result;
 }
 

@@ -119,3 +119,11 @@ def test_an_isolated_node_renews_the_fallback_lease_of_a_reader(site, diskless):
     site.wait_serving()
     assert wait_for("the merged lease", lambda: runs(survivor, client))["mac"] == client.mac
     survivor.pxectl("cluster", "set", "mclt=10m")
+
+
+def test_an_image_that_a_machine_reads_is_removed_only_with_consent(site, diskless):  # noqa: F811
+    node, client = site.nodes[0], diskless()
+    wait_for("the cluster to record the read", lambda: any(int(one["read_ms"]) for one in node.json("image", "show", "root")["image_versions"]))
+    done = node.pxectl("image", "remove", "root", check=False)
+    assert done.returncode == 2 and "machines read from root" in done.stderr and "--yes" in done.stderr, done
+    client.reader.reads_on("after the refusal")
