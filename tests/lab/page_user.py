@@ -134,6 +134,8 @@ class User:
         """Checks that nothing is wider than the window, and adds the serious findings of axe-core to the browser's complaints.
         Saves a screenshot if PXE_PICTURES names a directory."""
         self.settle()
+        # A list is dimmed while it loads, which lowers its contrast.
+        self.browser.wait("the lists", """!document.querySelector('[aria-busy=true] .inventory')""")
         too_wide = self.browser.js(f"""[document.documentElement, {TOP}].filter((one) => one.scrollWidth > one.clientWidth).map((one) => [
             one.tagName, one.scrollWidth, one.clientWidth,
             [...one.querySelectorAll('*')].find((part) => part.getBoundingClientRect().right > one.clientWidth)?.outerHTML.slice(0, 200)])""")
