@@ -16,7 +16,7 @@ from choose import matches, matching, names_in, narrowed, with_prerequisites
 from collect import Collected
 from job import CORES, PYTHON, ROOT, Job, Tier
 from plan import DEV, LINT, TIDY_FILES, plan
-from plan_pytest import ASAN, COUNTS_TEST
+from plan_pytest import ASAN, COUNTS_TEST, SHARDS
 from reports import CtestReport, PytestReport
 
 # The phases. A failure is most likely, and cheapest to find, in the early ones.
@@ -125,9 +125,11 @@ def lab_jobs(jobs: Sequence[Job], changes: Sequence[Change], planned: set[str]) 
                  for test, name in tests if name not in names}
         if wanted := {name for name, paths in found.items() if paths}:
             is_slow = job.lane == "machines" or any(needs_another_build(test) for test, name in tests if name in wanted)
-            candidates.append(Candidate(part_of(job, wanted, SLOWEST if is_slow else SOURCES), set().union(*found.values())))
+            phase = SLOWEST if is_slow else NEW_TESTS if any(test.file.stem in SHARDS for test, _ in tests) else SOURCES
+            candidates.append(Candidate(part_of(job, wanted, phase), set().union(*found.values())))
     chosen, left = ranked(candidates, {change.path: weight(change) for change in changes}, ALLOWANCE_S - sum(map(costs.guessed_cpu_s, own)))
-    return [*own, *chosen], left
+    order = {job.name: number for number, job in enumerate(jobs)}  # the longest files first, so that none runs alone at the end
+    return sorted([*own, *chosen], key=lambda job: order[job.name]), left
 
 
 @dataclass
