@@ -8,6 +8,7 @@ import struct
 import subprocess
 import threading
 import time
+from pathlib import Path
 
 import pytest
 from conftest import BUILD, make_lab
@@ -517,13 +518,21 @@ def test_a_full_disk_at_start_is_said(healthy):
         healthy.wait_equal()
 
 
+def is_stopped(node):
+    return all("\nState:\tT" in status.read_text() for status in Path(f"/proc/{node.process.pid}/task").glob("*/status"))
+
+
 def test_a_disk_that_becomes_read_only_ends_its_node_only(healthy):
     victim = victim_of(healthy, "leader")
     victim.kill()
     with SmallDisk(victim) as disk:
         victim.start()
         healthy.wait_equal()
+        # A sync that is in flight when the journal aborts fails with EIO, before the file system is read-only.
+        victim.kill(signal.SIGSTOP)
+        wait_for("all threads to stop", lambda: is_stopped(victim))
         run("sh", "-c", f"echo 1 > /sys/fs/ext4/$(basename $(findmnt -no SOURCE {disk.data}))/trigger_fs_error")
+        victim.kill(signal.SIGCONT)
         with Load(healthy) as load:
             expect_end(victim, "read-only")
         victim.start(wait=False)
