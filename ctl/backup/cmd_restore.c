@@ -15,8 +15,8 @@
 #include "ctl/cluster/node_setup.h"
 #include "ctl/cluster/offline.h"
 #include "ctl/cluster/others_ask.h"
-#include "ctl/object/dhcp_ask.h"
 #include "ctl/object/edit.h"
+#include "proto/host/dhcp_ask.h"
 
 #include "proto/base/array.h"
 #include "proto/base/file.h"

@@ -4,10 +4,10 @@
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
 #include "ctl/cluster/node_setup.h"
-#include "ctl/object/dhcp_ask.h"
 #include "ctl/object/edit.h"
 #include "ctl/object/service_note.h"
 #include "ctl/preflight/host_check.h"
+#include "proto/host/dhcp_ask.h"
 #include "proto/value/edit_message.h"
 
 #include "proto/base/array.h"

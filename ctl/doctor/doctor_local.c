@@ -2,7 +2,6 @@
 
 #include "ctl/client/client.h"
 #include "ctl/cluster/node_interface.h"
-#include "ctl/object/dhcp_ask.h"
 #include "ctl/object/neighbour_ask.h"
 #include "ctl/object/service_note.h"
 #include "ctl/preflight/host_check.h"
@@ -13,6 +12,7 @@
 #include "proto/diag/codes/doctor.h"
 #include "proto/diag/codes/general.h"
 #include "proto/diag/codes/network.h"
+#include "proto/host/dhcp_ask.h"
 #include "proto/host/last_words.h"
 #include "proto/host/port_holder.h"
 #include "proto/msg/msg_address.h"

@@ -1,12 +1,12 @@
 #include "ctl/object/dhcp_note.h"
 
 #include "ctl/client/client.h"
-#include "ctl/object/dhcp_ask.h"
 #include "proto/base/text.h"
 #include "proto/cred/node_conf.h"
 #include "proto/diag/codes/cluster.h"
 #include "proto/diag/codes/network.h"
 #include "proto/finding/finding.h"
+#include "proto/host/dhcp_ask.h"
 #include "proto/msg/msg_address.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/msg/msg_settings.h"

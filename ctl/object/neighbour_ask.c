@@ -1,7 +1,7 @@
 #include "ctl/object/neighbour_ask.h"
 
-#include "ctl/object/segment.h"
 #include "proto/base/clock.h"
+#include "proto/host/segment.h"
 #include "proto/wire/packet/neighbour.h"
 
 #include <assert.h>

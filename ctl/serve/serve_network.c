@@ -2,11 +2,11 @@
 
 #include "ctl/client/client.h"
 #include "ctl/cluster/node_interface.h"
-#include "ctl/object/dhcp_ask.h"
 #include "ctl/serve/serve_step.h"
 #include "proto/base/net.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
+#include "proto/host/dhcp_ask.h"
 #include "proto/host/port_holder.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/value/edit_message.h"

@@ -61,6 +61,7 @@ ROWS: dict[str, list[str]] = {
     "proto/filter/": ["corpus/filter", "unit/node/manage/select/", *lab("filters commands")],
     "proto/finding/": HEALTH,
     "proto/host/": lab("init serve errors doctor_host"),
+    "proto/host/dhcp_ask": lab("init create:turning other_servers"),
     "proto/msg/": [SHORT, *lab("json golden")],
     "proto/msg/{admin,selection,task,diagnostic,refusal}.proto": [SHORT, *lab("json api"), *script("*")],
     "proto/msg/{backup,command,journal,peer,records,rollout}.proto": [SHORT, *UPGRADE],

@@ -1,9 +1,8 @@
-#include "ctl/object/dhcp_ask.h"
+#include "proto/host/dhcp_ask.h"
 
-#include "ctl/cli/ctl.h"
-#include "ctl/object/segment.h"
 #include "proto/base/clock.h"
 #include "proto/base/net.h"
+#include "proto/host/segment.h"
 #include "proto/wire/dhcp/dhcp4_build.h"
 #include "proto/wire/packet/udp4.h"
 

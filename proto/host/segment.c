@@ -1,4 +1,4 @@
-#include "ctl/object/segment.h"
+#include "proto/host/segment.h"
 
 #include <arpa/inet.h>
 #include <errno.h>

@@ -1,6 +1,6 @@
-/* ctl/object/segment.h: asking all machines on an interface's segment. Edge file; needs CAP_NET_RAW. */
-#ifndef CTL_OBJECT_SEGMENT_H
-#define CTL_OBJECT_SEGMENT_H
+/* proto/host/segment.h: asking all machines on an interface's segment. Edge file; needs CAP_NET_RAW. */
+#ifndef PROTO_HOST_SEGMENT_H
+#define PROTO_HOST_SEGMENT_H
 
 #include <netpacket/packet.h>
 #include <stdint.h>

@@ -1,11 +1,11 @@
-/* ctl/object/dhcp_ask.h: does another DHCP server answer on this segment? Asked before a new cluster
+/* proto/host/dhcp_ask.h: does another DHCP server answer on this segment? Asked before a new cluster
  * begins to.
  *
  * Edge: sends a DISCOVER and listens for OFFERs. DHCP snooping requires the interface's own MAC address
  * in it, so a client identifier distinguishes it from the host's. Blocks; needs CAP_NET_RAW.
  */
-#ifndef CTL_OBJECT_DHCP_ASK_H
-#define CTL_OBJECT_DHCP_ASK_H
+#ifndef PROTO_HOST_DHCP_ASK_H
+#define PROTO_HOST_DHCP_ASK_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,5 +1,5 @@
 /* What counts as another server's OFFER. */
-#include "ctl/object/dhcp_ask.h"
+#include "proto/host/dhcp_ask.h"
 
 #include "proto/wire/dhcp/dhcp4_build.h"
 #include "proto/wire/packet/udp4.h"
