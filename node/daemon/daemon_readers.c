@@ -16,17 +16,12 @@ _Static_assert(NFS_READER_BYTES == REPLICA_READER_BYTES &&
 
 static void tell_others(struct daemon *daemon, const struct nfs_reader *list, size_t count)
 {
-	uint8_t *data = count == 0 ? NULL : calloc(count, NFS_READER6_BYTES);
-	Pxe__Readers message = PXE__READERS__INIT;
+	if (count == 0)
+		return;
+	Pxe__Readers *message = nfs_readers_pack(list, count);
 
-	if (data != NULL) {
-		message.ip4.data = data;
-		message.ip4.len = nfs_readers_pack(list, count, false, data);
-		message.ip6.data = data + message.ip4.len;
-		message.ip6.len = nfs_readers_pack(list, count, true, message.ip6.data);
-		replica_broadcast_readers(daemon->replica, &message);
-	}
-	free(data);
+	replica_broadcast_readers(daemon->replica, message);
+	pxe__readers__free_unpacked(message, NULL);
 }
 
 /* Each node must know of a mount before that machine starts again. This overwrites the list. */
@@ -72,8 +67,7 @@ void daemon_readers_on_told(void *ctx, const Pxe__Readers *readers)
 {
 	struct daemon *daemon = ctx;
 
-	nfs_readers_on_told(daemon->readers, false, readers->ip4.data, readers->ip4.len);
-	nfs_readers_on_told(daemon->readers, true, readers->ip6.data, readers->ip6.len);
+	nfs_readers_on_told(daemon->readers, readers);
 }
 
 size_t daemon_readers_get(void *ctx, struct nfs_reader ret_list[NFS_READERS_MAX])

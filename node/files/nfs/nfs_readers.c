@@ -118,6 +118,7 @@ void nfs_readers_note(struct nfs_readers *readers, ipaddr ip, ipaddr here_ip,
 		struct nfs_reader *reader = take(readers, ip, id);
 		reader->read_s = reader->here_s = readers->now_s;
 		reader->here_ip = here_ip;
+		reader->server = (uint32_t)here_ip;
 		reader->has_read = true;
 		if (mounted)
 			reader->mounted_s = readers->now_s;
@@ -147,10 +148,12 @@ static uint32_t older(uint32_t a, uint32_t b)
 	return a < b ? a : b;
 }
 
-size_t nfs_readers_pack(const struct nfs_reader *list, size_t count, bool is6, uint8_t *ret_data)
+static ProtobufCBinaryData pack_family(
+	const struct nfs_reader *list, size_t count, bool is6, struct cursor_writer *servers)
 {
+	uint8_t *data = mem_calloc(count + 1, NFS_READER6_BYTES);
 	struct cursor_writer out;
-	cursor_writer_init(&out, ret_data, count * (is6 ? NFS_READER6_BYTES : NFS_READER_BYTES));
+	cursor_writer_init(&out, data, count * NFS_READER6_BYTES);
 	for (size_t i = 0; i < count; i++) {
 		uint8_t ip[IP_BYTES_MAX];
 		if (ip_is6(list[i].ip) != is6)
@@ -159,9 +162,24 @@ size_t nfs_readers_pack(const struct nfs_reader *list, size_t count, bool is6, u
 		cursor_put_bytes(&out, list[i].id, NFS_ID_BYTES);
 		cursor_put_u32(&out, list[i].mounted_s);
 		cursor_put_u32(&out, list[i].read_s);
+		cursor_put_u32(servers, list[i].server);
 	}
 	assert(!out.failed);
-	return out.size;
+	return (ProtobufCBinaryData){out.size, data};
+}
+
+Pxe__Readers *nfs_readers_pack(const struct nfs_reader *list, size_t count)
+{
+	Pxe__Readers *message = mem_alloc(sizeof *message);
+	struct cursor_writer servers;
+
+	pxe__readers__init(message);
+	message->servers.len = count * sizeof list->server;
+	message->servers.data = mem_alloc(message->servers.len + 1);
+	cursor_writer_init(&servers, message->servers.data, message->servers.len);
+	message->ip4 = pack_family(list, count, false, &servers);
+	message->ip6 = pack_family(list, count, true, &servers);
+	return message;
 }
 
 /* Under the lock. Another node's clock may be ahead of ours by a little; what is to come would
@@ -176,25 +194,38 @@ static void merge(struct nfs_readers *readers, const struct nfs_reader *told)
 		!is_known(readers, told->ip, told->id))
 		return;
 	struct nfs_reader *reader = take(readers, told->ip, told->id);
+	if (read_s > reader->read_s || (read_s == reader->read_s && reader->server == 0))
+		reader->server = told->server;
 	reader->read_s = newer(reader->read_s, read_s);
 	reader->mounted_s = newer(reader->mounted_s, older(told->mounted_s, read_s));
 }
 
-void nfs_readers_on_told(struct nfs_readers *readers, bool is6, const uint8_t *data, size_t bytes)
+static void merge_family(struct nfs_readers *readers, bool is6, ProtobufCBinaryData data,
+	struct cursor_reader *servers)
 {
 	uint8_t ip[IP_BYTES_MAX];
 	size_t ip_bytes = is6 ? sizeof ip : 4;
 	struct cursor_reader in;
-	cursor_reader_init(&in, data, bytes);
-	pthread_mutex_lock(&readers->lock);
+	cursor_reader_init(&in, data.data, data.len);
 	while (cursor_left(&in) >= (is6 ? NFS_READER6_BYTES : NFS_READER_BYTES)) {
 		cursor_copy(&in, ip, ip_bytes);
 		struct nfs_reader told = {.ip = ip_read(ip, ip_bytes)};
 		cursor_copy(&in, told.id, sizeof told.id);
 		told.mounted_s = cursor_u32(&in);
 		told.read_s = cursor_u32(&in);
+		told.server = cursor_u32(servers);
 		merge(readers, &told);
 	}
+}
+
+void nfs_readers_on_told(struct nfs_readers *readers, const Pxe__Readers *message)
+{
+	struct cursor_reader servers;
+
+	cursor_reader_init(&servers, message->servers.data, message->servers.len);
+	pthread_mutex_lock(&readers->lock);
+	merge_family(readers, false, message->ip4, &servers);
+	merge_family(readers, true, message->ip6, &servers);
 	pthread_mutex_unlock(&readers->lock);
 }
 

@@ -12,6 +12,7 @@
 
 #include "node/files/nfs/nfs_tree.h"
 #include "proto/base/ip.h"
+#include "proto/msg/peer.pb-c.h"
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -24,6 +25,7 @@ struct nfs_reader {
 	uint8_t id[NFS_ID_BYTES]; /* how the version's digest begins */
 	uint32_t mounted_s;       /* 0: not known */
 	uint32_t read_s;
+	uint32_t server; /* the last 4 bytes of the address that it read from; 0: not known */
 	/* At this node alone: when it read last, and at which address of ours. 0: never. */
 	uint32_t here_s;
 	ipaddr here_ip;
@@ -44,12 +46,12 @@ void nfs_readers_note(struct nfs_readers *readers, ipaddr ip, ipaddr here_ip,
 void nfs_readers_set_renewed(struct nfs_readers *readers, ipaddr ip);
 /* All, by address and version. */
 size_t nfs_readers_get(struct nfs_readers *readers, struct nfs_reader ret_list[NFS_READERS_MAX]);
-/* Packs the readers of one family for the other nodes (Readers.ip4 or ip6), and returns the size;
- * and merges what another node has sent. */
+/* Packs readers for the other nodes, and merges what another node has sent. Free the message with
+ * pxe__readers__free_unpacked(). */
 #define NFS_READER_BYTES  28u
 #define NFS_READER6_BYTES 40u
-size_t nfs_readers_pack(const struct nfs_reader *list, size_t count, bool is6, uint8_t *ret_data);
-void nfs_readers_on_told(struct nfs_readers *readers, bool is6, const uint8_t *data, size_t bytes);
+Pxe__Readers *nfs_readers_pack(const struct nfs_reader *list, size_t count);
+void nfs_readers_on_told(struct nfs_readers *readers, const Pxe__Readers *message);
 size_t nfs_readers_count(struct nfs_readers *readers);
 /* Of such a list, keep those who may read on: not who has mounted another version since it read
  * last, as a machine does that was started anew. Returns how many. Pure. */

@@ -43,11 +43,10 @@ static int teardown(void **state)
 static void tell(struct site *s, unsigned from)
 {
 	size_t count = nfs_readers_get(s->node[from], s->list);
-	uint8_t *data = malloc(count * NFS_READER6_BYTES + 1);
-	for (int is6 = 0; is6 < 2; is6++)
-		nfs_readers_on_told(
-			s->node[1 - from], is6, data, nfs_readers_pack(s->list, count, is6, data));
-	free(data);
+	Pxe__Readers *message = nfs_readers_pack(s->list, count);
+
+	nfs_readers_on_told(s->node[1 - from], message);
+	pxe__readers__free_unpacked(message, NULL);
 }
 
 static size_t now(struct site *s, unsigned node)
@@ -175,6 +174,33 @@ static void readers_of_both_families_reach_the_other_node(void **state)
 	assert_int_equal(s->list[1].mounted_s, NOW_S);
 }
 
+static void every_node_knows_the_address_that_a_machine_reads_from(void **state)
+{
+	struct site *s = *state;
+	nfs_readers_note(s->node[0], 6, HERE, old_version, true);
+	nfs_readers_note(s->node[0], 7, HERE, old_version, true);
+	tell(s, 0);
+	nfs_readers_set_time(s->node[1], NOW_S + 60);
+	nfs_readers_note(s->node[1], 7, HERE + 1, old_version, true);
+	tell(s, 0);
+	assert_int_equal(now(s, 1), 2);
+	assert_int_equal(s->list[0].server, HERE);
+	assert_int_equal(s->list[1].server, HERE + 1);
+}
+
+static void a_message_without_addresses_leaves_them_unknown(void **state)
+{
+	struct site *s = *state;
+	nfs_readers_note(s->node[0], 7, HERE, old_version, true);
+	Pxe__Readers *message = nfs_readers_pack(s->list, now(s, 0)), older = *message;
+
+	older.servers = (ProtobufCBinaryData){0, NULL};
+	nfs_readers_on_told(s->node[1], &older);
+	pxe__readers__free_unpacked(message, NULL);
+	assert_int_equal(now(s, 1), 1);
+	assert_int_equal(s->list[0].server, 0);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -188,6 +214,8 @@ int main(void)
 		TEST(nothing_is_noted_while_the_time_is_not_known),
 		TEST(where_there_is_no_room_the_oldest_goes),
 		TEST(readers_of_both_families_reach_the_other_node),
+		TEST(every_node_knows_the_address_that_a_machine_reads_from),
+		TEST(a_message_without_addresses_leaves_them_unknown),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
