@@ -20,7 +20,6 @@
 
 #include <inttypes.h>
 #include <string.h>
-#include <unistd.h>
 
 /* The first option that only a rollout has; NULL: none is given. */
 static const char *rollout_option(const struct invocation *in)
@@ -132,16 +131,12 @@ static int read_rollout(const struct ctl *ctl, const struct invocation *in,
 	return CTL_OK;
 }
 
-/* A script that only arms one host gets the same verdict from the arming itself. */
-static bool needs_plan(const struct select_names *names, const struct once_arm *order)
-{
-	return names->count > 1 || order->switches_power || isatty(STDIN_FILENO);
-}
-
 static int arm_together(
 	struct ctl *ctl, const struct select_names *names, const struct once_arm *order)
 {
-	int result = needs_plan(names, order) ? once_arm_check(ctl, names, order) : CTL_OK;
+	/* A single arming gives the same verdict by itself. */
+	int result = names->count > 1 || order->switches_power ? once_arm_check(ctl, names, order)
+							       : CTL_OK;
 
 	if (result == CTL_OK)
 		result = order->switches_power ? rollout_together_run(ctl, names, order)
@@ -414,7 +409,7 @@ static int cmd_boot_cancel(struct ctl *ctl, const struct invocation *in)
 
 static const struct command_option boot_cancel_options[] = {
 	{"matching", NULL, false,
-		"@GROUP also selects the hosts that only match the group's rules"},
+		"@GROUP also selects the hosts that only match the group's rules (the default)"},
 };
 
 static const struct command_option boot_show_options[] = {WAIT_FOR_BOOT_OPTION};

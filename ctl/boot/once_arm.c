@@ -5,19 +5,17 @@
 #include "ctl/cli/ctl_report.h"
 #include "ctl/client/client.h"
 #include "ctl/client/each.h"
+#include "ctl/client/review_print.h"
 #include "ctl/client/select.h"
 #include "ctl/object/objects.h"
-#include "proto/codec/diagnostic.h"
 #include "proto/diag/codes/erasure.h"
 #include "proto/diag/codes/general.h"
-#include "proto/diag/codes/variable.h"
 #include "proto/msg/msg_copy.h"
 #include "proto/rule/profile/erases.h"
 #include "proto/rule/warning/warning.h"
 
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 void once_arm_print(const struct ctl *ctl, const struct once_arm *order, const char *host,
 	uint64_t revision, const char *detail)
@@ -76,11 +74,6 @@ int once_arm_check_power(
 	return power->action == PXE__POWER_ACTION__POWER_CYCLE
 		       ? select_confirm(ctl, names, question)
 		       : CTL_OK;
-}
-
-static bool is_interactive(const struct ctl *ctl)
-{
-	return isatty(STDIN_FILENO) && !ctl->yes;
 }
 
 static int skip_locked(
@@ -158,37 +151,13 @@ static int refuse_repeat(const struct ctl *ctl, const Pxe__RolloutPlan *plan)
 	return CTL_OK;
 }
 
-/* The armings print the warnings that the plan has omitted. */
+/* The armings print the other warnings, and those that the plan has omitted. */
 static void warn_of_rollouts(const struct ctl *ctl, const Pxe__RolloutPlan *plan)
 {
-	for (size_t i = 0; i < plan->n_diagnostics; i++) {
-		const char *kind = plan->diagnostics[i]->kind;
-		const struct diag warning = diagnostic_of(plan->diagnostics[i]);
-
-		if (strcmp(kind, warning_kind_name(WARNING_ROLLOUT)) == 0 &&
-			(warning.code == NULL || strcmp(warning.code, CODE_NAME(omitted)) != 0))
-			ctl_warn_of_node(ctl, kind, DIAG_AS(&warning));
-	}
-}
-
-static int confirm_missing_login(const struct ctl *ctl, const Pxe__RolloutPlan *plan)
-{
-	size_t found = 0;
-
-	for (size_t i = 0; i < plan->n_diagnostics; i++) {
-		const struct diag warning = diagnostic_of(plan->diagnostics[i]);
-
-		if (strcmp(plan->diagnostics[i]->kind,
-			    warning_kind_name(WARNING_SSH_KEY_MISSING)) != 0 ||
-			(warning.code != NULL &&
-				strcmp(warning.code, CODE_NAME(ssh_password_only)) == 0))
-			continue;
-		ctl_warn(ctl, plan->diagnostics[i]->kind, DIAG_AS(&warning));
-		found++;
-	}
-	return found > 0 ? (int)ctl_confirm(
-				   ctl, "A disk will be erased for a system without a login.")
-			 : CTL_OK;
+	for (size_t i = 0; i < plan->n_diagnostics; i++)
+		if (strcmp(plan->diagnostics[i]->kind, warning_kind_name(WARNING_ROLLOUT)) == 0 &&
+			strcmp(plan->diagnostics[i]->code, CODE_NAME(omitted)) != 0)
+			review_print_reply(ctl, &plan->diagnostics[i], 1);
 }
 
 /* A power cycle has its own question, which lists the hosts. */
@@ -233,11 +202,11 @@ int once_arm_check(struct ctl *ctl, const struct select_names *names, const stru
 {
 	const bool finds_repeats =
 		names->count > 1 && !order->switches_power && !order->options->again;
-	const bool shows_plan = is_interactive(ctl) && (names->count > 1 || order->switches_power);
+	const bool shows_plan = select_is_watched(ctl);
 	Pxe__RolloutPlan *plan;
 	int result = once_plan_read(ctl, names, order->profile, finds_repeats, &plan);
 
-	if (result == CTL_OK && (names->count > 1 || order->switches_power))
+	if (result == CTL_OK)
 		result = check_locks(ctl, plan, order->profile);
 	if (result == CTL_OK)
 		result = refuse_repeat(ctl, plan);
@@ -245,9 +214,11 @@ int once_arm_check(struct ctl *ctl, const struct select_names *names, const stru
 		rollout_start_print_disks(ctl, plan);
 	if (result == CTL_OK && finds_repeats && plan->erases)
 		warn_of_rollouts(ctl, plan);
-	if (result == CTL_OK && is_interactive(ctl))
-		result = confirm_missing_login(ctl, plan);
-	if (result == CTL_OK && is_interactive(ctl) && plan->erases && names->count > 1)
+	if (result == CTL_OK) {
+		review_memory_of(ctl)->accepts_codes = true;
+		result = review_confirm_reply(ctl, plan->diagnostics, plan->n_diagnostics);
+	}
+	if (result == CTL_OK && select_is_watched(ctl) && plan->erases && names->count > 1)
 		result = confirm_erasure(ctl, names, order);
 	if (result == CTL_OK && order->switches_power)
 		result = once_arm_check_power(ctl, names, &order->power);

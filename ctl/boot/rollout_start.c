@@ -5,7 +5,7 @@
 #include "ctl/cli/ctl_report.h"
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
-#include "ctl/client/node_warning.h"
+#include "ctl/client/review_print.h"
 #include "proto/base/array.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
@@ -17,7 +17,6 @@
 #include <inttypes.h>
 #include <string.h>
 #include <sys/param.h>
-#include <unistd.h>
 
 #define START_MS 75000 /* to check and store ROLLOUT_HOSTS_MAX hosts on a busy node */
 
@@ -164,18 +163,20 @@ static int check(struct ctl *ctl, const struct select_names *names,
 	} else if (!ctl->quiet && plan->problems == 0) {
 		rollout_start_print_disks(ctl, plan);
 	}
-	node_warning_print_plan(ctl, plan);
+	review_print_reply(ctl, plan->diagnostics, plan->n_diagnostics);
 	if (plan->problems > 0)
 		return fail_problems(ctl, plan);
-	/* Scripts do not expect a question without --power-cycle. */
-	const bool needs_a_look =
-		plan->erases && (plan->n_warnings > 0 || names->count > 1) && isatty(STDIN_FILENO);
-	if (start->is_dry_run || !(start->options.power_cycle || needs_a_look))
+	if (start->is_dry_run)
 		return CTL_OK;
-	request->if_revision = ctl->yes ? 0 : plan->revision;
+	result = review_confirm_reply(ctl, plan->diagnostics, plan->n_diagnostics);
+	const bool needs_a_look = plan->erases && (plan->n_warnings > 0 || names->count > 1) &&
+				  select_is_watched(ctl);
+	if (result != CTL_OK || !(start->options.power_cycle || needs_a_look))
+		return result;
+	request->if_revision = select_is_watched(ctl) ? plan->revision : 0;
 	snprintf(question, sizeof question, "%s to boot %.63s%s",
 		start->options.power_cycle ? "power-cycled" : "armed", start->options.profile,
-		needs_a_look ? ", which ERASES A DISK" : "");
+		plan->erases ? ", which ERASES A DISK" : "");
 	return select_confirm(ctl, names, question);
 }
 

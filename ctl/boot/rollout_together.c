@@ -5,7 +5,7 @@
 #include "ctl/cli/ctl_report.h"
 #include "ctl/client/client.h"
 #include "ctl/client/each.h"
-#include "ctl/client/node_warning.h"
+#include "ctl/client/review_print.h"
 #include "ctl/client/rollout_copy.h"
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
@@ -215,7 +215,7 @@ int rollout_together_run(
 		together.copy.number = plan->rollout->number;
 		together.copy.kept_ms = clock_now_ms();
 		together.revision = plan->revision;
-		node_warning_print_plan(ctl, plan);
+		review_print_reply(ctl, plan->diagnostics, plan->n_diagnostics);
 		result = switch_all(&together, names);
 	}
 	/* With --wait, the results of the boots say so, if every host has one. */

@@ -25,7 +25,7 @@ const struct command_option command_globals[] = {
 		"key was changed"},
 	{"timeout", "TIME", false, "give up after this time (default 10s)"},
 	{"quiet", NULL, false, "print results only"},
-	{"yes", NULL, false, "do not ask for confirmation"},
+	{"yes", NULL, false, "answer every question with yes, and accept every harm"},
 	{"no-header", NULL, false, "print tables without a header line"},
 	{"color", "WHEN", false, "auto, always or never (NO_COLOR is honoured)"},
 	{"help", NULL, false, "show help for the command"},
@@ -34,7 +34,7 @@ const struct command_option command_globals[] = {
 const size_t command_global_count = ARRAY_COUNT(command_globals);
 
 const struct command_option command_force_options[] = {
-	{"force", NULL, false, "remove without confirmation, even if in use"},
+	{"force", NULL, false, "remove it even if it is in use"},
 };
 
 static struct command_option option_of(const struct field *field)

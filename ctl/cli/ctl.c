@@ -118,8 +118,13 @@ int ctl_fail_refusal(const struct ctl *ctl, enum ctl_exit code, const Pxe__Refus
 	va_list args;
 
 	va_start(args, format);
-	fail(ctl, code, refusal, message_format(ctl, NO_CODE, format, args));
+	struct message message = message_format(ctl, NO_CODE, format, args);
+
 	va_end(args);
+	if (message.text[0] != '\0')
+		fail(ctl, code, refusal, message);
+	else
+		message_free(&message);
 	return (int)code;
 }
 

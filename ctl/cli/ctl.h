@@ -69,8 +69,9 @@ struct ctl {
 	/* The command may read from a node whose state is older than STATE_LEVEL_MIN (ctl/client/client.h). */
 	bool reads_old_state;
 	const struct invocation *publishing; /* the command, if it has the option --publish */
-	bool told_stale;       /* that answers are given without the quorum: said once */
-	bool has_probed_dhcp;  /* this command has already looked for other DHCP servers */
+	bool told_stale;      /* that answers are given without the quorum: said once */
+	bool adapts_profiles; /* after its pushes, which may therefore rename boot files */
+	bool trusts_content;  /* the files of a push are verified or confirmed: see image_guard.h */
 	bool has_checked_host; /* this command has already run ctl/preflight/host_check.h */
 	FILE *out, *err;
 	/* Called every 50 ms or more often while an answer is waited for; false: give up. NULL:
@@ -93,7 +94,8 @@ int ctl_fail(const struct ctl *ctl, enum ctl_exit code, const char *format, ...)
 /* The same with a specific diagnostic code, instead of the name of the exit code. */
 int ctl_fail_as(const struct ctl *ctl, enum ctl_exit code, struct diag_advice advice,
 	const char *format, ...) __attribute__((format(printf, 4, 5)));
-/* The same for a text that quotes a node's refusal, whose members the report gets. It may be NULL. */
+/* The same for a text that quotes a node's refusal, whose members the report gets. It may be NULL.
+ * An empty text is that of an error that was printed already. */
 int ctl_fail_refusal(const struct ctl *ctl, enum ctl_exit code, const Pxe__Refusal *refusal,
 	const char *format, ...) __attribute__((format(printf, 4, 5)));
 /* The same, for an error in the value of one option or setting. */

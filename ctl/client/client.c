@@ -224,10 +224,9 @@ static uint8_t *pack(struct client *client, Pxe__AdminRequest request, size_t *r
 
 /* ---- one request at a time */
 
-static int exchange(struct ctl *ctl, const ProtobufCMessage *body, const struct client_call *call,
+static int exchange(struct ctl *ctl, Pxe__AdminRequest request, const struct client_call *call,
 	enum client_purpose purpose)
 {
-	Pxe__AdminRequest request = wrap(body);
 	size_t bytes;
 	uint8_t *data;
 	int result;
@@ -271,7 +270,7 @@ static int greet(struct ctl *ctl)
 {
 	Pxe__InfoQuery query = PXE__INFO_QUERY__INIT;
 	Pxe__AdminReply *reply = NULL;
-	const int result = exchange(ctl, &query.base,
+	const int result = exchange(ctl, wrap(&query.base),
 		&(struct client_call){.on_reply = copy_reply, .ctx = &reply}, CLIENT_READS);
 
 	pxe__admin_reply__free_unpacked(reply, NULL);
@@ -315,10 +314,21 @@ int client_try_stream(struct ctl *ctl, const ProtobufCMessage *body, const struc
 		result = check_level(ctl);
 	if (result != CTL_OK)
 		return result;
-	return exchange(ctl, body, call,
-		is_change(body)        ? CLIENT_CHANGES
-		: ctl->reads_old_state ? CLIENT_READS_OLD_STATE
-				       : CLIENT_READS);
+	if (!is_change(body) && ctl->reads_old_state)
+		return exchange(ctl, wrap(body), call, CLIENT_READS_OLD_STATE);
+	Pxe__AdminRequest request = wrap(body);
+
+	request.is_confirmed = ctl->yes || call->is_confirmed;
+	result = exchange(ctl, request, call, is_change(body) ? CLIENT_CHANGES : CLIENT_READS);
+	const Pxe__Refusal *refusal = client_refusal(ctl);
+
+	if (result == CTL_OK || refusal == NULL || refusal->n_harms == 0)
+		return result;
+	result = review_confirm_reply(ctl, refusal->harms, refusal->n_harms);
+	if (result != CTL_OK)
+		return client_set_error(ctl, result, "");
+	request.is_confirmed = true;
+	return exchange(ctl, request, call, CLIENT_CHANGES);
 }
 
 int client_stream(struct ctl *ctl, const ProtobufCMessage *body, const struct client_call *call)

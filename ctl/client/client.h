@@ -11,6 +11,9 @@
  * A node whose state is below STATE_LEVEL_MIN may ignore parts of a request, or answer in another form.
  * The client sends it no change, and rejects its replies unless ctl->reads_old_state is set.
  *
+ * If a node refuses a change for its harms, the client prints them, asks as ctl_confirm() does, and sends
+ * the change again as confirmed.
+ *
  * Functions return an exit code and print the error. Those named client_try_* do not print it: see
  * client_error(). A `body` is a member of AdminRequest's oneof, such as &status_query.base. The
  * client owns the replies and lists that it returns (NULL on failure); they are valid until
@@ -50,7 +53,8 @@ int client_leader_request(struct ctl *ctl, const ProtobufCMessage *body, unsigne
 size_t client_mark(const struct ctl *ctl);
 void client_release(struct ctl *ctl, size_t mark);
 
-/* Why the last request failed; "" if it succeeded, or if client_open() failed and printed why. */
+/* Why the last request failed; "" if it succeeded, or if the reason was printed already: client_open() has
+ * failed, or a harm was not accepted. */
 const char *client_error(const struct ctl *ctl);
 /* The same as data, if a node has refused the request; or NULL. It lasts until another request fails. */
 const Pxe__Refusal *client_refusal(const struct ctl *ctl);
@@ -129,6 +133,7 @@ struct client_call {
 	/* A stream such as watch; needs idle_ms. After the first reply it reconnects for as long as
 	 * it takes, and it is a success if the time ends while a node answers. */
 	bool ends_in_time;
+	bool is_confirmed; /* a node has reviewed the change, and the operator has accepted its harms */
 	/* Each reply; the last has more == false. False: that is enough. */
 	bool (*on_reply)(void *ctx, const Pxe__AdminReply *reply);
 	/* The answer is a refusal, which says more than its text. May be NULL. */

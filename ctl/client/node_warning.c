@@ -27,10 +27,3 @@ void node_warning_print_change(
 		lines += bytes + (lines[bytes] != '\0');
 	}
 }
-
-void node_warning_print_plan(const struct ctl *ctl, const Pxe__RolloutPlan *plan)
-{
-	for (size_t i = 0; i < plan->n_diagnostics; i++)
-		ctl_warn_of_node(
-			ctl, plan->diagnostics[i]->kind, DIAGNOSTIC_AS(plan->diagnostics[i]));
-}

@@ -9,6 +9,5 @@
 /* `lines` are the warnings of the change that `reply` answers. */
 void node_warning_print_change(
 	const struct ctl *ctl, const Pxe__AdminReply *reply, const char *lines);
-void node_warning_print_plan(const struct ctl *ctl, const Pxe__RolloutPlan *plan);
 
 #endif

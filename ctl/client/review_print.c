@@ -7,7 +7,6 @@
 #include "proto/base/strbuf.h"
 #include "proto/base/url_mask.h"
 #include "proto/codec/diagnostic.h"
-#include "proto/diag/codes/erasure.h"
 #include "proto/diag/codes/review.h"
 #include "proto/diag/codes/security.h"
 #include "proto/rule/kind.h"
@@ -27,6 +26,7 @@ void review_memory_fini(struct review_memory *memory)
 {
 	text_set_fini(&memory->shown);
 	text_set_fini(&memory->committed);
+	text_set_fini(&memory->accepted);
 	pxe__review__free_unpacked(memory->pending, NULL);
 }
 
@@ -93,13 +93,15 @@ static void show_first(const struct ctl *ctl, const struct review_item *items, s
 /* The authority's warning comes with every change of the settings until it is replaced. */
 static bool is_hidden(const struct ctl *ctl, const struct review_item *item)
 {
+	if (item->is_placed || diagnostic_is_harm(item->warning))
+		return item->is_placed && !ctl->quiet;
 	return ctl->quiet && (item->style == REVIEW_RULE ||
 				     strcmp(item->warning->code, CODE_NAME(authority_names)) == 0);
 }
 
 static void show(const struct ctl *ctl, const struct review_item *items, size_t count)
 {
-	size_t lines[WARNING_KINDS + 1] = {0}, more = 0;
+	size_t lines[WARNING_KINDS + 1][2] = {0}, more = 0;
 	struct text_set texts = {0};
 
 	fflush(ctl->out);
@@ -109,7 +111,7 @@ static void show(const struct ctl *ctl, const struct review_item *items, size_t 
 		const enum warning_kind kind = review_kind_of(items[i].warning);
 
 		if (review_is_wide_risk(kind, object_of(items[i].warning)->kind) ||
-			lines[kind]++ < LINES_MAX)
+			lines[kind][diagnostic_is_harm(items[i].warning)]++ < LINES_MAX)
 			show_first(ctl, items + i, count - i);
 		else
 			more++;
@@ -129,33 +131,102 @@ static bool remember(struct review_memory *memory, const Pxe__Diagnostic *warnin
 
 	free(key);
 	text_set_add(&memory->shown, warning->text);
-	return is_new && (review_needs_confirmation(warning) ||
-				 !text_set_has(&memory->committed, warning->text));
+	return is_new &&
+	       (diagnostic_is_harm(warning) || !text_set_has(&memory->committed, warning->text));
 }
 
-const char *review_print(const struct ctl *ctl, const struct review_item *items, size_t count)
+void review_print(const struct ctl *ctl, const struct review_item *items, size_t count)
 {
 	struct review_item *added = NULL;
-	const char *question = NULL, *withholding = NULL;
 	size_t added_count = 0;
 
 	for (size_t i = 0; i < count; i++) {
-		const enum warning_kind kind = review_kind_of(items[i].warning);
-
 		if (!remember(review_memory_of(ctl), items[i].warning))
 			continue;
 		ARRAY_PUSH(added, added_count, items[i]);
-		record(ctl, &items[i]);
-		if (strcmp(items[i].warning->code, CODE_NAME(installer_needs_arming)) == 0)
-			withholding = "A usual profile will be withheld.";
-		else if (kind == WARNING_ERASING_PROFILE)
-			question = "A usual profile will be an unattended installer.";
-		else if (kind == WARNING_LOCK_UNCOVERED && question == NULL)
-			question = "A locked machine will boot a profile that may erase a disk.";
+		if (!items[i].is_placed)
+			record(ctl, &items[i]);
 	}
 	show(ctl, added, added_count);
 	free(added);
-	return question != NULL ? question : withholding;
+}
+
+/* ---- consent */
+
+static int ask_consent(const struct ctl *ctl, const struct text_set *codes)
+{
+	struct strbuf list = {0};
+
+	for (size_t i = 0; i < codes->count; i++)
+		strbuf_item(&list, ", ", "%s", codes->texts[i]);
+	const int result = (int)ctl_confirm_as(ctl, (struct diag_advice){.code = codes->texts[0]},
+		"This change has been stopped, because it would do the harm described above (%s).",
+		list.text);
+
+	free(list.text);
+	return result;
+}
+
+int review_confirm(const struct ctl *ctl, const struct review_item *items, size_t count)
+{
+	struct review_memory *memory = review_memory_of(ctl);
+	struct review_item *harms = NULL;
+	struct text_set codes = {0}; /* of those that are not accepted yet */
+	struct ctl shown = *ctl;
+	size_t harm_count = 0;
+
+	for (size_t i = 0; i < count; i++) {
+		const Pxe__Diagnostic *warning = items[i].warning;
+
+		if (!diagnostic_is_harm(warning) ||
+			(ctl->adapts_profiles &&
+				strcmp(warning->code, CODE_NAME(boot_file_lost)) == 0))
+			continue;
+		ARRAY_PUSH(harms, harm_count, items[i]);
+		if (!text_set_has(&memory->accepted, warning->text) &&
+			!text_set_has(&memory->accepted, warning->code))
+			text_set_add(&codes, warning->code);
+	}
+	/* A hidden step would print the reasons for the question only after the answer. */
+	if (!ctl->yes && ctl_is_step(ctl))
+		shown.err = stderr;
+	review_print(&shown, harms, harm_count);
+	const int result = codes.count > 0 ? ask_consent(ctl, &codes) : CTL_OK;
+
+	for (size_t i = 0; i < harm_count && result == CTL_OK; i++)
+		text_set_add(&memory->accepted,
+			memory->accepts_codes ? harms[i].warning->code : harms[i].warning->text);
+	text_set_fini(&codes);
+	free(harms);
+	return result;
+}
+
+/* ---- replies */
+
+static struct review_item *items_new(Pxe__Diagnostic *const *warnings, size_t count)
+{
+	struct review_item *items = mem_calloc(count + 1, sizeof *items);
+
+	for (size_t i = 0; i < count; i++)
+		items[i] = (struct review_item){.warning = warnings[i], .style = REVIEW_EFFECT};
+	return items;
+}
+
+void review_print_reply(const struct ctl *ctl, Pxe__Diagnostic *const *warnings, size_t count)
+{
+	struct review_item *items = items_new(warnings, count);
+
+	review_print(ctl, items, count);
+	free(items);
+}
+
+int review_confirm_reply(const struct ctl *ctl, Pxe__Diagnostic *const *warnings, size_t count)
+{
+	struct review_item *items = items_new(warnings, count);
+	const int result = review_confirm(ctl, items, count);
+
+	free(items);
+	return result;
 }
 
 void review_print_omitted(const struct ctl *ctl, const Pxe__Review *review)

@@ -19,6 +19,7 @@
 #include "proto/diag/codes/object.h"
 #include "proto/diag/codes/security.h"
 #include "proto/diag/codes/system.h"
+#include "proto/msg/msg_copy.h"
 #include "proto/rule/field/defaults.h"
 #include "proto/rule/field/field.h"
 #include "proto/rule/field/rule.h"
@@ -93,6 +94,7 @@ static int provide_system(struct add_os *add)
 				"profile %s already exists. To update it and its image, and keep its "
 				"variables, add --replace",
 				add->name);
+	add->ctl->adapts_profiles = true;
 	return result == CTL_OK ? named_provide(&add->named, image_of(add), replaces) : result;
 }
 
@@ -300,6 +302,34 @@ static char *find_own_args(const struct add_os *add)
 	return shortest;
 }
 
+static bool is_of_part(const struct recipe_part *part, const char *name)
+{
+	for (size_t i = 0; i < part->template_count; i++)
+		if (strcmp(part->templates[i].name, name) == 0)
+			return true;
+	return false;
+}
+
+/* A template that no recipe names is the operator's. */
+static void keep_own_templates(const struct add_os *add, Pxe__Profile *profile)
+{
+	for (size_t i = 0; add->job.replaced != NULL && i < add->job.replaced->n_templates; i++) {
+		const Pxe__Template *old = add->job.replaced->templates[i];
+		bool is_own = recipe_profile_template(profile, old->name) == NULL;
+
+		for (size_t k = 0; k < add->recipes.count && is_own; k++) {
+			const struct recipe *recipe = add->recipes.recipes[k];
+
+			is_own = !is_of_part(&recipe->always, old->name) &&
+				 !is_of_part(&recipe->unattended, old->name) &&
+				 !is_of_part(&recipe->secrets, old->name);
+		}
+		if (is_own)
+			edit_append_message(
+				&profile->templates, &profile->n_templates, msg_copy(&old->base));
+	}
+}
+
 static int make_profile(struct add_os *add)
 {
 	Pxe__Profile *profile = add->profile;
@@ -350,8 +380,11 @@ static int make_profile(struct add_os *add)
 		profile->erases = declaration_of(add);
 	if (result == CTL_OK)
 		result = winpe_image_finish(add->ctl, &add->winpe, job, profile, &add->revision);
-	if (result == CTL_OK)
-		promise_permit(add);
+	if (result != CTL_OK)
+		return result;
+	recipe_answers_mark(job, profile);
+	keep_own_templates(add, profile);
+	promise_permit(add);
 	return result;
 }
 
@@ -409,7 +442,8 @@ static int add_profile(struct add_os *add)
 	if (result == CTL_OK)
 		result = make_profile(add);
 	if (result == CTL_OK)
-		result = change_review_confirm_put(add->ctl, &add->profile->base, NULL);
+		result = change_review_confirm_put(
+			add->ctl, &add->profile->base, NULL, add->job.replaced == NULL);
 	return result == CTL_OK ? put_profile(add) : result;
 }
 

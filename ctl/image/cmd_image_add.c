@@ -69,7 +69,7 @@ static int add_urls(struct ctl *ctl, const struct invocation *in)
 	}
 	if (result == CTL_OK) {
 		/* A checksum confirms the content, even if that is a web page or empty. */
-		ctl->yes = ctl->yes || files[0].checksum.kind != CHECKSUM_NONE;
+		ctl->trusts_content = files[0].checksum.kind != CHECKSUM_NONE;
 		result = cmd_push_paths(ctl, in, paths, true);
 		/* A refused push may have lacked disk space: the next run uses the same files. */
 		for (size_t i = 0; i < count; i++)

@@ -26,7 +26,6 @@
 
 #define VERIFY_IDLE_MS  600000u /* a node reads all its blobs again */
 #define VERIFY_TOLD_MAX 20u     /* paths of one image on one node */
-#define READ_OF_LATE_MS (UINT64_C(24) * 3600 * 1000)
 
 /* ---- tag */
 
@@ -357,22 +356,6 @@ static int cmd_image_gc(struct ctl *ctl, const struct invocation *in)
 	return result;
 }
 
-/* Machines whose root it is fail without it, so who removes it must know of them. */
-static int confirm_readers(const struct ctl *ctl, const struct image_lists *lists,
-	const Pxe__ImageVersion *version, const char *name)
-{
-	uint64_t now_ms = client_list_now_ms(lists->members);
-	char question[400], when[SHOW_BYTES];
-
-	if (version->read_ms == 0 || version->read_ms + READ_OF_LATE_MS < now_ms)
-		return CTL_OK;
-	snprintf(question, sizeof question,
-		"machines read from %.160s, most recently %s; those that use it as their root "
-		"file system will fail when it is removed",
-		name, show_when(version->read_ms, now_ms, when));
-	return (int)ctl_confirm(ctl, question);
-}
-
 static int remove_version(struct ctl *ctl, const char *text, bool force)
 {
 	const Pxe__ImageVersion *version;
@@ -383,27 +366,8 @@ static int remove_version(struct ctl *ctl, const char *text, bool force)
 	if (result != CTL_OK)
 		return result;
 	version_name(version, name, sizeof name);
-	result = force ? CTL_OK : confirm_readers(ctl, &lists, version, name);
-	if (result != CTL_OK)
-		return result;
 	return objects_delete(
 		ctl, PXE__OBJECT_KIND__OBJECT_IMAGE_VERSION, "image version", name, force);
-}
-
-static int confirm_image_readers(struct ctl *ctl, const char *name)
-{
-	const Pxe__ImageVersion *newest = NULL;
-	struct image_lists lists;
-	const int result = image_lists_load(ctl, &lists);
-
-	for (size_t i = 0; result == CTL_OK && i < lists.versions->n_image_versions; i++) {
-		const Pxe__ImageVersion *version = lists.versions->image_versions[i];
-
-		if (strcmp(version->image, name) == 0 &&
-			(newest == NULL || version->read_ms > newest->read_ms))
-			newest = version;
-	}
-	return newest != NULL ? confirm_readers(ctl, &lists, newest, name) : result;
 }
 
 static int remove_image(struct ctl *ctl, const char *name, const void *in)
@@ -412,10 +376,8 @@ static int remove_image(struct ctl *ctl, const char *name, const void *in)
 
 	if (strchr(name, '@') != NULL)
 		return remove_version(ctl, name, force);
-	int result = force ? CTL_OK : image_guard_loaders(ctl, name, NULL);
+	int result = image_guard_loaders(ctl, name, NULL);
 
-	if (result == CTL_OK && !force)
-		result = confirm_image_readers(ctl, name);
 	return result == CTL_OK ? objects_delete(ctl, KIND(IMAGE), "image", name, force) : result;
 }
 

@@ -9,6 +9,7 @@
 #include "proto/base/strbuf.h"
 #include "proto/diag/codes/image.h"
 #include "proto/diag/codes/secure_boot.h"
+#include "proto/diag/harm.h"
 #include "proto/rule/warning/warning.h"
 
 #include <glob.h>
@@ -114,11 +115,14 @@ static int push_and_report(struct ctl *ctl, const char *name, struct gathering *
 	image_files_sort(gathering->files, gathering->count);
 	if (read_gathered(name, gathering, &set))
 		result = read_current(ctl, name, &before);
+	efi_report_loaders(&set, &list);
+	efi_report_rise(&before, &set, &list);
+	for (size_t i = 0; i < list.count && result == CTL_OK; i++)
+		if (harm_is_code(list.item[i].diag.code))
+			result = (int)ctl_confirm_as(ctl, DIAG_AS(&list.item[i].diag));
 	if (result == CTL_OK)
 		result = image_push_list(ctl, name, gathering->files, gathering->count, NULL, NULL);
 	if (result == CTL_OK) {
-		efi_report_loaders(&set, &list);
-		efi_report_rise(&before, &set, &list);
 		if (list.count > 0)
 			finding_add(&list, FINDING_NOTE, EFI_REPORT_WHAT, CODE(efi_unverified),
 				EFI_REPORT_CAVEAT);

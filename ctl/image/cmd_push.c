@@ -237,7 +237,7 @@ static int cmd_image_push(struct ctl *ctl, const struct invocation *in)
 	ctl->publishing = in;
 	if (result == CTL_OK && checksum_option_is_given(in)) {
 		result = verify_sources(ctl, in);
-		ctl->yes = true; /* a checksum confirms the content, as in image add */
+		ctl->trusts_content = true;
 	}
 	bool is_root = command_flag(in, "root");
 

@@ -11,7 +11,6 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #define TRIAL_COMMANDS_MAX 512 /* the nodes' limit for one request */
 
@@ -28,42 +27,48 @@ static void append(Pxe__Review *review, const Pxe__Review *more)
 	review->omitted += more->omitted;
 }
 
-/* Returns the question, as review_print() does. */
-static const char *print(const struct ctl *ctl, bool (*is_wanted)(const Pxe__Diagnostic *warning))
+/* The caller frees the result. */
+static struct review_item *pending_items(
+	const struct ctl *ctl, bool (*is_wanted)(const Pxe__Diagnostic *warning), size_t *ret_count)
 {
 	const Pxe__Review *review = review_memory_of(ctl)->pending;
 	struct review_item *items = NULL;
-	size_t count = 0;
 
+	*ret_count = 0;
 	for (size_t i = 0; i < review->n_warnings; i++)
 		if (is_wanted == NULL || is_wanted(review->warnings[i]))
-			ARRAY_PUSH(items, count,
-				(struct review_item){review->warnings[i],
-					review_style_of(review->warnings[i]), NULL});
-	const char *question = review_print(ctl, items, count);
-
-	free(items);
-	return question;
+			ARRAY_PUSH(items, *ret_count,
+				(struct review_item){.warning = review->warnings[i],
+					.style = review_style_of(review->warnings[i])});
+	return items;
 }
 
-int change_review_take(struct ctl *ctl, const Pxe__Review *review)
+static void keep(struct ctl *ctl, const Pxe__Review *review, bool is_plural)
 {
 	struct review_memory *memory = review_memory_of(ctl);
 
 	pxe__review__free_unpacked(memory->pending, NULL);
 	memory->pending = empty_review();
-	memory->is_plural = true;
-	if (review != NULL)
-		append(memory->pending, review);
-	const bool asks = isatty(STDIN_FILENO);
-	struct ctl shown = *ctl;
+	memory->is_plural = is_plural;
+	memory->is_accepted = false;
+	append(memory->pending, review);
+}
 
-	/* A hidden step would print the reasons for the question only after the answer. */
-	if (asks && ctl_is_step(ctl))
-		shown.err = stderr;
-	const char *question = print(&shown, review_needs_confirmation);
+static int confirm_pending(struct ctl *ctl)
+{
+	size_t count;
+	struct review_item *items = pending_items(ctl, NULL, &count);
+	const int result = review_confirm(ctl, items, count);
 
-	return question != NULL && asks ? (int)ctl_confirm(ctl, question) : CTL_OK;
+	review_memory_of(ctl)->is_accepted = result == CTL_OK;
+	free(items);
+	return result;
+}
+
+int change_review_take(struct ctl *ctl, const Pxe__Review *review)
+{
+	keep(ctl, review, true);
+	return confirm_pending(ctl);
 }
 
 /* ---- the trial */
@@ -129,21 +134,25 @@ int change_review_confirm(struct ctl *ctl, const Pxe__Command *const *commands, 
 
 	for (size_t i = 0; i < count && trial.is_reviewed; i += TRIAL_COMMANDS_MAX)
 		result = request_trial(ctl, commands + i, count - i, &trial);
-	if (trial.is_reviewed || is_refused_anyway(ctl, result, count))
-		result = change_review_take(ctl, trial.review);
+	keep(ctl, trial.review, count > 1);
+	if (is_refused_anyway(ctl, result, count))
+		result = CTL_OK;
+	else if (trial.is_reviewed)
+		result = confirm_pending(ctl);
 	else
 		result = result == CTL_OK ? client_malformed(ctl) : client_report(ctl, result);
-	review_memory_of(ctl)->is_plural = count > 1;
 	pxe__review__free_unpacked(trial.review, NULL);
 	return result;
 }
 
-int change_review_confirm_put(struct ctl *ctl, ProtobufCMessage *object, const char *auto_subnet)
+int change_review_confirm_put(
+	struct ctl *ctl, ProtobufCMessage *object, const char *auto_subnet, bool is_new)
 {
 	Pxe__Put body = PXE__PUT__INIT;
 	const Pxe__Command command = client_command(&body.base), *commands[] = {&command};
 
 	kind_put_set(&body, object);
+	body.precondition = is_new ? PXE__PRECONDITION__PUT_CREATE : body.precondition;
 	body.choose_ip = auto_subnet != NULL;
 	if (body.choose_ip)
 		body.choose_subnet = (char *)(uintptr_t)auto_subnet; /* only read */
@@ -157,7 +166,11 @@ void change_review_print_if(
 {
 	if (review_memory_of(ctl)->pending == NULL)
 		return;
-	(void)print(ctl, is_wanted);
+	size_t count;
+	struct review_item *items = pending_items(ctl, is_wanted, &count);
+
+	review_print(ctl, items, count);
+	free(items);
 	review_print_omitted(ctl, review_memory_of(ctl)->pending);
 }
 

@@ -2,7 +2,6 @@
  *
  * The host is changed before the leases are released, so that the old card cannot renew them. After an
  * interruption, the same command does the remaining steps. */
-#include "ctl/client/review_print.h"
 #include "ctl/object/change_review.h"
 #include "ctl/object/edit.h"
 #include "ctl/object/edit_name.h"
@@ -19,8 +18,6 @@
 #include "proto/msg/msg_host.h"
 #include "proto/rule/kind.h"
 #include "proto/value/edit_message.h"
-
-#include <unistd.h>
 
 #define REPLACE_WAIT_MS   60000
 #define REPLACE_POLL_MS   200
@@ -197,19 +194,12 @@ static Pxe__Put put_of(const struct replacement *change, uint64_t revision)
 	return put;
 }
 
-/* The review asks only a terminal. Here a script needs --yes too, because the old cards may be erased. */
 static int confirm_risks(struct ctl *ctl, const struct replacement *change)
 {
 	Pxe__Put put = put_of(change, 0);
 	const Pxe__Command command = client_command(&put.base), *commands[] = {&command};
 	const int result = change_review_confirm(ctl, commands, 1);
-	const Pxe__Review *review = review_memory_of(ctl)->pending;
 
-	for (size_t i = 0; result == CTL_OK && review != NULL && i < review->n_warnings; i++)
-		if (review_needs_confirmation(review->warnings[i]) && !isatty(STDIN_FILENO))
-			return (int)ctl_confirm_as(ctl,
-				diag_recode(review->warnings[i]->code, NO_CODE),
-				"A machine that starts with one of the old cards may be erased.");
 	for (size_t i = 0; result == CTL_OK && change->is_locked && i < change->before->n_mac; i++)
 		if (!msg_host_has_mac(change->host, &change->before->mac[i]))
 			return (int)ctl_confirm_as(ctl, CODE(unlock),

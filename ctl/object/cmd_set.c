@@ -3,7 +3,6 @@
 
 #include "ctl/cli/command.h"
 #include "ctl/client/client.h"
-#include "ctl/object/dhcp_note.h"
 #include "ctl/object/edit.h"
 #include "ctl/object/objects.h"
 #include "ctl/object/service_note.h"
@@ -180,9 +179,8 @@ static int change_and_put(struct ctl *ctl, const struct invocation *in, const Px
 	int result = cmd_set_apply(ctl, in->args, in->arg_count, settings, changes);
 
 	if (result == CTL_OK)
-		result = change_review_confirm_put(ctl, &settings->base, NULL);
+		result = change_review_confirm_put(ctl, &settings->base, NULL, false);
 	if (result == CTL_OK) {
-		dhcp_note_change(ctl, &list->settings->base, &settings->base);
 		probe_services(ctl, list->settings, settings);
 		result =
 			objects_put(ctl, &settings->base, NULL, list->revision, ret_done, ret_text);

@@ -11,10 +11,7 @@
 #include "proto/msg/msg_address.h"
 #include "proto/msg/msg_copy.h"
 #include "proto/rule/kind.h"
-#include "proto/rule/review/review_list.h"
 #include "proto/value/edit_message.h"
-
-#include <unistd.h>
 
 #define SET_IDLE_MS  20000
 #define SET_TOTAL_MS 90000
@@ -40,16 +37,7 @@ static int confirm_hosts(const struct ctl *ctl, const Pxe__HostsPlan *plan, cons
 	return result;
 }
 
-static bool is_risky(const Pxe__Review *review)
-{
-	for (size_t i = 0; i < review->n_warnings; i++)
-		if (review_needs_confirmation(review->warnings[i]))
-			return true;
-	return false;
-}
-
-/* An answer holds only for the hosts that were selected when the operator gave it. */
-static int confirm(void *ctx, const Pxe__HostsPlan *plan, bool differs)
+static int confirm(void *ctx, const Pxe__HostsPlan *plan)
 {
 	const struct run *run = ctx;
 	int result = CTL_OK;
@@ -57,9 +45,6 @@ static int confirm(void *ctx, const Pxe__HostsPlan *plan, bool differs)
 	if (run->action == HOSTS_ACTION(REMOVE) &&
 		!select_are_plain(run->in->args, run->in->arg_count))
 		result = confirm_hosts(run->ctl, plan, "removed");
-	else if (differs && isatty(STDIN_FILENO) && is_risky(hosts_job_plan(run->job)->review))
-		result =
-			confirm_hosts(run->ctl, plan, "changed, because the selection has changed");
 	return result == CTL_OK ? change_review_take(run->ctl, plan->review) : result;
 }
 
@@ -127,8 +112,12 @@ static void print_note(void *ctx, const char *text)
 
 static void keep_reply(void *ctx, const Pxe__AdminReply *reply)
 {
-	if (!reply->more)
-		*(Pxe__AdminReply **)ctx = msg_copy(&reply->base);
+	Pxe__AdminReply **kept = ctx;
+
+	if (reply->more)
+		return;
+	pxe__admin_reply__free_unpacked(*kept, NULL); /* a refusal, before the operator's consent */
+	*kept = msg_copy(&reply->base);
 }
 
 static bool on_reply(void *ctx, const Pxe__AdminReply *reply)
@@ -160,7 +149,7 @@ static void exchange(const struct run *run, const ProtobufCMessage *body, struct
 
 static void send_change(const struct run *run, const ProtobufCMessage *body)
 {
-	struct client_call call = {0};
+	struct client_call call = {.is_confirmed = hosts_job_is_reviewed(run->job)};
 
 	if (run->action == HOSTS_ACTION(SET)) {
 		call.idle_ms = SET_IDLE_MS;
@@ -185,8 +174,8 @@ static struct hosts_job *job_new(struct run *run)
 	/* The job copies all of these strings. */
 	select.words = (char **)(uintptr_t)in->args;
 	select.n_words = in->arg_count;
-	select.use = is_set || command_flag(in, "matching") ? PXE__SELECT_FOR__SELECT_CHANGE
-							    : PXE__SELECT_FOR__SELECT_INTERRUPT;
+	select.use = run->action == HOSTS_ACTION(REMOVE) ? PXE__SELECT_FOR__SELECT_INTERRUPT
+							 : PXE__SELECT_FOR__SELECT_CHANGE;
 	for (size_t i = 0; is_set && i < in->given_count; i++) {
 		pxe__host_edit__init(&edits[i]);
 		edits[i].option = (char *)(uintptr_t)in->given[i].option;

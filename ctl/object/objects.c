@@ -4,8 +4,8 @@
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
 #include "ctl/client/each.h"
+#include "ctl/client/review_print.h"
 #include "ctl/object/change_review.h"
-#include "ctl/object/dhcp_note.h"
 #include "ctl/object/edit.h"
 #include "ctl/object/object_show.h"
 #include "ctl/object/subnet_reach.h"
@@ -184,7 +184,11 @@ int objects_put(struct ctl *ctl, ProtobufCMessage *object, const char *auto_subn
 	kind_put_set(&put, object);
 	command.op_case = PXE__COMMAND__OP_PUT;
 	command.put = &put;
-	return client_try_change(ctl, &command, ret_done, ret_error, OBJECTS_ERROR_BYTES);
+	/* The operator has accepted the harms of the trial, and a second review would take as long again. */
+	struct ctl sender = *ctl;
+
+	sender.yes |= review_memory_of(ctl)->is_accepted;
+	return client_try_change(&sender, &command, ret_done, ret_error, OBJECTS_ERROR_BYTES);
 }
 
 /* What an operator would like to read back of a new or changed object. */
@@ -257,11 +261,10 @@ static int create(struct ctl *ctl, const struct invocation *in, ProtobufCMessage
 
 	if (subnet != NULL)
 		clear_addresses((Pxe__Host *)(void *)object);
-	int result = change_review_confirm_put(ctl, object, subnet);
+	int result = change_review_confirm_put(ctl, object, subnet, true);
 
 	if (result != CTL_OK)
 		return result;
-	dhcp_note_change(ctl, NULL, object);
 	result = objects_put(ctl, object, subnet, OBJECTS_CREATE, &done, error);
 	return result == CTL_OK ? print_put(ctl, in, NULL, object, &done)
 				: client_report(ctl, result);
@@ -316,9 +319,7 @@ static int set_once(struct ctl *ctl, const struct kind *kind, const struct invoc
 	if (result == CTL_OK && subnet != NULL)
 		clear_addresses((Pxe__Host *)(void *)object);
 	if (result == CTL_OK)
-		result = change_review_confirm_put(ctl, object, subnet);
-	if (result == CTL_OK)
-		dhcp_note_change(ctl, before, object);
+		result = change_review_confirm_put(ctl, object, subnet, false);
 	const bool is_sent = result == CTL_OK;
 	if (is_sent)
 		result = objects_put(ctl, object, subnet, revision, &done, error);
@@ -387,7 +388,7 @@ static int remove_one(struct ctl *ctl, const char *name, const void *ctx)
 	return objects_delete(ctl, kind->id, kind->noun, name, command_flag(in, "force"));
 }
 
-/* Asks for confirmation if the machines of these objects would inherit an erasing profile. */
+/* Gets consent to the harms of all removals before the first one. */
 static int confirm_removal(struct ctl *ctl, Pxe__ObjectKind kind, const char *const *names,
 	size_t count, bool is_forced)
 {

@@ -333,7 +333,6 @@ static int cmd_cluster_create(struct ctl *ctl, const struct invocation *in)
 	/* A saved context must not lead the steps to another cluster. */
 	own.socket = create.conf.socket_path;
 	own.context = NULL;
-	own.has_probed_dhcp = true;
 	if (result == CTL_OK)
 		result = create_plan_make(
 			&own, in, create.is_resumed ? &create.conf : NULL, &create.plan);

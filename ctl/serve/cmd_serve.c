@@ -247,7 +247,6 @@ static int cmd_serve(struct ctl *ctl, const struct invocation *in)
 
 	ctl->publishing = in;
 	ctl->omits_remedies = true;
-	ctl->has_probed_dhcp = true;
 	if (result == CTL_OK)
 		result = data != NULL ? directory_make(ctl, data, 0755, 0755)
 				      : temp_tree_open(ctl, &tree);

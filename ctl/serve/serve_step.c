@@ -73,7 +73,7 @@ int serve_step_push(struct ctl *ctl, const char *image, struct image_file_at *fi
 	if (bytes >= SLOW_COPY_BYTES)
 		ctl_note(ctl, "copying %s", show_size(bytes, size));
 	step_begin(&step, ctl, CTL_WARNING);
-	step.ctl.quiet = true;
+	step.ctl.quiet = step.ctl.adapts_profiles = true;
 	return step_end(&step, ctl, image_push_list(&step.ctl, image, files, count, NULL, origin));
 }
 

@@ -399,7 +399,7 @@ static int add_plain_iso(struct system *system)
 		return result;
 	profile.name = profile.image = system->name.text;
 	profile.iso = iso->path;
-	result = change_review_confirm_put(system->all->ctl, &profile.base, NULL);
+	result = change_review_confirm_put(system->all->ctl, &profile.base, NULL, false);
 	if (result == CTL_OK)
 		result = serve_step_put_profile(system->all->ctl, &profile);
 	if (result == CTL_OK)

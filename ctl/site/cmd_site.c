@@ -1,7 +1,6 @@
 /* validate, diff, apply, export: the site file. */
 #include "ctl/cli/command.h"
 #include "ctl/cli/ctl_report.h"
-#include "ctl/object/dhcp_note.h"
 #include "ctl/object/subnet_reach.h"
 #include "ctl/site/apply/site_apply.h"
 #include "ctl/site/apply/site_armed.h"
@@ -14,7 +13,6 @@
 #include "ctl/site/plan/site_cards.h"
 #include "ctl/site/plan/site_columns.h"
 #include "ctl/site/plan/site_commit.h"
-#include "ctl/site/plan/site_lock.h"
 #include "ctl/site/plan/site_merge.h"
 #include "ctl/site/plan/site_serial.h"
 #include "ctl/site/site_review.h"
@@ -47,7 +45,7 @@ struct run {
 	struct site_review review;
 	struct site_images images; /* that differ */
 	bool prune, allows_empty, arms_all;
-	struct site_agreed agreed;
+	char *agreed;         /* see site_confirm() */
 	uint64_t if_revision; /* 0: any */
 	size_t commits;       /* of the plan */
 	struct site_outcome outcome;
@@ -198,7 +196,7 @@ static void run_close(struct run *run)
 	site_plan_fini(&run->plan);
 	site_review_fini(&run->review);
 	site_close(run->site);
-	site_agreed_fini(&run->agreed);
+	free(run->agreed);
 	json_decref(run->images.changes);
 }
 
@@ -399,11 +397,19 @@ static bool shows_text(const struct ctl *ctl)
 	return !ctl->quiet && ctl->format != CTL_JSON;
 }
 
+static struct site_effects effects_of(const struct run *run)
+{
+	struct site_effects effects = run->review.effects;
+
+	effects.awaits_push = run->images.count > 0 && !run->has_pushed;
+	return effects;
+}
+
 static int confirm(struct run *run)
 {
 	record_plan(run, NULL);
 	note_steps(run);
-	return site_confirm(run->ctl, run->site, &run->plan, run->review.effects, &run->agreed);
+	return site_confirm(run->ctl, run->site, &run->plan, effects_of(run), &run->agreed);
 }
 
 /* The images are there now: what else is to change? Nothing that others changed meanwhile, if a
@@ -476,7 +482,6 @@ static int try_plan(struct run *run)
 
 static int push_images(struct run *run)
 {
-	const bool was_confirmed = run->ctl->yes;
 	struct site_images pushed;
 	FILE *nowhere;
 	int result;
@@ -498,9 +503,10 @@ static int push_images(struct run *run)
 	nowhere = fopen("/dev/null", "we"); /* they were told before */
 	if (nowhere == NULL)
 		return ctl_fail(run->ctl, CTL_REFUSED, "cannot open /dev/null");
-	run->ctl->yes = was_confirmed || run->images.has_suspect;
+	run->ctl->trusts_content = run->images.has_suspect;
+	for (size_t i = 0; i < run->plan.count; i++)
+		run->ctl->adapts_profiles |= run->plan.steps[i].kind == KIND(PROFILE);
 	result = site_apply_images(run->ctl, run->site, &run->have, true, nowhere, &pushed);
-	run->ctl->yes = was_confirmed;
 	run->has_pushed = result == CTL_OK;
 	json_decref(pushed.changes);
 	fclose(nowhere);
@@ -542,7 +548,11 @@ static int send_plan(struct run *run)
 		return result;
 	if (has_steps(run))
 		ctl_hold_signals(&before);
-	return site_send(run->ctl, &run->plan, run->have.revision, on_commit, run, &run->outcome);
+	/* A node that saw only one step of the plan could find harms that the next step removes. */
+	struct ctl sender = *run->ctl;
+
+	sender.yes |= run->review.is_complete;
+	return site_send(&sender, &run->plan, run->have.revision, on_commit, run, &run->outcome);
 }
 
 /* The plan is made again if it is outdated and no revision was asked for. `signals` is the mask to
@@ -661,7 +671,7 @@ static int cmd_diff(struct ctl *ctl, const struct invocation *in)
 		site_plan_show(&run.plan, false, ctl->out);
 		note_serials(&run);
 		note_steps(&run);
-		site_confirm_warn(ctl, &run.plan, run.review.effects);
+		site_confirm_warn(ctl, &run.plan, effects_of(&run));
 	}
 	if (result == CTL_OK)
 		result = preview(&run);
@@ -673,7 +683,7 @@ static int cmd_diff(struct ctl *ctl, const struct invocation *in)
 				file_of(ctl, in), run.prune ? " --prune" : "",
 				run.allows_empty ? " --allow-empty" : "",
 				run.arms_all ? " --arm-after-restore" : "", run.have.revision);
-			if (site_lock_ends_any(&run.plan))
+			if (site_confirm_has_harm(&run.plan, effects_of(&run)))
 				fputs("   # a script also needs --yes", ctl->out);
 			result = CTL_NO;
 		}
@@ -712,17 +722,13 @@ static int apply(struct run *run, bool dry_run)
 	if (dry_run) {
 		note_serials(run);
 		note_steps(run);
-		site_confirm_warn(run->ctl, &run->plan, run->review.effects);
+		site_confirm_warn(run->ctl, &run->plan, effects_of(run));
 		result = preview(run);
 		print_sum(run, out);
 		fprintf(out, "; nothing was done (revision %" PRIu64 ")\n", run->have.revision);
 		return result;
 	}
 	result = confirm(run);
-	for (size_t i = 0; i < run->plan.count && result == CTL_OK; i++)
-		if (run->plan.steps[i].step != SITE_MAKE_WAY)
-			dhcp_note_change(
-				run->ctl, run->plan.steps[i].before, run->plan.steps[i].after);
 	if (result == CTL_OK)
 		result = push_images(run);
 	if (result != CTL_OK)

@@ -6,11 +6,13 @@
 #include "ctl/site/read/site_impl.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
+#include "proto/codec/diagnostic.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/rule/profile/erases.h"
 #include "proto/wording/once_text.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 void site_review_fini(struct site_review *review)
 {
@@ -26,8 +28,9 @@ static struct review_item item_of(
 		warning->object != NULL ? kind_of_noun(warning->object->kind) : NULL;
 	const struct site_object *object =
 		kind != NULL ? site_find(site, kind->id, warning->object->name) : NULL;
-	struct review_item item = {
-		warning, review_style_of(warning), object != NULL ? object->node : NULL};
+	struct review_item item = {.warning = warning,
+		.style = review_style_of(warning),
+		.place = object != NULL ? object->node : NULL};
 
 	if (warning->change < plan->count && plan->steps[warning->change].step == SITE_ARM)
 		item.style = REVIEW_EFFECT;
@@ -84,17 +87,20 @@ void site_review_make(struct site_review *review, struct ctl *ctl, struct site *
 	/* Only a preview probes the addresses, as the commit will. */
 	for (size_t i = 0; trial->is_preview && i < trial->step_count; i++)
 		plan->steps[i].chosen_ip = msg_ip_get(trial->steps[i]->chosen_ip);
+	review->is_complete = trial->review != NULL && trial->result == CTL_OK;
+	review->effects.is_refused = trial->outcome.is_judged;
 	if (trial->review == NULL)
 		trial->review = site_warnings_of_plan(have, plan);
 	for (size_t i = 0; i < trial->review->n_warnings; i++) {
-		const struct review_item item = item_of(site, plan, trial->review->warnings[i]);
+		struct review_item item = item_of(site, plan, trial->review->warnings[i]);
 
 		if (is_explained(plan, item.warning))
 			continue;
-		if (item.style != REVIEW_RULE)
-			ARRAY_PUSH(review->effects.items, review->effects.count, item);
-		else if (is_first)
+		item.is_placed = item.style == REVIEW_RULE && is_first;
+		if (item.is_placed)
 			site_warnings_place(site, plan, item.warning);
+		if (item.style != REVIEW_RULE || diagnostic_is_harm(item.warning))
+			ARRAY_PUSH(review->effects.items, review->effects.count, item);
 	}
 	if (is_first) {
 		site_warnings_add_local(site, have, plan);

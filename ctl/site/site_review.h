@@ -8,6 +8,7 @@
 /* All zero is empty. */
 struct site_review {
 	struct site_trial trial;
+	bool is_complete; /* a node has tried the whole plan, so `effects` has all of its harms */
 	struct site_effects effects;
 };
 

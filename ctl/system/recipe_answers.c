@@ -4,13 +4,17 @@
 #include "ctl/system/recipe_released.h"
 #include "ctl/system/recipe_secret.h"
 #include "proto/base/array.h"
+#include "proto/base/hash.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
 #include "proto/diag/codes/system.h"
+#include "proto/value/edit_message.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
+
+#define CHECKSUM_START "{{! generated from a recipe, checksum "
 
 static void make_secret(char **text, const char *name)
 {
@@ -76,54 +80,48 @@ static bool is_generated(
 	return is_found;
 }
 
-/* The lines that may select, partition or keep disks. Heap. */
-static char *disk_lines(const char *text)
+/* A site's recipe may be edited, so its earlier texts are not known. Each ends with a comment that has its
+ * checksum instead. Returns the first `bytes` of the text with that comment, on the heap. */
+static char *with_checksum(const char *text, size_t bytes)
 {
-	static const char *const words[] = {"/dev/", "delete", "device", "disk", "drive", "erase",
-		"exist", "filesystem", "format", "initiali", "interactive", "keep", "layout",
-		"logvol", "lvm", "match", "mount", "part", "preserve", "raid", "serial", "storage",
-		"<use>", "vmfs", "volgroup", "volume", "wipe", "zerombr"};
-	struct strbuf lines = {0};
-
-	for (const char *at = text; *at != '\0'; at += strspn(at, "\n")) {
-		char *line = mem_printf("%.*s", (int)strcspn(at, "\n"), at);
-		bool is_found = false;
-
-		for (size_t i = 0; i < ARRAY_COUNT(words) && !is_found; i++)
-			is_found = strcasestr(line, words[i]) != NULL;
-		if (is_found)
-			strbuf_printf(&lines, "%s\n", line);
-		at += strlen(line);
-		free(line);
-	}
-	return strbuf_take(&lines);
+	return mem_printf("%.*s" CHECKSUM_START "%016" PRIx64 "}}", (int)bytes, text,
+		hash_fnv64(HASH_FNV64_START, text, bytes));
 }
 
-static bool treats_disks_alike(const char *stored, const char *source, const struct recipe *recipe)
+static bool has_checksum(const char *text)
 {
-	char *old_text = normalise(stored, recipe), *new_text = normalise(source, recipe);
-	char *old_lines = disk_lines(old_text), *new_lines = disk_lines(new_text);
-	const bool is_alike = is_expansion(old_lines, new_lines);
+	const char *start = strstr(text, CHECKSUM_START);
+	char *expected = start != NULL ? with_checksum(text, (size_t)(start - text)) : NULL;
+	const bool is_valid = expected != NULL && strcmp(text, expected) == 0;
 
-	free(old_text);
-	free(new_text);
-	free(old_lines);
-	free(new_lines);
-	return is_alike;
+	free(expected);
+	return is_valid;
 }
 
-/* The stored file is an earlier version of the site's recipe, or was given with --answers; the profile
- * does not say which. Scripts regenerate their profiles after each edit of a recipe, so they are
- * stopped only if that could erase more. */
-static int confirm_replacement(
-	const struct recipe_job *job, const struct recipe_template *source, const char *stored)
+void recipe_answers_mark(const struct recipe_job *job, Pxe__Profile *profile)
 {
-	if (!isatty(STDIN_FILENO) && treats_disks_alike(stored, source->text, job->match.recipe)) {
-		ctl_warn(job->ctl, NULL, CODE_ONLY(answers_replaced),
-			"%s of profile %s differs from %s, which replaces it", source->name,
-			job->replaced->name, source->path);
-		return CTL_OK;
+	const struct recipe_part *part = &job->match.recipe->unattended;
+
+	if (!job->is_unattended || job->answers != NULL || part->template_count == 0 ||
+		recipe_set_is_shipped(part->templates[0].path))
+		return;
+	for (size_t i = 0; i < profile->n_templates; i++) {
+		Pxe__Template *template = profile->templates[i];
+
+		/* With other delimiters, the comment would be text. */
+		if (strcmp(template->name, part->templates[0].name) != 0 ||
+			strstr(template->text, "{{=") != NULL)
+			continue;
+		char *text = with_checksum(template->text, strlen(template->text));
+
+		edit_set_text(&template->text, text);
+		free(text);
 	}
+}
+
+/* The stored file was given with --answers, was edited, or has no checksum. */
+static int confirm_replacement(const struct recipe_job *job, const struct recipe_template *source)
+{
 	return (int)ctl_confirm_as(job->ctl, CODE(answers_replaced),
 		"%s of profile %s differs from %s, which will replace it and may erase a whole disk",
 		source->name, job->replaced->name, source->path);
@@ -138,10 +136,10 @@ int recipe_answers_keep(struct recipe_job *job, const struct recipe_set *recipes
 	const struct recipe_template *source = &recipe->unattended.templates[0];
 	const char *stored = recipe_profile_template(job->replaced, source->name);
 
-	if (stored == NULL || is_generated(stored, recipe, recipes))
+	if (stored == NULL || has_checksum(stored) || is_generated(stored, recipe, recipes))
 		return CTL_OK;
 	if (!recipe_set_is_shipped(source->path))
-		return confirm_replacement(job, source, stored);
+		return confirm_replacement(job, source);
 	ctl_advise(job->ctl, CTL_HINT, CODE(answers_kept, source->path),
 		"%s of profile %s is your own file, and is kept", source->name,
 		job->replaced->name);

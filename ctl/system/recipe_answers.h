@@ -11,8 +11,10 @@
 
 /* For a job without --ask and --answers. Sets job->answers to the replaced profile's answer file,
  * unless that came from one of the recipes or from an earlier release. If the recipe's file is the
- * site's own, the stored one may be its previous version, so the operator is asked before it is
- * replaced. An exit code; the error is printed. */
+ * site's own, a stored one without its checksum may be a previous version, so the operator is asked
+ * before it is replaced. An exit code; the error is printed. */
 int recipe_answers_keep(struct recipe_job *job, const struct recipe_set *recipes);
+/* Marks an answer file that was generated from a site's recipe, so that it can be told from the operator's own. */
+void recipe_answers_mark(const struct recipe_job *job, Pxe__Profile *profile);
 
 #endif

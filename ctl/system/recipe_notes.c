@@ -184,9 +184,7 @@ static void note_exposed(const struct recipe_job *job, const Pxe__Profile *profi
 			continue;
 		if (is_set(profile, name) && recipe_profile_uses(profile, name)) {
 			ctl_advise(job->ctl, CTL_HINT, CODE(secret_as_variable, name, name),
-				"%s is a variable, which %s can read", name,
-				profile->n_seed > 0 ? "any viewer of the cluster"
-						    : "any host on the segment");
+				"%s is a variable, which any viewer of the cluster can read", name);
 		} else if (job->replaced != NULL && is_set(job->replaced, name) &&
 			   recipe_secret_replaces(job, name)) {
 			ctl_hint(job->ctl,

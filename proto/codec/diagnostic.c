@@ -4,6 +4,7 @@
 #include "proto/base/strbuf.h"
 #include "proto/codec/msg_json_text.h"
 #include "proto/diag/codes/general.h"
+#include "proto/diag/harm.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -39,6 +40,11 @@ Pxe__Diagnostic *diagnostic_new(struct diag_advice advice, const char *format, .
 
 	va_end(args);
 	return message;
+}
+
+bool diagnostic_is_harm(const Pxe__Diagnostic *message)
+{
+	return !message->is_tolerated && harm_is_code(message->code);
 }
 
 const char *diagnostic_general_code(Pxe__AdminStatus status)

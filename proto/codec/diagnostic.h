@@ -6,6 +6,7 @@
 #include "proto/msg/admin.pb-c.h"
 
 #include <jansson.h>
+#include <stdbool.h>
 
 /* The caller frees the result with pxe__diagnostic__free_unpacked(). */
 Pxe__Diagnostic *diagnostic_new(struct diag_advice advice, const char *format, ...)
@@ -30,5 +31,7 @@ struct diag diagnostic_of(const Pxe__Diagnostic *message);
 json_t *diagnostic_object_json(struct diag_advice advice);
 /* Returns an object with "code", "text", "fact" and "remedy", and with "object" if there is one. */
 json_t *diagnostic_json(const struct diag *diag);
+/* Returns true if the change that it is about needs the operator's consent. */
+bool diagnostic_is_harm(const Pxe__Diagnostic *message);
 
 #endif

@@ -1,6 +1,7 @@
 #include "proto/codec/refusal.h"
 
 #include "proto/base/mem.h"
+#include "proto/codec/diagnostic.h"
 #include "proto/codec/msg_json_text.h"
 
 #include <ctype.h>
@@ -29,6 +30,22 @@ static json_t *optional_text(const char *text)
 	return text[0] != '\0' ? msg_json_text(text) : NULL;
 }
 
+static json_t *harms_json(const Pxe__Refusal *refusal)
+{
+	json_t *harms = refusal->n_harms > 0 ? json_array() : NULL;
+
+	for (size_t i = 0; i < refusal->n_harms; i++) {
+		const Pxe__Diagnostic *harm = refusal->harms[i];
+
+		json_array_append_new(
+			harms, json_pack("{s:o, s:o, s:o, s:o*}", "code", msg_json_text(harm->code),
+				       "text", msg_json_text(harm->fact), "remedy",
+				       msg_json_text(harm->remedy), "object",
+				       diagnostic_object_json(diagnostic_advice(harm))));
+	}
+	return harms;
+}
+
 json_t *refusal_json(const Pxe__Refusal *refusal)
 {
 	json_t *kind = enum_word(&pxe__object_kind__descriptor, (int)refusal->kind);
@@ -36,8 +53,9 @@ json_t *refusal_json(const Pxe__Refusal *refusal)
 				      : json_pack("{s:o, s:o}", "kind", kind, "name",
 						msg_json_text(refusal->name));
 
-	return mem_check(json_pack("{s:o, s:o*, s:o*, s:o*, s:o*}", "text",
+	return mem_check(json_pack("{s:o, s:o*, s:o*, s:o*, s:o*, s:o*}", "text",
 		msg_json_text(refusal->fact), "field", optional_text(refusal->field), "remedy",
 		optional_text(refusal->remedy), "cause",
-		enum_word(&pxe__refusal_cause__descriptor, (int)refusal->cause), "object", object));
+		enum_word(&pxe__refusal_cause__descriptor, (int)refusal->cause), "object", object,
+		"harms", harms_json(refusal)));
 }

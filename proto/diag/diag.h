@@ -37,6 +37,8 @@ struct diag {
 /* `terminal` is the format of the tail. tests/checks/codes.py copies `meaning` to the manual, and
  * `page` to the web page. */
 #define DIAG_CODE(code, meaning, terminal, page) DIAG_ROW(code, #code, terminal)
+/* The same for a harm: a change that causes it is made only with the operator's consent. */
+#define DIAG_HARM(code, meaning, terminal, page) DIAG_ROW(code, #code, terminal)
 /* Another remedy for the same code. Calls name this row CODE__VARIANT. */
 #define DIAG_VARIANT(code, variant, terminal) DIAG_ROW(code##__##variant, #code, terminal)
 /* The last conversion takes an empty string, so that CODE() works without arguments in C11. */

@@ -103,19 +103,9 @@ static void end_malformed(struct hosts_job *job)
 
 /* ---- the plan */
 
-static bool has_same_hosts(const Pxe__HostsPlan *a, const Pxe__HostsPlan *b)
-{
-	bool is_same = a->n_hosts == b->n_hosts;
-
-	for (size_t i = 0; is_same && i < a->n_hosts; i++)
-		is_same = strcmp(a->hosts[i]->name, b->hosts[i]->name) == 0;
-	return is_same;
-}
-
 static void adopt_plan(struct hosts_job *job, const Pxe__HostsPlan *plan)
 {
-	job->code = job->view->confirm(
-		job->ctx, plan, job->plan != NULL && !has_same_hosts(job->plan, plan));
+	job->code = job->view->confirm(job->ctx, plan);
 	job->stage = job->code == 0 ? APPLYING : ENDED;
 	if (job->code != 0)
 		return;
@@ -172,8 +162,8 @@ static void take_set_refusal(struct hosts_job *job, const Pxe__AdminReply *reply
 	const size_t refused = changes_of(reply) != NULL ? changes_of(reply)->refused : 0;
 	const char *host =
 		refused > 0 && refused <= job->end ? job->plan->hosts[refused - 1]->name : NULL;
-	char *text = mem_printf("%s%s%s\n  No host was changed", host != NULL ? host : "",
-		host != NULL ? ": " : "", reply->message);
+	char *text = mem_printf("%s%s%s%s", host != NULL ? host : "", host != NULL ? ": " : "",
+		reply->message, reply->message[0] != '\0' ? "\n  No host was changed" : "");
 
 	set_outcomes(job, 0, job->end, host != NULL ? OUTCOME_NOT_STARTED : OUTCOME_FAILED);
 	if (host != NULL)
@@ -365,6 +355,13 @@ ProtobufCMessage *hosts_job_next(struct hosts_job *job, bool should_stop)
 bool hosts_job_is_planning(const struct hosts_job *job)
 {
 	return job->stage == PLANNING;
+}
+
+bool hosts_job_is_reviewed(const struct hosts_job *job)
+{
+	/* A single host may get a new address, which only its commit probes. */
+	return job->stage == APPLYING && job->change->action == HOSTS_ACTION(SET) &&
+	       job->plan->n_hosts > 1;
 }
 
 const char *hosts_job_host(const struct hosts_job *job)

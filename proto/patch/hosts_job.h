@@ -19,8 +19,8 @@
 struct hosts_view {
 	/* Reports the hosts that the selectors have left out. */
 	void (*selected)(void *ctx, const Pxe__Selected *selected);
-	/* Returns 0, or the code that ends the job. `differs`: an earlier plan had other hosts. */
-	int (*confirm)(void *ctx, const Pxe__HostsPlan *plan, bool differs);
+	/* Returns 0, or the code that ends the job. It must get consent to the plan's harms. */
+	int (*confirm)(void *ctx, const Pxe__HostsPlan *plan);
 	/* `outcome` is REPORT_DONE or one of its like. `text` may be NULL. */
 	void (*outcome)(void *ctx, const char *host, const char *outcome, const char *text);
 	/* A change was made. The reply has its warnings, and `line` describes it. */
@@ -44,8 +44,10 @@ void hosts_job_free(struct hosts_job *job);
 /* Returns the body of the next request, a HostsChange or a Change, or NULL if the job has ended. It stays
  * the same until hosts_job_take(), so that a request that has not reached a node can be repeated. */
 ProtobufCMessage *hosts_job_next(struct hosts_job *job, bool should_stop);
-/* These two describe that request. The host is NULL unless it is a Change. */
+/* These three describe that request. The host is NULL unless it is a Change. A reviewed request requires
+ * the revision of its plan, so it has no harms but those of the plan, and may be sent as confirmed. */
 bool hosts_job_is_planning(const struct hosts_job *job);
+bool hosts_job_is_reviewed(const struct hosts_job *job);
 const char *hosts_job_host(const struct hosts_job *job);
 /* If no reply has come, the caller makes one up. Its status must be ADMIN_UNKNOWN_OUTCOME if a node may
  * have received the request. */

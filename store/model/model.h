@@ -238,6 +238,8 @@ const Pxe__Machine *model_machine_seen(
 const Pxe__Image *model_image(const struct model *model, const char *name);
 const Pxe__ImageVersion *model_image_version(
 	const struct model *model, const char *image, const uint8_t digest[32]);
+/* Returns true if a machine that may have mounted the version has a lease, and has not booted since. */
+bool model_version_is_mounted(const struct model *model, const Pxe__ImageVersion *version);
 const Pxe__Operator *model_operator_of_key(const struct model *model, const uint8_t key[32]);
 /* NULL: there is none yet. */
 const Pxe__Vault *model_vault(const struct model *model);

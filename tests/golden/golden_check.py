@@ -83,7 +83,7 @@ def check_together(lab: Lab) -> list[str]:
     lab.wait_serving()
     lab.wait_equal()
     one, wrong = lab.nodes[0], []
-    one.pxectl("host", "add", "after-upgrade", "--mac", "52:54:00:cc:00:01", "--ip", "10.77.0.99")
+    one.pxectl("host", "add", "after-upgrade", "--mac", "52:54:00:cc:00:01", "--ip", "10.77.0.99", "--yes")
     raw = RawClient(lab.client("after", "52:54:00:cc:00:01"))
     answer = raw.lease()
     raw.close()

@@ -54,7 +54,7 @@ def configure(lab: Lab) -> None:
             (files / name).write_text(f"{name} of version {version}\n" * 20)
         one.pxectl("image", "push", "tiny", files)
     one.pxectl("image", "tag", "tiny@prev", "tiny-stable")
-    one.pxectl("apply", "-f", SITE, "--arm-after-restore", timeout=120)
+    one.pxectl("apply", "-f", SITE, "--arm-after-restore", "--yes", timeout=120)
     one.pxectl("host", "add", "misnamed", "--mac", "52:54:00:aa:00:09", "--ip", "auto")
     one.pxectl("host", "add", "upstairs", "--mac", "52:54:00:aa:00:0e", "--ip", "auto:floor2")
     one.pxectl("host", "rename", "misnamed", "renamed")

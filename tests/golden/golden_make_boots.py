@@ -119,7 +119,7 @@ def inventories(site: Site) -> None:
     site.wait_once("inspected", "DONE")
     send_inventory(site, *ADOPTED_MACS)
     site.node.pxectl("host", "adopt", "adopted", "--mac", ADOPTED_MACS[0])
-    site.node.pxectl("host", "add", "took-a-card", "--mac", ADOPTED_MACS[2])
+    site.node.pxectl("host", "add", "took-a-card", "--mac", ADOPTED_MACS[2], "--yes")
 
 
 def disk_image(site: Site) -> None:

@@ -125,7 +125,8 @@ def usual_installers(site: Site) -> Iterator[str]:
 def inventory_cards(site: Site) -> Iterator[str]:
     """Another host can take a card that came from the inventory, but not a declared one."""
     for name, mac, is_taken in (("takes-declared", ADOPTED_MACS[0], False), ("takes-listed", ADOPTED_MACS[1], True)):
-        yield from expect(f"whether host {name} is added", site.node.pxectl("host", "add", name, "--mac", mac, check=False).returncode == 0, is_taken)
+        yield from expect(f"whether host {name} is added", site.node.pxectl("host", "add", name, "--mac", mac, "--yes", check=False).returncode == 0,
+                          is_taken)
 
 
 def held_installers(site: Site) -> Iterator[str]:

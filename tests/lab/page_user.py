@@ -6,7 +6,7 @@ import subprocess
 from functools import cache
 from pathlib import Path
 
-TOP = "(document.querySelector('#question[open]') || document.querySelector('#panel[open]') || document.body)"
+TOP = "(['#consent[open]', '#question[open]', '#panel[open]', 'body'].map((one) => document.querySelector(one)).find(Boolean))"
 KEY_CODES = {"Tab": 9, "Enter": 13, "Escape": 27, " ": 32, "/": 191}
 SHIFT = 8
 ROOT = Path(__file__).resolve().parents[2]

@@ -40,7 +40,7 @@ POWER = lab("power rollout_power")
 IMAGES = lab("image image_many push damage")
 RECIPES = lab("recipes recipe_values answers* install_scripts install_debian_steps")
 AGENT = ["corpus/agent", *lab("agent agent_seed old_disks")]
-WARNINGS = lab("warnings review")
+WARNINGS = lab("warnings review harms")
 HEALTH = lab("health watch prometheus")
 PAGE = lab("page page_* stages remedies")
 
@@ -217,6 +217,8 @@ ROWS: dict[str, list[str]] = {
     "node/manage/admin/requests/admin_{secret,var_secret}": SECRETS,
     "node/manage/admin/review/": [*WARNINGS, *lab("usual_profile")],
     "node/manage/admin/review/admin_probe": lab("reservations"),
+    "node/manage/admin/review/admin_foreign": lab("harms create:turning servers:leased"),
+    "node/manage/admin/review/admin_roots": lab("readers:consent"),
     "node/manage/admin/status/admin_status_failover": lab("failover_finding"),
     "node/manage/admin/status/": [*HEALTH, *lab("limits pair:survivor unused_armings")],
     "node/manage/api/": ["corpus/api", *lab("api api_* filters handover* ansible matrix:[api-"), *script("api")],
@@ -268,7 +270,6 @@ ROWS: dict[str, list[str]] = {
     "ctl/serve/create_plan": lab("create readme"),
     "ctl/object/cmd_host_replace": lab("reservations"),
     "ctl/object/subnet_reach": lab("left_behind relay interfaces:doctor"),
-    "ctl/object/dhcp_": lab("init create:turning"),
     "ctl/serve/": lab("second_day serve isos_serve serve_boot matrix:[serve-"),
     "ctl/site/": ["corpus/site", *lab("site round_trip plans site_steps tables own_names refused netbox serials warnings"),
                   *script("site-files"), *cells("apply")],

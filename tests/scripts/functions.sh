@@ -6,6 +6,9 @@ export SSH_KEY='ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIPq1cW0y3m8uE0vJX5n2kq7yHfLr
 # shellcheck disable=SC2016 # a password hash
 export HASH='$6$rack$V0cqzT1mYk8uJb3xWn5eRd7aLs9fGh2iPo4tKy6vBc0zXm1nQw3eRt5yUi7oPa9sDf2gHj4kLz6xCv8bNm0qW.'
 
+# CONSENT is set for the steps in consents.txt.
+if [ -n "${CONSENT-}" ]; then pxectl() { command pxectl --yes "$@"; }; fi
+
 # await COMMAND...: waits until the command succeeds. Each try starts processes, so a long wait polls less often.
 await() {
 	local began=$SECONDS
@@ -99,13 +102,15 @@ lease() { system_lease "$@" -V PXEClient:Arch:00007:UNDI:003016 -x 0x5d:0007; }
 https() { curl -s -m "$PATIENCE" --cacert ca.pem -H "Authorization: Bearer $(cat "${KEY:-admin}.token")" "${@:2}" "https://$IP:7443/api/v1$1"; }
 
 # api METHOD PATH [BODY [OPTION...]]: prints the HTTP status and the body as JSON. KEY names another key than `admin`.
-api() { https "$2" -X "$1" ${3:+-d "$3"} "${@:4}" -o body -w '{"http": %{http_code}}\n' && cat body; }
+api() { https "$2" -X "$1" ${CONSENT:+--url-query yes=true} ${3:+-d "$3"} "${@:4}" -o body -w '{"http": %{http_code}}\n' && cat body; }
 
 has_ended() { https "/tasks/$1" -o task && jq -e '.state != "running"' task; }
 
 # task KIND BODY [OPTION...]: runs a task of the API, and prints the HTTP status and the task once it has ended.
 task() {
-	https "/run/$1" -d "$2" "${@:3}" -o task -w '{"http": %{http_code}}\n' || return
+	local body=$2
+	[ -z "${CONSENT-}" ] || body=$(jq -c '.yes = true' <<< "$2")
+	https "/run/$1" -d "$body" "${@:3}" -o task -w '{"http": %{http_code}}\n' || return
 	if jq -e .id task > /dev/null; then await has_ended "$(jq -r .id task)" || return; fi
 	cat task
 }

@@ -31,6 +31,7 @@ class Site:
         self.bmc = Redfish(lab, "bmc", 20)
         self.new_bmc = self.bmc.state()
         self.log: dict[str, str] = {}  # the steps of the last chapter, with their complete output
+        self.consents: set[str] = set()  # the steps to which the changelog adds a consent
         self.work.mkdir()
         lab.form()
         self.release_level = self.level()
@@ -82,7 +83,7 @@ class Site:
         environment = {"PATH": f"{self.node.bin / 'ctl'}:/usr/sbin:/usr/bin:/sbin:/bin", "HOME": self.work, "LC_ALL": "C.UTF-8", "TZ": "UTC",
                        "PXECTL_DIR": self.node.conf, "NODE": self.node.dir, "IP": self.node.ip, "CLIENT": self.client.ns, "BMC": self.bmc.url,
                        "RELEASE": self.release / "deploy", "INSTALLED": self.source / "deploy", "TREE": ROOT, "PATIENCE": PATIENCE,
-                       "BASH_ENV": HERE / "functions.sh", "PYTHONDONTWRITEBYTECODE": 1}
+                       "BASH_ENV": HERE / "functions.sh", "PYTHONDONTWRITEBYTECODE": 1, "CONSENT": "yes" * (step.name in self.consents)}
         done = self.node.exec("bash", "--norc", "-c", step.command, cwd=self.work, env={name: str(value) for name, value in environment.items()},
                               stdin=subprocess.DEVNULL, start_new_session=True, preexec_fn=lambda: set_session_priority(os.getpid()),
                               umask=0o022, check=False, timeout=3 * PATIENCE, errors="replace")

@@ -276,7 +276,7 @@ void efi_report_rise(const struct efi_set *before, const struct efi_set *set, st
 		if (old != NULL && old->info.level.date != 0)
 			snprintf(from, sizeof from, " from %" PRIu32, old->info.level.date);
 		finding_add(list, old != NULL ? FINDING_WARN : FINDING_NOTE, EFI_REPORT_WHAT,
-			CODE(sbat_raised),
+			old != NULL ? CODE(sbat_raised) : CODE(sbat_first),
 			"%s raises the SBAT level%s to %" PRIu32
 			" (%s). A machine with Secure Boot "
 			"keeps this level after one network boot, and then refuses an older shim or "

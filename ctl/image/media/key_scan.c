@@ -146,7 +146,8 @@ static const char *kind_of_content(const char *path, const char *data, size_t by
 /* Packages bring keys for their tests and examples, which are public. */
 static bool is_of_package(const char *path)
 {
-	return (strncmp(path, "usr/", 4) == 0 && strncmp(path, "usr/local/", 10) != 0) ||
+	return (strncmp(path, "usr/", 4) == 0 && strncmp(path, "usr/local/", 10) != 0 &&
+		       strncmp(path, "usr/home/", 9) != 0) ||
 	       strstr(path, "-packages/") != NULL || strstr(path, "/node_modules/") != NULL;
 }
 

@@ -213,7 +213,7 @@ static int update(
 	struct named *named, const char *image, const Pxe__ImageVersion *current, bool is_step)
 {
 	struct ctl *ctl = named->ctl;
-	const bool was_confirmed = ctl->yes;
+	const bool trusted = ctl->trusts_content;
 	int result = read_list(named);
 
 	if (result != CTL_OK)
@@ -225,11 +225,11 @@ static int update(
 	result = download_listed(named);
 	if (result != CTL_OK)
 		return result;
-	ctl->yes = true; /* the checksum confirms the content */
+	ctl->trusts_content = true;
 	result = named->download->kind == CATALOG_DISK
 			 ? disk_image_push(ctl, image, named->file.path, named->list.origin)
 			 : push_installer(named, image, is_step);
-	ctl->yes = was_confirmed;
+	ctl->trusts_content = trusted;
 	return result;
 }
 

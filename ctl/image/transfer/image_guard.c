@@ -15,7 +15,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
-#include <unistd.h>
 
 #define GUARD_TEXT_BYTES 1000
 #define SYSTEM_FILES_MIN 100 /* so many files were not downloaded one by one */
@@ -310,7 +309,7 @@ static int check(struct ctl *ctl, const struct image_files *files, struct image_
 		result = load_configuration(&guard);
 	*ret_needs_yes = result == CTL_OK && guard.current != NULL &&
 			 (judge_overwritten(&guard) || judge_displaced(&guard));
-	if (*ret_needs_yes && asks && !ctl->yes)
+	if (*ret_needs_yes && asks && !ctl->yes && !ctl->trusts_content)
 		result = (int)ctl_confirm_as(ctl, CODE(image_suspect), "%s", guard.text);
 	else if (*ret_needs_yes || (asks && guard.text[0] != '\0'))
 		ctl_warn(ctl, NULL, CODE(image_suspect), "%s", guard.text);
@@ -323,11 +322,6 @@ static int check(struct ctl *ctl, const struct image_files *files, struct image_
 }
 
 /* ---- boot loaders */
-
-static bool can_ask(const struct ctl *ctl)
-{
-	return !ctl->yes && isatty(STDIN_FILENO);
-}
 
 /* Returns the first loader that the current version has and the next one lacks, or NULL. */
 static const char *find_lost_loader(const struct guard *guard, const struct loader_image *image)
@@ -347,7 +341,6 @@ int image_guard_loaders(struct ctl *ctl, const char *name, const Pxe__ImageVersi
 {
 	const struct loader_image *image = loader_image_find(name);
 	struct guard guard = {.ctl = ctl, .next = next};
-	struct diag diag;
 
 	/* Memtest86+ is a system: only the profiles that name it need it. */
 	if (image == NULL || strcmp(name, "memtest") == 0)
@@ -356,14 +349,10 @@ int image_guard_loaders(struct ctl *ctl, const char *name, const Pxe__ImageVersi
 	const char *lost = result == CTL_OK ? find_lost_loader(&guard, image) : NULL;
 	if (lost == NULL)
 		return result;
-	diag_set(&diag, CODE(loader_removed, name),
+	return (int)ctl_confirm_as(ctl, CODE(loader_removed, name),
 		"image %s holds boot loaders (%s). Without its file %s, machines that need it "
 		"cannot boot",
 		name, image->help, lost);
-	if (can_ask(ctl))
-		return (int)ctl_confirm_as(ctl, DIAG_AS(&diag));
-	ctl_caution(ctl, DIAG_AS(&diag));
-	return CTL_OK;
 }
 
 int image_guard_current(struct ctl *ctl, const char *name, const Pxe__ImageVersion **ret_version)
@@ -399,9 +388,7 @@ int image_guard_confirm(struct ctl *ctl, const struct image_files *files)
 
 	if (result == CTL_OK)
 		result = check(ctl, files, (struct image_planned){0}, true, &has_asked);
-
-	/* Without a terminal, image_needs_warn() names the missing loaders after the push. */
-	if (result != CTL_OK || has_asked || !can_ask(ctl))
+	if (result != CTL_OK || (has_asked && !ctl->trusts_content))
 		return result;
 	return image_guard_loaders(ctl, files->version->image, files->version);
 }

@@ -32,9 +32,8 @@ int image_guard_warn(struct ctl *ctl, const struct image_files *files, struct im
 /* *ret_version is NULL if the image has no current version. Returns as image_guard_confirm(). */
 int image_guard_current(struct ctl *ctl, const char *name, const Pxe__ImageVersion **ret_version);
 
-/* Before the image `name` is removed, or with `next` replaced: warns if it would lose the boot
- * loaders that the nodes look for under that name. Only on a terminal does it ask, because scripts
- * have always needed no confirmation for this. Returns as image_guard_confirm(). */
+/* Before the image `name` is removed, or with `next` replaced: asks if it would lose the boot
+ * loaders that the nodes look for under that name. Returns as image_guard_confirm(). */
 int image_guard_loaders(struct ctl *ctl, const char *name, const Pxe__ImageVersion *next);
 
 #endif

@@ -270,8 +270,9 @@ int winpe_image_finish(struct ctl *ctl, struct winpe_image *image, const struct 
 	}
 	result = check_edition(job, profile);
 	if (result == CTL_OK && has_drivers(job->replaced) && !has_drivers(profile))
-		ctl_caution(ctl, CODE(drivers_removed),
-			"the drivers were removed. To keep them, give --drivers again");
+		result = (int)ctl_confirm_as(ctl, CODE(drivers_removed),
+			"profile %s would lose its drivers. To keep them, give --drivers again",
+			profile->name);
 	if (result != CTL_OK || image->file_count == 0)
 		return result;
 	/* The push changes what a stored profile boots, so a conflict must be found before it. */

@@ -13,16 +13,8 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #define EMPTY_FILE_TEXT "%s has no object, so apply refuses to prune"
-
-void site_agreed_fini(struct site_agreed *agreed)
-{
-	free(agreed->removals);
-	text_set_fini(&agreed->unlocks);
-	free(agreed->armings);
-}
 
 /* ---- removals */
 
@@ -64,19 +56,19 @@ static bool removes_host(const struct site_plan *plan)
 	return false;
 }
 
-static int confirm_removals(const struct ctl *ctl, const struct site *site,
-	const struct site_plan *plan, struct site_agreed *agreed)
+static int confirm_removals(
+	const struct ctl *ctl, const struct site *site, const struct site_plan *plan, char **agreed)
 {
 	char question[400];
 
-	if (is_agreed(plan, agreed->removals))
+	if (is_agreed(plan, *agreed))
 		return CTL_OK;
-	if (agreed->removals != NULL) {
+	if (*agreed != NULL) {
 		fputs("The configuration has changed meanwhile:\n", ctl->err);
 		site_plan_show(plan, true, ctl->err);
 	}
-	free(agreed->removals);
-	agreed->removals = removals_of(plan);
+	free(*agreed);
+	*agreed = removals_of(plan);
 	snprintf(question, sizeof question,
 		"%zu object%s that the file '%s' created %s no longer in it and will be removed%s",
 		plan->removed, plan->removed == 1 ? "" : "s", site_owner(site),
@@ -87,107 +79,107 @@ static int confirm_removals(const struct ctl *ctl, const struct site *site,
 	return (int)ctl_confirm(ctl, question);
 }
 
-/* ---- locks */
+/* ---- harms */
 
-/* A file may be older than a lock, so a script must confirm its `locked: no`. `agreed` NULL: only the
- * warnings. */
-static int confirm_unlocks(
-	const struct ctl *ctl, const struct site_plan *plan, struct site_agreed *agreed)
+/* The plan's own harms, which come first and belong to this list, and then its effects. */
+struct warnings {
+	struct review_item *items;
+	size_t own_count, count;
+};
+
+static void add_harm(struct warnings *all, Pxe__Diagnostic *harm, const struct yaml_node *place)
 {
-	bool asks = false;
-
-	for (size_t i = 0; i < plan->count; i++) {
-		const struct site_step *step = &plan->steps[i];
-
-		if (!site_lock_is_ended(step))
-			continue;
-		const char *noun = kind_noun(step->kind);
-		Pxe__Diagnostic *warning = diagnostic_new(ABOUT(noun, step->name, CODE(unlock)),
-			"%s %s loses its lock", noun, step->name);
-
-		edit_set_text(&warning->kind, CODE_NAME(unlock));
-		(void)review_print(
-			ctl, &(struct review_item){warning, REVIEW_RISK, step->object->node}, 1);
-		asks |= agreed != NULL && text_set_add(&agreed->unlocks, warning->text);
-		pxe__diagnostic__free_unpacked(warning, NULL);
-	}
-	return asks ? (int)ctl_confirm(
-			      ctl, "This may allow the disks of these machines to be erased.")
-		    : CTL_OK;
+	edit_set_text(&harm->kind, harm->code);
+	ARRAY_PUSH(all->items, all->count,
+		(struct review_item){.warning = harm, .style = REVIEW_RISK, .place = place});
+	all->own_count++;
 }
 
-/* ---- one-time boots that erase */
-
-/* Returns all their hosts and profiles as one text, on the heap. */
-static char *armings_of(const struct site_plan *plan, char ret_hosts[SELECT_TEXT_BYTES])
+/* The plan is reviewed again after the push. */
+static bool depends_on_images(const Pxe__Diagnostic *warning)
 {
-	struct select_names hosts = {0}; /* the names are borrowed */
-	struct strbuf all = {0};
+	const enum warning_kind kind = review_kind_of(warning);
 
-	for (size_t i = 0; i < plan->count; i++) {
-		const struct site_step *step = &plan->steps[i];
-
-		if (step->step != SITE_ARM || step->erases != ERASES(YES))
-			continue;
-		ARRAY_PUSH(hosts.name, hosts.count, (char *)(uintptr_t)step->name);
-		strbuf_printf(&all, "%s %s\n", step->name, step->object->once_profile);
-	}
-	select_names_text(&hosts, ret_hosts);
-	free(hosts.name);
-	return strbuf_take(&all);
+	return kind == WARNING_FILE_MISSING || kind == WARNING_ERASING_PROFILE ||
+	       kind == WARNING_LOCK_UNCOVERED;
 }
 
-/* `agreed` NULL: only the warning. */
-static int confirm_armings(
-	const struct ctl *ctl, const struct site_plan *plan, struct site_agreed *agreed)
+/* A file may be older than a lock, so its `locked: no` is not a consent. */
+static struct warnings warnings_of(const struct site_plan *plan, struct site_effects effects)
 {
+	struct select_names erased = {0}; /* the names are borrowed */
+	struct warnings all = {0};
 	char hosts[SELECT_TEXT_BYTES];
 
-	if (plan->erasing == 0)
-		return CTL_OK;
-	char *all = armings_of(plan, hosts);
-	const bool is_new =
-		agreed == NULL || agreed->armings == NULL || strcmp(agreed->armings, all) != 0;
+	for (size_t i = 0; i < plan->count; i++) {
+		const struct site_step *step = &plan->steps[i];
+		const char *noun = kind_noun(step->kind);
 
-	if (is_new)
-		ctl_warn(ctl, "arms_erasure", CODE(arms_erasure),
-			"the file arms %zu host%s with a profile that erases a disk at the next network boot: %s",
-			plan->erasing, plan->erasing == 1 ? "" : "s", hosts);
-	if (agreed == NULL) {
-		free(all);
-		return CTL_OK;
+		if (site_lock_is_ended(step))
+			add_harm(&all,
+				diagnostic_new(ABOUT(noun, step->name, CODE(unlock)),
+					"%s %s loses its lock", noun, step->name),
+				step->object->node);
+		if (step->step == SITE_ARM && step->erases == ERASES(YES))
+			ARRAY_PUSH(erased.name, erased.count, (char *)(uintptr_t)step->name);
 	}
-	free(agreed->armings);
-	agreed->armings = all;
-	return is_new && isatty(STDIN_FILENO)
-		       ? (int)ctl_confirm(ctl, "A disk of each of these hosts will be erased.")
-		       : CTL_OK;
+	if (plan->erasing > 0)
+		add_harm(&all,
+			diagnostic_new(CODE(arms_erasure),
+				"the file arms %zu host%s with a profile that erases a disk at the next network boot: %s",
+				plan->erasing, plan->erasing == 1 ? "" : "s",
+				select_names_text(&erased, hosts)),
+			NULL);
+	free(erased.name);
+	for (size_t i = 0; i < effects.count; i++)
+		if (!effects.awaits_push || !depends_on_images(effects.items[i].warning))
+			ARRAY_PUSH(all.items, all.count, effects.items[i]);
+	return all;
+}
+
+static void warnings_fini(struct warnings *all)
+{
+	for (size_t i = 0; i < all->own_count; i++)
+		pxe__diagnostic__free_unpacked((void *)(uintptr_t)all->items[i].warning, NULL);
+	free(all->items);
+}
+
+bool site_confirm_has_harm(const struct site_plan *plan, struct site_effects effects)
+{
+	struct warnings all = warnings_of(plan, effects);
+	bool has_harm = false;
+
+	for (size_t i = 0; i < all.count; i++)
+		has_harm |= diagnostic_is_harm(all.items[i].warning);
+	warnings_fini(&all);
+	return has_harm;
 }
 
 /* ---- all questions */
 
 void site_confirm_warn(struct ctl *ctl, const struct site_plan *plan, struct site_effects effects)
 {
+	struct warnings all = warnings_of(plan, effects);
+
 	if (plan->empty_file != NULL)
 		ctl_warn(ctl, "empty_file", CODE(empty_file), EMPTY_FILE_TEXT, plan->empty_file);
-	(void)confirm_unlocks(ctl, plan, NULL);
-	(void)confirm_armings(ctl, plan, NULL);
-	(void)review_print(ctl, effects.items, effects.count);
+	review_print(ctl, all.items, all.count);
+	warnings_fini(&all);
 }
 
 int site_confirm(struct ctl *ctl, const struct site *site, const struct site_plan *plan,
-	struct site_effects effects, struct site_agreed *agreed)
+	struct site_effects effects, char **agreed)
 {
 	if (plan->empty_file != NULL)
 		return ctl_fail_as(
 			ctl, CTL_USAGE, CODE(empty_file), EMPTY_FILE_TEXT, plan->empty_file);
-	int result = confirm_unlocks(ctl, plan, agreed);
+	struct warnings all = warnings_of(plan, effects);
 
-	if (result == CTL_OK)
-		result = confirm_armings(ctl, plan, agreed);
-	const char *question = review_print(ctl, effects.items, effects.count);
+	review_print(ctl, all.items, all.count);
+	/* If the commit succeeds after all, the node checks its own harms again. */
+	const int result =
+		review_confirm(ctl, all.items, effects.is_refused ? all.own_count : all.count);
 
-	if (result == CTL_OK && question != NULL && isatty(STDIN_FILENO))
-		result = (int)ctl_confirm(ctl, question);
+	warnings_fini(&all);
 	return result == CTL_OK ? confirm_removals(ctl, site, plan, agreed) : result;
 }

@@ -1,31 +1,25 @@
-/* ctl/site/apply/site_confirm.h: the questions before a plan loses something: removed objects, locks, and
- * disks (site_step.erases, ctl/client/review_print.h). */
+/* ctl/site/apply/site_confirm.h: the questions before a plan removes objects or does harm. To the harms that
+ * the node has found, it adds those that only a file can do: ending a lock, and arming an erasure. */
 #ifndef CTL_SITE_SITE_CONFIRM_H
 #define CTL_SITE_SITE_CONFIRM_H
 
 #include "ctl/client/review_print.h"
 #include "ctl/site/plan/site_plan.h"
-#include "proto/base/text_set.h"
-
-/* What the operator has seen, so that a new plan asks again only if it loses something else. All
- * zero at first. */
-struct site_agreed {
-	char *removals, *armings;
-	struct text_set unlocks; /* the texts of the warnings */
-};
-void site_agreed_fini(struct site_agreed *agreed);
 
 /* The warnings of the plan's review that are shown after the plan, even with --quiet. */
 struct site_effects {
 	struct review_item *items;
 	size_t count;
+	bool is_refused;  /* the cluster will refuse the plan */
+	bool awaits_push; /* the review has seen images that the file is about to replace */
 };
 
-/* Removals need a yes. The other warnings are always printed, but only a person at a terminal is asked.
- * Returns CTL_OK to continue, or an exit code. */
+/* Returns CTL_OK to continue, or an exit code. *agreed is NULL at first, and the caller frees it. It keeps the
+ * removals that the operator has seen, so that a new plan asks again only if it removes something else. */
 int site_confirm(struct ctl *ctl, const struct site *site, const struct site_plan *plan,
-	struct site_effects effects, struct site_agreed *agreed);
+	struct site_effects effects, char **agreed);
 /* Only the warnings. */
 void site_confirm_warn(struct ctl *ctl, const struct site_plan *plan, struct site_effects effects);
+bool site_confirm_has_harm(const struct site_plan *plan, struct site_effects effects);
 
 #endif

@@ -49,11 +49,3 @@ bool site_lock_is_ended(const struct site_step *step)
 {
 	return step->step == SITE_CHANGE && is_locked(step->before) && !is_locked(step->after);
 }
-
-bool site_lock_ends_any(const struct site_plan *plan)
-{
-	for (size_t i = 0; i < plan->count; i++)
-		if (site_lock_is_ended(&plan->steps[i]))
-			return true;
-	return false;
-}

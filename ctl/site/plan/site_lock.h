@@ -12,6 +12,5 @@ void site_lock_keep(const struct site_object *object, const struct model *state,
 	const ProtobufCMessage *before, ProtobufCMessage *after);
 /* Does the step unlock a host or group with `locked: no`? */
 bool site_lock_is_ended(const struct site_step *step);
-bool site_lock_ends_any(const struct site_plan *plan);
 
 #endif

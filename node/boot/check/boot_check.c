@@ -4,6 +4,7 @@
 #include "proto/base/array.h"
 #include "proto/base/hash.h"
 #include "proto/base/hash_table.h"
+#include "proto/diag/codes/review.h"
 #include "proto/wire/dhcp/dhcp4_names.h"
 #include "store/model/state/census.h"
 
@@ -252,6 +253,55 @@ void boot_check(const struct model *model, struct boot_lists lists, struct boot_
 		model_each(model, PXE__OBJECT_KIND__OBJECT_HOST, name_host, &check);
 	if (lacks_name(&check, user_once))
 		model_each(model, PXE__OBJECT_KIND__OBJECT_ONCE, name_once, &check);
+	hash_table_fini(&check.known);
+	free(check.use);
+}
+
+/* ---- files that a change takes away */
+
+static bool has_parts(const struct model *model, struct boot_lists lists, const char *profile,
+	unsigned parts, struct diag *ret_cause)
+{
+	static const struct model_levels no_levels;
+	struct boot_client client = {.levels = &no_levels, .arch = UINT16_MAX};
+	struct boot_source source;
+
+	boot_source_of_model(model, &source);
+	source.lists = lists;
+	snprintf(client.profile, sizeof client.profile, "%s", profile);
+	struct boot_preview *preview = boot_preview_new(&source, &client, NULL);
+	const bool has_files = preview->work->choice.problem.text[0] != '\0' ||
+			       boot_preview_check(preview, parts, ret_cause);
+
+	boot_preview_free(preview);
+	return has_files;
+}
+
+unsigned boot_check_files(const struct model *model, struct boot_lists lists, const char *profile)
+{
+	struct diag cause;
+
+	return (has_parts(model, lists, profile, BOOT_PART_LOADER, &cause) ? BOOT_PART_LOADER
+									   : 0u) |
+	       (has_parts(model, lists, profile, BOOT_PART_FILES, &cause) ? BOOT_PART_FILES : 0u);
+}
+
+void boot_check_lost_file(const struct model *model, struct boot_lists lists, const char *profile,
+	unsigned whole, const struct warning_check *warnings)
+{
+	struct check check = {.model = model};
+	bool is_used = false;
+	struct diag cause;
+
+	if (has_parts(model, lists, profile, whole, &cause))
+		return;
+	use_all(&check);
+	for (size_t i = 0; i < check.use_count; i++)
+		is_used |= strcmp(check.use[i].profile, profile) == 0;
+	if (is_used)
+		warning_add(warnings, WARNING_FILE_MISSING, "image", 0, CODE(boot_file_lost),
+			"the machines of profile %s will no longer boot: %.*s", profile,
+			DIAG_FACT(&cause));
 	hash_table_fini(&check.known);
 	free(check.use);
 }

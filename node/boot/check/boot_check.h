@@ -13,6 +13,7 @@
 
 #include "node/boot/boot.h"
 #include "proto/diag/diag.h"
+#include "proto/rule/warning/warning.h"
 
 #define BOOT_CHECK_FAULTS_MAX 4
 
@@ -35,5 +36,11 @@ struct boot_report {
  * configuration changes between pieces, some may be left out. A file whose presence `lists` cannot
  * tell is assumed to exist. */
 void boot_check(const struct model *model, struct boot_lists lists, struct boot_report *report);
+
+/* Returns those of BOOT_PART_LOADER and BOOT_PART_FILES for which the profile has its files. */
+unsigned boot_check_files(const struct model *model, struct boot_lists lists, const char *profile);
+/* Warns if the profile is in use, and lacks a file of the parts `whole`, which it had before a change. */
+void boot_check_lost_file(const struct model *model, struct boot_lists lists, const char *profile,
+	unsigned whole, const struct warning_check *warnings);
 
 #endif

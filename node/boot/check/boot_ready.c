@@ -94,9 +94,12 @@ bool boot_ready_warn(const struct model *model, struct boot_lists lists, const c
 	if (preview == NULL)
 		return false;
 	const enum login_verdict login = boot_preview_login(preview, &diag);
+	struct warning_check of_login = *check;
 
+	of_login.tolerates =
+		boot_installed_runs_script(&preview->work->vars); /* which may add a login */
 	if (login == LOGIN_UNSET || login == LOGIN_CONSOLE)
-		warning_add(check, WARNING_SSH_KEY_MISSING, "profile", 0, DIAG_AS(&diag));
+		warning_add(&of_login, WARNING_SSH_KEY_MISSING, "profile", 0, DIAG_AS(&diag));
 	if (login == LOGIN_UNDECLARED)
 		warning_add(check, WARNING_VARIABLE_UNDECLARED, "profile", 0,
 			CODE_FOR(variable_undeclared, ADVICE_OF(&diag)), "%.*s", DIAG_FACT(&diag));

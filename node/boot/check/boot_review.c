@@ -123,6 +123,25 @@ static const struct text_set *used_variables(const struct visit *visit)
 	return used;
 }
 
+/* If the similar variable has a value too, as `suite` has beside a site's own `site`, a typing error is
+ * only a guess. That guess counts for the disk, unless one scope sets both. */
+static bool is_mistyped(const struct visit *visit, const char *name)
+{
+	struct text_set own = {0};
+
+	variable_use_add_profile(&own, visit->vars->choice->profile);
+	const char *meant = variable_use_near_miss(&own, name);
+	const struct model_level *level = NULL, *meant_level = NULL;
+	const bool is_unset =
+		meant != NULL && model_var_of_levels(&visit->vars->levels,
+					 visit->vars->choice->profile, meant, &meant_level) == NULL;
+	const bool is_disk = meant != NULL && strcmp(meant, "disk") == 0;
+
+	(void)model_var_of_levels(&visit->vars->levels, NULL, name, &level);
+	text_set_fini(&own);
+	return is_unset || (is_disk && level != meant_level);
+}
+
 static void review_variable(void *ctx, const Pxe__Variable *variable)
 {
 	const struct visit *visit = ctx;
@@ -130,10 +149,15 @@ static void review_variable(void *ctx, const Pxe__Variable *variable)
 	const char *name = variable->name, *profile = visit->vars->choice->profile->name;
 	char scope[SCOPE_BYTES], hint[VARIABLE_USE_HINT_BYTES];
 
-	if (!text_set_has(used, name) && !text_set_has(&visit->in_args, name) && has_room(visit) &&
-		is_first(visit, WARNING_VARIABLE_UNUSED, name))
+	if (text_set_has(used, name) || text_set_has(&visit->in_args, name))
+		return;
+	const bool is_harm = is_mistyped(visit, name);
+
+	if ((is_harm || has_room(visit)) &&
+		is_first(visit, is_harm ? WARNING_VARIABLE_UNSET : WARNING_VARIABLE_UNUSED, name))
 		warning_add(visit->check, WARNING_VARIABLE_UNUSED, "profile", 0,
-			CODE(variable_unused__declare, profile, profile, name),
+			is_harm ? CODE(variable_mistyped, profile, name)
+				: CODE(variable_unused__declare, profile, profile, name),
 			"no profile uses the variable %s of %s%s", name,
 			scope_of(visit->vars, name, scope), variable_use_hint(used, name, hint));
 }

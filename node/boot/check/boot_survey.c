@@ -273,12 +273,6 @@ struct boot_survey *boot_survey_new(struct boot_survey_options options)
 	struct boot_survey *survey = mem_calloc(1, sizeof *survey);
 
 	survey->options = options;
-	return boot_survey_share(survey);
-}
-
-struct boot_survey *boot_survey_share(struct boot_survey *survey)
-{
-	survey->owners++;
 	return survey;
 }
 
@@ -300,7 +294,7 @@ void boot_survey_clear(struct boot_survey *survey)
 
 void boot_survey_free(struct boot_survey *survey)
 {
-	if (survey == NULL || --survey->owners > 0)
+	if (survey == NULL)
 		return;
 	boot_survey_clear(survey);
 	for (size_t i = 0; i < survey->verdict_count; i++) {
@@ -309,6 +303,7 @@ void boot_survey_free(struct boot_survey *survey)
 	}
 	text_set_fini(&survey->variables);
 	text_set_fini(&survey->of_hardware);
+	text_set_fini(&survey->unbootable);
 	hash_table_fini(&survey->orders);
 	free(survey->verdicts);
 	hash_table_fini(&survey->verdicts_by_key);

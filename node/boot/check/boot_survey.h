@@ -30,8 +30,6 @@ struct boot_survey_options {
 };
 
 struct boot_survey *boot_survey_new(struct boot_survey_options options);
-/* Adds an owner, which calls boot_survey_free() too. */
-struct boot_survey *boot_survey_share(struct boot_survey *survey);
 /* NULL is allowed. */
 void boot_survey_free(struct boot_survey *survey);
 
@@ -39,6 +37,8 @@ void boot_survey_add_all(struct boot_survey *survey, const struct model *model);
 /* Examines a host, and the cards of its former version that no host has now. Either may be NULL. */
 void boot_survey_add_host(struct boot_survey *survey, const struct model *model,
 	const Pxe__Host *host, const Pxe__Host *former);
+/* For the survey before a change: the host does not exist, so the change cannot break its boot. */
+void boot_survey_add_absent(struct boot_survey *survey, const char *host);
 /* Examines whether the host could boot this profile instead. */
 void boot_survey_add_arming(struct boot_survey *survey, const struct model *model,
 	const Pxe__Host *host, const char *profile);
@@ -46,7 +46,8 @@ void boot_survey_add_arming(struct boot_survey *survey, const struct model *mode
 void boot_survey_clear(struct boot_survey *survey);
 
 typedef void boot_survey_warn(void *ctx, enum warning_kind kind, const struct diag *warning);
-/* Gives one warning for each profile and kind, without the findings of `before`, which may be NULL. */
+/* Gives one warning for each profile and kind, without the findings of `before`, which may be NULL.
+ * A warning about a host that could boot before has the code boot_broken. */
 void boot_survey_report(const struct boot_survey *survey, const struct boot_survey *before,
 	boot_survey_warn *warn, void *ctx);
 typedef void boot_survey_visit(

@@ -39,6 +39,17 @@ struct survey_verdict *survey_add_verdict(struct boot_survey *survey, uint64_t k
 	return verdict;
 }
 
+static bool stops_host(const struct survey_topic *topic)
+{
+	return topic->is_of_hosts && !topic->is_optional &&
+	       (topic->kind == TOPIC_LACKING || topic->kind == TOPIC_UNBOOTABLE);
+}
+
+void boot_survey_add_absent(struct boot_survey *survey, const char *host)
+{
+	text_set_add(&survey->unbootable, host);
+}
+
 void survey_add_finding(
 	const struct survey_visit *visit, const struct survey_topic *wanted, const char *detail)
 {
@@ -61,6 +72,8 @@ void survey_add_finding(
 	}
 	if (survey_find(&survey->findings_by_key, key) != NULL)
 		return;
+	if (stops_host(topic))
+		text_set_add(&survey->unbootable, visit->name);
 	struct survey_finding *finding = mem_alloc(sizeof *finding + strlen(visit->name) + 1);
 
 	*finding = (struct survey_finding){key, topic, visit->kind, visit->noun};
@@ -154,6 +167,7 @@ void boot_survey_report(const struct boot_survey *survey, const struct boot_surv
 		const struct survey_finding *first;
 		struct strbuf scopes;
 		size_t omitted;
+		bool breaks_boot;
 	} *lists = mem_calloc(survey->topic_count + 1, sizeof *lists);
 	struct diag warning;
 
@@ -163,6 +177,8 @@ void boot_survey_report(const struct boot_survey *survey, const struct boot_surv
 
 		if (before != NULL && survey_find(&before->findings_by_key, finding->key) != NULL)
 			continue;
+		lists[at].breaks_boot |= before != NULL && stops_host(finding->topic) &&
+					 !text_set_has(&before->unbootable, finding->name);
 		if (lists[at].first == NULL)
 			lists[at].first = finding;
 		else if (finding->topic->kind == TOPIC_UNCOVERED)
@@ -180,6 +196,8 @@ void boot_survey_report(const struct boot_survey *survey, const struct boot_surv
 		const enum warning_kind kind = word_warning(lists[i].first, lists[i].scopes.text,
 			before != NULL ? "will start" : "starts", &warning);
 
+		if (lists[i].breaks_boot)
+			warning.code = CODE_NAME(boot_broken);
 		warn(ctx, kind, &warning);
 		free(lists[i].scopes.text);
 	}

@@ -54,7 +54,6 @@ struct survey_verdict {
 
 struct boot_survey {
 	struct boot_survey_options options;
-	size_t owners;
 	struct survey_topic **topics;
 	struct survey_finding **findings;
 	struct survey_verdict **verdicts;
@@ -72,7 +71,8 @@ struct boot_survey {
 	bool has_variable_args;    /* a subnet or group adds arguments that use a variable */
 	struct text_set variables; /* that any subnet or group sets */
 	struct text_set
-		of_hardware; /* those of groups that match it, if the model lacks machines */
+		of_hardware;        /* those of groups that match it, if the model lacks machines */
+	struct text_set unbootable; /* hosts that cannot boot, or do not exist */
 	size_t matching_groups, matching_boots; /* the latter have a profile */
 	size_t erasure_count, preview_count;
 };

@@ -4,6 +4,7 @@
 #include "node/boot/check/boot_survey.h"
 #include "node/manage/admin/requests/admin_rollout.h"
 #include "node/manage/admin/requests/admin_trial.h"
+#include "node/manage/admin/review/admin_foreign.h"
 #include "node/manage/admin/review/admin_probe.h"
 #include "node/manage/admin/status/admin_limits.h"
 #include "proto/base/mem.h"
@@ -209,6 +210,7 @@ static void on_tick(uv_timer_t *timer)
 	admin_rollout_tick(admin);
 	admin_trial_tick(admin, now_ms);
 	admin_probe_tick(admin, now_ms);
+	admin_foreign_tick(admin);
 	admin_unread_sweep(&admin->unread);
 	admin_limits_sample(admin->limits, &admin->config, admin_model(admin), now_ms);
 	replica_set_overload(admin->config.replica, admin_limits_overload(admin->limits));

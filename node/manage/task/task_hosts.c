@@ -83,6 +83,7 @@ struct task_hosts *task_hosts_new(
 
 	*hosts = (struct task_hosts){
 		.link = link, .address = mem_strdup(order->address), .view = {.output = output}};
+	hosts->view.is_confirmed = json_is_true(json_object_get(order->body, "yes"));
 	memcpy(hosts->key, order->key->public_key, sizeof hosts->key);
 	hosts->view.job = hosts->job = hosts_job_new(change, &task_view_functions, &hosts->view);
 	pxe__hosts_change__free_unpacked(change, NULL);
@@ -101,6 +102,7 @@ static bool send_next(struct task_hosts *hosts)
 	randombytes_buf(id, sizeof id);
 	request.request_id = (ProtobufCBinaryData){sizeof id, id};
 	request.level = rule_level_max();
+	request.is_confirmed = hosts->view.is_confirmed || hosts_job_is_reviewed(hosts->job);
 	if (((ProtobufCMessage *)body)->descriptor == &pxe__change__descriptor) {
 		request.body_case = PXE__ADMIN_REQUEST__BODY_CHANGE;
 		request.change = body;

@@ -16,13 +16,13 @@
 #define BOOT_MODE OPTION("boot_mode", TASK_TEXT, "boot-mode", "uefi or bios")
 #define PXE       OPTION("pxe", TASK_FLAG, "pxe", "boot from the network")
 #define MIRROR    OPTION("mirror", TASK_URL, "mirror", "for the name of a system: a copy of its publisher's files")
+#define YES       OPTION("yes", TASK_FLAG, "yes", "accepts the harms and questions for which the task would fail with a confirmation")
 #define IMAGE_OPTIONS \
 	OPTION("checksum", TASK_TEXT, "checksum", "the SHA-256 or SHA-512 that the file must have, lines of a list, or the http or https URL of a list"), \
 	OPTION("sha256", TASK_TEXT, "sha256", "the same as checksum"), \
 	OPTION("as_file", TASK_FLAG, "as-file", "do not unpack it"), \
 	OPTION("keep_iso", TASK_FLAG, "keep-iso", "also store the whole ISO"), \
-	OPTION("detect", TASK_FLAG, "detect", "recognise a disk image or a plain ISO by its content"), \
-	OPTION("yes", TASK_FLAG, "yes", "confirms that a web page, a text or an empty file replaces the image's content")
+	OPTION("detect", TASK_FLAG, "detect", "recognise a disk image or a plain ISO by its content"), YES
 
 static const struct task_kind kinds[] = {
 	{"image-add", "image add", "download a file, and create an image from it", .uses_disk = true, .members = {
@@ -37,11 +37,11 @@ static const struct task_kind kinds[] = {
 		OPTION("disk", TASK_FLAG, "disk", "a disk image"),
 		IMAGE_OPTIONS}},
 	{"image-add-loaders", "image add-loaders", "create an image of boot loaders from the node's packages", .uses_disk = true, .members = {
-		ARGUMENT("name", TASK_TEXT, "ipxe, grub, shim, pxelinux or memtest")}},
+		ARGUMENT("name", TASK_TEXT, "ipxe, grub, shim, pxelinux or memtest"), YES}},
 	{"image-add-agent", "image add-agent", "add the agent from the node's package or package sources, and the profile inspect", .uses_disk = true, .members = {
-		OPTION("arch", TASK_TEXT, "arch", "that of the node: amd64, which is the default, or arm64")}},
+		OPTION("arch", TASK_TEXT, "arch", "that of the node: amd64, which is the default, or arm64"), YES}},
 	{"image-tag", "image tag", "make another version of an image the current one", .members = {
-		ARGUMENT("name", TASK_TEXT, "IMAGE@DIGEST or IMAGE@prev")}},
+		ARGUMENT("name", TASK_TEXT, "IMAGE@DIGEST or IMAGE@prev"), YES}},
 	{"recipes", "profile add-os --list --output=json", "list recipes and their variables, as JSON", .members = {
 		OPTION("image", TASK_TEXT, "image", "only the recipe that recognises this image")}},
 	{"systems", "system list --output=json", "list the systems that can be named, as JSON", .members = {{0}}},
@@ -52,7 +52,7 @@ static const struct task_kind kinds[] = {
 		OPTION("replace", TASK_FLAG, "replace", "replace an image and a profile of that name"),
 		OPTION("args", TASK_TEXT, "args", "additional kernel arguments"),
 		OPTION("vars", TASK_MAP, "var", "variables for kernel arguments"),
-		MIRROR}},
+		MIRROR, YES}},
 	{"profile-vars", "profile vars --output=json", "list the variables and secrets of a profile, as JSON", .members = {
 		ARGUMENT("name", TASK_TEXT, "the profile")}},
 	{"profile-add-os", "profile add-os", "add a profile for the system in an image", .uses_disk = true, .members = {
@@ -64,7 +64,7 @@ static const struct task_kind kinds[] = {
 		OPTION("secrets", TASK_LIST, "secret", "variables to take from the secrets of the same names"),
 		OPTION("args", TASK_TEXT, "args", "additional kernel arguments"),
 		OPTION("every_boot", TASK_TEXT, "every-boot", "yes: the installer may be a usual profile, which erases at every boot"),
-		OPTION("replace", TASK_FLAG, "replace", "replace the profile if it exists")}},
+		OPTION("replace", TASK_FLAG, "replace", "replace the profile if it exists"), YES}},
 	{"profile-add-disk", "profile add", "add a profile that writes a disk image", .uses_disk = true, .members = {
 		ARGUMENT("name", TASK_TEXT, "the profile"),
 		{"disk_image", TASK_NAME, "disk-image", "the image, or the name of a system to download, such as debian:13", true},
@@ -72,13 +72,13 @@ static const struct task_kind kinds[] = {
 		OPTION("image", TASK_TEXT, "image", "the image of the agent"),
 		OPTION("chain", TASK_TEXT, "chain", "the boot loader; shim for Secure Boot"),
 		OPTION("vars", TASK_MAP, "var", "variables, such as ssh_key and disk"),
-		OPTION("args", TASK_TEXT, "args", "kernel arguments of the agent")}},
+		OPTION("args", TASK_TEXT, "args", "kernel arguments of the agent"), YES}},
 	{"service-set", "cluster set", "set the service addresses, and probe whether the new ones are unused", .needs_admin = true, .members = {
-		ARGUMENT("service", TASK_SETTING, "the addresses, separated by commas; or none")}},
-	{"host-import", "apply --merge", "add and change hosts from a table", .members = {
+		ARGUMENT("service", TASK_SETTING, "the addresses, separated by commas; or none"), YES}},
+	{"host-import", "apply", "add and change hosts from a table", .members = {
 		ARGUMENT("upload", TASK_TABLE, "the id of a complete upload of a .csv or .tsv file"),
 		OPTION("preview", TASK_FLAG, "dry-run", "only list the changes"),
-		OPTION("if_revision", TASK_NUMBER, "if-revision", "fail if the configuration has another revision")}},
+		OPTION("if_revision", TASK_NUMBER, "if-revision", "fail if the configuration has another revision"), YES}},
 	{"host-set", "host set", "change several hosts: all of them, or none. @GROUP includes those that match its rules", .action = HOSTS_ACTION(SET), .members = {
 		HOSTS,
 		OPTION("profile", TASK_TEXT, "profile", "their profile, or none"),
@@ -87,8 +87,8 @@ static const struct task_kind kinds[] = {
 		OPTION("remove_groups", TASK_LIST, "remove-group", "groups to remove from theirs"),
 		OPTION("vars", TASK_MAP, "var", "variables to set; an empty value removes one"),
 		OPTION("locked", TASK_TEXT, "locked", "yes or no"),
-		OPTION("more_args", TASK_TEXT, "more-args", "additional kernel arguments, or none")}},
-	{"host-remove", "host remove --force", "remove hosts, even if they are in use", .action = HOSTS_ACTION(REMOVE), .members = {HOSTS}},
+		OPTION("more_args", TASK_TEXT, "more-args", "additional kernel arguments, or none"), YES}},
+	{"host-remove", "host remove --force", "remove hosts, even if they are in use", .action = HOSTS_ACTION(REMOVE), .members = {HOSTS, YES}},
 	{"boot-once", "boot once", "arm a one-time boot of several hosts or a group", .members = {
 		HOSTS,
 		ARGUMENT("profile", TASK_TEXT, "what they boot"),
@@ -105,8 +105,8 @@ static const struct task_kind kinds[] = {
 		OPTION("time_limit", TASK_TEXT, "time-limit", "rollout: for a machine to begin its boot, such as 45m"),
 		OPTION("detach", TASK_FLAG, "detach", "start a rollout even without its other options"),
 		OPTION("dry_run", TASK_FLAG, "dry-run", "only check the hosts, and find the disk that each would lose"),
-		BATCH, BOOT_MODE}},
-	{"boot-cancel", "boot cancel --matching", "cancel the one-time boots of several hosts. @GROUP includes those that match its rules", .action = HOSTS_ACTION(CANCEL), .members = {HOSTS}},
+		BATCH, BOOT_MODE, YES}},
+	{"boot-cancel", "boot cancel", "cancel the one-time boots of several hosts. @GROUP includes those that match its rules", .action = HOSTS_ACTION(CANCEL), .members = {HOSTS}},
 	{"power-on", "host power on", "power machines on", .members = {HOSTS, PXE, BATCH, BOOT_MODE}},
 	{"power-off", "host power off", "power machines off immediately", .members = {HOSTS}},
 	{"power-cycle", "host power cycle", "power-cycle machines", .members = {HOSTS, PXE, BATCH, BOOT_MODE,
@@ -124,14 +124,6 @@ const struct task_kind *task_kind_at(size_t index)
 {
 	assert(index < TASK_KINDS && kinds[index].members[TASK_MEMBERS_MAX - 1].name == NULL);
 	return &kinds[index];
-}
-
-bool task_kind_is_confirmed(const struct task_kind *kind)
-{
-	for (const struct task_member *member = kind->members; member->name != NULL; member++)
-		if (strcmp(member->name, "yes") == 0)
-			return false;
-	return true;
 }
 
 bool task_kind_only_reads(const struct task_kind *kind, const json_t *body)

@@ -13,7 +13,7 @@
 #include <stdbool.h>
 
 #define TASK_KINDS       21
-#define TASK_MEMBERS_MAX 18
+#define TASK_MEMBERS_MAX 19
 #define TASK_LIST_MAX    4096
 
 enum task_type {
@@ -52,9 +52,6 @@ struct task_kind {
 };
 
 const struct task_kind *task_kind_at(size_t index);
-/* Whether the request itself confirms the command. False for a kind with the member "yes": its question
- * depends on data that the caller may not have seen. */
-bool task_kind_is_confirmed(const struct task_kind *kind);
 /* Whether the task changes nothing, so that it may run any number of times. */
 bool task_kind_only_reads(const struct task_kind *kind, const json_t *body);
 /* Whether it needs --detach: a rollout must depend on neither the task nor its node. */

@@ -1,9 +1,11 @@
 #include "node/manage/task/task_view.h"
 
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/url_mask.h"
 #include "proto/codec/diagnostic.h"
 #include "proto/codec/msg_json_text.h"
+#include "proto/diag/codes/general.h"
 #include "proto/diag/codes/review.h"
 #include "proto/filter/filter_notes.h"
 #include "proto/rule/review/review_style.h"
@@ -100,16 +102,6 @@ static void on_selected(void *view, const Pxe__Selected *selected)
 		on_note(view, filter_notes_limit(selected));
 }
 
-/* The request for a task is its confirmation. */
-static int on_plan(void *view, const Pxe__HostsPlan *plan, bool differs)
-{
-	(void)differs;
-	for (size_t i = 0; i < plan->review->n_warnings; i++)
-		if (review_needs_confirmation(plan->review->warnings[i]))
-			warn(view, NULL, plan->review->warnings[i], REVIEW_RISK);
-	return 0;
-}
-
 static void on_outcome(void *view, const char *host, const char *outcome, const char *text)
 {
 	record(view,
@@ -133,6 +125,16 @@ static void on_done(void *ctx, const char *host, const Pxe__AdminReply *reply,
 	dprintf(view->output->output, "%s\n", line);
 }
 
+static void report_harms(struct task_view *view, const Pxe__Refusal *refusal)
+{
+	const struct report_remark question = {.text = refusal->harms[0]->fact};
+
+	for (size_t i = 0; i < refusal->n_harms; i++)
+		warn(view, NULL, refusal->harms[i], review_style_of(refusal->harms[i]));
+	record(view, json_pack("{s:o}", "confirmation",
+			     report_part_text(&question, refusal->harms[0]->code)));
+}
+
 static void on_error(
 	void *view, const char *host, int code, const Pxe__Refusal *refusal, const char *text)
 {
@@ -146,8 +148,35 @@ static void on_error(
 	if (host != NULL)
 		record(view, report_part_failure(host, error));
 	record(view, error);
+	if (refusal != NULL && refusal->n_harms > 0)
+		report_harms(view, refusal);
 	free(masked);
 	print_message(view, "pxectl: ", text);
+}
+
+/* A plan is refused as a whole, because its hosts may be changed one by one. */
+static int on_plan(void *ctx, const Pxe__HostsPlan *plan)
+{
+	struct task_view *view = ctx;
+	Pxe__Refusal refusal = PXE__REFUSAL__INIT;
+
+	for (size_t i = 0; i < plan->review->n_warnings; i++) {
+		Pxe__Diagnostic *warning = plan->review->warnings[i];
+
+		if (!diagnostic_is_harm(warning))
+			continue;
+		warn(view, NULL, warning, review_style_of(warning));
+		ARRAY_PUSH(refusal.harms, refusal.n_harms, warning);
+	}
+	const int code =
+		refusal.n_harms > 0 && !view->is_confirmed ? PXE__ADMIN_STATUS__ADMIN_INVALID : 0;
+
+	refusal.code = (char *)(uintptr_t)CODE_NAME(confirmation_required); /* only read */
+	if (code != 0)
+		on_error(view, NULL, code, &refusal,
+			"no host was changed, because of these warnings. To accept them, set the member yes");
+	free(refusal.harms);
+	return code;
 }
 
 static void on_list(void *view, const char *lines)

@@ -11,6 +11,7 @@
 struct task_view {
 	struct task_process *output;
 	const struct hosts_job *job;
+	bool is_confirmed;      /* the request has the member yes */
 	struct text_set warned; /* a plan and the reply to its change may have the same warning */
 };
 

@@ -328,8 +328,6 @@ static int set_command(const struct tasks *tasks, const struct task_order *order
 	task_words_add(&words, mem_printf("--server-key=%s", tasks->server_key));
 	task_words_add(&words, mem_strdup("--key=" TASK_PROCESS_KEY_FILE));
 	task_words_add(&words, mem_strdup("--report=" TASK_PROCESS_REPORT));
-	if (task_kind_is_confirmed(order->kind))
-		task_words_add(&words, mem_strdup("--yes"));
 	err = task_words_of(&words, order->kind, order->body, order->upload, task->refusal_text);
 	task->words = words;
 	return err;

@@ -94,7 +94,7 @@ DIAG_CODE(
 	address_waits, "A lost or removed node may still have leased a reserved address.", "", "");
 DIAG_CODE(address_in_fallback_pool, "The address is in a node's fallback pool.", "", "");
 DIAG_CODE(address_in_pool, "A reserved address lies in a pool.", "", "");
-DIAG_CODE(address_is_gateway, "The address is a gateway of the subnet.",
+DIAG_HARM(address_is_gateway, "The address is a gateway of the subnet.",
 	": reserve it only for the router itself", "");
 DIAG_VARIANT(address_is_gateway, pool, ": exclude it from the pool");
 DIAG_VARIANT(address_is_gateway, static,
@@ -106,10 +106,10 @@ DIAG_CODE(address_static,
 	". Reinstall it or switch it off before another machine gets the address", "");
 DIAG_VARIANT(address_static, subnet,
 	". Add the subnet again, or give the hosts other addresses and reinstall them");
-DIAG_CODE(address_dropped, "The change drops the address of the other IP family.",
+DIAG_HARM(address_dropped, "The change drops the address of the other IP family.",
 	"; to keep it, list it too", "");
 DIAG_VARIANT(address_dropped, service, "; to keep %s, list it too");
-DIAG_CODE(address_conflict, "Another device uses the address.", "", "");
+DIAG_HARM(address_conflict, "Another device uses the address.", "", "");
 DIAG_VARIANT(
 	address_conflict, quarantine, ". Remove that device, then run: pxectl lease release %s");
 DIAG_VARIANT(
@@ -122,7 +122,7 @@ DIAG_CODE(gateway_outside, "The gateway is outside the subnet.",
 DIAG_CODE(option_not_for_pxe, "Option 66 or 67 does not direct PXE clients.",
 	"; for them, use a profile instead: pxectl profile add NAME --loader ARCH=FILE --next-server IP",
 	"");
-DIAG_CODE(option_hides_gateway,
+DIAG_HARM(option_hides_gateway,
 	"Option 121 has no default route, and makes clients ignore the gateway.",
 	"; add 'default via %s' to the option", "");
 DIAG_CODE(lease_short, "The lease time is too short for many clients.",

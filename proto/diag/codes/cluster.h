@@ -25,7 +25,7 @@ DIAG_CODE(node_not_serving, "A node does not serve machines.", "", "");
 DIAG_CODE(node_conditions, "A fault affects whether a node serves machines.", "", "");
 DIAG_CODE(node_behind, "A node lags behind the others.", "", "");
 DIAG_CODE(node_waits_for_port, "Another program has a node's TFTP or HTTP port.", "", "");
-DIAG_CODE(node_needs_own_dhcp, "A node leases its address, and the cluster is the DHCP server.", "",
+DIAG_HARM(node_needs_own_dhcp, "A node leases its address, and the cluster is the DHCP server.", "",
 	"");
 DIAG_CODE(node_without_state, "A node does not have the cluster's state yet.", "", "");
 DIAG_CODE(node_draining, "A node is draining.", "; to undo that: pxectl node undrain %s", "");

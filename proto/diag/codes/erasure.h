@@ -14,13 +14,13 @@ DIAG_VARIANT(locked, hardware,
 DIAG_VARIANT(locked, member,
 	". To unlock only this host, run pxectl host set %.63s --locked yes --remove-group %.63s, and then set --locked no");
 DIAG_VARIANT(locked, matched, ". First lock the host itself: pxectl host set %.63s --locked yes");
-DIAG_CODE(unlock, "A site file ends a lock, or a replaced card loses it.", "", "");
-DIAG_CODE(lock_uncovered, "A lock does not cover a profile that may erase a disk.",
+DIAG_HARM(unlock, "A site file ends a lock, or a replaced card loses it.", "", "");
+DIAG_HARM(lock_uncovered, "A lock does not cover a profile that may erase a disk.",
 	". Declare that: pxectl profile set %.63s --erases yes|no",
 	"Open the profile, and set Erases to yes or no.");
 DIAG_VARIANT(lock_uncovered, many, "; pxectl profile list shows them as unknown");
 DIAG_VARIANT(lock_uncovered, root, ". Give the machines a profile, such as local");
-DIAG_CODE(erasing_profile, "A machine starts an unattended installer without an arming.",
+DIAG_HARM(erasing_profile, "A machine starts an unattended installer without an arming.",
 	". To install once, use the profile local and pxectl boot once. If this is intended: pxectl profile set %.63s --every-boot yes",
 	"To install once, set the profile to local, then select the hosts under Machines and "
 	"choose Install.");
@@ -29,7 +29,7 @@ DIAG_VARIANT(erasing_profile, left,
 	". To keep a machine's disk, declare it as a host with the profile local");
 DIAG_VARIANT(erasing_profile, root,
 	". Change the default entry and push the image tftp again, or give the machines a profile, such as local");
-DIAG_CODE(installer_needs_arming, "An unattended installer starts only on armed hosts.",
+DIAG_HARM(installer_needs_arming, "An unattended installer starts only on armed hosts.",
 	". Use pxectl boot once, or to erase at every boot, give the profile --every-boot yes",
 	"To install once, select the hosts under Machines and choose Install. To erase at every "
 	"network boot, open the profile and turn Every boot on.");
@@ -43,8 +43,8 @@ DIAG_CODE(installers_held, "Only one-time boots get an erasing profile.",
 DIAG_CODE(erasure_withheld, "The machine does not get its erasing profile.", "", "");
 DIAG_CODE(barred, "The identifiers of the machine contradict each other, which bars an erasure.",
 	"", "");
-DIAG_CODE(uuid_shared, "The host has the UUID of another host.", ": run pxectl boot cancel %s",
-	"If so, do not install it. To disarm it, select it under Machines and choose Cancel one-time boot.");
+DIAG_HARM(uuid_shared, "The host has the UUID of another host.",
+	". In that case, do not install it", "In that case, do not install it.");
 DIAG_CODE(uuid_ambiguous, "Two machines have the UUID by which the host is declared.",
 	": pxectl host set %s --mac MAC", "");
 DIAG_VARIANT(uuid_ambiguous, arm, ": run pxectl host set %s --mac MAC");

@@ -19,7 +19,8 @@ DIAG_CODE(not_found, "Something does not exist (exit code 6).", "", "");
 DIAG_CODE(conflict, "The request conflicts with the state of the cluster (exit code 7).", "", "");
 DIAG_CODE(unknown, "The change may or may not have been applied (exit code 8).", "", "");
 DIAG_CODE(refused, "The request was refused for another reason (exit code 9).", "", "");
-DIAG_CODE(confirmation_required, "The command needs a terminal or `--yes`.", "", "");
+DIAG_CODE(confirmation_required,
+	"The command needs a terminal or `--yes`; an API request needs `yes`.", "", "");
 DIAG_CODE(busy, "Nothing was done, and the same request may succeed in a moment.",
 	"; run it again in a moment", "");
 DIAG_CODE(stale, "The answer is one node's copy, which may be out of date.", "", "");

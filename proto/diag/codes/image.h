@@ -71,9 +71,9 @@ DIAG_CODE(iso_name_taken, "The image already has a file with the name of the kep
 	". Leave that file out with --only, or push the ISO as a second image with --as-file", "");
 DIAG_CODE(loader_not_packaged, "Debian has no package of the boot loader.",
 	"; download it, then run: pxectl image add-loaders %s --from FILE", "");
-DIAG_CODE(loader_removed, "The push removes a boot loader that machines may need.",
-	"; to restore it: pxectl image add-loaders %s", "");
-DIAG_CODE(drivers_removed, "The new Windows PE image lacks the drivers of the old one.", "", "");
+DIAG_HARM(loader_removed, "The change removes a boot loader that machines may need.",
+	". pxectl image add-loaders %s creates that image again", "");
+DIAG_HARM(drivers_removed, "The new Windows PE image lacks the drivers of the old one.", "", "");
 DIAG_CODE(root_shim, "A root image needs a shim for Secure Boot.",
 	". For Secure Boot, add to the profile: --shim %s", "");
 DIAG_VARIANT(root_shim, missing, ". For Secure Boot, install %s in it, and push again");

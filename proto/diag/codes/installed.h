@@ -34,7 +34,7 @@ DIAG_CODE(gateway_missing, "The subnet with the default route has no gateway.",
 	". Run pxectl subnet set %s --gateway ADDRESS", "");
 DIAG_CODE(mtu_too_small, "The MTU is too small for IPv6.",
 	". Raise it with pxectl subnet set NAME --mtu BYTES", "");
-DIAG_CODE(dns_missing, "A system with a static address gets no DNS server.",
+DIAG_HARM(dns_missing, "A system with a static address gets no DNS server.",
 	". Run pxectl subnet set %s --dns ADDRESS",
 	"Open the subnet under Subnets, and set its DNS servers.");
 

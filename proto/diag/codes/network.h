@@ -10,10 +10,12 @@ DIAG_CODE(dhcp_off, "DHCP is off.",
 DIAG_VARIANT(dhcp_off, partly,
 	"; to turn it on for the others: pxectl cluster set dhcp=on, or dhcp=proxy alongside "
 	"another DHCP server");
-DIAG_CODE(foreign_server, "Another DHCP server answers on the segment.",
+DIAG_HARM(foreign_server, "Another DHCP server answers on the segment.",
 	": pxectl cluster set dhcp=proxy", "");
 DIAG_VARIANT(
 	foreign_server, event, ", or let it assign the addresses: pxectl cluster set dhcp=proxy");
+DIAG_VARIANT(foreign_server, on,
+	". Stop it, or let it assign the addresses: pxectl cluster set dhcp=proxy");
 DIAG_CODE(foreign_server_missing, "No other DHCP server assigns addresses in proxy mode.", "", "");
 DIAG_CODE(server_impostor, "Another server uses this cluster's server identifier.", "", "");
 DIAG_CODE(proxy_grub, "GRUB ignores proxy offers.", "", "");

@@ -63,9 +63,8 @@ DIAG_VARIANT(
 	rollout_keeps_profile, together, ". To use the change, repeat pxectl boot once for them");
 DIAG_CODE(rollout_host_left, "The host was taken out of its rollout.",
 	". To install it afterwards, run pxectl boot once %s %s", PAGE_ROLLOUT);
-DIAG_CODE(rollout_erases_again, "A host that was just installed would be erased again.",
-	". To keep that installation, run pxectl boot cancel %s", PAGE_ROLLOUT);
-DIAG_VARIANT(rollout_erases_again, show, ": see pxectl rollout show %" PRIu64);
+DIAG_HARM(rollout_erases_again, "A host that was just installed would be erased again.",
+	". See pxectl rollout show %" PRIu64, PAGE_ROLLOUT);
 DIAG_CODE(rollout_overlap, "Hosts are also waiting in another rollout.", "", "");
 DIAG_CODE(rollout_batch_limited, "The batch is larger than the limit.", "", "");
 DIAG_CODE(profile_changed, "The profile has changed since the rollout started.",

@@ -11,7 +11,8 @@ DIAG_CODE(efi_authority_missing, "A program lacks the signature of one of Micros
 	"", "");
 DIAG_CODE(efi_damaged, "An EFI program is damaged.", "", "");
 DIAG_CODE(sbat_revoked, "A program's SBAT data is too old or missing.", "", "");
-DIAG_CODE(sbat_raised, "The shim raises a machine's SBAT level.", "", "");
+DIAG_HARM(sbat_raised, "The shim raises a machine's SBAT level.", "", "");
+DIAG_CODE(sbat_first, "The cluster's first shim may raise a machine's SBAT level.", "", "");
 DIAG_CODE(shim_invalid, "The file is not a shim for this architecture.", "", "");
 DIAG_CODE(shim_unused, "The profile does not load its shim.",
 	". After kernel, add: iseq ${efi/SecureBoot:int8} 1 && shim {{image_url}}/%.200s ||", "");

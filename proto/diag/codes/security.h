@@ -47,7 +47,7 @@ DIAG_CODE(secrets_while_armed, "The change is not possible while a host is armed
 	": wait, or run pxectl boot cancel", "");
 DIAG_CODE(secrets_withheld, "The machine does not get the secrets of its one-time boot.", "", "");
 DIAG_CODE(keys_of_packages, "Files of an image's software packages contain keys.", "", "");
-DIAG_CODE(secrets_published, "An image would contain keys or passwords.",
+DIAG_HARM(secrets_published, "An image would contain keys or passwords.",
 	"\n  Remove them, or allow each with the option --publish PATH of image push, system add or serve",
 	"Remove them from the upload.");
 DIAG_CODE(ticket_invalid, "The request lacks the ticket of the machine's current boot.", "", "");

@@ -14,7 +14,7 @@ DIAG_CODE(include_unmatched, "No file matches an include pattern.", "", "");
 DIAG_CODE(row_doubtful, "A row of the table may not be read as intended.", "", "");
 DIAG_CODE(column_ignored, "A column of the table is left out.", "", "");
 DIAG_CODE(column_as_setting, "A column is read as a setting.", "", "");
-DIAG_CODE(arms_erasure, "The file arms hosts with an erasing profile.", "", "");
+DIAG_HARM(arms_erasure, "The file arms hosts with an erasing profile.", "", "");
 DIAG_CODE(steps, "The changes are applied in several steps.", "", "");
 DIAG_CODE(not_validated, "The cluster has not validated the changes.", "", "");
 DIAG_CODE(applied_partly, "Only some of the changes were applied.",

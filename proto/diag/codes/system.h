@@ -40,7 +40,7 @@ DIAG_CODE(recipe_by_nfs, "The system can be copied by NFS, which needs less memo
 DIAG_VARIANT(recipe_by_nfs, possible, ": add --by nfs");
 DIAG_CODE(recipe_erases, "The new profile installs unattended.",
 	". For an interactive installer, use --ask", "");
-DIAG_CODE(answers_replaced, "The recipe replaces an answer file that differs.",
+DIAG_HARM(answers_replaced, "The recipe replaces an answer file that differs.",
 	". If the profile has your own answer file, pass that with --answers FILE", "");
 DIAG_CODE(answers_kept, "The profile keeps your own answer file.",
 	". To use the recipe's, which erases a whole disk, add --answers %s", "");

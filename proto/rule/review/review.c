@@ -2,7 +2,9 @@
 
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
+#include "proto/diag/codes/address.h"
 #include "proto/diag/codes/review.h"
+#include "proto/diag/harm.h"
 #include "proto/msg/msg_address.h"
 #include "proto/msg/msg_host.h"
 
@@ -30,19 +32,12 @@ void review_free(struct review *review)
 
 /* ---- the rules of one object */
 
-static void report(void *ctx, const struct warning *warning)
-{
-	const struct review *review = ctx;
-
-	review->sink.report(review->sink.ctx, warning);
-}
-
 static const Pxe__ObjectList *find_list(void *ctx, Pxe__ObjectKind kind)
 {
 	const struct review *review = ctx;
 
 	(void)kind;
-	return &review->after;
+	return review->sought != NULL ? &review->before : &review->after;
 }
 
 static bool is_set(void *ctx, const char *variable)
@@ -84,21 +79,71 @@ static char *suggest_file(void *ctx, const Pxe__ImageVersion *version, const cha
 					     : NULL;
 }
 
-static void check_object(struct review *review, const struct review_change *change)
+static struct warning_check check_of(struct review *review)
 {
-	const struct warning_check check = {.report = report,
-		.ctx = review,
-		.before = change->before,
-		.is_review = change->before == change->after,
-		.ignored = review->sink.ignored |
-			   (change->chooses_ip ? WARNING_BIT(WARNING_ADDRESS_IN_POOL) : 0),
+	return (struct warning_check){.ctx = review,
 		.list = find_list,
 		.is_set = is_set,
 		.lease = find_lease,
 		.image = find_image,
 		.has_file = has_file,
 		.suggest_file = suggest_file};
+}
 
+static void compare_with_sought(void *ctx, const struct warning *warning)
+{
+	const struct review *review = ctx;
+
+	review->sought->is_tolerated |= strcmp(warning->text, review->sought->text) == 0;
+}
+
+/* A file that adds a subnet and its router describes a network as it is. A probe finds any other device. */
+static bool reserves_new_gateway(const struct review *review, const struct warning *warning)
+{
+	for (size_t i = 0; i < review->wide_count &&
+			   strcmp(warning->advice.code, CODE_NAME(address_is_gateway)) == 0;
+		i++) {
+		const struct review_change *subnet = review->wide[i];
+		const size_t index = strcmp(warning->field, "ip") == 0 ? 0 : warning->index + 1;
+
+		if (review->host != NULL && subnet->subject.kind == KIND(SUBNET) &&
+			subnet->before == NULL && subnet->after != NULL &&
+			msg_subnet_has_gateway(
+				(const void *)subnet->after, msg_host_ip(review->host, index)))
+			return true;
+	}
+	return false;
+}
+
+/* A harm that the object had before does not block its other changes. */
+static void report(void *ctx, const struct warning *warning)
+{
+	struct review *review = ctx;
+	struct warning marked = *warning;
+
+	marked.is_tolerated |= reserves_new_gateway(review, warning);
+	if (review->old != NULL && harm_is_code(warning->advice.code)) {
+		struct warning_check check = check_of(review);
+
+		check.report = compare_with_sought;
+		check.ignored = ~WARNING_BIT(warning->kind);
+		review->sought = &marked;
+		warning_check(&check, review->old);
+		review->sought = NULL;
+	}
+	review->sink.report(review->sink.ctx, &marked);
+}
+
+static void check_object(struct review *review, const struct review_change *change)
+{
+	struct warning_check check = check_of(review);
+
+	check.report = report;
+	check.before = review->old = change->before;
+	review->host = change->subject.kind == KIND(HOST) ? (const void *)change->after : NULL;
+	check.is_review = change->before == change->after;
+	check.ignored = review->sink.ignored |
+			(change->chooses_ip ? WARNING_BIT(WARNING_ADDRESS_IN_POOL) : 0);
 	warning_check(&check, change->after);
 }
 
@@ -142,15 +187,20 @@ static const Pxe__Host *stored_host_of_ip(const struct review_source *source, ip
 }
 
 /* A host that changes too gets its own warning. */
-static void check_gateways(const struct review *review, const Pxe__Subnet *subnet)
+static void check_gateways(const struct review *review, const struct review_change *change)
 {
+	const Pxe__Subnet *before = (const void *)change->before,
+			  *subnet = (const void *)change->after;
+	struct warning_check check = review->sink;
+
 	for (size_t i = 0; i <= subnet->n_more_gateway_ip; i++) {
 		const ipaddr ip =
 			msg_ip_get(i == 0 ? subnet->gateway_ip : subnet->more_gateway_ip[i - 1]);
 		const Pxe__Host *host = ip != 0 ? stored_host_of_ip(review->source, ip) : NULL;
 
+		check.tolerates = before != NULL && msg_subnet_has_gateway(before, ip);
 		if (host != NULL && !review_is_changed(review, KIND(HOST), host->name))
-			warning_add(&review->sink, WARNING_ADDRESS_IS_GATEWAY,
+			warning_add(&check, WARNING_ADDRESS_IS_GATEWAY,
 				i == 0 ? "gateway_ip" : "more_gateway_ip", i == 0 ? 0 : i - 1,
 				CODE(gateway_reserved),
 				"host %s: address %s is a gateway of subnet %s", host->name,
@@ -177,5 +227,5 @@ void review_check(
 	if (kind == KIND(HOST))
 		check_released(review, change);
 	if (kind == KIND(SUBNET) && change->after != NULL)
-		check_gateways(review, (const void *)change->after);
+		check_gateways(review, change);
 }

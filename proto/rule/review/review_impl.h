@@ -13,7 +13,10 @@ struct review {
 	struct hash_table hosts_by_ip; /* the changed hosts, by each of their new addresses */
 	struct text_set
 		variables; /* that hosts set; with the view, also those of the other scopes */
-	struct warning_check sink; /* for the change that is being checked */
+	struct warning_check sink;   /* for the change that is being checked */
+	const ProtobufCMessage *old; /* the object that this change replaces; may be NULL */
+	const Pxe__Host *host;       /* that is being checked; NULL for another kind */
+	struct warning *sought;      /* while `old` is checked for the same harm; otherwise NULL */
 
 	/* The following are made when they are first needed. The lists have no hosts. */
 	Pxe__ObjectList before, after;

@@ -2,6 +2,7 @@
 
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
+#include "proto/diag/harm.h"
 #include "proto/rule/kind.h"
 
 _Static_assert(WARNING_KINDS < 64, "WARNING_BIT() also takes the kind of a later version");
@@ -16,8 +17,10 @@ static void add_warning(void *ctx, const struct warning *warning)
 {
 	struct review_list *list = ctx;
 	struct warning named = *warning;
+	const bool is_harm = !warning->is_tolerated && harm_is_code(warning->advice.code);
 
-	if (++list->count_of[warning->kind] > REVIEW_KIND_MIN && list->count >= REVIEW_LIST_MAX &&
+	if (++list->count_of[warning->kind][is_harm] > REVIEW_KIND_MIN &&
+		list->count >= REVIEW_LIST_MAX &&
 		!review_is_wide_risk(warning->kind, kind_noun(list->subject.kind))) {
 		list->omitted++;
 		return;
@@ -54,11 +57,4 @@ enum warning_kind review_kind_of(const Pxe__Diagnostic *warning)
 	while (kind < WARNING_KINDS && strcmp(warning_kind_name(kind), warning->kind) != 0)
 		kind++;
 	return kind;
-}
-
-bool review_needs_confirmation(const Pxe__Diagnostic *warning)
-{
-	const enum warning_kind kind = review_kind_of(warning);
-
-	return kind == WARNING_ERASING_PROFILE || kind == WARNING_LOCK_UNCOVERED;
 }

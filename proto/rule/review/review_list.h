@@ -5,8 +5,8 @@
 #include "proto/msg/admin.pb-c.h"
 #include "proto/rule/warning/warning.h"
 
-/* Beyond REVIEW_LIST_MAX warnings, a list takes only the first REVIEW_KIND_MIN of each kind, and counts
- * the others. A flood of notes therefore cannot hide a warning about an erasure. */
+/* Beyond REVIEW_LIST_MAX warnings, a list takes only the first REVIEW_KIND_MIN harms and other warnings
+ * of each kind, and counts the rest. A flood of notes therefore cannot hide a harm. */
 #define REVIEW_LIST_MAX 2048
 #define REVIEW_KIND_MIN 20
 
@@ -22,7 +22,7 @@ struct review_list {
 	uint64_t ignored; /* as in struct warning_check */
 	struct review_subject subject;
 	Pxe__Diagnostic **warnings;
-	size_t count, omitted, count_of[WARNING_KINDS];
+	size_t count, omitted, count_of[WARNING_KINDS][2];
 };
 
 /* Returns a check that adds warnings about this subject. It is valid until the next call. */
@@ -32,9 +32,7 @@ Pxe__Review *review_list_take(struct review_list *list);
 
 /* Returns WARNING_KINDS for a kind of a later version. */
 enum warning_kind review_kind_of(const Pxe__Diagnostic *warning);
-/* Returns true if the change puts disks at risk, so that an operator at a terminal must confirm it. */
-bool review_needs_confirmation(const Pxe__Diagnostic *warning);
-/* Returns true if such a warning puts the disks of a whole scope at risk, so that no limit may hide it. */
+/* Returns true if a warning of this kind puts the disks of a whole scope at risk, so that no limit may hide it. */
 bool review_is_wide_risk(enum warning_kind kind, const char *noun);
 
 #endif

@@ -12,10 +12,10 @@ enum review_style review_style_of(const Pxe__Diagnostic *warning)
 {
 	const enum warning_kind kind = review_kind_of(warning);
 
-	if (review_needs_confirmation(warning))
+	if (kind == WARNING_ERASING_PROFILE || kind == WARNING_LOCK_UNCOVERED)
 		return REVIEW_RISK;
 	return kind == WARNING_DISARMED || kind == WARNING_ROLLOUT || kind == WARNING_CLUSTER ||
-			       kind == WARNING_CARD_TAKEN
+			       kind == WARNING_CARD_TAKEN || kind == WARNING_ROOT_IN_USE
 		       ? REVIEW_EFFECT
 		       : REVIEW_RULE;
 }
@@ -42,7 +42,9 @@ struct review_remark review_remark_of(const Pxe__Diagnostic *warning, enum revie
 
 	own.remark = (struct report_remark){.kind = style != REVIEW_EFFECT ? warning->kind : NULL,
 		.node_kind = style == REVIEW_EFFECT ? warning->kind : NULL,
-		.field = style == REVIEW_RULE ? option_of(warning) : NULL,
+		.field = style == REVIEW_RULE        ? option_of(warning)
+			 : warning->field[0] != '\0' ? warning->field
+						     : NULL,
 		.text = style == REVIEW_RULE ? own.fact : own.text,
 		.fact = style != REVIEW_RULE && own.remedy[0] != '\0' ? own.fact : NULL,
 		.remedy = own.remedy,

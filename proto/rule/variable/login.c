@@ -125,7 +125,7 @@ static bool is_checked(const Pxe__Profile *profile)
 
 static void explain(const char *host, const char *cause, struct diag *ret_problem)
 {
-	diag_set(ret_problem, CODE(ssh_key_missing__host, host), "%s", cause);
+	diag_set(ret_problem, CODE(ssh_key_missing, host), "%s", cause);
 }
 
 /* `key` is NULL if the variable is not set. */

@@ -9,8 +9,10 @@
 #include "proto/template/template.h"
 #include "proto/template/template_names.h"
 
+#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 
 static bool add_name(void *names, const char *name, struct template_place place, bool section)
 {
@@ -53,6 +55,20 @@ void variable_use_add_profile(struct text_set *names, const Pxe__Profile *profil
 	}
 	if (profile_job_of(profile)->installs)
 		text_set_add(names, BOOT_NETWORK_OWN);
+}
+
+const char *variable_use_near_miss(const struct text_set *names, const char *unused)
+{
+	const size_t bytes = strlen(unused);
+
+	/* A short name is near to many others, and a numbered one such as disk2 is meant. */
+	if (bytes < 3 || isdigit((unsigned char)unused[bytes - 1]))
+		return NULL;
+	for (size_t i = 0; i < names->count; i++)
+		if (strcasecmp(unused, names->texts[i]) == 0 ||
+			suggest_distance(unused, names->texts[i]) == 1)
+			return names->texts[i];
+	return NULL;
 }
 
 const char *variable_use_hint(

@@ -69,6 +69,7 @@ static const struct {
 	[WARNING_SUBNET_ASSUMED] = {"subnet_assumed", WARNING},
 	[WARNING_CANNOT_BOOT] = {"cannot_boot", WARNING},
 	[WARNING_GROUP_TIE] = {"group_tie", WARNING},
+	[WARNING_ROOT_IN_USE] = {"root_in_use", WARNING},
 };
 
 const char *warning_kind_name(enum warning_kind kind)
@@ -96,7 +97,7 @@ void warning_add(const struct warning_check *check, enum warning_kind kind, cons
 	char *message = mem_printf("%s%s", text, diag_tail(advice));
 
 	check->report(check->ctx, &(struct warning){kind, field, index, message, text,
-					  diag_remedy(advice.tail), advice});
+					  diag_remedy(advice.tail), advice, check->tolerates});
 	free(message);
 }
 
@@ -107,7 +108,8 @@ Pxe__Diagnostic *warning_message_new(const struct warning *warning)
 
 	message->index = (uint32_t)warning->index;
 	message->kind = mem_strdup(warning_kind_name(warning->kind));
-	message->is_note = warning_kind_is_note(warning->kind);
+	message->is_tolerated = warning->is_tolerated;
+	message->is_note = warning_kind_is_note(warning->kind) && !diagnostic_is_harm(message);
 	return message;
 }
 

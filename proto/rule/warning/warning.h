@@ -1,8 +1,8 @@
 /* proto/rule/warning/warning.h: settings that the cluster accepts but that are probably mistakes. Pure,
  * except through the caller's lookups.
  *
- * proto/rule/review/review.h runs them for each object of a change. They never refuse it. No message
- * contains the value of a variable, which may be a secret.
+ * proto/rule/review/review.h runs them for each object of a change. Those whose code is a harm need
+ * the operator's consent. No message contains the value of a variable, which may be a secret.
  */
 #ifndef PROTO_RULE_WARNING_H
 #define PROTO_RULE_WARNING_H
@@ -78,6 +78,7 @@ enum warning_kind {
 	WARNING_ADDRESS_UNUSABLE,
 	WARNING_CANNOT_BOOT,
 	WARNING_GROUP_TIE,
+	WARNING_ROOT_IN_USE,
 	WARNING_KINDS
 };
 
@@ -90,6 +91,7 @@ struct warning {
 	const char *message;       /* the text and the remedy together */
 	const char *text, *remedy; /* the remedy may be "" */
 	struct diag_advice advice; /* with the code, and the object if the check knows it */
+	bool is_tolerated;         /* as in Diagnostic */
 };
 
 /* Passes a warning on, as DIAG_AS() does. */
@@ -110,6 +112,7 @@ struct warning_check {
 	const ProtobufCMessage *before;
 	bool is_review;   /* also warn of doubtful addresses that have not changed */
 	uint64_t ignored; /* WARNING_BIT() of the kinds that are not wanted */
+	bool tolerates;   /* its warnings get Diagnostic.is_tolerated */
 
 	/* A list that has all objects of this kind, or NULL if they are not known. It must stay valid
 	 * until the check returns, and may contain either version of the checked object. */

@@ -158,14 +158,14 @@ static void check_cloud_init(const struct warning_check *check, const Pxe__Profi
 	const Pxe__Profile *before = (const void *)check->before;
 
 	if ((before == NULL || before->disk_image[0] == '\0') && !provides_login(profile))
-		warning_add(check, WARNING_SSH_KEY_MISSING, "vars", 0, CODE(ssh_key_missing),
+		warning_add(check, WARNING_SSH_KEY_MISSING, "vars", 0, CODE(ssh_key_unset),
 			"the profile has no public key, and cloud images have no password");
 	for (size_t i = 0; i < profile->n_templates; i++) {
 		const Pxe__Template *template = profile->templates[i];
 
 		if (!is_read_by_agent(template->name))
 			warning_add(check, WARNING_CLOUD_INIT, "templates", i,
-				CODE_ONLY(cloud_init),
+				CODE(template_unwritten),
 				"template %s is not written to the disk: cloud-init gets only user-data, "
 				"meta-data, vendor-data and network-config",
 				template->name);

@@ -51,7 +51,9 @@ void warning_check_unused(const struct warning_check *check, const Pxe__Profile 
 
 		if (!text_set_has(&used, name) && warning_is_changed(check, profile->vars[i]))
 			warning_add(check, WARNING_VARIABLE_UNUSED, "vars", i,
-				CODE(variable_unused, profile->name),
+				variable_use_near_miss(&used, name) != NULL
+					? CODE(variable_mistyped, profile->name, name)
+					: CODE(variable_unused, profile->name),
 				"the profile does not use the variable %s%s", name,
 				variable_use_hint(&used, name, hint));
 	}

@@ -240,7 +240,7 @@ static void image_point(struct apply *a, Pxe__Image *image, const uint8_t digest
 	image->published_ms = a->now_ms;
 }
 
-static void image_publish(struct apply *a, const Pxe__Image *image)
+void apply_image_publish_staged(struct apply *a, const Pxe__Image *image)
 {
 	Pxe__Image *copy = msg_copy(&image->base);
 	const Pxe__ImageVersion *staged =
@@ -268,7 +268,7 @@ static bool image_publish_if_held(struct apply *a, const Pxe__Image *image)
 	struct model_copies copies = model_count_copies(a->model, staged, NULL, 0);
 	if (copies.awaited > 0 || !model_copies_are_majority(copies))
 		return false;
-	image_publish(a, image);
+	apply_image_publish_staged(a, image);
 	return true;
 }
 
@@ -529,7 +529,7 @@ Pxe__Verdict apply_image_publish(struct apply *a, const Pxe__ImagePublish *publi
 			ABOUT("image", image->name, CODE(image_not_copied)),
 			"image %s is stored on %zu of %zu nodes: a majority must store it",
 			image->name, copies.holders, copies.servers);
-	image_publish(a, image);
+	apply_image_publish_staged(a, image);
 	mutate_next_revision(a);
 	return OK;
 }

@@ -1,5 +1,7 @@
 #include "store/model/apply/tentative.h"
 
+#include "proto/base/array.h"
+#include "proto/msg/msg_copy.h"
 #include "store/model/update/mutate.h"
 
 #include <assert.h>
@@ -16,6 +18,33 @@ struct model *tentative_begin(struct tentative *tentative, const struct model *m
 	tentative->model->recent = (struct recent){.version = model->recent.version};
 	undo_open(&tentative->undo, tentative->model);
 	return tentative->model;
+}
+
+bool tentative_serve_image(struct tentative *tentative, const Pxe__Command *command)
+{
+	struct model_result result = {0};
+	struct apply a = {.model = tentative->model,
+		.command = command,
+		.result = &result,
+		.now_ms = tentative->model->stamp_ms};
+
+	if (command->op_case == PXE__COMMAND__OP_IMAGE_TAG)
+		return apply_image_tag(&a, command->image_tag) == OK;
+	if (apply_image_stage(&a, command->image_stage) != OK)
+		return false;
+	const Pxe__Image *image = model_image(a.model, command->image_stage->version->image);
+
+	if (image->staged_digest.len > 0)
+		apply_image_publish_staged(&a, image);
+	/* A real version is published only when a node has its files. */
+	const Pxe__ImageVersion *staged = command->image_stage->version;
+	Pxe__ImageVersion *held =
+		msg_copy(&model_image_version(a.model, staged->image, staged->digest.data)->base);
+
+	if (held->n_holders == 0)
+		ARRAY_PUSH(held->holders, held->n_holders, command->origin);
+	mutate_put(&a, RECORD_IMAGE_VERSION, &held->base);
+	return true;
 }
 
 void tentative_revert(struct tentative *tentative)

@@ -294,6 +294,8 @@ Pxe__Verdict apply_rename(struct apply *a, const Pxe__HostRename *rename);
 Pxe__Verdict apply_image_stage(struct apply *a, const Pxe__ImageStage *stage);
 Pxe__Verdict apply_image_held(struct apply *a, const Pxe__ImageHeld *held);
 Pxe__Verdict apply_image_publish(struct apply *a, const Pxe__ImagePublish *publish);
+/* Makes the staged version the current one, however many nodes have it. */
+void apply_image_publish_staged(struct apply *a, const Pxe__Image *image);
 Pxe__Verdict apply_image_tag(struct apply *a, const Pxe__ImageTag *tag);
 /* A member came, left, or is leaving: drop it from the holders if it is gone, and publish what all
  * others hold. */

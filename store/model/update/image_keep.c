@@ -169,7 +169,7 @@ static bool keep_has_lease(
 
 /* An idle machine may read nothing for weeks. The state does not say which version it has mounted, but
  * it cannot be one that was pushed after the machine booted, or last read before that. */
-static bool keep_is_mounted(const struct model *model, const Pxe__ImageVersion *version)
+bool model_version_is_mounted(const struct model *model, const Pxe__ImageVersion *version)
 {
 	const Pxe__Machine *machine;
 
@@ -199,8 +199,9 @@ static uint64_t keep_used_until(const struct model *model, const Pxe__ImageVersi
 
 	if (version->read_ms != 0 && model->stamp_ms < until_ms)
 		return until_ms;
-	return keep_is_mounted(model, version) ? internal_after(model->stamp_ms, KEEP_MOUNTED_MS)
-					       : 0;
+	return model_version_is_mounted(model, version)
+		       ? internal_after(model->stamp_ms, KEEP_MOUNTED_MS)
+		       : 0;
 }
 
 /* How long one that nothing names any more stays. */
@@ -252,9 +253,9 @@ void internal_image_tidy(struct apply *a, const Pxe__Image *image)
 	size_t at = keep_first_version(a->model, image->name);
 	while ((version = keep_version_at(a->model, image->name, at)) != NULL) {
 		bool is_named = keep_is_named(a->model, image, version->digest);
-		if (!is_named &&
-			(!version->published || (keep_is_over(version, a->now_ms) &&
-							!keep_is_mounted(a->model, version)))) {
+		if (!is_named && (!version->published ||
+					 (keep_is_over(version, a->now_ms) &&
+						 !model_version_is_mounted(a->model, version)))) {
 			mutate_remove_same(a, RECORD_IMAGE_VERSION, &version->base);
 			continue;
 		}
@@ -289,7 +290,7 @@ uint32_t apply_image_sweep(struct apply *a, uint32_t max)
 		/* A profile may have come to name it. */
 		if (image != NULL && keep_is_named(a->model, image, version->digest))
 			keep_set_until(a, version, 0);
-		else if (keep_is_mounted(a->model, version))
+		else if (model_version_is_mounted(a->model, version))
 			keep_set_until(a, version, internal_after(a->now_ms, KEEP_MOUNTED_MS));
 		else
 			mutate_remove_same(a, RECORD_IMAGE_VERSION, &version->base);

@@ -135,6 +135,14 @@ def test_a_refusal_is_told_in_the_words_of_the_cluster(lab, ansible):
 
 
 @pytest.mark.full
+def test_a_harm_needs_the_option_confirm(lab, ansible):
+    host = {"name": "router", "mac": ["52:54:00:5d:09:01"], "ip": "10.77.0.1"}
+    refused = ansible.task("host", **host)
+    assert refused["failed"] and [harm["code"] for harm in refused["harms"]] == ["address_is_gateway"] and "confirm: true" in refused["msg"]
+    assert lab.nodes[0].pxectl("host", "show", "router", check=False).returncode == 6
+    assert changed([ansible.task("host", **host, confirm=True), ansible.task("host", name="router", state="absent")]) == [True, True]
+
+
 def test_a_warning_of_the_api_is_passed_on(lab, ansible):
     done = ansible.task("group", name="everything", more={"match": {}})
     lab.nodes[0].pxectl("group", "remove", "everything")

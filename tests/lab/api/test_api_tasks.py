@@ -3,7 +3,6 @@
 import hashlib
 import io
 import json
-import pty
 import signal
 import tarfile
 
@@ -198,7 +197,7 @@ def test_forms_are_read_back_as_they_were_written(callers):
     operator.send("PATCH", "/subnets/f?view=form", {"options": {"6": "10.8.0.3"}}, expect=400)
 
 
-def test_boot_loaders_are_added_guarded_on_a_terminal_and_restored(callers, tmp_path):
+def test_boot_loaders_are_added_and_restored(callers, tmp_path):
     viewer, operator, _ = callers
     node, other = operator.node, tmp_path / "other"
     other.write_bytes(b"not a loader")
@@ -207,20 +206,13 @@ def test_boot_loaders_are_added_guarded_on_a_terminal_and_restored(callers, tmp_
         return viewer.send("GET", "/images/ipxe")["current_digest"]
     operator.run("image-add-loaders", name="ipxe")
     loaders = digest()
-    for words in (("remove", "ipxe"), ("push", "ipxe", other)):
-        ours, theirs = pty.openpty()
-        with open(ours, "wb", buffering=0) as keyboard, open(theirs, "rb") as terminal:
-            keyboard.write(b"n\n")
-            done = node.pxectl("image", *words, stdin=terminal, check=False)
-        assert done.returncode == 1 and "holds boot loaders" in done.stderr and digest() == loaders, done
-
-    node.pxectl("image", "push", "ipxe", other)  # a script needs no confirmation
+    node.pxectl("image", "push", "ipxe", other, "--yes")
     assert digest() != loaders
     operator.run("image-tag", name="ipxe@prev")
     assert digest() == loaders
     viewer.send("GET", f"/image-versions/{hashlib.sha256(other.read_bytes()).hexdigest()}/files", expect=404)
     viewer.send("GET", "/image-versions/ipxe/files", expect=400)
-    assert "warning: image ipxe holds boot loaders" in node.pxectl("image", "remove", "ipxe").stderr
+    node.pxectl("image", "remove", "ipxe", "--yes")
     viewer.send("GET", "/images/ipxe", expect=404)
 
 

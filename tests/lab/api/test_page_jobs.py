@@ -185,11 +185,12 @@ def test_other_objects_are_added_edited_and_removed(node, user):
 def test_a_warning_of_the_api_is_shown(node, user):
     node.pxectl("profile", "add", "wipe", "--image", "tiny", "--kernel", "vmlinuz", "--ends", "report")
     node.pxectl("profile", "add", "wiping", "--menu-item", "Wipe=wipe", "--menu-item", "Disk=local", "--menu-timeout", "5s")
-    node.pxectl("group", "add", "doomed", "--profile", "wiping")
+    node.pxectl("group", "add", "doomed", "--profile", "wiping", "--yes")
     user.click("#machines")
     user.click("Add a host")
     user.fill({"name": "joins", "mac": "52:54:00:7c:03:01", "groups": "doomed"})
     user.click("Add")
+    user.click("Continue anyway")
     assert "an unattended installer for host joins" in user.finished("Saved with a warning")
     for noun, name in (("host", "joins"), ("group", "doomed"), ("profile", "wiping"), ("profile", "wipe")):
         node.pxectl(noun, "remove", name)
@@ -292,6 +293,23 @@ def test_a_system_is_added_by_its_name(healthy, node, client, user):
     user.sees("fedora:45:arm64, verified by the signature of Test publisher")
 
 
+def test_a_form_that_would_do_a_harm_is_saved_only_with_consent(node, user):
+    node.pxectl("subnet", "add", "annex", "10.96.0.0/24", "--gateway", "10.96.0.1")
+    node.pxectl("host", "add", "printer", "--mac", "52:54:00:7c:09:01", "--ip", "10.96.0.9")
+    user.click("#subnets")
+    user.click("annex")
+    user.fill({"gateway": "10.96.0.9"})
+    for answer, gateway in (("Cancel", "10.96.0.1"), ("Continue anyway", "10.96.0.9")):
+        user.click("Save")
+        user.sees("needs your consent", "host printer: address 10.96.0.9 is a gateway")
+        user.picture("consent")
+        user.click(answer)
+        user.sees("you did not accept") if answer == "Cancel" else user.finished("Saved with a warning")
+        assert node.json("subnet", "show", "annex")["gateway_ip"] == gateway
+    node.pxectl("host", "remove", "printer")
+    node.pxectl("subnet", "remove", "annex")
+
+
 def test_a_web_page_replaces_an_image_only_after_a_second_question(node, client, user):
     kernel = client.dir / "guarded"
     kernel.write_bytes(b"kernel" * 1000)
@@ -303,10 +321,9 @@ def test_a_web_page_replaces_an_image_only_after_a_second_question(node, client,
     user.click("Upload an image")
     user.fill({"file": kernel})
     user.click("Replace")
-    user.click("Replace anyway…")
-    user.sees("guarded is a web page")
+    user.sees("needs your consent", "guarded is a web page")
     assert files_of(node, "guarded") == before
-    user.click("Replace")
+    user.click("Continue anyway")
     user.finished("Add image guarded")
     assert files_of(node, "guarded") == {"guarded": hashlib.sha256(kernel.read_bytes()).hexdigest()}
 

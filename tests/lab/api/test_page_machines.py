@@ -251,7 +251,7 @@ def test_inspect_warns_of_an_installer_that_applies_once_the_machine_is_known(no
     assert "strangers" not in user.sees("installer from group large", "installer from its own settings")
     user.picture("inspect-aftermath")
     for noun, name in (("host", "fresh"), ("group", "large"), ("group", "strangers")):
-        node.pxectl(noun, "remove", name)
+        node.pxectl("--yes", noun, "remove", name)
 
 
 def test_the_overview_names_a_machine_by_dhcp_until_it_is_declared(lab, node, user):  # noqa: F811

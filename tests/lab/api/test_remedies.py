@@ -43,7 +43,7 @@ def test_an_installation_without_a_loader_or_a_key_is_warned_of(healthy):
     assert warnings(check)["ssh_key_missing"][1].startswith("Run pxectl host set n1")
     assert check["hosts"][0]["disk_note"] == "the host has not been inspected: " + check["hosts"][0]["disk_remedy"]
 
-    armed = node.pxectl("-o", "json", "boot", "once", "n1", "cloud")
+    armed = node.pxectl("--yes", "-o", "json", "boot", "once", "n1", "cloud")
     warning, = (one for one in json.loads(armed.stdout)["warnings"] if one.get("node_kind") == "ssh_key_missing")
     assert warning["kind"] == "other"
     assert warning["code"] == "ssh_key_missing" and check["hosts"][0]["disk_code"] == "disk_not_inspected"
@@ -54,7 +54,7 @@ def test_an_installation_without_a_loader_or_a_key_is_warned_of(healthy):
     node.pxectl("image", "add-loaders", "ipxe", timeout=120)
     assert "loader_missing" not in warnings(node.json("boot", "once", "n1", "cloud", "--dry-run")["check"])
     node.pxectl("profile", "add", "choice", "--menu-item", "Install=cloud", "--menu-item", "Disk=local", "--menu-timeout", "5s")
-    node.pxectl("host", "set", "n1", "--profile", "choice")
+    node.pxectl("--yes", "host", "set", "n1", "--profile", "choice")
     assert "pxectl boot once" in warnings(node.json("status"))["erasing_profile"][1]
 
 
@@ -73,7 +73,7 @@ def test_the_check_of_a_rollout_marks_the_command_for_each_cause(healthy, files,
     check, = json.loads(node.pxectl("-o", "json", "boot", "once", name, f"for-{name}", "--dry-run", check=False).stdout)["check"]["hosts"]
     assert check["text"].isprintable() and "pxectl" in check["remedy"]
     assert on_page("withoutRemedy", check).endswith(fact)
-    node.pxectl("host", "set", name, "--profile", f"for-{name}")
+    node.pxectl("--yes", "host", "set", name, "--profile", f"for-{name}")
     explained = node.pxectl("-o", "json", "boot", "explain", name, check=False).stdout
     assert fact in explained and "\\u001f" not in explained.lower()
 

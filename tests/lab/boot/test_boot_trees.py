@@ -36,7 +36,7 @@ def node(lab):
 
 
 def declare(node, client, profile):
-    node.pxectl("host", "add", client.name, "--mac", client.mac, "--profile", profile)
+    node.pxectl("--yes", "host", "add", client.name, "--mac", client.mac, "--profile", profile)
 
 
 def start(client, kind="rom-bios"):

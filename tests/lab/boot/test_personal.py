@@ -109,7 +109,7 @@ def test_a_node_serves_a_change_as_soon_as_it_has_confirmed_it(healthy, personal
 def test_a_missing_variable_is_named_and_nothing_else_breaks(healthy, personal, client):
     client.udhcpc()
     node = healthy.nodes[2]
-    node.pxectl("host", "set", "h5", "--var", "number=")
+    node.pxectl("--yes", "host", "set", "h5", "--var", "number=")
     healthy.wait_equal()
     try:
         said = client.run("curl", "-sS", "-w", "%{http_code}", f"http://{node.ip}/t/{dashed(5)}/id.txt").stdout

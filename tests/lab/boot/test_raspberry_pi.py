@@ -65,7 +65,7 @@ def test_the_line_comes_from_the_file_the_arguments_or_a_template(lab, node, cli
     (tmp_path / "template").write_text("hostname={{name}}\n")
     node.pxectl("profile", "set", client.name, "--image", "pi", "--template", f"cmdline.txt={tmp_path / 'template'}")
     assert fetch(client, node, "cmdline.txt") == f"hostname={client.name} quiet\n"
-    node.pxectl("profile", "set", client.name, "--args", "root={{vars.missing}}")
+    node.pxectl("--yes", "profile", "set", client.name, "--args", "root={{vars.missing}}")
     assert fetch(client, node, "cmdline.txt") is None
     node.wait_logged("cmdline.txt: ")
 
@@ -98,7 +98,7 @@ def test_a_one_time_boot_is_claimed_and_only_its_machine_gets_the_ticket(lab, no
 def test_a_one_time_boot_fails_if_its_line_cannot_be_made(node, client):
     add_host(node, client, "--args", "usual")
     node.pxectl("boot", "once", client.name, client.name)
-    node.pxectl("profile", "set", client.name, "--args", "root={{vars.missing}}")
+    node.pxectl("--yes", "profile", "set", client.name, "--args", "root={{vars.missing}}")
     start(client)
     assert fetch(client, node, "cmdline.txt") is None
     once = wait_for("the boot to fail", lambda: (shown := node.json("boot", "show", client.name))["state"] == "ONCE_FAILED" and shown)

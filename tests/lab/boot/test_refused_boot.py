@@ -109,7 +109,7 @@ def test_a_loader_that_the_firmware_has_fetched_needs_a_sign_of_life(node, clien
 def test_a_profile_that_breaks_after_arming_fails_the_boot(node, client, path):
     node.pxectl("profile", "add", client.name, "--image", "own", "--kernel", "own.efi")
     arm(node, client, client.name)
-    node.pxectl("profile", "set", client.name, "--kernel", "missing")
+    node.pxectl("--yes", "profile", "set", client.name, "--kernel", "missing")
     assert "has no file missing" in fetch(client, node, path.format(client.mac.replace(":", "-")))
     assert client.udhcpc()
     shown = ending(node, client)
@@ -146,7 +146,7 @@ def test_a_script_that_ignores_the_profiles_shim_gets_a_note(node, tmp_path):
 
 def test_a_pool_that_contains_the_gateway_of_another_subnet_gets_a_warning(node):
     def is_warned(*words):
-        return "may lease 10.91.0.20, which is a gateway of subnet other" in node.pxectl(*words).stderr
+        return "may lease 10.91.0.20, which is a gateway of subnet other" in node.pxectl("--yes", *words).stderr
     node.pxectl("subnet", "add", "pooled", "10.91.0.0/24")
     assert not is_warned("pool", "add", "pooled", "--subnet", "pooled", "--range", "10.91.0.10-10.91.0.30")
     assert is_warned("subnet", "add", "other", "10.92.0.0/24", "--gateway", "10.91.0.20")
@@ -159,7 +159,7 @@ def test_secrets_without_a_report_and_a_shortened_seed_get_a_warning(node, tmp_p
     (tmp_path / "hook").write_text("#!/bin/sh\n")
 
     def warnings(*options):
-        stderr = node.pxectl("profile", "set", "seeded", *options).stderr
+        stderr = node.pxectl("--yes", "profile", "set", "seeded", *options).stderr
         return [text for text in ("as a success", "no longer gets /hook") if text in stderr]
     node.pxectl("profile", "add", "seeded", "--image", "own", "--kernel", "own.efi", "--template", f"hook={tmp_path / 'hook'}", "--seed", "hook")
     assert warnings("--template", f"answers={tmp_path / 'answers'}", "--seed", "answers", "--seed", "hook") == ["as a success"]

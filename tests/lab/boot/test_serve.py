@@ -90,7 +90,7 @@ def test_the_terminal_omits_the_remedies_that_the_node_reports(host, router, cli
         server.pxectl("host", "add", "n1", "--mac", "52:54:00:00:00:77", "--profile", "broken")
         (problem,) = json.loads(server.pxectl("-o", "json", "status"))["problems"]
         assert problem["profile"] == "broken" and "pxectl profile set" in problem["remedy"] and problem["text"].endswith(problem["remedy"])
-        server.pxectl("profile", "set", "broken", "--kernel", "none", "--loader", "uefi-x64=absent")
+        server.pxectl("--yes", "profile", "set", "broken", "--kernel", "none", "--loader", "uefi-x64=absent")
         client.udhcpc()
         # The profile has nothing for BIOS firmware.
         server.pxectl("host", "set", "n1", "--mac", client.mac)

@@ -119,7 +119,7 @@ def apply_serials(node):
     """No serial is armed before the operator says so."""
     file = node.lab.dir / "later.yaml"
     file.write_text(SITE_FILE % 1)
-    assert "--arm-after-restore" in node.pxectl("apply", "-f", file).stderr
+    assert "--arm-after-restore" in node.pxectl("apply", "-f", file, "--yes").stderr
     assert not is_armed(node, "later")
     node.pxectl("apply", "-f", file, "--arm-after-restore")
     assert is_armed(node, "later")

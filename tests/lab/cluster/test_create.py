@@ -196,13 +196,13 @@ def test_a_repeated_command_finishes_an_interrupted_one_but_undoes_nothing(lab, 
     refuse(lab.nodes[1], "pxectl cluster create --addresses 10.20.2.1-10.20.2.50 --yes", 7, "cluster join")
 
 
-def test_turning_dhcp_on_beside_the_router_warns(lab):
+def test_turning_dhcp_on_beside_the_router_needs_consent(lab):
     node = lab.nodes[0]
     with router_dhcp(lab):
         succeed(node, f"{CREATE} --yes && sed 's/dhcp: proxy/dhcp: on/' /etc/pxecluster/site.yaml >on.yaml")
         for command in ("cluster set dhcp=on", "subnet set pxe --dhcp on", "apply -f on.yaml"):
-            assert f"{ROUTER}, still answers" in succeed(node, f"pxectl {command}"), command
-            assert "still answers" not in succeed(node, "pxectl apply -f /etc/pxecluster/site.yaml")
-        assert "still answers" in succeed(node, "script -qec 'pxectl cluster set dhcp=on' /dev/null")  # on a terminal too, it only warns
+            refuse(node, f"pxectl {command}", 2, f"{ROUTER}, still answers")
+        succeed(node, "pxectl diff -f /etc/pxecluster/site.yaml")
+        succeed(node, "pxectl cluster set dhcp=on --yes")
         succeed(node, "pxectl cluster set dhcp=proxy")
     assert "still answers" not in succeed(node, "pxectl cluster set dhcp=on")

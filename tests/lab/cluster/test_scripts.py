@@ -19,6 +19,7 @@ from script_results import differences, read_recording, recording_of, result_of 
 from script_site import Site  # noqa: E402
 
 CHAPTERS = chapters_of(PREVIOUS)
+CONSENTS = read_list(path) if (path := HERE / PREVIOUS / "consents.txt").exists() else []
 
 
 @pytest.fixture(scope="module")
@@ -48,6 +49,7 @@ def test_the_results_are_those_of_the_release(sites, phase, chapter):
     site.node.mark_log()
     site.reset()
     assert site.level() == site.release_level + (phase == "finished")
+    site.consents = {entry.difference for entry in CONSENTS if phase in entry.phases}
     results = site.run_steps(CHAPTERS[chapter])
     site.stop()
     found = differences(read_recording(PREVIOUS), results)
@@ -59,7 +61,7 @@ def test_the_results_are_those_of_the_release(sites, phase, chapter):
 def test_the_recording_has_each_step_and_the_lists_name_only_those():
     steps = {step.name: step.command for path in CHAPTERS.values() for step in read_chapter(path) if step.command[0] != "@"}
     assert steps and {name: result["command"] for name, result in read_recording(PREVIOUS).items()} == steps
-    assert [entry.place for entry in read_lists(HERE / PREVIOUS) if entry.difference.split()[0] not in steps] == []
+    assert [entry.place for entry in read_lists(HERE / PREVIOUS) + CONSENTS if entry.difference.split()[0] not in steps] == []
 
 
 @pytest.mark.parametrize("old, new, found", [

@@ -129,7 +129,7 @@ def test_a_pushed_image_and_a_tag(cluster, service, tmp_path):
 
 def test_a_setting_that_closes_and_opens_nfs(cluster):
     for value, expected in (("no", ""), ("yes", "kernel")):
-        cluster.leader.pxectl("cluster", "set", f"nfs={value}")
+        cluster.leader.pxectl("cluster", "set", f"nfs={value}", "--yes")
         assert [cluster.nfs(node, "os/vmlinuz") for node in cluster.nodes] == [expected] * 3
 
 

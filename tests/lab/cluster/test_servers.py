@@ -4,6 +4,7 @@ import os
 
 import pytest
 from conftest import finish, make_lab
+from consent import is_refused
 from matrix.machine import Machine
 from serving import make_tree, running
 
@@ -57,6 +58,7 @@ def test_a_server_keeps_its_leased_address(healthy, client):
     wait_for("the warning", warns)
     first.pxectl("cluster", "set", "dhcp=proxy", "--yes")
     assert not warns()
+    is_refused(first, "node_needs_own_dhcp", "cluster", "set", "dhcp=on")
     assert f"{leased.ip} from DHCP" in first.pxectl("cluster", "set", "dhcp=on", "--yes").stderr
     assert lease(leased) == lease(leased, "-r", f"{PREFIX}.150") == leased.ip
     assert client.udhcpc("-r", leased.ip)["ip"] != leased.ip

@@ -6,6 +6,7 @@ import random
 import re
 
 import pytest
+from consent import needs_consent
 from test_api import tools  # noqa: F401 (a fixture)
 
 pytestmark = pytest.mark.full
@@ -64,7 +65,7 @@ def test_health_names_the_hosts_that_a_change_leaves_unable_to_boot(healthy, sit
     node = healthy.nodes[0]
     everyone = {(name, "sited", "site") for name in HOSTS}
     assert "cannot boot" not in health(node).stdout
-    assert faults(node.pxectl("cluster", "set", "var.site=").stderr) == everyone == served(node)
+    assert faults(needs_consent(node, "boot_broken", "cluster", "set", "var.site=").stderr) == everyone == served(node)
     done = health(node)
     assert done.returncode != 0 and faults(done.stdout) == everyone, done
     assert faults(node.pxectl("doctor", check=False).stdout) == everyone
@@ -91,11 +92,11 @@ def test_removals_armed_hosts_and_menus_are_reported_too(healthy, site):
     node.pxectl("group", "set", "g1", "--profile", "plain")
     node.pxectl("host", "set", "h1", "--var", "site=a")
     node.pxectl("boot", "once", "h1", "sited")
-    assert faults(node.pxectl("host", "set", "h1", "--var", "site=").stderr) == {("h1", "sited", "site")} == faults(health(node).stdout)
+    assert faults(node.pxectl("--yes", "host", "set", "h1", "--var", "site=").stderr) == {("h1", "sited", "site")} == faults(health(node).stdout)
     node.pxectl("boot", "cancel", "h1")
 
     node.pxectl("cluster", "set", "menu-default=sited", "menu-timeout=5s")
-    assert faults(node.pxectl("host", "set", "h2", "--profile", "menu").stderr) == {("h2", "sited", "site")}
+    assert faults(node.pxectl("--yes", "host", "set", "h2", "--profile", "menu").stderr) == {("h2", "sited", "site")}
 
 
 def test_groups_of_the_same_order_are_reported_with_the_winner(healthy, site):
@@ -140,13 +141,13 @@ def test_random_changes_are_reported_as_the_node_serves_them(healthy, site, tool
 
     def patch(noun, name, old, new):
         body = {"profile" if key == "boot" else key: new.get(key) for key in old.keys() | new.keys() if old.get(key) != new.get(key)}
-        status, _, answer = tools["operator"].curl(node, f"/{noun}s/{name}?view=form", "-X", "PATCH", data=json.dumps(body))
+        status, _, answer = tools["operator"].curl(node, f"/{noun}s/{name}?view=form&yes=true", "-X", "PATCH", data=json.dumps(body))
         assert status == 200, answer
         return faults(json.dumps(answer))
 
     node.pxectl("group", "set", "g1", "--var", "site=a")
     site["group"]["g1"]["vars"] = {"site": "a"}
-    node.pxectl("cluster", "set", "var.site=")
+    node.pxectl("--yes", "cluster", "set", "var.site=")
     before, reported = served(node), 0
     for _ in range(CHANGES):
         noun, name, options, keys = change = random_change(chance, site)
@@ -155,7 +156,7 @@ def test_random_changes_are_reported_as_the_node_serves_them(healthy, site, tool
         by_file = faults(done.stderr)
         by_api = patch(noun, name, old, new)
         patch(noun, name, new, old)
-        by_command = faults(node.pxectl(noun, "set", name, *options).stderr)
+        by_command = faults(node.pxectl("--yes", noun, "set", name, *options).stderr)
         site[noun][name], after = new, served(node)
         # A file also repeats the faults that its own hosts had before.
         assert by_command == by_api == by_file - before == after - before, change

@@ -131,9 +131,7 @@ def test_boot_cancel_disarms_every_armed_host(node):
     for host in hosts:
         node.pxectl("host", "add", host, "--mac", f"{MAC}:03:0{host[1]}", *(() if host == "c3" else ("--group", "called-off")))
     node.pxectl("boot", "once", "c2", "c3", "local")
-    assert "only match the group called-off: c3" in node.pxectl("boot", "cancel", "@called-off").stderr
-    assert armed(node, *hosts) == ["c3"]
-    node.pxectl("boot", "cancel", "@called-off", "--matching")
+    node.pxectl("boot", "cancel", "@called-off")
     assert armed(node, *hosts) == []
     for selection in ("c[1-4]", "c?"):
         node.pxectl("boot", "once", "c2", "c3", "local")

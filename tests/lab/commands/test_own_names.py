@@ -129,7 +129,7 @@ def test_an_own_profile_keeps_its_variables(node, client, tmp_path):
             "vars": {"ssh_key": "gh:kim", "mirror_key": tls_key, "first_boot": "2024-05-01"}}
     (tmp_path / "own.yaml").write_text(json.dumps({"version": 1, "hosts": [host]}))
     for words in ("apply", tmp_path / "own.yaml", "--arm-after-restore"), ("boot", "once", client.name, "own"):
-        warnings = node.pxectl(*words).stderr
+        warnings = node.pxectl("--yes", *words).stderr
         assert NO_KEY in warnings and "does not run the variable first_boot" in warnings, words
     assert client.udhcpc()
     served = client.run("curl", "-fsS", "--noproxy", "*", f"http://{node.ip}/t/{client.mac}/ks.cfg").stdout
@@ -158,7 +158,7 @@ def test_own_templates_win_over_generated_ones(node, client, tmp_path):
     node.pxectl("profile", "add", "cloud", "--disk-image", make_image(tmp_path / "image.raw"),
                 *(f"--template={name}={tmp_path}/text" for name in names))
     node.pxectl("host", "add", client.name, "--mac", client.mac, "--profile", "local", "--var", "first_boot=web")
-    node.pxectl("boot", "once", client.name, "cloud")
+    node.pxectl("--yes", "boot", "once", client.name, "cloud")
     for name in names:
         assert "# mine" in node.pxectl("boot", "explain", client.name, "--render", name).stdout
 

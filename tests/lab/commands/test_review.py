@@ -8,9 +8,9 @@ from pathlib import Path
 
 import pytest
 from conftest import BUILD, finish, make_lab
+from consent import typed
 from previous_release import PREVIOUS_BUILD, needs_previous
 from test_api import tools  # noqa: F401 (a fixture)
-from test_tables import typed
 
 from lab import remove, wait_for
 
@@ -105,7 +105,8 @@ def node(healthy, image):
 def by_api(node, tool, paths, keys):
     found, body = [], {"profile" if key == "boot" else key: value for key, value in (keys or {}).items()}
     for path in paths:
-        status, _, answer = tool.curl(node, path, "-X", "DELETE" if keys is None else "PATCH", data=json.dumps(body))
+        status, _, answer = tool.curl(node, f"{path}{'&' if '?' in path else '?'}yes=true", "-X", "DELETE" if keys is None else "PATCH",
+                                      data=json.dumps(body))
         assert status == 200, answer
         found += answer.get("warning_details", [])
     return found
@@ -142,7 +143,7 @@ def test_every_way_names_the_host_that_loses_a_card(node, tools):  # noqa: F811
         prepared()
         assert re.search(r"~ host ledger +mac:", node.pxectl("diff", "-f", path, check=False).stdout)
         for words in (["diff"], ["apply", "--dry-run"], ["apply"]):
-            result = json.loads(node.pxectl("-o", "json", *words, "-f", path, check=False).stdout)
+            result = json.loads(node.pxectl("-o", "json", "--yes", *words, "-f", path, check=False).stdout)
             assert (result["plan"]["added"], result["plan"]["changed"], losers(result["warnings"])) == (1, 1, ["ledger"]), words
             assert [(one["action"], one["name"]) for one in result["changes"]] == [("add", "thief"), ("change", "ledger")]
         assert node.json("host", "show", "ledger")["mac"] == [first]
@@ -150,13 +151,13 @@ def test_every_way_names_the_host_that_loses_a_card(node, tools):  # noqa: F811
     prepared()
     assert losers(warnings(node, "host", "add", "thief", "--mac", second)) == ["ledger"]
     prepared()
-    assert "ledger" in node.pxectl("--quiet", "host", "add", "thief", "--mac", second).stderr
+    assert "ledger" in node.pxectl("--quiet", "--yes", "host", "add", "thief", "--mac", second).stderr
     prepared()
     node.pxectl("host", "add", "thief", "--mac", "52:54:00:c5:03:09")
     assert losers(warnings(node, "host", "set", "thief", "--mac", second)) == ["ledger"]
     prepared()
     node.pxectl("host", "add", "thief", "--mac", "52:54:00:c5:03:09")
-    result = node.json("host", "set", "thie?", "--mac", second)
+    result = node.json("--yes", "host", "set", "thie?", "--mac", second)
     assert losers(result["warnings"]) == ["ledger"] and [one["name"] for one in result["results"]] == ["thief", "ledger"]
     prepared()
     node.pxectl("host", "add", "thief", "--mac", "52:54:00:c5:03:09")

@@ -186,7 +186,7 @@ hosts:
     path = write(healthy, part.replace(", groups: [disks]", ""), "part.yaml")
     missing = node.pxectl("apply", "-f", path, check=False)
     assert missing.returncode == 2 and "no scope sets vars.disk" in missing.stderr, missing
-    node.pxectl("cluster", "set", "var.mirror=")
+    node.pxectl("--yes", "cluster", "set", "var.mirror=")
 
 
 def test_changes_that_others_make_while_images_are_pushed_are_kept(healthy):

@@ -1,10 +1,9 @@
 """Tables of hosts as files and against a cluster: encodings, standard input, what applying them keeps, and what the audit keeps."""
 
 import json
-import os
-import pty
 
 import pytest
+from consent import typed
 
 pytestmark = pytest.mark.full
 SHEET = "Hostname\tMAC Address\tvars.owner\r\nt1\t52:54:00:7a:00:01\tJürgen €\r\n"
@@ -24,17 +23,6 @@ def variables(node, host):
 def last_changes(node):
     entry = node.json("audit", "list")["entries"][-1]
     return {(change["object"], change["key"]): (change["before"], change["after"]) for change in entry["changes"]}
-
-
-def typed(node, answer, *words):
-    """pxectl with a terminal as its standard input."""
-    ours, theirs = pty.openpty()
-    try:
-        os.write(ours, answer)
-        return node.pxectl(*words, check=False, stdin=theirs)
-    finally:
-        os.close(ours)
-        os.close(theirs)
 
 
 @pytest.mark.parametrize("name, encoding, cause", [("a.txt", "utf-16", "it is UTF-16"), ("a.tsv", "cp1252", "save the table as CSV UTF-8")])

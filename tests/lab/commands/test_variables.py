@@ -37,7 +37,7 @@ def value(node, noun, name):
 
 
 def warnings(node, *words):
-    return [each.get("node_kind", each["kind"]) for each in json.loads(node.pxectl("-o", "json", *words).stdout).get("warnings", [])]
+    return [each.get("node_kind", each["kind"]) for each in json.loads(node.pxectl("--yes", "-o", "json", *words).stdout).get("warnings", [])]
 
 
 def planned(node, group):
@@ -83,7 +83,7 @@ def test_a_first_boot_that_is_no_script_is_named_when_it_is_set_and_when_hosts_a
 
 
 def test_each_scope_with_the_same_broken_first_boot_is_named(node, group):
-    node.pxectl("host", "set", f"@{group}", "--var", "first_boot=./setup.sh")
+    node.pxectl("--yes", "host", "set", f"@{group}", "--var", "first_boot=./setup.sh")
     assert planned(node, group) == ["first_boot_invalid"] * 2
 
 
@@ -97,7 +97,7 @@ def test_the_syntax_is_checked_and_nothing_is_run(node, group, tmp_path):
 def test_a_variable_that_nothing_uses_is_named_once(node, group, tmp_path):
     node.pxectl("host", "set", f"@{group}", "--var", "frist_boot=date", "--var", "tty=ttyS1", "--more-args", "console={{vars.tty}}")
     assert planned(node, group) == ["variable_unused"]
-    assert "did you mean first_boot?" in node.pxectl("boot", "once", f"{group}a", "cloud").stderr
+    assert "did you mean first_boot?" in node.pxectl("--yes", "boot", "once", f"{group}a", "cloud").stderr
     assert warnings(node, "boot", "once", f"{group}a", "local") == []
     (tmp_path / "site.yaml").write_text("version: 1\nhosts: [{name: filed, mac: '52:54:00:97:ff:01', vars: {dsik: /dev/sda}, "
                                         "once: {profile: cloud, serial: 1}}]\n")

@@ -81,7 +81,8 @@ class Paths:
         self.details, self.reports = [], []
 
     def api(self, method, path, body):
-        status, _, answer = self.tool.curl(self.node, f"/{self.noun}s{path}", "-X", method, data=json.dumps(body))
+        status, _, answer = self.tool.curl(self.node, f"/{self.noun}s{path}{'&' if '?' in path else '?'}yes=true", "-X", method,
+                                           data=json.dumps(body))
         assert status in (200, 201) and SECRET not in json.dumps(answer), answer
         return answer
 

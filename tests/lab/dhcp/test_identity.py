@@ -9,6 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 import serving
 from conftest import faults
+from consent import needs_consent
 from matrix import identities
 from matrix.cells import sites  # noqa: F401 (a fixture)
 from matrix.leases import OPTIONS4
@@ -38,7 +39,7 @@ class Room:
             self.node.pxectl("profile", "set", "live", "--erases", "no")
             every_boot = {"every_boot": "yes"} if self.node.json("status")["level"] >= 9 else {}  # an unfinished upgrade needs none
             self.add_profile("install", "{{permit_url}}", ends="report", **every_boot)
-            self.add("group", "new", match={"known": "no"}, profile="install")
+            self.node.pxectl("group", "add", "new", "--match", "known=no", "--profile", "install", "--yes")
 
     def add_profile(self, name, permit_url, **fields):
         (answers := self.lab.dir / "answers").write_text("{{profile}} as {{name}}\n" + permit_url)
@@ -227,7 +228,11 @@ def test_boards_that_share_a_uuid_are_installed_by_mac_address(room, uuid, is_pl
         identities.by_uuid(machine, uuid)
     for machine in [locked] if is_placeholder else [locked, other]:
         assert start(machine) == f"live as {machine.name}"
-    assert_installs_once(room, other)
+    if is_placeholder:
+        room.arm(other.name)
+    else:
+        needs_consent(room.node, "uuid_shared", "boot", "once", other.name, "install")
+    assert [start(other), start(other)] == [f"install as {other.name}", f"live as {other.name}"]
     assert start(locked) == f"live as {locked.name}"
 
 
@@ -346,10 +351,10 @@ def test_a_card_that_adopt_took_from_the_inventory_can_become_another_host(room,
     if way in ("apply", "export"):
         file.write_text(export.replace("\nhosts:\n", f"\n{entry}") if way == "export" else f"version: 1\n{entry}")
         room.node.pxectl("validate", "-f", file, check=way == "export")
-        room.node.pxectl("apply", "-f", file)
+        room.node.pxectl("--yes", "apply", "-f", file)
         room.node.pxectl("diff", "-f", file)
     else:
-        room.node.pxectl("host", way, other, "--mac", second.mac, "--profile", "live")
+        room.node.pxectl("--yes", "host", way, other, "--mac", second.mac, "--profile", "live")
     assert (cards(room, name), cards(room, other)) == ([first.mac], [second.mac])
     assert [start(first), start(second)] == [f"live as {name}", f"live as {other}"]
 
@@ -382,7 +387,7 @@ def test_a_card_that_an_operator_has_named_is_refused_to_another_host(room):
 def test_a_card_that_becomes_another_host_is_not_armed_and_stays_under_the_lock(room):
     first, second = adopt_two_cards(room, "armed")
     room.arm("armed")
-    assert declare(room, "armed-data", second, "--profile", "live").returncode == 0
+    assert declare(room, "armed-data", second, "--profile", "live", "--yes").returncode == 0
     assert [start(second), start(first)] == ["live as armed-data", "install as armed"]
 
     first, second = adopt_two_cards(room, "kept")

@@ -75,7 +75,7 @@ def test_routers_are_listed_and_get_their_addresses(lab, client):
     node = lab.nodes[0]
     done = node.pxectl("subnet", "set", "lab", "--more-gateways", "10.77.0.250,10.78.0.1")
     assert "gateway 10.78.0.1 is outside 10.77.0.0/24" in done.stderr and "10.77.0.250" not in done.stderr, done
-    done = node.pxectl("host", "add", "router2", "--mac", client.mac, "--ip", "10.77.0.250")
+    done = node.pxectl("--yes", "host", "add", "router2", "--mac", client.mac, "--ip", "10.77.0.250")
     assert "10.77.0.250 is a gateway of subnet lab" in done.stderr, done
     routers = "10.77.0.1 10.77.0.250 10.78.0.1"
     got = udhcpc(client)

@@ -133,7 +133,7 @@ def test_auto_in_a_subnet_keeps_the_other_family(room):  # noqa: F811
     with pool(node, "four", "four", "10.202.0.30", "10.202.0.60"), pool(node, "six", "six", "fd77:202::30", "fd77:202::60"):
         for change in by_command, by_table, by_api:
             for kept, subnet in (ip4, "six"), (ip6, "four"):
-                node.pxectl("host", "set", "dual", "--ip", kept)
+                node.pxectl("--yes", "host", "set", "dual", "--ip", kept)
                 shown, host = change(f"auto:{subnet}"), node.json("host", "show", "dual")
                 (chosen,) = {host["ip"], *host["more_ip"]} - {kept}
                 assert chosen in shown and [host["ip"], *host["more_ip"]] == sorted([kept, chosen])
@@ -227,7 +227,7 @@ def test_auto_and_explain_follow_a_machine_behind_a_relay(room):  # noqa: F811
 def test_explain_and_the_history_name_the_lease_of_the_old_card(room):  # noqa: F811
     node, old, new = room.node, room.host("mac"), room.machine()
     remedy = f"pxectl lease release {leased(old)}"
-    assert remedy in node.pxectl("host", "set", old.name, "--mac", "52:54:00:7f:00:03", "--mac", new.mac).stderr
+    assert remedy in node.pxectl("--yes", "host", "set", old.name, "--mac", "52:54:00:7f:00:03", "--mac", new.mac).stderr
     assert start(new) == f"live as {old.name}"
     wait_for("the record of the card", lambda: explained(node, old.name)["machine"] == new.mac)
     lines = explained(node, old.name)
@@ -303,7 +303,7 @@ def check_each_way_warns(room, tmp_path, ips, code, words):  # noqa: F811
             ("host", "adopt", "way3", "--mac", "52:54:00:7f:05:03", "--ip", ips[3])]
     assert words in node.pxectl("diff", "-f", site, check=False).stderr
     for number, way in enumerate(ways):
-        done = node.pxectl(*way)
+        done = node.pxectl("--yes", *way)
         assert done.stderr.count(words) == 1, (way, done.stderr)
         assert code in explained(node, f"way{number}")["codes"]
     assert codes(node.json("host", "set", "way0", "--var", "rack=7")).count(code) == 0

@@ -7,6 +7,7 @@ import subprocess
 from pathlib import Path
 
 import pytest
+from consent import is_refused
 from conftest import finish, make_lab
 from watching import watching
 
@@ -240,7 +241,7 @@ def test_a_new_cluster_stays_silent_where_another_server_answers(lab, rogue):
         assert second.json("status")["dhcp"] == "proxy"
         assert lab.client("c6", "52:54:00:7a:00:06").udhcpc()
         wait_for("the node to hear the other server", lambda: second.json("status").get("foreign"))
-        assert "both servers may assign the same address" in second.pxectl("cluster", "set", "dhcp=on").stderr
+        is_refused(second, "foreign_server", "cluster", "set", "dhcp=on")
     finally:
         second.kill(15)
         second.wipe()

@@ -47,7 +47,7 @@ def alarms(lab, text):
 
 
 def set_service(lab, addresses):
-    lab.living()[0].pxectl("cluster", "set", "service=" + (",".join(addresses) or "none"))
+    lab.living()[0].pxectl("--yes", "cluster", "set", "service=" + (",".join(addresses) or "none"))
 
 
 def spread(lab, addresses, again=False):

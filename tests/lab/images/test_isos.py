@@ -82,7 +82,7 @@ def test_only_a_bios_gets_memdisk_and_only_for_an_emulated_disk(node):
 
 
 def test_a_bios_is_told_that_memdisk_is_missing(node):
-    node.pxectl("image", "push", "pxelinux", __file__)
+    node.pxectl("--yes", "image", "push", "pxelinux", __file__)
     try:
         assert "pxectl image add-loaders pxelinux" in script(node, "bios", "memtest64")
         assert "memtest64" not in items(node, "bios") and "memtest64" in items(node, "uefi-x64")

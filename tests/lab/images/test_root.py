@@ -359,7 +359,8 @@ def test_a_push_stops_at_secrets_until_they_are_allowed(healthy, tree, push, tmp
     run("ssh-keygen", "-q", "-t", "ecdsa", "-m", "PEM", "-N", "passphrase", "-f", tmp_path / "pem")
     run("openssl", "genpkey", "-algorithm", "RSA", "-outform", "DER", "-out", tmp_path / "der")
     key, material = (tmp_path / "ssh").read_text(), base64.b64encode(bytes(range(32))).decode()
-    secrets = {"root/.ssh/id_ed25519": key, "opt/a [b]/chain": "certificates\n" * 2000 + (tmp_path / "pem").read_text(),
+    secrets = {"root/.ssh/id_ed25519": key, "usr/home/kim/.ssh/id_ed25519": key,
+               "opt/a [b]/chain": "certificates\n" * 2000 + (tmp_path / "pem").read_text(),
                "opt/account.json": key.replace("\n", "\\n"), "var/lib/dkms/mok": (tmp_path / "der").read_bytes(),
                "opt/putty": f"Private-Lines: 1\r\n{material}\r\n", "opt/pgp": f"-----BEGIN PGP PRIVATE KEY BLOCK-----\n\n{material}\n",
                "etc/munge/munge.key": bytes(128), "etc/krb5.keytab": b"\5\2\0", "etc/wireguard/wg0.conf": f"[Interface]\nPrivateKey = {material}\n",
@@ -385,7 +386,7 @@ def test_a_push_stops_at_secrets_until_they_are_allowed(healthy, tree, push, tmp
     done = attempt()
     assert done.returncode == 9 and attempt("--yes").returncode == 9 and named_secrets(done) == set(secrets), done.stderr
     assert healthy.nodes[0].pxectl("image", "show", name, check=False).returncode == 6
-    assert named_secrets(attempt("--publish", "/etc/", "--publish", "opt/*")) == {"root/.ssh/id_ed25519", "var/lib/dkms/mok"}
+    assert named_secrets(attempt("--publish", "/etc/", "--publish", "opt/*", "--publish", "usr/home")) == {"root/.ssh/id_ed25519", "var/lib/dkms/mok"}
     assert attempt("--publish", "*").returncode == 0
     if source in ("directory", "plain image"):
         changed = tree if source == "directory" else packed

@@ -13,6 +13,7 @@ from pathlib import Path
 
 import pytest
 from conftest import GUEST
+from consent import is_refused
 
 pytestmark = pytest.mark.full
 LAB_NODES = 1
@@ -221,7 +222,8 @@ def test_another_shim_and_its_newer_level(node, release, tmp_path):
     older = write(tmp_path, {"older": patched(ipxe_shim(), rb"sbat,1,20\d{8}", b"sbat,1,2022052400")}) / "older"
     node.pxectl("image", "add-loaders", "ipxe", "--from", release, "--shim", older, timeout=120)
     assert files_of(node, "ipxe")["snponly-shim.efi"] == digest(older)
-    added = node.pxectl("-q", "image", "add-loaders", "ipxe", "--from", release, "--shim", SHIM, timeout=120)
+    is_refused(node, "sbat_raised", "image", "add-loaders", "ipxe", "--from", release, "--shim", SHIM)
+    added = node.pxectl("-q", "--yes", "image", "add-loaders", "ipxe", "--from", release, "--shim", SHIM, timeout=120)
     assert added.stderr.count("raises the SBAT level") == 1
     assert "warning: ipxe/snponly-shim.efi raises the SBAT level from 2022052400 to 20" in added.stderr, added.stderr
     files = files_of(node, "ipxe")

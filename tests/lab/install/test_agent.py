@@ -44,7 +44,7 @@ def declare(node, client, *options):
 
 def arm(node, client, profile="gpt"):
     declare(node, client)
-    node.pxectl("boot", "once", client.name, profile)
+    node.pxectl("--yes", "boot", "once", client.name, profile)
     return load_seed(client, node, client.mac)
 
 
@@ -119,7 +119,7 @@ def test_mistakes_that_would_prevent_a_login_are_reported(node, tmp_path):
     assert done.returncode == 2 and "private key" in done.stderr and not node.json("profile", "show", "slips")["vars"]
     for option, value, warning in (("--var", "ssh_key=key.pub", "not a public key"), ("--template", f"user-data={tmp_path}/script", "will ignore"),
                                    ("--template", f"userdata={tmp_path}/script", "userdata is not written")):
-        assert warning in node.pxectl("profile", "set", "slips", option, value).stderr
+        assert warning in node.pxectl("--yes", "profile", "set", "slips", option, value).stderr
     node.pxectl("profile", "remove", "slips", "--yes")
 
 

@@ -117,7 +117,7 @@ def test_a_change_after_arming_fails_the_boot_at_its_next_step(lab, node, client
     for name, path in (("script", f"boot/{client.mac}.ipxe"), ("answers", f"t/{client.mac}/ks.cfg"),
                        ("permit", f"phone-home/{client.mac}?status=permit&for={client.name}&disk=sda")):
         if name == step:
-            node.pxectl("host", "set", client.name, change)
+            node.pxectl("--yes", "host", "set", client.name, change)
         assert (cause in fetch(node, client, path)) == (name == step)
         if name == step:
             break

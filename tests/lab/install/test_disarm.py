@@ -3,10 +3,10 @@
 import json
 
 import pytest
+from consent import typed
 from test_api import tools  # noqa: F401 (a fixture)
 from test_erase import host, load_installer, permit  # noqa: F401 (a fixture)
 from test_install_states import make_host  # noqa: F401 (a fixture)
-from test_tables import typed
 from watching import watching
 
 A, B, C = (f"52:54:00:d1:00:0{number}" for number in (1, 2, 3))

@@ -3,9 +3,9 @@
 import json
 
 import pytest
+from consent import typed
 from test_api import flaws, tools  # noqa: F401 (a fixture)
 from test_erase import isolate
-from test_tables import typed
 
 KERNEL = ("--image", "os", "--kernel", "vmlinuz")
 KICKSTART = "inst.ks=http://10.77.0.1/ks.cfg"
@@ -34,7 +34,7 @@ class Machine:
         return self.node.pxectl("host", "set", self.name, *options)
 
     def arm(self):
-        return self.node.pxectl("boot", "once", self.name, self.profile, check=False)
+        return self.node.pxectl("boot", "once", self.name, self.profile, "--yes", check=False)
 
     def get(self, path, node=None):
         return self.client.run("curl", "-sf", "--noproxy", "*", f"http://{(node or self.node).ip}{path}", check=False).stdout
@@ -130,8 +130,7 @@ def test_locking_a_host_warns_of_an_unknown_profile_that_it_inherits(machine):
     machine.add(*KERNEL)
     machine.node.pxectl("group", "add", "rack", "--profile", machine.profile)
     assert UNCOVERED not in machine.set("--locked", "no", "--profile", "none", "--group", "rack").stderr and machine.listed() == []
-    assert typed(machine.node, b"n\n", "host", "set", machine.name, "--locked", "yes").returncode == 1
-    assert UNCOVERED in machine.set("--locked", "yes").stderr
+    assert UNCOVERED in machine.node.pxectl("host", "set", machine.name, "--locked", "yes").stderr
     assert machine.boots() and len(machine.listed()) == 1
     assert typed(machine.node, b"n\n", "host", "set", machine.name, "--var", "a=b").returncode == 0, "an unrelated change does not ask"
 
@@ -172,7 +171,7 @@ def test_a_site_file_keeps_a_declaration_and_an_export_applies_without_a_differe
 
 def test_the_api_gives_the_answer_of_the_node(machine, tools):  # noqa: F811
     def change(method, path, body):
-        status, _, answer = tools["admin"].curl(machine.node, path, "-X", method, data=json.dumps(body))
+        status, _, answer = tools["admin"].curl(machine.node, f"{path}?yes=true", "-X", method, data=json.dumps(body))
         assert status == 200, answer
         return " ".join(answer.get("warnings", []))
 

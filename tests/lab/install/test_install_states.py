@@ -230,7 +230,7 @@ def test_an_answer_file_with_a_bare_report_installs_once_and_claims_no_result(ma
     host.node.pxectl("image", "push", "debian-12", medium)
     host.node.pxectl("profile", "remove", host.profile, "--yes")
     assert "without status=ok" in host.node.pxectl("profile", "add-os", "debian-12", host.profile, "--preseed", answers).stderr
-    host.node.pxectl("boot", "once", host.name, host.profile)
+    host.node.pxectl("--yes", "boot", "once", host.name, host.profile)
     assert host.client.udhcpc(*IPXE) and "initrd.gz" in host.script("1")
     host.report("")
     wait_for("the end of the boot", lambda: host.once()["state"] == "ONCE_UNKNOWN")

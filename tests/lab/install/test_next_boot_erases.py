@@ -4,8 +4,9 @@ import re
 import shutil
 
 import pytest
+from consent import needs_consent
+from consent import typed
 from test_boot_trees import UBOOT, by_mac, http, start, tftp
-from test_tables import typed
 
 from lab import wait_for
 
@@ -18,7 +19,7 @@ DEFAULT = "pxelinux.cfg/default"
 
 
 def codes(node, *words):
-    return [warning["code"] for warning in node.json(*words).get("warnings", [])]
+    return [warning["code"] for warning in node.json("--yes", *words).get("warnings", [])]
 
 
 def listed(node, code="erasing_profile"):
@@ -32,7 +33,7 @@ def push(node, image, configs):
     for name, text in {"pxelinux.0": "loader", "vmlinuz": "kernel", "phone.cfg": "phone", **configs}.items():
         (top / name).parent.mkdir(parents=True, exist_ok=True)
         (top / name).write_text(text)
-    return "ERASES A DISK" in node.pxectl("image", "push", image, top).stderr
+    return "ERASES A DISK" in node.pxectl("--yes", "image", "push", image, top).stderr
 
 
 def explained(node, host):
@@ -93,9 +94,11 @@ def test_the_configuration_of_the_machine_decides_in_a_tree(node, client):
     assert start(client) == "" and KICKSTART not in tftp(client, node, by_mac(client))
     assert node.pxectl("boot", "once", client.name, "site", check=False).returncode == 7
     push(node, "site", {DEFAULT: OFFERS})
+    node.pxectl("image", "tag", "site@prev")
+    needs_consent(node, "lock_uncovered", "image", "tag", "site@prev")
     assert start(client) != "" and tftp(client, node, DEFAULT) == OFFERS and client.name in listed(node, "lock_uncovered")
     node.pxectl("host", "set", client.name, "--locked", "no")
-    assert "ERASES A DISK" in node.pxectl("image", "tag", "site@prev").stderr
+    assert "ERASES A DISK" in node.pxectl("--yes", "image", "tag", "site@prev").stderr
 
 
 def test_an_installer_that_no_loader_starts_does_not_stop_a_locked_host(node, client):
@@ -156,7 +159,7 @@ def test_a_restore_withholds_usual_installers_until_they_are_confirmed(lab, node
     node.pxectl("cluster", "set", "hold-installers=no")
     assert installs()
     node.pxectl("cluster", "set", "hold-installers=yes")
-    node.pxectl("host", "set", client.name, "--profile", "none")
+    node.pxectl("--yes", "host", "set", client.name, "--profile", "none")
     assert KICKSTART not in (tftp(client, node, DEFAULT) or "") and tftp(client, node, "phone.cfg") == "phone"
     node.pxectl("boot", "once", client.name, "install")
     assert installs()

@@ -43,7 +43,7 @@ class Machine:
         self.client = client = lab.client(f"old{number}", f"52:54:00:7a:40:{number:02x}")
         node.pxectl("host", "add", client.name, "--mac", client.mac, "--var", "disk=/dev/sda")
         assert client.udhcpc()
-        node.pxectl("boot", "once", client.name, profile)
+        node.pxectl("--yes", "boot", "once", client.name, profile)
         self.disks = {"sda": b"", **{f"sd{letter}": data for letter, data in zip("bcdefgh", others)}}
         self.shell = shell = InstallerShell(client, lab.dir / f"root{number}", list(self.disks))
         shutil.copytree(load_seed(client, node, client.mac), shell.root, dirs_exist_ok=True)
@@ -122,7 +122,7 @@ def test_no_old_signature_is_left_where_the_last_partition_can_end(lab, images, 
         put(disk, (end - 16 * MIB) // 1024 * 1024, (0xbab10c).to_bytes(1024, "little") * (16 << 10))
     node.pxectl("host", "add", client.name, "--mac", client.mac)
     assert client.udhcpc()
-    node.pxectl("boot", "once", client.name, profile)
+    node.pxectl("--yes", "boot", "once", client.name, profile)
     code, output = outcome(start_agent(client, load_seed(client, node, client.mac), disk))
     assert code == 0, output
     partitions = json.loads(run("sfdisk", "--json", disk).stdout)["partitiontable"]["partitions"]

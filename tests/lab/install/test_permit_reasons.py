@@ -74,7 +74,7 @@ def test_an_installer_that_another_server_starts_gets_a_permit_while_it_is_offer
     machine = room.host("mac")
     (answers := tmp_path / "answers").write_text("{{permit_url}}")
     room.node.pxectl("profile", "add", machine.name, "--loader", loader, "--template", f"answers={answers}")
-    room.node.pxectl("host", "set", machine.name, "--profile", machine.name)
+    room.node.pxectl("--yes", "host", "set", machine.name, "--profile", machine.name)
     machine.lease("4", "system")
     assert has_permit(machine, url := machine.get(f"http://{room.node.ip}/t/{machine.mac}/answers").decode())
     room.node.pxectl("host", "set", machine.name, "--profile", "local")

@@ -7,6 +7,7 @@ import signal
 import subprocess
 
 import pytest
+from consent import is_refused
 from controllers import Redfish
 
 from lab import PATIENCE, spawn, wait_for
@@ -208,6 +209,15 @@ def test_an_interrupted_rollout_is_resumed_and_not_repeated(rack):
 
 
 @pytest.mark.full
+def test_repeating_a_rollout_that_succeeded_needs_consent(rack):
+    rack.start("--canary", 2, hosts=("r1", "r2"))
+    rack.install("r1")
+    rack.install("r2")
+    assert rack.results(0)["r1"] == "installed"
+    is_refused(rack.node, "rollout_erases_again", "boot", "once", "@rack", "install", "--batch", "1", "--detach")
+
+
+@pytest.mark.full
 def test_repeating_a_rollout_that_failed_needs_again(rack):
     rack.start("--canary", 2)
     rack.install("r1")
@@ -261,7 +271,7 @@ def test_a_resume_needs_old_profile_only_after_the_answers_have_changed(rack, tm
         (tmp_path / name).write_text("first")
     node.pxectl("image", "push", "kept", tmp_path)
     node.pxectl("profile", "add", "kept", "--image", "kept", "--kernel", "vmlinuz", "--ends", "report", "--args", "inst.ks={{image_url}}/kickstart")
-    number = node.pxectl("-o", "name", "boot", "once", "@rack", "kept", "--detach", "--batch", 1).stdout.strip()
+    number = node.pxectl("-o", "name", "boot", "once", "@rack", "kept", "--detach", "--batch", 1, "--again").stdout.strip()
     node.pxectl("profile", "set", "kept", "--title", "Another title")
     resumed = resume_after_push(vmlinuz="second")
     assert resumed.returncode == 0 and "keeps the old one" in resumed.stderr, resumed
@@ -271,7 +281,7 @@ def test_a_resume_needs_old_profile_only_after_the_answers_have_changed(rack, tm
 
 
 def test_cancelling_a_rack_includes_the_hosts_that_wait_in_a_rollout(rack):
-    number = rack.node.pxectl("-o", "name", "boot", "once", "@rack", "install", "--detach", "--batch", 1).stdout.strip()
+    number = rack.node.pxectl("-o", "name", "boot", "once", "@rack", "install", "--detach", "--batch", 1, "--again").stdout.strip()
     wait_for("the first batch", lambda: rack.armed() == ["r1"])
     assert rack.node.json("boot", "show", "r1")["rollout"] == int(number)
     waiting = rack.node.pxectl("boot", "show", "r2", "--wait", check=False)

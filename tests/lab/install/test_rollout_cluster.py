@@ -380,7 +380,7 @@ def test_the_api_starts_one_rollout_for_a_key_and_controls_it(healthy, servers, 
 
 def test_the_rollout_of_a_task_outlives_it_and_is_started_once(healthy, servers, tools):  # noqa: F811
     first, second = (Caller(tools["operator"], node) for node in healthy.nodes[1:])
-    body = {"hosts": ["s[0-1]"], "profile": "install", "canary": 1, "until": "installed", "time_limit": "1h", "wait": True}
+    body = {"hosts": ["s[0-1]"], "profile": "install", "canary": 1, "until": "installed", "time_limit": "1h", "wait": True, "yes": True}
     assert [host["host"] for host in first.run("boot-once", **body, dry_run=True)["result"]["check"]["hosts"]] == ["s0", "s1"]
     request = ("POST", "/run/boot-once", body, "-H", "Idempotency-Key: task")
     task = first.send(*request, expect=202)

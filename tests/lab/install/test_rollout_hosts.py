@@ -61,7 +61,7 @@ def test_a_plan_without_a_disk_keeps_the_rule_until_a_retry(healthy, servers):
     node, names = control(healthy), [server.name for server in servers[:4]]
     node.pxectl("profile", "add", "ruled", "--image", "tiny", "--kernel", "vmlinuz", "--args", "target={{vars.disk}}",
                 "--ends", "report", "--var", "disk=sda")
-    number = node.json("boot", "once", *names, "ruled", "--batch", 1, "--max-failures", 1, "--detach")["rollout"]["number"]
+    number = node.json("--yes", "boot", "once", *names, "ruled", "--batch", 1, "--max-failures", 1, "--detach")["rollout"]["number"]
 
     def await_states(*wanted):
         wait_for(str(wanted), lambda: tuple(host["state"].split("_")[-1] for host in node.json("rollout", "show", number)["hosts"]) == wanted)

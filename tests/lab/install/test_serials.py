@@ -8,9 +8,9 @@ from pathlib import Path
 
 import pytest
 from conftest import BUILD, finish, make_lab, remove
+from consent import typed
 from previous_release import PREVIOUS, cluster_of, needs_previous
 from test_backup import restore_options
-from test_tables import typed
 
 from lab import wait_for
 
@@ -51,7 +51,7 @@ def node(lab):
 
 
 def use_serials(node, path, **hosts):
-    node.pxectl("apply", "-f", site_file(path, **hosts), OPTION)
+    node.pxectl("--yes", "apply", "-f", site_file(path, **hosts), OPTION)
     node.pxectl("boot", "cancel", *hosts)
 
 
@@ -66,12 +66,12 @@ def test_a_new_name_does_not_repeat_a_serial(node, tmp_path):
         assert "boots install" not in done.stdout and "1 added, 0 changed, 1 removed" in done.stdout, done
         assert "already had serial 4 as host old. To boot install again, use serial 5" in done.stderr, done
     assert armed(node, "new") == []
-    assert "boots install" in node.pxectl("apply", "-f", site_file(path, new=(1, 5))).stdout and armed(node, "new") == ["new"]
+    assert "boots install" in node.pxectl("--yes", "apply", "-f", site_file(path, new=(1, 5))).stdout and armed(node, "new") == ["new"]
 
 
 def test_a_renamed_host_is_said_to_stay_armed(node, tmp_path):
     path = tmp_path / "open.yaml"
-    node.pxectl("apply", "-f", site_file(path, before=(40, 1)), OPTION)
+    node.pxectl("--yes", "apply", "-f", site_file(path, before=(40, 1)), OPTION)
     done = node.pxectl("apply", "-f", site_file(path, after=(40, 1)), "--prune", "--yes")
     assert "still armed as host before" in done.stderr and "use serial" not in done.stderr, done
     assert armed(node, "after") == ["after"]
@@ -83,7 +83,7 @@ def test_a_renamed_host_is_said_to_stay_armed(node, tmp_path):
 def test_a_removed_host_does_not_repeat_its_serial(node, tmp_path, name, identity):
     path = tmp_path / f"{name}.yaml"
     path.write_text(f"version: 1\nhosts:\n  - {{name: {name}, {identity}, once: {{profile: install, serial: 1}}}}\n")
-    node.pxectl("apply", "-f", path, OPTION)
+    node.pxectl("--yes", "apply", "-f", path, OPTION)
     assert f"host {name} (install) is disarmed: the host was removed" in node.pxectl("host", "remove", name, "--yes").stderr
     done = node.pxectl("apply", "-f", path)
     assert "boots install" not in done.stdout and "already had serial 1" in done.stderr and "is disarmed" not in done.stderr, done
@@ -103,7 +103,7 @@ def test_swapped_names_keep_the_higher_serial_and_a_lower_one_is_noted(node, tmp
 def test_a_new_host_is_not_installed_by_the_result_of_its_machine(node, lab, tmp_path):
     client, path = lab.client("heir", mac(5)), site_file(tmp_path / "heir.yaml", heir=(5, 1))
     assert client.udhcpc() is not None
-    node.pxectl("apply", "-f", path, OPTION)
+    node.pxectl("--yes", "apply", "-f", path, OPTION)
     client.run("curl", "-sf", f"http://{node.ip}/boot/{mac(5)}.ipxe")
     wait_for("the boot to begin", lambda: not armed(node, "heir"))
     client.run("curl", "-sf", f"http://{node.ip}/phone-home/{mac(5)}?status=ok")
@@ -134,7 +134,7 @@ def test_a_rebuilt_cluster_arms_nothing_however_it_is_refilled(node, tmp_path):
     node.pxectl("apply", "-f", site_file(tmp_path / "more.yaml", r2=(0x32, 3), r4=(0x34, 1)))
     node.pxectl("apply", "-f", path)
     assert armed(node, *names) == []
-    node.pxectl("apply", "-f", site_file(path, r1=(0x31, 3), r3=(0x33, 7)))
+    node.pxectl("--yes", "apply", "-f", site_file(path, r1=(0x31, 3), r3=(0x33, 7)))
     assert armed(node, *names) == ["r1"]
 
 
@@ -145,7 +145,7 @@ def test_the_option_installs_a_new_site_once(node, tmp_path, number, has_read):
     if has_read:
         assert OPTION in node.pxectl("-q", "apply", "-f", path).stderr and armed(node, *hosts) == []
     assert node.pxectl("diff", "-f", path, OPTION, check=False).stdout.count("boots install") == 2
-    node.pxectl("apply", "-f", path, OPTION)
+    node.pxectl("--yes", "apply", "-f", path, OPTION)
     assert armed(node, *hosts) == list(hosts)
     node.pxectl("boot", "cancel", *hosts)
     assert "0 changes" in node.pxectl("apply", "-f", path, OPTION).stdout
@@ -156,11 +156,11 @@ def test_the_option_for_an_added_host_spares_the_others_of_a_rebuilt_site(node, 
     node.pxectl("apply", "-f", site_file(path, **hosts))
     hosts["g2"] = (0x52, 1)
     for _ in range(2):
-        node.pxectl("apply", "-f", site_file(path, **hosts), OPTION)
+        node.pxectl("--yes", "apply", "-f", site_file(path, **hosts), OPTION)
         assert armed(node, *hosts) == ["g2"]
     hosts["g3"] = (0x53, 1)
     assert OPTION in node.pxectl("apply", "-f", site_file(path, **hosts)).stderr and armed(node, *hosts) == ["g2"]
-    node.pxectl("apply", "-f", path, OPTION)
+    node.pxectl("--yes", "apply", "-f", path, OPTION)
     assert armed(node, *hosts) == ["g2", "g3"]
 
 
@@ -193,7 +193,7 @@ def test_a_renamed_file_takes_over_its_serials(node, tmp_path):
     path = site_file(tmp_path / "second.yaml", moved=(0x54, 1))
     node.pxectl("diff", "-f", path)
     node.pxectl("apply", "-f", path)
-    node.pxectl("apply", "-f", site_file(path, moved=(0x54, 2)))
+    node.pxectl("--yes", "apply", "-f", site_file(path, moved=(0x54, 2)))
     assert armed(node, "moved") == ["moved"]
 
 
@@ -203,20 +203,20 @@ def test_a_renamed_file_takes_over_its_serials(node, tmp_path):
 def test_a_file_disarms_what_it_has_armed(node, tmp_path, machine, serial):
     name, path = f"d{machine}", tmp_path / "disarms.yaml"
     for raised in (1, 2):
-        node.pxectl("apply", "-f", site_file(path, **{name: (machine, raised)}))
+        node.pxectl("--yes", "apply", "-f", site_file(path, **{name: (machine, raised)}))
     diff = node.pxectl("diff", "-f", site_file(path, **{name: (machine, serial)}), check=False)
     assert diff.returncode == 1 and "disarms install (serial 2)" in diff.stdout and "still armed" not in diff.stderr, diff
     assert armed(node, name) == [name]
     [change] = node.json("apply", "-f", path)["changes"]
     assert (change["action"], change["name"], armed(node, name)) == ("disarm", name, [])
     node.pxectl("diff", "-f", path)
-    node.pxectl("apply", "-f", site_file(path, **{name: (machine, 2)}))
+    node.pxectl("--yes", "apply", "-f", site_file(path, **{name: (machine, 2)}))
     assert armed(node, name) == ([name] if serial else [])
 
 
 def test_a_file_leaves_the_armings_of_others(node, tmp_path):
     path, machines = tmp_path / "others.yaml", {"by-command": 0x63, "by-rollout": 0x64, "by-file": 0x65}
-    node.pxectl("apply", "-f", site_file(path, **{name: (machine, 2) for name, machine in machines.items()}), OPTION)
+    node.pxectl("--yes", "apply", "-f", site_file(path, **{name: (machine, 2) for name, machine in machines.items()}), OPTION)
     node.pxectl("boot", "once", "by-command", "install")
     node.pxectl("boot", "cancel", "by-rollout")
     node.pxectl("boot", "once", "by-rollout", "install", "--batch", "1", "--detach")
@@ -230,7 +230,7 @@ def test_a_file_leaves_the_armings_of_others(node, tmp_path):
 def test_disarming_too_late_is_no_success(node, lab, tmp_path):
     client, path = lab.client("late", mac(0x66)), tmp_path / "late.yaml"
     assert client.udhcpc() is not None
-    node.pxectl("apply", "-f", site_file(path, late=(0x66, 2)), OPTION)
+    node.pxectl("--yes", "apply", "-f", site_file(path, late=(0x66, 2)), OPTION)
     client.run("curl", "-sf", f"http://{node.ip}/boot/{mac(0x66)}.ipxe")
     wait_for("the boot to begin", lambda: not armed(node, "late"))
     assert "already loaded" in node.pxectl("diff", "-f", site_file(path, late=(0x66, 1)), check=False).stdout
@@ -262,7 +262,7 @@ def test_a_file_that_arms_an_erasure_says_so_and_asks_on_a_terminal(node, tmp_pa
     assert diff["plan"]["erasing"] == [warning["kind"] for warning in diff["warnings"]].count("arms_erasure") == (erases == "yes")
     declined = typed(node, b"n\n", "apply", "-f", path, OPTION)
     assert (declined.returncode, armed(node, name)) == ((1, []) if erases == "yes" else (0, [name])), declined
-    assert ("erases a disk at the next" in node.pxectl("-q", "apply", "-f", path, OPTION).stderr) == (erases == "yes")
+    assert ("erases a disk at the next" in node.pxectl("--yes", "-q", "apply", "-f", path, OPTION).stderr) == (erases == "yes")
     assert armed(node, name) == [name]
 
 
@@ -306,13 +306,13 @@ def test_after_a_restore_each_file_first_records_its_serials(alone, tmp_path):
     assert alone.pxectl("boot", "show", "lost", "--wait", check=False).returncode == 1
     assert OPTION in alone.pxectl("-q", "apply", "-f", two).stderr and armed(alone, "other") == [], "it only has the first file's name"
 
-    done = alone.pxectl("apply", "-f", site_file(one, kept=(1, 3), lost=(3, 1), plain=(4, 1), added=(6, 1)))
+    done = alone.pxectl("--yes", "apply", "-f", site_file(one, kept=(1, 3), lost=(3, 1), plain=(4, 1), added=(6, 1)))
     assert armed(alone, "kept", "lost", "plain", "added") == ["kept"] and "3 once serials arm nothing" in done.stdout, done
     assert "0 changes" in alone.pxectl("apply", "-f", same).stdout
-    alone.pxectl("apply", "-f", site_file(same, equal=(2, 2)))
+    alone.pxectl("--yes", "apply", "-f", site_file(same, equal=(2, 2)))
     assert armed(alone, "equal") == ["equal"]
 
-    assert "boots install" in alone.pxectl("apply", "-f", two, OPTION).stdout and armed(alone, "other") == ["other"]
+    assert "boots install" in alone.pxectl("--yes", "apply", "-f", two, OPTION).stdout and armed(alone, "other") == ["other"]
     alone.pxectl("boot", "cancel", "other")
     assert "0 changes" in alone.pxectl("apply", "-f", two, OPTION).stdout
 
@@ -332,5 +332,5 @@ def test_a_file_of_the_previous_release_still_arms_and_now_disarms(tmp_path):
         old.wait_serving()
         wait_for("the upgrade to be accepted", lambda: node.pxectl("cluster", "upgrade", "--yes", check=False).returncode == 0)
         node.pxectl("diff", "-f", path)
-        node.pxectl("apply", "-f", site_file(path, raised=(1, 2), reverted=(2, 1), deleted=(3, 0), kept=(4, 1), added=(5, 1)))
+        node.pxectl("--yes", "apply", "-f", site_file(path, raised=(1, 2), reverted=(2, 1), deleted=(3, 0), kept=(4, 1), added=(5, 1)))
         assert armed(node, "raised", "reverted", "deleted", "kept", "added") == ["raised", "kept"]

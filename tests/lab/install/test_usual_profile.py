@@ -6,11 +6,11 @@ import tarfile
 
 import pytest
 from conftest import ROOT
+from consent import typed
 from previous_release import PREVIOUS, cluster_of
 from test_api import flaws, tools  # noqa: F401 (a fixture)
 from test_install_states import IPXE
 from test_serials import restore
-from test_tables import typed
 
 from lab import wait_for
 
@@ -25,7 +25,7 @@ def push(node, **files):
     (top := node.lab.dir / "os").mkdir(exist_ok=True)
     for name, text in {"vmlinuz": "kernel", "user-data": "#cloud-config\n", **files}.items():
         (top / name).write_text(text)
-    return node.pxectl("image", "push", "os", top).stderr
+    return node.pxectl("--yes", "image", "push", "os", top).stderr
 
 
 def prepare(node):
@@ -42,7 +42,7 @@ class Machine:
         self.node, self.client, self.name, self.mac = node, client, client.name, client.mac
 
     def declare(self, profile, *options):
-        self.node.pxectl("host", "add", self.name, "--mac", self.mac, "--profile", profile, *options)
+        self.node.pxectl("--yes", "host", "add", self.name, "--mac", self.mac, "--profile", profile, *options)
 
     def get(self, path):
         return self.client.run("curl", "-s", "--noproxy", "*", f"http://{self.node.ip}/{path}").stdout
@@ -136,7 +136,7 @@ def test_the_api_refuses_and_permits_alike(node, tools):  # noqa: F811
     assert change("PATCH", "/groups/rack", {"profile": "install"}) is False
     assert change("PATCH", "/profiles/install", {"every_boot": True}) is True
     assert change("PATCH", "/groups/rack", {"profile": "install"}) is True
-    assert change("PUT", "/profiles/install", {"image": "os", "kernel": "vmlinuz", "ends": "report"}) is True
+    assert change("PUT", "/profiles/install?yes=true", {"image": "os", "kernel": "vmlinuz", "ends": "report"}) is True
     assert not node.json("profile", "show", "install").get("every_boot"), "a change that ends the erasures is never refused"
 
 
@@ -147,7 +147,8 @@ def test_a_usual_profile_that_becomes_an_installer_indirectly_is_withheld(node, 
     if way == "image":
         said = push(node, **{"user-data": "autoinstall:\n  version: 1\n"})
     else:
-        said = node.pxectl("group", "set", "rack", *(("--more-args", KICKSTART) if "argument" in way else ("--var", f"how={KICKSTART}"))).stderr
+        option = ("--more-args", KICKSTART) if "argument" in way else ("--var", f"how={KICKSTART}")
+        said = node.pxectl("--yes", "group", "set", "rack", *option).stderr
     try:
         assert f"host {machine.name}" in said and "withheld" in said
         wait_for("the withholding", lambda: "vmlinuz" not in machine.start())
@@ -168,7 +169,7 @@ def test_a_lab_reimages_at_each_boot(node, machine):
     assert machine.installs() and machine.installs()
     assert listed(node) == listed(node, "erasing_profile") == ""
     assert "every_boot: true" in node.pxectl("export").stdout
-    assert f"withheld from host {machine.name}" in node.pxectl("profile", "set", "install", "--every-boot", "no").stderr
+    assert f"withheld from host {machine.name}" in node.pxectl("--yes", "profile", "set", "install", "--every-boot", "no").stderr
     assert "vmlinuz" not in machine.start() and not machine.is_permitted()
 
 
@@ -228,7 +229,7 @@ def test_a_menu_that_starts_an_installer_by_default_is_confirmed_on_a_terminal(n
     node.pxectl("profile", "add", "hasty", "--menu-item", "Install=install", "--menu-item", "Disk=local", "--menu-timeout", "5s")
     words = ("host", "add", machine.name, "--mac", machine.mac, "--profile", "hasty")
     assert typed(node, b"n\n", *words).returncode == 1
-    assert "ERASES A DISK" in node.pxectl(*words).stderr
+    assert "ERASES A DISK" in node.pxectl("--yes", *words).stderr
     wait_for("the status", lambda: machine.name in listed(node, "erasing_profile"))
     node.pxectl("host", "remove", machine.name)
     node.pxectl("profile", "remove", "hasty")

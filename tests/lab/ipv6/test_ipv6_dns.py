@@ -62,7 +62,7 @@ def test_a_dual_stack_host_has_one_name(lab):
     assert server.has("n01", ip4) and server.ask(NAME, "AAAA") == [ip6] and server.pointer(ip6) == [f"{NAME}."]
 
     server.human(f"update add {NAME} 300 AAAA 2001:db8:ffff::1")
-    node.pxectl("host", "set", "n01", "--ip", moved)
+    node.pxectl("--yes", "host", "set", "n01", "--ip", moved)
     wait_for("the move", lambda: server.lacks("n01", ip4) and server.ask(NAME, "AAAA") == sorted([moved, "2001:db8:ffff::1"])
              and server.pointer(ip6) == [] and server.pointer(moved) == [f"{NAME}."])
     node.pxectl("host", "remove", "n01")

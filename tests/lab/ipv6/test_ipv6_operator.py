@@ -147,7 +147,7 @@ def test_status_and_doctor_cover_ipv6(node):
 
 def test_a_host_that_loses_the_reservation_of_the_other_family_gets_a_note(node):
     node.pxectl("host", "add", "both", "--mac", "52:54:00:6c:05:01", "--ip", "10.77.0.71")
-    assert "10.77.0.71 is no longer reserved" in node.pxectl("host", "set", "both", "--ip", f"{PREFIX6}71").stderr
+    assert "10.77.0.71 is no longer reserved" in node.pxectl("--yes", "host", "set", "both", "--ip", f"{PREFIX6}71").stderr
     assert node.pxectl("host", "set", "both", "--ip", f"10.77.0.71,{PREFIX6}72").stderr == ""
     assert node.pxectl("host", "set", "both", "--ip", "none").stderr == ""
 

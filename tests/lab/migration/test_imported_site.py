@@ -55,7 +55,7 @@ def lab():
 class Imported:
     """The node with the site that `pxectl import` made of this file."""
 
-    def __init__(self, lab, path, files=None, options=()):
+    def __init__(self, lab, path, files=None, options=(), erases=False):
         self.lab, self.node, self.path = lab, lab.nodes[0], path
         self.node.kill(signal.SIGTERM)
         shutil.rmtree(self.node.dir / "data")
@@ -65,7 +65,7 @@ class Imported:
         self.site, self.remarks = done.stdout, done.stderr
         site = lab.dir / "site.yaml"
         site.write_text(re.sub(r"\bfrom: \S+", f"from: {files or lab.files}", self.site))
-        done = self.node.pxectl("apply", "-f", site, check=False, timeout=120)
+        done = self.node.pxectl("apply", "-f", site, *["--yes"] * erases, check=False, timeout=120)
         assert done.returncode == 0, f"{done.stderr}\n{self.remarks}\n{self.site}"
         self.raw = RawClient(lab.asker)
         self.asking = {}  # by hardware address: who asks a second time is told the rest of its first lease

@@ -19,10 +19,10 @@ SERVICE = "10.77.0.5"
 RANGE = "dhcp-range=10.77.0.100,10.77.0.150,255.255.255.0\n"
 
 
-def migrate(lab, folder, text, files=None):  # noqa: F811
+def migrate(lab, folder, text, files=None, erases=False):  # noqa: F811
     root = make_tree(folder / "root", {name: content.encode() for name, content in (files or {"pxelinux.0": "file"}).items()})
     (conf := folder / "old.dnsmasq").write_text(f"enable-tftp\ntftp-root={root}\n{text}".replace("ROOT", str(root)))
-    new = Imported(lab, conf, root)
+    new = Imported(lab, conf, root, erases=erases)
     new.raw.close()
     new.node.pxectl("cluster", "set", f"service={SERVICE}")
     return new
@@ -130,7 +130,7 @@ def test_the_old_web_server_is_listed_until_its_files_have_moved(lab, tmp_path, 
              "linux.menu": f"# inst.ks={old}retired.cfg\r\nAPPEND inst.ks={old}ks/a.cfg\r\n",
              "other.ipxe": "chain http://${next-server}/ks/a.cfg\nkernel http://mirror.example/linux\n"}
     new = migrate(lab, tmp_path, f"port=0\n{listen}\n{RANGE}dhcp-option=3,10.77.0.254\ndhcp-userclass=set:i,iPXE\n"
-                                 f"dhcp-boot=tag:!i,undionly.kpxe\ndhcp-boot=tag:i,{old}menu.ipxe\n", files)
+                                 f"dhcp-boot=tag:!i,undionly.kpxe\ndhcp-boot=tag:i,{old}menu.ipxe\n", files, erases=True)
     report = compare(new, 1)  # The cluster does not serve the URL in other.ipxe.
     for line in (f"DHCP: {old}menu.ipxe", f"linux.menu: inst.ks={old}ks/a.cfg", "also load from mirror.example",
                  "which does not serve them", "other.ipxe: http://${next-server}/ks/a.cfg"):

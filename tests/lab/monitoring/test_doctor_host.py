@@ -63,7 +63,7 @@ def test_a_failed_backup_is_reported(node, tmp_path, has_failed):
 def test_the_only_node_may_be_the_router(node):
     node.pxectl("cluster", "set", "service=10.77.0.50")
     node.pxectl("subnet", "add", "six", "fd77::/64", "--adverts", "on")
-    assert "no IPv4 service address is left" in node.pxectl("cluster", "set", "service=fd77::50").stderr
+    assert "no IPv4 service address is left" in node.pxectl("--yes", "cluster", "set", "service=fd77::50").stderr
     wait_for("advertisements", lambda: any(one["advertising"] for one in node.json("status")["segments6"]))
     assert "forwards" not in findings(node, "advertisements")
     node.exec("sysctl", "net.ipv6.conf.all.forwarding=1")

@@ -74,7 +74,7 @@ def test_a_new_version_without_the_kernel(lab, files):
     node.pxectl("host", "add", "n1", "--mac", "52:54:00:6e:00:01", "--profile", "tiny")
     expect_healthy(node)
     (files / "vmlinuz").rename(files / "linux")
-    node.pxectl("image", "push", "tiny", files)
+    node.pxectl("--yes", "image", "push", "tiny", files)
     expect_problem(node, "boot", "host n1", "image tiny has no file vmlinuz", "pxectl profile set")
     node.pxectl("profile", "set", "tiny", "--kernel", "linux")
     expect_healthy(node)

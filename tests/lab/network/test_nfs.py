@@ -320,7 +320,7 @@ def test_a_replaced_version_stays_for_its_readers(site, reader):
 def test_it_is_turned_off_and_on_while_somebody_reads(site, reader):
     node = holder(site, FIRST)
     reader.reads_on("at first")
-    node.pxectl("cluster", "set", "nfs=no")
+    node.pxectl("--yes", "cluster", "set", "nfs=no")
     wait_for("the port to be closed", lambda: ":2049" not in node.exec("ss", "-ltn").stdout)
     node.pxectl("cluster", "set", "nfs=default")
     reader.reads_on("again")

@@ -4,6 +4,7 @@ import signal
 import time
 
 import pytest
+from consent import is_refused
 from test_nfs import Reader, site  # noqa: F401
 from test_service import ALL, holder
 
@@ -121,9 +122,20 @@ def test_an_isolated_node_renews_the_fallback_lease_of_a_reader(site, diskless):
     survivor.pxectl("cluster", "set", "mclt=10m")
 
 
-def test_an_image_that_a_machine_reads_is_removed_only_with_consent(site, diskless):  # noqa: F811
-    node, client = site.nodes[0], diskless()
-    wait_for("the cluster to record the read", lambda: any(int(one["read_ms"]) for one in node.json("image", "show", "root")["image_versions"]))
-    done = node.pxectl("image", "remove", "root", check=False)
-    assert done.returncode == 2 and "machines read from root" in done.stderr and "--yes" in done.stderr, done
-    client.reader.reads_on("after the refusal")
+def test_no_change_takes_the_root_of_a_running_machine_without_consent(site, diskless):  # noqa: F811
+    client = diskless()
+    owner = holder(site, ALL[0])
+    node = next(other for other in site.nodes if other is not owner)
+    wait_for("the other node to know the reader", lambda: read_by(node, client))
+    assert client.ip in is_refused(node, "root_in_use", "image", "remove", "root").stderr
+    is_refused(node, "root_in_use", "cluster", "set", "nfs=no")
+    is_refused(node, "root_in_use", "cluster", "set", f"service={ALL[1]},{ALL[2]}")
+    (path := site.dir / "no-nfs.yaml").write_text("cluster: {nfs: no}\n")
+    is_refused(node, "root_in_use", "apply", "-f", path)
+    client.reader.reads_on("after the refusals")
+    # No machine reads from the third address, and the copy of an image has the same files.
+    node.pxectl("cluster", "set", f"service={ALL[0]},{ALL[1]}")
+    node.pxectl("image", "tag", "root", "copy")
+    node.pxectl("image", "remove", "root")
+    client.reader.reads_on("from the copy")
+    is_refused(node, "root_in_use", "image", "remove", "copy")

@@ -67,7 +67,7 @@ def test_a_host_can_do_without_the_packages_and_the_proxy_of_its_profile(target,
 def test_a_value_that_would_damage_the_answers_prevents_arming(target, recipe, variable):
     machine = target(recipe)
     machine.node.pxectl("host", "set", machine.client.name, "--var", variable)
-    done = machine.node.pxectl("boot", "once", machine.client.name, machine.client.name, check=False)
+    done = machine.node.pxectl("--yes", "boot", "once", machine.client.name, machine.client.name, check=False)
     assert done.returncode == 2 and variable.partition("=")[0] in done.stderr, done
 
 

@@ -27,7 +27,7 @@ class Machine(Installer):
     def __init__(self, lab, client, root, shell):
         super().__init__(lab, client, "local")
         self.root = make_root(root, shell)
-        self.node.pxectl("boot", "once", client.name, "install")
+        self.node.pxectl("--yes", "boot", "once", client.name, "install")
         # For some seconds after a partition, a node may tell the loader to ask again.
         script = f"http://{self.node.ip}/boot/{client.mac}.ipxe"
         wait_for("the installer's script", lambda: "casper" in client.run("curl", "-fsS", "--noproxy", "*", script).stdout)
@@ -83,7 +83,7 @@ def test_the_permit_names_the_disk_and_a_repeated_request_is_the_same_try(site, 
                                               ("boot cancel {name}; boot once {name} install", "was armed after")], ids=["cancel", "lock", "again"])
 def test_a_refusal_is_shown_but_not_reported_and_nothing_is_written(site, machine, commands, reason):
     for command in commands.format(name=machine.client.name).split(";"):
-        machine.node.pxectl(*command.split())
+        machine.node.pxectl("--yes", *command.split())
     before = machine.once()
     assert machine.run(ERASE).returncode == 1 and not machine.is_erased()
     assert "no permit to erase /dev/sda: " in machine.console() and reason in machine.console()

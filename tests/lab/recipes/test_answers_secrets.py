@@ -43,7 +43,7 @@ def arm(node, name, mac, secrets, before_arming=lambda: None):
     for secret, value in secrets.items():
         node.pxectl("secret", "set", secret, "-", "--for", name, input=value)
     before_arming()
-    node.pxectl("boot", "once", name, name)
+    node.pxectl("--yes", "boot", "once", name, name)
 
 
 def ended(node, name, **kwargs):

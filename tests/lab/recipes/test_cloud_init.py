@@ -48,7 +48,7 @@ def test_the_warning_is_given_exactly_for_user_data_that_cloud_init_ignores(lab,
     for number, sample in enumerate(SAMPLES):
         (tmp_path / "template").write_text(sample)
         (tmp_path / str(number)).write_text(sample.removeprefix(DELIMITERS).replace("{{name}}", "n07"))
-        text = lab.nodes[0].pxectl("profile", "add", f"p{number}", "--disk-image", "cloud-disk",
+        text = lab.nodes[0].pxectl("--yes", "profile", "add", f"p{number}", "--disk-image", "cloud-disk",
                                    "--template", f"user-data={tmp_path}/template").stderr
         warned.append(("will ignore this user-data" in text, "no public key" in text))
     effects = cloud_init("user-data", *(tmp_path / str(number) for number in range(len(SAMPLES))))
@@ -60,7 +60,7 @@ def test_what_a_variable_supplies_is_not_judged_and_vendor_data_is(lab, tmp_path
     for name, text, is_ignored in (("user-data", "{{vars.all}}", False), ("user-data", "#cloud-config\na: 1\n{{vars.more}}\n", False),
                                    ("vendor-data", BODY, True)):
         (tmp_path / "template").write_text(text)
-        done = lab.nodes[0].pxectl("profile", "add", "other", "--disk-image", "cloud-disk", "--template", f"{name}={tmp_path}/template")
+        done = lab.nodes[0].pxectl("--yes", "profile", "add", "other", "--disk-image", "cloud-disk", "--template", f"{name}={tmp_path}/template")
         assert (f"will ignore this {name}" in done.stderr) == is_ignored, text
         lab.nodes[0].pxectl("profile", "remove", "other", "--yes")
 
@@ -69,7 +69,7 @@ def test_every_renderer_configures_the_card_that_booted_however_late_its_driver_
     node = lab.nodes[0]
     node.pxectl("host", "add", "n07", "--mac", client.mac)
     assert client.udhcpc()
-    node.pxectl("boot", "once", "n07", "cloud")
+    node.pxectl("--yes", "boot", "once", "n07", "cloud")
     config = load_seed(client, node, client.mac) / "network-config"
     for driver in ("early", "late"):
         files = cloud_init("network", config, client.mac, driver)
@@ -85,7 +85,7 @@ def test_a_card_that_the_images_initrd_uses_keeps_its_name(lab, client, tmp_path
     node = lab.nodes[0]
     node.pxectl("profile", "add", client.name, "--disk-image", make_image(tmp_path / file))
     node.pxectl("host", "add", client.name, "--mac", client.mac, "--mac", f"02{client.mac[2:]}", "--ip", "auto", "--bond", "lacp")
-    node.pxectl("boot", "once", client.name, client.name)  # refused if the nodes took the file for the operator's own
+    node.pxectl("--yes", "boot", "once", client.name, client.name)  # refused if the nodes took the file for the operator's own
     card, = yaml.safe_load(node.pxectl("boot", "explain", client.name, "--render", "network-config").stdout)["ethernets"].values()
     assert ("set-name" in card) == is_renamed
 

@@ -105,7 +105,7 @@ def host(bootable, healthy, client):
 
 def installed(host, script):
     host.set(first_boot=script)
-    host.node.pxectl("boot", "once", host.name, "install")
+    host.node.pxectl("--yes", "boot", "once", host.name, "install")
     return host.install()
 
 
@@ -217,9 +217,9 @@ def test_the_report_outlasts_an_outage_of_the_cluster(host):
 @pytest.fixture
 def static(host):
     subnet = host.node.json("subnet", "list")["subnets"][0]["name"]
-    host.node.pxectl("subnet", "set", subnet, "--addressing", "static")
+    host.node.pxectl("subnet", "set", subnet, "--addressing", "static", "--dns", "10.77.0.1")
     yield host
-    host.node.pxectl("subnet", "set", subnet, "--addressing", "dhcp")
+    host.node.pxectl("subnet", "set", subnet, "--addressing", "dhcp", "--dns", "none")
 
 
 def test_a_static_host_is_confirmed_only_with_its_address(static, rollouts):

@@ -65,7 +65,7 @@ def split(text):
 
 
 def refusal(node, client, profile="install"):
-    done = node.pxectl("boot", "once", client.name, profile, check=False)
+    done = node.pxectl("boot", "once", client.name, profile, "--yes", check=False)
     return done.stderr if done.returncode != 0 else None
 
 
@@ -280,7 +280,7 @@ def test_combinations_that_cannot_work(node, client):
                             (["--bond", "default", "--ip", "10.30.0.9,10.50.0.9"], "both claim the default route"),
                             (["--ip", "10.30.0.1"], "10.30.0.1 is the host's own gateway"),
                             (["--ip", "10.60.0.9,2001:db8:60::9"], "IPv6 needs 1280"), (["--ip", "10.77.0.9,10.70.0.9"], "subnet far is untagged")):
-        node.pxectl("host", "set", client.name, *settings)
+        node.pxectl("--yes", "host", "set", client.name, *settings)
         assert cause in refusal(node, client)
     node.pxectl("host", "set", client.name, "--ip", "none")
     node.pxectl("subnet", "remove", "far", "--yes")

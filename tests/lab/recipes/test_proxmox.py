@@ -36,7 +36,7 @@ class Port:
         return self.client.run("curl", "-fs", "--noproxy", "*", *options, f"http://{self.node.ip}/{path}", check=False).stdout
 
     def arm(self, profile="pve"):
-        self.node.pxectl("boot", "once", self.name, profile)
+        self.node.pxectl("--yes", "boot", "once", self.name, profile)
         return self
 
     def boot(self):

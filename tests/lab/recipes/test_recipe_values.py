@@ -41,7 +41,7 @@ def test_only_usable_values_are_armed(node, client, tmp_path, recipe):
     for name, (good, bad) in VALUES[recipe].items():
         for value in bad + good:
             node.pxectl("host", "set", client.name, "--var", f"{name}={value}")
-            done = node.pxectl("boot", "once", client.name, recipe, check=False)
+            done = node.pxectl("boot", "once", client.name, recipe, "--yes", check=False)
             assert (done.returncode != 0, REFUSAL + name in done.stderr) == (value in bad, value in bad), (value, done)
             assert "swordfish" not in done.stderr
 
@@ -53,7 +53,7 @@ def test_a_rollout_refuses_the_value_and_the_rule_survives_a_site_file(node, cli
     before = node.json("profile", "show", "by-id")["accepts"]
     (tmp_path / "site.yaml").write_text(node.pxectl("export").stdout)
     node.pxectl("profile", "set", "by-id", "--accepts", "disk=")
-    node.pxectl("boot", "once", client.name, "by-id")
+    node.pxectl("--yes", "boot", "once", client.name, "by-id")
     node.pxectl("apply", tmp_path / "site.yaml", "--yes")
     assert sorted(map(str, node.json("profile", "show", "by-id")["accepts"])) == sorted(map(str, before))
 
@@ -61,7 +61,7 @@ def test_a_rollout_refuses_the_value_and_the_rule_survives_a_site_file(node, cli
 def test_a_value_that_a_group_may_replace_is_not_refused(node, client, tmp_path):
     add_os(node, tmp_path, "proxmox-pxe", "uncertain", "--var", "disk=/dev/disk/by-id/x")
     node.pxectl("group", "add", "some", "--match", "vendor_class=Acme*", "--var", "disk=sda")
-    node.pxectl("boot", "once", client.name, "uncertain")
+    node.pxectl("--yes", "boot", "once", client.name, "uncertain")
     node.pxectl("group", "remove", "some", "--yes")
 
 
@@ -70,7 +70,7 @@ def test_a_value_that_a_group_may_replace_is_not_refused(node, client, tmp_path)
 def test_own_answers_keep_a_rule_unless_they_use_the_variable_differently(node, client, tmp_path, old, new, is_refused):
     (tmp_path / "own").write_text((ROOT / "deploy/systems/common/answer.toml").read_text().replace(old, new))
     add_os(node, tmp_path, "proxmox-pxe", client.name, "--answers", tmp_path / "own", "--var", "disk=/dev/disk/by-id/x")
-    assert (node.pxectl("boot", "once", client.name, client.name, check=False).returncode != 0) == is_refused
+    assert (node.pxectl("boot", "once", client.name, client.name, "--yes", check=False).returncode != 0) == is_refused
 
 
 def test_a_site_file_is_refused_and_a_later_change_fails_the_boot_before_its_kernel(node, client, tmp_path):

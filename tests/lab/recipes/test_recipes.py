@@ -10,6 +10,7 @@ from pathlib import Path
 
 import pytest
 from conftest import finish, make_lab
+from consent import is_refused
 from fabric import rules
 from ssh_keys import KEY
 from lab import remove
@@ -209,14 +210,14 @@ def test_a_site_recipe_makes_a_profile(node, tmp_path):
     assert "recognised: Own system, release 1.5" in push_own(node, "own", tmp_path).stderr
     done = add_os(node, "own-2", "own")
     assert done.returncode == 6 and "release 1.5" in done.stderr, done
-    done = add_os(node, "own-1", "own", "--args", "console=ttyS0 --- nomodeset", "--chain", "shim", "--var", "sshkey=x")
+    done = add_os(node, "own-1", "own", "--args", "console=ttyS0 --- nomodeset", "--chain", "shim", "--var", "sshkey=x", "--yes")
     assert all(text in done.stderr for text in ("disk is required", "needs ssh_key", "did you mean ssh_key", "never been started")), done
     stored = profile(node, "own")
     assert stored["args"] == ("from={{image_url}}/a%20b suite={{vars.suite}} answers={{base_url}}/t/{{mac_dash}}/answers "
                               "console=ttyS0 --- quiet nomodeset")
     assert stored["loaders"] == [{"arch": "uefi-x64", "path": "a b/EFI/BOOT/BOOTX64.EFI"}]
     assert (stored["kernel"], stored["ends"], stored["time_limit_s"]) == ("a b/own/kernel", "ENDS_REPORT", 5400)
-    assert stored["templates"][0]["text"] == "disk={{vars.disk}} release=1.5\n" and variables(node, "own")["suite"] == "one"
+    assert stored["templates"][0]["text"].startswith("disk={{vars.disk}} release=1.5\n{{! ") and variables(node, "own")["suite"] == "one"
 
 
 @pytest.mark.parametrize("name", ["debian", "ubuntu", "rhel"])
@@ -274,6 +275,16 @@ def test_replace_reports_the_shim_and_the_end_that_were_set_by_hand(node, tmp_pa
     node.pxectl("profile", "remove", "by-hand", "--yes")
 
 
+def test_replace_keeps_a_template_that_the_operator_has_added(node, tmp_path):
+    site_recipe(node, "own")
+    push_own(node, "extended", tmp_path)
+    node.pxectl("profile", "add-os", "extended")
+    node.pxectl("profile", "set", "extended", "--template", f"worker.yaml={write(tmp_path, {'mine': 'role: worker'}) / 'mine'}")
+    before = profile(node, "extended")["templates"]
+    node.pxectl("profile", "add-os", "extended", "--replace")
+    assert profile(node, "extended")["templates"] == before and before[-1]["name"] == "worker.yaml"
+
+
 def test_replace_does_not_make_an_asking_profile_erase_disks(node, tmp_path):
     site_recipe(node, "own")
     push_own(node, "asking", tmp_path)
@@ -287,8 +298,7 @@ def test_replace_asks_if_the_answer_file_may_be_an_earlier_one_of_a_site_recipe(
     site_recipe(node, "own")
     push_own(node, "unsure", tmp_path)
     node.pxectl("profile", "add-os", "unsure", "--answers", write(tmp_path, {"mine": "disk={{vars.disk}} release=1.5\nkeep\n"}) / "mine")
-    before, done = profile(node, "unsure"), add_os(node, "unsure", "--replace")
-    assert done.returncode == 2 and "--answers FILE" in done.stderr and profile(node, "unsure") == before, done
+    assert "--answers FILE" in is_refused(node, "answers_replaced", "profile", "add-os", "unsure", "--replace").stderr
     node.pxectl("profile", "add-os", "unsure", "--replace", "--yes")
     assert "keep" not in profile(node, "unsure")["templates"][0]["text"]
 
@@ -297,11 +307,14 @@ def test_a_script_regenerates_a_profile_after_each_edit_of_its_recipe(node, tmp_
     recipe = shutil.copytree(SYSTEMS / "rhel", tmp_path / "recipe")
     text = (SYSTEMS / "common/ks.cfg").read_text()
     node.pxectl("image", "push", "edited", write(tmp_path / "medium", layout("rhel")))
-    for edit, code in (("echo 1", 0), ("echo 2", 0), ("wipefs -a /dev/sdb", 2)):
+    for edit in "echo 1", "echo 2", "wipefs -a /dev/sdb":
         write(recipe, {"ks.cfg": f"{text}%post\n{edit}\n%end\n"})
-        done = add_os(node, "edited", "--recipe", recipe, "--replace")
-        stored = "".join(template["text"] for template in profile(node, "edited")["templates"])
-        assert (done.returncode, edit in stored) == (code, code == 0), done
+        node.pxectl("profile", "add-os", "edited", "--recipe", recipe, "--replace")
+        stored = profile(node, "edited")["templates"][0]["text"]
+        assert edit in stored
+    (tmp_path / "mine").write_text(stored.replace("wipefs -a /dev/sdb", "echo by hand"))
+    node.pxectl("profile", "set", "edited", "--template", f"ks.cfg={tmp_path / 'mine'}")
+    is_refused(node, "answers_replaced", "profile", "add-os", "edited", "--recipe", recipe, "--replace")
 
 
 @pytest.mark.parametrize("recipe, name", [("rhel", "ks.cfg"), ("esxi", "ks.cfg"), ("ubuntu", "user-data")])

@@ -83,7 +83,7 @@ def test_a_host_is_not_armed_without_a_usable_key(node, client, keys, profile):
     warning, done = arm(node, client, profile, key + key[:200])
     assert "line 2 of ssh_key" in warning and done.returncode == 0
     _, done = arm(node, client, profile, "")
-    assert done.returncode == 0 and "no SSH key and no password" in done.stderr
+    assert done.returncode == 2 and "no SSH key and no password" in done.stderr and "--yes" in done.stderr
     assert "ssh_key_missing" in node.json("boot", "once", client.name, profile, "--dry-run")["check"]["warning_kinds"]
 
 
@@ -123,7 +123,7 @@ def test_a_terminal_is_asked_if_there_is_no_login(node, client, keys):
             keyboard.write(answer)
             return node.pxectl("boot", "once", client.name, "debian", stdin=terminal, check=False)
     done = arm_at_terminal(b"n\n")
-    assert done.returncode == 1 and "without a login" in done.stderr, done
+    assert done.returncode == 1 and "no SSH key and no password" in done.stderr, done
     assert node.pxectl("boot", "show", client.name, check=False).returncode != 0
     assert arm_at_terminal(b"y\n").returncode == 0
     assert arm_at_terminal(b"n\n").returncode == 1
@@ -148,10 +148,10 @@ def test_every_way_of_arming_reports_a_missing_ssh_login(node, client, tools, tm
     (tmp_path / "site.yaml").write_text(f"version: 1\nhosts: [{json.dumps(host)}]\n")
     api = Caller(tools["operator"], node)
     ways = {"site file": lambda: node.pxectl("apply", tmp_path / "site.yaml", "--yes", "--arm-after-restore").stderr,
-            "boot once": lambda: node.pxectl("boot", "once", client.name, "debian").stderr,
+            "boot once": lambda: node.pxectl("boot", "once", client.name, "debian", "--yes").stderr,
             "rollout": lambda: node.pxectl("boot", "once", client.name, "debian", "--canary", "1", "--detach", "--yes").stderr,
-            "API": lambda: json.dumps(api.send("POST", "/boot-once", {"host": client.name, "profile": "debian"})),
-            "API rollout": lambda: json.dumps(api.send("POST", "/rollouts", {"hosts": [client.name], "options": {"profile": "debian"}}))}
+            "API": lambda: json.dumps(api.send("POST", "/boot-once?yes=true", {"host": client.name, "profile": "debian"})),
+            "API rollout": lambda: json.dumps(api.send("POST", "/rollouts?yes=true", {"hosts": [client.name], "options": {"profile": "debian"}}))}
     for way, arm_host in ways.items():
         assert "will have no SSH key" in arm_host(), way
         node.pxectl("boot", "cancel", client.name, check=False)

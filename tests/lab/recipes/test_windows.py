@@ -13,6 +13,7 @@ from xml.etree import ElementTree
 
 import pytest
 from conftest import BUILD, ROOT
+from consent import needs_consent
 from lab import PATIENCE, run, wait_for
 from test_image import files_of
 from windows_media import EDITIONS, build_programs, make_medium, write
@@ -122,8 +123,8 @@ def test_the_image_of_a_profile_changes_only_with_replace(node):
     assert done.returncode == 7 and "downloading" not in done.stderr, done
     assert "--image" in node.pxectl("profile", "add-os", "kept", "--replace").stderr
     assert "winpe/drivers.bin" in files_of(node, "kept-winpe") and "winpe/drivers.bin" in node.json("profile", "show", "kept")["initrd"]
-    done = node.pxectl("-o", "json", "profile", "add-os", "kept", "--replace", "--image", "win11")
-    assert json.loads(done.stdout) and "drivers were removed" in done.stderr and "winpe/drivers.bin" not in files_of(node, "kept-winpe")
+    done = needs_consent(node, "drivers_removed", "-o", "json", "profile", "add-os", "kept", "--replace", "--image", "win11")
+    assert json.loads(done.stdout) and "winpe/drivers.bin" not in files_of(node, "kept-winpe")
 
 
 def test_the_password_is_refused_as_a_variable(node):
@@ -221,7 +222,7 @@ def test_a_profile_with_the_most_files_is_served(node, host, tmp_path):
 
 
 def test_a_missing_wimboot_is_named(node, host, programs):
-    node.pxectl("image", "push", "wimboot", programs / "tool.exe")
+    node.pxectl("image", "push", "wimboot", programs / "tool.exe", "--yes")
     done = node.pxectl("boot", "once", host.name, "win", check=False)
     node.pxectl("image", "push", "wimboot", programs.parent / "loader")
     assert done.returncode != 0 and "add-loaders wimboot" in done.stderr, done

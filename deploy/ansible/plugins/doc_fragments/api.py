@@ -24,6 +24,10 @@ options:
     description: Seconds to keep retrying while no node responds or there is no quorum.
     type: int
     default: 30
+  confirm:
+    description: Accepts the harms for which the cluster would refuse the change, as C(--yes) does for C(pxectl).
+    type: bool
+    default: false
 attributes:
   check_mode:
     description: Reports what would change. The cluster does not validate the values.

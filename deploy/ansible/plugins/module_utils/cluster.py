@@ -27,6 +27,7 @@ CONNECTION: Object = {
     "ca_path": {"type": "path", "fallback": (env_fallback, ["PXE_API_CA"])},
     "timeout": {"type": "int", "default": 30},
 }
+CONSENT: Object = {"confirm": {"type": "bool", "default": False}}
 STATE: Object = {"type": "str", "choices": ["present", "absent"], "default": "present"}
 READ_TRIES = 5  # while others change the object, too
 
@@ -37,7 +38,7 @@ class Refused(Exception):
     def __init__(self, status: int, answer: Object) -> None:
         super().__init__(answer.get("error", f"HTTP status {status}"))
         self.status = status
-        self.details = {name: answer[name] for name in ("code", "flaws") if name in answer}
+        self.details = {name: answer[name] for name in ("code", "flaws", "harms") if name in answer}
 
 
 class Unreached(Exception):
@@ -47,11 +48,12 @@ class Unreached(Exception):
 class Cluster:
     """Any of its nodes, by the connection that a module was given."""
 
-    def __init__(self, urls: list[str], token: str, ca_path: str | None, timeout: int) -> None:
+    def __init__(self, urls: list[str], token: str, ca_path: str | None, timeout: int, confirm: bool = False) -> None:
         self.urls = [url.rstrip("/").removesuffix("/api/v1") + "/api/v1" for url in urls]
         self.token = token.strip()  # one that was read from a file ends with a line break
         self.ca_path = ca_path
         self.timeout = timeout
+        self.confirm = confirm  # the harms of changes are accepted
         self.warnings: list[str] = []  # of the changes that were applied
 
     def ask(self, method: str, path: str, body: Object | None = None, etag: str = "") -> tuple[Object, str]:
@@ -61,6 +63,8 @@ class Cluster:
         headers = {"Authorization": f"Bearer {self.token}", "Content-Type": "application/json"}
         if method != "GET":
             headers["Idempotency-Key"] = str(uuid.uuid4())
+        if self.confirm and method != "GET" and not path.startswith("/parse/"):
+            path += "?yes=true"
         if etag:
             headers["If-Match"] = etag
         data = None if body is None else json.dumps(body)
@@ -125,7 +129,7 @@ def run(module: AnsibleModule, work: Any) -> None:
     values = module.params
     if values["ca_path"] and not os.path.isfile(values["ca_path"]):
         module.fail_json(msg=f"ca_path: {values['ca_path']} does not exist; save the output of `pxectl cluster ca` there")
-    cluster = Cluster(values["api_url"], values["token"], values["ca_path"], values["timeout"])
+    cluster = Cluster(values["api_url"], values["token"], values["ca_path"], values["timeout"], values["confirm"])
     try:
         outcome = work(cluster)
         for warning in cluster.warnings:
@@ -263,7 +267,7 @@ def parse_form(cluster: Cluster, path: str, fields: Object, values: Object) -> O
 def run_object(path: str, fields: Object, form_fields: Object | None = None) -> None:
     """A module for one kind of objects. Its options are `fields` of the object and `form_fields` (form.py); those not given stay as they are."""
     form = form_fields or {}
-    module = load({"name": {"type": "str", "required": True}, "state": STATE, "more": {"type": "dict", "default": {}}, **fields,
+    module = load({"name": {"type": "str", "required": True}, "state": STATE, "more": {"type": "dict", "default": {}}, **fields, **CONSENT,
                    **{name: spec_of(field) for name, field in form.items()}}, CONNECTION)
     values = module.params
     wanted = {**values["more"], **{name: as_told(name, values[name]) for name in fields if values[name] is not None}}

@@ -8,7 +8,7 @@ from contextlib import suppress
 from urllib.parse import quote
 
 from ansible_collections.pxecluster.pxe.plugins.module_utils.cluster import (  # type: ignore
-    CONNECTION, STATE, Cluster, Object, Refused, Unreached, result, run)
+    CONNECTION, CONSENT, STATE, Cluster, Object, Refused, Unreached, result, run)
 from ansible_collections.pxecluster.pxe.plugins.module_utils.values import load  # type: ignore
 
 DOCUMENTATION = r"""
@@ -297,7 +297,7 @@ def change(cluster: Cluster, values: Object, check: bool) -> Object:
 
 
 def main() -> None:
-    module = load(FIELDS, CONNECTION, required_if=[("state", "present", ["profile"])])
+    module = load({**FIELDS, **CONSENT}, CONNECTION, required_if=[("state", "present", ["profile"])])
     within = module.params["within"] or ""
     if not re.fullmatch(r"([1-9]\d*[smhd])*", within):
         module.fail_json(msg=f"within '{within}': write a time such as 12h or 60d")

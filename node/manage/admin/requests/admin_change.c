@@ -1,18 +1,16 @@
 /* An operator's request for one change: the checks before it is proposed. */
 #include "node/manage/admin/server/admin_impl.h"
 
-#include "node/boot/check/boot_survey.h"
 #include "node/manage/admin/cluster/admin_copies.h"
 #include "node/manage/admin/cluster/admin_segment.h"
 #include "node/manage/admin/cluster/admin_take_over.h"
 #include "node/manage/admin/requests/admin_rollout.h"
 #include "node/manage/admin/requests/admin_var_secret.h"
 #include "node/manage/admin/review/admin_arming.h"
+#include "node/manage/admin/review/admin_harm.h"
 #include "node/manage/admin/review/admin_probe.h"
-#include "node/manage/admin/review/admin_review.h"
 #include "node/manage/admin/server/admin_right.h"
 #include "node/manage/admin/server/admin_rollout_warn.h"
-#include "proto/codec/diagnostic.h"
 #include "proto/diag/codes/cluster.h"
 #include "proto/diag/codes/general.h"
 #include "proto/diag/codes/image.h"
@@ -22,11 +20,13 @@
 #include "proto/rule/variable/private_key.h"
 #include "store/compat/model/update/put_level8.h"
 #include "store/model/lookup/lookup_once.h"
+#include "store/model/lookup/lookup_request.h"
 #include "store/model/lookup/lookup_rollout.h"
 #include "store/model/lookup/lookup_serial.h"
 #include "store/model/state/levels.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 /* What an operator may not do by hand: NULL, or why. */
@@ -85,25 +85,6 @@ static bool may_disarm(const Pxe__Command *command)
 {
 	return command->op_case == PXE__COMMAND__OP_REMOVE ||
 	       command->op_case == PXE__COMMAND__OP_PUT;
-}
-
-/* pxectl has the other warnings from its trial. */
-static char *warnings_of(
-	struct admin *admin, const struct admin_client *client, Pxe__Command *command)
-{
-	struct admin_warnings warnings = admin_warnings_for(client);
-	const struct warning_check check = admin_warn_into(&warnings);
-	Pxe__Review *review = admin_review_command(
-		admin, command, warnings.is_for_web ? ADMIN_REVIEW_CHANGE : ADMIN_REVIEW_LOSSES);
-
-	for (size_t i = 0; i < review->n_warnings; i++) {
-		const Pxe__Diagnostic *warning = review->warnings[i];
-
-		warning_add(&check, review_kind_of(warning), warning->field, warning->index,
-			DIAGNOSTIC_AS(warning));
-	}
-	pxe__review__free_unpacked(review, NULL);
-	return warnings.lines.text;
 }
 
 /* The host whose next boot the change is about; "": none. */
@@ -181,7 +162,7 @@ void admin_on_change(
 {
 	Pxe__Command *command = request->change->command;
 	struct admin_pending *pending;
-	char text[ADMIN_TEXT_BYTES];
+	char text[ADMIN_TEXT_BYTES], *warnings = NULL;
 
 	if (admin_refuse(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
 		    admin_refuse_change(admin, command, 0)))
@@ -219,8 +200,15 @@ void admin_on_change(
 		if (admin_import_is_known(admin, client, command->lease_import))
 			return;
 	}
+	/* A retry only gets the remembered outcome. */
+	if ((request->request_id.len == 0 ||
+		    model_request(admin_model(admin), request->request_id.data) == NULL) &&
+		admin_harm_refuse_command(client, command, &warnings))
+		return;
 	pending = admin_pending_new(admin, client, ADMIN_PENDING_CHANGE);
-	if (pending != NULL) {
+	if (pending == NULL) {
+		free(warnings);
+	} else {
 		pending->imported = command->op_case == PXE__COMMAND__OP_LEASE_IMPORT;
 		admin_describe(admin_model(admin), command, pending->text, sizeof pending->text);
 		pending->member_removed = command->op_case == PXE__COMMAND__OP_MEMBER_REMOVE;
@@ -235,9 +223,7 @@ void admin_on_change(
 		snprintf(pending->profile, sizeof pending->profile, "%s",
 			admin_rollout_profile_of(command));
 		pending->may_disarm = may_disarm(command);
-		if (command->op_case == PXE__COMMAND__OP_IMAGE_TAG)
-			pending->survey = boot_survey_share(admin_warn_survey(admin, false));
-		pending->warnings = warnings_of(admin, client, command);
+		pending->warnings = warnings;
 		if (command->op_case == PXE__COMMAND__OP_ROLLOUT_CHANGE &&
 			command->rollout_change->retry_failed &&
 			command->rollout_change->replan == NULL)

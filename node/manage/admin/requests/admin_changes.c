@@ -16,6 +16,7 @@
 #include "node/boot/check/boot_review.h"
 #include "node/log/log.h"
 #include "node/manage/admin/requests/admin_var_secret.h"
+#include "node/manage/admin/review/admin_harm.h"
 #include "node/manage/admin/review/admin_probe.h"
 #include "node/manage/admin/server/admin_once.h"
 #include "node/manage/admin/server/admin_rollout_warn.h"
@@ -450,7 +451,13 @@ void admin_on_changes(
 		admin_changes_reply_outdated(admin, client, changes->if_revision);
 		return;
 	}
-	if (admin_probe_defers(client, request, admin_on_changes, admin_model(admin), changes))
+	const bool needs_review = !client->is_confirmed && !is_retry(admin, changes);
+
+	if ((needs_review && admin_probe_defers_review(client, request, admin_on_changes,
+				     admin_model(admin), changes)) ||
+		admin_probe_defers(
+			client, request, admin_on_changes, admin_model(admin), changes) ||
+		(needs_review && admin_harm_refuse_changes(client, changes)))
 		return;
 	all = calloc(1, sizeof *all);
 	if (all == NULL)

@@ -6,6 +6,7 @@
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/text_set.h"
+#include "proto/codec/diagnostic.h"
 #include "proto/filter/filter_notes.h"
 #include "proto/msg/msg_copy.h"
 #include "proto/msg/once_phase.h"
@@ -50,11 +51,14 @@ static bool review(struct planner *planner, const Pxe__Changes *piece)
 	struct model_result result;
 	Pxe__Review *all = planner->plan->review;
 	Pxe__Review *found = admin_review_try(planner->admin, piece, false, &result);
+	/* The other verdicts may depend on leases, or on the hosts of other pieces. */
+	const bool is_refused = result.verdict == PXE__VERDICT__VERDICT_INVALID;
 
 	for (size_t i = 0; i < found->n_warnings; i++) {
-		const bool is_urgent = review_needs_confirmation(found->warnings[i]);
+		const bool is_urgent = diagnostic_is_harm(found->warnings[i]);
 
-		if (!is_urgent && planner->change->action != HOSTS_ACTION(SET))
+		/* A change that will be refused needs no question. */
+		if (is_urgent ? is_refused : planner->change->action != HOSTS_ACTION(SET))
 			continue;
 		if (all->n_warnings < (is_urgent ? 2u : 1u) * REVIEW_LIST_MAX)
 			ARRAY_PUSH(all->warnings, all->n_warnings,

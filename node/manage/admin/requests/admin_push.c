@@ -7,9 +7,9 @@
  */
 #include "node/manage/admin/server/admin_impl.h"
 
-#include "node/boot/check/boot_survey.h"
 #include "node/files/images/intake/intake.h"
 #include "node/manage/admin/cluster/admin_copies.h"
+#include "node/manage/admin/review/admin_harm.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
 #include "proto/diag/codes/image.h"
@@ -290,10 +290,10 @@ static int send_state(struct admin_pending *pending, Pxe__PushState *state, bool
 	struct admin_warnings warnings = admin_warnings_for(&pending->client);
 	Pxe__AdminReply reply = PXE__ADMIN_REPLY__INIT;
 
-	if (state->published) {
-		admin_warn_of_image(pending, &warnings);
-		boot_survey_free(pending->survey);
-		pending->survey = NULL;
+	if (state->published && pending->warnings != NULL) {
+		strbuf_add(&warnings.lines, pending->warnings);
+		free(pending->warnings);
+		pending->warnings = NULL;
 	}
 	reply.message = admin_warnings_finish(&warnings, &reply);
 	reply.body_case = PXE__ADMIN_REPLY__BODY_PUSH;
@@ -481,12 +481,15 @@ void admin_on_push_commit(
 		on_committed(pending, 0, "", model_revision(admin_model(admin)));
 		return;
 	}
-	pending->survey = boot_survey_share(admin_warn_survey(admin, false));
 	snprintf(text, sizeof text, "image %s pushed", pending->text);
-	told.request_id = request->request_id;
 	stage.version = request->push_commit->version;
 	told.op_case = PXE__COMMAND__OP_IMAGE_STAGE;
 	told.image_stage = &stage;
+	if (admin_harm_refuse_command(client, &told, &pending->warnings)) {
+		admin_pending_free(pending);
+		return;
+	}
+	told.request_id = request->request_id;
 	admin_audit(admin, client, text, &told, &pending->asked);
 	pending->values = admin_values_attach(admin_model(admin), &told);
 	image_intake_commit(admin->config.intake, version,

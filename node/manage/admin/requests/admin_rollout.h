@@ -36,7 +36,7 @@ struct admin_plan {
 	size_t small;             /* hosts that have less memory than the profile needs */
 	size_t without_loader;    /* hosts that the cluster has no boot loader for */
 	size_t remarks_omitted;   /* warnings about single hosts, apart from their memory */
-	uint64_t remark_kinds;    /* WARNING_BIT() of all such warnings */
+	uint64_t remark_kinds[2]; /* WARNING_BIT() of all such advice, and of all such harms */
 	Pxe__RolloutAdd *planned; /* only its planned_disks, one for each host that was checked */
 };
 

@@ -12,6 +12,7 @@
 #include "proto/diag/codes/boot.h"
 #include "proto/diag/codes/general.h"
 #include "proto/diag/codes/once.h"
+#include "proto/diag/harm.h"
 #include "proto/msg/once_phase.h"
 #include "store/model/apply/tentative.h"
 #include "store/model/lookup/lookup_once.h"
@@ -203,14 +204,19 @@ static void warn_of_loader(struct admin_plan *plan, const struct admin *admin, c
 static void add_remark(void *ctx, const struct warning *warning)
 {
 	struct admin_plan *plan = ctx;
+	uint64_t *kinds =
+		&plan->remark_kinds[!warning->is_tolerated && harm_is_code(warning->advice.code)];
 
-	/* The first warning of a kind is never left out, because clients act on the kinds. */
-	if (plan->plan->n_warnings < REMARKS_MAX ||
-		(plan->remark_kinds & WARNING_BIT(warning->kind)) == 0)
-		add_warning(plan->plan, warning->kind, diagnostic_new(WARNING_AS(warning)));
-	else
+	/* The first harm and the first other warning of a kind are never left out, because clients act on them. */
+	if (plan->plan->n_warnings < REMARKS_MAX || (*kinds & WARNING_BIT(warning->kind)) == 0) {
+		Pxe__Diagnostic *remark = diagnostic_new(WARNING_AS(warning));
+
+		remark->is_tolerated = warning->is_tolerated;
+		add_warning(plan->plan, warning->kind, remark);
+	} else {
 		plan->remarks_omitted++;
-	plan->remark_kinds |= WARNING_BIT(warning->kind);
+	}
+	*kinds |= WARNING_BIT(warning->kind);
 }
 
 static void warn_of_arming(struct admin_plan *plan, const struct admin *admin, char *host)
@@ -224,6 +230,19 @@ static void warn_of_arming(struct admin_plan *plan, const struct admin *admin, c
 	warn_of_memory(plan, admin, host);
 	admin_arming_check_host(admin_model(admin), admin->config.lists, &once,
 		plan->start->options, &plan->review, &check);
+}
+
+static void warn_of_repeat(const struct admin_plan *plan)
+{
+	Pxe__Diagnostic *warning = diagnostic_new(
+		plan->repeated_of != 0 ? CODE(rollout_erases_again, plan->repeated_of)
+				       : CODE_ONLY(rollout_erases_again),
+		"%zu of the hosts would be erased again, after %s in the last 24 hours",
+		plan->repeated,
+		plan->repeated_of != 0 ? "a rollout installed them" : "they were installed");
+
+	warning->is_tolerated = plan->start->options->again;
+	add_warning(plan->plan, WARNING_ROLLOUT, warning);
 }
 
 static void add_warnings(const struct admin_plan *plan)
@@ -244,18 +263,8 @@ static void add_warnings(const struct admin_plan *plan)
 			diagnostic_new(CODE(omitted),
 				"%zu further warnings about single hosts are not shown",
 				plan->remarks_omitted));
-	if (plan->repeated > 0 && message->erases && plan->repeated_of == 0)
-		add_warning(message, WARNING_ROLLOUT,
-			diagnostic_new(CODE_ONLY(rollout_erases_again),
-				"%zu of the hosts would be erased again, after they were "
-				"installed in the last 24 hours",
-				plan->repeated));
-	else if (plan->repeated > 0 && message->erases)
-		add_warning(message, WARNING_ROLLOUT,
-			diagnostic_new(CODE(rollout_erases_again__show, plan->repeated_of),
-				"%zu of the hosts would be erased again, after a rollout installed them "
-				"in the last 24 hours",
-				plan->repeated));
+	if (plan->repeated > 0 && message->erases)
+		warn_of_repeat(plan);
 	if (plan->taken > 0)
 		add_warning(message, WARNING_ROLLOUT,
 			diagnostic_new(CODE(rollout_overlap),

@@ -2,6 +2,7 @@
  * part is applied, so a refusal or a lost node leaves only a draft, which the leader removes. */
 #include "node/manage/admin/requests/admin_rollout.h"
 
+#include "node/manage/admin/review/admin_harm.h"
 #include "proto/base/mem.h"
 #include "proto/diag/codes/general.h"
 #include "proto/diag/codes/object.h"
@@ -166,7 +167,8 @@ static void conclude(struct start *start)
 		admin_reply_body(start->admin, &start->client, &start->plan.plan->base);
 	else if (start->plan.first_problem != NULL)
 		refuse_problems(start);
-	else
+	else if (!admin_harm_refuse(&start->client, start->plan.plan->diagnostics,
+			 start->plan.plan->n_diagnostics, NULL))
 		start->pending =
 			admin_pending_new(start->admin, &start->client, ADMIN_PENDING_CHANGE);
 }

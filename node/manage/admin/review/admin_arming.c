@@ -133,7 +133,7 @@ static void warn_of_erasure(const struct model *model, struct boot_lists lists,
 	warn_of_disk(model, host, profile, check);
 	if (model_arming_lifts_bar(model, host))
 		warning_add(check, WARNING_UUID_SHARED, "profile", 0,
-			ABOUT("host", host->name, CODE(uuid_shared, host->name)),
+			ABOUT("host", host->name, CODE(uuid_shared)),
 			"host %s has the UUID of another host, and counts as another board with the "
 			"same UUID. If it is the same machine, that host's lock does not protect it",
 			host->name);

@@ -24,10 +24,7 @@
 void admin_effect_warn_of_card(const Pxe__Host *owner, const Pxe__Host *host,
 	ProtobufCBinaryData mac, const struct warning_check *check)
 {
-	warning_add(check, WARNING_CARD_TAKEN, "mac", 0,
-		CODE(card_taken, owner->name,
-			owner->n_mac > 0 ? TEXT_HWADDR(owner->mac[0].data, owner->mac[0].len)
-					 : "MAC"),
+	warning_add(check, WARNING_CARD_TAKEN, "mac", 0, CODE(card_taken),
 		"host %s loses the card %s to host %s, so an installation of %s can erase the machine of %s",
 		owner->name, TEXT_HWADDR(mac.data, mac.len), host->name, host->name, owner->name);
 }
@@ -68,25 +65,6 @@ void admin_effect_check_subnet(
 }
 
 /* ---- the nodes */
-
-/* This is no refusal, because a server that has just been stopped is still listed. */
-static void warn_of_other_servers(const struct admin *admin, const struct warning_check *check)
-{
-	const struct replica_env *env = replica_env_system();
-	struct dhcp4_foreign heard[DHCP4_WATCH_SERVERS];
-	const size_t count =
-		admin->config.foreign != NULL ? admin->config.foreign(admin->config.ctx, heard) : 0;
-	const uint64_t now_ms = env->now_boot_ms(env->ctx);
-
-	for (size_t i = 0; i < count; i++)
-		if (!heard[i].is_expected)
-			warning_add(check, WARNING_CLUSTER, "dhcp", 0, CODE_ONLY(foreign_server),
-				"the DHCP server %s answered on this segment %s ago. Stop it and import its leases, or both servers may assign the same address",
-				TEXT_IP(heard[i].ip),
-				TEXT_DURATION_SHORT(now_ms > heard[i].heard_ms
-							    ? now_ms - heard[i].heard_ms
-							    : 0));
-}
 
 static void warn_of_other_segments(const struct admin *admin, const struct warning_check *check)
 {
@@ -162,8 +140,6 @@ void admin_effect_check_settings(const struct admin *admin, const Pxe__Settings 
 		warning_add(check, WARNING_CLUSTER, "", 0, CODE(authority_names),
 			"the HTTP API's certificate authority cannot certify %s, so HTTPS clients cannot verify a node there",
 			names);
-	if (before->dhcp != PXE__DHCP_MODE__DHCP_ON && after->dhcp == PXE__DHCP_MODE__DHCP_ON)
-		warn_of_other_servers(admin, check);
 }
 
 /* ---- servers that are down */

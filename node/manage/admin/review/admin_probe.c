@@ -1,6 +1,7 @@
 #include "node/manage/admin/review/admin_probe.h"
 
 #include "node/lease/dhcp/dhcp_probe.h"
+#include "node/manage/admin/review/admin_foreign.h"
 #include "proto/base/array.h"
 #include "proto/base/hash_table.h"
 #include "proto/base/mem.h"
@@ -536,9 +537,14 @@ bool admin_probe_defers_review(const struct admin_client *client, const Pxe__Adm
 	struct tentative tentative;
 	struct model_result result;
 
+	if (admin_foreign_defers(client, request, handler, model, changes))
+		return true;
 	if (count == 0)
 		return false;
-	struct probe_round round = begin_round(client, 0);
+	/* A commit by pxectl follows its trial, and need not wait for the same probes again. */
+	const bool is_first = request->body_case == PXE__ADMIN_REQUEST__BODY_TRIAL ||
+			      admin_warnings_for(client).is_for_web;
+	struct probe_round round = begin_round(client, is_first ? 0 : PROBE_KEPT_MS / 2);
 
 	/* The same changes may add the subnet. */
 	set.together = true;
@@ -645,8 +651,7 @@ bool admin_probe_defers_change(
 	const struct model *model = admin_model(client->door->admin);
 	const Pxe__Changes changes = {.commands = &command, .n_commands = 1};
 
-	/* pxectl has had its warnings from a trial. */
-	return (admin_warnings_for(client).is_for_web &&
+	return ((admin_warnings_for(client).is_for_web || !client->is_confirmed) &&
 		       admin_probe_defers_review(client, request, handler, model, &changes)) ||
 	       admin_probe_defers(client, request, handler, model, &changes);
 }

@@ -16,7 +16,8 @@
  * Put.used_ip, so the commands must own their fields. */
 bool admin_probe_defers(const struct admin_client *client, const Pxe__AdminRequest *request,
 	admin_handler *handler, const struct model *model, const Pxe__Changes *changes);
-/* For the addresses that `changes` would newly reserve by number, so that their review can warn. */
+/* For the addresses that `changes` would newly reserve by number, and for other DHCP servers
+ * (admin_foreign.h), so that their review can warn. */
 bool admin_probe_defers_review(const struct admin_client *client, const Pxe__AdminRequest *request,
 	admin_handler *handler, const struct model *model, const Pxe__Changes *changes);
 /* The same for one address that is reserved already. */

@@ -1,11 +1,15 @@
 #include "node/manage/admin/review/admin_review.h"
 
+#include "node/boot/check/boot_check.h"
+#include "node/boot/check/boot_files.h"
 #include "node/boot/check/boot_review.h"
 #include "node/boot/check/boot_survey.h"
 #include "node/lease/dhcp/protocol/dhcp_obstacle.h"
 #include "node/manage/admin/review/admin_arming.h"
 #include "node/manage/admin/review/admin_effect.h"
+#include "node/manage/admin/review/admin_foreign.h"
 #include "node/manage/admin/review/admin_probe.h"
+#include "node/manage/admin/review/admin_roots.h"
 #include "node/manage/admin/review/admin_source.h"
 #include "node/manage/admin/server/admin_rollout_warn.h"
 #include "proto/base/array.h"
@@ -15,6 +19,7 @@
 #include "proto/msg/msg_cards.h"
 #include "proto/msg/msg_copy.h"
 #include "proto/rule/kind.h"
+#include "proto/rule/profile/erases.h"
 #include "store/model/apply/tentative.h"
 #include "store/plan/plan.h"
 
@@ -36,6 +41,7 @@ struct entry {
 	ProtobufCMessage *before; /* a copy */
 	ProtobufCMessage *wanted; /* a copy from the command, if the model has refused it */
 	bool is_refused, is_forced, names_subnet;
+	unsigned whole; /* of a profile: boot_check_files() before the change */
 	struct taken_card *cards;
 	size_t card_count;
 	char name[RULE_NAME_MAX + 1];
@@ -84,8 +90,7 @@ struct admin_review *admin_review_new(
 	*review = (struct admin_review){
 		.admin = admin, .model = model, .scope = scope, .revision = model_revision(model)};
 	if (scope == ADMIN_REVIEW_LOSSES)
-		review->list.ignored =
-			~(WARNING_BIT(WARNING_ADDRESS_STATIC) | WARNING_BIT(WARNING_CARD_TAKEN));
+		review->list.ignored = ~ADMIN_REVIEW_LOSS_KINDS;
 	if (scope != ADMIN_REVIEW_LOSSES) {
 		const struct boot_survey_options options = {.lists = admin->config.lists,
 			.has_all_groups = true,
@@ -134,6 +139,8 @@ static void survey_before(struct admin_review *review, const struct entry *entry
 {
 	const Pxe__ObjectKind kind = entry->change.subject.kind;
 
+	if (review->before != NULL && kind == KIND(HOST) && entry->before == NULL)
+		boot_survey_add_absent(review->before, entry->name);
 	if (review->before == NULL || review->wide != NULL || kind == KIND(POOL))
 		return;
 	if (kind == KIND(HOST)) {
@@ -158,6 +165,9 @@ static struct entry *remember(struct admin_review *review, struct review_subject
 	snprintf(entry->name, sizeof entry->name, "%s", subject.name);
 	entry->change.subject = (struct review_subject){.kind = subject.kind, .name = entry->name};
 	entry->change.before = entry->before = before != NULL ? msg_copy(before) : NULL;
+	if (subject.kind == KIND(PROFILE) && before != NULL && review->before != NULL)
+		entry->whole =
+			boot_check_files(review->model, review->admin->config.lists, entry->name);
 	survey_before(review, entry);
 	hash_table_put(&review->by_name, hash_string(entry->name), entry);
 	ARRAY_PUSH(review->entries, review->count, entry);
@@ -267,6 +277,11 @@ Pxe__Plan *admin_review_apply(
 		return NULL;
 	model_begin(review->model, replica_now_ms(review->admin->config.replica), NULL);
 	note_commands(review, changes, false);
+	for (size_t i = 0; review->scope != ADMIN_REVIEW_LOSSES && i < changes->n_commands; i++)
+		admin_roots_check(review->admin, review->model, changes->commands[i],
+			review->command_count + i, &review->list);
+	admin_foreign_check(
+		review->admin, review->model, changes, review->command_count, &review->list);
 	if (has_arming(changes))
 		check_armings(review, changes);
 	Pxe__Plan *plan = admin_review_plan(review->admin, review->model, changes, ret_result);
@@ -315,11 +330,42 @@ static void check_rules(struct admin_review *review, const struct entry *entry, 
 	review->list.ignored = ignored;
 }
 
-/* A change that is refused withholds nothing, and its refusal has the same remedy. */
-static void warn_unless_withheld(void *check, enum warning_kind kind, const struct diag *warning)
+/* Such a change starts no installer. It reveals or withholds one, which protects disks. */
+static bool only_declares(const struct review_change *change)
 {
-	if (strcmp(warning->code, CODE_NAME(installer_needs_arming)) != 0)
-		boot_survey_warn_check(check, kind, warning);
+	if (change->subject.kind != KIND(PROFILE) || change->before == NULL ||
+		change->after == NULL)
+		return false;
+	const Pxe__Profile *before = (const void *)change->before;
+	Pxe__Profile after = *(const Pxe__Profile *)(const void *)change->after;
+
+	after.erases = after.erases == ERASES(YES) ? before->erases : after.erases;
+	after.every_boot = after.every_boot || before->every_boot;
+	return msg_equal(&after.base, &before->base);
+}
+
+struct survey_sink {
+	struct warning_check check;
+	const struct entry *entry;
+};
+
+static void add_finding(void *ctx, enum warning_kind kind, const struct diag *warning)
+{
+	const struct survey_sink *sink = ctx;
+	const struct review_change *change = &sink->entry->change;
+	const bool is_withheld = strcmp(warning->code, CODE_NAME(installer_needs_arming)) == 0;
+	struct warning_check check = sink->check;
+
+	/* A change that is refused withholds nothing, and its refusal has the same remedy. */
+	if (is_withheld && sink->entry->is_refused)
+		return;
+	/* A new host loses nothing, and a lock that does not cover everything is safer than none. */
+	check.tolerates |= is_withheld
+				   ? change->subject.kind == KIND(HOST) && change->before == NULL
+				   : kind == WARNING_LOCK_UNCOVERED &&
+					     (change->subject.kind == KIND(HOST) ||
+						     change->subject.kind == KIND(GROUP));
+	boot_survey_warn_check(&check, kind, warning);
 }
 
 static void survey_after(
@@ -327,13 +373,14 @@ static void survey_after(
 {
 	/* The refusal of an undeclared profile needs no warning and no question before it. */
 	check.ignored |= entry->is_refused ? WARNING_BIT(WARNING_LOCK_UNCOVERED) : 0;
+	check.tolerates = review->count == 1 && only_declares(&entry->change);
 	if (entry == review->wide)
 		boot_survey_add_all(review->after, review->model);
 	else if (entry->change.subject.kind == KIND(HOST))
 		boot_survey_add_host(review->after, review->model,
 			(const void *)entry->change.after, (const void *)entry->before);
-	boot_survey_report(review->after, review->before,
-		entry->is_refused ? warn_unless_withheld : boot_survey_warn_check, &check);
+	boot_survey_report(
+		review->after, review->before, add_finding, &(struct survey_sink){check, entry});
 	boot_survey_clear(review->after);
 }
 
@@ -382,6 +429,9 @@ static void check_entry(
 				admin_effect_check_waits(waits, after, &check));
 	if (review->after != NULL)
 		survey_after(review, entry, check);
+	if (entry->whole != 0 && after != NULL)
+		boot_check_lost_file(review->model, review->admin->config.lists, entry->name,
+			entry->whole, &check);
 	if (kind == KIND(SETTINGS) && review->scope != ADMIN_REVIEW_LOSSES)
 		admin_effect_check_settings(review->admin, before, after, &check);
 	if (kind == KIND(PROFILE) && after != NULL && review->scope == ADMIN_REVIEW_PREVIEW)
@@ -445,17 +495,97 @@ static bool may_lose(const struct review_change *change)
 	return change->after == NULL || change->subject.kind == KIND(HOST);
 }
 
-Pxe__Review *admin_review_command(
-	struct admin *admin, Pxe__Command *command, enum admin_review_scope scope)
+/* The profiles that load files of an image. */
+struct image_users {
+	const struct admin *admin;
+	const char *image;
+	bool is_user; /* the profile that is being examined */
+	struct image_user {
+		const char *profile;
+		unsigned whole;
+	} * users;
+	size_t count;
+};
+
+static void note_file(void *ctx, const char *path, enum boot_file_use use)
+{
+	(void)path;
+	((struct image_users *)ctx)->is_user |= use >= BOOT_FILE_LOADED;
+}
+
+static bool has_no_file(void *ctx, const char *path)
+{
+	(void)ctx;
+	(void)path;
+	return false;
+}
+
+static bool add_user(void *ctx, const void *object)
+{
+	struct image_users *all = ctx;
+	const Pxe__Profile *profile = object;
+
+	all->is_user = false;
+	boot_files_of_profile(
+		&(struct boot_files){all->image, note_file, has_no_file, all}, profile);
+	if (all->is_user)
+		ARRAY_PUSH(all->users, all->count,
+			(struct image_user){
+				profile->name, boot_check_files(admin_model(all->admin),
+						       all->admin->config.lists, profile->name)});
+	return true;
+}
+
+/* A new version may lack a file, or turn a profile or the boot tree into an installer. */
+static void check_image(struct admin *admin, const Pxe__Command *command, const char *image,
+	struct review_list *list)
+{
+	struct warning_check check =
+		review_list_about(list, (struct review_subject){KIND(IMAGE), image, 0});
+	struct image_users all = {.admin = admin, .image = image};
+
+	model_each(admin_model(admin), KIND(PROFILE), add_user, &all);
+	const struct boot_survey *before = admin_warn_survey(admin, false);
+	struct boot_survey *after =
+		boot_survey_new((struct boot_survey_options){.lists = admin->config.lists});
+	struct tentative tentative;
+	const struct model *model = tentative_begin(&tentative, admin_model(admin));
+
+	if (tentative_serve_image(&tentative, command))
+		boot_survey_add_all(after, model);
+	for (size_t i = 0; i < all.count; i++)
+		boot_check_lost_file(model, admin->config.lists, all.users[i].profile,
+			all.users[i].whole, &check);
+	tentative_revert(&tentative);
+	free(all.users);
+	boot_survey_report(after, before, boot_survey_warn_check, &check);
+	boot_survey_free(after);
+}
+
+static bool removes_image(const Pxe__Command *command)
+{
+	return command->op_case == PXE__COMMAND__OP_REMOVE &&
+	       (command->remove->kind == KIND(IMAGE) ||
+		       command->remove->kind == KIND(IMAGE_VERSION));
+}
+
+Pxe__Review *admin_review_command(struct admin *admin, Pxe__Command *command,
+	enum admin_review_scope scope, struct model_result *ret_result)
 {
 	struct review_list list = {0};
 	struct review_change change;
-	struct model_result result;
 
+	*ret_result = (struct model_result){.verdict = PXE__VERDICT__VERDICT_OK};
+	if (model_settings(admin_model(admin)) == NULL)
+		return review_list_take(&list);
 	if (review_change_of(command, 0, &change) &&
 		(scope != ADMIN_REVIEW_LOSSES || may_lose(&change)))
 		return try_set(admin, (Pxe__Changes){.commands = &command, .n_commands = 1}, scope,
-			&result);
+			ret_result);
+	if (removes_image(command))
+		admin_roots_check(admin, admin_model(admin), command, 0, &list);
+	if (command->op_case == PXE__COMMAND__OP_IMAGE_STAGE)
+		check_image(admin, command, command->image_stage->version->image, &list);
 	if (command->op_case == PXE__COMMAND__OP_BOOT_ONCE) {
 		const struct warning_check check = review_list_about(
 			&list, (struct review_subject){KIND(HOST), command->boot_once->host, 0});
@@ -471,6 +601,7 @@ Pxe__Review *admin_review_command(
 		const struct admin_waits waits = admin_waits(admin);
 
 		admin_effect_check_tag(&waits, command->image_tag, &check);
+		check_image(admin, command, command->image_tag->name, &list);
 	}
 	return review_list_take(&list);
 }

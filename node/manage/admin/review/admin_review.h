@@ -11,9 +11,13 @@
 #include "node/manage/admin/server/admin_impl.h"
 #include "proto/rule/review/review.h"
 
+/* What happens to the cards of other hosts, and to the addresses of removed objects. */
+#define ADMIN_REVIEW_LOSS_KINDS                                                                    \
+	(WARNING_BIT(WARNING_ADDRESS_STATIC) | WARNING_BIT(WARNING_CARD_TAKEN))
+
 enum admin_review_scope {
-	/* For the commit of a change whose other warnings the client has already: only what happens to
-	 * the cards of other hosts, and to the addresses of removed objects. */
+	/* For the commit of a change whose other warnings the client has already: only
+	 * ADMIN_REVIEW_LOSS_KINDS. */
 	ADMIN_REVIEW_LOSSES,
 	/* All but the effects that the reply to a commit reports: disarmed boots and outdated rollouts. */
 	ADMIN_REVIEW_CHANGE,
@@ -27,9 +31,9 @@ enum admin_review_scope {
  * would be refused get their warnings too, because this node's state may be behind. */
 Pxe__Review *admin_review_try(struct admin *admin, const Pxe__Changes *changes, bool is_preview,
 	struct model_result *ret_result);
-/* For any one command. */
-Pxe__Review *admin_review_command(
-	struct admin *admin, Pxe__Command *command, enum admin_review_scope scope);
+/* For any one command. *ret_result is a refusal only if the command is known to be refused. */
+Pxe__Review *admin_review_command(struct admin *admin, Pxe__Command *command,
+	enum admin_review_scope scope, struct model_result *ret_result);
 
 /* ---- in steps, on a copy or a tentative model that nothing else changes meanwhile */
 

@@ -61,6 +61,8 @@ struct admin_client {
 	char address[MODEL_ASKER_MAX + 1]; /* that it comes from; "" on the unix socket */
 	char login[MODEL_ASKER_MAX + 1];   /* as its pxectl says, "" it does not */
 	bool is_task;                      /* see admin_web */
+	bool is_confirmed;                 /* as in AdminRequest */
+	bool has_searched_dhcp;            /* its request has waited for admin_foreign.h */
 	unsigned probe_rounds;             /* for which its request has waited: see admin_probe.h */
 	uint64_t probe_since_ms;           /* when the first one began */
 	uint8_t backup_key[32];            /* BackupQuery.public_key of an admin; else all zero */
@@ -80,16 +82,17 @@ enum admin_pending_kind {
 	ADMIN_PENDING_CHANGE,
 	ADMIN_PENDING_TOKEN,
 	ADMIN_PENDING_JOIN,
-	ADMIN_PENDING_PUSH,   /* waits for the intake */
-	ADMIN_PENDING_LOG,    /* waits for the worker that reads the history */
-	ADMIN_PENDING_VERIFY, /* waits for the puller's reading */
-	ADMIN_PENDING_COMMIT, /* is told how far a pushed image is, by the timer */
-	ADMIN_PENDING_HOOK,   /* waits for who receives a webhook's test */
-	ADMIN_PENDING_LIST,   /* waits until this node's state is the newest */
-	ADMIN_PENDING_STATUS, /* waits until the profiles of revision `number` are checked */
-	ADMIN_PENDING_PROBE,  /* its `request` waits until `number` probes have ended */
-	ADMIN_PENDING_KEYS,   /* new API keys wait for the replies that are held */
-	ADMIN_PENDING_LONG,   /* waits for its turn, or is made piece by piece */
+	ADMIN_PENDING_PUSH,    /* waits for the intake */
+	ADMIN_PENDING_LOG,     /* waits for the worker that reads the history */
+	ADMIN_PENDING_VERIFY,  /* waits for the puller's reading */
+	ADMIN_PENDING_COMMIT,  /* is told how far a pushed image is, by the timer */
+	ADMIN_PENDING_HOOK,    /* waits for who receives a webhook's test */
+	ADMIN_PENDING_LIST,    /* waits until this node's state is the newest */
+	ADMIN_PENDING_STATUS,  /* waits until the profiles of revision `number` are checked */
+	ADMIN_PENDING_PROBE,   /* its `request` waits until `number` probes have ended */
+	ADMIN_PENDING_FOREIGN, /* its `request` waits for the offers of other DHCP servers */
+	ADMIN_PENDING_KEYS,    /* new API keys wait for the replies that are held */
+	ADMIN_PENDING_LONG,    /* waits for its turn, or is made piece by piece */
 	ADMIN_PENDING_POWER, /* waits for the log, then for a management controller; or the other way */
 	ADMIN_PENDING_POWER_RETRY, /* waits for the result of the first request, by the timer */
 	ADMIN_PENDING_POWER_STORE, /* its result is to be proposed again, by the timer */
@@ -128,15 +131,14 @@ struct admin_pending {
 	bool has_request_id;
 	char boot_of[64]; /* CHANGE: it arms or cancels the next boot of this host; "": no */
 	bool cancels;     /* CHANGE: ... it cancels */
-	uint64_t cancels_rollout;   /* CHANGE: the number of the rollout that it cancels; 0: none */
-	uint64_t left_rollout;      /* CHANGE: ... a host of this rollout; 0: of none */
-	char profile[64];           /* CHANGE: it writes this profile; "": no */
-	bool may_disarm;            /* CHANGE: it writes or removes an object */
-	bool member_removed;        /* CHANGE: it takes a node out */
-	bool imported;              /* CHANGE: a lease of another server */
-	struct boot_survey *survey; /* from before a change of an image, or NULL; freed with this */
-	char *warnings;           /* CHANGE: lines for the message of a success; freed with this */
-	struct admin_asked asked; /* JOIN, PUSH */
+	uint64_t cancels_rollout; /* CHANGE: the number of the rollout that it cancels; 0: none */
+	uint64_t left_rollout;    /* CHANGE: ... a host of this rollout; 0: of none */
+	char profile[64];         /* CHANGE: it writes this profile; "": no */
+	bool may_disarm;          /* CHANGE: it writes or removes an object */
+	bool member_removed;      /* CHANGE: it takes a node out */
+	bool imported;            /* CHANGE: a lease of another server */
+	char *warnings; /* CHANGE, PUSH: lines for the message of a success; freed with this */
+	struct admin_asked asked;    /* JOIN, PUSH */
 	struct admin_values *values; /* PUSH: what `asked` borrows; freed with this */
 	char text[256];              /* CHANGE: what is done; TOKEN: the token; COMMIT: the image */
 	uint8_t key[32];             /* JOIN: the joiner's public key; PUSH, COMMIT: SHA-256 */
@@ -196,6 +198,15 @@ struct admin_survey_cache {
 	uint64_t epoch, revision, made_ms;
 };
 
+/* The last search for other DHCP servers. */
+struct admin_foreign {
+	char interface[MODEL_NAME_MAX + 1]; /* "": there is no result */
+	uint32_t server_ip;                 /* 0: none has answered */
+	int error;
+	uint64_t at_ms;
+	bool is_searching;
+};
+
 struct admin {
 	struct admin_config config;
 	struct admin_door doors[ADMIN_DOORS];
@@ -238,6 +249,7 @@ struct admin {
 	uint64_t promises_index;
 	struct admin_trial *trial;   /* the list of those that have a copy of the state */
 	struct admin_probes *probes; /* NULL until the first one */
+	struct admin_foreign foreign;
 	struct rollout_power *rollout_power;
 	uint64_t
 		rollouts_posted_ms; /* changes of rollouts up to this stamp have had their events */

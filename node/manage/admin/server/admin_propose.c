@@ -71,7 +71,6 @@ static void reply_changed(struct admin *admin, const struct admin_pending *pendi
 	const struct warning_check check = admin_warn_into(&warnings);
 	admin_rollout_warn_of_profile(admin_model(admin), pending->profile, &check);
 	admin_rollout_warn_of_cancel(admin_model(admin), pending->left_rollout, &check);
-	admin_warn_of_image(pending, &warnings);
 	if (pending->may_disarm)
 		admin_report_disarmed(pending, revision, revision, &warnings);
 	reply.message = admin_warnings_finish(&warnings, &reply);

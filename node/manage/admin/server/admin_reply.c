@@ -1,7 +1,6 @@
 /* Replies, and the records of requests that wait. */
 #include "node/manage/admin/server/admin_impl.h"
 
-#include "node/boot/check/boot_survey.h"
 #include "node/keys/vault/vault.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
@@ -259,7 +258,6 @@ void admin_pending_free(struct admin_pending *pending)
 		pending->admin->pending_count--;
 	}
 	admin_values_free(pending->values);
-	boot_survey_free(pending->survey);
 	free(pending->warnings);
 	pxe__admin_request__free_unpacked(pending->request, NULL);
 	pxe__list_query__free_unpacked(pending->list, NULL);

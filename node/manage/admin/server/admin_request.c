@@ -132,6 +132,7 @@ void admin_on_request(
 		return;
 	}
 	client->sequence = request->sequence;
+	client->is_confirmed = request->is_confirmed;
 	snprintf(client->login, sizeof client->login, "%s", request->user);
 	take_origin(admin, client, request->origin);
 	if (request->request_id.len != 0 && request->request_id.len != 16) {

@@ -76,15 +76,17 @@ void admin_rollout_warn_of_arming(
 		once_phase(old) == ONCE_PHASE(SUCCEEDED) && once_is_installation(old)
 			? model_rollout(model, old->rollout)
 			: NULL;
+	struct warning_check named = *check;
 
+	named.tolerates = true; /* the operator has named this host alone, or has given --again */
 	warn_of_turn(model, request, check);
 	if (rollout != NULL && !rollout->options->together && rollout_may_continue(rollout) &&
 		model_arming_of(model, request) == MODEL_ARMING_ARMS &&
 		model_may_erase(model, model_host(model, old->host),
 			model_profile(model, request->profile)))
-		warning_add(check, WARNING_ROLLOUT, "", 0, CODE(rollout_erases_again, old->host),
-			"rollout %" PRIu64
-			" has already installed host %s, which will now be erased "
+		warning_add(&named, WARNING_ROLLOUT, "", 0,
+			CODE(rollout_erases_again, rollout->number),
+			"rollout %" PRIu64 " has already installed host %s, which would be erased "
 			"again",
 			rollout->number, old->host);
 }

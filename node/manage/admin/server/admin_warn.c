@@ -112,13 +112,3 @@ struct boot_survey *admin_warn_survey(struct admin *admin, bool may_lag)
 	boot_survey_add_all(cache->survey, model);
 	return cache->survey;
 }
-
-void admin_warn_of_image(const struct admin_pending *pending, struct admin_warnings *warnings)
-{
-	struct warning_check check = admin_warn_into(warnings);
-
-	if (pending->survey == NULL)
-		return;
-	boot_survey_report(admin_warn_survey(pending->admin, false), pending->survey,
-		boot_survey_warn_check, &check);
-}

@@ -28,12 +28,9 @@ void admin_warnings_fini(struct admin_warnings *warnings);
 struct warning_check admin_warn_into(struct admin_warnings *warnings);
 
 struct admin;
-struct admin_pending;
 
 /* Returns a survey of all machines, which is valid until the next call. If `may_lag`, that of a large
  * cluster may lack the changes of the last seconds. */
 struct boot_survey *admin_warn_survey(struct admin *admin, bool may_lag);
-/* Warns of what has become a risk since pending->survey. Does nothing without one. */
-void admin_warn_of_image(const struct admin_pending *pending, struct admin_warnings *warnings);
 
 #endif

@@ -380,6 +380,9 @@ static json_t *parameters(const struct api_route *route, json_t *schemas)
 			"even if the answers or the disk rule of the profile have changed since the rollout started");
 	if (is_secret && !api_route_takes_body(route))
 		add_parameter(list, "query", "host", text_type(), NULL);
+	if (api_route_takes_yes(route))
+		add_parameter(list, "query", "yes", json_pack("{s:s}", "type", "boolean"),
+			"accepts the harms for which the change would be refused with confirmation_required");
 	if (route->what == API_REMOVE) {
 		add_parameter(list, "query", "force", json_pack("{s:s}", "type", "boolean"),
 			"even if it is in use");

@@ -62,6 +62,15 @@ static json_t *flaw(void)
 		{"error", "string", "what is wrong with it", NULL});
 }
 
+static json_t *harm(void)
+{
+	return OBJECT_OF(
+		{"code", "string", CODE_HELP, NULL},
+		{"text", "string", "what the change would do", NULL},
+		{"remedy", "string", "how to avoid that, in terms of pxectl", NULL},
+		{"object", "object", "that it is about", named_object});
+}
+
 json_t *api_spec_error(void)
 {
 	return OBJECT_OF(
@@ -73,6 +82,7 @@ json_t *api_spec_error(void)
 		{"field", "string", "the member of the request that is at fault", NULL},
 		{"cause", "string", "how the object stands in the way", cause},
 		{"object", "object", "that it is about, or that the cause is about", named_object},
+		{"harms", "array", "of confirmation_required: what the parameter yes would accept", harm},
 		{"flaws", "array", "the invalid values", flaw});
 }
 

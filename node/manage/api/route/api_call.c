@@ -39,6 +39,7 @@ struct api_call {
 	json_t *params, *body; /* body NULL: there is none */
 	struct api_auto_ip auto_ip;
 	bool is_form; /* view=form */
+	bool is_forced, is_confirmed;
 	struct api_list list;
 	char if_match[API_NAME_BYTES], if_none_match[API_NAME_BYTES];
 	uint8_t seed[32];    /* of the ids of its changes */
@@ -82,6 +83,7 @@ static enum api_next ask(struct api_call *call, Pxe__AdminRequest *request, enum
 		pxe__admin_request__free_unpacked(call->request, NULL);
 	call->request = request;
 	call->stage = stage;
+	request->is_confirmed = call->is_confirmed;
 	set_id(call);
 	if (request->body_case == PXE__ADMIN_REQUEST__BODY_CHANGE ||
 		request->body_case == PXE__ADMIN_REQUEST__BODY_POWER ||
@@ -276,7 +278,7 @@ static enum api_next remove_it(struct api_call *call, uint64_t if_revision)
 
 	message->kind = call->route->kind;
 	message->name = mem_strdup(call->name);
-	message->even_if_used = api_input_is_forced(call->params);
+	message->even_if_used = call->is_forced;
 	message->if_revision = if_revision;
 	return ask(call, request, CALL_CHANGE);
 }
@@ -660,6 +662,10 @@ enum api_next api_call_begin(const struct api_http *http, struct api_call **ret_
 	call->params = api_input_params(call->route, query != NULL ? query + 1 : "", &call->answer);
 	if (call->params == NULL || !take_view(call))
 		return API_NEXT_ANSWER;
+	if (api_route_takes_yes(call->route)) {
+		call->is_forced = api_input_take_flag(call->params, "force");
+		call->is_confirmed = api_input_take_flag(call->params, "yes");
+	}
 	call->list = (struct api_list){.route = call->route, .is_form = call->is_form};
 	refusal = check_preconditions(call->route, http);
 	if (refusal != NULL)

@@ -23,17 +23,20 @@ static bool is_true(const char *text)
 	return strcmp(text, "true") == 0 || strcmp(text, "1") == 0;
 }
 
-bool api_input_is_forced(const json_t *params)
+bool api_input_take_flag(json_t *params, const char *name)
 {
-	const char *force = json_string_value(json_object_get(params, "force"));
+	const char *text = json_string_value(json_object_get(params, name));
+	const bool is_set = text != NULL && is_true(text);
 
-	return force != NULL && is_true(force);
+	json_object_del(params, name);
+	return is_set;
 }
 
 static bool check_param(const struct api_route *route, const json_t *earlier, const char *name,
 	const char *value, struct api_answer *answer)
 {
-	bool is_force = route->what == API_REMOVE && strcmp(name, "force") == 0;
+	const bool is_flag = (route->what == API_REMOVE && strcmp(name, "force") == 0) ||
+			     (api_route_takes_yes(route) && strcmp(name, "yes") == 0);
 	const bool is_filter = api_list_is_route(route) && strcmp(name, "filter") == 0;
 
 	if (is_filter && value[0] == '\0')
@@ -46,12 +49,12 @@ static bool check_param(const struct api_route *route, const json_t *earlier, co
 			answer, INVALID, "the parameter '%.60s' is given twice", name);
 	if (is_filter || api_hosts_has_param(route, name))
 		return true;
-	if (is_force && !is_true(value) && strcmp(value, "false") != 0 && strcmp(value, "0") != 0)
-		return api_answer_refuse(answer, INVALID, "force: write true or false");
+	if (is_flag && !is_true(value) && strcmp(value, "false") != 0 && strcmp(value, "0") != 0)
+		return api_answer_refuse(answer, INVALID, "%s: write true or false", name);
 	if ((route->local == API_UPLOAD_WRITE && strcmp(name, "offset") == 0) ||
 		(api_route_has_form(route) && strcmp(name, "view") == 0))
 		return true;
-	if (is_force || route->asks == PXE__ADMIN_REQUEST__BODY_POWER ||
+	if (is_flag || route->asks == PXE__ADMIN_REQUEST__BODY_POWER ||
 		(api_route_resumes(route) && strcmp(name, "old_profile") == 0))
 		return true;
 	/* A secret's value must never be in a URL, which proxies log. An empty host would mean all. */

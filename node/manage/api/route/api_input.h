@@ -26,7 +26,7 @@ json_t *api_input_params(
 bool api_input_body(const struct api_route *route, const char *body, size_t body_bytes,
 	json_t **ret_body, struct api_answer *answer);
 
-/* Whether a DELETE has force=true. */
-bool api_input_is_forced(const json_t *params);
+/* Removes the parameter "force" or "yes", and returns its value. */
+bool api_input_take_flag(json_t *params, const char *name);
 
 #endif

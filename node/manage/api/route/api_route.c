@@ -217,6 +217,11 @@ bool api_route_takes_body(const struct api_route *route)
 	       (route->what == API_COMMAND && route->field == NULL);
 }
 
+bool api_route_takes_yes(const struct api_route *route)
+{
+	return api_route_is_change(route) && route->what != API_LOCAL && route->what != API_PARSE;
+}
+
 bool api_route_resumes(const struct api_route *route)
 {
 	return route->op == PXE__COMMAND__OP_ROLLOUT_CHANGE &&

@@ -87,6 +87,8 @@ unsigned api_route_status(const struct api_route *route);
 bool api_route_has_form(const struct api_route *route);
 /* Whether its body is a JSON object. */
 bool api_route_takes_body(const struct api_route *route);
+/* Whether it accepts the parameter yes, which confirms the harms of its change. */
+bool api_route_takes_yes(const struct api_route *route);
 /* Does it resume a rollout? */
 bool api_route_resumes(const struct api_route *route);
 /* The members of the body of a route that is API_LOCAL; NULL if it has no JSON body. */

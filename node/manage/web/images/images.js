@@ -1,7 +1,6 @@
 /* Images: their tables, and adding one from a file, a URL or the name of a system. */
 
 import {h} from "../base/draw.js";
-import {factOf} from "../base/messages.js";
 import {drawEmpty, drawSection, drawTable} from "../base/table.js";
 import {size} from "../base/words.js";
 import {objectsOf} from "../forms/choices.js";
@@ -36,18 +35,14 @@ function drawRecognised(name, result) {
 	return !result.system && content !== "files" && h("span.soft", {key: "content"}, `Recognised: ${content}`);
 }
 
-/** Runs the task. If a web page, a text or an empty file would replace the image, it fails, and offers to repeat it with a confirmation.
+/** Runs the task.
  * @param {string} kind @param {Values} body @param {File} [file] to upload first */
 function addImage(kind, body, file) {
 	const source = imageSources.get(body.name);
 	/** @type {Work} */
 	const work = {title: `Add image ${body.name}`, next: () => [drawRecognised(body.name, work.result), profileButton(body.name, ".plain"),
 		work.result.warnings.length > 0 && h("a.link", {key: "versions", href: `#image/${encodeURIComponent(body.name)}`}, "Its versions")]};
-	const verb = source.system ? "Add" : "Replace"; /* for a system, the question is about an unprotected mirror */
-	const confirmationQuestion = () => ({title: `${verb} image ${body.name}`, text: factOf(work.result.confirmation), yes: verb, danger: true,
-		run: async () => addImage(kind, {...body, yes: true})});
-	work.remedy = () => (work.result?.confirmation ? act("operator", `${verb} anyway…`, confirmationQuestion, ".plain")
-		: retryButton(work, () => (source.system ? systemQuestion(source) : imageQuestion(Boolean(source.url), source))));
+	work.remedy = () => retryButton(work, () => (source.system ? systemQuestion(source) : imageQuestion(Boolean(source.url), source)));
 	return inBackground(work, async () => {
 		if (file)
 			body.upload = await sendFile(work, file);

@@ -1,7 +1,8 @@
 /* How the page talks to the cluster: with one node as long as that answers, then with the next. */
 
-import {refusalText} from "../base/messages.js";
+import {factOf, refusalText} from "../base/messages.js";
 import {isIp6} from "../base/words.js";
+import {askConsent} from "../forms/consent.js";
 import {addWork, forgetWorks} from "../tasks/work.js";
 import {draw} from "../view.js";
 
@@ -26,10 +27,14 @@ export class Refusal extends Error {
 		this.code = answer?.code;
 		/** @type {Flaw[]} */
 		this.flaws = answer?.flaws?.length > 0 ? answer.flaws : [{field: answer?.field, error: this.message, cause: answer?.cause, object: answer?.object}];
+		this.harms = answer?.harms;
 		this.result = answer?.result; /* of a failed task */
 	}
 }
 class Unreachable extends Error {}
+
+/** @param {{text: string, fact?: string}[]} harms */
+export const notAccepted = (harms) => new Refusal(400, {error: ["This was not done, because you did not accept:", ...harms.map(factOf)].join("\n")});
 
 /* A token in the address is taken out of it at once: it is not to stay in the history, nor in a copied link. True: there was one. */
 export function takeToken() {
@@ -147,6 +152,11 @@ export async function ask(path, options = {}) {
 			return read;
 		} catch (error) {
 			const isRefusal = error instanceof Refusal;
+			if (isRefusal && error.harms) {
+				if (!await askConsent(error.harms))
+					throw notAccepted(error.harms);
+				return /** @type {any} */ (ask(`${path}${path.includes("?") ? "&" : "?"}yes=true`, options));
+			}
 			if (tries >= 3 || (isRefusal && ![503, 504].includes(error.status))) {
 				if (mayBeApplied && isRefusal && !VERDICTS.includes(error.status))
 					throw new Refusal(504, {error: "An attempt was not answered, so the change may or may not have been applied: check, then try again."});

@@ -3,9 +3,10 @@
 import {h} from "../base/draw.js";
 import {redrawing} from "../base/table.js";
 import {capitalised, size} from "../base/words.js";
+import {askConsent} from "../forms/consent.js";
 import {act, errorText, say} from "../forms/question.js";
 import {failed, readAll} from "../session/reading.js";
-import {AGAIN_MS, ask, askNode, Refusal, sleep, talk} from "../session/talk.js";
+import {AGAIN_MS, ask, askNode, notAccepted, Refusal, sleep, talk} from "../session/talk.js";
 import {draw} from "../view.js";
 import {drawHostResults, drawRemarks, remarksOf, taskRefusal} from "./remarks.js";
 
@@ -173,11 +174,21 @@ async function followTask(work) {
 	}
 }
 
-/** It is sent to one node only, which has its upload and its result.
- * @param {string} kind @param {Values} body @param {Work} work */
+/** It is sent to one node only, which has its upload and its result. If it needs a confirmation, the operator is asked, and it runs again.
+ * @param {string} kind @param {Values} body @param {Work} work @returns {Promise<Work>} */
 export async function runTask(kind, body, work = {title: "", base: talk.base}) {
 	work.id = (await askNode(work.base, `/run/${kind}`, {method: "POST", body, headers: {"Idempotency-Key": crypto.randomUUID()}})).id;
-	return followTask(work);
+	return followTask(work).catch(async (error) => {
+		const question = error.result?.confirmation;
+		if (!question || body.yes)
+			throw error;
+		const warnings = remarksOf(error.result).filter((one) => !one.isNote);
+		const harms = warnings.some((one) => one.code === question.code) ? warnings : [question];
+		if (!await askConsent(harms))
+			throw notAccepted(harms);
+		askNode(work.base, `/tasks/${work.id}`, {method: "DELETE"}).catch(failed);
+		return runTask(kind, {...body, yes: true}, work);
+	});
 }
 
 /** Lists the work while it runs, and until its result is dismissed. Returns no message, for Question.run.

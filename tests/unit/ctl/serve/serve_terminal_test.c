@@ -1,5 +1,4 @@
 /* What `pxectl serve` prints of other commands' messages, and of the node's events. */
-#include "ctl/client/node_warning.h"
 #include "ctl/serve/serve_events.h"
 #include "proto/base/array.h"
 #include "proto/codec/diagnostic.h"
@@ -41,18 +40,16 @@ static void test_the_warning_of_a_node_loses_its_remedy_too(void **state)
 	Pxe__Diagnostic *warnings[] = {
 		diagnostic_new((struct diag_advice){.tail = "; pxectl pool add"}, "no pool"),
 		diagnostic_new(NO_CODE, "there is no key at all")};
-	Pxe__RolloutPlan plan = PXE__ROLLOUT_PLAN__INIT;
 
 	(void)state;
-	plan.diagnostics = warnings;
-	plan.n_diagnostics = ARRAY_COUNT(warnings);
 	for (int omits = 0; omits < 2; omits++) {
 		struct ctl ctl = {.out = stdout, .omits_remedies = omits};
 		char *text = NULL;
 		size_t bytes;
 
 		ctl.err = open_memstream(&text, &bytes);
-		node_warning_print_plan(&ctl, &plan);
+		for (size_t i = 0; i < ARRAY_COUNT(warnings); i++)
+			ctl_warn_of_node(&ctl, "", DIAGNOSTIC_AS(warnings[i]));
 		fclose(ctl.err);
 		assert_string_equal(text,
 			omits ? "warning: no pool\nwarning: there is no key at all\n"

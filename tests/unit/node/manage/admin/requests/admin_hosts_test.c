@@ -13,7 +13,7 @@ struct client {
 	void *socket;
 	struct hosts_job *job;
 	char outcomes[HOSTS_MAX + 1]; /* the first letter of each, by the host's number */
-	unsigned plans, differing;
+	unsigned plans;
 	uint8_t request_id[16];
 };
 
@@ -22,13 +22,12 @@ static void on_selected(void *ctx, const Pxe__Selected *selected)
 	(void)ctx, (void)selected;
 }
 
-static int on_plan(void *ctx, const Pxe__HostsPlan *plan, bool differs)
+static int on_plan(void *ctx, const Pxe__HostsPlan *plan)
 {
 	struct client *client = ctx;
 
 	(void)plan;
 	client->plans++;
-	client->differing += differs;
 	return 0;
 }
 
@@ -173,7 +172,7 @@ static void a_patch_keeps_a_concurrent_change(void **state)
 	assert_int_equal(run(*state, "n1", "var", "b=2"), 0);
 	add_hosts(*state, 2, 3);
 	assert_int_equal(finish(&client, false), 0);
-	assert_true(client.plans == 2 && client.differing == 1);
+	assert_int_equal(client.plans, 2);
 	assert_string_equal(client.outcomes, "ddd");
 	assert_int_equal(host_of(*state, "n1")->n_vars, 2);
 }
