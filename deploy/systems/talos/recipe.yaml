@@ -16,8 +16,8 @@ vars:
   talos_config: {help: "name of a template of this profile that holds the machine configuration"}
 note: >-
   Talos starts in maintenance mode and erases nothing until it gets a configuration, which names the
-  disk: use talosctl apply-config. A configuration served through talos_config exposes the Talos
-  cluster's keys to the whole segment. Talos does not report the end of its installation.
+  disk: use talosctl apply-config. A configuration served through talos_config contains the Talos
+  cluster's keys, and travels unencrypted. Talos does not report the end of its installation.
 memory: 2G
 tried: not
 tried_text: "Only recognition and URLs were tested, with placeholder files."

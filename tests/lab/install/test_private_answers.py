@@ -131,3 +131,14 @@ def test_behind_a_router_and_without_leases_the_boot_script_identifies_the_machi
         machine.run("ip", "route", "add", "default", "via", f"{network}.1")
     arm(node, server)
     check_only_server_reads(node, server, laptop)
+
+
+def test_the_configuration_of_a_probable_installer_is_private_too(node):
+    (node.lab.dir / "worker.yaml").write_text(f"machine:\n  token: {HASH}\n")
+    node.pxectl("profile", "set", "install", "--seed", "none", "--template", "ks.cfg=", "--template", f"worker.yaml={node.lab.dir / 'worker.yaml'}",
+                "--args", "talos.config={{base_url}}/t/{{mac}}/worker.yaml")
+    server, laptop = clients(node.lab)
+    assert server.udhcpc(*IPXE) and laptop.udhcpc()
+    assert HASH not in fetch(laptop, f"t/{laptop.mac}/worker.yaml?profile=install")
+    arm(node, server)
+    assert [HASH in fetch(client, f"t/{server.mac}/worker.yaml") for client in (server, laptop)] == [True, False]

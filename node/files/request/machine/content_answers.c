@@ -13,6 +13,7 @@
 #include "proto/diag/codes/security.h"
 #include "proto/diag/codes/variable.h"
 #include "proto/msg/msg_ip.h"
+#include "proto/rule/profile/erases.h"
 #include "store/model/lookup/lookup_load.h"
 #include "store/model/lookup/lookup_secret.h"
 
@@ -239,11 +240,27 @@ static bool may_read_answers(const struct content_boot *boot)
 		       is_card_of_machine(boot, mac, sizeof mac));
 }
 
+/* A guess must not fail a boot, so for a usual profile, whose claim is not recorded, it counts only
+ * against a client whose card is known. */
+static bool has_answers(const struct content_boot *boot)
+{
+	const struct request_context_config *config = &boot->owner->config;
+	const ipaddr ip = boot->request->client_ip;
+	uint8_t mac[16];
+
+	return boot->choice.erases ||
+	       (boot->choice.profile != NULL &&
+		       erases_of(boot->choice.profile, NULL).erases == ERASES(YES) &&
+		       (boot->choice.is_once || boot->choice.needs_arming ||
+			       content_boot_mac_of_ip(boot, ip, mac) != 0 ||
+			       (config->neighbour != NULL && config->neighbour(ip, mac))));
+}
+
 /* An installer's answers usually contain a password hash or a token. An operator on the node itself may
  * read them. */
 static bool withhold_from_others(const struct content_boot *boot, struct content *content)
 {
-	if (!boot->choice.erases || boot->request->client_ip == boot->request->local_ip ||
+	if (!has_answers(boot) || boot->request->client_ip == boot->request->local_ip ||
 		(!boot->choice.needs_arming && may_read_answers(boot)))
 		return false;
 	/* This node may not have applied the machine's arming, claim or lease yet. */
