@@ -28,8 +28,8 @@ secrets:
 vars:
   mirror:
     required: true
-    help: "URL of the release's package tree, such as .../9/BaseOS/x86_64/os"
-    pattern: "@(http|https|ftp|nfs|hd):!(*[[:space:]]*)"
+    help: "URL of the release's package tree, such as .../9/BaseOS/x86_64/os; no password, because kernel arguments are public"
+    pattern: "@(http|https|ftp|nfs|hd):!(*[[:space:]]*|//*([!/]):*([!/])@*)"
   disk: {help: "the disk to erase, as a path or a rule; needed if the machine has several"}
   ssh_key: {help: "public SSH keys of root, one per line"}
   root_password_hash: {secret: true, help: "password hash of root (mkpasswd -m sha-512)", pattern: "[$*!]*([!:])"}
@@ -38,7 +38,7 @@ vars:
   keyboard: {default: us, help: "keyboard layout"}
   timezone: {default: UTC, help: "time zone"}
   packages: {help: "additional packages and @groups, separated by spaces or one per line"}
-  proxy: {help: "URL of an HTTP proxy for the mirror, and for dnf in the installed system", pattern: "http?(s)://!(*[[:space:]]*)"}
+  proxy: {help: "URL of an HTTP proxy for the mirror, and for dnf in the installed system; no password, because kernel arguments are public", pattern: "http?(s)://!(*[[:space:]@]*)"}
 note: This medium has no packages. Set the variable mirror, or push the DVD instead.
 memory: 4G
 tried: not

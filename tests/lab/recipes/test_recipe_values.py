@@ -19,7 +19,8 @@ VALUES = {
     "ubuntu-netboot": {"iso_url": (["https://a/b.iso", "https://a/" + "b" * 2100 + ".iso"], ["no"])},
     "debian": {"mirror": (["cache:3142/deb.debian.org"], ["http://deb.debian.org"]), "proxy": (["http://a:3128/"], ["a:3128"])},
     "opensuse-net": {"mirror": (["nfs://a/b"], ["a/b"])},
-    "rhel-netinst": {"mirror": (["nfs:a:/b"], ["a:80/b"])},
+    "rhel-netinst": {"mirror": (["nfs:a:/b", "ftp://kim@a/b", "http://a:80/b@c"], ["a:80/b", "ftp://kim:secret@a/b"]),
+                     "proxy": (["http://a:3128"], ["http://kim:secret@a:3128"])},
     "esxi": {"root_password_hash": (["$6$a$" + "b" * 86], []), "disk": (["mpx.vmhba0:C0:T0:L0", "/vmfs/devices/disks/naa.5"], ["/dev/sda"])}}
 
 
