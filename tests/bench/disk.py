@@ -33,7 +33,7 @@ IMAGE_BYTES = 4 << 30
 def arm(lab: Lab, client: Client, number: int, profile: str) -> Path:
     node, mac = lab.nodes[0], f"52:54:00:7e:{1 + number // 256:02x}:{number % 256:02x}"
     node.pxectl("host", "add", f"n{number}", "--mac", mac, check=False)
-    node.pxectl("boot", "once", f"n{number}", profile)
+    node.pxectl("--yes", "boot", "once", f"n{number}", profile)
     return load_seed(client, node, mac)
 
 

@@ -25,7 +25,7 @@ def boot_once(lab, profile, disk):
     """Returns the machine's console after the agent has reported success and restarted it."""
     node, machine = lab.nodes[0], lab.machine("arm", MAC, "uefi-secure-arm64", memory=1024, disk=disk)
     node.pxectl("profile", "set", profile, "--chain", "shim", "--args", "console=ttyAMA0")
-    node.pxectl("boot", "once", "arm", profile)
+    node.pxectl("--yes", "boot", "once", "arm", profile)
     machine.start()
     try:
         wait_for("the agent to end", lambda: machine.process.poll() is not None or "pxe-agent: stopped" in machine.console(), BOOT_S)

@@ -192,7 +192,7 @@ def test_an_image_for_another_architecture_writes_nothing(healthy):
     node.pxectl("image", "add-loaders", "ipxe")
     node.pxectl("profile", "add", "arm64", "--disk-image", image, "--args", "console=ttyS0")
     with machine_with_two_disks(healthy, "uefi", "--var", "disk=size=1GB..") as machine:
-        node.pxectl("boot", "once", machine.name, "arm64")
+        node.pxectl("--yes", "boot", "once", machine.name, "arm64")
         machine.start()
         done = node.pxectl("boot", "show", machine.name, "--wait", check=False, timeout=BOOT_S)
         assert done.returncode == 1 and "no boot loader for x86_64" in done.stdout + done.stderr, done
@@ -202,7 +202,7 @@ def test_an_image_for_another_architecture_writes_nothing(healthy):
         run("mmd", *esp, "::EFI/debian")  # a loader that only a boot entry can start
         run("mcopy", *esp, healthy.dir / "user-data", "::EFI/debian/grubx64.efi")
         node.pxectl("profile", "add", "both", "--disk-image", image.rename(healthy.dir / "both.raw"), "--args", "console=ttyS0")
-        node.pxectl("boot", "once", machine.name, "both")
+        node.pxectl("--yes", "boot", "once", machine.name, "both")
         machine.start()
         assert "installed" in node.pxectl("boot", "show", machine.name, "--wait", timeout=BOOT_S).stdout
 

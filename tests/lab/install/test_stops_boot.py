@@ -72,7 +72,7 @@ class Server:
         return hashlib.sha256(self.disk.read_bytes()).digest()
 
     def arm(self, *options):
-        self.node.pxectl("boot", "once", self.name, *options, "write")
+        self.node.pxectl("--yes", "boot", "once", self.name, *options, "write")
         wait_for("the arming", lambda: "PHASE_ARMED" in self.node.pxectl("-o", "json", "boot", "show", self.name, check=False).stdout)
 
     def report(self, query):

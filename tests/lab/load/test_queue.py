@@ -111,7 +111,7 @@ def test_the_agent_waits_and_keeps_its_time_limit(lab, node, client, tmp_path):
     push_placeholder_agent(node, lab.dir / "agent")
     node.pxectl("profile", "add", "disk", "--disk-image", make_image(tmp_path / "image"))
     node.pxectl("host", "add", client.name, "--mac", client.mac)
-    node.pxectl("boot", "once", client.name, "disk")
+    node.pxectl("--yes", "boot", "once", client.name, "disk")
     assert client.udhcpc()
     seed = load_seed(client, node, client.mac)
     deadline_ms = int(node.json("boot", "show", client.name)["deadline_ms"])
