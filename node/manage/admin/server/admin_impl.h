@@ -85,7 +85,7 @@ enum admin_pending_kind {
 	ADMIN_PENDING_PUSH,    /* waits for the intake */
 	ADMIN_PENDING_LOG,     /* waits for the worker that reads the history */
 	ADMIN_PENDING_VERIFY,  /* waits for the puller's reading */
-	ADMIN_PENDING_COMMIT,  /* is told how far a pushed image is, by the timer */
+	ADMIN_PENDING_COMMIT,  /* the timer reports the progress of a pushed image */
 	ADMIN_PENDING_HOOK,    /* waits for who receives a webhook's test */
 	ADMIN_PENDING_LIST,    /* waits until this node's state is the newest */
 	ADMIN_PENDING_STATUS,  /* waits until the profiles of revision `number` are checked */
