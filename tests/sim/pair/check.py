@@ -10,9 +10,10 @@ from pathlib import Path
 MODEL = Path(__file__).resolve().with_name("retention.pml")
 # The parts with which bugs are planted, and the combinations that are searched exhaustively. All parts together have too many states for
 # that. The simulator combines them.
-WITH_BUGS = "SERVERS=2 END=2 DISK MEMBERS CLIENT"
-EXHAUSTED = ["SERVERS=1 END=4 DISK MEMBERS CLIENT", "SERVERS=2 END=2 MEMBERS CLIENT", "SERVERS=2 END=2 DISK CLIENT", "SERVERS=3 END=2"]
-PARTS = ("DISK", "MEMBERS", "CLIENT")
+WITH_BUGS = "SERVERS=1 END=3 DISK MEMBERS CLIENT POOL"
+EXHAUSTED = ["SERVERS=1 END=4 DISK MEMBERS CLIENT POOL", "SERVERS=2 END=2 MEMBERS CLIENT POOL", "SERVERS=2 END=2 DISK CLIENT POOL",
+             "SERVERS=3 END=2 POOL"]
+PARTS = ("DISK", "MEMBERS", "CLIENT", "POOL")
 
 
 def explore(model: Path, bug: int, parts: str) -> tuple[int, bool]:

@@ -1,6 +1,6 @@
 /* The rules by which leases end by agreement [R11], as a model for Spin.
  *
- * It has one address, one client, the committed state, and SERVERS servers, each of which may act alone
+ * It has one address, one client at a time, the committed state, and SERVERS servers, each of which may act alone
  * at any moment on any earlier state. The majority may commit at any moment too, so the model covers
  * every set of voters. A witness only votes, and therefore needs no variables. The invariant is that the
  * address is not free for another client while a server's extension may run.
@@ -9,8 +9,10 @@
  * commands may have the same stamp.
  *
  * With DISK, a server may restart from an older state, or lose its journal. With MEMBERS, servers join,
- * leave and are removed by force. With CLIENT, the address is also offered, released and declined. BUG
- * selects a rule to omit: check.py expects a violation for each of them.
+ * leave and are removed by force. With CLIENT, the address is also offered, released and declined. With
+ * POOL, each client may be a visitor, whose lease no server shares until it becomes a resident, and a free
+ * address may pass through the fallback pool of server 0. BUG selects a rule to omit: check.py expects a
+ * violation for each of them.
  */
 #define FREE_BY_THE_CLOCK         1
 #define EXTEND_A_LATER_LEASE      2
@@ -24,17 +26,22 @@
 #define FORGET_AN_EXPIRED_OFFER   10
 #define FORGET_A_QUARANTINE       11
 #define FORGET_A_LOST_JOURNAL     12
+#define UNSHARE_A_SHARED_LEASE    13
+#define EXTEND_A_VISITOR          14
+#define MERGE_AS_A_VISITOR        15
+#define RECALL_WITHOUT_THE_OWNER  16
+#define RETURN_A_LEASED_ADDRESS   17
 
 #define NEVER 255
 #define MIN(a, b) ((a) < (b) -> (a) : (b))
 #define MAX(a, b) ((a) > (b) -> (a) : (b))
 
-mtype = {Free, Offered, Returning, Bound, Released, Declined, Retained, Ending};
+mtype = {Free, Offered, Returning, Bound, Released, Declined, Retained, Ending, Fallback};
 
 /* The committed state. */
 mtype kind = Free;
 byte now;
-byte tenure;          /* when the client got the address, if a server was absent then */
+byte tenure;          /* when the client got the address, if a server was absent then; NEVER: a visitor */
 byte ending = NEVER;  /* when the end was proposed */
 bool is_listed[SERVERS] = true;
 byte absent[SERVERS] = NEVER;
@@ -56,7 +63,7 @@ byte entry[SERVERS] = NEVER; /* the stamp on which its journal entry was decided
 byte confirmed[SERVERS];     /* the newest stamp that the leader has heard from it */
 bool lost_runs;              /* an extension runs of which no journal has a record */
 
-#define SHARES(i)   (is_listed[i] && (absent[i] == NEVER || tenure <= absent[i]))
+#define SHARES(i)   (is_listed[i] && tenure != NEVER && tenure <= absent[i])
 #define CONFIRMS(i) (absent[i] == NEVER && confirmed[i] > ending)
 #define LETS_GO(i)  (!SHARES(i) || CONFIRMS(i) || (BUG == FREE_WITHOUT_THE_ABSENT && absent[i] != NEVER))
 #define IS_ABSENT(i) (is_listed[i] && absent[i] != NEVER)
@@ -70,13 +77,20 @@ bool lost_runs;              /* an extension runs of which no journal has a reco
 #define ALL(f) (f(0) && f(1) && f(2))
 #endif
 #define IS_PRESENT(i) (!IS_ABSENT(i))
-#define IS_SHARED   (kind != Free && kind != Offered && (!ALL(IS_AWAY) || awaits_lost))
+#define IS_LEASE    (kind != Free && kind != Offered && kind != Fallback)
+#define IS_SHARED   (IS_LEASE && tenure != NEVER && (!ALL(IS_AWAY) || awaits_lost))
 #define EXTENDABLE  (kind == Bound || kind == Returning || kind == Retained ||                     \
-	(kind == Ending && BUG == EXTEND_AN_ENDING_LEASE))
+	(kind == Fallback && _pid == 0) || (kind == Ending && BUG == EXTEND_AN_ENDING_LEASE))
 
 inline promise(next)
 {
 	tenure = ((IS_SHARED && BUG != RESTART_THE_TENURE) -> tenure : (ALL(IS_PRESENT) -> 0 : now));
+	kind = next; ending = NEVER
+}
+
+inline promise_to_visitor(next)
+{
+	tenure = ((IS_SHARED && BUG != UNSHARE_A_SHARED_LEASE) -> tenure : NEVER);
 	kind = next; ending = NEVER
 }
 
@@ -96,7 +110,7 @@ end:	do
 	/* It applies the log, syncs, restarts and reports. */
 	:: d_step { !is_off[_pid] -> stamp[_pid] = now;
 		may[_pid] = EXTENDABLE && until[_pid] == NEVER && is_listed[_pid] &&
-			(SHARES(_pid) || BUG == EXTEND_A_LATER_LEASE) }
+			(SHARES(_pid) || BUG == (tenure == NEVER -> EXTEND_A_VISITOR : EXTEND_A_LATER_LEASE)) }
 	:: d_step { DISK && !is_off[_pid] -> disk_may[_pid] = may[_pid]; disk_stamp[_pid] = stamp[_pid] }
 	:: d_step { DISK && !is_off[_pid] -> may[_pid] = disk_may[_pid]; stamp[_pid] = disk_stamp[_pid] }
 	:: d_step { !is_off[_pid] -> confirmed[_pid] = MAX(confirmed[_pid],
@@ -105,8 +119,18 @@ end:	do
 
 	/* It extends the lease alone, after it has written its journal. */
 	:: d_step { !is_off[_pid] && may[_pid] -> entry[_pid] = MIN(entry[_pid], stamp[_pid]) }
-	/* The merge promises the address for as long as any extension runs. */
-	:: d_step { !is_off[_pid] && !IS_IDLE(_pid) -> promise(Bound); entry[_pid] = NEVER }
+	/* The merge promises the address for as long as any extension runs. The server may not learn of the
+	 * merge, so it shares the lease. */
+	:: d_step { !is_off[_pid] && !IS_IDLE(_pid) ->
+		if
+		:: BUG == MERGE_AS_A_VISITOR -> promise_to_visitor(Bound)
+		:: else -> promise(Bound); tenure = MIN(tenure, absent[_pid])
+		fi;
+		entry[_pid] = NEVER }
+	/* It returns its fallback address, for example because the previous client has come back. Its journal
+	 * records that first. */
+	:: d_step { kind == Fallback && _pid == 0 && !is_off[0] && !awaits_lost &&
+		(IS_IDLE(0) || BUG == RETURN_A_LEASED_ADDRESS) -> may[0] = false; disk_may[0] = false; free() }
 	:: d_step { DISK && !is_off[_pid] && !IS_IDLE(_pid) -> entry[_pid] = NEVER; lost_runs = true;
 		awaits_lost = BUG != FORGET_A_LOST_JOURNAL }
 
@@ -131,14 +155,17 @@ active proctype majority()
 {
 end:	do
 	:: d_step { now < END -> now++ }
-	:: d_step { kind != Declined -> promise(Bound) }
+	:: d_step { kind != Declined && kind != Fallback -> promise(Bound) }
+	:: d_step { POOL && kind != Declined && kind != Fallback -> promise_to_visitor(Bound) }
+	:: d_step { POOL && kind == Free -> kind = Fallback }
+	:: d_step { kind == Fallback && BUG == RECALL_WITHOUT_THE_OWNER -> free() }
 	:: d_step { CLIENT && kind == Free -> kind = Offered }
 	:: d_step { CLIENT && (kind == Retained || kind == Ending) -> promise(Returning) }
 	:: d_step { CLIENT && kind == Bound -> kind = Released }
-	:: d_step { CLIENT && kind != Free && kind != Offered -> promise(Declined) }
+	:: d_step { CLIENT && IS_LEASE -> promise(Declined) }
 
 	/* The sweep, by the clock. */
-	:: d_step { kind != Free && kind != Retained && kind != Ending ->
+	:: d_step { kind != Free && kind != Retained && kind != Ending && kind != Fallback ->
 		if
 		:: IS_SHARED && BUG != FREE_BY_THE_CLOCK &&
 			!(kind == Returning && BUG == FORGET_AN_EXPIRED_OFFER) &&
