@@ -5,6 +5,7 @@
 #include "store/model/lookup/lookup_agreement.h"
 #include "store/model/lookup/lookup_ended.h"
 #include "store/model/update/mutate.h"
+#include "store/model/update/pool_fill.h"
 
 #include <stdlib.h>
 
@@ -94,6 +95,7 @@ Pxe__Verdict apply_agree(struct apply *a, const Pxe__Agree *agree)
 		return internal_refuse(
 			a, INVALID, "the agreement has a pair, or a stamp in the future");
 	a->model->agreement = model_agreement_after(a->model, agree, a->now_ms);
+	pool_fill_on_agreement(a->model);
 	ended_conclude(a, agree->agreed_ms);
 	if (agree->proposes)
 		ended_propose(a);

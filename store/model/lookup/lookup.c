@@ -400,19 +400,6 @@ static uint64_t *lookup_count_over(const struct model *model, uint64_t now_ms)
 	return over;
 }
 
-static uint64_t lookup_count_blocked(
-	const struct model *model, const struct ended_retained *retained)
-{
-	if (!agreement_has_absent(&model->agreement))
-		return 0;
-	uint64_t count = retained->plain.count;
-	for (size_t i = 0; i < retained->with_tenure.count; i++)
-		count += agreement_blocker(&model->agreement,
-				 lease_record_of_released(retained->with_tenure.nodes[i])
-					 ->tenure_ms) != NULL;
-	return count;
-}
-
 size_t model_pool_uses(
 	const struct model *model, uint64_t now_ms, struct model_pool_use *ret_uses, size_t max)
 {
@@ -431,7 +418,7 @@ size_t model_pool_uses(
 		ret_uses[i].used = span->count[POOL_RESERVED] + span->count[POOL_LEASED] -
 				   over[span - model->pools.spans];
 		ret_uses[i].reserve = span->in_blocks;
-		ret_uses[i].retained = lookup_count_blocked(model, &span->ended.retained);
+		ret_uses[i].retained = span->ended.count[ENDED_QUEUE_BLOCKED];
 	}
 	free(over);
 	return count;

@@ -31,8 +31,7 @@ bool model_ended_lease_of_client(const struct model *model, const char *subnet,
 bool model_retained_lease_of_ip(const struct model *model, ipaddr ip, struct lease *ret_lease)
 {
 	const struct lease_record *record = lease_table_find(&model->ended.table, ip);
-	return record != NULL &&
-	       (record->queue == ENDED_QUEUE_RETAINED || record->queue == ENDED_QUEUE_ENDING) &&
+	return ended_is_retained(record) && ended_queue_is_of_pool(record->queue) &&
 	       ended_copy(record, ret_lease);
 }
 
@@ -83,22 +82,17 @@ size_t model_oldest_remembered(const struct model *model, const Pxe__Subnet *sub
 
 /* ---- ends */
 
-/* Stores the oldest addresses that no absent server blocks. */
-static size_t ended_oldest_retained(const struct model *model,
-	const struct ended_retained *retained, ipaddr *ret_ips, size_t max)
+/* Stores the oldest addresses of a queue, and returns their number. */
+static size_t ended_oldest(const struct heap *queue, ipaddr *ret_ips, size_t max)
 {
 	struct heap_walk walk = {0};
-	struct heap_node *node;
+	const struct heap_node *node;
 	size_t count = 0;
 	if (max == 0)
 		return 0;
-	if (!agreement_has_absent(&model->agreement))
-		heap_walk_add(&walk, &retained->plain);
-	heap_walk_add(&walk, &retained->with_tenure);
+	heap_walk_add(&walk, queue);
 	while (count < max && (node = heap_walk_next(&walk)) != NULL)
-		if (agreement_blocker(
-			    &model->agreement, lease_record_of_released(node)->tenure_ms) == NULL)
-			ret_ips[count++] = node->ip;
+		ret_ips[count++] = node->ip;
 	heap_walk_fini(&walk);
 	return count;
 }
@@ -106,7 +100,7 @@ static size_t ended_oldest_retained(const struct model *model,
 /* How many more free addresses the pool needs. */
 static size_t ended_shortage(const struct pool_span *span)
 {
-	const size_t usable = pool_span_free_count(span) + span->ended.ending_count;
+	const size_t usable = pool_span_free_count(span) + span->ended.count[ENDED_QUEUE_ENDING];
 	const size_t size =
 		pool_span_free_count(span) + span->count[POOL_KEPT] + span->count[POOL_LEASED];
 	const size_t wanted = (size + ENDED_FREE_PART - 1) / ENDED_FREE_PART;
@@ -119,26 +113,21 @@ static size_t ended_shortage(const struct pool_span *span)
 static size_t ended_oldest_of_excess(const struct model *model, ipaddr *ret_ips, size_t max)
 {
 	const struct lease_table *table = &model->ended.table;
-	struct heap_walk walk = {0};
-	size_t count = 0;
 	if (table->count <= MODEL_LEASES_MAX || !ended_is_retained(lease_table_first(table)) ||
 		table->released.count > 0 || agreement_has_absent(&model->agreement))
 		return 0;
-	heap_walk_add(&walk, &table->freeing);
-	while (count < internal_min(max, table->count - MODEL_LEASES_MAX))
-		ret_ips[count++] = heap_walk_next(&walk)->ip;
-	heap_walk_fini(&walk);
-	return count;
+	return ended_oldest(
+		&table->freeing, ret_ips, internal_min(max, table->count - MODEL_LEASES_MAX));
 }
 
 size_t model_due_ends(const struct model *model, ipaddr *ret_ips, size_t max)
 {
 	if (model->ended.table.count == 0)
 		return 0;
-	size_t count = ended_oldest_retained(model, &model->ended.unwanted, ret_ips, max);
+	size_t count = ended_oldest(&model->ended.unwanted, ret_ips, max);
 	for (size_t i = 0; i < model->pools.span_count && count < max; i++) {
 		const struct pool_span *span = &model->pools.spans[i];
-		count += ended_oldest_retained(model, &span->ended.retained, ret_ips + count,
+		count += ended_oldest(&span->ended.retained, ret_ips + count,
 			internal_min(ended_shortage(span), max - count));
 	}
 	return count > 0 ? count : ended_oldest_of_excess(model, ret_ips, max);
@@ -152,12 +141,10 @@ uint64_t model_first_ending_ms(const struct model *model)
 
 bool model_frees_soon(const struct model *model, const Pxe__Subnet *subnet)
 {
-	ipaddr ip;
 	const struct pool_span *span, *end = ended_spans(model, subnet, &span);
 	for (; span != end; span++)
-		if (span->ended.ending_count > 0 ||
-			(ended_shortage(span) > 0 &&
-				ended_oldest_retained(model, &span->ended.retained, &ip, 1) > 0))
+		if (span->ended.count[ENDED_QUEUE_ENDING] > 0 ||
+			(ended_shortage(span) > 0 && span->ended.retained.count > 0))
 			return true;
 	return false;
 }

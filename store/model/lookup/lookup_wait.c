@@ -86,8 +86,7 @@ void model_each_waiting(const struct model *model,
 			visit(ctx, host, ip);
 		previous_ip = ip;
 	}
-	wait_each_unwanted(model, &model->ended.unwanted.plain, visit, ctx);
-	wait_each_unwanted(model, &model->ended.unwanted.with_tenure, visit, ctx);
+	wait_each_unwanted(model, &model->ended.unwanted_blocked, visit, ctx);
 	for (size_t i = 0; (block = internal_at(model, RECORD_BLOCK, i)) != NULL; i++) {
 		uint64_t unusable = block->mask & ~model_block_usable(model, block, &leased);
 

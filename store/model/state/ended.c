@@ -2,47 +2,49 @@
 
 #include <assert.h>
 
-void ended_retained_fini(struct ended_retained *retained)
+void ended_pool_fini(struct ended_pool *pool)
 {
-	heap_fini(&retained->plain);
-	heap_fini(&retained->with_tenure);
+	heap_fini(&pool->remembered);
+	heap_fini(&pool->retained);
 }
 
 void ended_fini(struct ended *ended)
 {
-	ended_retained_fini(&ended->unwanted);
+	heap_fini(&ended->unwanted);
+	heap_fini(&ended->unwanted_blocked);
 	lease_table_fini(&ended->table);
 }
 
+/* Returns NULL for a queue that is only counted. */
 static struct heap *ended_heap_of(
-	struct ended *ended, struct ended_pool *pool, const struct lease_record *record)
+	struct ended *ended, struct ended_pool *pool, enum ended_queue queue)
 {
-	if (record->queue == ENDED_QUEUE_REMEMBERED)
-		return &pool->remembered;
-	struct ended_retained *retained =
-		record->queue == ENDED_QUEUE_RETAINED ? &pool->retained : &ended->unwanted;
-	return record->tenure_ms == 0 ? &retained->plain : &retained->with_tenure;
-}
-
-void ended_enqueue(struct ended *ended, struct ended_pool *pool, struct lease_record *record,
-	enum ended_queue queue)
-{
-	assert(record->queue == ENDED_QUEUE_NONE);
-	record->queue = (uint8_t)queue;
-	if (queue == ENDED_QUEUE_ENDING) {
-		pool->ending_count++;
-	} else if (queue != ENDED_QUEUE_NONE) {
-		assert(record->released_ms == 0);
-		record->released.at_ms = record->expires_ms;
-		heap_put(ended_heap_of(ended, pool, record), &record->released);
+	switch ((unsigned)queue) {
+	case ENDED_QUEUE_REMEMBERED: return &pool->remembered;
+	case ENDED_QUEUE_RETAINED: return &pool->retained;
+	case ENDED_QUEUE_UNWANTED: return &ended->unwanted;
+	case ENDED_QUEUE_UNWANTED_BLOCKED: return &ended->unwanted_blocked;
+	default: return NULL;
 	}
 }
 
-void ended_dequeue(struct ended *ended, struct ended_pool *pool, struct lease_record *record)
+void ended_move(struct ended *ended, struct ended_pool *pool, struct lease_record *record,
+	enum ended_queue queue)
 {
-	if (record->queue == ENDED_QUEUE_ENDING)
-		pool->ending_count--;
-	else if (record->queue != ENDED_QUEUE_NONE)
-		heap_remove(ended_heap_of(ended, pool, record), &record->released);
-	record->queue = ENDED_QUEUE_NONE;
+	struct heap *from = ended_heap_of(ended, pool, record->queue);
+	struct heap *to = ended_heap_of(ended, pool, queue);
+	if (record->queue == queue)
+		return;
+	if (from != NULL)
+		heap_remove(from, &record->released);
+	if (ended_queue_is_of_pool(record->queue))
+		pool->count[record->queue]--;
+	record->queue = (uint8_t)queue;
+	if (ended_queue_is_of_pool(queue))
+		pool->count[queue]++;
+	if (to != NULL) {
+		assert(record->released_ms == 0);
+		record->released.at_ms = record->expires_ms;
+		heap_put(to, &record->released);
+	}
 }

@@ -13,8 +13,8 @@
  *   | ending     | not 0       | the proposal | its client
  *   | remembered | 0           | 0            | its client; others when the pool has no unused address
  *
- * Retained and remembered records also wait in a queue, the oldest first. pool_fill.c derives it from
- * the use of the address.
+ * Each record also belongs to a queue. pool_fill.c derives it from the use of the address and from the
+ * absent servers, so the oldest record of a queue can always be used.
  */
 #ifndef STORE_MODEL_STATE_ENDED_H
 #define STORE_MODEL_STATE_ENDED_H
@@ -23,27 +23,31 @@
 
 enum ended_queue {
 	ENDED_QUEUE_NONE,
-	ENDED_QUEUE_REMEMBERED, /* ended_pool.remembered */
-	ENDED_QUEUE_RETAINED,   /* ended_pool.retained */
-	ENDED_QUEUE_ENDING,     /* only counted, in ended_pool.ending_count */
-	ENDED_QUEUE_UNWANTED,   /* ended.unwanted */
-};
-
-/* An absent server blocks every lease without a tenure_ms, so those are kept apart. */
-struct ended_retained {
-	struct heap plain, with_tenure;
+	ENDED_QUEUE_UNWANTED,         /* retained, but reserved or outside the pools */
+	ENDED_QUEUE_UNWANTED_BLOCKED, /* the same, and shared by an absent server */
+	/* The remaining queues belong to a pool. */
+	ENDED_QUEUE_REMEMBERED, /* its address is POOL_REMEMBERED */
+	ENDED_QUEUE_RETAINED,
+	ENDED_QUEUE_BLOCKED, /* retained, and shared by an absent server */
+	ENDED_QUEUE_ENDING,
+	ENDED_QUEUES
 };
 
 struct ended_pool {
-	struct heap remembered; /* those whose address is POOL_REMEMBERED */
-	struct ended_retained retained;
-	size_t ending_count;
+	struct heap remembered, retained; /* the other queues are only counted */
+	size_t count[ENDED_QUEUES];
 };
 
 struct ended {
 	struct lease_table table;
-	struct ended_retained unwanted; /* their addresses are reserved, or no pool leases them */
+	struct heap unwanted, unwanted_blocked;
+	uint64_t absent_ms; /* the latest absence that the queues reflect; 0: none */
 };
+
+static inline bool ended_queue_is_of_pool(enum ended_queue queue)
+{
+	return queue >= ENDED_QUEUE_REMEMBERED;
+}
 
 static inline bool ended_is_record(const struct lease_record *record)
 {
@@ -57,12 +61,10 @@ static inline bool ended_is_retained(const struct lease_record *record)
 }
 
 void ended_fini(struct ended *ended);
-void ended_retained_fini(struct ended_retained *retained);
+void ended_pool_fini(struct ended_pool *pool);
 
-/* `pool` is that of the record's address, or NULL. The record must be in no queue. */
-void ended_enqueue(struct ended *ended, struct ended_pool *pool, struct lease_record *record,
+/* Moves the record to another queue. `pool` is that of its address, or NULL. */
+void ended_move(struct ended *ended, struct ended_pool *pool, struct lease_record *record,
 	enum ended_queue queue);
-/* Does nothing if the record is in no queue. */
-void ended_dequeue(struct ended *ended, struct ended_pool *pool, struct lease_record *record);
 
 #endif

@@ -7,8 +7,7 @@
 void pool_span_fini(struct pool_span *span)
 {
 	free(span->bits[0]);
-	heap_fini(&span->ended.remembered);
-	ended_retained_fini(&span->ended.retained);
+	ended_pool_fini(&span->ended);
 }
 
 void pool_map_fini(struct pool_map *map)

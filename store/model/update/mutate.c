@@ -400,6 +400,7 @@ void mutate_put_clock(struct apply *a)
 	clock->last_rollout = model->last_rollout;
 	real_time_store(&model->real_time, clock);
 	agreement_store(&model->agreement, clock);
+	pool_fill_on_agreement(model);
 	mutate_put(a, RECORD_CLOCK, &clock->base);
 }
 
@@ -491,6 +492,7 @@ static void mutate_load_clock(struct model *model, const ProtobufCMessage *messa
 	model->last_rollout = clock->last_rollout;
 	real_time_load(&model->real_time, clock);
 	agreement_load(&model->agreement, clock);
+	pool_fill_on_agreement(model);
 }
 
 int model_load(struct model *model, const uint8_t *key, size_t key_bytes, const uint8_t *value,

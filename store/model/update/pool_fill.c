@@ -110,12 +110,15 @@ static enum pool_use pool_use_of(const struct model *model, const struct pool_sp
 	return ended != NULL ? POOL_REMEMBERED : POOL_FREE;
 }
 
-static enum ended_queue pool_queue_of(const struct lease_record *ended, enum pool_use use)
+static enum ended_queue pool_queue_of(
+	const struct model *model, const struct lease_record *ended, enum pool_use use)
 {
 	if (!ended_is_retained(ended))
 		return use == POOL_REMEMBERED ? ENDED_QUEUE_REMEMBERED : ENDED_QUEUE_NONE;
 	if (ended->released_ms != 0)
 		return use == POOL_KEPT ? ENDED_QUEUE_ENDING : ENDED_QUEUE_NONE;
+	if (agreement_blocker(&model->agreement, ended->tenure_ms) != NULL)
+		return use == POOL_KEPT ? ENDED_QUEUE_BLOCKED : ENDED_QUEUE_UNWANTED_BLOCKED;
 	return use == POOL_KEPT ? ENDED_QUEUE_RETAINED : ENDED_QUEUE_UNWANTED;
 }
 
@@ -123,11 +126,9 @@ static enum ended_queue pool_queue_of(const struct lease_record *ended, enum poo
 static void pool_fill_queue(
 	struct model *model, struct pool_span *span, struct lease_record *ended, enum pool_use use)
 {
-	struct ended_pool *pool = span != NULL ? &span->ended : NULL;
-	if (ended == NULL || ended->queue == pool_queue_of(ended, use))
-		return;
-	ended_dequeue(&model->ended, pool, ended);
-	ended_enqueue(&model->ended, pool, ended, pool_queue_of(ended, use));
+	if (ended != NULL)
+		ended_move(&model->ended, span != NULL ? &span->ended : NULL, ended,
+			pool_queue_of(model, ended, use));
 }
 
 void pool_fill_one(
@@ -256,7 +257,24 @@ void pool_fill_on_ip(struct model *model, ipaddr ip)
 void pool_fill_dequeue(struct model *model, struct lease_record *ended)
 {
 	struct pool_span *span = pool_fill_span_of(model, ended->ip);
-	ended_dequeue(&model->ended, span != NULL ? &span->ended : NULL, ended);
+	ended_move(&model->ended, span != NULL ? &span->ended : NULL, ended, ENDED_QUEUE_NONE);
+}
+
+void pool_fill_on_agreement(struct model *model)
+{
+	const struct lease_table *table = &model->ended.table;
+	uint64_t absent_ms = 0;
+	for (unsigned i = 0; i < model->agreement.count; i++)
+		absent_ms = internal_max(absent_ms, model->agreement.member[i].absent_ms);
+	if (absent_ms == model->ended.absent_ms)
+		return;
+	model->ended.absent_ms = absent_ms;
+	for (size_t i = 0; i < table->count; i++) {
+		struct lease_record *ended = lease_table_at(table, i);
+		if (ended_is_retained(ended))
+			pool_fill_queue(model, pool_fill_span_of(model, ended->ip), ended,
+				ended_queue_is_of_pool(ended->queue) ? POOL_KEPT : POOL_NEVER);
+	}
 }
 
 static void pool_subnet_drop(struct pool_map *map, const Pxe__Subnet *subnet)

@@ -15,6 +15,8 @@ void pool_fill_on_subnet(struct model *model, const Pxe__Subnet *old, const Pxe_
 void pool_fill_on_pool(struct model *model, const Pxe__Pool *old, const Pxe__Pool *now);
 /* The address's lease, reservation, block, holds, or use by the cluster itself changed. */
 void pool_fill_on_ip(struct model *model, ipaddr ip);
+/* The agreement may have changed. When a server fails or returns, this visits every ended lease. */
+void pool_fill_on_agreement(struct model *model);
 /* To be called before an ended lease is replaced or removed. */
 void pool_fill_dequeue(struct model *model, struct lease_record *ended);
 /* Set the use of an address of the span as the records have it. subnet: its pool's, NULL: none. */
