@@ -125,18 +125,12 @@ bool doctor_retains_leases(const struct doctor *doctor)
 {
 	return doctor->status->partner[0] != '\0' ||
 	       (doctor->settings != NULL &&
-		       doctor->settings->retain_leases == PXE__TOGGLE__TOGGLE_YES);
+		       doctor->settings->retain_leases != PXE__TOGGLE__TOGGLE_NO);
 }
 
-/* An operator who has set it to `no` has decided, and is not reminded. */
-static void check_retention(struct doctor *doctor, const Pxe__Settings *settings)
+static void check_retention(struct doctor *doctor)
 {
 	const Pxe__Status *status = doctor->status;
-
-	if (settings->retain_leases == PXE__TOGGLE__TOGGLE_UNSET && status->voters > 2 &&
-		status->n_pools > 0 && settings->dhcp == PXE__DHCP_MODE__DHCP_ON)
-		finding_add(&doctor->list, FINDING_NOTE, "leases", CODE(leases_not_retained),
-			"if only one server is left, it drops the machines that have addresses from pools");
 	const bool retains = doctor_retains_leases(doctor);
 
 	for (size_t i = 0; retains && status->n_nodes > 1 && i < status->n_pools; i++)
@@ -157,6 +151,6 @@ void doctor_network(struct doctor *doctor)
 	if (doctor->settings != NULL) {
 		check_interfaces(doctor, doctor->settings->boot_interface_only);
 		check_file_address6(doctor, doctor->settings);
-		check_retention(doctor, doctor->settings);
+		check_retention(doctor);
 	}
 }

@@ -29,6 +29,8 @@ enum state_level {
 	STATE_LEVEL_LATE_RESULTS = 9,
 	/* A replaced version stays while a machine that may have mounted it has a lease. */
 	STATE_LEVEL_MOUNTED_VERSIONS = 9,
+	/* A pool that reuses addresses retains only the leases of residents. retain-leases is on by default. */
+	STATE_LEVEL_RESIDENTS = 9,
 };
 
 /* The highest one. */

@@ -3,6 +3,7 @@
 #include "proto/rule/field/defaults.h"
 #include "store/model/lookup/lookup_agreement.h"
 #include "store/model/lookup/lookup_ended.h"
+#include "store/model/state_level.h"
 #include <assert.h>
 
 #define AGREE_HEARING_MS 1500  /* a new leader has heard from every running server by then */
@@ -61,7 +62,8 @@ static bool agree_retains(const struct duty_view *view, const Pxe__Member *const
 	const bool votes = raft_conf_is_voter(view->conf, member->id);
 	if (count < 2 || member->role != PXE__MEMBER_ROLE__MEMBER_FULL || member->forced)
 		return false;
-	if (toggle_is_on(model_settings(view->model)->retain_leases, DEFAULT_RETAIN_LEASES))
+	if (toggle_is_on(model_settings(view->model)->retain_leases,
+		    DEFAULT_RETAIN_LEASES && state_level_is(view->model, STATE_LEVEL_RESIDENTS)))
 		return true;
 	for (size_t i = 0; voters == 1 && i < count; i++)
 		if (members[i]->draining && !raft_conf_is_voter(view->conf, members[i]->id))

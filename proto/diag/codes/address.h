@@ -53,9 +53,6 @@ DIAG_CODE(pool_blocked,
 	"A pool runs short, because expired leases cannot end while a server is down.",
 	". Start %s, or if it is permanently off, free them with: pxectl node remove %s --force",
 	"");
-DIAG_CODE(leases_not_retained,
-	"The last running server of this cluster would drop its leases from pools.",
-	". To keep them, run: pxectl cluster set retain-leases=yes", "");
 DIAG_CODE(pool_too_full_to_retain,
 	"A pool is too full for the last running server to keep the address of every machine.",
 	". Make the pool half as large again as the number of its machines", "");

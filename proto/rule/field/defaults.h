@@ -32,7 +32,7 @@
 #define DEFAULT_API                 false
 #define DEFAULT_HTTPS               false
 #define DEFAULT_HTTPS_BOOT          false
-#define DEFAULT_RETAIN_LEASES       false
+#define DEFAULT_RETAIN_LEASES       true
 #define DEFAULT_SERVICE_MAC         false
 #define DEFAULT_HTTP_TAKEOVER       true
 #define DEFAULT_FIREWALL_CHECK      true

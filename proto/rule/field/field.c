@@ -423,9 +423,8 @@ static const struct field fields[] = {
 			"nodes' switch ports"},
 	{OF(SETTINGS), "retain_leases", "retain_leases", "retain-leases", FIELD_TOGGLE,
 		YES_NO_OR(DEFAULT_RETAIN_LEASES),
-		.help = "the last running server keeps all machines, also with three or more voters; "
-			"while a server is down, the addresses of machines that have left stay "
-			"blocked"},
+		.help = "the last running server keeps the site's machines, also with three or more "
+			"voters; while a server is down, their addresses go to no other machine"},
 	{OF(SETTINGS), "arming_limit_s", "arming_limit", "arming-limit", FIELD_SECONDS,
 		RULE_ARMING_MIN_S, RULE_ARMING_MAX_S, .preset = DEFAULT_ARMING_LIMIT_S,
 		.has_none = true,

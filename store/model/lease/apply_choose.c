@@ -302,7 +302,7 @@ Pxe__Verdict apply_choose_none(struct apply *a, const struct lease_asker *asker)
 	for (size_t i = begin; i < end; i++) {
 		const struct ended_pool *ended = &a->model->pools.spans[i].ended;
 		size += pool_span_size(&a->model->pools.spans[i]);
-		for (enum ended_queue queue = ENDED_QUEUE_RETAINED; queue < ENDED_QUEUES; queue++)
+		for (enum ended_queue queue = ENDED_QUEUE_VISITORS; queue < ENDED_QUEUES; queue++)
 			retained += ended->count[queue];
 	}
 	const char *name = asker->subnet->name;

@@ -4,6 +4,7 @@
 #include "proto/rule/machine/derived_ip.h"
 #include "store/model/lookup/lookup_agreement.h"
 #include "store/model/lookup/lookup_ended.h"
+#include "store/model/state_level.h"
 #include "store/model/update/mutate.h"
 #include "store/model/update/pool_fill.h"
 
@@ -26,6 +27,15 @@ struct lease_record *apply_ended_excess(const struct model *model)
 											: NULL;
 }
 
+/* The machine may have been declared since its last renewal, or that renewal is from level 8. */
+static bool ended_becomes_resident(const struct model *model, const struct lease_record *record)
+{
+	return state_level_is(model, STATE_LEVEL_RESIDENTS) && !record->is_resident &&
+	       (internal_machine_of_lease(model, record) != NULL ||
+		       (record->since_ms != 0 &&
+			       record->started_ms >= record->since_ms + ENDED_RESIDENT_MS));
+}
+
 static void ended_write(
 	struct apply *a, struct lease_record *record, bool is_retained, uint64_t ending_ms)
 {
@@ -37,6 +47,7 @@ static void ended_write(
 	lease.tenure_ms = is_retained ? lease.tenure_ms : 0;
 	lease.released_ms = ending_ms;
 	lease.returning = false;
+	lease.resident |= is_retained && ended_becomes_resident(a->model, record);
 	mutate_put_lease(a, &lease);
 }
 
@@ -84,8 +95,11 @@ static void ended_propose(struct apply *a)
 {
 	ipaddr *ips = mem_alloc(ENDED_COMMAND_MAX * sizeof *ips);
 	const size_t count = model_due_ends(a->model, ips, ENDED_COMMAND_MAX);
-	for (size_t i = 0; i < count; i++)
-		ended_write(a, lease_table_find(&a->model->ended.table, ips[i]), true, a->now_ms);
+	for (size_t i = 0; i < count; i++) {
+		struct lease_record *record = lease_table_find(&a->model->ended.table, ips[i]);
+		ended_write(
+			a, record, true, ended_becomes_resident(a->model, record) ? 0 : a->now_ms);
+	}
 	free(ips);
 }
 

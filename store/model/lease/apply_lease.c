@@ -24,9 +24,11 @@
 #include "proto/diag/codes/general.h"
 #include "proto/diag/codes/object.h"
 #include "store/model/lease/apply_choose.h"
+#include "store/model/lookup/lookup_ended.h"
 #include "store/model/lookup/lookup_ip6.h"
 #include "store/model/lookup/usage.h"
 #include "store/model/state/levels.h"
+#include "store/model/state_level.h"
 #include "store/model/update/mutate.h"
 
 #define LEASE_SWEEP_DEFAULT 256
@@ -42,6 +44,21 @@ static struct lease_record *lease_write(struct apply *a, Pxe__Lease *lease)
 	return mutate_put_lease(a, lease);
 }
 
+/* `own` is the record of the address if it is the asker's, or NULL. A machine that releases its lease when
+ * it restarts has not returned to it: it must have been away for a lease time. */
+static bool lease_is_of_resident(
+	const struct apply *a, const struct lease_asker *asker, const struct lease_record *own)
+{
+	if (asker->host != NULL || (own != NULL && own->is_resident))
+		return true;
+	if (own == NULL || own->since_ms == 0)
+		return false;
+	return a->now_ms >= own->since_ms + ENDED_RESIDENT_MS ||
+	       (a->now_ms >= own->expires_ms &&
+		       (a->now_ms - own->started_ms) / 1000 >=
+			       model_lease_time_s(a->model, asker->subnet, asker->who, own->ip, 0));
+}
+
 /* The lease of `ip` for the asker to build on: its machine's own as it is, else a fresh one. Of a
  * lease that ended, only what is known of the client is kept. */
 static Pxe__Lease lease_draft(struct apply *a, const struct lease_asker *asker,
@@ -49,12 +66,18 @@ static Pxe__Lease lease_draft(struct apply *a, const struct lease_asker *asker,
 {
 	const Pxe__ClientInfo *who = asker->who;
 	Pxe__Lease lease = PXE__LEASE__INIT;
-	if (record != NULL && lease_asker_is_mine(a, asker, record))
+	const bool is_mine = record != NULL && lease_asker_is_mine(a, asker, record);
+	if (is_mine)
 		lease = lease_record_view(record, ip_bytes);
 	if (record != NULL &&
 		(ended_is_record(record) || internal_lease_has_ended(a->model, record, a->now_ms)))
 		lease.since_ms = lease.promised_ms = lease.released_ms = 0;
 	lease.tenure_ms = internal_lease_tenure_ms(a->model, record, a->now_ms);
+	if (state_level_is(a->model, STATE_LEVEL_RESIDENTS)) {
+		lease.resident = lease_is_of_resident(a, asker, is_mine ? record : NULL);
+		if (!lease.resident && model_visit_ends_by_clock(a->model, ip, record))
+			lease.tenure_ms = AGREEMENT_BY_CLOCK;
+	}
 	lease.returning = false;
 	lease.ip = msg_ip_field(ip, ip_bytes);
 	lease.client = who->client;

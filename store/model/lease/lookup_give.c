@@ -27,7 +27,7 @@ static bool lookup_has_reserve(const Pxe__Member *member)
 	return member != NULL && member->role == PXE__MEMBER_ROLE__MEMBER_FULL && !member->removing;
 }
 
-static size_t lookup_voters(const struct model *model)
+size_t internal_voters(const struct model *model)
 {
 	const Pxe__Member *member;
 	size_t voters = 0;
@@ -38,14 +38,14 @@ static size_t lookup_voters(const struct model *model)
 
 bool model_offers_are_firm(const struct model *model)
 {
-	return lookup_voters(model) == 2;
+	return internal_voters(model) == 2;
 }
 
 /* The survivor of a pair has only its fallback pool for as long as the outage lasts. */
 static bool lookup_is_default_pair(const struct model *model)
 {
 	const Pxe__Settings *settings = model_settings(model);
-	return settings != NULL && settings->reserve_percent == 0 && lookup_voters(model) == 2;
+	return settings != NULL && settings->reserve_percent == 0 && internal_voters(model) == 2;
 }
 
 /* Three eighths, which leaves room to refill before a third is reached. A small pool rounds up to a
@@ -76,7 +76,7 @@ static uint64_t lookup_target(
 	if (sharers == 2 && lookup_is_default_pair(model))
 		return lookup_pair_target(free + held);
 	uint64_t target = (free + held) * percent / 100 / sharers;
-	if (is_default && lookup_voters(model) >= 3)
+	if (is_default && internal_voters(model) >= 3)
 		target = internal_min(target,
 			internal_max((free + held) * DEFAULT_RESERVE_MEMBER_PERCENT / 100, 1));
 	/* A dead member's addresses count in `held`, and it cannot return them. This bound is above

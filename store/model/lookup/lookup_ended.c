@@ -1,11 +1,14 @@
 #include "store/model/lookup/lookup_ended.h"
 
 #include "store/model/state/internal.h"
+#include "store/model/state_level.h"
 
 /* A pool keeps a third of its addresses free, so that a quarter can turn over while a server is absent. */
 #define ENDED_FREE_PART 3
 /* If fallback pools have all of those, it frees this part in addition. */
 #define ENDED_EMPTY_PART 16
+/* For that third, a resident's lease is ended only after this time. */
+#define ENDED_AWAY_MS (7 * ENDED_RESIDENT_MS)
 
 static bool ended_copy(const struct lease_record *record, struct lease *ret_lease)
 {
@@ -80,33 +83,109 @@ size_t model_oldest_remembered(const struct model *model, const Pxe__Subnet *sub
 	return count;
 }
 
+/* ---- visitors */
+
+/* The addresses that the pool leases. */
+static size_t ended_size(const struct pool_span *span)
+{
+	return pool_span_free_count(span) + span->count[POOL_KEPT] + span->count[POOL_LEASED];
+}
+
+/* Those without a record, also in fallback pools. */
+static size_t ended_unused(const struct pool_span *span)
+{
+	size_t count = pool_span_free_count(span) + span->count[POOL_KEPT];
+	for (enum ended_queue queue = ENDED_QUEUE_REMEMBERED; queue < ENDED_QUEUES; queue++)
+		count -= span->ended.count[queue];
+	return count;
+}
+
+/* Returns true if the pool has no unused addresses to spare. */
+static bool ended_is_short(const struct pool_span *span)
+{
+	return ended_unused(span) * ENDED_FREE_PART < ended_size(span);
+}
+
+/* A pool that has only filled up shows no sign of changing machines. The survivor of a pair needs its share
+ * of every lease, and a pair reuses no address without it anyway. */
+bool model_visit_ends_by_clock(const struct model *model, ipaddr ip, const struct lease_record *old)
+{
+	const struct pool_span *span = pool_map_span_of(&model->pools, ip);
+	if (span == NULL || !ended_is_short(span) ||
+		(old != NULL && internal_lease_is_shared(model, old)))
+		return false;
+	const bool has_turnover =
+		ended_unused(span) + span->count[POOL_LEASED] < ended_size(span) ||
+		(old != NULL && old->tenure_ms == AGREEMENT_BY_CLOCK);
+	return has_turnover && internal_voters(model) >= 3;
+}
+
 /* ---- ends */
 
-/* Stores the oldest addresses of a queue, and returns their number. */
-static size_t ended_oldest(const struct heap *queue, ipaddr *ret_ips, size_t max)
+/* Stores the oldest addresses of a queue, up to the time until_ms, and returns their number. */
+static size_t ended_oldest(const struct heap *queue, uint64_t until_ms, ipaddr *ret_ips, size_t max)
 {
 	struct heap_walk walk = {0};
 	const struct heap_node *node;
 	size_t count = 0;
-	if (max == 0)
+	if (max == 0 || queue->count == 0)
 		return 0;
 	heap_walk_add(&walk, queue);
-	while (count < max && (node = heap_walk_next(&walk)) != NULL)
+	while (count < max && (node = heap_walk_next(&walk)) != NULL && node->at_ms <= until_ms)
 		ret_ips[count++] = node->ip;
 	heap_walk_fini(&walk);
 	return count;
 }
 
+/* The addresses outside the fallback pools that are free, or about to be. */
+static size_t ended_usable(const struct pool_span *span)
+{
+	return pool_span_free_count(span) + span->ended.count[ENDED_QUEUE_ENDING];
+}
+
 /* How many more free addresses the pool needs. */
 static size_t ended_shortage(const struct pool_span *span)
 {
-	const size_t usable = pool_span_free_count(span) + span->ended.count[ENDED_QUEUE_ENDING];
-	const size_t size =
-		pool_span_free_count(span) + span->count[POOL_KEPT] + span->count[POOL_LEASED];
+	const size_t usable = ended_usable(span), size = ended_size(span);
 	const size_t wanted = (size + ENDED_FREE_PART - 1) / ENDED_FREE_PART;
 	if (usable + span->in_blocks < wanted)
 		return wanted - usable - span->in_blocks;
 	return usable == 0 ? size / ENDED_EMPTY_PART + 1 : 0;
+}
+
+/* Returns true if the pool's next client would find no address, either in another pool of the subnet or
+ * after the nodes have returned some. They do that when the whole subnet has none. */
+static bool ended_is_exhausted(const struct model *model, const struct pool_span *span)
+{
+	const Pxe__Subnet *subnet = model_subnet(model, span->pool->subnet);
+	const struct pool_span *other, *end = ended_spans(model, subnet, &other);
+	bool awaits_returns = span->in_blocks > 0 && !agreement_has_absent(&model->agreement);
+	for (; other != end; other++) {
+		const bool is_open = other->pool->n_only + other->pool->n_except == 0;
+		if (is_open && ended_usable(other) > 0)
+			return false;
+		awaits_returns = awaits_returns && pool_span_free_count(other) == 0;
+	}
+	return !awaits_returns;
+}
+
+/* Stores the addresses of the pool whose ends are due: those of visitors, else those of residents that
+ * have been away for long, and those of other residents only if there is no other address. */
+static size_t ended_due_in(
+	const struct model *model, const struct pool_span *span, ipaddr *ret_ips, size_t max)
+{
+	const struct ended_pool *ended = &span->ended;
+	const size_t needed = internal_min(ended_shortage(span), max);
+	const bool ends_all = state_level_is(model, STATE_LEVEL_RESIDENTS) && ended_is_short(span);
+	size_t count = ended_oldest(&ended->visitors, UINT64_MAX, ret_ips, ends_all ? max : needed);
+	if (count == 0 && model->stamp_ms > ENDED_AWAY_MS)
+		count = ended_oldest(
+			&ended->residents, model->stamp_ms - ENDED_AWAY_MS, ret_ips, needed);
+	if (count == 0 && ended->residents.count > 0 && ended_usable(span) == 0 &&
+		ended_is_exhausted(model, span))
+		count = ended_oldest(&ended->residents, UINT64_MAX, ret_ips,
+			internal_min(ended_size(span) / ENDED_EMPTY_PART + 1, max));
+	return count;
 }
 
 /* The table has too many records, and none that could simply be forgotten. */
@@ -116,20 +195,17 @@ static size_t ended_oldest_of_excess(const struct model *model, ipaddr *ret_ips,
 	if (table->count <= MODEL_LEASES_MAX || !ended_is_retained(lease_table_first(table)) ||
 		table->released.count > 0 || agreement_has_absent(&model->agreement))
 		return 0;
-	return ended_oldest(
-		&table->freeing, ret_ips, internal_min(max, table->count - MODEL_LEASES_MAX));
+	return ended_oldest(&table->freeing, UINT64_MAX, ret_ips,
+		internal_min(max, table->count - MODEL_LEASES_MAX));
 }
 
 size_t model_due_ends(const struct model *model, ipaddr *ret_ips, size_t max)
 {
 	if (model->ended.table.count == 0)
 		return 0;
-	size_t count = ended_oldest(&model->ended.unwanted, ret_ips, max);
-	for (size_t i = 0; i < model->pools.span_count && count < max; i++) {
-		const struct pool_span *span = &model->pools.spans[i];
-		count += ended_oldest(&span->ended.retained, ret_ips + count,
-			internal_min(ended_shortage(span), max - count));
-	}
+	size_t count = ended_oldest(&model->ended.unwanted, UINT64_MAX, ret_ips, max);
+	for (size_t i = 0; i < model->pools.span_count && count < max; i++)
+		count += ended_due_in(model, &model->pools.spans[i], ret_ips + count, max - count);
 	return count > 0 ? count : ended_oldest_of_excess(model, ret_ips, max);
 }
 
@@ -144,7 +220,7 @@ bool model_frees_soon(const struct model *model, const Pxe__Subnet *subnet)
 	const struct pool_span *span, *end = ended_spans(model, subnet, &span);
 	for (; span != end; span++)
 		if (span->ended.count[ENDED_QUEUE_ENDING] > 0 ||
-			(ended_shortage(span) > 0 && span->ended.retained.count > 0))
+			ended_due_in(model, span, &(ipaddr){0}, 1) > 0)
 			return true;
 	return false;
 }

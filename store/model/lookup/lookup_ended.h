@@ -31,6 +31,11 @@ struct model_age {
 size_t model_oldest_remembered(const struct model *model, const Pxe__Subnet *subnet,
 	struct model_age *after, ipaddr *ret_ips, size_t max);
 
+/* Returns true if a visitor's lease of the address is to be AGREEMENT_BY_CLOCK, so that it is never blocked.
+ * `old` is the record that it replaces, or NULL. */
+struct lease_record;
+bool model_visit_ends_by_clock(
+	const struct model *model, ipaddr ip, const struct lease_record *old);
 /* Stores up to `max` retained addresses whose end is to be proposed now. Returns their number. */
 size_t model_due_ends(const struct model *model, ipaddr *ret_ips, size_t max);
 /* When the oldest unconfirmed end was proposed; UINT64_MAX: there is none. */

@@ -27,7 +27,8 @@ bool agreement_has_absent(const struct agreement *agreement)
 
 bool agreement_member_shares(const struct agreement_member *member, uint64_t tenure_ms)
 {
-	return member->absent_ms == 0 || tenure_ms <= member->absent_ms;
+	return tenure_ms != AGREEMENT_BY_CLOCK &&
+	       (member->absent_ms == 0 || tenure_ms <= member->absent_ms);
 }
 
 bool agreement_is_shared(const struct agreement *agreement, uint64_t tenure_ms)

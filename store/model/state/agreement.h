@@ -5,8 +5,9 @@
  * stamp after its proposed end. A server confirms no stamp beyond the oldest entry of its journal, and it
  * writes that entry before it extends a lease.
  *
- * A present server shares all leases. An absent one shares only those whose tenure began before it was
- * committed to be absent, so that later leases end without it.
+ * No server shares a lease whose tenure is AGREEMENT_BY_CLOCK. A present server shares all others. An absent
+ * one shares only those whose tenure began before it was committed to be absent, so that later leases end
+ * without it.
  *
  *   not listed --> listed, present <--> listed, absent
  *        ^               |  the cluster ceases to retain leases, or the server is removed by force
@@ -23,6 +24,7 @@
 #include <stdint.h>
 
 #define AGREEMENT_MEMBERS_MAX 16
+#define AGREEMENT_BY_CLOCK    UINT64_MAX
 
 struct agreement_member {
 	uint64_t id;

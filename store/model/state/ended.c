@@ -5,7 +5,8 @@
 void ended_pool_fini(struct ended_pool *pool)
 {
 	heap_fini(&pool->remembered);
-	heap_fini(&pool->retained);
+	heap_fini(&pool->visitors);
+	heap_fini(&pool->residents);
 }
 
 void ended_fini(struct ended *ended)
@@ -21,7 +22,8 @@ static struct heap *ended_heap_of(
 {
 	switch ((unsigned)queue) {
 	case ENDED_QUEUE_REMEMBERED: return &pool->remembered;
-	case ENDED_QUEUE_RETAINED: return &pool->retained;
+	case ENDED_QUEUE_VISITORS: return &pool->visitors;
+	case ENDED_QUEUE_RESIDENTS: return &pool->residents;
 	case ENDED_QUEUE_UNWANTED: return &ended->unwanted;
 	case ENDED_QUEUE_UNWANTED_BLOCKED: return &ended->unwanted_blocked;
 	default: return NULL;

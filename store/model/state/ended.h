@@ -21,20 +21,25 @@
 
 #include "store/model/state/lease_table.h"
 
+/* A machine that renews its lease this long after it got the address is a resident (Lease.resident). */
+#define ENDED_RESIDENT_MS (UINT64_C(24) * 3600 * 1000)
+
 enum ended_queue {
 	ENDED_QUEUE_NONE,
 	ENDED_QUEUE_UNWANTED,         /* retained, but reserved or outside the pools */
 	ENDED_QUEUE_UNWANTED_BLOCKED, /* the same, and shared by an absent server */
 	/* The remaining queues belong to a pool. */
 	ENDED_QUEUE_REMEMBERED, /* its address is POOL_REMEMBERED */
-	ENDED_QUEUE_RETAINED,
-	ENDED_QUEUE_BLOCKED, /* retained, and shared by an absent server */
+	ENDED_QUEUE_SET_ASIDE,  /* remembered, but in a fallback pool or on hold */
+	ENDED_QUEUE_VISITORS,   /* retained, like all that follow */
+	ENDED_QUEUE_RESIDENTS,
+	ENDED_QUEUE_BLOCKED, /* shared by an absent server */
 	ENDED_QUEUE_ENDING,
 	ENDED_QUEUES
 };
 
 struct ended_pool {
-	struct heap remembered, retained; /* the other queues are only counted */
+	struct heap remembered, visitors, residents; /* the other queues are only counted */
 	size_t count[ENDED_QUEUES];
 };
 

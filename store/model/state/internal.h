@@ -252,6 +252,8 @@ bool internal_pool_admits(const struct model *model, const Pxe__Subnet *subnet,
 /* The same for a given host, which need not be stored yet. */
 bool internal_pool_admits_host(const struct model *model, const Pxe__Subnet *subnet,
 	const Pxe__ClientInfo *who, const Pxe__Host *host, const Pxe__Pool *pool);
+/* Members that vote, or are about to. */
+size_t internal_voters(const struct model *model);
 /* What a lease records of its client. Borrows from the record. */
 Pxe__ClientInfo internal_client_of_lease(const struct lease_record *record);
 /* The host that the machine of a lease is declared as; NULL: none. */

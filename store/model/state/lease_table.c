@@ -82,6 +82,7 @@ Pxe__Lease lease_record_view(struct lease_record *record, uint8_t ip_bytes[IP_BY
 	lease.released_ms = record->released_ms;
 	lease.tenure_ms = record->tenure_ms;
 	lease.returning = record->is_returning;
+	lease.resident = record->is_resident;
 	return lease;
 }
 
@@ -143,6 +144,7 @@ static struct lease_record *lease_record_new(const Pxe__Lease *lease)
 	record->released_ms = lease->released_ms;
 	record->tenure_ms = lease->tenure_ms;
 	record->is_returning = lease->returning;
+	record->is_resident = lease->resident;
 	record->free_at_ms = lease_free_at(lease);
 	record->holders = 1;
 	return record;

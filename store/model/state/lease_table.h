@@ -31,7 +31,7 @@ struct lease_record {
 	uint32_t node;
 	uint8_t state; /* Pxe__LeaseState */
 	uint8_t client_bytes, mac_bytes, client_id_bytes, uuid_bytes, hostname_bytes, subnet_bytes;
-	bool is_returning;
+	bool is_returning, is_resident;
 	uint8_t queue;   /* enum ended_queue */
 	uint8_t holders; /* the table, while it has it, and each lease_order */
 	uint8_t bytes[];

@@ -113,13 +113,17 @@ static enum pool_use pool_use_of(const struct model *model, const struct pool_sp
 static enum ended_queue pool_queue_of(
 	const struct model *model, const struct lease_record *ended, enum pool_use use)
 {
+	if (use == POOL_REMEMBERED)
+		return ENDED_QUEUE_REMEMBERED;
 	if (!ended_is_retained(ended))
-		return use == POOL_REMEMBERED ? ENDED_QUEUE_REMEMBERED : ENDED_QUEUE_NONE;
+		return use == POOL_KEPT ? ENDED_QUEUE_SET_ASIDE : ENDED_QUEUE_NONE;
 	if (ended->released_ms != 0)
 		return use == POOL_KEPT ? ENDED_QUEUE_ENDING : ENDED_QUEUE_NONE;
 	if (agreement_blocker(&model->agreement, ended->tenure_ms) != NULL)
 		return use == POOL_KEPT ? ENDED_QUEUE_BLOCKED : ENDED_QUEUE_UNWANTED_BLOCKED;
-	return use == POOL_KEPT ? ENDED_QUEUE_RETAINED : ENDED_QUEUE_UNWANTED;
+	if (use != POOL_KEPT)
+		return ENDED_QUEUE_UNWANTED;
+	return ended->is_resident ? ENDED_QUEUE_RESIDENTS : ENDED_QUEUE_VISITORS;
 }
 
 /* `span` is NULL for an address outside the pools. */

@@ -377,8 +377,8 @@ static void bootstrap(struct sim *sim)
 	settings.offer_s = sim->options.offer_s;
 	settings.decline_s = sim->options.decline_s;
 	settings.reserve_percent = sim->options.reserve_percent;
-	if (sim->options.retains_leases)
-		settings.retain_leases = PXE__TOGGLE__TOGGLE_YES;
+	settings.retain_leases =
+		sim->options.retains_leases ? PXE__TOGGLE__TOGGLE_YES : PXE__TOGGLE__TOGGLE_NO;
 	settings.next_member_id = 2;
 	settings.api_public_key = (ProtobufCBinaryData){.data = node->key, .len = 32};
 	sim_node_start(node, &bootstrap);

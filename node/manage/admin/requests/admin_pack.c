@@ -17,6 +17,7 @@
 #include "store/model/lookup/lookup_load.h"
 #include "store/model/lookup/lookup_once.h"
 #include "store/model/lookup/lookup_rollout.h"
+#include "store/model/state/agreement.h"
 #include "store/model/state/levels.h"
 
 #include <fnmatch.h>
@@ -213,6 +214,8 @@ static void append_lease(struct list *list, const Pxe__Lease *stored)
 	if (list->query->limit != 0)
 		append_unmerged_below(list, msg_ip_get(stored->ip));
 	shown.state = model_lease_state(admin_model(list->admin), &facts, list->tail.now_ms);
+	if (shown.tenure_ms == AGREEMENT_BY_CLOCK)
+		shown.tenure_ms = 0;
 	if (admin_alone_replaces(list->alone, stored))
 		return; /* as this node told the client is newer */
 	if (shown.state != PXE__LEASE_STATE__LEASE_FREE)

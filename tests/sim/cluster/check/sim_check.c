@@ -479,15 +479,17 @@ static bool has_other_port(const struct sim *sim, const struct sim_client *clien
 	return false;
 }
 
-/* A server that was absent need not renew the leases that began meanwhile. */
-static bool is_from_absence(const struct sim_node *node, ipaddr ip)
+/* A server need not renew the leases that began while it was absent, or those that end by the clock. The mode
+ * `outage` checks that residents have neither. */
+static bool is_unshared(const struct sim_node *node, ipaddr ip)
 {
 	const struct model *model = replica_model(node->replica);
 	const struct agreement_member *listed = agreement_find(model_agreement(model), node->id);
 	struct lease lease;
 
-	return listed->absent_ms != 0 && model_lease_of_ip(model, ip, &lease) &&
-	       lease.tenure_ms > listed->absent_ms;
+	return model_lease_of_ip(model, ip, &lease) &&
+	       (lease.tenure_ms == AGREEMENT_BY_CLOCK ||
+		       (listed->absent_ms != 0 && lease.tenure_ms > listed->absent_ms));
 }
 
 /* A listed server renews every lease that it has granted, or that the cluster had granted a second
@@ -501,7 +503,7 @@ void sim_check_renewal(
 		client->known_ip != client->ip || (client->known_by >> node->at & 1) == 0 ||
 		!sim_check_holds(sim, client, client->ip) || !is_isolated(node) || node->leaving ||
 		agreement_paired_ms(model_agreement(replica_model(node->replica)), node->id) == 0 ||
-		is_from_absence(node, client->ip))
+		is_unshared(node, client->ip))
 		return;
 	sim->counts.pair_renewals += !is_refused;
 	if (is_refused && !address->touched && address->declined_us == 0 && !sim->forgets &&

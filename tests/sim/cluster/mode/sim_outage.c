@@ -2,8 +2,9 @@
  *
  * The first clients are the site's machines. Each must have the same address whenever it is on: after a
  * night, after a power cut, and while all servers but one are down. The others are visitors, which take
- * an address and leave. One run in four is a stream of visitors beside a dead server instead.
+ * an address and leave. The seed selects one of the stories at the end of this file.
  */
+#include "proto/base/array.h"
 #include "tests/sim/cluster/check/sim_check.h"
 #include "tests/sim/cluster/fault/sim_fault.h"
 #include "tests/sim/cluster/mode/sim_mode.h"
@@ -13,22 +14,32 @@
 
 #include "proto/base/text.h"
 
-#define MACHINES_MAX 16
-#define VISITORS     2 /* of a site */
-#define BOOT_US      (25 * (uint64_t)SIM_S)
-#define STREAM_POOL  24
-#define STREAM_WAVES 10 /* of a quarter of that pool */
+#include <assert.h>
+
+#define MACHINES_MAX  60
+#define SITE_MACHINES 16
+#define VISITORS      2 /* of a site */
+#define BOOT_US       (25 * (uint64_t)SIM_S)
+#define WAVES_POOL    24
+#define WAVES         10 /* of a quarter of that pool */
+#define TURNOVER_POOL 40
+#define TURNOVER_LAG  5 /* a visitor has its address before so many others have come */
+
+enum story { STORY_SITE, STORY_WAVES, STORY_TURNOVER };
 
 struct site {
 	struct sim *sim;
 	unsigned count; /* of machines */
 	ipaddr home[MACHINES_MAX];
 	bool runs[MACHINES_MAX]; /* it has booted, and is on */
+	unsigned next;           /* the first visitor that has not come yet */
 };
 
-static bool is_stream(const struct sim_options *options)
+static enum story story_of(const struct sim_options *options)
 {
-	return options->seed % 4 == 0;
+	static const enum story stories[] = {STORY_WAVES, STORY_SITE, STORY_TURNOVER, STORY_SITE};
+
+	return stories[options->seed % ARRAY_COUNT(stories)];
 }
 
 /* These pools are so full that they give up some of the expired leases, which the last server then lacks. */
@@ -44,15 +55,21 @@ void sim_outage_options(struct sim *sim, struct sim_options *options)
 	options->offer_s = 5;
 	options->hosts = options->reserve_percent = 0;
 	options->retains_leases = options->seed % 16 != 1;
-	options->clients = sim_between(sim, 4, MACHINES_MAX) + VISITORS;
+	options->clients = sim_between(sim, 4, SITE_MACHINES) + VISITORS;
 	options->pool_size = is_crowded(options) ? options->clients + 6 : 2 * options->clients;
-	options->ipv6 = sim_chance(sim, 300) && !is_stream(options);
-	if (!is_stream(options))
+	options->ipv6 = sim_chance(sim, 300) && story_of(options) == STORY_SITE;
+	if (story_of(options) == STORY_SITE)
 		return;
-	options->witnesses = options->nodes == 2;
 	options->subnets = 1;
-	options->pool_size = STREAM_POOL;
-	options->clients = STREAM_WAVES * STREAM_POOL / 4;
+	if (story_of(options) == STORY_WAVES) {
+		options->witnesses = options->nodes == 2;
+		options->pool_size = WAVES_POOL;
+		options->clients = WAVES * WAVES_POOL / 4;
+	} else {
+		options->witnesses = options->witnesses && sim_chance(sim, 500);
+		options->pool_size = TURNOVER_POOL;
+		options->clients = SIM_CLIENTS_MAX;
+	}
 }
 
 /* Long enough for any lease to expire and be swept. */
@@ -154,15 +171,18 @@ static void fail_node(struct sim_node *node)
 	sim_takeover_unquiet(node->sim, node->sim->now_us);
 }
 
-/* The servers fail together or one by one, and the last one may restart without a clock. */
-static void lose_servers(struct site *site)
+/* The servers fail together or one by one, and the last one may restart without a clock. `failed` is a
+ * server that is down already, or NULL. */
+static void lose_servers(struct site *site, const struct sim_node *failed)
 {
 	struct sim *sim = site->sim;
 	struct sim_node *last = &sim->node[sim_random(sim, sim->options.nodes)];
 
+	if (last == failed)
+		last = &sim->node[(last->at + 1) % sim->options.nodes];
 	sim_trace(sim, SIM_TRACE_PHASE, -1, -1, 0, 0, "the outage begins");
 	for (unsigned i = 0; i < sim->node_count; i++) {
-		if (&sim->node[i] != last)
+		if (&sim->node[i] != last && &sim->node[i] != failed)
 			fail_node(&sim->node[i]);
 		if (sim_chance(sim, 400))
 			pass(site, sim_between(sim, 5, 60) * (uint64_t)SIM_S);
@@ -195,18 +215,18 @@ static void run_site(struct site *site)
 		return;
 	if (sim_chance(sim, 600))
 		spend_night(site);
-	lose_servers(site);
+	lose_servers(site, NULL);
 	sim_heal(sim);
 	pass(site, night_us(sim));
 }
 
 /* Each wave takes a quarter of the pool. A server dies after any number of them. */
-static void run_stream(struct site *site)
+static void run_waves(struct site *site)
 {
 	struct sim *sim = site->sim;
-	const unsigned wave = STREAM_POOL / 4, fatal = sim_random(sim, STREAM_WAVES - 3);
+	const unsigned wave = WAVES_POOL / 4, fatal = sim_random(sim, WAVES - 3);
 
-	for (unsigned i = 0; i < STREAM_WAVES; i++) {
+	for (unsigned i = 0; i < WAVES; i++) {
 		if (i == fatal) {
 			fail_node(&sim->node[sim_random(sim, sim->options.nodes)]);
 			pass(site, 5 * SIM_S);
@@ -215,6 +235,62 @@ static void run_stream(struct site *site)
 		switch_off(site, i * wave, wave, 1000);
 		pass(site, night_us(sim));
 	}
+}
+
+/* Visitors take one lease each, at a rate that keeps `at_once` addresses in use. */
+static void pass_visitors(struct site *site, unsigned at_once, uint64_t for_us)
+{
+	struct sim *sim = site->sim;
+	const uint64_t gap_us = (night_us(sim) - 4 * (uint64_t)SIM_S) / at_once;
+	const unsigned first = site->next, count = (unsigned)(for_us / gap_us);
+	const uint64_t start_us = sim->now_us;
+
+	assert(first + count <= sim->client_count);
+	site->next += count;
+	for (unsigned i = 0; i < count + TURNOVER_LAG; i++) {
+		if (i < count)
+			sim_client_on(sim, &sim->client[first + i], 1);
+		if (start_us + (i + 1) * gap_us > sim->now_us)
+			pass(site, start_us + (i + 1) * gap_us - sim->now_us);
+		for (unsigned k = first; k <= first + i && k < site->next; k++) {
+			struct sim_client *visitor = &sim->client[k];
+
+			if (sim_client_is_bound(sim, visitor)) {
+				sim_client_off(sim, visitor);
+			} else if (visitor->state != SIM_CLIENT_OFF &&
+				   k + TURNOVER_LAG <= first + i) {
+				sim->failed_client = (int)k;
+				sim_fail(sim, SIM_NO_ANSWER, "visitor %u gets no address", k);
+			}
+		}
+	}
+}
+
+/* A few residents and changing visitors keep 60 or 85 % of a pool in use, until it has reused its addresses.
+ * One server then fails for six lease times, and no visitor is refused. The survivor of a pair serves a
+ * third of the addresses that were free. The last server keeps the residents. */
+static void run_turnover(struct site *site)
+{
+	struct sim *sim = site->sim;
+	const bool is_pair = sim->node_count == 2;
+	const unsigned used = TURNOVER_POOL * (is_pair || sim_chance(sim, 500) ? 60 : 85) / 100;
+	struct sim_node *victim = &sim->node[sim_random(sim, sim->options.nodes)];
+
+	site->next = site->count = sim_between(sim, 1, 8);
+	boot(site, 0, site->count);
+	spend_night(site);
+	switch_off(site, 0, site->count, 1000);
+	pass(site, night_us(sim));
+	boot(site, 0, site->count);
+	switch_off(site, 0, site->count, 600);
+	pass_visitors(site, used - site->count, 3 * night_us(sim));
+	fail_node(victim);
+	pass(site, 5 * SIM_S);
+	if (is_pair)
+		boot(site, site->next, (TURNOVER_POOL - used) / 3);
+	else
+		pass_visitors(site, used - site->count, 6 * sim->options.lease_s * (uint64_t)SIM_S);
+	lose_servers(site, victim);
 }
 
 void sim_outage_run(struct sim *sim)
@@ -227,8 +303,9 @@ void sim_outage_run(struct sim *sim)
 	for (unsigned i = 0; i < sim->client_count; i++)
 		sim->client[i].strays = sim->client[i].fresh_xid = false;
 	pass(&site, 3 * SIM_S);
-	if (is_stream(&sim->options))
-		run_stream(&site);
-	else
-		run_site(&site);
+	switch (story_of(&sim->options)) {
+	case STORY_SITE: run_site(&site); break;
+	case STORY_WAVES: run_waves(&site); break;
+	case STORY_TURNOVER: run_turnover(&site); break;
+	}
 }

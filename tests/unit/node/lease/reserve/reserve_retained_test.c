@@ -87,6 +87,7 @@ static void a_proposed_end_stops_only_new_extensions(void **state)
 {
 	struct node *node = *state;
 	uint32_t ip[100];
+	rig_host(&node->rig, "resident", 100, 0, false);
 	for (unsigned i = 0; i < 100; i++) {
 		ip[i] = rig_lease(&node->rig, i + 1);
 		rig_pass(&node->rig, 1000);
