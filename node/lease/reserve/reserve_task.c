@@ -5,6 +5,7 @@
 #include "proto/msg/msg_ip.h"
 #include "store/model/lookup/lookup_ended.h"
 #include "store/model/state/agreement.h"
+#include "store/model/state/reserve_map.h"
 #include <assert.h>
 #include <string.h>
 
@@ -108,7 +109,8 @@ static bool give_back_of_block(void *ctx, const Pxe__Block *block)
 	if (block->free_at_ms != 0)
 		return true;
 	ipaddr base = msg_ip_get(block->first_ip);
-	uint64_t leased, misplaced = ~model_block_usable(view->model, block, &leased);
+	uint64_t leased, misplaced = ~model_block_usable(view->model, block, &leased) |
+				     model_block_wanted(view->model, block);
 	for (unsigned i = MODEL_BLOCK_IPS; i-- > 0;) {
 		bool is_misplaced = (misplaced >> i & 1) != 0;
 		if ((block->mask >> i & 1) == 0 || (!is_misplaced && too_many->excess == 0) ||
@@ -166,6 +168,19 @@ static bool give_back_if_empty(void *ctx, const void *object)
 	return too_many->reserve->job.count == 0;
 }
 
+/* Clients wait for recalled addresses too. */
+static void give_back_recalled(struct reserve *reserve, const struct reserve_view *view)
+{
+	size_t count;
+	const Pxe__Block *const *blocks = model_recalled_blocks(view->model, &count);
+	struct too_many too_many = {.reserve = reserve, .view = view};
+	for (size_t i = 0; i < count; i++) {
+		too_many.subnet = model_subnet(view->model, blocks[i]->subnet);
+		if (blocks[i]->owner == view->self && !give_back_of_block(&too_many, blocks[i]))
+			return;
+	}
+}
+
 /* One subnet at a time; blocks of subnets that are gone with the first. A node that leaves gives
  * everything back. */
 static void choose_returns(struct reserve *reserve, const struct reserve_view *view)
@@ -204,6 +219,8 @@ static void choose(struct reserve *reserve, const struct reserve_view *view)
 	job->count = 0;
 	job->at = 0;
 	choose_entries(reserve, view);
+	if (job->count == 0)
+		give_back_recalled(reserve, view);
 	if (job->count == 0)
 		model_each(view->model, PXE__OBJECT_KIND__OBJECT_SUBNET, give_back_if_empty,
 			&(struct too_many){.reserve = reserve, .view = view});

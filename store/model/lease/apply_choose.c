@@ -140,11 +140,24 @@ static ipaddr choose_dynamic(struct apply *a, const struct lease_asker *asker, i
 	return ip == 0 && a->is_preview ? choose_reclaimable(a, asker) : ip;
 }
 
+static bool choose_may_recall(const struct apply *a, const struct lease_asker *asker, ipaddr ip)
+{
+	const Pxe__Block *block = asker->recalls ? model_block_of(a->model, ip) : NULL;
+	return block != NULL && block->free_at_ms == 0 &&
+	       lease_asker_right_to(a, asker, ip) == LEASE_RIGHT_POOL &&
+	       !model_is_relay_address(asker->who, ip) && !model_is_on_hold(a->model, ip);
+}
+
 /* The address of the asker's ended lease in this subnet, if it may have that again; 0: none. */
 static ipaddr choose_previous(const struct apply *a, const struct lease_asker *asker)
 {
 	const struct lease_record *previous = lease_asker_previous(a, asker);
-	return previous != NULL && choose_is_available(a, asker, previous->ip) ? previous->ip : 0;
+	if (previous == NULL)
+		return 0;
+	return choose_is_available(a, asker, previous->ip) ||
+			       choose_may_recall(a, asker, previous->ip)
+		       ? previous->ip
+		       : 0;
 }
 
 /* The asker's reserved address, if it can have it now; 0: none or taken (said in the detail). */

@@ -199,6 +199,31 @@ static bool lease_check_ip(struct apply *a, ProtobufCBinaryData field, bool is6)
 	return false;
 }
 
+/* The client is told nothing: the address may be its own by a node that we do not hear of. */
+static Pxe__Verdict lease_kept_for_now(struct apply *a, ipaddr ip)
+{
+	char text[TEXT_IP_BYTES];
+	text_ip_format(ip, text);
+	const Pxe__Block *block = model_block_of(a->model, ip);
+	if (block == NULL && lease_is_unknown_time(a))
+		return internal_refuse_as(a, PXE__VERDICT__VERDICT_RESERVE,
+			CODE_ONLY(leases_unknown),
+			"leases granted before the recovery may still be active: "
+			"address %s may belong to this client",
+			text);
+	if (block == NULL)
+		return internal_refuse(a, PXE__VERDICT__VERDICT_RESERVE,
+			"address %s is blocked until all nodes know that its reservation changed",
+			text);
+	const Pxe__Member *owner = model_member(a->model, block->owner);
+	if (owner == NULL)
+		return internal_refuse_as(a, PXE__VERDICT__VERDICT_RESERVE,
+			CODE(address_in_fallback_pool),
+			"address %s is in the fallback pool of a node that was removed", text);
+	return internal_refuse_as(a, PXE__VERDICT__VERDICT_RESERVE, CODE(address_in_fallback_pool),
+		"address %s is in the fallback pool of node %s", text, owner->name);
+}
+
 /* ---- Offer ---- */
 
 static uint64_t lease_setting_ms(uint32_t set_s, uint32_t otherwise_s)
@@ -255,9 +280,15 @@ Pxe__Verdict apply_lease_offer(struct apply *a, const Pxe__Offer *offer)
 	if (offer->wanted_ip.len != 0 && offer->wanted_ip.len != 4 && !ip_is6(asker.first))
 		return internal_refuse(a, INVALID, "wanted address has %zu bytes: give 4 or none",
 			offer->wanted_ip.len);
+	asker.recalls = offer->recalls;
 	ipaddr ip = apply_choose(a, &asker, msg_ip_get(offer->wanted_ip));
 	if (ip == 0)
 		return apply_choose_none(a, &asker);
+	const Pxe__Block *block = asker.recalls ? model_block_of(a->model, ip) : NULL;
+	if (block != NULL && !a->is_preview) {
+		apply_reserve_recall(a, block, ip);
+		return lease_kept_for_now(a, ip);
+	}
 	if (lease_table_find(&a->model->leases, ip) == NULL &&
 		lease_make_room_for(a, &asker, ip) != OK)
 		return PXE__VERDICT__VERDICT_LIMIT;
@@ -405,31 +436,6 @@ static void lease_give_back_others(struct apply *a, const struct lease_asker *as
 			cursor = 0; /* the table has changed */
 		}
 	}
-}
-
-/* The client is told nothing: the address may be its own by a node that we do not hear of. */
-static Pxe__Verdict lease_kept_for_now(struct apply *a, ipaddr ip)
-{
-	char text[TEXT_IP_BYTES];
-	text_ip_format(ip, text);
-	const Pxe__Block *block = model_block_of(a->model, ip);
-	if (block == NULL && lease_is_unknown_time(a))
-		return internal_refuse_as(a, PXE__VERDICT__VERDICT_RESERVE,
-			CODE_ONLY(leases_unknown),
-			"leases granted before the recovery may still be active: "
-			"address %s may belong to this client",
-			text);
-	if (block == NULL)
-		return internal_refuse(a, PXE__VERDICT__VERDICT_RESERVE,
-			"address %s is blocked until all nodes know that its reservation changed",
-			text);
-	const Pxe__Member *owner = model_member(a->model, block->owner);
-	if (owner == NULL)
-		return internal_refuse_as(a, PXE__VERDICT__VERDICT_RESERVE,
-			CODE(address_in_fallback_pool),
-			"address %s is in the fallback pool of a node that was removed", text);
-	return internal_refuse_as(a, PXE__VERDICT__VERDICT_RESERVE, CODE(address_in_fallback_pool),
-		"address %s is in the fallback pool of node %s", text, owner->name);
 }
 
 /* In quarantine, but its client may have been told by a node that was alone, or did not know yet,

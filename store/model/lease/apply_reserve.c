@@ -4,6 +4,8 @@
  *     ^                |
  *     '---- return ----'---- owner removed by force, and its leases are over [R7] ---> free
  *
+ * When the previous client of such an address comes back, the address is recalled, and its owner returns it.
+ *
  * No lease but a remembered one stands for an address that is in a block, and no address is in two. A bit of a
  * block is cleared only by its owner's own word, or when the owner can have no lease running any
  * more; so whatever old state another node acts on, it never leases the address, and the owner's
@@ -12,6 +14,7 @@
 #include "proto/base/array.h"
 #include "store/model/lookup/lookup_ended.h"
 #include "store/model/lookup/usage.h"
+#include "store/model/state_level.h"
 #include "store/model/update/mutate.h"
 
 #define RESERVE_GIVE_MAX  1024 /* addresses of one command */
@@ -25,6 +28,7 @@ void apply_reserve_clear(struct apply *a, const Pxe__Block *block, uint64_t mask
 	}
 	Pxe__Block *copy = msg_copy(&block->base);
 	copy->mask &= ~mask;
+	copy->recalled &= ~mask;
 	mutate_put(a, RECORD_BLOCK, &copy->base);
 }
 
@@ -80,11 +84,11 @@ static void reserve_give_span(
 
 /* Gives the addresses that have been free the longest. A block lies within one pool. */
 static void reserve_give_remembered(
-	struct apply *a, struct reserve_gift *gift, const Pxe__Subnet *subnet)
+	struct apply *a, struct reserve_gift *gift, const Pxe__Subnet *subnet, uint32_t max)
 {
 	ipaddr ips[RESERVE_GIVE_MAX];
 	const size_t count =
-		model_oldest_remembered(a->model, subnet, &(struct model_age){0}, ips, gift->left);
+		model_oldest_remembered(a->model, subnet, &(struct model_age){0}, ips, max);
 	ARRAY_SORT(ips, count, ip_compare);
 	for (size_t i = 0; i < count;) {
 		const ipaddr first_ip = ips[i] - ips[i] % MODEL_BLOCK_IPS;
@@ -144,9 +148,12 @@ Pxe__Verdict apply_reserve_give(struct apply *a, const Pxe__ReserveGive *give)
 			"the fallback pools have reached the limit of %d blocks", USAGE_BLOCKS_MAX);
 	uint32_t count = give->count < RESERVE_GIVE_MAX ? give->count : RESERVE_GIVE_MAX;
 	struct reserve_gift gift = {.owner = give->owner, .subnet = subnet->name, .left = count};
+	/* Half of the unused addresses are left for new machines, so that those displace nobody. */
+	const struct model_free free = model_free_of(a->model, subnet);
+	if (state_level_is(a->model, STATE_LEVEL_RECALL) && count > free.unused / 2)
+		reserve_give_remembered(a, &gift, subnet, count - (uint32_t)(free.unused / 2));
 	reserve_give_subnet(a, &gift, subnet);
-	if (gift.left > 0)
-		reserve_give_remembered(a, &gift, subnet);
+	reserve_give_remembered(a, &gift, subnet, gift.left);
 	if (gift.left == count)
 		return internal_refuse(a, PXE__VERDICT__VERDICT_POOL_FULL,
 			"no address of subnet %s is free", subnet->name);
@@ -155,6 +162,22 @@ Pxe__Verdict apply_reserve_give(struct apply *a, const Pxe__ReserveGive *give)
 }
 
 /* ---- return ---- */
+
+/* The memory of the client becomes the newest, so the returned address is the last that another gets. */
+void apply_reserve_recall(struct apply *a, const Pxe__Block *block, ipaddr ip)
+{
+	const uint64_t bit = UINT64_C(1) << (ip % MODEL_BLOCK_IPS);
+	uint8_t ip_bytes[IP_BYTES_MAX];
+	if ((block->recalled & bit) != 0)
+		return;
+	Pxe__Block *copy = msg_copy(&block->base);
+	copy->recalled |= bit;
+	mutate_put(a, RECORD_BLOCK, &copy->base);
+	Pxe__Lease ended =
+		lease_record_view(lease_table_find(&a->model->ended.table, ip), ip_bytes);
+	ended.expires_ms = a->now_ms;
+	mutate_put_lease(a, &ended);
+}
 
 Pxe__Verdict apply_reserve_return(struct apply *a, const Pxe__ReserveReturn *given)
 {

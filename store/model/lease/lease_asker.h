@@ -16,6 +16,7 @@ struct lease_asker {
 	const Pxe__Host *host;     /* NULL: unknown machine */
 	const Pxe__Host *machine;  /* the host, unless it is known by the relay's circuit only */
 	ipaddr first, last;        /* of the subnet */
+	bool recalls;              /* Offer.recalls */
 };
 
 enum lease_right {

@@ -2,6 +2,7 @@
 
 #include "store/model/lease/apply_choose.h"
 #include "store/model/lookup/lookup_link.h"
+#include "store/model/state_level.h"
 
 static struct apply begin_preview(
 	const struct model *model, uint64_t now_ms, struct model_result *ret_result)
@@ -18,7 +19,9 @@ void model_preview_offer(const struct model *model, const Pxe__Subnet *link,
 {
 	struct apply a = begin_preview(model, now_ms, ret_result);
 	Pxe__ClientInfo client = *who;
-	const Pxe__Offer offer = {.who = &client, .subnet = link->name};
+	const Pxe__Offer offer = {.who = &client,
+		.subnet = link->name,
+		.recalls = state_level_is(model, STATE_LEVEL_RECALL)};
 
 	ret_result->verdict = apply_lease_offer(&a, &offer);
 }

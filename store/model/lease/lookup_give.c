@@ -2,6 +2,7 @@
  * hold. Pure. */
 #include "store/model/lookup/lookup_ended.h"
 #include "store/model/state/internal.h"
+#include "store/model/state_level.h"
 
 /* With that default, the most that one of three or more voters holds: the others keep the quorum
  * when it is down, and can lease all the rest. */
@@ -90,7 +91,7 @@ uint64_t model_reserve_target(const struct model *model, const Pxe__Subnet *subn
 	return lookup_target(model, subnet, member, count.unused + count.remembered);
 }
 
-/* A machine cannot get its previous address from a fallback pool. So while the subnet has an unused
+/* At level 8, a machine cannot get its previous address from a fallback pool. So while the subnet has an unused
  * address, fallback pools grow only to their share of those, or to a third of their target. */
 uint64_t model_reserve_lack(const struct model *model, const Pxe__Subnet *subnet, uint64_t member)
 {
@@ -98,7 +99,7 @@ uint64_t model_reserve_lack(const struct model *model, const Pxe__Subnet *subnet
 	const uint64_t free = count.unused + count.remembered;
 	const uint64_t held = lookup_held(model, subnet, member);
 	uint64_t target = lookup_target(model, subnet, member, free);
-	if (count.unused > 0 && count.remembered > 0)
+	if (!state_level_is(model, STATE_LEVEL_RECALL) && count.unused > 0 && count.remembered > 0)
 		target = internal_max(
 			lookup_target(model, subnet, member, count.unused), target / 3);
 	uint64_t least, most;

@@ -106,6 +106,22 @@ static bool ended_is_short(const struct pool_span *span)
 	return ended_unused(span) * ENDED_FREE_PART < ended_size(span);
 }
 
+uint64_t model_block_wanted(const struct model *model, const Pxe__Block *block)
+{
+	const ipaddr first_ip = msg_ip_get(block->first_ip);
+	const struct pool_span *span =
+		pool_map_span_of(&model->pools, first_ip + (unsigned)__builtin_ctzll(block->mask));
+	uint64_t wanted = block->recalled;
+	if (!state_level_is(model, STATE_LEVEL_RECALL) || span == NULL ||
+		span->count[POOL_FREE] > 0 || span->count[POOL_REMEMBERED] == 0 ||
+		ended_unused(span) == 0)
+		return wanted;
+	for (unsigned i = 0; i < MODEL_BLOCK_IPS; i++)
+		if ((block->mask >> i & 1) != 0 && internal_lease_at(model, first_ip + i) == NULL)
+			wanted |= UINT64_C(1) << i;
+	return wanted;
+}
+
 /* A pool that has only filled up shows no sign of changing machines. The survivor of a pair needs its share
  * of every lease, and a pair reuses no address without it anyway. */
 bool model_visit_ends_by_clock(const struct model *model, ipaddr ip, const struct lease_record *old)

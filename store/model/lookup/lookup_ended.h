@@ -31,6 +31,9 @@ struct model_age {
 size_t model_oldest_remembered(const struct model *model, const Pxe__Subnet *subnet,
 	struct model_age *after, ipaddr *ret_ips, size_t max);
 
+/* The addresses of a block that its owner is to return, so that no machine loses its previous address: those
+ * that are recalled, and unused ones while the pool has only remembered ones for new machines. */
+uint64_t model_block_wanted(const struct model *model, const Pxe__Block *block);
 /* Returns true if a visitor's lease of the address is to be AGREEMENT_BY_CLOCK, so that it is never blocked.
  * `old` is the record that it replaces, or NULL. */
 struct lease_record;

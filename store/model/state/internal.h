@@ -371,6 +371,8 @@ void apply_api_key_on_restore(struct apply *a);
 Pxe__Verdict apply_level_raise(struct apply *a, const Pxe__LevelRaise *raise);
 Pxe__Verdict apply_reserve_give(struct apply *a, const Pxe__ReserveGive *give);
 Pxe__Verdict apply_reserve_return(struct apply *a, const Pxe__ReserveReturn *given);
+/* Asks the owner to return a remembered address of the block. */
+void apply_reserve_recall(struct apply *a, const Pxe__Block *block, ipaddr ip);
 /* Take addresses out of a block. */
 void apply_reserve_clear(struct apply *a, const Pxe__Block *block, uint64_t mask);
 /* The owner was removed by force: its blocks are free from free_at_ms on. */

@@ -38,6 +38,12 @@ const Pxe__Block *const *model_blocks_of_subnet(
 	return *ret_count > 0 ? &map->sorted[begin] : NULL;
 }
 
+const Pxe__Block *const *model_recalled_blocks(const struct model *model, size_t *ret_count)
+{
+	*ret_count = model->reserves.recalled_count;
+	return model->reserves.recalled;
+}
+
 void reserve_map_on_block(struct reserve_map *map, const Pxe__Block *old, const Pxe__Block *now)
 {
 	ipaddr first_ip = msg_ip_get(now != NULL ? now->first_ip : old->first_ip);
@@ -49,6 +55,9 @@ void reserve_map_on_block(struct reserve_map *map, const Pxe__Block *old, const 
 		array_remove(map->sorted, map->blocks.count, at, sizeof(Pxe__Block *));
 		hash_table_remove(&map->blocks, hash, old);
 		map->orphans -= old->free_at_ms != 0 ? 1 : 0;
+		for (size_t i = 0; old->recalled != 0 && i < map->recalled_count; i++)
+			if (map->recalled[i] == old)
+				map->recalled[i] = map->recalled[--map->recalled_count];
 	}
 	if (now != NULL) {
 		size_t at = reserve_sorted_from(map, now->subnet, now->serial);
@@ -57,6 +66,8 @@ void reserve_map_on_block(struct reserve_map *map, const Pxe__Block *old, const 
 		map->sorted[at] = now;
 		hash_table_put(&map->blocks, hash, (void *)(uintptr_t)now);
 		map->orphans += now->free_at_ms != 0 ? 1 : 0;
+		if (now->recalled != 0)
+			*ARRAY_APPEND(map->recalled, map->recalled_count) = now;
 	}
 }
 
@@ -161,6 +172,7 @@ void reserve_map_fini(struct reserve_map *map)
 	hash_table_fini(&map->blocks);
 	hash_table_fini(&map->holds);
 	free(map->sorted);
+	free(map->recalled);
 	free(map->held.share);
 	*map = (struct reserve_map){0};
 }

@@ -18,11 +18,13 @@ struct model;
 
 /* All zero is an empty map. */
 struct reserve_map {
-	struct hash_table blocks;  /* Pxe__Block, borrowed, by its window */
-	const Pxe__Block **sorted; /* the same, by subnet name and then by serial */
-	struct hash_table holds;   /* struct reserve_hold, by address */
-	struct heap oldest;        /* holds by since_ms */
-	size_t orphans;            /* blocks with free_at_ms */
+	struct hash_table blocks;    /* Pxe__Block, borrowed, by its window */
+	const Pxe__Block **sorted;   /* the same, by subnet name and then by serial */
+	const Pxe__Block **recalled; /* those with recalled addresses */
+	size_t recalled_count;
+	struct hash_table holds; /* struct reserve_hold, by address */
+	struct heap oldest;      /* holds by since_ms */
+	size_t orphans;          /* blocks with free_at_ms */
 	struct held_count held;
 };
 
@@ -44,6 +46,8 @@ const Pxe__Block *reserve_map_next_block(
 /* The blocks that name this subnet, of any owner, by serial. Valid until the model changes. */
 const Pxe__Block *const *model_blocks_of_subnet(
 	const struct model *model, const char *subnet, size_t *ret_count);
+/* The blocks with recalled addresses, likewise. */
+const Pxe__Block *const *model_recalled_blocks(const struct model *model, size_t *ret_count);
 bool reserve_map_has_hold(const struct reserve_map *map, ipaddr ip);
 /* The next hold of an address, in no defined order; NULL at the end. *cursor is 0 at first. */
 const Pxe__Hold *reserve_map_next_hold(const struct reserve_map *map, ipaddr ip, size_t *cursor);

@@ -130,6 +130,8 @@ static bool is_met_from_reserve(struct dhcp_step *step, enum dhcp_purpose purpos
 		return result->verdict == PXE__VERDICT__VERDICT_RESERVE &&
 		       (dhcp_reserve_knows(step, wanted_ip) || is_ours_by_now(step, wanted_ip)) &&
 		       dhcp_reserve_request(step, wanted_ip);
+	if (result->verdict == PXE__VERDICT__VERDICT_RESERVE)
+		return dhcp_wait_for_address(step);
 	if (result->verdict != PXE__VERDICT__VERDICT_POOL_FULL)
 		return false;
 	if ((dhcp_reserve_stands_in(step) && dhcp_reserve_offer(step)) ||

@@ -148,6 +148,10 @@ void dhcp_propose_offer(struct dhcp_step *step)
 			dhcp_send_no_offer(step);
 		return;
 	}
+	bool is_recalled;
+	const bool recalls = dhcp_wait_may_recall(step, &is_recalled);
+	if (recalls && is_recalled && dhcp_wait_for_address(step))
+		return;
 	uint64_t ticket = enter(step, DHCP_PURPOSE_OFFER, 0);
 	if (ticket == 0)
 		return;
@@ -156,6 +160,7 @@ void dhcp_propose_offer(struct dhcp_step *step)
 	pxe__offer__init(&proposal->offer);
 	proposal->offer.who = &proposal->who;
 	proposal->offer.subnet = step->subnet->name;
+	proposal->offer.recalls = recalls;
 	if (ip != 0)
 		proposal->offer.wanted_ip = msg_ip_field(ip, proposal->ip);
 	proposal->command.op_case = PXE__COMMAND__OP_OFFER;

@@ -295,6 +295,10 @@ bool dhcp_wait_for_peers(struct dhcp_step *step, ipaddr ip);
 /* The client is granted `ip`. A queued extension of another address is dropped, because the client
  * has given that address up [P6]. */
 void dhcp_wait_drop_other_extension(struct dhcp_step *step, ipaddr ip);
+/* Queues the DISCOVER for another attempt. Returns false if it cannot wait any longer. */
+bool dhcp_wait_for_address(struct dhcp_step *step);
+/* Returns Offer.recalls: the client has a previous address, and can wait for a running node to return it. */
+bool dhcp_wait_may_recall(const struct dhcp_step *step, bool *ret_is_recalled);
 /* The pools have no free address, and live nodes are about to return some of their reserves.
  * true: the DISCOVER is queued until then, so that the client need not retransmit [P3]. */
 bool dhcp_wait_for_returns(struct dhcp_step *step);

@@ -7,13 +7,14 @@
  * And requests that an isolated node answers by its own clock, which may have been paused.
  *
  * And DISCOVERs that find the pools empty while nodes return addresses of their reserves, or agree on
- * the end of expired leases. */
+ * the end of expired leases, or whose previous address is being returned. */
 #include "node/lease/dhcp/engine/dhcp_step.h"
 
 #include "node/lease/dhcp/protocol/dhcp_boot.h"
 #include "proto/diag/codes/general.h"
 #include "store/model/lookup/lookup_ended.h"
 #include "store/model/lookup/lookup_link.h"
+#include "store/model/state_level.h"
 
 #include <assert.h>
 
@@ -218,24 +219,41 @@ static bool are_ends_due(const struct dhcp_view *view, const Pxe__Subnet *link)
 	return are_due;
 }
 
-static bool wait_for_address(struct dhcp_step *step)
+static bool has_time_left(const struct dhcp_step *step)
+{
+	return step->give_up_ms == 0 || step->view->boot_ms + DHCP_RETRY_MS < step->give_up_ms;
+}
+
+bool dhcp_wait_for_address(struct dhcp_step *step)
+{
+	const struct dhcp_hold *waiting = &step->engine->waiting;
+	/* A flood of unknown clients must leave room for requests that wait for other reasons. */
+	if (!step->view->has_quorum || waiting->count >= waiting->capacity / 2 ||
+		!has_time_left(step))
+		return false;
+	dhcp_wait_hold(step, step->view->boot_ms + DHCP_RETRY_MS);
+	return true;
+}
+
+bool dhcp_wait_may_recall(const struct dhcp_step *step, bool *ret_is_recalled)
 {
 	const struct dhcp_view *view = step->view;
-	const struct dhcp_hold *waiting = &step->engine->waiting;
-	uint64_t due_ms = view->boot_ms + DHCP_RETRY_MS;
-	/* A flood of unknown clients must leave room for requests that wait for other reasons. */
-	if (!view->has_quorum || waiting->count >= waiting->capacity / 2 ||
-		(step->give_up_ms != 0 && due_ms >= step->give_up_ms))
-		return false;
-	dhcp_wait_hold(step, due_ms);
-	return true;
+	const ipaddr ip = dhcp_step_previous_ip(step);
+	const Pxe__Block *block = ip != 0 ? model_block_of(view->model, ip) : NULL;
+	/* This node's state may lack a block that the address has just joined. */
+	bool is_reachable = ip != 0 && block == NULL;
+	for (size_t i = 0; block != NULL && i < view->live_count; i++)
+		is_reachable = is_reachable || view->live[i] == block->owner;
+	*ret_is_recalled = block != NULL && (block->recalled >> (ip % MODEL_BLOCK_IPS) & 1) != 0;
+	return is_reachable && has_time_left(step) &&
+	       state_level_is(view->model, STATE_LEVEL_RECALL);
 }
 
 bool dhcp_wait_for_returns(struct dhcp_step *step)
 {
 	return (are_returns_due(step->view, step->subnet) ||
 		       are_ends_due(step->view, step->subnet)) &&
-	       wait_for_address(step);
+	       dhcp_wait_for_address(step);
 }
 
 bool dhcp_wait_for_reserved(struct dhcp_step *step)
@@ -244,5 +262,5 @@ bool dhcp_wait_for_reserved(struct dhcp_step *step)
 	return step->host != NULL &&
 	       model_frees_reserved_soon(model,
 		       model_link_reserved_ip(model, step->subnet, &step->who), &step->who) &&
-	       wait_for_address(step);
+	       dhcp_wait_for_address(step);
 }

@@ -25,7 +25,7 @@
 #define TURNOVER_POOL 40
 #define TURNOVER_LAG  5 /* a visitor has its address before so many others have come */
 
-enum story { STORY_SITE, STORY_WAVES, STORY_TURNOVER };
+enum story { STORY_SITE, STORY_WAVES, STORY_TURNOVER, STORY_ROOM };
 
 struct site {
 	struct sim *sim;
@@ -37,15 +37,9 @@ struct site {
 
 static enum story story_of(const struct sim_options *options)
 {
-	static const enum story stories[] = {STORY_WAVES, STORY_SITE, STORY_TURNOVER, STORY_SITE};
+	static const enum story stories[] = {STORY_WAVES, STORY_ROOM, STORY_TURNOVER, STORY_SITE};
 
 	return stories[options->seed % ARRAY_COUNT(stories)];
-}
-
-/* These pools are so full that they give up some of the expired leases, which the last server then lacks. */
-static bool is_crowded(const struct sim_options *options)
-{
-	return options->seed % 8 == 1;
 }
 
 void sim_outage_options(struct sim *sim, struct sim_options *options)
@@ -56,7 +50,7 @@ void sim_outage_options(struct sim *sim, struct sim_options *options)
 	options->hosts = options->reserve_percent = 0;
 	options->retains_leases = options->seed % 16 != 1;
 	options->clients = sim_between(sim, 4, SITE_MACHINES) + VISITORS;
-	options->pool_size = is_crowded(options) ? options->clients + 6 : 2 * options->clients;
+	options->pool_size = 2 * options->clients;
 	options->ipv6 = sim_chance(sim, 300) && story_of(options) == STORY_SITE;
 	if (story_of(options) == STORY_SITE)
 		return;
@@ -67,8 +61,11 @@ void sim_outage_options(struct sim *sim, struct sim_options *options)
 		options->clients = WAVES * WAVES_POOL / 4;
 	} else {
 		options->witnesses = options->witnesses && sim_chance(sim, 500);
-		options->pool_size = TURNOVER_POOL;
-		options->clients = SIM_CLIENTS_MAX;
+		options->pool_size = story_of(options) == STORY_ROOM
+					     ? sim_between(sim, 20, MACHINES_MAX)
+					     : TURNOVER_POOL;
+		options->clients =
+			story_of(options) == STORY_ROOM ? 2 * options->pool_size : SIM_CLIENTS_MAX;
 	}
 }
 
@@ -206,18 +203,42 @@ static void run_site(struct site *site)
 	site->count = sim->client_count - VISITORS;
 	boot(site, 0, site->count);
 	spend_night(site);
-	if (!is_crowded(&sim->options)) {
-		boot(site, site->count, VISITORS);
-		switch_off(site, site->count, VISITORS, 1000);
-	}
+	boot(site, site->count, VISITORS);
+	switch_off(site, site->count, VISITORS, 1000);
 	boot(site, 0, site->count);
-	if (is_crowded(&sim->options))
-		return;
 	if (sim_chance(sim, 600))
 		spend_night(site);
 	lose_servers(site, NULL);
 	sim_heal(sim);
 	pass(site, night_us(sim));
+}
+
+/* New machines fill 70 to 95 % of a pool. Either visitors have used each address before, or some come in
+ * the first night and use up the unused ones. The machines have returned by the second night, so the last
+ * server keeps them all. */
+static void run_room(struct site *site)
+{
+	struct sim *sim = site->sim;
+	const unsigned size = sim->options.pool_size, count = size * sim_between(sim, 70, 95) / 100;
+	const bool is_reused = sim_chance(sim, 500);
+
+	for (unsigned i = 0; is_reused && i < size; i += 5) {
+		boot(site, size + i, size - i < 5 ? size - i : 5);
+		switch_off(site, size + i, size - i < 5 ? size - i : 5, 1000);
+	}
+	pass(site, night_us(sim));
+	site->count = count;
+	boot(site, 0, count);
+	switch_off(site, 0, count, 1000);
+	spend_night(site);
+	for (unsigned i = count; !is_reused && i < size - 1; i++) {
+		boot(site, i, 1);
+		switch_off(site, i, 1, 1000);
+	}
+	boot(site, 0, count);
+	spend_night(site);
+	if (sim->options.retains_leases)
+		lose_servers(site, NULL);
 }
 
 /* Each wave takes a quarter of the pool. A server dies after any number of them. */
@@ -307,5 +328,6 @@ void sim_outage_run(struct sim *sim)
 	case STORY_SITE: run_site(&site); break;
 	case STORY_WAVES: run_waves(&site); break;
 	case STORY_TURNOVER: run_turnover(&site); break;
+	case STORY_ROOM: run_room(&site); break;
 	}
 }
