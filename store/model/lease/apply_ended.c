@@ -60,10 +60,26 @@ static void ended_free(struct apply *a, struct lease_record *record)
 		mutate_remove_lease(a, record);
 }
 
+/* An offer that nobody has taken leaves the memory of the previous client. */
+static void ended_restore(struct apply *a, struct lease_record *record)
+{
+	uint8_t ip_bytes[IP_BYTES_MAX];
+	const Pxe__Lease offer = lease_record_view(record, ip_bytes);
+	Pxe__Lease lease = PXE__LEASE__INIT;
+	lease.ip = offer.ip;
+	lease.subnet = offer.subnet;
+	lease.state = PXE__LEASE_STATE__LEASE_FREE;
+	lease.client = offer.previous_client;
+	lease.since_ms = lease.started_ms = lease.expires_ms = offer.previous_ms;
+	mutate_put_lease(a, &lease);
+}
+
 /* No other client can get a derived address, so it is not retained. */
 void apply_ended_retire(struct apply *a, struct lease_record *record)
 {
-	if (!internal_lease_binds(record))
+	if (!internal_lease_binds(record) && record->previous_bytes > 0)
+		ended_restore(a, record);
+	else if (!internal_lease_binds(record))
 		mutate_remove_lease(a, record);
 	else if (internal_lease_is_shared(a->model, record) &&
 		 (model_pool_of(a->model, record->ip) != NULL ||

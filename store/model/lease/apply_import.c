@@ -201,7 +201,8 @@ static void import_keep(struct apply *a, const struct import_subject *subject)
 	lease.released_ms = 0;
 	lease.tenure_ms =
 		internal_lease_tenure_ms(a->model, internal_lease_at(a->model, ip), a->now_ms);
-	lease.returning = false;
+	lease.returning = lease.resident = false;
+	lease.previous_client.len = lease.previous_ms = 0;
 	lease.uuid = (ProtobufCBinaryData){0, NULL};
 	lease.node = (uint32_t)a->command->origin;
 	lease.promised_ms = internal_after(lease.expires_ms, model_mclt_ms(a->model));

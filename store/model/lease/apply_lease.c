@@ -244,6 +244,16 @@ static void lease_make_firm(
 	offer->released_ms = offer->since_ms == 0 ? offer->expires_ms : 0;
 }
 
+/* The offer replaces another client's record, which may be an unused offer itself. */
+static void lease_remember_previous(struct lease_record *record, Pxe__Lease *offer)
+{
+	uint8_t ip_bytes[IP_BYTES_MAX];
+	const Pxe__Lease old = lease_record_view(record, ip_bytes);
+	const bool was_leased = ended_is_record(record) || internal_lease_binds(record);
+	offer->previous_client = was_leased ? old.client : old.previous_client;
+	offer->previous_ms = was_leased && old.client.len > 0 ? old.expires_ms : old.previous_ms;
+}
+
 /* Hold the address for the asker. A lease that runs is left as it is: no promise is ever shortened.
  */
 static struct lease_record *lease_hold(struct apply *a, const struct lease_asker *asker, ipaddr ip)
@@ -265,6 +275,8 @@ static struct lease_record *lease_hold(struct apply *a, const struct lease_asker
 	lease.returning =
 		is_mine && lease.since_ms == 0 &&
 		(ended_is_record(record) || record->since_ms != 0 || record->is_returning);
+	if (record != NULL && !is_mine && state_level_is(a->model, STATE_LEVEL_RECALL))
+		lease_remember_previous(record, &lease);
 	if (model_offers_are_firm(a->model))
 		lease_make_firm(a, asker, ip, &lease);
 	return lease_write(a, &lease);

@@ -74,6 +74,9 @@ Pxe__Lease lease_record_view(struct lease_record *record, uint8_t ip_bytes[IP_BY
 	lease.hostname = (char *)at;
 	at += record->hostname_bytes + 1;
 	lease.subnet = (char *)at;
+	at += record->subnet_bytes + 1;
+	lease.previous_client = (ProtobufCBinaryData){.len = record->previous_bytes, .data = at};
+	lease.previous_ms = record->previous_ms;
 	lease.expires_ms = record->expires_ms;
 	lease.promised_ms = record->promised_ms;
 	lease.started_ms = record->started_ms;
@@ -120,7 +123,7 @@ static struct lease_record *lease_record_new(const Pxe__Lease *lease)
 {
 	size_t hostname_bytes = strlen(lease->hostname), subnet_bytes = strlen(lease->subnet);
 	size_t bytes = lease->client.len + lease->mac.len + lease->client_id.len + lease->uuid.len +
-		       hostname_bytes + subnet_bytes + 2;
+		       hostname_bytes + subnet_bytes + 2 + lease->previous_client.len;
 	struct lease_record *record = mem_calloc(1, sizeof(*record) + bytes);
 	record->ip = msg_ip_get(lease->ip);
 	record->state = (uint8_t)lease->state;
@@ -135,7 +138,10 @@ static struct lease_record *lease_record_new(const Pxe__Lease *lease)
 	at = lease_append(at, lease->client_id.data, lease->client_id.len);
 	at = lease_append(at, lease->uuid.data, lease->uuid.len);
 	at = lease_append(at, lease->hostname, hostname_bytes + 1);
-	lease_append(at, lease->subnet, subnet_bytes + 1);
+	at = lease_append(at, lease->subnet, subnet_bytes + 1);
+	lease_append(at, lease->previous_client.data, lease->previous_client.len);
+	record->previous_bytes = lease_length(lease->previous_client.len);
+	record->previous_ms = lease->previous_ms;
 	record->expires_ms = lease->expires_ms;
 	record->promised_ms = lease->promised_ms;
 	record->started_ms = lease->started_ms;

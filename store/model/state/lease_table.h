@@ -17,12 +17,12 @@
 #include <stdint.h>
 
 /* One lease as kept. `bytes` holds client, mac, client_id, uuid, hostname and NUL, subnet and NUL,
- * one after the other. */
+ * and previous_client, one after the other. */
 struct lease_record {
 	uint64_t expires_ms, promised_ms, started_ms, since_ms;
 	/* Not 0: given up then, but promised_ms stands until that is settled. */
 	uint64_t released_ms;
-	uint64_t tenure_ms;
+	uint64_t tenure_ms, previous_ms;
 	uint64_t free_at_ms;      /* from then on another client may get the address [R4] [R9] */
 	ipaddr ip;                /* host order */
 	struct heap_node freeing; /* in the table's `freeing`, by free_at_ms */
@@ -31,6 +31,7 @@ struct lease_record {
 	uint32_t node;
 	uint8_t state; /* Pxe__LeaseState */
 	uint8_t client_bytes, mac_bytes, client_id_bytes, uuid_bytes, hostname_bytes, subnet_bytes;
+	uint8_t previous_bytes;
 	bool is_returning, is_resident;
 	uint8_t queue;   /* enum ended_queue */
 	uint8_t holders; /* the table, while it has it, and each lease_order */

@@ -338,6 +338,12 @@ struct lease_record *mutate_put_lease(struct apply *a, const Pxe__Lease *lease)
 	uint8_t ip_bytes[IP_BYTES_MAX];
 	assert(model->undo == NULL);
 	const bool has_ended = lease->state == PXE__LEASE_STATE__LEASE_FREE;
+	Pxe__Lease taken;
+	if (lease->previous_client.len > 0 && lease->state != OFFERED) {
+		taken = *lease;
+		taken.previous_client.len = taken.previous_ms = 0;
+		lease = &taken;
+	}
 	struct lease_record *old = internal_lease_at(model, msg_ip_get(lease->ip));
 	const bool stays_leased = old != NULL && !ended_is_record(old) && !has_ended;
 	Pxe__Lease before;
@@ -422,7 +428,8 @@ void mutate_remove_same(struct apply *a, enum record_kind kind, const ProtobufCM
 
 static bool mutate_lease_is_sound(const Pxe__Lease *lease)
 {
-	return lease->client.len <= MODEL_CLIENT_MAX && lease->mac.len <= 16 &&
+	return lease->client.len <= MODEL_CLIENT_MAX &&
+	       lease->previous_client.len <= MODEL_CLIENT_MAX && lease->mac.len <= 16 &&
 	       lease->client_id.len <= UINT8_MAX && lease->uuid.len <= 16 &&
 	       strlen(lease->hostname) <= MODEL_NAME_MAX &&
 	       strlen(lease->subnet) <= MODEL_NAME_MAX &&

@@ -19,7 +19,7 @@ static void check_fields(const ProtobufCMessageDescriptor *type)
 		" armed as_of at boot changed claimed client_id cluster created deadline ended "
 		"expires first first_drop last_drop from held_until lapses sending to "
 		"followed_until given joined last level_at mounted newest next now permitted power "
-		"problem promised published read released removing repaired reported serials_lost "
+		"previous problem promised published read released removing repaired reported serials_lost "
 		"runs_until seen served since stamp started state superseded system unknown_until "
 		"tenure until uuid ";
 
