@@ -7,6 +7,7 @@
 #include "ctl/cluster/drain.h"
 #include "proto/base/clock.h"
 #include "proto/base/strbuf.h"
+#include "proto/finding/finding.h"
 #include "proto/finding/node_state.h"
 #include "proto/wording/server_names.h"
 
@@ -125,6 +126,9 @@ static int begin(struct drain *drain)
 			drain->name, why, drain->outcome, drain->name);
 	}
 	note_quorum(ctl, status, drain->name);
+	char risk[DIAG_TEXT_BYTES / 2];
+	if (finding_pool_at_risk(status, risk))
+		ctl_hint(ctl, "%s. Enlarge the pool, or keep the stop short", risk);
 	remember(drain, status);
 	if (drain_breaks_with(status, drain->name, drain->with)) {
 		ctl_hint(ctl, "%s %s already draining: do not stop %s at the same time",

@@ -43,9 +43,6 @@ struct doctor {
  * in which the cluster answers DHCPv6. */
 bool doctor_has_subnet6(const struct doctor *doctor, bool dhcp);
 
-/* Returns true if the last running server would keep its leases. It requires a status. */
-bool doctor_retains_leases(const struct doctor *doctor);
-
 bool doctor_has_route(ipaddr ip);
 
 void doctor_local(struct doctor *doctor);

@@ -300,13 +300,20 @@ static bool pxed_sees_no_clock(const struct doctor *doctor)
 	return own != NULL && own->clock_unsynchronised;
 }
 
+static bool retains_leases(const struct doctor *doctor)
+{
+	return doctor->status->partner[0] != '\0' ||
+	       (doctor->settings != NULL &&
+		       doctor->settings->retain_leases != PXE__TOGGLE__TOGGLE_NO);
+}
+
 static void check_clock(struct doctor *doctor)
 {
 	struct timex clock = {.modes = 0};
 	int state = adjtimex(&clock);
 	const Pxe__NodeStatus *own = own_node(doctor);
 	const char *effect =
-		own != NULL && doctor_retains_leases(doctor)
+		own != NULL && retains_leases(doctor)
 			? "the dates of leases and keys may be wrong"
 			: "after a restart without a quorum, this node extends no leases";
 

@@ -121,25 +121,13 @@ static void check_load(struct doctor *doctor)
 	doctor_load_service(&load, &doctor->list);
 }
 
-bool doctor_retains_leases(const struct doctor *doctor)
-{
-	return doctor->status->partner[0] != '\0' ||
-	       (doctor->settings != NULL &&
-		       doctor->settings->retain_leases != PXE__TOGGLE__TOGGLE_NO);
-}
-
 static void check_retention(struct doctor *doctor)
 {
-	const Pxe__Status *status = doctor->status;
-	const bool retains = doctor_retains_leases(doctor);
+	char text[DIAG_TEXT_BYTES / 2];
 
-	for (size_t i = 0; retains && status->n_nodes > 1 && i < status->n_pools; i++)
-		if (status->pools[i]->used * 3 > status->pools[i]->size * 2)
-			finding_add(&doctor->list, FINDING_NOTE, "leases",
-				CODE(pool_too_full_to_retain),
-				"pool %s is more than two thirds full. If only one server is left, machines "
-				"that were switched off may get no address",
-				status->pools[i]->name);
+	if (finding_pool_at_risk(doctor->status, text))
+		finding_add(&doctor->list, FINDING_WARN, "leases", CODE(pool_too_full_to_retain),
+			"%s", text);
 }
 
 void doctor_network(struct doctor *doctor)
@@ -151,6 +139,6 @@ void doctor_network(struct doctor *doctor)
 	if (doctor->settings != NULL) {
 		check_interfaces(doctor, doctor->settings->boot_interface_only);
 		check_file_address6(doctor, doctor->settings);
-		check_retention(doctor);
 	}
+	check_retention(doctor);
 }

@@ -7,6 +7,7 @@
 #include "proto/wording/server_names.h"
 
 #include <stdarg.h>
+#include <stdio.h>
 #include <string.h>
 
 __attribute__((format(printf, 5, 0))) static void append(struct findings *list,
@@ -91,6 +92,23 @@ const Pxe__Problem *finding_fenced_copy(const Pxe__Status *status)
 bool finding_has_old_state(const Pxe__Status *status)
 {
 	return status->cluster[0] != '\0' && status->level < STATE_LEVEL_MIN;
+}
+
+bool finding_pool_at_risk(const Pxe__Status *status, char ret_text[DIAG_TEXT_BYTES / 2])
+{
+	for (size_t i = 0; i < status->n_pools; i++) {
+		const Pxe__PoolStatus *pool = status->pools[i];
+
+		if (pool->outage_room >= pool->outage_need)
+			continue;
+		snprintf(ret_text, DIAG_TEXT_BYTES / 2,
+			"while a server is down, pool %s has room for only %llu new machines, and may need "
+			"room for %llu",
+			pool->name, (unsigned long long)pool->outage_room,
+			(unsigned long long)pool->outage_need);
+		return true;
+	}
+	return false;
 }
 
 bool finding_is_out(const Pxe__Status *status)

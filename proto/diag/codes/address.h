@@ -54,8 +54,8 @@ DIAG_CODE(pool_blocked,
 	". Start %s, or if it is permanently off, free them with: pxectl node remove %s --force",
 	"");
 DIAG_CODE(pool_too_full_to_retain,
-	"A pool is too full for the last running server to keep the address of every machine.",
-	". Make the pool half as large again as the number of its machines", "");
+	"A pool may run out of addresses for new machines while a server is down.",
+	". Enlarge the pool", "");
 DIAG_CODE(fallback_pool_empty, "An isolated node had no address for a new machine.",
 	"; bring back the nodes that are down", "");
 DIAG_VARIANT(fallback_pool_empty, pair,

@@ -91,6 +91,12 @@ static size_t ended_size(const struct pool_span *span)
 	return pool_span_free_count(span) + span->count[POOL_KEPT] + span->count[POOL_LEASED];
 }
 
+/* The addresses outside the fallback pools that are free, or about to be. */
+static size_t ended_usable(const struct pool_span *span)
+{
+	return pool_span_free_count(span) + span->ended.count[ENDED_QUEUE_ENDING];
+}
+
 /* Those without a record, also in fallback pools. */
 static size_t ended_unused(const struct pool_span *span)
 {
@@ -104,6 +110,13 @@ static size_t ended_unused(const struct pool_span *span)
 static bool ended_is_short(const struct pool_span *span)
 {
 	return ended_unused(span) * ENDED_FREE_PART < ended_size(span);
+}
+
+/* Returns true if a visitor has left the pool. A pool that has only filled up may have no visitor at all. */
+static bool ended_has_turnover(const struct pool_span *span)
+{
+	return ended_unused(span) + span->count[POOL_LEASED] + span->ended.residents.count <
+	       ended_size(span);
 }
 
 uint64_t model_block_wanted(const struct model *model, const Pxe__Block *block)
@@ -122,18 +135,36 @@ uint64_t model_block_wanted(const struct model *model, const Pxe__Block *block)
 	return wanted;
 }
 
-/* A pool that has only filled up shows no sign of changing machines. The survivor of a pair needs its share
- * of every lease, and a pair reuses no address without it anyway. */
+/* The survivor of a pair needs its share of every lease, and a pair reuses no address without it anyway. */
 bool model_visit_ends_by_clock(const struct model *model, ipaddr ip, const struct lease_record *old)
 {
 	const struct pool_span *span = pool_map_span_of(&model->pools, ip);
 	if (span == NULL || !ended_is_short(span) ||
 		(old != NULL && internal_lease_is_shared(model, old)))
 		return false;
-	const bool has_turnover =
-		ended_unused(span) + span->count[POOL_LEASED] < ended_size(span) ||
-		(old != NULL && old->tenure_ms == AGREEMENT_BY_CLOCK);
-	return has_turnover && internal_voters(model) >= 3;
+	return (ended_has_turnover(span) ||
+		       (old != NULL && old->tenure_ms == AGREEMENT_BY_CLOCK)) &&
+	       internal_voters(model) >= 3;
+}
+
+/* Once visitors have left a pool, all of them are expected to be replaced. Their successors need other
+ * addresses if the leases are shared. A pool whose residents leave it next to nothing runs out anyway. */
+struct model_outage model_outage_of(const struct model *model, const Pxe__Pool *pool)
+{
+	const struct pool_span *span = pool_map_span_of(&model->pools, msg_ip_get(pool->first_ip));
+	const unsigned servers = model->agreement.count;
+	if (span == NULL || servers < 2 || !state_level_is(model, STATE_LEVEL_RESIDENTS))
+		return (struct model_outage){0};
+	const size_t *count = span->ended.count;
+	const size_t fallback = span->in_blocks / servers;
+	const bool is_pair = internal_voters(model) < 3;
+	struct model_outage outage = {
+		.room = is_pair ? fallback : ended_usable(span) + span->in_blocks - fallback};
+	if (ended_has_turnover(span))
+		outage.need = is_pair ? span->visitors : span->shared_visitors;
+	if (count[ENDED_QUEUE_RESIDENTS] > 0)
+		outage.need = internal_max(outage.need, ended_size(span) / ENDED_EMPTY_PART + 2);
+	return outage;
 }
 
 /* ---- ends */
@@ -151,12 +182,6 @@ static size_t ended_oldest(const struct heap *queue, uint64_t until_ms, ipaddr *
 		ret_ips[count++] = node->ip;
 	heap_walk_fini(&walk);
 	return count;
-}
-
-/* The addresses outside the fallback pools that are free, or about to be. */
-static size_t ended_usable(const struct pool_span *span)
-{
-	return pool_span_free_count(span) + span->ended.count[ENDED_QUEUE_ENDING];
 }
 
 /* How many more free addresses the pool needs. */

@@ -31,6 +31,13 @@ struct model_age {
 size_t model_oldest_remembered(const struct model *model, const Pxe__Subnet *subnet,
 	struct model_age *after, ipaddr *ret_ips, size_t max);
 
+/* A forecast for the failure of one server: how many new machines a pool could take, and would have to. */
+struct model_outage {
+	uint64_t room, need;
+};
+
+struct model_outage model_outage_of(const struct model *model, const Pxe__Pool *pool);
+
 /* The addresses of a block that its owner is to return, so that no machine loses its previous address: those
  * that are recalled, and unused ones while the pool has only remembered ones for new machines. */
 uint64_t model_block_wanted(const struct model *model, const Pxe__Block *block);

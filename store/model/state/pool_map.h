@@ -33,6 +33,8 @@ struct pool_span {
 	size_t count[POOL_USES];
 	uint64_t in_blocks; /* of its addresses, whatever else they are */
 	struct ended_pool ended;
+	size_t visitors,
+		shared_visitors; /* the leases of visitors, and those not AGREEMENT_BY_CLOCK */
 };
 
 /* Of the first `examined` hosts, `count` are waiting: see waiting_hosts.h. */

@@ -351,6 +351,7 @@ struct lease_record *mutate_put_lease(struct apply *a, const Pxe__Lease *lease)
 	if (old != NULL) {
 		before = lease_record_view(old, ip_bytes);
 		mutate_digest_lease(model, &before, false, NULL);
+		pool_fill_count_lease(model, old, -1);
 		if (stays_leased)
 			old->holders++;
 		else
@@ -359,6 +360,7 @@ struct lease_record *mutate_put_lease(struct apply *a, const Pxe__Lease *lease)
 	mutate_digest_lease(model, lease, true, a->sink);
 	struct lease_record *record =
 		lease_table_set(has_ended ? &model->ended.table : &model->leases, lease);
+	pool_fill_count_lease(model, record, 1);
 	if (old != NULL) {
 		waiting_hosts_after_lease(model, &before);
 		lease_record_let_go(old);
@@ -378,6 +380,7 @@ void mutate_remove_lease(struct apply *a, struct lease_record *record)
 	mutate_digest_lease(model, &lease, false, NULL);
 	size_t key_bytes = record_key(RECORD_LEASE, lease.ip.data, lease.ip.len, key);
 	mutate_notify_removed(a->sink, key, key_bytes);
+	pool_fill_count_lease(model, record, -1);
 	mutate_take_lease(model, record);
 	waiting_hosts_after_lease(model, &lease);
 	lease_record_let_go(record);

@@ -228,10 +228,24 @@ static void pool_fill_again(struct model *model, struct pool_span *span)
 	pool_fill_each(&fill, &model->ended.table, pool_fill_ended);
 }
 
+static bool pool_is_visit(const struct lease_record *record)
+{
+	return record->state == BOUND && !record->is_resident;
+}
+
+static void pool_count_visit(struct pool_span *span, const struct lease_record *record, int change)
+{
+	span->visitors += (size_t)change;
+	if (record->tenure_ms != AGREEMENT_BY_CLOCK)
+		span->shared_visitors += (size_t)change;
+}
+
 static void pool_fill_leased(struct fill *fill, struct lease_record *record)
 {
 	uint32_t bit = (uint32_t)(record->ip - fill->span->first);
 	fill->span->bits[POOL_LEASED][bit / 64] |= UINT64_C(1) << (bit % 64);
+	if (pool_is_visit(record))
+		pool_count_visit(fill->span, record, 1);
 }
 
 /* For a span whose bits are all 0. */
@@ -256,6 +270,14 @@ void pool_fill_on_ip(struct model *model, ipaddr ip)
 		pool_fill_one(model, span, model_subnet(model, span->pool->subnet), ip);
 	else
 		pool_fill_queue(model, NULL, lease_table_find(&model->ended.table, ip), POOL_NEVER);
+}
+
+void pool_fill_count_lease(struct model *model, const struct lease_record *record, int change)
+{
+	struct pool_span *span =
+		pool_is_visit(record) ? pool_fill_span_of(model, record->ip) : NULL;
+	if (span != NULL)
+		pool_count_visit(span, record, change);
 }
 
 void pool_fill_dequeue(struct model *model, struct lease_record *ended)

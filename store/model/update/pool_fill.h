@@ -17,6 +17,8 @@ void pool_fill_on_pool(struct model *model, const Pxe__Pool *old, const Pxe__Poo
 void pool_fill_on_ip(struct model *model, ipaddr ip);
 /* The agreement may have changed. When a server fails or returns, this visits every ended lease. */
 void pool_fill_on_agreement(struct model *model);
+/* A lease is added (1), or is replaced or removed (-1). */
+void pool_fill_count_lease(struct model *model, const struct lease_record *record, int change);
 /* To be called before an ended lease is replaced or removed. */
 void pool_fill_dequeue(struct model *model, struct lease_record *ended);
 /* Set the use of an address of the span as the records have it. subnet: its pool's, NULL: none. */

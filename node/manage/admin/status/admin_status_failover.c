@@ -289,7 +289,17 @@ static Pxe__Diagnostic *failover_check_macs(const struct failover *all)
 	return NULL;
 }
 
-/* ---- files and the quorum */
+/* ---- pools, files and the quorum */
+
+static Pxe__Diagnostic *failover_check_pools(const struct failover *all)
+{
+	char text[DIAG_TEXT_BYTES / 2];
+
+	if (!finding_pool_at_risk(all->status, text))
+		return NULL;
+	return diagnostic_new(
+		CODE(failover_none, "pxectl pool list"), "none: %s; enlarge the pool", text);
+}
 
 static Pxe__Diagnostic *failover_check_copies(const struct failover *all)
 {
@@ -345,7 +355,7 @@ Pxe__Diagnostic *admin_status_failover(const struct status *status)
 	static Pxe__Diagnostic *(*const checks[])(const struct failover *) = {
 		failover_check_servers, failover_check_coverage, failover_check_successors,
 		failover_check_ports, failover_check_reach, failover_check_copies,
-		failover_check_macs, failover_check_quorum};
+		failover_check_macs, failover_check_pools, failover_check_quorum};
 	struct failover all = {.model = admin_model(status->admin),
 		.status = &status->message,
 		.view = &status->view};

@@ -4,6 +4,7 @@
 #include "proto/base/mem.h"
 #include "proto/diag/codes/address.h"
 #include "proto/msg/msg_ip.h"
+#include "store/model/lookup/lookup_ended.h"
 #include "store/model/state/agreement.h"
 
 #include <stdlib.h>
@@ -203,6 +204,10 @@ void admin_status_add_pools(struct status *status)
 		shown->size = uses[i].size;
 		shown->used = uses[i].used;
 		shown->reserve = uses[i].reserve;
+		const struct model_outage outage =
+			model_outage_of(admin_model(status->admin), uses[i].pool);
+		shown->outage_room = outage.room;
+		shown->outage_need = outage.need;
 		shown->mostly_quarantined = is_mostly_quarantined(status, &uses[i]);
 		status->pool_list[i] = shown;
 	}
