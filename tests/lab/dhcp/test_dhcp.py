@@ -27,7 +27,7 @@ def test_udhcpc_asks_again_and_keeps_its_address(healthy, client):
     assert first["ip"] == second["ip"]
 
 
-def test_dhclient_gets_a_lease_and_keeps_it_through_init_reboot(healthy, client):
+def test_dhclient_keeps_its_lease_through_a_restart_until_it_has_a_reservation(healthy, client):
     words = ["dhclient", "-4", "-1", "-v", "-sf", "/bin/true", "-lf", client.dir / "dhclient.leases", "-pf",
              client.dir / "dhclient.pid", "eth0"]
 
@@ -41,6 +41,11 @@ def test_dhclient_gets_a_lease_and_keeps_it_through_init_reboot(healthy, client)
     lines, second = bound()
     assert first == second
     assert "DHCPDISCOVER" not in lines, "init-reboot needs no DISCOVER:\n" + lines
+    healthy.nodes[0].pxectl("host", "add", "restarted", "--mac", client.mac, "--ip", "10.77.0.59")
+    lines, third = bound()
+    assert third == "10.77.0.59" and "DHCPNAK" in lines, lines
+    lines, fourth = bound()
+    assert fourth == third and "DHCPDISCOVER" not in lines, lines
 
 
 def test_a_reservation_gives_the_address_and_moves_with_it(healthy, client):

@@ -7,6 +7,7 @@
 #include "proto/diag/codes/general.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/msg/msg_settings.h"
+#include "store/model/lease/lease_preview.h"
 #include "store/model/lookup/lookup_ended.h"
 #include "store/model/lookup/lookup_ip6.h"
 #include "store/model/lookup/lookup_link.h"
@@ -397,6 +398,20 @@ static bool may_create(const struct dhcp_step *step)
 	return stage != DHCP_STAGE_INIT_REBOOT;
 }
 
+/* A system that restarts gets its host's reservation as soon as that is available. One that only renews is
+ * left alone, because its root file system or its connections may depend on the address. */
+static bool restarts_with_reservation(const struct dhcp_step *step, ipaddr ip)
+{
+	const struct dhcp_view *view = step->view;
+	if (step->request->stage != DHCP_STAGE_INIT_REBOOT || step->host == NULL ||
+		!view->has_quorum || dhcp_step_is_unknown_time(step) ||
+		model_host_of_ip(view->model, ip) == step->host || dhcp_reserve_knows(step, ip))
+		return false;
+	return model_link_reserved_ip(view->model, step->subnet, &step->who) != 0 &&
+	       model_blocked_reservation(view->model, step->subnet, &step->who, view->now_ms).ip ==
+		       0;
+}
+
 /* Why our state refuses the address to the client; NULL: it does not. */
 static const char *local_refusal(const struct dhcp_step *step, ipaddr ip)
 {
@@ -405,6 +420,8 @@ static const char *local_refusal(const struct dhcp_step *step, ipaddr ip)
 	if (step->request->stage != DHCP_STAGE_RENEWING && step->view->has_quorum &&
 		dhcp_step_subnet_of(step, ip) == NULL)
 		return "wrong network";
+	if (restarts_with_reservation(step, ip))
+		return "this client has a reserved address";
 	return dhcp_lease_is_mistaken(step, ip) ? "this client has another address" : NULL;
 }
 
