@@ -56,11 +56,18 @@ void dhcp_engine_on_arp(struct dhcp_engine *engine, ipaddr ip)
 		slot->ip = 0;
 }
 
+/* A client that requests its previous address may still be using it, and would answer the echo itself. */
+static bool may_answer_echo(const struct dhcp_step *step, ipaddr ip)
+{
+	return step->request->wanted_ip == ip && dhcp_ask_echo_interface(step) != NULL;
+}
+
 static bool is_to_be_asked_for(const struct dhcp_step *step, const struct lease *lease)
 {
 	const Pxe__Settings *settings = model_settings(step->view->model);
 	if (!toggle_is_on(settings->probe, DEFAULT_PROBE) || !step->view->has_quorum ||
-		lease->since_ms != 0 || is_probed(step, lease->ip))
+		lease->since_ms != 0 || is_probed(step, lease->ip) ||
+		(lease->is_returning && may_answer_echo(step, lease->ip)))
 		return false;
 	return model_reserved_ip(step->view->model, step->subnet, &step->who) != lease->ip &&
 	       !dhcp_step_is_derived(step, lease->ip);
@@ -208,8 +215,9 @@ static bool takes_unprobed_address(const struct dhcp_step *step, ipaddr ip)
 	const struct dhcp_request *request = step->request;
 	if (request->stage == DHCP_STAGE_INIT_REBOOT)
 		return is_in_reach(step, ip);
-	return request->stage == DHCP_STAGE_DISCOVER ||
-	       (request->stage == DHCP_STAGE_SELECTING && step->is6 && ip != request->wanted_ip);
+	if (request->stage == DHCP_STAGE_DISCOVER)
+		return !may_answer_echo(step, ip) || dhcp_step_previous_ip(step) != ip;
+	return request->stage == DHCP_STAGE_SELECTING && step->is6 && ip != request->wanted_ip;
 }
 
 bool dhcp_ask_before_fallback(struct dhcp_step *step, ipaddr ip)
