@@ -70,14 +70,15 @@ static void report(const struct ctl *ctl, const struct lease_list *list, uint64_
 		expired += !entry->superseded && entry->active && entry->expires_s <= now_s;
 		without_mac += lease_entry_runs(entry, now_s) && entry->mac_size == 0;
 	}
-	ctl_record(ctl,
-		json_pack("{s:b, s:{s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I}}", "dry_run",
-			dry_run, "counts", "imported", (json_int_t)taken, "already_present",
-			(json_int_t)sent->known, "refused", (json_int_t)sent->refused, "no_subnet",
-			(json_int_t)sent->no_subnet, "in_use", (json_int_t)sent->in_use, "expired",
-			(json_int_t)expired, "inactive", (json_int_t)inactive, "superseded",
-			(json_int_t)sent->older, "not_understood", (json_int_t)bad, "not_sent",
-			(json_int_t)sent->left));
+	ctl_record(
+		ctl, json_pack("{s:b, s:{s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I}}",
+			     "dry_run", dry_run, "counts", "imported", (json_int_t)taken,
+			     "already_present", (json_int_t)sent->known, "refused",
+			     (json_int_t)sent->refused, "no_subnet", (json_int_t)sent->no_subnet,
+			     "in_use", (json_int_t)sent->in_use, "expired", (json_int_t)expired,
+			     "inactive", (json_int_t)inactive, "superseded",
+			     (json_int_t)sent->older, "not_understood", (json_int_t)bad, "not_sent",
+			     (json_int_t)sent->left, "remembered", (json_int_t)sent->remembered));
 	fprintf(ctl->out, "%zu %s %s, %zu refused, %zu had expired, %zu not in use", taken,
 		taken == 1 ? "lease" : "leases", dry_run ? "would be imported" : "imported",
 		sent->refused, expired, inactive);
@@ -88,6 +89,9 @@ static void report(const struct ctl *ctl, const struct lease_list *list, uint64_
 	if (sent->known > 0)
 		fprintf(ctl->out, "; %zu %s already present", sent->known,
 			sent->known == 1 ? "was" : "were");
+	if (sent->remembered > 0)
+		fprintf(ctl->out, "; %zu previous %s remembered", sent->remembered,
+			sent->remembered == 1 ? "address" : "addresses");
 	report_refused(ctl, sent);
 	fputc('\n', ctl->out);
 	fflush(ctl->out); /* what held the signals may end the program next */
@@ -145,7 +149,7 @@ static int take(
 	ctl_hold_signals(&before);
 	if (is_alone)
 		sent.taken = running;
-	else if (running > 0)
+	else if (running > 0 || (!dry_run && list->count > 0))
 		result = lease_send(ctl, im, list, now_s, dry_run, &sent);
 	report(ctl, list, now_s, &sent, bad, dry_run);
 	ctl_release_signals(ctl, &before);

@@ -611,6 +611,12 @@ bool lease_entry_runs(const struct lease_entry *entry, uint64_t now_s)
 	return entry->active && !entry->superseded && entry->expires_s > now_s;
 }
 
+bool lease_entry_has_ended(const struct lease_entry *entry, uint64_t now_s)
+{
+	return !entry->superseded && !lease_entry_runs(entry, now_s) &&
+	       entry->mac_size + entry->client_id_size > 0;
+}
+
 /* An entry and how its subnet knows its machine. */
 struct owned {
 	struct lease_entry *entry;

@@ -60,6 +60,8 @@ void lease_import_append(struct lease_list *list, const struct lease_list *newer
 
 /* Is it one to take over at `now_s`? */
 bool lease_entry_runs(const struct lease_entry *entry, uint64_t now_s);
+/* Does it say which machine had the address last? */
+bool lease_entry_has_ended(const struct lease_entry *entry, uint64_t now_s);
 /* The cluster gives a machine one address of a subnet; others may have given more: to its ROM and
  * to its system. Of those that run, all but the one that was granted last get `newer`. Returns how
  * many these are. */

@@ -9,6 +9,7 @@
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/rule/field/rule.h"
+#include "proto/rule/rule_level.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -45,6 +46,7 @@ struct sender {
 	struct flight flights[SEND_WINDOW];
 	size_t flight_count;
 	bool is_trial;
+	bool sends_ended;    /* the parcels are ended leases, whose refusals do not matter */
 	bool heard;          /* since the last try began */
 	bool has_unanswered; /* a try ended before the outcome of a request was known */
 	bool is_busy;        /* the node has too much to do, so no more is sent in this try */
@@ -66,7 +68,9 @@ static Pxe__Lease *fill(
 	Pxe__Lease *lease = &buffer->lease;
 	uint64_t expires_s = entry->expires_s;
 
-	if (expires_s == LEASE_IMPORT_ENDLESS)
+	if (!lease_entry_runs(entry, now_s))
+		expires_s = expires_s < now_s ? expires_s : now_s;
+	else if (expires_s == LEASE_IMPORT_ENDLESS)
 		expires_s = now_s / DAY_S * DAY_S + ENDLESS_S;
 	pxe__lease__init(lease);
 	lease->ip = msg_ip_field(entry->ip, buffer->ip);
@@ -115,6 +119,7 @@ static int send_next(struct sender *sender)
 		return CTL_OK;
 	import.leases = leases;
 	import.n_leases = count;
+	import.have_ended = sender->sends_ended;
 	return post(sender, &flight, &import);
 }
 
@@ -202,6 +207,12 @@ static struct lease_subnet subnet_of(const Pxe__Subnet *subnet)
 			subnet->identify == PXE__SUBNET_IDENTIFY__SUBNET_IDENTIFY_CLIENT_ID};
 }
 
+static bool is_parcel(const struct sender *sender, const struct lease_entry *entry)
+{
+	return sender->sends_ended ? lease_entry_has_ended(entry, sender->now_s)
+				   : lease_entry_runs(entry, sender->now_s) && entry->newer == NULL;
+}
+
 static void choose_parcels(
 	struct sender *sender, struct lease_list *list, const Pxe__ObjectList *cluster)
 {
@@ -213,10 +224,15 @@ static void choose_parcels(
 	sender->sent->older = lease_import_choose(list, subnets, cluster->n_subnets, sender->now_s);
 	free(subnets);
 	for (size_t i = 0; i < list->count; i++)
-		if (lease_entry_runs(&list->entry[i], sender->now_s) &&
-			list->entry[i].newer == NULL)
+		if (is_parcel(sender, &list->entry[i]))
 			sender->parcels[sender->count++].entry = &list->entry[i];
-	progress_start(&sender->progress, sender->ctl, "leases", sender->count);
+	if (sender->sends_ended && cluster->level < STATE_LEVEL_RECALL) {
+		ctl_hint(sender->ctl,
+			"ended leases are remembered only after the cluster's upgrade has finished");
+		sender->count = 0;
+	}
+	progress_start(&sender->progress, sender->ctl,
+		sender->sends_ended ? "ended leases" : "leases", sender->count);
 	sender->progress.is_count = true;
 }
 
@@ -306,30 +322,49 @@ static void tell(const struct sender *sender, const struct lease_list *list)
 		ctl_note(sender->ctl, "and %zu more", told - LEASE_TOLD_MAX);
 }
 
-int lease_send(struct ctl *ctl, struct import *im, struct lease_list *list, uint64_t now_s,
-	bool is_trial, struct lease_sent *ret_sent)
+static int send_all(struct sender *sender, struct lease_list *list)
 {
-	struct sender sender = {
-		.ctl = ctl, .im = im, .now_s = now_s, .is_trial = is_trial, .sent = ret_sent};
 	uint64_t heard_ms = clock_now_ms();
 	unsigned tries = 0;
 	int result;
 
-	memset(ret_sent, 0, sizeof *ret_sent);
 	do {
-		sender.heard = false;
-		result = send_once(&sender, list);
-		tries = sender.heard ? 1 : tries + 1;
-		heard_ms = sender.heard ? clock_now_ms() : heard_ms;
-	} while (may_go_on(&sender, &result, tries, heard_ms));
-	if (result != CTL_OK && sender.has_unanswered && !is_trial)
-		result = ctl_fail(ctl, CTL_UNKNOWN,
+		sender->heard = false;
+		result = send_once(sender, list);
+		tries = sender->heard ? 1 : tries + 1;
+		heard_ms = sender->heard ? clock_now_ms() : heard_ms;
+	} while (may_go_on(sender, &result, tries, heard_ms));
+	if (result != CTL_OK && sender->has_unanswered && !sender->is_trial)
+		result = ctl_fail(sender->ctl, CTL_UNKNOWN,
 			"a request was not answered, so it is unknown whether its leases were imported");
-	if (sender.count > 0 && (result == CTL_OK || ctl_is_ending()))
-		progress_end(&sender.progress);
-	tell(&sender, list);
-	for (size_t i = 0; i < sender.count; i++)
-		ret_sent->left += sender.parcels[i].answered ? 0 : 1;
-	free(sender.parcels);
+	if (sender->count > 0 && (result == CTL_OK || ctl_is_ending()))
+		progress_end(&sender->progress);
+	if (!sender->sends_ended)
+		tell(sender, list);
+	for (size_t i = 0; i < sender->count; i++)
+		sender->sent->left += sender->parcels[i].answered ? 0 : 1;
+	free(sender->parcels);
+	return result;
+}
+
+int lease_send(struct ctl *ctl, struct import *im, struct lease_list *list, uint64_t now_s,
+	bool is_trial, struct lease_sent *ret_sent)
+{
+	struct lease_sent ended = {0};
+	struct sender running = {
+		.ctl = ctl, .im = im, .now_s = now_s, .is_trial = is_trial, .sent = ret_sent};
+	struct sender memory = {
+		.ctl = ctl, .im = im, .now_s = now_s, .sends_ended = true, .sent = &ended};
+	bool has_ended = false;
+
+	memset(ret_sent, 0, sizeof *ret_sent);
+	for (size_t i = 0; i < list->count; i++)
+		has_ended = has_ended || lease_entry_has_ended(&list->entry[i], now_s);
+	int result = send_all(&running, list);
+
+	if (result == CTL_OK && has_ended && !is_trial && !ctl_is_ending())
+		result = send_all(&memory, list);
+	ret_sent->remembered = ended.taken;
+	ret_sent->left += ended.left;
 	return result;
 }

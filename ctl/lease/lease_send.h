@@ -20,11 +20,12 @@ struct lease_sent {
 	/* Among the refused, as far as the nodes say: their address is in no subnet, or another
 	 * machine's. */
 	size_t no_subnet, in_use;
-	size_t older; /* leases of machines that have a newer one; not sent */
-	size_t left;  /* not asked for, since nobody would have answered, or it was broken off */
+	size_t remembered; /* ended leases, whose machines get those addresses again */
+	size_t older;      /* leases of machines that have a newer one; not sent */
+	size_t left; /* not asked for, since nobody would have answered, or it was broken off */
 };
 
-/* Sends what runs at `now_s`, and tells of each lease that is left out on err, in the order of the
+/* Sends what runs at `now_s` and then what has ended, and tells of each running lease that is left out on err, in the order of the
  * file. is_trial: only asks what would become of them. CTL_OK, whatever was refused; else why it
  * stopped, which is told. Blocks, and stops early when ctl_is_ending(). */
 int lease_send(struct ctl *ctl, struct import *im, struct lease_list *list, uint64_t now_s,

@@ -31,7 +31,7 @@ enum state_level {
 	STATE_LEVEL_MOUNTED_VERSIONS = 9,
 	/* A pool that reuses addresses retains only the leases of residents. retain-leases is on by default. */
 	STATE_LEVEL_RESIDENTS = 9,
-	/* A machine's previous address is recalled from a fallback pool, and outlasts an unused offer. */
+	/* A machine's previous address is recalled from a fallback pool, outlasts an unused offer, and can be imported. */
 	STATE_LEVEL_RECALL = 9,
 };
 

@@ -226,6 +226,31 @@ static Pxe__Verdict import_one(struct apply *a, const Pxe__Lease *lease)
 	return OK;
 }
 
+/* Returns false if the lease is unusable, or the cluster knows something newer of its address. */
+static bool import_remember(struct apply *a, const Pxe__Lease *ended)
+{
+	if (!record_is_ip(ended->ip) || !import_has_identity(ended))
+		return false;
+	const ipaddr ip = msg_ip_get(ended->ip);
+	const uint64_t ended_ms = internal_max(internal_min(ended->expires_ms, a->now_ms), 1);
+	const struct lease_record *old = internal_lease_at(a->model, ip);
+	struct import_subject subject = {.lease = ended, .subnet = model_subnet_of(a->model, ip)};
+	if (subject.subnet == NULL || model_host_of_ip(a->model, ip) != NULL ||
+		(old != NULL && (!ended_is_record(old) || ended_is_retained(old) ||
+					old->expires_ms > ended_ms)))
+		return false;
+	import_identify(&subject);
+	Pxe__Lease lease = PXE__LEASE__INIT;
+	lease.ip = ended->ip;
+	lease.state = PXE__LEASE_STATE__LEASE_FREE;
+	lease.client = subject.who.client;
+	lease.mac = ended->mac;
+	lease.subnet = subject.subnet->name;
+	lease.since_ms = lease.started_ms = lease.expires_ms = ended_ms;
+	mutate_put_lease(a, &lease);
+	return true;
+}
+
 /* What is wrong with one of them says nothing of the others. */
 static Pxe__Verdict import_several(struct apply *a, const Pxe__LeaseImport *import)
 {
@@ -233,7 +258,8 @@ static Pxe__Verdict import_several(struct apply *a, const Pxe__LeaseImport *impo
 		return internal_refuse(a, INVALID,
 			"a command holds one lease, or a list of 1 to %d", RULE_IMPORT_MAX);
 	for (size_t i = 0; i < import->n_leases; i++)
-		if (import_one(a, import->leases[i]) != OK)
+		if (import->have_ended ? !import_remember(a, import->leases[i])
+				       : import_one(a, import->leases[i]) != OK)
 			a->result->refused[i / 8] |= (uint8_t)(1u << i % 8);
 	a->result->detail[0] = '\0';
 	return OK;

@@ -29,6 +29,11 @@ static const struct state_level_item items[] = {
 	{&pxe__once__descriptor, "outlasted", STATE_LEVEL_LAPSE, NULL},
 	{&pxe__rollout__descriptor, "lapses_ms", STATE_LEVEL_LAPSE, NULL},
 	{&pxe__rollout_stop__descriptor, "ROLLOUT_STOP_LAPSED", STATE_LEVEL_LAPSE, NULL},
+	{&pxe__lease__descriptor, "resident", STATE_LEVEL_RESIDENTS, NULL},
+	{&pxe__lease__descriptor, "previous_client", STATE_LEVEL_RECALL, NULL},
+	{&pxe__lease__descriptor, "previous_ms", STATE_LEVEL_RECALL, NULL},
+	{&pxe__offer__descriptor, "recalls", STATE_LEVEL_RECALL, NULL},
+	{&pxe__lease_import__descriptor, "have_ended", STATE_LEVEL_RECALL, NULL},
 };
 
 const struct state_level_table state_level_table = {items, ARRAY_COUNT(items)};

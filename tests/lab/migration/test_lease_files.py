@@ -46,6 +46,19 @@ def test_a_completed_cleanup_replaces_its_input(lab, tmp_path):
     assert sorted(leases(lab.nodes[0], 40, 49)) == ["10.77.0.42", "10.77.0.43"]
 
 
+def test_a_machine_that_was_off_gets_the_address_of_its_ended_lease(lab, client, tmp_path):
+    node, ended = lab.nodes[0], "ends 4 2020/01/02 03:04:05; binding state free;"
+    others = "".join(f"lease 10.77.0.{ip} {{ {ended} hardware ethernet 52:54:00:2e:02:{ip:02x}; }}\n" for ip in range(110, 200) if ip != 150)
+    (tmp_path / "dhcpd.leases").write_text(f"{others}lease 10.77.0.150 {{ {ended} hardware ethernet {client.mac}; }}\n")
+    done = take(node, tmp_path / "dhcpd.leases", "dhcpd")
+    assert done.returncode == 0 and "90 previous addresses remembered" in done.stdout and not leases(node, 100, 199), done
+    node.pxectl("host", "add", "new", "--mac", "52:54:00:2e:03:01", "--ip", "auto")
+    assert not 110 <= int(node.json("host", "show", "new")["ip"].split(".")[3]) < 200
+    lines = client.run("dhclient", "-4", "-1", "-v", "-sf", "/bin/true", "-lf", client.dir / "leases", "-pf", client.dir / "pid", "eth0").stderr
+    client.run("sh", "-c", f"kill $(cat {client.dir}/pid)")
+    assert "bound to 10.77.0.150 " in lines, lines
+
+
 def test_missing_files_are_named(lab, tmp_path):
     node = lab.nodes[0]
     write(tmp_path / "leases.csv")

@@ -130,10 +130,12 @@ static void answer(const struct admin_import *import, const struct model_result 
 		refuse(refusals, import->index[i], &judged);
 	}
 	reply_done(admin, &import->pending->client, result->revision, import->known, refusals);
-	if (refusals->count > 0)
+	if (refusals->count > 0 && !import->leases->have_ended)
 		log_info("refused to import %zu of %zu leases; the first: %s", refusals->count,
 			import->count, refusals->why[0]);
-	admin_import_count(admin, &import->pending->client, import->count - refusals->count);
+	if (!import->leases->have_ended)
+		admin_import_count(
+			admin, &import->pending->client, import->count - refusals->count);
 	free(refusals);
 }
 
@@ -182,6 +184,7 @@ static struct admin_import *import_new(const struct admin *admin, const Pxe__Lea
 		list[news.n_leases++] = request->leases[i];
 	}
 	news.leases = list;
+	news.have_ended = request->have_ended;
 	ProtobufCBinaryData packed = msg_pack(&news.base); /* not msg_copy(): unpacking may fail */
 	import->leases = pxe__lease_import__unpack(NULL, packed.len, packed.data);
 	import->count = news.n_leases;
@@ -224,7 +227,8 @@ void admin_on_import(
 	}
 	command.op_case = PXE__COMMAND__OP_LEASE_IMPORT;
 	command.lease_import = import->leases;
-	snprintf(text, sizeof text, "%zu leases imported from another server", import->count);
+	snprintf(text, sizeof text, "%zu %sleases imported from another server", import->count,
+		request->have_ended ? "ended " : "");
 	admin_audit(admin, client, text, &command, &import->pending->asked);
 	enum replica_outcome outcome = replica_propose(
 		admin->config.replica, &command, ADMIN_PROPOSE_MS, on_applied, import);
