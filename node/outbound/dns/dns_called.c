@@ -1,14 +1,18 @@
 #include "node/outbound/dns/dns_called.h"
 
 #include "proto/base/text.h"
+#include "proto/msg/msg_address.h"
 #include "proto/msg/msg_host.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/rule/field/defaults.h"
+#include "store/model/lookup/lookup_sibling.h"
 #include "store/model/state/census.h"
 #include "store/model/state/host_of.h"
 
 #include <stdio.h>
 #include <string.h>
+
+#define HTYPE_ETHERNET 1
 
 /* Is the address its client's now? Also when the lease ran out and was promised for longer, and
  * while it is offered to the same client again. */
@@ -29,6 +33,18 @@ static uint32_t ttl_of(const Pxe__Settings *settings, const Pxe__Subnet *subnet)
 	return ttl_s < DNS_TTL_MIN_S   ? DNS_TTL_MIN_S
 	       : ttl_s > DNS_TTL_MAX_S ? DNS_TTL_MAX_S
 				       : ttl_s;
+}
+
+static const char *domain_of(const struct model *model, const Pxe__Subnet *subnet)
+{
+	return subnet != NULL && subnet->domain[0] != '\0' ? subnet->domain
+							   : model_settings(model)->domain;
+}
+
+/* The unknown client that was granted its lease last has the name. */
+static uint64_t rank_at(uint64_t granted_ms)
+{
+	return UINT64_MAX - granted_ms;
 }
 
 /* `text` is a host's name, or what a machine calls itself. */
@@ -94,7 +110,7 @@ static struct dns_called name_machine(const struct model *model, const Pxe__Subn
 	const Pxe__Host *host, const char *own_name, uint64_t rank, bool may_be_bare)
 {
 	const Pxe__Settings *settings = model_settings(model);
-	const char *domain = subnet->domain[0] != '\0' ? subnet->domain : settings->domain;
+	const char *domain = domain_of(model, subnet);
 	struct dns_called called = {.rank = rank, .ttl_s = ttl_of(settings, subnet)};
 	const char *text = own_name;
 
@@ -120,7 +136,7 @@ static bool name_address(const struct model *model, ipaddr ip, uint64_t now_ms, 
 		return leased || host != NULL;
 	if (leased && is_held(model, &lease, now_ms))
 		*ret = name_machine(model, subnet, model_host_of_lease(model, ip), lease.hostname,
-			lease.since_ms, may_be_bare);
+			rank_at(lease.started_ms), may_be_bare);
 	else
 		*ret = name_machine(model, subnet, host, "", DNS_DECLARED, may_be_bare);
 	return true;
@@ -151,31 +167,36 @@ static bool is_name_of_node(const struct model *model, ipaddr ip, const struct d
 	return false;
 }
 
-static bool is_same_client(const struct lease *one, const struct lease *other)
+/* Returns the unknown machine that has the name in the other family, unless it is the one at `ip`. */
+static struct dns_address *rival_of(
+	const struct dns_plan *plan, const struct model *model, ipaddr ip, const char *name)
 {
-	return one->client_len == other->client_len &&
-	       memcmp(one->client, other->client, one->client_len) == 0;
-}
-
-/* A name leads to one machine in both families. Where two have it already, as after a restart, the
- * older lease keeps it. */
-static bool is_name_of_other_machine(struct dns_plan *plan, const struct model *model, ipaddr ip,
-	const struct dns_called *called)
-{
-	struct dns_name *other = dns_plan_name(plan, called->name, !ip_is6(ip));
-	const struct dns_address *address = dns_plan_address(plan, ip);
+	const struct dns_name *other = dns_plan_name(plan, name, !ip_is6(ip));
 	struct lease lease, rival;
 
 	if (other == NULL || other->holder == NULL || !model_lease_of_ip(model, ip, &lease) ||
 		!model_lease_of_ip(model, other->holder->ip, &rival) ||
-		is_same_client(&lease, &rival))
-		return false;
-	bool has_it = address != NULL && address->name != NULL &&
-		      strcmp(address->name->text, called->name) == 0;
-	if ((has_it || !plan->filled) && called->rank < other->holder->rank)
-		return false;
-	other->is_contested = true;
-	return true;
+		(lease.client_len == rival.client_len &&
+			memcmp(lease.client, rival.client, lease.client_len) == 0))
+		return NULL;
+	return other->holder;
+}
+
+/* A name leads to one machine in both families. Older rivals lose it. */
+static bool is_name_of_other_machine(struct dns_plan *plan, const struct model *model, ipaddr ip,
+	const struct dns_called *called, uint32_t now_s)
+{
+	struct dns_address *rival;
+
+	while ((rival = rival_of(plan, model, ip, called->name)) != NULL &&
+		rival->rank > called->rank) {
+		dns_plan_set(plan, rival->ip, NULL, rival->rank, rival->ttl_s, now_s);
+		dns_plan_deny(plan, rival, DNS_DENIED_MACHINE);
+		plan->scan_due = true;
+	}
+	if (rival != NULL)
+		rival->name->is_contested = true;
+	return rival != NULL;
 }
 
 static void protect_names(struct dns_plan *plan, const struct model *model, ipaddr ip,
@@ -186,13 +207,85 @@ static void protect_names(struct dns_plan *plan, const struct model *model, ipad
 		called->denial = DNS_DENIED_HOST;
 	else if (is_name_of_node(model, ip, called))
 		called->denial = DNS_DENIED_NODE;
-	else if (is_name_of_other_machine(plan, model, ip, called))
+	else if (is_name_of_other_machine(plan, model, ip, called, now_s))
 		called->denial = DNS_DENIED_MACHINE;
-	else
-		return;
-	if (!plan->filled) /* an earlier release may have registered it */
-		dns_plan_recall_pair(plan, called->name, ip, now_s);
-	called->name[0] = '\0';
+}
+
+/* ---- where a machine is */
+
+/* A machine may be in several networks at once, so a newer lease shows a move only in part. With the same
+ * card and the same name, the lease that was granted last counts. If only one of these is the same, this
+ * lease counts again once it is renewed. */
+static bool has_moved(const struct model *model, const struct lease *lease)
+{
+	const char *domain = domain_of(model, model_subnet_of(model, lease->ip));
+	struct model_sibling siblings[MODEL_SIBLINGS_MAX];
+
+	for (size_t i = model_siblings_of_lease(model, lease->ip, siblings); i-- > 0;) {
+		const struct model_sibling *other = &siblings[i];
+		const bool is_same_name =
+			strcasecmp(domain, domain_of(model, model_subnet_of(model, other->ip))) ==
+			0;
+
+		if (ip_same_family(other->ip, lease->ip) &&
+			(other->is_same_client || is_same_name) &&
+			(other->is_same_client && is_same_name
+					? other->started_ms
+					: other->since_ms) > lease->started_ms)
+			return true;
+	}
+	return false;
+}
+
+/* Returns true if the lease is the present address of a host, whose reservation in that subnet is unused. An
+ * IPv6 interface can have both. */
+static bool stands_in(const struct model *model, ipaddr ip, uint64_t now_ms, ipaddr *ret_reserved)
+{
+	const Pxe__Host *host = ip_is6(ip) ? NULL : model_host_of_lease(model, ip);
+	struct lease lease;
+
+	if (host == NULL || model_host_of_ip(model, ip) == host ||
+		!model_lease_of_ip(model, ip, &lease) || !is_held(model, &lease, now_ms))
+		return false;
+	for (size_t i = 0; (*ret_reserved = msg_host_ip(host, i)) != 0; i++)
+		if (model_subnet_of(model, *ret_reserved) == model_subnet_of(model, ip))
+			return !has_moved(model, &lease);
+	return false;
+}
+
+static bool is_unused_reservation(
+	const struct model *model, const Pxe__Host *host, ipaddr ip, uint64_t now_ms)
+{
+	const Pxe__Subnet *subnet = model_subnet_of(model, ip);
+	uint8_t client[MODEL_CLIENT_MAX] = {HTYPE_ETHERNET};
+	struct lease lease;
+	ipaddr reserved;
+
+	for (size_t i = 0; i < host->n_mac && host->mac[i].len < sizeof client; i++) {
+		memcpy(client + 1, host->mac[i].data, host->mac[i].len);
+		if (model_lease_of_client(
+			    model, subnet->name, client, 1 + host->mac[i].len, &lease) &&
+			stands_in(model, lease.ip, now_ms, &reserved) && reserved == ip)
+			return true;
+	}
+	return false;
+}
+
+/* A name leads only to addresses at which its machine may be. */
+static enum dns_denial deny_elsewhere(const struct model *model, ipaddr ip, uint64_t now_ms)
+{
+	const Pxe__Host *host = model_host_of_ip(model, ip);
+	struct lease lease;
+	const bool is_leased =
+		model_lease_of_ip(model, ip, &lease) && is_held(model, &lease, now_ms);
+
+	if (!is_leased)
+		return host != NULL && is_unused_reservation(model, host, ip, now_ms)
+			       ? DNS_DENIED_UNUSED
+			       : DNS_DENIED_NONE;
+	return (host == NULL || host != model_host_of_lease(model, ip)) && has_moved(model, &lease)
+		       ? DNS_DENIED_MOVED
+		       : DNS_DENIED_NONE;
 }
 
 /* ---- into the plan */
@@ -209,15 +302,6 @@ static void keep_name(const struct dns_address *address, struct dns_called *call
 		snprintf(called->name, sizeof called->name, "%s", address->name->text);
 }
 
-/* Are both addresses leases of one machine, and is the first one its newer? */
-static bool has_moved(const struct model *model, ipaddr ip, ipaddr old_ip)
-{
-	struct lease lease, old;
-
-	return model_lease_of_ip(model, ip, &lease) && model_lease_of_ip(model, old_ip, &old) &&
-	       is_same_client(&lease, &old) && lease.started_ms > old.started_ms;
-}
-
 /* A lease that ran out keeps its name, but gets none: its machine may have given it back. */
 static bool is_over(
 	const struct dns_plan *plan, const struct model *model, ipaddr ip, uint64_t now_ms)
@@ -230,12 +314,31 @@ static bool is_over(
 	       model_lease_state(model, &lease, now_ms) == PXE__LEASE_STATE__LEASE_GRACE;
 }
 
+/* Applies the protection of names, and enters the result. */
+static void enter_called(struct dns_plan *plan, const struct model *model, ipaddr ip,
+	struct dns_called *called, uint32_t now_s)
+{
+	if (called->rank != DNS_DECLARED && called->name[0] != '\0' &&
+		called->denial == DNS_DENIED_NONE)
+		protect_names(plan, model, ip, called, now_s);
+	if (called->name[0] != '\0' && called->denial != DNS_DENIED_NONE &&
+		called->denial != DNS_DENIED_DOMAIN) {
+		if (!plan->filled) /* an earlier process may have registered it */
+			dns_plan_recall_pair(plan, called->name, ip, now_s);
+		called->name[0] = '\0';
+	}
+	dns_plan_set(plan, ip, called->name, called->rank, called->ttl_s, now_s);
+	dns_plan_deny(plan, dns_plan_address(plan, ip), called->denial);
+}
+
 void dns_look(struct dns_plan *plan, const struct model *model, ipaddr ip, uint64_t now_ms)
 {
+	const struct dns_address *old = dns_plan_address(plan, ip);
+	const bool is_stand_in = stands_in(model, ip, now_ms, &(ipaddr){0});
 	uint32_t now_s = (uint32_t)(now_ms / 1000);
 	struct dns_called called;
-	ipaddr holder = ip;
 
+	plan->scan_due |= is_stand_in != (old != NULL && old->stands_in);
 	if (!name_address(model, ip, now_ms, plan->has_bare_names, &called)) {
 		dns_plan_drop(plan, ip, now_s);
 		return;
@@ -243,39 +346,31 @@ void dns_look(struct dns_plan *plan, const struct model *model, ipaddr ip, uint6
 	if (called.rank != DNS_DECLARED && is_over(plan, model, ip, now_ms))
 		called.name[0] = '\0';
 	if (called.denial == DNS_DENIED_DOMAIN)
-		keep_name(dns_plan_address(plan, ip), &called);
-	if (called.rank != DNS_DECLARED && called.name[0] != '\0')
-		protect_names(plan, model, ip, &called, now_s);
-	dns_plan_set(plan, ip, called.name, called.rank, called.ttl_s, now_s);
-	dns_plan_deny(plan, dns_plan_address(plan, ip), called.denial);
-	if (!dns_address_holds(dns_plan_address(plan, ip), &holder) && holder != ip &&
-		has_moved(model, ip, holder))
-		dns_plan_take(plan, ip, now_s);
+		keep_name(old, &called);
+	else if (called.name[0] != '\0')
+		called.denial = deny_elsewhere(model, ip, now_ms);
+	enter_called(plan, model, ip, &called, now_s);
+	dns_plan_address(plan, ip)->stands_in = is_stand_in;
 }
 
 bool dns_look_isolated(struct dns_plan *plan, const struct model *model, ipaddr ip,
 	const Pxe__ClientInfo *who, uint64_t now_ms)
 {
 	const Pxe__Subnet *subnet = model_subnet_of(model, ip);
-	const uint32_t now_s = (uint32_t)(now_ms / 1000);
-	ipaddr holder = ip;
-	struct lease old;
+	const struct dns_address *old = dns_plan_address(plan, ip);
 
 	if (subnet == NULL)
 		return false;
+	/* The state's time stands still, and the journal's leases are newer than all that it has. */
 	struct dns_called called =
 		name_machine(model, subnet, model_host_of(model, subnet, who, NULL), who->hostname,
-			now_ms, plan->has_bare_names);
+			rank_at(now_ms + ++plan->isolated_claims), plan->has_bare_names);
 
-	if (called.rank != DNS_DECLARED && called.name[0] != '\0')
-		protect_names(plan, model, ip, &called, now_s);
 	if (called.name[0] == '\0')
 		return false;
-	dns_plan_set(plan, ip, called.name, called.rank, called.ttl_s, now_s);
-	/* The node could not extend the machine's committed lease, and has given it another address. */
-	if (!dns_address_holds(dns_plan_address(plan, ip), &holder) &&
-		model_lease_of_ip(model, holder, &old) && old.client_len == who->client.len &&
-		memcmp(old.client, who->client.data, old.client_len) == 0)
-		dns_plan_take(plan, ip, now_s);
+	if (called.rank != DNS_DECLARED && old != NULL && old->name != NULL &&
+		old->rank != DNS_DECLARED && strcmp(old->name->text, called.name) == 0)
+		called.rank = old->rank;
+	enter_called(plan, model, ip, &called, (uint32_t)(now_ms / 1000));
 	return true;
 }

@@ -24,9 +24,9 @@ struct dns_called {
 /* false: the state says nothing of the address. */
 bool dns_called(const struct model *model, ipaddr ip, uint64_t now_ms, struct dns_called *ret);
 
-/* What it is called goes into the plan, unless an unknown client asks for the name of a host, a
- * node, or a machine that has it in the other address family. Of a lease that ended before the plan knew its name nothing is removed:
- * a plan is filled with the state as of its own time first, model_stamp_ms(). */
+/* What it is called goes into the plan, unless there is an enum dns_denial for it. Of a lease that ended
+ * before the plan knew its name nothing is removed: a plan is filled with the state as of its own time first,
+ * model_stamp_ms(). */
 void dns_look(struct dns_plan *plan, const struct model *model, ipaddr ip, uint64_t now_ms);
 /* The same for a lease that this node has granted without a quorum. Returns false, and changes nothing,
  * if the lease gives the address no name. */

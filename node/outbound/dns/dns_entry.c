@@ -33,8 +33,7 @@ bool dns_plan_is_wanted(const struct dns_entry *entry)
 	if (!entry->is_reverse)
 		return dns_plan_as_name(entry)->holder != NULL;
 	return dns_address_holds(dns_plan_as_address(entry), NULL) &&
-	       !dns_plan_as_address(entry)->name->is_foreign &&
-	       !dns_plan_as_address(entry)->name->is_doubtful;
+	       !dns_plan_as_address(entry)->name->is_foreign;
 }
 
 bool dns_entry_is_confirmed(const struct dns_plan *plan, const struct dns_entry *entry)
@@ -52,12 +51,6 @@ bool dns_entry_awaits_name(const struct dns_entry *entry)
 	const struct dns_name *name = entry->is_reverse ? dns_plan_as_address(entry)->name : NULL;
 
 	return name != NULL && name->entry.list == DNS_UNDER_WAY;
-}
-
-bool dns_entry_is_doubtful(const struct dns_entry *entry)
-{
-	return !entry->is_reverse && dns_plan_as_name(entry)->is_doubtful &&
-	       dns_plan_as_name(entry)->holder != NULL;
 }
 
 /* RFC 1035 §3.5, RFC 3596 §2.5 */

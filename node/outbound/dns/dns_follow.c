@@ -2,6 +2,7 @@
 
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
+#include "store/model/lookup/lookup_sibling.h"
 #include "store/model/state/record.h"
 
 #include <stdlib.h>
@@ -23,8 +24,11 @@ void dns_follow_note(struct dns_follow *follow, ipaddr ip)
  * ran out, which keeps its name, so a released lease is looked at immediately. */
 static void note_address(struct dns_follow *follow, const struct model *model, ipaddr ip)
 {
+	struct model_sibling siblings[MODEL_SIBLINGS_MAX];
 	struct lease lease;
 
+	for (size_t i = model_siblings_of_lease(model, ip, siblings); i-- > 0;)
+		dns_follow_note(follow, siblings[i].ip);
 	if (model_lease_of_ip(model, ip, &lease) && lease.since_ms != 0 && lease.released_ms != 0)
 		follow->look(follow->ctx, ip);
 	else

@@ -42,7 +42,7 @@ static int compare_labels(const struct dns_hosts_line *one, const struct dns_hos
 	return order != 0 ? order : (a > b) - (a < b);
 }
 
-/* Of the lines with one short name, those of declared hosts come first, and then the oldest lease. */
+/* Of the lines with one short name, those of declared hosts come first, and then the newest lease. */
 static int compare_hosts_lines(const void *left, const void *right)
 {
 	const struct dns_hosts_line *one = *(struct dns_hosts_line *const *)left;

@@ -90,15 +90,6 @@ void dns_job_update_if_different(struct dns_job *job, uint32_t now_s)
 		job->step = DNS_STEP_UPDATE;
 }
 
-void dns_job_resolve_doubt(struct dns_job *job, uint32_t now_s)
-{
-	ipaddr ips[DNS_SET_MAX];
-
-	for (size_t i = 0; i < job->found.value_count; i++)
-		ips[i] = ip_read(job->found.value[i].data, job->found.value[i].bytes);
-	dns_plan_resolve(job->plan, job->entry, ips, job->found.value_count, now_s);
-}
-
 bool dns_job_is_of_unknown_client(const struct dns_job *job)
 {
 	return !job->entry->is_reverse && !dns_entry_is_declared(job->entry);
@@ -110,8 +101,6 @@ static void decide(struct dns_job *job, bool has_foreign_mark, uint32_t now_s)
 	const struct dns_records *found = &job->found, *wanted = &job->wanted;
 	bool is_wanted;
 
-	if (dns_entry_is_doubtful(job->entry))
-		dns_job_resolve_doubt(job, now_s);
 	dns_records_wanted(job->entry, job->cluster, &job->wanted);
 	is_wanted = wanted->value_count > 0;
 	if (is_wanted && (has_foreign_mark || (found->has_others && found->value_count == 0)))

@@ -63,8 +63,6 @@ void dns_job_end(struct dns_job *job, enum dns_fault fault, unsigned rcode);
 
 /* For dns_probe.c. */
 bool dns_job_is_of_unknown_client(const struct dns_job *job);
-/* Give a doubtful name to the address that the job has found. */
-void dns_job_resolve_doubt(struct dns_job *job, uint32_t now_s);
 /* Go to DNS_STEP_UPDATE, or end if the job has found what it wants. */
 void dns_job_update_if_different(struct dns_job *job, uint32_t now_s);
 

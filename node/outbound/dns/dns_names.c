@@ -220,21 +220,12 @@ void dns_plan_touch(struct dns_plan *plan, struct dns_entry *entry, uint32_t now
 
 /* ---- who has a name */
 
-/* Something of ours may be there, of which this plan does not know. */
-static void touch_unknown(struct dns_plan *plan, struct dns_address *address, uint32_t now_s)
+/* Before this process started, any of the rivals may have had the name in DNS. */
+static void recall_rival(struct dns_plan *plan, struct dns_address *address, uint32_t now_s)
 {
+	dns_history_add_pair(address->name, address);
 	address->entry.maybe = true;
 	dns_plan_touch(plan, &address->entry, now_s);
-}
-
-/* It is known who has the name, whatever DNS says. */
-static void end_doubt(struct dns_plan *plan, struct dns_name *name, uint32_t now_s)
-{
-	if (!name->is_doubtful)
-		return;
-	name->is_doubtful = false;
-	for (struct dns_address *at = name->first; at != NULL; at = at->next)
-		touch_unknown(plan, at, now_s);
 }
 
 /* Among those with its name. The declared ones are first, so who asks for these looks at no other. */
@@ -275,8 +266,6 @@ static void leave(struct dns_plan *plan, struct dns_address *address, uint32_t n
 		return;
 	unlink_address(address);
 	dns_order_remove(&name->order, address);
-	if (name->is_doubtful)
-		touch_unknown(plan, address, now_s);
 	if (name->holder == address) {
 		name->holder = name->order.first;
 		plan->scan_due |=
@@ -291,41 +280,40 @@ static void leave(struct dns_plan *plan, struct dns_address *address, uint32_t n
 		dns_plan_touch(plan, &name->entry, now_s);
 }
 
+/* The first address of the order has the name. */
+static void choose_holder(struct dns_plan *plan, struct dns_name *name, uint32_t now_s)
+{
+	struct dns_address *old = name->holder;
+
+	name->holder = name->order.first;
+	if (name->holder == old)
+		return;
+	dns_plan_touch(plan, &name->entry, now_s);
+	dns_plan_touch(plan, &name->holder->entry, now_s);
+	if (old != NULL && !dns_address_holds(old, NULL))
+		dns_plan_touch(plan, &old->entry, now_s);
+}
+
 static void enter(
 	struct dns_plan *plan, struct dns_address *address, struct dns_name *name, uint32_t now_s)
 {
-	struct dns_address *holder = name->holder;
+	struct dns_address *rival = name->holder;
 
 	link_address(name, address);
 	dns_order_add(&name->order, address);
-	if (address->rank == DNS_DECLARED)
-		end_doubt(plan, name, now_s);
-	else if (holder != NULL && holder->rank != DNS_DECLARED && !plan->filled)
-		name->is_doubtful = true;
-	if (name->is_doubtful)
-		dns_history_add_pair(name, address);
-	if (holder == NULL || (dns_order_is_before(address, holder) &&
-				      (address->rank == DNS_DECLARED || !plan->filled)))
-		name->holder = address;
-	if (!dns_address_holds(address, NULL))
-		return;
-	dns_plan_touch(plan, &name->entry, now_s);
-	if (holder != NULL && !dns_address_holds(holder, NULL))
-		dns_plan_touch(plan, &holder->entry, now_s);
+	choose_holder(plan, name, now_s);
+	if (address->rank == DNS_DECLARED) {
+		dns_plan_touch(plan, &name->entry, now_s);
+	} else if (rival != NULL && !plan->filled) {
+		recall_rival(plan, rival, now_s);
+		recall_rival(plan, address, now_s);
+	}
 }
 
 static bool is_called(const struct dns_address *address, const char *name)
 {
 	return name == NULL ? address->name == NULL
 			    : address->name != NULL && strcmp(address->name->text, name) == 0;
-}
-
-/* May it stay where it is among those with its name? Who has a name keeps it with another rank. */
-static bool is_settled(
-	const struct dns_plan *plan, const struct dns_address *address, uint64_t rank)
-{
-	return address->rank == rank ||
-	       (plan->filled && address->rank != DNS_DECLARED && rank != DNS_DECLARED);
 }
 
 static void set(struct dns_plan *plan, struct dns_address *address, const char *name, uint64_t rank,
@@ -337,7 +325,7 @@ static void set(struct dns_plan *plan, struct dns_address *address, const char *
 	if (same_name && (name == NULL || (address->rank == rank && same_ttl)))
 		return;
 	address->ttl_s = ttl_s;
-	if (!same_name || !is_settled(plan, address, rank)) {
+	if (!same_name || (address->rank == DNS_DECLARED) != (rank == DNS_DECLARED)) {
 		leave(plan, address, now_s);
 		address->rank = rank;
 		if (name != NULL)
@@ -346,6 +334,7 @@ static void set(struct dns_plan *plan, struct dns_address *address, const char *
 		dns_order_remove(&address->name->order, address);
 		address->rank = rank;
 		dns_order_add(&address->name->order, address);
+		choose_holder(plan, address->name, now_s);
 	}
 	if (same_name && held && !same_ttl)
 		dns_plan_touch(plan, &address->name->entry, now_s);
@@ -372,44 +361,12 @@ void dns_plan_deny(struct dns_plan *plan, struct dns_address *address, enum dns_
 		plan->bad_domains++;
 }
 
-void dns_plan_resolve(struct dns_plan *plan, struct dns_entry *entry, const ipaddr *ips,
-	size_t count, uint32_t now_s)
-{
-	struct dns_name *name = dns_plan_as_name(entry);
-
-	name->is_doubtful = false;
-	name->holder = name->order.first;
-	for (size_t i = count; i-- > 0;) {
-		struct dns_address *address = dns_plan_address(plan, ips[i]);
-		if (address != NULL && address->name == name)
-			name->holder = address;
-	}
-	dns_history_add_wanted(entry);
-	dns_plan_touch(plan, &name->holder->entry, now_s);
-}
-
-void dns_plan_take(struct dns_plan *plan, ipaddr ip, uint32_t now_s)
-{
-	struct dns_address *address = dns_plan_address(plan, ip), *holder;
-
-	if (address == NULL || address->name == NULL || dns_address_holds(address, NULL) ||
-		address->name->holder->rank == DNS_DECLARED || address->name->is_doubtful)
-		return;
-	holder = address->name->holder;
-	address->name->holder = address;
-	dns_plan_touch(plan, &address->name->entry, now_s);
-	dns_plan_touch(plan, &address->entry, now_s);
-	dns_plan_touch(plan, &holder->entry, now_s);
-}
-
 size_t dns_plan_accept(struct dns_plan *plan, size_t max, uint32_t now_s)
 {
 	struct dns_entry *entry;
 	size_t count = 0;
 
 	for (; count < max && (entry = plan->list[DNS_CHANGED].first) != NULL; count++) {
-		if (dns_entry_is_doubtful(entry))
-			dns_plan_resolve(plan, entry, NULL, 0, now_s);
 		entry->maybe = dns_plan_is_wanted(entry);
 		dns_history_clear(entry);
 		dns_plan_count_gone(plan, entry);
@@ -433,7 +390,7 @@ void dns_plan_drop(struct dns_plan *plan, ipaddr ip, uint32_t now_s)
 	address->known = true; /* it stays until all is done */
 	set(plan, address, NULL, 0, 0, now_s);
 	dns_plan_deny(plan, address, DNS_DENIED_NONE);
-	address->known = false;
+	address->known = address->stands_in = false;
 	(void)dns_plan_free_unused(plan, &address->entry);
 }
 

@@ -79,8 +79,10 @@ enum dns_denial {
 	DNS_DENIED_HOST,    /* an unknown client asks for the name of a declared host */
 	DNS_DENIED_NODE,    /* ... or of a node */
 	DNS_DENIED_MACHINE, /* ... or of another machine, which has it in the other family */
-	DNS_DENIED_SERVICE, /* a host has a name such as "wpad" */
-	DNS_DENIED_DOMAIN,  /* the domain is malformed, or leaves no room for the label */
+	DNS_DENIED_SERVICE, /* the name is one such as "wpad" */
+	DNS_DENIED_MOVED,   /* the machine has a newer lease elsewhere */
+	DNS_DENIED_UNUSED, /* the address is reserved for a host that still has another one of the subnet */
+	DNS_DENIED_DOMAIN, /* the domain is malformed, or leaves no room for the label */
 };
 
 /* An owner name in DNS: the first member of both kinds below. */
@@ -114,6 +116,7 @@ struct dns_address {
 	uint32_t ttl_s;
 	bool known;                          /* by the state */
 	uint8_t denial;                      /* enum dns_denial */
+	bool stands_in;                      /* it makes a reservation DNS_DENIED_UNUSED */
 	uint64_t rank;                       /* the lowest has the name */
 	struct dns_name *name;               /* that it would have; NULL: none */
 	struct dns_address *next, *previous; /* with this name; the declared ones are first */
@@ -125,10 +128,7 @@ struct dns_name {
 	struct dns_address *first, *last_declared, *holder;
 	struct dns_order order; /* the same addresses */
 	bool is_foreign;        /* when it was last tried: no address is told to have it */
-	/* Several asked for it before this process started: the one whose address is in DNS keeps it.
-	 * Until that is known, no address gets a PTR record for it. */
-	bool is_doubtful;
-	bool is_contested; /* its holder keeps an address of the other family from the name */
+	bool is_contested;      /* its holder keeps an address of the other family from the name */
 	char text[];
 };
 
@@ -140,17 +140,18 @@ struct dns_queue {
 struct dns_plan {
 	struct hash_table addresses, names, zones;
 	struct dns_queue list[DNS_LISTS];
-	bool filled;          /* the state was read once: who has a name keeps it */
-	bool has_bare_names;  /* a machine in a subnet without a domain is named by its label */
-	bool follows;         /* we do not lead */
-	bool scan_due;        /* a name changed hands, which may change a DNS_DENIED_MACHINE */
-	size_t to_check;      /* of those that are RIGHT, the first so many are due now */
-	uint32_t term;        /* counts the changes of this node's role, from 1 */
-	uint32_t check_s;     /* when dns_plan_check() last began */
-	size_t faults;        /* entries with a fault, other than a missing reverse zone */
-	size_t probed;        /* entries whose zone refuses queries, but accepts updates */
-	uint32_t retry_count; /* calls of dns_plan_retry() */
-	size_t bad_domains;   /* addresses with DNS_DENIED_DOMAIN */
+	bool filled;              /* the state was read once */
+	bool has_bare_names;      /* a machine in a subnet without a domain is named by its label */
+	bool follows;             /* we do not lead */
+	bool scan_due;            /* a change may affect the denials of other addresses */
+	size_t to_check;          /* of those that are RIGHT, the first so many are due now */
+	uint32_t term;            /* counts the changes of this node's role, from 1 */
+	uint32_t check_s;         /* when dns_plan_check() last began */
+	size_t faults;            /* entries with a fault, other than a missing reverse zone */
+	size_t probed;            /* entries whose zone refuses queries, but accepts updates */
+	uint32_t retry_count;     /* calls of dns_plan_retry() */
+	uint64_t isolated_claims; /* names that leases of the node's journal have claimed */
+	size_t bad_domains;       /* addresses with DNS_DENIED_DOMAIN */
 	unsigned retries, failed_retries; /* under way; failed in the second `retry_s` */
 	uint32_t retry_s;
 	size_t gone;                              /* entries that are */
@@ -162,13 +163,10 @@ void dns_plan_init(struct dns_plan *plan);
 void dns_plan_fini(struct dns_plan *plan);
 
 /* The address is called so, by the state of now; name NULL or "": it has none. Of several with one
- * name those of rank DNS_DECLARED have it, else the one that had it before them, as this plan or DNS
- * knows; where none had, the one with the lowest rank (then address). */
+ * name those of rank DNS_DECLARED have it, else the one with the lowest rank (then address). */
 void dns_plan_set(struct dns_plan *plan, ipaddr ip, const char *name, uint64_t rank, uint32_t ttl_s,
 	uint32_t now_s);
 void dns_plan_deny(struct dns_plan *plan, struct dns_address *address, enum dns_denial denial);
-/* The address gets its name from another one that is not declared: its machine moved here. */
-void dns_plan_take(struct dns_plan *plan, ipaddr ip, uint32_t now_s);
 /* All addresses of the state were set once. */
 void dns_plan_filled(struct dns_plan *plan);
 /* The state does not know the address any more: as without a name, then forgotten. */
@@ -205,9 +203,6 @@ void dns_plan_finish(struct dns_plan *plan, struct dns_entry *entry,
 	const struct dns_outcome *outcome, uint32_t now_s);
 /* The connection was lost: the entry is due again. */
 void dns_plan_lost(struct dns_plan *plan, struct dns_entry *entry);
-/* A doubtful name has these addresses in DNS: the first that still asks for the name keeps it. */
-void dns_plan_resolve(struct dns_plan *plan, struct dns_entry *entry, const ipaddr *ips,
-	size_t count, uint32_t now_s);
 
 /* Has this node, in its present role, seen that DNS has what the entry should have? */
 bool dns_entry_is_confirmed(const struct dns_plan *plan, const struct dns_entry *entry);
@@ -219,8 +214,6 @@ bool dns_entry_is_declared(const struct dns_entry *entry);
 bool dns_entry_awaits_name(const struct dns_entry *entry);
 /* The owner name of an entry. */
 const char *dns_entry_name(const struct dns_entry *entry, char ret_text[DHCP4_DOMAIN_BYTES]);
-/* Is it a name that needs dns_plan_resolve()? */
-bool dns_entry_is_doubtful(const struct dns_entry *entry);
 /* The addresses that a name is to have: at most DNS_SET_MAX. */
 size_t dns_entry_ips(
 	const struct dns_entry *entry, ipaddr ret_ips[DNS_SET_MAX], uint32_t *ret_ttl_s);

@@ -172,8 +172,6 @@ static void decide(struct dns_job *job, uint32_t now_s)
 {
 	bool has_history = dns_history_count(job->entry) > 0, is_wanted;
 
-	if (dns_entry_is_doubtful(job->entry))
-		dns_job_resolve_doubt(job, now_s);
 	dns_records_wanted(job->entry, job->cluster, &job->wanted);
 	is_wanted = job->wanted.value_count > 0;
 	if (job->exists && !dns_records_are_marked(&job->found))

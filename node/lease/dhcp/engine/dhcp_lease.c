@@ -12,6 +12,7 @@
 #include "store/model/lookup/lookup_ip6.h"
 #include "store/model/lookup/lookup_link.h"
 #include "store/model/lookup/lookup_once.h"
+#include "store/model/lookup/lookup_sibling.h"
 #include <stdio.h>
 #include <string.h>
 
@@ -67,6 +68,20 @@ static bool has_new_name(const struct dhcp_step *step, const struct lease *lease
 	       strcmp(name, lease->hostname) != 0;
 }
 
+/* The machine is back from another network. Its name follows the lease that was granted last. */
+static bool has_come_back(const struct dhcp_step *step, const struct lease *lease)
+{
+	const struct model *model = step->view->model;
+	struct model_sibling siblings[MODEL_SIBLINGS_MAX];
+	if (step->is_repeat || !msg_publishes_names(model_settings(model)))
+		return false;
+	for (size_t i = model_siblings_of_lease(model, lease->ip, siblings); i-- > 0;)
+		if (ip_same_family(siblings[i].ip, lease->ip) &&
+			siblings[i].started_ms > lease->started_ms)
+			return true;
+	return false;
+}
+
 /* An isolated node offers a client its newest lease, so the return to an older one must be committed [P3]. */
 static bool selects_older_lease(const struct dhcp_step *step, ipaddr ip)
 {
@@ -91,7 +106,7 @@ static bool is_known_lease(const struct dhcp_step *step, ipaddr ip, struct lease
 		return dhcp_step_is_for_good(ret_lease, now_ms);
 	/* A DHCPv6 reply can move the client to its new address. */
 	if (has_new_name(step, ret_lease) || (step->is6 && !dhcp_lease_is_still_given(step, ip)) ||
-		selects_older_lease(step, ip))
+		selects_older_lease(step, ip) || has_come_back(step, ret_lease))
 		return false;
 	uint64_t granted_ms = ret_lease->expires_ms - ret_lease->started_ms;
 	return granted_ms != MODEL_BOOTP_MS && now_ms < ret_lease->started_ms + granted_ms / 4;

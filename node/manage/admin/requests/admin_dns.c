@@ -158,7 +158,7 @@ static void add_address(struct rows *rows, const struct dns_address *address)
 		add_holder(rows, address);
 		return;
 	} else if (address->name != NULL) {
-		snprintf(text, sizeof text, "%s claimed the same name first", TEXT_IP(holder));
+		snprintf(text, sizeof text, "%s has claimed the same name since", TEXT_IP(holder));
 		add_row(rows, PXE__DNS_NAME_STATE__DNS_NAME_TAKEN, address->name->text, address->ip,
 			0, text);
 	}

@@ -6,7 +6,6 @@
 struct wish {
 	const char *name; /* NULL: none */
 	uint64_t rank;
-	bool holds; /* declared, or nobody had the name when it came, or it was next */
 };
 
 #define WISHES 24
@@ -14,41 +13,16 @@ static const char *const names[] = {"a." ZONE, "b." ZONE, "c." ZONE, "d." ZONE, 
 	"f." ZONE, "g." ZONE, "human." ZONE, "printer." ZONE};
 #define NAMES (sizeof names / sizeof names[0])
 
-/* The one who has the name, of those who are not declared; else the next one. */
-static void choose(struct wish *wishes, const char *name)
+/* The declared addresses have the name, or else the first one by rank and address. */
+static bool holds_name(const struct wish *wishes, size_t at)
 {
-	struct wish *first = NULL;
+	const struct wish *own = &wishes[at];
 
-	for (size_t i = 0; i < WISHES; i++) {
-		struct wish *wish = &wishes[i];
-		if (wish->name == name && (first == NULL || wish->rank < first->rank))
-			first = wish;
-	}
-	if (first == NULL)
-		return;
-	for (size_t i = 0; i < WISHES; i++)
-		if (wishes[i].name == name && wishes[i].holds && first->rank != DNS_DECLARED)
-			return;
-	for (size_t i = 0; i < WISHES; i++)
-		if (wishes[i].name == name)
-			wishes[i].holds = wishes[i].rank == DNS_DECLARED;
-	first->holds = true;
-}
-
-static void change(struct wish *wishes, size_t at, const char *name, uint64_t rank)
-{
-	const char *before = wishes[at].name;
-
-	if (name == before && rank != DNS_DECLARED && wishes[at].rank != DNS_DECLARED) {
-		wishes[at].rank = rank;
-		return;
-	}
-	wishes[at] = (struct wish){NULL, 0, false};
-	if (before != NULL)
-		choose(wishes, before);
-	wishes[at] = (struct wish){name, rank, false};
-	if (name != NULL)
-		choose(wishes, name);
+	for (size_t i = 0; own->rank != DNS_DECLARED && i < WISHES; i++)
+		if (wishes[i].name == own->name &&
+			(wishes[i].rank < own->rank || (wishes[i].rank == own->rank && i < at)))
+			return false;
+	return own->name != NULL;
 }
 
 static void check(const struct rig *rig, const struct wish *wishes)
@@ -56,7 +30,7 @@ static void check(const struct rig *rig, const struct wish *wishes)
 	size_t expected = 1; /* the human's */
 
 	for (size_t i = 0; i < WISHES; i++) {
-		bool holds = wishes[i].holds && strcmp(wishes[i].name, "human." ZONE) != 0;
+		bool holds = holds_name(wishes, i) && strcmp(wishes[i].name, "human." ZONE) != 0;
 		for (size_t j = 0; j < NAMES; j++)
 			assert_int_equal(
 				has_ip(rig, names[j], IP(i)), holds && names[j] == wishes[i].name);
@@ -86,11 +60,12 @@ static void step(struct rig *rig, struct dns_plan *other, struct wish *wishes)
 	static struct message message;
 
 	if (rand() % 4 == 0) {
-		change(wishes, at, NULL, 0);
+		wishes[at] = (struct wish){NULL, 0};
 		dns_plan_drop(&rig->plan, IP(at), rig->now_s);
 		dns_plan_drop(other, IP(at), rig->now_s);
 	} else if (rand() % 2 == 0) {
-		change(wishes, at, names[(size_t)rand() % NAMES], (uint64_t)rand() % 3);
+		wishes[at].name = names[(size_t)rand() % NAMES];
+		wishes[at].rank = (uint64_t)rand() % 3;
 		set(rig, IP(at), wishes[at].name, wishes[at].rank);
 		dns_plan_set(other, IP(at), wishes[at].name, wishes[at].rank, TTL_S, rig->now_s);
 	}
@@ -110,7 +85,7 @@ static void in_the_end_all_is_as_the_state_says(void **state)
 {
 	for (unsigned seed = 1; seed <= 20; seed++) {
 		struct rig *rig = new_rig_for(state);
-		struct wish wishes[WISHES] = {{NULL, 0, false}};
+		struct wish wishes[WISHES] = {{NULL, 0}};
 		struct dns_plan other, held;
 		srand(seed);
 		dns_plan_init(&other);

@@ -50,20 +50,25 @@ static void of_two_with_one_name_the_first_has_it(void **state)
 	free_rig(rig);
 }
 
-static void who_has_a_name_keeps_it(void **state)
+static void the_lowest_rank_takes_the_name(void **state)
 {
 	struct rig *rig = new_rig_for(state);
 
 	set(rig, IP(1), "nas." ZONE, 20);
 	set(rig, IP(2), "laptop." ZONE, 10);
 	dns_plan_filled(&rig->plan);
-	set(rig, IP(2), "nas." ZONE, 10); /* its lease is the older one */
+	run(rig);
+	set(rig, IP(2), "nas." ZONE, 10);
+	run(rig);
+	assert_true(has_ip(rig, "nas." ZONE, IP(2)) && !has_ip(rig, "nas." ZONE, IP(1)));
+	assert_true(has_ptr(rig, IP(2), "nas." ZONE) && has_ptr(rig, IP(1), NULL));
+	/* A renewal by the holder changes nothing, and one by its rival takes the name back. */
+	set(rig, IP(2), "nas." ZONE, 9);
+	assert_int_equal(rig->plan.list[DNS_CHANGED].count, 0);
+	set(rig, IP(1), "nas." ZONE, 8);
 	run(rig);
 	assert_true(has_ip(rig, "nas." ZONE, IP(1)) && !has_ip(rig, "nas." ZONE, IP(2)));
 	assert_true(has_ptr(rig, IP(1), "nas." ZONE) && has_ptr(rig, IP(2), NULL));
-	set(rig, IP(1), "nas." ZONE, 30); /* a new lease of the same address */
-	run(rig);
-	assert_true(has_ip(rig, "nas." ZONE, IP(1)));
 	dns_plan_drop(&rig->plan, IP(1), rig->now_s);
 	run(rig);
 	assert_true(has_ip(rig, "nas." ZONE, IP(2)) && has_ptr(rig, IP(2), "nas." ZONE));
@@ -180,7 +185,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		WITH_AND_WITHOUT_QUERIES(a_name_comes_moves_and_goes),
 		WITH_AND_WITHOUT_QUERIES(of_two_with_one_name_the_first_has_it),
-		WITH_AND_WITHOUT_QUERIES(who_has_a_name_keeps_it),
+		WITH_AND_WITHOUT_QUERIES(the_lowest_rank_takes_the_name),
 		cmocka_unit_test(a_name_of_very_many_machines_is_cheap),
 		cmocka_unit_test(a_hosts_own_name_costs_no_look_at_those_who_want_it),
 		cmocka_unit_test(many_names_take_few_updates),
