@@ -47,31 +47,44 @@ static uint64_t rank_at(uint64_t granted_ms)
 	return UINT64_MAX - granted_ms;
 }
 
-/* `text` is a host's name, or what a machine calls itself. */
-static void make_name(
-	struct dns_called *called, const char *text, const char *stored_domain, bool may_be_bare)
+static bool is_in_domain(const char *name, const char *stored_domain)
 {
-	bool declared = called->rank == DNS_DECLARED;
 	char domain[DHCP4_DOMAIN_BYTES];
-	bool is_valid = dns_label_domain(stored_domain, domain);
 
-	if (stored_domain[0] == '\0' && !may_be_bare)
-		return;
-	dns_label(text, domain, declared, called->label);
+	return dns_label_domain(stored_domain, domain) && dns_label_is_below(name, domain);
+}
+
+/* `text` is a host's name, or what a machine calls itself. A host keeps the domain that it was declared
+ * with if that belongs to the site, or if there is none to add. */
+static void make_name(struct dns_called *called, const char *text, const char *stored_domain,
+	const char *site_domain)
+{
+	char full[DHCP4_DOMAIN_BYTES], domain[DHCP4_DOMAIN_BYTES];
+	const bool declared = called->rank == DNS_DECLARED;
+	const bool is_full = declared && dns_label_domain(text, full) &&
+			     strchr(full, '.') != NULL &&
+			     (stored_domain[0] == '\0' || is_in_domain(full, stored_domain) ||
+				     is_in_domain(full, site_domain));
+	const size_t bytes = declared && !is_full ? strlen(text) : strcspn(text, ".");
+
+	if (is_full)
+		stored_domain = strchr(full, '.') + 1;
+	const bool is_valid = dns_label_domain(stored_domain, domain);
+
+	dns_label(text, declared && !is_full, called->label);
 	if (called->label[0] == '\0') {
-		if (declared) {
-			snprintf(called->label, sizeof called->label, "%s", text);
-			called->denial = DNS_DENIED_SERVICE;
-		}
-	} else if (stored_domain[0] == '\0') {
-		/* Without a domain to add, a host keeps the one that it was declared with. */
-		if (!declared || strchr(text, '.') == NULL || !dns_label_domain(text, called->name))
-			snprintf(called->name, sizeof called->name, "%s", called->label);
-	} else if (!is_valid || strlen(called->label) + strlen(domain) + 2 > sizeof called->name) {
-		called->denial = DNS_DENIED_DOMAIN;
-	} else {
-		stpcpy(stpcpy(stpcpy(called->name, called->label), "."), domain);
+		snprintf(called->label, sizeof called->label, "%s", text);
+		called->denial = DNS_DENIED_SERVICE;
+		return;
 	}
+	if (strncasecmp(text, called->label, bytes) != 0)
+		snprintf(called->spelling, sizeof called->spelling, "%.*s", (int)bytes, text);
+	if (stored_domain[0] == '\0')
+		snprintf(called->name, sizeof called->name, "%s", called->label);
+	else if (!is_valid || strlen(called->label) + strlen(domain) + 2 > sizeof called->name)
+		called->denial = DNS_DENIED_DOMAIN;
+	else
+		stpcpy(stpcpy(stpcpy(called->name, called->label), "."), domain);
 }
 
 /* Is the name "h-" and the identifier, as far as it fits? */
@@ -118,12 +131,12 @@ static struct dns_called name_machine(const struct model *model, const Pxe__Subn
 		called.rank = DNS_DECLARED;
 		text = host->hostname[0] != '\0' ? host->hostname : host->name;
 	}
-	if (text[0] != '\0')
-		make_name(&called, text, domain, may_be_bare);
+	if (text[0] != '\0' && (domain[0] != '\0' || may_be_bare))
+		make_name(&called, text, domain, settings->domain);
 	return called;
 }
 
-static bool name_address(const struct model *model, ipaddr ip, uint64_t now_ms, bool may_be_bare,
+bool dns_called(const struct model *model, ipaddr ip, uint64_t now_ms, bool may_be_bare,
 	struct dns_called *ret)
 {
 	const Pxe__Subnet *subnet = model_subnet_of(model, ip);
@@ -142,11 +155,6 @@ static bool name_address(const struct model *model, ipaddr ip, uint64_t now_ms, 
 	return true;
 }
 
-bool dns_called(const struct model *model, ipaddr ip, uint64_t now_ms, struct dns_called *ret)
-{
-	return name_address(model, ip, now_ms, false, ret);
-}
-
 /* ---- names that an unknown client may not take */
 
 /* A node that has its own address from the cluster may use its own name. */
@@ -157,8 +165,8 @@ static bool is_name_of_node(const struct model *model, ipaddr ip, const struct d
 	char label[DNS_LABEL_MAX + 1], first[DNS_LABEL_MAX + 1];
 
 	for (size_t i = 0; i < count; i++) {
-		dns_label(members[i]->name, "", true, label);
-		dns_label(members[i]->name, "", false, first);
+		dns_label(members[i]->name, true, label);
+		dns_label(members[i]->name, false, first);
 		if ((strcmp(label, called->label) == 0 || strcmp(first, called->label) == 0) &&
 			msg_ip_get(members[i]->serve_ip) != ip &&
 			msg_ip_get(members[i]->serve_ip6) != ip)
@@ -329,6 +337,7 @@ static void enter_called(struct dns_plan *plan, const struct model *model, ipadd
 	}
 	dns_plan_set(plan, ip, called->name, called->rank, called->ttl_s, now_s);
 	dns_plan_deny(plan, dns_plan_address(plan, ip), called->denial);
+	dns_plan_spell(plan, dns_plan_address(plan, ip), called->spelling, now_s);
 }
 
 void dns_look(struct dns_plan *plan, const struct model *model, ipaddr ip, uint64_t now_ms)
@@ -339,7 +348,7 @@ void dns_look(struct dns_plan *plan, const struct model *model, ipaddr ip, uint6
 	struct dns_called called;
 
 	plan->scan_due |= is_stand_in != (old != NULL && old->stands_in);
-	if (!name_address(model, ip, now_ms, plan->has_bare_names, &called)) {
+	if (!dns_called(model, ip, now_ms, plan->has_bare_names, &called)) {
 		dns_plan_drop(plan, ip, now_s);
 		return;
 	}

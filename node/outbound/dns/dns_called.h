@@ -16,13 +16,16 @@
 struct dns_called {
 	char name[DHCP4_DOMAIN_BYTES]; /* in lower case; "": it has none */
 	char label[DNS_LABEL_MAX + 1]; /* that it asks for, also if it is denied */
+	char spelling[MODEL_NAME_MAX +
+		      1]; /* what it asks for, if that had to be changed; else "" */
 	enum dns_denial denial;
 	uint64_t rank;  /* as in dns_plan_set() */
 	uint32_t ttl_s; /* a third of the lease: nobody remembers it for longer */
 };
 
-/* false: the state says nothing of the address. */
-bool dns_called(const struct model *model, ipaddr ip, uint64_t now_ms, struct dns_called *ret);
+/* false: the state says nothing of the address. may_be_bare: as dns_plan.has_bare_names. */
+bool dns_called(const struct model *model, ipaddr ip, uint64_t now_ms, bool may_be_bare,
+	struct dns_called *ret);
 
 /* What it is called goes into the plan, unless there is an enum dns_denial for it. Of a lease that ended
  * before the plan knew its name nothing is removed: a plan is filled with the state as of its own time first,

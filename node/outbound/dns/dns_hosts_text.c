@@ -12,7 +12,7 @@ struct dns_hosts_line {
 	ipaddr ip;
 	uint64_t rank;
 	size_t label_bytes; /* of the name's first label, which is its short form */
-	char name[];
+	char name[];        /* followed by another spelling of that label, or by "" */
 };
 
 bool dns_hosts_copy_more(struct dns_hosts_copy *copy, const struct dns_plan *plan, size_t max)
@@ -25,10 +25,15 @@ bool dns_hosts_copy_more(struct dns_hosts_copy *copy, const struct dns_plan *pla
 		if (address == NULL || !dns_address_holds(address, NULL))
 			continue;
 		const char *name = address->name->text;
-		struct dns_hosts_line *line = mem_alloc(sizeof *line + strlen(name) + 1);
+		const char *spelling =
+			address->spelling != NULL && strchr(address->spelling, '.') == NULL
+				? address->spelling
+				: "";
+		struct dns_hosts_line *line =
+			mem_alloc(sizeof *line + strlen(name) + strlen(spelling) + 2);
 
 		*line = (struct dns_hosts_line){address->ip, address->rank, strcspn(name, ".")};
-		memcpy(line->name, name, strlen(name) + 1);
+		memcpy(stpcpy(line->name, name) + 1, spelling, strlen(spelling) + 1);
 		ARRAY_PUSH(copy->lines, copy->count, line);
 	}
 	return copy->next >= table->node_end;
@@ -56,18 +61,25 @@ static int compare_hosts_lines(const void *left, const void *right)
 	return (one->ip > other->ip) - (one->ip < other->ip);
 }
 
-/* `first` is the first line with the same short name. An unknown client in another domain does not share it. */
+/* `first` is the first line with the same short name. An unknown client in another domain does not share it.
+ * dnsmasq resolves a name such as "smart_plug" as it is, so that spelling follows. */
 static void put_hosts_line(
 	struct strbuf *text, const struct dns_hosts_line *line, const struct dns_hosts_line *first)
 {
-	const bool has_domain = line->name[line->label_bytes] != '\0';
+	const char *domain = line->name + line->label_bytes,
+		   *spelling = strchr(line->name, '\0') + 1;
 	const bool has_short = line->rank == DNS_DECLARED || strcmp(line->name, first->name) == 0;
 
-	if (has_domain && has_short)
-		strbuf_printf(text, "%s %s %.*s\n", TEXT_IP(line->ip), line->name,
-			(int)line->label_bytes, line->name);
-	else if (has_domain || has_short)
-		strbuf_printf(text, "%s %s\n", TEXT_IP(line->ip), line->name);
+	if (domain[0] == '\0' && !has_short)
+		return;
+	strbuf_printf(text, "%s %s", TEXT_IP(line->ip), line->name);
+	if (domain[0] != '\0' && has_short)
+		strbuf_printf(text, " %.*s", (int)line->label_bytes, line->name);
+	if (spelling[0] != '\0')
+		strbuf_printf(text, " %s%s", spelling, domain);
+	if (spelling[0] != '\0' && domain[0] != '\0' && has_short)
+		strbuf_printf(text, " %s", spelling);
+	strbuf_add(text, "\n");
 }
 
 char *dns_hosts_text(struct dns_hosts_copy *copy)

@@ -145,6 +145,14 @@ static struct dns_name *get_name(struct dns_plan *plan, const char *text, ipaddr
 	return name;
 }
 
+static void free_entry(struct dns_entry *entry)
+{
+	if (entry->is_reverse)
+		free(dns_plan_as_address(entry)->spelling);
+	dns_history_clear(entry);
+	free(entry);
+}
+
 /* Nothing refers to it any more, here or in DNS? */
 bool dns_plan_free_unused(struct dns_plan *plan, struct dns_entry *entry)
 {
@@ -163,8 +171,7 @@ bool dns_plan_free_unused(struct dns_plan *plan, struct dns_entry *entry)
 	}
 	list_remove(plan, entry);
 	dns_plan_set_probed(plan, entry, false);
-	dns_history_clear(entry);
-	free(entry);
+	free_entry(entry);
 	return true;
 }
 
@@ -361,6 +368,16 @@ void dns_plan_deny(struct dns_plan *plan, struct dns_address *address, enum dns_
 		plan->bad_domains++;
 }
 
+void dns_plan_spell(
+	struct dns_plan *plan, struct dns_address *address, const char *spelling, uint32_t now_s)
+{
+	if (strcasecmp(spelling, address->spelling != NULL ? address->spelling : "") == 0)
+		return;
+	free(address->spelling);
+	address->spelling = spelling[0] != '\0' ? mem_strdup(spelling) : NULL;
+	dns_plan_touch(plan, &address->entry, now_s);
+}
+
 size_t dns_plan_accept(struct dns_plan *plan, size_t max, uint32_t now_s)
 {
 	struct dns_entry *entry;
@@ -423,8 +440,7 @@ void dns_plan_fini(struct dns_plan *plan)
 		struct dns_entry *entry = plan->list[i].first, *next;
 		for (; entry != NULL; entry = next) {
 			next = entry->next;
-			dns_history_clear(entry);
-			free(entry);
+			free_entry(entry);
 		}
 	}
 	for (size_t i = 0; i < plan->zones.node_end; i++) /* unused nodes have no item */

@@ -118,6 +118,7 @@ struct dns_address {
 	uint8_t denial;                      /* enum dns_denial */
 	bool stands_in;                      /* it makes a reservation DNS_DENIED_UNUSED */
 	uint64_t rank;                       /* the lowest has the name */
+	char *spelling;                      /* dns_called.spelling; heap, or NULL */
 	struct dns_name *name;               /* that it would have; NULL: none */
 	struct dns_address *next, *previous; /* with this name; the declared ones are first */
 	struct dns_place place;              /* among them, by rank */
@@ -167,6 +168,9 @@ void dns_plan_fini(struct dns_plan *plan);
 void dns_plan_set(struct dns_plan *plan, ipaddr ip, const char *name, uint64_t rank, uint32_t ttl_s,
 	uint32_t now_s);
 void dns_plan_deny(struct dns_plan *plan, struct dns_address *address, enum dns_denial denial);
+/* Notes how the address's machine spells its name, after dns_plan_set(). */
+void dns_plan_spell(
+	struct dns_plan *plan, struct dns_address *address, const char *spelling, uint32_t now_s);
 /* All addresses of the state were set once. */
 void dns_plan_filled(struct dns_plan *plan);
 /* The state does not know the address any more: as without a name, then forgotten. */

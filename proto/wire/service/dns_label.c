@@ -8,26 +8,20 @@
 /* Who has one of these is trusted by other machines. */
 static const char *const services[] = {"localhost", "wpad", "isatap"};
 
-/* How much of it stands before the domain. */
-static size_t without_domain(const char *text, const char *domain)
+bool dns_label_is_below(const char *name, const char *domain)
 {
-	size_t bytes = strlen(text), domain_bytes = strlen(domain);
+	const size_t bytes = strlen(name), domain_bytes = strlen(domain);
 
-	if (domain_bytes > 0 && bytes > domain_bytes + 1 && text[bytes - domain_bytes - 1] == '.' &&
-		strcasecmp(text + bytes - domain_bytes, domain) == 0)
-		return bytes - domain_bytes - 1;
-	return bytes;
+	return bytes > domain_bytes + 1 && name[bytes - domain_bytes - 1] == '.' &&
+	       strcmp(name + bytes - domain_bytes, domain) == 0;
 }
 
-void dns_label(
-	const char *text, const char *domain, bool declared, char ret_label[DNS_LABEL_MAX + 1])
+void dns_label(const char *text, bool joins, char ret_label[DNS_LABEL_MAX + 1])
 {
-	size_t bytes = without_domain(text, domain), used = 0;
+	size_t bytes = joins ? strlen(text) : strcspn(text, "."), used = 0;
 
 	for (size_t i = 0; i < bytes && used < DNS_LABEL_MAX; i++) {
 		unsigned char c = (unsigned char)text[i];
-		if (c == '.' && !declared)
-			break; /* in a domain that is not ours to say */
 		if (isalnum(c) && c < 0x80)
 			ret_label[used++] = (char)tolower(c);
 		else if (used > 0 && ret_label[used - 1] != '-')

@@ -45,7 +45,7 @@ const struct census *model_census(const struct model *model)
 
 static uint32_t census_label(const char *text, char ret_label[DNS_LABEL_MAX + 1])
 {
-	dns_label(text, "", true, ret_label);
+	dns_label(text, true, ret_label);
 	return (uint32_t)hash_mixed(ret_label, strlen(ret_label), 0);
 }
 
@@ -65,7 +65,7 @@ static bool census_has_label(const char *text, const char *wanted)
 {
 	char label[DNS_LABEL_MAX + 1];
 
-	dns_label(text, "", true, label);
+	dns_label(text, true, label);
 	return text[0] != '\0' && strcmp(label, wanted) == 0;
 }
 

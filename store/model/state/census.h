@@ -52,7 +52,7 @@ void census_on_record(struct census *census, enum record_kind kind, const Protob
 
 const struct census *model_census(const struct model *model);
 /* Does the name or the hostname of a host make the same DNS label as `text`, by dns_label() for a
- * declared host without a domain? */
+ * declared host? */
 bool model_has_host_label(const struct model *model, const char *text);
 
 #endif

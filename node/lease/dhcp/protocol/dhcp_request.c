@@ -4,17 +4,18 @@
 #include "proto/base/hash.h"
 #include "proto/base/text.h"
 #include "proto/wire/dhcp/dhcp4_names.h"
+#include <ctype.h>
 #include <string.h>
 
 void dhcp_request_set_hostname(struct dhcp_request *request, const char *name)
 {
 	size_t size = 0;
-	while (name[size] > ' ' && name[size] <= '~')
-		size++;
-	if (name[size] != '\0' || size >= sizeof request->hostname)
-		size = 0;
-	memcpy(request->hostname, name, size);
-	request->hostname[size] = '\0';
+	for (; *name >= ' ' && *name <= '~' && size + 1 < sizeof request->hostname; name++)
+		if (isalnum((unsigned char)*name) || (size > 0 && strchr("._-", *name) != NULL))
+			request->hostname[size++] = *name;
+		else if (size > 0 && request->hostname[size - 1] != '-')
+			request->hostname[size++] = '-';
+	request->hostname[*name == '\0' ? size : 0] = '\0';
 }
 
 void dhcp_request_set_firmware(struct dhcp_request *request, uint16_t arch)

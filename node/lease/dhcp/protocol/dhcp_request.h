@@ -71,8 +71,8 @@ static inline bool dhcp_request_renews(const struct dhcp_request *request)
 	return request->stage == DHCP_STAGE_RENEWING || request->stage == DHCP_STAGE_REBINDING;
 }
 
-/* A name from the wire goes to the log and to screens, so it is kept only if it fits and is
- * printable ASCII. */
+/* A name from the wire goes to the log, to screens and to DNS, so it is made a valid name: "Ann's PC"
+ * becomes "Ann-s-PC". One that does not fit or is not printable ASCII is dropped. */
 void dhcp_request_set_hostname(struct dhcp_request *request, const char *name);
 
 /* The client's options show that it is boot firmware. Unless its vendor class has already set is_pxe

@@ -95,7 +95,8 @@ static void add_denial(struct rows *rows, const struct dns_address *address)
 	struct dns_called called;
 
 	(void)dns_called(admin_model(rows->admin), address->ip,
-		replica_now_ms(rows->admin->config.replica), &called);
+		replica_now_ms(rows->admin->config.replica), rows->report.plan->has_bare_names,
+		&called);
 	add_row(rows,
 		address->denial == DNS_DENIED_DOMAIN ? PXE__DNS_NAME_STATE__DNS_NAME_REFUSED
 						     : PXE__DNS_NAME_STATE__DNS_NAME_TAKEN,

@@ -14,22 +14,22 @@ static void a_label_is_what_names_can_have(void **state)
 {
 	static const struct {
 		const char *text, *label;
-		bool declared;
+		bool joins;
 	} cases[] = {{"n07", "n07", true}, {"N07", "n07", true}, {"Ann's PC", "ann-s-pc", false},
-		{"n07.lab.example", "n07", true}, {"N07.LAB.Example", "n07", false},
-		{"rack2.n07", "rack2-n07", true}, {"n07.elsewhere.example", "n07", false},
-		{"-_x_-", "x", false}, {"\xc3\xa4", "", false}, {"", "", false}, {"...", "", false},
-		{"wpad", "", false}, {"localhost", "", true}};
+		{"N07.LAB.Example", "n07", false}, {"rack2.n07", "rack2-n07", true},
+		{"n07.elsewhere.example", "n07", false}, {"-_x_-", "x", false},
+		{"\xc3\xa4", "", false}, {"", "", false}, {"...", "", false}, {"wpad", "", false},
+		{"localhost", "", true}};
 	char label[DNS_LABEL_MAX + 1], longest[100];
 	(void)state;
 
 	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
-		dns_label(cases[i].text, "lab.example", cases[i].declared, label);
+		dns_label(cases[i].text, cases[i].joins, label);
 		assert_string_equal(label, cases[i].label);
 	}
 	memset(longest, 'a', sizeof longest - 1);
 	longest[sizeof longest - 1] = '\0';
-	dns_label(longest, "", false, label);
+	dns_label(longest, false, label);
 	assert_int_equal(strlen(label), DNS_LABEL_MAX);
 }
 
@@ -74,7 +74,7 @@ static const char *called(const struct kit *kit, const char *ip, uint64_t *ret_r
 {
 	static struct dns_called is;
 
-	if (!dns_called(kit->model, kit_ip(ip), kit->now_ms, &is))
+	if (!dns_called(kit->model, kit_ip(ip), kit->now_ms, false, &is))
 		return NULL;
 	if (ret_rank != NULL)
 		*ret_rank = is.rank;
@@ -90,11 +90,32 @@ static void machines_and_hosts_have_their_names(void **state)
 	assert_string_equal(called(kit, FIRST_IP, NULL), ""); /* no domain */
 	set_domain(kit, "Lab.Example.");
 	assert_string_equal(called(kit, FIRST_IP, &rank), "laptop.lab.example");
-	assert_true(rank == kit->now_ms);
+	assert_true(rank == UINT64_MAX - kit->now_ms);
 	assert_null(called(kit, SECOND_IP, NULL));
 	assert_int_equal(kit_host(kit, "n1", 1, 0, NULL), V(OK));
 	assert_string_equal(called(kit, FIRST_IP, &rank), "n1.lab.example");
 	assert_int_equal(rank, DNS_DECLARED);
+}
+
+static void a_host_keeps_a_subdomain_of_the_site(void **state)
+{
+	static const char *const cases[][3] = {{"M1.ocp.Lab.example", "m1.ocp.lab.example", ""},
+		{"n07.lab.example", "n07.lab.example", ""},
+		{"a_b.lab.example", "a-b.lab.example", "a_b"},
+		{"r2.n07", "r2-n07.lab.example", "r2.n07"},
+		{"db.notlab.example", "db-notlab-example.lab.example", "db.notlab.example"}};
+	struct kit *kit = *state;
+	struct dns_called is;
+
+	set_domain(kit, "lab.example");
+	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+		assert_int_equal(kit_host(kit, cases[i][0], 3, 0, SECOND_IP), V(OK));
+		assert_true(dns_called(kit->model, kit_ip(SECOND_IP), kit->now_ms, false, &is));
+		assert_string_equal(is.name, cases[i][1]);
+		assert_string_equal(is.spelling, cases[i][2]);
+		assert_int_equal(
+			kit_delete(kit, PXE__OBJECT_KIND__OBJECT_HOST, cases[i][0], false), V(OK));
+	}
 }
 
 static void put_untold(struct kit *kit, const char *name)
@@ -171,10 +192,10 @@ static void a_name_leads_to_one_machine_in_both_families(void **state)
 	assert_int_equal(kit_subnet(kit, "six", "2001:db8::", 64, NULL), V(OK));
 	set_domain_of(kit, "six", "lab.example");
 	assert_int_equal(kit_pool(kit, "six-1", "six", "2001:db8::10", "2001:db8::1f"), V(OK));
-	bind_as(kit, 1, FIRST_IP, "laptop");
-	kit_at(kit, 1000);
 	bind_in(kit, "six", 2, "2001:db8::12", "laptop");
-	/* After a restart the older lease has the name, whichever is read first. */
+	kit_at(kit, 1000);
+	bind_as(kit, 1, FIRST_IP, "laptop");
+	/* After a restart the newer lease has the name, whichever is read first. */
 	dns_plan_init(&plan);
 	dns_look(&plan, kit->model, other, kit->now_ms);
 	dns_look(&plan, kit->model, kit_ip(FIRST_IP), kit->now_ms);
@@ -211,13 +232,37 @@ static void a_machine_that_moved_takes_its_name_along(void **state)
 	kit_at(kit, 5000);
 	bind_as(kit, 2, SECOND_IP, "laptop");
 	dns_look(&plan, kit->model, other, kit->now_ms);
-	assert_true(dns_address_holds(dns_plan_address(&plan, old), NULL));
+	assert_true(dns_address_holds(dns_plan_address(&plan, other), NULL));
+	kit_at(kit, 6000);
 	bind_in(kit, "far", 1, "10.0.1.10", "laptop");
 	dns_look(&plan, kit->model, new, kit->now_ms);
 	assert_true(dns_address_holds(dns_plan_address(&plan, new), NULL));
 	assert_false(dns_address_holds(dns_plan_address(&plan, old), NULL));
 	dns_look(&plan, kit->model, old, kit->now_ms);
 	assert_true(dns_address_holds(dns_plan_address(&plan, new), NULL));
+	dns_plan_fini(&plan);
+}
+
+static void a_machine_in_two_domains_has_both_names_after_a_renewal(void **state)
+{
+	struct kit *kit = *state;
+	const uint32_t near = kit_ip(FIRST_IP), far = kit_ip("10.0.1.10");
+	struct dns_plan plan;
+
+	set_domain(kit, "lab.example");
+	assert_int_equal(kit_subnet(kit, "far", "10.0.1.0", 24, NULL), V(OK));
+	set_domain_of(kit, "far", "far.example");
+	assert_int_equal(kit_pool(kit, "far-1", "far", "10.0.1.10", "10.0.1.19"), V(OK));
+	dns_plan_init(&plan);
+	for (unsigned step = 0; step < 4; step++) {
+		kit_at(kit, 1000 + step * 10000);
+		bind_in(kit, step % 2 == 0 ? "lab" : "far", 1,
+			step % 2 == 0 ? FIRST_IP : "10.0.1.10", "laptop");
+		dns_look(&plan, kit->model, near, kit->now_ms);
+		dns_look(&plan, kit->model, far, kit->now_ms);
+		assert_int_equal(dns_address_holds(dns_plan_address(&plan, near), NULL), step != 1);
+		assert_true(step == 0 || dns_address_holds(dns_plan_address(&plan, far), NULL));
+	}
 	dns_plan_fini(&plan);
 }
 
@@ -339,6 +384,11 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_label_is_what_names_can_have),
+		cmocka_unit_test_setup_teardown(
+			a_host_keeps_a_subdomain_of_the_site, kit_setup, kit_teardown),
+		cmocka_unit_test_setup_teardown(
+			a_machine_in_two_domains_has_both_names_after_a_renewal, kit_setup,
+			kit_teardown),
 		cmocka_unit_test_setup_teardown(
 			machines_and_hosts_have_their_names, kit_setup, kit_teardown),
 		cmocka_unit_test_setup_teardown(
