@@ -71,25 +71,28 @@ static void print_status(const struct ctl *ctl, const Pxe__DnsStatus *status)
 {
 	char text[SHOW_BYTES];
 
-	if (status->server_ip.len == 0) {
+	if (status->server_ip.len == 0 && status->hosts_file[0] == '\0') {
 		fprintf(ctl->out,
 			"DNS updates are off; to enable them: pxectl cluster set dns-update=IP "
-			"domain=NAME\n");
+			"domain=NAME\nThe hosts file is off; to enable it: pxectl cluster set hosts-file=yes\n");
 		return;
 	}
-	show_pair(ctl, "DNS server", show_ip(&status->server_ip, text));
-	show_pair(ctl, "key", status->key);
+	if (status->server_ip.len > 0) {
+		show_pair(ctl, "DNS server", show_ip(&status->server_ip, text));
+		show_pair(ctl, "key", status->key);
+	}
+	if (status->hosts_file[0] != '\0')
+		show_pair(ctl, "hosts file", status->hosts_file);
 	print_counts(ctl, status);
-	if (status->problem[0] != '\0') {
-		fprintf(ctl->out, "updates have been failing since %s: %s\n",
-			show_clock(status->problem_ms, text), status->problem);
-	}
-	if (status->problem[0] == '\0' && status->checking > 0) {
-		fprintf(ctl->out,
-			"%" PRIu32 " names and addresses are still being compared with the DNS "
-			"server\n",
-			status->checking);
-	}
+	if (status->problem_ms != 0)
+		fprintf(ctl->out, "updates have been failing since %s: ",
+			show_clock(status->problem_ms, text));
+	if (status->problem[0] != '\0')
+		fprintf(ctl->out, "%s\n", status->problem);
+	else if (status->checking > 0)
+		fprintf(ctl->out, "%" PRIu32 " names and addresses are still being %s\n",
+			status->checking,
+			status->server_ip.len > 0 ? "compared with the DNS server" : "written");
 	for (size_t i = 0; i < status->n_notes; i++)
 		fprintf(ctl->out, "%s\n", status->notes[i]);
 	print_names(ctl, status);
@@ -203,8 +206,8 @@ const struct command dns_commands[] = {
 		"Names are sent to the DNS server that is set with 'cluster set dns-update=IP'. "
 		"If the site has none, run dnsmasq or CoreDNS on every node, and give machines the service "
 		"addresses as DNS servers: 'cluster set hosts-file=yes' keeps the names in "
-		"/run/pxecluster/machines.hosts. The manual's page \"DNS\" has the steps; this command "
-		"does not check that file. "
+		"/run/pxecluster/machines.hosts. The manual's page \"DNS\" has the steps. Names that "
+		"had to be changed are listed too. "
 		"Exit code 1: something needs your attention.",
 		"  pxectl dns status --all", OPTIONS(dns_status_options), cmd_dns_status},
 	{"dns", "key set", "FILE", 1, 1, "set the key that signs updates for the DNS server",

@@ -326,6 +326,7 @@ static int open_admin(struct daemon *daemon)
 		.timelines = daemon->timelines,
 		.vault = daemon->vault,
 		.dns = daemon->dns,
+		.dns_hosts = daemon->dns_hosts,
 		.interface = daemon->conf.interface,
 		.hooks = daemon->hooks,
 		.tls = &daemon->tls,

@@ -90,6 +90,19 @@ int dns_hosts_errno(const struct dns_hosts *hosts)
 	return hosts->failure;
 }
 
+const struct dns_plan *dns_hosts_plan(
+	const struct dns_hosts *hosts, const char **ret_path, bool *ret_is_behind)
+{
+	const Pxe__Settings *settings = model_settings(replica_model(hosts->config.replica));
+
+	if (settings == NULL || !settings->hosts_file)
+		return NULL;
+	*ret_path = hosts->path;
+	*ret_is_behind = !hosts->is_on || hosts->is_stale || hosts->is_writing ||
+			 !dns_follow_is_up_to_date(&hosts->follow);
+	return &hosts->plan;
+}
+
 static void start_writing(struct dns_hosts *hosts)
 {
 	hosts->is_copying = hosts->is_stale = false;

@@ -27,6 +27,9 @@ struct dns_hosts_config {
 struct dns_hosts *dns_hosts_open(const struct dns_hosts_config *config);
 /* From replica_config.on_record. */
 void dns_hosts_on_record(struct dns_hosts *hosts, const uint8_t *key, size_t key_bytes);
+/* Returns the file's plan, or NULL if the setting is off. *ret_is_behind: the file may lack some of the state. */
+const struct dns_plan *dns_hosts_plan(
+	const struct dns_hosts *hosts, const char **ret_path, bool *ret_is_behind);
 /* Returns why the last write failed, or 0. */
 int dns_hosts_errno(const struct dns_hosts *hosts);
 /* The file stays, so that names resolve during a restart. */

@@ -3,13 +3,16 @@
 
 #include "node/outbound/dns/dns_called.h"
 #include "node/outbound/dns/dns_explain.h"
+#include "node/outbound/dns/dns_hosts.h"
 #include "node/outbound/dns/dns_service.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
+#include "proto/msg/msg_settings.h"
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #define NAMES_MAX     10000
 #define PIECE_ENTRIES 1024 /* of the plan, in one turn of the loop */
@@ -29,6 +32,7 @@ struct rows {
 	struct dns_report report;   /* as of the present piece */
 	size_t address_at, name_at; /* in the plan's tables, where entries keep their places */
 	bool all;
+	bool is_changed; /* the name of the present row differs from what its machine asks for */
 	Pxe__DnsStatus status;
 	struct row *row;
 	Pxe__DnsName **list;
@@ -59,7 +63,7 @@ static void add_row(struct rows *rows, Pxe__DnsNameState state, const char *name
 	struct row *row = &rows->row[rows->count];
 
 	(*count_of(rows, state))++;
-	if (state == PXE__DNS_NAME_STATE__DNS_NAME_RIGHT && !rows->all)
+	if (state == PXE__DNS_NAME_STATE__DNS_NAME_RIGHT && !rows->all && !rows->is_changed)
 		return;
 	if (rows->count == NAMES_MAX) {
 		rows->status.left_out++;
@@ -120,7 +124,20 @@ static void add_holder(struct rows *rows, const struct dns_address *address)
 	const struct dns_entry *forward = &address->name->entry, *reverse = &address->entry;
 	const struct dns_plan *plan = rows->report.plan;
 	const char *name = address->name->text;
+	char note[TEXT_MAX] = "";
 
+	rows->is_changed = address->spelling != NULL;
+	if (rows->is_changed)
+		snprintf(note, sizeof note, "changed from %s%s", address->spelling,
+			rows->status.hosts_file[0] != '\0' && strchr(address->spelling, '.') == NULL
+				? ", which the hosts file also has"
+				: "");
+	else if (forward->is_probed || reverse->is_probed)
+		snprintf(note, sizeof note, "not checked by a query");
+	if (rows->report.server_ip == 0) {
+		add_row(rows, PXE__DNS_NAME_STATE__DNS_NAME_RIGHT, name, address->ip, 0, note);
+		return;
+	}
 	if (dns_entry_lacks_reverse_zone(reverse)) {
 		if (rows->without_reverse++ == 0)
 			snprintf(rows->reverse_example, sizeof rows->reverse_example, "%s",
@@ -142,8 +159,7 @@ static void add_holder(struct rows *rows, const struct dns_address *address)
 			dns_entry_is_confirmed(plan, reverse)
 				? PXE__DNS_NAME_STATE__DNS_NAME_RIGHT
 				: PXE__DNS_NAME_STATE__DNS_NAME_WAITING,
-			name, address->ip, reverse->asked_s,
-			forward->is_probed || reverse->is_probed ? "not checked by a query" : "");
+			name, address->ip, reverse->asked_s, note);
 	}
 }
 
@@ -227,7 +243,7 @@ static void add_notes(struct rows *rows)
 	const struct model *model = admin_model(rows->admin);
 	const char *domain = model_settings(model)->domain;
 
-	if (domain[0] == '\0') {
+	if (domain[0] == '\0' && rows->report.server_ip != 0) {
 		snprintf(new_note(rows), TEXT_MAX,
 			"machines in subnets without a domain get no DNS name; to set a default: pxectl cluster "
 			"set domain=NAME");
@@ -291,6 +307,28 @@ static void reply_elsewhere(struct rows *rows)
 	admin_reply_body(admin, &rows->client, &rows->status.base);
 }
 
+/* Without DNS updates, the names are those of the hosts file. */
+static void get_report(struct rows *rows)
+{
+	const struct admin_config *config = &rows->admin->config;
+	struct dns_report *report = &rows->report;
+	const char *path = "";
+	bool is_behind = false;
+	const struct dns_plan *plan = config->dns_hosts != NULL
+					      ? dns_hosts_plan(config->dns_hosts, &path, &is_behind)
+					      : NULL;
+
+	if (config->dns != NULL)
+		dns_service_get_report(config->dns, report);
+	if (report->server_ip == 0)
+		*report = (struct dns_report){
+			.leads = plan != NULL, .is_behind = is_behind, .plan = plan};
+	if (!report->leads)
+		pxe__dns_status__init(
+			&rows->status); /* that may have changed since the last piece */
+	rows->status.hosts_file = (char *)(uintptr_t)path;
+}
+
 /* False: the client has its reply. */
 static bool rows_next(void *work)
 {
@@ -299,30 +337,48 @@ static bool rows_next(void *work)
 	struct dns_report *report = &rows->report;
 	Pxe__DnsStatus *status = &rows->status;
 
-	if (admin->config.dns != NULL)
-		dns_service_get_report(admin->config.dns, report);
-	if (report->server_ip == 0 || !report->leads)
-		pxe__dns_status__init(status); /* that may have changed since the last piece */
-	else if (add_piece(rows))
+	get_report(rows);
+	if (report->leads && add_piece(rows))
 		return true;
 	status->now_ms = replica_now_ms(admin->config.replica);
-	if (report->server_ip != 0) {
+	if (report->server_ip != 0)
 		status->server_ip = msg_ip_field(report->server_ip, rows->server_ip);
-		status->key = report->key;
-		status->problem = report->problem;
-		status->problem_ms = report->problem_ms;
-	}
-	if (report->server_ip != 0 && !report->leads) {
+	if (report->problem[0] == '\0')
+		(void)admin_stale_hosts_file(admin, report->problem, sizeof report->problem);
+	status->key = report->key;
+	status->problem = report->problem;
+	status->problem_ms = report->problem_ms;
+	if (!report->leads && msg_publishes_names(model_settings(admin_model(admin)))) {
 		reply_elsewhere(rows);
 		return false;
 	}
-	if (report->server_ip != 0) {
+	if (report->leads) {
 		add_notes(rows);
 		status->checking = (uint32_t)dns_plan_checking(report->plan) + report->is_behind;
 		status->names = rows->list;
 		status->n_names = rows->count;
 	}
 	admin_reply_body(admin, &rows->client, &status->base);
+	return false;
+}
+
+bool admin_stale_hosts_file(const struct admin *admin, char *ret_text, size_t text_bytes)
+{
+	struct replica_view view;
+
+	replica_get_view(admin->config.replica, &view);
+	for (unsigned i = 0; i < view.member_count; i++) {
+		const struct replica_member_view *seen = &view.member[i];
+		const Pxe__Member *member = model_member(admin_model(admin), seen->id);
+
+		if (member == NULL || !seen->live || seen->status.hosts_errno == 0)
+			continue;
+		snprintf(ret_text, text_bytes,
+			"node %.63s cannot write its hosts file, so new names do not resolve there: %s. "
+			"Its log names the file; check the space and the permissions of that directory",
+			member->name, strerror((int)seen->status.hosts_errno));
+		return true;
+	}
 	return false;
 }
 

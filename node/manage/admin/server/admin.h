@@ -42,6 +42,7 @@ struct boot_tls;
 struct image_intake;
 struct image_puller;
 struct timeline_service;
+struct dns_hosts;
 struct dns_service;
 struct power;
 struct hook_service;
@@ -58,6 +59,7 @@ struct admin_config {
 	struct timeline_service *timelines; /* NULL: no history is kept */
 	struct vault *vault;                /* NULL: no secrets */
 	struct dns_service *dns;            /* NULL: names go nowhere */
+	struct dns_hosts *dns_hosts;        /* NULL: a witness */
 	struct power *power;                /* NULL: machines are not switched */
 	const char *interface;              /* that machines are woken on */
 	struct hook_service *hooks;         /* NULL: no webhooks */

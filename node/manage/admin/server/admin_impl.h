@@ -579,4 +579,8 @@ static inline uint64_t admin_whole_seconds(uint64_t ms)
 	return ms < 1000 ? 1000 : ms;
 }
 
+/* ---- admin_dns.c */
+/* Describes the first running node that cannot write its hosts file. Returns false if there is none. */
+bool admin_stale_hosts_file(const struct admin *admin, char *ret_text, size_t text_bytes);
+
 #endif

@@ -110,16 +110,10 @@ static void warn_of_images(struct status *status)
 
 static void report_stale_hosts_files(struct status *status)
 {
-	for (unsigned i = 0; i < status->view.member_count; i++) {
-		const struct replica_member_view *seen = &status->view.member[i];
-		const Pxe__Member *member = model_member(admin_model(status->admin), seen->id);
+	char text[DIAG_TEXT_BYTES];
 
-		if (member != NULL && seen->live && seen->status.hosts_errno != 0)
-			admin_status_problem(status, "dns", CODE_ONLY(dns_names_missing),
-				"node %.63s cannot write its hosts file, so new names do not resolve there: %s. "
-				"Its log names the file; check the space and the permissions of that directory",
-				member->name, strerror((int)seen->status.hosts_errno));
-	}
+	if (admin_stale_hosts_file(status->admin, text, sizeof text))
+		admin_status_problem(status, "dns", CODE_ONLY(dns_names_missing), "%s", text);
 }
 
 static void report_copy_faults(struct status *status)
