@@ -196,5 +196,5 @@ def test_the_option_for_new_machines_spares_a_site_that_was_rebuilt_long_ago(lab
         done = node.pxectl("apply", "-f", path, *words)
         assert "0 changes" in done.stdout and "serial" not in done.stdout + done.stderr, done
     path.write_text(path.read_text().replace("serial: 2", "serial: 3"))
-    node.pxectl("apply", "-f", path)
+    node.pxectl("apply", "-f", path, "--yes")
     assert node.json("boot", "show", "f1")["phase"] == "PHASE_ARMED"
