@@ -1,12 +1,13 @@
-"""Three servers keep their machines' addresses through nights and failures, as deploy/docs/leases.md describes."""
+"""Servers keep their machines' addresses through nights and failures, as deploy/docs/leases.md describes."""
 
 import pytest
-from pair_site import POOL_SIZE, SUBNETS, boot, renew_now, servers
+from pair_site import POOL_SIZE, SUBNETS, boot, renew_now, servers, wait_leases
 
-from lab import wait_for
+from lab import PREFIX, wait_for
 
 NIGHT, YEAR = 12 * 3600, 365 * 86400
 MCLT = 600  # the default
+QUEUED_S = 2  # A node that still queues a request when the clocks skip answers it afterwards, as if its machine had returned.
 
 
 @pytest.fixture
@@ -24,9 +25,9 @@ def spend(site, seconds, computers=()):
     """The machines are off until every running node has swept their leases."""
     for each in computers:
         each.switch_off()
-    for _ in range(2):  # a node that still queues a request when the clocks skip answers it afterwards
+    for step in QUEUED_S, seconds:
         site.wait_merged()
-        site.let_pass(seconds)
+        site.let_pass(step)
         change(site)
     for node in site.lab.living():
         wait_for("the leases to end", lambda n=node: not int(n.own_status()["leases"]))
@@ -93,17 +94,76 @@ def test_a_quarter_of_a_pool_turns_over_beside_a_dead_server(site, lab):
     for wave in range(10):
         if wave == 5:
             lose(site, lab.nodes[2])
-            wait_for("the cluster to count it as absent", lambda: site.pool(site.first, "lab")["blocked"] > POOL_SIZE // 2)
+            wait_for("the cluster to count it as absent", lambda: site.pool(site.first, "lab")["blocked"] > 0)
         site.lease_new("lab", POOL_SIZE // 4)
         spend(site, NIGHT)
 
 
 @pytest.mark.full
+@pytest.mark.promise("P3")
+def test_a_reused_pool_turns_over_beside_a_dead_server_and_keeps_its_residents(site, lab):
+    site.form(settings=["retain-leases=default"])
+    declared, returning = site.new_mac(), site.new_mac()
+    site.first.pxectl("host", "add", "db1", "--mac", declared)
+    residents = site.lease("lab", [declared, returning])
+    spend(site, NIGHT)
+    site.lease("lab", [returning])
+    for wave in range(5):
+        site.lease_new("lab", POOL_SIZE - 4)
+        if wave == 1:
+            lose(site, lab.nodes[2])
+        spend(site, 3 * 3600)
+    lab.wait_equal()
+    site.power_off(site.second)
+    site.wait_isolated(site.first)
+    assert site.lease("lab", list(residents)) == residents
+
+
+@pytest.mark.full
+def test_a_pool_that_would_run_out_is_named_beforehand(site, lab):
+    def told():
+        status = site.first.status()
+        return [pool for pool in status["pools"] if int(pool["outage_room"]) < int(pool["outage_need"])], status["failover"]["text"]
+
+    site.form(settings=[f"service={PREFIX}.5"])
+    site.lease_new("lab", 1)
+    spend(site, NIGHT)
+    site.lease_new("lab", POOL_SIZE // 4)
+    wait_for("full failover", lambda: told() == ([], "any one node may fail"))
+    site.lease_new("lab", POOL_SIZE // 3)
+    risk = "while a server is down, pool lab has room for only"
+    assert risk in told()[1] and risk in site.first.pxectl("doctor", check=False).stdout
+    assert risk in site.first.pxectl("node", "drain", lab.nodes[2].name).stderr
+
+
+@pytest.mark.full
+def test_a_pair_moves_no_machine_of_a_full_room():
+    with servers(2) as site:
+        site.form()
+        site.lease_new("lab", POOL_SIZE)
+        spend(site, NIGHT)
+        evening = site.lease_new("lab", POOL_SIZE - 2)
+        spend(site, NIGHT)
+        site.wait_prepared()
+        assert site.lease("lab", list(evening)[::-1]) == evening
+
+
+@pytest.mark.full
+def test_a_machine_behind_a_relay_keeps_the_address_that_it_still_uses(site, lab):
+    site.form(["lab", "far"])
+    computer = site.computer("far", "dhclient")
+    [ip] = boot([computer]).values()
+    computer.stop_client()
+    spend(site, NIGHT)
+    assert ip in computer.host.run("ip", "addr").stdout
+    computer.start_client(f"send dhcp-requested-address {ip};")
+    assert list(wait_leases([computer]).values()) == [ip]
+
+
+@pytest.mark.full
 def test_health_names_the_command_that_frees_a_blocked_pool(site, lab):
     site.form()
-    assert "two thirds full" not in site.first.pxectl("doctor", check=False).stdout
     site.lease_new("lab", POOL_SIZE - 4)
-    assert "pool lab is more than two thirds full" in site.first.pxectl("doctor", check=False).stdout
     dead = lab.nodes[2]
     lose(site, dead)
     spend(site, NIGHT)
@@ -119,8 +179,7 @@ def test_health_names_the_command_that_frees_a_blocked_pool(site, lab):
 
 @pytest.mark.full
 def test_without_the_setting_a_dead_server_blocks_no_lease(site, lab):
-    site.form(settings=["retain-leases=default"])
-    assert "retain-leases=yes" in site.first.pxectl("doctor", check=False).stdout
+    site.form(settings=["retain-leases=no"])
     site.lease_new("lab", POOL_SIZE - 4)
     lose(site, lab.nodes[2])
     spend(site, NIGHT)

@@ -70,13 +70,16 @@ class Computer:
     def switch_on(self) -> None:
         """It remembers no lease, like firmware."""
         self.switch_off()
+        self.start_client()
+
+    def start_client(self, more_conf: str = "") -> None:
         hook, conf, leases = self.host.dir / "hook", self.host.dir / "conf", self.host.dir / "leases"
         hook.write_text(HOOK)
         hook.chmod(0o755)
         leases.write_text("")
         self.told.write_text("")
         conf.write_text(f"ipv4only\nnoarp\nnoipv4ll\nnodelay\nscript {hook}\nenv OUT={self.told}\n" if self.program == "dhcpcd" else
-                        "initial-interval 1; backoff-cutoff 2; retry 1;\n")
+                        f"initial-interval 1; backoff-cutoff 2; retry 1; {more_conf}\n")
         dhclient = ["-d", "-cf", conf, "-lf", leases, "--no-pid", "-sf", hook, "-e", f"OUT={self.told}", "eth0"]
         commands: dict[str, list[Any]] = {
             "udhcpc": ["env", f"OUT={self.told}", "udhcpc", "-i", "eth0", "-f", "-t", "10", "-T", "1", "-A", "1", "-s", hook],
@@ -88,11 +91,16 @@ class Computer:
         with open(self.host.dir / "log", "ab") as log:
             self.process = spawn(self.host.isolated(*commands[self.program]), stdout=log, stderr=log)
 
+    def stop_client(self) -> None:
+        """The machine keeps its address."""
+        assert self.process is not None
+        os.killpg(self.process.pid, signal.SIGKILL)
+        self.process.wait()
+        self.process = None
+
     def switch_off(self) -> None:
         if self.process is not None:
-            os.killpg(self.process.pid, signal.SIGKILL)
-            self.process.wait()
-            self.process = None
+            self.stop_client()
             run("ip", "-n", self.host.ns, "addr", "flush", "dev", "eth0", "scope", "global")
 
     def history(self) -> list[str]:

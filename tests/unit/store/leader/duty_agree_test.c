@@ -74,10 +74,15 @@ static void fill(struct sight *sight, unsigned count)
 	}
 }
 
+static void expire_within(struct sight *sight, uint64_t ms)
+{
+	pass(sight, ms);
+	assert_int_equal(kit_sweep(&sight->kit, 100), V(OK));
+}
+
 static void expire(struct sight *sight)
 {
-	pass(sight, NIGHT_MS);
-	assert_int_equal(kit_sweep(&sight->kit, 100), V(OK));
+	expire_within(sight, NIGHT_MS);
 }
 
 static void spend_night(struct sight *sight)
@@ -143,20 +148,43 @@ static void an_offer_that_is_not_requested_keeps_the_memory(void **state)
 	sight_fini(&sight);
 }
 
-static void fallback_pools_take_remembered_addresses_last(void **state)
+static void another_machines_unused_offer_keeps_the_memory(void **state)
+{
+	struct sight sight;
+	(void)state;
+	begin(&sight, PXE__TOGGLE__TOGGLE_YES);
+	fill(&sight, 10);
+	spend_night(&sight);
+	for (unsigned n = 20; n < 26; n++) {
+		assert_int_equal(kit_offer(&sight.kit, n, 0), V(OK));
+		pass(&sight, n % 2 * 120000);
+	}
+	spend_night(&sight);
+	for (unsigned n = 10; n >= 1; n--)
+		assert_int_equal(lease(&sight, n), IP(9 + n));
+	sight_fini(&sight);
+}
+
+static void fallback_pools_leave_half_of_the_unused_addresses(void **state)
 {
 	struct sight sight;
 	(void)state;
 	begin(&sight, PXE__TOGGLE__TOGGLE_NO);
-	fill(&sight, 9);
+	fill(&sight, 8);
 	spend_night(&sight);
 	assert_int_equal(kit_give(&sight.kit, 1, 3), V(OK));
 	assert_true(!is_free(&sight, 19) && !is_free(&sight, 10) && !is_free(&sight, 11) &&
 		    is_free(&sight, 12));
+	assert_int_equal(
+		model_block_wanted(sight.kit.model, model_block_of(sight.kit.model, IP(19))), 0);
+	assert_int_equal(lease(&sight, 20), IP(18));
+	assert_int_equal(
+		model_block_wanted(sight.kit.model, model_block_of(sight.kit.model, IP(19))),
+		1 << 19);
 	sight_fini(&sight);
 }
 
-static void a_last_unused_address_does_not_keep_fallback_pools_empty(void **state)
+static void a_last_unused_address_does_not_keep_fallback_pools_small(void **state)
 {
 	struct sight sight;
 	(void)state;
@@ -165,12 +193,14 @@ static void a_last_unused_address_does_not_keep_fallback_pools_empty(void **stat
 	assert_int_equal(kit_pool(&sight.kit, "lab-1", "lab", "10.0.0.10", "10.0.0.109"), V(OK));
 	fill(&sight, 99);
 	spend_night(&sight);
-	assert_in_range(
-		model_reserve_lack(sight.kit.model, model_subnet(sight.kit.model, "lab"), 1), 1, 5);
+	const Pxe__Subnet *subnet = model_subnet(sight.kit.model, "lab");
+	assert_in_range(model_reserve_target(sight.kit.model, subnet, 1), 10, 50);
+	assert_int_equal(model_reserve_lack(sight.kit.model, subnet, 1),
+		model_reserve_target(sight.kit.model, subnet, 1));
 	sight_fini(&sight);
 }
 
-static void only_a_short_pool_ends_its_oldest_leases(void **state)
+static void only_a_short_pool_ends_the_leases_of_visitors(void **state)
 {
 	struct sight sight;
 	(void)state;
@@ -180,8 +210,126 @@ static void only_a_short_pool_ends_its_oldest_leases(void **state)
 	assert_false(is_free(&sight, 10));
 	assert_true(lease(&sight, 20) >= IP(16));
 	lead(&sight);
-	assert_true(is_free(&sight, 10));
-	assert_false(is_free(&sight, 11));
+	assert_true(is_free(&sight, 10) && is_free(&sight, 15));
+	sight_fini(&sight);
+}
+
+static bool is_retained(const struct sight *sight, unsigned n)
+{
+	return model_retained_lease_of_ip(sight->kit.model, IP(n), &(struct lease){0});
+}
+
+static void a_short_pool_retains_the_leases_of_residents(void **state)
+{
+	struct sight sight;
+	(void)state;
+	begin(&sight, PXE__TOGGLE__TOGGLE_UNSET);
+	assert_int_equal(kit_host(&sight.kit, "early", 1, 0, NULL), V(OK));
+	fill(&sight, 9);
+	assert_int_equal(kit_host(&sight.kit, "late", 2, 0, NULL), V(OK));
+	/* Client 3 renews for a day, and 4 returns after that. Client 5 only restarts. */
+	assert_int_equal(kit_release(&sight.kit, 5, IP(14), false), V(OK));
+	assert_int_equal(lease(&sight, 5), IP(14));
+	for (unsigned i = 0; i < 50; i++) {
+		pass(&sight, 1800000);
+		assert_int_equal(kit_bind(&sight.kit, 3, IP(12), 0, true), V(OK));
+	}
+	assert_int_equal(lease(&sight, 4), IP(13));
+	spend_night(&sight);
+	for (unsigned n = 10; n < 19; n++)
+		assert_int_equal(is_retained(&sight, n), n < 14);
+	sight_fini(&sight);
+}
+
+static void fill_with_residents(struct sight *sight, unsigned count)
+{
+	for (unsigned night = 0; night < 2; night++) {
+		fill(sight, count);
+		spend_night(sight);
+	}
+}
+
+static void a_residents_lease_ends_only_for_a_machine_or_after_a_week(void **state)
+{
+	struct sight sight;
+	(void)state;
+	begin(&sight, PXE__TOGGLE__TOGGLE_YES);
+	fill_with_residents(&sight, 9);
+	assert_true(is_retained(&sight, 10));
+	assert_int_equal(lease(&sight, 20), IP(19));
+	lead(&sight);
+	assert_true(is_free(&sight, 10) && is_retained(&sight, 11));
+	for (unsigned night = 0; night < 13; night++)
+		spend_night(&sight);
+	assert_true(is_retained(&sight, 11));
+	for (unsigned night = 0; night < 3; night++) {
+		spend_night(&sight);
+		assert_int_equal(kit_bind(&sight.kit, 9, IP(18), 0, true), V(OK));
+	}
+	lead(&sight);
+	assert_true(is_free(&sight, 12) && is_retained(&sight, 13));
+	sight_fini(&sight);
+}
+
+static void an_absent_server_blocks_no_visitor_of_a_reused_pool(void **state)
+{
+	struct sight sight;
+	(void)state;
+	begin(&sight, PXE__TOGGLE__TOGGLE_YES);
+	fill(&sight, 10);
+	spend_night(&sight);
+	for (unsigned n = 20; n < 30; n++)
+		assert_int_not_equal(lease(&sight, n), 0);
+	/* This one becomes a resident at its renewal. */
+	assert_int_equal(kit_host(&sight.kit, "late", 20, 0, NULL), V(OK));
+	assert_int_equal(lease(&sight, 20), IP(10));
+	lose(&sight, 3);
+	spend_night(&sight);
+	for (unsigned n = 10; n < 20; n++)
+		assert_int_equal(is_free(&sight, n), n != 10);
+	sight_fini(&sight);
+}
+
+static void a_visitors_renewal_keeps_the_share_of_a_server(void **state)
+{
+	struct sight sight;
+	(void)state;
+	begin(&sight, PXE__TOGGLE__TOGGLE_YES);
+	fill(&sight, 10);
+	lose(&sight, 3);
+	for (unsigned i = 0; i < 4; i++) {
+		expire_within(&sight, 40000);
+		assert_int_equal(kit_bind(&sight.kit, 1, IP(10), 0, true), V(OK));
+	}
+	spend_night(&sight);
+	assert_true(is_retained(&sight, 10));
+	sight_fini(&sight);
+}
+
+static bool would_run_out(const struct sight *sight)
+{
+	const struct model_outage outage =
+		model_outage_of(sight->kit.model, model_pool_of(sight->kit.model, IP(10)));
+	return outage.room < outage.need;
+}
+
+static void the_forecast_counts_shared_leases_of_changing_machines(void **state)
+{
+	struct sight sight;
+	(void)state;
+	begin(&sight, PXE__TOGGLE__TOGGLE_YES);
+	fill(&sight, 8);
+	assert_false(would_run_out(&sight));
+	for (unsigned i = 0; i < 4; i++) {
+		expire_within(&sight, 40000);
+		for (unsigned n = 2; n <= 8; n++)
+			assert_int_equal(kit_bind(&sight.kit, n, IP(9 + n), 0, true), V(OK));
+	}
+	assert_true(would_run_out(&sight));
+	spend_night(&sight);
+	for (unsigned n = 20; n < 28; n++)
+		assert_int_not_equal(lease(&sight, n), 0);
+	assert_false(would_run_out(&sight));
 	sight_fini(&sight);
 }
 
@@ -358,9 +506,9 @@ static void a_loaded_state_ends_the_same_leases(void **state)
 	fill(&sight, 9);
 	expire(&sight);
 	struct model *loaded = kit_load(&sight.kit.disk);
-	assert_int_equal(model_due_ends(sight.kit.model, due[0], 10), 3);
-	assert_int_equal(model_due_ends(loaded, due[1], 10), 3);
-	assert_memory_equal(due[0], due[1], 3 * sizeof(ipaddr));
+	assert_int_equal(model_due_ends(sight.kit.model, due[0], 10), 9);
+	assert_int_equal(model_due_ends(loaded, due[1], 10), 9);
+	assert_memory_equal(due[0], due[1], 9 * sizeof(ipaddr));
 	model_free(loaded);
 	sight_fini(&sight);
 }
@@ -405,10 +553,16 @@ int main(void)
 		cmocka_unit_test(machines_return_to_their_addresses),
 		cmocka_unit_test(new_machines_get_unused_addresses_and_then_the_oldest),
 		cmocka_unit_test(an_offer_that_is_not_requested_keeps_the_memory),
-		cmocka_unit_test(fallback_pools_take_remembered_addresses_last),
-		cmocka_unit_test(a_last_unused_address_does_not_keep_fallback_pools_empty),
+		cmocka_unit_test(another_machines_unused_offer_keeps_the_memory),
+		cmocka_unit_test(fallback_pools_leave_half_of_the_unused_addresses),
+		cmocka_unit_test(a_last_unused_address_does_not_keep_fallback_pools_small),
 		cmocka_unit_test(an_import_does_not_replace_a_lease_of_an_absent_server),
-		cmocka_unit_test(only_a_short_pool_ends_its_oldest_leases),
+		cmocka_unit_test(only_a_short_pool_ends_the_leases_of_visitors),
+		cmocka_unit_test(a_short_pool_retains_the_leases_of_residents),
+		cmocka_unit_test(a_residents_lease_ends_only_for_a_machine_or_after_a_week),
+		cmocka_unit_test(an_absent_server_blocks_no_visitor_of_a_reused_pool),
+		cmocka_unit_test(a_visitors_renewal_keeps_the_share_of_a_server),
+		cmocka_unit_test(the_forecast_counts_shared_leases_of_changing_machines),
 		cmocka_unit_test(an_end_waits_for_every_present_server),
 		cmocka_unit_test(the_end_of_a_server_that_never_confirms_is_cancelled),
 		cmocka_unit_test(later_leases_end_without_an_absent_server),
