@@ -216,16 +216,14 @@ def test_removals_outlast_a_restart_of_all_nodes(lab, server):
 
 
 @pytest.mark.full
-def test_who_has_a_name_keeps_it(lab, server):
-    """Also when all nodes restart: then DNS knows who had it."""
+def test_the_newest_lease_has_the_name(lab, server):
+    """Also when all nodes restart."""
     first, second = lab.client(f"b{server.kind}", None), lab.client(f"c{server.kind}", None)
-    laptop, name = f"laptop-{server.kind}", f"nas-{server.kind}"
-    older = first.udhcpc("-x", f"hostname:{laptop}")["ip"]
+    name = f"nas-{server.kind}"
+    older = first.udhcpc("-x", f"hostname:{name}")["ip"]
+    wait_for("the name", lambda: server.has(name, older))
     nas = second.udhcpc("-x", f"hostname:{name}")["ip"]
-    wait_for("both names", lambda: server.has(laptop, older) and server.has(name, nas))
-    assert first.udhcpc("-x", f"hostname:{name}")["ip"] == older
-    wait_for("its name to be gone", lambda: server.lacks(laptop, older))
-    assert server.has(name, nas)
+    wait_for("the name to move", lambda: server.has(name, nas) and server.address(older) == [])
     for each in lab.nodes:
         each.kill(15)
     for each in lab.nodes:
@@ -239,6 +237,14 @@ def test_who_has_a_name_keeps_it(lab, server):
     node.pxectl("lease", "release", nas, "--yes")
     wait_for("the other one to have it", lambda: server.has(name, older))
     node.pxectl("lease", "release", older, "--yes")
+
+
+def test_a_host_in_a_subdomain_has_its_whole_name(lab, server):
+    node = lab.living()[0]
+    node.pxectl("host", "add", "master1", "--mac", f"{MAC}72", "--ip", f"{PREFIX}.82", "--hostname", f"master1.ocp.{ZONE}")
+    wait_for("its name", lambda: server.has("master1.ocp", f"{PREFIX}.82"))
+    node.pxectl("host", "remove", "master1", "--yes")
+    wait_for("it to be gone", lambda: server.lacks("master1.ocp", f"{PREFIX}.82"))
 
 
 def test_a_wrong_key_is_told(lab, server, tmp_path):

@@ -10,6 +10,7 @@ import time
 
 import pytest
 from conftest import ROOT, finish, make_lab
+from rawclient import RawClient
 from vlans import problems, wait_problem
 
 from lab import PATIENCE, PREFIX, remove, spawn, wait_for
@@ -116,7 +117,7 @@ def wait_gone(lab, label):
 
 def lease_as(lab, name):
     number = next(lab.numbers)
-    return lab.client(f"c{number}", f"52:54:00:79:00:{number:02x}").udhcpc("-x", f"hostname:{name}")["ip"]
+    return lab.client(f"c{number}", f"52:54:00:79:00:{number:02x}").udhcpc("-x", f"0x0c:{name.encode().hex()}")["ip"]
 
 
 def test_names_follow_leases_and_hosts(lab, client):
@@ -135,6 +136,50 @@ def test_names_follow_leases_and_hosts(lab, client):
     assert len({hosts_file(node).read_text() for node in lab.nodes}) == 1
 
 
+def test_names_resolve_as_they_are_spelled(lab):
+    node, full = lab.nodes[0], f"master1.ocp.{ZONE}"
+    node.pxectl("host", "add", "master1", "--mac", "52:54:00:dd:00:07", "--ip", f"{PREFIX}.57", "--hostname", full)
+    plug = lease_as(lab, "smart_plug")
+    wait_resolves(lab, "master1", f"{PREFIX}.57", domain=f".ocp.{ZONE}")
+    wait_resolves(lab, "ann-s-pc", lease_as(lab, "Ann's PC"))
+    wait_resolves(lab, "smart-plug", plug)
+    assert ask(lab, node.ip, f"smart_plug.{ZONE}") == ask(lab, node.ip, "smart_plug") == [plug]
+    told = node.pxectl("dns", "status").stdout
+    assert str(hosts_file(node)) in told and "changed from smart_plug" in told and full not in told
+    assert full in node.pxectl("dns", "status", "--all").stdout
+
+
+def test_a_name_follows_its_host_through_networks_and_reservations(lab):
+    node, mac = lab.nodes[0], "52:54:00:dd:00:08"
+    node.pxectl("subnet", "add", "far", "10.78.0.0/24", "--gateway", "10.78.0.1")
+    node.pxectl("pool", "add", "far", "--subnet", "far", "--range", "10.78.0.100-10.78.0.119")
+    router, machine = lab.client("router", None), lab.client("mover", mac)
+    router.run("sh", "-ec", f"ip addr add {PREFIX}.9/24 dev eth0; ip addr add 10.78.0.1/32 dev lo")
+    for each in lab.nodes:
+        each.exec("ip", "route", "add", "10.78.0.0/24", "via", f"{PREFIX}.9")
+
+    def lease_far():
+        with contextlib.closing(RawClient(router)) as raw:
+            relayed = {"to": node.ip, "giaddr": "10.78.0.1", "mac": mac, "wait": PATIENCE}
+            offer = raw.ask("unicast", type="discover", **relayed)
+            return raw.ask("unicast", type="request", requested=offer["ip"], server=offer["server"], **relayed)["ip"]
+
+    node.pxectl("host", "add", "mover", "--mac", mac)
+    for _ in range(2):
+        wait_resolves(lab, "mover", lease_far())
+        near = machine.udhcpc()["ip"]
+        wait_resolves(lab, "mover", near)
+    node.pxectl("host", "set", "mover", "--ip", f"{PREFIX}.58")
+    wait_for("the reason", lambda: "the host still uses another address" in node.pxectl("dns", "status").stdout)
+    wait_resolves(lab, "mover", near)
+    wait_resolves(lab, "mover", machine.udhcpc()["ip"])
+    wait_resolves(lab, "mover", f"{PREFIX}.58")
+    node.pxectl("host", "remove", "mover", "--yes")
+    for lease in node.json("lease", "list")["leases"]:
+        if lease["mac"] == mac:
+            node.pxectl("lease", "release", lease["ip"], "--yes")
+
+
 def test_a_host_has_its_name_in_both_families(lab):
     node = lab.nodes[0]
     node.pxectl("subnet", "add", "six", "fd00:66::/64")
@@ -146,12 +191,13 @@ def test_a_host_has_its_name_in_both_families(lab):
 
 
 def test_a_machine_takes_no_name_that_is_not_free(lab):
-    first = lease_as(lab, "twin")
     refused = [lease_as(lab, name) for name in ("twin", "db1", f"DB1.{ZONE}", "pxe1", "wpad")]
+    recreated = lease_as(lab, "twin")
     odd = lease_as(lab, f"x\n{PREFIX}.9 db1 #")
     wait_resolves(lab, "last", lease_as(lab, "last"))
     wait_resolves(lab, "db1", DB)
-    wait_resolves(lab, "twin", first)
+    wait_resolves(lab, "twin", recreated)
+    assert {row["ip"] for row in lab.nodes[1].json("dns", "status")["names"] if row["state"] == "DNS_NAME_TAKEN"} == set(refused)
     lines = dict(line.split(" ", 1) for line in hosts_file(lab.nodes[0]).read_text().splitlines()[1:])
     assert not lines.keys() & {*refused, f"{PREFIX}.9"} and re.fullmatch(r"(x[a-z0-9-]*)\.lab\.example \1|", lines.get(odd, ""))
     lab.nodes[0].pxectl("host", "add", "twin", "--mac", "52:54:00:dd:00:02", "--ip", f"{PREFIX}.51")
@@ -213,6 +259,8 @@ def test_a_failed_write_is_reported_and_retried(lab):
     node.wait_logged("the hosts file is out of date")
     problem = f"node {node.name} cannot write its hosts file"
     wait_problem(lab.nodes[1], problem)
+    told = lab.nodes[1].pxectl("dns", "status", check=False)
+    assert told.returncode == 1 and problem in told.stdout
     assert problem in lab.nodes[1].pxectl("doctor", check=False).stdout
     obstacle.rmdir()
     wait_resolves(lab, "late", ip)
