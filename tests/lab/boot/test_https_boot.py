@@ -140,7 +140,7 @@ def test_https_boot_survives_the_loss_of_its_node_in_the_loaders_download(site, 
     shutil.copy(package("trixie", "ipxe") / "usr/lib/ipxe/snponly.efi", tmp_path)
     with (tmp_path / "snponly.efi").open("ab") as loader:
         loader.write(bytes(8 << 20))
-    site.nodes[0].pxectl("image", "push", "ipxe", tmp_path)
+    site.nodes[0].pxectl("image", "push", "ipxe", tmp_path, "--yes")
     machine = declare(site, "uefi-http", "trixie", enrolled=True, https_boot=True)
     assert boot_with_loss(site, machine, 1 << 20, 7 << 20) == ["HTTPS"] * 4
     assert machine.console().count("Start HTTP Boot over IPv4") == 1

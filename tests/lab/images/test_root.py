@@ -424,7 +424,7 @@ ARM64_KERNEL = bytes(56) + b"ARM\x64" + bytes(4) + b"code" * 50_000
 @pytest.mark.parametrize("source", ["directory", "squashfs"])
 def test_the_image_has_the_files_that_firmware_loads(healthy, tree, push, tmp_path, source):
     write(tree, {f"boot/vmlinuz-{NEW}": gzip.compress(ARM64_KERNEL)})
-    notes = push(tree).stderr
+    notes = push(tree, "--yes").stderr
     assert all(remedy in notes for remedy in ("boot/firmware/", "boot/dtb/", "shim-signed")), notes
     origins = {"start4.elf": "boot/firmware/start4.elf", "fixup4.dat": "usr/lib/raspi-firmware/fixup4.dat",
                "overlays/a.dtbo": "boot/firmware/overlays/a.dtbo", "dtb/own.dtb": "boot/dtb/own.dtb",
