@@ -287,14 +287,14 @@ static void pass_visitors(struct site *site, unsigned at_once, uint64_t for_us)
 	}
 }
 
-/* A few residents and changing visitors keep 60 or 85 % of a pool in use, until it has reused its addresses.
+/* A few residents and changing visitors keep 40 to 85 % of a pool in use, until it has reused its addresses.
  * One server then fails for six lease times, and no visitor is refused. The survivor of a pair serves a
  * third of the addresses that were free. The last server keeps the residents. */
 static void run_turnover(struct site *site)
 {
 	struct sim *sim = site->sim;
 	const bool is_pair = sim->node_count == 2;
-	const unsigned used = TURNOVER_POOL * (is_pair || sim_chance(sim, 500) ? 60 : 85) / 100;
+	const unsigned used = TURNOVER_POOL * (is_pair ? 40 : sim_chance(sim, 500) ? 60 : 85) / 100;
 	struct sim_node *victim = &sim->node[sim_random(sim, sim->options.nodes)];
 
 	site->next = site->count = sim_between(sim, 1, 8);
