@@ -7,6 +7,7 @@
 #include "store/model/lookup/lookup_link.h"
 #include "store/model/lookup/waiting_hosts.h"
 #include "store/model/state/levels.h"
+#include "store/model/state_level.h"
 #include "store/model/update/mutate.h"
 #include <string.h>
 
@@ -57,6 +58,9 @@ static bool choose_for_known_only(const struct apply *a, const struct lease_aske
 		const struct pool_span *span = &a->model->pools.spans[i];
 		size += (uint64_t)(span->last - span->first) + 1;
 		free += pool_span_free_count(span);
+		/* These leases end as soon as a host needs an address. */
+		if (state_level_is(a->model, STATE_LEVEL_RESIDENTS))
+			free += span->ended.residents.count + span->ended.count[ENDED_QUEUE_ENDING];
 	}
 	uint64_t most = size * (percent != 0 ? percent : DEFAULT_KNOWN_PERCENT) / 100;
 	uint64_t in_pools, held;

@@ -271,6 +271,22 @@ static void a_residents_lease_ends_only_for_a_machine_or_after_a_week(void **sta
 	sight_fini(&sight);
 }
 
+static void residents_that_are_off_count_towards_the_share_of_declared_hosts(void **state)
+{
+	struct sight sight;
+	(void)state;
+	begin(&sight, PXE__TOGGLE__TOGGLE_YES);
+	fill_with_residents(&sight, 9);
+	assert_int_equal(kit_host(&sight.kit, "waiting", 99, 0, NULL), V(OK));
+	for (unsigned n = 20; n < 29; n++) {
+		assert_int_not_equal(lease(&sight, n), 0);
+		lead(&sight);
+	}
+	assert_int_equal(lease(&sight, 29), 0);
+	assert_int_not_equal(lease(&sight, 99), 0);
+	sight_fini(&sight);
+}
+
 static void an_absent_server_blocks_no_visitor_of_a_reused_pool(void **state)
 {
 	struct sight sight;
@@ -573,6 +589,7 @@ int main(void)
 		cmocka_unit_test(ended_leases_do_not_keep_a_subnet),
 		cmocka_unit_test(a_loaded_state_ends_the_same_leases),
 		cmocka_unit_test(the_oldest_ended_leases_are_forgotten_first),
+		cmocka_unit_test(residents_that_are_off_count_towards_the_share_of_declared_hosts),
 	};
 	if (sodium_init() < 0)
 		return 1;
