@@ -148,7 +148,7 @@ Pxe__Verdict apply_reserve_give(struct apply *a, const Pxe__ReserveGive *give)
 			"the fallback pools have reached the limit of %d blocks", USAGE_BLOCKS_MAX);
 	uint32_t count = give->count < RESERVE_GIVE_MAX ? give->count : RESERVE_GIVE_MAX;
 	struct reserve_gift gift = {.owner = give->owner, .subnet = subnet->name, .left = count};
-	/* Half of the unused addresses are left for new machines, so that those displace nobody. */
+	/* Each gift leaves half of the unused addresses to new machines, so that those displace nobody. */
 	const struct model_free free = model_free_of(a->model, subnet);
 	if (state_level_is(a->model, STATE_LEVEL_RECALL) && count > free.unused / 2)
 		reserve_give_remembered(a, &gift, subnet, count - (uint32_t)(free.unused / 2));

@@ -125,9 +125,10 @@ uint64_t model_block_wanted(const struct model *model, const Pxe__Block *block)
 	const struct pool_span *span =
 		pool_map_span_of(&model->pools, first_ip + (unsigned)__builtin_ctzll(block->mask));
 	uint64_t wanted = block->recalled;
+	/* Blocks are given by subnet, so the unused addresses of any pool would bring these back at once. */
 	if (!state_level_is(model, STATE_LEVEL_RECALL) || span == NULL ||
-		span->count[POOL_FREE] > 0 || span->count[POOL_REMEMBERED] == 0 ||
-		ended_unused(span) == 0)
+		span->count[POOL_REMEMBERED] == 0 || ended_unused(span) == 0 ||
+		model_free_of(model, model_subnet(model, span->pool->subnet)).unused > 0)
 		return wanted;
 	for (unsigned i = 0; i < MODEL_BLOCK_IPS; i++)
 		if ((block->mask >> i & 1) != 0 && internal_lease_at(model, first_ip + i) == NULL)

@@ -5,6 +5,8 @@
 
 #include "store/model/model.h"
 
+struct lease_record;
+
 /* The state of these is FREE, and promised_ms is 0 unless the address is retained for the client. They
  * return false if there is no such ended lease. */
 bool model_ended_lease_of_ip(const struct model *model, ipaddr ip, struct lease *ret_lease);
@@ -39,11 +41,10 @@ struct model_outage {
 struct model_outage model_outage_of(const struct model *model, const Pxe__Pool *pool);
 
 /* The addresses of a block that its owner is to return, so that no machine loses its previous address: those
- * that are recalled, and unused ones while the pool has only remembered ones for new machines. */
+ * that are recalled, and unused ones while the subnet has only remembered ones for new machines. */
 uint64_t model_block_wanted(const struct model *model, const Pxe__Block *block);
 /* Returns true if a visitor's lease of the address is to be AGREEMENT_BY_CLOCK, so that it is never blocked.
  * `old` is the record that it replaces, or NULL. */
-struct lease_record;
 bool model_visit_ends_by_clock(
 	const struct model *model, ipaddr ip, const struct lease_record *old);
 /* Stores up to `max` retained addresses whose end is to be proposed now. Returns their number. */

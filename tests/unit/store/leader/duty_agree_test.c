@@ -181,6 +181,9 @@ static void fallback_pools_leave_half_of_the_unused_addresses(void **state)
 	assert_int_equal(
 		model_block_wanted(sight.kit.model, model_block_of(sight.kit.model, IP(19))),
 		1 << 19);
+	assert_int_equal(kit_pool(&sight.kit, "lab-0", "lab", "10.0.0.6", "10.0.0.9"), V(OK));
+	assert_int_equal(
+		model_block_wanted(sight.kit.model, model_block_of(sight.kit.model, IP(19))), 0);
 	sight_fini(&sight);
 }
 
