@@ -12,6 +12,7 @@
 #include "proto/diag/codes/address.h"
 #include "proto/rule/machine/derived_ip.h"
 #include "store/model/state/host_of.h"
+#include "store/model/state_level.h"
 #include "store/model/update/mutate.h"
 
 #define MERGE_MAX 1024 /* entries of one command */
@@ -91,6 +92,9 @@ static void merge_new_lease(struct apply *a, const struct merge_entry *entry)
 	lease.started_ms = latest_ms > mclt_ms ? latest_ms - mclt_ms : 1;
 	lease.since_ms = lease.started_ms;
 	lease.tenure_ms = merge_tenure_ms(a, entry);
+	const struct lease_record *previous = lease_table_find(&a->model->ended.table, entry->ip);
+	lease.resident = state_level_is(a->model, STATE_LEVEL_RESIDENTS) && previous != NULL &&
+			 internal_lease_is_of(a->model, previous, who);
 	lease.node = (uint32_t)a->command->origin;
 	apply_lease_make_room(a);
 	mutate_put_lease(a, &lease);

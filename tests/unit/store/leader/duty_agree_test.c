@@ -290,6 +290,19 @@ static void residents_that_are_off_count_towards_the_share_of_declared_hosts(voi
 	sight_fini(&sight);
 }
 
+static void a_machine_that_returns_to_an_isolated_server_is_a_resident(void **state)
+{
+	struct sight sight;
+	(void)state;
+	begin(&sight, PXE__TOGGLE__TOGGLE_YES);
+	fill_with_residents(&sight, 9);
+	assert_int_equal(
+		kit_merge(&sight.kit, 2, 1, IP(10), 0, sight.kit.now_ms + 10000, false), V(OK));
+	spend_night(&sight);
+	assert_true(is_retained(&sight, 10));
+	sight_fini(&sight);
+}
+
 static void an_absent_server_blocks_no_visitor_of_a_reused_pool(void **state)
 {
 	struct sight sight;
@@ -593,6 +606,7 @@ int main(void)
 		cmocka_unit_test(a_loaded_state_ends_the_same_leases),
 		cmocka_unit_test(the_oldest_ended_leases_are_forgotten_first),
 		cmocka_unit_test(residents_that_are_off_count_towards_the_share_of_declared_hosts),
+		cmocka_unit_test(a_machine_that_returns_to_an_isolated_server_is_a_resident),
 	};
 	if (sodium_init() < 0)
 		return 1;
