@@ -190,13 +190,16 @@ static struct dns_address *rival_of(
 	return other->holder;
 }
 
-/* A name leads to one machine in both families. Older rivals lose it. */
+/* A name leads to one machine in both families. If the address gets it in its own, older rivals lose it. */
 static bool is_name_of_other_machine(struct dns_plan *plan, const struct model *model, ipaddr ip,
 	const struct dns_called *called, uint32_t now_s)
 {
+	const struct dns_name *own = dns_plan_name(plan, called->name, ip_is6(ip));
+	const bool wins = own == NULL || own->holder == NULL || own->holder->ip == ip ||
+			  own->holder->rank > called->rank;
 	struct dns_address *rival;
 
-	while ((rival = rival_of(plan, model, ip, called->name)) != NULL &&
+	while ((rival = rival_of(plan, model, ip, called->name)) != NULL && wins &&
 		rival->rank > called->rank) {
 		dns_plan_set(plan, rival->ip, NULL, rival->rank, rival->ttl_s, now_s);
 		dns_plan_deny(plan, rival, DNS_DENIED_MACHINE);
@@ -222,7 +225,7 @@ static void protect_names(struct dns_plan *plan, const struct model *model, ipad
 /* ---- where a machine is */
 
 /* A machine may be in several networks at once, so a newer lease shows a move only in part. With the same
- * card and the same name, the lease that was granted last counts. If only one of these is the same, this
+ * card and the same domain, the lease that was granted last counts. If only one of these is the same, this
  * lease counts again once it is renewed. */
 static bool has_moved(const struct model *model, const struct lease *lease)
 {
@@ -231,13 +234,13 @@ static bool has_moved(const struct model *model, const struct lease *lease)
 
 	for (size_t i = model_siblings_of_lease(model, lease->ip, siblings); i-- > 0;) {
 		const struct model_sibling *other = &siblings[i];
-		const bool is_same_name =
+		const bool is_same_domain =
 			strcasecmp(domain, domain_of(model, model_subnet_of(model, other->ip))) ==
 			0;
 
 		if (ip_same_family(other->ip, lease->ip) &&
-			(other->is_same_client || is_same_name) &&
-			(other->is_same_client && is_same_name
+			(other->is_same_client || is_same_domain) &&
+			(other->is_same_client && is_same_domain
 					? other->started_ms
 					: other->since_ms) > lease->started_ms)
 			return true;
@@ -377,8 +380,9 @@ bool dns_look_isolated(struct dns_plan *plan, const struct model *model, ipaddr 
 
 	if (called.name[0] == '\0')
 		return false;
-	if (called.rank != DNS_DECLARED && old != NULL && old->name != NULL &&
-		old->rank != DNS_DECLARED && strcmp(old->name->text, called.name) == 0)
+	if (called.rank != DNS_DECLARED && old != NULL && old->rank != DNS_DECLARED &&
+		(old->name != NULL ? strcmp(old->name->text, called.name) == 0
+				   : old->denial == DNS_DENIED_MACHINE))
 		called.rank = old->rank;
 	enter_called(plan, model, ip, &called, (uint32_t)(now_ms / 1000));
 	return true;

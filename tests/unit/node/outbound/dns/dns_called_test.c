@@ -215,6 +215,33 @@ static void a_name_leads_to_one_machine_in_both_families(void **state)
 	dns_plan_fini(&plan);
 }
 
+static void rivals_in_both_families_come_to_rest(void **state)
+{
+	struct kit *kit = *state;
+	const ipaddr ips[] = {kit_address("2001:db8::11"), kit_ip(SECOND_IP), kit_ip(FIRST_IP)};
+	struct dns_plan plan;
+
+	set_domain(kit, "lab.example");
+	assert_int_equal(kit_subnet(kit, "six", "2001:db8::", 64, NULL), V(OK));
+	set_domain_of(kit, "six", "lab.example");
+	assert_int_equal(kit_pool(kit, "six-1", "six", "2001:db8::10", "2001:db8::1f"), V(OK));
+	bind_in(kit, "six", 1, "2001:db8::11", "ubuntu");
+	kit_at(kit, 1000);
+	bind_as(kit, 2, SECOND_IP, "ubuntu");
+	kit_at(kit, 2000);
+	bind_as(kit, 1, FIRST_IP, "ubuntu");
+	dns_plan_init(&plan);
+	for (unsigned scan = 0; scan < 4; scan++) {
+		plan.scan_due = false;
+		for (size_t i = 0; i < 3; i++)
+			dns_look(&plan, kit->model, ips[i], kit->now_ms);
+	}
+	assert_false(plan.scan_due);
+	for (size_t i = 0; i < 3; i++)
+		assert_int_equal(dns_address_holds(dns_plan_address(&plan, ips[i]), NULL), i != 1);
+	dns_plan_fini(&plan);
+}
+
 static void a_machine_that_moved_takes_its_name_along(void **state)
 {
 	struct kit *kit = *state;
@@ -409,6 +436,8 @@ int main(void)
 		cmocka_unit_test_setup_teardown(
 			a_name_leads_to_one_machine_in_both_families, kit_setup, kit_teardown),
 		cmocka_unit_test(a_stored_malformed_domain_takes_no_name_away),
+		cmocka_unit_test_setup_teardown(
+			rivals_in_both_families_come_to_rest, kit_setup, kit_teardown),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
