@@ -226,7 +226,8 @@ static Pxe__Verdict import_one(struct apply *a, const Pxe__Lease *lease)
 	return OK;
 }
 
-/* Returns false if the lease is unusable, or the cluster knows something newer of its address. */
+/* Returns false if the lease is unusable, or the cluster knows something newer of its address. The time of
+ * its grant is unknown, so it gets no MAC address, by which DNS would take it for a move of its machine. */
 static bool import_remember(struct apply *a, const Pxe__Lease *ended)
 {
 	if (!record_is_ip(ended->ip) || !import_has_identity(ended))
@@ -244,7 +245,6 @@ static bool import_remember(struct apply *a, const Pxe__Lease *ended)
 	lease.ip = ended->ip;
 	lease.state = PXE__LEASE_STATE__LEASE_FREE;
 	lease.client = subject.who.client;
-	lease.mac = ended->mac;
 	lease.subnet = subject.subnet->name;
 	lease.since_ms = lease.started_ms = lease.expires_ms = ended_ms;
 	mutate_put_lease(a, &lease);
