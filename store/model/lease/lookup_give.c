@@ -28,15 +28,6 @@ static bool lookup_has_reserve(const Pxe__Member *member)
 	return member != NULL && member->role == PXE__MEMBER_ROLE__MEMBER_FULL && !member->removing;
 }
 
-size_t internal_voters(const struct model *model)
-{
-	const Pxe__Member *member;
-	size_t voters = 0;
-	for (size_t i = 0; (member = internal_at(model, RECORD_MEMBER, i)) != NULL; i++)
-		voters += !member->removing && !member->standby;
-	return voters;
-}
-
 bool model_offers_are_firm(const struct model *model)
 {
 	return internal_voters(model) == 2;

@@ -1,6 +1,6 @@
 #include "store/model/lookup/lookup_sibling.h"
 
-#include "store/model/lease/lease_asker.h"
+#include "store/model/state/internal.h"
 
 size_t model_siblings_of_lease(
 	const struct model *model, ipaddr ip, struct model_sibling ret_siblings[MODEL_SIBLINGS_MAX])
@@ -18,7 +18,8 @@ size_t model_siblings_of_lease(
 		size_t cursor = 0;
 		while (visits < MODEL_SIBLINGS_MAX &&
 			(other = lease_table_next_of_mac(tables[i % 2], mac, &cursor)) != NULL) {
-			const bool is_same_client = lease_is_client(other, who.client);
+			const bool is_same_client = internal_same_bytes(
+				internal_client_of_lease(other).client, who.client);
 			visits++;
 			if (other != own && other->since_ms != 0 &&
 				(is_same_client || !internal_same_bytes(mac, who.mac)))

@@ -175,3 +175,12 @@ bool internal_has_reservation(
 			return true;
 	return false;
 }
+
+size_t internal_voters(const struct model *model)
+{
+	const Pxe__Member *member;
+	size_t voters = 0;
+	for (size_t i = 0; (member = internal_at(model, RECORD_MEMBER, i)) != NULL; i++)
+		voters += !member->removing && !member->standby;
+	return voters;
+}
