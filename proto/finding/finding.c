@@ -96,19 +96,21 @@ bool finding_has_old_state(const Pxe__Status *status)
 
 bool finding_pool_at_risk(const Pxe__Status *status, char ret_text[DIAG_TEXT_BYTES / 2])
 {
+	uint64_t worst = 0;
+
 	for (size_t i = 0; i < status->n_pools; i++) {
 		const Pxe__PoolStatus *pool = status->pools[i];
 
-		if (pool->outage_room >= pool->outage_need)
+		if (pool->outage_room + worst >= pool->outage_need)
 			continue;
+		worst = pool->outage_need - pool->outage_room;
 		snprintf(ret_text, DIAG_TEXT_BYTES / 2,
 			"while a server is down, pool %s has room for only %llu new machines, and may need "
 			"room for %llu",
 			pool->name, (unsigned long long)pool->outage_room,
 			(unsigned long long)pool->outage_need);
-		return true;
 	}
-	return false;
+	return worst > 0;
 }
 
 bool finding_is_out(const Pxe__Status *status)

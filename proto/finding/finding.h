@@ -78,7 +78,7 @@ void finding_clear(struct findings *list);
 bool finding_is_out(const Pxe__Status *status);
 /* Does the reporting node have a state that must be converted before this version can use it? */
 bool finding_has_old_state(const Pxe__Status *status);
-/* Describes the first pool that would run out if a server failed. Returns false if there is none. */
+/* Describes the pool that would lack the most addresses if a server failed. Returns false if there is none. */
 bool finding_pool_at_risk(const Pxe__Status *status, char ret_text[DIAG_TEXT_BYTES / 2]);
 /* The problem of that kind, or NULL. */
 const Pxe__Problem *finding_fenced_copy(const Pxe__Status *status);

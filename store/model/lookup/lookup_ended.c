@@ -1,6 +1,7 @@
 #include "store/model/lookup/lookup_ended.h"
 
 #include "store/model/state/internal.h"
+#include "store/model/state/levels.h"
 #include "store/model/state_level.h"
 
 /* A pool keeps a third of its addresses free, so that a quarter can turn over while a server is absent. */
@@ -154,17 +155,19 @@ struct model_outage model_outage_of(const struct model *model, const Pxe__Pool *
 {
 	const struct pool_span *span = pool_map_span_of(&model->pools, msg_ip_get(pool->first_ip));
 	const unsigned servers = model->agreement.count;
-	if (span == NULL || servers < 2 || !state_level_is(model, STATE_LEVEL_RESIDENTS))
+	if (span == NULL || servers < 2 || !state_level_is(model, STATE_LEVEL_RESIDENTS) ||
+		model_dhcp_mode(model, model_subnet(model, pool->subnet)) !=
+			PXE__DHCP_MODE__DHCP_ON)
 		return (struct model_outage){0};
-	const size_t *count = span->ended.count;
+	const size_t free = ended_usable(span) + span->in_blocks;
+	const size_t least = ended_size(span) / ENDED_EMPTY_PART + 1;
 	const size_t fallback = span->in_blocks / servers;
 	const bool is_pair = internal_voters(model) < 3;
-	struct model_outage outage = {
-		.room = is_pair ? fallback : ended_usable(span) + span->in_blocks - fallback};
+	struct model_outage outage = {.room = is_pair ? fallback : free - fallback};
 	if (ended_has_turnover(span))
 		outage.need = is_pair ? span->visitors : span->shared_visitors;
-	if (count[ENDED_QUEUE_RESIDENTS] > 0)
-		outage.need = internal_max(outage.need, ended_size(span) / ENDED_EMPTY_PART + 2);
+	if (span->ended.residents.count > 0 && free <= least)
+		outage.need = internal_max(outage.need, least + 1);
 	return outage;
 }
 

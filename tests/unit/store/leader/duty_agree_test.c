@@ -365,6 +365,22 @@ static void the_forecast_counts_shared_leases_of_changing_machines(void **state)
 	sight_fini(&sight);
 }
 
+static void the_forecast_counts_residents_only_if_they_fill_the_pool(void **state)
+{
+	(void)state;
+	for (unsigned count = 8; count <= 9; count++) {
+		struct sight sight;
+		begin(&sight, PXE__TOGGLE__TOGGLE_YES);
+		fill_with_residents(&sight, count);
+		assert_int_equal(would_run_out(&sight), count == 9);
+		Pxe__Subnet subnet = *model_subnet(sight.kit.model, "lab");
+		subnet.dhcp = PXE__SUBNET_DHCP__SUBNET_DHCP_OFF;
+		assert_int_equal(kit_put_subnet(&sight.kit, &subnet), V(OK));
+		assert_false(would_run_out(&sight));
+		sight_fini(&sight);
+	}
+}
+
 static void an_end_waits_for_every_present_server(void **state)
 {
 	struct sight sight;
@@ -607,6 +623,7 @@ int main(void)
 		cmocka_unit_test(the_oldest_ended_leases_are_forgotten_first),
 		cmocka_unit_test(residents_that_are_off_count_towards_the_share_of_declared_hosts),
 		cmocka_unit_test(a_machine_that_returns_to_an_isolated_server_is_a_resident),
+		cmocka_unit_test(the_forecast_counts_residents_only_if_they_fill_the_pool),
 	};
 	if (sodium_init() < 0)
 		return 1;
