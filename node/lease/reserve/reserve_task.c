@@ -109,8 +109,10 @@ static bool give_back_of_block(void *ctx, const Pxe__Block *block)
 	if (block->free_at_ms != 0)
 		return true;
 	ipaddr base = msg_ip_get(block->first_ip);
-	uint64_t leased, misplaced = ~model_block_usable(view->model, block, &leased) |
-				     model_block_wanted(view->model, block);
+	uint64_t leased,
+		misplaced = ~model_block_usable(view->model, block, &leased) | block->recalled;
+	if (is_its && model_withholds_unused(view->model, too_many->subnet))
+		misplaced |= model_block_unused(view->model, block);
 	for (unsigned i = MODEL_BLOCK_IPS; i-- > 0;) {
 		bool is_misplaced = (misplaced >> i & 1) != 0;
 		if ((block->mask >> i & 1) == 0 || (!is_misplaced && too_many->excess == 0) ||
@@ -152,18 +154,19 @@ static uint64_t excess_of(const struct reserve_view *view, const Pxe__Subnet *su
 	return held > (free_count == 0 ? target : most) ? held - target : 0;
 }
 
-/* Clients wait while a subnet's pools are empty, so it is looked at out of turn. */
+/* Clients wait while a subnet's pools are empty or lack the unused addresses, so it is looked at out of turn. */
 static bool give_back_if_empty(void *ctx, const void *object)
 {
 	struct too_many *too_many = ctx;
 	const struct reserve_view *view = too_many->view;
 	uint64_t free_count, held;
 	model_reserve_usage(view->model, object, view->self, &free_count, &held);
-	if (free_count > 0 || held == 0)
+	if (held == 0)
 		return true;
 	too_many->subnet = object;
-	too_many->excess = excess_of(view, object);
-	if (too_many->excess > 0)
+	too_many->excess = free_count == 0 ? excess_of(view, object) : 0;
+	if (too_many->excess > 0 || (model_withholds_unused(view->model, object) &&
+					    !agreement_has_absent(model_agreement(view->model))))
 		model_each_block(view->model, view->self, give_back_of_block, too_many);
 	return too_many->reserve->job.count == 0;
 }

@@ -282,6 +282,14 @@ static struct lease_record *lease_hold(struct apply *a, const struct lease_asker
 	return lease_write(a, &lease);
 }
 
+/* Is it another machine's previous address, although an unused one could be had? */
+static bool lease_would_displace(const struct apply *a, const struct lease_asker *asker, ipaddr ip)
+{
+	const struct lease_record *previous = lease_table_find(&a->model->ended.table, ip);
+	return previous != NULL && !lease_asker_is_mine(a, asker, previous) &&
+	       model_is_free(a->model, ip) && model_withholds_unused(a->model, asker->subnet);
+}
+
 Pxe__Verdict apply_lease_offer(struct apply *a, const Pxe__Offer *offer)
 {
 	struct lease_asker asker;
@@ -301,6 +309,10 @@ Pxe__Verdict apply_lease_offer(struct apply *a, const Pxe__Offer *offer)
 		apply_reserve_recall(a, block, ip);
 		return lease_kept_for_now(a, ip);
 	}
+	if (asker.recalls && !a->is_preview && lease_would_displace(a, &asker, ip))
+		return internal_refuse(a, PXE__VERDICT__VERDICT_RESERVE,
+			"the unused addresses of subnet %s are being returned from fallback pools",
+			asker.subnet->name);
 	if (lease_table_find(&a->model->leases, ip) == NULL &&
 		lease_make_room_for(a, &asker, ip) != OK)
 		return PXE__VERDICT__VERDICT_LIMIT;

@@ -120,21 +120,27 @@ static bool ended_has_turnover(const struct pool_span *span)
 	       ended_size(span);
 }
 
-uint64_t model_block_wanted(const struct model *model, const Pxe__Block *block)
+/* Blocks are given by subnet, so the unused addresses of one pool would bring back those of another. */
+bool model_withholds_unused(const struct model *model, const Pxe__Subnet *subnet)
+{
+	const struct model_free free = model_free_of(model, subnet);
+	if (free.unused > 0 || free.remembered == 0 || !state_level_is(model, STATE_LEVEL_RECALL))
+		return false;
+	const struct pool_span *span, *end = ended_spans(model, subnet, &span);
+	for (; span != end; span++)
+		if (span->in_blocks > 0 && ended_unused(span) > 0)
+			return true;
+	return false;
+}
+
+uint64_t model_block_unused(const struct model *model, const Pxe__Block *block)
 {
 	const ipaddr first_ip = msg_ip_get(block->first_ip);
-	const struct pool_span *span =
-		pool_map_span_of(&model->pools, first_ip + (unsigned)__builtin_ctzll(block->mask));
-	uint64_t wanted = block->recalled;
-	/* Blocks are given by subnet, so the unused addresses of any pool would bring these back at once. */
-	if (!state_level_is(model, STATE_LEVEL_RECALL) || span == NULL ||
-		span->count[POOL_REMEMBERED] == 0 || ended_unused(span) == 0 ||
-		model_free_of(model, model_subnet(model, span->pool->subnet)).unused > 0)
-		return wanted;
+	uint64_t unused = 0;
 	for (unsigned i = 0; i < MODEL_BLOCK_IPS; i++)
 		if ((block->mask >> i & 1) != 0 && internal_lease_at(model, first_ip + i) == NULL)
-			wanted |= UINT64_C(1) << i;
-	return wanted;
+			unused |= UINT64_C(1) << i;
+	return unused;
 }
 
 /* The survivor of a pair needs its share of every lease, and a pair reuses no address without it anyway. */

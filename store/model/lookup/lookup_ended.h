@@ -40,9 +40,10 @@ struct model_outage {
 
 struct model_outage model_outage_of(const struct model *model, const Pxe__Pool *pool);
 
-/* The addresses of a block that its owner is to return, so that no machine loses its previous address: those
- * that are recalled, and unused ones while the subnet has only remembered ones for new machines. */
-uint64_t model_block_wanted(const struct model *model, const Pxe__Block *block);
+/* Returns true if a new machine would get another's previous address, although fallback pools have unused
+ * ones. Their owners then return those. */
+bool model_withholds_unused(const struct model *model, const Pxe__Subnet *subnet);
+uint64_t model_block_unused(const struct model *model, const Pxe__Block *block);
 /* Returns true if a visitor's lease of the address is to be AGREEMENT_BY_CLOCK, so that it is never blocked.
  * `old` is the record that it replaces, or NULL. */
 bool model_visit_ends_by_clock(

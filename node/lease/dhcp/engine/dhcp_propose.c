@@ -148,7 +148,7 @@ void dhcp_propose_offer(struct dhcp_step *step)
 			dhcp_send_no_offer(step);
 		return;
 	}
-	bool is_recalled;
+	bool is_recalled = false;
 	const bool recalls = dhcp_wait_may_recall(step, &is_recalled);
 	if (recalls && is_recalled && dhcp_wait_for_address(step))
 		return;

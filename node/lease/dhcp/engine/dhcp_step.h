@@ -297,7 +297,8 @@ bool dhcp_wait_for_peers(struct dhcp_step *step, ipaddr ip);
 void dhcp_wait_drop_other_extension(struct dhcp_step *step, ipaddr ip);
 /* Queues the DISCOVER for another attempt. Returns false if it cannot wait any longer. */
 bool dhcp_wait_for_address(struct dhcp_step *step);
-/* Returns Offer.recalls: the client has a previous address, and can wait for a running node to return it. */
+/* Returns Offer.recalls: the client can wait for running nodes to return its previous address, or unused ones.
+ * Sets *ret_is_recalled if they are about to. */
 bool dhcp_wait_may_recall(const struct dhcp_step *step, bool *ret_is_recalled);
 /* The pools have no free address, and live nodes are about to return some of their reserves.
  * true: the DISCOVER is queued until then, so that the client need not retransmit [P3]. */

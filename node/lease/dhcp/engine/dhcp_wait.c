@@ -235,18 +235,43 @@ bool dhcp_wait_for_address(struct dhcp_step *step)
 	return true;
 }
 
+static bool is_live(const struct dhcp_view *view, uint64_t member)
+{
+	for (size_t i = 0; i < view->live_count; i++)
+		if (view->live[i] == member)
+			return true;
+	return false;
+}
+
+/* The subnet has remembered addresses, and only running nodes hold fallback addresses of it. */
+static bool may_recall_unused(const struct dhcp_view *view, const Pxe__Subnet *subnet)
+{
+	uint64_t free_count, left, held;
+	if (model_free_of(view->model, subnet).remembered == 0)
+		return false;
+	model_reserve_usage(view->model, subnet, 0, &free_count, &left);
+	for (size_t i = 0; i < view->live_count; i++) {
+		model_reserve_usage(view->model, subnet, view->live[i], &free_count, &held);
+		left -= held;
+	}
+	return left == 0;
+}
+
 bool dhcp_wait_may_recall(const struct dhcp_step *step, bool *ret_is_recalled)
 {
 	const struct dhcp_view *view = step->view;
 	const ipaddr ip = dhcp_step_previous_ip(step);
 	const Pxe__Block *block = ip != 0 ? model_block_of(view->model, ip) : NULL;
-	/* This node's state may lack a block that the address has just joined. */
-	bool is_reachable = ip != 0 && block == NULL;
-	for (size_t i = 0; block != NULL && i < view->live_count; i++)
-		is_reachable = is_reachable || view->live[i] == block->owner;
+	if (!has_time_left(step) || !state_level_is(view->model, STATE_LEVEL_RECALL))
+		return false;
+	if (ip == 0) {
+		*ret_is_recalled = model_withholds_unused(view->model, step->subnet) &&
+				   !dhcp_step_is_known(step);
+		return may_recall_unused(view, step->subnet);
+	}
 	*ret_is_recalled = block != NULL && (block->recalled >> (ip % MODEL_BLOCK_IPS) & 1) != 0;
-	return is_reachable && has_time_left(step) &&
-	       state_level_is(view->model, STATE_LEVEL_RECALL);
+	/* This node's state may lack a block that the address has just joined. */
+	return block == NULL || is_live(view, block->owner);
 }
 
 bool dhcp_wait_for_returns(struct dhcp_step *step)

@@ -231,9 +231,9 @@ static void run_room(struct site *site)
 	boot(site, 0, count);
 	switch_off(site, 0, count, 1000);
 	spend_night(site);
-	for (unsigned i = count; !is_reused && i < size - 1; i++) {
-		boot(site, i, 1);
-		switch_off(site, i, 1, 1000);
+	if (!is_reused) {
+		boot(site, count, size - 1 - count);
+		switch_off(site, count, size - 1 - count, 1000);
 	}
 	boot(site, 0, count);
 	spend_night(site);

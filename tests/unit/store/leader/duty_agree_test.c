@@ -175,15 +175,14 @@ static void fallback_pools_leave_half_of_the_unused_addresses(void **state)
 	assert_int_equal(kit_give(&sight.kit, 1, 3), V(OK));
 	assert_true(!is_free(&sight, 19) && !is_free(&sight, 10) && !is_free(&sight, 11) &&
 		    is_free(&sight, 12));
-	assert_int_equal(
-		model_block_wanted(sight.kit.model, model_block_of(sight.kit.model, IP(19))), 0);
+	assert_false(model_withholds_unused(sight.kit.model, model_subnet(sight.kit.model, "lab")));
 	assert_int_equal(lease(&sight, 20), IP(18));
+	assert_true(model_withholds_unused(sight.kit.model, model_subnet(sight.kit.model, "lab")));
 	assert_int_equal(
-		model_block_wanted(sight.kit.model, model_block_of(sight.kit.model, IP(19))),
+		model_block_unused(sight.kit.model, model_block_of(sight.kit.model, IP(19))),
 		1 << 19);
 	assert_int_equal(kit_pool(&sight.kit, "lab-0", "lab", "10.0.0.6", "10.0.0.9"), V(OK));
-	assert_int_equal(
-		model_block_wanted(sight.kit.model, model_block_of(sight.kit.model, IP(19))), 0);
+	assert_false(model_withholds_unused(sight.kit.model, model_subnet(sight.kit.model, "lab")));
 	sight_fini(&sight);
 }
 
