@@ -175,39 +175,47 @@ static bool is_name_of_node(const struct model *model, ipaddr ip, const struct d
 	return false;
 }
 
-/* Returns the unknown machine that has the name in the other family, unless it is the one at `ip`. */
-static struct dns_address *rival_of(
-	const struct dns_plan *plan, const struct model *model, ipaddr ip, const char *name)
+/* Returns the other address that has the name in a family. In the other family, the same machine is no rival. */
+static struct dns_address *rival_of(const struct dns_plan *plan, const struct model *model,
+	ipaddr ip, const char *text, bool is_ip6)
 {
-	const struct dns_name *other = dns_plan_name(plan, name, !ip_is6(ip));
+	const struct dns_name *name = dns_plan_name(plan, text, is_ip6);
 	struct lease lease, rival;
 
-	if (other == NULL || other->holder == NULL || !model_lease_of_ip(model, ip, &lease) ||
-		!model_lease_of_ip(model, other->holder->ip, &rival) ||
-		(lease.client_len == rival.client_len &&
-			memcmp(lease.client, rival.client, lease.client_len) == 0))
+	if (name == NULL || name->holder == NULL || name->holder->ip == ip)
 		return NULL;
-	return other->holder;
+	if (is_ip6 != ip_is6(ip) &&
+		(!model_lease_of_ip(model, ip, &lease) ||
+			!model_lease_of_ip(model, name->holder->ip, &rival) ||
+			(lease.client_len == rival.client_len &&
+				memcmp(lease.client, rival.client, lease.client_len) == 0)))
+		return NULL;
+	return name->holder;
 }
 
-/* A name leads to one machine in both families. If the address gets it in its own, older rivals lose it. */
+/* A name leads to one machine in both families. The newest claim takes it from the others, which may no
+ * longer exist, and therefore get it back only by a renewal. */
 static bool is_name_of_other_machine(struct dns_plan *plan, const struct model *model, ipaddr ip,
 	const struct dns_called *called, uint32_t now_s)
 {
-	const struct dns_name *own = dns_plan_name(plan, called->name, ip_is6(ip));
-	const bool wins = own == NULL || own->holder == NULL || own->holder->ip == ip ||
-			  own->holder->rank > called->rank;
-	struct dns_address *rival;
+	const struct dns_address *old = dns_plan_address(plan, ip);
+	struct dns_address *rivals[] = {rival_of(plan, model, ip, called->name, false),
+		rival_of(plan, model, ip, called->name, true)};
 
-	while ((rival = rival_of(plan, model, ip, called->name)) != NULL && wins &&
-		rival->rank > called->rank) {
-		dns_plan_set(plan, rival->ip, NULL, rival->rank, rival->ttl_s, now_s);
-		dns_plan_deny(plan, rival, DNS_DENIED_MACHINE);
-		plan->scan_due = true;
+	if (old != NULL && old->denial == DNS_DENIED_MACHINE && old->rank == called->rank)
+		return true;
+	for (size_t i = 0; i < 2; i++)
+		if (rivals[i] != NULL &&
+			(rivals[i]->rank != called->rank ? rivals[i]->rank < called->rank
+							 : rivals[i]->ip < ip))
+			return true;
+	for (size_t i = 0; i < 2; i++) {
+		if (rivals[i] == NULL)
+			continue;
+		dns_plan_set(plan, rivals[i]->ip, NULL, rivals[i]->rank, rivals[i]->ttl_s, now_s);
+		dns_plan_deny(plan, rivals[i], DNS_DENIED_MACHINE);
 	}
-	if (rival != NULL)
-		rival->name->is_contested = true;
-	return rival != NULL;
+	return false;
 }
 
 static void protect_names(struct dns_plan *plan, const struct model *model, ipaddr ip,

@@ -17,22 +17,17 @@ struct dns_name *dns_plan_as_name(const struct dns_entry *entry)
 	return (struct dns_name *)(uintptr_t)entry;
 }
 
-bool dns_address_holds(const struct dns_address *address, ipaddr *ret_holder)
+bool dns_address_holds(const struct dns_address *address)
 {
-	const struct dns_name *name = address->name;
-
-	if (name == NULL)
-		return false;
-	if (ret_holder != NULL)
-		*ret_holder = name->holder->ip;
-	return name->holder == address || address->rank == DNS_DECLARED;
+	return address->name != NULL &&
+	       (address->name->holder == address || address->rank == DNS_DECLARED);
 }
 
 bool dns_plan_is_wanted(const struct dns_entry *entry)
 {
 	if (!entry->is_reverse)
 		return dns_plan_as_name(entry)->holder != NULL;
-	return dns_address_holds(dns_plan_as_address(entry), NULL) &&
+	return dns_address_holds(dns_plan_as_address(entry)) &&
 	       !dns_plan_as_address(entry)->name->is_foreign;
 }
 

@@ -110,8 +110,7 @@ const char *dns_explain_denial(enum dns_denial denial)
 	case DNS_DENIED_NONE: break;
 	case DNS_DENIED_HOST: return "the name belongs to a declared host";
 	case DNS_DENIED_NODE: return "the name belongs to a node";
-	case DNS_DENIED_MACHINE:
-		return "another machine has claimed the same name since, in the other address family";
+	case DNS_DENIED_MACHINE: return "another machine has claimed the name more recently";
 	case DNS_DENIED_MOVED: return "the machine has moved to another address";
 	case DNS_DENIED_UNUSED:
 		return "the host still uses another address of this subnet; restart it";

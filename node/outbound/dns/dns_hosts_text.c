@@ -22,7 +22,7 @@ bool dns_hosts_copy_more(struct dns_hosts_copy *copy, const struct dns_plan *pla
 	for (size_t i = 0; i < max && copy->next < table->node_end; i++) {
 		const struct dns_address *address = table->nodes[copy->next++].item;
 
-		if (address == NULL || !dns_address_holds(address, NULL))
+		if (address == NULL || !dns_address_holds(address))
 			continue;
 		const char *name = address->name->text;
 		const char *spelling =

@@ -227,14 +227,6 @@ void dns_plan_touch(struct dns_plan *plan, struct dns_entry *entry, uint32_t now
 
 /* ---- who has a name */
 
-/* Before this process started, any of the rivals may have had the name in DNS. */
-static void recall_rival(struct dns_plan *plan, struct dns_address *address, uint32_t now_s)
-{
-	dns_history_add_pair(address->name, address);
-	address->entry.maybe = true;
-	dns_plan_touch(plan, &address->entry, now_s);
-}
-
 /* Among those with its name. The declared ones are first, so who asks for these looks at no other. */
 static void link_address(struct dns_name *name, struct dns_address *address)
 {
@@ -264,57 +256,44 @@ static void unlink_address(struct dns_address *address)
 	address->name = NULL;
 }
 
+/* The address with the lowest rank has the name. Few addresses ask for one, because dns_called.c admits
+ * only one unknown client. */
+static void choose_holder(struct dns_plan *plan, struct dns_name *name, uint32_t now_s)
+{
+	struct dns_address *old = name->holder, *best = name->first;
+
+	for (struct dns_address *at = best; at != NULL && best->rank != DNS_DECLARED; at = at->next)
+		if (at->rank < best->rank || (at->rank == best->rank && at->ip < best->ip))
+			best = at;
+	name->holder = best;
+	if (best == old || best == NULL)
+		return;
+	dns_plan_touch(plan, &name->entry, now_s);
+	dns_plan_touch(plan, &best->entry, now_s);
+	if (old != NULL && old->name == name && !dns_address_holds(old))
+		dns_plan_touch(plan, &old->entry, now_s);
+}
+
 static void leave(struct dns_plan *plan, struct dns_address *address, uint32_t now_s)
 {
 	struct dns_name *name = address->name;
-	bool held = dns_address_holds(address, NULL);
+	bool held = dns_address_holds(address);
 
 	if (name == NULL)
 		return;
 	unlink_address(address);
-	dns_order_remove(&name->order, address);
-	if (name->holder == address) {
-		name->holder = name->order.first;
-		plan->scan_due |=
-			name->is_contested ||
-			(name->holder != NULL && name->holder->rank != DNS_DECLARED &&
-				dns_plan_name(plan, name->text, !name->entry.is_ip6) != NULL);
-		name->is_contested = false;
-		if (name->holder != NULL)
-			dns_plan_touch(plan, &name->holder->entry, now_s);
-	}
+	choose_holder(plan, name, now_s);
 	if (held || name->first == NULL)
 		dns_plan_touch(plan, &name->entry, now_s);
-}
-
-/* The first address of the order has the name. */
-static void choose_holder(struct dns_plan *plan, struct dns_name *name, uint32_t now_s)
-{
-	struct dns_address *old = name->holder;
-
-	name->holder = name->order.first;
-	if (name->holder == old)
-		return;
-	dns_plan_touch(plan, &name->entry, now_s);
-	dns_plan_touch(plan, &name->holder->entry, now_s);
-	if (old != NULL && !dns_address_holds(old, NULL))
-		dns_plan_touch(plan, &old->entry, now_s);
 }
 
 static void enter(
 	struct dns_plan *plan, struct dns_address *address, struct dns_name *name, uint32_t now_s)
 {
-	struct dns_address *rival = name->holder;
-
 	link_address(name, address);
-	dns_order_add(&name->order, address);
 	choose_holder(plan, name, now_s);
-	if (address->rank == DNS_DECLARED) {
+	if (address->rank == DNS_DECLARED)
 		dns_plan_touch(plan, &name->entry, now_s);
-	} else if (rival != NULL && !plan->filled) {
-		recall_rival(plan, rival, now_s);
-		recall_rival(plan, address, now_s);
-	}
 }
 
 static bool is_called(const struct dns_address *address, const char *name)
@@ -326,11 +305,13 @@ static bool is_called(const struct dns_address *address, const char *name)
 static void set(struct dns_plan *plan, struct dns_address *address, const char *name, uint64_t rank,
 	uint32_t ttl_s, uint32_t now_s)
 {
-	bool held = dns_address_holds(address, NULL), holds;
+	bool held = dns_address_holds(address), holds;
 	bool same_name = is_called(address, name), same_ttl = address->ttl_s == ttl_s;
 
-	if (same_name && (name == NULL || (address->rank == rank && same_ttl)))
+	if (same_name && (name == NULL || (address->rank == rank && same_ttl))) {
+		address->rank = rank;
 		return;
+	}
 	address->ttl_s = ttl_s;
 	if (!same_name || (address->rank == DNS_DECLARED) != (rank == DNS_DECLARED)) {
 		leave(plan, address, now_s);
@@ -338,14 +319,12 @@ static void set(struct dns_plan *plan, struct dns_address *address, const char *
 		if (name != NULL)
 			enter(plan, address, get_name(plan, name, address->ip, now_s), now_s);
 	} else if (address->rank != rank) {
-		dns_order_remove(&address->name->order, address);
 		address->rank = rank;
-		dns_order_add(&address->name->order, address);
 		choose_holder(plan, address->name, now_s);
 	}
 	if (same_name && held && !same_ttl)
 		dns_plan_touch(plan, &address->name->entry, now_s);
-	holds = dns_address_holds(address, NULL);
+	holds = dns_address_holds(address);
 	if (held != holds || (holds && !(same_name && same_ttl)))
 		dns_plan_touch(plan, &address->entry, now_s);
 }

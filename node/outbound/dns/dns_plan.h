@@ -22,7 +22,6 @@
 #ifndef NODE_OUTBOUND_DNS_DNS_PLAN_H
 #define NODE_OUTBOUND_DNS_DNS_PLAN_H
 
-#include "node/outbound/dns/dns_order.h"
 #include "proto/base/hash_table.h"
 #include "proto/base/ip.h"
 #include "proto/wire/dhcp/dhcp4_domain.h"
@@ -78,7 +77,7 @@ enum dns_denial {
 	DNS_DENIED_NONE,
 	DNS_DENIED_HOST,    /* an unknown client asks for the name of a declared host */
 	DNS_DENIED_NODE,    /* ... or of a node */
-	DNS_DENIED_MACHINE, /* ... or of another machine, which has it in the other family */
+	DNS_DENIED_MACHINE, /* ... or of another machine, whose claim is newer */
 	DNS_DENIED_SERVICE, /* the name is one such as "wpad" */
 	DNS_DENIED_MOVED,   /* the machine has a newer lease elsewhere */
 	DNS_DENIED_UNUSED, /* the address is reserved for a host that still has another one of the subnet */
@@ -121,15 +120,12 @@ struct dns_address {
 	char *spelling;                      /* dns_called.spelling; heap, or NULL */
 	struct dns_name *name;               /* that it would have; NULL: none */
 	struct dns_address *next, *previous; /* with this name; the declared ones are first */
-	struct dns_place place;              /* among them, by rank */
 };
 
 struct dns_name {
 	struct dns_entry entry; /* of its A or its AAAA records */
 	struct dns_address *first, *last_declared, *holder;
-	struct dns_order order; /* the same addresses */
-	bool is_foreign;        /* when it was last tried: no address is told to have it */
-	bool is_contested;      /* its holder keeps an address of the other family from the name */
+	bool is_foreign; /* when it was last tried: no address is told to have it */
 	char text[];
 };
 
@@ -223,8 +219,8 @@ size_t dns_entry_ips(
 	const struct dns_entry *entry, ipaddr ret_ips[DNS_SET_MAX], uint32_t *ret_ttl_s);
 /* The name that an address is to have; NULL: none. */
 const char *dns_entry_value(const struct dns_entry *entry, uint32_t *ret_ttl_s);
-/* Has the address the name that it asks for? Else another one has it: *ret_holder. */
-bool dns_address_holds(const struct dns_address *address, ipaddr *ret_holder);
+/* Has the address the name that it asks for? */
+bool dns_address_holds(const struct dns_address *address);
 struct dns_address *dns_plan_address(const struct dns_plan *plan, ipaddr ip);
 /* NULL: the plan has no such entry. */
 struct dns_name *dns_plan_name(const struct dns_plan *plan, const char *text, bool is_ip6);

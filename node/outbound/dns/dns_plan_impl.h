@@ -37,7 +37,5 @@ bool dns_plan_free_unused(struct dns_plan *plan, struct dns_entry *entry);
  * is NULL; NULL: no more. */
 struct dns_address *dns_plan_next_holder(
 	const struct dns_name *name, const struct dns_address *address);
-/* By rank, then address. */
-bool dns_order_is_before(const struct dns_address *a, const struct dns_address *b);
 
 #endif

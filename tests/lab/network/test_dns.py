@@ -235,7 +235,7 @@ def test_the_newest_lease_has_the_name(lab, server):
     node = lab.living()[0]
     node.pxectl("host", "remove", "later", "--yes")
     node.pxectl("lease", "release", nas, "--yes")
-    wait_for("the other one to have it", lambda: server.has(name, older))
+    wait_for("the name to go", lambda: server.lacks(name, nas))
     node.pxectl("lease", "release", older, "--yes")
 
 

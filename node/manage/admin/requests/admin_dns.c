@@ -167,18 +167,13 @@ static void add_address(struct rows *rows, const struct dns_address *address)
 {
 	const struct dns_entry *reverse = &address->entry;
 	char text[DHCP4_DOMAIN_BYTES];
-	ipaddr holder = 0;
 
-	if (address->denial != DNS_DENIED_NONE) {
-		add_denial(rows, address);
-	} else if (dns_address_holds(address, &holder)) {
+	if (dns_address_holds(address) && address->denial == DNS_DENIED_NONE) {
 		add_holder(rows, address);
 		return;
-	} else if (address->name != NULL) {
-		snprintf(text, sizeof text, "%s has claimed the same name since", TEXT_IP(holder));
-		add_row(rows, PXE__DNS_NAME_STATE__DNS_NAME_TAKEN, address->name->text, address->ip,
-			0, text);
 	}
+	if (address->denial != DNS_DENIED_NONE)
+		add_denial(rows, address);
 	/* Without a reverse zone, a removal is only pending if the record was there before. */
 	if (reverse->fault != DNS_FAULT_NONE &&
 		(reverse->is_gone || !dns_entry_lacks_reverse_zone(reverse)))

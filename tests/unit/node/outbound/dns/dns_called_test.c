@@ -201,17 +201,17 @@ static void a_name_leads_to_one_machine_in_both_families(void **state)
 	dns_look(&plan, kit->model, kit_ip(FIRST_IP), kit->now_ms);
 	dns_plan_filled(&plan);
 	dns_look(&plan, kit->model, other, kit->now_ms);
-	assert_true(dns_address_holds(dns_plan_address(&plan, kit_ip(FIRST_IP)), NULL));
+	assert_true(dns_address_holds(dns_plan_address(&plan, kit_ip(FIRST_IP))));
 	assert_int_equal(dns_plan_address(&plan, other)->denial, DNS_DENIED_MACHINE);
 	bind_in(kit, "six", 1, "2001:db8::11", "laptop");
 	dns_look(&plan, kit->model, own, kit->now_ms);
-	assert_true(dns_address_holds(dns_plan_address(&plan, own), NULL));
-	plan.scan_due = false;
+	assert_true(dns_address_holds(dns_plan_address(&plan, own)));
 	dns_plan_drop(&plan, own, 1);
 	dns_plan_drop(&plan, kit_ip(FIRST_IP), 1);
-	assert_true(plan.scan_due);
+	kit_at(kit, 2000);
+	bind_in(kit, "six", 2, "2001:db8::12", "laptop");
 	dns_look(&plan, kit->model, other, kit->now_ms);
-	assert_true(dns_address_holds(dns_plan_address(&plan, other), NULL));
+	assert_true(dns_address_holds(dns_plan_address(&plan, other)));
 	dns_plan_fini(&plan);
 }
 
@@ -237,8 +237,37 @@ static void rivals_in_both_families_come_to_rest(void **state)
 			dns_look(&plan, kit->model, ips[i], kit->now_ms);
 	}
 	assert_false(plan.scan_due);
+	kit_at(kit, 3000);
+	bind_in(kit, "six", 1, "2001:db8::11", "ubuntu");
+	dns_look(&plan, kit->model, ips[0], kit->now_ms);
 	for (size_t i = 0; i < 3; i++)
-		assert_int_equal(dns_address_holds(dns_plan_address(&plan, ips[i]), NULL), i != 1);
+		assert_int_equal(dns_address_holds(dns_plan_address(&plan, ips[i])), i != 1);
+	dns_plan_fini(&plan);
+}
+
+static void a_name_does_not_return_to_a_machine_that_may_be_gone(void **state)
+{
+	struct kit *kit = *state;
+	struct dns_plan plan;
+	char ip[16];
+
+	set_domain(kit, "lab.example");
+	dns_plan_init(&plan);
+	for (unsigned n = 0; n < 10; n++) {
+		kit_at(kit, 1000 * (n + 1));
+		snprintf(ip, sizeof ip, "10.0.0.%u", 10 + n);
+		bind_as(kit, 1 + n, ip, "build");
+		dns_look(&plan, kit->model, kit_ip(ip), kit->now_ms);
+		const struct dns_name *name = dns_plan_name(&plan, "build.lab.example", false);
+		assert_true(name->first->ip == kit_ip(ip) && name->first->next == NULL);
+	}
+	dns_plan_drop(&plan, kit_ip(ip), 1);
+	for (unsigned renews = 0; renews < 2; renews++) {
+		dns_look(&plan, kit->model, kit_ip(FIRST_IP), kit->now_ms);
+		assert_int_equal(
+			dns_address_holds(dns_plan_address(&plan, kit_ip(FIRST_IP))), renews);
+		bind_as(kit, 1, FIRST_IP, "build");
+	}
 	dns_plan_fini(&plan);
 }
 
@@ -259,14 +288,14 @@ static void a_machine_that_moved_takes_its_name_along(void **state)
 	kit_at(kit, 5000);
 	bind_as(kit, 2, SECOND_IP, "laptop");
 	dns_look(&plan, kit->model, other, kit->now_ms);
-	assert_true(dns_address_holds(dns_plan_address(&plan, other), NULL));
+	assert_true(dns_address_holds(dns_plan_address(&plan, other)));
 	kit_at(kit, 6000);
 	bind_in(kit, "far", 1, "10.0.1.10", "laptop");
 	dns_look(&plan, kit->model, new, kit->now_ms);
-	assert_true(dns_address_holds(dns_plan_address(&plan, new), NULL));
-	assert_false(dns_address_holds(dns_plan_address(&plan, old), NULL));
+	assert_true(dns_address_holds(dns_plan_address(&plan, new)));
+	assert_false(dns_address_holds(dns_plan_address(&plan, old)));
 	dns_look(&plan, kit->model, old, kit->now_ms);
-	assert_true(dns_address_holds(dns_plan_address(&plan, new), NULL));
+	assert_true(dns_address_holds(dns_plan_address(&plan, new)));
 	dns_plan_fini(&plan);
 }
 
@@ -287,8 +316,8 @@ static void a_machine_in_two_domains_has_both_names_after_a_renewal(void **state
 			step % 2 == 0 ? FIRST_IP : "10.0.1.10", "laptop");
 		dns_look(&plan, kit->model, near, kit->now_ms);
 		dns_look(&plan, kit->model, far, kit->now_ms);
-		assert_int_equal(dns_address_holds(dns_plan_address(&plan, near), NULL), step != 1);
-		assert_true(step == 0 || dns_address_holds(dns_plan_address(&plan, far), NULL));
+		assert_int_equal(dns_address_holds(dns_plan_address(&plan, near)), step != 1);
+		assert_true(step == 0 || dns_address_holds(dns_plan_address(&plan, far)));
 	}
 	dns_plan_fini(&plan);
 }
@@ -438,6 +467,9 @@ int main(void)
 		cmocka_unit_test(a_stored_malformed_domain_takes_no_name_away),
 		cmocka_unit_test_setup_teardown(
 			rivals_in_both_families_come_to_rest, kit_setup, kit_teardown),
+		cmocka_unit_test_setup_teardown(
+			a_name_does_not_return_to_a_machine_that_may_be_gone, kit_setup,
+			kit_teardown),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

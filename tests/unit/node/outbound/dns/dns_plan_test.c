@@ -27,15 +27,13 @@ static void a_name_comes_moves_and_goes(void **state)
 static void of_two_with_one_name_the_first_has_it(void **state)
 {
 	struct rig *rig = new_rig_for(state);
-	ipaddr holder;
 
 	set(rig, IP(1), "debian." ZONE, 20);
 	set(rig, IP(2), "debian." ZONE, 10);
 	run(rig);
 	assert_true(has_ip(rig, "debian." ZONE, IP(2)) && !has_ip(rig, "debian." ZONE, IP(1)));
 	assert_true(has_ptr(rig, IP(1), NULL));
-	assert_false(dns_address_holds(dns_plan_address(&rig->plan, IP(1)), &holder));
-	assert_int_equal(holder, IP(2));
+	assert_false(dns_address_holds(dns_plan_address(&rig->plan, IP(1))));
 	/* A declared host's name is its own, with all its addresses. */
 	set(rig, IP(3), "debian." ZONE, DNS_DECLARED);
 	set(rig, IP(4), "debian." ZONE, DNS_DECLARED);
@@ -72,33 +70,6 @@ static void the_lowest_rank_takes_the_name(void **state)
 	dns_plan_drop(&rig->plan, IP(1), rig->now_s);
 	run(rig);
 	assert_true(has_ip(rig, "nas." ZONE, IP(2)) && has_ptr(rig, IP(2), "nas." ZONE));
-	free_rig(rig);
-}
-
-/* Each time who has the name goes, the next one is found without a look at all of them. */
-static void a_name_of_very_many_machines_is_cheap(void **state)
-{
-	enum { MANY = 10000 };
-	struct rig *rig = new_rig();
-	const struct dns_name *name;
-	uint64_t rank = 0;
-	uint32_t holder = 0;
-
-	(void)state;
-	for (uint32_t i = 0; i < MANY; i++)
-		set(rig, IP(i), "same." ZONE, 1 + i * 7919 % 5003);
-	dns_plan_filled(&rig->plan);
-	name = dns_plan_address(&rig->plan, IP(0))->name;
-	for (unsigned i = 1; i < MANY; i++) {
-		uint32_t before = holder;
-		holder = ip_v4(name->holder->ip);
-		assert_true(name->holder->rank > rank ||
-			    (name->holder->rank == rank && holder > before));
-		rank = name->holder->rank;
-		dns_plan_drop(&rig->plan, holder, rig->now_s);
-	}
-	assert_ptr_equal(name->first, name->holder);
-	assert_in_range(name->order.compared, MANY, MANY * 30);
 	free_rig(rig);
 }
 
@@ -186,7 +157,6 @@ int main(void)
 		WITH_AND_WITHOUT_QUERIES(a_name_comes_moves_and_goes),
 		WITH_AND_WITHOUT_QUERIES(of_two_with_one_name_the_first_has_it),
 		WITH_AND_WITHOUT_QUERIES(the_lowest_rank_takes_the_name),
-		cmocka_unit_test(a_name_of_very_many_machines_is_cheap),
 		cmocka_unit_test(a_hosts_own_name_costs_no_look_at_those_who_want_it),
 		cmocka_unit_test(many_names_take_few_updates),
 		cmocka_unit_test(a_name_has_both_families_and_each_goes_alone),
