@@ -79,6 +79,8 @@ static void make_name(struct dns_called *called, const char *text, const char *s
 	}
 	if (strncasecmp(text, called->label, bytes) != 0)
 		snprintf(called->spelling, sizeof called->spelling, "%.*s", (int)bytes, text);
+	else if (!declared && dns_label_domain(text + bytes, full) && strcmp(full, domain) != 0)
+		snprintf(called->spelling, sizeof called->spelling, "%s", text);
 	if (stored_domain[0] == '\0')
 		snprintf(called->name, sizeof called->name, "%s", called->label);
 	else if (!is_valid || strlen(called->label) + strlen(domain) + 2 > sizeof called->name)

@@ -24,7 +24,7 @@ void dns_label(const char *text, bool joins, char ret_label[DNS_LABEL_MAX + 1])
 		unsigned char c = (unsigned char)text[i];
 		if (isalnum(c) && c < 0x80)
 			ret_label[used++] = (char)tolower(c);
-		else if (used > 0 && ret_label[used - 1] != '-')
+		else if (used > 0 && (c == '-' || ret_label[used - 1] != '-'))
 			ret_label[used++] = '-';
 	}
 	while (used > 0 && ret_label[used - 1] == '-')

@@ -142,10 +142,12 @@ def test_names_resolve_as_they_are_spelled(lab):
     plug = lease_as(lab, "smart_plug")
     wait_resolves(lab, "master1", f"{PREFIX}.57", domain=f".ocp.{ZONE}")
     wait_resolves(lab, "ann-s-pc", lease_as(lab, "Ann's PC"))
+    wait_resolves(lab, "pc", lease_as(lab, "pc.elsewhere.example"))
     wait_resolves(lab, "smart-plug", plug)
     assert ask(lab, node.ip, f"smart_plug.{ZONE}") == ask(lab, node.ip, "smart_plug") == [plug]
     told = node.pxectl("dns", "status").stdout
-    assert str(hosts_file(node)) in told and "changed from smart_plug" in told and full not in told
+    assert str(hosts_file(node)) in told and full not in told
+    assert all(f"changed from {name}" in told for name in ("smart_plug", "Ann_s_PC", "pc.elsewhere.example")), told
     assert full in node.pxectl("dns", "status", "--all").stdout
 
 

@@ -10,11 +10,13 @@
 void dhcp_request_set_hostname(struct dhcp_request *request, const char *name)
 {
 	size_t size = 0;
-	for (; *name >= ' ' && *name <= '~' && size + 1 < sizeof request->hostname; name++)
+	for (; *name != '\0' && !iscntrl((unsigned char)*name) &&
+		size + 1 < sizeof request->hostname;
+		name++)
 		if (isalnum((unsigned char)*name) || (size > 0 && strchr("._-", *name) != NULL))
 			request->hostname[size++] = *name;
-		else if (size > 0 && request->hostname[size - 1] != '-')
-			request->hostname[size++] = '-';
+		else if (size > 0 && request->hostname[size - 1] != '_')
+			request->hostname[size++] = '_';
 	request->hostname[*name == '\0' ? size : 0] = '\0';
 }
 

@@ -72,7 +72,7 @@ static inline bool dhcp_request_renews(const struct dhcp_request *request)
 }
 
 /* A name from the wire goes to the log, to screens and to DNS, so it is made a valid name: "Ann's PC"
- * becomes "Ann-s-PC". One that does not fit or is not printable ASCII is dropped. */
+ * becomes "Ann_s_PC". One that does not fit or has a control character is dropped. */
 void dhcp_request_set_hostname(struct dhcp_request *request, const char *name);
 
 /* The client's options show that it is boot firmware. Unless its vendor class has already set is_pxe

@@ -172,7 +172,7 @@ static void add_address(struct rows *rows, const struct dns_address *address)
 		add_holder(rows, address);
 		return;
 	}
-	if (address->denial != DNS_DENIED_NONE)
+	if (address->denial != DNS_DENIED_NONE && address->denial != DNS_DENIED_MOVED)
 		add_denial(rows, address);
 	/* Without a reverse zone, a removal is only pending if the record was there before. */
 	if (reverse->fault != DNS_FAULT_NONE &&

@@ -18,8 +18,8 @@ static void a_label_is_what_names_can_have(void **state)
 	} cases[] = {{"n07", "n07", true}, {"N07", "n07", true}, {"Ann's PC", "ann-s-pc", false},
 		{"N07.LAB.Example", "n07", false}, {"rack2.n07", "rack2-n07", true},
 		{"n07.elsewhere.example", "n07", false}, {"-_x_-", "x", false},
-		{"\xc3\xa4", "", false}, {"", "", false}, {"...", "", false}, {"wpad", "", false},
-		{"localhost", "", true}};
+		{"xn--bcher-kva", "xn--bcher-kva", false}, {"\xc3\xa4", "", false}, {"", "", false},
+		{"...", "", false}, {"wpad", "", false}, {"localhost", "", true}};
 	char label[DNS_LABEL_MAX + 1], longest[100];
 	(void)state;
 
