@@ -73,9 +73,10 @@ def offered_mtu(machine, stage):
         return raw.discover(30, options=OPTIONS4[stage] | machine.options[stage] | {"55": "01031a"}, broadcast=True)["options"].get("26")
 
 
-def load_installer(machine):
+def load_installer(machine, wait_started=lambda: None):
     """Returns the URL of its permit."""
     machine.boot()
+    wait_started()
     machine.start_system()
     return machine.follow("answers").decode().partition("\n")[2]
 
@@ -120,6 +121,11 @@ def test_a_match_reaches_every_consumer(room, kind):  # noqa: F811
 @full
 @pytest.mark.parametrize("match", ["user-class=lab", "client-id=6c:61:62"])
 def test_a_match_that_is_not_stored_gives_options_and_a_profile_and_warns_of_the_rest(room, match):  # noqa: F811
+    def wait_recorded():
+        """A script is sent by TFTP before its profile is recorded. That takes less time than a real kernel needs to start."""
+        wait_for("the record of the boot", lambda: room.node.json("machine", "show", machine.mac).get("profile") == profile)
+        room.node.wait_applied()
+
     machine = room.machine()
     machine.send(61, b"lab", "firmware", "ipxe")
     machine.send(77, b"\3lab\4iPXE", "ipxe")
@@ -127,7 +133,7 @@ def test_a_match_that_is_not_stored_gives_options_and_a_profile_and_warns_of_the
     with group(room.node, "--match", match, "--option", "mtu=1400", "--more-args", "from=group", "--profile", profile, "--order", 900) as warnings:
         assert "match_unstored" in warnings
         assert offered_mtu(machine, "ipxe") == MTU
-        assert has_permit(machine, url := load_installer(machine)) and profile in url
+        assert has_permit(machine, url := load_installer(machine, wait_recorded)) and profile in url
         assert "from=group" not in machine.started.args
     assert not has_permit(machine, url)
 
