@@ -552,6 +552,10 @@ void sim_rollout_finish(struct sim *sim)
 	sim_heal(sim);
 	sim->erase->is_calm = sim->erase->rollouts->is_healed = true;
 	sim->erase->stay_permille = 0;
+	/* Healing cannot shorten a suspension, and a node that has just resumed answers from its old state. */
+	for (unsigned i = 0; i < sim->node_count; i++)
+		if (sim->node[i].thaw_us > sim->now_us)
+			sim_run_until(sim, sim->node[i].thaw_us);
 	sim_run_until(sim, sim->now_us + REPORTS_US);
 	switch_off_removed(sim, settle(sim));
 	install_all(sim);
