@@ -167,6 +167,19 @@ static bool is_stopped_by_neighbour(
 	       sim_site_was_locked(site->sim, machine ^ 1, site->armings[machine]->time.from_us);
 }
 
+/* A serial that is only recorded replaces the result of a boot that has run. */
+static bool is_replaced_by_serial(
+	const struct sim_erase *erase, const struct sim_span *arming, const Pxe__Once *once)
+{
+	if (once == NULL || once->armed_ms != 0 ||
+		once->serial_use != PXE__SERIAL_USE__SERIAL_RECORDED)
+		return false;
+	for (unsigned i = 0; i < erase->start_count; i++)
+		if (erase->starts[i].armed_ms == arming->armed_ms)
+			return true;
+	return false;
+}
+
 /* A rollout may have replaced the arming that the operator knows of. */
 static void check_shown(struct sim_site *site, const Pxe__Once *once)
 {
@@ -180,6 +193,8 @@ static void check_shown(struct sim_site *site, const Pxe__Once *once)
 	/* A later rename cannot bring back the record that this one has dropped. */
 	if (intent->keeps_boot && is_open(before) && once == NULL &&
 		is_stopped_by_neighbour(site, intent->machine, NULL))
+		site->may_forget[intent->machine] = true;
+	if (is_open(before) && is_replaced_by_serial(site->sim->erase, before, once))
 		site->may_forget[intent->machine] = true;
 	/* A boot that has ended may be forgotten once the machine has claimed its usual profile. */
 	require_shown(site,
