@@ -88,6 +88,8 @@ static void show_lease(struct ctl *ctl, const Pxe__Lease *lease, uint64_t now_ms
 	show_pair(ctl, "uuid", show_uuid(&lease->uuid, text));
 	show_pair(ctl, "host", lease->host);
 	show_pair(ctl, "client name", lease->hostname);
+	if (lease->state != PXE__LEASE_STATE__LEASE_DECLINED)
+		show_pair(ctl, "machine", lease->resident ? "resident" : "visitor");
 	show_pair(ctl, "subnet", lease->subnet);
 	show_pair(ctl, "expires", show_when(lease->expires_ms, now_ms, text));
 	show_pair(ctl, "kept until", show_when(lease->promised_ms, now_ms, text));

@@ -41,9 +41,11 @@ def test_dhclient_keeps_its_lease_through_a_restart_until_it_has_a_reservation(h
     lines, second = bound()
     assert first == second
     assert "DHCPDISCOVER" not in lines, "init-reboot needs no DISCOVER:\n" + lines
+    wait_for("the lease", lambda: "visitor" in healthy.nodes[0].pxectl("lease", "show", first, check=False).stdout)
     healthy.nodes[0].pxectl("host", "add", "restarted", "--mac", client.mac, "--ip", "10.77.0.59")
     lines, third = bound()
     assert third == "10.77.0.59" and "DHCPNAK" in lines, lines
+    wait_for("the new lease", lambda: "resident" in healthy.nodes[0].pxectl("lease", "show", third, check=False).stdout)
     lines, fourth = bound()
     assert fourth == third and "DHCPDISCOVER" not in lines, lines
 
