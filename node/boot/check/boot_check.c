@@ -209,11 +209,21 @@ static bool name_once(void *check, const void *object)
 	return lacks_name(check, user_once);
 }
 
-static void report_use(struct check *check, const struct use *use)
+/* For a machine that has no settings of its own. */
+static struct boot_preview *preview_use(
+	struct check *check, const struct use *use, struct boot_client *ret_client)
 {
 	static const struct model_levels no_levels;
-	struct boot_client client = {.levels = &no_levels,
+
+	*ret_client = (struct boot_client){.levels = &no_levels,
 		.arch = use->arch != CHECK_ANY_ARCH ? (uint16_t)use->arch : UINT16_MAX};
+	snprintf(ret_client->profile, sizeof ret_client->profile, "%s", use->profile);
+	return boot_preview_new(&check->source, ret_client, NULL);
+}
+
+static void report_use(struct check *check, const struct use *use)
+{
+	struct boot_client client;
 	const Pxe__Profile *profile = model_profile(check->model, use->profile);
 	struct diag cause;
 
@@ -222,8 +232,7 @@ static void report_use(struct check *check, const struct use *use)
 			    : profile->menu != NULL && profile->menu->n_items > 0 &&
 				      !boot_profile_has_menu(profile))
 		return;
-	snprintf(client.profile, sizeof client.profile, "%s", use->profile);
-	struct boot_preview *preview = boot_preview_new(&check->source, &client, NULL);
+	struct boot_preview *preview = preview_use(check, use, &client);
 	const struct boot_choice *choice = &preview->work->choice;
 
 	if (choice->problem.text[0] != '\0') {
@@ -259,31 +268,37 @@ void boot_check(const struct model *model, struct boot_lists lists, struct boot_
 
 /* ---- files that a change takes away */
 
-static bool has_parts(const struct model *model, struct boot_lists lists, const char *profile,
+/* Returns those of the parts that the profile has whole. *ret_cause says what another one lacks. */
+static unsigned whole_parts(const struct model *model, struct boot_lists lists, const char *profile,
 	unsigned parts, struct diag *ret_cause)
 {
-	static const struct model_levels no_levels;
-	struct boot_client client = {.levels = &no_levels, .arch = UINT16_MAX};
-	struct boot_source source;
+	static const unsigned checked[] = {BOOT_PART_FILES, BOOT_PART_LOADER};
+	struct check check = {.model = model};
+	struct boot_client client;
 
-	boot_source_of_model(model, &source);
-	source.lists = lists;
-	snprintf(client.profile, sizeof client.profile, "%s", profile);
-	struct boot_preview *preview = boot_preview_new(&source, &client, NULL);
-	const bool has_files = preview->work->choice.problem.text[0] != '\0' ||
-			       boot_preview_check(preview, parts, ret_cause);
+	boot_source_of_model(model, &check.source);
+	check.source.lists = lists;
+	struct boot_preview *preview = preview_use(
+		&check, &(struct use){.profile = profile, .arch = CHECK_ANY_ARCH}, &client);
 
+	for (size_t i = 0;
+		i < ARRAY_COUNT(checked) && preview->work->choice.problem.text[0] == '\0'; i++) {
+		struct diag cause;
+
+		if ((parts & checked[i]) != 0 && !boot_preview_check(preview, checked[i], &cause)) {
+			parts &= ~checked[i];
+			*ret_cause = cause;
+		}
+	}
 	boot_preview_free(preview);
-	return has_files;
+	return parts;
 }
 
 unsigned boot_check_files(const struct model *model, struct boot_lists lists, const char *profile)
 {
 	struct diag cause;
 
-	return (has_parts(model, lists, profile, BOOT_PART_LOADER, &cause) ? BOOT_PART_LOADER
-									   : 0u) |
-	       (has_parts(model, lists, profile, BOOT_PART_FILES, &cause) ? BOOT_PART_FILES : 0u);
+	return whole_parts(model, lists, profile, BOOT_PART_LOADER | BOOT_PART_FILES, &cause);
 }
 
 void boot_check_lost_file(const struct model *model, struct boot_lists lists, const char *profile,
@@ -293,7 +308,7 @@ void boot_check_lost_file(const struct model *model, struct boot_lists lists, co
 	bool is_used = false;
 	struct diag cause;
 
-	if (has_parts(model, lists, profile, whole, &cause))
+	if (whole_parts(model, lists, profile, whole, &cause) == whole)
 		return;
 	use_all(&check);
 	for (size_t i = 0; i < check.use_count; i++)
