@@ -2,7 +2,6 @@
 
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
-#include "proto/diag/harm.h"
 #include "proto/rule/kind.h"
 
 _Static_assert(WARNING_KINDS < 64, "WARNING_BIT() also takes the kind of a later version");
@@ -17,7 +16,7 @@ static void add_warning(void *ctx, const struct warning *warning)
 {
 	struct review_list *list = ctx;
 	struct warning named = *warning;
-	const bool is_harm = !warning->is_tolerated && harm_is_code(warning->advice.code);
+	const bool is_harm = warning_is_harm(warning);
 
 	if (++list->count_of[warning->kind][is_harm] > REVIEW_KIND_MIN &&
 		list->count >= REVIEW_LIST_MAX &&

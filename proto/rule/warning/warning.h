@@ -9,6 +9,7 @@
 
 #include "proto/base/ip.h"
 #include "proto/diag/diag.h"
+#include "proto/diag/harm.h"
 #include "proto/msg/diagnostic.pb-c.h"
 #include "proto/msg/records.pb-c.h"
 
@@ -93,6 +94,12 @@ struct warning {
 	struct diag_advice advice; /* with the code, and the object if the check knows it */
 	bool is_tolerated;         /* as in Diagnostic */
 };
+
+/* Returns true if the change needs consent because of it. */
+static inline bool warning_is_harm(const struct warning *warning)
+{
+	return !warning->is_tolerated && harm_is_code(warning->advice.code);
+}
 
 /* Passes a warning on, as DIAG_AS() does. */
 #define WARNING_AS(warning) (warning)->advice, "%s", (warning)->text

@@ -12,7 +12,6 @@
 #include "proto/diag/codes/boot.h"
 #include "proto/diag/codes/general.h"
 #include "proto/diag/codes/once.h"
-#include "proto/diag/harm.h"
 #include "proto/msg/once_phase.h"
 #include "store/model/apply/tentative.h"
 #include "store/model/lookup/lookup_once.h"
@@ -204,8 +203,7 @@ static void warn_of_loader(struct admin_plan *plan, const struct admin *admin, c
 static void add_remark(void *ctx, const struct warning *warning)
 {
 	struct admin_plan *plan = ctx;
-	uint64_t *kinds =
-		&plan->remark_kinds[!warning->is_tolerated && harm_is_code(warning->advice.code)];
+	uint64_t *kinds = &plan->remark_kinds[warning_is_harm(warning)];
 
 	/* The first harm and the first other warning of a kind are never left out, because clients act on them. */
 	if (plan->plan->n_warnings < REMARKS_MAX || (*kinds & WARNING_BIT(warning->kind)) == 0) {
