@@ -227,41 +227,47 @@ static bool is_from_claiming_address(const struct content_boot *boot)
 	       ip == msg_ip_get(machine->usual_claim->ip);
 }
 
+static bool find_neighbour(const struct content_boot *boot, uint8_t ret_mac[6])
+{
+	const struct request_context_config *config = &boot->owner->config;
+
+	return config->neighbour != NULL && config->neighbour(boot->request->client_ip, ret_mac);
+}
+
 /* A refusal fails the installation, so every sign of the machine counts: its installer may have a static
  * address, or one from another DHCP server. */
 static bool may_read_answers(const struct content_boot *boot)
 {
-	const struct request_context_config *config = &boot->owner->config;
 	uint8_t mac[6];
 
 	return boot->is_other_port || (boot->client.mac_bytes == 0 && boot->choice.host == NULL) ||
 	       is_from_machine(boot) || is_from_claiming_address(boot) ||
-	       (config->neighbour != NULL && config->neighbour(boot->request->client_ip, mac) &&
-		       is_card_of_machine(boot, mac, sizeof mac));
+	       (find_neighbour(boot, mac) && is_card_of_machine(boot, mac, sizeof mac));
+}
+
+static bool has_answers(const struct boot_choice *choice)
+{
+	return choice->erases ||
+	       (choice->profile != NULL && erases_of(choice->profile, NULL).erases == ERASES(YES));
 }
 
 /* A guess must not fail a boot, so for a usual profile, whose claim is not recorded, it counts only
  * against a client whose card is known. */
-static bool has_answers(const struct content_boot *boot)
+static bool may_refuse(const struct content_boot *boot)
 {
-	const struct request_context_config *config = &boot->owner->config;
-	const ipaddr ip = boot->request->client_ip;
 	uint8_t mac[16];
 
-	return boot->choice.erases ||
-	       (boot->choice.profile != NULL &&
-		       erases_of(boot->choice.profile, NULL).erases == ERASES(YES) &&
-		       (boot->choice.is_once || boot->choice.needs_arming ||
-			       content_boot_mac_of_ip(boot, ip, mac) != 0 ||
-			       (config->neighbour != NULL && config->neighbour(ip, mac))));
+	return boot->choice.erases || boot->choice.is_once || boot->choice.needs_arming ||
+	       content_boot_mac_of_ip(boot, boot->request->client_ip, mac) != 0 ||
+	       find_neighbour(boot, mac);
 }
 
 /* An installer's answers usually contain a password hash or a token. An operator on the node itself may
  * read them. */
 static bool withhold_from_others(const struct content_boot *boot, struct content *content)
 {
-	if (!has_answers(boot) || boot->request->client_ip == boot->request->local_ip ||
-		(!boot->choice.needs_arming && may_read_answers(boot)))
+	if (boot->request->client_ip == boot->request->local_ip || !has_answers(&boot->choice) ||
+		(!boot->choice.needs_arming && may_read_answers(boot)) || !may_refuse(boot))
 		return false;
 	/* This node may not have applied the machine's arming, claim or lease yet. */
 	if (!boot->request->claim_tried && atomic_load(&boot->owner->is_replica) &&
