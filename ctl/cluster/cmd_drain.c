@@ -49,17 +49,16 @@ static void note_quorum(struct ctl *ctl, const Pxe__Status *status, const char *
 
 	for (size_t i = 0; i < status->n_nodes; i++) {
 		const Pxe__NodeStatus *node = status->nodes[i];
-		bool other = strcmp(node->name, name) != 0, is_down = !strcmp(node->state, "down");
-		bool votes = strcmp(node->raft_role, "learner") != 0;
-		voters += votes;
-		left += votes && other && !is_down;
+		bool other = strcmp(node->name, name) != 0, is_down = node_is(node, NODE_DOWN);
+		voters += node_votes(node);
+		left += node_votes(node) && other && !is_down;
 		if (other && !is_down && node->cause[0] != '\0')
 			ctl_hint(ctl, "%s is %s: %s", node->name, node->state, node->cause);
 		if (other && is_down)
 			strbuf_item(&names, ", ", "%s", node->name);
 	}
 	const char *are = strchr(down, ',') != NULL ? " are down already" : " is down already";
-	if (strcmp(status->health, "no quorum") == 0)
+	if (cluster_is(status, CLUSTER_NO_QUORUM))
 		return; /* the refusal of the change explains that */
 	const char *sole_voter = drain_sole_voter(status, name);
 	if (sole_voter != NULL && down[0] == '\0') {
@@ -109,7 +108,6 @@ static int begin(struct drain *drain)
 {
 	struct ctl *ctl = drain->ctl;
 	const Pxe__Status *status;
-	char why[DRAIN_TEXT_BYTES];
 	Pxe__MemberSet set = PXE__MEMBER_SET__INIT;
 	Pxe__Command command = client_command(&set.base);
 	struct client_done done;
@@ -118,7 +116,9 @@ static int begin(struct drain *drain)
 	if (result != CTL_OK)
 		return result;
 	drain->outcome = outcome_without(status, drain->name);
-	if (!drain->forced && !drain_has_heir(status, drain->name, why)) {
+	const char *why = drain_no_successor(status, drain->name);
+
+	if (!drain->forced && why != NULL) {
 		return ctl_fail(ctl, CTL_REFUSED,
 			"no other node can take over from %s: %s. Start or add a node; or, if it is "
 			"acceptable that machines %s once it stops: pxectl node drain "
@@ -169,9 +169,8 @@ static void note_sole_copy(struct drain *drain, const Pxe__Status *status)
 static void tell(struct drain *drain, const Pxe__Status *status)
 {
 	uint64_t transfers = drain_transfers(status, drain->name);
-	char why[DRAIN_TEXT_BYTES];
 
-	drain->alone = !drain_has_heir(status, drain->name, why);
+	drain->alone = drain_no_successor(status, drain->name) != NULL;
 	drain->breaks = !node_others_commit(status, drain->name);
 	drain_breaks_with(status, drain->name, drain->with);
 	if (drain->led && status->leader[0] != '\0' && strcmp(status->leader, drain->name) != 0) {

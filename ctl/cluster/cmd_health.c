@@ -5,6 +5,7 @@
 #include "proto/diag/codes/general.h"
 #include "proto/diag/codes/image.h"
 #include "proto/finding/health.h"
+#include "proto/finding/node_state.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -25,7 +26,7 @@ static bool may_be_electing(const Pxe__Status *status)
 {
 	const Pxe__NodeStatus *self = client_status_node(status, status->node);
 
-	return strcmp(status->health, "no quorum") == 0 && self != NULL &&
+	return cluster_is(status, CLUSTER_NO_QUORUM) && self != NULL &&
 	       self->isolated_ms < HEALTH_ELECTION_MS;
 }
 

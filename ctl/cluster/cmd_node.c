@@ -36,7 +36,7 @@ bool cmd_node_warn_of_wait(const struct ctl *ctl, const Pxe__Status *status, con
 {
 	const Pxe__NodeStatus *down = node_blocks_leaving(status, client_status_node(status, name));
 
-	if (down == NULL || strcmp(status->health, "no quorum") == 0)
+	if (down == NULL || cluster_is(status, CLUSTER_NO_QUORUM))
 		return false;
 	ctl_warn(ctl, NULL, CODE(waits_for_node, down->name, ""),
 		"%s cannot leave the voters while %s is down, because the remaining ones would have "
@@ -67,7 +67,7 @@ static int set_and_tell(
 	if (result != CTL_OK)
 		return result;
 	so = is_so(client_status_node(status, name), mode);
-	if (so != NULL && strcmp(status->health, "no quorum") != 0)
+	if (so != NULL && !cluster_is(status, CLUSTER_NO_QUORUM))
 		return objects_print_done(ctl, "node", name, so, status->revision, "nothing to do");
 	if (mode == PXE__MEMBER_MODE__MEMBER_MODE_DEMOTE &&
 		cmd_node_warn_of_wait(ctl, status, name))
@@ -99,11 +99,10 @@ static bool serves(const Pxe__NodeStatus *node)
 /* The pair tolerates the failure of either node only once both vote again. */
 static bool has_returned(const Pxe__NodeStatus *node, bool needs_vote, uint64_t waited_ms)
 {
-	if (strcmp(node->state, "down") == 0)
+	if (node_is(node, NODE_DOWN))
 		return waited_ms >= NODE_HEARD_MS;
 	return !node->draining && node->running_ms >= NODE_TESTED_MS &&
-	       (serves(node) || node_is_out_of_service(node)) &&
-	       (!needs_vote || strcmp(node->raft_role, "learner") != 0);
+	       (serves(node) || node_is_out_of_service(node)) && (!needs_vote || node_votes(node));
 }
 
 /* Returns the node's last status, or NULL if no node answers. */
@@ -147,7 +146,7 @@ static int report_return(
 		return objects_print_done(ctl, "node", name,
 			"is no longer drained; to see whether it serves: pxectl status", revision,
 			"");
-	if (strcmp(node->state, "down") == 0) {
+	if (node_is(node, NODE_DOWN)) {
 		warn_if_not_serving(ctl, node);
 		return objects_print_done(ctl, "node", name, "is no longer drained", revision, "");
 	}
@@ -177,7 +176,7 @@ static int cmd_node_undrain(struct ctl *ctl, const struct invocation *in)
 	const Pxe__NodeStatus *node = client_status_node(status, name);
 	const bool needs_vote = drain_sole_voter(status, name) != NULL;
 
-	if (!node->draining && strcmp(status->health, "no quorum") != 0) {
+	if (!node->draining && !cluster_is(status, CLUSTER_NO_QUORUM)) {
 		warn_if_not_serving(ctl, node);
 		return objects_print_done(
 			ctl, "node", name, "is not draining", status->revision, "nothing to do");
@@ -189,7 +188,7 @@ static int cmd_node_undrain(struct ctl *ctl, const struct invocation *in)
 		return result;
 	node = wait_for_return(ctl, name, needs_vote);
 	result = report_return(ctl, name, node, done.revision);
-	if (needs_vote && (node == NULL || strcmp(node->raft_role, "learner") == 0))
+	if (needs_vote && (node == NULL || !node_votes(node)))
 		ctl_hint(ctl,
 			"%s votes again once it runs and has caught up; see: pxectl health --wait",
 			name);
@@ -299,7 +298,7 @@ static int set_address(struct ctl *ctl, const Pxe__Status *status, const Pxe__Me
 {
 	bool is_heard = client_status_node(status, known->name)->silent_ms == 0;
 	char buffer[IP_PORT_BYTES], *peer = moved(known->peer_address, ip, port, buffer);
-	bool has_quorum = strcmp(status->health, "no quorum") != 0;
+	bool has_quorum = !cluster_is(status, CLUSTER_NO_QUORUM);
 
 	if (is_heard && has_quorum && strcmp(peer, known->peer_address) == 0)
 		return objects_print_done(ctl, "node", known->name, "already has this address",

@@ -14,6 +14,7 @@
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/cred/node_conf.h"
+#include "proto/finding/node_state.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -81,7 +82,7 @@ static int look_for_others(struct ctl *ctl)
 	for (size_t i = 0; i < status->n_nodes; i++)
 		if (status->nodes[i]->silent_ms == 0)
 			strbuf_item(&names, ", ", "%s", status->nodes[i]->name);
-	if (strcmp(status->health, "no quorum") != 0) {
+	if (!cluster_is(status, CLUSTER_NO_QUORUM)) {
 		return ctl_fail(ctl, CTL_REFUSED,
 			"the cluster is running and has a quorum (%s). Start this node:  "
 			"systemctl start pxecluster\n"

@@ -29,16 +29,6 @@
 #define REMOVE_QUERY_MS   2000u
 #define REMOVE_LINE_BYTES 160
 
-static bool is_down(const Pxe__NodeStatus *node)
-{
-	return strcmp(node->state, "down") == 0;
-}
-
-static bool is_stalled(const Pxe__NodeStatus *node)
-{
-	return strcmp(node->state, "stalled") == 0;
-}
-
 /* MCLT of the cluster in ms, 0 when it cannot be asked. */
 static uint64_t ask_mclt_ms(struct ctl *ctl)
 {
@@ -50,31 +40,18 @@ static uint64_t ask_mclt_ms(struct ctl *ctl)
 	return (uint64_t)list->settings->mclt_s * 1000;
 }
 
-static void count_voters(
-	const Pxe__Status *status, const char *but, unsigned *ret_voters, unsigned *ret_up)
-{
-	*ret_voters = *ret_up = 0;
-	for (size_t i = 0; i < status->n_nodes; i++) {
-		const Pxe__NodeStatus *node = status->nodes[i];
-		if (strcmp(node->name, but) != 0 && strcmp(node->raft_role, "learner") != 0) {
-			++*ret_voters;
-			*ret_up += !is_down(node) && !is_stalled(node);
-		}
-	}
-}
-
 static void describe(const Pxe__Status *status, const Pxe__NodeStatus *node, bool force,
 	uint64_t mclt_ms, char *ret_text, size_t bytes)
 {
 	char state[SHOW_BYTES];
-	unsigned voters, up;
+	const struct node_voters others = node_other_voters(status, node);
 	struct strbuf text = strbuf_over(ret_text, bytes);
 
-	count_voters(status, node->name, &voters, &up);
 	strbuf_printf(&text, "node %s (%s, %.80s) leaves the cluster; %u %s, and %u answer%s%s.\n",
-		node->name, node->raft_role, finding_node_state(node, state, sizeof state), voters,
-		voters == 1 ? "voter remains" : "voters remain", up, up == 1 ? "s" : "",
-		voters == 2 ? "; 2 voters cannot tolerate a failure" : "");
+		node->name, node->raft_role, finding_node_state(node, state, sizeof state),
+		others.count, others.count == 1 ? "voter remains" : "voters remain", others.up,
+		others.up == 1 ? "s" : "",
+		others.count == 2 ? "; 2 voters cannot tolerate a failure" : "");
 	if (server_names_differ(node->name, node->host_name))
 		strbuf_printf(&text, "  Its server is %s.\n", node->host_name);
 	if (force) {
@@ -82,14 +59,14 @@ static void describe(const Pxe__Status *status, const Pxe__NodeStatus *node, boo
 			"%s  --force asserts that %s is off and never returns with its data: its "
 			"%" PRIu32 " fallback addresses become free in %s.\n"
 			"  If it is still running, two machines may get the same address.",
-			is_down(node) || node->differs ? ""
-			: is_stalled(node)
+			node_is(node, NODE_DOWN) || node->differs ? ""
+			: node_is(node, NODE_STALLED)
 				? "  It is stalled, not off, and may return by itself: stop it first.\n"
 				: "  It answers, so it is not off: without --force it is "
 				  "removed gracefully.\n",
 			node->name, node->reserve_held,
 			TEXT_DURATION_SHORT(mclt_ms + REMOVE_MARGIN_MS));
-		if (strcmp(status->health, "no quorum") == 0 &&
+		if (cluster_is(status, CLUSTER_NO_QUORUM) &&
 			strcmp(status->partner, node->name) == 0)
 			strbuf_printf(&text,
 				"\n  %s continues alone, with all leases and keys. " OFFLINE_PAIR_BOOTS,
@@ -127,7 +104,7 @@ static int refuse_down(
 {
 	char state[SHOW_BYTES];
 
-	if (strcmp(status->health, "no quorum") == 0 && strcmp(status->partner, node->name) != 0)
+	if (cluster_is(status, CLUSTER_NO_QUORUM) && strcmp(status->partner, node->name) != 0)
 		return ctl_fail(ctl, CTL_REFUSED,
 			"%s does not answer (%s), and the cluster has no quorum to remove it.\n"
 			"  Start the nodes that are down, and run this again. If they are "
@@ -150,11 +127,11 @@ static const char *awaited_copy(const Pxe__Status *status, const char *name)
 {
 	const Pxe__NodeStatus *node = client_status_node(status, name);
 
-	if (node == NULL || strcmp(status->health, "no quorum") == 0)
+	if (node == NULL || cluster_is(status, CLUSTER_NO_QUORUM))
 		return "";
 	for (size_t i = 0; i < status->n_nodes; i++)
 		if (status->nodes[i] != node && !status->nodes[i]->witness &&
-			strcmp(status->nodes[i]->state, "removing") != 0)
+			!node_is(status->nodes[i], NODE_REMOVING))
 			return node->sole_copy;
 	return "";
 }
@@ -199,7 +176,7 @@ static bool look(struct ctl *ctl, const char *name, char ret_line[REMOVE_LINE_BY
 	if (client_try_status(ctl, NULL, REMOVE_QUERY_MS, &status) != CTL_OK)
 		return false;
 	node = client_status_node(status, name);
-	gone = node == NULL || strcmp(status->health, "removed") == 0;
+	gone = node == NULL || cluster_is(status, CLUSTER_REMOVED);
 	if (node != NULL && node->forced) {
 		snprintf(ret_line, REMOVE_LINE_BYTES, "%.40s is being removed from the voters",
 			name);
@@ -258,9 +235,9 @@ static int ask(struct ctl *ctl, const char *name, bool force, bool *ret_has_hist
 	if (result != CTL_OK)
 		return result;
 	node = client_status_node(status, name);
-	if (!force && is_down(node))
+	if (!force && node_is(node, NODE_DOWN))
 		return refuse_down(ctl, status, node);
-	if (!force && is_stalled(node) && strcmp(status->health, "no quorum") != 0)
+	if (!force && node_is(node, NODE_STALLED) && !cluster_is(status, CLUSTER_NO_QUORUM))
 		return refuse_stalled(ctl, node);
 	if (!force && node->differs)
 		return refuse_odd(ctl, node);

@@ -37,7 +37,7 @@ static int print_nodes(const struct ctl *ctl, const Pxe__Status *status)
 		table_cellf(table, "%" PRIu32, node->dhcp_per_s);
 		table_cellf(table, "%" PRIu32, node->boots);
 		table_cellf(table, "%" PRIu32 "/%" PRIu32, node->images_held, node->images);
-		if (strcmp(node->state, "isolated") == 0) {
+		if (node_is(node, NODE_ISOLATED)) {
 			table_cellf(table, "%" PRIu32 "/%" PRIu32, node->reserve_free,
 				node->reserve_held);
 		} else {
@@ -61,10 +61,10 @@ static int print_nodes(const struct ctl *ctl, const Pxe__Status *status)
 
 static void print_head(const struct ctl *ctl, const Pxe__Status *status)
 {
-	const char *color = !ctl->color                               ? ""
-			    : strcmp(status->health, "healthy") == 0  ? "\033[32m"
-			    : strcmp(status->health, "degraded") == 0 ? "\033[33m"
-								      : "\033[31m";
+	const char *color = !ctl->color                            ? ""
+			    : cluster_is(status, CLUSTER_HEALTHY)  ? "\033[32m"
+			    : cluster_is(status, CLUSTER_DEGRADED) ? "\033[33m"
+								   : "\033[31m";
 	char ip[SHOW_BYTES], epoch[40] = "";
 
 	if (status->epoch > 1)

@@ -7,6 +7,7 @@
 #include "proto/base/text.h"
 #include "proto/codec/diagnostic.h"
 #include "proto/diag/codes/general.h"
+#include "proto/finding/node_state.h"
 #include "proto/rule/rule_level.h"
 #include "proto/rule/warning/warning.h"
 
@@ -149,7 +150,7 @@ static int cmd_cluster_upgrade(struct ctl *ctl, const struct invocation *in)
 			ctl, "cluster", status->cluster, text, status->revision, "nothing to do");
 	}
 	/* The nodes refuse it, too; nobody is to be asked in vain. */
-	if (strcmp(status->health, "no quorum") == 0) {
+	if (cluster_is(status, CLUSTER_NO_QUORUM)) {
 		return ctl_fail_as(
 			ctl, CTL_NO_QUORUM, CODE(no_quorum), "no quorum: nothing was changed");
 	}

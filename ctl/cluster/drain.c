@@ -8,15 +8,11 @@
 #include <inttypes.h>
 #include <string.h>
 
-bool drain_has_heir(const Pxe__Status *status, const char *name, char ret_why[DRAIN_TEXT_BYTES])
+const char *drain_no_successor(const Pxe__Status *status, const char *name)
 {
 	const Pxe__NodeStatus *self = client_status_node(status, name);
-	struct strbuf why = strbuf_over(ret_why, DRAIN_TEXT_BYTES);
 
-	if (self == NULL)
-		return true;
-	strbuf_add(&why, self->no_successor);
-	return why.bytes == 0;
+	return self != NULL && self->no_successor[0] != '\0' ? self->no_successor : NULL;
 }
 
 const char *drain_sole_voter(const Pxe__Status *status, const char *name)
@@ -27,7 +23,7 @@ const char *drain_sole_voter(const Pxe__Status *status, const char *name)
 		return NULL;
 	for (size_t i = 0; i < status->n_nodes; i++) {
 		const Pxe__NodeStatus *node = status->nodes[i];
-		if (node == self || node->standby || strcmp(node->state, "removing") == 0)
+		if (node == self || node->standby || node_is(node, NODE_REMOVING))
 			continue;
 		if (partner != NULL)
 			return NULL;
@@ -44,7 +40,7 @@ bool drain_breaks_with(
 
 	for (size_t i = 0; i < status->n_nodes; i++) {
 		const Pxe__NodeStatus *node = status->nodes[i];
-		if (strcmp(node->raft_role, "learner") == 0)
+		if (!node_votes(node))
 			continue;
 		voters++;
 		if (!node_commits_without(node, name))
@@ -84,19 +80,19 @@ bool drain_is_safe(
 {
 	const Pxe__NodeStatus *self = client_status_node(status, name);
 	uint64_t transfers = drain_transfers(status, name);
-	char ips[SHOW_BYTES], why[DRAIN_TEXT_BYTES];
-	bool has_heir = drain_has_heir(status, name, why), moves = has_heir || !forced;
+	char ips[SHOW_BYTES];
+	const char *why = drain_no_successor(status, name);
+	const bool moves = why == NULL || !forced;
 	struct strbuf text = strbuf_over(ret_text, DRAIN_TEXT_BYTES);
 
 	if (moves && strcmp(status->leader, name) == 0)
 		strbuf_printf(&text, "it is the leader");
-	else if (moves && drain_sole_voter(status, name) != NULL &&
-		 strcmp(self->raft_role, "learner") != 0)
+	else if (moves && drain_sole_voter(status, name) != NULL && node_votes(self))
 		strbuf_printf(&text, "it still has its vote");
 	if (moves && self != NULL && self->n_held_ip > 0)
 		strbuf_item(
 			&text, "; ", "it owns %s", show_ips(self->held_ip, self->n_held_ip, ips));
-	if (!has_heir && !forced && ret_text[0] != '\0')
+	if (why != NULL && !forced && ret_text[0] != '\0')
 		strbuf_printf(&text, ", and no other node can take over: %s", why);
 	if (!forced && self != NULL && self->sole_copy[0] != '\0')
 		strbuf_item(&text, "; ", "it has the only copy of %s", self->sole_copy);

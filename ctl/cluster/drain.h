@@ -9,9 +9,8 @@
 
 #define DRAIN_TEXT_BYTES 400
 
-/* Is there another node that takes machines, and (where `name` has service addresses) one that can
- * hold these? When not, ret_why says of each other node why: "pxe2 is down, pxe3 drains". */
-bool drain_has_heir(const Pxe__Status *status, const char *name, char ret_why[DRAIN_TEXT_BYTES]);
+/* The cluster's reasons why no node can take over, such as "pxe2 is down"; NULL: one can. */
+const char *drain_no_successor(const Pxe__Status *status, const char *name);
 
 /* The node that is the only voter while `name` is drained, as in a pair; NULL if `name` keeps its vote. */
 const char *drain_sole_voter(const Pxe__Status *status, const char *name);

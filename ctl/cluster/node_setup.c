@@ -10,6 +10,7 @@
 #include "proto/base/clock.h"
 #include "proto/base/text.h"
 #include "proto/diag/codes/doctor.h"
+#include "proto/finding/node_state.h"
 #include "proto/host/process.h"
 #include "proto/msg/msg_ip.h"
 
@@ -411,9 +412,9 @@ static enum node_stage find_stage(struct ctl *ctl, const char *name, char *ret_l
 	snprintf(ret_line, bytes,
 		"state %" PRIu64 " entries, %" PRIu64 " to go, images %" PRIu32 "/%" PRIu32 ", %s",
 		node->applied, node->behind, node->images_held, node->images, node->raft_role);
-	if (status->leader[0] == '\0' || strcmp(node->state, "down") == 0)
+	if (status->leader[0] == '\0' || node_is(node, NODE_DOWN))
 		return STAGE_NO_LEADER;
-	return strcmp(node->raft_role, "learner") == 0 ? STAGE_LEARNER : STAGE_VOTER;
+	return !node_votes(node) ? STAGE_LEARNER : STAGE_VOTER;
 }
 
 static int wait_for_vote(struct ctl *ctl, const char *name, struct node_wait *wait)

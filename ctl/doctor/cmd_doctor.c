@@ -7,6 +7,7 @@
 #include "proto/codec/diagnostic.h"
 #include "proto/diag/codes/doctor.h"
 #include "proto/diag/codes/general.h"
+#include "proto/finding/node_state.h"
 
 #include <errno.h>
 #include <jansson.h>
@@ -127,7 +128,7 @@ static int cmd_doctor(struct ctl *ctl, const struct invocation *in)
 		doctor_authority(doctor);
 		doctor_keys(doctor);
 	}
-	if (can_query && strcmp(doctor->status->health, "no quorum") != 0)
+	if (can_query && !cluster_is(doctor->status, CLUSTER_NO_QUORUM))
 		doctor_root(doctor);
 	if (ctl->format == CTL_JSON)
 		print_json(doctor);

@@ -13,6 +13,7 @@
 #include "proto/diag/codes/doctor.h"
 #include "proto/diag/codes/general.h"
 #include "proto/download/download.h"
+#include "proto/finding/node_state.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/rule/field/https.h"
 #include "proto/rule/profile/nbp.h"
@@ -322,7 +323,7 @@ static bool has_own_network_fault(const struct doctor *doctor)
 		const Pxe__NodeStatus *node = doctor->status->nodes[i];
 
 		if (node->id == doctor->conf->id)
-			return node->segment[0] != '\0' && strcmp(node->state, "not serving") == 0;
+			return node->segment[0] != '\0' && node_is(node, NODE_NOT_SERVING);
 	}
 	return false;
 }
@@ -418,7 +419,7 @@ static const char *path_of(const char *program)
 
 static bool serves_files(const Pxe__NodeStatus *node)
 {
-	return strcmp(node->state, "ok") == 0 && !node->witness;
+	return node_is(node, NODE_OK) && !node->witness;
 }
 
 /* IPv6 has a firewall and routes of its own, and a node may have no address but a service address. */

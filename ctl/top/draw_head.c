@@ -45,7 +45,7 @@ static enum canvas_look judge_well(const Pxe__Status *status, struct strbuf *tex
 /* In one sentence: how the cluster is. */
 static enum canvas_look judge(const Pxe__Status *status, struct strbuf *text)
 {
-	bool is_degraded = strcmp(status->health, "degraded") == 0,
+	bool is_degraded = cluster_is(status, CLUSTER_DEGRADED),
 	     is_bad = status->no_space || status->n_problems > 0;
 	struct findings health = {.count = 0};
 	size_t all, up = count_serving(status, &all);
@@ -54,12 +54,12 @@ static enum canvas_look judge(const Pxe__Status *status, struct strbuf *text)
 	if (health.count == 0)
 		return judge_well(status, text);
 	strbuf_printf(text, "%s %s %s", status->cluster,
-		strcmp(status->health, "no quorum") == 0 ? "has" : "is", status->health);
+		cluster_is(status, CLUSTER_NO_QUORUM) ? "has" : "is", status->health);
 	for (size_t i = 0; i < health.count; i++)
 		strbuf_printf(text, "%s%s", i == 0 ? ": " : "; ",
 			health.item[i].diag.text + health.item[i].heading_bytes);
 	finding_clear(&health);
-	if (strcmp(status->health, "no quorum") == 0)
+	if (cluster_is(status, CLUSTER_NO_QUORUM))
 		strbuf_printf(text, ". Nothing can be changed now.");
 	else
 		strbuf_printf(text, ". %zu node%s still serving.", up, up == 1 ? " is" : "s are");

@@ -37,12 +37,12 @@ static enum canvas_look node_look(const Pxe__NodeStatus *node)
 {
 	if (node->differs || !node_class_of(node).serves || node_is_out_of_service(node))
 		return LOOK_BAD;
-	return strcmp(node->state, "ok") == 0 && !node_has_fault(node) ? LOOK_GOOD : LOOK_WARN;
+	return node_is(node, NODE_OK) && !node_has_fault(node) ? LOOK_GOOD : LOOK_WARN;
 }
 
 static void fill_node(const Pxe__NodeStatus *node, char cell[COL_COUNT][SHOW_BYTES])
 {
-	bool is_down = strcmp(node->state, "down") == 0;
+	bool is_down = node_is(node, NODE_DOWN);
 	const char *host = server_names_differ(node->name, node->host_name) ? node->host_name : "";
 	char text[SHOW_BYTES], conditions[NODE_CONDITIONS_BYTES];
 
@@ -53,7 +53,7 @@ static void fill_node(const Pxe__NodeStatus *node, char cell[COL_COUNT][SHOW_BYT
 	if (node_has_fault(node))
 		snprintf(cell[COL_STATE], SHOW_BYTES, "%.48s",
 			node_conditions_text(node, conditions));
-	else if (strcmp(node->state, "ok") == 0)
+	else if (node_is(node, NODE_OK))
 		snprintf(cell[COL_STATE], SHOW_BYTES, "%s", node->witness ? "voting" : "serving");
 	else
 		finding_node_state(node, cell[COL_STATE], SHOW_BYTES);

@@ -1,7 +1,7 @@
 #include "node/daemon/daemon_impl.h"
 #include "node/daemon/daemon_steer.h"
 #include "node/log/log.h"
-#include "node/manage/admin/status/admin_conditions.h"
+#include "node/manage/admin/status/admin_node_state.h"
 #include "proto/base/clock.h"
 #include "store/model/state/record.h"
 #include "store/transport/timer_grid.h"
@@ -34,9 +34,9 @@ static void tell_service_manager(const struct daemon *daemon, const struct repli
 {
 	char text[400], conditions[NODE_CONDITIONS_BYTES];
 	Pxe__NodeStatus node = PXE__NODE_STATUS__INIT;
-	struct admin_conditions storage;
+	struct admin_node_texts texts;
 
-	admin_conditions_fill(replica_model(daemon->replica), &view->member[0], &storage, &node);
+	admin_node_fill_conditions(replica_model(daemon->replica), &view->member[0], &texts, &node);
 	snprintf(text, sizeof text, "WATCHDOG=1\nSTATUS=%s, applied %llu%s%s%s",
 		view->is_leader    ? "leader"
 		: view->has_quorum ? "follower"

@@ -1,5 +1,6 @@
 /* The list of findings, and the phrases that tables share with them. */
 #include "proto/finding/finding_impl.h"
+#include "proto/finding/node_state.h"
 #include "proto/rule/rule_level.h"
 
 #include "proto/base/array.h"
@@ -115,7 +116,7 @@ bool finding_pool_at_risk(const Pxe__Status *status, char ret_text[DIAG_TEXT_BYT
 
 bool finding_is_out(const Pxe__Status *status)
 {
-	return status->left_behind || strcmp(status->health, "removed") == 0 ||
+	return status->left_behind || cluster_is(status, CLUSTER_REMOVED) ||
 	       finding_fenced_copy(status) != NULL;
 }
 
@@ -123,9 +124,9 @@ char *finding_node_state(const Pxe__NodeStatus *node, char *ret_text, size_t byt
 {
 	char age[TEXT_DURATION_BYTES];
 
-	if (strcmp(node->state, "down") == 0 && node->silent_ms != UINT64_MAX)
+	if (node_is(node, NODE_DOWN) && node->silent_ms != UINT64_MAX)
 		snprintf(ret_text, bytes, "down for %s", check_age(node->silent_ms, age));
-	else if (strcmp(node->state, "isolated") == 0 && node->isolated_ms > 0)
+	else if (node_is(node, NODE_ISOLATED) && node->isolated_ms > 0)
 		snprintf(ret_text, bytes, "isolated for %s", check_age(node->isolated_ms, age));
 	else
 		snprintf(ret_text, bytes, "%s", node->state);
@@ -148,7 +149,7 @@ char *finding_service_state(
 	} else if (!held && address->n_held_by > 0) {
 		snprintf(ret_text, bytes, "on %s instead of %s", address->held_by[0],
 			address->holder);
-	} else if (strcmp(status->health, "no quorum") == 0 && !held) {
+	} else if (cluster_is(status, CLUSTER_NO_QUORUM) && !held) {
 		snprintf(ret_text, bytes, "was on %s when the quorum was lost", address->holder);
 	} else if (held && address->taken) {
 		snprintf(ret_text, bytes, "on %s for %s", address->holder, age);

@@ -14,15 +14,10 @@
 #define NODE_DISK_LOW     (512ull * 1000 * 1000)
 #define NODE_REPAIRED_MS  (24ull * 3600 * 1000) /* a repaired state is reported for this long */
 
-static bool is(const Pxe__NodeStatus *node, const char *state)
-{
-	return strcmp(node->state, state) == 0;
-}
-
 static void check_cause(struct check *check, const Pxe__NodeStatus *node, const char *state)
 {
 	check_add(check, FOR_ALL, FINDING_BAD,
-		strcmp(node->state, "down") == 0 ? CODE(node_down) : CODE(node_faulty),
+		node_is(node, NODE_DOWN) ? CODE(node_down) : CODE(node_faulty),
 		"node %s is %s: %s%s%s", node->name, state, node->cause, check_remedy(check, ". "),
 		check_remedy(check, node->remedy));
 }
@@ -30,7 +25,7 @@ static void check_cause(struct check *check, const Pxe__NodeStatus *node, const 
 static void check_down(struct check *check, const Pxe__NodeStatus *node, const char *state)
 {
 	/* Without a quorum, another warning of the status names the voters that are down. */
-	bool is_named = !check->has_quorum && strcmp(node->raft_role, "learner") != 0;
+	bool is_named = !check->has_quorum && node_votes(node);
 	char remedy[200];
 
 	snprintf(remedy, sizeof remedy,
@@ -68,8 +63,9 @@ static void check_isolated(struct check *check, const Pxe__NodeStatus *node, con
 	if (check->facts == NULL) {
 		check_add(check, FOR_DOCTOR, FINDING_BAD, CODE(node_isolated), "node %s is %s%s",
 			node->name, state,
-			check->has_quorum || !is(node, "isolated") ? "; check its network"
-								   : ", because it has no quorum");
+			check->has_quorum || !node_is(node, NODE_ISOLATED)
+				? "; check its network"
+				: ", because it has no quorum");
 		return;
 	}
 	text_duration_short(check->facts->mclt_ms, mclt);
@@ -92,7 +88,8 @@ static void check_divergence(struct check *check, const Pxe__NodeStatus *node)
 	uint64_t now_ms = check->status->cluster_ms;
 	bool is_recent = node->repaired_ms != 0 && now_ms < node->repaired_ms + NODE_REPAIRED_MS;
 	/* The health report has one line for a node. */
-	unsigned reports = is(node, "down") || is(node, "not serving") ? FOR_PEOPLE : FOR_ALL;
+	unsigned reports =
+		node_is(node, NODE_DOWN) || node_is(node, NODE_NOT_SERVING) ? FOR_PEOPLE : FOR_ALL;
 	char age[TEXT_DURATION_BYTES];
 
 	check_age(now_ms > node->repaired_ms ? now_ms - node->repaired_ms : 0, age);
@@ -149,7 +146,7 @@ static void check_serving(struct check *check, const Pxe__NodeStatus *node, cons
 	if (node->off_segment)
 		check_add(check, FOR_DOCTOR, FINDING_BAD, CODE(node_off_segment),
 			"%s, but on another segment, where machines cannot reach it", state);
-	if (is(node, "not serving") && !node->rolled_back && !node->healing)
+	if (node_is(node, NODE_NOT_SERVING) && !node->rolled_back && !node->healing)
 		check_add(check, FOR_HEALTH | FOR_DOCTOR, FINDING_BAD, CODE(node_not_serving),
 			"node %s is not serving%s", node->name,
 			check_remedy(check, "; see its log: journalctl -u pxecluster"));
@@ -160,11 +157,11 @@ static void check_leaving(struct check *check, const Pxe__NodeStatus *node)
 	/* NodeStatus.journal also counts the fallback addresses that a node hands back as a pool
 	 * fills. Only the node itself can tell them from leases. */
 	if (check->facts != NULL && check->facts->unmerged_leases > 0 &&
-		strcmp(node->name, check->status->node) == 0 && !is(node, "isolated"))
+		strcmp(node->name, check->status->node) == 0 && !node_is(node, NODE_ISOLATED))
 		check_add(check, FOR_STATUS, FINDING_NOTE, CODE(node_merging),
 			"%" PRIu32 " leases that %s granted while isolated are being merged",
 			check->facts->unmerged_leases, node->name);
-	const bool is_removing = is(node, "removing") && !node->forced;
+	const bool is_removing = node_is(node, NODE_REMOVING) && !node->forced;
 	const Pxe__NodeStatus *down = check->has_quorum && (is_removing || node->standby)
 					      ? node_blocks_leaving(check->status, node)
 					      : NULL;
@@ -192,11 +189,11 @@ void check_node(struct check *check, size_t index)
 
 	check_about(check, "node", node->name);
 	finding_node_state(node, state, sizeof state);
-	if (is(node, "down"))
+	if (node_is(node, NODE_DOWN))
 		check_down(check, node, state);
 	else if (node->cause[0] != '\0')
 		check_cause(check, node, state);
-	if (is(node, "isolated") || is(node, "removed"))
+	if (node_is(node, NODE_ISOLATED) || node_is(node, NODE_REMOVED))
 		check_isolated(check, node, state);
 	check_divergence(check, node);
 	check_serving(check, node, state);
@@ -209,10 +206,10 @@ void check_node(struct check *check, size_t index)
 	check_leaving(check, node);
 	/* Whatever makes the cluster unhealthy is named, unless the lack of a quorum explains it. */
 	if (!node_class_of(node).is_healthy && check->list->count == first &&
-		(check->has_quorum || !is(node, "isolated")))
+		(check->has_quorum || !node_is(node, NODE_ISOLATED)))
 		check_add(check, FOR_HEALTH, FINDING_BAD, CODE(node_not_ready), "node %s is %s",
 			node->name, state);
-	if (!is(node, "ok"))
+	if (!node_is(node, NODE_OK))
 		check_add(check, FOR_DOCTOR, FINDING_WARN, CODE(node_not_ready), "%s", state);
 	if (check_add(check, FOR_DOCTOR, FINDING_OK, CODE(ok), "%s, %s", state, node->raft_role))
 		check->list->count = first + 1;
@@ -237,7 +234,7 @@ void check_node_service(struct check *check, const Pxe__NodeStatus *node)
 {
 	Pxe__ServiceMacLack lack = node->service_mac_lack;
 
-	if (node->witness || node->segment[0] != '\0' || !is(node, "ok"))
+	if (node->witness || node->segment[0] != '\0' || !node_is(node, NODE_OK))
 		return;
 	check_about(check, "node", node->name);
 	if (!node->can_hold)

@@ -6,6 +6,7 @@
 #include "proto/diag/codes/cluster.h"
 #include "proto/diag/codes/general.h"
 #include "proto/diag/codes/network.h"
+#include "proto/finding/node_state.h"
 #include "proto/msg/msg_ip.h"
 
 #define POOL_NEARLY_FULL 90u /* per cent */
@@ -33,7 +34,7 @@ static const char *quorum_remedy(const Pxe__Status *status, char ret_text[REMEDY
 		return ret_text;
 	}
 	for (size_t i = 0; i < status->n_nodes; i++)
-		if (!status->nodes[i]->witness && strcmp(status->nodes[i]->state, "down") != 0)
+		if (!status->nodes[i]->witness && !node_is(status->nodes[i], NODE_DOWN))
 			return ". Restore the nodes or the links to them. Only if they are "
 			       "permanently lost, run on one surviving node: pxectl cluster recover";
 	return ". Restore the nodes or the links to them. Only if all but witnesses are permanently "
@@ -44,7 +45,7 @@ static bool is_stalled_itself(const Pxe__Status *status)
 {
 	for (size_t i = 0; i < status->n_nodes; i++)
 		if (strcmp(status->nodes[i]->name, status->node) == 0)
-			return strcmp(status->nodes[i]->state, "stalled") == 0;
+			return node_is(status->nodes[i], NODE_STALLED);
 	return false;
 }
 
@@ -108,7 +109,7 @@ static void check_versions(struct check *check)
 	check_about(check, "versions", "");
 	for (size_t i = 0; i < check->status->n_nodes; i++) {
 		const Pxe__NodeStatus *node = check->status->nodes[i];
-		if (node->version[0] == '\0' || strcmp(node->state, "down") == 0)
+		if (node->version[0] == '\0' || node_is(node, NODE_DOWN))
 			continue;
 		if (first != NULL && strcmp(first, node->version) != 0) {
 			check_add(check, FOR_DOCTOR, FINDING_OK, CODE(ok),
@@ -320,7 +321,7 @@ void finding_list(const Pxe__Status *status, enum finding_report report,
 		.facts = facts,
 		.list = list,
 		.report = report,
-		.has_quorum = strcmp(status->health, "no quorum") != 0};
+		.has_quorum = !cluster_is(status, CLUSTER_NO_QUORUM)};
 	bool is_out = finding_is_out(status);
 
 	/* A node that waits for the conversion has no other warning. */

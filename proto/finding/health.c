@@ -7,6 +7,7 @@
 #include "proto/diag/codes/cluster.h"
 #include "proto/diag/codes/general.h"
 #include "proto/diag/codes/image.h"
+#include "proto/finding/node_state.h"
 
 #include <jansson.h>
 #include <string.h>
@@ -48,7 +49,7 @@ bool health_of(const Pxe__Status *status, struct findings *reasons)
 				PXE_VERSION);
 		return false;
 	}
-	if (strcmp(status->health, "healthy") == 0)
+	if (cluster_is(status, CLUSTER_HEALTHY))
 		return status->ready || !has_sole_copy;
 	add_warnings(status, CODE_NAME(node_healing), FINDING_BAD, reasons);
 	if (reasons->count == 0) /* a node without a state knows nothing of the others */

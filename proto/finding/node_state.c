@@ -1,6 +1,5 @@
 #include "proto/finding/node_state.h"
 
-#include "proto/base/array.h"
 #include "proto/base/strbuf.h"
 
 #include <string.h>
@@ -10,19 +9,42 @@
 #define COMMIT_LAG_MS 1500
 
 #define NODE_STATE_ROW(id, name, is_healthy, serves, commits) {name, is_healthy, serves, commits},
-static const struct node_class classes[] = {NODE_STATES(NODE_STATE_ROW)};
+static const struct node_class classes[] = {NODE_STATES(NODE_STATE_ROW){.name = "unknown"}};
 
-const char *node_state_name(enum node_state state)
+char *node_state_name(enum node_state state)
 {
-	return classes[state].name;
+	return (char *)(uintptr_t)classes[state].name;
+}
+
+char *cluster_health_name(enum cluster_health health)
+{
+	static char names[][12] = {"healthy", "degraded", "no quorum", "removed"};
+
+	return names[health];
+}
+
+bool node_is(const Pxe__NodeStatus *node, enum node_state state)
+{
+	return strcmp(node->state, classes[state].name) == 0;
+}
+
+bool node_votes(const Pxe__NodeStatus *node)
+{
+	return strcmp(node->raft_role, "learner") != 0;
+}
+
+bool cluster_is(const Pxe__Status *status, enum cluster_health health)
+{
+	return strcmp(status->health, cluster_health_name(health)) == 0;
 }
 
 struct node_class node_class_of(const Pxe__NodeStatus *node)
 {
-	for (size_t i = 0; i < ARRAY_COUNT(classes); i++)
-		if (strcmp(classes[i].name, node->state) == 0)
-			return classes[i];
-	return (struct node_class){.name = node->state};
+	enum node_state state = 0;
+
+	while (state < NODE_UNKNOWN && !node_is(node, state))
+		state++;
+	return classes[state];
 }
 
 char *node_conditions_text(const Pxe__NodeStatus *node, char ret_text[NODE_CONDITIONS_BYTES])
@@ -60,7 +82,7 @@ bool node_commits_without(const Pxe__NodeStatus *node, const char *without)
 		if (strcmp(node->bad_links[i], without) != 0)
 			return false;
 	return node_class_of(node).commits && !node->differs && node->lag_ms < COMMIT_LAG_MS &&
-	       strcmp(node->name, without) != 0 && strcmp(node->raft_role, "learner") != 0;
+	       strcmp(node->name, without) != 0 && node_votes(node);
 }
 
 bool node_others_commit(const Pxe__Status *status, const char *without)
@@ -68,28 +90,34 @@ bool node_others_commit(const Pxe__Status *status, const char *without)
 	unsigned voters = 0, others = 0;
 
 	for (size_t i = 0; i < status->n_nodes; i++) {
-		voters += strcmp(status->nodes[i]->raft_role, "learner") != 0;
+		voters += node_votes(status->nodes[i]);
 		others += node_commits_without(status->nodes[i], without);
 	}
 	return others > voters / 2;
 }
 
+struct node_voters node_other_voters(const Pxe__Status *status, const Pxe__NodeStatus *node)
+{
+	struct node_voters voters = {0};
+
+	for (size_t i = 0; i < status->n_nodes; i++) {
+		const Pxe__NodeStatus *other = status->nodes[i];
+
+		if (other == node || !node_votes(other))
+			continue;
+		voters.count++;
+		if (node_is(other, NODE_DOWN) || node_is(other, NODE_STALLED))
+			voters.down = other;
+		else
+			voters.up++;
+	}
+	return voters;
+}
+
 const Pxe__NodeStatus *node_blocks_leaving(
 	const Pxe__Status *status, const Pxe__NodeStatus *leaving)
 {
-	const Pxe__NodeStatus *down = NULL;
-	unsigned voters = 0, up = 0;
+	const struct node_voters others = node_other_voters(status, leaving);
 
-	for (size_t i = 0; i < status->n_nodes; i++) {
-		const Pxe__NodeStatus *node = status->nodes[i];
-
-		if (node == leaving || strcmp(node->raft_role, "learner") == 0)
-			continue;
-		voters++;
-		if (strcmp(node->state, "down") == 0 || strcmp(node->state, "stalled") == 0)
-			down = node;
-		else
-			up++;
-	}
-	return up > voters / 2 || strcmp(leaving->raft_role, "learner") == 0 ? NULL : down;
+	return others.up > others.count / 2 || !node_votes(leaving) ? NULL : others.down;
 }

@@ -10,24 +10,27 @@
 
 #include <stdbool.h>
 
-/* X(identifier, NodeStatus.state, is_healthy, serves, commits) */
+/* X(identifier, NodeStatus.state, is_healthy, serves, commits). A node has the first state that applies. */
 #define NODE_STATES(X)                                                                             \
-	X(OK, "ok", true, true, true)                                                              \
-	X(STANDBY, "standby", true, true, true)                                                    \
-	X(DRAINING, "draining", true, true, true)                                                  \
-	X(JOINING, "joining", true, true, false)                                                   \
 	X(REMOVING, "removing", true, true, false)                                                 \
-	X(BEHIND, "behind", false, true, false)                                                    \
-	X(HALF_CONNECTED, "half connected", false, true, true)                                     \
-	X(ISOLATED, "isolated", false, true, false)                                                \
-	X(STOPPING, "stopping", false, true, false)                                                \
-	X(NOT_SERVING, "not serving", false, false, false)                                         \
+	X(REMOVED, "removed", false, false, false)                                                 \
 	X(STALLED, "stalled", false, false, false)                                                 \
 	X(DOWN, "down", false, false, false)                                                       \
-	X(REMOVED, "removed", false, false, false)
+	X(STOPPING, "stopping", false, true, false)                                                \
+	X(NOT_SERVING, "not serving", false, false, false)                                         \
+	X(ISOLATED, "isolated", false, true, false)                                                \
+	X(HALF_CONNECTED, "half connected", false, true, true)                                     \
+	X(BEHIND, "behind", false, true, false)                                                    \
+	X(JOINING, "joining", true, true, false)                                                   \
+	X(DRAINING, "draining", true, true, true)                                                  \
+	X(STANDBY, "standby", true, true, true)                                                    \
+	X(OK, "ok", true, true, true)
 
 #define NODE_STATE_ENUM(id, name, is_healthy, serves, commits) NODE_##id,
-enum node_state { NODE_STATES(NODE_STATE_ENUM) };
+/* NODE_UNKNOWN is a state of a later release. It is in none of the classes. */
+enum node_state { NODE_STATES(NODE_STATE_ENUM) NODE_UNKNOWN };
+
+enum cluster_health { CLUSTER_HEALTHY, CLUSTER_DEGRADED, CLUSTER_NO_QUORUM, CLUSTER_REMOVED };
 
 #define NODE_BEHIND_MS 5000 /* a node that lags for so long is "behind" */
 
@@ -38,8 +41,12 @@ struct node_class {
 	bool commits; /* if it has a vote, it counts for a quorum, except over its bad links */
 };
 
-const char *node_state_name(enum node_state state);
-/* A state of a later release, which this one does not know, is good for nothing. */
+/* Messages carry states, roles and the health as the texts that JSON shows. Only these functions know them. */
+char *node_state_name(enum node_state state);
+char *cluster_health_name(enum cluster_health health);
+bool node_is(const Pxe__NodeStatus *node, enum node_state state);
+bool node_votes(const Pxe__NodeStatus *node);
+bool cluster_is(const Pxe__Status *status, enum cluster_health health);
 struct node_class node_class_of(const Pxe__NodeStatus *node);
 #define NODE_CONDITIONS_BYTES 200
 /* Returns the codes of its conditions, such as "firewall, stands_aside on vlan30", or "". */
@@ -52,6 +59,11 @@ bool node_is_out_of_service(const Pxe__NodeStatus *node);
 bool node_commits_without(const Pxe__NodeStatus *node, const char *without);
 /* Is that true of a majority of all voters? */
 bool node_others_commit(const Pxe__Status *status, const char *without);
+struct node_voters {
+	unsigned count, up;
+	const Pxe__NodeStatus *down; /* one that is down or stalled; NULL: none is */
+};
+struct node_voters node_other_voters(const Pxe__Status *status, const Pxe__NodeStatus *node);
 /* A voter stops voting only if most of the remaining ones run. Returns one that is down if too few
  * do, or NULL. */
 const Pxe__NodeStatus *node_blocks_leaving(

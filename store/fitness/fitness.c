@@ -55,13 +55,13 @@ uint64_t fitness_conditions_of_member(const Pxe__Member *member)
 	       CONDITION_IF(member->draining, DRAINING) | CONDITION_IF(member->removing, REMOVING);
 }
 
-bool fitness_can_succeed(struct fitness other, struct fitness node)
+bool fitness_can_succeed(struct fitness other, enum fitness_rank rank)
 {
 	const bool has_fault = fitness_is(other, FITNESS_YIELDS | FITNESS_AVOIDED) ||
 			       other.rank >= FITNESS_FAILING;
 
 	return !fitness_is(other, FITNESS_ABSENT | FITNESS_DRAINS | FITNESS_STALLED) &&
-	       (!has_fault || other.rank <= node.rank);
+	       (!has_fault || other.rank <= rank);
 }
 
 void fitness_others_add(struct fitness_others *others, struct fitness other)

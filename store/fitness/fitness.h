@@ -101,8 +101,14 @@ static inline bool fitness_is_in_service(struct fitness node)
 	return fitness_takes_machines(node) && node.rank < FITNESS_FAILING;
 }
 
-/* Can `other` take over from `node` before an operator stops that one? */
-bool fitness_can_succeed(struct fitness other, struct fitness node);
+/* The node as the machines see it that relays bring to it. */
+static inline struct fitness fitness_through_relays(struct fitness node)
+{
+	return fitness_of(node.conditions & ~CONDITION_BIT(REMOTE));
+}
+
+/* Can `other` take over the machines of a node of this rank? */
+bool fitness_can_succeed(struct fitness other, enum fitness_rank rank);
 
 /* The best ranks among the other nodes that a node hears on one interface. */
 struct fitness_others {

@@ -370,8 +370,8 @@ void replica_send_transfers(struct replica *replica, uint64_t to, const Pxe__Tra
 /* The last word of a process that cannot go on: all members hear why, cut to REPLICA_ENDED_BYTES, and
  * take over at once. Reads nothing from the disk. */
 void replica_tell_end(struct replica *replica, const char *why);
-/* Leader: hand over before an orderly stop. */
-void replica_step_down(struct replica *replica);
+/* Leader: hand over before an orderly stop. Returns false if no other voter can lead. */
+bool replica_step_down(struct replica *replica);
 /* Proposals that still wait are told REPLICA_UNKNOWN. The uv handles are closed when the loop has
  * run once more. */
 void replica_close(struct replica *replica);

@@ -37,7 +37,7 @@ static unsigned duty_propose(struct replica *r, struct duty_commands *commands, 
 	return taken;
 }
 
-void replica_duty_hand_over(struct replica *r, enum duty_heir worst)
+bool replica_duty_hand_over(struct replica *r, enum duty_heir worst)
 {
 	struct duty_view view;
 	Pxe__PeerStatus own;
@@ -46,6 +46,7 @@ void replica_duty_hand_over(struct replica *r, enum duty_heir worst)
 	for (enum duty_heir wanted = DUTY_HEIR_GOOD; wanted <= worst && heir == 0; wanted++)
 		heir = duty_conf_heir(&view, wanted);
 	replica_raft_hand_over(r, heir);
+	return heir != 0;
 }
 
 static void duty_change_conf(struct replica *r, const struct raft_conf *conf)
@@ -173,11 +174,10 @@ void replica_duty_tick(struct replica *r)
 	}
 }
 
-void replica_step_down(struct replica *r)
+bool replica_step_down(struct replica *r)
 {
 	assert(r != NULL);
 	replica_see_time(r);
 	r->transfer_ms = 0; /* it was asked for: no matter when it was last tried */
-	/* Nobody to hand over to, or not the leader: nothing to do. */
-	replica_duty_hand_over(r, DUTY_HEIR_SERVES);
+	return replica_duty_hand_over(r, DUTY_HEIR_SERVES);
 }

@@ -1020,8 +1020,8 @@ void replica_sight(const struct replica *r, struct duty_view *ret_view, Pxe__Pee
 /* replica_duty.c */
 void replica_duty_tick(struct replica *r);
 /* To the best of the voters that are alive, at most once a second; must: also to one that is
- * draining or whose disk is nearly full. */
-void replica_duty_hand_over(struct replica *r, enum duty_heir worst);
+ * draining or whose disk is nearly full. Returns false if there is no such voter. */
+bool replica_duty_hand_over(struct replica *r, enum duty_heir worst);
 
 /* replica_fresh.c */
 /* The wall clock has run ahead of ours since the last tick: the machine slept, and our clock with

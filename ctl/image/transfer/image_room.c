@@ -5,6 +5,7 @@
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/diag/codes/image.h"
+#include "proto/finding/node_state.h"
 
 #include <string.h>
 
@@ -75,7 +76,7 @@ static int judge(const struct ctl *ctl, const Pxe__Status *status, uint64_t need
 		return CTL_OK;
 	for (size_t i = 0; i < status->n_nodes; i++) {
 		const Pxe__NodeStatus *node = status->nodes[i];
-		if (!node->witness && strcmp(node->state, "ok") == 0 && node->free_bytes >= needed)
+		if (!node->witness && node_is(node, NODE_OK) && node->free_bytes >= needed)
 			other = node;
 	}
 	return ctl_fail_as(ctl, CTL_REFUSED,

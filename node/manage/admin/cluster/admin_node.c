@@ -14,16 +14,6 @@ static const char *name_of(const struct admin *admin, uint64_t id)
 	return member != NULL ? member->name : "no node";
 }
 
-/* Another one that could lead. */
-static bool has_heir(const struct replica_view *view)
-{
-	for (unsigned i = 0; i < view->member_count; i++)
-		if (view->member[i].id != view->self && view->member[i].voter &&
-			view->member[i].live)
-			return true;
-	return false;
-}
-
 void admin_on_step_down(
 	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request)
 {
@@ -38,14 +28,13 @@ void admin_on_step_down(
 			name_of(admin, view.leader));
 		return;
 	}
-	if (!has_heir(&view)) {
+	if (!replica_step_down(admin->config.replica)) {
 		admin_reply_as(admin, client, PXE__ADMIN_STATUS__ADMIN_NO, CODE(no_successor),
-			"no other voter is reachable to take over as leader from %s",
+			"no other voter can take over as leader from %s",
 			name_of(admin, admin->config.self));
 		return;
 	}
 	log_info("transferring leadership at the request of %s", client->user);
-	replica_step_down(admin->config.replica);
 	done.revision = model_revision(admin_model(admin));
 	admin_reply_body(admin, client, &done.base);
 }

@@ -2,9 +2,9 @@
  * what is wrong. What the members say is 100 ms old; while an address moves nothing is wrong. */
 #include "node/manage/admin/server/admin_impl.h"
 
+#include "node/manage/admin/status/admin_successor.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
-#include "store/model/lookup/lookup_ip6.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -12,48 +12,6 @@
 #define SERVICE_LATE_MS 5000u /* longer than any take-over between nodes that live */
 
 /* ---- what is wrong */
-
-static const char *why_not(const struct model *model, const struct replica_member_view *member,
-	const Pxe__Member *record, const Pxe__Place *place)
-{
-	if (member != NULL && replica_has_fault(member))
-		return "is stalled";
-	if (member == NULL || !member->live)
-		return "is down";
-	if (record->removing)
-		return "is being removed";
-	if (member->status.stopping)
-		return "is stopping";
-	if ((member->status.barred_additional_slots & 1u << place->slot) != 0)
-		return "cannot serve its subnet";
-	if ((member->status.barred_slots & 1u << place->slot) != 0)
-		return "is on another segment";
-	if (member->status.ip6_disabled && place->ip.len == IP_BYTES_MAX)
-		return "has IPv6 disabled";
-	if (place->ip.len == IP_BYTES_MAX && !model_serves_ip6(model, record))
-		return "serves no IPv6 subnet";
-	return member->status.can_hold ? "is about to take it over"
-				       : "cannot own one (see its log)";
-}
-
-static void tell_nobody(const struct model *model, const struct replica_view *view,
-	const Pxe__Place *place, char *text, size_t text_bytes)
-{
-	const Pxe__Member *members[MODEL_MEMBERS_MAX];
-	size_t count = model_members(model, members, MODEL_MEMBERS_MAX);
-	char why[240];
-	struct strbuf list = strbuf_over(why, sizeof why);
-
-	for (size_t i = 0; i < count; i++) {
-		if (members[i]->role == PXE__MEMBER_ROLE__MEMBER_FULL) {
-			strbuf_item(&list, ", ", "%.40s %s", members[i]->name,
-				why_not(model, admin_view_of(view, members[i]->id), members[i],
-					place));
-		}
-	}
-	snprintf(text, text_bytes, "no node owns it: %s",
-		why[0] == '\0' ? "no node is serving" : why);
-}
 
 static bool holds(const struct replica_member_view *member, const Pxe__Place *place)
 {
@@ -75,7 +33,14 @@ static void judge(const struct model *model, const struct replica_view *view,
 		snprintf(text, 300, "%.60s and %.60s both have it; see the logs of both",
 			address->held_by[0], address->held_by[1]);
 	} else if (place->holder == 0) {
-		tell_nobody(model, view, place, text, 300);
+		const struct admin_work work = {.rank = FITNESS_FENCED, .place = place};
+		char reasons[280];
+		struct strbuf why = strbuf_over(reasons, sizeof reasons);
+
+		snprintf(text, 300, "no node owns it: %s",
+			admin_has_successor(model, view, work, &why)
+				? "one is about to take it over"
+				: reasons);
 	} else if (holder != NULL && holder->live && !holds(holder, place) &&
 		   age_ms >= SERVICE_LATE_MS) {
 		snprintf(text, 300,

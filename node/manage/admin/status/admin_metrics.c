@@ -5,6 +5,7 @@
 #include "proto/base/array.h"
 #include "proto/base/text.h"
 #include "proto/base/version.h"
+#include "proto/finding/node_state.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/wording/once_text.h"
 #include "store/model/lookup/lookup_ip6.h"
@@ -84,7 +85,7 @@ static void put_cluster(FILE *out, const Pxe__Status *status)
 			"dhcp", status->dhcp, "version", PXE_VERSION),
 		1);
 	put_gauge(out, "quorum", "1 if the cluster has a quorum.",
-		strcmp(status->health, "healthy") == 0 || strcmp(status->health, "degraded") == 0);
+		cluster_is(status, CLUSTER_HEALTHY) || cluster_is(status, CLUSTER_DEGRADED));
 	put_gauge(out, "voters", "Voting nodes.", status->voters);
 	put_gauge(out, "voters_up", "Voting nodes that are reachable.", status->voters_up);
 	put_gauge(out, "raft_term", "Current Raft term.", status->term);
@@ -171,10 +172,10 @@ static void put_nodes(FILE *out, const Pxe__Status *status)
 		put_head(out, metrics[m].name, "gauge", metrics[m].help);
 		for (size_t i = 0; i < status->n_nodes; i++) {
 			const Pxe__NodeStatus *node = status->nodes[i];
-			const uint64_t values[] = {strcmp(node->state, "down") != 0, node->behind,
+			const uint64_t values[] = {!node_is(node, NODE_DOWN), node->behind,
 				node->images > node->images_held ? node->images - node->images_held
 								 : 0,
-				strcmp(node->state, "stalled") == 0, node->n_bad_links,
+				node_is(node, NODE_STALLED), node->n_bad_links,
 				node->lag_ms / 1000};
 			put_sample(out, metrics[m].name, LABELS("node", node->name), values[m]);
 		}

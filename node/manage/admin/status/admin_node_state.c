@@ -4,6 +4,7 @@
 #include "node/manage/admin/server/admin_rollback.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
+#include "store/model/lookup/lookup_interface.h"
 
 #define HUNG_MS 3000 /* by then the connection to a host that has died is closed */
 
@@ -131,7 +132,7 @@ static const Pxe__Member *find_listener(const struct subject *subject)
 	return NULL;
 }
 
-/* ---- states */
+/* ---- causes */
 
 static const Pxe__PeerStatus *own_status(const struct replica_view *view)
 {
@@ -170,81 +171,119 @@ static void explain_silence(struct subject *subject)
 	}
 }
 
-static enum node_state state_of_fault(struct subject *subject)
+static void add_cause(struct subject *subject, struct admin_fault_text text)
 {
-	Pxe__NodeFault fault = subject->seen->status.fault;
-	struct admin_fault_text text = admin_fault_text(fault);
-
-	subject->node->disk_stalled = fault == PXE__NODE_FAULT__NODE_FAULT_WRITES ||
-				      fault == PXE__NODE_FAULT__NODE_FAULT_READS;
-	strbuf_add(&subject->cause, text.cause);
+	strbuf_item(&subject->cause, ", ", "%s", text.cause);
 	set_remedy(subject, text.remedy);
-	return NODE_STALLED;
 }
 
-/* From the most to the least serious. */
-static enum node_state state_of(struct subject *subject, const Pxe__Member *member, bool is_removed)
+/* The other conditions that fence a node have findings of their own. */
+static const struct admin_fault_text fence_texts[CONDITIONS_MAX] = {
+	[CONDITION_CONVERTING] = {"its state is not converted yet", "Run on it: pxectl health"},
+	[CONDITION_HEALING] = {"its database was damaged",
+		"It copies the state as soon as enough other nodes run. Check its disk"},
+	[CONDITION_ROLLED_BACK] = {"its disk was rolled back to an older state",
+		"It catches up as soon as the cluster has a leader"},
+};
+
+static void explain_state(struct subject *subject, enum node_state state)
 {
 	const struct replica_member_view *seen = subject->seen;
-	const Pxe__PeerStatus *status = &seen->status;
 
-	/* An orderly removal needs the node, and the quorum counts on it until then. */
-	if (member->removing &&
-		(member->forced || !seen->voter || (seen->live && !replica_has_fault(seen))))
-		return NODE_REMOVING;
-	if (is_removed)
-		return NODE_REMOVED;
-	if (replica_has_fault(seen))
-		return state_of_fault(subject);
-	find_bad_links(subject);
-	if (!seen->live) {
+	if (state == NODE_STALLED) {
+		add_cause(subject, admin_fault_text(seen->status.fault));
+		subject->node->disk_stalled =
+			seen->status.fault == PXE__NODE_FAULT__NODE_FAULT_WRITES ||
+			seen->status.fault == PXE__NODE_FAULT__NODE_FAULT_READS;
+	} else if (state == NODE_DOWN) {
 		explain_silence(subject);
-		return NODE_DOWN;
-	}
-	if (status->stopping)
-		return NODE_STOPPING;
-	if (FITNESS_HAS(seen->fitness, CONVERTING)) {
-		strbuf_item(&subject->cause, ", ", "its state is not converted yet");
-		set_remedy(subject, "Run on it: pxectl health");
-		return NODE_NOT_SERVING;
-	}
-	if (subject->node->healing) {
-		strbuf_item(&subject->cause, ", ", "its database was damaged");
-		set_remedy(subject,
-			"It copies the state as soon as enough other nodes run. Check its disk");
-		return NODE_NOT_SERVING;
-	}
-	if (subject->node->rolled_back) {
-		strbuf_item(&subject->cause, ", ", "its disk was rolled back to an older state");
-		set_remedy(subject, "It catches up as soon as the cluster has a leader");
-		return NODE_NOT_SERVING;
-	}
-	if (FITNESS_HAS(seen->fitness, CLONE) || FITNESS_HAS(seen->fitness, PORT_IN_USE))
-		return NODE_NOT_SERVING;
-	if (subject->node->isolated && status->owed == 0)
-		return NODE_ISOLATED;
-	if (subject->node->n_bad_links > 0)
-		return NODE_HALF_CONNECTED;
-	if (status->differs || status->owed != 0)
-		return NODE_NOT_SERVING;
-	if (seen->lag_ms >= NODE_BEHIND_MS) {
+	} else if (state == NODE_BEHIND) {
 		strbuf_printf(&subject->cause, "it has not applied a change that was made %s ago",
 			TEXT_DURATION_SHORT(seen->lag_ms / 1000 * 1000));
 		set_remedy(subject, "Check its disk and network");
-		return NODE_BEHIND;
 	}
-	if (!seen->voter && model_member_votes(subject->model, member))
-		return NODE_JOINING;
-	if (member->draining)
-		return NODE_DRAINING;
-	const bool is_ready =
-		subject->node->remote ||
-		(fitness_takes_machines(seen->fitness) && !FITNESS_HAS(seen->fitness, ISOLATED));
+	for (unsigned bit = 0; state == NODE_NOT_SERVING && bit < CONDITIONS_MAX; bit++)
+		if (fence_texts[bit].cause != NULL && (seen->fitness.conditions >> bit & 1) != 0)
+			add_cause(subject, fence_texts[bit]);
+}
 
-	if (member->standby && is_ready)
-		return NODE_STANDBY;
-	return is_ready || member->role == PXE__MEMBER_ROLE__MEMBER_WITNESS ? NODE_OK
-									    : NODE_NOT_SERVING;
+/* ---- conditions and the state */
+
+static void add_conditions(uint64_t conditions, const char *interface,
+	struct admin_node_texts *texts, Pxe__NodeStatus *node)
+{
+	for (; conditions != 0 && node->n_conditions < ADMIN_CONDITIONS_MAX;
+		conditions &= conditions - 1) {
+		const struct condition_row *row =
+			fitness_row((enum condition)__builtin_ctzll(conditions));
+		Pxe__NodeCondition *shown = &texts->conditions[node->n_conditions];
+
+		pxe__node_condition__init(shown);
+		shown->code = (char *)(uintptr_t)row->code;
+		shown->interface = (char *)(uintptr_t)interface;
+		shown->text = (char *)(uintptr_t)row->meaning;
+		shown->fault = row->rank != FITNESS_BACKUP && (row->effects & FITNESS_PLANNED) == 0;
+		shown->out_of_service =
+			shown->fault &&
+			(row->rank >= FITNESS_FAILING || (row->effects & FITNESS_ABSENT) != 0);
+		node->conditions[node->n_conditions++] = shown;
+	}
+}
+
+void admin_node_fill_conditions(const struct model *model, const struct replica_member_view *seen,
+	struct admin_node_texts *texts, Pxe__NodeStatus *node)
+{
+	static char down[] = "down";
+	const struct model_interfaces additional = model_interfaces(model);
+
+	node->conditions = texts->condition_list;
+	node->rank = down;
+	if (!seen->live && !replica_has_fault(seen))
+		return;
+	node->rank = (char *)(uintptr_t)fitness_rank_name(seen->fitness.rank);
+	node->in_service = fitness_is_in_service(seen->fitness);
+	add_conditions(seen->fitness.conditions, "", texts, node);
+	if (FITNESS_HAS(seen->fitness, WITNESS) || FITNESS_HAS(seen->fitness, STARTING))
+		return;
+	for (size_t i = 0; i < additional.count; i++)
+		add_conditions(replica_fitness_on(seen, additional.name[i]).conditions &
+				       ~CONDITIONS_OF_NODE,
+			additional.name[i], texts, node);
+}
+
+/* The conditions of a node that is down are outdated, so its state precedes those that they cause. */
+static enum node_state state_of(const struct subject *subject, const Pxe__Member *member)
+{
+	const struct replica_member_view *seen = subject->seen;
+	const struct fitness fitness = fitness_through_relays(seen->fitness);
+	const bool is_witness = FITNESS_HAS(fitness, WITNESS);
+	const bool is_stalled = replica_has_fault(seen);
+	const bool is_ready =
+		is_witness || (fitness_takes_machines(fitness) && !FITNESS_HAS(fitness, ISOLATED));
+	const bool applies[] = {
+		/* An orderly removal needs the node, and the quorum counts on it until then. */
+		[NODE_REMOVING] = member->removing &&
+				  (member->forced || !seen->voter || (seen->live && !is_stalled)),
+		[NODE_REMOVED] = seen->live && FITNESS_HAS(fitness, REMOVED),
+		[NODE_STALLED] = is_stalled,
+		[NODE_DOWN] = !seen->live,
+		[NODE_STOPPING] = FITNESS_HAS(fitness, STOPPING),
+		[NODE_NOT_SERVING] =
+			fitness_of(fitness.conditions & ~CONDITION_BIT(WITNESS)).rank ==
+			FITNESS_FENCED,
+		[NODE_ISOLATED] = subject->node->isolated,
+		[NODE_HALF_CONNECTED] = subject->node->n_bad_links > 0,
+		[NODE_BEHIND] = seen->lag_ms >= NODE_BEHIND_MS,
+		[NODE_JOINING] = !seen->voter && model_member_votes(subject->model, member),
+		[NODE_DRAINING] = member->draining,
+		[NODE_STANDBY] = is_ready && member->standby,
+		[NODE_OK] = is_ready,
+	};
+
+	for (enum node_state state = 0; state < NODE_UNKNOWN; state++)
+		if (applies[state])
+			return state;
+	return NODE_NOT_SERVING;
 }
 
 static const char *role_of(const struct subject *subject, const Pxe__Member *member)
@@ -257,7 +296,7 @@ static const char *role_of(const struct subject *subject, const Pxe__Member *mem
 }
 
 void admin_node_state_fill(const struct model *model, const struct replica_view *view,
-	const struct replica_member_view *seen, bool is_removed, struct admin_node_texts *texts,
+	const struct replica_member_view *seen, struct admin_node_texts *texts,
 	Pxe__NodeStatus *node)
 {
 	const Pxe__Member *member = model_member(model, seen->id);
@@ -277,6 +316,11 @@ void admin_node_state_fill(const struct model *model, const struct replica_view 
 	node->rolled_back = admin_is_rolled_back(seen) && !node->healing;
 	node->remote = seen->status.is_routed && admin_segment_is_off(model, &seen->status);
 	node->lag_ms = seen->lag_ms;
-	admin_conditions_fill(model, seen, &texts->conditions, node);
-	node->state = (char *)(uintptr_t)node_state_name(state_of(&subject, member, is_removed));
+	admin_node_fill_conditions(model, seen, texts, node);
+	if (!replica_has_fault(seen) && !member->removing)
+		find_bad_links(&subject);
+	const enum node_state state = state_of(&subject, member);
+
+	explain_state(&subject, state);
+	node->state = node_state_name(state);
 }

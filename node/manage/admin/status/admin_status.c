@@ -2,6 +2,7 @@
  * images, and what an operator should look after. */
 #include "node/manage/admin/status/admin_status_impl.h"
 
+#include "node/manage/admin/status/admin_successor.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
@@ -12,7 +13,6 @@
 #include "proto/finding/health.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/msg/msg_settings.h"
-#include "store/leader/duty_place.h"
 #include "store/model/lookup/lookup_copies.h"
 #include "store/model/lookup/lookup_ip6.h"
 #include "store/model/state/levels.h"
@@ -192,22 +192,6 @@ static void add_isolation(const struct admin *admin, const struct replica_member
 	}
 }
 
-static bool can_another_own(const struct status *status, uint64_t id, ProtobufCBinaryData ip)
-{
-	const struct model *model = admin_model(status->admin);
-	const Pxe__Place *place = model_place(model, ip.data, ip.len);
-
-	for (unsigned i = 0; place != NULL && i < status->view.member_count; i++) {
-		const struct replica_member_view *other = &status->view.member[i];
-		const Pxe__Member *member = model_member(model, other->id);
-		if (other->id != id && other->live && member != NULL &&
-			!fitness_is(other->fitness, FITNESS_DRAINS | FITNESS_ENDS) &&
-			!duty_place_is_barred(model, member, &other->status, place))
-			return true;
-	}
-	return false;
-}
-
 static void add_held(struct status *status, const struct replica_member_view *view, size_t n)
 {
 	Pxe__NodeStatus *node = &status->nodes[n];
@@ -217,9 +201,6 @@ static void add_held(struct status *status, const struct replica_member_view *vi
 	node->held_ip = status->held_ip[n];
 	node->n_held_ip = admin_service_held(
 		admin_model(status->admin), view->status.held_slots, status->held_ip[n]);
-	for (size_t i = 0; i < node->n_held_ip; i++)
-		if (!can_another_own(status, view->id, node->held_ip[i]))
-			node->sole_ip = node->held_ip[i];
 	node->disk_full = view->status.disk_full;
 	node->can_hold = view->status.can_hold;
 	node->off_segment =
@@ -270,8 +251,8 @@ static void add_node(struct status *status, unsigned i)
 			       ? status->view.commit - node->applied
 			       : 0;
 	add_isolation(status->admin, view, member, node);
-	admin_node_state_fill(admin_model(status->admin), &status->view, view,
-		self && admin_is_removed(status->admin), &status->node_texts[n], node);
+	admin_node_state_fill(
+		admin_model(status->admin), &status->view, view, &status->node_texts[n], node);
 	node->dhcp_per_s = view->live ? view->status.dhcp_per_s : 0;
 	node->boots = view->live ? view->status.boots : 0;
 	node->sole_copy = admin_copies_sole(
@@ -293,6 +274,10 @@ static void add_node(struct status *status, unsigned i)
 		(ProtobufCBinaryData){sizeof view->digest, (uint8_t *)(uintptr_t)view->digest};
 	node->digest_index = view->digest_index;
 	add_held(status, view, n);
+	admin_successor_fill(admin_model(status->admin), &status->view, view,
+		strbuf_over(status->node_texts[n].no_successor,
+			sizeof status->node_texts[n].no_successor),
+		node);
 	status->node_list[n] = node;
 	status->message.n_nodes++;
 }
@@ -458,24 +443,20 @@ static void fill_head(struct status *status)
 	status->message.time_offset_ms = real_time_offset_ms(model_real_time(model));
 }
 
-static char healthy[] = "healthy", degraded[] = "degraded";
-
 /* The health of the nodes, without regard to Status.problems. */
-static char *health_of_nodes(const struct status *status)
+static enum cluster_health health_of_nodes(const struct status *status)
 {
-	static char none[] = "no quorum", removed[] = "removed";
+	bool is_healthy = !replica_is_suspended(&status->view) && !status->view.refusing;
 
 	if (admin_is_removed(status->admin))
-		return removed;
+		return CLUSTER_REMOVED;
 	if (!status->view.has_quorum)
-		return none;
+		return CLUSTER_NO_QUORUM;
 	for (size_t i = 0; i < status->message.n_nodes; i++)
-		if (!node_class_of(&status->nodes[i]).is_healthy)
-			return degraded;
+		is_healthy = is_healthy && node_class_of(&status->nodes[i]).is_healthy;
 	for (size_t i = 0; i < status->service.count; i++)
-		if (status->service.problem[i][0] != '\0')
-			return degraded;
-	return replica_is_suspended(&status->view) || status->view.refusing ? degraded : healthy;
+		is_healthy = is_healthy && status->service.problem[i][0] == '\0';
+	return is_healthy ? CLUSTER_HEALTHY : CLUSTER_DEGRADED;
 }
 
 static int compare_members(const void *a, const void *b)
@@ -511,7 +492,9 @@ static void fill(struct status *status)
 	admin_service_fill(model, &status->view, status->message.cluster_ms, &status->service);
 	status->message.service = status->service.list;
 	status->message.n_service = status->service.count;
-	status->message.health = health_of_nodes(status);
+	const enum cluster_health health = health_of_nodes(status);
+
+	status->message.health = cluster_health_name(health);
 	admin_status_find_clones(status);
 	add_level(status);
 	add_foreign(status);
@@ -533,18 +516,15 @@ static void fill(struct status *status)
 	report_stale_hosts_files(status);
 	const bool awaits_copy = warn_of_sole_images(status);
 	admin_status_find_problems(status);
-	for (size_t i = 0; i < status->message.n_nodes; i++)
-		admin_conditions_find_successor(&status->view, &status->message,
-			&status->node_texts[i].conditions, &status->nodes[i]);
 	admin_status_warn_of_https(status, model_settings(model));
 	admin_status_add_findings(status);
 	warn_of_images(status);
 	admin_status_warn_of_nodes(status);
 	admin_status_note_omitted(status);
 	status->message.failover = admin_status_failover(status);
-	status->message.ready = status->message.health == healthy && !awaits_copy;
-	if (status->message.health == healthy && status->message.n_problems > 0)
-		status->message.health = degraded;
+	status->message.ready = health == CLUSTER_HEALTHY && !awaits_copy;
+	if (health == CLUSTER_HEALTHY && status->message.n_problems > 0)
+		status->message.health = cluster_health_name(CLUSTER_DEGRADED);
 }
 
 Pxe__Status *admin_status_new(struct admin *admin)

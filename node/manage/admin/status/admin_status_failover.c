@@ -5,6 +5,7 @@
 #include "node/manage/admin/status/admin_status_impl.h"
 
 #include "node/boot/boot_tree.h"
+#include "node/manage/admin/status/admin_successor.h"
 #include "proto/base/array.h"
 #include "proto/base/strbuf.h"
 #include "proto/codec/diagnostic.h"
@@ -15,7 +16,6 @@
 #include "proto/msg/msg_settings.h"
 #include "proto/rule/field/defaults.h"
 #include "proto/rule/field/rule.h"
-#include "store/leader/duty_place.h"
 #include "store/model/lookup/lookup_copies.h"
 #include "store/model/lookup/lookup_interface.h"
 #include "store/model/state/agreement.h"
@@ -32,8 +32,9 @@ struct failover {
 	const struct replica_view *view;
 	const Pxe__NodeStatus *servers[MODEL_MEMBERS_MAX]; /* those that take new machines */
 	size_t server_count;
-	const Pxe__NodeStatus *remote; /* one that is in service, but is not among `servers` */
-	const Pxe__Subnet *uncovered;  /* the first one without a working service address */
+	const Pxe__NodeStatus *remote;  /* one that is in service, but is not among `servers` */
+	const Pxe__NodeStatus *missing; /* the first one that should be a server, but is not */
+	const Pxe__Subnet *uncovered;   /* the first one without a working service address */
 	bool has_leases;
 	const Pxe__Profile *own_grub; /* the first one with a GRUB configuration of the site */
 };
@@ -42,15 +43,10 @@ struct failover_remedy {
 	char action[160], command[160];
 };
 
-static bool failover_is(const Pxe__NodeStatus *node, enum node_state state)
+/* The node that fails may be any one in service. `place` may be NULL. */
+static struct admin_work failover_work(uint64_t from, const Pxe__Place *place)
 {
-	return strcmp(node->state, node_state_name(state)) == 0;
-}
-
-static bool failover_is_server(const Pxe__NodeStatus *node)
-{
-	return (node->in_service || (node->remote && node_class_of(node).serves)) &&
-	       !node->draining && !failover_is(node, NODE_JOINING);
+	return (struct admin_work){.from = from, .rank = FITNESS_IMPAIRED, .place = place};
 }
 
 /* Says how a member that is missing as a server, or else as a voter, can become one. */
@@ -59,7 +55,7 @@ static struct failover_remedy failover_restore(const Pxe__NodeStatus *node, bool
 	struct failover_remedy remedy = {.command = FAILOVER_SEE_CAUSE};
 	const char *state = node->state, *action = "bring it back";
 
-	if (as_server && failover_is(node, NODE_DRAINING)) {
+	if (as_server && node_is(node, NODE_DRAINING)) {
 		snprintf(remedy.command, sizeof remedy.command, "pxectl node undrain %s",
 			node->name);
 	} else if (as_server && node->off_segment) {
@@ -87,13 +83,8 @@ static Pxe__Diagnostic *failover_check_servers(const struct failover *all)
 
 	if (all->server_count > 1 && all->view->has_quorum)
 		return NULL;
-	for (size_t i = all->status->n_nodes; i-- > 0;) {
-		const Pxe__NodeStatus *node = all->status->nodes[i];
-
-		if (!node->witness && !failover_is_server(node) &&
-			!failover_is(node, NODE_REMOVING))
-			remedy = failover_restore(node, true);
-	}
+	if (all->missing != NULL)
+		remedy = failover_restore(all->missing, true);
 	/* An isolated node sends machines to its own address. */
 	if (all->server_count > 1)
 		return diagnostic_new(CODE(failover_none, FAILOVER_SEE_CAUSE),
@@ -194,18 +185,18 @@ static Pxe__Diagnostic *failover_check_successors(const struct failover *all)
 		const Pxe__ServiceAddress *address = all->status->service[i];
 		const Pxe__Place *place =
 			model_place(all->model, address->ip.data, address->ip.len);
-		size_t able = 0;
+		char text[DIAG_TEXT_BYTES / 2];
+		struct strbuf why = strbuf_over(text, sizeof text);
 
-		for (size_t k = 0; k < all->server_count; k++) {
-			const uint64_t id = all->servers[k]->id;
-
-			able += !duty_place_is_barred(all->model, model_member(all->model, id),
-				&admin_view_of(all->view, id)->status, place);
-		}
-		if (address->n_held_by > 0 && able < 2)
+		if (address->n_held_by > 0 &&
+			!admin_has_successor(all->model, all->view,
+				failover_work(
+					model_member_named(all->model, address->held_by[0])->id,
+					place),
+				&why))
 			return diagnostic_new(CODE(failover_none, FAILOVER_SEE_CAUSE),
-				"none: no other node can take over %s from %s; find the cause",
-				TEXT_IP(msg_ip_get(address->ip)), address->held_by[0]);
+				"none: no other node can take over %s from %s, because %s; find the cause",
+				TEXT_IP(msg_ip_get(address->ip)), address->held_by[0], text);
 	}
 	return NULL;
 }
@@ -334,8 +325,7 @@ static Pxe__Diagnostic *failover_check_quorum(const struct failover *all)
 		const Pxe__NodeStatus *node = all->status->nodes[i];
 
 		survives = survives && node_others_commit(all->status, node->name);
-		if (has_faulty || node_commits_without(node, "") ||
-			failover_is(node, NODE_REMOVING))
+		if (has_faulty || node_commits_without(node, "") || node_is(node, NODE_REMOVING))
 			continue;
 		remedy = failover_restore(node, false);
 		has_faulty = !node->standby && !node_class_of(node).serves;
@@ -365,11 +355,15 @@ Pxe__Diagnostic *admin_status_failover(const struct status *status)
 			"unknown: this node does not have the cluster's state; ask another node");
 	for (size_t i = 0; i < all.status->n_nodes; i++) {
 		const Pxe__NodeStatus *node = all.status->nodes[i];
+		const bool is_server = admin_can_take_over(
+			all.model, admin_view_of(all.view, node->id), failover_work(0, NULL));
 
-		if (failover_is_server(node) && node->remote)
+		if (is_server && node->remote)
 			all.remote = node;
-		else if (failover_is_server(node))
+		else if (is_server)
 			all.servers[all.server_count++] = node;
+		else if (all.missing == NULL && !node->witness && !node_is(node, NODE_REMOVING))
+			all.missing = node;
 	}
 	model_each(all.model, PXE__OBJECT_KIND__OBJECT_SUBNET, failover_visit_subnet, &all);
 	model_each(all.model, PXE__OBJECT_KIND__OBJECT_PROFILE, failover_visit_profile, &all);

@@ -80,27 +80,6 @@ static void check_interface(struct status *status, const Pxe__Subnet *subnet)
 	}
 }
 
-static bool serves(const struct status *status, const Pxe__NodeStatus *node, const char *interface)
-{
-	const struct replica_member_view *seen = admin_view_of(&status->view, node->id);
-
-	return seen != NULL && seen->live && !seen->status.stopping &&
-	       replica_status_on(seen, interface)->serving;
-}
-
-static void find_sole_server(struct status *status, const Pxe__Subnet *subnet)
-{
-	Pxe__NodeStatus *nodes = status->nodes;
-	unsigned active = 0;
-
-	for (size_t i = 0; i < status->message.n_nodes; i++)
-		active += serves(status, &nodes[i], subnet->interface) && !nodes[i].draining;
-	for (size_t i = 0; i < status->message.n_nodes; i++)
-		if (serves(status, &nodes[i], subnet->interface) &&
-			active == (nodes[i].draining ? 0 : 1))
-			nodes[i].sole_subnet = subnet->name;
-}
-
 void admin_status_check_interfaces(struct status *status)
 {
 	const struct model *model = admin_model(status->admin);
@@ -110,6 +89,5 @@ void admin_status_check_interfaces(struct status *status)
 		const Pxe__Subnet *subnet = model_subnet_on(model, all.name[i], false);
 		subnet = subnet != NULL ? subnet : model_subnet_on(model, all.name[i], true);
 		check_interface(status, subnet);
-		find_sole_server(status, subnet);
 	}
 }

@@ -143,7 +143,7 @@ static void get_report(struct sim_node *node, struct report *report)
 
 		pxe__node_status__init(shown);
 		shown->isolated = seen->status.isolated;
-		admin_node_state_fill(model, &report->view, seen, false, &report->texts[i], shown);
+		admin_node_state_fill(model, &report->view, seen, &report->texts[i], shown);
 		report->is_healthy = report->is_healthy && node_class_of(shown).is_healthy;
 	}
 }

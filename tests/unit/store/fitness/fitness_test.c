@@ -150,11 +150,11 @@ static void a_successor_is_no_worse_than_the_drained_node(void **state)
 	const struct fitness fit = fitness_of(0), closed = fitness_of(CONDITION_BIT(FIREWALL_IP6));
 
 	(void)state;
-	assert_true(fitness_can_succeed(fitness_of(CONDITION_BIT(ISOLATED)), fit));
-	assert_true(fitness_can_succeed(closed, closed));
-	assert_false(fitness_can_succeed(closed, fit));
-	assert_false(fitness_can_succeed(fitness_of(CONDITION_BIT(ON_TRIAL)), fit));
-	assert_false(fitness_can_succeed(fitness_of(CONDITION_BIT(NO_LINK)), fit));
+	assert_true(fitness_can_succeed(fitness_of(CONDITION_BIT(ISOLATED)), fit.rank));
+	assert_true(fitness_can_succeed(closed, closed.rank));
+	assert_false(fitness_can_succeed(closed, fit.rank));
+	assert_false(fitness_can_succeed(fitness_of(CONDITION_BIT(ON_TRIAL)), fit.rank));
+	assert_false(fitness_can_succeed(fitness_of(CONDITION_BIT(NO_LINK)), fit.rank));
 }
 
 static void no_node_counts_on_a_condition_that_it_does_not_know(void **state)

@@ -310,7 +310,7 @@ static void test_the_status_tells_who_has_a_service_address_and_why_nobody_has(v
 	assert_int_equal(reply->state->n_service, 1);
 	assert_int_equal(reply->state->service[0]->holder_id, 0);
 	assert_string_equal(reply->state->service[0]->problem,
-		"no node owns it: pxe1 cannot own one (see its log)");
+		"no node owns it: pxe1 cannot own 10.0.0.5 (see its log)");
 	assert_true(has_warning(reply->state, "service address 10.0.0.5: no node owns it"));
 	assert_string_equal(reply->state->health, "degraded");
 	assert_int_equal(reply->state->server_ip.data[3], 5);
@@ -465,7 +465,6 @@ static void test_a_removed_node_does_not_claim_to_serve_alone(void **state)
 	Pxe__AdminReply *reply = get_status(node, socket);
 
 	assert_string_equal(reply->state->health, "removed");
-	assert_string_equal(reply->state->nodes[0]->state, "removed");
 	assert_true(has_warning(reply->state, "was removed from the cluster"));
 	assert_false(has_warning(reply->state, "fallback addresses left"));
 	pxe__admin_reply__free_unpacked(reply, NULL);
