@@ -6,6 +6,7 @@
 #include "ctl/cli/command.h"
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
+#include "ctl/client/select.h"
 #include "proto/value/value.h"
 
 #include "proto/base/array.h"
@@ -180,30 +181,31 @@ static int print_history(struct ctl *ctl, const Pxe__BootHistory *all, size_t li
 static int cmd_boot_history(struct ctl *ctl, const struct invocation *in)
 {
 	struct history history = {.query = PXE__BOOT_HISTORY_QUERY__INIT};
-	const char *word = in->arg_count > 0 ? in->args[0] : "";
-	char buffer[MACHINE_WORD_BYTES], filter[MACHINE_WORD_BYTES];
+	struct machine_filter filter;
 	uint64_t limit = HISTORY_LIMIT;
 	int result = command_number(ctl, in, "limit", HISTORY_LIMIT_MAX, &limit);
 
 	if (result == CTL_OK)
-		result = machine_word_resolve(ctl, &word, buffer);
+		result = machine_filter_read(ctl, in->args, in->arg_count, &filter);
 	if (result != CTL_OK)
 		return result;
 	history.all = mem_alloc(sizeof *history.all);
 	pxe__boot_history__init(history.all);
 	history.query.limit = (uint32_t)limit;
-	snprintf(filter, sizeof filter, "%s", word);
-	history.query.filter = filter;
+	history.query.filter = filter.pattern;
+	history.query.hosts = filter.hosts;
+	history.query.n_hosts = filter.host_count;
 	result = query_all(ctl, query_history, &history);
 	if (result == CTL_OK)
 		result = ctl->format == CTL_JSON ? ctl_print_json(ctl, &history.all->base)
 						 : print_history(ctl, history.all, limit);
 	/* An unknown name is not an error, because a script may be waiting for a new host. */
 	if (result == CTL_OK && history.all->n_boots == 0 &&
-		!machine_word_warn_unknown(ctl, word) && ctl->format != CTL_JSON)
+		!machine_filter_warn_unknown(ctl, &filter) && ctl->format != CTL_JSON)
 		ctl_note(ctl,
 			"no boot was seen; for a machine with another MAC address, see pxectl machine list --unknown");
 	pxe__boot_history__free_unpacked(history.all, NULL);
+	free(filter.hosts);
 	return result;
 }
 
@@ -230,7 +232,7 @@ static void print_event(const struct ctl *ctl, const Pxe__Event *event, bool is_
 }
 
 struct log {
-	char *filter;
+	struct machine_filter filter;
 	uint64_t limit;
 	struct boot_merge_events all;
 	uint64_t stored; /* the most lines that one node has */
@@ -251,14 +253,23 @@ static bool take_line(void *ctx, const Pxe__AdminReply *reply)
 	return true;
 }
 
+static Pxe__BootLogQuery log_query(struct log *log)
+{
+	Pxe__BootLogQuery query = PXE__BOOT_LOG_QUERY__INIT;
+
+	query.filter = log->filter.pattern;
+	query.hosts = log->filter.hosts;
+	query.n_hosts = log->filter.host_count;
+	return query;
+}
+
 /* Reads backwards, page by page. */
 static int query_log(struct ctl *ctl, void *ctx)
 {
-	Pxe__BootLogQuery query = PXE__BOOT_LOG_QUERY__INIT;
 	struct log *log = ctx;
+	Pxe__BootLogQuery query = log_query(log);
 	uint64_t left = log->limit;
 
-	query.filter = log->filter;
 	do {
 		query.limit = left < LOG_PAGE ? (uint32_t)left : LOG_PAGE;
 		log->page_lines = log->earlier = 0;
@@ -303,19 +314,18 @@ static bool follow_event(void *ctx, const Pxe__AdminReply *reply)
 	return print_reply(ctl, reply, false);
 }
 
-static int follow_log(struct ctl *ctl, const char *word, const struct log *log)
+static int follow_log(struct ctl *ctl, struct log *log)
 {
-	Pxe__BootLogQuery query = PXE__BOOT_LOG_QUERY__INIT;
+	Pxe__BootLogQuery query = log_query(log);
 
 	if (log->limit > LOG_PAGE)
 		return ctl_fail(ctl, CTL_USAGE,
 			"--follow begins with at most %d lines; read earlier ones without it",
 			LOG_PAGE);
 
-	const int result = machine_word_check(ctl, word);
+	const int result = machine_filter_check(ctl, &log->filter);
 	if (result != CTL_OK)
 		return result;
-	query.filter = log->filter;
 	query.limit = (uint32_t)log->limit;
 	query.follow = true;
 	return client_watch(
@@ -326,10 +336,10 @@ static int print_log(struct ctl *ctl, const char *word, struct log *log)
 {
 	/* Of a host that was removed there may be lines; without any its name may be a mistake. */
 	if (log->all.count == 0) {
-		const int result = machine_word_check(ctl, word);
+		const int result = machine_filter_check(ctl, &log->filter);
 
 		if (result == CTL_OK)
-			ctl_note(ctl, "no events were recorded for %s", log->filter);
+			ctl_note(ctl, "no events were recorded for %s", word);
 		return result;
 	}
 	boot_merge_sort(&log->all);
@@ -344,24 +354,21 @@ static int print_log(struct ctl *ctl, const char *word, struct log *log)
 
 static int cmd_boot_log(struct ctl *ctl, const struct invocation *in)
 {
-	char buffer[MACHINE_WORD_BYTES], filter[MACHINE_WORD_BYTES];
-	struct log log = {
-		.filter = filter, .limit = command_flag(in, "all") ? UINT64_MAX : LOG_LIMIT};
-	const char *word = in->args[0];
+	struct log log = {.limit = command_flag(in, "all") ? UINT64_MAX : LOG_LIMIT};
 	int result = command_number(ctl, in, "limit", UINT32_MAX, &log.limit);
 
 	if (result == CTL_OK && command_flag(in, "all") && command_text(in, "limit") != NULL)
 		result = ctl_fail(ctl, CTL_USAGE, "give either --all or --limit");
 	if (result == CTL_OK)
-		result = machine_word_resolve(ctl, &word, buffer);
+		result = machine_filter_read(ctl, in->args, in->arg_count, &log.filter);
 	if (result != CTL_OK)
 		return result;
-	machine_word_filter(word, filter);
 	if (command_flag(in, "follow"))
-		return follow_log(ctl, word, &log);
-	result = query_all(ctl, query_log, &log);
-	if (result == CTL_OK)
-		result = print_log(ctl, word, &log);
+		result = follow_log(ctl, &log);
+	else if ((result = query_all(ctl, query_log, &log)) == CTL_OK)
+		result = print_log(
+			ctl, log.filter.hosts != NULL ? "these hosts" : in->args[0], &log);
+	free(log.filter.hosts);
 	boot_merge_events_fini(&log.all);
 	return result;
 }
@@ -369,7 +376,7 @@ static int cmd_boot_log(struct ctl *ctl, const struct invocation *in)
 int cmd_boot_print_all(struct ctl *ctl)
 {
 	struct history history = {PXE__BOOT_HISTORY_QUERY__INIT, mem_alloc(sizeof *history.all)};
-	struct log log = {.filter = history.query.filter, .limit = UINT64_MAX};
+	struct log log = {.limit = UINT64_MAX};
 
 	pxe__boot_history__init(history.all);
 	history.query.limit = HISTORY_LIMIT_MAX;
@@ -407,22 +414,18 @@ static int cmd_watch(struct ctl *ctl, const struct invocation *in)
 {
 	Pxe__WatchQuery query = PXE__WATCH_QUERY__INIT;
 	struct client_call call = {.on_reply = watch_event, .on_restart = say_restart, .ctx = ctl};
-	char buffer[MACHINE_WORD_BYTES], filter[MACHINE_WORD_BYTES];
-	const char *word = in->args[0];
-	int result;
+	struct machine_filter filter;
+	int result = machine_filter_read(ctl, in->args, in->arg_count, &filter);
 
-	if (in->arg_count > 0) {
-		if (strlen(in->args[0]) >= sizeof filter)
-			return ctl_fail(ctl, CTL_USAGE, "'%s' is too long for a name", in->args[0]);
-		result = machine_word_resolve(ctl, &word, buffer);
-		if (result == CTL_OK)
-			result = machine_word_check(ctl, word);
-		if (result != CTL_OK)
-			return result;
-		machine_word_filter(word, filter);
-		query.filter = filter;
-	}
-	return client_watch(ctl, &query.base, call);
+	if (result == CTL_OK)
+		result = machine_filter_check(ctl, &filter);
+	query.filter = filter.pattern;
+	query.hosts = filter.hosts;
+	query.n_hosts = filter.host_count;
+	if (result == CTL_OK)
+		result = client_watch(ctl, &query.base, call);
+	free(filter.hosts);
+	return result;
 }
 
 static const struct command_option boot_history_options[] = {
@@ -558,18 +561,20 @@ static const struct command_option explain_options[] = {
 };
 
 const struct command boot_commands[] = {
-	{"boot", "history", "[HOST|MAC|IP]", 0, 1,
+	{"boot", "history", "[HOST|MAC|IP ...]", 0, COMMAND_ARGS_MAX,
 		"list past boots and why they failed, newest first",
-		"Queries all nodes. -o json shows every step of each boot.",
-		"  pxectl boot history 'n0*' --limit 20", OPTIONS(boot_history_options),
+		"Queries all nodes. -o json shows every step of each boot. " SELECT_ALSO_HELP,
+		"  pxectl boot history @rack7 --limit 20", OPTIONS(boot_history_options),
 		cmd_boot_history},
-	{"boot", "log", "HOST|MAC|IP", 1, 1,
+	{"boot", "log", "HOST|MAC|IP ...", 1, COMMAND_ARGS_MAX,
 		"show the steps of a machine's boots, and what its system logged",
-		"Log lines are received only while syslog is enabled: pxectl cluster set "
+		SELECT_ALSO_HELP
+		" Log lines are received only while syslog is enabled: pxectl cluster set "
 		"syslog=yes",
 		"  pxectl boot log n07 --follow", OPTIONS(boot_log_options), cmd_boot_log},
-	{"watch", NULL, "[HOST|MAC|IP]", 0, 1, "show boots on all nodes as they happen",
-		"One line per event. A pattern such as 'n0*' selects hosts. Ends with Ctrl-C.",
+	{"watch", NULL, "[HOST|MAC|IP ...]", 0, COMMAND_ARGS_MAX,
+		"show boots on all nodes as they happen",
+		"One line per event, until Ctrl-C. A pattern such as 'n0*' also matches hosts that are added later. " SELECT_ALSO_HELP,
 		"  pxectl watch 52:54:00:aa:00:02", NO_OPTIONS, cmd_watch},
 	{"boot", "explain", "HOST|MAC|IP", 1, 1, "show what a machine would boot, and why",
 		"Each value comes from the last scope that sets it: cluster, subnet, pool, "

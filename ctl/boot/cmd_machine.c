@@ -12,7 +12,6 @@
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/diag/codes/object.h"
-#include "proto/filter/filter.h"
 #include "proto/wire/dhcp/dhcp4_names.h"
 
 #include <stdlib.h>
@@ -106,9 +105,9 @@ static bool parse_range(const struct invocation *in, struct filter_pattern *ret_
 {
 	struct filter_error error;
 
-	return in->arg_count == 1 && strpbrk(in->args[0], "@=:") == NULL &&
-	       filter_pattern_parse(in->args[0], ret_range, &error) &&
-	       (ret_range->digits > 1 || ret_range->last > 9);
+	return in->arg_count == 1 && strpbrk(in->args[0], "@=") == NULL &&
+	       !select_is_pattern(in->args, 1) &&
+	       filter_pattern_parse(in->args[0], ret_range, &error);
 }
 
 /* The result includes the machines of the range.  */
@@ -128,7 +127,7 @@ static int read_machines(
 {
 	const char *word = in->arg_count > 0 ? in->args[0] : "";
 
-	if (in->arg_count > 1 || word[0] == '@' || filter_is_condition(word))
+	if (!select_is_pattern(in->args, in->arg_count))
 		return select_list(ctl, KIND(MACHINE), in->args, in->arg_count, ret_list);
 	const int result = client_try_objects(ctl, KIND(MACHINE), word, ret_list);
 	uint8_t mac[6];
@@ -219,7 +218,7 @@ static void show_machine(const struct ctl *ctl, const Pxe__Machine *machine, uin
 static int cmd_machine_show(struct ctl *ctl, const struct invocation *in)
 {
 	const Pxe__ObjectList *list;
-	int result = client_objects(ctl, PXE__OBJECT_KIND__OBJECT_MACHINE, in->args[0], &list);
+	int result = select_objects(ctl, KIND(MACHINE), in->args, in->arg_count, &list);
 
 	if (result != CTL_OK)
 		return result;
@@ -261,10 +260,11 @@ const struct command machine_commands[] = {
 		machine_adopt},
 	{"machine", "list", "[MAC|IP|CIDR|HOST ...]", 0, COMMAND_ARGS_MAX,
 		"list machines seen on the network, whether declared as hosts or not",
-		"A condition, @GROUP or several words are a filter: see pxectl host list --help.",
-		"  pxectl machine list --unknown", OPTIONS(machine_list_options), cmd_machine_list},
-	{"machine", "show", "MAC|HOST", 1, 1, "show everything that is known about a machine", NULL,
-		NULL, NO_OPTIONS, cmd_machine_show},
+		SELECT_ALSO_HELP, "  pxectl machine list --unknown", OPTIONS(machine_list_options),
+		cmd_machine_list},
+	{"machine", "show", "MAC|HOST ...", 1, COMMAND_ARGS_MAX,
+		"show everything that is known about a machine", SELECT_ALSO_HELP, NULL, NO_OPTIONS,
+		cmd_machine_show},
 	{"machine", "remove", "MAC ...", 1, COMMAND_ARGS_MAX,
 		"remove machines from the list; they reappear with their next request", NULL, NULL,
 		OPTIONS(command_force_options), objects_remove},

@@ -326,6 +326,8 @@ static int wait_for_boots(
 static int show_boots(struct ctl *ctl, const struct invocation *in, const Pxe__ObjectList *list,
 	const Pxe__ObjectList *hosts)
 {
+	if (hosts->n_hosts == 0)
+		ctl_note(ctl, "no host matches");
 	if (command_flag(in, "wait"))
 		return wait_for_boots(ctl, list, hosts);
 	for (size_t i = 0; i < list->n_once; i++)
@@ -343,8 +345,6 @@ static int show_host(struct ctl *ctl, const struct invocation *in, const char *h
 		return result;
 	const Pxe__NextBoot *next = client_list_next_boot(hosts, host);
 
-	if (hosts->n_hosts == 0)
-		ctl_note(ctl, "no host matches");
 	result = client_try_objects_with(ctl, KIND(ONCE), host, CLIENT_STATUS, &boots);
 	if (result == CTL_NOT_FOUND && next != NULL && next->waits_in_rollout != 0)
 		return fail_waiting(ctl, CTL_NOT_FOUND, host, next->waits_in_rollout);
@@ -355,9 +355,17 @@ int cmd_boot_show(struct ctl *ctl, const struct invocation *in)
 {
 	char buffer[MACHINE_WORD_BYTES];
 	const char *host = in->args[0];
-	int result = machine_word_resolve_host(ctl, &host, buffer);
+	const Pxe__ObjectList *hosts, *boots;
+	int result;
 
-	return result == CTL_OK ? show_host(ctl, in, host) : result;
+	if (select_is_pattern(in->args, in->arg_count)) {
+		result = machine_word_resolve_host(ctl, &host, buffer);
+		return result == CTL_OK ? show_host(ctl, in, host) : result;
+	}
+	result = select_list(ctl, KIND(HOST), in->args, in->arg_count, &hosts);
+	if (result == CTL_OK)
+		result = select_list(ctl, KIND(ONCE), in->args, in->arg_count, &boots);
+	return result == CTL_OK ? show_boots(ctl, in, boots, hosts) : result;
 }
 
 #define WAIT_FOR_BOOT_OPTION                                                                                                                               \
@@ -438,7 +446,8 @@ const struct command once_commands[] = {
 		"says for each host whether its installer was loaded, and whether it may have erased a "
 		"disk; the exit code is then 1. It is 6 if no host was armed, or if a host that is given by name was not.",
 		"  pxectl boot cancel @rack7", OPTIONS(boot_cancel_options), cmd_boot_cancel},
-	{"boot", "show", "HOST|MAC|IP", 1, 1, "show a host's one-time boot and its result", NULL,
-		NULL, OPTIONS(boot_show_options), cmd_boot_show},
+	{"boot", "show", "HOST|MAC|IP ...", 1, COMMAND_ARGS_MAX,
+		"show a host's one-time boot and its result", SELECT_ALSO_HELP, NULL,
+		OPTIONS(boot_show_options), cmd_boot_show},
 	{0},
 };

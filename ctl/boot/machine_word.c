@@ -1,6 +1,7 @@
 #include "ctl/boot/machine_word.h"
 
 #include "ctl/client/client.h"
+#include "ctl/client/select.h"
 #include "proto/value/edit_message.h"
 
 #include "ctl/object/objects.h"
@@ -18,13 +19,13 @@ static int find(struct ctl *ctl, const char *word, const Pxe__ObjectList **ret_h
 {
 	int result;
 
-	if (strpbrk(word, "*?[") == NULL && !rule_is_name(word)) {
+	if (select_is_plain(word) && !rule_is_name(word)) {
 		return ctl_fail(ctl, CTL_USAGE,
 			"'%s' is neither a complete MAC address, such as 52:54:00:aa:00:01, nor "
 			"a host name",
 			word);
 	}
-	result = client_objects(ctl, PXE__OBJECT_KIND__OBJECT_HOST, word, ret_hosts);
+	result = select_objects(ctl, KIND(HOST), &word, 1, ret_hosts);
 	if (result == CTL_NOT_FOUND)
 		ctl_note(ctl, "  declared hosts: pxectl host list; machines that were seen: pxectl "
 			      "machine list");
@@ -155,41 +156,66 @@ int machine_word_resolve_host(struct ctl *ctl, const char **word, char buffer[MA
 
 /* ---- names and MAC addresses */
 
-void machine_word_filter(const char *word, char ret_filter[MACHINE_WORD_BYTES])
-{
-	uint8_t mac[16];
-	size_t mac_bytes;
+/* It matches no name, so only the selected hosts do. A node of 0.8.0 ignores those, and returns nothing. */
+#define ONLY_HOSTS "@"
 
-	assert(word != NULL);
-	if (edit_mac(word, mac, &mac_bytes) == 0)
-		text_hwaddr_format(mac, mac_bytes, ret_filter);
-	else
-		snprintf(ret_filter, MACHINE_WORD_BYTES, "%s", word);
-}
-
-int machine_word_check(struct ctl *ctl, const char *word)
+int machine_filter_read(struct ctl *ctl, const char *const *words, size_t word_count,
+	struct machine_filter *ret_filter)
 {
-	const Pxe__ObjectList *hosts;
+	const char *word = word_count > 0 ? words[0] : "";
+	const Pxe__ObjectList *list;
+	char buffer[MACHINE_WORD_BYTES];
 	uint8_t mac[16];
 	size_t mac_bytes;
 	int result;
 
-	assert(word != NULL);
-	if (edit_mac(word, mac, &mac_bytes) == 0)
-		return CTL_OK;
-	result = find(ctl, word, &hosts);
-	if (result == CTL_OK && hosts->n_hosts == 0)
-		ctl_hint(ctl, "no host matches '%s' yet; see: pxectl host list", word);
+	*ret_filter = (struct machine_filter){.pattern = ONLY_HOSTS};
+	if (!select_is_pattern(words, word_count)) {
+		result = select_list(ctl, KIND(HOST), words, word_count, &list);
+		for (size_t i = 0; result == CTL_OK && i < list->n_hosts; i++)
+			ARRAY_PUSH(ret_filter->hosts, ret_filter->host_count, list->hosts[i]->name);
+		if (result == CTL_OK && list->n_hosts == 0)
+			ctl_note(ctl, "no host matches");
+		return result;
+	}
+	if (strlen(word) >= sizeof ret_filter->pattern)
+		return ctl_fail(ctl, CTL_USAGE, "'%s' is too long for a name", word);
+	result = machine_word_resolve(ctl, &word, buffer);
+	snprintf(ret_filter->pattern, sizeof ret_filter->pattern, "%s",
+		!rule_is_name(word) && edit_mac(word, mac, &mac_bytes) == 0
+			? TEXT_HWADDR(mac, mac_bytes)
+			: word);
 	return result;
 }
 
-bool machine_word_warn_unknown(struct ctl *ctl, const char *word)
+static bool names_hosts(const struct machine_filter *filter)
 {
-	const Pxe__ObjectList *hosts;
 	uint8_t mac[16];
 	size_t mac_bytes;
 
-	if (word[0] == '\0' || edit_mac(word, mac, &mac_bytes) == 0)
+	return filter->pattern[0] != '\0' && strcmp(filter->pattern, ONLY_HOSTS) != 0 &&
+	       edit_mac(filter->pattern, mac, &mac_bytes) != 0;
+}
+
+int machine_filter_check(struct ctl *ctl, const struct machine_filter *filter)
+{
+	const Pxe__ObjectList *hosts;
+
+	if (!names_hosts(filter))
+		return CTL_OK;
+	const int result = find(ctl, filter->pattern, &hosts);
+
+	if (result == CTL_OK && hosts->n_hosts == 0)
+		ctl_hint(ctl, "no host matches '%s' yet; see: pxectl host list", filter->pattern);
+	return result;
+}
+
+bool machine_filter_warn_unknown(struct ctl *ctl, const struct machine_filter *filter)
+{
+	const char *word = filter->pattern;
+	const Pxe__ObjectList *hosts;
+
+	if (!names_hosts(filter))
 		return false;
 	const int result = client_try_objects(ctl, KIND(HOST), word, &hosts);
 

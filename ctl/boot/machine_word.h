@@ -14,19 +14,27 @@
 int machine_word_resolve(struct ctl *ctl, const char **word, char buffer[MACHINE_WORD_BYTES]);
 /* The same, but an IP or MAC address always becomes a host name. */
 int machine_word_resolve_host(struct ctl *ctl, const char **word, char buffer[MACHINE_WORD_BYTES]);
-/* As nodes take it for a filter: a hardware address in the form that they know. Pure. */
-void machine_word_filter(const char *word, char ret_filter[MACHINE_WORD_BYTES]);
-/* Can the word mean anybody? CTL_OK for a hardware address, seen or not, for a host's name, and for
- * a pattern, of which a note tells if no host fits it yet. Else the exit code, told. */
-int machine_word_check(struct ctl *ctl, const char *word);
+
+/* The machines that a command's words mean, as WatchQuery has them. */
+struct machine_filter {
+	char pattern[MACHINE_WORD_BYTES];
+	char **hosts; /* the caller frees the array; the client owns the names */
+	size_t host_count;
+};
+
+/* Returns an exit code and prints the error. */
+int machine_filter_read(struct ctl *ctl, const char *const *words, size_t word_count,
+	struct machine_filter *ret_filter);
+/* Fails if the pattern is a name that no host has. Returns an exit code and prints the error. */
+int machine_filter_check(struct ctl *ctl, const struct machine_filter *filter);
+/* Warns and returns true if the pattern is no MAC address and matches no host. */
+bool machine_filter_warn_unknown(struct ctl *ctl, const struct machine_filter *filter);
 /* Finds the first of the *ret_cards MAC addresses that the word stands for. Prints any error, and
  * returns the exit code. */
 int machine_word_mac(struct ctl *ctl, const char *word, uint8_t ret_mac[16], size_t *ret_mac_bytes,
 	size_t *ret_cards);
 /* Of the machines that are bound to this host, returns the one that was seen last, or NULL. */
 const Pxe__Machine *machine_word_newest(const Pxe__ObjectList *seen, const char *host);
-/* Warns and returns true if the word is a name or a pattern that no host has. */
-bool machine_word_warn_unknown(struct ctl *ctl, const char *word);
 /* Indexes hosts by their MAC addresses. The table borrows them; release it with hash_table_fini(). */
 struct hash_table machine_word_index(const Pxe__ObjectList *hosts);
 /* NULL: no host of the index has this MAC address. */

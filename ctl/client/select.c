@@ -35,6 +35,21 @@ bool select_are_plain(const char *const *words, size_t word_count)
 	return true;
 }
 
+/* As a shell pattern, n[1-3] means the same as the range, but n[01-16] does not. */
+bool select_is_pattern(const char *const *words, size_t word_count)
+{
+	struct filter_pattern range;
+	struct filter_error error;
+
+	if (word_count != 1)
+		return word_count == 0;
+	if (words[0][0] == '@' || filter_is_condition(words[0]))
+		return false;
+	return strchr(words[0], '[') == NULL || strchr(words[0], ':') != NULL ||
+	       (filter_pattern_parse(words[0], &range, &error) && range.digits <= 1 &&
+		       range.last <= 9);
+}
+
 void select_print_notes(struct ctl *ctl, const Pxe__Selected *selected)
 {
 	struct diag diag;
@@ -80,7 +95,7 @@ static void request_init(struct request *request, Pxe__ObjectKind kind, Pxe__Sel
 	request->query.select = &request->select;
 	request->query.kind = kind;
 	request->query.locks = kind == KIND(HOST) && use == USE(LIST);
-	request->query.next_boots = request->query.locks;
+	request->query.next_boots = request->query.locks || kind == KIND(ONCE);
 }
 
 static int try_send(struct ctl *ctl, struct request *request)
@@ -132,6 +147,14 @@ int select_list(struct ctl *ctl, Pxe__ObjectKind kind, const char *const *words,
 
 	*ret_list = result == CTL_OK ? request.list : NULL;
 	return result;
+}
+
+int select_objects(struct ctl *ctl, Pxe__ObjectKind kind, const char *const *words,
+	size_t word_count, const Pxe__ObjectList **ret_list)
+{
+	return select_is_pattern(words, word_count)
+		       ? client_objects(ctl, kind, word_count > 0 ? words[0] : "", ret_list)
+		       : select_list(ctl, kind, words, word_count, ret_list);
 }
 
 bool select_try_machines(struct ctl *ctl, const char *word, const Pxe__ObjectList **ret_machines)

@@ -18,6 +18,8 @@
 #define SELECT_LIST_HELP                                                                           \
 	"Select hosts by name, MAC address, range (n[01-16]), pattern (n0*), or @GROUP for the hosts that name or match this group."
 #define SELECT_MATCHING_HELP SELECT_LIST_HELP SELECT_CONDITIONS_HELP
+#define SELECT_ALSO_HELP                                                                           \
+	"Groups, ranges, conditions and several names select hosts as in pxectl host list."
 
 struct select_names {
 	char **name; /* each once, in the order of the words */
@@ -28,9 +30,16 @@ struct select_names {
  * there is no such host. Warns of hosts that are left out because they only match a group. */
 int select_ask(struct ctl *ctl, const char *const *words, size_t word_count,
 	struct select_names *ret_names);
-/* Lists hosts with their locks, or machines. It is no error if there is none. The client owns the list. */
+/* Lists hosts with their locks, or their machines, leases or one-time boots. It is no error if there is
+ * none. The client owns the list. */
 int select_list(struct ctl *ctl, Pxe__ObjectKind kind, const char *const *words, size_t word_count,
 	const Pxe__ObjectList **ret_list);
+/* The same, but words that are select_is_pattern() are compared with the objects themselves. */
+int select_objects(struct ctl *ctl, Pxe__ObjectKind kind, const char *const *words,
+	size_t word_count, const Pxe__ObjectList **ret_list);
+/* Returns true for no word, and for one name, address or shell pattern. These may also mean machines that are
+ * not hosts, and hosts that do not exist yet. */
+bool select_is_pattern(const char *const *words, size_t word_count);
 /* The machines that one word identifies. False if there is none, or the request fails; prints nothing. */
 bool select_try_machines(struct ctl *ctl, const char *word, const Pxe__ObjectList **ret_machines);
 /* The machines that match a group's rules without being hosts. */

@@ -2,6 +2,7 @@
 #include "ctl/cli/command.h"
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
+#include "ctl/client/select.h"
 #include "ctl/object/objects.h"
 
 #include "proto/base/array.h"
@@ -47,8 +48,7 @@ static int cmd_lease_list(struct ctl *ctl, const struct invocation *in)
 	const Pxe__ObjectList *list;
 	struct table *table;
 	char text[SHOW_BYTES];
-	int result = client_objects(
-		ctl, PXE__OBJECT_KIND__OBJECT_LEASE, in->arg_count > 0 ? in->args[0] : "", &list);
+	int result = select_objects(ctl, KIND(LEASE), in->args, in->arg_count, &list);
 
 	if (result != CTL_OK)
 		return result;
@@ -100,7 +100,7 @@ static void show_lease(struct ctl *ctl, const Pxe__Lease *lease, uint64_t now_ms
 static int cmd_lease_show(struct ctl *ctl, const struct invocation *in)
 {
 	const Pxe__ObjectList *list;
-	int result = client_objects(ctl, PXE__OBJECT_KIND__OBJECT_LEASE, in->args[0], &list);
+	int result = select_objects(ctl, KIND(LEASE), in->args, in->arg_count, &list);
 
 	if (result != CTL_OK)
 		return result;
@@ -158,12 +158,12 @@ static int cmd_lease_release(struct ctl *ctl, const struct invocation *in)
 }
 
 const struct command lease_commands[] = {
-	{"lease", "list", "[IP|CIDR|MAC|HOST]", 0, 1, "list leases",
-		"In a pattern, * stands for any characters and ? for one.",
+	{"lease", "list", "[IP|CIDR|MAC|HOST ...]", 0, COMMAND_ARGS_MAX, "list leases",
+		"In a pattern, * stands for any characters and ? for one. " SELECT_ALSO_HELP,
 		"  pxectl lease list '10.20.2.*'\n  pxectl lease list 2001:db8:20::/64", NO_OPTIONS,
 		cmd_lease_list},
-	{"lease", "show", "IP|MAC|HOST", 1, 1, "show everything about one lease", NULL, NULL,
-		NO_OPTIONS, cmd_lease_show},
+	{"lease", "show", "IP|MAC|HOST ...", 1, COMMAND_ARGS_MAX, "show everything about a lease",
+		SELECT_ALSO_HELP, NULL, NO_OPTIONS, cmd_lease_show},
 	{"lease", "release", "IP", 1, 1, "end a lease; asks first if it is still active",
 		"The machine is not notified: it keeps using the address until it renews.", NULL,
 		NO_OPTIONS, cmd_lease_release},

@@ -360,6 +360,8 @@ void admin_close(struct admin *admin)
 			admin->doors[i].socket = NULL;
 		}
 	}
+	for (size_t i = 0; i < admin->watchers_end; i++)
+		timeline_filter_free(admin->watchers[i].filter);
 	admin_unread_close(&admin->unread);
 	if (admin->config.zap != NULL) {
 		zap_set_domain(admin->config.zap, "api", NULL, NULL);

@@ -17,7 +17,6 @@
 
 #include <assert.h>
 #include <errno.h>
-#include <fnmatch.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -34,7 +33,7 @@ static_assert(TIMELINE_LATE_FAILURE_MS == ONCE_SAME_BOOT_MS, "history and boot s
 
 struct search {
 	STAILQ_ENTRY(search) link;
-	struct timeline_filter filter;
+	const struct timeline_filter *filter;
 	size_t limit;
 	uint64_t before, fitting; /* `fitting` counts the lines so far, up to `before` */
 	timeline_log_cb *done;
@@ -67,18 +66,6 @@ struct timeline_service {
 
 /* ---- what is kept, and what becomes of it */
 
-bool timeline_filter_takes(const struct timeline_filter *filter, const Pxe__Event *event)
-{
-	for (size_t i = 0; i < filter->mac_count; i++)
-		if (event->mac.len == filter->mac_bytes[i] &&
-			memcmp(event->mac.data, filter->mac[i], event->mac.len) == 0)
-			return true;
-	if (filter->pattern[0] == '\0')
-		return filter->mac_count == 0;
-	return event->host[0] != '\0' && fnmatch(filter->pattern, event->host, 0) == 0;
-}
-
-/* Of a machine that is known, besides the steps of its boots. */
 static bool is_kept(const Pxe__Event *event)
 {
 	return event->kind == PXE__EVENT_KIND__EVENT_SYSLOG ||
@@ -304,7 +291,7 @@ static bool on_found(void *ctx, const Pxe__Event *event)
 	Pxe__Event line = *event, *copy;
 
 	if (event->kind == EVENT_KIND(NONE) || search->fitting == search->before ||
-		!timeline_filter_takes(&search->filter, event))
+		!timeline_filter_takes(search->filter, event->mac, event->host))
 		return true;
 	search->fitting++;
 	line.context = NULL;
@@ -451,7 +438,7 @@ int timeline_service_log(struct timeline_service *service, const struct timeline
 		return -EBUSY;
 	search = mem_calloc(1, sizeof *search);
 	search->found = mem_calloc(limit, sizeof *search->found);
-	search->filter = *filter;
+	search->filter = filter;
 	search->limit = limit;
 	search->before = before != 0 ? before : UINT64_MAX;
 	search->done = done;

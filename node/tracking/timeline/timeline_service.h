@@ -13,11 +13,11 @@
 #include "node/link/observed/observed.h"
 #include "node/tracking/timeline/timeline.h"
 #include "node/tracking/timeline/timeline_count.h"
+#include "node/tracking/timeline/timeline_filter.h"
 #include "store/replica/replica.h"
 #include <uv.h>
 
-#define TIMELINE_LOG_MAX     10000
-#define TIMELINE_FILTER_MACS 16
+#define TIMELINE_LOG_MAX 10000
 
 struct timeline_service;
 
@@ -29,16 +29,6 @@ struct timeline_service_config {
 	const char *node;      /* member name */
 	const char *directory; /* of the files; made if it is missing */
 };
-
-/* Which events: of any of the machines, or of hosts whose name fits the pattern. All empty: every
- * event. */
-struct timeline_filter {
-	char pattern[64];
-	uint8_t mac[TIMELINE_FILTER_MACS][16];
-	size_t mac_bytes[TIMELINE_FILTER_MACS], mac_count;
-};
-
-bool timeline_filter_takes(const struct timeline_filter *filter, const Pxe__Event *event);
 
 /* Reads what is kept. When the files cannot be used, the node goes on without: a line in the log.
  * 0 or negative errno. */
@@ -57,7 +47,7 @@ bool timeline_service_mac_of_ip(const struct timeline_service *service, ipaddr i
 /* Finds the newest `limit` of the oldest `before` events that fit (0: of all), oldest first. `earlier`
  * is the number of those that precede them. done is called once, later, but not after
  * timeline_service_close(). What happens after done has begun is for watchers. Returns -EBUSY if too
- * many searches are waiting. */
+ * many searches are waiting. It borrows the filter until done is called. */
 typedef void timeline_log_cb(void *ctx, Pxe__Event *const *events, size_t count, uint64_t earlier);
 int timeline_service_log(struct timeline_service *service, const struct timeline_filter *filter,
 	size_t limit, uint64_t before, timeline_log_cb *done, void *ctx);

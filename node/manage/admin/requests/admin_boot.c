@@ -26,7 +26,8 @@ struct boot_part {
 	struct admin *admin;
 	struct admin_client client;
 	const struct timeline *timeline;
-	char *filter;
+	struct timeline_filter *filter;
+	char *mac_pattern;
 	uint64_t since_ms;
 	uint64_t before; /* the serial of the last boot that was sent */
 	size_t left;
@@ -84,20 +85,11 @@ static void send_part(struct boot_part *part, bool more)
 
 static bool matches(const struct boot_part *part, const struct timeline_boot *boot)
 {
-	const char *filter = part->filter;
-	char text[TEXT_HWADDR_BYTES];
-	const Pxe__Host *host;
-	uint8_t mac[16];
-	size_t mac_bytes;
+	const Pxe__Host *host = host_of(part, boot);
+	const ProtobufCBinaryData mac = {boot->mac_bytes, (uint8_t *)(uintptr_t)boot->mac};
 
-	if (filter[0] == '\0')
-		return true;
-	if (text_hwaddr_parse(filter, mac, &mac_bytes) == 0 && mac_bytes == boot->mac_bytes &&
-		memcmp(mac, boot->mac, mac_bytes) == 0)
-		return true;
-	host = host_of(part, boot);
-	return fnmatch(filter, text_hwaddr_format(boot->mac, boot->mac_bytes, text), 0) == 0 ||
-	       (host != NULL && fnmatch(filter, host->name, 0) == 0);
+	return timeline_filter_takes(part->filter, mac, host != NULL ? host->name : "") ||
+	       fnmatch(part->mac_pattern, TEXT_HWADDR(boot->mac, boot->mac_bytes), 0) == 0;
 }
 
 static bool on_boot(void *ctx, const struct timeline_boot *boot)
@@ -133,7 +125,8 @@ static void free_part(void *work)
 {
 	struct boot_part *part = work;
 
-	free(part->filter);
+	timeline_filter_free(part->filter);
+	free(part->mac_pattern);
 	free(part);
 }
 
@@ -179,7 +172,8 @@ void admin_on_boot_history(
 	part->admin = admin;
 	part->client = *client;
 	part->timeline = timeline_service_timeline(admin->config.timelines);
-	part->filter = mem_strdup(resolve_ip(admin, query->filter, mac));
+	part->mac_pattern = mem_strdup(resolve_ip(admin, query->filter, mac));
+	part->filter = timeline_filter_new(NULL, part->mac_pattern, query->hosts, query->n_hosts);
 	part->since_ms = query->since_ms;
 	part->before = UINT64_MAX;
 	part->left = query->limit == 0          ? BOOTS_DEFAULT
@@ -193,44 +187,6 @@ void admin_on_boot_history(
 }
 
 /* ---- log lines */
-
-/* A hardware address, or a pattern of host names: of all their hardware addresses, too. */
-static bool add_host(void *ctx, const void *object)
-{
-	struct timeline_filter *filter = ctx;
-	const Pxe__Host *host = object;
-
-	if (fnmatch(filter->pattern, host->name, 0) != 0)
-		return true;
-	for (size_t i = 0; i < host->n_mac && filter->mac_count < TIMELINE_FILTER_MACS; i++) {
-		if (host->mac[i].len <= sizeof filter->mac[0]) {
-			memcpy(filter->mac[filter->mac_count], host->mac[i].data, host->mac[i].len);
-			filter->mac_bytes[filter->mac_count++] = host->mac[i].len;
-		}
-	}
-	return filter->mac_count < TIMELINE_FILTER_MACS;
-}
-
-static void make_filter(
-	const struct admin *admin, const char *text, struct timeline_filter *ret_filter)
-{
-	const Pxe__Host *host;
-
-	memset(ret_filter, 0, sizeof *ret_filter);
-	if (text[0] == '\0')
-		return;
-	host = model_host(admin_model(admin), text); /* it may be called "cafe" */
-	if (host == NULL &&
-		text_hwaddr_parse(text, ret_filter->mac[0], &ret_filter->mac_bytes[0]) == 0) {
-		ret_filter->mac_count = 1;
-		return;
-	}
-	snprintf(ret_filter->pattern, sizeof ret_filter->pattern, "%.63s", text);
-	if (host != NULL)
-		(void)add_host(ret_filter, host);
-	else if (strpbrk(text, "*?[\\") != NULL)
-		model_each(admin_model(admin), PXE__OBJECT_KIND__OBJECT_HOST, add_host, ret_filter);
-}
 
 static void on_log(void *ctx, Pxe__Event *const *events, size_t count, uint64_t earlier)
 {
@@ -248,8 +204,10 @@ static void on_log(void *ctx, Pxe__Event *const *events, size_t count, uint64_t 
 	else if (admin != NULL)
 		admin_reply_text(admin, &pending->client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
 			"the lines were not read quickly enough; request fewer at a time");
-	if (is_sent && follows)
-		admin_watch_start(admin, &pending->client, pending->text);
+	if (is_sent && follows) {
+		admin_watch_start(admin, &pending->client, pending->filter);
+		pending->filter = NULL;
+	}
 	admin_pending_free(pending);
 }
 
@@ -258,7 +216,6 @@ void admin_on_boot_log(
 {
 	const Pxe__BootLogQuery *query = request->boot_log;
 	struct admin_pending *pending;
-	struct timeline_filter filter;
 	char mac[TEXT_HWADDR_BYTES];
 	size_t limit = query->limit == 0 ? LINES_DEFAULT : query->limit;
 
@@ -274,12 +231,11 @@ void admin_on_boot_log(
 	pending = admin_pending_new(admin, client, ADMIN_PENDING_LOG);
 	if (pending == NULL)
 		return;
-	snprintf(pending->text, sizeof pending->text, "%.63s",
-		resolve_ip(admin, query->filter, mac));
-	make_filter(admin, pending->text, &filter);
+	pending->filter = timeline_filter_new(admin_model(admin),
+		resolve_ip(admin, query->filter, mac), query->hosts, query->n_hosts);
 	pending->number = query->follow ? 1 : 0;
-	if (timeline_service_log(
-		    admin->config.timelines, &filter, limit, query->before, on_log, pending) != 0) {
+	if (timeline_service_log(admin->config.timelines, pending->filter, limit, query->before,
+		    on_log, pending) != 0) {
 		admin_reply_as(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED, CODE_ONLY(busy),
 			"this node is busy with other searches; run it again in a moment");
 		admin_pending_free(pending);

@@ -203,8 +203,9 @@ static void begin_selection(struct list *list)
 	if (list->kind == KIND(MACHINE)) {
 		selection_include_unknown(list->selection);
 		selection_find_dhcp_names(list->selection);
-		hold(list);
 	}
+	if (list->kind != KIND(HOST))
+		hold(list);
 }
 
 /* False: the client has its last reply. */
@@ -327,8 +328,11 @@ static const char *check_filter(const Pxe__ListQuery *query)
 {
 	const bool is_list =
 		query->select == NULL || query->select->use == PXE__SELECT_FOR__SELECT_LIST;
+	const bool has_hosts = query->kind == KIND(MACHINE) ||
+			       (query->select != NULL &&
+				       (query->kind == KIND(LEASE) || query->kind == KIND(ONCE)));
 
-	if (query->kind != KIND(HOST) && !(query->kind == KIND(MACHINE) && is_list))
+	if (query->kind != KIND(HOST) && !(has_hosts && is_list))
 		return "only hosts and machines have a filter";
 	if (query->select != NULL && query->filter[0] != '\0')
 		return "a list has either filter or select";

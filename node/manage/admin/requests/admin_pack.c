@@ -114,6 +114,11 @@ static bool matches(const struct list *list, const char *text)
 	return list->pattern[0] == '\0' || fnmatch(list->pattern, text, 0) == 0;
 }
 
+static bool is_selected(const struct list *list, const char *id)
+{
+	return list->selection == NULL || selection_has(list->selection, id);
+}
+
 /* The declared host whose machine has the lease; "": none. */
 static char *host_of(const struct list *list, const Pxe__Lease *lease)
 {
@@ -172,7 +177,7 @@ static bool append_shown_lease(struct list *list, Pxe__Lease *shown)
 	if (is_full(list) || msg_ip_get(shown->ip) <= list->after_ip || !lease_matches(list, shown))
 		return false;
 	shown->host = host_of(list, shown);
-	if (!lease_search_matches(&list->search, shown))
+	if (!is_selected(list, shown->host) || !lease_search_matches(&list->search, shown))
 		return false;
 	append_object(list, &shown->base);
 	return true;
@@ -240,7 +245,7 @@ static void append_machine(struct list *list, const Pxe__Machine *stored)
 	Pxe__Machine shown = *stored;
 	char id[ROW_ID_BYTES];
 
-	if (list->selection != NULL && !selection_has(list->selection, row_id(host, stored, id)))
+	if (!is_selected(list, row_id(host, stored, id)))
 		return;
 	shown.usual_claim = NULL;
 	shown.last_disk = NULL;
@@ -266,6 +271,9 @@ static void append_brief(struct list *list, const Pxe__Profile *profile)
 static void append_once(struct list *list, const Pxe__Once *stored)
 {
 	struct timeline_once_shown shown;
+
+	if (!is_selected(list, stored->host))
+		return;
 	Pxe__Once *once = timeline_once_show(stored, &shown);
 	const Pxe__NextBoot next = model_next_boot(admin_model(list->admin), stored->host);
 

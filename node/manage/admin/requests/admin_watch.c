@@ -4,12 +4,10 @@
  * how many. */
 #include "node/manage/admin/server/admin_impl.h"
 
-#include "proto/base/text.h"
 #include "proto/diag/codes/general.h"
 #include "store/model/lookup/lookup_binding.h"
 
 #include <errno.h>
-#include <fnmatch.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -63,7 +61,8 @@ static void tell(struct admin *admin, struct admin_watcher *watcher, const Pxe__
 		watcher->used = false; /* it has gone */
 }
 
-void admin_watch_start(struct admin *admin, const struct admin_client *client, const char *filter)
+void admin_watch_start(
+	struct admin *admin, const struct admin_client *client, struct timeline_filter *filter)
 {
 	struct admin_watcher *watcher = find_slot(admin, client);
 
@@ -72,45 +71,36 @@ void admin_watch_start(struct admin *admin, const struct admin_client *client, c
 			"this node already has %d watchers; end one, or use another node: pxectl "
 			"--node NAME watch",
 			ADMIN_WATCHERS_MAX);
+		timeline_filter_free(filter);
 		return;
 	}
-	memset(watcher, 0, sizeof *watcher);
-	watcher->used = true;
+	timeline_filter_free(watcher->filter);
+	*watcher = (struct admin_watcher){.used = true, .client = *client, .filter = filter};
 	if (watcher == &admin->watchers[admin->watchers_end])
 		admin->watchers_end++;
-	watcher->client = *client;
-	snprintf(watcher->filter, sizeof watcher->filter, "%s", filter);
-	if (text_hwaddr_parse(watcher->filter, watcher->mac, &watcher->mac_bytes) != 0)
-		watcher->mac_bytes = 0;
 	tell(admin, watcher, NULL);
 }
 
 void admin_on_watch(
 	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request)
 {
-	admin_watch_start(admin, client, request->watch->filter);
-}
+	const Pxe__WatchQuery *query = request->watch;
 
-static bool is_mac_of_host(
-	const struct model *model, const char *pattern, const ProtobufCBinaryData *mac)
-{
-	const Pxe__Host *host = mac->len == 0 || mac->len > 16
-					? NULL
-					: model_bound_host_of_mac(model, mac->data, mac->len);
-
-	return host != NULL && fnmatch(pattern, host->name, 0) == 0;
+	admin_watch_start(admin, client,
+		timeline_filter_new(NULL, query->filter, query->hosts, query->n_hosts));
 }
 
 static bool wants(
 	const struct admin *admin, const struct admin_watcher *watcher, const Pxe__Event *event)
 {
-	if (watcher->filter[0] == '\0')
+	if (timeline_filter_takes(watcher->filter, event->mac, event->host))
 		return true;
-	if (watcher->mac_bytes > 0 && event->mac.len == watcher->mac_bytes &&
-		memcmp(event->mac.data, watcher->mac, watcher->mac_bytes) == 0)
-		return true;
-	return fnmatch(watcher->filter, event->host, 0) == 0 ||
-	       is_mac_of_host(admin_model(admin), watcher->filter, &event->mac);
+	const Pxe__Host *host = event->mac.len == 0 || event->mac.len > 16
+					? NULL
+					: model_bound_host_of_mac(admin_model(admin),
+						  event->mac.data, event->mac.len);
+
+	return host != NULL && timeline_filter_takes(watcher->filter, event->mac, host->name);
 }
 
 void admin_watch_event(void *ctx, const Pxe__Event *event)

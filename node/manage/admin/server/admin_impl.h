@@ -16,6 +16,7 @@
 #include "node/manage/admin/server/admin_warn.h"
 #include "node/manage/key_proxy/gate.h"
 #include "node/outbound/power/power_goal.h"
+#include "node/tracking/timeline/timeline_filter.h"
 #include "proto/base/ip.h"
 #include "proto/base/strbuf.h"
 #include "proto/diag/diag.h"
@@ -152,6 +153,7 @@ struct admin_pending {
 	Pxe__RolloutQuery rollouts;      /* LIST, if `list` is NULL */
 	Pxe__AdminRequest *request;      /* LIST, instead of both: freed with this */
 	admin_handler *handler;          /* ... for that request */
+	struct timeline_filter *filter;  /* LOG: freed with this */
 	const struct admin_maker *maker; /* LONG */
 	void *work;                      /* LONG: the maker's; NULL: it has not begun */
 	/* POWER: `text` is the host; of a login, `number` is the state found. */
@@ -169,9 +171,7 @@ struct admin_pending {
 struct admin_watcher {
 	bool used;
 	struct admin_client client;
-	char filter[64];
-	uint8_t mac[16];
-	size_t mac_bytes;
+	struct timeline_filter *filter; /* freed when the slot is used again */
 	uint64_t dropped, told_ms;
 };
 
@@ -562,7 +562,9 @@ const char *admin_level_refuse(
 char *admin_level_flaw_text(const struct state_level_flaw *flaw, const struct admin_level *level,
 	uint64_t now_ms, char *ret_text, size_t text_bytes);
 /* admin_watch.c */
-void admin_watch_start(struct admin *admin, const struct admin_client *client, const char *filter);
+/* Takes the filter over. */
+void admin_watch_start(
+	struct admin *admin, const struct admin_client *client, struct timeline_filter *filter);
 void admin_watch_event(void *admin, const Pxe__Event *event);
 void admin_watch_tick(struct admin *admin, uint64_t now_ms);
 /* admin_boot.c */

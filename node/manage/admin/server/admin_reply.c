@@ -259,6 +259,7 @@ void admin_pending_free(struct admin_pending *pending)
 	}
 	admin_values_free(pending->values);
 	free(pending->warnings);
+	timeline_filter_free(pending->filter);
 	pxe__admin_request__free_unpacked(pending->request, NULL);
 	pxe__list_query__free_unpacked(pending->list, NULL);
 	free(pending);

@@ -82,6 +82,10 @@ static bool is_pattern_too_long(const Pxe__AdminRequest *request)
 		pattern = request->audit->who;
 	else if (request->body_case == PXE__ADMIN_REQUEST__BODY_BOOT_HISTORY)
 		pattern = request->boot_history->filter;
+	else if (request->body_case == PXE__ADMIN_REQUEST__BODY_BOOT_LOG)
+		pattern = request->boot_log->filter;
+	else if (request->body_case == PXE__ADMIN_REQUEST__BODY_WATCH)
+		pattern = request->watch->filter;
 	for (const char *at = pattern; *at != '\0' && stars <= ADMIN_PATTERN_STARS; at++)
 		stars += *at == '*';
 	return stars > ADMIN_PATTERN_STARS || strlen(pattern) > ADMIN_PATTERN_MAX;

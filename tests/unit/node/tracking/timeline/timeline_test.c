@@ -382,27 +382,26 @@ static void files_are_bounded(void **state)
 	assert_int_equal(rmdir(directory), 0);
 }
 
+static void expect_taken(const char *pattern, char *host, bool is_taken)
+{
+	struct timeline_filter *filter = timeline_filter_new(NULL, pattern, &host, host != NULL);
+
+	assert_int_equal(
+		timeline_filter_takes(filter, (ProtobufCBinaryData){6, (uint8_t[6]){2}}, "n07"),
+		is_taken);
+	timeline_filter_free(filter);
+}
+
 static void filters_take_machines_and_names(void **state)
 {
-	struct timeline_filter filter = {0};
-	Pxe__Event event = PXE__EVENT__INIT;
-	uint8_t mac[6] = {2};
-	char host[] = "n07";
 	(void)state;
-	event.mac = (ProtobufCBinaryData){6, mac};
-	event.host = host;
-	assert_true(timeline_filter_takes(&filter, &event));
-	filter.mac_count = 1;
-	filter.mac_bytes[0] = 6;
-	filter.mac[0][0] = 3;
-	assert_false(timeline_filter_takes(&filter, &event));
-	filter.mac[0][0] = 2;
-	assert_true(timeline_filter_takes(&filter, &event));
-	filter.mac_count = 0;
-	snprintf(filter.pattern, sizeof filter.pattern, "n1*");
-	assert_false(timeline_filter_takes(&filter, &event));
-	snprintf(filter.pattern, sizeof filter.pattern, "n0*");
-	assert_true(timeline_filter_takes(&filter, &event));
+	expect_taken("", NULL, true);
+	expect_taken("03:00:00:00:00:00", NULL, false);
+	expect_taken("02:00:00:00:00:00", NULL, true);
+	expect_taken("n1*", NULL, false);
+	expect_taken("n0*", NULL, true);
+	expect_taken("@", (char[]){"n0"}, false);
+	expect_taken("@", (char[]){"n07"}, true);
 }
 
 #define IP4_OF_ONE 0x0a000001
