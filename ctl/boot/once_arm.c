@@ -59,8 +59,8 @@ int once_arm_all(struct ctl *ctl, const struct select_names *names, const struct
 }
 
 /* This precedes the arming: a host left armed might boot the profile when nobody expects it. */
-int once_arm_check_power(
-	struct ctl *ctl, const struct select_names *names, const struct power_order *power)
+static int check_power(struct ctl *ctl, const struct select_names *names,
+	const struct power_order *power, bool erases)
 {
 	const struct power_order check = {.action = power->action, .only_check = true};
 	char question[200];
@@ -70,7 +70,8 @@ int once_arm_check_power(
 		ctl_note(ctl, "nothing was changed");
 		return result;
 	}
-	snprintf(question, sizeof question, "power-cycled to boot %.63s", power->once);
+	snprintf(question, sizeof question, "power-cycled to boot %.63s%s", power->once,
+		erases ? ", which ERASES A DISK" : "");
 	return power->action == PXE__POWER_ACTION__POWER_CYCLE
 		       ? select_confirm(ctl, names, question)
 		       : CTL_OK;
@@ -160,20 +161,6 @@ static void warn_of_rollouts(const struct ctl *ctl, const Pxe__RolloutPlan *plan
 			review_print_reply(ctl, &plan->diagnostics[i], 1);
 }
 
-/* A power cycle has its own question, which lists the hosts. */
-static int confirm_erasure(
-	const struct ctl *ctl, const struct select_names *names, const struct once_arm *order)
-{
-	char action[128];
-
-	if (order->power.action == PXE__POWER_ACTION__POWER_CYCLE) {
-		fprintf(ctl->err, "Profile %s ERASES A DISK.\n", order->profile);
-		return CTL_OK;
-	}
-	snprintf(action, sizeof action, "armed to boot %.63s, which ERASES A DISK", order->profile);
-	return select_confirm(ctl, names, action);
-}
-
 static bool is_same_disk(const Pxe__Disk *disk, const Pxe__Disk *other)
 {
 	return disk == NULL || other == NULL ? disk == other : msg_equal(&disk->base, &other->base);
@@ -202,7 +189,6 @@ int once_arm_check(struct ctl *ctl, const struct select_names *names, const stru
 {
 	const bool finds_repeats =
 		names->count > 1 && !order->switches_power && !order->options->again;
-	const bool shows_plan = select_is_watched(ctl);
 	Pxe__RolloutPlan *plan;
 	int result = once_plan_read(ctl, names, order->profile, finds_repeats, &plan);
 
@@ -210,7 +196,11 @@ int once_arm_check(struct ctl *ctl, const struct select_names *names, const stru
 		result = check_locks(ctl, plan, order->profile);
 	if (result == CTL_OK)
 		result = refuse_repeat(ctl, plan);
-	if (result == CTL_OK && shows_plan)
+	const bool shows_plan =
+		result == CTL_OK && rollout_start_asks(ctl, plan,
+					    order->power.action == PXE__POWER_ACTION__POWER_CYCLE);
+
+	if (shows_plan)
 		rollout_start_print_disks(ctl, plan);
 	if (result == CTL_OK && finds_repeats && plan->erases)
 		warn_of_rollouts(ctl, plan);
@@ -218,10 +208,8 @@ int once_arm_check(struct ctl *ctl, const struct select_names *names, const stru
 		review_memory_of(ctl)->accepts_codes = true;
 		result = review_confirm_reply(ctl, plan->diagnostics, plan->n_diagnostics);
 	}
-	if (result == CTL_OK && select_is_watched(ctl) && plan->erases && names->count > 1)
-		result = confirm_erasure(ctl, names, order);
 	if (result == CTL_OK && order->switches_power)
-		result = once_arm_check_power(ctl, names, &order->power);
+		result = check_power(ctl, names, &order->power, plan->erases);
 	if (result == CTL_OK && shows_plan)
 		result = check_unchanged(ctl, names, order, plan);
 	pxe__rollout_plan__free_unpacked(plan, NULL);

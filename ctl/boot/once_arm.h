@@ -19,13 +19,9 @@ struct once_arm {
 
 /* Removes the hosts from `names` whose locks bar the profile. Fails if none is left. */
 int once_arm_skip_locked(struct ctl *ctl, struct select_names *names, const struct once_arm *order);
-/* Requests the node's plan. Fails if it erases a locked host or repeats an unfinished rollout. Asks an
- * operator if a lock may not cover the profile, if the new system would have no login, or if several
- * hosts would lose a disk. Includes once_arm_check_power(), and fails if a disk changes during a question. */
+/* Requests the node's plan, and checks the controllers. Fails if it erases a locked host or repeats an
+ * unfinished rollout. Asks before a harm or a power cycle, and fails if a disk changes during a question. */
 int once_arm_check(struct ctl *ctl, const struct select_names *names, const struct once_arm *order);
-/* Checks all controllers, and asks before a power cycle. */
-int once_arm_check_power(
-	struct ctl *ctl, const struct select_names *names, const struct power_order *power);
 int once_arm_all(struct ctl *ctl, const struct select_names *names, const struct once_arm *order);
 void once_arm_print(const struct ctl *ctl, const struct once_arm *order, const char *host,
 	uint64_t revision, const char *detail);

@@ -9,6 +9,7 @@
 #include "proto/base/array.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
+#include "proto/codec/diagnostic.h"
 #include "proto/diag/codes/erasure.h"
 #include "proto/diag/codes/once.h"
 #include "proto/wording/event_text.h"
@@ -110,6 +111,15 @@ void rollout_start_print_disks(const struct ctl *ctl, const Pxe__RolloutPlan *pl
 	}
 }
 
+bool rollout_start_asks(const struct ctl *ctl, const Pxe__RolloutPlan *plan, bool cycles_power)
+{
+	bool has_harm = false;
+
+	for (size_t i = 0; i < plan->n_diagnostics; i++)
+		has_harm = has_harm || diagnostic_is_harm(plan->diagnostics[i]);
+	return select_will_ask(ctl) && (cycles_power || has_harm);
+}
+
 static enum ctl_exit exit_of(Pxe__RolloutProblem problem)
 {
 	switch ((int)problem) {
@@ -169,13 +179,11 @@ static int check(struct ctl *ctl, const struct select_names *names,
 	if (start->is_dry_run)
 		return CTL_OK;
 	result = review_confirm_reply(ctl, plan->diagnostics, plan->n_diagnostics);
-	const bool needs_a_look = plan->erases && (plan->n_warnings > 0 || names->count > 1) &&
-				  select_is_watched(ctl);
-	if (result != CTL_OK || !(start->options.power_cycle || needs_a_look))
+	if (rollout_start_asks(ctl, plan, start->options.power_cycle))
+		request->if_revision = plan->revision;
+	if (result != CTL_OK || !start->options.power_cycle)
 		return result;
-	request->if_revision = select_is_watched(ctl) ? plan->revision : 0;
-	snprintf(question, sizeof question, "%s to boot %.63s%s",
-		start->options.power_cycle ? "power-cycled" : "armed", start->options.profile,
+	snprintf(question, sizeof question, "power-cycled to boot %.63s%s", start->options.profile,
 		plan->erases ? ", which ERASES A DISK" : "");
 	return select_confirm(ctl, names, question);
 }

@@ -19,6 +19,8 @@ int rollout_start_try_plan(struct ctl *ctl, const struct select_names *names,
 /* Starts a rollout without a question. The client owns the plan, which has the rollout. */
 int rollout_start_send(struct ctl *ctl, const struct select_names *names,
 	Pxe__RolloutOptions *options, const Pxe__RolloutPlan **ret_plan);
+/* Returns true if an operator has to confirm this plan, because of a harm or a power cycle. */
+bool rollout_start_asks(const struct ctl *ctl, const Pxe__RolloutPlan *plan, bool cycles_power);
 /* Prints the plan to stderr, ahead of a question, if it names a disk. */
 void rollout_start_print_disks(const struct ctl *ctl, const Pxe__RolloutPlan *plan);
 

@@ -10,7 +10,7 @@
 #include "proto/host/task_child.h"
 #include "proto/rule/kind.h"
 
-#include <unistd.h>
+#include <string.h>
 
 #define USE(name) PXE__SELECT_FOR__SELECT_##name
 
@@ -206,16 +206,16 @@ char *select_names_text(const struct select_names *names, char ret_text[SELECT_T
 	return filter_notes_names(names->name, names->count, names->count, ret_text);
 }
 
-bool select_is_watched(const struct ctl *ctl)
+bool select_will_ask(const struct ctl *ctl)
 {
-	return !ctl->yes && isatty(STDIN_FILENO);
+	return !ctl->yes && task_child_memory_mib() == 0;
 }
 
 int select_confirm(const struct ctl *ctl, const struct select_names *names, const char *done)
 {
 	char text[SELECT_TEXT_BYTES], question[SELECT_TEXT_BYTES + 160];
 
-	if (task_child_memory_mib() != 0)
+	if (!select_will_ask(ctl))
 		return CTL_OK;
 	snprintf(question, sizeof question, "%zu host%s will be %s: %s", names->count,
 		names->count == 1 ? "" : "s", done, select_names_text(names, text));

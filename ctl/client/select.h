@@ -56,11 +56,9 @@ bool select_are_plain(const char *const *words, size_t word_count);
 /* "n01, n02, n03 and 90 more" */
 char *select_names_text(const struct select_names *names, char ret_text[SELECT_TEXT_BYTES]);
 void select_names_fini(struct select_names *names);
-/* "3 hosts will be removed: n01, n02, n03", and ctl_confirm().
- * A task of the API is not asked, because its request names the hosts and the action. */
+/* "3 hosts will be removed: n01, n02, n03", and ctl_confirm(). */
 int select_confirm(const struct ctl *ctl, const struct select_names *names, const char *done);
-/* Returns true if an operator at a terminal can look over a selection of hosts for `boot once`. The name of
- * that command is the consent to its erasures, so a script is not asked. */
-bool select_is_watched(const struct ctl *ctl);
+/* Returns false with --yes, and in a task of the API, whose request names the hosts and the action. */
+bool select_will_ask(const struct ctl *ctl);
 
 #endif

@@ -124,14 +124,15 @@ def test_a_lock_covers_the_tftp_root(node, client):
 
 
 @pytest.mark.parametrize("options", [(), ("--detach",)], ids=["at once", "rollout"])
-def test_a_terminal_confirms_the_erasure_of_several_hosts(node, client, options):
+def test_boot_once_asks_neither_a_terminal_nor_a_script(node, client, options):
     hosts = [client.name, f"{client.name}-b"]
     node.pxectl("host", "add", hosts[1], "--mac", f"56{client.mac[2:]}", "--profile", "local")
-    declined = typed(node, b"n\n", "boot", "once", *hosts, "install", *options)
-    assert declined.returncode == 1 and f"ERASES A DISK: {', '.join(hosts)}" in declined.stderr, declined
-    assert node.pxectl("boot", "show", client.name, check=False).returncode == 6
-    assert typed(node, b"y\n", "boot", "once", *hosts, "install", *options).returncode == 0
-    node.pxectl("boot", "cancel", *hosts)
+    words = ("boot", "once", *hosts, "install", *options)
+    for run in (lambda: typed(node, b"n\n", *words), lambda: node.pxectl(*words, check=False, input="")):
+        done = run()
+        assert done.returncode == 0 and "Continue?" not in done.stderr, done
+        wait_for("both armings", lambda: node.pxectl("-o", "name", "host", "list", *hosts, "phase=armed").stdout.split() == hosts)
+        node.pxectl("boot", "cancel", *hosts)
 
 
 @pytest.mark.promise("P10")
