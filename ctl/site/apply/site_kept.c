@@ -39,10 +39,9 @@ static void add_kind(struct kept *kept, const struct site *site, const Pxe__Obje
 
 	for (size_t i = 0; i < count; i++) {
 		const char *name = kind_object_name(objects[i]);
-		char *const *owner = field_at(objects[i], "owner", NULL);
 
 		if (site_find(site, kind, name) == NULL &&
-			!(prunes && (kind == KIND(IMAGE) || strcmp(*owner, site_owner(site)) == 0)))
+			!(prunes && (kind == KIND(IMAGE) || site_owns(site, objects[i]))))
 			add_item(kept, "", kind_noun(kind), name);
 	}
 }

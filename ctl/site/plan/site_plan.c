@@ -369,8 +369,7 @@ static void check_image(
 /* It was made by this file, and is not in it any more. */
 static bool is_left(const struct site *site, Pxe__ObjectKind kind, const ProtobufCMessage *object)
 {
-	return strcmp(owner_of(object), site_owner(site)) == 0 &&
-	       site_find(site, kind, kind_object_name(object)) == NULL;
+	return site_owns(site, object) && site_find(site, kind, kind_object_name(object)) == NULL;
 }
 
 static void plan_removals(struct site *site, const struct site_have *have, Pxe__ObjectKind kind,

@@ -5,10 +5,8 @@
 #include "proto/base/hash_table.h"
 #include "proto/base/mem.h"
 #include "proto/msg/msg_host.h"
-#include "proto/rule/field/field.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 /* ---- the table of one rack must not cost a model of all hosts */
 
@@ -20,12 +18,9 @@ static bool affects_scopes(const struct site *site, const struct site_have *have
 		ProtobufCMessage *const *objects =
 			kind_objects(have->list[kind->id], kind->id, &count);
 
-		for (size_t i = 0; kind->id != KIND(HOST) && i < count; i++) {
-			char **owner = field_at(objects[i], "owner", NULL);
-
-			if (owner != NULL && strcmp(*owner, site_owner(site)) == 0)
+		for (size_t i = 0; kind->id != KIND(HOST) && i < count; i++)
+			if (site_owns(site, objects[i]))
 				return true;
-		}
 	}
 	return site_count(site) > site_count_of(site, KIND(HOST));
 }
@@ -66,7 +61,7 @@ static void add_related_hosts(
 		Pxe__Host *host = all->hosts[i];
 
 		/* A host without a MAC address may have matched any card. */
-		if (host->n_mac == 0 || strcmp(host->owner, site_owner(site)) == 0 ||
+		if (host->n_mac == 0 || site_owns(site, &host->base) ||
 			site_find(site, KIND(HOST), host->name) != NULL ||
 			match_values(&hashes, host, false))
 			ARRAY_PUSH(related.hosts, related.n_hosts, host);

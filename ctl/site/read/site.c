@@ -1,6 +1,7 @@
 /* Objects and remarks of a site. */
 #include "ctl/site/read/site_impl.h"
 
+#include "ctl/site/read/site_table.h"
 #include "proto/base/array.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/url_mask.h"
@@ -302,6 +303,17 @@ const struct yaml_node *site_key_node(const struct site_object *object, const ch
 const char *site_owner(const struct site *site)
 {
 	return site->owner;
+}
+
+bool site_owns(const struct site *site, const ProtobufCMessage *stored)
+{
+	char *const *owner = field_at(stored, "owner", NULL);
+
+	for (size_t i = 0; stored->descriptor == &pxe__host__descriptor && i < site->table_count;
+		i++)
+		if (site->tables[i]->owner != NULL && strcmp(*owner, site->tables[i]->owner) == 0)
+			return true;
+	return owner != NULL && strcmp(*owner, site->owner) == 0;
 }
 
 bool site_is_anonymous(const struct site *site)

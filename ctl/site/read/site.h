@@ -66,6 +66,8 @@ void site_close(struct site *site);
 
 /* Who the objects are marked with: its key `name`, else the file's name without path and ending. */
 const char *site_owner(const struct site *site);
+/* Was this object of the cluster created by the file, or by a table that it now includes? */
+bool site_owns(const struct site *site, const ProtobufCMessage *stored);
 /* It came from standard input without a key `name`, so its owner is that of any such input. */
 bool site_is_anonymous(const struct site *site);
 size_t site_count(const struct site *site);

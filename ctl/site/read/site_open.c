@@ -1,6 +1,7 @@
 /* Opening a site: its first file and those that it includes, each YAML or a table. */
 #include "ctl/site/read/site_impl.h"
 
+#include "ctl/site/read/site_table.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/diag/codes/site.h"
@@ -137,7 +138,7 @@ static void read_includes(struct site *site, const struct yaml_node *root)
 }
 
 /* "lab.prod" of "/etc/lab.prod.yaml". */
-static void default_owner(struct site *site, const char *path)
+static const char *default_owner(struct site *site, const char *path)
 {
 	const char *slash = strrchr(path, '/'), *name = slash != NULL ? slash + 1 : path;
 	const char *dot = strrchr(name, '.');
@@ -148,7 +149,7 @@ static void default_owner(struct site *site, const char *path)
 		if (strchr("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.",
 			    *at) == NULL)
 			*at = '-';
-	site->owner = owner[0] == '\0' || strchr("-_.", owner[0]) != NULL ? "site" : owner;
+	return owner[0] == '\0' || strchr("-_.", owner[0]) != NULL ? "site" : owner;
 }
 
 struct site *site_open(const char *path, const char *text, bool no_files)
@@ -158,13 +159,15 @@ struct site *site_open(const char *path, const char *text, bool no_files)
 	site->tree = yaml_tree_new();
 	site->no_files = no_files;
 	site->from_stdin = strcmp(path, "-") == 0;
-	default_owner(site, site->from_stdin ? "stdin" : path);
+	site->owner = default_owner(site, site->from_stdin ? "stdin" : path);
 	path = site->from_stdin ? "<stdin>" : yaml_tree_copy(site->tree, path, strlen(path));
 	site->path = path;
 	read_one(site, NULL, path,
 		text == NULL ? NULL : yaml_tree_copy(site->tree, text, strlen(text)));
 	if (site->root != NULL && site->root->kind == YAML_MAP)
 		read_includes(site, site->root);
+	for (size_t i = 0; site->root != NULL && i < site->table_count; i++)
+		site->tables[i]->owner = default_owner(site, site->tables[i]->file);
 	return site;
 }
 

@@ -43,6 +43,7 @@ struct site_column {
 
 struct site_table {
 	const char *file;
+	const char *owner; /* that it has when it is applied by itself; NULL: it is not included */
 	struct site_column columns[SITE_COLUMNS_MAX];
 	size_t count;
 	/* Quoted cells that seem to contain further rows, with their texts. */

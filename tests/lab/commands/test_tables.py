@@ -149,3 +149,18 @@ def test_the_audit_of_a_large_change_keeps_old_values_first_and_counts_the_rest(
     entry = node.json("audit", "list")["entries"][-1]
     assert entry["changes"][0] == {"object": "host z1", "key": "lease", "before": "2h", "after": ""}
     assert entry["changes_omitted"] > 0 and len(entry["changes"]) + entry["changes_omitted"] == 401, entry
+
+
+def test_a_site_file_prunes_the_hosts_that_its_table_created_before_it_was_included(healthy):
+    node = healthy.nodes[0]
+    rows = ["name,mac\n", "r1,52:54:00:7b:00:01\n", "r2,52:54:00:7b:00:02\n"]
+    node.pxectl("apply", write(healthy, "rack9.csv", "".join(rows)))
+    node.pxectl("apply", write(healthy, "rack8.csv", "name,mac\nr3,52:54:00:7b:00:03\n"))
+    site = write(healthy, "hall.yaml", "version: 1\ninclude: [rack9.csv]\n")
+    assert node.pxectl("diff", site, "--prune", check=False).returncode == 0
+    write(healthy, "rack9.csv", "".join(rows[:2]))
+    planned = node.pxectl("diff", site, "--prune", check=False)
+    assert planned.returncode == 1 and "1 removed" in planned.stdout, planned
+    node.pxectl("apply", site, "--prune", "--yes")
+    assert node.pxectl("-o", "name", "host", "list", "r[1-3]").stdout.split() == ["r1", "r3"]
+    node.pxectl("host", "remove", "r1", "r3", "--yes")
