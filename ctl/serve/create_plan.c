@@ -357,8 +357,8 @@ char *create_plan_site(const struct create_plan *plan)
 
 	strbuf_printf(&out,
 		"# Written by pxectl cluster create. After an edit, run pxectl diff -f FILE and pxectl apply -f FILE.\n"
-		"version: 1\nname: \"%s\"\ncluster:\n  dhcp: %s\n  service_ip: [",
-		plan->name, plan->is_proxy ? "proxy" : "on");
+		"version: 1\nname: cluster-create\ncluster:\n  dhcp: %s\n  service_ip: [",
+		plan->is_proxy ? "proxy" : "on");
 	for (unsigned i = 0; i < plan->nodes; i++)
 		strbuf_printf(&out, "%s%s", i > 0 ? ", " : "", TEXT_IP(plan->first + i));
 	strbuf_add(&out, "]\n");

@@ -192,6 +192,8 @@ def test_a_repeated_command_finishes_an_interrupted_one_but_undoes_nothing(lab, 
     succeed(node, f"pxectl diff -f {report['site_file']}")
     (subnet,) = query(node, "pxectl subnet list")["subnets"]
     assert (subnet["gateway_ip"], subnet["dns_ip"]) == (ROUTER, ["10.20.0.2"])
+    own = f"{query(node, 'pxectl status')['cluster']}.yaml"  # a file with the cluster's name has not created that subnet
+    assert "1 added, 0 changed, 0 removed" in succeed(node, f"echo 'groups: [{{name: g}}]' >{own} && pxectl apply {own} --prune --dry-run")
     refuse(node, f"{CREATE} --yes", 7, "already a node")
     refuse(lab.nodes[1], "pxectl cluster create --addresses 10.20.2.1-10.20.2.50 --yes", 7, "cluster join")
 
