@@ -1,5 +1,6 @@
 #include "store/model/lookup/lookup_wait.h"
 
+#include "proto/msg/msg_host.h"
 #include "store/model/lookup/lookup_ip6.h"
 #include "store/model/state/internal.h"
 
@@ -33,6 +34,21 @@ static void wait_add_retained(
 	wait->until_ms = internal_max(wait->until_ms, blocker->until_ms);
 }
 
+/* A running lease will be retained when it ends, unless the absent member has returned or was removed. */
+static void wait_add_running(const struct model *model, const Pxe__Host *host,
+	const struct lease *lease, struct model_wait *wait)
+{
+	const struct agreement_member *blocker =
+		agreement_blocker(&model->agreement, lease->tenure_ms);
+
+	if ((lease->state == PXE__LEASE_STATE__LEASE_BOUND ||
+		    lease->state == PXE__LEASE_STATE__LEASE_GRACE) &&
+		blocker != NULL && blocker->until_ms == 0 && host->n_mac > 0 &&
+		!msg_host_has_mac(host,
+			&(ProtobufCBinaryData){lease->mac_len, (uint8_t *)(uintptr_t)lease->mac}))
+		wait->absent = blocker->id;
+}
+
 static void wait_each_unwanted(const struct model *model, const struct heap *heap,
 	void (*visit)(void *ctx, const Pxe__Host *host, ipaddr ip), void *ctx)
 {
@@ -56,7 +72,8 @@ struct model_wait model_wait_of(const struct model *model, const Pxe__Host *host
 	if (block != NULL && block->free_at_ms == 0)
 		wait.owner = block->owner;
 	wait_add_retained(model, host, ip, &wait);
-	(void)model_lease_of_ip(model, ip, &lease);
+	if (model_lease_of_ip(model, ip, &lease))
+		wait_add_running(model, host, &lease, &wait);
 	while ((hold = reserve_map_next_hold(&model->reserves, ip, &cursor)) != NULL) {
 		if (wait_hold_admits(hold, host, (ProtobufCBinaryData){lease.mac_len, lease.mac}))
 			continue;

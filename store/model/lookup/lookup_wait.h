@@ -9,7 +9,7 @@
 struct model_wait {
 	bool for_all;    /* every server must first apply the change of the reservation [R5] */
 	uint64_t owner;  /* this member must first return the address from its fallback pool [R1] */
-	uint64_t absent; /* this member may extend another machine's ended lease of it [R11] */
+	uint64_t absent; /* this member may extend another machine's lease of it [R11] */
 	uint64_t until_ms; /* a removed or lost member may have leased it until then [R7] */
 };
 

@@ -207,6 +207,24 @@ def test_a_moved_reservation_names_the_server_that_it_waits_for():
 
 
 @pytest.mark.full
+def test_no_time_is_promised_for_a_lease_that_a_dead_server_shares():
+    with cluster() as site:
+        survivor, dead, _ = site.lab.nodes
+        old, new = site.machine(), site.machine()
+        ip = old.client.udhcpc()["ip"]
+        done = survivor.pxectl("-o", "json", "host", "add", "db1", "--mac", new.mac, "--ip", ip)
+        assert codes(done) == ["address_leased"] and "at the latest" in done.stderr, done
+        survivor.pxectl("host", "remove", "db1")
+        kill(dead, survivor)
+
+        def warnings_of(machine):
+            done = survivor.pxectl("-o", "json", "host", "add", "db1", "--mac", machine.mac, "--ip", ip)
+            survivor.pxectl("host", "remove", "db1")
+            return codes(done)
+        wait_for("the warning to name the server", lambda: warnings_of(new) == ["waits_for_node"])
+
+
+@pytest.mark.full
 def test_the_remedy_frees_reservations_that_wait():
     with cluster() as site:
         survivor, dead, _ = site.lab.nodes

@@ -41,10 +41,10 @@ bool admin_wait_of_reservation(
 		wait.for_all && waits->down_count > 0
 			? waits->down[0]
 			: wait_find_down(waits, wait.absent != 0 ? wait.absent : wait.owner);
-	char then[64];
+	char then[96];
 
 	if (down != NULL) {
-		snprintf(then, sizeof then, " (which frees the address after %s)",
+		snprintf(then, sizeof then, " (which frees the address after %s at the earliest)",
 			TEXT_DURATION_SHORT(model_mclt_bound_ms(waits->model)));
 		diag_set(ret_diag,
 			ABOUT("host", host->name, CODE(waits_for_node, down->name, then)),
