@@ -212,16 +212,14 @@ def test_no_time_is_promised_for_a_lease_that_a_dead_server_shares():
         survivor, dead, _ = site.lab.nodes
         old, new = site.machine(), site.machine()
         ip = old.client.udhcpc()["ip"]
-        done = survivor.pxectl("-o", "json", "host", "add", "db1", "--mac", new.mac, "--ip", ip)
-        assert codes(done) == ["address_leased"] and "at the latest" in done.stderr, done
-        survivor.pxectl("host", "remove", "db1")
-        kill(dead, survivor)
 
-        def warnings_of(machine):
-            done = survivor.pxectl("-o", "json", "host", "add", "db1", "--mac", machine.mac, "--ip", ip)
-            survivor.pxectl("host", "remove", "db1")
-            return codes(done)
-        wait_for("the warning to name the server", lambda: warnings_of(new) == ["waits_for_node"])
+        def previewed(machine):
+            return survivor.pxectl("diff", "-", input=f"name,mac,ip\ndb1,{machine.mac},{ip}\n", check=False).stderr
+        assert "at the latest" in previewed(new)
+        kill(dead, survivor)
+        wait_for("the warning to name the server", lambda: f"{dead.name} is down" in previewed(new))
+        assert "is down" not in previewed(old)
+        assert codes(survivor.pxectl("-o", "json", "host", "add", "db1", "--mac", new.mac, "--ip", ip)) == ["waits_for_node"]
 
 
 @pytest.mark.full
