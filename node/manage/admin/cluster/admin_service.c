@@ -2,7 +2,7 @@
  * what is wrong. What the members say is 100 ms old; while an address moves nothing is wrong. */
 #include "node/manage/admin/server/admin_impl.h"
 
-#include "node/manage/admin/status/admin_successor.h"
+#include "node/manage/admin/cluster/admin_successor.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 

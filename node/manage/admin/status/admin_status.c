@@ -2,7 +2,7 @@
  * images, and what an operator should look after. */
 #include "node/manage/admin/status/admin_status_impl.h"
 
-#include "node/manage/admin/status/admin_successor.h"
+#include "node/manage/admin/cluster/admin_successor.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"

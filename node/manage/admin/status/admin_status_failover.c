@@ -5,7 +5,7 @@
 #include "node/manage/admin/status/admin_status_impl.h"
 
 #include "node/boot/boot_tree.h"
-#include "node/manage/admin/status/admin_successor.h"
+#include "node/manage/admin/cluster/admin_successor.h"
 #include "proto/base/array.h"
 #include "proto/base/strbuf.h"
 #include "proto/codec/diagnostic.h"

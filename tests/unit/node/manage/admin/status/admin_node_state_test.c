@@ -1,7 +1,7 @@
 /* A change of membership makes the cluster unhealthy only if a node fails meanwhile [P11]. */
+#include "node/manage/admin/cluster/admin_successor.h"
 #include "node/manage/admin/server/admin_wait.h"
 #include "node/manage/admin/status/admin_node_state.h"
-#include "node/manage/admin/status/admin_successor.h"
 #include "store/model/state/internal.h"
 #include "tests/unit/store/model/model_kit.h"
 

@@ -1,4 +1,4 @@
-#include "node/manage/admin/status/admin_successor.h"
+#include "node/manage/admin/cluster/admin_successor.h"
 
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"

@@ -1,9 +1,9 @@
-/* node/manage/admin/status/admin_successor.h: which node can take over from another one [P11]. Pure.
+/* node/manage/admin/cluster/admin_successor.h: which node can take over from another one [P11]. Pure.
  *
  * `node drain`, the failover forecast and the report of an address without an owner share this rule. It
  * combines those that the nodes act on: fitness_can_succeed() and duty_place_is_barred(). */
-#ifndef NODE_MANAGE_ADMIN_STATUS_ADMIN_SUCCESSOR_H
-#define NODE_MANAGE_ADMIN_STATUS_ADMIN_SUCCESSOR_H
+#ifndef NODE_MANAGE_ADMIN_CLUSTER_ADMIN_SUCCESSOR_H
+#define NODE_MANAGE_ADMIN_CLUSTER_ADMIN_SUCCESSOR_H
 
 #include "proto/base/strbuf.h"
 #include "proto/msg/admin.pb-c.h"
