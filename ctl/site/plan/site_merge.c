@@ -145,7 +145,7 @@ static bool has_column(const struct site_table *table, const struct field *field
 	return false;
 }
 
-/* Does the row decide the setting, by a column or by a member of its SITE_COLUMN_MORE? */
+/* Does the row decide the setting, by a column, a member of its SITE_COLUMN_MORE or a MAC address as its ClientId? */
 static bool is_set_by(const struct site_object *row, const struct field *field, const void *entry)
 {
 	const struct yaml_node *value =
@@ -160,6 +160,7 @@ static bool is_set_by(const struct site_object *row, const struct field *field, 
 		if (is_entry(&(struct site_column){.field = field, .entry = *item->key}, entry))
 			return true;
 	return field->type == FIELD_TEXT || field->type == FIELD_ARGS ||
+	       field->type == FIELD_MACS ||
 	       (field->type == FIELD_IDENTITIES && value->kind == YAML_LIST) ||
 	       (field->type == FIELD_ARCHS && value->kind == YAML_MAP) ||
 	       (field->type == FIELD_BOOT && yaml_tree_get(value, "default") != NULL);

@@ -14,6 +14,7 @@
 #include "proto/value/value.h"
 #include "proto/yaml/yaml_make.h"
 
+#include <fnmatch.h>
 #include <jansson.h>
 #include <stdio.h>
 #include <string.h>
@@ -247,6 +248,33 @@ static struct yaml_node *map_of(struct reader *reader, const struct site_column 
 	return map;
 }
 
+/* Windows exports the MAC address of a reservation as its ClientId, with dashes. As a client identifier,
+ * that would match no machine. Returns the column that the cell's value belongs to. */
+static const struct site_column *sort_client_id(
+	struct reader *reader, const struct site_column *column, const struct csv_cell *cell)
+{
+	const struct yaml_node at = site_table_place(reader->table->file, cell);
+	char text[sizeof "00-00-00-00-00-00-00"];
+	uint8_t mac[6];
+
+	csv_text(cell, text, sizeof text);
+	if (fnmatch("[[:xdigit:]][[:xdigit:]]+(-[[:xdigit:]][[:xdigit:]])", text, FNM_EXTMATCH) ==
+			0 &&
+		cell->bytes >= sizeof text - 1)
+		site_error(reader->site, &at,
+			"this is not a MAC address. Write the machine's MAC address, or all bytes of its "
+			"option 61 with colons, or put text: in front of it");
+	if (text_mac_parse(text, mac) != 0 ||
+		(strchr(text, '-') == NULL && strcasecmp(column->title, "ClientId") != 0))
+		return column;
+	struct site_column *macs = yaml_tree_alloc(reader->site->tree, sizeof *macs);
+
+	*macs = *column;
+	macs->key.text = "mac";
+	macs->field = field_by_key(OF(HOST), "mac");
+	return macs;
+}
+
 /* Only variables and options keep the blanks inside their quotes. */
 static void put_cell(struct reader *reader, const struct site_column *column, struct csv_cell cell)
 {
@@ -256,6 +284,10 @@ static void put_cell(struct reader *reader, const struct site_column *column, st
 		csv_trim(&cell);
 	if (cell.bytes == 0)
 		return;
+	if (strcmp(field->key, "client_id") == 0) {
+		column = sort_client_id(reader, column, &cell);
+		field = column->field;
+	}
 	if (reader->row == NULL)
 		reader->row = yaml_tree_add(reader->site->tree, reader->list, YAML_MAP);
 	if (column->entry.text != NULL)

@@ -44,6 +44,23 @@ def test_a_table_means_the_same_with_a_byte_order_mark_and_on_standard_input(hea
     node.pxectl("host", "remove", "t1")
 
 
+def test_the_client_id_of_a_windows_reservation_is_its_mac_address(healthy):
+    node = healthy.nodes[0]
+    head = '#TYPE Microsoft.Management.Infrastructure.CimInstance\r\n"IPAddress","ScopeId","AddressState","ClientId","Description","Name","Type"\r\n'
+
+    def apply(*identifiers):
+        rows = "".join(f'"10.77.0.5{i}","10.77.0.0","ActiveReservation","{text}","","w{i}","Both"\r\n' for i, text in enumerate(identifiers))
+        return node.pxectl("apply", "-f", write(healthy, "windows.csv", head + rows), check=False)
+    assert apply("text:52-54-00-7a-01-00").returncode == 0 and not node.json("host", "show", "w0")["mac"]
+    assert apply("52-54-00-7A-01-00", "5254007a0101").returncode == 0
+    for i in range(2):
+        host = node.json("host", "show", f"w{i}")
+        assert (host["mac"], host["client_id"]) == ([f"52:54:00:7a:01:0{i}"], [])
+    done = apply("00-7a-01-00-00-01-00-01-2b-00-00-01-52-54-00-7a-01-00")
+    assert done.returncode == 2 and "not a MAC address" in done.stderr, done
+    node.pxectl("host", "remove", "w0", "w1", "--yes")
+
+
 def test_standard_input_is_not_empty_not_pruned_without_a_name_and_read_once(healthy):
     node = healthy.nodes[0]
     for words, text, message in [(["apply", "-f", "-"], "", "standard input is empty"),
