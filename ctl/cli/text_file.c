@@ -3,6 +3,7 @@
 #include "proto/base/file.h"
 
 #include <errno.h>
+#include <fnmatch.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -80,4 +81,15 @@ int text_file_read(const char *path, size_t max_bytes, char **ret_text, size_t *
 	else
 		snprintf(ret_why, why_bytes, "%s", strerror(error));
 	return -error;
+}
+
+int text_file_read_template(
+	const char *path, size_t max_bytes, char **ret_text, char *ret_error, size_t error_bytes)
+{
+	const int result = file_read_text(path, max_bytes, ret_text, ret_error, error_bytes);
+
+	if (result == 0 && strncmp(*ret_text, "\xef\xbb\xbf", 3) == 0 &&
+		fnmatch("*.ps?([md])1", path, FNM_EXTMATCH | FNM_CASEFOLD) != 0)
+		memmove(*ret_text, *ret_text + 3, strlen(*ret_text + 3) + 1);
+	return result;
 }

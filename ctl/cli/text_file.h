@@ -19,4 +19,9 @@ int text_file_read(const char *path, size_t max_bytes, char **ret_text, size_t *
 int text_file_decode(char *data, size_t bytes, char **ret_text, size_t *ret_bytes, char *ret_why,
 	size_t why_bytes);
 
+/* Like file_read_text(), for a script or template that machines get. Its line ends stay. A byte order mark,
+ * which would hide #cloud-config or #!ipxe, is removed, except from a file for Windows PowerShell. */
+int text_file_read_template(
+	const char *path, size_t max_bytes, char **ret_text, char *ret_error, size_t error_bytes);
+
 #endif

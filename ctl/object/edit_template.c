@@ -1,6 +1,6 @@
 #include "ctl/object/edit_template.h"
 
-#include "proto/base/file.h"
+#include "ctl/cli/text_file.h"
 #include "proto/patch/patch_template.h"
 #include "proto/template/template.h"
 #include "proto/value/edit_message.h"
@@ -31,7 +31,7 @@ int edit_template_read(const struct ctl *ctl, const char *option, const char *pa
 		edit_set_text(field, "");
 		return CTL_OK;
 	}
-	if (file_read_text(path, TEMPLATE_BYTES_MAX, &text, error, sizeof error) != 0)
+	if (text_file_read_template(path, TEMPLATE_BYTES_MAX, &text, error, sizeof error) != 0)
 		return ctl_fail(ctl, CTL_USAGE, "--%s: %s", option, error);
 	result = edit_template_check(ctl, path, text);
 	if (result == CTL_OK)

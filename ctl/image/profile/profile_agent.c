@@ -154,19 +154,6 @@ static void list_seed(Pxe__Profile *profile)
 				&profile->seed, &profile->n_seed, names[i], strlen(names[i]));
 }
 
-/* cloud-init would not recognise user-data that begins with a byte order mark. */
-static void remove_byte_order_mark(Pxe__Profile *profile)
-{
-	for (size_t i = 0; i < profile->n_templates; i++) {
-		char *text = profile->templates[i]->text;
-
-		if ((strcmp(profile->templates[i]->name, "user-data") == 0 ||
-			    strcmp(profile->templates[i]->name, "vendor-data") == 0) &&
-			strncmp(text, "\xef\xbb\xbf", 3) == 0)
-			memmove(text, text + 3, strlen(text + 3) + 1);
-	}
-}
-
 /* Only the names of an image are known here, not its files. */
 static int adapt_network_config(struct ctl *ctl, const char *file, Pxe__Profile *profile)
 {
@@ -233,7 +220,6 @@ int profile_agent_edit(struct ctl *ctl, const struct invocation *in, Pxe__Profil
 		return ctl_fail(ctl, CTL_USAGE, "%s", refusal);
 	if (writes_disk) {
 		profile->ends = PXE__ENDS__ENDS_REPORT;
-		remove_byte_order_mark(profile);
 		int result = add_disk_templates(ctl, in, profile);
 
 		if (result != CTL_OK)

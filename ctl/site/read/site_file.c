@@ -49,7 +49,8 @@ const char *site_read_file(struct site *site, const struct yaml_node *from, cons
 		site_error(site, from, "%s: files are not read here", path);
 		return NULL;
 	}
-	if (is_script && file_read_text(path, max_bytes, &text, error, sizeof error) != 0) {
+	if (is_script &&
+		text_file_read_template(path, max_bytes, &text, error, sizeof error) != 0) {
 		site_error(site, from, "%s", error);
 		return NULL;
 	}

@@ -151,6 +151,16 @@ def test_a_recipe_checks_the_login_unless_own_answers_use_the_variable(node, cli
     node.pxectl("boot", "once", client.name, "answers")
 
 
+def test_only_powershell_keeps_its_byte_order_mark(node, tmp_path):
+    for name in ("answers", "setup.ps1"):
+        (tmp_path / name).write_text("#cloud-config\n", encoding="utf-8-sig")
+    (site := tmp_path / "site.yaml").write_text("profiles:\n  - {name: filed, script: '#!ipxe', templates: {a: answers, b: setup.ps1}}\n")
+    node.pxectl("profile", "add-os", "marked", "--image", "debian", "--answers", tmp_path / "answers")
+    node.pxectl("apply", "-f", site)
+    assert "#cloud-config\n" in [each["text"] for each in node.json("profile", "show", "marked")["templates"]]
+    assert [each["text"] for each in node.json("profile", "show", "filed")["templates"]] == ["#cloud-config\n", "\ufeff#cloud-config\n"]
+
+
 def test_own_templates_win_over_generated_ones(node, client, tmp_path):
     push_placeholder_agent(node, tmp_path / "agent")
     (tmp_path / "text").write_text("#cloud-config\n# mine\n")
