@@ -4,6 +4,7 @@
 #include "ctl/import/common/import_boot.h"
 #include "ctl/import/source/old_load.h"
 #include "proto/base/array.h"
+#include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/diag/codes/site.h"
@@ -14,6 +15,7 @@
 #include "proto/wording/event_text.h"
 
 #include <ctype.h>
+#include <curl/curl.h>
 #include <fnmatch.h>
 #include <stdlib.h>
 #include <string.h>
@@ -28,7 +30,18 @@
 #define LOADING_WORDS                                                                                 \
 	"@(kernel|linux?(16|efi)|initrd?(16|efi)|module|include|%include|config?(file)|source|chain|" \
 	"boot|set|img*|san*|d-i|curl|wget)"
-#define UNSERVED "" /* stands for the cluster, in the references that it does not serve */
+/* After these, a URL may be only the beginning of those that are requested. */
+#define PREFIX_WORDS "@(set|d-i)"
+/* Kernel arguments that name a single file. */
+#define FILE_ARGUMENTS "@(?(preseed/)url|fetch|cloud-config-url|ignition.config.url|root=live)[=:]*"
+#define PROGRAM_NAMES  "@(*.@(php?([0-9])|phtml|?(f)cgi|asp?(x)|jsp|shtml)|?(*/)cgi-bin/*)"
+#define IS_PROGRAM     "a program, which the nodes cannot run"
+#define UNSERVED       "" /* stands for the cluster, in the references that it does not serve */
+
+static const char may_be_index[] =
+	"a directory; if a machine requests its index.html, name that file";
+
+enum use { USE_TEXT, USE_VALUE, USE_REQUESTED };
 
 struct server {
 	const char *host;
@@ -177,42 +190,87 @@ static void search_later(
 	servers->unsearched = named;
 }
 
-/* Does the cluster have what a URL with its address names? Of a path with a variable, only the
- * directory before it is looked up. A file that is found will be searched. */
-static bool is_served(struct import_servers *servers, const struct url *url)
+static bool is_program(struct import_servers *servers, const char *name)
 {
-	const Pxe__ObjectList *members = servers->trees->lists.members;
-	const bool is_http = strcmp(url->scheme, "http") == 0;
-	char *path = import_copy(servers->im, url->path, strcspn(url->path, "?#,"));
+	return fnmatch(PROGRAM_NAMES, import_copy(servers->im, name, strcspn(name, "?#,")),
+		       FNM_EXTMATCH | FNM_CASEFOLD) == 0;
+}
+
+static const Pxe__ImageFile *find_file(struct import_servers *servers, const char *path)
+{
+	return import_trees_file(
+		servers->trees, import_trees_load(servers->trees, IMPORT_BOOT_IMAGE), path);
+}
+
+/* Returns the URL's path as a server decodes it, up to the directory that precedes its first variable. */
+static char *fixed_path(
+	struct import_servers *servers, const struct url *url, bool *ret_has_variable)
+{
+	const char *text = url->path + strspn(url->path, "/");
+	char *path = import_copy(servers->im, text, strcspn(text, "?#,"));
+
+	if (strcmp(url->scheme, "http") == 0) {
+		char *plain = mem_check(curl_easy_unescape(NULL, path, 0, NULL));
+
+		memcpy(path, plain, strlen(plain) + 1);
+		curl_free(plain);
+	}
 	char *variable = strpbrk(path, "${%");
 
-	if (!is_http && strcmp(url->scheme, "tftp") != 0)
-		return !is_next_server(url->host);
-	if (is_http && members->n_members > 0 &&
-		(url->port != 0 ? url->port : 80) != members->members[0]->http_port)
-		return false;
+	*ret_has_variable = variable != NULL;
 	while (variable != NULL && variable > path && *variable != '/')
 		variable--;
 	if (variable != NULL)
 		*variable = '\0';
-	path += strspn(path, "/");
-	const Pxe__ImageFile *file = import_trees_file(
-		servers->trees, import_trees_load(servers->trees, IMPORT_BOOT_IMAGE), path);
+	return path;
+}
 
-	if (file != NULL)
+/* Returns why the cluster does not answer a URL with its address as a web server did, or NULL if it does.
+ * `is_whole` is false if the URL may be only a prefix, as that of a repository is. A file that is found
+ * will be searched. */
+static const char *why_unserved(
+	struct import_servers *servers, const struct url *url, bool is_whole)
+{
+	const Pxe__ObjectList *members = servers->trees->lists.members;
+	const bool is_http = strcmp(url->scheme, "http") == 0;
+	bool has_variable;
+	const char *path = fixed_path(servers, url, &has_variable);
+
+	if (!is_http && strcmp(url->scheme, "tftp") != 0)
+		return is_next_server(url->host) ? "another protocol" : NULL;
+	if (is_http && members->n_members > 0 &&
+		(url->port != 0 ? url->port : 80) != members->members[0]->http_port)
+		return "another port";
+	if (strncmp(path, "t/", 2) == 0)
+		return NULL;
+	if (is_http && is_program(servers, url->path))
+		return IS_PROGRAM;
+	const Pxe__ImageFile *file = find_file(servers, path);
+
+	if (file != NULL) {
 		search_later(servers, file, path);
-	return file != NULL || strncmp(path, "t/", 2) == 0 ||
-	       import_trees_has_directory(servers->trees, path);
+		return NULL;
+	}
+	if (!import_trees_has_directory(servers->trees, path))
+		return "no such file";
+	if (!is_http || has_variable)
+		return NULL;
+	if (is_whole || strchr(url->path, '?') != NULL)
+		return "a directory, for which the nodes send no index page";
+	return find_file(servers, import_text(servers->im, "%s/index.html", path)) != NULL
+		       ? may_be_index
+		       : NULL;
 }
 
 static bool is_moved_url(
 	struct import_servers *servers, const struct url *old, const struct url *new)
 {
 	const char *below_image = new->path[0] == '/' ? strchr(new->path + 1, '/') : NULL;
+	const char *why;
 
 	return (is_cluster(servers, new->host) || is_next_server(new->host)) &&
 	       (strcmp(old->path, new->path) == 0 || old_is_same_text(old->path, below_image)) &&
-	       is_served(servers, new);
+	       ((why = why_unserved(servers, new, false)) == NULL || why == may_be_index);
 }
 
 /* Returns the items of a list without those that only it has, and that are the old server if `is_old`,
@@ -290,26 +348,37 @@ static const char *find_old_address(const struct import_servers *servers, const 
 	return NULL;
 }
 
+static void add_unserved(
+	struct import_servers *servers, const char *word, const char *why, const char *place)
+{
+	add_reference(servers, UNSERVED, import_text(servers->im, "%.300s (%s)", word, why), place);
+}
+
 /* Help texts have URLs too, so one of another server counts only as a value or if the line loads it. */
 static void search_word(
-	struct import_servers *servers, const char *word, bool is_loaded, const char *place)
+	struct import_servers *servers, const char *word, enum use use, const char *place)
 {
 	const char *old = find_old_address(servers, word);
 	struct url url;
-	const char *begin = find_url(word, &url);
+	const char *begin = find_url(word, &url), *why;
 
-	if (old != NULL)
+	if (old != NULL) {
 		add_reference(servers, old, word, place);
-	else if (begin == NULL)
-		return;
-	else if (is_cluster(servers, url.host) || is_next_server(url.host)) {
-		if (is_served(servers, &url))
-			return;
-		add_reference(servers, UNSERVED, word, place);
+	} else if (begin == NULL) {
+		if (use == USE_REQUESTED && word[strcspn(word, "=?")] != '=' &&
+			is_program(servers, word))
+			add_unserved(servers, word,
+				IS_PROGRAM ", unless this leads to another server", place);
+	} else if (!is_cluster(servers, url.host) && !is_next_server(url.host)) {
+		if (use != USE_TEXT || strchr(word, '=') != NULL)
+			add_reference(servers, url.host, word, place);
+	} else if ((why = why_unserved(servers, &url,
+			    (use == USE_REQUESTED && begin == word) ||
+				    fnmatch(FILE_ARGUMENTS, word, FNM_EXTMATCH) == 0)) != NULL) {
+		add_unserved(servers, word, why, place);
 		/* The old TFTP server may have lacked the file too, which the comparison of its root shows. */
-		servers->has_lost_url |= strcmp(url.scheme, "tftp") != 0;
-	} else if (is_loaded || strchr(word, '=') != NULL)
-		add_reference(servers, url.host, word, place);
+		servers->has_lost_url |= strcmp(url.scheme, "tftp") != 0 && why != may_be_index;
+	}
 }
 
 /* Scripts and answer files also name a server apart from its URLs, as in `set server 10.0.0.2`. */
@@ -329,15 +398,19 @@ static void search_text(struct import_servers *servers, char *text, const char *
 	for (char *line = strtok_r(text, "\n", &lines); line != NULL;
 		line = strtok_r(NULL, "\n", &lines)) {
 		const char *word = strtok_r(line, SEPARATORS, &words);
-		bool is_loaded = word != NULL &&
-				 fnmatch(LOADING_WORDS, word, FNM_EXTMATCH | FNM_CASEFOLD) == 0;
+		enum use use = word == NULL || fnmatch(LOADING_WORDS, word,
+						       FNM_EXTMATCH | FNM_CASEFOLD) != 0
+				       ? USE_TEXT
+			       : fnmatch(PREFIX_WORDS, word, FNM_EXTMATCH) == 0 ? USE_VALUE
+										: USE_REQUESTED;
 		bool is_value = word != NULL && strcmp(word, "set") == 0;
 
 		for (; word != NULL && word[0] != '#'; word = strtok_r(NULL, SEPARATORS, &words)) {
-			search_word(servers, word, is_loaded, place);
+			search_word(servers, word, use, place);
 			search_bare_address(servers, word, is_value, place);
 			is_value |= strcmp(word, "mirror/http/hostname") == 0;
-			is_loaded |= word[strlen(word) - 1] == '='; /* A quoted value follows. */
+			if (word[strlen(word) - 1] == '=') /* A quoted value follows. */
+				use = USE_VALUE;
 		}
 	}
 }
@@ -386,14 +459,15 @@ void import_servers_search_reply(
 		search_text(servers, text, "DHCP");
 	}
 	if (script[0] == '\0')
-		search_word(servers, offer->header.file, true, "DHCP");
+		search_word(servers, offer->header.file,
+			import_boot_is_url(offer->header.file) ? USE_REQUESTED : USE_VALUE, "DHCP");
 	for (size_t i = 0; i < sizeof codes; i++) {
 		text[0] = '\0';
 		dhcp4_string(offer, codes[i], text, sizeof text);
 		snprintf(place, sizeof place, "DHCP option %u", codes[i]);
 		if (strcmp(text, offer->header.file) != 0 && !is_cluster(servers, text) &&
 			(codes[i] != 67 || script[0] == '\0'))
-			search_word(servers, text, true, place);
+			search_word(servers, text, USE_VALUE, place);
 	}
 }
 
@@ -427,7 +501,7 @@ static void report_server(const struct import_servers *servers, struct server *s
 	if (strcmp(server->host, UNSERVED) == 0)
 		ctl_caution(ctl, CODE(import_old_reference),
 			"these URLs now lead to the cluster, which does not serve them. Push the old web "
-			"root as an image, and write http://SERVICE-ADDRESS/IMAGE/PATH:%s",
+			"root as an image, and write http://SERVICE-ADDRESS/IMAGE/PATH for each file. Keep programs on a web server:%s",
 			list);
 	else if (import_servers_is_old(servers, server->host))
 		ctl_caution(ctl, CODE(import_old_reference),
