@@ -29,8 +29,8 @@ struct import_at {
 };
 
 /* A file named on the command line. The importers (import_dnsmasq(), import_dhcpd(), import_kea())
- * read their sources in order. Each returns 0, -ENOENT if a source cannot be read, or -EINVAL if it
- * is not in that server's format; a remark gives the reason. */
+ * read their sources in order. Each returns 0, -ENOENT if a source cannot be read, -EINVAL if it
+ * is not in that server's format, or -E2BIG for too many hosts; a remark gives the reason. */
 struct import_source {
 	const char *path;
 	const char *text; /* the content, NUL-terminated; NULL: read it from `path` */

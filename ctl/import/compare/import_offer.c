@@ -93,14 +93,6 @@ static const char *ranges_text(struct ranges *ranges, char ret_text[TEXT_BYTES])
 	return ranges->count > 0 ? ret_text : NULL;
 }
 
-static const struct old_scope *link_of(const struct old_scope *subnet)
-{
-	for (const struct old_scope *at = subnet; at != NULL; at = at->inside)
-		if (at->level == OLD_NETWORK)
-			return at;
-	return subnet;
-}
-
 /* Its reservation, or the ranges of its link that admit it; NULL: it gets no address. */
 static const char *old_address(const struct import_pair *pair, char ret_text[TEXT_BYTES])
 {
@@ -111,7 +103,7 @@ static const char *old_address(const struct import_pair *pair, char ret_text[TEX
 
 	for (there.subnet = old->first[OLD_SUBNET]; there.subnet != NULL;
 		there.subnet = there.subnet->next) {
-		if (link_of(there.subnet) != link_of(client->subnet))
+		if (old_link_of(there.subnet) != old_link_of(client->subnet))
 			continue;
 		uint32_t ip = ip_v4(old_client_address(client));
 		if (ip != 0 || (ip = ip_v4(old_client_address(&there))) != 0)

@@ -419,6 +419,8 @@ static void read_all(struct dhcpd *dd)
 	while (dhcpd_next(dd)) {
 		struct old_cond *rest = dd->rest;
 
+		if (old_is_too_large(dd->old))
+			return;
 		dd->rest = NULL;
 		if (dd->statement.end == '}')
 			on_close(dd);
@@ -514,6 +516,6 @@ int import_dhcpd(struct import *im, const struct import_source *sources, size_t 
 		is_read &= read_family(old, read, count, families, (all & DHCPD_IP6) != 0);
 	if ((all & DHCPD_IP6) != 0)
 		is_read &= read_family(old_ip6(old), read, count, families, true);
-	old_site(old);
-	return is_read ? 0 : -ENOENT;
+	const int result = old_site(old);
+	return is_read ? result : -ENOENT;
 }

@@ -80,20 +80,6 @@ void dhcpd_limit_leases(struct old *old)
 
 /* ---- unknown clients */
 
-static bool is_away(
-	const struct old *old, const struct old_scope *host, const struct old_scope *subnet)
-{
-	bool is_shared = subnet->inside != NULL && subnet->inside->level == OLD_NETWORK;
-
-	for (const struct old_range *at = host->range; at != NULL; at = at->next) {
-		const struct old_scope *home = old_subnet_of(old, at->first);
-
-		if (home == subnet || (is_shared && home != NULL && home->inside == subnet->inside))
-			return false;
-	}
-	return host->range != NULL;
-}
-
 /* What keeps the client from a pool of its subnet that admits it; NULL: nothing. */
 static const struct old_value *ban_of(const struct old *old, const struct old_client *client)
 {
@@ -116,7 +102,7 @@ void dhcpd_check_unknown(struct old *old)
 		if (ban == NULL || ban->when == NULL)
 			continue;
 		client = (struct old_client){.subnet = at, .host = old->first[OLD_HOST]};
-		while (client.host != NULL && !is_away(old, client.host, at))
+		while (client.host != NULL && !old_is_away(old, client.host, at))
 			client.host = client.host->next;
 		if (client.host == NULL || ban_of(old, &client) != NULL)
 			continue;

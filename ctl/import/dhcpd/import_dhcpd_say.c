@@ -167,7 +167,8 @@ static void on_group(struct dhcpd *dd)
 
 /* ---- who may */
 
-/* "members of CLASS", "known-clients", "unknown clients"; false: something else. */
+/* "members of CLASS", or a set of clients that dhcpd defines; false: something else. dhcpd authenticates
+ * no client, and the cluster gives BOOTP clients only reserved addresses. */
 static bool read_permit(struct dhcpd *dd, struct old_cond **ret_who)
 {
 	bool is_known = dhcpd_is(dd, 1, "known-clients") || dhcpd_is(dd, 1, "known");
@@ -178,6 +179,12 @@ static bool read_permit(struct dhcpd *dd, struct old_cond **ret_who)
 		*ret_who = old_in_class(dd->old, class->scope->name);
 	} else if (is_known || dhcpd_is(dd, 1, "unknown-clients") || dhcpd_is(dd, 1, "unknown")) {
 		*ret_who = is_known ? old_known(dd->old) : old_not(dd->old, old_known(dd->old));
+	} else if (dhcpd_is(dd, 1, "all") || dhcpd_is(dd, 1, "unauthenticated")) {
+		*ret_who = old_everybody(dd->old);
+	} else if (dhcpd_is(dd, 1, "authenticated") || dhcpd_is(dd, 1, "dynamic")) {
+		*ret_who = old_not(dd->old, NULL);
+		if (dhcpd_is(dd, 0, "allow") && dhcpd_is(dd, 1, "dynamic"))
+			report_harmless(dd, ": BOOTP clients need a reserved address here");
 	} else {
 		return false;
 	}
@@ -202,8 +209,6 @@ static void on_permit(struct dhcpd *dd)
 
 	if (is_in_pool && !block->is_if && read_permit(dd, &who))
 		old_also(dd->old, list, who);
-	else if (is_in_pool && !block->is_if && allows && dhcpd_is(dd, 1, "all"))
-		old_also(dd->old, list, old_everybody(dd->old));
 	else if (!is_in_pool && dd->old->is_ip6 &&
 		 (dhcpd_is(dd, 1, "booting") || dhcpd_is(dd, 1, "unknown-clients")))
 		dhcpd_note(dd,
@@ -217,8 +222,7 @@ static void on_permit(struct dhcpd *dd)
 			OLD_SILENT, allows ? 0 : 1);
 	else if (!is_in_pool && is_among(dhcpd_word(dd, 1), allows ? allowed : denied))
 		dhcpd_note(dd, "%s: the cluster does this by default", dhcpd_text(dd, 0));
-	else if (import_is_among(dd->im, dhcpd_word(dd, 1), " bootp declines leasequery ") ||
-		 (!allows && dhcpd_is(dd, 1, "dynamic")))
+	else if (import_is_among(dd->im, dhcpd_word(dd, 1), " bootp declines leasequery "))
 		report_harmless(dd, " has no equivalent");
 	else
 		dhcpd_left_out(dd, "%s has no equivalent", dhcpd_text(dd, 0));

@@ -13,7 +13,8 @@ typedef void on_line(struct dnsmasq *dn, const struct dnsmasq_line *line);
 
 /* Lines may name tags that lines below them set: so their order alone does not do. */
 enum pass {
-	PASS_RANGES,  /* and dnsmasq itself */
+	PASS_SERVER, /* dnsmasq itself */
+	PASS_RANGES,
 	PASS_TAGS,    /* hosts and others that set them */
 	PASS_TAG_IF,  /* tags made of these */
 	PASS_OPTIONS, /* and dhcp-boot, which pxe-service overrides */
@@ -67,11 +68,9 @@ static void on_reply_delay(struct dnsmasq *dn, const struct dnsmasq_line *line)
 
 static void on_interface(struct dnsmasq *dn, const struct dnsmasq_line *line)
 {
-	for (size_t i = 0; i < line->count; i++) {
-		if (dn->interface_count++ == 0)
-			dn->interface = line->words[i];
-		old_add_name(dn->old, &dn->old->implicit, line->words[i]);
-	}
+	for (size_t i = 0; i < line->count; i++)
+		if (strcmp(line->words[i], "lo") != 0)
+			old_add_name(dn->old, &dn->interfaces, line->words[i]);
 	import_ignore(dn->im, OF_PROCESS);
 }
 
@@ -236,10 +235,10 @@ static void on_user(struct dnsmasq *dn, const struct dnsmasq_line *line)
 }
 
 static const struct dnsmasq_directive directives[] = {
-	{"interface", on_interface, .pass = PASS_RANGES},
-	{"listen-address", on_listen_address, .pass = PASS_RANGES},
-	{"port", on_port, .pass = PASS_RANGES},
-	{"tftp-root", on_tftp_root, .pass = PASS_RANGES},
+	{"interface", on_interface, .pass = PASS_SERVER},
+	{"listen-address", on_listen_address, .pass = PASS_SERVER},
+	{"port", on_port, .pass = PASS_SERVER},
+	{"tftp-root", on_tftp_root, .pass = PASS_SERVER},
 	{"dhcp-range", dnsmasq_on_range, .pass = PASS_RANGES, .family = FOR_BOTH},
 	{"dhcp-match", dnsmasq_on_match, .pass = PASS_TAGS, .family = FOR_BOTH},
 	{"dhcp-mac", dnsmasq_on_class, .pass = PASS_TAGS, .family = FOR_BOTH},
@@ -269,7 +268,7 @@ static const struct dnsmasq_directive directives[] = {
 	{"dhcp-leasefile", on_leases, .pass = PASS_REST},
 	{"dhcp-authoritative", on_note, .pass = PASS_REST,
 		.text = ": the cluster does this by default"},
-	{"dhcp-ignore-clid", on_ignore_clid, .pass = PASS_RANGES},
+	{"dhcp-ignore-clid", on_ignore_clid, .pass = PASS_SERVER},
 	{"enable-tftp", on_enable_tftp, .pass = PASS_REST},
 	{"tftp-no-fail", on_note, .pass = PASS_REST, .text = ": the cluster does this by default"},
 	{"user", on_user, .pass = PASS_REST},
@@ -327,7 +326,7 @@ static const struct dnsmasq_directive *directive_of(struct import *im, const cha
 
 static void run_pass(struct dnsmasq *dn, enum pass pass)
 {
-	for (size_t i = 0; i < dn->line_count; i++)
+	for (size_t i = 0; i < dn->line_count && !old_is_too_large(dn->old); i++)
 		if (dn->lines[i]->directive->pass == pass &&
 			dn->lines[i]->directive->family != (dn->old->is_ip6 ? FOR_IP4 : FOR_IP6))
 			dn->lines[i]->directive->run(dn, dn->lines[i]);
@@ -348,8 +347,6 @@ static void end_all(struct dnsmasq *dn, struct import_at start)
 			"if a boot file needs it");
 	dnsmasq_check_ranges(dn);
 	dnsmasq_move_private_values(dn->old);
-	old_add_name(
-		dn->old, &dn->old->implicit, dn->interface_count == 0 ? "*" : "known-othernet");
 	if (dn->first_dns != NULL && !dn->no_dns) {
 		dnsmasq_left_out(dn, dn->first_dns,
 			"%s and other DNS options: the cluster is not a DNS server. If clients "
@@ -388,15 +385,15 @@ static void read_ip6(const struct dnsmasq *dn, struct import_at start)
 		.old = old,
 		.lines = dn->lines,
 		.line_count = dn->line_count,
-		.interface = dn->interface,
-		.interface_count = dn->interface_count,
+		.interfaces = dn->interfaces,
+		.own_count = dn->own_count,
 		.no_dns = dn->no_dns,
 		.lease_s = DNSMASQ_LEASE6_S};
 
 	dnsmasq_set(&six, start, DNSMASQ_KNOWN, old_known(old));
 	old_say_number(old, old->global, start, NULL, OLD_LEASE, six.lease_s);
 	old_say_number(old, old->global, start, NULL, OLD_RAPID_COMMIT, 1);
-	for (enum pass pass = PASS_RANGES; pass < PASSES; pass++)
+	for (enum pass pass = PASS_SERVER; pass < PASSES; pass++)
 		run_pass(&six, pass);
 	dnsmasq_check_ranges(&six);
 	free(six.options);
@@ -408,6 +405,7 @@ struct old *dnsmasq_old(
 	static const struct old_rules rules = {.of_options = {0, 0, 1, 2, 3, 0, 4},
 		.of_boot = {[OLD_HOST] = 1},
 		.conditions_win = true,
+		.known = OLD_KNOWN_BY_ADDRESS,
 		.client_id_wins = true,
 		.echoes_vendor_class = true,
 		.links_are_implicit = true,
@@ -424,7 +422,7 @@ struct old *dnsmasq_old(
 		dn.lines[i]->directive = directive_of(im, dn.lines[i]->key);
 		dn.has_boot_line |= dn.lines[i]->directive->run == dnsmasq_on_boot;
 	}
-	for (enum pass pass = PASS_RANGES; pass < PASSES; pass++)
+	for (enum pass pass = PASS_SERVER; pass < PASSES; pass++)
 		run_pass(&dn, pass);
 	end_all(&dn, start);
 	read_ip6(&dn, start);
@@ -441,8 +439,8 @@ struct old *dnsmasq_old(
 
 int import_dnsmasq(struct import *im, const struct import_source *sources, size_t count)
 {
-	int result;
+	int error;
+	const int result = old_site(dnsmasq_old(im, sources, count, &error));
 
-	old_site(dnsmasq_old(im, sources, count, &result));
-	return result;
+	return error != 0 ? error : result;
 }

@@ -3,6 +3,7 @@
  *   import_dnsmasq_read.c    files into lines of words
  *   import_dnsmasq.c         directives, and in which order they are understood
  *   import_dnsmasq_tag.c     tags: who has them, and lines for those who do
+ *   import_dnsmasq_builtin.c tags that dnsmasq sets itself, such as the names of interfaces
  *   import_dnsmasq_private.c tags that only one host has
  *   import_dnsmasq_net.c     dhcp-range: subnets and pools
  *   import_dnsmasq_host.c    dhcp-host
@@ -52,12 +53,11 @@ struct dnsmasq {
 	struct import *im;
 	struct old *old;
 	struct dnsmasq_line **lines; /* on the heap, as are `options` and `services` */
-	size_t line_count, lines_read;
+	size_t line_count;
 	struct dnsmasq_range *ranges;
 	struct dnsmasq_option *options; /* for machines with tags */
 	size_t option_count;
-	const char *interface; /* the first that is named */
-	unsigned interface_count;
+	struct old_names *interfaces;     /* names and patterns, without lo */
 	uint32_t own_ip[DNSMASQ_OWN_MAX]; /* addresses that it listens at */
 	size_t own_count;
 	bool no_dns;        /* it is no name server */
@@ -124,6 +124,17 @@ void dnsmasq_note_unused(struct dnsmasq *dn, const struct dnsmasq_line *line);
 /* Once all lines are read, moves the values for a tag that only one host has to that host. */
 void dnsmasq_move_private_values(struct old *old);
 
+/* --- tags that dnsmasq sets itself --- */
+/* Returns true if an `interface` line has this very name. */
+bool dnsmasq_is_interface(const struct dnsmasq *dn, const char *name);
+/* Records that the requests of the subnet arrive on this interface. */
+void dnsmasq_set_interface(
+	struct dnsmasq *dn, struct old_scope *subnet, struct import_at at, const char *name);
+/* Once all ranges are read: the clients whose requests arrive on the interface, or on another one. */
+struct old_cond *dnsmasq_interface_cond(struct dnsmasq *dn, const char *name, bool is_other);
+/* Calls old_mark_implicit() if dnsmasq may set this tag without a line. */
+void dnsmasq_check_builtin(struct dnsmasq *dn, const char *tag);
+
 /* --- ranges, hosts --- */
 /* "12h", "45m", "3600", "infinite"; not below `least_s`. */
 bool dnsmasq_time(const char *word, uint32_t least_s, uint32_t *ret_seconds);
@@ -158,8 +169,9 @@ bool dnsmasq_value6(struct dnsmasq *dn, const struct dnsmasq_line *line, size_t 
  * tells others by their tags: dnsmasq_end_options() says that afterwards. */
 void dnsmasq_on_option(struct dnsmasq *dn, const struct dnsmasq_line *line);
 void dnsmasq_end_options(struct dnsmasq *dn);
-/* Is it said that all of them, or those with the tag, are not told the option? */
-bool dnsmasq_is_untold(const struct dnsmasq *dn, unsigned code, const char *tag);
+/* Before dnsmasq_end_options(): returns true if the option is withheld from all clients of the subnet, or
+ * if a line for their interface decides it. */
+bool dnsmasq_is_decided(const struct dnsmasq *dn, unsigned code, const struct old_scope *subnet);
 
 /* --- boot --- */
 void dnsmasq_on_boot(struct dnsmasq *dn, const struct dnsmasq_line *line);

@@ -17,6 +17,7 @@ struct dnsmasq_range {
 /* What a line says. */
 struct range {
 	const char *tag;
+	const char *interface; /* that it tests or sets as a tag; NULL: none */
 	struct dnsmasq_tags only;
 	ipaddr first, last;
 	uint32_t lease_s, mask, broadcast; /* 0: not said */
@@ -39,10 +40,18 @@ static size_t read_range_tags(
 
 		if (strspn(word, "0123456789abcdefABCDEF.: ") == strlen(word))
 			break;
-		if (strncmp(word, "tag:", 4) == 0 || strncmp(word, "net:", 4) == 0)
+		const bool is_test = strncmp(word, "tag:", 4) == 0 || strncmp(word, "net:", 4) == 0;
+		const char *name = is_test || strncmp(word, "set:", 4) == 0 ? word + 4 : word;
+
+		if (!is_test)
+			range->tag = name;
+		if (dnsmasq_is_interface(dn, name))
+			range->interface = name;
+		else if (is_test && dnsmasq_is_interface(dn, name + strspn(name, "!#")))
+			range->only.when =
+				old_all(dn->old, range->only.when, old_strange(dn->old, word));
+		else if (is_test)
 			dnsmasq_add_tag(dn, word, &range->only);
-		else
-			range->tag = strncmp(word, "set:", 4) == 0 ? word + 4 : word;
 	}
 	return at;
 }
@@ -228,6 +237,8 @@ void dnsmasq_on_range(struct dnsmasq *dn, const struct dnsmasq_line *line)
 			"served. To exclude the others, add a group with ignore: true",
 			range.only.text);
 	}
+	if (range.interface != NULL)
+		dnsmasq_set_interface(dn, subnet, line->at, range.interface);
 	subnet->is_stateless &= range.is_stateless;
 	subnet->has_slaac |= range.has_slaac;
 	subnet->is_advertised |= range.has_slaac;
@@ -302,8 +313,7 @@ void dnsmasq_check_ranges(struct dnsmasq *dn)
 static bool is_told(const struct dnsmasq *dn, const struct old_scope *subnet,
 	const struct old_answer *answer, unsigned code)
 {
-	return old_option_of(answer, code) != NULL || dnsmasq_is_untold(dn, code, "") ||
-	       dnsmasq_is_untold(dn, code, subnet->name);
+	return old_option_of(answer, code) != NULL || dnsmasq_is_decided(dn, code, subnet);
 }
 
 static void tell_itself6(

@@ -210,10 +210,21 @@ static void say_value(struct dnsmasq *dn, const struct dnsmasq_option *option)
 		old_say_option(dn->old, dn->old->global, line->at, when, &option->option, &bytes);
 }
 
-bool dnsmasq_is_untold(const struct dnsmasq *dn, unsigned code, const char *tag)
+bool dnsmasq_is_decided(const struct dnsmasq *dn, unsigned code, const struct old_scope *subnet)
 {
-	return import_recall(dn->im, "dnsmasq untold", import_text(dn->im, "%u %s", code, tag)) !=
-	       NULL;
+	const struct old_asker asker = {.subnet = subnet};
+
+	for (const struct dnsmasq_option *at = dn->options;
+		at != NULL && at < dn->options + dn->option_count; at++)
+		if (at->option.code == code && at->encap == 0 &&
+			(at->option.space == IMPORT_DHCP || at->option.space == IMPORT_DHCP6) &&
+			(at->tags.when == NULL ||
+				old_next(at->tags.when, NULL)->test == OLD_INSIDE) &&
+			old_holds(dn->old, &asker, at->tags.when))
+			return true;
+	return import_recall(dn->im, "dnsmasq untold", import_text(dn->im, "%u ", code)) != NULL ||
+	       import_recall(dn->im, "dnsmasq untold",
+		       import_text(dn->im, "%u %s", code, subnet->name)) != NULL;
 }
 
 static bool has_named_host(const struct old *old)

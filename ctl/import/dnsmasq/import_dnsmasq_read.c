@@ -132,23 +132,29 @@ static struct dnsmasq_line *parse_line(
 		if (equals != NULL)
 			split_words(dn->im, equals + 1, size - (size_t)(equals + 1 - clean), line);
 	}
-	if (line->count > DNSMASQ_WORDS_MAX || ++dn->lines_read > DNSMASQ_LINES_MAX) {
+	if (line->count > DNSMASQ_WORDS_MAX) {
 		dnsmasq_left_out(dn, line, "%s: too long", line->key);
 		return NULL;
 	}
 	return line;
 }
 
-/* Is it read for the first time? dnsmasq takes each file once. */
-static bool is_new_file(struct import *im, const char *path)
+/* Returns true if the file is to be read, which dnsmasq does once. A file of hosts or options that was also
+ * an argument, or in a directory that was one, has been mistaken for directives, and is read again. */
+static bool is_new_file(struct import *im, const char *path, const char *as)
 {
 	char *real = realpath(path, NULL);
-	const char *key = import_text(im, "%s", real != NULL ? real : path);
-	bool is_new = import_recall(im, "dnsmasq file", key) == NULL;
+	struct open_file *first =
+		import_get(im, "dnsmasq file", real != NULL ? real : path, sizeof *first);
+	const bool is_mistaken = first->path != NULL && first->as == NULL && as != NULL;
 
 	free(real);
-	import_remember(im, "dnsmasq file", key, im);
-	return is_new;
+	if (is_mistaken)
+		import_remember(im, "dnsmasq mistaken", first->path, first);
+	else if (first->path != NULL)
+		return false;
+	*first = (struct open_file){.path = path, .as = as};
+	return true;
 }
 
 static void push_text(struct reader *reader, const char *path, const char *text, const char *as)
@@ -166,7 +172,7 @@ static void push_file(struct reader *reader, const char *path, const char *as, s
 	size_t bytes = 0;
 	const char *text;
 
-	if (!is_new_file(im, path)) {
+	if (!is_new_file(im, path, as)) {
 		import_remark(im, IMPORT_NOTE, at.file != NULL ? at : (struct import_at){path, 0},
 			NULL, "%s was already read", path);
 		return;
@@ -306,10 +312,17 @@ static void read_line(struct reader *reader)
 static void read_all(struct reader *reader)
 {
 	while (reader->top != NULL)
-		if (*reader->top->rest == '\0')
+		if (*reader->top->rest == '\0') {
 			reader->top = reader->top->below;
-		else
+		} else if (reader->dn->line_count < DNSMASQ_LINES_MAX) {
 			read_line(reader);
+		} else {
+			import_remark(reader->dn->im, IMPORT_LEFT_OUT,
+				(struct import_at){reader->top->path, reader->top->line + 1}, NULL,
+				"an import reads at most %u lines", DNSMASQ_LINES_MAX);
+			reader->top = NULL;
+			reader->failed = true;
+		}
 }
 
 int dnsmasq_read(struct dnsmasq *dn, const struct import_source *sources, size_t count)
@@ -330,11 +343,19 @@ int dnsmasq_read(struct dnsmasq *dn, const struct import_source *sources, size_t
 			reader.failed = true;
 		read_all(&reader);
 	}
+	const size_t early_count = dn->line_count;
+	size_t kept = 0;
+
 	reader.is_late = true;
 	for (size_t i = 0; i < reader.late_count; i++) {
 		include(&reader, reader.late[i]);
 		read_all(&reader);
 	}
+	for (size_t i = 0; i < dn->line_count; i++)
+		if (i >= early_count ||
+			import_recall(dn->im, "dnsmasq mistaken", dn->lines[i]->at.file) == NULL)
+			dn->lines[kept++] = dn->lines[i];
+	dn->line_count = kept;
 	free(reader.late);
 	return reader.failed ? -ENOENT : 0;
 }

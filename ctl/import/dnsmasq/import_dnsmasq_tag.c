@@ -35,19 +35,24 @@ void dnsmasq_add_tag(struct dnsmasq *dn, const char *word, struct dnsmasq_tags *
 {
 	const char *text = name_in(word), *name = text + strspn(text, "!#");
 	struct tag *tag = tag_of(dn, name);
+	const bool is_not = name > text;
 	struct old_cond *cond =
 		old_in_class(dn->old, strcmp(name, "known") == 0 ? DNSMASQ_KNOWN : name);
 
-	/* Machines have the name of the interface as a tag. */
-	if (dn->interface_count == 1 && strcmp(name, dn->interface) == 0)
-		cond = NULL;
+	if (!tag->is_used)
+		dnsmasq_check_builtin(dn, name);
+	tag->is_used = true;
 	if (dn->old->is_ip6 && strcmp(name, "dhcpv6") == 0) /* all of its clients have this one */
 		cond = NULL;
 	if (tags->is_by_subnet && tag->subnets != NULL)
 		cond = tag->is_set ? old_any(dn->old, cond, tag->subnets) : tag->subnets;
-	tag->is_used = true;
-	tags->is_of_range |= tag->is_of_range && name == text;
-	tags->when = old_all(dn->old, tags->when, name > text ? old_not(dn->old, cond) : cond);
+	if (dnsmasq_is_interface(dn, name)) {
+		cond = dnsmasq_interface_cond(dn, name, is_not);
+	} else {
+		cond = is_not ? old_not(dn->old, cond) : cond;
+		tags->is_of_range |= tag->is_of_range && !is_not;
+	}
+	tags->when = old_all(dn->old, tags->when, cond);
 	tags->text = tags->count++ == 0 ? text : import_text(dn->im, "%s %s", tags->text, text);
 }
 
@@ -81,6 +86,10 @@ void dnsmasq_set(struct dnsmasq *dn, struct import_at at, const char *tag, struc
 	struct old_scope *class = old_scope(dn->old, OLD_CLASS, tag, at, NULL);
 
 	tag_of(dn, tag)->is_set = true;
+	if (dnsmasq_is_interface(dn, tag))
+		import_remark(dn->im, IMPORT_LEFT_OUT, at, NULL,
+			"the tag '%s' is imported only as the name of an interface. Give this line another tag, and import again",
+			tag);
 	if (when == NULL)
 		when = old_everybody(dn->old);
 	old_also(dn->old, &class->when, when);

@@ -10,6 +10,7 @@
 /* As kea-dhcp4 2.2 answers: classes are weaker than subnets for options, but stronger for the
  * fields of the message and for lease times. */
 static const struct old_rules rules = {
+	.known = OLD_KNOWN_BY_SUBNET,
 	.of_options = {0, 2, 3, 4, 1, 0, 5},
 	.of_boot = {0, 1, 2, 3, 4, 0, 5},
 	.leases_as_boot = true,
@@ -106,7 +107,8 @@ static int read_text(struct old *old, struct kea readers[2], const char *path, c
 		read_section(&readers[0], old, dhcp4);
 	if (dhcp6 != NULL && dhcp6->first != NULL)
 		read_section(&readers[1], old_ip6(old), dhcp6);
-	kea_report_rest(&file, root);
+	if (!old_is_too_large(old))
+		kea_report_rest(&file, root);
 	return 0;
 }
 
@@ -135,7 +137,7 @@ struct old *kea_read(
 int import_kea(struct import *im, const struct import_source *sources, size_t count)
 {
 	int error;
+	const int result = old_site(kea_read(im, sources, count, &error));
 
-	old_site(kea_read(im, sources, count, &error));
-	return error;
+	return error != 0 ? error : result;
 }

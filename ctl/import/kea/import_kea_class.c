@@ -8,7 +8,10 @@
 #include <string.h>
 
 enum turn {
+	BY_NOTHING,   /* ALL */
+	BY_VENDOR,    /* VENDOR_CLASS_... */
 	BY_HOST,      /* without a test: hosts give it, or a hook does */
+	BY_LOOKUP,    /* KNOWN and UNKNOWN */
 	BY_TEST,      /* by what the machine sends */
 	BY_KNOWN,     /* by whether it has a reservation, or by classes that this gives */
 	BY_HOST_LATE, /* in a shared network a host's classes count once its subnet is chosen */
@@ -42,7 +45,7 @@ static enum turn turn_of(struct kea *kea, const struct old_cond *cond)
 	if (cond->test == OLD_IN_CLASS) {
 		kea_need_class(kea, cond->text);
 		class = import_recall(kea->im, "kea class", cond->text);
-		return class == NULL || class->turn == BY_TEST || kea_is_vendor_class(class->name)
+		return class == NULL || class->turn == BY_TEST || class->turn == BY_VENDOR
 			       ? BY_TEST
 			       : BY_KNOWN;
 	}
@@ -52,7 +55,18 @@ static enum turn turn_of(struct kea *kea, const struct old_cond *cond)
 	return turn;
 }
 
-static void read_class(struct kea *kea, struct yaml_node *map, enum turn by_host)
+static enum turn turn_without_test(const char *name, bool is_shared)
+{
+	if (strcmp(name, "ALL") == 0)
+		return BY_NOTHING;
+	if (kea_is_vendor_class(name))
+		return BY_VENDOR;
+	if (strcmp(name, "KNOWN") == 0 || strcmp(name, "UNKNOWN") == 0)
+		return BY_LOOKUP;
+	return is_shared ? BY_HOST_LATE : BY_HOST;
+}
+
+static void read_class(struct kea *kea, struct yaml_node *map, bool is_shared)
 {
 	const struct import_language language = {kea->old, true, find_name, kea};
 	const char *name = import_json_text(map, "name"), *test = import_json_text(map, "test");
@@ -70,9 +84,8 @@ static void read_class(struct kea *kea, struct yaml_node *map, enum turn by_host
 	if (class->has_test)
 		class->test = import_expression(&language, test);
 	class->turn = import_json_flag(map, "only-if-required", class->is_of_all) ? ON_DEMAND
-		      : class->has_test           ? turn_of(kea, class->test)
-		      : kea_is_vendor_class(name) ? BY_HOST
-						  : by_host;
+		      : class->has_test ? turn_of(kea, class->test)
+					: turn_without_test(name, is_shared);
 	ARRAY_PUSH(kea->classes, kea->class_count, class);
 	import_remember(kea->im, "kea class", name, class);
 }
@@ -85,7 +98,9 @@ static void say_class(struct kea *kea, struct kea_class *class)
 	kea_need_class(kea, class->name);
 	scope = old_scope(kea->old, OLD_CLASS, class->name, at, NULL);
 	scope->at = at;
-	if (class->has_test && class->turn != ON_DEMAND)
+	if (class->turn == BY_LOOKUP)
+		scope->when = import_member(kea->old, class->name);
+	else if (class->turn == BY_NOTHING || (class->has_test && class->turn != ON_DEMAND))
 		scope->when = class->test != NULL ? class->test : old_everybody(kea->old);
 	if (strcmp(class->name, "DROP") == 0)
 		old_say_number(kea->old, scope, at, NULL, OLD_SILENT, 1);
@@ -101,8 +116,8 @@ void kea_classes(struct kea *kea, struct yaml_node *map)
 
 	for (struct yaml_node *at = import_json_first(map, "client-classes"); at != NULL;
 		at = at->next)
-		read_class(kea, at, is_shared ? BY_HOST_LATE : BY_HOST);
-	for (enum turn turn = BY_HOST; turn < TURNS; turn++)
+		read_class(kea, at, is_shared);
+	for (enum turn turn = BY_NOTHING; turn < TURNS; turn++)
 		for (size_t i = 0; i < kea->class_count; i++)
 			if (kea->classes[i]->turn == turn)
 				say_class(kea, kea->classes[i]);

@@ -150,8 +150,8 @@ void kea_hosts(struct kea *kea, struct yaml_node *map, struct old_scope *subnet,
 {
 	bool is_used = subnet == NULL ? outer->is_global || kea->is_global_early : outer->in_subnet;
 
-	for (struct yaml_node *at = import_json_first(map, "reservations"); at != NULL;
-		at = at->next) {
+	for (struct yaml_node *at = import_json_first(map, "reservations");
+		at != NULL && !old_is_too_large(kea->old); at = at->next) {
 		if (is_used) {
 			read_host(kea, at, subnet, outer);
 			continue;

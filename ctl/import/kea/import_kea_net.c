@@ -1,7 +1,6 @@
 /* Kea's shared networks, subnets and pools. */
 #include "ctl/import/kea/import_kea.h"
 
-#include "ctl/import/source/old_client.h"
 #include "proto/base/text.h"
 
 #include <stdlib.h>
@@ -261,35 +260,6 @@ static void read_network(struct kea *kea, struct yaml_node *map, const struct ke
 	read_subnets(kea, map, network, &own);
 }
 
-/* To Kea, a reservation makes a client KNOWN only in its own subnet or shared network. */
-static void check_known(struct kea *kea)
-{
-	struct old *old = kea->old;
-
-	for (const struct old_scope *pool = old->first[OLD_POOL]; pool != NULL; pool = pool->next) {
-		const struct old_scope *subnet = pool->inside, *host = old->first[OLD_HOST];
-		const struct old_asker unknown = {.subnet = subnet, .is_no_host = true};
-		const struct old_asker known = {
-			.subnet = subnet, .is_no_host = true, .is_known = true};
-
-		if (old_client_is_admitted(old, &unknown, subnet, pool) ==
-			old_client_is_admitted(old, &known, subnet, pool))
-			continue;
-		while (host != NULL &&
-			(host->inside == NULL || host->inside == subnet ||
-				(subnet->inside != NULL && host->inside->inside == subnet->inside)))
-			host = host->next;
-		if (host == NULL)
-			continue;
-		old_look(old, old->global, pool->at,
-			"a host with a reservation in another subnet (line %u) was UNKNOWN in "
-			"this pool; here it is known everywhere. If that matters, restrict the "
-			"pool to a group of hosts",
-			host->at.line);
-		return;
-	}
-}
-
 void kea_subnets(struct kea *kea, struct yaml_node *map)
 {
 	const struct kea_outer usual = {
@@ -303,7 +273,6 @@ void kea_subnets(struct kea *kea, struct yaml_node *map)
 	own.is_global = kea->is_global_used;
 	kea_hosts(kea, map, NULL, &own);
 	look_at_relays(kea);
-	check_known(kea);
 	if (!own.ignores_client_id && !kea->has_identity_remark && !kea->old->is_ip6 &&
 		kea->old->first[OLD_POOL] != NULL)
 		old_remark_identity(kea->old, IMPORT_NOTE, import_json_at(map));

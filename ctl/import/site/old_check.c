@@ -6,8 +6,6 @@
 #include "proto/base/text.h"
 
 #include <arpa/inet.h>
-#include <fnmatch.h>
-#include <net/if.h>
 #include <string.h>
 
 struct check {
@@ -254,29 +252,52 @@ void old_check(struct old_site *site)
 
 /* ---- what no query can check */
 
-/* Returns true if a DHCP client may have this tag of dnsmasq although no line sets it. */
-static bool is_implicit(const struct old *old, const char *tag)
+/* In the cluster, a host is known everywhere. Reports the first condition for which that matters. */
+static void check_known(struct old *old, const struct old_scope *scope, struct import_at at)
 {
-	for (const struct old_names *at = old->implicit; at != NULL; at = at->next)
-		if (strchr(tag, '*') != NULL ||
-			(strlen(tag) < IF_NAMESIZE && strcmp(tag, "bootp") != 0 &&
-				fnmatch(at->name, tag, 0) == 0))
-			return true;
-	return false;
+	bool *is_reported = import_get(old->im, "old note", "known", sizeof *is_reported);
+
+	for (const struct old_scope *pool = old->first[OLD_POOL]; pool != NULL && !*is_reported;
+		pool = pool->next) {
+		const struct old_scope *host = old->first[OLD_HOST];
+
+		if (scope != old->global && scope->level != OLD_CLASS &&
+			!old_is_within(pool, scope))
+			continue;
+		while (host != NULL && !old_is_away(old, host, pool->inside))
+			host = host->next;
+		if (host == NULL)
+			continue;
+		*is_reported = true;
+		import_remark(old->im, IMPORT_TODO, at, import_cluster(old->im),
+			"a host with a reservation in another subnet (line %u) was unknown in %s; "
+			"here it is known everywhere. If that matters, use a group of the subnet's "
+			"hosts instead",
+			host->at.line, TEXT_CIDR(pool->inside->network, pool->inside->prefix));
+	}
 }
 
-static void check_condition(struct old *old, struct import_at at, const struct old_cond *cond)
+static void check_condition(struct old *old, const struct old_scope *scope, struct import_at at,
+	const struct old_cond *cond)
 {
 	if (cond == NULL)
 		return;
+	const bool is_class = cond->test == OLD_IN_CLASS;
+	const struct old_scope *class = is_class ? old_class(old, cond->text) : NULL;
+	const struct old_cond *test = class != NULL ? old_next(class->when, NULL) : cond;
+	const char *why = is_class ? old_why_implicit(old, cond->text) : NULL;
+
 	if (cond->test == OLD_STRANGE)
 		old_mark_unevaluated(old, at, "the importer cannot evaluate its condition");
-	if (cond->test == OLD_IN_CLASS && old_class(old, cond->text) == NULL &&
-		is_implicit(old, cond->text))
-		old_mark_unevaluated(old, at,
-			"no line sets its tag, which may be a pattern, a built-in tag or the name of an interface");
+	if (why != NULL && import_is_first(old->im, at, cond->text)) {
+		old_mark_unevaluated(old, at, why);
+		import_remark(old->im, IMPORT_TODO, at, import_cluster(old->im), "%s", why);
+	}
+	if (test != NULL && test->test == OLD_KNOWN && at.line > 0 &&
+		old->rules.known != OLD_KNOWN_EVERYWHERE)
+		check_known(old, scope, at);
 	for (const struct old_cond *part = cond->first; part != NULL; part = part->next)
-		check_condition(old, at, part);
+		check_condition(old, scope, at, part);
 }
 
 void old_check_unevaluated(struct old *old)
@@ -289,9 +310,9 @@ void old_check_unevaluated(struct old *old)
 	}
 	for (size_t level = 0; level < OLD_LEVELS; level++)
 		for (const struct old_scope *at = old->first[level]; at != NULL; at = at->next)
-			check_condition(old, at->at, at->when);
+			check_condition(old, at, at->at, at->when);
 	for (const struct old_value *at = NULL; (at = old_next_value(old, at)) != NULL;) {
-		check_condition(old, at->at, at->when);
+		check_condition(old, at->scope, at->at, at->when);
 		if (at->scope->level == OLD_HOST && at->when != NULL &&
 			!old_kind_decides(old, at->when))
 			old_mark_unevaluated(

@@ -319,9 +319,11 @@ static void collect_value(struct old_site *site, const struct old_value *value)
 		return;
 	}
 	struct old_ways ways = old_ways_of(site->old, when);
-	if (ways.count == 0 && !ways.is_cut)
+	if (old_ways_are_none(&ways))
 		return;
-	if (!put_inside(site, &ways, value) && !put_but_some(site, &ways, value))
+	if (old_ways_are_all(&ways)) /* A group without a match would have no members. */
+		old_put(site, site->old->global->node, value);
+	else if (!put_inside(site, &ways, value) && !put_but_some(site, &ways, value))
 		say(site, old_group_of(site, scope, when, value->at), value);
 }
 

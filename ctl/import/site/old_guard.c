@@ -73,7 +73,10 @@ static void guard(struct old_site *site, struct yaml_node *pool, const struct ol
 {
 	const char *key = is_not ? "except" : "only";
 	bool is_list = cond->test == OLD_ANY && (is_not || !is_or_not(cond));
+	const struct old_ways ways = old_ways_of(site->old, cond);
 
+	if (old_ways_are_none(&ways) || old_ways_are_all(&ways))
+		return;
 	if (cond->test == OLD_NOT && cond->first != NULL && cond->first->test == OLD_KNOWN)
 		yaml_add(site->tree, pool, key, "unknown");
 	else if (cond->test == OLD_NOT && cond->first != NULL)

@@ -93,14 +93,6 @@ void old_node_identity(struct old_site *site, struct yaml_node *host, const char
 	yaml_add(site->tree, host, key, text);
 }
 
-/* Returns the subnet's shared network, or NULL. */
-static const struct old_scope *network_of(const struct old_scope *scope)
-{
-	while (scope != NULL && scope->level != OLD_NETWORK)
-		scope = scope->inside;
-	return scope;
-}
-
 /* The cluster reserves one address of a subnet for a host, and leases one address on a link. Returns
  * false if `ip` cannot be reserved beside the host's address `other`. */
 static bool check_second_address(
@@ -117,7 +109,7 @@ static bool check_second_address(
 			TEXT_IP(other));
 		return false;
 	}
-	if (network_of(subnet) != NULL && network_of(subnet) == network_of(others))
+	if (old_link_of(subnet) == old_link_of(others))
 		import_remark(site->im, IMPORT_TODO, host->at, host->node,
 			"%s and %s are in one shared network, where the cluster leases only one address "
 			"to a machine. Remove the one that it does not need",

@@ -2,15 +2,30 @@
 
 #include "proto/base/text.h"
 
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
 #define INSIDE_MAX 8 /* scopes around one */
 
+/* Returns the global domain name, or NULL. It is set on each subnet, because DNS updates and the hosts
+ * file do not read options, and the cluster's domain: would also reach DHCPv6 clients. */
+static const struct old_value *find_domain(const struct old *old)
+{
+	const struct old_value *domain = NULL;
+
+	for (const struct old_value *at = old->global->first; at != NULL; at = at->next)
+		if (at->when == NULL && at->option.space == IMPORT_DHCP && at->option.code == 15)
+			domain = at;
+	return domain != NULL && !domain->option.always && old->first[OLD_SUBNET] != NULL ? domain
+											  : NULL;
+}
+
 static void put_all(struct old_site *site, const struct old_scope *scope, struct yaml_node *node)
 {
 	for (const struct old_value *value = scope->first; value != NULL; value = value->next)
-		if (value->when == NULL)
+		if (value->when == NULL && (site->domain == NULL || scope != site->domain->scope ||
+						   !old_is_about_same(value, site->domain)))
 			old_put(site, node, value);
 }
 
@@ -32,6 +47,8 @@ static void write_subnet(struct old_site *site, struct old_scope *scope)
 		around[count++] = at;
 	if (scope->is_proxy)
 		yaml_set(site->tree, scope->node, "dhcp", "proxy");
+	if (site->domain != NULL)
+		old_put(site, scope->node, site->domain);
 	while (count > 0)
 		put_all(site, around[--count], scope->node);
 	put_all(site, scope, scope->node);
@@ -49,12 +66,18 @@ static void write_range(
 
 	if (subnet == NULL)
 		return;
+	for (const struct old_scope *at = subnet; at != NULL; at = at->inside)
+		when = old_all(site->old, at->when, when);
+	const struct old_ways ways = old_ways_of(site->old, when);
+	if (old_ways_are_none(&ways)) {
+		import_remark(site->im, IMPORT_NOTE, scope->at, NULL,
+			"this pool admitted no DHCP client, so it is not imported");
+		return;
+	}
 	struct yaml_node *pool = old_node_pool(site, subnet, scope->at, range);
 	if (scope->node == NULL)
 		scope->node = pool;
 	put_all(site, scope, pool);
-	for (const struct old_scope *at = subnet; at != NULL; at = at->inside)
-		when = old_all(site->old, at->when, when);
 	old_group_guard(site, pool, when, scope->at);
 	old_put_todos(site, scope, pool);
 }
@@ -283,13 +306,18 @@ static void keep_nameless(struct old_site *site)
 			"tell_name", "false");
 }
 
-void old_site(struct old *old)
+int old_site(struct old *old)
 {
 	struct old_site site = {.old = old, .im = old->im, .tree = import_tree(old->im)};
 
+	if (old_is_too_large(old))
+		return -E2BIG;
+	site.domain = find_domain(old);
 	old_join_vendor_parts(old);
 	old_kind_find(old);
 	old_check_unevaluated(old);
+	if (old->ip6 != NULL)
+		old_check_unevaluated(old->ip6);
 	old->global->node = import_cluster(old->im);
 	put_all(&site, old->global, old->global->node);
 	old_put_todos(&site, old->global, old->global->node);
@@ -320,4 +348,5 @@ void old_site(struct old *old)
 			.has_nameless = site.has_nameless});
 	free(site.groups);
 	free(site.written);
+	return 0;
 }

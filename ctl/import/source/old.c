@@ -240,6 +240,25 @@ struct old_scope *old_subnet_of(const struct old *old, ipaddr ip)
 	return found;
 }
 
+const struct old_scope *old_link_of(const struct old_scope *subnet)
+{
+	for (const struct old_scope *at = subnet; at != NULL; at = at->inside)
+		if (at->level == OLD_NETWORK)
+			return at;
+	return subnet;
+}
+
+bool old_is_away(
+	const struct old *old, const struct old_scope *host, const struct old_scope *subnet)
+{
+	if (old->rules.known == OLD_KNOWN_BY_SUBNET)
+		return host->inside != NULL && old_link_of(host->inside) != old_link_of(subnet);
+	for (const struct old_range *at = host->range; at != NULL; at = at->next)
+		if (old_link_of(old_subnet_of(old, at->first)) == old_link_of(subnet))
+			return false;
+	return host->range != NULL;
+}
+
 void old_add_range(struct old *old, struct old_scope *scope, ipaddr first, ipaddr last)
 {
 	struct old_range **at = &scope->range;
@@ -309,6 +328,18 @@ void old_mark_unevaluated(struct old *old, struct import_at at, const char *why)
 	old->unevaluated = line;
 }
 
+void old_mark_implicit(struct old *old, const char *class_name, const char *why)
+{
+	import_remember(old->im, "old implicit", class_name, (char *)(uintptr_t)why);
+}
+
+const char *old_why_implicit(const struct old *old, const char *class_name)
+{
+	return old_class(old, class_name) == NULL
+		       ? import_recall(old->im, "old implicit", class_name)
+		       : NULL;
+}
+
 void old_look_twin(struct old *old, struct old_scope *host, struct import_at at,
 	struct import_at other, const char *const *words, size_t count)
 {
@@ -370,6 +401,17 @@ void old_know(struct old *old, struct old_scope *host, struct old_field field, c
 {
 	char key[IDENTITY_KEY_BYTES];
 
+	if (host->when == NULL && old_host_of(old, field, data, size) == NULL &&
+		old->machine_count++ == RULE_HOSTS_MAX)
+		import_remark(old->im, IMPORT_LEFT_OUT, host->at, NULL,
+			"a cluster can have at most %d hosts, and the configuration has more",
+			RULE_HOSTS_MAX);
 	old_also(old, &host->when, old_is(old, field, 0, data, size, false));
 	import_remember(old->im, "old host", identity_key(field, data, size, key), host);
+}
+
+bool old_is_too_large(const struct old *old)
+{
+	return old->machine_count > RULE_HOSTS_MAX ||
+	       (old->ip6 != NULL && old_is_too_large(old->ip6));
 }

@@ -203,6 +203,9 @@ struct old_rules {
 	bool name_option_wins;    /* option 12 of any scope overrides the name of a host */
 	bool echoes_vendor_class; /* in replies that have sub-options of option 43 */
 	bool links_are_implicit;  /* the configuration need not say which subnets share a link */
+	/* Where a host counts as known: everywhere, as in the cluster, or only on the links of its
+	 * addresses, or of the subnet that declares it. */
+	enum { OLD_KNOWN_EVERYWHERE, OLD_KNOWN_BY_ADDRESS, OLD_KNOWN_BY_SUBNET } known;
 };
 
 #define OLD_ARCHS_MAX 32
@@ -228,7 +231,7 @@ struct old {
 	uint16_t arch[OLD_ARCHS_MAX]; /* that it is queried as: old_client.h */
 	size_t arch_count;
 	bool *heard; /* by `order`: old_ask() marks the values that applied; NULL: it does not */
-	struct old_names *implicit; /* patterns for the classes that the server sets by itself */
+	size_t machine_count;
 	unsigned said;
 	struct old_todo *unevaluated; /* see old_mark_unevaluated(); the newest is first */
 	unsigned *left; /* classes that a question may still look into: some are made of others */
@@ -251,6 +254,11 @@ bool old_is_in(const struct old_scope *subnet, ipaddr ip);
 /* NULL: none. One that another server gives the addresses of may be all of a site, with others in it:
  * these count first. */
 struct old_scope *old_subnet_of(const struct old *old, ipaddr ip);
+/* Returns the subnet's shared network, or else the subnet. */
+const struct old_scope *old_link_of(const struct old_scope *subnet);
+/* Returns true if the host belongs only to other links than that of the subnet. */
+bool old_is_away(
+	const struct old *old, const struct old_scope *host, const struct old_scope *subnet);
 void old_add_range(struct old *old, struct old_scope *scope, ipaddr first, ipaddr last);
 void old_add_name(struct old *old, struct old_names **set, const char *name);
 /* The clients that a value of the scope is for, if it has the condition `when`. */
@@ -264,6 +272,9 @@ struct old_scope *old_host_of(
 	const struct old *old, struct old_field field, const void *data, size_t size);
 void old_know(struct old *old, struct old_scope *host, struct old_field field, const void *data,
 	size_t size);
+/* Returns true if there are more machines than a cluster can have. old_know() has reported that, and the
+ * reader should stop. */
+bool old_is_too_large(const struct old *old);
 
 /* The machine of the host is told this name, without blanks at its end; one that the cluster
  * refuses is an old_look(). */
@@ -275,6 +286,11 @@ void old_look(struct old *old, struct old_scope *scope, struct import_at at, con
 
 /* Records that old_ask() may differ from the old server because of this line. `--compare` then fails. */
 void old_mark_unevaluated(struct old *old, struct import_at at, const char *why);
+/* The server may set this class itself, for clients that the importer cannot determine. Unless the
+ * configuration defines the class, each line that tests it is unevaluated, and gets `why` as a TODO. */
+void old_mark_implicit(struct old *old, const char *class_name, const char *why);
+/* Returns that text, or NULL. */
+const char *old_why_implicit(const struct old *old, const char *class_name);
 
 /* The machine of the host is declared at `other`, too, for another subnet: old_look() if some of the
  * words, such as "lease", differ there; "" is none. */
@@ -381,7 +397,7 @@ struct old_timers old_timers_of(const struct old_answer *answer, uint32_t lease_
 #define OLD_NO_PREFIXES "the cluster does not delegate prefixes"
 #define OLD_PREFERRED   "the cluster sends a preferred lifetime equal to the valid lifetime"
 
-/* Put all of it into the import's tree. */
-void old_site(struct old *old);
+/* Put all of it into the import's tree. Returns 0, or -E2BIG if old_is_too_large(). */
+int old_site(struct old *old);
 
 #endif

@@ -188,6 +188,19 @@ struct old_ways old_ways_of(struct old *old, const struct old_cond *cond)
 	return expand(old, cond, false, 0);
 }
 
+bool old_ways_are_none(const struct old_ways *ways)
+{
+	return ways->count == 0 && !ways->is_cut;
+}
+
+bool old_ways_are_all(const struct old_ways *ways)
+{
+	for (size_t i = 0; i < ways->count; i++)
+		if (ways->way[i].count == 0)
+			return true;
+	return false;
+}
+
 /* ---- such a machine */
 
 /* The bytes over what it sends already. */

@@ -27,6 +27,9 @@ struct old_ways {
 };
 
 struct old_ways old_ways_of(struct old *old, const struct old_cond *cond);
+/* Does the condition hold for no client, or for every client, whatever it sends? */
+bool old_ways_are_none(const struct old_ways *ways);
+bool old_ways_are_all(const struct old_ways *ways);
 
 /* Put it into the `match` of a group; false: groups cannot say it, and nothing is changed. */
 bool old_way_match(struct old *old, const struct old_way *way, struct yaml_node *match);

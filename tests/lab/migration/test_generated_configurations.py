@@ -93,7 +93,7 @@ def test_a_plain_tag_of_one_host_is_a_group_while_the_groups_fit(lab, tmp_path, 
 
 @pytest.mark.parametrize("interfaces, tag, code", [
     ("", "eth1", 1), ("", "bootp", 0), ("", "6a1f0c52-3d4e-4b7a-9c11", 0), ("interface=eth0,eth1", "eth1", 1), ("interface=eth0,eth1", "unused", 0),
-    ("interface=eth*", "eth1", 1), ("interface=eth0", "et*", 1), ("interface=eth0", "known-othernet", 1)])
+    ("interface=eth*", "eth1", 1), ("interface=eth0", "et*", 1), ("interface=eth0", "known-othernet", 1), ("interface=eth0", "cpewan-id", 1)])
 def test_a_tag_that_no_line_sets_fails_only_if_a_client_may_have_it(lab, tmp_path, interfaces, tag, code):  # noqa: F811
     (path := tmp_path / "old.dnsmasq").write_text(
         f"dhcp-option=tag:{tag},224,a\nport=0\ndhcp-range=10.77.0.100,10.77.0.150,255.255.255.0\ndhcp-option=3,10.77.0.254\n{interfaces}\n")

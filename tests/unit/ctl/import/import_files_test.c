@@ -120,6 +120,29 @@ static void a_file_of_this_machine_is_told(void **state)
 	import_free(im);
 }
 
+static void a_file_of_hosts_may_also_be_an_argument(void **state)
+{
+	char *paths[] = {put(*state, "ethers", "02:00:00:00:00:01 one\n"),
+		put(*state, "dnsmasq.conf", "read-ethers\ndhcp-hostsfile=/absent/hosts\n"),
+		put(*state, "hosts", "02:00:00:00:00:02,two\n")};
+	const struct import_source sources[] = {
+		{.path = paths[0]}, {.path = paths[1]}, {.path = paths[2]}};
+	const struct import_source folder = {.path = *state};
+
+	for (size_t is_folder = 0; is_folder < 2; is_folder++) {
+		struct import *im = import_new();
+
+		assert_int_equal(
+			import_dnsmasq(im, is_folder ? &folder : sources, is_folder ? 1 : 3), 0);
+		assert_non_null(import_recall(im, "hosts", "one"));
+		assert_non_null(import_recall(im, "hosts", "two"));
+		assert_int_equal(import_count(im, IMPORT_LEFT_OUT), 0);
+		import_free(im);
+	}
+	for (size_t i = 0; i < 3; i++)
+		free(paths[i]);
+}
+
 static void what_packages_and_editors_leave_is_not_read(void **state)
 {
 	static const char *const left[] = {
@@ -177,6 +200,8 @@ int main(void)
 			an_included_file_may_lie_beside_the_one_that_includes_it, begin, end),
 		cmocka_unit_test_setup_teardown(of_two_files_the_copy_is_read, begin, end),
 		cmocka_unit_test_setup_teardown(a_file_of_this_machine_is_told, begin, end),
+		cmocka_unit_test_setup_teardown(
+			a_file_of_hosts_may_also_be_an_argument, begin, end),
 		cmocka_unit_test_setup_teardown(
 			what_packages_and_editors_leave_is_not_read, begin, end),
 		cmocka_unit_test_setup_teardown(included_json_keeps_its_places, begin, end),

@@ -3,7 +3,9 @@
 #include "ctl/import/dnsmasq/import_dnsmasq.h"
 #include "ctl/import/kea/import_kea.h"
 #include "ctl/import/source/old_load.h"
+#include "proto/rule/field/rule.h"
 
+#include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -223,7 +225,7 @@ static void kea_loses_nothing_silently(void **state)
 			"{\"Dhcp4\": {\"subnet4\": [{\"subnet\": \"10.0.0.0/24\", \"pools\": "
 			"[{\"pool\": \"10.0.0.10-10.0.0.99\", \"client-class\": \"KNOWN\"}]}, {\"subnet\": \"10.0.1.0/24\", "
 			"\"reservations\": [{\"hw-address\": \"02:00:00:00:00:01\"}]}]}}",
-			.report = "was UNKNOWN in this pool"},
+			.report = "was unknown in 10.0.0.0/24"},
 		{import_kea, KEA("", "\"match-client-id\": true,"),
 			.report = "identify: client-id"},
 		{import_kea,
@@ -550,12 +552,131 @@ static void exactly_one_lease_file_satisfies_omapi_port(void **state)
 	}
 }
 
+#define SECOND(tag) "dhcp-range=" tag "10.0.1.10,10.0.1.99,255.255.255.0\n"
+#define PLAIN       "port=0\ndhcp-option=3,10.0.0.1\n"
+#define FIRST(tag)  "dhcp-range=" tag "10.0.0.10,10.0.0.99,255.255.255.0\n"
+#define TWO         PLAIN "interface=eth0,eth1\n"
+#define RESERVED    "dhcp-host=02:00:00:00:00:01,10.0.0.5\n"
+
+static void a_tag_that_the_server_sets_itself_is_converted_or_reported(void **state)
+{
+	static const struct example examples[] = {
+		{import_dnsmasq, TWO FIRST("tag:eth0,") SECOND("tag:eth1,"), .absent = "only:"},
+		{import_dnsmasq, TWO FIRST("eth0,") SECOND("set:eth1,") "dhcp-option=eth1,40,b",
+			.site = "10.0.1.99\n    options:\n      nis-domain: b"},
+		{import_dnsmasq, TWO FIRST("tag:eth0,") SECOND("") "dhcp-option=tag:eth0,40,a",
+			.report = "'eth0' is the name of an interface"},
+		{import_dnsmasq, TWO FIRST("") SECOND("") "dhcp-boot=tag:!eth0,a",
+			.report = "'eth0' is the name of an interface"},
+		{import_dnsmasq,
+			PLAIN "interface=eth0\nlisten-address=10.0.1.1\n" FIRST("")
+				SECOND("") "dhcp-option=tag:eth0,40,a",
+			.report = "'eth0' is the name of an interface"},
+		{import_dnsmasq, TWO FIRST("tag:!eth0,"), .report = "tag:!eth0"},
+		{import_dnsmasq, TWO FIRST("tag:eth0,") "dhcp-range=tag:eth1,10.0.0.200,10.0.0.209",
+			.report = "interfaces eth0 and eth1"},
+		{import_dnsmasq, TWO FIRST("tag:eth0,") "dhcp-mac=set:eth1,02:*:*:*:*:*",
+			.report = "only as the name of an interface"},
+		{import_dnsmasq,
+			TWO FIRST("tag:eth0,") "dhcp-range=tag:eth1,2001:db8::10,2001:db8::99",
+			.report = "dhcpv6", .absent = "only:"},
+		{import_dnsmasq,
+			TWO FIRST(
+				"tag:eth0,") "dhcp-range=2001:db8::10,2001:db8::99\ndhcp-option=tag:eth1,option6:24,a",
+			.report = "'eth1' is the name of an interface"},
+		{import_dnsmasq, PLAIN FIRST("tag:eth0,"),
+			.report = "may be the name of an interface"},
+		{import_dnsmasq, PLAIN "interface=eth*\n" FIRST("tag:eth0,"),
+			.report = "may be the name of an interface"},
+		{import_dnsmasq, PLAIN FIRST("") "dhcp-ignore=tag:known-othernet",
+			.report = "in another subnet"},
+		{import_dnsmasq, PLAIN FIRST("") "dhcp-option=tag:cpewan-id,40,a",
+			.report = "TR-069"},
+		{import_dnsmasq, PLAIN FIRST("") "tag-if=set:ppp,tag:ppp*", .report = "patterns"},
+		{import_dnsmasq, PLAIN FIRST("") "dhcp-ignore=tag:bootp",
+			.report = "matching: bootp"},
+		{import_dnsmasq, PLAIN FIRST("") SECOND("") RESERVED "dhcp-ignore=tag:!known",
+			.report = "was unknown in 10.0.1.0/24"},
+		{import_dnsmasq, PLAIN FIRST("tag:known,") SECOND("") RESERVED,
+			.site = "only: [known"},
+		{import_dnsmasq,
+			PLAIN FIRST("") "dhcp-range=10.0.1.0,static,255.255.255.0\n" RESERVED
+					"dhcp-ignore=tag:!known",
+			.site = "ignore: true"},
+		{import_kea,
+			"{\"Dhcp4\": {\"client-classes\": [{\"name\": \"UNKNOWN\", \"valid-lifetime\": 600}], "
+			"\"subnet4\": [{\"subnet\": \"10.0.0.0/24\", \"pools\": [{\"pool\": \"10.0.0.0/25\"}]}, "
+			"{\"subnet\": \"10.0.1.0/24\", \"reservations\": [{" KEA_MAC "}]}]}}",
+			.report = "was unknown in 10.0.0.0/24"},
+		{import_kea, KEA("", "\"client-class\": \"BOOTP\","), .report = "matching: BOOTP"},
+	};
+
+	(void)state;
+	check(examples, sizeof examples / sizeof examples[0]);
+}
+
+/* DNS updates and the hosts file read only this setting. */
+static void a_global_domain_is_the_domain_of_each_subnet(void **state)
+{
+	static const struct example examples[] = {
+		{import_dnsmasq, PLAIN FIRST("") "domain=a.example\ndhcp-option=15,b.example",
+			.site = "    domain: b.example\n", .absent = "domain-name"},
+		{import_dhcpd, "option domain-name \"a.example\";" DHCPD,
+			.site = "    domain: a.example\n", .absent = "domain-name"},
+		{import_dhcpd,
+			"option domain-name \"a.example\";" SUBNET
+			"option domain-name \"b.example\"; }",
+			.site = "    domain: b.example\n", .absent = "a.example"},
+		{import_kea, KEA("\"option-data\": [{\"code\": 15, \"data\": \"a.example\"}],", ""),
+			.site = "    domain: a.example\n", .absent = "domain-name"},
+	};
+
+	(void)state;
+	check(examples, sizeof examples / sizeof examples[0]);
+}
+
+static void too_many_hosts_end_the_import_with_the_limit(void **state)
+{
+	static const struct {
+		import_run *run;
+		const char *head, *before, *after, *tail;
+	} servers[] = {{import_dnsmasq, "", "dhcp-host=", "\n", ""},
+		{import_dhcpd, "", "host a { hardware ethernet ", "; }\n", ""},
+		{import_kea,
+			"{\"Dhcp4\": {\"subnet4\": [{\"subnet\": \"10.0.0.0/8\", \"reservations\": [",
+			"{\"hw-address\": \"", "\"},\n", "]}]}}"}};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof servers / sizeof servers[0]; i++) {
+		struct import *im = import_new();
+		char *text = NULL;
+		size_t size;
+		FILE *out = open_memstream(&text, &size);
+
+		(void)fputs(servers[i].head, out);
+		for (unsigned host = 0; host < RULE_HOSTS_MAX + 2; host++)
+			(void)fprintf(out, "%s02:00:00:%02x:%02x:%02x%s", servers[i].before,
+				host >> 16, (host >> 8) & 255, host & 255, servers[i].after);
+		(void)fputs(servers[i].tail, out);
+		assert_int_equal(fclose(out), 0);
+		assert_int_equal(
+			servers[i].run(im, &(struct import_source){"x", text, size}, 1), -E2BIG);
+		assert_true(has_remark(im, false, "at most 100000 hosts"));
+		assert_int_equal(import_count(im, IMPORT_LEFT_OUT), 1);
+		free(text);
+		import_free(im);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(dhcpd_loses_nothing_silently),
 		cmocka_unit_test(dnsmasq_loses_nothing_silently),
 		cmocka_unit_test(kea_loses_nothing_silently),
+		cmocka_unit_test(a_tag_that_the_server_sets_itself_is_converted_or_reported),
+		cmocka_unit_test(a_global_domain_is_the_domain_of_each_subnet),
+		cmocka_unit_test(too_many_hosts_end_the_import_with_the_limit),
 		cmocka_unit_test(a_client_identifier_that_won_over_a_mac_is_reported),
 		cmocka_unit_test(another_host_name_than_before_is_reported),
 		cmocka_unit_test(ipv6_hosts_get_no_invented_name_and_lose_none_silently),

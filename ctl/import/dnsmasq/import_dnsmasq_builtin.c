@@ -1,0 +1,94 @@
+/* The tags that dnsmasq sets itself.
+ *
+ * A request has the name of the interface on which it arrived. The configuration does not have the
+ * addresses of interfaces, so a subnet's interface is known only if there is just one, or if a range of
+ * the subnet names it. The tag then stands for these subnets. */
+#include "ctl/import/dnsmasq/import_dnsmasq.h"
+
+#include <fnmatch.h>
+#include <net/if.h>
+#include <string.h>
+
+bool dnsmasq_is_interface(const struct dnsmasq *dn, const char *name)
+{
+	const struct old_names *at = dn->interfaces;
+
+	while (at != NULL && strcmp(at->name, name) != 0)
+		at = at->next;
+	return at != NULL && strchr(name, '*') == NULL;
+}
+
+/* Returns NULL if it is not known. A listen-address may add an interface that no line names. */
+static const char *interface_of(const struct dnsmasq *dn, const struct old_scope *subnet)
+{
+	if (dn->interfaces->next == NULL &&
+		(dn->own_count == 0 || dn->old->first[OLD_SUBNET]->next == NULL))
+		return dn->interfaces->name;
+	return import_recall(dn->im, "dnsmasq interface", import_text(dn->im, "%u", subnet->order));
+}
+
+void dnsmasq_set_interface(
+	struct dnsmasq *dn, struct old_scope *subnet, struct import_at at, const char *name)
+{
+	const char *other = interface_of(dn, subnet);
+
+	if (other != NULL && strcmp(other, name) != 0)
+		import_remark(dn->im, IMPORT_LEFT_OUT, at, NULL,
+			"this subnet has ranges for the interfaces %s and %s. The cluster does not "
+			"distinguish its clients by interface",
+			other, name);
+	import_remember(dn->im, "dnsmasq interface", import_text(dn->im, "%u", subnet->order),
+		(char *)(uintptr_t)name);
+}
+
+struct old_cond *dnsmasq_interface_cond(struct dnsmasq *dn, const char *name, bool is_other)
+{
+	struct old_cond *cond = NULL;
+	bool is_complete = true;
+
+	for (const struct old_scope *at = dn->old->first[OLD_SUBNET]; at != NULL; at = at->next) {
+		const char *interface = interface_of(dn, at);
+
+		is_complete &= interface != NULL;
+		if (interface != NULL && (strcmp(interface, name) != 0) == is_other)
+			old_also(dn->old, &cond, old_inside(dn->old, at));
+	}
+	if (is_complete)
+		return cond != NULL ? cond : old_not(dn->old, NULL);
+	const char *rest = import_text(dn->im, "%s-%s", is_other ? "not-on" : "on", name);
+
+	old_mark_implicit(dn->old, rest,
+		import_text(dn->im,
+			"the tag '%s' is the name of an interface, whose subnets are not known. Add "
+			"tag:INTERFACE to each dhcp-range, and import again",
+			name));
+	old_also(dn->old, &cond, old_in_class(dn->old, rest));
+	return cond;
+}
+
+static bool may_be_interface(const struct dnsmasq *dn, const char *tag)
+{
+	const struct old_names *at = dn->interfaces;
+
+	while (at != NULL && fnmatch(at->name, tag, 0) != 0)
+		at = at->next;
+	return strlen(tag) < IF_NAMESIZE &&
+	       (at != NULL || dn->interfaces == NULL || dn->own_count > 0);
+}
+
+void dnsmasq_check_builtin(struct dnsmasq *dn, const char *tag)
+{
+	const char *why = NULL;
+
+	if (strcmp(tag, "known-othernet") == 0)
+		why = "dnsmasq set it for hosts whose address is in another subnet. The cluster has no equivalent";
+	else if (strcmp(tag, "cpewan-id") == 0)
+		why = "dnsmasq set it for TR-069 devices, by their option 125. A group cannot match that";
+	else if (strchr(tag, '*') != NULL)
+		why = "the importer does not expand patterns. Write a tag-if for each tag, and import again";
+	else if (may_be_interface(dn, tag) && !import_is_among(dn->im, tag, " bootp dhcpv6 "))
+		why = "it may be the name of an interface. If it is, name each of dnsmasq's interfaces in an interface= line, and import again";
+	if (why != NULL)
+		old_mark_implicit(dn->old, tag,
+			import_text(dn->im, "no line sets the tag '%s': %s", tag, why));
+}
