@@ -6,7 +6,6 @@ match:
 release: {file: .disk/info, after: "Debian GNU/Linux "}
 refuse: >-
   The installer on this disc looks for its packages on a local drive, so it cannot start from the
-  network. Push Debian's netboot installer instead: install the package
-  debian-installer-12-netboot-amd64 (or that of your release and architecture) and push
-  /usr/lib/debian-installer/images/12/amd64/text, or push netboot.tar.gz from a Debian mirror.
+  network. Use Debian's netboot installer, which pxectl downloads by name, such as debian:13, in
+  place of this file. Without internet access, push netboot.tar.gz from a Debian mirror.
 sources: ["Cobbler's bug tracker: Debian's CD installer does not start from the network"]

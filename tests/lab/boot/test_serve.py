@@ -186,7 +186,7 @@ def test_mistakes_are_explained(host, router, linux, tmp_path):
             ([tmp_path / "short"], 2, "is incomplete"),
             (["--data", tmp_path, "--args", "quiet"], 2, "--args applies to the files"),
             ([tmp_path / "home"], 2, "so that the other files are not published"),
-            ([make_iso(tmp_path / "netinst.iso", NETINST)], 2, "cannot start from the network")):
+            ([make_iso(tmp_path / "netinst.iso", NETINST)], 2, "by name, such as debian:13")):
         result = refusal(host, *words)
         assert result[0] == code and text in result[1], (words, result)
 
