@@ -62,7 +62,8 @@ def test_compare_names_each_url_that_the_nodes_would_answer_differently(lab, tmp
             ("chain WWW/boot.php?mac=${mac}", 1, "a program"), ("kernel linux inst.ks=WWW/cgi-bin/next", 1, "a program"),
             ("chain WWW/${site}/boot.php", 1, "a program"), ("chain ${base}/boot.php?mac=${mac}", 0, "a program"),
             ("chain WWW/menu/", 1, "a directory"), ("chain WWW/repo", 1, "a directory"), ("kernel linux url=WWW/menu/", 1, "a directory"),
-            ("set next WWW/repo/?mac=${mac}", 1, "a directory"), ("set next WWW/menu/", 0, "a directory"), ("chain WWW/repo/a%20b", 1, "no such file"),
+            ("set next WWW/repo/?mac=${mac}", 1, "a directory"), ("set next WWW/menu/", 0, "a directory"),
+            ("chain WWW/repo/a%20b", 1, "no such file"),
             ("kernel linux inst.repo=WWW/repo/\nset base WWW/repo\nchain WWW/menu/${mac}\nchain WWW/menu/index.html\nwget WWW/post.py", 0, None)]:
         (tmp_path / "root/menu.ipxe").write_text(f"#!ipxe\n{line}\n".replace("WWW/", MOVED))
         new.node.pxectl("apply", "-f", lab.dir / "site.yaml", "--yes")
