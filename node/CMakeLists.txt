@@ -7,8 +7,7 @@ list(FILTER dirs EXCLUDE REGEX "^(agent|boot|.*[.]c)$")
 pxe_library(pxe_boot DIRS boot LIBS pxe_plan pxe_wire pxe_msg pxe_cred pxe_template pxe_rule)
 target_include_directories(pxe_boot PRIVATE ${PROJECT_BINARY_DIR}/gen)
 pxe_library(pxe_node DIRS ${dirs}
-  LIBS pxe_boot pxe_replica pxe_plan pxe_blob pxe_wire pxe_msg pxe_cred pxe_value pxe_filter pxe_patch pxe_finding pxe_host pxe_download PkgConfig::MHD PkgConfig::SYSTEMD
-  PkgConfig::MNL)
+  LIBS pxe_boot pxe_replica pxe_plan pxe_blob pxe_wire pxe_msg pxe_cred pxe_value pxe_filter pxe_patch pxe_finding pxe_host pxe_download PkgConfig::MHD PkgConfig::SYSTEMD)
 
 # The web page, as bytes: "node/manage/web/page_bytes.h".
 set(web ${CMAKE_CURRENT_SOURCE_DIR}/manage/web)

@@ -33,7 +33,7 @@ pxe_library(pxe_yaml DIRS yaml LIBS pxe_base PkgConfig::FYAML)
 pxe_library(pxe_cred DIRS cred LIBS pxe_yaml pxe_pb pxe_wire PkgConfig::SODIUM)
 
 # What this machine says of itself in /proc, and of its pxed in /run.
-pxe_library(pxe_host DIRS host LIBS pxe_wire PkgConfig::SODIUM)
+pxe_library(pxe_host DIRS host LIBS pxe_wire PkgConfig::SODIUM PkgConfig::MNL)
 if(PXE_SANITIZE)
   target_compile_definitions(pxe_host PRIVATE PXE_SANITIZED)
 endif()

@@ -173,7 +173,7 @@ static void warn_of_host(const struct join *join)
 
 	if (node_ip != join->conf.serve_ip &&
 		node_interface_towards(node_ip) == join->conf.serve_ip)
-		check.node_ip = node_ip;
+		check.path.node_ip = node_ip;
 	check.shares_dhcp = false; /* the cluster's mode is not known yet */
 	if (join->is_resumed)
 		check.daemon = HOST_DAEMON_STOPPED; /* it may also run */

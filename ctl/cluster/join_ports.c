@@ -103,11 +103,12 @@ int join_ports_check(const struct ctl *ctl, const Pxe__JoinReply *survey, bool c
 
 static bool blocks_all_nodes(const struct node_conf *conf, const struct node_ports *ports)
 {
-	for (size_t i = 0; i < ports->count; i++) {
-		const ipaddr ip = ports->target[i].ip;
+	struct firewall_path path = firewall_path_of(conf);
 
-		if (node_interface_towards(ip) != conf->serve_ip ||
-			firewall_closed_ports(conf, PORT_BIT(PORT_PEER), ip, ip) == 0)
+	for (size_t i = 0; i < ports->count; i++) {
+		path.node_ip = ports->target[i].ip;
+		if (node_interface_towards(path.node_ip) != conf->serve_ip ||
+			firewall_closed_ports(&path, PORT_BIT(PORT_PEER)) == 0)
 			return false;
 	}
 	return ports->count > 0;

@@ -1,7 +1,8 @@
 /* ctl/doctor/doctor.h: what `pxectl doctor` looks at; each finding is one line with its remedy.
  *
  *   cmd_doctor.c      runs the checks and prints the findings
- *   doctor_local.c    this machine, if it is a node: interface, ctl/preflight, disk, clock
+ *   doctor_local.c    this machine, if it is a node: interface, disk, clock
+ *   doctor_ports.c    its ports and its firewall, by ctl/preflight
  *   doctor_host.c     its routes and sysctls, and its nightly backup
  *   doctor_ruleset.c  its saved firewall
  *   doctor_frames.c   large frames between the only node and its gateway
@@ -46,6 +47,8 @@ bool doctor_has_subnet6(const struct doctor *doctor, bool dhcp);
 bool doctor_has_route(ipaddr ip);
 
 void doctor_local(struct doctor *doctor);
+/* `own` is this node in the status, or NULL. */
+void doctor_ports(struct doctor *doctor, const Pxe__NodeStatus *own);
 void doctor_host(struct doctor *doctor, bool serves);
 void doctor_ruleset(struct doctor *doctor);
 void doctor_frames(struct doctor *doctor, long mtu);

@@ -1,10 +1,7 @@
 #include "ctl/doctor/doctor.h"
 
-#include "ctl/client/client.h"
-#include "ctl/cluster/node_interface.h"
 #include "ctl/object/neighbour_ask.h"
 #include "ctl/object/service_note.h"
-#include "ctl/preflight/host_check.h"
 #include "proto/base/net.h"
 #include "proto/base/text.h"
 #include "proto/diag/codes/address.h"
@@ -17,7 +14,6 @@
 #include "proto/host/port_holder.h"
 #include "proto/msg/msg_address.h"
 #include "proto/msg/msg_ip.h"
-#include "proto/rule/field/defaults.h"
 
 #include <errno.h>
 #include <ifaddrs.h>
@@ -168,90 +164,6 @@ static void check_daemon(struct doctor *doctor)
 			"is not running on this host; to start it: systemctl start pxecluster; for its last messages: "
 			"journalctl -u pxecluster");
 	}
-}
-
-/* ---- the host check */
-
-/* The node binds port 67 by the mode of its own subnet, which overrides that of the cluster. */
-static bool assigns_addresses(const struct doctor *doctor)
-{
-	for (size_t i = 0; doctor->subnets != NULL && i < doctor->subnets->n_subnets; i++) {
-		const Pxe__Subnet *subnet = doctor->subnets->subnets[i];
-
-		if (msg_subnet_has(subnet, doctor->conf->serve_ip) && subnet->dhcp != 0)
-			return subnet->dhcp == PXE__SUBNET_DHCP__SUBNET_DHCP_ON;
-	}
-	return strcmp(doctor->status->dhcp, "on") == 0;
-}
-
-static bool uses_nfs(struct doctor *doctor)
-{
-	const Pxe__ObjectList *list;
-
-	if (client_try_objects(doctor->ctl, PXE__OBJECT_KIND__OBJECT_PROFILE, "", &list) != CTL_OK)
-		return false;
-	for (size_t i = 0; i < list->n_profiles; i++)
-		if (strstr(list->profiles[i]->args, "nfs") != NULL &&
-			strstr(list->profiles[i]->args, "server}}") != NULL)
-			return true;
-	return false;
-}
-
-/* A firewall may admit only the machines and the nodes, so the probes use their addresses. */
-static void choose_sources(struct doctor *doctor, struct host_check *check)
-{
-	const ipaddr own_ip = doctor->conf->serve_ip;
-	const Pxe__ObjectList *list;
-	ipaddr ip;
-
-	for (size_t i = 0; i < doctor->status->n_nodes; i++)
-		if (text_ip_parse(doctor->status->nodes[i]->address, &ip) == 0 && ip != own_ip &&
-			node_interface_towards(ip) == own_ip)
-			check->node_ip = ip;
-	if (client_try_objects(doctor->ctl, PXE__OBJECT_KIND__OBJECT_POOL, "", &list) != CTL_OK)
-		return;
-	for (size_t i = 0; i < list->n_pools && check->machine_ip == 0; i++)
-		if (node_interface_towards(msg_ip_get(list->pools[i]->last_ip)) == own_ip)
-			check->machine_ip = msg_ip_get(list->pools[i]->last_ip);
-}
-
-/* A running node tests the ports of DHCP and files itself, and knows better which of them its machines
- * need. Unless it reports a fault, a closed one is therefore only a note. */
-static void apply_settings(
-	struct doctor *doctor, const Pxe__Settings *settings, struct host_check *check)
-{
-	const Pxe__NodeStatus *own = own_node(doctor);
-
-	if (!is_witness(doctor) && toggle_is_on(settings->nfs, DEFAULT_NFS))
-		check->ports |= PORTS_OF_NFS;
-	if (!is_witness(doctor) && toggle_is_on(settings->syslog, DEFAULT_SYSLOG))
-		check->ports |= PORTS_OF_LOGS;
-	if (own != NULL && !doctor->is_idle && own->segment[0] == '\0')
-		check->optional |= PORTS_OF_DHCP | PORTS_OF_FILES;
-	if ((check->ports & PORTS_OF_NFS) != 0 && uses_nfs(doctor))
-		check->unfiltered |= PORTS_OF_NFS;
-	if (doctor->status->n_nodes == 1)
-		check->optional |= PORT_BIT(PORT_PEER);
-	if (!toggle_is_on(settings->firewall_check, DEFAULT_FIREWALL_CHECK))
-		check->unfiltered = 0;
-}
-
-static void check_host(struct doctor *doctor)
-{
-	struct host_check check = host_check_of(doctor->conf, is_witness(doctor));
-
-	check.daemon = doctor->is_idle ? HOST_DAEMON_STOPPED : HOST_DAEMON_RUNS;
-	check.ports &= ~PORTS_OF_NFS;
-	check.unfiltered &= ~PORTS_OF_NFS;
-	check.optional = PORT_BIT(PORT_CONTROL) | PORT_BIT(PORT_JOIN);
-	check.shares_dhcp = doctor->status != NULL && !assigns_addresses(doctor);
-	if (!is_witness(doctor) && doctor_has_subnet6(doctor, true))
-		check.ports |= PORT_BIT(PORT_DHCP6);
-	if (doctor->status != NULL)
-		choose_sources(doctor, &check);
-	if (doctor->status != NULL && doctor->settings != NULL)
-		apply_settings(doctor, doctor->settings, &check);
-	host_check_run(&check, &doctor->list);
 }
 
 /* ---- disk, clock */
@@ -447,7 +359,7 @@ void doctor_local(struct doctor *doctor)
 		return;
 	check_interface(doctor);
 	check_daemon(doctor);
-	check_host(doctor);
+	doctor_ports(doctor, own_node(doctor));
 	check_conntrack(doctor);
 	check_disk(doctor);
 	check_clock(doctor);

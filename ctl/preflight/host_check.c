@@ -1,6 +1,5 @@
 #include "ctl/preflight/host_check.h"
 
-#include "ctl/preflight/firewall.h"
 #include "ctl/preflight/own_address.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
@@ -19,8 +18,11 @@ struct host_check host_check_of(const struct node_conf *conf, bool is_witness)
 	if (!is_witness)
 		ports |= PORTS_OF_FILES | PORTS_OF_NFS |
 			 (ip_is6(conf->serve_ip) ? 0 : PORTS_OF_DHCP);
-	return (struct host_check){
-		.conf = conf, .ports = ports, .unfiltered = ports, .shares_dhcp = true};
+	return (struct host_check){.conf = conf,
+		.ports = ports,
+		.unfiltered = ports,
+		.path = firewall_path_of(conf),
+		.shares_dhcp = true};
 }
 
 /* ---- busy ports */
@@ -139,28 +141,23 @@ static void check_port(const struct host_check *check, enum port_id id, struct f
 
 /* ---- the firewall */
 
-static void check_firewall(
-	const struct host_check *check, const struct own_address *own, struct findings *list)
+void host_check_report_firewall(
+	const struct host_check *check, unsigned closed, struct findings *list)
 {
-	const struct node_conf *conf = check->conf;
-	const ipaddr other = own_address_neighbour(own);
-	const ipaddr machine_ip = check->machine_ip != 0 ? check->machine_ip : other;
-	const ipaddr node_ip = check->node_ip != 0 ? check->node_ip : other;
-	const unsigned closed = firewall_closed_ports(conf, check->unfiltered, machine_ip, node_ip);
+	const struct firewall_path *path = &check->path;
 	const bool is_needed = (closed & ~check->optional) != 0;
+	const bool is_new_machine = closed == PORT_BIT(PORT_DHCP) && !path->is_routed;
+	const ipaddr source = (closed & ~PORTS_OF_NODES) != 0 ? path->machine_ip : path->node_ip;
 	char ports[DIAG_TEXT_BYTES], advice[DIAG_TEXT_BYTES];
 
-	if (check->unfiltered != 0 && geteuid() != 0)
-		finding_add(list, FINDING_NOTE, "firewall", CODE(not_checked),
-			"run doctor as root to test it");
 	if (closed == 0)
 		return;
-	firewall_advise(conf, closed, check->is_temporary, advice);
+	firewall_advise(path, closed, check->is_temporary, advice);
 	finding_add(list, is_needed ? FINDING_WARN : FINDING_NOTE, "firewall",
-		CODE(port_blocked, advice),
-		"this host's firewall blocks %s on %s, for hosts such as %s%s",
-		firewall_describe(conf, closed, ports), conf->interface,
-		TEXT_IP((closed & ~PORTS_OF_NODES) != 0 ? machine_ip : node_ip),
+		CODE(port_blocked, advice), "this host's firewall blocks %s on %s, for %s %s%s",
+		firewall_describe(path, closed, ports), path->interface,
+		is_new_machine ? "new machines, which send from" : "hosts such as",
+		is_new_machine ? "0.0.0.0" : TEXT_IP(source),
 		is_needed ? "" : "; that may be intended");
 }
 
@@ -168,8 +165,9 @@ static void check_firewall(
 
 void host_check_run(const struct host_check *check, struct findings *list)
 {
-	const struct own_address own = own_address_find(check->conf->serve_ip);
-	char advice[DIAG_TEXT_BYTES];
+	const struct own_address own =
+		own_address_find(check->conf->interface, check->conf->serve_ip);
+	char advice[OWN_ADDRESS_ADVICE_BYTES];
 
 	/* The two sockets of the port mapper have one owner. */
 	for (enum port_id id = 0; id < PORT_COUNT; id++)
@@ -177,7 +175,11 @@ void host_check_run(const struct host_check *check, struct findings *list)
 			check_port(check, id, list);
 	if (!own.exists)
 		return;
-	check_firewall(check, &own, list);
+	if (check->unfiltered != 0 && geteuid() != 0)
+		finding_add(list, FINDING_NOTE, "firewall", CODE(not_checked),
+			"run doctor as root to test it");
+	host_check_report_firewall(
+		check, firewall_closed_ports(&check->path, check->unfiltered), list);
 	if (!own.is_leased || check->accepts_lease)
 		return;
 	own_address_advise(&own, check->conf->interface, advice);

@@ -1,73 +1,32 @@
 #include "ctl/preflight/own_address.h"
 
-#include "proto/base/net.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
+#include "proto/host/address_netlink.h"
 #include "proto/host/process.h"
 
-#include <linux/rtnetlink.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
-/* IFA_ADDRESS is the other end of a point-to-point link, if IFA_LOCAL follows it. */
-static void read_address(const uint8_t *body, size_t bytes, struct own_address *own)
+static void match_address(void *ctx, const struct address_found *found)
 {
-	struct ifaddrmsg address;
-	struct rtattr attribute;
-	ipaddr ip = 0;
+	struct own_address *own = ctx;
 
-	memcpy(&address, body, sizeof address);
-	for (size_t at = NLMSG_ALIGN(sizeof address); at + sizeof attribute <= bytes;
-		at += RTA_ALIGN(attribute.rta_len)) {
-		memcpy(&attribute, body + at, sizeof attribute);
-		if (attribute.rta_len < sizeof attribute || attribute.rta_len > bytes - at)
-			return;
-		if (attribute.rta_type == IFA_ADDRESS || attribute.rta_type == IFA_LOCAL)
-			ip = ip_read(
-				body + at + sizeof attribute, attribute.rta_len - sizeof attribute);
-	}
-	if (ip == own->ip)
-		*own = (struct own_address){ip, address.ifa_prefixlen, true,
-			!ip_is6(ip) && (address.ifa_flags & IFA_F_PERMANENT) == 0};
+	if (found->ip == own->ip)
+		*own = (struct own_address){
+			own->ip, found->prefix_bits, true, !ip_is6(own->ip) && found->is_dynamic};
 }
 
-static void read_addresses(int fd, struct own_address *own)
+struct own_address own_address_find(const char *interface, ipaddr ip)
 {
-	uint8_t buffer[32768];
-	struct nlmsghdr header;
-
-	for (ssize_t bytes; (bytes = recv(fd, buffer, sizeof buffer, 0)) > 0;) {
-		for (size_t at = 0; at + sizeof header <= (size_t)bytes;
-			at += NLMSG_ALIGN(header.nlmsg_len)) {
-			memcpy(&header, buffer + at, sizeof header);
-			if (header.nlmsg_type != RTM_NEWADDR ||
-				header.nlmsg_len < sizeof header + sizeof(struct ifaddrmsg) ||
-				header.nlmsg_len > (size_t)bytes - at)
-				return;
-			read_address(
-				buffer + at + sizeof header, header.nlmsg_len - sizeof header, own);
-		}
-	}
-}
-
-struct own_address own_address_find(ipaddr ip)
-{
-	const struct {
-		struct nlmsghdr header;
-		struct ifaddrmsg body;
-	} request = {{.nlmsg_len = sizeof request,
-			     .nlmsg_type = RTM_GETADDR,
-			     .nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP},
-		{.ifa_family = (uint8_t)net_family(ip)}};
 	struct own_address own = {.ip = ip};
-	const int fd = socket(AF_NETLINK, SOCK_DGRAM | SOCK_CLOEXEC, NETLINK_ROUTE);
+	struct address_netlink *netlink;
 
-	if (fd < 0)
-		return own;
-	if (send(fd, &request, sizeof request, 0) > 0)
-		read_addresses(fd, &own);
-	close(fd);
+	if (address_netlink_open(interface, &netlink) == 0) {
+		(void)address_netlink_each(netlink, match_address, &own);
+		address_netlink_close(netlink);
+	}
 	return own;
 }
 
@@ -84,58 +43,92 @@ ipaddr own_address_neighbour(const struct own_address *own)
 	return middle == own->ip ? middle - 1 : middle;
 }
 
-/* Appends what nmcli shows for a field of the interface, if anything, as an argument. */
+/* ---- the command for NetworkManager */
+
+#define EXCLUDE_FIRST "Exclude it from that server's range, and "
+/* The values come from a DHCP server, and go into a command for the shell. */
+#define PLAIN_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-"
+
+/* Returns the field's values, separated by " | ", or NULL. The caller frees them. */
+static char *query_device(const char *interface, const char *field)
+{
+	return process_query(PROCESS_WORDS("nmcli", "-g", field, "device", "show", interface));
+}
+
 static void add_setting(
 	const char *interface, const char *field, const char *setting, struct strbuf *text)
 {
-	char *value =
-		process_query(PROCESS_WORDS("nmcli", "-g", field, "device", "show", interface));
+	char *value = query_device(interface, field);
 	const char *separator = setting;
 
 	for (char *rest = value, *word; (word = strsep(&rest, " |\n")) != NULL;)
-		if (word[0] != '\0') {
+		if (word[0] != '\0' && word[strspn(word, PLAIN_CHARACTERS)] == '\0') {
 			strbuf_printf(text, "%s%s", separator, word);
 			separator = ",";
 		}
 	free(value);
 }
 
-/* Returns the UUID of the interface's connection, if NetworkManager itself has leased the address. */
-static char *find_connection(const char *interface)
+/* The gateway and the address already imply two of the routes. */
+static void add_routes(const char *interface, const struct own_address *own, struct strbuf *text)
 {
-	char *lease = process_query(
-		PROCESS_WORDS("nmcli", "-g", "DHCP4.OPTION", "device", "show", interface));
+	char *routes = query_device(interface, "IP4.ROUTE"), network[20], router[16];
+	bool has_any = false;
+
+	for (char *rest = routes, *route; (route = strsep(&rest, "|")) != NULL;)
+		if (sscanf(route, " dst = %19[0-9./], nh = %15[0-9.]", network, router) == 2 &&
+			strcmp(network, "0.0.0.0/0") != 0 &&
+			strcmp(network, TEXT_CIDR(ip_network(own->ip, own->prefix_bits),
+						own->prefix_bits)) != 0) {
+			strbuf_printf(text, "%s%s %s", has_any ? "," : " +ipv4.routes '", network,
+				router);
+			has_any = true;
+		}
+	strbuf_add(text, has_any ? "'" : "");
+	free(routes);
+}
+
+/* Returns false unless NetworkManager itself has leased the address, and the command fits. */
+static bool add_command(const char *interface, const struct own_address *own, struct strbuf *text)
+{
+	char *lease = query_device(interface, "DHCP4.OPTION");
 	char *path = lease == NULL || lease[0] == '\0'
 			     ? NULL
-			     : process_query(PROCESS_WORDS("nmcli", "-g", "GENERAL.CON-PATH",
-				       "device", "show", interface));
+			     : query_device(interface, "GENERAL.CON-PATH");
 	char *uuid = path == NULL ? NULL
 				  : process_query(PROCESS_WORDS("nmcli", "-g", "connection.uuid",
 					    "connection", "show", "apath", path));
+	const bool is_managed = uuid != NULL;
 
+	if (is_managed) {
+		strbuf_printf(text,
+			"run: sudo nmcli connection modify %s ipv4.method manual +ipv4.addresses %s",
+			uuid, TEXT_CIDR(own->ip, own->prefix_bits));
+		add_setting(interface, "IP4.GATEWAY", " ipv4.gateway ", text);
+		add_setting(interface, "IP4.DNS", " ipv4.dns ", text);
+		add_setting(interface, "IP4.SEARCHES", " +ipv4.dns-search ", text);
+		add_setting(interface, "IP4.DOMAIN", " +ipv4.dns-search ", text);
+		if (strstr(lease, " interface_mtu = ") != NULL)
+			add_setting(interface, "GENERAL.MTU", " ethernet.mtu ", text);
+		add_routes(interface, own, text);
+		strbuf_printf(text, " && sudo nmcli connection up %s", uuid);
+	}
 	free(lease);
 	free(path);
-	return uuid;
+	free(uuid);
+	return is_managed && !text->overflowed;
 }
 
-void own_address_advise(
-	const struct own_address *own, const char *interface, char ret_text[DIAG_TEXT_BYTES])
+void own_address_advise(const struct own_address *own, const char *interface,
+	char ret_text[OWN_ADDRESS_ADVICE_BYTES])
 {
-	struct strbuf text = strbuf_over(ret_text, DIAG_TEXT_BYTES);
-	char *uuid = find_connection(interface);
+	struct strbuf text = strbuf_over(ret_text, OWN_ADDRESS_ADVICE_BYTES);
 
-	strbuf_add(&text, "Exclude it from that server's range, and ");
-	if (uuid == NULL) {
-		strbuf_printf(&text,
-			"give %s the static address %s in netplan, systemd-networkd or /etc/network/interfaces",
+	strbuf_add(&text, EXCLUDE_FIRST);
+	if (!add_command(interface, own, &text))
+		snprintf(ret_text, OWN_ADDRESS_ADVICE_BYTES,
+			EXCLUDE_FIRST
+			"give %s the static address %s and the lease's routes and DNS settings in NetworkManager, netplan, "
+			"systemd-networkd or /etc/network/interfaces",
 			interface, TEXT_CIDR(own->ip, own->prefix_bits));
-		return;
-	}
-	strbuf_printf(&text,
-		"run: sudo nmcli connection modify %s ipv4.method manual ipv4.addresses %s", uuid,
-		TEXT_CIDR(own->ip, own->prefix_bits));
-	add_setting(interface, "IP4.GATEWAY", " ipv4.gateway ", &text);
-	add_setting(interface, "IP4.DNS", " ipv4.dns ", &text);
-	strbuf_printf(&text, " && sudo nmcli connection up %s", uuid);
-	free(uuid);
 }

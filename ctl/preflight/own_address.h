@@ -5,6 +5,8 @@
 #include "proto/base/ip.h"
 #include "proto/diag/diag.h"
 
+#define OWN_ADDRESS_ADVICE_BYTES (DIAG_TEXT_BYTES - 120) /* leaves room for the warning itself */
+
 struct own_address {
 	ipaddr ip;
 	unsigned prefix_bits;
@@ -12,11 +14,11 @@ struct own_address {
 	bool is_leased; /* it is an IPv4 address with a lifetime, as DHCP clients configure it */
 };
 
-struct own_address own_address_find(ipaddr ip);
+struct own_address own_address_find(const char *interface, ipaddr ip);
 /* Another address in the same network. */
 ipaddr own_address_neighbour(const struct own_address *own);
 /* How to make the address static. It may run nmcli. */
-void own_address_advise(
-	const struct own_address *own, const char *interface, char ret_text[DIAG_TEXT_BYTES]);
+void own_address_advise(const struct own_address *own, const char *interface,
+	char ret_text[OWN_ADDRESS_ADVICE_BYTES]);
 
 #endif

@@ -99,7 +99,7 @@ static void create_warn_of_host(struct create *create)
 	conf.serve_ip = plan->network.ip;
 	struct host_check check = host_check_of(&conf, false);
 
-	check.machine_ip = plan->last;
+	check.path.machine_ip = plan->last;
 	check.shares_dhcp = plan->is_proxy;
 	if (create->is_resumed)
 		check.ports = 0;

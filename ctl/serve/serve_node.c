@@ -123,6 +123,7 @@ static void warn_of_host(
 	const struct host_check check = {.conf = &conf,
 		.unfiltered =
 			PORTS_OF_FILES | (network->has_range ? PORTS_OF_DHCP : PORT_BIT(PORT_PXE)),
+		.path = firewall_path_of(&conf),
 		.accepts_lease = !network->has_range,
 		.is_temporary = true};
 

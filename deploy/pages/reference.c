@@ -398,8 +398,8 @@ static void put_template_values(void)
 static void put_ports(void)
 {
 	begin_page("ports", "Ports");
-	puts("\nThe firewalld service and the ufw profile `pxecluster` open all of these ports. "
-	     "See [Requirements](requirements.md#ports) for the commands.\n\n"
+	puts("\nThe firewalld service and the ufw profile `pxecluster` have all of these ports. "
+	     "[Requirements](requirements.md#ports) says how to open them.\n\n"
 	     "| port on the node | source | purpose |\n|---|---|---|");
 	for (const struct port_row *row = port_table; row < port_table + PORT_COUNT; row++)
 		printf("| %u/%s | %s | %s |\n", row->number, port_table_protocol(row->protocol),

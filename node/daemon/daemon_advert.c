@@ -3,8 +3,8 @@
 #include "node/daemon/daemon_impl.h"
 
 #include "node/lease/advert/advert_link.h"
-#include "node/link/netlink/nft.h"
 #include "node/log/log.h"
+#include "proto/host/nft.h"
 #include "store/model/lookup/lookup_ip6.h"
 
 #include <linux/netfilter.h>

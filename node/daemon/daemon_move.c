@@ -4,9 +4,9 @@
 #include "node/daemon/daemon_impl.h"
 
 #include "node/events/events_printf.h"
-#include "node/link/netlink/address_netlink.h"
 #include "node/link/packet/packet.h"
 #include "node/log/log.h"
+#include "proto/host/address_netlink.h"
 #include "proto/msg/msg_copy.h"
 #include "proto/msg/msg_ip.h"
 

@@ -4,10 +4,10 @@
 
 #include "node/daemon/daemon_steer.h"
 #include "node/files/images/version_list.h"
-#include "node/link/netlink/address_netlink.h"
-#include "node/link/netlink/nft.h"
 #include "proto/base/array.h"
 #include "proto/base/strbuf.h"
+#include "proto/host/address_netlink.h"
+#include "proto/host/nft.h"
 
 #include <stdio.h>
 #include <string.h>

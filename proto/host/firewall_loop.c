@@ -2,6 +2,7 @@
 
 #include "proto/base/array.h"
 #include "proto/base/net.h"
+#include "proto/host/firewall_rewrite.h"
 
 #include <linux/filter.h>
 #include <netinet/in.h>
@@ -54,8 +55,8 @@ bool firewall_loop_has_returned(int fd)
 }
 
 /* The socket is bound to the interface, because the probes of other interfaces pass the same filter. */
-int firewall_loop_send(const struct firewall_flow *flow, enum firewall_service service,
-	int interface_index, int priority)
+int firewall_loop_send(
+	const struct firewall_flow *flow, enum firewall_service service, int interface_index)
 {
 	const bool is6 = firewall_is6(service);
 	const union net_address group =
@@ -70,7 +71,8 @@ int firewall_loop_send(const struct firewall_flow *flow, enum firewall_service s
 	bool is_ready = attach_filter(fd, packet, is6) &&
 			set_option(fd, SOL_SOCKET, SO_BINDTOIFINDEX, interface_index) &&
 			prepare_sending(fd, is6, interface_index) &&
-			(priority == 0 || set_option(fd, SOL_SOCKET, SO_PRIORITY, priority));
+			(!firewall_rewrite_applies(flow) ||
+				set_option(fd, SOL_SOCKET, SO_PRIORITY, FIREWALL_REWRITE_PRIORITY));
 
 	while (is_ready && firewall_loop_has_returned(fd))
 		continue; /* other packets arrived before the filter was attached */

@@ -14,9 +14,9 @@
 #include "proto/wire/packet/firewall_probe.h"
 
 /* Returns the socket on which the probe comes back, which the caller closes, or -1 if it could not be
- * sent. `priority` is the probe's SO_PRIORITY. */
-int firewall_loop_send(const struct firewall_flow *flow, enum firewall_service service,
-	int interface_index, int priority);
+ * sent. Some probes have their real addresses only while the table of firewall_rewrite.h exists. */
+int firewall_loop_send(
+	const struct firewall_flow *flow, enum firewall_service service, int interface_index);
 bool firewall_loop_has_returned(int fd);
 
 #endif

@@ -26,7 +26,7 @@ LAYERS = {
     "store/model": [".", "state", "once", "lookup", "update upgrade", "lease target", "host", "rollout", "apply"],
     "node": ["log boot background", "link events keys", "failover", "files lease outbound", "tracking", "manage", "daemon", "."],
     "node/boot": ["installed steer", ".", "vars", "script", "check", "explain"],
-    "node/link": ["packet confine observed netlink", "mtu"],
+    "node/link": ["packet confine observed", "mtu"],
     "node/keys": ["cert vault"],
     "node/files": ["images admission", "content", "request", "http tftp nfs"],
     "node/files/images": [".", "fetch intake", "relay", "puller"],

@@ -2,8 +2,6 @@
 
 #include "node/background/background.h"
 #include "node/failover/clone/clone.h"
-#include "node/link/netlink/address_netlink.h"
-#include "node/link/netlink/nft.h"
 #include "node/link/packet/packet_neighbour.h"
 #include "node/log/log.h"
 #include "proto/base/array.h"
@@ -12,6 +10,8 @@
 #include "proto/base/ip_port.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
+#include "proto/host/address_netlink.h"
+#include "proto/host/nft.h"
 #include "proto/msg/msg_ip.h"
 #include "store/replica/replica_clone.h"
 #include "store/transport/timer_grid.h"

@@ -7,7 +7,7 @@
 #define NODE_FAILOVER_REACH_REACH_FETCH_H
 
 #include "node/failover/reach/reach_outcome.h"
-#include "node/link/netlink/address_netlink.h"
+#include "proto/host/address_netlink.h"
 
 #include <uv.h>
 

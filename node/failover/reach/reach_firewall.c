@@ -2,15 +2,9 @@
 
 #include "proto/host/firewall_loop.h"
 
-#include <netinet/in.h>
 #include <unistd.h>
 
 /* ---- one probe */
-
-static bool is_rewritten(const struct firewall_flow *flow, enum firewall_service service)
-{
-	return flow->destination == INADDR_BROADCAST || firewall_is6(service);
-}
 
 static void end_probe(struct reach_firewall *firewall, unsigned service)
 {
@@ -38,8 +32,7 @@ static void probe_service(
 		flow = firewall->plan.alternative[service];
 	end_probe(firewall, service);
 	if (!was_late && flow.destination_port != 0)
-		*fd = firewall_loop_send(&flow, service, interface_index,
-			is_rewritten(&flow, service) ? REACH_REWRITE_PRIORITY : 0);
+		*fd = firewall_loop_send(&flow, service, interface_index);
 	if (*fd < 0 || firewall_loop_has_returned(*fd)) {
 		firewall->missed[service] = 0;
 		end_probe(firewall, service);
@@ -49,7 +42,7 @@ static void probe_service(
 static bool needs_table(const struct reach_plan *plan, enum firewall_service service)
 {
 	return plan->flow[service].destination_port != 0 &&
-	       is_rewritten(&plan->flow[service], service);
+	       firewall_rewrite_applies(&plan->flow[service]);
 }
 
 bool reach_firewall_needs_table(const struct reach_plan *plan)
@@ -70,7 +63,7 @@ static void prepare_rewriting(struct reach_firewall *firewall)
 		if (needs_table(&firewall->plan, i) && firewall->missed[i] == 1)
 			firewall->rewrite.is_made = false;
 	if (reach_firewall_needs_table(&firewall->plan) &&
-		!reach_rewrite_ensure(&firewall->rewrite))
+		!firewall_rewrite_ensure(&firewall->rewrite))
 		for (unsigned i = FIREWALL_ND6; i < FIREWALL_SERVICES; i++)
 			flow[i].destination_port = 0;
 }

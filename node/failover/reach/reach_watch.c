@@ -5,12 +5,12 @@
 #include "node/failover/reach/reach_firewall.h"
 #include "node/failover/reach/reach_paths.h"
 #include "node/failover/reach/reach_serve.h"
-#include "node/link/netlink/address_netlink.h"
 #include "node/link/packet/packet.h"
 #include "node/log/log.h"
 #include "proto/base/mem.h"
 #include "proto/diag/codes/cluster.h"
 #include "proto/diag/codes/network.h"
+#include "proto/host/address_netlink.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/wire/cursor.h"
 #include "proto/wire/service/fetch_probe.h"
@@ -201,7 +201,7 @@ static bool test_firewall(struct reach_watch *watch, const struct round *round)
 		plan = reach_plan_of(round->model, model_member(round->model, round->self),
 			watch->config.additional, watch->config.tftp_port, watch->config.http_port);
 	if (!reach_firewall_needs_table(&plan))
-		reach_rewrite_remove(&watch->firewall.rewrite);
+		firewall_rewrite_remove(&watch->firewall.rewrite);
 	reach_firewall_probe(&watch->firewall, &plan, watch->link.index);
 	watch->closed_ports = reach_firewall_closed(&watch->firewall, false);
 	watch->closed_ports6 = reach_firewall_closed(&watch->firewall, true);
@@ -331,7 +331,7 @@ void reach_watch_stop(struct reach_watch *watch)
 		return;
 	uv_timer_stop(&watch->timer);
 	reach_firewall_fini(&watch->firewall);
-	reach_rewrite_remove(&watch->firewall.rewrite);
+	firewall_rewrite_remove(&watch->firewall.rewrite);
 	reach_serve_fini(&watch->serve);
 }
 

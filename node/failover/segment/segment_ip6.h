@@ -11,7 +11,7 @@
 #define NODE_FAILOVER_SEGMENT_SEGMENT_IP6_H
 
 #include "node/failover/segment/segment_subnet.h"
-#include "node/link/netlink/address_netlink.h"
+#include "proto/host/address_netlink.h"
 #include "store/replica/replica.h"
 
 /* The caller sets the first four fields, which are borrowed, and zeroes the rest. */

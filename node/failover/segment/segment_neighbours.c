@@ -1,7 +1,7 @@
 #include "node/failover/segment/segment_neighbours.h"
 
-#include "node/link/netlink/address_netlink.h"
 #include "proto/base/mem.h"
+#include "proto/host/address_netlink.h"
 #include "store/transport/timer_grid.h"
 
 #include <libmnl/libmnl.h>

@@ -8,7 +8,7 @@
 #ifndef NODE_FAILOVER_SEGMENT_SEGMENT_OWN_H
 #define NODE_FAILOVER_SEGMENT_SEGMENT_OWN_H
 
-#include "node/link/netlink/address_netlink.h"
+#include "proto/host/address_netlink.h"
 #include "store/model/model.h"
 
 #define SEGMENT_OWN_GRACE_MS 5000u

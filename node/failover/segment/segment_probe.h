@@ -11,8 +11,8 @@
 #define NODE_FAILOVER_SEGMENT_SEGMENT_PROBE_H
 
 #include "node/failover/segment/segment_verdict.h"
-#include "node/link/netlink/address_netlink.h"
 #include "node/link/packet/packet_neighbour.h"
+#include "proto/host/address_netlink.h"
 
 #define SEGMENT_PROBE_HOSTS_MAX (MODEL_MEMBERS_MAX + MODEL_SERVICE_MAX)
 

@@ -6,7 +6,7 @@
 #ifndef NODE_FAILOVER_SEGMENT_SEGMENT_PUBLISH_H
 #define NODE_FAILOVER_SEGMENT_SEGMENT_PUBLISH_H
 
-#include "node/link/netlink/address_netlink.h"
+#include "proto/host/address_netlink.h"
 #include "store/replica/replica.h"
 
 struct segment_publish;

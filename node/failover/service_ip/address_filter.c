@@ -1,8 +1,8 @@
 #include "node/failover/service_ip/address_filter.h"
 
 #include "node/failover/service_ip/hold.h"
-#include "node/link/netlink/nft.h"
 #include "proto/base/array.h"
+#include "proto/host/nft.h"
 #include "proto/wire/packet/tcp_segment.h"
 #include "proto/wire/service/nfs.h"
 #include "proto/wire/service/syslog.h"

@@ -6,8 +6,8 @@
 #include "node/failover/service_ip/address_mac.h"
 #include "node/failover/service_ip/address_neighbour.h"
 #include "node/failover/service_ip/address_traffic.h"
-#include "node/link/netlink/address_netlink.h"
 #include "proto/base/clock.h"
+#include "proto/host/address_netlink.h"
 #include "store/model/lookup/lookup_interface.h"
 #include <net/if.h>
 

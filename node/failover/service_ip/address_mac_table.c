@@ -1,8 +1,8 @@
 #include "node/failover/service_ip/address_mac_table.h"
 
 #include "node/failover/service_ip/hold.h"
-#include "node/link/netlink/nft.h"
 #include "proto/base/array.h"
+#include "proto/host/nft.h"
 
 #include <arpa/inet.h>
 #include <assert.h>

@@ -10,7 +10,7 @@
 #ifndef NODE_FAILOVER_SERVICE_IP_ADDRESS_TRAFFIC_H
 #define NODE_FAILOVER_SERVICE_IP_ADDRESS_TRAFFIC_H
 
-#include "node/link/netlink/address_netlink.h"
+#include "proto/host/address_netlink.h"
 #include "store/model/model.h"
 
 #define ADDRESS_TRAFFIC_HOSTS 24u /* more than the other nodes */

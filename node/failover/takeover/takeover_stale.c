@@ -2,8 +2,8 @@
 
 #include "node/failover/service_ip/address_filter.h"
 #include "node/failover/takeover/takeover_socket.h"
-#include "node/link/netlink/address_netlink.h"
 #include "proto/base/net.h"
+#include "proto/host/address_netlink.h"
 #include "proto/host/tcp_ends.h"
 #include "proto/msg/peer.pb-c.h"
 

@@ -1,10 +1,10 @@
 #include "node/link/mtu/mtu.h"
 
-#include "node/link/netlink/nft.h"
 #include "node/log/log.h"
 #include "proto/base/array.h"
 #include "proto/base/hash.h"
 #include "proto/base/mem.h"
+#include "proto/host/nft.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/rule/field/https.h"
 #include "proto/wire/dhcp/dhcp4.h"

@@ -63,13 +63,10 @@ def create_pair(node, files):
     return created
 
 
-@pytest.mark.parametrize("firewall, has_profile", [("firewalld", True), ("ufw", True), pytest.param("ufw", False, marks=pytest.mark.release),
-                                                   pytest.param("firewalld", False, marks=pytest.mark.release)])
-def test_a_pair_forms_behind_firewalls(lab, files, firewall, has_profile):
+@pytest.mark.parametrize("firewall", ["firewalld", "ufw"])
+def test_a_pair_forms_behind_firewalls(lab, files, firewall):
     first, second, _ = lab.nodes
     for tools in map(Tools, (first, second)):
-        if has_profile:
-            tools.install_profiles()
         getattr(tools, firewall)()
     assert BLOCKED in succeed(first, f"{CREATE} --dns none --dry-run") and not list(first.conf.iterdir())
     created = create_pair(first, files)
@@ -78,7 +75,8 @@ def test_a_pair_forms_behind_firewalls(lab, files, firewall, has_profile):
     refused = typed(second, join_command(created))
     assert refused.returncode == 3 and "10.20.0.11:7442" in refused.stdout and "not running" not in refused.stdout, refused.stdout
     assert "7442" in doctor(first, "note", "warn")
-    assert ("pxecluster" in paste(first, created)) == has_profile
+    assert "zone," not in created
+    paste(first, created)
 
     unfinished = typed(second, join_command(created))
     assert unfinished.returncode == 1 and "the firewall of this host (10.20.0.12) blocks TCP port 7440" in unfinished.stdout, unfinished.stdout
@@ -93,6 +91,54 @@ def test_a_pair_forms_behind_firewalls(lab, files, firewall, has_profile):
     assert "TFTP was not checked" in doctor(first, "note")
     first.kill()
     assert boots(lab, files)
+
+
+def wait_firewall_fault(node):
+    wait_for("the node's own test", lambda: "the firewall of pxe1" in typed(node, "pxectl health").stdout)
+
+
+def test_a_rule_for_the_subnet_does_not_admit_new_machines(lab, files):
+    node = lab.nodes[0]
+    tools = Tools(node)
+    tools.ufw()
+    tools.sh("ufw allow from 10.20.0.0/22")
+    blocked = "blocks UDP 67 on eth1, for new machines, which send from 0.0.0.0"
+    assert blocked in succeed(node, f"{CREATE} --dns none --dry-run")
+    assert "pxed_check" not in node.exec("nft", "list", "tables").stdout
+    create_pair(node, files)
+    wait_firewall_fault(node)
+    assert paste(node, doctor(node, "warn")) == "sudo ufw allow in on eth1 to any port 67 proto udp"
+    succeed(node, "pxectl health --wait")
+    assert boots(lab, files)
+
+
+def test_doctor_opens_a_further_interface_in_its_own_zone(lab, files):
+    node = lab.nodes[0]
+    node.exec("sh", "-ec", "ip link add eth2 up type veth peer name peer2; ip link set peer2 up; ip address add 10.30.0.11/24 dev eth2")
+    tools = Tools(node)
+    tools.firewalld()
+    tools.sh("firewall-cmd --permanent --zone=dmz --add-interface=eth2 --add-interface=peer2; firewall-cmd --reload")
+    paste(node, create_pair(node, files))
+    succeed(node, "pxectl subnet add far 10.30.0.0/24 --interface eth2 && pxectl pool add far --subnet far --range 10.30.0.100-10.30.0.199")
+    wait_firewall_fault(node)
+    found = doctor(node, "warn")
+    assert "blocks UDP 67, 69, 4011 and TCP 80 on eth2, for hosts such as 10.30.0.199" in found and "first move eth2" in found
+    assert "--zone=dmz" in paste(node, found)
+    wait_for("the fault to end", lambda: "firewall" not in doctor(node, "note", "warn", "bad"))
+
+
+def test_doctor_tests_relayed_and_ipv6_machines_and_later_services(lab, files):
+    node = lab.nodes[0]
+    node.exec("sh", "-ec", f"ip address add 2001:db8:20::11/64 dev eth1 nodad; ip route add 10.30.0.0/24 via {ROUTER}")
+    create_pair(node, files)
+    succeed(node, "pxectl subnet add far 10.30.0.0/24 --gateway 10.30.0.1 && pxectl subnet add six 2001:db8:20::/64")
+    succeed(node, "pxectl cluster set https=yes https-port=8443 syslog=yes")
+    for rule, blocked in (("ip saddr 10.30.0.0/24 ip daddr 10.20.0.11 udp dport 67", "UDP 67 on eth1, for hosts such as 10.30.0.128"),
+                          ("ip6 daddr 2001:db8:20::11 tcp dport 80", "TCP 80 on eth1, for hosts such as 2001:db8:20:"),
+                          ("tcp dport { 514, 8443 }", "TCP 514, 8443 on eth1")):
+        drop(node, rule)
+        assert f"blocks {blocked}" in doctor(node, "note", "warn")
+        node.exec("nft", "delete table inet site")
 
 
 def drop(node, rule):
@@ -166,7 +212,7 @@ def test_init_names_busy_ports_and_tests_ipv6(lab):
     with running(node, 8080, "busybox", "httpd", "-f", "-p", "8080"):
         said = succeed(node, "pxectl cluster init --name lab --interface eth1 --address 2001:db8:20::11 --http-port 8080")
     assert re.search(r"port 8080, HTTP: in use by busybox \(pid (\d+)\).*systemctl status \1\n", said), said
-    assert paste(node, said) == "sudo ufw allow 7440/tcp"
+    assert paste(node, said) == "sudo ufw allow in on eth1 to any port 7440 proto tcp"
 
 
 def test_serve_names_the_ports_that_machines_need(lab, files):
@@ -188,13 +234,18 @@ def test_the_pasted_line_makes_a_leased_address_static(lab):
     router.run("ip", "address", "add", f"{ROUTER}/22", "dev", "eth0")
     tools = Tools(node)
     with running(router, 67, "dnsmasq", "-d", "--conf-file=/dev/null", "--port=0", "--interface=eth0", "--no-ping", "--user=root", "--leasefile-ro",
-                 "--dhcp-range=10.20.0.11,10.20.0.11,1h", "--dhcp-option=6,10.20.0.2,10.20.0.3"):
+                 "--dhcp-range=10.20.0.11,10.20.0.11,1h", "--dhcp-option=6,10.20.0.2,10.20.0.3", "--dhcp-option=26,1400",
+                 "--dhcp-option=15,lab.example", "--dhcp-option=119,a.example,b.example",
+                 f"--dhcp-option=121,0.0.0.0/0,{ROUTER},10.30.0.0/24,10.20.0.2,10.40.0.0/24,0.0.0.0"):
         tools.network_manager("ipv4.method auto")
         created = succeed(node, f"{CREATE} --nodes 2 --dns none --yes")
     assert "10.20.0.11 is leased" in created and "is leased" in doctor(node, "warn")
     paste(node, created)
     assert "is leased" not in doctor(node, "warn")
     assert tools.sh("nmcli -g IP4.ADDRESS,IP4.GATEWAY,IP4.DNS device show eth1").split("\n")[1:3] == [ROUTER, "10.20.0.2 | 10.20.0.3"]
+    assert tools.sh("nmcli -g GENERAL.MTU,IP4.SEARCHES device show eth1") == "1400\na.example | b.example | lab.example\n"
+    routes = tools.sh("ip route show proto static")
+    assert "10.30.0.0/24 via 10.20.0.2 " in routes and "10.40.0.0/24 dev eth1 " in routes
 
 
 def test_nodes_do_not_contest_the_address_of_a_neighbour(lab, files):

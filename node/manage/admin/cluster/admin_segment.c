@@ -147,7 +147,7 @@ bool admin_segment_describe_reach(const struct model *model, const struct replic
 
 	if (member != NULL && own != NULL && (own->firewall_ports | own->firewall_ports6) != 0) {
 		snprintf(ret_text, ADMIN_SEGMENT_BYTES,
-			"the firewall of %.63s %s. For the firewall's commands, run on that node: sudo pxectl doctor",
+			"the firewall of %.63s %s. The command is in the line 'firewall' of `sudo pxectl doctor` on that node",
 			member->name, reach_text_firewall(own, text));
 		return true;
 	}

@@ -9,8 +9,6 @@ import tempfile
 import zlib
 from pathlib import Path
 
-from conftest import ROOT
-
 from lab import run, spawn, wait_for
 
 PACKAGES = "dbus,dnsmasq,firewalld,iproute2,iptables,network-manager,nftables,procps,sudo,systemd,ufw"
@@ -62,11 +60,6 @@ class Tools:
     def start(self, command):
         with open(self.dir / "log", "ab") as log:
             spawn([*self.enter, *command.split()], stdout=log, stderr=log)
-
-    def install_profiles(self):
-        """As the packages do."""
-        for name, directory in (("pxecluster.xml", "usr/lib/firewalld/services"), ("pxecluster", "etc/ufw/applications.d")):
-            (self.root / directory / name).write_bytes((ROOT / "deploy/firewall" / name).read_bytes())
 
     def firewalld(self):
         """The interface is not in the default zone, as on a server with a boot network of its own."""

@@ -1,6 +1,6 @@
-#include "node/link/netlink/nft.h"
+#include "proto/host/nft.h"
 
-#include "node/link/netlink/address_netlink.h"
+#include "proto/host/address_netlink.h"
 
 #include <arpa/inet.h>
 #include <assert.h>

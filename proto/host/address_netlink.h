@@ -1,12 +1,12 @@
-/* node/link/netlink/address_netlink.h: addresses and routes of an interface, by rtnetlink.
+/* proto/host/address_netlink.h: addresses and routes of an interface, by rtnetlink.
  *
  * Edge. Each call asks the kernel and waits for its answer: a matter of microseconds, but all
  * except address_netlink_link() wait while somebody else configures an interface of the machine.
  * Addresses are in host order. The interface is the one that had the name at the last
  * address_netlink_link(): a bond, bridge or VLAN that is made anew is another one by the same name.
  */
-#ifndef NODE_LINK_NETLINK_ADDRESS_NETLINK_H
-#define NODE_LINK_NETLINK_ADDRESS_NETLINK_H
+#ifndef PROTO_HOST_ADDRESS_NETLINK_H
+#define PROTO_HOST_ADDRESS_NETLINK_H
 
 #include "proto/base/ip.h"
 

@@ -1,7 +1,6 @@
-#include "node/failover/reach/reach_rewrite.h"
+#include "proto/host/firewall_rewrite.h"
 
-#include "node/link/netlink/nft.h"
-#include "proto/wire/packet/firewall_probe.h"
+#include "proto/host/nft.h"
 
 #include <netinet/in.h>
 
@@ -18,7 +17,7 @@
 
 static struct nlmsghdr *begin_rule(struct nft_batch *batch, uint8_t family)
 {
-	const uint32_t priority = REACH_REWRITE_PRIORITY; /* in host order */
+	const uint32_t priority = FIREWALL_REWRITE_PRIORITY; /* in host order */
 	struct nlmsghdr *message = nft_rule_begin(batch, REWRITE_CHAIN);
 
 	nft_load_meta(message, NFT_META_PRIORITY);
@@ -54,26 +53,36 @@ static int make_table(void)
 	return nft_commit(&batch);
 }
 
-bool reach_rewrite_ensure(struct reach_rewrite *rewrite)
+bool firewall_rewrite_applies(const struct firewall_flow *flow)
+{
+	return flow->destination == INADDR_BROADCAST || ip_is6(flow->destination);
+}
+
+bool firewall_rewrite_exists(void)
+{
+	return nft_table_is_there(NFPROTO_INET, REWRITE_TABLE);
+}
+
+bool firewall_rewrite_ensure(struct firewall_rewrite *rewrite)
 {
 	rewrite->is_removed = false;
 	if (rewrite->pause > 0) {
 		rewrite->pause--;
 		return false;
 	}
-	if (!rewrite->is_made || !nft_table_is_there(NFPROTO_INET, REWRITE_TABLE))
+	if (!rewrite->is_made || !firewall_rewrite_exists())
 		rewrite->is_made = make_table() == 0;
 	rewrite->pause = rewrite->is_made ? 0 : REWRITE_PAUSE;
 	return rewrite->is_made;
 }
 
-void reach_rewrite_remove(struct reach_rewrite *rewrite)
+void firewall_rewrite_remove(struct firewall_rewrite *rewrite)
 {
 	struct nft_batch batch;
 
-	if (!rewrite->is_removed && nft_table_is_there(NFPROTO_INET, REWRITE_TABLE)) {
+	if (!rewrite->is_removed && firewall_rewrite_exists()) {
 		nft_begin(&batch, NFPROTO_INET, REWRITE_TABLE, true);
 		(void)nft_commit(&batch);
 	}
-	*rewrite = (struct reach_rewrite){.is_removed = true};
+	*rewrite = (struct firewall_rewrite){.is_removed = true};
 }

@@ -1,4 +1,4 @@
-#include "node/link/netlink/address_netlink.h"
+#include "proto/host/address_netlink.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/net.h"

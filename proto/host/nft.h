@@ -1,4 +1,4 @@
-/* node/link/netlink/nft.h: tables of nftables, made of messages to the kernel.
+/* proto/host/nft.h: tables of nftables, made of messages to the kernel.
  *
  * Asked of the kernel itself: nftables' own library reads all tables of the machine before it does
  * anything, and ends the process at one that a newer version made.
@@ -13,8 +13,8 @@
  * leaves the host without any. It rejects a look-up of bytes for which it has no field name, so
  * compare those with constants.
  */
-#ifndef NODE_LINK_NETLINK_NFT_H
-#define NODE_LINK_NETLINK_NFT_H
+#ifndef PROTO_HOST_NFT_H
+#define PROTO_HOST_NFT_H
 
 #include <libmnl/libmnl.h>
 #include <linux/netfilter/nf_tables.h>
