@@ -38,7 +38,7 @@ def version(node):
 def dnsmasq(node, interface="eth0"):
     """It runs as an unprivileged user. The lab has no systemd, so a thread does the work of pxecluster-dnsmasq.service."""
     text = re.search(r"```dnsmasq\n(.*?)```", (ROOT / "deploy/docs/dns.md").read_text(), re.S)[1]
-    watched = re.search(r"HOSTS_FILE=(.*)", (ROOT / "deploy/examples/pxecluster-dnsmasq.service").read_text())[1]
+    watched = re.search(r" COPY=(.*)", (ROOT / "deploy/examples/pxecluster-dnsmasq.service").read_text())[1]
     conf, log, stop = node.dir / "dnsmasq.conf", node.dir / "dnsmasq.log", threading.Event()
     conf.write_text(text.replace(watched, str(hosts_file(node))).replace("=eth0", f"={interface}"))
     first = version(node)

@@ -123,7 +123,7 @@ def install(site):
         if server.firewall == "ufw":
             server.type("sudo ufw --force enable")
         server.type(from_guide("software.md", "tar -xzf"))
-        server.type(from_guide("requirements.md", OPEN_PORTS[server.firewall]))
+        server.type(from_guide("requirements.md", OPEN_PORTS[server.firewall]).replace("eth1", "eth0"))
     first = site.servers[0]
     first.type(from_guide("create.md", "sudo pxectl cluster init").replace("eth1", "eth0"))
     for server in site.servers[1:]:
@@ -137,7 +137,7 @@ def move_names(site):
     for server in site.servers:
         shutil.copy(site.old.tree / "etc/hosts", server.tree / "etc/hosts.site")
         server.write("etc/dnsmasq.d/pxecluster.conf", re.search(r"```dnsmasq\n(.*?)```", page_text("dns.md"), re.S)[1])
-        for start in ("sudo cp", "sudo systemctl enable", "sudo systemctl restart", OPEN_PORTS[server.firewall]):
+        for start in ("sudo cp", "sudo systemctl enable", "sudo sed", "sudo systemctl restart", OPEN_PORTS[server.firewall]):
             server.type(from_guide("dns.md", start))
     first.type(from_guide("dns.md", "sudo pxectl cluster set dns="))
 
