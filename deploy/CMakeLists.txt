@@ -1,5 +1,4 @@
-# What is installed beside the programs: the unit of a node, the user that it runs as, the directories of that user; manual pages,
-# completion, examples, the manual.
+# What is installed beside the programs. Every kind of package keeps these paths, because the manual names them.
 set(unit_dir lib/systemd/system)
 set(sysusers_dir lib/sysusers.d)
 set(tmpfiles_dir lib/tmpfiles.d)
@@ -14,6 +13,7 @@ install(DIRECTORY docs/ DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/pxecluster/manu
 
 # ufw reads profiles only from /etc. An installation with another prefix than /usr stays within that prefix.
 install(FILES firewall/pxecluster.xml DESTINATION lib/firewalld/services)
+install(PROGRAMS firewall/keep-firewalld-service DESTINATION share/pxecluster)
 install(CODE "
   string(REGEX REPLACE \"^/usr/?$\" \"\" top \"\${CMAKE_INSTALL_PREFIX}\")
   file(INSTALL \"${CMAKE_CURRENT_SOURCE_DIR}/firewall/pxecluster\" DESTINATION \"\${top}/etc/ufw/applications.d\")

@@ -51,3 +51,4 @@ target_link_libraries(make_iso PRIVATE PkgConfig::ARCHIVE)
 add_subdirectory(storm)
 # What the lab runs: built first, so that it begins while the rest is built.
 add_custom_target(lab_programs DEPENDS pxed pxectl pxe_storm pxe_readers pxe_load lab_differ lab_predict loop_cpu lossy_disk no_repair packet_clock set_clock slow_disk synced_clock make_iso)
+add_dependencies(lab_programs made_pages)

@@ -116,7 +116,7 @@ static const char page_begin[] =
 static const char page_end[] = ".SH FILES\n"
 			       ".TP\n.I /etc/pxecluster/node.yaml\nlocal settings of a node\n"
 			       ".SH SEE ALSO\n.BR pxed (8)\n"
-			       ".PP\nThe manual:\n.I /usr/share/doc/pxectl/manual/index.md\n"
+			       ".PP\nThe manual:\n.I /usr/share/doc/pxecluster/manual/index.md\n"
 			       "(in doc/pxecluster if installed from source)\n";
 
 static void print_man(void)

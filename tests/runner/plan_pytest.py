@@ -85,7 +85,7 @@ TARGETED_FILES = {f"test_{name}" for names in (
     # Comparisons with other servers, and imports from them.
     "pairs_compared generated_configurations generated_trees imported_site below_another_tool left_behind",
     # The commands of the manual, and the host's installation.
-    "rack_page daily_jobs html_manual host_safety host_check",
+    "rack_page daily_jobs html_manual host_safety host_check installations dns_recipes",
     # Rare faults and repairs.
     "backup_remedies conversion_records renumber push_power readers tunnel two_buildings service_mac") for name in names.split()}
 

@@ -8,6 +8,7 @@ import shutil
 
 import pytest
 from conftest import GUEST, ROOT, finish, make_lab
+from installations import named_paths
 
 from lab import PREFIX, remove, run, wait_for
 from system import System
@@ -119,14 +120,15 @@ def test_the_tools_are_there(system):
 
 
 def test_the_manual_is_installed_and_its_links_work(system):
-    manual = "/usr/share/doc/pxectl/manual"
+    system.run("ls", "-dL", *named_paths("native"))
+    manual = "/usr/share/doc/pxecluster/manual"
     installed = set(system.run("ls", manual).stdout.split())
     assert installed == {path.name for path in (ROOT / "deploy" / "docs").iterdir()}
     text = system.run("sh", "-c", f"cat {manual}/*.md").stdout
     linked = {target for target in re.findall(r"\]\(([^)#\s]+)", text) if "://" not in target}
     assert "concepts.md" in linked and linked <= installed, linked - installed
     pages = {name.replace(".md", ".html") for name in installed} | {"manual.css", "search.html", "search.js", "search-index.js"}
-    assert set(system.run("ls", "/usr/share/doc/pxectl/html").stdout.split()) == pages
+    assert set(system.run("ls", "/usr/share/doc/pxecluster/html").stdout.split()) == pages
 
 
 def test_fish_and_zsh_complete_as_bash_does(system):
