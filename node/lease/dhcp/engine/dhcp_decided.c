@@ -132,13 +132,9 @@ static bool is_met_from_reserve(struct dhcp_step *step, enum dhcp_purpose purpos
 		       dhcp_reserve_request(step, wanted_ip);
 	if (result->verdict == PXE__VERDICT__VERDICT_RESERVE)
 		return dhcp_wait_for_address(step);
-	if (result->verdict != PXE__VERDICT__VERDICT_POOL_FULL)
-		return false;
-	if ((dhcp_reserve_stands_in(step) && dhcp_reserve_offer(step)) ||
-		dhcp_wait_for_returns(step))
-		return true;
-	dhcp_propose_found_full(step);
-	return false;
+	return result->verdict == PXE__VERDICT__VERDICT_POOL_FULL &&
+	       ((dhcp_reserve_stands_in(step) && dhcp_reserve_offer(step)) ||
+		       dhcp_wait_for_returns(step));
 }
 
 static void refuse_decision(struct dhcp_step *step, enum dhcp_purpose purpose, ipaddr wanted_ip,
@@ -153,6 +149,10 @@ static void refuse_decision(struct dhcp_step *step, enum dhcp_purpose purpose, i
 	}
 	if (is_met_from_reserve(step, purpose, wanted_ip, result))
 		return;
+	/* The reason for refusing a known client need not apply to others. */
+	if (purpose != DHCP_PURPOSE_BIND && result->verdict == PXE__VERDICT__VERDICT_POOL_FULL &&
+		!dhcp_step_is_known(step))
+		dhcp_propose_found_full(step, &why);
 	if (step->request->stage == DHCP_STAGE_DISCOVER && has_no_address(result))
 		dhcp_send_no_offer(step);
 	else

@@ -119,11 +119,12 @@ bool dhcp_propose_identify(struct dhcp_step *step)
 	return true;
 }
 
-void dhcp_propose_found_full(struct dhcp_step *step)
+void dhcp_propose_found_full(struct dhcp_step *step, const struct diag *why)
 {
 	struct dhcp_full *full = &step->engine->full;
 	snprintf(full->subnet, sizeof full->subnet, "%s", step->subnet->name);
 	full->until_ms = step->view->boot_ms + DHCP_FULL_MS;
+	full->why = *why;
 }
 
 /* Once a flood has taken the last address, each more of its packets would still cost a write on
@@ -146,6 +147,7 @@ void dhcp_propose_offer(struct dhcp_step *step)
 			return;
 		if (!step->is6 || dhcp_pace_admit(step))
 			dhcp_send_no_offer(step);
+		dhcp_step_refused(step, PXE__VERDICT__VERDICT_POOL_FULL, &step->engine->full.why);
 		return;
 	}
 	bool is_recalled = false;

@@ -47,6 +47,7 @@ struct dhcp_told {
 struct dhcp_full {
 	char subnet[MODEL_NAME_MAX + 1];
 	uint64_t until_ms; /* CLOCK_BOOTTIME; 0: none */
+	struct diag why;
 };
 
 /* An address that nobody answered for, or only its client itself. */
@@ -379,7 +380,7 @@ void dhcp_propose_taken(struct dhcp_step *step, ipaddr ip);
 void dhcp_propose_release(struct dhcp_step *step);
 void dhcp_propose_decline(struct dhcp_step *step);
 /* The log found no free address for the client. */
-void dhcp_propose_found_full(struct dhcp_step *step);
+void dhcp_propose_found_full(struct dhcp_step *step, const struct diag *why);
 /* A lease that we acknowledged from the state was given up meanwhile: bind it again. true: there
  * are effects. */
 bool dhcp_propose_again(

@@ -32,6 +32,12 @@ static void full_pool_is_silence_and_an_event(void **state)
 	assert_true(rig_event(rig, PXE__EVENT_KIND__EVENT_DHCP_REFUSED, &text));
 	assert_non_null(strstr(text, "lab"));
 	assert_int_equal(rig_count(rig, DHCP_COUNT_DROP_REFUSED), 1);
+
+	/* The next machine is refused without a proposal, and is reported too. */
+	rig_send(rig, &(struct ask){.type = DHCP4_DISCOVER, .client = 4});
+	assert_false(rig->effects.has_proposal);
+	assert_true(rig_event(rig, PXE__EVENT_KIND__EVENT_DHCP_REFUSED, &text));
+	assert_non_null(strstr(text, "none of the 2 pool addresses of subnet lab is free"));
 }
 
 static void ignored_host_gets_nothing(void **state)
