@@ -538,17 +538,22 @@ static int add_set(struct system *system)
 	return result;
 }
 
-/* A generated title begins with the name of a file, which is outdated now. */
+/* A generated title begins with the profile's name, or with that of a file, which is outdated now. */
 static bool has_own_title(const struct system *system)
 {
 	const char *title = system->replaced != NULL ? system->replaced->title : "";
+	const size_t name_bytes = strlen(system->name.text);
 
+	if (strncmp(title, system->name.text, name_bytes) == 0 &&
+		(title[name_bytes] == '\0' ||
+			strncmp(title + name_bytes, " - ", strlen(" - ")) == 0))
+		return false;
 	return title[0] != '\0' && strcmp(title, system->replaced->kernel) != 0 &&
 	       strncmp(title, basename(system->path), strlen(basename(system->path))) != 0 &&
 	       fnmatch("*.[a-z][a-z]*", title, 0) != 0 && strstr(title, " (release ") == NULL;
 }
 
-/* The file's name comes first, because it tells two media of one system apart. */
+/* The given name, or else the file's, comes first, because it tells two media of one system apart. */
 static int set_titles(struct system *system)
 {
 	const struct serve_systems *all = system->all;
@@ -557,7 +562,7 @@ static int set_titles(struct system *system)
 	bool is_repeated = false;
 	int result;
 
-	strbuf_add(&out, basename(system->path));
+	strbuf_add(&out, all->name != NULL ? system->name.text : basename(system->path));
 	if (system->recognised[0] != '\0')
 		strbuf_item(&out, " - ", "%s", system->recognised);
 	for (size_t i = 0; i < all->count; i++)
