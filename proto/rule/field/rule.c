@@ -49,6 +49,25 @@ bool rule_is_name(const char *name)
 	return true;
 }
 
+static bool refuse_character(
+	struct rule *rule, const char *what, const char *text, size_t offset, const char *allowed)
+{
+	const char *at = text + offset;
+	const size_t bytes = text_utf8_bytes(at);
+	const char *noun = *at == ' '                   ? "a space"
+			   : *at == '\t'                ? "a tab"
+			   : *at == '\n' || *at == '\r' ? "a line break"
+			   : bytes == 0                 ? "a byte that is not UTF-8"
+			   : text_is_control(at)        ? "a control character"
+			   : bytes > 1                  ? "a character that is not ASCII"
+							: NULL;
+
+	if (noun == NULL)
+		return rule_refuse(rule, "%s has the character '%c': use %s", what, *at, allowed);
+	return rule_refuse(
+		rule, "%s has %s at position %zu: use %s", what, noun, offset + 1, allowed);
+}
+
 bool rule_name(struct rule *rule, const char *what, const char *name)
 {
 	size_t bytes = strlen(name);
@@ -57,17 +76,10 @@ bool rule_name(struct rule *rule, const char *what, const char *name)
 	if (bytes > RULE_NAME_MAX)
 		return rule_refuse(
 			rule, "%s has %zu bytes: use at most %d", what, bytes, RULE_NAME_MAX);
-	for (size_t i = 0; i < bytes; i++) {
-		if (rule_is_name_char(name[i]))
-			continue;
-		if (name[i] > ' ' && name[i] < 0x7f)
-			return rule_refuse(rule,
-				"%s has the character '%c': use letters, digits, '-', '_' and '.'",
-				what, name[i]);
-		return rule_refuse(rule,
-			"%s has the byte 0x%02x at %zu: use letters, digits, '-', '_' and '.'",
-			what, (unsigned)(unsigned char)name[i], i);
-	}
+	for (size_t i = 0; i < bytes; i++)
+		if (!rule_is_name_char(name[i]))
+			return refuse_character(
+				rule, what, name, i, "letters, digits, '-', '_' and '.'");
 	if (!rule_is_alnum(name[0]))
 		return rule_refuse(
 			rule, "%s begins with '%c': begin with a letter or a digit", what, name[0]);
@@ -84,10 +96,9 @@ bool rule_text(struct rule *rule, const char *what, const char *text, size_t max
 		size_t step = text_utf8_bytes((const char *)at);
 		bool is_blank = multiline && (*at == '\n' || *at == '\r' || *at == '\t');
 		if (step == 0 || (text_is_control((const char *)at) && !is_blank))
-			return rule_refuse(rule,
-				"%s has the byte 0x%02x at %zu: "
-				"use UTF-8 text without control characters",
-				what, (unsigned)*at, (size_t)(at - (const unsigned char *)text));
+			return refuse_character(rule, what, text,
+				(size_t)(at - (const unsigned char *)text),
+				"UTF-8 text without control characters");
 		at += step;
 	}
 	return true;

@@ -241,7 +241,7 @@ static void what_nodes_would_refuse_is_told_with_its_place(void **state)
 		"x.yaml:8:46: error: group g: \"xx\" cannot match any MAC address",
 		"x.yaml:10:19: error: mac 00:00:00:00:00:00 of host a cannot identify a machine",
 		"x.yaml:11:41: error: mac 01:54:00:00:00:01 of host b cannot identify a machine",
-		"x.yaml:11:73: error: hostname has the byte 0x20 at 3",
+		"x.yaml:11:73: error: hostname has a space at position 4",
 		"x.yaml:12:38: error: reserved address 127.0.0.1 is not a valid unicast",
 		"x.yaml:12:56: error: lease times of host d: shortest 0 s, default 3600 s",
 		"x.yaml:13:3: error: host e has no mac, uuid, client id or circuit"};

@@ -181,7 +181,7 @@ static void test_pools(void **state)
 			"longest 0 s are not in ascending order"},
 		{"options{ code=0 data=01 }",
 			"options: option 0 of pool p is padding: leave it out"},
-		{"owner='\t'", "owner: owner has the byte 0x09 at 0: "
+		{"owner='\t'", "owner: owner has a tab at position 1: "
 			       "use UTF-8 text without control characters"},
 	};
 

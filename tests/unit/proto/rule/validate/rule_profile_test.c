@@ -132,7 +132,7 @@ static void test_templates(void **state)
 			"templates: template a, line 2: there is no {{disk}}; "
 			"write your own variables as {{vars.NAME}}"},
 		{"templates{ name=a text='{{a\x01}}' }",
-			"templates: template a has the byte 0x01 at 3: "
+			"templates: template a has a control character at position 4: "
 			"use UTF-8 text without control characters"},
 		{"templates{ name=a text='{{" LONG_NAME "}}' }",
 			"templates: template a, line 1: there is no {{...}}; "

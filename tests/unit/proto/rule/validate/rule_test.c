@@ -46,11 +46,11 @@ static void test_names(void **state)
 		{"<64>", "host name has 64 bytes: use at most 63"},
 		{"", "host name is missing"},
 		{"a/b", "host name has the character '/': use letters, digits, '-', '_' and '.'"},
-		{"a b", "host name has the byte 0x20 at 1: use letters, digits, '-', '_' and '.'"},
+		{"a b", "host name has a space at position 2: use letters, digits, '-', '_' and '.'"},
 		{"ab\x7f",
-			"host name has the byte 0x7f at 2: use letters, digits, '-', '_' and '.'"},
+			"host name has a control character at position 3: use letters, digits, '-', '_' and '.'"},
 		{"\xc3\xa4",
-			"host name has the byte 0xc3 at 0: use letters, digits, '-', '_' and '.'"},
+			"host name has a character that is not ASCII at position 1: use letters, digits, '-', '_' and '.'"},
 		{"-a", "host name begins with '-': begin with a letter or a digit"},
 		{".a", "host name begins with '.': begin with a letter or a digit"},
 	};
@@ -77,18 +77,18 @@ static void test_texts(void **state)
 		{"<9>", "prompt has 9 bytes: use at most 8"},
 		{"\xc3\xa4 \xe2\x82\xac", NULL},
 		{"a\xc3",
-			"prompt has the byte 0xc3 at 1: use UTF-8 text without control characters"},
+			"prompt has a byte that is not UTF-8 at position 2: use UTF-8 text without control characters"},
 		{"a\nb",
-			"prompt has the byte 0x0a at 1: use UTF-8 text without control characters"},
+			"prompt has a line break at position 2: use UTF-8 text without control characters"},
 		{"\x1b[0m",
-			"prompt has the byte 0x1b at 0: use UTF-8 text without control characters"},
+			"prompt has a control character at position 1: use UTF-8 text without control characters"},
 		{"\xc2\x9b",
-			"prompt has the byte 0xc2 at 0: use UTF-8 text without control characters"},
+			"prompt has a control character at position 1: use UTF-8 text without control characters"},
 	};
 	static const struct value_case lines[] = {
 		{"a\r\n\tb", NULL},
 		{"a\x1b",
-			"script has the byte 0x1b at 1: use UTF-8 text without control characters"},
+			"script has a control character at position 2: use UTF-8 text without control characters"},
 	};
 
 	(void)state;

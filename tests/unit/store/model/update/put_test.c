@@ -47,12 +47,12 @@ static void test_subnets_are_judged(void **state)
 	} rows[] = {
 		{"ok", "10.1.0.0", "10.1.0.1", 16, V(OK), ""},
 		{"", "10.1.0.0", NULL, 16, V(INVALID), "subnet name is missing"},
-		{"a b", "10.1.0.0", NULL, 16, V(INVALID), "has the byte 0x20 at 1"},
+		{"a b", "10.1.0.0", NULL, 16, V(INVALID), "has a space at position 2"},
 		{"a/b", "10.1.0.0", NULL, 16, V(INVALID), "has the character '/'"},
 		{"-a", "10.1.0.0", NULL, 16, V(INVALID), "begins with '-'"},
 		{"..", "10.1.0.0", NULL, 16, V(INVALID), "begins with '.'"},
-		{"a\nb", "10.1.0.0", NULL, 16, V(INVALID), "has the byte 0x0a"},
-		{"\xff", "10.1.0.0", NULL, 16, V(INVALID), "has the byte 0xff"},
+		{"a\nb", "10.1.0.0", NULL, 16, V(INVALID), "has a line break"},
+		{"\xff", "10.1.0.0", NULL, 16, V(INVALID), "has a byte that is not UTF-8"},
 		{"x23456789012345678901234567890123456789012345678901234567890123x", "10.1.0.0",
 			NULL, 16, V(INVALID), "has 64 bytes: use at most 63"},
 		{"s", "10.1.0.5", NULL, 16, V(INVALID), "did you mean 10.1.0.0/16?"},
@@ -344,7 +344,7 @@ static void test_hosts_are_judged(void **state)
 			host.profile = text("nope"),
 			detail = "profile of the host ('nope') does not exist";
 			break;
-		case 21: host.hostname = text("a b"), detail = "hostname has the byte 0x20"; break;
+		case 21: host.hostname = text("a b"), detail = "hostname has a space"; break;
 		case 22:
 			variable[1].name = text("disk"),
 			detail = "variable disk of host n08 is given twice";
@@ -411,7 +411,7 @@ static void test_profiles_are_judged(void **state)
 			"an initrd but no kernel"},
 		{"p", "i", "k", "..", "", "", NULL, false, V(INVALID), "initrd '..' is not"},
 		{"p", "i", "k", NULL, "a\nb", "", NULL, false, V(INVALID),
-			"kernel arguments has the byte"},
+			"kernel arguments has a line break"},
 		{"p", "", "", NULL, "", "#!ipxe\nexit\n", NULL, false, V(OK), ""},
 		{"p", "i", "k", NULL, "", "#!ipxe", NULL, false, V(INVALID),
 			"a kernel and a script"},
