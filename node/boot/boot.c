@@ -104,7 +104,8 @@ __attribute__((format(printf, 3, 4))) static void decide_none(
 	va_list args;
 
 	decision->kind = BOOT_NONE;
-	decision->cause = PXE__BOOT_CAUSE__BOOT_CAUSE_NO_LOADER;
+	decision->cause = boot_is_unfit(advice.code) ? PXE__BOOT_CAUSE__BOOT_CAUSE_NO_BOOT_FILE
+						     : PXE__BOOT_CAUSE__BOOT_CAUSE_NO_LOADER;
 	decision->file[0] = '\0';
 	va_start(args, format);
 	diag_vset(&decision->why, advice, format, args);

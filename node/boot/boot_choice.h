@@ -107,6 +107,8 @@ bool boot_loader_find(const struct boot_source *source, const struct boot_choice
 /* False, with a line in ret_problem, if the profile's chain or ISO excludes the architecture. */
 bool boot_choice_fits_arch(const struct boot_source *source, const struct boot_choice *choice,
 	uint16_t arch, struct diag *ret_problem);
+/* Returns true if a problem with this code lies in the profile, so that adding a boot loader would not help. */
+bool boot_is_unfit(const char *code);
 /* As boot_loader_find(), for one file of the chosen profile's own loaders. */
 bool boot_loader_of_file(const struct boot_source *source, const struct boot_choice *choice,
 	const char *file, struct boot_loader *ret_loader, struct diag *ret_problem);

@@ -344,6 +344,12 @@ bool boot_choice_fits_arch(const struct boot_source *source, const struct boot_c
 		       choice->profile_name, name);
 }
 
+bool boot_is_unfit(const char *code)
+{
+	return code != NULL && (strcmp(code, CODE_NAME(firmware_unsupported)) == 0 ||
+				       strcmp(code, CODE_NAME(iso_unbootable)) == 0);
+}
+
 bool boot_loader_find(const struct boot_source *source, const struct boot_choice *choice,
 	uint16_t arch, struct boot_loader *ret_loader, struct diag *ret_problem)
 {

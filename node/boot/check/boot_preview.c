@@ -69,6 +69,8 @@ static bool check_loader(const struct boot_source *source, const struct boot_cho
 						  check_copies(source, reference, &diag)))
 			return true;
 	}
+	if (boot_is_unfit(diag.code))
+		return diag_fail(false, ret_cause, DIAG_AS(&diag));
 	return diag_fail(false, ret_cause, CODE_FOR(loader_missing, ADVICE_OF(&diag)),
 		"no boot loader: %.*s", DIAG_FACT(&diag));
 }

@@ -1,6 +1,7 @@
 /* Checks every host of a rollout before it starts, and finds the disk that each would lose. */
 #include "node/manage/admin/requests/admin_rollout.h"
 
+#include "node/boot/boot_choice.h"
 #include "node/boot/boot_memory.h"
 #include "node/boot/check/boot_ready.h"
 #include "node/manage/admin/requests/admin_var_secret.h"
@@ -194,10 +195,14 @@ static void warn_of_loader(struct admin_plan *plan, const struct admin *admin, c
 		plan->without_loader++ == 0)
 		add_warning(plan->plan, WARNING_LOADER_MISSING,
 			diagnostic_new(
-				ABOUT("host", host, CODE_FOR(loader_missing, ADVICE_OF(&diag))),
-				"host %s gets no boot loader, so it cannot boot profile %s "
-				"unless its firmware is iPXE: %.*s",
-				host, profile, DIAG_FACT(&diag)));
+				ABOUT("host", host,
+					boot_is_unfit(diag.code)
+						? ADVICE_OF(&diag)
+						: CODE_FOR(loader_missing, ADVICE_OF(&diag))),
+				"host %s gets no boot loader, so it cannot boot profile %s%s: %.*s",
+				host, profile,
+				boot_is_unfit(diag.code) ? "" : " unless its firmware is iPXE",
+				DIAG_FACT(&diag)));
 }
 
 static void add_remark(void *ctx, const struct warning *warning)
