@@ -30,6 +30,9 @@ DIAG_CODE(boots_blocked,
 DIAG_CODE(interface_has_subnet, "The interface already has an IPv4 subnet.",
 	": enlarge that subnet, or serve both through a relay", "");
 DIAG_CODE(pool_outside, "The pool is not inside its subnet.", ": change the pool first", "");
+DIAG_CODE(pool_has_leases, "The change leaves running leases outside of every pool.",
+	". To keep an address, reserve it for its host",
+	"To keep an address, reserve it under Leases.");
 DIAG_CODE(pool_overlap, "Two pools overlap.", "", "");
 DIAG_CODE(pool_too_large, "The pools have too many addresses.", ": use at most %u", "");
 DIAG_VARIANT(

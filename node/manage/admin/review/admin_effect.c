@@ -64,6 +64,33 @@ void admin_effect_check_subnet(
 			subnet->name, found.count, found.count == 1 ? "" : "s", found.example);
 }
 
+/* ---- pools */
+
+void admin_effect_check_pool(const struct model *model, const Pxe__Pool *before, uint64_t now_ms,
+	const struct warning_check *check)
+{
+	const ipaddr last_ip = msg_ip_get(before->last_ip);
+	ipaddr example_ip = 0;
+	size_t count = 0;
+	struct lease lease;
+
+	for (ipaddr ip = msg_ip_get(before->first_ip); ip <= last_ip && ip != 0; ip++) {
+		if (!model_lease_of_ip(model, ip, &lease) ||
+			lease_state_at(&lease, now_ms) != PXE__LEASE_STATE__LEASE_BOUND)
+			continue;
+		const Pxe__Pool *pool = model_pool_of(model, ip);
+
+		if ((pool == NULL || msg_pool_excludes(pool, ip)) &&
+			!msg_pool_excludes(before, ip) && model_host_of_ip(model, ip) == NULL &&
+			count++ == 0)
+			example_ip = ip;
+	}
+	if (count > 0)
+		warning_add(check, WARNING_ADDRESS_UNUSABLE, "first_ip", 0, CODE(pool_has_leases),
+			"pool %s loses %zu leased address%s, such as %s. Such a lease is not renewed, so its machine needs another address",
+			before->name, count, count == 1 ? "" : "es", TEXT_IP(example_ip));
+}
+
 /* ---- the nodes */
 
 static void warn_of_other_segments(const struct admin *admin, const struct warning_check *check)

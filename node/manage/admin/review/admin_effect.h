@@ -16,6 +16,9 @@ void admin_effect_check_subnet(
  * change, have turned from serving DHCP to proxy mode. It may read all hosts. */
 void admin_effect_check_proxy(const struct model *model, const ProtobufCMessage *before,
 	const struct warning_check *check);
+/* Warns of the running leases that were in a pool `before` its change or removal, and are in none now. */
+void admin_effect_check_pool(const struct model *model, const Pxe__Pool *before, uint64_t now_ms,
+	const struct warning_check *check);
 void admin_effect_check_settings(const struct admin *admin, const Pxe__Settings *before,
 	const Pxe__Settings *after, const struct warning_check *check);
 /* Returns true if one of the host's reservations waits for another server. */

@@ -421,6 +421,8 @@ static void check_entry(
 	if ((kind == KIND(SUBNET) || kind == KIND(SETTINGS)) && before != NULL && after != NULL &&
 		review->scope != ADMIN_REVIEW_LOSSES)
 		admin_effect_check_proxy(review->model, before, &check);
+	if (kind == KIND(POOL) && before != NULL && review->scope != ADMIN_REVIEW_LOSSES)
+		admin_effect_check_pool(review->model, before, review->source.now_ms, &check);
 	if (kind == KIND(SUBNET) && entry->is_forced)
 		admin_effect_check_subnet(review->model, before, &check);
 	if (review->scope != ADMIN_REVIEW_LOSSES || after == NULL)

@@ -32,6 +32,7 @@ export const REMEDIES = {
 	lock_uncovered: "Open the profile, and set Erases to yes or no.",
 	memory_short: "If it has more memory now, choose Inspect first.",
 	pool_full: "Under Subnets, shorten the lease time or choose Add a pool.",
+	pool_has_leases: "To keep an address, reserve it under Leases.",
 	pool_missing: "Add a pool under Subnets.",
 	pool_nearly_full: "Under Subnets, shorten the lease time or choose Add a pool.",
 	pool_restricted: "Reserve an address for it, or change the groups of a pool under Subnets.",
