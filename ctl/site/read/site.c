@@ -46,6 +46,33 @@ static bool is_told(const struct site *site, const struct site_remark *remark)
 	return false;
 }
 
+/* Returns the index of the first listed error with this text, or else remark_count. */
+static size_t find_error(const struct site *site, const char *text)
+{
+	size_t i = 0;
+
+	while (i < site->remark_count &&
+		(site->remarks[i].is_warning || strcmp(site->remarks[i].text, text) != 0))
+		i++;
+	return i;
+}
+
+/* In a full list, a new error is exchanged for a repeated one, so that one fault of many rows hides no other. */
+static void replace_repeated_error(struct site *site, struct site_remark *remark)
+{
+	if (remark->is_warning || find_error(site, remark->text) < site->remark_count)
+		return;
+	for (size_t i = site->remark_count; i-- > site->before.remarks;) {
+		const struct site_remark listed = site->remarks[i];
+
+		if (!listed.is_warning && find_error(site, listed.text) < i) {
+			site->remarks[i] = *remark;
+			*remark = listed;
+			return;
+		}
+	}
+}
+
 __attribute__((format(printf, 4, 0))) static void add_remark(struct site *site,
 	struct site_remark remark, const char *tail, const char *format, va_list args)
 {
@@ -72,6 +99,7 @@ __attribute__((format(printf, 4, 0))) static void add_remark(struct site *site,
 	}
 	count = remark.is_warning ? &site->warning_count : &site->error_count;
 	if (++*count > SITE_ERRORS_MAX) {
+		replace_repeated_error(site, &remark);
 		if (remark.object_kind != NULL && site->unlisted_count < REVIEW_LIST_MAX)
 			ARRAY_PUSH(site->unlisted, site->unlisted_count, remark);
 		else

@@ -112,7 +112,7 @@ export function importQuestion() {
 				if (lines.length === 0 && first)
 					throw flawed({field: "file", error: `Line ${first.line}: ${refusalText(first)}`});
 				throw errors.length > 0 ? new Refusal(400, {error: `Nothing was imported: the table has ${count(error.result.error_count || errors.length, "error")}.` +
-					(error.result.error_count > errors.length ? ` The first ${errors.length} are shown.` : "")}) : error;
+					(error.result.error_count > errors.length ? ` ${errors.length} of them are shown.` : "")}) : error;
 			}
 		},
 	};
