@@ -3,9 +3,6 @@
 #include "ctl/cli/show.h"
 #include "proto/base/strbuf.h"
 #include "proto/diag/codes/failover.h"
-#include "proto/finding/finding.h"
-#include "proto/finding/health.h"
-#include "proto/finding/node_state.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -13,60 +10,6 @@
 #define HEAD_TEXT_BYTES 2048
 #define MOVED_MS        120000u /* so long it is told that another node answers */
 #define STUCK_MS        900000u /* boots that went wrong since */
-
-/* The nodes that serve; *ret_all counts all that should. */
-static size_t count_serving(const Pxe__Status *status, size_t *ret_all)
-{
-	size_t up = 0;
-
-	*ret_all = 0;
-	for (size_t i = 0; i < status->n_nodes; i++) {
-		const Pxe__NodeStatus *node = status->nodes[i];
-		*ret_all += !node->witness;
-		up += !node->witness && node_class_of(node).serves;
-	}
-	return up;
-}
-
-static enum canvas_look judge_well(const Pxe__Status *status, struct strbuf *text)
-{
-	size_t all, up = count_serving(status, &all);
-
-	strbuf_printf(text, "%s is healthy. ", status->cluster);
-	if (up < all)
-		strbuf_printf(text, "%zu of %zu nodes are serving.", up, all);
-	else if (all == 1)
-		strbuf_printf(text, "The node is serving.");
-	else
-		strbuf_printf(text, "All %zu nodes are serving.", all);
-	return status->n_warnings > 0 ? LOOK_WARN : LOOK_GOOD;
-}
-
-/* In one sentence: how the cluster is. */
-static enum canvas_look judge(const Pxe__Status *status, struct strbuf *text)
-{
-	bool is_degraded = cluster_is(status, CLUSTER_DEGRADED),
-	     is_bad = status->no_space || status->n_problems > 0;
-	struct findings health = {.count = 0};
-	size_t all, up = count_serving(status, &all);
-
-	health_of(status, &health);
-	if (health.count == 0)
-		return judge_well(status, text);
-	strbuf_printf(text, "%s %s %s", status->cluster,
-		cluster_is(status, CLUSTER_NO_QUORUM) ? "has" : "is", status->health);
-	for (size_t i = 0; i < health.count; i++)
-		strbuf_printf(text, "%s%s", i == 0 ? ": " : "; ",
-			health.item[i].diag.text + health.item[i].heading_bytes);
-	finding_clear(&health);
-	if (cluster_is(status, CLUSTER_NO_QUORUM))
-		strbuf_printf(text, ". Nothing can be changed now.");
-	else
-		strbuf_printf(text, ". %zu node%s still serving.", up, up == 1 ? " is" : "s are");
-	for (size_t i = 0; i < status->n_service; i++)
-		is_bad = is_bad || status->service[i]->problem[0] != '\0';
-	return is_degraded && !is_bad ? LOOK_WARN : LOOK_BAD;
-}
 
 /* Who leads, who has which address: as much as there is room for. */
 static void draw_facts(const Pxe__Status *status, unsigned row, struct canvas *canvas)
@@ -191,10 +134,10 @@ char *draw_lost(const struct known *known, char ret_text[DRAW_LOST_BYTES])
 unsigned draw_head(const struct known *known, uint64_t now_ms, struct canvas *canvas)
 {
 	const Pxe__Status *status = known->status;
-	char text[HEAD_TEXT_BYTES] = "", when[16], corner[128];
-	struct strbuf verdict = strbuf_over(text, sizeof text);
-	enum canvas_look look =
-		draw_lost(known, text)[0] != '\0' ? LOOK_BAD : judge(status, &verdict);
+	char text[SUMMARY_BYTES], when[16], corner[128];
+	enum canvas_look look = draw_lost(known, text)[0] != '\0'
+					? LOOK_BAD
+					: draw_look(summary_of_cluster(status, text));
 	unsigned right, row;
 
 	snprintf(corner, sizeof corner, "%.40s  %s", status->node, draw_clock(now_ms, true, when));

@@ -4,8 +4,14 @@
 
 #include "ctl/top/draw.h"
 #include "ctl/top/stages.h"
+#include "proto/finding/summary.h"
 
 #define DRAW_LOST_BYTES 80
+
+static inline enum canvas_look draw_look(enum finding_level level)
+{
+	return level == FINDING_OK ? LOOK_GOOD : level == FINDING_WARN ? LOOK_WARN : LOOK_BAD;
+}
 
 /* draw_head.c: "No node answers since 05:13:20. ..."; "" if one does. */
 char *draw_lost(const struct known *known, char ret_text[DRAW_LOST_BYTES]);

@@ -1,7 +1,6 @@
 #include "ctl/top/draw_impl.h"
 
 #include "ctl/cli/show.h"
-#include "proto/finding/finding.h"
 #include "proto/finding/node_state.h"
 #include "proto/wording/server_names.h"
 
@@ -33,30 +32,16 @@ struct nodes {
 	unsigned width[COL_COUNT];
 };
 
-static enum canvas_look node_look(const Pxe__NodeStatus *node)
-{
-	if (node->differs || !node_class_of(node).serves || node_is_out_of_service(node))
-		return LOOK_BAD;
-	return node_is(node, NODE_OK) && !node_has_fault(node) ? LOOK_GOOD : LOOK_WARN;
-}
-
 static void fill_node(const Pxe__NodeStatus *node, char cell[COL_COUNT][SHOW_BYTES])
 {
 	bool is_down = node_is(node, NODE_DOWN);
 	const char *host = server_names_differ(node->name, node->host_name) ? node->host_name : "";
-	char text[SHOW_BYTES], conditions[NODE_CONDITIONS_BYTES];
+	char text[SHOW_BYTES];
 
 	snprintf(cell[COL_NODE], SHOW_BYTES, "%.60s%s%.*s%s%s", node->name,
 		host[0] != '\0' ? " on " : "", (int)strcspn(host, "."), host,
 		is_down || strcmp(node->raft_role, "voter") == 0 ? "" : " ",
 		is_down || strcmp(node->raft_role, "voter") == 0 ? "" : node->raft_role);
-	if (node_has_fault(node))
-		snprintf(cell[COL_STATE], SHOW_BYTES, "%.48s",
-			node_conditions_text(node, conditions));
-	else if (node_is(node, NODE_OK))
-		snprintf(cell[COL_STATE], SHOW_BYTES, "%s", node->witness ? "voting" : "serving");
-	else
-		finding_node_state(node, cell[COL_STATE], SHOW_BYTES);
 	for (unsigned c = COL_SERVICE; is_down && c < COL_COUNT; c++)
 		snprintf(cell[c], SHOW_BYTES, "-");
 	if (is_down)
@@ -106,7 +91,8 @@ unsigned draw_nodes(const struct known *known, unsigned row, struct canvas *canv
 	for (unsigned c = 0; c < COL_COUNT; c++)
 		snprintf(nodes.cell[0][c], SHOW_BYTES, "%s", titles[c]);
 	for (size_t i = 0; i < status->n_nodes && i < NODES_MAX; i++) {
-		nodes.look[nodes.rows] = node_look(status->nodes[i]);
+		nodes.look[nodes.rows] = draw_look(
+			summary_of_node(status->nodes[i], nodes.cell[nodes.rows][COL_STATE]));
 		fill_node(status->nodes[i], nodes.cell[nodes.rows++]);
 	}
 	measure(&nodes, canvas->cols);

@@ -32,6 +32,7 @@ static const struct state_level_item items[] = {
 	{&pxe__lease__descriptor, "resident", STATE_LEVEL_RESIDENTS, NULL},
 	{&pxe__lease__descriptor, "previous_client", STATE_LEVEL_RECALL, NULL},
 	{&pxe__lease__descriptor, "previous_ms", STATE_LEVEL_RECALL, NULL},
+	{&pxe__lease__descriptor, "reserved_ip", STATE_LEVEL_RECALL, NULL},
 	{&pxe__offer__descriptor, "recalls", STATE_LEVEL_RECALL, NULL},
 	{&pxe__lease_import__descriptor, "have_ended", STATE_LEVEL_RECALL, NULL},
 };

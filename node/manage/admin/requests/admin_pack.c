@@ -119,17 +119,23 @@ static bool is_selected(const struct list *list, const char *id)
 	return list->selection == NULL || selection_has(list->selection, id);
 }
 
-/* The declared host whose machine has the lease; "": none. */
-static char *host_of(const struct list *list, const Pxe__Lease *lease)
+static Pxe__ClientInfo client_of(const Pxe__Lease *lease)
 {
 	Pxe__ClientInfo who = PXE__CLIENT_INFO__INIT;
-	const Pxe__Host *host;
 
 	who.client = lease->client;
 	who.mac = lease->mac;
 	who.client_id = lease->client_id;
 	who.uuid = lease->uuid;
-	host = model_host_of_lessee(admin_model(list->admin), &who);
+	return who;
+}
+
+/* The declared host whose machine has the lease; "": none. */
+static char *host_of(const struct list *list, const Pxe__Lease *lease)
+{
+	const Pxe__ClientInfo who = client_of(lease);
+	const Pxe__Host *host = model_host_of_lessee(admin_model(list->admin), &who);
+
 	return host != NULL ? host->name : (char *)(uintptr_t) "";
 }
 
@@ -179,7 +185,17 @@ static bool append_shown_lease(struct list *list, Pxe__Lease *shown)
 	shown->host = host_of(list, shown);
 	if (!is_selected(list, shown->host) || !lease_search_matches(&list->search, shown))
 		return false;
-	append_object(list, &shown->base);
+	const struct model *model = admin_model(list->admin);
+	const Pxe__Subnet *subnet =
+		shown->host[0] != '\0' ? model_subnet(model, shown->subnet) : NULL;
+	const Pxe__ClientInfo who = client_of(shown);
+	const ipaddr reserved_ip = subnet != NULL ? model_reserved_ip(model, subnet, &who) : 0;
+	Pxe__Lease listed = *shown;
+	uint8_t bytes[IP_BYTES_MAX];
+
+	if (reserved_ip != 0)
+		listed.reserved_ip = msg_ip_field(reserved_ip, bytes);
+	append_object(list, &listed.base);
 	return true;
 }
 

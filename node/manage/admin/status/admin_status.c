@@ -527,6 +527,25 @@ static void fill(struct status *status)
 		status->message.health = cluster_health_name(CLUSTER_DEGRADED);
 }
 
+static void summarise(struct status *status)
+{
+	static char severity[][5] = {
+		[FINDING_OK] = "good", [FINDING_WARN] = "warn", [FINDING_BAD] = "bad"};
+	Pxe__Status *message = &status->message;
+
+	message->summary = status->summary;
+	message->severity = severity[summary_of_cluster(message, status->summary)];
+	for (size_t i = 0; i < message->n_nodes; i++) {
+		Pxe__NodeStatus *node = message->nodes[i];
+
+		node->summary = status->node_summary[i];
+		node->severity = severity[summary_of_node(node, node->summary)];
+	}
+	for (size_t i = 0; i < message->n_service; i++)
+		message->service[i]->summary = finding_service_state(message, message->service[i],
+			status->service_summary[i], SUMMARY_PART_BYTES);
+}
+
 Pxe__Status *admin_status_new(struct admin *admin)
 {
 	struct status *status = calloc(1, sizeof *status);
@@ -535,6 +554,7 @@ Pxe__Status *admin_status_new(struct admin *admin)
 		return NULL;
 	status->admin = admin;
 	fill(status);
+	summarise(status);
 	return &status->message;
 }
 

@@ -10,6 +10,7 @@
 #include "node/manage/admin/status/admin_node_state.h"
 #include "proto/base/text.h"
 #include "proto/diag/diag.h"
+#include "proto/finding/summary.h"
 
 #define STATUS_WARNINGS_MAX 48
 #define STATUS_PROBLEMS_MAX 12
@@ -57,6 +58,8 @@ struct status {
 	Pxe__Segment6 *segment6_list[MODEL_MEMBERS_MAX + MSG_INTERFACES_MAX];
 	struct admin_service service;
 	struct admin_level level;
+	char summary[SUMMARY_BYTES], node_summary[MODEL_MEMBERS_MAX][SUMMARY_PART_BYTES];
+	char service_summary[MODEL_SERVICE_MAX][SUMMARY_PART_BYTES];
 	ProtobufCBinaryData held_ip[MODEL_MEMBERS_MAX][MODEL_SERVICE_MAX];
 };
 

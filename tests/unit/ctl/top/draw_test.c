@@ -53,6 +53,7 @@ static Pxe__NodeStatus *add_node(Pxe__Status *status, const char *name, const ch
 	node->name = copy(name);
 	node->state = copy(state);
 	node->raft_role = copy(strcmp(name, status->leader) == 0 ? "leader" : "voter");
+	node->in_service = strcmp(state, "ok") == 0;
 	node->id = status->n_nodes + 1;
 	node->images = node->images_held = 2;
 	node->free_bytes = UINT64_C(73) * 1000 * 1000 * 1000;
@@ -281,11 +282,12 @@ static void a_node_that_is_down_is_seen_first(void **state)
 	free(status->nodes[0]->state);
 	status->nodes[0]->state = copy("down");
 	status->nodes[0]->silent_ms = 4000;
+	status->nodes[0]->in_service = false;
 	add_warning(status, "pxe1 silent for 4s: is it on?");
 	known_status(&s->known, status);
 	text = look(s, 24, 80, false, false);
 	assert_int_equal(
-		strncmp(text, "! lab is degraded: node pxe1 is down for 4s. 2 nodes are", 56), 0);
+		strncmp(text, "! lab is degraded: node pxe1 is down for 4s. 2 of 3 nodes", 57), 0);
 	expect(text, "\n! pxe1 stopped responding at 05:13:20; now connected to pxe2.\n");
 	expect(text, "\n! pxe1 silent for 4s: is it on?\n");
 	expect(text, "\n! pxe1         down for 4s  -  ");
