@@ -50,9 +50,9 @@ export async function readLeases() {
 	draw();
 }
 
-/** A declared host keeps its other addresses.
+/** A declared host keeps its addresses in other subnets.
  * @param {Api.Lease} lease @returns {Promise<Question>} */
-async function reserveQuestion({ip, mac, host, hostname}) {
+async function reserveQuestion({ip, mac, host, hostname, reserved_ip: replaced}) {
 	const title = `Reserve ${ip}`;
 	const done = (/** @type {string} */ name) => `${ip} is reserved for ${name}.`;
 	if (!host) {
@@ -77,14 +77,20 @@ async function reserveQuestion({ip, mac, host, hostname}) {
 		return {title, text: `${ip} is already reserved for ${host}.`};
 	return {
 		title,
-		text: `The host ${host} then always gets this address.`,
+		text: `The host ${host} then always gets this address${replaced ? ` instead of ${replaced}` : ""}.`,
 		yes: "Reserve",
 		run: async () => {
-			await ask(path,
-				{method: "PATCH", body: {ip: [...reserved, ip].join()}, headers: {"If-Match": etag}});
+			const all = replaced ? reserved.map((one) => (one === replaced ? ip : one)) : [...reserved, ip];
+			await ask(path, {method: "PATCH", body: {ip: all.join()}, headers: {"If-Match": etag}});
 			return done(host);
 		},
 	};
+}
+
+/** A reservation is pending until the machine has leased that address.
+ * @param {Api.Lease} lease */
+export function reservationWords({ip, reserved_ip: reserved}) {
+	return reserved && reserved !== ip ? `${reserved}, pending` : reserved;
 }
 
 /** @param {Api.Lease} lease */
@@ -92,27 +98,29 @@ function drawLease(lease) {
 	const {ip, mac, host, hostname, subnet, state, expires_ms: endMs} = lease;
 	const leftMs = endMs - nowMs();
 	const isBound = state === "LEASE_BOUND";
+	const reservation = reservationWords(lease), canReserve = isBound && mac && lease.reserved_ip !== ip;
 	const expiry = leftMs > 0 ? `in ${duration(leftMs)}` : `${duration(-leftMs)} ago`;
 	return h("tr", {key: ip}, [
 		h("td.first.mono", {}, ip),
 		h("td", {title: hostname}, hostname),
 		h("td", {}, host && h("a.name", {href: linkTo(host)}, host)),
 		h("td.mono", {}, mac),
-		h("td", {}, subnet),
+		h("td.less", {}, subnet),
 		h("td", {title: dateAndTime(endMs)}, expiry,
 			!isBound && h("span.tag", {}, state.replace("LEASE_", "").toLowerCase())),
-		h("td.n", {}, isBound && mac && act("operator", "Reserve…", () => reserveQuestion(lease), ".plain")),
+		h("td", {}, reservation && `reserved: ${reservation}`),
+		h("td.n", {}, canReserve && act("operator", "Reserve…", () => reserveQuestion(lease), ".plain")),
 	]);
 }
 
 function drawLeaseTable() {
-	const titles = ["Host name", "Declared as", "MAC address", "Subnet", "Expires"];
+	const titles = ["Host name", "Declared as", "MAC address", "Subnet", "Expires", "Reservation"];
 	const heads = [
 		h("th.first", {scope: "col"}, "Address"),
 		titles.map((title) => h("th", {scope: "col"}, title)),
 		h("td", {}),
 	];
-	return h("div.grid.inventory", {key: "table", tabindex: "0"}, h("table", {"aria-label": "Leases"}, [
+	return h("div.grid.inventory.leases", {key: "table", tabindex: "0"}, h("table", {"aria-label": "Leases"}, [
 		h("thead", {}, h("tr", {}, heads)),
 		h("tbody", {id: "lease-rows"}, leases.rows.map(drawLease)),
 	]));

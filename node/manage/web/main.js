@@ -30,8 +30,12 @@ questionDialog().addEventListener("close", draw);
 document.addEventListener("visibilitychange", readAllAgain);
 addEventListener("scroll", draw, {passive: true});
 addEventListener("resize", draw);
-addEventListener("hashchange", () => {
-	if (takeToken())
+addEventListener("hashchange", (event) => {
+	/* A reload would discard the input of a form. */
+	const hasForm = questionDialog().open;
+	if (hasForm && takeToken(event.oldURL))
+		begin();
+	else if (takeToken())
 		location.reload();
 	followTab();
 	draw();

@@ -3,7 +3,7 @@
 import {drawAudit} from "./audit.js";
 import {h, patch, rowsInView} from "./base/draw.js";
 import {ownRemedy} from "./base/messages.js";
-import {canonical, capitalised, clock, count, duration, faultsOf, judge, list, macSpellings, OUT_OF_SERVICE, size} from "./base/words.js";
+import {canonical, capitalised, clock, count, duration, list, macSpellings, size} from "./base/words.js";
 import {drawGraphs} from "./boots/graphs.js";
 import {BOOT_KINDS, bootKind, hasStopped, isUnderWay, readBoot, scaleOf, STAGES} from "./boots/stages.js";
 import {drawPanel, panelOf} from "./boots/story.js";
@@ -61,10 +61,17 @@ export const TABS = new Map([["overview", drawOverview], ["machines", drawMachin
 /** @param {string} tab */
 export const tabHash = (tab) => (tab === "machines" ? viewHash(listing.view) : `#${tab}`);
 
+/** The node's summary of the cluster, unless it is out of date. */
+export function verdict() {
+	if (talk.lostAt)
+		return {level: "bad", text: `No node has responded since ${clock(talk.lostAt)}. The data shown is from then.`};
+	return {level: seen.status.severity ?? "soft", text: seen.status.summary ?? seen.status.health};
+}
+
 function drawTabs() {
-	const level = talk.lostAt ? "bad" : seen.status && judge(seen.status).level, pending = seen.once.filter(isPending).length;
+	const level = (talk.lostAt || seen.status) && verdict().level, pending = seen.once.filter(isPending).length;
 	return h("nav", {}, [...TABS.keys()].map((tab) => h("a", {href: tabHash(tab), "aria-current": tab === seen.tab && "page"},
-		tab === "overview" && level && h(`span.dot.${level}`, {key: level, title: seen.status && judge(seen.status).text}), capitalised(tab),
+		tab === "overview" && level && h(`span.dot.${level}`, {key: level, title: verdict().text}), capitalised(tab),
 		tab === "installations" && pending > 0 && h("span.tag", {}, pending))));
 }
 
@@ -88,10 +95,10 @@ function drawBar() {
 		h("button", {key: "leave", onclick: leave, title: "Forget the token in this tab"}, "Sign out"));
 }
 
-/** @param {Api.Status} status */
-function serviceWords(status) {
-	return status.service.map((address) => [" · ", h("b", {}, address.ip), address.holder_id === 0 ? " without an owner"
-		: address.taken ? ` on ${address.holder}` : ` moving to ${address.holder}`]);
+/** The overview has the details of a failed node. */
+function drawAlarm() {
+	const isShown = (seen.tab !== "overview" || seen.find) && (talk.lostAt || seen.status.nodes.some((node) => node.severity === "bad"));
+	return isShown && h("p.caution", {key: "alarm", id: "alarm"}, verdict().text, " ", h("a.link", {href: "#overview"}, "Open the overview"));
 }
 
 /* Machines whose newest boot went wrong lately. */
@@ -126,9 +133,9 @@ function notes(status) {
 	found.push(...installationNotes());
 	if (stuck.length > 0)
 		found.push({level: "warn", text: `${count(stuck.length, "machine")} did not boot in the last 15 minutes: `, links: stuck});
-	const refused = status.nodes.filter((node) => node.state !== "down" && (talk.nodes.get(node.name) || {}).state === "refused");
+	const refused = status.nodes.filter((node) => node.state !== "down" && node.name !== talk.name && (talk.nodes.get(node.name) || {}).state === "refused");
 	if (talk.moved && Date.now() - talk.moved.at < 120000)
-		found.unshift({level: "good", text: `${talk.moved.from} stopped responding at ${clock(talk.moved.at)}; now connected to ${talk.moved.to}.`});
+		found.unshift({level: "good", text: talk.moved.text});
 	if (refused.length > 0) {
 		const first = refused[0], base = talk.nodes.get(first.name).base;
 		found.push({level: "soft", text: `Your browser cannot reach ${list(refused.map((node) => node.name))}, although the cluster can. Most likely it does not trust ` +
@@ -146,11 +153,10 @@ function drawFailover({code, fact, remedy}) {
 
 /** @param {Api.Status} status */
 function drawVerdict(status) {
-	const verdict = talk.lostAt ? {level: "bad", text: `No node has responded since ${clock(talk.lostAt)}. The data shown is from then.`} : judge(status);
-	const found = notes(status);
-	return h(`div.verdict`, {}, h(`div.lamp.${verdict.level}`, {key: verdict.level, "aria-hidden": "true"}), h("h1", {}, verdict.text),
-		h("p.facts", {}, status.leader ? ["leader ", h("b", {}, status.leader)] : h("b.bad", {}, "no leader"), serviceWords(status),
-			` · DHCP ${status.dhcp || "off"} · ${count(status.leases, "lease")}`),
+	const {level, text} = verdict(), found = notes(status);
+	return h(`div.verdict`, {}, h(`div.lamp.${level}`, {key: level, "aria-hidden": "true"}), h("h1", {}, text),
+		h("p.facts", {}, status.leader ? ["leader ", h("b", {}, status.leader)] : h("b.bad", {}, "no leader"),
+			status.service.map((address) => [" · ", h("b", {}, address.ip), " ", address.summary]), ` · DHCP ${status.dhcp || "off"} · ${count(status.leases, "lease")}`),
 		!talk.lostAt && status.failover && drawFailover(status.failover),
 		found.length > 0 && h("ul.notes", {}, found.map((note) => h(`li.${note.level}`, {key: note.level + note.text}, h("span", {}, note.text,
 			(note.links || []).slice(0, 8).map((boot, i) => [i > 0 && ", ", h("a.link", {key: boot.mac, href: linkTo(boot.mac)}, bootName(boot))]), note.links && note.links.length > 8 && " …"),
@@ -160,28 +166,18 @@ function drawVerdict(status) {
 /* ---- nodes, pools, images */
 
 /** @param {Api.NodeStatus} node */
-export const nodeLevel = (node) => (node.state === "ok" && !faultsOf(node) ? "good" : OUT_OF_SERVICE.includes(node.state) || node.differs ? "bad" : "warn");
-
-/** @param {Api.NodeStatus} node */
-export function nodeState(node) {
-	if (node.state === "down")
-		return `down for ${duration(node.silent_ms)}`;
-	if (faultsOf(node))
-		return `${node.state === "ok" ? "faulty" : node.state} (${faultsOf(node)})`;
-	if (node.state === "ok" && (node.saturated || node.waiting > 0))
-		return `${node.saturated ? "saturated" : "serving"}, ${node.waiting} waiting`;
-	return node.state === "ok" ? "serving" : node.state === "isolated" && node.isolated_ms ? `isolated for ${duration(node.isolated_ms)}` : node.state;
-}
+export const drawNodeState = (node) => h(`span.${node.severity ?? "soft"}`, {key: node.severity}, node.summary ?? node.state,
+	node.saturated && ", saturated", node.waiting > 0 && `, ${node.waiting} waiting`);
 
 /** @param {Api.NodeStatus} node */
 function drawNode(node) {
 	const dead = node.state === "down", value = (text) => (dead ? "–" : text);
 	return h("tr", {key: node.name},
-		h("td", {}, h(`span.dot.${nodeLevel(node)}`, {key: nodeLevel(node), "aria-hidden": "true"}),
+		h("td", {}, h(`span.dot.${node.severity ?? "soft"}`, {key: node.severity, "aria-hidden": "true"}),
 			h("a.name", {href: `#node/${encodeURIComponent(node.name)}`, title: node.address}, node.name),
 			node.host_name && !`${node.host_name}.`.startsWith(`${node.name}.`) ? h("span.soft", {}, ` on ${node.host_name}`) : null,
 			node.raft_role !== "voter" && !dead && h("span.tag", {}, node.raft_role)),
-		h(nodeLevel(node) === "good" ? "td" : `td.${nodeLevel(node)}`, {key: `state${nodeLevel(node)}`}, nodeState(node)),
+		h("td", {}, drawNodeState(node)),
 		h("td.mono.less", {}, dead ? "–" : node.held_ip.join(" ") || h("span.soft", {}, "none")),
 		h("td.n", {}, value(node.behind === 0 ? "0" : count(node.behind, "entry", "entries"))),
 		h("td.n", {}, value(`${node.dhcp_per_s}/s`)),
@@ -200,12 +196,12 @@ function drawNodes(status) {
 
 /** @param {Api.PoolStatus} pool */
 function drawPool(pool) {
-	const percent = pool.size === 0 ? 100 : (100 * pool.used) / pool.size, free = Math.max(0, pool.size - pool.used - pool.reserve);
+	const percent = pool.size === 0 ? 100 : (100 * pool.used) / pool.size;
 	const level = percent >= 95 ? "bad" : percent >= 80 ? "warn" : "soft";
 	return h("div", {key: pool.name},
 		h("div.top", {}, h("span.name", {}, pool.name), h(`span.${level}`, {key: level}, `${pool.used} of ${pool.size} used`)),
 		h(`div.meter.${level}`, {key: `meter${level}`, role: "meter", "aria-label": `pool ${pool.name}`, "aria-valuemin": 0, "aria-valuemax": pool.size, "aria-valuenow": pool.used,
-			title: `${free} free, ${pool.reserve} in the nodes' fallback pools`},
+			title: `${pool.available} left for new machines; ${pool.reserve} in the nodes' fallback pools`},
 		h("i", {style: {width: `${percent}%`}}), h("i.held", {style: {width: `${pool.size ? (100 * pool.reserve) / pool.size : 0}%`}})));
 }
 
@@ -340,7 +336,7 @@ function drawAll() {
 	const status = seen.status;
 	if (!status)
 		return [drawBar(), h("p.alone.soft", {role: "status"}, talk.lostAt ? "No node responds. Retrying…" : ASKING)];
-	return [drawBar(), h("main", {key: seen.tab}, TABS.get(seen.tab)(), !["overview", "audit"].includes(seen.tab) && whyNot("operator")), !panelOf() && drawWorks()].filter(Boolean);
+	return [drawBar(), drawAlarm(), h("main", {key: seen.tab}, TABS.get(seen.tab)(), !["overview", "audit"].includes(seen.tab) && whyNot("operator")), !panelOf() && drawWorks()].filter(Boolean);
 }
 
 let drawing = false;

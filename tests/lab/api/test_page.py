@@ -65,7 +65,11 @@ def test_a_stranger_gets_a_page_that_tells_nothing(healthy, client, tokens, brow
     assert fetched == [f"200 {int(n == 0)} max-age=31536000, immutable" for n in range(len(scripts))], "one connection serves all scripts"
     browser.js("document.querySelector('input[name=token]').value = 'wrong'; document.querySelector('form').requestSubmit()")
     browser.wait("the refusal in the API's words", "document.querySelector('[role=alert]')?.innerText.includes('token')")
-    browser.complaints.clear()
+    for cut in (tokens["viewer"][:-9], f"{tokens['viewer'][:-9]}…", f"{tokens['viewer'][:-9]}%E2%8"):
+        with browser.navigation():
+            browser.js(f"location.hash = {json.dumps(f'token={cut}')}")
+        browser.wait("the refusal of a truncated link", "document.querySelector('[role=alert]')?.innerText.includes('token')")
+    assert not [text for text in browser.complaints if not text.startswith("network:")]
 
 
 def test_it_shows_nodes_and_a_boot_as_text_and_goes_on_when_its_node_dies(healthy, tokens, browser):
@@ -82,7 +86,7 @@ def test_it_shows_nodes_and_a_boot_as_text_and_goes_on_when_its_node_dies(health
     browser.js("document.querySelector('#panel .head button').click()")
 
     node.kill(signal.SIGKILL)
-    browser.wait("another node", f"talk.moved && document.querySelector('.notes')?.innerText.includes('{node.name} stopped responding')")
+    browser.wait("another node", f"document.querySelector('.notes')?.innerText.includes('The connection to {node.name} was lost')")
     browser.wait("the dead node in the list", f"{ROWS}.includes('down for')")
     told = browser.js("talk.name")
     assert told != node.name and f"as seen by {told}" in browser.text()
@@ -141,6 +145,7 @@ def test_an_operator_adopts_a_machine_and_a_viewer_is_told_why_not(healthy, toke
     browser.wait("the role", "typeof seen !== 'undefined' && seen.me !== null")
     browser.js(f"location.hash = 'machine/{machine.mac}'")
     assert browser.wait("the button", f"{button} !== undefined && [{button}.disabled]") == [True]
+    assert browser.js(f"{button}.title") == "This requires the operator role."
     assert "Your token has the viewer role" in browser.js("document.querySelector('#panel').innerText")
 
     browser.open("about:blank")
@@ -152,11 +157,13 @@ def test_an_operator_adopts_a_machine_and_a_viewer_is_told_why_not(healthy, toke
     user = User(browser)
     user.fill({"name": "no name"})
     user.click("Declare it")
-    browser.wait("the refusal", "document.querySelector('#question [role=alert]') !== null")
+    user.sees("has a space at position 3")
     user.fill({"name": "adopted"})
     user.click("Declare it")
     browser.wait("the host in the panel", "document.querySelector('#panel-title').innerText === 'adopted'")
     assert node.json("host", "show", "adopted")["mac"] == [machine.mac]
+    user.visit("#machine/absent")
+    assert "Declare" not in user.sees("There is no host named absent.")
     browser.complaints.clear()  # the refusal
 
 

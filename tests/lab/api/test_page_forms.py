@@ -127,8 +127,14 @@ def test_forms_offer_choices_and_remedies_and_outlive_a_session(node, client, us
     user.picture("ended-session")
     user.fill({"token": "wrong"})
     user.click("Sign in")
-    user.fill({"token": token})
+    user.fill({"token": f"https://{node.ip}:7443/#token={token}"})
     user.click("Sign in")
+    assert user.value("lease") == "2h"
+    token = node.pxectl("key", "add", "relief2", "--role", "operator").stdout.split()[0]
+    node.pxectl("key", "revoke", "relief")
+    user.sees("Your session has ended")
+    user.visit(f"#token={token}")
+    assert user.value("lease") == "2h" and user.browser.js("location.hash") == "#machines"
     user.click("Add")
     user.finished("Added host n1")
     assert [node.json("host", "show", "n1")[key] for key in ("groups", "lease_s")] == [["rack9"], 7200]
@@ -182,6 +188,10 @@ def test_forms_offer_choices_and_remedies_and_outlive_a_session(node, client, us
     user.click("Preview")
     assert user.sees("Lines 2–16").count("rack10") == 1
     user.picture("import-identical")
+    table.write_text("name,mac,groups\n" + "".join(f"e{n},52:54:00:7e:03:{n:02},{('east', 'west', 'north')[n // 30]}\n" for n in range(90)))
+    user.fill({"file": table.rename(client.dir / "groups.csv")})
+    user.click("Preview")
+    user.sees("'east'", "'west'", "'north'")
     user.click("Close")
 
     user.sees("c3")
@@ -189,7 +199,7 @@ def test_forms_offer_choices_and_remedies_and_outlive_a_session(node, client, us
         user.search(spelling)
         assert user.listed() == ["taken"], spelling
     user.click("#audit")
-    user.search("relief")
+    user.search("relief2")
     assert "host taken" not in user.sees("host n1", "kernel: vmlinux → vmlinuz")
     user.picture("audit")
 

@@ -100,10 +100,14 @@ def test_a_host_is_added_and_edited_while_someone_else_edits_it(node, user):
     both = [{"name": "note", "value": "mine"}, {"name": "slot", "value": "7"}]
     assert node.json("host", "show", "web1") == {**host, "hostname": "theirs", "profile": "", "vars": both}
     user.click("Settings…")
+    user.fill({"hostname": "unsaved"})
+    user.click("Remove…")
+    user.click("Back")
+    assert user.value("hostname") == "unsaved"
     user.click("Remove…")
     user.click("Remove")
     user.finished("Removed host web1")
-    assert "web1" not in names(node, "host")
+    assert "web1" not in names(node, "host") and not user.browser.js("document.querySelector('#question').open")
 
 
 @pytest.mark.full
@@ -468,6 +472,8 @@ def test_ten_thousand_hosts_by_keyboard_and_on_a_phone(node, client, user):
     user.press("Enter")
     tab_to("more_args")
     user.type("quiet")
+    user.press("Escape")
+    user.sees("Your input is not saved")
     user.press("Enter")
     user.finished("Change 11 hosts")
     assert node.json("host", "show", "z9995")["more_args"] == "quiet"

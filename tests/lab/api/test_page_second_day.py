@@ -1,7 +1,8 @@
-"""The link of `cluster page`, the dialog that adds a system, and the table of leases, in Chromium."""
+"""The link of `cluster page`, the dialog that adds a system, leases, and boots that fail, in Chromium."""
 
 import json
 import os
+import sys
 import time
 from ipaddress import IPv4Address
 from pathlib import Path
@@ -11,6 +12,7 @@ from conftest import GUEST, finish, make_lab
 from matrix.machine import Machine
 from page_user import User
 from serving import make_iso, running
+from test_isos import DEBIAN
 from test_page import MARKUP, browser  # noqa: F401 (fixture)
 from test_serve import UBUNTU
 
@@ -19,6 +21,19 @@ from lab import PATIENCE, remove, wait_for
 pytestmark = pytest.mark.full
 
 LEASES = 299_990  # the limit leaves room for the tests' clients
+DISCOVER = """
+import socket, sys, time
+sender = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
+sender.setsockopt(socket.SOL_SOCKET, socket.SO_BROADCAST, 1)
+sender.setsockopt(socket.SOL_SOCKET, socket.SO_BINDTODEVICE, b"eth0")
+sender.bind(("", 68))
+for text in sys.argv[1:]:
+    mac = bytes.fromhex(text.replace(":", ""))
+    head = bytes([1, 1, 6, 0]) + mac[2:] + bytes(20) + mac + bytes(202)
+    options = bytes([99, 130, 83, 99, 53, 1, 1, 93, 2, 0, 7, 60, 9]) + b"PXEClient" + bytes([255]) + bytes(40)
+    sender.sendto(head + options, ("255.255.255.255", 67))
+    time.sleep(0.03)
+"""
 
 
 @pytest.fixture(scope="module")
@@ -88,6 +103,7 @@ def test_one_dialog_adds_a_system(lab, bootable, client, user):
     user.fill({"name": "rescue"})
     user.click("Add")
     assert "choose it in the menu" in user.finished("Add system rescue")
+    assert "item rescue rescue\n" in client.run("curl", "-sf", f"http://{node.ip}/boot/arch=7/{client.mac.replace(':', '-')}.ipxe").stdout
     started = Machine(lab.client("m1", "52:54:00:7e:00:02"), "4").boot("rescue")
     assert "second=day" in started.args and Path(GUEST, "initrd.img").read_bytes() in [content for _, content in started.initrds]
 
@@ -103,13 +119,6 @@ def test_one_dialog_adds_a_system(lab, bootable, client, user):
     assert "autoinstall" not in node.json("profile", "show", "ubuntu")["args"]
 
 
-def test_the_headline_leaves_a_remedy_to_the_notes(user):
-    problem = {"kind": "segment", "text": "the firewall of pxe1 drops HTTP from 10.77.0.9. Admit it. Then run doctor"}
-    status = f"{{...seen.status, health: 'degraded', problems: [{json.dumps(problem)}]}}"
-    headline = user.browser.js(f"import(document.querySelector('link[href$=\"words.js\"]').href).then(({{judge}}) => judge({status}).text)")
-    assert "drops HTTP from 10.77.0.9." in headline and "Admit" not in headline
-
-
 def test_a_lease_is_found_and_reserved(lab, client, user):
     node, other = lab.nodes[0], lab.client("other", "52:54:00:7e:0a:bc")
     node.pxectl("host", "add", "db1", "--mac", other.mac)
@@ -121,9 +130,17 @@ def test_a_lease_is_found_and_reserved(lab, client, user):
     user.click("Reserve…")
     user.click("Reserve")
     user.finished(f"{address} is reserved for db1")
+    assert "Reserve…" not in user.sees(f"reserved: {address}")
+    node.pxectl("host", "set", "db1", "--ip", "10.77.0.41")
+    user.sees("reserved: 10.77.0.41, pending")
+    user.browser.look(360, 740)
+    user.picture("phone-leases")
+    assert user.browser.js("[...document.querySelectorAll('#lease-rows td')].every((cell) => cell.getBoundingClientRect().right <= innerWidth)")
     user.click("Reserve…")
-    user.sees("is already reserved")
-    user.click("Close")
+    user.sees("instead of 10.77.0.41")
+    user.click("Reserve")
+    user.finished(f"{address} is reserved for db1")
+    user.browser.look(1280, 900)
     user.search(client.mac)
     assert shown(user)[0][:2] == [client.address, "Laptop-7"]
     user.click("Reserve…")
@@ -132,6 +149,56 @@ def test_a_lease_is_found_and_reserved(lab, client, user):
     assert [node.json("host", "show", name)["ip"] for name in ("db1", "laptop-7")] == [address, client.address]
     user.search("")
     user.picture("leases")
+
+
+def test_the_leases_return_with_the_only_node(lab, client, user):
+    """Requests fail slowly, as for an address that is gone. Long timers never fire, so the page cannot pass by waiting."""
+    node = lab.nodes[0]
+    user.browser.js("""{
+        const realFetch = fetch, realTimeout = setTimeout;
+        setTimeout = (run, ms) => realTimeout(ms >= 10000 ? () => {} : run, ms);
+        fetch = (url, options) => realFetch(url, options).catch(async (error) => {
+            await new Promise((done) => realTimeout(done, 1000));
+            window.hasListFailed ||= url.includes("/leases");
+            throw error;
+        });
+    }""")
+    node.kill()
+    user.click("#leases")
+    user.browser.wait("the failure of the list", "window.hasListFailed")
+    user.sees("No node has responded")
+    node.start()
+    assert client.address in [row[0] for row in shown(user)]
+
+
+def test_a_smaller_pool_warns_of_its_leases_and_each_refused_machine_is_a_failed_boot(lab, bootable, client, user):
+    node, kept = lab.nodes[0], lab.client("kept", "52:54:00:7e:0b:00")
+    node.pxectl("cluster", "set", "profile=tiny")
+    address = kept.udhcpc()["ip"]
+    user.click("#subnets")
+    user.sees("The disabled actions require the admin role")
+    user.browser.js("[...document.querySelectorAll('#pools-rows button')].find((one) => one.innerText === 'lab').click()")
+    user.fill({"range": f"{address}-{address}"})
+    user.click("Save")
+    assert "is not renewed" in user.finished("pool lab loses")
+    macs = [f"52:54:00:7e:0b:{number:02}" for number in (1, 2, 3)]
+    user.click("#overview")
+    # The first refusal is committed. The next ones follow at once, when the node refuses them from memory.
+    kept.run(sys.executable, "-c", DISCOVER, *macs)
+    user.sees(*macs, "3 machines did not boot")
+    assert all(mac in node.logged() for mac in macs)
+    node.pxectl("pool", "set", "lab", "--range", "10.77.0.100-10.77.0.199")
+
+
+def test_a_machine_that_cannot_boot_an_iso_is_not_told_to_add_a_boot_loader(lab, bootable, user):
+    node, machine = lab.nodes[0], lab.client("uefi", "52:54:00:7e:0c:01")
+    node.pxectl("system", "add", DEBIAN["rescue"], "--name", "old")
+    node.pxectl("host", "add", "uefi", "--mac", machine.mac, "--profile", "old")
+    machine.udhcpc("-V", "PXEClient:Arch:00007", "-x", "0x5d:0007")
+    user.visit("#machine/uefi")
+    text = user.sees("The last boot did not finish", "its ISO supports only bios", "choose another profile")
+    assert "add the boot loader" not in text and "no boot loader" not in text
+    node.pxectl("host", "remove", "uefi", "--force")
 
 
 def test_the_table_stays_small_with_the_most_leases(lab, user):

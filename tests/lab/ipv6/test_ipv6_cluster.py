@@ -124,7 +124,7 @@ def test_the_page_fails_over_to_another_node(healthy, client):
         browser.open(f"https://[{node.ip}]:7443/#token={token}")
         browser.wait("three nodes", "document.querySelectorAll('tbody tr').length === 3")
         node.kill()
-        browser.wait("another node", f"talk.moved && document.querySelector('.notes')?.innerText.includes('{node.name} stopped responding')")
+        browser.wait("another node", f"document.querySelector('.notes')?.innerText.includes('The connection to {node.name} was lost')")
         assert not [text for text in browser.complaints if not text.startswith("network:")]
 
 

@@ -11,11 +11,12 @@ import {drawFirstBootOutput, firstBootWords, isPending, isWaiting, onceOf, withS
 import {drawHardware} from "../hosts/machines.js";
 import {drawRolloutPanel} from "../hosts/rollouts.js";
 import {drawImagePanel} from "../images/versions.js";
+import {reservationWords} from "../leases.js";
 import {archOf, lastSeen, lockOf} from "../machines/columns.js";
-import {readRow} from "../machines/inventory.js";
+import {isMac, readRow} from "../machines/inventory.js";
 import {ask, Refusal, talk} from "../session/talk.js";
 import {drawWorks} from "../tasks/work.js";
-import {ASKING, bootWords, draw, drawTrack, END_LEVEL, nodeLevel, nodeState, nowMs, seen, tabHash} from "../view.js";
+import {ASKING, bootWords, draw, drawNodeState, drawTrack, END_LEVEL, nowMs, seen, tabHash} from "../view.js";
 import {hasStopped, joinSteps, readBoot} from "./stages.js";
 
 /** @type {Values & {row?: MachineRow}} */
@@ -45,7 +46,12 @@ export async function readStory() {
 	const name = encodeURIComponent(panel.name), number = ++story.reads;
 	const keep = (found) => number === story.reads && Object.assign(story, story.of !== panel.name && {of: panel.name, row: undefined, data: null, error: ""}, found);
 	try {
-		const row = await readRow(panel.name) ?? {mac: panel.name, name: "", last_ms: 0};
+		const row = await readRow(panel.name) ?? (isMac(panel.name) && {mac: panel.name, name: "", last_ms: 0});
+		if (!row) {
+			keep({row: undefined, data: null, error: `There is no host named ${panel.name}.`});
+			draw();
+			return;
+		}
 		const explain = row.name ? `/hosts/${encodeURIComponent(row.name)}/explain` : `/machines/${encodeURIComponent(row.mac)}/explain`;
 		keep({row});
 		draw();
@@ -120,6 +126,7 @@ function drawMachineStory(name) {
 		["BOOT_FAILED", "BOOT_STALLED", "BOOT_NOTHING"].includes(lastBoot?.state) && h("p.caution", {key: "cause"}, `The last boot did not finish: ${lastBoot.text}`),
 		lastBoot?.advice && h("p", {key: "advice"}, `Next step: ${lastBoot.advice}`),
 		pairs([["host", isHost ? "" : "not declared"], ["MAC address", machine.mac], ["address", lease ? lease.ip : machine.ip], ["IPv6 address", lease6 ? lease6.ip : machine.ip6],
+			["reservation", [lease, lease6].map((one) => one && reservationWords(one)).filter(Boolean).join("; ")],
 			["next boot", once ? `${once.profile}, once` : wait], [newest?.ends === "ENDS_REPORT" ? "installation" : "one-time boot", newest && installationWords(newest)],
 			["next step", newest?.summary.advice !== lastBoot?.advice && newest?.summary.advice], ["first boot", firstBootWords(newest)],
 			["erased", last && [...last.earlier_erasures ?? [], ...last.erasures ?? []].map(erasureWords).join("; ")], ["locked", lockOf(machine)],
@@ -154,7 +161,7 @@ function drawNodePanel(name) {
 		return [h("div.head", {}, h("h2", {id: "panel-title"}, `${name} is not a node of this cluster`), h("button", {onclick: closePanel}, "Close"))];
 	const known = talk.nodes.get(name) || {};
 	return [h("div.head", {}, h("h2", {id: "panel-title"}, node.name), h("button", {onclick: closePanel}, "Close")),
-		pairs([["state", h(`span.${nodeLevel(node)}`, {key: nodeLevel(node)}, nodeState(node) + (node.cause ? `: ${node.cause}` : ""))],
+		pairs([["state", [drawNodeState(node), node.cause && `: ${node.cause}`]],
 			["conditions", node.conditions.map((one) => (one.interface ? `On ${one.interface}: ${one.text}` : one.text)).join(" ") || "none"],
 			["role", node.raft_role], ["host name", node.host_name || "not known"], ["address", node.address], ["service addresses", node.held_ip.join(" ") || "none"],
 			["behind", node.behind], ["boots in 10 min", node.boots], ["active transfers", node.busy], ["images", `${node.images_held} of ${node.images}`],

@@ -11,7 +11,7 @@ import {CHOICES} from "./choices.js";
 import {formFields} from "./fields.js";
 import {draftOf, drawFields, labelOf} from "./form.js";
 import {editOffer} from "./offers.js";
-import {act, lacks} from "./question.js";
+import {act, lacks, offer} from "./question.js";
 
 /** @typedef {{noun: string, plural: string, fields: Field[]}} Kind */
 
@@ -126,7 +126,7 @@ export async function editQuestion(kind, name) {
 		}
 	};
 	return {title: `${capitalised(kind.noun)} ${name}`, yes: lacks("operator") ? "" : "Save", wide: true, fields, values: version.values, body: objectForm(fields, version.values), run,
-		buttons: act("operator", "Remove…", () => removeQuestion(kind.noun, path, name, {"If-Match": version.etag}), ".apart")};
+		buttons: offer("operator", "Remove…", () => removeQuestion(kind.noun, path, name, {"If-Match": version.etag}), ".apart")};
 }
 
 /** @param {string} noun @param {string} path @param {string} name @returns {Question} */
@@ -134,7 +134,7 @@ export function removeQuestion(noun, path, name, headers = {}) {
 	/** @type {Field[]} */
 	const fields = [{name: "force", shape: "flag", label: "Force: remove it even if it is in use"}];
 	return {
-		title: `Remove ${noun} ${name}`, text: "This cannot be undone.", yes: "Remove", danger: true, fields,
+		title: `Remove ${noun} ${name}`, text: "This cannot be undone.", yes: "Remove", danger: true, isFinal: true, fields,
 		run: async ({force}) => {
 			await ask(force ? `${path}?force=true` : path, {method: "DELETE", headers, subject: path}).catch((error) => {
 				throw error.status === 412 ? new Refusal(412, {error: `Not removed: someone else has changed or removed this ${noun}. Open it again.`}) : error;

@@ -17,6 +17,7 @@ import {causeOffer} from "./offers.js";
  * @property {string | ((draft: Values) => string)} [yes] the button that confirms; without it, the dialog only informs
  * @property {boolean} [danger]
  * @property {boolean} [wide]
+ * @property {boolean} [isFinal] its success also ends the form that it was opened from
  * @property {Field[]} [fields]
  * @property {Values} [values] at first
  * @property {any} [refused] the error of an earlier attempt, which is shown at first
@@ -72,7 +73,7 @@ function closeQuestion() {
 export function guardDraft(event) {
 	if (!talk.token) {
 		event.preventDefault();
-	} else if (question.wide && !isSame(question.draft, draftOf(question.fields, question.values))) {
+	} else if (!isSame(question.draft, draftOf(question.fields, question.values))) {
 		event.preventDefault();
 		question.error = `Your input is not saved. ${question.back ? "Back" : "Close"} discards it.`;
 		draw();
@@ -120,6 +121,8 @@ async function answerQuestion(event) {
 		const result = await asked.run(valuesOf(asked.fields, asked.draft), asked.draft);
 		if (typeof result === "string") {
 			notify(result);
+			if (asked.isFinal)
+				asked.back = null;
 			if (isShown())
 				closeQuestion();
 		} else if (isShown()) {
@@ -164,14 +167,17 @@ async function loadQuestion(load, back = pendingQuestion()) {
 		openQuestion(next);
 }
 
+/** @param {string} role @param {string} text @param {string} style @param {() => void} onclick */
+const drawAction = (role, text, style, onclick) =>
+	h(`button${style}`, {key: text, type: "button", disabled: lacks(role), title: lacks(role) && `This requires the ${role} role.`, onclick}, text);
+
 /** A button that opens a question, if the token has the role.
  * @param {string} role @param {string} text @param {() => Question | Promise<Question>} load */
-export const act = (role, text, load, style = "") => h(`button${style}`, {key: text, type: "button", disabled: lacks(role), onclick: () => loadQuestion(load)}, text);
+export const act = (role, text, load, style = "") => drawAction(role, text, style, () => loadQuestion(load));
 
-/** As act(), for a remedy. If it is in a form, that form returns afterwards with its input.
+/** As act(). If it is in a form, that form returns afterwards with its input.
  * @param {string} role @param {string} text @param {() => Question | Promise<Question>} load */
-export const offer = (role, text, load) => h("button.plain", {key: text, type: "button", disabled: lacks(role),
-	onclick: () => loadQuestion(load, questionDialog().open ? question : null)}, text);
+export const offer = (role, text, load, style = ".plain") => drawAction(role, text, style, () => loadQuestion(load, questionDialog().open ? question : null));
 
 /** @param {string} role */
 export const whyNot = (role) => seen.me && lacks(role) &&

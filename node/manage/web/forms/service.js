@@ -5,7 +5,7 @@ import {drawSection} from "../base/table.js";
 import {addWork, runTask} from "../tasks/work.js";
 import {seen} from "../view.js";
 
-import {act} from "./question.js";
+import {act, lacks, whyNot} from "./question.js";
 
 const PURPOSE = "Machines load their files from these addresses, which move to another node when their owner fails.";
 
@@ -30,8 +30,8 @@ function serviceQuestion() {
 }
 
 export function drawService() {
-	const texts = seen.status.service.map(({ip, holder}) => (holder ? `${ip} on ${holder}` : ip));
+	const texts = seen.status.service.map(({ip, summary = ""}) => `${ip} ${summary}`);
 	const button = act("admin", "Set service addresses…", serviceQuestion);
-	return drawSection("Service addresses", null, button, h("p", {}, texts.join(", ") || "There are none yet."),
-		h("p.soft", {}, PURPOSE));
+	return drawSection("Service addresses", null, button, h("p", {}, texts.join("; ") || "There are none yet."),
+		h("p.soft", {}, PURPOSE), !lacks("operator") && whyNot("admin"));
 }

@@ -1,6 +1,5 @@
 /* Questions about one machine, lease or node. */
 
-import {faultsOf} from "../base/words.js";
 import {drawFields} from "../forms/form.js";
 import {nameField} from "../forms/objects.js";
 import {question} from "../forms/question.js";
@@ -49,7 +48,7 @@ export function drainQuestion(node) {
 	return {
 		title: `Drain ${node.name}`, yes: `Drain ${node.name}`, danger: true,
 		text: node.no_successor ? `No other node can take over: ${node.no_successor}. Machines may get no reply once ${node.name} stops.` :
-			`${node.rank ? "Another node takes" : "If another node serves, it takes"} over its service addresses and new machines; transfers in progress finish first. ` +
+			"Another node takes over its service addresses and new machines; transfers in progress finish first. " +
 			`It keeps its vote, except in a pair. ${afterwards}`,
 		run: async () => {
 			await ask(`/nodes/${encodeURIComponent(node.name)}/drain`, {method: "POST"});
@@ -60,7 +59,7 @@ export function drainQuestion(node) {
 
 export const undrainQuestion = (node) => ({
 	title: `Undrain ${node.name}`, yes: "Undrain",
-	text: faultsOf(node) ? `The node may not serve machines, because it has these conditions: ${faultsOf(node)}.`
+	text: node.conditions.some((one) => one.fault) ? `The node may not serve machines, because it is ${node.summary ?? node.state}.`
 		: "The node takes machines and service addresses again as soon as it can.",
 	run: async () => {
 		await ask(`/nodes/${encodeURIComponent(node.name)}/undrain`, {method: "POST"});

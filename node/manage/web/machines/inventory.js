@@ -93,13 +93,15 @@ export async function readHostRows(names) {
 	return names.flatMap((name) => found.get(name) ?? []);
 }
 
+/** @param {string} text */
+export const isMac = (text) => /^[0-9a-f]{2}(:[0-9a-f]{2})+$/i.test(text);
+
 /** @param {string} name of a host, or a MAC address @returns {Promise<MachineRow | undefined>} */
 export async function readRow(name) {
-	const isMac = /^[0-9a-f]{2}(:[0-9a-f]{2})+$/i.test(name);
 	const isNamed = (/** @type {MachineRow} */ row) => [row.name, row.mac, ...row.host?.mac ?? []].includes(name);
 	try {
-		const {rows} = await askInventory({filter: isMac ? `mac=${name}` : name});
-		return rows.find(isNamed) ?? (isMac ? rows[0] : undefined);
+		const {rows} = await askInventory({filter: isMac(name) ? `mac=${name}` : name});
+		return rows.find(isNamed) ?? (isMac(name) ? rows[0] : undefined);
 	} catch (error) {
 		if (isBadQuery(error))
 			return undefined;

@@ -1,7 +1,6 @@
 /* What the page reads from the cluster, and when. */
 
 import {readAudit} from "../audit.js";
-import {judge} from "../base/words.js";
 import {readActivity} from "../boots/graphs.js";
 import {panelOf, readStory} from "../boots/story.js";
 import {readObjects} from "../forms/objects.js";
@@ -11,7 +10,7 @@ import {isMoving, readRollouts, rollouts} from "../hosts/rollouts.js";
 import {readLeases} from "../leases.js";
 import {readMachines} from "../machines/listing.js";
 import {resumeTasks} from "../tasks/work.js";
-import {draw, nowMs, seen} from "../view.js";
+import {draw, nowMs, seen, verdict} from "../view.js";
 
 import {readList} from "./lists.js";
 import {ask, learnNodes, listen, Refusal, talk, tryNodes} from "./talk.js";
@@ -21,17 +20,27 @@ export function failed() {
 	draw();
 }
 
+/** The summary contains durations, so it is spoken only when this changes.
+ * @param {Api.Status} status */
+const statesOf = (status) => [status.health, ...status.nodes.map((node) => node.state)].join();
+
+let hasStatusFailed = false;
+
 async function readStatus() {
 	try {
 		const status = await ask("/status", {answerMs: 3000});
-		const before = seen.status && judge(seen.status).text, now = judge(status).text;
+		const isNews = !seen.status || statesOf(seen.status) !== statesOf(status);
 		Object.assign(seen, {status, statusAt: Date.now(), ahead: status.cluster_ms - Date.now()});
 		learnNodes(status);
-		document.title = `${judge(status).level === "good" ? "" : "! "}${status.cluster}`;
-		if (before !== now)
-			say(now);
+		document.title = `${verdict().level === "good" ? "" : "! "}${status.cluster}`;
+		if (isNews)
+			say(verdict().text);
+		if (hasStatusFailed)
+			readAll(true);
+		hasStatusFailed = false;
 		draw();
 	} catch {
+		hasStatusFailed = true;
 		failed();
 	}
 }
@@ -110,7 +119,7 @@ export async function readImages() {
 
 /** Read soon, and not again before so long has passed as the last time took ten times over, at most mostMs: a busy cluster is
  * not made busier. A call during a read causes another read, because that one may miss the change. An urgent call
- * does not wait. A read that the cluster did not answer is still wanted.
+ * does not wait. A read that the cluster did not answer is still wanted, and its duration says nothing about its cost.
  * @param {() => Promise<void>} read @param {number} leastMs @param {number} mostMs */
 function gentle(read, leastMs, mostMs) {
 	let timer = 0, notBefore = 0, wanted = false, isReading = false;
@@ -124,11 +133,12 @@ function gentle(read, leastMs, mostMs) {
 		if (timer || isReading)
 			return;
 		timer = setTimeout(async () => {
-			const began = Date.now();
+			let began = Date.now();
 			[timer, notBefore, wanted, isReading] = [0, began, false, true];
 			if (talk.token && !document.hidden)
 				await read().catch((error) => {
 					wanted ||= !(error instanceof Refusal) || error.status >= 500;
+					began = Date.now();
 					failed();
 				});
 			if (notBefore > 0)

@@ -5,7 +5,7 @@ import {questionDialog} from "../forms/question.js";
 import {seen} from "../view.js";
 
 import {begin} from "./reading.js";
-import {setToken, talk} from "./talk.js";
+import {setToken, talk, tokenOf} from "./talk.js";
 
 export function leave() {
 	setToken("");
@@ -15,7 +15,7 @@ export function leave() {
 /** @param {Event & {target: {elements: {token: HTMLInputElement}}}} event */
 function enterToken(event) {
 	event.preventDefault();
-	setToken(event.target.elements.token.value.trim());
+	setToken(tokenOf(event.target.elements.token.value));
 	talk.refusal = "";
 	begin();
 }
@@ -30,12 +30,10 @@ export function drawDoor(tag, keepsInput = false) {
 	const discard = h("button", {type: "button", onclick: () => questionDialog().close()}, "Discard the input");
 	return h(tag, {key: "door", onsubmit: enterToken}, [
 		h(keepsInput ? "h2" : "h1", {}, title),
-		keepsInput && h("p", {}, "Your input is kept, and returns when you have signed in."),
+		keepsInput && h("p", {}, "Your input is kept, and returns when you have signed in here."),
 		h("p.soft", {}, "An admin can create a token on a node: ", command),
-		!keepsInput &&
-			h("p.soft", {},
-				"For a link that signs you in, run: ", h("code", {}, "sudo pxectl cluster page")),
-		h("label", {}, h("span", {}, "Token"), input),
+		h("p.soft", {}, "For a link that signs you in, run: ", h("code", {}, "sudo pxectl cluster page")),
+		h("label", {}, h("span", {}, "Token or link"), input),
 		talk.refusal && h("p.bad", {role: "alert"}, talk.refusal),
 		h("div.acts", {}, h("button.main", {type: "submit"}, "Sign in"), keepsInput && discard),
 	]);

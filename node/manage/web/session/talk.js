@@ -1,7 +1,7 @@
 /* How the page talks to the cluster: with one node as long as that answers, then with the next. */
 
 import {factOf, refusalText} from "../base/messages.js";
-import {isIp6} from "../base/words.js";
+import {clock, isIp6} from "../base/words.js";
 import {askConsent} from "../forms/consent.js";
 import {addWork, forgetWorks} from "../tasks/work.js";
 import {draw} from "../view.js";
@@ -16,7 +16,7 @@ export const talk = {
 	name: "", /* its name */
 	nodes: new Map(), /* name -> {base, state: "" (not tried), "good", "refused"} */
 	lostAt: 0, /* since when nobody answers; 0: somebody does */
-	moved: null, /* {from, to, at} */
+	moved: null, /* {text, at} of the last change of `name` or `base` */
 };
 
 export class Refusal extends Error {
@@ -31,20 +31,27 @@ export class Refusal extends Error {
 		this.result = answer?.result; /* of a failed task */
 	}
 }
-class Unreachable extends Error {}
+class Unreachable extends Error {
+	message = "No node responds.";
+}
 
 /** @param {{text: string, fact?: string}[]} harms */
 export const notAccepted = (harms) => new Refusal(400, {error: ["This was not done, because you did not accept:", ...harms.map(factOf)].join("\n")});
 
-/* A token in the address is taken out of it at once: it is not to stay in the history, nor in a copied link. True: there was one. */
-export function takeToken() {
-	const given = /^#token=(.+)$/.exec(location.hash);
-	if (given) {
-		history.replaceState(null, "", location.pathname);
-		sessionStorage.setItem(TOKEN_PLACE, decodeURIComponent(given[1]).trim());
+/** The token of a sign-in link. Any other text is returned as it is.
+ * @param {string} text */
+export const tokenOf = (text) => text.replace(/^.*#token=/, "").trim();
+
+/** Takes a token out of the address at once, so that it stays neither in the history nor in a copied link. Returns true if there was one.
+ * @param {string} url that replaces the address */
+export function takeToken(url = location.pathname) {
+	const isGiven = /^#token=./.test(location.hash);
+	if (isGiven) {
+		sessionStorage.setItem(TOKEN_PLACE, tokenOf(location.hash));
+		history.replaceState(null, "", url);
 	}
 	talk.token = sessionStorage.getItem(TOKEN_PLACE) || "";
-	return given !== null;
+	return isGiven;
 }
 
 export function setToken(token) {
@@ -58,7 +65,8 @@ export function setToken(token) {
 export const sleep = (ms) => new Promise((done) => setTimeout(done, ms));
 
 function request(base, path, options, answerMs) {
-	const headers = {Authorization: `Bearer ${talk.token}`, ...options.headers};
+	/* fetch() refuses other characters, such as the ellipsis of a shortened link, as if the network had failed. */
+	const headers = {Authorization: `Bearer ${talk.token.replace(/[^ -~]/g, "?")}`, ...options.headers};
 	return fetch(`${base}/api/v1${path}`, {...options, headers, cache: "no-store", credentials: "omit", referrerPolicy: "no-referrer",
 		signal: options.signal || /** @type {any} */ (AbortSignal).timeout(answerMs)});
 }
@@ -74,11 +82,19 @@ function otherBases(base) {
 	return [...new Set(others.map((one) => one.base))];
 }
 
-/* Who answers now. That changes without us, too: when another node takes over a service address. */
-function nowWith(name) {
-	if (talk.name && name && talk.name !== name)
-		talk.moved = {from: talk.name, to: name, at: Date.now()};
-	talk.name = name;
+/** The node whose own address this is. A service address has none.
+ * @param {string} base */
+const nodeAt = (base) => [...talk.nodes].find(([, node]) => node.base === base)?.[0];
+
+/** Records which node answers. The notice says only what the browser has seen; whether a node has failed is for the cluster to say.
+ * @param {string} base @param {string} name */
+function nowWith(base, name) {
+	const at = Date.now(), address = new URL(talk.base || location.origin).hostname;
+	if (talk.name && name && base !== talk.base)
+		talk.moved = {at, text: `The connection to ${nodeAt(talk.base) ?? address} was lost at ${clock(at)}; now connected to ${name}.`};
+	else if (talk.name && name && name !== talk.name)
+		talk.moved = {at, text: `The address ${address} moved from ${talk.name} to ${name} at ${clock(at)}.`};
+	Object.assign(talk, {base, name});
 }
 
 /* Whoever notices first that the node is silent looks for another one; the others wait for that. */
@@ -93,8 +109,7 @@ function moveOn(from) {
 				if (answer.status >= 500)
 					continue;
 				const status = answer.ok ? await answer.json() : {node: ""};
-				talk.base = base;
-				nowWith(status.node);
+				nowWith(base, status.node);
 				talk.lostAt = 0;
 				return;
 			} catch {
@@ -102,7 +117,7 @@ function moveOn(from) {
 			}
 		}
 		talk.lostAt = talk.lostAt || Date.now();
-		throw new Unreachable("no node answers");
+		throw new Unreachable();
 	})().finally(() => {
 		looking = null;
 	});
@@ -160,7 +175,7 @@ export async function ask(path, options = {}) {
 			if (tries >= 3 || (isRefusal && ![503, 504].includes(error.status))) {
 				if (mayBeApplied && isRefusal && !VERDICTS.includes(error.status))
 					throw new Refusal(504, {error: "An attempt was not answered, so the change may or may not have been applied: check, then try again."});
-				throw error;
+				throw isRefusal ? error : new Unreachable();
 			}
 			mayBeApplied ||= Boolean(options.method) && (!isRefusal || error.code === CODE_UNKNOWN);
 			await (isRefusal ? sleep(AGAIN_MS) : moveOn(base));
@@ -170,7 +185,8 @@ export async function ask(path, options = {}) {
 
 /* Learn the nodes' addresses. The port is the one that this page came from. */
 export function learnNodes(status) {
-	nowWith(status.node);
+	/* The status may be a late reply from the previous address. */
+	nowWith(talk.base, nodeAt(talk.base) ?? status.node);
 	for (const node of status.nodes) {
 		const origin = `${location.protocol}//${isIp6(node.address) ? `[${node.address}]` : node.address}${location.port ? `:${location.port}` : ""}`;
 		const base = origin === location.origin ? "" : origin, known = talk.nodes.get(node.name);
