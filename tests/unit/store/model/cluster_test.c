@@ -570,7 +570,7 @@ static void test_manifests_are_judged(void **state)
 		case 7:
 			manifest.file[0].path = text("boot"), detail = "a file and a directory";
 			break;
-		case 8: manifest.file[0].path = text("a\tb"), detail = "byte 0x09"; break;
+		case 8: manifest.file[0].path = text("a\tb"), detail = "has a tab"; break;
 		case 9: manifest.file[0].sha256.len = 20, detail = "hash of 20 bytes"; break;
 		case 10: manifest.file[0].bytes = UINT64_MAX, detail = "not possible"; break;
 		case 11: manifest.version.digest.len = 31, detail = "has 31 bytes"; break;

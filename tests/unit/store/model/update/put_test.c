@@ -350,8 +350,14 @@ static void test_hosts_are_judged(void **state)
 			detail = "variable disk of host n08 is given twice";
 			break;
 		case 23: variable[1].name = text("a-b"), detail = "variable 2 of host n08"; break;
-		case 24: variable[1].value = text("a\x1b[31m"), detail = "byte 0x1b at 1"; break;
-		case 25: variable[1].value = text("a\xc3("), detail = "byte 0xc3 at 1"; break;
+		case 24:
+			variable[1].value = text("a\x1b[31m"),
+			detail = "a control character at position 2";
+			break;
+		case 25:
+			variable[1].value = text("a\xc3("),
+			detail = "a byte that is not UTF-8 at position 2";
+			break;
 		default: host.name = text("n/8"), detail = "host name has the character '/'"; break;
 		}
 		kit_expect(&kit, kit_put_host(&kit, &host), expected, detail);
