@@ -323,7 +323,7 @@ static void test_templates_are_sound_before_they_are_kept(void **state)
 		{"a\n\n{{#vars.x}}", "line 3", V(INVALID)},
 		{"{{name", "line 1", V(INVALID)},
 		{"{{vars.}}", "there is no {{vars.}}", V(INVALID)},
-		{"a\001", "0x01", V(INVALID)},
+		{"a\001", "control character at position 2", V(INVALID)},
 	};
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		for (unsigned field = 0; field < 5; field++) {
