@@ -6,7 +6,7 @@ import {guardDraft, questionDialog} from "./forms/question.js";
 import {parseView} from "./machines/list_view.js";
 import {showView} from "./machines/listing.js";
 import {begin, readAllAgain, soon} from "./session/reading.js";
-import {takeToken} from "./session/talk.js";
+import {takeToken, talk} from "./session/talk.js";
 import {draw, seen, tabHash, TABS} from "./view.js";
 
 /* The history entry of a panel remembers the tab behind it, so that a reload and Back restore that tab too. */
@@ -33,10 +33,14 @@ addEventListener("resize", draw);
 addEventListener("hashchange", (event) => {
 	/* A reload would discard the input of a form. */
 	const hasForm = questionDialog().open;
-	if (hasForm && takeToken(event.oldURL))
+	if (hasForm && takeToken(event.oldURL)) {
 		begin();
-	else if (takeToken())
+	} else if (takeToken()) {
+		/* If this document used a bad token, it would discard it, and the new one could not show the refusal. */
+		talk.token = "";
 		location.reload();
+		return;
+	}
 	followTab();
 	draw();
 	readStory();
