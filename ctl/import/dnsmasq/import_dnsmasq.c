@@ -236,6 +236,10 @@ static void on_user(struct dnsmasq *dn, const struct dnsmasq_line *line)
 
 static const struct dnsmasq_directive directives[] = {
 	{"interface", on_interface, .pass = PASS_SERVER},
+	{"except-interface", dnsmasq_on_unserved, .pass = PASS_REST, .family = FOR_BOTH},
+	{"no-dhcp-interface", dnsmasq_on_unserved, .pass = PASS_REST, .family = FOR_BOTH},
+	{"no-dhcpv4-interface", dnsmasq_on_unserved, .pass = PASS_REST, .family = FOR_BOTH},
+	{"no-dhcpv6-interface", dnsmasq_on_unserved, .pass = PASS_REST, .family = FOR_BOTH},
 	{"listen-address", on_listen_address, .pass = PASS_SERVER},
 	{"port", on_port, .pass = PASS_SERVER},
 	{"tftp-root", on_tftp_root, .pass = PASS_SERVER},
@@ -305,9 +309,9 @@ static const char dns_keys[] =
 
 static const char server_keys[] =
 	" bind-dynamic bind-interfaces conntrack dhcp-lease-max"
-	" dhcp-scriptuser enable-dbus enable-ubus except-interface group keep-in-foreground"
+	" dhcp-scriptuser enable-dbus enable-ubus group keep-in-foreground"
 	" leasefile-ro log-async log-debug log-dhcp log-facility no-daemon"
-	" no-dhcp-interface no-dhcpv4-interface no-dhcpv6-interface pid-file quiet-dhcp"
+	" pid-file quiet-dhcp"
 	" quiet-dhcp6 quiet-ra quiet-tftp script-arp script-on-renewal tftp-max ";
 
 static const struct dnsmasq_directive *directive_of(struct import *im, const char *key)

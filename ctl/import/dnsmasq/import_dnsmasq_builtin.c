@@ -66,6 +66,36 @@ struct old_cond *dnsmasq_interface_cond(struct dnsmasq *dn, const char *name, bo
 	return cond;
 }
 
+static void report_unserved(struct dnsmasq *dn, const struct dnsmasq_line *line, const char *name)
+{
+	const struct old_scope *first = dn->old->first[OLD_SUBNET];
+	bool is_certain = false, is_possible = false;
+
+	for (const struct old_scope *at = first; at != NULL; at = at->next) {
+		const char *interface = dn->interfaces != NULL ? interface_of(dn, at) : NULL;
+
+		is_certain |= interface != NULL && strcmp(interface, name) == 0;
+		is_possible |= interface == NULL && first->next != NULL;
+	}
+	if (is_certain)
+		dnsmasq_left_out(dn, line,
+			"dnsmasq gave no leases on %s, but a range is for that interface. Remove the range, and import again",
+			name);
+	else if (is_possible)
+		dnsmasq_note(dn, line,
+			"dnsmasq gave no leases on %s; remove the pool of that network, if there is one",
+			name);
+}
+
+void dnsmasq_on_unserved(struct dnsmasq *dn, const struct dnsmasq_line *line)
+{
+	if (strstr(line->key, dn->old->is_ip6 ? "v4" : "v6") != NULL)
+		return;
+	for (size_t i = 0; i < line->count; i++)
+		if (strcmp(line->words[i], "lo") != 0)
+			report_unserved(dn, line, line->words[i]);
+}
+
 static bool may_be_interface(const struct dnsmasq *dn, const char *tag)
 {
 	const struct old_names *at = dn->interfaces;

@@ -572,6 +572,12 @@ static void a_tag_that_the_server_sets_itself_is_converted_or_reported(void **st
 			PLAIN "interface=eth0\nlisten-address=10.0.1.1\n" FIRST("")
 				SECOND("") "dhcp-option=tag:eth0,40,a",
 			.report = "'eth0' is the name of an interface"},
+		{import_dnsmasq,
+			TWO "no-dhcp-interface=eth1\n" FIRST("tag:eth0,") SECOND("tag:eth1,"),
+			.report = "a range is for that interface"},
+		{import_dnsmasq, TWO "except-interface=eth1\n" FIRST("") SECOND("tag:eth1,"),
+			.report = "a range is for that interface"},
+		{import_dnsmasq, TWO "no-dhcp-interface=eth1\n" FIRST("tag:eth0,"), .report = NULL},
 		{import_dnsmasq, TWO FIRST("tag:!eth0,"), .report = "tag:!eth0"},
 		{import_dnsmasq, TWO FIRST("tag:eth0,") "dhcp-range=tag:eth1,10.0.0.200,10.0.0.209",
 			.report = "interfaces eth0 and eth1"},
