@@ -83,6 +83,20 @@ if(PXE_SANITIZE)
   target_link_options(pxe_flags INTERFACE -fsanitize=${PXE_SANITIZE})
 endif()
 
+# A script as bytes: DIR/first-boot.sh becomes the array first_boot_bytes in "DIR/first_boot_bytes.h".
+function(pxe_embed script)
+  set(path ${CMAKE_CURRENT_SOURCE_DIR}/${script})
+  file(RELATIVE_PATH relative ${PROJECT_SOURCE_DIR} ${path})
+  get_filename_component(directory ${relative} DIRECTORY)
+  get_filename_component(name ${script} NAME_WE)
+  string(MAKE_C_IDENTIFIER ${name}_bytes array)
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${path})
+  file(READ ${path} bytes HEX)
+  string(REGEX REPLACE "(..)" "0x\\1," bytes ${bytes})
+  file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/gen/${directory}/${array}.h
+    CONTENT "static const unsigned char ${array}[] = {${bytes}0};\n")
+endfunction()
+
 # pxe_library(NAME LIBS...): every .c file in and below the folders named by DIRS, and their counterparts in compat/.
 function(pxe_library name)
   cmake_parse_arguments(arg "" "" "DIRS;LIBS" ${ARGN})

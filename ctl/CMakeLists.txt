@@ -5,6 +5,8 @@ if(sources)
   add_library(pxe_ctl STATIC ${sources})
   target_link_libraries(pxe_ctl PRIVATE pxe_flags PUBLIC pxe_boot pxe_plan pxe_msg pxe_cred pxe_wire pxe_template pxe_rule pxe_value pxe_filter pxe_patch pxe_finding pxe_host pxe_download PkgConfig::ZMQ PkgConfig::GNUTLS
     PkgConfig::CURL PkgConfig::ARCHIVE PkgConfig::UDFREAD PkgConfig::ZLIB PkgConfig::ZSTD Threads::Threads)
+  pxe_embed(image/root/root-client.sh)
+  target_include_directories(pxe_ctl PRIVATE ${PROJECT_BINARY_DIR}/gen)
 endif()
 if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/pxectl.c)
   add_executable(pxectl pxectl.c)

@@ -21,16 +21,8 @@ target_sources(pxe_node PRIVATE ${page_header})
 add_custom_target(generated_headers DEPENDS ${page_header} pxe_pb)
 target_include_directories(pxe_node PRIVATE ${PROJECT_BINARY_DIR}/gen)
 
-# The scripts of an installed system, as bytes: "node/boot/installed/first_boot_bytes.h" and "move_seed_bytes.h".
-foreach(script first-boot move-seed)
-  set(path ${CMAKE_CURRENT_SOURCE_DIR}/boot/installed/${script}.sh)
-  string(MAKE_C_IDENTIFIER ${script}_bytes array)
-  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${path})
-  file(READ ${path} bytes HEX)
-  string(REGEX REPLACE "(..)" "0x\\1," bytes ${bytes})
-  file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/gen/node/boot/installed/${array}.h
-    CONTENT "static const unsigned char ${array}[] = {${bytes}0};\n")
-endforeach()
+pxe_embed(boot/installed/first-boot.sh)
+pxe_embed(boot/installed/move-seed.sh)
 # For the hosts that earlier releases have installed.
 install(PROGRAMS boot/installed/move-seed.sh DESTINATION share/pxecluster)
 

@@ -7,8 +7,10 @@
 #include "ctl/object/objects.h"
 #include "ctl/system/recipe_profile.h"
 #include "proto/base/array.h"
+#include "proto/base/file.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
+#include "proto/base/text.h"
 #include "proto/diag/codes/object.h"
 #include "proto/diag/codes/security.h"
 #include "proto/diag/codes/variable.h"
@@ -24,16 +26,10 @@
 #define SECRET_BYTES_MAX 4096
 #define SECRET_FILE_MAX  65536 /* a file with CR LF is larger than its value */
 
-static void wipe(char *text)
-{
-	sodium_memzero(text, strlen(text));
-	free(text);
-}
-
 /* ---- the value */
 
 /* Asks twice, which also notices a pasted text of several lines. */
-static int ask_value(const struct ctl *ctl, char **ret_value)
+static int ask_value(const struct ctl *ctl, Pxe__SecretSet *set)
 {
 	char line[SECRET_BYTES_MAX + 2] = "", again[SECRET_BYTES_MAX + 2] = "";
 	FILE *terminal = isatty(STDIN_FILENO) ? fopen("/dev/tty", "r+e") : NULL;
@@ -52,35 +48,48 @@ static int ask_value(const struct ctl *ctl, char **ret_value)
 			"the two entries differ, and nothing was set; for a text of several lines, "
 			"give --file FILE");
 	else
-		*ret_value = mem_strdup(line);
+		set->value = (ProtobufCBinaryData){strlen(line), (uint8_t *)mem_strdup(line)};
 	sodium_memzero(line, sizeof line);
 	sodium_memzero(again, sizeof again);
 	return result;
 }
 
-static int read_value(const struct ctl *ctl, const char *path, char **ret_value)
+/* Text is normalised, and anything else stays as it is. A random key may begin like UTF-16, but has no zero there. */
+static int read_value(const struct ctl *ctl, const char *path, Pxe__SecretSet *set)
 {
-	char why[200];
-	size_t bytes;
-	int err = text_file_read(path, SECRET_FILE_MAX, ret_value, &bytes, why, sizeof why);
+	char why[200], *data, *text = NULL;
+	size_t bytes, text_bytes = 0;
+	const int err = file_read(path, SECRET_FILE_MAX, &data, &bytes);
 
-	if (err == 0)
-		return CTL_OK;
 	if (err == -EFBIG)
 		return ctl_fail(
 			ctl, CTL_USAGE, "the secret has more than %d bytes", SECRET_BYTES_MAX);
-	if (err == -EILSEQ)
-		return ctl_fail(ctl, CTL_USAGE,
-			"the secret must be text: save UTF-16 as UTF-8, and encode binary data as base64");
-	return ctl_fail_read(ctl, path, -err);
+	if (err != 0)
+		return ctl_fail_read(ctl, path, -err);
+	set->value = (ProtobufCBinaryData){bytes, (uint8_t *)data};
+	if (bytes > 6 && ((memcmp(data, "\xff\xfe", 2) == 0 && data[3] == 0) ||
+				 (memcmp(data, "\xfe\xff", 2) == 0 && data[2] == 0)))
+		return ctl_fail(ctl, CTL_USAGE, "the secret is UTF-16: save it as UTF-8");
+	set->binary = text_file_decode(mem_dup(data, bytes + 1), bytes, &text, &text_bytes, why,
+			      sizeof why) != 0 ||
+		      !text_is_plain(text, text_bytes);
+	if (!set->binary) {
+		sodium_memzero(data, bytes);
+		memcpy(data, text, set->value.len = text_bytes);
+		while (set->value.len > 0 && data[set->value.len - 1] == '\n')
+			data[--set->value.len] = '\0';
+	}
+	if (text != NULL)
+		sodium_memzero(text, text_bytes);
+	free(text);
+	return CTL_OK;
 }
 
 /* Never from an argument, which every user of the machine can read. Final line breaks are removed,
  * as by the shell's $(...). */
-static int get_value(const struct ctl *ctl, const struct invocation *in, char **ret_value)
+static int get_value(const struct ctl *ctl, const struct invocation *in, Pxe__SecretSet *set)
 {
 	const char *path = command_text(in, "file");
-	int result;
 
 	if (in->arg_count > 1 && strcmp(in->args[1], "-") != 0)
 		return ctl_fail(ctl, CTL_USAGE,
@@ -90,12 +99,7 @@ static int get_value(const struct ctl *ctl, const struct invocation *in, char **
 		return ctl_fail(ctl, CTL_USAGE, "give either --file or -");
 	if (in->arg_count > 1)
 		path = "-";
-	result = path != NULL ? read_value(ctl, path, ret_value) : ask_value(ctl, ret_value);
-	if (result != CTL_OK || *ret_value == NULL)
-		return result;
-	for (size_t bytes = strlen(*ret_value); bytes > 0 && (*ret_value)[bytes - 1] == '\n';)
-		(*ret_value)[--bytes] = '\0';
-	return CTL_OK;
+	return path != NULL ? read_value(ctl, path, set) : ask_value(ctl, set);
 }
 
 /* ---- commands */
@@ -133,20 +137,28 @@ static int send_change(struct ctl *ctl, const Pxe__SecretSet *set)
 static int cmd_secret_set(struct ctl *ctl, const struct invocation *in)
 {
 	Pxe__SecretSet set = PXE__SECRET_SET__INIT;
-	char *value = NULL;
 	int result = name_secret(ctl, in, &set);
 
 	if (result == CTL_OK)
-		result = get_value(ctl, in, &value);
+		result = get_value(ctl, in, &set);
+	char *value = (char *)set.value.data;
+
 	if (value == NULL)
 		return result;
-	recipe_warn_of_password(ctl, set.name, value);
-	if (password_hash_is_damaged(set.name, value))
-		ctl_warn(ctl, warning_kind_name(WARNING_PASSWORD_HASH_INVALID),
-			CODE(password_hash_invalid), PASSWORD_HASH_PROBLEM);
-	set.value = (ProtobufCBinaryData){strlen(value), (uint8_t *)value};
-	result = send_change(ctl, &set);
-	wipe(value);
+	if (result == CTL_OK && !set.binary) {
+		recipe_warn_of_password(ctl, set.name, value);
+		if (password_hash_is_damaged(set.name, value))
+			ctl_warn(ctl, warning_kind_name(WARNING_PASSWORD_HASH_INVALID),
+				CODE(password_hash_invalid), PASSWORD_HASH_PROBLEM);
+	}
+	if (result == CTL_OK)
+		result = send_change(ctl, &set);
+	if (result == CTL_OK && set.binary)
+		ctl_note(ctl,
+			"it is not UTF-8 text, so its %zu bytes are stored unchanged, and can only be a whole file of diskless machines",
+			set.value.len);
+	sodium_memzero(value, set.value.len);
+	free(value);
 	return result;
 }
 
@@ -236,9 +248,9 @@ const struct command secret_commands[] = {
 	{"secret", "list", "", 0, 0, "list secrets and the profiles that use them, without values",
 		NULL, NULL, NO_OPTIONS, cmd_secret_list},
 	{"secret", "set", "NAME [-]", 1, 2, "set a value that templates use as {{secret.NAME}}",
-		"Asks for the value without showing it; - reads it from standard input. The value is "
-		"text of at most 4096 bytes. Final line breaks and a byte order mark are removed, and "
-		"CR LF becomes LF. No command shows the value again, and only an encrypted backup restores it on other nodes.",
+		"Asks for the value without showing it; - reads it from standard input. The value has "
+		"at most 4096 bytes. In text, final line breaks and a byte order mark are removed, and "
+		"CR LF becomes LF. Other data, such as a MUNGE key, is stored unchanged. No command shows the value again, and only an encrypted backup restores it on other nodes.",
 		"  mkpasswd | pxectl secret set root_hash -\n"
 		"  pxectl secret set join_token --for n07 --file ./n07.token",
 		OPTIONS(set_options), cmd_secret_set},

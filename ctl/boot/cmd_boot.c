@@ -552,7 +552,7 @@ static const struct command_option explain_options[] = {
 	{"user-class", "TEXT", false, "assume this user class"},
 	{"render", "NAME", false,
 		"print only this file, as the machine would receive it: a template of its "
-		"profile, boot.ipxe, grub.cfg, pxelinux.cfg or extlinux.conf"},
+		"profile, boot.ipxe, grub.cfg, pxelinux.cfg or extlinux.conf. An absolute path is a file of a diskless machine, and / lists them"},
 	{"uuid", "UUID", false, "the machine's UUID"},
 	{"subnet", "NAME", false,
 		"assume that the machine is on the link of this subnet (default: where it was last seen)"},

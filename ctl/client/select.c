@@ -157,6 +157,21 @@ int select_objects(struct ctl *ctl, Pxe__ObjectKind kind, const char *const *wor
 		       : select_list(ctl, kind, words, word_count, ret_list);
 }
 
+int select_resolved(struct ctl *ctl, const char *const *words, size_t word_count,
+	const Pxe__ObjectList **ret_list)
+{
+	struct request request;
+
+	request_init(&request, KIND(HOST), USE(LIST), words, word_count);
+	request.query.locks = request.query.next_boots = false;
+	request.query.host_view = PXE__HOST_VIEW__HOST_VIEW_RESOLVED;
+	request.query.brief = true;
+	const int result = run(ctl, &request);
+
+	*ret_list = request.list;
+	return result;
+}
+
 bool select_try_machines(struct ctl *ctl, const char *word, const Pxe__ObjectList **ret_machines)
 {
 	struct request request;

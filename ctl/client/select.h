@@ -40,6 +40,9 @@ int select_objects(struct ctl *ctl, Pxe__ObjectKind kind, const char *const *wor
 /* Returns true for no word, and for one name, address or shell pattern. These may also mean machines that are
  * not hosts, and hosts that do not exist yet. */
 bool select_is_pattern(const char *const *words, size_t word_count);
+/* Like select_list(), for ObjectList.resolved_hosts, without variables and hardware. */
+int select_resolved(struct ctl *ctl, const char *const *words, size_t word_count,
+	const Pxe__ObjectList **ret_list);
 /* The machines that one word identifies. False if there is none, or the request fails; prints nothing. */
 bool select_try_machines(struct ctl *ctl, const char *word, const Pxe__ObjectList **ret_machines);
 /* The machines that match a group's rules without being hosts. */

@@ -84,7 +84,7 @@ static int add_urls(struct ctl *ctl, const struct invocation *in)
 static int add_named(struct ctl *ctl, const struct invocation *in)
 {
 	static const char *const of_urls[] = {
-		"checksum", "sha256", "only", "as-file", "keep-iso", "detect"};
+		"checksum", "sha256", "only", "as-file", "keep-iso", "detect", "files"};
 	struct named named;
 
 	for (size_t i = 0; i < ARRAY_COUNT(of_urls); i++)
@@ -129,6 +129,7 @@ static const struct command_option image_add_options[] = {
 	{"disk", NULL, false, "a raw or qcow2 disk image, for pxectl profile add --disk-image"},
 	{"detect", NULL, false,
 		"imply --disk for a disk image, and --keep-iso for an ISO that no recipe recognises"},
+	FILES_OPTION,
 	NAMED_MIRROR_OPTION,
 	PUBLISH_OPTION,
 };

@@ -5,6 +5,7 @@
 #include "ctl/image/download/fetch_proxy.h"
 #include "ctl/image/media/disc_whole.h"
 #include "ctl/image/media/image_hash.h"
+#include "ctl/image/root/files_image.h"
 #include "ctl/image/root/root_facts.h"
 #include "ctl/image/root/root_image.h"
 #include "ctl/image/transfer/disk_image.h"
@@ -130,11 +131,35 @@ static bool has_directory(const char *const *paths, size_t count)
 	return false;
 }
 
+static int push_files(struct ctl *ctl, const struct invocation *in, const char *path)
+{
+	static const char *const others[] = {"only", "as-file", "keep-iso", "disk", "root"};
+	bool is_alone = in->arg_count == 2;
+	struct root_image image;
+
+	for (size_t i = 0; i < ARRAY_COUNT(others); i++)
+		is_alone &= !command_flag(in, others[i]);
+	if (!is_alone)
+		return ctl_fail(ctl, CTL_USAGE,
+			"an image of files (--files) comes from one whole directory or tar archive: remove the other sources and options");
+	int result = files_image_make(ctl, path, &image);
+
+	if (result == CTL_OK)
+		result = image_push_list(
+			ctl, in->args[0], image.files, image.file_count, NULL, NULL);
+	root_image_fini(&image);
+	return result;
+}
+
 int cmd_push_paths(
 	struct ctl *ctl, const struct invocation *in, const char *const *paths, bool are_downloads)
 {
 	struct image_live live = {.tries = 0};
+	bool is_files = command_flag(in, "files");
+	const int failure = files_image_is_implied(ctl, in->args[0], paths[0], &is_files);
 
+	if (failure != CTL_OK || is_files)
+		return failure != CTL_OK ? failure : push_files(ctl, in, paths[0]);
 	if (command_flag(in, "disk") || !has_directory(paths, in->arg_count - 1))
 		return push_sources(ctl, in, paths, are_downloads, NULL);
 	for (;;) {
@@ -241,6 +266,8 @@ static int cmd_image_push(struct ctl *ctl, const struct invocation *in)
 	}
 	bool is_root = command_flag(in, "root");
 
+	if (result == CTL_OK && command_flag(in, "files"))
+		return push_files(ctl, in, in->args[1]);
 	if (result == CTL_OK && in->arg_count == 2 && !command_flag(in, "disk"))
 		result = root_facts_must_pack(ctl, in->args[0], in->args[1], &is_root);
 	if (result == CTL_OK && is_root && !command_flag(in, "root"))
@@ -266,6 +293,7 @@ static const struct command_option push_options[] = {
 	{"detect", NULL, false,
 		"imply --disk for a disk image, and --keep-iso for an ISO that no recipe recognises"},
 	{"root", NULL, false, "a root file system for diskless machines, packed into one file"},
+	FILES_OPTION,
 	{"kernel", "PATH", false,
 		"with --root: use this kernel from the file system, not the newest"},
 	{"initrd", "PATH", false, "with --root: use this initrd from the file system"},

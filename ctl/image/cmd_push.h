@@ -14,4 +14,10 @@ int cmd_push_paths(
 void cmd_push_note_verified(
 	const struct ctl *ctl, const char *path, const struct checksum *checksum);
 
+#define FILES_OPTION                                                                                                           \
+	{                                                                                                                      \
+		"files", NULL, false,                                                                                          \
+			"files and templates for diskless machines, with their modes, owners and links; later pushes imply it" \
+	}
+
 #endif

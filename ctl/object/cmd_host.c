@@ -4,8 +4,12 @@
 #include "ctl/client/select.h"
 #include "ctl/object/edit_name.h"
 #include "ctl/object/objects.h"
+#include "proto/base/strbuf.h"
+#include "proto/base/text.h"
+#include "proto/msg/msg_ip.h"
 #include "proto/value/edit_message.h"
 
+#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -20,6 +24,61 @@ static int cmd_host_list(struct ctl *ctl, const struct invocation *in)
 	const int result = select_list(ctl, KIND(HOST), in->args, in->arg_count, &hosts);
 
 	return result != CTL_OK ? result : objects_print_list(ctl, in, hosts);
+}
+
+/* ---- known-hosts */
+
+#define KEYLESS_NAMED 3
+
+/* Names that ssh accepts for the host: those in DNS, their short forms, and the reservations. */
+static void print_known_host(FILE *out, const Pxe__ResolvedHost *host)
+{
+	const size_t own_bytes = strlen(host->hostname);
+
+	for (const char *at = host->hostname; *at != '\0'; at++)
+		fputc(tolower((unsigned char)*at), out);
+	for (size_t i = 0; i < host->n_addresses; i++) {
+		const Pxe__HostAddress *address = host->addresses[i];
+		const size_t bytes = strcspn(address->name, ".");
+
+		if (bytes > 0 && (bytes != own_bytes ||
+					 strncasecmp(address->name, host->hostname, bytes) != 0))
+			fprintf(out, ",%.*s", (int)bytes, address->name);
+		if (address->name[bytes] != '\0' && strcasecmp(address->name, host->hostname) != 0)
+			fprintf(out, ",%s", address->name);
+		if (address->reserved)
+			fprintf(out, ",%s", TEXT_IP(msg_ip_get(address->ip)));
+	}
+	fprintf(out, " %s\n", host->ssh_host_key);
+}
+
+static int cmd_host_known_hosts(struct ctl *ctl, const struct invocation *in)
+{
+	const Pxe__ObjectList *list;
+	const int result = in->arg_count > 0
+				   ? select_resolved(ctl, in->args, in->arg_count, &list)
+				   : select_resolved(ctl, (const char *[]){"*"}, 1, &list);
+	char names[256];
+	struct strbuf keyless = strbuf_over(names, sizeof names);
+	size_t count = 0;
+
+	if (result != CTL_OK || ctl->format == CTL_JSON)
+		return result != CTL_OK ? result : ctl_print_json(ctl, &list->base);
+	if (list->n_resolved_hosts == 0)
+		return ctl_fail(ctl, CTL_NOT_FOUND, "no host matches; see: pxectl host list");
+	for (size_t i = 0; i < list->n_resolved_hosts; i++) {
+		const Pxe__ResolvedHost *host = list->resolved_hosts[i];
+
+		if (host->ssh_host_key[0] != '\0')
+			print_known_host(ctl->out, host);
+		else if (++count <= KEYLESS_NAMED)
+			strbuf_printf(&keyless, "%s%s", count > 1 ? ", " : "", host->name);
+	}
+	if (count < list->n_resolved_hosts)
+		return CTL_OK;
+	return ctl_fail(ctl, CTL_NOT_FOUND,
+		"the cluster has no key for %s%s. That needs a usual profile with --root, whose tree has systemd, and curl or perl",
+		names, count > KEYLESS_NAMED ? " and the others" : "");
 }
 
 /* ---- rename */
@@ -80,7 +139,7 @@ const struct command host_commands[] = {
 		" A DNS name, an address or a serial number also finds its host, but the name that a machine sends by DHCP needs dhcp_name=."
 		" Conditions narrow the selection, and all of them must hold: KEY=VALUE, KEY=A,B for either "
 		"value, or KEY!=VALUE. A fact that is not known satisfies only KEY=none.\n\n"
-		"The keys are group, profile, phase, locked, subnet, name, dhcp_name, mac, ip, uuid, bmc, arch and booted, "
+		"The keys are group, profile, phase, system, locked, subnet, name, dhcp_name, mac, ip, uuid, bmc, arch and booted, "
 		"and for the hardware serial, vendor, model, cpu, firmware, switch, switch_port, disk_type, "
 		"cpu_sockets, cpu_threads, memory_gib, disks and nics. Texts may be patterns, and numbers "
 		"intervals such as 64..128. text=WORD finds a part of any name, address or serial number.",
@@ -88,6 +147,12 @@ const struct command host_commands[] = {
 		"  pxectl host list @rack7 phase=failed,stalled\n"
 		"  pxectl host list 'model=*R640' memory_gib=256.. locked=no",
 		NO_OPTIONS, cmd_host_list},
+	{"host", "known-hosts", "[PATTERN ...]", 0, COMMAND_ARGS_MAX,
+		"print the SSH host keys of diskless hosts",
+		SELECT_LIST_HELP
+		" The output has the format of ssh's known_hosts. It omits the hosts whose usual profile is not a root file system.",
+		"  pxectl host known-hosts @compute >> ~/.ssh/known_hosts", NO_OPTIONS,
+		cmd_host_known_hosts},
 	{"host", "rename", "NAME NEWNAME", 2, 2, "rename a host",
 		"The host keeps its settings, address and lease, a one-time boot or running "
 		"installation, and its power login. Its DNS name changes too, unless it has a "

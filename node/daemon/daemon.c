@@ -171,6 +171,7 @@ int daemon_run(struct daemon *daemon)
 	log_info("stopped");
 	/* First of all: the loop runs while the parts are closed, and no timer may find a closed part. */
 	uv_timer_stop(&daemon->tick);
+	uv_timer_stop(&daemon->vault_soon);
 	daemon_watch_stop(daemon);
 	daemon_stop_fini(daemon);
 	daemon_stop_watch_reads();

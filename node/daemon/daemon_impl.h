@@ -108,7 +108,7 @@ struct daemon {
 	struct daemon_gather gather;
 	struct daemon_watch watch;
 	uv_signal_t term, interrupt, release_dhcp;
-	uv_timer_t tick, stop_look;
+	uv_timer_t tick, stop_look, vault_soon;
 	bool stopping;
 	uint64_t stop_since_ms; /* loop time */
 	uint64_t stop_blocks;   /* of TFTP, sent by the last look */
@@ -208,6 +208,8 @@ bool daemon_is_witness(const struct daemon *daemon);
 
 void daemon_vault_open(struct daemon *daemon);
 void daemon_vault_tick(struct daemon *daemon);
+/* Ticks after the current command, so that a new profile does not wait a second for its key. */
+void daemon_vault_tick_soon(struct daemon *daemon);
 
 /* daemon_move.c */
 void daemon_move_tick(struct daemon *daemon, const struct replica_view *view);

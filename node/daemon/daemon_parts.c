@@ -112,6 +112,7 @@ static int open_images(struct daemon *daemon)
 		.observed = daemon->observed,
 		.steer = daemon->steer,
 		.events = daemon->events,
+		.vault = daemon->vault,
 		.neighbour = address_netlink_neighbour};
 
 	daemon->requests = request_context_new(&requests);
@@ -324,6 +325,7 @@ static int open_admin(struct daemon *daemon)
 		.lists = {version_list_has, daemon->blobs,
 			content_source_inspector(daemon->content), version_list_suggest},
 		.timelines = daemon->timelines,
+		.requests = daemon->requests,
 		.vault = daemon->vault,
 		.dns = daemon->dns,
 		.dns_hosts = daemon->dns_hosts,

@@ -56,6 +56,8 @@ static void on_record(void *ctx, const uint8_t *key, size_t key_bytes)
 
 	if (daemon->vault != NULL)
 		vault_on_record(daemon->vault, key, key_bytes);
+	if (daemon->dhcp != NULL && key_bytes > 0 && key[0] == RECORD_PROFILE)
+		daemon_vault_tick_soon(daemon);
 	if (daemon->machines != NULL)
 		machines_on_record(daemon->machines);
 	if (daemon->puller != NULL)

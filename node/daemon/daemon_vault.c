@@ -22,6 +22,8 @@ void daemon_vault_open(struct daemon *daemon)
 		.model = model_of};
 
 	daemon->vault = vault_new(&config);
+	uv_timer_init(&daemon->loop, &daemon->vault_soon);
+	daemon->vault_soon.data = daemon;
 }
 
 static void on_done(void *ctx, enum replica_outcome outcome, const struct model_result *result)
@@ -66,4 +68,15 @@ void daemon_vault_tick(struct daemon *daemon)
 	daemon->vault_busy =
 		replica_propose(daemon->replica, command, 0, on_done, daemon) == REPLICA_APPLIED;
 	pxe__command__free_unpacked(command, NULL);
+}
+
+static void on_soon(uv_timer_t *timer)
+{
+	daemon_vault_tick(timer->data);
+}
+
+void daemon_vault_tick_soon(struct daemon *daemon)
+{
+	if (!daemon->stopping)
+		uv_timer_start(&daemon->vault_soon, on_soon, 0, 0);
 }

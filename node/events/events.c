@@ -234,6 +234,11 @@ static void deliver(struct events *events, struct event *event, uint64_t now_ms)
 	const Pxe__EventKind kind = event->kind;
 	const uint32_t took_ms = event->took_ms;
 
+	if (event->is_routine) {
+		if (events->config.on_own != NULL)
+			events->config.on_own(events->config.ctx, event, NULL);
+		return;
+	}
 	if (events->config.annotate != NULL)
 		events->config.annotate(events->config.ctx, event);
 	if (event->at_once) {

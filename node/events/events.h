@@ -54,6 +54,10 @@ struct event {
 	ipaddr link_ip;
 	ipaddr arrival_ip;    /* for Machine.link_ip; 0: the request does not show its link */
 	struct traits traits; /* for Machine.traits */
+	/* SYSTEM_REPORT, for Machine.system. A routine one only renews that record, and goes only to on_own. */
+	uint8_t system_state;
+	bool is_routine;
+	uint64_t revision;
 	/* The boot whose ticket the request presented. With `failed`, the event ends that boot. Not sent
 	 * to other nodes. */
 	struct boot_ticket ticket;
@@ -83,7 +87,7 @@ struct events_config {
 	void (*broadcast)(void *ctx, const Pxe__Event *event); /* to the other nodes; may be NULL */
 	/* May edit an event of this node before it is delivered. Loop thread; may be NULL. */
 	void (*annotate)(void *ctx, struct event *event);
-	/* This node's own, with all that was posted; before the watchers. It may post. May be NULL.
+	/* This node's own, with all that was posted; before the watchers. It may post. May be NULL. `event` is NULL for a routine one.
 	 */
 	void (*on_own)(void *ctx, const struct event *posted, const Pxe__Event *event);
 };

@@ -430,3 +430,13 @@ char *text_size_format(uint64_t bytes, char buffer[TEXT_SIZE_BYTES])
 		snprintf(buffer, TEXT_SIZE_BYTES, "%u %s", whole, units[unit]);
 	return buffer;
 }
+
+bool text_is_plain(const char *text, size_t bytes)
+{
+	unsigned line, column;
+	bool is_plain = strlen(text) == bytes && text_is_utf8(text, &line, &column);
+
+	for (const char *at = text; is_plain && *at != '\0'; at += text_utf8_bytes(at))
+		is_plain = *at == '\n' || *at == '\t' || !text_is_control(at);
+	return is_plain;
+}

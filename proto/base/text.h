@@ -72,6 +72,8 @@ size_t text_utf8_bytes(const char *text);
 TEXT_CHECK bool text_is_utf8(const char *text, unsigned *ret_line, unsigned *ret_column);
 /* Is the UTF-8 character at `text` a control (U+0000-1F, 7F, 80-9F)? Terminals obey these. */
 bool text_is_control(const char *text);
+/* Is it UTF-8 without other control characters than line feeds and tabs? A NUL must follow the bytes. */
+bool text_is_plain(const char *text, size_t bytes);
 
 /* "8-4-4-4-12" digits, bytes in the order written. */
 TEXT_CHECK int text_uuid_parse(const char *text, uint8_t ret_uuid[16]);

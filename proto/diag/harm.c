@@ -17,6 +17,7 @@ static const char *const harms[] = {
 	"dns_missing",
 	"drivers_removed",
 	"erasing_profile",
+	"files_unusable",
 	"first_boot_invalid",
 	"foreign_server",
 	"gateway_reserved",

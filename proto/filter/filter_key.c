@@ -20,6 +20,7 @@ static const struct filter_key_info keys[FILTER_KEYS] = {
 	[FILTER_GROUP] = {"group", FILTER_TYPE_OBJECT, true},
 	[FILTER_PROFILE] = {"profile", FILTER_TYPE_OBJECT, true},
 	[FILTER_PHASE] = {"phase", FILTER_TYPE_WORD, true},
+	[FILTER_SYSTEM] = {"system", FILTER_TYPE_WORD, true},
 	[FILTER_LOCKED] = {"locked", FILTER_TYPE_WORD, true},
 	[FILTER_SUBNET] = {"subnet", FILTER_TYPE_OBJECT, false},
 	[FILTER_ARCH] = {"arch", FILTER_TYPE_PATTERN, false},
@@ -73,7 +74,10 @@ bool filter_key_parse(const char *name, enum filter_key *ret_key, struct filter_
 
 size_t filter_key_words(enum filter_key key, const char *ret_words[FILTER_WORDS_MAX])
 {
-	static const char *const words[FILTER_KEYS][6] = {
+	static const char *const words[FILTER_KEYS][8] = {
+		/* In the order of enum SystemState. */
+		[FILTER_SYSTEM] = {"none", "current", "old-root", "failed", "down", "behind",
+			"starting"},
 		[FILTER_KIND] = {"host", "unknown"},
 		[FILTER_LOCKED] = {"yes", "no"},
 		[FILTER_FIRMWARE] = {"bios", "uefi", "uefi-secure", "none"},

@@ -66,8 +66,15 @@ static inline bool msg_subnet_leases_ip6(const Pxe__Subnet *subnet)
 /* Is it only for the static addresses of installed systems, so that no node has to reach it? */
 static inline bool msg_subnet_needs_no_node(const Pxe__Subnet *subnet)
 {
-	return subnet->vlan != 0 && subnet->interface[0] == '\0' &&
-	       subnet->addressing == PXE__SUBNET_ADDRESSING__SUBNET_ADDRESSING_STATIC;
+	return subnet->device[0] != '\0' ||
+	       (subnet->vlan != 0 && subnet->interface[0] == '\0' &&
+		       subnet->addressing == PXE__SUBNET_ADDRESSING__SUBNET_ADDRESSING_STATIC);
+}
+
+/* Does only a running system reach it, by a VLAN tag or a further card? Firmware uses neither. */
+static inline bool msg_subnet_is_of_system(const Pxe__Subnet *subnet)
+{
+	return subnet->vlan != 0 || subnet->device[0] != '\0';
 }
 
 /* Did an operator exclude the address from the pool? */

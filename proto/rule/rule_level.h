@@ -33,6 +33,8 @@ enum state_level {
 	STATE_LEVEL_RESIDENTS = 9,
 	/* A machine's previous address is recalled from a fallback pool, outlasts an unused offer, and can be imported. */
 	STATE_LEVEL_RECALL = 9,
+	/* Diskless machines get files and report. A secret of templates is part of the configuration's revision. */
+	STATE_LEVEL_FILES = 9,
 };
 
 /* The highest one. */

@@ -15,8 +15,6 @@
 #include <string.h>
 
 #define TEMPLATE_DELIMITER_MAX 8
-/* Of all values in one rendering. A filter may drop most of a value, so the result is no measure. */
-#define TEMPLATE_INPUT_MAX (2 * TEMPLATE_OUTPUT_MAX)
 
 enum tag {
 	TAG_NONE, /* the end of the text */
@@ -309,7 +307,7 @@ static int check_closed(
 		scanner, "section '%s' is not closed", sections->open[sections->count - 1].name);
 }
 
-int template_check(
+int template_check_syntax(
 	const char *text, struct template_place *ret_place, char *ret_error, size_t error_bytes)
 {
 	struct scanner scanner;
@@ -320,8 +318,6 @@ int template_check(
 	assert(text != NULL && ret_place != NULL && ret_error != NULL && error_bytes > 0);
 	*ret_place = (struct template_place){1, 1};
 	scanner_init(&scanner, text, ret_error, error_bytes);
-	if (strnlen(text, TEMPLATE_BYTES_MAX + 1) > TEMPLATE_BYTES_MAX)
-		return complain(&scanner, "the text has more than %d bytes", TEMPLATE_BYTES_MAX);
 	while (err == 0 && token.tag != TAG_NONE) {
 		err = scan(&scanner, &token);
 		*ret_place = token.place;
@@ -330,6 +326,16 @@ int template_check(
 			err = nest(&scanner, &sections, &token, true);
 	}
 	return err != 0 ? err : check_closed(&scanner, &sections, ret_place);
+}
+
+int template_check(
+	const char *text, struct template_place *ret_place, char *ret_error, size_t error_bytes)
+{
+	*ret_place = (struct template_place){1, 1};
+	return strnlen(text, TEMPLATE_BYTES_MAX + 1) > TEMPLATE_BYTES_MAX
+		       ? error_set(-EINVAL, ret_error, error_bytes,
+				 "the text has more than %d bytes", TEMPLATE_BYTES_MAX)
+		       : template_check_syntax(text, ret_place, ret_error, error_bytes);
 }
 
 void template_each_name(const char *text,
@@ -439,11 +445,16 @@ char *template_outline(const char *text, const struct template_values *values, b
 	return strbuf_take(&outline);
 }
 
+static size_t output_max(const struct scanner *scanner)
+{
+	return scanner->use == TEMPLATE_SYSTEM ? TEMPLATE_SYSTEM_MAX : TEMPLATE_OUTPUT_MAX;
+}
+
 static int put(struct scanner *scanner, struct strbuf *output, const char *text, size_t bytes)
 {
-	if (bytes > TEMPLATE_OUTPUT_MAX - output->bytes) {
-		snprintf(scanner->error, scanner->error_bytes, "the result has more than %u bytes",
-			TEMPLATE_OUTPUT_MAX);
+	if (bytes > output_max(scanner) - output->bytes) {
+		snprintf(scanner->error, scanner->error_bytes, "the result has more than %zu bytes",
+			output_max(scanner));
 		return -E2BIG;
 	}
 	strbuf_add_bytes(output, text, bytes);
@@ -487,13 +498,14 @@ static int put_value(struct scanner *scanner, struct strbuf *output,
 		return -ENOENT;
 	}
 	scanner->input_bytes += strlen(value);
-	if (scanner->input_bytes > TEMPLATE_INPUT_MAX) {
+	/* A filter may drop most of a value, so the result is no measure. */
+	if (scanner->input_bytes > 2 * output_max(scanner)) {
 		snprintf(scanner->error, scanner->error_bytes,
-			"the values have more than %u bytes together", TEMPLATE_INPUT_MAX);
+			"the values have more than %zu bytes together", 2 * output_max(scanner));
 		return -E2BIG;
 	}
-	if (template_name_fact(name) != NULL && scanner->use != TEMPLATE_FILE &&
-		scanner->use != TEMPLATE_ANSWERS &&
+	if (template_name_fact(name) != NULL &&
+		(scanner->use == TEMPLATE_LOADER_FILE || scanner->use == TEMPLATE_LOADER) &&
 		!template_filter_keeps_spaces(token->filter, scanner->use == TEMPLATE_LOADER))
 		return put_as_word(scanner, output, token->filter, value);
 	const char *line = strchr(value, '\n') != NULL ? last_line(output) : "";

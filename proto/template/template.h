@@ -16,6 +16,7 @@
 
 #define TEMPLATE_BYTES_MAX  65536 /* of one text */
 #define TEMPLATE_OUTPUT_MAX (1u << 20)
+#define TEMPLATE_SYSTEM_MAX (8u << 20) /* instead of both, for TEMPLATE_SYSTEM */
 #define TEMPLATE_NAME_MAX   80
 #define TEMPLATE_DEPTH_MAX  16 /* sections in sections */
 
@@ -33,6 +34,9 @@ struct template_place {
 /* Is the text sound: tags closed, sections matched? 0, or -EINVAL with what is wrong, without the
  * place, in ret_error. */
 int template_check(
+	const char *text, struct template_place *ret_place, char *ret_error, size_t error_bytes);
+/* The same for a text of any size. */
+int template_check_syntax(
 	const char *text, struct template_place *ret_place, char *ret_error, size_t error_bytes);
 
 /* Every name that the text uses, in order; `section`: only asked whether it is set. False stops.
@@ -70,6 +74,7 @@ int template_render(const char *text, const struct template_values *values, char
  * a value that a machine has reported, {{hw.x}}, has '_' for its spaces. */
 enum template_use {
 	TEMPLATE_FILE,        /* spaces stay */
+	TEMPLATE_SYSTEM,      /* the same, for a file of a diskless system */
 	TEMPLATE_ANSWERS,     /* the same, and a value without a filter may add whole answers */
 	TEMPLATE_LOADER_FILE, /* they stay only with a filter */
 	TEMPLATE_LOADER, /* a profile's arguments and scripts: only with a filter that quotes them */

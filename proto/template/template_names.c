@@ -111,6 +111,11 @@ const char *template_name_secret(const char *name)
 	return secret != NULL && strlen(secret) <= TEMPLATE_SECRET_NAME_MAX ? secret : NULL;
 }
 
+const char *template_name_group(const char *name)
+{
+	return strncmp(name, "group.", strlen("group.")) == 0 ? name + strlen("group.") : NULL;
+}
+
 bool template_name_is_known(const char *name)
 {
 	for (size_t i = 0; i < ARRAY_COUNT(names); i++)

@@ -30,5 +30,8 @@ const char *template_name_variable(const char *name);
 /* "token" of "secret.token", which is spelt like a variable; NULL: not of that form. Such a name is
  * not "known": only the templates of a profile's seed may use it. */
 const char *template_name_secret(const char *name);
+/* The next two are only for the files of diskless machines. "compute" of "group.compute", or NULL. */
+const char *template_name_group(const char *name);
+#define TEMPLATE_NAME_HOSTS "hosts"
 
 #endif

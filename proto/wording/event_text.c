@@ -63,6 +63,7 @@ static const struct {
 	{PXE__EVENT_KIND__EVENT_QUEUED, "queued"},
 	{PXE__EVENT_KIND__EVENT_PROGRESS, "progress"},
 	{PXE__EVENT_KIND__EVENT_NFS_READ, "NFS read"},
+	{PXE__EVENT_KIND__EVENT_SYSTEM_REPORT, "system"},
 };
 
 const char *event_text_word(Pxe__EventKind kind)

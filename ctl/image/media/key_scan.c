@@ -153,7 +153,10 @@ static bool is_of_package(const char *path)
 
 void key_scan_add(struct key_scan *scan, const char *path, const char *data, size_t bytes)
 {
-	const char *kind = kind_of_path(path);
+	/* A template of a diskless machine's files may only name its secret. */
+	const bool names_secret = fnmatch("*.tmpl", path, 0) == 0 && bytes > 0 &&
+				  memmem(data, bytes, "secret.", strlen("secret.")) != NULL;
+	const char *kind = names_secret ? NULL : kind_of_path(path);
 	unsigned line, column;
 
 	if (kind == NULL && (kind = kind_of_content(path, data, bytes)) == NULL)

@@ -17,7 +17,7 @@
 
 struct root_facts {
 	enum root_system system;
-	bool is_outdated;       /* pushed by a pxectl that did not have root_network.h */
+	bool is_outdated;       /* pushed by a pxectl that did not have root_added.h */
 	bool breaks_ssh_socket; /* its unit for the host keys has an ordering cycle with ssh.socket */
 };
 

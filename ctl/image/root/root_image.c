@@ -86,7 +86,8 @@ static int check_tree(const struct making *making)
 
 	if (!survey->has_etc || (!survey->has_init && survey->file_count == 0)) {
 		return ctl_fail(making->ctl, CTL_USAGE,
-			"%s is not the top of a root file system: it lacks etc/ or an init program",
+			"%s is not the top of a root file system: it lacks etc/ or an init program. "
+			"For a container, use the output of docker export, not of docker save",
 			making->name);
 	}
 	return survey->has_init
@@ -239,6 +240,12 @@ static bool has_line(const struct root_file *config, const char *wanted)
 	return found;
 }
 
+/* A finished squashfs is pushed unchanged. */
+static bool has_client(const struct making *making)
+{
+	return !making->is_packed && making->survey.has_systemd && making->survey.can_fetch;
+}
+
 static int pack(struct making *making)
 {
 	const struct root_survey *survey = &making->survey;
@@ -246,7 +253,8 @@ static int pack(struct making *making)
 		.zstd = has_line(root_survey_part(survey, ROOT_CONFIG, making->version),
 			"CONFIG_SQUASHFS_ZSTD=y"),
 		.makes_keys = survey->has_sshd && survey->has_systemd,
-		.keeps_network = survey->has_systemd,
+		.has_systemd = survey->has_systemd,
+		.has_client = has_client(making),
 		.newest_s = survey->newest_s,
 		.bytes = survey->bytes};
 	struct root_source *source;
@@ -284,9 +292,10 @@ static int list_files(const struct making *making, struct root_image *image)
 		{root_system_file(making->system), making->facts},
 		{ROOT_IMAGE_FACTS, making->facts},
 		{ROOT_IMAGE_KERNEL, making->kernel},
+		{ROOT_IMAGE_CLIENT, making->facts},
 	};
 
-	for (size_t i = 0; i < ARRAY_COUNT(files); i++) {
+	for (size_t i = 0; i < ARRAY_COUNT(files) - !has_client(making); i++) {
 		struct stat st;
 		if (stat(files[i].source, &st) != 0 || !S_ISREG(st.st_mode)) {
 			return ctl_fail(making->ctl, CTL_USAGE, "cannot read %s as a file",

@@ -1,7 +1,7 @@
 #include "ctl/image/root/root_pack.h"
 
 #include "ctl/cli/progress.h"
-#include "ctl/image/root/root_network.h"
+#include "ctl/image/root/root_added.h"
 #include "ctl/image/root/root_path.h"
 #include "proto/base/mem.h"
 #include "proto/host/process.h"
@@ -17,20 +17,6 @@
 
 #define PACK_BUFFER_BYTES (256 * 1024)
 #define PACK_SAID_BYTES   600
-#define UNIT_FOLDER       "usr/lib/systemd/system"
-#define UNIT_NAME         "pxecluster-ssh-keys.service"
-
-/* The unit must not precede ssh.socket: that is an ordering cycle through sockets.target. An early
- * connection waits in the socket until the service has started. */
-static const char unit[] = "# Many machines run from this tree: each makes its own keys.\n"
-			   "[Unit]\n"
-			   "Description=Host keys of the SSH server\n"
-			   "Before=ssh.service sshd.service\n"
-			   "\n"
-			   "[Service]\n"
-			   "Type=oneshot\n"
-			   "RemainAfterExit=yes\n"
-			   "ExecStart=/usr/bin/ssh-keygen -A\n";
 
 struct packing {
 	const struct ctl *ctl;
@@ -168,8 +154,10 @@ static bool is_kept(struct packing *packing, struct archive_entry *entry)
 	if (fate == ROOT_SECRET && !packing->told_keys) {
 		packing->told_keys = true;
 		ctl_note(packing->ctl, "left out: SSH host keys%s",
-			packing->pack->makes_keys ? "; each machine generates its own at every boot"
-						  : "");
+			!packing->pack->makes_keys ? ""
+			: packing->pack->has_client
+				? "; the cluster gives each machine its own"
+				: "; each machine generates its own at every boot");
 	} else if (fate == ROOT_KEPT && hard != NULL && root_path_fate(hard, false) != ROOT_KEPT) {
 		ctl_note(packing->ctl, "left out: %s: a link to %s, which is left out", path, hard);
 		return false;
@@ -224,16 +212,17 @@ static int put_own(struct packing *packing)
 {
 	bool done = add(packing, "etc/machine-id", AE_IFREG | 0444, NULL, NULL) &&
 		    add(packing, "etc/hostname", AE_IFREG | 0644, NULL, NULL);
-	const struct root_network_file *file;
+	const struct root_pack *pack = packing->pack;
+	const struct root_added_file *file;
 
-	if (done && packing->pack->makes_keys) {
-		done = add(packing, UNIT_FOLDER "/" UNIT_NAME, AE_IFREG | 0644, unit, NULL) &&
-		       add(packing, UNIT_FOLDER "/multi-user.target.wants/" UNIT_NAME,
-			       AE_IFLNK | 0777, NULL, "../" UNIT_NAME);
+	for (size_t i = 0; done && pack->has_systemd && (file = root_added_file(i)) != NULL; i++) {
+		if ((file->when == ROOT_ADDED_FOR_SSH && !pack->makes_keys) ||
+			(file->when == ROOT_ADDED_FOR_CLIENT && !pack->has_client))
+			continue;
+		done = file->mode != 0
+			       ? add(packing, file->path, AE_IFREG | file->mode, file->text, NULL)
+			       : add(packing, file->path, AE_IFLNK | 0777, NULL, file->text);
 	}
-	for (size_t i = 0; packing->pack->keeps_network && (file = root_network_file(i)) != NULL;
-		i++)
-		done = done && add(packing, file->path, AE_IFREG | file->mode, file->text, NULL);
 	return done ? CTL_OK : CTL_REFUSED;
 }
 

@@ -9,10 +9,11 @@
 #include "ctl/image/root/root_source.h"
 
 struct root_pack {
-	const char *out;    /* the file; there is none yet */
-	bool zstd;          /* else gzip: the tree's kernel must be able to read it */
-	bool makes_keys;    /* add a unit that makes keys of the SSH server at each start */
-	bool keeps_network; /* add the files of root_network.h */
+	const char *out;  /* the file; there is none yet */
+	bool zstd;        /* else gzip: the tree's kernel must be able to read it */
+	bool makes_keys;  /* add a unit that makes keys of the SSH server at each start */
+	bool has_systemd; /* add the files of root_added.h */
+	bool has_client;  /* including the client */
 	uint64_t newest_s, bytes;
 };
 

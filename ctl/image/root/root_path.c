@@ -1,6 +1,6 @@
 #include "ctl/image/root/root_path.h"
 
-#include "ctl/image/root/root_network.h"
+#include "ctl/image/root/root_added.h"
 #include "proto/base/array.h"
 
 #include <assert.h>
@@ -24,7 +24,6 @@ static const struct {
 	{"var/lib/dbus/machine-id", ROOT_LEFT_OUT},
 	{"var/lib/systemd/random-seed", ROOT_LEFT_OUT},
 	{".dockerenv", ROOT_LEFT_OUT}, /* systemd would think that it is in a container */
-	{"usr/lib/systemd/system/*pxecluster-ssh-keys.service", ROOT_LEFT_OUT}, /* push adds it */
 	{"etc/ssh/ssh_host_*key", ROOT_SECRET},
 	{"etc/ssh/ssh_host_*key.pub", ROOT_LEFT_OUT},
 };
@@ -59,8 +58,8 @@ enum root_fate root_path_fate(const char *path, bool is_folder)
 		if (fnmatch(files[i].pattern, path, 0) == 0)
 			return files[i].fate;
 	/* A tree that was unpacked from an image has these already; the current ones are added. */
-	for (size_t i = 0; root_network_file(i) != NULL; i++)
-		if (strcmp(root_network_file(i)->path, path) == 0)
+	for (size_t i = 0; root_added_file(i) != NULL; i++)
+		if (strcmp(root_added_file(i)->path, path) == 0)
 			return ROOT_LEFT_OUT;
 	return ROOT_KEPT;
 }

@@ -1,7 +1,7 @@
 #include "ctl/image/root/root_squashfs.h"
 
+#include "ctl/image/root/root_added.h"
 #include "ctl/image/root/root_firmware.h"
-#include "ctl/image/root/root_network.h"
 #include "proto/base/little_endian.h"
 #include "proto/host/process.h"
 

@@ -1,7 +1,7 @@
 #include "ctl/image/root/root_survey.h"
 
+#include "ctl/image/root/root_added.h"
 #include "ctl/image/root/root_firmware.h"
-#include "ctl/image/root/root_network.h"
 #include "proto/base/array.h"
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
@@ -92,6 +92,8 @@ static void look_at(const char *path, struct root_survey *survey)
 		{"lib/systemd/systemd", &survey->has_systemd},
 		{"usr/sbin/sshd", &survey->has_sshd},
 		{"usr/bin/sshd", &survey->has_sshd},
+		{"usr/bin/curl", &survey->can_fetch},
+		{"usr/bin/perl", &survey->can_fetch},
 		{"usr/bin/dracut", &survey->has_dracut},
 		{"usr/bin/apt-get", &survey->has_apt},
 		{"lib/systemd/system/networking.service", &survey->drops_network},

@@ -21,7 +21,8 @@ struct root_survey {
 	uint64_t newest_s; /* time of the file that was changed last */
 	uint64_t bytes;    /* of files that are packed */
 	bool has_etc, has_init, has_systemd, has_sshd, has_dracut, has_apt;
-	bool drops_network, keeps_network;  /* needs, and has, the files of root_network.h */
+	bool can_fetch;                     /* it has a program that the client can use */
+	bool drops_network, keeps_network;  /* needs, and has, the files of root_added.h */
 	bool has_host_keys, has_machine_id; /* which each machine must make itself */
 	struct root_file *files;
 	size_t file_count;

@@ -2,6 +2,7 @@
 
 #include "ctl/cli/ctl_report.h"
 #include "ctl/cli/show.h"
+#include "ctl/image/root/files_image.h"
 #include "ctl/image/root/root_facts.h"
 #include "ctl/image/root/root_image.h"
 #include "ctl/image/transfer/image_guard.h"
@@ -57,17 +58,21 @@ static int preview_push(
 static int read_files(struct ctl *ctl, const struct site_object *object,
 	struct image_source *source, struct root_image *root, struct image_files *ret_files)
 {
-	bool is_root = object->is_root;
+	bool is_root = object->is_root, is_files = object->is_files;
 	int result = root_facts_must_pack(ctl, object->name, object->from, &is_root);
 
+	if (result == CTL_OK && !is_root)
+		result = files_image_is_implied(ctl, object->name, object->from, &is_files);
 	if (result == CTL_OK)
-		result =
-			is_root ? root_image_make(ctl, object->from, &(struct root_wanted){0}, root)
-				: image_source_open(
-					  ctl, object->from, IMAGE_UNPACK_BY_NAME, source);
+		result = is_files  ? files_image_make(ctl, object->from, root)
+			 : is_root ? root_image_make(
+					     ctl, object->from, &(struct root_wanted){0}, root)
+				   : image_source_open(
+					     ctl, object->from, IMAGE_UNPACK_BY_NAME, source);
 	if (result != CTL_OK)
 		return result;
-	return is_root ? image_files_of(ctl, object->name, root->files, root->file_count, ret_files)
+	return is_root || is_files
+		       ? image_files_of(ctl, object->name, root->files, root->file_count, ret_files)
 		       : image_files_read(ctl, object->name, source->path, ret_files);
 }
 

@@ -21,6 +21,9 @@ static void check_keys(struct site *site, const struct site_object *object)
 	if (object->is_root && (object->is_named || object->from == NULL))
 		site_error(site, site_key_node(object, "root"),
 			"this key requires 'from' with a directory, a tar archive or a squashfs file");
+	if (object->is_files && (object->is_root || object->is_named || object->from == NULL))
+		site_error(site, site_key_node(object, "files"),
+			"this key requires 'from' with a directory or a tar archive, and excludes 'root'");
 	if (!object->is_named && (object->is_disk || object->mirror != NULL))
 		site_error(site, site_key_node(object, object->is_disk ? "disk" : "mirror"),
 			"this key requires the name of a system, such as 'from: debian:13'");

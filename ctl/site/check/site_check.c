@@ -32,7 +32,13 @@ static void need_image(struct site_view *view, const struct yaml_node *node, con
 static void check_names(struct site_view *view, const struct site_object *object)
 {
 	const Pxe__Profile *profile = (const void *)object->message;
+	size_t *file_count;
+	char ***files = object->message != NULL && object->kind != KIND(IMAGE)
+				? field_at(object->message, "files", &file_count)
+				: NULL;
 
+	for (size_t i = 0; files != NULL && i < *file_count; i++)
+		site_need(view, site_item_node(object, "files", i), KIND(IMAGE), (*files)[i]);
 	if (object->kind == KIND(GROUP))
 		need_subnets(view, object);
 	if (object->kind == KIND(PROFILE)) {

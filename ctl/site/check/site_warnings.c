@@ -49,6 +49,16 @@ static bool has_own_check(const struct site *site, const struct site_object *obj
 {
 	const enum warning_kind kind = review_kind_of(warning);
 
+	if (strcmp(warning->field, "files") == 0) {
+		size_t *count;
+		char ***names = field_at(object->message, "files", &count);
+		const struct site_object *image =
+			names != NULL && warning->index < *count
+				? site_find(site, KIND(IMAGE), (*names)[warning->index])
+				: NULL;
+
+		return image != NULL && image->is_files;
+	}
 	if (object->kind == KIND(PROFILE) &&
 		(kind == WARNING_FILE_MISSING || kind == WARNING_INITRD_INVALID ||
 			kind == WARNING_MEMORY_NEED))

@@ -225,36 +225,68 @@ static void merge_quirks(
 		value_clear(&row->base, field);
 }
 
-static bool has_family(const struct site_table *table, const struct field *field, ipaddr ip)
+static bool has_family(
+	const struct site_table *table, const struct field *field, ipaddr ip, bool counts_further)
 {
 	for (size_t i = 0; i < table->count; i++)
 		if (table->columns[i].field == field &&
+			(table->columns[i].subnet == NULL || counts_further) &&
 			table->columns[i].family != (ip_is6(ip) ? SITE_IP4 : SITE_IP6))
 			return true;
 	return false;
 }
 
-/* The row keeps the addresses whose family has a column, and takes the others from `old`. */
-static void merge_reserved(const struct site_table *table, const struct field *field,
-	Pxe__Host *row, const Pxe__Host *old)
+/* An address in the subnet of a further card is replaced only by a column or an address of that subnet. */
+static bool is_replaced(const struct site_table *table, const struct field *field,
+	const Pxe__ObjectList *subnets, const Pxe__Host *row, ipaddr ip)
 {
+	for (size_t i = 0; subnets != NULL && i < subnets->n_subnets; i++) {
+		const Pxe__Subnet *subnet = subnets->subnets[i];
+
+		if (!msg_subnet_has(subnet, ip))
+			continue;
+		for (size_t k = 0; k < table->count; k++)
+			if (table->columns[k].subnet != NULL &&
+				strcasecmp(table->columns[k].subnet, subnet->name) == 0)
+				return true;
+		if (msg_host_is_in(row, subnet))
+			return true;
+		if (subnet->device[0] != '\0')
+			return false;
+	}
+	return has_family(table, field, ip, false);
+}
+
+/* The row keeps the addresses that have a column, and takes the others from `old`. */
+static void merge_reserved(const struct site_table *table, const struct field *field,
+	const Pxe__ObjectList *subnets, Pxe__Host *row, const Pxe__Host *old)
+{
+	Pxe__Host *given = edit_new(&pxe__host__descriptor);
 	Pxe__Host *merged = edit_new(&pxe__host__descriptor);
 	ipaddr ip;
 
 	for (size_t i = 0; (ip = msg_host_ip(row, i)) != 0; i++)
-		if (has_family(table, field, ip))
-			edit_reserve_ip(merged, ip);
+		if (has_family(table, field, ip, true))
+			edit_reserve_ip(given, ip);
+	/* A table of further addresses leaves the first address in its place. */
+	ip = msg_host_ip(old, 0);
+	if (ip != 0 && !has_family(table, field, ip, false) &&
+		!is_replaced(table, field, subnets, given, ip))
+		edit_reserve_ip(merged, ip);
+	for (size_t i = 0; (ip = msg_host_ip(given, i)) != 0; i++)
+		edit_reserve_ip(merged, ip);
 	for (size_t i = 0; (ip = msg_host_ip(old, i)) != 0; i++)
-		if (!has_family(table, field, ip))
+		if (!msg_host_has_ip(merged, ip) && !is_replaced(table, field, subnets, given, ip))
 			edit_reserve_ip(merged, ip);
+	pxe__host__free_unpacked(given, NULL);
 	swap_field(&row->base, &merged->base, "ip");
 	swap_field(&row->base, &merged->base, "more_ip");
 	pxe__host__free_unpacked(merged, NULL);
 }
 
 /* `before` NULL: the host is new. */
-static void merge_host(
-	const struct site_object *object, ProtobufCMessage *row, const ProtobufCMessage *before)
+static void merge_host(const struct site_object *object, const Pxe__ObjectList *subnets,
+	ProtobufCMessage *row, const ProtobufCMessage *before)
 {
 	const struct site_table *table = object->table;
 	ProtobufCMessage *old = before != NULL ? msg_copy(before) : edit_new(row->descriptor);
@@ -264,8 +296,8 @@ static void merge_host(
 		msg_cards_clear_marks((Pxe__Host *)(void *)old);
 	while ((field = field_next(OF(HOST), field)) != NULL) {
 		if (field->type == FIELD_RESERVED)
-			merge_reserved(
-				table, field, (Pxe__Host *)(void *)row, (Pxe__Host *)(void *)old);
+			merge_reserved(table, field, subnets, (Pxe__Host *)(void *)row,
+				(Pxe__Host *)(void *)old);
 		if (field->type == FIELD_RESERVED || field->type == FIELD_ELSEWHERE ||
 			is_set_by(object, field, NULL))
 			continue;
@@ -285,7 +317,7 @@ void site_merge(struct site *site, const struct site_have *have)
 	for (size_t i = 0; i < site->object_count; i++) {
 		struct site_object *object = site->objects[i];
 		if (object->table != NULL)
-			merge_host(object, object->message,
+			merge_host(object, have->list[KIND(SUBNET)], object->message,
 				site_plan_find(have, KIND(HOST), object->name));
 	}
 }

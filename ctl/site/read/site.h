@@ -40,6 +40,7 @@ struct site_object {
 	const struct site_table *table; /* host: it is a row of this table; NULL: it is YAML */
 	const char *from;               /* image: its files, as a path from here; NULL: not told */
 	const char *digest; /* image: digits that its current version begins with; NULL */
+	bool is_files;      /* image: `from` has files for diskless machines */
 	bool is_root;       /* image: `from` is packed as a root file system */
 	/* image: `from` is the name of a system, and these keys belong to it. `mirror` may be NULL. */
 	bool is_named, is_disk;

@@ -228,6 +228,11 @@ static void set_field(struct site *site, struct site_column *column, bool is_nam
 		return;
 	column->field = field;
 	column->key.text = field->key;
+	/* "ip.ib" is a further column of addresses. */
+	if (field->type == FIELD_RESERVED && dot != NULL && dot[1] != '\0') {
+		column->subnet = dot + 1;
+		return;
+	}
 	if (field->type == FIELD_RESERVED)
 		column->family = strchr(word, '6') != NULL   ? SITE_IP6
 				 : strchr(word, '4') != NULL ? SITE_IP4
@@ -245,7 +250,7 @@ static void set_field(struct site *site, struct site_column *column, bool is_nam
 /* Variables that differ in letter case keep it: site_check_case() reports them. */
 static void check_pair(struct site *site, struct site_column *first, struct site_column *second)
 {
-	if (first->field != second->field ||
+	if (first->field != second->field || first->subnet != NULL || second->subnet != NULL ||
 		(first->field == NULL && !(first->is_more && second->is_more)) ||
 		(first->family == SITE_IP6) != (second->family == SITE_IP6))
 		return;

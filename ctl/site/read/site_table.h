@@ -34,6 +34,8 @@ struct site_column {
 	/* "SLOT" of "VARS.SLOT", where the letter case says nothing about the variable's name;
 	 * `entry` is then in lower case until site_merge_spellings(). Else NULL. */
 	const char *recased;
+	const char *
+		subnet; /* "ib" of "ip.ib", whose addresses add to those of the other columns; else NULL */
 	enum site_family family; /* of the addresses in a column such as "IPv6 Address" */
 	bool is_tentative;
 	bool is_more;                /* it is SITE_COLUMN_MORE */

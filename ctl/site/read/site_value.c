@@ -160,6 +160,8 @@ static void read_elsewhere(
 		read_from(reading->site, value, reading->object);
 	else if (strcmp(field->key, "root") == 0 && reading->object->kind == KIND(IMAGE))
 		reading->object->is_root = value_bool(in, value);
+	else if (strcmp(field->key, "files") == 0)
+		reading->object->is_files = value_bool(in, value);
 	else if (strcmp(field->key, "disk") == 0)
 		reading->object->is_disk = value_bool(in, value);
 	else if (strcmp(field->key, "mirror") == 0 && value_text(in, value) != NULL)

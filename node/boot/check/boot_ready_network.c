@@ -57,7 +57,7 @@ static bool try_subnet(void *ctx, const void *object)
 	struct search *search = ctx;
 	const Pxe__Subnet *subnet = object;
 
-	if (search->takes_any || (subnet->vlan == 0 && !msg_subnet_is6(subnet)))
+	if (search->takes_any || (!msg_subnet_is_of_system(subnet) && !msg_subnet_is6(subnet)))
 		try_boot(search, subnet);
 	return !search->has_passed;
 }

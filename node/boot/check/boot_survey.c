@@ -42,7 +42,8 @@ static bool may_fail(const struct survey_visit *visit, const Pxe__Host *host)
 
 	if (host->n_profiles > 0 ||
 		(survey->has_equal_orders && host->n_groups + survey->matching_groups > 1) ||
-		survey->has_variable_args || survey_names_variable(host->more_args))
+		survey->has_variable_args || survey_names_variable(host->more_args) ||
+		host->n_files > 0)
 		return true;
 	return host->profile[0] != '\0' ? survey_traits_of(visit, host->profile)->has_variables
 					: survey->has_variable_default;
@@ -168,6 +169,7 @@ static bool note_group(void *ctx, const void *object)
 	visit->survey->matching_boots += group->match != NULL && survey_has_boot(group);
 	for (size_t i = 0; survey_hides_hardware(visit, group) && i < group->n_vars; i++)
 		text_set_add(&visit->survey->of_hardware, group->vars[i]->name);
+	visit->survey->has_variable_args |= group->n_files > 0;
 	note_variables(visit->survey, group->more_args, group->vars, group->n_vars);
 	note_default(visit, group->profile, group->n_profiles);
 	return true;
@@ -181,6 +183,7 @@ static bool note_subnet(void *ctx, const void *object)
 	uint64_t key = survey_hash_value(survey_hash(0, subnet->profile), subnet->more_args, false);
 
 	note_default(visit, subnet->profile, subnet->n_profiles);
+	survey->has_variable_args |= subnet->n_files + model_settings(visit->model)->n_files > 0;
 	note_variables(survey, subnet->more_args, subnet->vars, subnet->n_vars);
 	for (size_t i = 0; i < subnet->n_profiles; i++)
 		key = survey_hash(key, subnet->profiles[i]->profile);

@@ -3,9 +3,11 @@
 
 #include "node/boot/check/boot_preview.h"
 #include "node/boot/check/boot_tie.h"
+#include "node/boot/vars/boot_root.h"
 #include "proto/base/mem.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/rule/kind.h"
+#include "proto/rule/profile/root_args.h"
 #include "proto/wire/dhcp/dhcp4_menu.h"
 #include "proto/wire/dhcp/dhcp4_names.h"
 #include "store/model/state/census.h"
@@ -52,7 +54,7 @@ static uint64_t hash_class(const struct survey_visit *visit, const Pxe__Profile 
 {
 	const bool is_exact = visit->survey->preview_count < SURVEY_EXACT_MAX;
 	const uint32_t traits[] = {client->arch, visit->levels.locked, visit->kind,
-		client->subnet_ip != 0,
+		client->subnet_ip != 0, boot_root_has_files(&visit->levels),
 		client->machine != NULL && client->machine->hardware != NULL};
 	uint64_t hash = hash_mixed(traits, sizeof traits, survey_hash(2, profile->name));
 
@@ -121,6 +123,8 @@ static bool find_fault(const struct survey_visit *visit, struct boot_client *cli
 
 	for (size_t i = 0; profile != NULL && i < visit->levels.count; i++)
 		is_variable |= survey_names_variable(visit->levels.level[i].more_args);
+	is_variable |= profile != NULL && boot_root_has_files(&visit->levels) &&
+		       root_args_are_used(profile);
 	if (!is_variable || visit->levels.ignore)
 		return false;
 	const uint64_t key = hash_class(visit, profile, client);

@@ -69,7 +69,8 @@ static bool select_subnets(struct network *network)
 		for (size_t k = 0; k < count; k++) {
 			const struct network_subnet *other = &network->subnets[k];
 
-			if (other->is6 != subnet->is6 || other->record->vlan != record->vlan)
+			if (other->is6 != subnet->is6 || other->record->vlan != record->vlan ||
+				other->has_device || subnet->has_device)
 				continue;
 			if (record->vlan != 0 || msg_subnets_share_link(record, other->record))
 				is_used = is_used && (subnet->method == NETWORK_STATIC ||
@@ -148,7 +149,7 @@ static void choose_usual_route(struct network *network, bool is6)
 	for (size_t i = 0; network->routed[is6] == NULL && i < network->subnet_count; i++) {
 		const struct network_subnet *subnet = &network->subnets[i];
 
-		if (subnet->is6 != is6 || !may_have_router(subnet))
+		if (subnet->is6 != is6 || !may_have_router(subnet) || subnet->has_device)
 			continue;
 		if (other == NULL || other->record->vlan == subnet->record->vlan)
 			network->routed[is6] = subnet;
@@ -177,19 +178,23 @@ static bool choose_routes(struct network *network)
 /* ---- links */
 
 /* Returns link_count if there is no such link. */
-static size_t find_link(const struct network *network, uint32_t vlan)
+static size_t find_link(const struct network *network, const struct network_subnet *subnet)
 {
-	size_t index = 0;
+	for (size_t i = 0; i < network->link_count; i++) {
+		const struct network_link *link = &network->links[i];
 
-	while (index < network->link_count && network->links[index].vlan != vlan)
-		index++;
-	return index;
+		if (link->is_device == subnet->has_device &&
+			(link->is_device ? strcmp(link->name, subnet->record->device) == 0
+					 : link->vlan == subnet->record->vlan))
+			return i;
+	}
+	return network->link_count;
 }
 
 const struct network_link *network_link_of(
 	const struct network *network, const struct network_subnet *subnet)
 {
-	const size_t index = find_link(network, subnet->record->vlan);
+	const size_t index = find_link(network, subnet);
 
 	assert(index < network->link_count);
 	return &network->links[index];
@@ -197,14 +202,18 @@ const struct network_link *network_link_of(
 
 static void add_to_link(struct network *network, const struct network_subnet *subnet)
 {
-	const size_t index = find_link(network, subnet->record->vlan);
+	const size_t index = find_link(network, subnet);
 	struct network_link *link = &network->links[index];
 	struct network_family *family = &link->family[subnet->is6];
 
 	if (index == network->link_count) {
 		network->link_count++;
 		link->vlan = subnet->record->vlan;
-		snprintf(link->name, sizeof link->name, "vlan%u", link->vlan);
+		link->is_device = subnet->has_device;
+		if (link->is_device)
+			snprintf(link->name, sizeof link->name, "%s", subnet->record->device);
+		else
+			snprintf(link->name, sizeof link->name, "vlan%u", link->vlan);
 	}
 	if (subnet->mtu != 0 && (link->mtu == 0 || subnet->mtu < link->mtu))
 		link->mtu = subnet->mtu;
@@ -218,7 +227,8 @@ static void add_to_link(struct network *network, const struct network_subnet *su
 	}
 	link->addresses[link->address_count++] =
 		(struct network_address){subnet->ip, subnet->record->prefix_len};
-	merge_resolver(&link->resolver, &subnet->resolver);
+	if (!link->is_device)
+		merge_resolver(&link->resolver, &subnet->resolver);
 	if (subnet != network->routed[subnet->is6])
 		return;
 	family->gateway = subnet->gateway;
@@ -234,10 +244,12 @@ static bool set_mtus(struct network *network)
 	bool has_mtu = false;
 
 	for (size_t i = 0; i < network->link_count; i++)
-		has_mtu |= network->links[i].mtu != 0;
+		has_mtu |= network->links[i].mtu != 0 && !network->links[i].is_device;
 	for (size_t i = 0; has_mtu && i < network->link_count; i++) {
 		struct network_link *link = &network->links[i];
 
+		if (link->is_device)
+			continue;
 		if (link->mtu == 0)
 			link->mtu = NETWORK_USUAL_MTU;
 		if (link->mtu > network->links[0].mtu)
@@ -247,7 +259,7 @@ static bool set_mtus(struct network *network)
 		const struct network_subnet *subnet = &network->subnets[i];
 		const uint32_t mtu = network_link_of(network, subnet)->mtu;
 
-		if (subnet->is6 && mtu < IP6_MTU_MIN)
+		if (subnet->is6 && mtu != 0 && mtu < IP6_MTU_MIN)
 			return diag_fail(false, &network->problem, CODE(mtu_too_small),
 				"the link of subnet %s has an MTU of %u, and IPv6 needs %d",
 				subnet->record->name, mtu, IP6_MTU_MIN);
@@ -265,7 +277,8 @@ static void make_links(struct network *network)
 		add_to_link(network, &network->subnets[i]);
 	/* Where the cluster knows nothing about IPv6, the system configures it as it does by default. */
 	for (size_t i = 0; network->routed[true] == NULL && i < network->link_count; i++)
-		network->links[i].accepts_adverts = !network_link_is_bare(&network->links[i]);
+		network->links[i].accepts_adverts =
+			!network_link_is_bare(&network->links[i]) && !network->links[i].is_device;
 }
 
 void network_derive(struct network *network)

@@ -9,6 +9,9 @@
  *
  * Cards are selected only by MAC address, because their names differ between installer and system. The
  * bond has the address of the first card, and so the host's reservations.
+ *
+ * A subnet with a device is a link on a further card, which is selected by its name. That link has only static
+ * addresses, no DNS servers, and a default route only if its subnet claims that.
  */
 #ifndef NODE_BOOT_INSTALLED_NETWORK_H
 #define NODE_BOOT_INSTALLED_NETWORK_H
@@ -41,6 +44,7 @@ struct network_resolver {
 struct network_subnet {
 	const Pxe__Subnet *record; /* borrowed; its name is "" for a boot outside all subnets */
 	bool is6;
+	bool has_device; /* it is on the record's device */
 	enum network_method method;
 	ipaddr ip; /* the reservation; 0: none */
 	ipaddr gateway;
@@ -62,8 +66,9 @@ struct network_family {
 };
 
 struct network_link {
-	char name[16];                   /* "bond0" or "vlan30"; "" for a card */
-	uint32_t vlan;                   /* 0 for links[0] */
+	char name[16]; /* "bond0", "vlan30" or "ib0"; "" for the card that booted */
+	bool is_device;
+	uint32_t vlan;                   /* 0 for links[0] and for a device */
 	uint32_t mtu;                    /* 0: no subnet of the host sets one */
 	struct network_family family[2]; /* by ip_is6() */
 	bool accepts_adverts;
@@ -97,7 +102,7 @@ void network_derive(struct network *network);
 static inline bool network_has_settings(const Pxe__Subnet *subnet)
 {
 	return subnet != NULL &&
-	       (subnet->vlan != 0 || subnet->default_route ||
+	       (subnet->vlan != 0 || subnet->device[0] != '\0' || subnet->default_route ||
 		       subnet->addressing == PXE__SUBNET_ADDRESSING__SUBNET_ADDRESSING_STATIC);
 }
 

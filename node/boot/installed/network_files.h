@@ -19,9 +19,13 @@ char *network_netplan_text(const struct network *network);
 void network_netplan_add(const struct network *network, struct system_files *files);
 
 void network_keyfiles_add(const struct network *network, struct system_files *files);
+void network_keyfiles_add_link(
+	const struct network *network, const struct network_link *link, struct system_files *files);
 
 /* Also adds resolv.conf, which netplan needs as well. */
 void network_networkd_add(const struct network *network, struct system_files *files);
+void network_networkd_add_link(
+	const struct network *network, const struct network_link *link, struct system_files *files);
 /* The sections of a .network file for DHCPv6 and router advertisements. */
 void network_networkd_add_ip6(const struct network_link *link, struct strbuf *out);
 

@@ -4,6 +4,7 @@
 #include "proto/base/mem.h"
 
 #include <stdio.h>
+#include <string.h>
 
 /* After a timeout, NetworkManager would take the device down, and its VLANs with it. */
 #define NO_TIMEOUT "2147483647"
@@ -123,26 +124,44 @@ static void add_vlan(
 		is_bonded ? "parent=" NETWORK_BOND "\n" : "");
 }
 
+/* The kernel's and systemd's names of InfiniBand devices begin with "ib". */
+static void add_device(const struct network_link *link, struct strbuf *out)
+{
+	const bool is_infiniband = strncmp(link->name, "ib", 2) == 0;
+
+	add_connection(link->name, is_infiniband ? "infiniband" : "ethernet", out);
+	strbuf_printf(out, "interface-name=%s\n\n%s", link->name,
+		is_infiniband ? "[infiniband]\ntransport-mode=datagram\n" : "[ethernet]\n");
+	if (link->mtu != 0)
+		strbuf_printf(out, "mtu=%u\n", link->mtu);
+}
+
+void network_keyfiles_add_link(
+	const struct network *network, const struct network_link *link, struct system_files *files)
+{
+	struct strbuf out = {0};
+
+	if (link->is_device) {
+		add_device(link, &out);
+	} else if (link->vlan != 0) {
+		add_vlan(network, link, &out);
+	} else if (network_is_bonded(network)) {
+		add_bond(network, &out);
+	} else {
+		add_connection("card0", "ethernet", &out);
+		add_ethernet("mac-address", network->macs[0], link->mtu, &out);
+	}
+	add_family(link, false, &out);
+	add_family(link, true, &out);
+	add_file(files, link->name[0] != '\0' ? link->name : "card0", &out);
+}
+
 void network_keyfiles_add(const struct network *network, struct system_files *files)
 {
 	if (network_is_bonded(network))
 		add_cards(network, files);
-	for (size_t i = 0; i < network->link_count; i++) {
-		const struct network_link *link = &network->links[i];
-		struct strbuf out = {0};
-
-		if (i > 0) {
-			add_vlan(network, link, &out);
-		} else if (network_is_bonded(network)) {
-			add_bond(network, &out);
-		} else {
-			add_connection("card0", "ethernet", &out);
-			add_ethernet("mac-address", network->macs[0], link->mtu, &out);
-		}
-		add_family(link, false, &out);
-		add_family(link, true, &out);
-		add_file(files, link->name[0] != '\0' ? link->name : "card0", &out);
-	}
+	for (size_t i = 0; i < network->link_count; i++)
+		network_keyfiles_add_link(network, &network->links[i], files);
 	/* Other cards would get DHCP, and a second default route. */
 	system_files_add(files, SYSTEM_NETWORK_MANAGER,
 		"/etc/NetworkManager/conf.d/50-pxecluster.conf", 0644,

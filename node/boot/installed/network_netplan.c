@@ -90,6 +90,12 @@ char *network_netplan_text(const struct network *network)
 	struct strbuf out = {0};
 
 	strbuf_add(&out, "network:\n  version: 2\n  ethernets:\n");
+	for (size_t i = 1; i < network->link_count; i++) {
+		if (!network->links[i].is_device)
+			continue;
+		strbuf_printf(&out, "    %s:\n", network->links[i].name);
+		add_addressing(&network->links[i], &out);
+	}
 	for (size_t i = 0; i < network->mac_count; i++) {
 		strbuf_printf(&out, "    card%zu:\n      match: {macaddress: \"%s\"}\n", i,
 			network->macs[i]);
@@ -101,11 +107,13 @@ char *network_netplan_text(const struct network *network)
 	if (network_is_bonded(network))
 		add_bond(network, &out);
 	add_addressing(device, &out);
-	for (size_t i = 1; i < network->link_count; i++) {
+	for (size_t i = 1, vlans = 0; i < network->link_count; i++) {
 		const struct network_link *link = &network->links[i];
 
+		if (link->is_device)
+			continue;
 		strbuf_printf(&out, "%s    %s:\n      id: %u\n      link: %s\n",
-			i == 1 ? "  vlans:\n" : "", link->name, link->vlan, id_of(device));
+			vlans++ == 0 ? "  vlans:\n" : "", link->name, link->vlan, id_of(device));
 		add_addressing(link, &out);
 	}
 	return strbuf_take(&out);

@@ -104,7 +104,7 @@ static void add_addressing(const struct network_link *link, struct strbuf *out)
 	network_networkd_add_ip6(link, out);
 }
 
-static void add_link(
+void network_networkd_add_link(
 	const struct network *network, const struct network_link *link, struct system_files *files)
 {
 	struct strbuf out = {0};
@@ -117,8 +117,9 @@ static void add_link(
 		network_link_is_bare(link) ? "no" : "routable");
 	add_mtu(link, &out);
 	strbuf_add(&out, "\n[Network]\n");
-	for (size_t i = 1; link->vlan == 0 && i < network->link_count; i++)
-		strbuf_printf(&out, "VLAN=%s\n", network->links[i].name);
+	for (size_t i = 1; link == network->links && i < network->link_count; i++)
+		if (network->links[i].vlan != 0)
+			strbuf_printf(&out, "VLAN=%s\n", network->links[i].name);
 	add_addressing(link, &out);
 	add_file(files, link->name[0] != '\0' ? link->name : "card0", "network", &out);
 }
@@ -141,9 +142,9 @@ void network_networkd_add(const struct network *network, struct system_files *fi
 	if (network_is_bonded(network))
 		add_bond(network, files);
 	for (size_t i = 0; i < network->link_count; i++) {
-		if (i > 0)
+		if (network->links[i].vlan != 0)
 			add_vlan(&network->links[i], files);
-		add_link(network, &network->links[i], files);
+		network_networkd_add_link(network, &network->links[i], files);
 	}
 	add_resolver(&network->resolver, files);
 }

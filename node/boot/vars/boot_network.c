@@ -1,5 +1,6 @@
 #include "node/boot/vars/boot_network.h"
 
+#include "node/boot/installed/network_files.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/word.h"
@@ -31,7 +32,7 @@ ipaddr boot_network_untagged_ip(const struct boot_source *source, const Pxe__Hos
 	for (size_t i = 0; (ip = reservation_at(host, i)) != 0; i++) {
 		const Pxe__Subnet *subnet = subnet_of(source, ip);
 
-		if (subnet != NULL && subnet->vlan == 0 && !ip_is6(ip))
+		if (subnet != NULL && !msg_subnet_is_of_system(subnet) && !ip_is6(ip))
 			break;
 	}
 	return ip;
@@ -139,7 +140,8 @@ static void add_subnet(
 
 	subnet->record = record;
 	subnet->is6 = msg_subnet_is6(record);
-	subnet->method = method_of(choice->settings, record);
+	subnet->has_device = record->device[0] != '\0' && subnet != network->subnets;
+	subnet->method = subnet->has_device ? NETWORK_STATIC : method_of(choice->settings, record);
 	for (size_t i = 0; reservation_at(choice->host, i) != 0; i++)
 		if (msg_subnet_has(record, reservation_at(choice->host, i)))
 			subnet->ip = reservation_at(choice->host, i);
@@ -163,7 +165,7 @@ static void add_subnets(const struct boot_vars *vars, struct network *network)
 			(struct network_subnet){.record = &undeclared,
 				.is6 = boot_client_is6(vars->client),
 				.method = NETWORK_FOREIGN};
-	else if (booted->vlan != 0)
+	else if (msg_subnet_is_of_system(booted))
 		add_subnet(
 			vars, subnet_of(source, boot_network_untagged_ip(source, host)), network);
 	add_subnet(vars, booted, network);
@@ -195,6 +197,35 @@ struct network *boot_network_new(const struct boot_vars *vars)
 	add_subnets(vars, network);
 	network_derive(network);
 	return network;
+}
+
+bool boot_network_add_devices(
+	const struct boot_vars *vars, struct system_files *files, struct diag *ret_problem)
+{
+	static const Pxe__Subnet untouched = PXE__SUBNET__INIT;
+	struct network *network = mem_calloc(1, sizeof *network);
+	ipaddr ip;
+
+	network->host = vars->name;
+	network->mac_count = network->subnet_count = 1;
+	network->subnets[0] =
+		(struct network_subnet){.record = &untouched, .method = NETWORK_FOREIGN};
+	for (size_t i = 0; (ip = reservation_at(vars->choice->host, i)) != 0; i++) {
+		const Pxe__Subnet *subnet = subnet_of(vars->source, ip);
+
+		if (subnet != NULL && subnet->device[0] != '\0' && subnet != boot_subnet(vars))
+			add_subnet(vars, subnet, network);
+	}
+	network_derive(network);
+	const bool is_possible = network->problem.text[0] == '\0' ||
+				 diag_fail(false, ret_problem, DIAG_AS(&network->problem));
+
+	for (size_t i = 1; is_possible && i < network->link_count; i++) {
+		network_keyfiles_add_link(network, &network->links[i], files);
+		network_networkd_add_link(network, &network->links[i], files);
+	}
+	free(network);
+	return is_possible;
 }
 
 /* ---- pxectl boot explain */
@@ -243,7 +274,8 @@ static void explain_subnet(const struct network *network, const struct network_s
 	if (subnet->record->name[0] != '\0')
 		snprintf(from, sizeof from, "subnet %.63s", subnet->record->name);
 	boot_explain_line(explanation, "network", from, "%s", text);
-	if (link->vlan == 0 && link->mtu > (subnet->mtu != 0 ? subnet->mtu : NETWORK_USUAL_MTU))
+	if (link == network->links &&
+		link->mtu > (subnet->mtu != 0 ? subnet->mtu : NETWORK_USUAL_MTU))
 		boot_explain_line(explanation, "note", from,
 			"the untagged link has the MTU of its largest VLAN, so other hosts there may "
 			"drop its large UDP packets");

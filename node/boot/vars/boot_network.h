@@ -4,6 +4,7 @@
 #define NODE_BOOT_BOOT_NETWORK_H
 
 #include "node/boot/installed/network.h"
+#include "node/boot/installed/system_files.h"
 #include "node/boot/vars/boot_vars.h"
 #include "proto/rule/variable/own_network.h"
 
@@ -19,5 +20,10 @@ void boot_network_explain(const struct boot_vars *vars, Pxe__BootExplanation *ex
 
 /* The host's first reservation in an untagged subnet, which is where it presumably boots; 0: none. */
 ipaddr boot_network_untagged_ip(const struct boot_source *source, const Pxe__Host *host);
+
+/* Adds the files for a diskless system's further cards, for NetworkManager and for systemd-networkd. Its initrd
+ * has configured the card that booted. */
+bool boot_network_add_devices(
+	const struct boot_vars *vars, struct system_files *files, struct diag *ret_problem);
 
 #endif

@@ -701,6 +701,12 @@ int boot_vars_render(const struct boot_vars *vars, const char *what, const char 
 	return render(vars, TEMPLATE_LOADER, what, text, ret_text, ret_bytes, ret_error);
 }
 
+int boot_vars_render_file(const struct boot_vars *vars, const char *what, const char *text,
+	char **ret_text, struct diag *ret_error)
+{
+	return render(vars, TEMPLATE_SYSTEM, what, text, ret_text, NULL, ret_error);
+}
+
 /* Heap. */
 static char *with_crlf(const char *text)
 {

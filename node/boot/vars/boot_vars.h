@@ -104,6 +104,10 @@ int boot_vars_render(const struct boot_vars *vars, const char *what, const char 
 int boot_vars_render_template(const struct boot_vars *vars, const Pxe__Template *template,
 	char **ret_text, struct diag *ret_error);
 
+/* The same for a file of a diskless system. */
+int boot_vars_render_file(const struct boot_vars *vars, const char *what, const char *text,
+	char **ret_text, struct diag *ret_error);
+
 /* Words an error that template_render() has returned for the template, as the functions above do. */
 void boot_vars_explain_error(const struct boot_vars *vars, const Pxe__Template *template, int err,
 	const struct template_place *place, const char *reason, struct diag *ret_error);

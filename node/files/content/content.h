@@ -91,6 +91,8 @@ int content_open_found(struct content_source *source, struct content_kv *state,
  * size, is 0. */
 int content_open_blob(struct content_source *source, struct content_kv *state, uint64_t relay_bytes,
 	bool takes_bytes, struct content_file *file);
+/* The verified bytes of a file and then a NUL, on the heap; NULL unless this node has a sound copy. */
+char *content_read_file(struct content_source *source, const Pxe__ImageFile *listed);
 void content_file_fini(struct content_file *file);
 /* A file could not be sent to its end: it is read soon, and fetched anew if it is damaged.
  * Any thread. */

@@ -287,7 +287,7 @@ static void answer_made(
 		content->bytes);
 	conn->reply.is_secret = content->is_secret;
 	atomic_fetch_add(&server->counters.texts, 1);
-	if (request->is_head || content->is_queued)
+	if (request->is_head || content->is_unlogged)
 		return;
 	request->body_bytes = content->bytes;
 	if (content->stage == PXE__BOOT_STAGE__STAGE_TEMPLATE ||
@@ -418,6 +418,7 @@ static void answer_path(struct http_conn *conn, const char *uri)
 	const struct http_request *request = &conn->request;
 	const struct tcp_connection *ends = &conn->listed->entry.ends;
 	struct content_request asked = {.client_ip = ends->client_ip,
+		.client_port = ends->client_port,
 		.local_ip = ends->local_ip,
 		.local_port = conn->tls == NULL ? ends->local_port : 0,
 		.by_https = conn->tls != NULL,

@@ -3,6 +3,7 @@
 #include "node/files/request/boot/content_made.h"
 #include "node/files/request/common/request_context_impl.h"
 #include "node/files/request/report/content_report.h"
+#include "node/files/request/system/content_system.h"
 #include "node/link/mtu/mtu.h"
 #include "proto/msg/msg_settings.h"
 #include "proto/wire/service/tftp.h"
@@ -39,6 +40,7 @@ static handler_fn *handler_of(enum content_name kind)
 	case CONTENT_NAME_PHONE_HOME: return content_open_phone_home;
 	case CONTENT_NAME_FAILED: return content_open_failed;
 	case CONTENT_NAME_HARDWARE: return content_open_hardware;
+	case CONTENT_NAME_SYSTEM: return content_open_system;
 	case CONTENT_NAME_SEED: return content_open_seed;
 	case CONTENT_NAME_INITRD: return content_open_initrd;
 	case CONTENT_NAME_BLOB: return open_blob;

@@ -16,6 +16,7 @@
  *                         @text/PROFILE/t/MAC/TEMPLATE: without the archive (boot_initrd.h)
  *   @seed/PROFILE/MAC/TICKET[/NAME]     the profile's seed, or one file of it (boot_seed.h)
  *   @hardware/MAC         HTTP POST: the agent's inventory, a Hardware message in JSON
+ *   @files[/MAC]          HTTP: the files and reports of a diskless system (system/content_system.h)
  *   @failed/MAC/WHY       the kernel of a usual boot did not start; only for the boot history
  *   blob/SHA256[/NAME]    a file by its hash (nodes fetch from each other); NAME tells its type
  *   phone-home/MAC[/TICKET]

@@ -2,13 +2,14 @@
 
 #include "node/boot/boot_ticket.h"
 #include "proto/rule/field/rule.h"
+#include "proto/rule/profile/root_args.h"
 
 #include <sodium.h>
 #include <stdio.h>
 
 static bool find_user(void *is_found, const void *profile)
 {
-	*(bool *)is_found = rule_profile_uses_secrets(profile);
+	*(bool *)is_found = rule_profile_uses_secrets(profile) || root_args_are_used(profile);
 	return !*(bool *)is_found;
 }
 
@@ -25,7 +26,8 @@ Pxe__Command *ticket_key_next(
 		return NULL;
 	randombytes_buf(key, sizeof key);
 	if (vault_seal(vault, BOOT_TICKET_SECRET, key, sizeof key, &command) == 0)
-		snprintf(ret_text, text_bytes, "created the key for boot tickets");
+		snprintf(
+			ret_text, text_bytes, "created the key for boot tickets and SSH host keys");
 	sodium_memzero(key, sizeof key);
 	return command;
 }

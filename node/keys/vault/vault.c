@@ -7,6 +7,7 @@
 
 #include <assert.h>
 #include <errno.h>
+#include <pthread.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <string.h>
@@ -15,6 +16,7 @@ struct vault {
 	struct vault_config config;
 	uint8_t public_key[32], secret_key[32];
 	struct vault_keys keys;
+	pthread_mutex_t keys_lock; /* to change them, or to read them on another thread */
 	/* Of the state's record that was looked at last: it is opened once. */
 	uint64_t generation;
 	size_t copies;
@@ -31,6 +33,7 @@ struct vault *vault_new(const struct vault_config *config)
 	memcpy(vault->secret_key, config->secret_key, 32);
 	vault->config.public_key = vault->config.secret_key = NULL;
 	vault->serial = 1;
+	pthread_mutex_init(&vault->keys_lock, NULL);
 	return vault;
 }
 
@@ -39,6 +42,7 @@ void vault_free(struct vault *vault)
 	if (vault == NULL)
 		return;
 	vault_keys_fini(&vault->keys);
+	pthread_mutex_destroy(&vault->keys_lock);
 	sodium_memzero(vault, sizeof *vault);
 	free(vault);
 }
@@ -52,11 +56,13 @@ static const struct vault_keys *look(struct vault *vault)
 
 	if (generation == vault->generation && (vault->keys.count > 0 || copies == vault->copies))
 		return &vault->keys;
+	pthread_mutex_lock(&vault->keys_lock);
 	vault_keys_fini(&vault->keys);
 	vault->generation = generation;
 	vault->copies = copies;
 	if (now != NULL)
 		(void)vault_keys_open(now, vault->public_key, vault->secret_key, &vault->keys);
+	pthread_mutex_unlock(&vault->keys_lock);
 	return &vault->keys;
 }
 
@@ -120,6 +126,18 @@ int vault_open(struct vault *vault, const char *name, uint8_t ret_data[VAULT_SEC
 	const Pxe__Secret *secret = model_secret(vault->config.model(vault->config.ctx), name);
 
 	return secret == NULL ? -ENOENT : open_secret(look(vault), secret, ret_data, ret_bytes);
+}
+
+int vault_open_record(struct vault *vault, const Pxe__Secret *secret,
+	uint8_t ret_data[VAULT_SECRET_MAX], size_t *ret_bytes)
+{
+	pthread_mutex_lock(&vault->keys_lock);
+	const int err = vault->keys.count > 0 && secret->generation > vault->keys.list[0].generation
+				? -EAGAIN
+				: open_secret(&vault->keys, secret, ret_data, ret_bytes);
+
+	pthread_mutex_unlock(&vault->keys_lock);
+	return err;
 }
 
 ProtobufCBinaryData vault_export_key(struct vault *vault, const uint8_t public_key[32])

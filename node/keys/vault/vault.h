@@ -67,6 +67,10 @@ int vault_seal(struct vault *vault, const char *name, const void *data, size_t b
 int vault_open(struct vault *vault, const char *name, uint8_t ret_data[VAULT_SECRET_MAX],
 	size_t *ret_bytes);
 
+/* The same for a record of the durable state, with the keys that the loop has seen last. Any thread. */
+int vault_open_record(struct vault *vault, const Pxe__Secret *secret,
+	uint8_t ret_data[VAULT_SECRET_MAX], size_t *ret_bytes);
+
 /* Returns the newest data key, encrypted for `public_key`. The caller frees it. It is empty if this node has
  * no data key, or the public key is invalid. */
 ProtobufCBinaryData vault_export_key(struct vault *vault, const uint8_t public_key[32]);

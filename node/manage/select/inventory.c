@@ -191,6 +191,7 @@ static void show_details(struct shown *shown, struct row *row)
 	out->profile_scope = borrow(scopes->profile_scope);
 	out->profile_from = borrow(scopes->profile_from);
 	out->phase = borrow(row_phase(row));
+	out->system = borrow(row_system(row));
 	shown->next_boot = model_next_boot(row->model, out->name);
 	out->next_boot = shown->next_boot.status != ONCE_STATUS(NONE) ? &shown->next_boot : NULL;
 	out->last_ms = row->last_ms;

@@ -1,5 +1,6 @@
 #include "node/manage/select/row.h"
 
+#include "proto/filter/filter_key.h"
 #include "proto/msg/msg_address.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/msg/msg_member.h"
@@ -12,6 +13,7 @@
 #include "store/model/lookup/lookup_load.h"
 #include "store/model/lookup/lookup_resolve.h"
 #include "store/model/lookup/lookup_rollout.h"
+#include "store/model/lookup/lookup_system.h"
 
 #include <string.h>
 
@@ -243,6 +245,16 @@ const char *row_phase(const struct row *row)
 	if (status == ONCE_STATUS(NONE))
 		status = row_last_status(row);
 	return status != ONCE_STATUS(NONE) ? once_status_name(status) : "";
+}
+
+const char *row_system(const struct row *row)
+{
+	const Pxe__SystemState state = model_system_state(row->model, row->machine);
+	const char *words[FILTER_WORDS_MAX];
+
+	return state != SYSTEM_STATE(NONE) && (size_t)state < filter_key_words(FILTER_SYSTEM, words)
+		       ? words[state]
+		       : "";
 }
 
 /* ---- addresses */

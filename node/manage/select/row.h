@@ -55,6 +55,8 @@ bool row_find_lock(struct row *row, struct model_lock *ret_lock);
 Pxe__OnceStatus row_last_status(const struct row *row);
 /* The status of its next one-time boot, or else of its last one; "" if it has neither. */
 const char *row_phase(const struct row *row);
+/* The state of its diskless system; "" if it has none. */
+const char *row_system(const struct row *row);
 /* The newest address of a card, which may be NULL; 0 if there is none, or another machine has it now. */
 ipaddr row_card_ip(const struct row *row, const Pxe__Machine *card, bool is6);
 /* That of the card that booted last, or else a reservation; or 0. */

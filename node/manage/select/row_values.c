@@ -217,6 +217,7 @@ static void put_values(struct sink *sink, enum filter_key key)
 	case FILTER_GROUP: put_groups(sink, row_scopes(row)); break;
 	case FILTER_PROFILE: put_profile(sink, row_scopes(row)->profile); break;
 	case FILTER_PHASE: put_phases(sink, row); break;
+	case FILTER_SYSTEM: put(sink, row_system(row)); break;
 	case FILTER_LOCKED: put(sink, row_find_lock(row, &lock) ? "yes" : "no"); break;
 	case FILTER_BOOTED: put(sink, machine != NULL ? machine->profile : NULL); break;
 	case FILTER_SUBNET:

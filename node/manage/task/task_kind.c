@@ -22,6 +22,7 @@
 	OPTION("sha256", TASK_TEXT, "sha256", "the same as checksum"), \
 	OPTION("as_file", TASK_FLAG, "as-file", "do not unpack it"), \
 	OPTION("keep_iso", TASK_FLAG, "keep-iso", "also store the whole ISO"), \
+	OPTION("files", TASK_FLAG, "files", "a tar archive of files for diskless machines"), \
 	OPTION("detect", TASK_FLAG, "detect", "recognise a disk image or a plain ISO by its content"), YES
 
 static const struct task_kind kinds[] = {

@@ -108,10 +108,19 @@ static struct dns_called name_machine(const struct model *model, const Pxe__Subn
 	const char *domain = dns_present_domain(model, subnet);
 	struct dns_called called = {.rank = rank, .ttl_s = ttl_of(settings, subnet)};
 	const char *text = own_name;
+	char of_device[2 * MODEL_NAME_MAX + 2], label[DNS_LABEL_MAX + 1];
 
 	if (host != NULL && !is_nameless(settings, host)) {
 		called.rank = DNS_DECLARED;
 		text = host->hostname[0] != '\0' ? host->hostname : host->name;
+	}
+	if (called.rank == DNS_DECLARED && text[0] != '\0' && subnet->device[0] != '\0') {
+		const int bytes = (int)strcspn(text, ".");
+
+		dns_label(subnet->name, true, label);
+		snprintf(
+			of_device, sizeof of_device, "%.*s-%s%s", bytes, text, label, text + bytes);
+		text = of_device;
 	}
 	if (text[0] != '\0' && (domain[0] != '\0' || may_be_bare))
 		make_name(&called, text, domain, settings->domain);

@@ -1,9 +1,11 @@
 #include "node/outbound/dns/dns_hosts_text.h"
 
+#include "node/outbound/dns/dns_called.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
+#include "proto/msg/msg_address.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -82,14 +84,14 @@ static void put_hosts_line(
 	strbuf_add(text, "\n");
 }
 
-char *dns_hosts_text(struct dns_hosts_copy *copy)
+static char *format_lines(struct dns_hosts_copy *copy, const char *header)
 {
 	struct strbuf text = {0};
 
 	if (copy->count > 0)
 		qsort(copy->lines, copy->count, sizeof(struct dns_hosts_line *),
 			compare_hosts_lines);
-	strbuf_add(&text, "# pxed replaces this file whenever a name changes.\n");
+	strbuf_add(&text, header);
 	for (size_t i = 0, first = 0; i < copy->count; i++) {
 		if (compare_labels(copy->lines[i], copy->lines[first]) != 0)
 			first = i;
@@ -97,6 +99,38 @@ char *dns_hosts_text(struct dns_hosts_copy *copy)
 	}
 	dns_hosts_copy_fini(copy);
 	return strbuf_take(&text);
+}
+
+char *dns_hosts_text(struct dns_hosts_copy *copy)
+{
+	return format_lines(copy, "# pxed replaces this file whenever a name changes.\n");
+}
+
+struct reservations {
+	const struct model *model;
+	struct dns_plan plan;
+};
+
+static bool look_at_host(void *ctx, const void *host)
+{
+	struct reservations *all = ctx;
+
+	for (size_t i = 0; msg_host_ip(host, i) != 0; i++)
+		dns_look(&all->plan, all->model, msg_host_ip(host, i), 0);
+	return true;
+}
+
+char *dns_hosts_text_of_reservations(const struct model *model)
+{
+	struct reservations all = {.model = model};
+	struct dns_hosts_copy copy = {0};
+
+	dns_plan_init(&all.plan);
+	all.plan.has_bare_names = true;
+	model_each(model, PXE__OBJECT_KIND__OBJECT_HOST, look_at_host, &all);
+	(void)dns_hosts_copy_more(&copy, &all.plan, SIZE_MAX);
+	dns_plan_fini(&all.plan);
+	return format_lines(&copy, "");
 }
 
 void dns_hosts_copy_fini(struct dns_hosts_copy *copy)

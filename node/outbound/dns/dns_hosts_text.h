@@ -6,6 +6,7 @@
 #define NODE_OUTBOUND_DNS_DNS_HOSTS_TEXT_H
 
 #include "node/outbound/dns/dns_plan.h"
+#include "store/model/model.h"
 
 /* All zero is an empty copy. */
 struct dns_hosts_copy {
@@ -20,5 +21,8 @@ bool dns_hosts_copy_more(struct dns_hosts_copy *copy, const struct dns_plan *pla
  * afterwards. Any thread. */
 char *dns_hosts_text(struct dns_hosts_copy *copy);
 void dns_hosts_copy_fini(struct dns_hosts_copy *copy);
+
+/* The lines for the reservations of a model that has no leases. The caller frees them. */
+char *dns_hosts_text_of_reservations(const struct model *model);
 
 #endif

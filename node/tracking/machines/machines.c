@@ -9,6 +9,7 @@
 #include "proto/base/text_copy.h"
 #include "proto/msg/msg_ip.h"
 #include "store/model/lookup/lookup_binding.h"
+#include "store/model/state_level.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -28,6 +29,7 @@ struct machines {
 	struct machines_entry batch[MACHINES_BATCH];
 	Pxe__Machine message[MACHINES_BATCH];
 	Pxe__Machine *messages[MACHINES_BATCH];
+	Pxe__SystemReport report[MACHINES_BATCH];
 	uint8_t ip[MACHINES_BATCH][IP_BYTES_MAX], ip6[MACHINES_BATCH][IP_BYTES_MAX];
 	uint8_t link_ip[MACHINES_BATCH][2][IP_BYTES_MAX];
 	ProtobufCBinaryData traits[MACHINES_BATCH][2];
@@ -95,6 +97,13 @@ static void fill(struct machines *machines, size_t i, char *node)
 	if (entry->boot_ms != 0) {
 		machine->profile = entry->profile;
 		machine->node = node;
+	}
+	if (entry->system.state != 0 && state_level_is(model_of(machines), STATE_LEVEL_FILES)) {
+		pxe__system_report__init(machine->system = &machines->report[i]);
+		machine->system->state = (Pxe__SystemState)entry->system.state;
+		machine->system->revision = entry->system.revision;
+		machine->system->reported_ms = entry->system.reported_ms;
+		machine->system->text = entry->system.text;
 	}
 	machines->messages[i] = machine;
 }

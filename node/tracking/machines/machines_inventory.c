@@ -104,6 +104,12 @@ static struct machines_entry news_of(
 	bool firmware = event->stage != PXE__BOOT_STAGE__STAGE_SYSTEM;
 
 	memcpy(news.mac, event->mac, event->mac_bytes);
+	if (event->system_state != 0) {
+		news.system =
+			(struct machines_report){event->system_state, event->revision, now_ms, ""};
+		text_copy(news.system.text, sizeof news.system.text, event->text);
+		return news;
+	}
 	if (is_boot(event)) {
 		news.boot_ms = now_ms;
 		text_copy(news.profile, sizeof news.profile, event->profile);
@@ -161,8 +167,8 @@ static bool traits_differ(const struct traits *news, const Pxe__Machine *known)
 
 static bool differs(const struct machines_entry *news, const Pxe__Machine *known)
 {
-	return known == NULL || news->boot_ms != 0 || traits_differ(&news->traits[0], known) ||
-	       traits_differ(&news->traits[1], known) ||
+	return known == NULL || news->boot_ms != 0 || news->system.state != 0 ||
+	       traits_differ(&news->traits[0], known) || traits_differ(&news->traits[1], known) ||
 	       (news->link_ip[0] != 0 && msg_ip_get(known->link_ip) != news->link_ip[0]) ||
 	       (news->link_ip[1] != 0 && msg_ip_get(known->link_ip6) != news->link_ip[1]) ||
 	       known->last_ms + MACHINES_REFRESH_MS <= news->seen_ms ||
@@ -188,6 +194,8 @@ static void take_text(char *text, const char *news)
 static void merge(struct machines_entry *entry, const struct machines_entry *news)
 {
 	entry->seen_ms = news->seen_ms;
+	if (news->system.state != 0)
+		entry->system = news->system;
 	if (news->has_arch) {
 		entry->has_arch = true;
 		entry->arch = news->arch;
@@ -247,7 +255,8 @@ enum machines_news machines_inventory_step(struct machines_inventory *inventory,
 
 	assert(inventory != NULL && event != NULL && subnet != NULL);
 	if (event->mac_bytes == 0 || event->mac_bytes > sizeof event->mac ||
-		(!is_dhcp(event->kind) && !is_boot(event) && !is_ignored_on_link(event, known)))
+		(!is_dhcp(event->kind) && !is_boot(event) && event->system_state == 0 &&
+			!is_ignored_on_link(event, known)))
 		return MACHINES_NOTHING;
 	if (known == NULL && event->stage != PXE__BOOT_STAGE__STAGE_SYSTEM)
 		inventory->booting_ms = now_ms;

@@ -15,6 +15,7 @@
 #include "proto/base/ip.h"
 #include "proto/msg/records.pb-c.h"
 #include "proto/rule/field/storm.h"
+#include "store/model/lookup/lookup_system.h"
 
 #define MACHINES_SLOTS     8192
 #define MACHINES_NEW_PER_S 50 /* machines without a record that are taken up in a second */
@@ -38,6 +39,11 @@ struct machines_entry {
 	ipaddr link_ip[2];         /* IPv4, IPv6 */
 	struct traits traits[2];   /* of the firmware or the system, and of iPXE */
 	uint64_t seen_ms, boot_ms; /* cluster time */
+	struct machines_report {   /* as SystemReport; state 0: there is none */
+		uint8_t state;
+		uint64_t revision, reported_ms;
+		char text[SYSTEM_TEXT_MAX + 1];
+	} system;
 };
 
 struct machines_inventory {

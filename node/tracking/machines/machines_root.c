@@ -2,6 +2,7 @@
 
 #include "proto/template/template_names.h"
 #include "store/model/lookup/lookup_once.h"
+#include "store/model/lookup/lookup_system.h"
 #include "store/model/target/boot_variable.h"
 
 #include <string.h>
@@ -34,6 +35,7 @@ void machines_root_of(const struct model *model, const char *host, const Pxe__Pr
 	ret_root->way = SERVED_ROOT_NONE;
 	if (profile != NULL)
 		served_root_of(profile, &(struct template_values){&subject, predict}, ret_root);
+	ret_root->reports = model_profile_reports(model, profile);
 }
 
 static bool is_read(const struct event *event)
@@ -74,10 +76,12 @@ Pxe__BootEndKind machines_root_end_of(const struct model *model, const Pxe__Once
 	if (root.way == SERVED_ROOT_NONE || (is_read(event) && !completes_root(&root, event)) ||
 		erases(model, once))
 		return kind;
-	if (is_read(event)) {
+	if (is_read(event) && !root.reports) {
 		text_copy(text, text_bytes, "the system has read its root");
 		return END(ADDRESS);
 	}
-	text_copy(text, text_bytes, "the system has yet to read its root");
+	text_copy(text, text_bytes,
+		root.reports ? "the system has yet to report that it is up"
+			     : "the system has yet to read its root");
 	return strcmp(text, once->progress) != 0 ? END(PROGRESS) : END(NONE);
 }

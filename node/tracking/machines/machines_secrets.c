@@ -1,6 +1,7 @@
 #include "node/tracking/machines/machines_secrets.h"
 
 #include "node/boot/boot_ticket.h"
+#include "proto/base/text.h"
 #include "proto/rule/field/rule.h"
 #include "store/model/lookup/lookup_once.h"
 #include "store/model/lookup/lookup_secret.h"
@@ -21,21 +22,25 @@ static bool open_one(void *ctx, const char *name)
 	const struct opening *opening = ctx;
 	const Pxe__Secret *secret = model_var_secret(opening->model, name, opening->host);
 	struct content_outcome *outcome = opening->outcome;
-	uint8_t value[VAULT_SECRET_MAX];
+	uint8_t value[VAULT_SECRET_MAX + 1];
 	size_t bytes = 0;
 	int err;
 
 	if (secret == NULL || content_outcome_secret(outcome, name) != NULL)
 		return true;
 	err = vault_open(opening->vault, secret->name, value, &bytes);
-	if (err == 0) {
+	value[bytes] = '\0';
+	const bool is_text = err == 0 && text_is_plain((const char *)value, bytes);
+
+	if (is_text)
 		content_outcome_add(outcome, name, value, bytes);
-		explicit_bzero(value, bytes);
+	explicit_bzero(value, bytes);
+	if (is_text)
 		return true;
-	}
-	outcome->verdict = err == -ENOKEY ? CONTENT_LOST : CONTENT_UNDECIDED;
+	outcome->verdict = err == 0 || err == -ENOKEY ? CONTENT_LOST : CONTENT_UNDECIDED;
 	snprintf(outcome->reason, sizeof outcome->reason,
-		"secret %.63s cannot be decrypted: set it again with pxectl secret set", name);
+		"secret %.63s %s: set it again with pxectl secret set", name,
+		err == 0 ? "is binary" : "cannot be decrypted");
 	return false;
 }
 

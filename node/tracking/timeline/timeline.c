@@ -346,6 +346,8 @@ static bool concerns_boots(const Pxe__Event *event)
 		return event->stage != EVENT_STAGE(SYSTEM);
 	if (event->kind == EVENT_KIND(BOOT_ONCE))
 		return !event->by_command;
+	if (event->kind == EVENT_KIND(SYSTEM_REPORT))
+		return event->stage == EVENT_STAGE(SYSTEM);
 	return timeline_event_is_start(event->kind) || timeline_event_is_done(event->kind) ||
 	       timeline_event_is_failure(event->kind) || timeline_event_is_system(event->kind) ||
 	       event->kind == EVENT_KIND(FILE_MISSING) || event->kind == EVENT_KIND(QUEUED) ||

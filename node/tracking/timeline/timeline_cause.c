@@ -122,6 +122,9 @@ static const struct timeline_cause causes[] = {
 	ROW(ROOT_NOT_READ, STALLED, EARLY,
 		"the initrd has requested an address, but has not read its root file system",
 		"if it has stalled, check that a firewall admits TCP ports 2049 and 111 for NFS, or 80 for HTTP, and read the machine's console; " LOG),
+	ROW(SYSTEM_NOT_UP, STALLED, LATE,
+		"the system has read its root, but has not come up with its files: %s",
+		"read the machine's console, and check TCP port 80; " EXPLAIN),
 
 	ROW(RESTARTED, REPLACED, AT_ONCE,
 		"the machine began another boot before this one had a result; it was likely reset, or has crashed",

@@ -84,7 +84,8 @@ bool timeline_event_is_about_root(const Pxe__Event *event, unsigned traits)
 
 bool timeline_event_is_system(Pxe__EventKind kind)
 {
-	return kind == EVENT_KIND(SYSTEM_UP) || kind == EVENT_KIND(PHONE_HOME);
+	return kind == EVENT_KIND(SYSTEM_UP) || kind == EVENT_KIND(PHONE_HOME) ||
+	       kind == EVENT_KIND(SYSTEM_REPORT);
 }
 
 uint64_t timeline_event_began_ms(const Pxe__Event *event)
@@ -94,7 +95,7 @@ uint64_t timeline_event_began_ms(const Pxe__Event *event)
 
 enum timeline_rank timeline_event_rank(const Pxe__Event *event)
 {
-	if (event->kind == EVENT_KIND(PHONE_HOME))
+	if (event->kind == EVENT_KIND(PHONE_HOME) || event->kind == EVENT_KIND(SYSTEM_REPORT))
 		return TIMELINE_RANK_REPORT;
 	if (event->kind == EVENT_KIND(SYSTEM_UP))
 		return TIMELINE_RANK_SYSTEM;
@@ -186,7 +187,8 @@ static unsigned traits_of_root(const struct served_root *root, const Pxe__Event 
 {
 	const char *file = event->facts->file;
 
-	return TIMELINE_NEEDS_ROOT | (root->way != SERVED_ROOT_MOUNTED ? TIMELINE_COPIES_ROOT : 0) |
+	return TIMELINE_NEEDS_ROOT | (root->reports ? TIMELINE_REPORTS : 0) |
+	       (root->way != SERVED_ROOT_MOUNTED ? TIMELINE_COPIES_ROOT : 0) |
 	       (served_root_is_file(root, file, strlen(file)) ? TIMELINE_IS_ROOT : 0);
 }
 

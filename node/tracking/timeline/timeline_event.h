@@ -39,6 +39,7 @@ enum timeline_trait {
 	TIMELINE_NEEDS_ROOT = 256,  /* its system reads its root file system from the cluster */
 	TIMELINE_COPIES_ROOT = 512, /* and needs all of it before it can run */
 	TIMELINE_IS_ROOT = 1024,    /* the file of this event is that root */
+	TIMELINE_REPORTS = 2048,    /* its system is up only when it reports that */
 };
 
 /* `profile` is the one that the event names, or NULL if that is built in or does not exist. `root` is its root. */

@@ -79,6 +79,7 @@ static bool is_kept(const Pxe__Event *event)
 	       event->kind == PXE__EVENT_KIND__EVENT_BOOT_STALLED ||
 	       event->kind == PXE__EVENT_KIND__EVENT_PHONE_HOME ||
 	       event->kind == PXE__EVENT_KIND__EVENT_SYSTEM_UP ||
+	       event->kind == EVENT_KIND(SYSTEM_REPORT) ||
 	       event->kind == PXE__EVENT_KIND__EVENT_POWER;
 }
 

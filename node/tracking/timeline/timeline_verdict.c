@@ -32,10 +32,17 @@ static bool needs_root(const struct timeline_verdict *verdict)
 	return (verdict->traits & TIMELINE_NEEDS_ROOT) != 0;
 }
 
-/* The initrd of a diskless system has requested an address. */
+static bool reports(const struct timeline_verdict *verdict)
+{
+	return (verdict->traits & TIMELINE_REPORTS) != 0;
+}
+
+/* A diskless system has requested an address or read its root, and is not up yet. */
 static bool awaits_root(const struct timeline_verdict *verdict)
 {
-	return verdict->finding.cause == BOOT_CAUSE(ROOT_NOT_READ) && !has_system(verdict);
+	return (verdict->finding.cause == BOOT_CAUSE(ROOT_NOT_READ) ||
+		       verdict->finding.cause == BOOT_CAUSE(SYSTEM_NOT_UP)) &&
+	       !has_system(verdict);
 }
 
 static void conclude(struct timeline_verdict *verdict, Pxe__BootCause cause)
@@ -131,7 +138,14 @@ static void await_root(struct timeline_verdict *verdict, uint64_t since_ms)
 {
 	struct timeline_finding *finding = &verdict->finding;
 
-	finding->cause = BOOT_CAUSE(ROOT_NOT_READ);
+	if (finding->cause == BOOT_CAUSE(SYSTEM_NOT_UP))
+		return;
+	finding->cause = verdict->has_root && reports(verdict) ? BOOT_CAUSE(SYSTEM_NOT_UP)
+							       : BOOT_CAUSE(ROOT_NOT_READ);
+	if (finding->cause == BOOT_CAUSE(SYSTEM_NOT_UP)) {
+		finding->transfers = finding->label_bytes = 0;
+		finding->detail[0] = '\0';
+	}
 	finding->since_ms = MAX(finding->since_ms, since_ms);
 	verdict->state = BOOT_STATE(RUNNING);
 	verdict->cause = finding->transfers > 0 ? BOOT_CAUSE(NONE) : finding->cause;
@@ -186,6 +200,19 @@ static void take_report(struct timeline_verdict *verdict, const Pxe__Event *even
 		event->text, timeline_event_detail(event));
 	if (event->at_ms > verdict->finding.since_ms)
 		verdict->finding.since_ms = event->at_ms;
+}
+
+/* A system that has failed keeps trying, so its boot stays open. */
+static void take_system_report(struct timeline_verdict *verdict, const Pxe__Event *event)
+{
+	verdict->traits |= TIMELINE_REPORTS;
+	verdict->has_root = true;
+	if (has_system(verdict) && event->failed)
+		return;
+	await_root(verdict, event->at_ms);
+	start_system(verdict, event->failed ? BOOT_CAUSE(SYSTEM_NOT_UP) : BOOT_CAUSE(SYSTEM_UP),
+		event->text, event->text);
+	verdict->finding.since_ms = MAX(verdict->finding.since_ms, event->at_ms);
 }
 
 static void take_once_failure(struct timeline_verdict *verdict, const Pxe__Event *event)
@@ -246,6 +273,8 @@ void timeline_verdict_take(
 		return;
 	if (event->kind == EVENT_KIND(PHONE_HOME)) {
 		take_report(verdict, event);
+	} else if (event->kind == EVENT_KIND(SYSTEM_REPORT)) {
+		take_system_report(verdict, event);
 	} else if (event->kind == EVENT_KIND(BOOT_ONCE)) {
 		if (event->failed && installs(verdict) && !verdict->has_result)
 			take_once_failure(verdict, event);
@@ -259,8 +288,13 @@ void timeline_verdict_take(
 	}
 	/* An initrd with a static address sends no DHCP request. */
 	if (verdict->has_root && !verdict->ended && !has_system(verdict) &&
-		(verdict->finding.rank >= TIMELINE_RANK_KERNEL || awaits_root(verdict) || has_gap))
-		start_system(verdict, BOOT_CAUSE(SYSTEM_UP), "", "");
+		(verdict->finding.rank >= TIMELINE_RANK_KERNEL || awaits_root(verdict) ||
+			has_gap)) {
+		if (reports(verdict))
+			await_root(verdict, event->at_ms);
+		else
+			start_system(verdict, BOOT_CAUSE(SYSTEM_UP), "", "");
+	}
 	if (has_doubtful_system(verdict))
 		(void)accept_system(verdict, has_gap);
 }
@@ -356,7 +390,8 @@ static const char *sentence_of(const struct timeline_verdict *verdict)
 		verdict->finding.exchange != TIMELINE_EXCHANGE_OVER)
 		return TIMELINE_SENT_ELSEWHERE;
 	if (cause->code == BOOT_CAUSE(SYSTEM_UP) && verdict->has_root)
-		return TIMELINE_ROOT_READ;
+		return reports(verdict) ? "the system has reported that it is up: %s"
+					: TIMELINE_ROOT_READ;
 	return cause->why;
 }
 

@@ -36,6 +36,13 @@ DIAG_CODE(image_not_disk, "The image is not a disk image.",
 	": push one with pxectl image push NAME FILE --disk",
 	"Open the profile, and choose a disk image.");
 DIAG_VARIANT(image_not_disk, iso, ": push it without --disk, then run pxectl profile add-os");
+DIAG_HARM(files_unusable,
+	"A scope names an image that is missing, or that was not pushed with --files.",
+	". Run pxectl image push %s DIR --files", "Push the image as files first.");
+DIAG_CODE(files_undeliverable, "A diskless machine cannot get its files.",
+	"; see: pxectl boot explain %s", "");
+DIAG_VARIANT(files_undeliverable, root,
+	". Its tree needs systemd, and curl or perl; push it again: pxectl image push %s DIR --root");
 DIAG_CODE(image_is_root, "A push would replace a root file system with other files.",
 	". Update it with pxectl image push %s DIR, or give the files another name",
 	"Give the files another name.");

@@ -54,6 +54,8 @@ DIAG_HARM(first_boot_invalid, "`first_boot` is not a working script.",
 	"Paste the text of a working script as the value of first_boot.");
 DIAG_VARIANT(first_boot_invalid, cloud_init,
 	". Give it to a disk image's profile with --template user-data=FILE");
+DIAG_VARIANT(first_boot_invalid, diskless,
+	". Put the script into their files as /etc/pxecluster/hook, which runs at each start");
 DIAG_VARIANT(first_boot_invalid, interpreter, ". Write a line such as #!/bin/bash");
 DIAG_VARIANT(first_boot_invalid, syntax,
 	". Find it with %s -n FILE, or name another interpreter in a #! line");

@@ -104,6 +104,10 @@ static const struct field fields[] = {
 	{OF(SUBNET), "default_route", "default_route", "default-route", FIELD_BOOL,
 		.help = "installed hosts with a reservation here use its gateway, instead of that "
 			"of the subnet in which they boot"},
+	{OF(SUBNET), "device", "device", "device", FIELD_TEXT, .value = "NAME",
+		HELP("a further card of hosts, such as ib0, which gets their reservation here; its DNS name is HOST-SUBNET",
+			"; or none"),
+		.example = "ib0"},
 
 	/* ---- pools */
 	{OF(POOL), "subnet", NULL, "subnet", FIELD_NAME, .help = "subnet that the pool belongs to",
@@ -322,6 +326,11 @@ static const struct field fields[] = {
 	{OF(SUBNET) | OF(GROUP) | OF(HOST), "more_args", "args+", "more-args", FIELD_ARGS, PLAIN,
 		HELP("kernel arguments added to the profile's", "; or none"),
 		.example = "console=ttyS0"},
+	{OF_LEVELS, "files", "files", "files", FIELD_NAMES, .max = RULE_FILES_MAX,
+		.value = "IMAGE,IMAGE", .own_check = true,
+		HELP("images of files that diskless machines get, besides those of wider scopes",
+			"; or none"),
+		.example = "compute-files"},
 	{OF(GROUP) | OF(HOST), "https_boot", "https_boot", "https-boot", FIELD_TOGGLE,
 		YES_NO_OR(DEFAULT_HTTPS_BOOT), PLAIN,
 		HELP("HTTP Boot firmware gets an https:// URL; it must trust the certificate for machines",
@@ -339,6 +348,7 @@ static const struct field fields[] = {
 	{OF(IMAGE) | OF(PROFILE), NULL, "root", NULL, .type = FIELD_ELSEWHERE},
 	{OF(PROFILE), NULL, "by", NULL, .type = FIELD_ELSEWHERE},
 	{OF(PROFILE), NULL, "in_memory", NULL, .type = FIELD_ELSEWHERE},
+	{OF(IMAGE), NULL, "files", NULL, .type = FIELD_ELSEWHERE},
 	{OF(IMAGE), NULL, "disk", NULL, .type = FIELD_ELSEWHERE},
 	{OF(IMAGE), NULL, "mirror", NULL, .type = FIELD_ELSEWHERE},
 	{OF(IMAGE), NULL, "digest", NULL, .type = FIELD_ELSEWHERE},

@@ -26,6 +26,7 @@
 #define RULE_REMOTE_IDS_MAX      4  /* of one host */
 #define RULE_MACS_MAX            16 /* of one host, also other identities of a kind */
 #define RULE_GROUPS_OF_MAX       32 /* that one object names */
+#define RULE_FILES_MAX           8  /* images of files in one scope */
 #define RULE_PREFIX6_MIN         64 /* a link is at most a /64 (RFC 7421) */
 #define RULE_PREFIX6_MAX         126
 #define RULE_VARS_MAX            64        /* of one object */

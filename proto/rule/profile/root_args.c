@@ -74,3 +74,18 @@ char *root_args_write(const struct root_args *root)
 				root->more[0] != '\0' ? " " : "", root->more);
 	return NULL;
 }
+
+bool root_args_are_used(const Pxe__Profile *profile)
+{
+	return root_args_read(profile->args).system != ROOT_SYSTEM_NONE &&
+	       profile->script[0] == '\0' && profile->grub_script[0] == '\0' &&
+	       profile->pxelinux_script[0] == '\0' && !profile->uki;
+}
+
+bool root_has_client(const Pxe__ImageVersion *version)
+{
+	for (size_t i = version != NULL ? version->n_files : 0; i-- > 0;)
+		if (strcmp(version->files[i]->path, ROOT_IMAGE_CLIENT) == 0)
+			return true;
+	return false;
+}

@@ -7,13 +7,17 @@
 #ifndef PROTO_RULE_ROOT_ARGS_H
 #define PROTO_RULE_ROOT_ARGS_H
 
+#include "proto/msg/records.pb-c.h"
+
 #include <stdbool.h>
 
 #define ROOT_IMAGE_KERNEL "vmlinuz"
 #define ROOT_IMAGE_INITRD "initrd.img"
 #define ROOT_IMAGE_TREE   "live/filesystem.squashfs"
-#define ROOT_IMAGE_FACTS  "root.yaml" /* a version with this file is a root */
-#define ROOT_IMAGE_SYSTEM "root."     /* see root_system_file() */
+#define ROOT_IMAGE_FACTS  "root.yaml"   /* a version with this file is a root */
+#define ROOT_IMAGE_SYSTEM "root."       /* see root_system_file() */
+#define ROOT_IMAGE_CLIENT "root.client" /* a version with this file has ROOT_CLIENT in its tree */
+#define ROOT_CLIENT       "usr/lib/pxecluster/files" /* ctl/image/root/root-client.sh */
 
 #define ROOT_ARGS_HOSTNAME " systemd.hostname={{hostname}}"
 #define ROOT_ARGS_DHCP     " ip=dhcp"
@@ -43,6 +47,11 @@ const char *root_system_name(enum root_system system);
 /* The file by whose name a version's record shows its system, even on a node without a copy of the
  * version. Versions that were packed before 0.9.0 lack it. */
 const char *root_system_file(enum root_system system);
+
+/* Is it a root profile whose arguments no script of its own replaces? */
+bool root_args_are_used(const Pxe__Profile *profile);
+/* Does the root fetch its files and report? `version` may be NULL. */
+bool root_has_client(const Pxe__ImageVersion *version);
 
 /* The result borrows from `args`. */
 struct root_args root_args_read(const char *args);

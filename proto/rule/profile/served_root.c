@@ -104,6 +104,7 @@ void served_root_of(const Pxe__Profile *profile, const struct template_values *v
 	const char *args = profile->args;
 
 	ret_root->way = SERVED_ROOT_NONE;
+	ret_root->reports = false;
 	/* An installation ends with its report. What a script of the profile starts is not known. */
 	if (profile->ends == PXE__ENDS__ENDS_REPORT || profile->script[0] != '\0' ||
 		profile->grub_script[0] != '\0' || profile->pxelinux_script[0] != '\0' ||

@@ -16,6 +16,7 @@ enum served_root_way {
 
 struct served_root {
 	enum served_root_way way;
+	bool reports; /* its system is up only when it says so; served_root_of() leaves this false */
 	char name[128]; /* of the downloaded file, as a pattern for fnmatch() */
 };
 

@@ -15,6 +15,11 @@ void rule_level(struct rule *rule, const struct rule_level *level)
 	rule_quirks(rule_at(rule, "quirks", 0), level->what, level->quirks);
 	rule_boot(rule, level->what, level->profile, level->profiles, level->profile_count);
 	rule_vars(rule_at(rule, "vars", 0), level->what, level->vars, level->var_count);
+	for (size_t i = 0; i < level->file_count; i++)
+		rule_name(rule_at(rule, "files", i), "image name", level->files[i]);
+	if (level->file_count > RULE_FILES_MAX)
+		rule_refuse(rule_at(rule, "files", 0), "%s has %zu images of files: use at most %d",
+			level->what, level->file_count, RULE_FILES_MAX);
 }
 
 void rule_plain_fields(

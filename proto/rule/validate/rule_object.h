@@ -17,6 +17,8 @@ struct rule_level {
 	const char *profile;
 	Pxe__ArchProfile *const *profiles;
 	size_t profile_count;
+	char *const *files;
+	size_t file_count;
 	Pxe__Variable *const *vars;
 	size_t var_count;
 };
@@ -28,7 +30,8 @@ struct rule_level {
 		.options = (object)->options, .option_count = (object)->n_options,                 \
 		.quirks = (object)->quirks, .profile = (object)->profile,                          \
 		.profiles = (object)->profiles, .profile_count = (object)->n_profiles,             \
-		.vars = (object)->vars, .var_count = (object)->n_vars                              \
+		.vars = (object)->vars, .var_count = (object)->n_vars, .files = (object)->files,   \
+		.file_count = (object)->n_files                                                    \
 	}
 
 bool rule_is_same(ProtobufCBinaryData a, ProtobufCBinaryData b);

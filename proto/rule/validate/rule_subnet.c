@@ -89,19 +89,25 @@ static void rule_gateways(struct rule *rule, const Pxe__Subnet *subnet)
 	}
 }
 
-static void rule_subnet_interface(struct rule *rule, const Pxe__Subnet *subnet)
+static bool rule_card_name(
+	struct rule *rule, const Pxe__Subnet *subnet, const char *field, const char *name)
 {
 	static const char allowed[] =
 		"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.";
-	const char *name = subnet->interface;
 
-	if (strlen(name) >= MSG_INTERFACE_BYTES || name[strspn(name, allowed)] != '\0' ||
-		name[0] == '.')
-		rule_refuse(rule_at(rule, "interface", 0),
-			"the interface of subnet %s is not valid: use one name of up to 15 letters, "
-			"digits, '-', '_' and '.', such as eth1.30",
-			subnet->name);
-	else if (subnet->shared_network[0] != '\0')
+	return (strlen(name) < MSG_INTERFACE_BYTES && name[strspn(name, allowed)] == '\0' &&
+		       name[0] != '.') ||
+	       rule_refuse(rule_at(rule, field, 0),
+		       "the %s of subnet %s is not valid: use one name of up to 15 letters, "
+		       "digits, '-', '_' and '.', such as eth1.30",
+		       field, subnet->name);
+}
+
+static void rule_subnet_interface(struct rule *rule, const Pxe__Subnet *subnet)
+{
+	if (!rule_card_name(rule, subnet, "interface", subnet->interface))
+		return;
+	if (subnet->shared_network[0] != '\0')
 		rule_refuse(rule_at(rule, "interface", 0),
 			"subnet %s has both an interface and a shared network: remove the shared "
 			"network, because the subnets of one interface already share a link",
@@ -120,6 +126,13 @@ static void rule_subnet_link(struct rule *rule, const char *what, const Pxe__Sub
 			subnet->shared_network);
 	if (subnet->interface[0] != '\0')
 		rule_subnet_interface(rule, subnet);
+	if (subnet->device[0] != '\0' && rule_card_name(rule, subnet, "device", subnet->device) &&
+		(subnet->vlan != 0 || subnet->interface[0] != '\0' ||
+			subnet->shared_network[0] != '\0'))
+		rule_refuse(rule_at(rule, "device", 0),
+			"subnet %s has a device, so it is a link of its own on which no machine boots: "
+			"remove its vlan, interface and shared network",
+			subnet->name);
 	rule_field(rule, what, &subnet->base, field_by_json(OF(SUBNET), "mtu"));
 }
 

@@ -115,7 +115,7 @@ static void check_group(const struct warning_check *check, const Pxe__Group *gro
 			"group %.63s has an empty match, which selects every machine", group->name);
 	check_match(check, group->match);
 	if (match_facts_are_stored(group->match) ||
-		(group->n_vars == 0 && group->more_args[0] == '\0' &&
+		(group->n_vars + group->n_files == 0 && group->more_args[0] == '\0' &&
 			group->bond == PXE__BOND__BOND_UNSET))
 		return;
 	const bool is_class = group->match->n_user_class > 0;
@@ -138,6 +138,7 @@ void warning_check(const struct warning_check *check, const ProtobufCMessage *ob
 	warning_check_first_boot(check, object);
 	warning_check_more_args(check, object);
 	warning_check_options(check, object);
+	warning_check_system_files(check, object);
 	switch ((int)kind_of_type(object->descriptor)->id) {
 	case KIND(GROUP): check_group(check, record); break;
 	case KIND(SUBNET): warning_check_subnet(check, record); break;

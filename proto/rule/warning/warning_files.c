@@ -3,8 +3,10 @@
 
 #include "proto/base/array.h"
 #include "proto/base/suggest.h"
+#include "proto/codec/file_modes.h"
 #include "proto/diag/codes/boot.h"
 #include "proto/diag/codes/image.h"
+#include "proto/rule/field/field.h"
 #include "proto/rule/profile/initrd.h"
 #include "proto/rule/profile/memory_need.h"
 #include "proto/wire/disk/disk_map.h"
@@ -196,4 +198,24 @@ void warning_check_images(const struct warning_check *check, const Pxe__Profile 
 	if (version != NULL && lacks_file(check, version, DISK_MAP_FILE, &bytes))
 		warning_add(check, WARNING_FILE_MISSING, "disk_image", 0, CODE(image_not_disk),
 			"image %s is not a disk image", version->image);
+}
+
+void warning_check_system_files(const struct warning_check *check, const ProtobufCMessage *object)
+{
+	size_t *count;
+	char ***names = field_at(object, "files", &count);
+
+	for (size_t i = 0; names != NULL && check->image != NULL && i < *count; i++) {
+		const char *name = (*names)[i];
+		bool is_missing = false;
+		const Pxe__ImageVersion *version = check->image(check->ctx, name, &is_missing);
+
+		if (is_missing ||
+			(version != NULL && warning_find_file(version, FILE_MODES) == NULL))
+			warning_add(check, WARNING_FILE_MISSING, "files", i,
+				CODE(files_unusable, name),
+				"image %s %s, so the diskless machines of this scope would not start",
+				name,
+				is_missing ? "does not exist" : "was not pushed with --files");
+	}
 }

@@ -1,8 +1,12 @@
 /* Warnings about variables that a change sets, and that will not have the intended effect. */
 #include "proto/rule/warning/warning_impl.h"
 
+#include "proto/base/word.h"
 #include "proto/diag/codes/variable.h"
+#include "proto/msg/msg_host.h"
+#include "proto/rule/field/field.h"
 #include "proto/rule/profile/profile_job.h"
+#include "proto/rule/profile/root_args.h"
 #include "proto/rule/variable/first_boot.h"
 #include "proto/rule/variable/first_boot_flaw.h"
 #include "proto/rule/variable/variable_use.h"
@@ -20,6 +24,40 @@ bool warning_is_changed(const struct warning_check *check, const Pxe__Variable *
 	return true;
 }
 
+/* The profile that a scope gives its machines, as far as it or a group that it names says so; "": none. */
+static const char *usual_profile_of(
+	const struct warning_check *check, const ProtobufCMessage *object)
+{
+	char *const *own = object != NULL ? field_at(object, "profile", NULL) : NULL;
+	const char *name = own != NULL ? *own : "";
+	const Pxe__ObjectList *groups =
+		own != NULL && name[0] == '\0' && object->descriptor == &pxe__host__descriptor
+			? warning_list(check, KIND(GROUP))
+			: NULL;
+
+	for (size_t i = 0; groups != NULL && name[0] == '\0' && i < groups->n_groups; i++)
+		if (msg_host_names_group((const Pxe__Host *)object, groups->groups[i]->name))
+			name = groups->groups[i]->profile;
+	return name;
+}
+
+static bool is_diskless(const struct warning_check *check, const ProtobufCMessage *object)
+{
+	const char *name = usual_profile_of(check, object);
+	const Pxe__ObjectList *all = name[0] != '\0' ? warning_list(check, KIND(PROFILE)) : NULL;
+	const Pxe__Profile *profile = object->descriptor == &pxe__profile__descriptor
+					      ? (const Pxe__Profile *)object
+					      : NULL;
+
+	for (size_t i = 0; all != NULL && i < all->n_profiles; i++)
+		if (strcmp(all->profiles[i]->name, name) == 0)
+			profile = all->profiles[i];
+	return profile != NULL && root_args_are_used(profile) &&
+	       !profile_job_of(profile)->installs &&
+	       strstr(profile->args, "vars." FIRST_BOOT_SCRIPT) == NULL &&
+	       profile->n_templates == 0;
+}
+
 void warning_check_first_boot(const struct warning_check *check, const ProtobufCMessage *object)
 {
 	size_t count;
@@ -30,6 +68,14 @@ void warning_check_first_boot(const struct warning_check *check, const ProtobufC
 			continue;
 		struct diag flaw;
 
+		if (!word_is_no(vars[i]->value) && is_diskless(check, object) &&
+			(check->is_review || warning_is_changed(check, vars[i]) ||
+				strcmp(usual_profile_of(check, object),
+					usual_profile_of(check, check->before)) != 0))
+			warning_add(check, WARNING_FIRST_BOOT_INVALID, "vars", i,
+				CODE(first_boot_invalid__diskless),
+				FIRST_BOOT_SCRIPT
+				" runs only after an installation, and these machines are diskless");
 		if ((check->is_review || warning_is_changed(check, vars[i])) &&
 			first_boot_flaw(vars[i]->value, &flaw))
 			warning_add(check, WARNING_FIRST_BOOT_INVALID, "vars", i, ADVICE_OF(&flaw),

@@ -207,8 +207,35 @@ static const Pxe__ImageVersion *delete_any_version(const struct model *model, co
 	return strcmp(version->image, image) == 0 ? version : NULL;
 }
 
+static struct put_user delete_files_user(const struct model *model, const char *image)
+{
+	const Pxe__Settings *settings = model_settings(model);
+	const Pxe__Subnet *subnet;
+	const Pxe__Group *group;
+	const Pxe__Host *host;
+
+	if (settings != NULL && delete_names(settings->files, settings->n_files, image))
+		return (struct put_user){"cluster", KIND(SETTINGS), settings->cluster};
+	for (size_t i = 0; (subnet = internal_at(model, RECORD_SUBNET, i)) != NULL; i++)
+		if (delete_names(subnet->files, subnet->n_files, image))
+			return (struct put_user){"subnet", KIND(SUBNET), subnet->name};
+	for (size_t i = 0; (group = internal_at(model, RECORD_GROUP, i)) != NULL; i++)
+		if (delete_names(group->files, group->n_files, image))
+			return (struct put_user){"group", KIND(GROUP), group->name};
+	for (size_t i = 0; (host = internal_at(model, RECORD_HOST, i)) != NULL; i++)
+		if (delete_names(host->files, host->n_files, image))
+			return (struct put_user){"host", KIND(HOST), host->name};
+	return (struct put_user){0};
+}
+
 Pxe__Verdict delete_image(struct apply *a, const Pxe__Delete *remove)
 {
+	const struct put_user scope = delete_files_user(a->model, remove->name);
+	if (scope.phrase != NULL && !remove->even_if_used)
+		return check_cause(a, REFUSAL(IN_USE), scope.kind, scope.name,
+			internal_refuse_as(a, CONFLICT, CODE(object_in_use),
+				"image %s has the files of %s %s", remove->name, scope.phrase,
+				scope.name));
 	const Pxe__Profile *user = delete_image_user(a->model, remove->name);
 	if (user != NULL && !remove->even_if_used)
 		return check_cause(a, REFUSAL(IN_USE), KIND(PROFILE), user->name,

@@ -11,6 +11,7 @@
 #include "store/model/host/apply_waiting.h"
 #include "store/model/lookup/lookup_bar.h"
 #include "store/model/lookup/lookup_binding.h"
+#include "store/model/lookup/lookup_system.h"
 #include "store/model/lookup/lookup_usual.h"
 #include "store/model/update/once.h"
 
@@ -100,10 +101,22 @@ static void seen_merge_traits(Pxe__Machine *machine, ProtobufCBinaryData news)
 	message_set_data(&machine->traits[at], news.data, news.len);
 }
 
+static void seen_merge_system(
+	const struct apply *a, Pxe__Machine *machine, const Pxe__SystemReport *news)
+{
+	if (news == NULL || strlen(news->text) > SYSTEM_TEXT_MAX ||
+		(machine->system != NULL && news->reported_ms < machine->system->reported_ms))
+		return;
+	pxe__system_report__free_unpacked(machine->system, NULL);
+	machine->system = msg_copy(&news->base);
+	machine->system->reported_ms = internal_min(news->reported_ms, a->now_ms);
+}
+
 static void seen_merge(struct apply *a, Pxe__Machine *machine, const Pxe__Machine *news)
 {
 	uint64_t last_ms = internal_min(news->last_ms, a->now_ms);
 	seen_merge_identity(a, machine, news);
+	seen_merge_system(a, machine, news->system);
 	if (news->ip.len == 4)
 		message_set_data(&machine->ip, news->ip.data, 4);
 	if (ip_is6(msg_ip_get(news->ip6)))

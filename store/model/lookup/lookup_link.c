@@ -131,7 +131,7 @@ static bool link_is_untagged(const struct model *model, ipaddr ip)
 {
 	const Pxe__Subnet *subnet = ip != 0 ? model_subnet_of(model, ip) : NULL;
 
-	return subnet != NULL && subnet->vlan == 0;
+	return subnet != NULL && !msg_subnet_is_of_system(subnet);
 }
 
 /* Nodes update a machine's record every few seconds, but commit a lease before they reply. */

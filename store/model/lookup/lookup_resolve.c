@@ -56,14 +56,14 @@ static const Pxe__Subnet *boot_subnet_of(
 					    ? model_subnet_of(model, msg_ip_get(machine->ip))
 					    : NULL;
 
-	if (leased != NULL && leased->vlan == 0 && !is_reserved)
+	if (leased != NULL && !msg_subnet_is_of_system(leased) && !is_reserved)
 		return leased;
-	if (is_reserved && seen->vlan == 0 && !msg_subnet_is6(seen))
+	if (is_reserved && !msg_subnet_is_of_system(seen) && !msg_subnet_is6(seen))
 		return seen;
 	for (size_t i = 0; msg_host_ip(host, i) != 0; i++) {
 		const Pxe__Subnet *subnet = model_subnet_of(model, msg_host_ip(host, i));
 
-		if (subnet != NULL && subnet->vlan == 0 &&
+		if (subnet != NULL && !msg_subnet_is_of_system(subnet) &&
 			(seen == NULL || msg_subnet_is6(seen) || !msg_subnet_is6(subnet)))
 			return subnet;
 	}

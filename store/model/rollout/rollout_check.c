@@ -7,6 +7,7 @@
 #include "proto/diag/codes/once.h"
 #include "proto/msg/once_phase.h"
 #include "proto/rule/profile/profile_job.h"
+#include "store/model/lookup/lookup_system.h"
 #include "store/model/lookup/usage.h"
 #include "store/model/update/check.h"
 #include "store/model/update/once.h"
@@ -56,7 +57,9 @@ static Pxe__Verdict check_profile(struct apply *a, const Pxe__RolloutOptions *op
 		return internal_refuse_as(a, NOT_FOUND,
 			ABOUT("profile", options->profile, CODE(object_not_found__profile)),
 			"there is no profile %s", options->profile);
-	if (profile->ends == PXE__ENDS__ENDS_ADDRESS)
+	if (profile->ends == PXE__ENDS__ENDS_ADDRESS &&
+		(profile->erases == PXE__ERASES__ERASES_YES ||
+			!model_profile_reports(a->model, profile)))
 		return internal_refuse_as(a, INVALID,
 			CODE(rollout_needs_report, profile->name, profile->name),
 			"a rollout requires a profile that reports its result");

@@ -172,7 +172,8 @@ bool model_matches_dhcp_options(const struct model *model)
 	.option_count = (of)->n_options
 #define LEVELS_BOOT(of)                                                                            \
 	.quirks = (of)->quirks, .profile = (of)->profile, .profiles = (of)->profiles,              \
-	.profile_count = (of)->n_profiles, .vars = (of)->vars, .var_count = (of)->n_vars
+	.profile_count = (of)->n_profiles, .vars = (of)->vars, .var_count = (of)->n_vars,          \
+	.files = (of)->files, .file_count = (of)->n_files
 
 static void levels_add(struct model_levels *levels, struct model_level level)
 {

@@ -29,6 +29,8 @@ struct model_level {
 	Pxe__Variable *const *vars;
 	size_t var_count;
 	const char *more_args; /* kernel arguments besides the profile's; NULL or "": none */
+	char *const *files;    /* images */
+	size_t file_count;
 	Pxe__Toggle https_boot;
 	Pxe__Bond bond;
 };

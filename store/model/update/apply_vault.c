@@ -7,6 +7,7 @@
 #include "proto/diag/codes/object.h"
 #include "store/model/lookup/lookup_secret.h"
 #include "store/model/state/secret_map.h"
+#include "store/model/state_level.h"
 #include "store/model/update/mutate.h"
 #include <sodium.h>
 #include <stdio.h>
@@ -182,6 +183,13 @@ static Pxe__Verdict vault_admit(struct apply *a, const Pxe__SecretPut *put, bool
 	return OK;
 }
 
+/* Diskless machines compare their files again when the revision changes. */
+static void vault_note_change(struct apply *a, const char *name)
+{
+	if (model_var_secret_host(name) != NULL && state_level_is(a->model, STATE_LEVEL_FILES))
+		mutate_next_revision(a);
+}
+
 Pxe__Verdict apply_secret_put(struct apply *a, const Pxe__SecretPut *put)
 {
 	const Pxe__Secret *secret = put->secret;
@@ -202,9 +210,12 @@ Pxe__Verdict apply_secret_put(struct apply *a, const Pxe__SecretPut *put)
 			"the nodes have just rotated the key that encrypts secrets: "
 			"run the command again");
 	Pxe__Verdict verdict = vault_admit(a, put, old != NULL);
-	if (verdict == OK)
-		mutate_put(a, RECORD_SECRET, msg_copy(&secret->base));
-	return verdict;
+	if (verdict != OK)
+		return verdict;
+	mutate_put(a, RECORD_SECRET, msg_copy(&secret->base));
+	if (put->only_generation == 0)
+		vault_note_change(a, secret->name);
+	return OK;
 }
 
 Pxe__Verdict apply_secret_remove(struct apply *a, const Pxe__SecretRemove *remove)
@@ -213,6 +224,7 @@ Pxe__Verdict apply_secret_remove(struct apply *a, const Pxe__SecretRemove *remov
 		return internal_refuse_as(
 			a, NOT_FOUND, CODE_ONLY(object_not_found), "there is no such secret");
 	mutate_remove(a, RECORD_SECRET, remove->name, strlen(remove->name));
+	vault_note_change(a, remove->name);
 	return OK;
 }
 

@@ -35,6 +35,13 @@ static const struct state_level_item items[] = {
 	{&pxe__lease__descriptor, "reserved_ip", STATE_LEVEL_RECALL, NULL},
 	{&pxe__offer__descriptor, "recalls", STATE_LEVEL_RECALL, NULL},
 	{&pxe__lease_import__descriptor, "have_ended", STATE_LEVEL_RECALL, NULL},
+	{&pxe__settings__descriptor, "files", STATE_LEVEL_FILES, "files"},
+	{&pxe__subnet__descriptor, "files", STATE_LEVEL_FILES, "--files"},
+	{&pxe__group__descriptor, "files", STATE_LEVEL_FILES, "--files"},
+	{&pxe__host__descriptor, "files", STATE_LEVEL_FILES, "--files"},
+	{&pxe__subnet__descriptor, "device", STATE_LEVEL_FILES, "--device"},
+	{&pxe__machine__descriptor, "system", STATE_LEVEL_FILES, NULL},
+	{&pxe__boot_cause__descriptor, "BOOT_CAUSE_SYSTEM_NOT_UP", STATE_LEVEL_FILES, NULL},
 };
 
 const struct state_level_table state_level_table = {items, ARRAY_COUNT(items)};

@@ -87,6 +87,7 @@ TOUR = [
     ("host set n1 n2 --group rack", f"{CHANGE} results"),
     ("host list", "hosts"),
     ("host show n1", "name"),
+    ("host known-hosts", "resolved_hosts"),
     ("host power login n1 --user admin --password-file {dir}/password", f"{REPORT} machines results"),
     ("host power status n1", "machines"),
     ("host power off n1", f"{REPORT} machines results"),

@@ -21,6 +21,7 @@ HOST_FIELDS = {
     "quirks": {"key": "quirks", "member": "quirks", "shape": "record", "help": "Workarounds for non-standard clients: overload, broadcast, echo-client-id, rapid-commit, tell-name (each yes, no or default); reply-delay=TIME."},
     "vars": {"key": "vars", "member": "vars", "shape": "map", "help": "Variable for scripts and templates: {{vars.NAME}}."},
     "more_args": {"key": "args+", "member": "more_args", "shape": "text", "help": "Kernel arguments added to the profile's; or none."},
+    "files": {"key": "files", "member": "files", "shape": "list", "help": "Images of files that diskless machines get, besides those of wider scopes; or none."},
     "https_boot": {"key": "https_boot", "member": "https_boot", "shape": "toggle", "help": "HTTP Boot firmware gets an https:// URL; it must trust the certificate for machines, from: cluster ca --machines.", "choices": ["yes", "no", "default"]},
     "bond": {"key": "bond", "member": "bond", "shape": "word", "help": "The installed system bonds the cards with the host's MAC addresses; default: as its groups say, or else off.", "choices": ["default", "off", "lacp", "active-backup"]},
     "locked": {"key": "locked", "member": "locked", "shape": "flag", "help": "Refuse every profile that erases a disk."},

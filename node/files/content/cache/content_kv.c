@@ -8,6 +8,7 @@
 #include "proto/msg/msg_image.h"
 #include "proto/msg/msg_ip.h"
 #include "store/model/lookup/lookup_binding.h"
+#include "store/model/lookup/lookup_secret.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -99,6 +100,22 @@ const Pxe__Machine *content_kv_identify(
 	if (copy == NULL)
 		return stored;
 	return (const Pxe__Machine *)hold_record(state, content_record_new(copy));
+}
+
+const Pxe__Secret *content_kv_var_secret(
+	struct content_kv *state, const char *name, const char *host)
+{
+	const char *const owners[] = {host, ""};
+	const ProtobufCMessage *secret = NULL;
+	char full[MODEL_VAR_SECRET_BYTES];
+	uint8_t key[RECORD_KEY_MAX];
+
+	for (size_t i = 0; secret == NULL && i < ARRAY_COUNT(owners); i++) {
+		model_var_secret_name(name, owners[i], full);
+		secret = get_key(state, &pxe__secret__descriptor, key,
+			record_key(RECORD_SECRET, full, strlen(full), key));
+	}
+	return (const Pxe__Secret *)secret;
 }
 
 const Pxe__Lease *content_kv_lease(struct content_kv *state, ipaddr ip)

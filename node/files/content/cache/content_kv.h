@@ -39,6 +39,9 @@ const Pxe__ImageVersion *content_kv_version(
 /* The first published version, by its key, whose digest begins with these bytes. */
 const Pxe__ImageVersion *content_kv_version_of_digest(
 	struct content_kv *state, const uint8_t *digest, size_t digest_bytes);
+/* As model_var_secret(). */
+const Pxe__Secret *content_kv_var_secret(
+	struct content_kv *state, const char *name, const char *host);
 const Pxe__Lease *content_kv_lease(struct content_kv *state, ipaddr ip);
 const Pxe__Machine *content_kv_machine(
 	struct content_kv *state, const uint8_t *mac, size_t mac_bytes);

@@ -207,6 +207,6 @@ bool content_queue_script(const struct content_boot *boot, const char *const *ba
 	content_set_text(content,
 		write_script(boot, &queued, member, ip, base_urls, base_url_count),
 		PXE__BOOT_STAGE__STAGE_FILE);
-	content->is_queued = true;
+	content->is_unlogged = true;
 	return true;
 }

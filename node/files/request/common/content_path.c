@@ -122,6 +122,14 @@ static bool parse_hardware(const char *text, struct content_path *path)
 	       parse_mac(text + 10, strlen(text + 10), path);
 }
 
+/* "@files", "@files/MAC" */
+static bool parse_system(const char *text, struct content_path *path)
+{
+	path->kind = CONTENT_NAME_SYSTEM;
+	return strcmp(text, "@files") == 0 ||
+	       (strncmp(text, "@files/", 7) == 0 && parse_mac(text + 7, strlen(text + 7), path));
+}
+
 /* "@seed/PROFILE/MAC/TICKET", "@seed/PROFILE/MAC/TICKET/NAME" */
 static bool parse_seed(const char *text, struct content_path *path)
 {
@@ -255,7 +263,7 @@ int content_path_parse(const char *path, struct content_path *ret_path)
 		bool (*parse)(const char *text, struct content_path *path);
 	} parsers[] = {{"aAbB", parse_script}, {"bBpP", parse_phone_home}, {"t", parse_template},
 		{"b", parse_blob}, {"@", parse_initrd}, {"@", parse_seed}, {"@", parse_hardware},
-		{"@", parse_failed}, {NULL, parse_file}};
+		{"@", parse_failed}, {"@", parse_system}, {NULL, parse_file}};
 	char text[CONTENT_PATH_MAX];
 	int err = content_path_normalise(path, text);
 

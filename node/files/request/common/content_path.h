@@ -18,6 +18,7 @@ enum content_name {
 	CONTENT_NAME_PHONE_HOME,
 	CONTENT_NAME_FAILED, /* `file` is the reason */
 	CONTENT_NAME_HARDWARE,
+	CONTENT_NAME_SYSTEM,
 	CONTENT_NAME_TEMPLATE,
 	CONTENT_NAME_SEED,     /* `file` is one of its templates, or "" */
 	CONTENT_NAME_GRUB,     /* a configuration that is made for a machine */

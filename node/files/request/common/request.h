@@ -15,7 +15,8 @@ struct content_request {
 	const char *path;  /* as received, percent-decoded; without the query */
 	const char *query; /* "mac=...&arch=...&uuid=..." or NULL */
 	ipaddr client_ip, local_ip;
-	uint16_t local_port; /* HTTP port that URLs in scripts name; 0: this member's */
+	uint16_t client_port; /* of HTTP; 0: not known */
+	uint16_t local_port;  /* HTTP port that URLs in scripts name; 0: this member's */
 	/* blob/SHA256 that is not here comes from another node, with so many bytes; 0: not found */
 	uint64_t relay_bytes;
 	bool claim_tried; /* a CONTENT_CLAIM was dealt with: there is no second one */
@@ -73,7 +74,7 @@ struct content {
 	bool is_disk; /* the ISO that the machine boots, which iPXE reads in many small ranges */
 	uint32_t blksize_max; /* by_tftp: the largest block that the configuration allows; 0: any */
 	bool is_versioned;    /* the path names one version of a file, the same for every client */
-	bool is_queued;       /* TEXT: it tells the machine to wait for its turn to download */
+	bool is_unlogged; /* TEXT: it has no event, as when it tells the machine to wait for its turn */
 	/* Not 0: instead of sending that text, call admission_hold() with this, and open again. */
 	uint64_t hold_key;
 };

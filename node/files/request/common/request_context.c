@@ -16,7 +16,19 @@ struct request_context *request_context_new(const struct request_context_config 
 	context->self = content_source_self(config->content);
 	context->admission = admission_new();
 	pthread_mutex_init(&context->ticket_lock, NULL);
+	pthread_mutex_init(&context->lists.lock, NULL);
 	return context;
+}
+
+void request_lists_clear(struct request_lists *lists)
+{
+	for (size_t i = 0; i < lists->count; i++) {
+		free(lists->items[i].name);
+		free(lists->items[i].text);
+	}
+	free(lists->items);
+	lists->items = NULL;
+	lists->count = 0;
 }
 
 void request_context_free(struct request_context *context)
@@ -24,6 +36,8 @@ void request_context_free(struct request_context *context)
 	if (context == NULL)
 		return;
 	admission_free(context->admission);
+	request_lists_clear(&context->lists);
+	pthread_mutex_destroy(&context->lists.lock);
 	pthread_mutex_destroy(&context->ticket_lock);
 	explicit_bzero(context->ticket_key, sizeof context->ticket_key);
 	free(context);
@@ -59,4 +73,14 @@ void request_context_set_ticket_key(struct request_context *context, const uint8
 	if (key != NULL)
 		memcpy(context->ticket_key, key, sizeof context->ticket_key);
 	pthread_mutex_unlock(&context->ticket_lock);
+}
+
+bool request_context_get_ticket_key(struct request_context *context, uint8_t *ret_key)
+{
+	pthread_mutex_lock(&context->ticket_lock);
+	const bool has_key = context->has_ticket_key;
+
+	memcpy(ret_key, context->ticket_key, sizeof context->ticket_key);
+	pthread_mutex_unlock(&context->ticket_lock);
+	return has_key;
 }

@@ -9,12 +9,14 @@ struct events;
 struct observed;
 struct request_context;
 struct steer;
+struct vault;
 
 struct request_context_config {
 	struct content_source *content; /* borrowed */
 	struct observed *observed;      /* borrowed; may be NULL */
 	struct steer *steer;            /* borrowed; may be NULL */
 	struct events *events;          /* for refusals; borrowed; may be NULL */
+	struct vault *vault;            /* borrowed; may be NULL if there is no key for tickets */
 	bool (*neighbour)(ipaddr ip,
 		uint8_t ret_mac[6]); /* the MAC address of a sender on the link; may be NULL */
 };
@@ -33,5 +35,7 @@ void request_context_set_fenced(struct request_context *context, bool is_fenced)
 
 /* The loop sets the key for tickets, BOOT_TICKET_KEY_BYTES; NULL: there is none. Any thread. */
 void request_context_set_ticket_key(struct request_context *context, const uint8_t *key);
+/* Returns false if there is none. The caller wipes the copy. */
+bool request_context_get_ticket_key(struct request_context *context, uint8_t *ret_key);
 
 #endif

@@ -13,10 +13,23 @@
  * election. */
 #define CONTENT_OUTDATED_MS 5000
 
+/* The values of templates that list many hosts, for one revision of the configuration. */
+struct request_lists {
+	pthread_mutex_t lock;
+	uint64_t revision;
+	struct request_list {
+		char *name, *text;
+	} * items;
+	size_t count;
+};
+
+void request_lists_clear(struct request_lists *lists);
+
 struct request_context {
 	struct request_context_config config;
 	uint64_t self; /* member id */
 	struct admission *admission;
+	struct request_lists lists;
 	pthread_mutex_t ticket_lock; /* of the next two */
 	uint8_t ticket_key[BOOT_TICKET_KEY_BYTES];
 	bool has_ticket_key;

@@ -234,15 +234,20 @@ static bool find_neighbour(const struct content_boot *boot, uint8_t ret_mac[6])
 	return config->neighbour != NULL && config->neighbour(boot->request->client_ip, ret_mac);
 }
 
+bool content_answers_is_from_machine(const struct content_boot *boot)
+{
+	uint8_t mac[6];
+
+	return is_from_machine(boot) ||
+	       (find_neighbour(boot, mac) && is_card_of_machine(boot, mac, sizeof mac));
+}
+
 /* A refusal fails the installation, so every sign of the machine counts: its installer may have a static
  * address, or one from another DHCP server. */
 static bool may_read_answers(const struct content_boot *boot)
 {
-	uint8_t mac[6];
-
 	return boot->is_other_port || (boot->client.mac_bytes == 0 && boot->choice.host == NULL) ||
-	       is_from_machine(boot) || is_from_claiming_address(boot) ||
-	       (find_neighbour(boot, mac) && is_card_of_machine(boot, mac, sizeof mac));
+	       is_from_claiming_address(boot) || content_answers_is_from_machine(boot);
 }
 
 static bool has_answers(const struct boot_choice *choice)

@@ -32,4 +32,7 @@ bool content_answers_bar_permit(
 bool content_answers_withhold_private(
 	const struct content_boot *boot, const Pxe__Template *template, struct content *content);
 
+/* Does the request come from an address or a card of the machine that it names? */
+bool content_answers_is_from_machine(const struct content_boot *boot);
+
 #endif

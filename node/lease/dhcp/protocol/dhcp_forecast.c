@@ -69,12 +69,13 @@ static ipaddr untagged_ip(const struct model *model, const Pxe__Member *self,
 	const Pxe__Subnet *own = model_subnet_of(model, msg_ip_get(self->serve_ip));
 	struct boot_source source;
 
-	if (subnet == NULL || subnet->vlan == 0)
+	if (subnet == NULL || !msg_subnet_is_of_system(subnet))
 		return ip;
 	boot_source_of_model(model, &source);
 	const ipaddr reserved = boot_network_untagged_ip(&source, host_of(model, who));
 
-	return reserved != 0 || (own != NULL && own->vlan == 0 && subnet->interface[0] == '\0')
+	return reserved != 0 || (own != NULL && !msg_subnet_is_of_system(own) &&
+					subnet->interface[0] == '\0')
 		       ? reserved
 		       : ip;
 }

@@ -51,7 +51,7 @@ static ipaddr find_off_link(
 			continue;
 		if (model_is_same_link(link, subnet))
 			return 0;
-		if (found == 0 && subnet->vlan == 0)
+		if (found == 0 && !msg_subnet_is_of_system(subnet))
 			found = ip;
 	}
 	return found;

@@ -11,6 +11,7 @@
 #include "node/lease/dhcp4/dhcp4_preview.h"
 #include "node/lease/dhcp4/dhcp4_protocol.h"
 #include "node/lease/dhcp6/dhcp6_protocol.h"
+#include "node/manage/admin/requests/admin_files.h"
 #include "node/manage/admin/review/admin_probe.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
@@ -186,7 +187,7 @@ static void drop_unused_settings(
 			level->profile = "";
 			level->profile_count = 0;
 		}
-		level->var_count = 0;
+		level->var_count = level->file_count = 0;
 		level->more_args = NULL;
 		level->bond = 0;
 		who->levels = levels;
@@ -400,7 +401,19 @@ static void reply_explanation(
 			     : "this node has no IPv6 address for machines to load from, and no node owns an IPv6 service address; to set one: pxectl cluster set service=...");
 		return;
 	}
-	if (query->render[0] != '\0') {
+	if (query->render[0] == '/') {
+		struct diag error;
+
+		rendered = admin_files_render(admin, &source, &who, query->render, &error);
+		if (rendered == NULL) {
+			admin_reply_as(admin, client,
+				strcmp(error.code, CODE_NAME(object_not_found)) == 0
+					? PXE__ADMIN_STATUS__ADMIN_NOT_FOUND
+					: PXE__ADMIN_STATUS__ADMIN_REFUSED,
+				DIAG_AS(&error));
+			return;
+		}
+	} else if (query->render[0] != '\0') {
 		rendered = boot_explain_render(&source, &who, query->render, url_list, url_count);
 		if (rendered == NULL) {
 			admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_NOT_FOUND,
@@ -416,6 +429,8 @@ static void reply_explanation(
 		explain_unrecorded(waits.model, &who, user_class.len > 0, explanation);
 	if (rendered != NULL)
 		explanation->rendered = rendered;
+	else if (!forecast.as_if_on)
+		admin_files_explain(admin, &source, &who, explanation);
 	explain_isolation(admin, explanation);
 	admin_reply_body(admin, client, &explanation->base);
 	pxe__boot_explanation__free_unpacked(explanation, NULL);

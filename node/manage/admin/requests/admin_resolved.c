@@ -1,6 +1,8 @@
 #include "node/manage/admin/requests/admin_resolved.h"
 
 #include "node/boot/vars/boot_network.h"
+#include "node/manage/admin/requests/admin_files.h"
+#include "node/outbound/dns/dns_called.h"
 #include "proto/base/array.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_address.h"
@@ -9,6 +11,7 @@
 #include "proto/rule/machine/hardware.h"
 #include "proto/rule/variable/private_key.h"
 #include "store/model/lookup/lookup_resolve.h"
+#include "store/model/lookup/lookup_system.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -113,6 +116,19 @@ static void add_addresses(struct admin_resolved *resolved, const struct model *m
 		add_leases(resolved, model, host, cards->booted, now_ms);
 	for (size_t i = 0; i < cards->count; i++)
 		add_leases(resolved, model, host, cards->card[i], now_ms);
+}
+
+static void add_names(struct admin_resolved *resolved, const struct model *model, uint64_t now_ms)
+{
+	struct dns_called called;
+
+	for (size_t i = 0; i < resolved->host.n_addresses; i++) {
+		Pxe__HostAddress *address = &resolved->addresses[i];
+
+		(void)dns_called(model, msg_ip_get(address->ip), now_ms, true, &called);
+		address->name =
+			strcpy(resolved->names[i], called.rank == DNS_DECLARED ? called.name : "");
+	}
 }
 
 /* The network that an installation writes; release it with free(). NULL: the system has only DHCP
@@ -273,6 +289,9 @@ void admin_resolved_init(struct admin_resolved *resolved, const struct admin *ad
 	add_addresses(resolved, model, host, &cards, network != NULL && network_is_bonded(network),
 		now_ms);
 	choose_address(resolved, &choice, network);
+	add_names(resolved, model, now_ms);
+	if (model_profile_reports(model, choice.profile))
+		out->ssh_host_key = admin_files_host_key(admin, host->name, resolved->ssh_host_key);
 	free(network);
 	if (is_brief)
 		return;

@@ -7,7 +7,9 @@
 #ifndef NODE_MANAGE_ADMIN_REQUESTS_ADMIN_RESOLVED_H
 #define NODE_MANAGE_ADMIN_REQUESTS_ADMIN_RESOLVED_H
 
+#include "node/keys/vault/host_key.h"
 #include "node/manage/admin/server/admin_impl.h"
+#include "proto/wire/dhcp/dhcp4_domain.h"
 #include "store/model/state/levels.h"
 
 #define ADMIN_RESOLVED_IPS_MAX (RULE_IPS_MAX + 2 * RULE_MACS_MAX)
@@ -18,6 +20,8 @@ struct admin_resolved {
 	char address[MODEL_NAME_MAX + 258];
 	char *groups[MODEL_GROUPS_MAX];
 	Pxe__HostAddress addresses[ADMIN_RESOLVED_IPS_MAX], *address_list[ADMIN_RESOLVED_IPS_MAX];
+	char names[ADMIN_RESOLVED_IPS_MAX][DHCP4_DOMAIN_BYTES];
+	char ssh_host_key[HOST_KEY_PUBLIC_BYTES];
 };
 
 /* now_ms is the cluster time. is_brief omits the variables and the hardware. */

@@ -23,14 +23,11 @@
 static bool is_plain_text(ProtobufCBinaryData value)
 {
 	char text[VAULT_SECRET_MAX + 1];
-	unsigned line, column;
-	bool is_plain;
 
 	memcpy(text, value.data, value.len);
 	text[value.len] = '\0';
-	is_plain = strlen(text) == value.len && text_is_utf8(text, &line, &column);
-	for (const char *at = text; is_plain && *at != '\0'; at += text_utf8_bytes(at))
-		is_plain = *at == '\n' || *at == '\t' || !text_is_control(at);
+	const bool is_plain = text_is_plain(text, value.len);
+
 	sodium_memzero(text, sizeof text);
 	return is_plain;
 }
@@ -49,9 +46,9 @@ static const char *refuse_set(const Pxe__SecretSet *set)
 		return "the secret is empty";
 	if (set->value.len > VAULT_SECRET_MAX)
 		return "the secret has more than 4096 bytes";
-	if (!is_plain_text(set->value))
+	if (!set->binary && !is_plain_text(set->value))
 		return "the secret must be UTF-8 text with no control characters other than line "
-		       "feeds and tabs: encode binary data as base64";
+		       "feeds and tabs: send other data as binary";
 	return NULL;
 }
 
@@ -185,11 +182,27 @@ struct loss {
 	struct diag *refusal;
 };
 
+static bool is_binary(struct vault *vault, const Pxe__Secret *secret)
+{
+	uint8_t data[VAULT_SECRET_MAX];
+	ProtobufCBinaryData value = {0, data};
+	const bool is_found = vault != NULL &&
+			      vault_open(vault, secret->name, data, &value.len) == 0 &&
+			      !is_plain_text(value);
+
+	sodium_memzero(data, value.len);
+	return is_found;
+}
+
 static bool is_readable(void *ctx, const char *name)
 {
 	const struct loss *loss = ctx;
 	const Pxe__Secret *secret = model_var_secret(admin_model(loss->admin), name, loss->host);
 
+	if (secret != NULL && is_binary(loss->admin->config.vault, secret))
+		return diag_fail(false, loss->refusal, CODE_ONLY(secrets_withheld),
+			"host %.63s is not armed, because secret %.63s is binary, and a seed needs UTF-8 text. Set it again",
+			loss->host, name);
 	if (secret == NULL || !is_lost(loss->admin, secret))
 		return true;
 	const char *owner = model_var_secret_host(secret->name);

@@ -38,6 +38,7 @@
 #define ADMIN_WEB_REST 9
 
 struct admin;
+struct request_context;
 struct boot_tls;
 struct image_intake;
 struct image_puller;
@@ -64,6 +65,7 @@ struct admin_config {
 	const char *interface;              /* that machines are woken on */
 	struct hook_service *hooks;         /* NULL: no webhooks */
 	const struct boot_tls *tls;         /* kept current by its owner; NULL: no HTTPS */
+	struct request_context *requests;   /* NULL: a witness */
 	struct steer *steer;                /* borrowed; may be NULL */
 	struct image_intake *intake;        /* NULL: pushes are refused */
 	struct image_puller *puller;        /* NULL: nothing to verify */

@@ -83,8 +83,8 @@ static json_t *field_schema(const ProtobufCMessageDescriptor *type,
 	const struct field *row = field_by_json(field_of_type(type), field->name);
 	bool is_secret =
 		type == &pxe__secret_set__descriptor && field->type == PROTOBUF_C_TYPE_BYTES;
-	json_t *schema =
-		is_secret ? text_schema("the secret, as text") : value_schema(field, schemas);
+	json_t *schema = is_secret ? text_schema("the secret, as text; with `binary`, in base64")
+				   : value_schema(field, schemas);
 
 	if (field->label == PROTOBUF_C_LABEL_REPEATED)
 		schema = list_schema(schema);

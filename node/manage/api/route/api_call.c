@@ -511,9 +511,14 @@ static bool take_secret(struct api_call *call, Pxe__SecretSet *set)
 			"value: give the secret as a string");
 	if (bytes > 0)
 		set->value = (ProtobufCBinaryData){bytes, mem_dup(text, bytes)};
+	const bool is_valid = bytes == 0 || !json_is_true(json_object_get(call->body, "binary")) ||
+			      sodium_base642bin(set->value.data, bytes, text, bytes, "\r\n",
+				      &set->value.len, NULL, sodium_base64_VARIANT_ORIGINAL) == 0;
+
 	sodium_memzero(text, bytes);
 	json_object_del(call->body, "value");
-	return true;
+	return is_valid || api_answer_refuse(&call->answer, PXE__ADMIN_STATUS__ADMIN_INVALID,
+				   "value: give a binary secret in base64");
 }
 
 static void free_request(Pxe__AdminRequest *request)

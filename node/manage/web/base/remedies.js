@@ -13,6 +13,7 @@ export const REMEDIES = {
 	dns_missing: "Open the subnet under Subnets, and set its DNS servers.",
 	erasing_profile: "To install once, set the profile to local, then select the hosts under Machines and choose Install.",
 	file_missing: "Open the profile, and choose one of the image's files.",
+	files_unusable: "Push the image as files first.",
 	first_boot_invalid: "Paste the text of a working script as the value of first_boot.",
 	group_tie: "Raise the order of the group that is to win.",
 	host_cannot_boot: "Open the host to see what it would boot.",

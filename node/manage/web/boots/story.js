@@ -130,6 +130,7 @@ function drawMachineStory(name) {
 			["next boot", once ? `${once.profile}, once` : wait], [newest?.ends === "ENDS_REPORT" ? "installation" : "one-time boot", newest && installationWords(newest)],
 			["next step", newest?.summary.advice !== lastBoot?.advice && newest?.summary.advice], ["first boot", firstBootWords(newest)],
 			["erased", last && [...last.earlier_erasures ?? [], ...last.erasures ?? []].map(erasureWords).join("; ")], ["locked", lockOf(machine)],
+			["diskless system", machine.system && [machine.system, machine.machine?.system?.text].filter(Boolean).join(": ")],
 			["firmware", archOf(machine)], ["vendor class", machine.machine?.vendor_class], ["last seen", lastMs > 0 && ago(nowMs() - lastMs)]]),
 		drawFirstBootOutput(newest),
 		h("div.acts", {}, !isHost && act("operator", "Declare as a host…", () => adoptQuestion({mac: machine.mac, name: machine.machine?.hostname ?? ""})),

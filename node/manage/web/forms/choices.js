@@ -38,6 +38,7 @@ export const CHOICES = {
 	"match.arch": {choices: () => ARCH_NAMES},
 	"image": {choices: () => [...namesOf(systemImages()), ...namesOf(loaderImages())]},
 	"disk_image": {choices: () => namesOf(systemImages().filter((image) => contentOf(versionOf(image)) === "disk image"))},
+	"files": {choices: () => namesOf(systemImages().filter((image) => contentOf(versionOf(image)) === "host files"))},
 	"kernel": fileLike("linu"),
 	"initrd": fileLike("init"),
 	"shim": fileLike(".efi"),

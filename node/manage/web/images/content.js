@@ -1,10 +1,10 @@
 /* What an image holds, which decides how it becomes a profile. Pure. */
 
-/** @typedef {"disk image" | "agent" | "ISO" | "files"} Content */
+/** @typedef {"disk image" | "agent" | "ISO" | "host files" | "files"} Content */
 
 /** pxectl stores each of them under a fixed path.
  * @type {[string, Content][]} */
-const MARKS = [["disk.map", "disk image"], ["agent.img", "agent"], ["image.iso", "ISO"]];
+const MARKS = [["disk.map", "disk image"], ["agent.img", "agent"], ["image.iso", "ISO"], [".modes", "host files"]];
 
 /** @param {Api.ImageVersion | undefined} version @returns {Content} */
 export function contentOf(version) {

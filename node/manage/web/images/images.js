@@ -61,7 +61,8 @@ export function imageQuestion(byUrl, values = {}) {
 	{name: "name", shape: "text", help: "If empty, the image is named after the file.", example: "debian12"},
 	{name: "sha256", label: "Checksum", shape: "text", help: "Optional: the publisher's SHA-256 or SHA-512, or the URL of its list. A file with another checksum is refused."},
 	{name: "handling", label: "Content", shape: "text",
-		options: [["", "recognise it"], ["keep_iso", "an ISO: unpack it, and also keep it whole"], ["as_file", "a file: store it as it is"]]}];
+		options: [["", "recognise it"], ["keep_iso", "an ISO: unpack it, and also keep it whole"], ["as_file", "a file: store it as it is"],
+			["files", "a tar archive of files for diskless machines"]]}];
 	/** @type {Field} */
 	const confirmation = {name: "loaders", label: "This file holds those boot loaders", shape: "flag"};
 	return {
@@ -130,7 +131,7 @@ function removeImageQuestion(name) {
  * @param {string} name @param {string} style */
 export function profileButton(name, style) {
 	const image = seen.images?.find((one) => one.name === name);
-	return Boolean(image?.current_digest) && !loaderPurpose(name) && contentOf(versionOf(image)) !== "agent" &&
+	return Boolean(image?.current_digest) && !loaderPurpose(name) && !["agent", "host files"].includes(contentOf(versionOf(image))) &&
 		act("operator", "Make a profile…", () => profileQuestion(name), style);
 }
 

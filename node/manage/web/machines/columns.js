@@ -83,6 +83,7 @@ function drawProfile({profile, profile_scope: scope, profile_from: from}) {
 export const COLUMNS = [
 	{key: "name", title: "Machine", value: (row) => row.name, cell: drawName},
 	{key: "phase", title: "One-time boot", value: (row) => row.phase, cell: drawPhase},
+	{key: "system", title: "Diskless system", value: (row) => row.system},
 	{key: "locked", title: "Locked", value: (row) => lockOf(row) || "no"},
 	{key: "mac", title: "MAC address", value: (row) => row.mac, style: "mono", isFormatted: true},
 	{key: "ip", title: "Address", value: (row) => row.ip, style: "mono", isFormatted: true},

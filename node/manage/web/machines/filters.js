@@ -16,6 +16,7 @@ const MENU_KEYS = {
 	"Group": "group",
 	"Profile": "profile",
 	"One-time boot": "phase",
+	"Diskless system": "system",
 	"Lock": "locked",
 	"Subnet": "subnet",
 	"Vendor": "vendor",

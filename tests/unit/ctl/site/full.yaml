@@ -8,6 +8,7 @@ cluster:
   dns: [10.20.0.2, 10.20.0.3]
   dns_update: 10.20.0.2
   hosts_file: true
+  files: [overlay]
   boot: {bios: rescue, uefi-x64-http: debian12, default: local}
   lease: 1h
   lease_min: 10m
@@ -63,6 +64,7 @@ subnets:
     quirks: {broadcast: false}
     vars: {disk: /dev/sda}
     args+: "net.ifnames=0"
+    files: [overlay]
     pools:
       - range: 10.20.2.0-10.20.2.199
         exclude: [10.20.2.7, 10.20.2.10-10.20.2.19]
@@ -74,6 +76,7 @@ subnets:
         options: {tftp-server: "none of yours"}
       - {name: second, range: 10.20.3.0-10.20.3.9}
   - {name: other, cidr: 192.168.7.0/24, dhcp: off, boot: {uefi-arm64: local}}
+  - {name: ib, cidr: 10.30.0.0/24, device: ib0}
   - name: other6
     cidr: 2001:DB8:7:0::/64
     dns: [2001:db8:7::2]
@@ -86,6 +89,7 @@ subnets:
     pools: [{range: 2001:db8:7::1000-2001:db8:7::1fff, exclude: 2001:db8:7::1007}]
 images:
   - {name: debian12}
+  - {name: overlay}
 profiles:
   - name: debian12
     image: debian12@prev
@@ -155,6 +159,7 @@ groups:
     vars: {rack: "7"}
     https_boot: true
     bond: active-backup
+    files: [overlay]
     args+: ["console=ttyS1", "rack={{vars.rack}}"]
   - {name: blocked, ignore: true, locked: true}
   - {name: unknown, boot: wait}
@@ -182,4 +187,5 @@ hosts:
     args+: quiet
     https_boot: false
     bond: off
+    files: [overlay]
     ignore: true

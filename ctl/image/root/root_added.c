@@ -1,9 +1,15 @@
-#include "ctl/image/root/root_network.h"
+#include "ctl/image/root/root_added.h"
 
+#include "ctl/image/root/root_client_bytes.h"
 #include "proto/base/array.h"
+#include "proto/rule/profile/root_args.h"
 
 #define ROOT_SERVER   "usr/lib/pxecluster/root-server"
 #define NETWORKD_KEEP "usr/lib/pxecluster/networkd-keep"
+#define UNITS         "usr/lib/systemd/system/"
+#define WANTED        UNITS "multi-user.target.wants/"
+#define KEYS_UNIT     "pxecluster-ssh-keys.service"
+#define CLIENT_UNIT   "pxecluster-files.service"
 
 /* The arguments are those of profile_root.c. /proc/mounts would not do: dracut detaches the mount.
  */
@@ -67,14 +73,45 @@ static const char dhclient_hook[] =
 	"fi\n"
 	"true\n";
 
-static const struct root_network_file files[] = {
-	{ROOT_SERVER, 0755, root_server},
-	{NETWORKD_KEEP, 0755, networkd_keep},
-	{ROOT_NETWORK_GENERATOR, 0755, generator},
-	{"etc/dhcp/dhclient-enter-hooks.d/pxecluster-root", 0644, dhclient_hook},
+/* The unit must not precede ssh.socket: that is an ordering cycle through sockets.target. An early
+ * connection waits in the socket until the service has started. */
+static const char keys_unit[] = "# For a machine that has not received its host key.\n"
+				"[Unit]\n"
+				"Description=Host keys of the SSH server\n"
+				"ConditionPathExists=!/etc/ssh/ssh_host_ed25519_key\n"
+				"Before=ssh.service sshd.service\n"
+				"\n"
+				"[Service]\n"
+				"Type=oneshot\n"
+				"RemainAfterExit=yes\n"
+				"ExecStart=/usr/bin/ssh-keygen -A\n";
+
+static const char client_unit[] = "[Unit]\n"
+				  "Description=This machine's files from pxecluster\n"
+				  "ConditionKernelCommandLine=pxe.nodes\n"
+				  "After=multi-user.target network.target\n"
+				  "\n"
+				  "[Service]\n"
+				  "ExecStart=/" ROOT_CLIENT " run\n"
+				  "ExecReload=/bin/sh -c 'kill -HUP $MAINPID'\n"
+				  "ExecStop=-/" ROOT_CLIENT " stop\n"
+				  "TimeoutStopSec=10\n"
+				  "Restart=always\n"
+				  "RestartSec=10\n";
+
+static const struct root_added_file files[] = {
+	{ROOT_SERVER, 0755, root_server, ROOT_ADDED_ALWAYS},
+	{NETWORKD_KEEP, 0755, networkd_keep, ROOT_ADDED_ALWAYS},
+	{ROOT_NETWORK_GENERATOR, 0755, generator, ROOT_ADDED_ALWAYS},
+	{"etc/dhcp/dhclient-enter-hooks.d/pxecluster-root", 0644, dhclient_hook, ROOT_ADDED_ALWAYS},
+	{UNITS KEYS_UNIT, 0644, keys_unit, ROOT_ADDED_FOR_SSH},
+	{WANTED KEYS_UNIT, 0, "../" KEYS_UNIT, ROOT_ADDED_FOR_SSH},
+	{ROOT_CLIENT, 0755, (const char *)root_client_bytes, ROOT_ADDED_FOR_CLIENT},
+	{UNITS CLIENT_UNIT, 0644, client_unit, ROOT_ADDED_FOR_CLIENT},
+	{WANTED CLIENT_UNIT, 0, "../" CLIENT_UNIT, ROOT_ADDED_FOR_CLIENT},
 };
 
-const struct root_network_file *root_network_file(size_t index)
+const struct root_added_file *root_added_file(size_t index)
 {
 	return index < ARRAY_COUNT(files) ? &files[index] : NULL;
 }

@@ -1,6 +1,7 @@
-/* ctl/image/root/root_network.h: files that are added to a root file system with systemd, so that its
- * network manager does not remove the address that an NFS root is read through. A machine without
- * that address hangs at its next read from the root, at the latest when it shuts down. Pure.
+/* ctl/image/root/root_added.h: the files that a push adds to a root file system with systemd. Pure.
+ *
+ * The client (root-client.sh) fetches the machine's own files. The others keep the network manager from removing
+ * the address through which an NFS root is read, because the machine would hang at its next read:
  *
  *   ifupdown          runs ifdown at shutdown, also for the "manual" stanza that live-boot writes
  *   dhclient          gives the address a lifetime when it renews, and removes it with the lease
@@ -8,23 +9,24 @@
  *                     does not recognise an NFS root below an overlay
  *   NetworkManager    needs nothing: it leaves an externally configured device alone
  *
- * The files have no effect on a machine whose root is in memory.
+ * These have no effect on a machine whose root is in memory.
  */
-#ifndef CTL_IMAGE_ROOT_ROOT_NETWORK_H
-#define CTL_IMAGE_ROOT_ROOT_NETWORK_H
+#ifndef CTL_IMAGE_ROOT_ROOT_ADDED_H
+#define CTL_IMAGE_ROOT_ROOT_ADDED_H
 
 #include <stddef.h>
 
 /* In etc/, which systemd searches whether or not /usr is merged. */
 #define ROOT_NETWORK_GENERATOR "etc/systemd/system-generators/pxecluster-root-network"
 
-struct root_network_file {
+struct root_added_file {
 	const char *path; /* as in root_path.h */
-	unsigned mode;
+	unsigned mode;    /* 0: it is a link to `text` */
 	const char *text;
+	enum { ROOT_ADDED_ALWAYS, ROOT_ADDED_FOR_SSH, ROOT_ADDED_FOR_CLIENT } when;
 };
 
 /* NULL after the last one. */
-const struct root_network_file *root_network_file(size_t index);
+const struct root_added_file *root_added_file(size_t index);
 
 #endif
