@@ -153,6 +153,9 @@ def all_jobs(lab: Sequence[Collected], own: Sequence[Collected], tier: Tier) -> 
     yield Job("build", GUEST, ["deploy/lab/guest", GUEST], lane="downloads")
     yield from upgrade_builds(lab)
     yield from from_tier(Tier.FULL, Job("build", "root file system", ["tests/root-tree", "bookworm"], lane="downloads"),
+                         Job("build", "compute root",
+                             ["tests/root-tree", "bookworm", "live-boot,systemd-sysv,openssh-server,dbus,munge,slurmd,slurmctld,slurm-client"],
+                             lane="downloads"),
                          Job("build", "cloud image", ["tests/cloud-image"], lane="downloads"))
     yield from from_tier(Tier.TARGETED, Job("build", "root tree of Debian 12", ["deploy/debian-tree", "bookworm"], lane="downloads"),
                          Job("build", "portable packages", ["deploy/package", "portable"], size=CORES, needs=["root tree of Debian 12"]))

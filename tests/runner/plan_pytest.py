@@ -36,6 +36,7 @@ FULL_MACHINES = [
     "test_ipv6_boot.test_a_subnet_and_a_service_address_are_enough_for_uefi_pxe",
     "test_https_boot.test_https_boot_survives_the_loss_of_its_node_in_the_loaders_download",
     "test_root_boot.test_a_machine_reads_its_root_from_the_nodes_and_loses_one",
+    "test_compute_boot.test_a_machine_starts_with_its_keys_and_its_further_card",
     "test_media_boot.test_uefi_boots_the_iso_once[uefi]",
     "test_install.test_a_machine_installs_once_and_then_boots_its_disk[on]",
     "test_erase_boot.test_restarts_count_as_tries_and_a_stale_node_does_not_install_again",

@@ -8,6 +8,7 @@ import shutil
 from types import SimpleNamespace
 
 import pytest
+from diskless import write_tree
 from serving import make_tree
 from test_image import files_of
 from test_page import browser, tokens  # noqa: F401 (fixtures)
@@ -258,3 +259,19 @@ def test_help_large_images_and_phones_at_a_service_address(node, client, user): 
     user.picture("phone-profile-form")
     node.pxectl("cluster", "set", "service=")
     node.pxectl("image", "remove", "large")
+
+
+def test_files_for_diskless_machines_are_uploaded_and_given_to_a_host(node, user, tmp_path):  # noqa: F811
+    archive = shutil.make_archive(tmp_path / "motd", "tar", write_tree(tmp_path / "files", {"etc/motd.tmpl": "I am {{name}}"}))
+    user.click("#images")
+    user.click("Upload an image")
+    user.fill({"file": archive, "handling": "files"})
+    user.click("Upload")
+    user.finished("Add image motd")
+    user.sees("host files")
+    user.click("#machines")
+    user.click("Add a host")
+    user.fill({"name": "diskless1", "mac": "52:54:00:7c:09:01", "files": "motd"})
+    user.click("Add")
+    user.finished("Added host diskless1")
+    assert node.json("host", "show", "diskless1")["files"] == ["motd"]

@@ -1,5 +1,6 @@
 """Diskless machines come up with a root file system that was pushed as one, and read every byte of it right, whatever happens to nodes.
-They have a second card on another network, accept an SSH login, and reboot and power off with each network manager."""
+They have a second card on another network, get their own files and host key, accept an SSH login, and reboot and power off
+with each network manager."""
 
 import functools
 import os
@@ -10,6 +11,7 @@ import signal
 import pytest
 import roots
 from conftest import GUEST, ROOT
+from diskless import write_tree
 
 from lab import run, wait_for
 
@@ -91,7 +93,8 @@ if "PXE_ROOTS" in os.environ:
                 ("bookworm", "dracut", "bios", "networkd", "reboot", "--by", "http"),
                 ("bookworm", "dracut-nm", "bios", "NetworkManager", "poweroff", "--by", "http"),
                 ("bookworm", "live-boot", "bios", "ifupdown", "poweroff", "--by", "http"),
-                ("bookworm", "dracut", "bios", "ifupdown-auto", "reboot", "--in-memory"),
+                ("bookworm", "dracut", "uefi", "ifupdown-auto", "reboot", "--in-memory"),
+                ("bookworm", "live-boot", "uefi", "networkd", "poweroff", "--in-memory"),
                 ("trixie", "live-boot", "uefi", "ifupdown", "poweroff"),
                 ("trixie", "live-boot", "bios", "networkd", "reboot"),
                 ("trixie", "live-boot", "bios", "NetworkManager", "reboot")]
@@ -103,6 +106,10 @@ def debian(tree, tmp_path_factory):
     node, place = tree.nodes[0], tmp_path_factory.mktemp("debian")
     node.pxectl("subnet", "set", "lab", "--dns", DNS, "--mtu", MTU)
     run("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", tree.dir / "login")
+    # systemd reads system.conf before anything else.
+    files = write_tree(place / "files", {"root/.ssh/authorized_keys": (tree.dir / "login.pub").read_text(),
+                                         "etc/systemd/system.conf.tmpl": "[Manager]\nDefaultEnvironment=OWNER={{name}}\n"})
+    node.pxectl("image", "push", "login", files, "--files")
 
     @functools.cache
     def image(suite, initrd):
@@ -110,8 +117,6 @@ def debian(tree, tmp_path_factory):
         if not top.exists():
             top.mkdir()
             roots.make_debian(top, run(ROOT / "tests" / "root-tree", suite, timeout=1800).stdout.strip())
-            (top / "root/.ssh").mkdir(exist_ok=True)
-            shutil.copy(tree.dir / "login.pub", top / "root/.ssh/authorized_keys")
         node.pxectl("image", "push", f"{suite}-{initrd}", top, "--root", *([] if initrd == "live-boot" else ["--initrd", f"{initrd}.img"]),
                     timeout=600)
         return f"{suite}-{initrd}"
@@ -120,8 +125,8 @@ def debian(tree, tmp_path_factory):
 
 
 def ssh(lab, ip, command, **kwargs):
-    return lab.nodes[0].exec("ssh", "-F", "none", "-i", lab.dir / "login", "-o", "BatchMode=yes", "-o", "StrictHostKeyChecking=no",
-                             "-o", "UserKnownHostsFile=/dev/null", "-o", "ServerAliveInterval=20", "-o", "HostKeyAlgorithms=ssh-ed25519",
+    return lab.nodes[0].exec("ssh", "-F", "none", "-i", lab.dir / "login", "-o", "BatchMode=yes", "-o", "StrictHostKeyChecking=yes",
+                             "-o", f"UserKnownHostsFile={lab.dir}/known_hosts", "-o", "ServerAliveInterval=20",
                              f"root@{ip}", command, timeout=300, **kwargs).stdout
 
 
@@ -134,6 +139,9 @@ def test_debian_comes_up_with_its_own_initrd_and_shuts_down(healthy, debian, num
                                 memory=2048 if how else 1024, args=f"manager={manager} ending=true {MANAGERS[manager]}",
                                 qemu=roots.other_card(is_first=number % 2 == 0))
     healthy.nodes[0].pxectl("host", "set", name, "--lease", "20s", "--lease-min", "20s")  # a DHCP client renews before the report
+    healthy.nodes[0].pxectl("host", "set", name, "--files", "login")
+    healthy.wait_ticket_key()
+    (healthy.dir / "known_hosts").write_text(healthy.nodes[0].pxectl("host", "known-hosts", name).stdout)
     healthy.wait_equal()
     machine.start()
     try:
@@ -143,11 +151,13 @@ def test_debian_comes_up_with_its_own_initrd_and_shuts_down(healthy, debian, num
         assert marker["dns"] == (DNS if initrd == "live-boot" or manager.startswith("ifupdown") else "")
         ip = healthy.nodes[0].json("host", "show", name)["ip"]
         said = ssh(healthy, ip, f"cd /sys/class/net/$(ip -br address show to {ip} | cut -d' ' -f1) && cat address mtu; "
-                                "systemctl is-active ssh.socket; journalctl -q -g 'ordering cycle' || true")
-        assert said.split() == [machine.mac, MTU, "active"]
+                                "systemctl is-active ssh.socket; systemctl show-environment | grep OWNER; journalctl -q -g 'ordering cycle' || true")
+        assert said.split() == [machine.mac, MTU, "active", f"OWNER={name}"]
+        wait_for("its report", lambda: healthy.nodes[0].json("host", "list", name, "system=current")["hosts"])
         ssh(healthy, ip, ending, check=False)  # the connection may end before the exit status arrives
         wait_for(f"the machine's {ending}", lambda: machine.process.poll() is not None, 300)
         assert KERNEL_SAYS[ending] in machine.console() and "PXECLUSTER-STILL-READS" in machine.console(), machine.last_words()
+        wait_for("its last report", lambda: healthy.nodes[0].json("host", "list", name, "system=down")["hosts"])
     finally:
         print(machine.console())
         machine.stop()
