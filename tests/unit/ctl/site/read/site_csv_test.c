@@ -165,7 +165,7 @@ static void other_columns_are_left_out_but_near_misses_are_errors(void **state)
 	static const char *const others[] = {"Notes", "Rack", "ID", "Serial No.", "Room", "Owner",
 		"Date", "Model", "Port", "Cost"};
 	static const char *const near[] = {"profil", "Gruops", "uid", "IP Adress", "Address",
-		"Management IP", "MAC 2", "vras.slot", "vars slot", "variables.slot", "mac.x"};
+		"Management IP", "MAC 2", "vras.slot", "vars slot", "variables.slot", "uuid.x"};
 
 	(void)state;
 	for (size_t i = 0; i < sizeof others / sizeof others[0]; i++)
