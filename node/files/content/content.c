@@ -3,10 +3,12 @@
 #include "node/files/content/cache/content_cache.h"
 #include "node/files/content/cache/content_inspector.h"
 #include "node/files/content/content_impl.h"
+#include "proto/base/file.h"
 #include "proto/base/mem.h"
 
 #include <assert.h>
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
 int content_source_open(
@@ -60,6 +62,27 @@ void content_file_fini(struct content_file *file)
 	file->relay = NULL;
 	file->held = NULL;
 	file->fd = -1;
+}
+
+char *content_read_file(struct content_source *source, const Pxe__ImageFile *listed)
+{
+	struct content_file file = {.fd = -1, .bytes = listed->bytes};
+
+	memcpy(file.sha256, listed->sha256.data, sizeof file.sha256);
+	if (content_open_here(source, true, &file) != 0)
+		return NULL;
+	char *data = mem_alloc(file.bytes + 1);
+
+	data[file.bytes] = '\0';
+	if (file.held != NULL) {
+		memcpy(data, file.held->data, file.bytes);
+	} else if (!content_verify(&file.verifier, file.fd, 0, file.bytes) ||
+		   file_read_at(file.fd, 0, data, file.bytes) != 0) {
+		free(data);
+		data = NULL;
+	}
+	content_file_fini(&file);
+	return data;
 }
 
 void content_source_set_time(struct content_source *source, uint64_t cluster_ms)

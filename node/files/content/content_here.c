@@ -1,10 +1,7 @@
 /* What this node's own disk has. */
 #include "node/files/content/content_impl.h"
-#include "proto/base/file.h"
-#include "proto/base/mem.h"
 
 #include <errno.h>
-#include <string.h>
 #include <unistd.h>
 
 /* Of the file that is open, if it is small: its bytes are right, and are in *ret_bytes. 0 or -EIO.
@@ -54,25 +51,4 @@ int content_open_here(struct content_source *source, bool takes_bytes, struct co
 		file->fd = -1;
 	}
 	return err;
-}
-
-char *content_read_file(struct content_source *source, const Pxe__ImageFile *listed)
-{
-	struct content_file file = {.fd = -1, .bytes = listed->bytes};
-
-	memcpy(file.sha256, listed->sha256.data, sizeof file.sha256);
-	if (content_open_here(source, true, &file) != 0)
-		return NULL;
-	char *data = mem_alloc(file.bytes + 1);
-
-	data[file.bytes] = '\0';
-	if (file.held != NULL) {
-		memcpy(data, file.held->data, file.bytes);
-	} else if (!content_verify(&file.verifier, file.fd, 0, file.bytes) ||
-		   file_read_at(file.fd, 0, data, file.bytes) != 0) {
-		free(data);
-		data = NULL;
-	}
-	content_file_fini(&file);
-	return data;
 }
