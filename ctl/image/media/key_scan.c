@@ -6,6 +6,8 @@
 #include "proto/base/text.h"
 #include "proto/diag/codes/general.h"
 #include "proto/diag/codes/security.h"
+#include "proto/template/template.h"
+#include "proto/template/template_names.h"
 
 #include <ctype.h>
 #include <fnmatch.h>
@@ -151,15 +153,39 @@ static bool is_of_package(const char *path)
 	       strstr(path, "-packages/") != NULL || strstr(path, "/node_modules/") != NULL;
 }
 
+static bool find_secret(
+	void *is_found, const char *name, struct template_place place, bool is_section)
+{
+	(void)place;
+	*(bool *)is_found |= !is_section && template_name_secret(name) != NULL;
+	return true;
+}
+
+/* The template of a diskless machine's key file is public if it fills in a secret and has no key material. */
+static bool takes_key_from_secret(const char *data, size_t bytes)
+{
+	char *text = mem_printf("%.*s", (int)bytes, bytes > 0 ? data : "");
+	bool names_secret = false;
+	const bool is_template =
+		strlen(text) == bytes &&
+		template_check_syntax(text, &(struct template_place){0}, (char[8]){0}, 8) == 0;
+
+	if (is_template)
+		template_each_name(text, find_secret, &names_secret);
+	free(text);
+	return names_secret && !has_material(data, bytes, bytes);
+}
+
 void key_scan_add(struct key_scan *scan, const char *path, const char *data, size_t bytes)
 {
-	/* A template of a diskless machine's files may only name its secret. */
-	const bool names_secret = fnmatch("*.tmpl", path, 0) == 0 && bytes > 0 &&
-				  memmem(data, bytes, "secret.", strlen("secret.")) != NULL;
-	const char *kind = names_secret ? NULL : kind_of_path(path);
+	const size_t suffix_bytes = fnmatch("*.tmpl", path, 0) == 0 ? strlen(".tmpl") : 0;
+	char *installed = mem_printf("%.*s", (int)(strlen(path) - suffix_bytes), path);
+	const char *kind = kind_of_path(installed);
 	unsigned line, column;
 
-	if (kind == NULL && (kind = kind_of_content(path, data, bytes)) == NULL)
+	free(installed);
+	if ((kind == NULL || (suffix_bytes > 0 && takes_key_from_secret(data, bytes))) &&
+		(kind = kind_of_content(path, data, bytes)) == NULL)
 		return;
 	if (is_of_package(path) && scan->package_count++ > 0)
 		return;
