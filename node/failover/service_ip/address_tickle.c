@@ -215,12 +215,15 @@ static void on_timer(uv_timer_t *timer)
 	relay_if_placed(tickle, now_ms);
 	uint64_t changes = tickle->config.changes(tickle->config.ctx);
 	uint64_t pause_ms = tickle->told_count > ADDRESS_TICKLE_FEW ? ADDRESS_TICKLE_MANY_MS : 0;
-	if ((changes != tickle->changes && now_ms - tickle->told_ms >= pause_ms) ||
-		now_ms - tickle->told_ms >=
-			(tickle->told_count > 0 ? TICKLE_RENEW_MS : TICKLE_AGAIN_MS)) {
+	bool is_due = now_ms - tickle->told_ms >=
+		      (tickle->told_count > 0 ? TICKLE_RENEW_MS : TICKLE_AGAIN_MS);
+	if (is_due || (changes != tickle->changes && now_ms - tickle->told_ms >= pause_ms)) {
 		tickle->changes = changes;
-		tickle->told_ms = now_ms;
-		tell(tickle);
+		/* After a short request, such as a poll, the list is as empty as before. */
+		if (is_due || tickle->told_count > 0 || list_own(tickle) > 0) {
+			tickle->told_ms = now_ms;
+			tell(tickle);
+		}
 	}
 	if (now_ms - tickle->saved_ms >= TICKLE_SAVE_MS) {
 		tickle->saved_ms = now_ms;
