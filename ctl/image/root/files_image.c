@@ -177,6 +177,11 @@ static int read_entry(
 
 	if (result == CTL_OK && file_modes_is_template(&item->entry))
 		result = check_template(tree, item);
+	else if (result == CTL_OK && type == AE_IFREG && (item->entry.mode & S_IXUSR) != 0 &&
+		 strncmp(item->data, "#!", 2) == 0 &&
+		 item->data[strcspn(item->data, "\r\n")] == '\r')
+		result = refuse_file(tree, path,
+			"this script has Windows line ends, so it would not run. Save it with LF");
 	if (result == CTL_OK && strcmp(path, FILE_MODES) == 0) {
 		tree->overrides = item->data;
 		tree->count--;

@@ -198,7 +198,7 @@ finish_change() {
 	waited=0
 	for address in $(card_addresses); do
 		until grep -q -- "-- $address\$" /proc/net/fib_trie; do
-			[ $((waited += 1)) -le "$1" ] || { error="the address $address is not up" && return; }
+			[ $((waited += 1)) -le "$1" ] || { error="no card has the address $address: check its name and driver" && return; }
 			sleep 1
 		done
 	done

@@ -44,7 +44,7 @@ static bool is_about_local_image(
 }
 
 /* For a file, a missing image is an error, and a prefix length has its own check. */
-static bool has_own_check(const struct site *site, const struct site_object *object,
+static bool has_own_check(struct site *site, const struct site_object *object,
 	const struct yaml_node *node, const Pxe__Diagnostic *warning)
 {
 	const enum warning_kind kind = review_kind_of(warning);
@@ -57,7 +57,11 @@ static bool has_own_check(const struct site *site, const struct site_object *obj
 				? site_find(site, KIND(IMAGE), (*names)[warning->index])
 				: NULL;
 
-		return image != NULL && image->is_files;
+		if (image != NULL && image->from != NULL && !image->is_files)
+			site_error(site, node != NULL ? node : object->node,
+				"image %s is not declared as files: add 'files: yes' beside its 'from'",
+				image->name);
+		return image != NULL && image->from != NULL;
 	}
 	if (object->kind == KIND(PROFILE) &&
 		(kind == WARNING_FILE_MISSING || kind == WARNING_INITRD_INVALID ||

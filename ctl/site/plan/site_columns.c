@@ -165,6 +165,20 @@ static void settle(const struct settler *settler, struct site_column *column)
 	}
 }
 
+/* Otherwise a column such as "ip.gateway" would become reservations. */
+static void check_subnet(const struct settler *settler, const struct site_column *column)
+{
+	const Pxe__ObjectList *stored = settler->have->list[KIND(SUBNET)];
+
+	for (size_t i = 0; stored != NULL && i < stored->n_subnets; i++)
+		if (strcasecmp(stored->subnets[i]->name, column->subnet) == 0)
+			return;
+	if (site_find(settler->site, KIND(SUBNET), column->subnet) == NULL)
+		site_error(settler->site, &column->key,
+			"column '%s' has the addresses of subnet '%s', which does not exist. Add the subnet, or correct the title",
+			column->title, column->subnet);
+}
+
 void site_columns_settle(struct site *site, const struct site_have *have)
 {
 	for (size_t at = 0; at < site->table_count; at++) {
@@ -177,6 +191,8 @@ void site_columns_settle(struct site *site, const struct site_have *have)
 				settle(&settler, &table->columns[i]);
 			else if (table->columns[i].dropped != NULL)
 				check_dropped(&settler, &table->columns[i]);
+			else if (table->columns[i].subnet != NULL && have != NULL)
+				check_subnet(&settler, &table->columns[i]);
 	}
 }
 

@@ -217,12 +217,15 @@ static int render_template(struct host_files *files, struct host_file *file)
 		file->data = mem_dup(whole->data, (file->bytes = whole->bytes) + 1);
 	else
 		file->bytes = err == 0 ? strlen(file->data) : 0;
+	if (files->value_error != 0) {
+		error = files->problem;
+		diag_set(&files->problem, ADVICE_OF(&error), "%s: %.*s", what, DIAG_FACT(&error));
+	} else if (err != 0) {
+		files->problem = error;
+	}
 	free(what);
 	free(text);
-	if (files->value_error != 0 || err == 0)
-		return files->value_error;
-	files->problem = error;
-	return -EINVAL;
+	return files->value_error != 0 || err == 0 ? files->value_error : -EINVAL;
 }
 
 static int fill_all(struct host_files *files)

@@ -417,7 +417,7 @@ static void reply_explanation(
 		rendered = boot_explain_render(&source, &who, query->render, url_list, url_count);
 		if (rendered == NULL) {
 			admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_NOT_FOUND,
-				"the machine's profile has no template with this name; the generated files are boot.ipxe, grub.cfg, pxelinux.cfg and extlinux.conf");
+				"the machine's profile has no template with this name; the generated files are boot.ipxe, grub.cfg, pxelinux.cfg and extlinux.conf, and the path of a diskless machine's file begins with /");
 			return;
 		}
 	}
