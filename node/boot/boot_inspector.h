@@ -23,6 +23,8 @@ struct boot_inspector {
 	/* *ret_sign is boot_tree_guess() of the configurations that the machine would read. May be NULL. */
 	int (*read_tree)(void *ctx, const Pxe__ImageVersion *version, const Pxe__Profile *profile,
 		const struct boot_tree_machine *machine, const char **ret_sign);
+	/* Returns the content and a final NUL, on the heap, or NULL. May be NULL. */
+	char *(*read_text)(void *ctx, const Pxe__ImageVersion *version, const char *path);
 	void *ctx;
 };
 

@@ -1,5 +1,6 @@
 #include "node/boot/check/boot_preview.h"
 
+#include "node/boot/boot_inspector.h"
 #include "node/boot/check/boot_ready_network.h"
 #include "node/boot/script/boot_config.h"
 #include "node/boot/script/boot_wimboot.h"
@@ -9,6 +10,9 @@
 #include "node/boot/vars/boot_root.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
+#include "proto/base/text_copy.h"
+#include "proto/base/text_set.h"
+#include "proto/codec/file_modes.h"
 #include "proto/diag/codes/boot.h"
 #include "proto/diag/codes/image.h"
 #include "proto/diag/codes/once.h"
@@ -18,6 +22,7 @@
 #include "proto/rule/profile/args.h"
 #include "proto/rule/profile/memory_need.h"
 #include "proto/rule/profile/nbp.h"
+#include "proto/rule/profile/root_args.h"
 #include "proto/rule/variable/accept.h"
 #include "proto/template/template_names.h"
 #include "proto/wire/dhcp/dhcp4_names.h"
@@ -355,6 +360,18 @@ static bool may_be_defined(const struct boot_preview *preview, const char *name)
 	return template_name_is_of_system(name);
 }
 
+static bool is_defined_in_file(const struct boot_preview *preview, const char *name)
+{
+	const Pxe__Host *host = preview->work->choice.host;
+	const char *secret = template_name_secret(name), *listed = template_name_group(name);
+	const Pxe__Group *group = listed != NULL ? model_group(preview->records, listed) : NULL;
+
+	if (secret != NULL)
+		return host != NULL &&
+		       model_var_secret(preview->records, secret, host->name) != NULL;
+	return listed == NULL || (group != NULL && group->match == NULL);
+}
+
 /* Is called for each name that a text uses and that is not defined. */
 static const char *guess(void *ctx, const char *name)
 {
@@ -362,6 +379,8 @@ static const char *guess(void *ctx, const char *name)
 	const struct boot_choice *choice = &preview->work->choice;
 	const char *variable = template_name_variable(name);
 
+	if (preview->is_in_file && !template_name_is_known(name))
+		return is_defined_in_file(preview, name) ? UNKNOWN : NULL;
 	if (variable != NULL)
 		return preview->model == NULL || boot_variable_is_unset(preview->model,
 							 choice->host, choice->profile, variable)
@@ -463,6 +482,61 @@ static bool check_texts(struct boot_preview *preview, bool loaded, struct diag *
 	return true;
 }
 
+/* `taken` has the paths that the images of narrower scopes provide. */
+static bool check_image_of_files(struct boot_preview *preview, const char *name,
+	struct text_set *taken, struct diag *ret_error)
+{
+	const struct boot_inspector *inspector = preview->source.lists.inspector;
+	struct boot_image image;
+	struct file_mode entry = {0};
+	bool is_good = true;
+
+	if (!boot_image_open(&preview->source, name, &image, ret_error) || image.version == NULL)
+		return true; /* warning_check_system_files() reports that */
+	for (size_t i = 0; is_good && i < image.version->n_files; i++) {
+		const char *path = image.version->files[i]->path;
+
+		text_copy(entry.path, sizeof entry.path, path);
+		const bool is_template = file_modes_is_template(&entry);
+
+		entry.path[file_modes_installed_bytes(&entry)] = '\0';
+		char *text = text_set_add(taken, entry.path) && is_template
+				     ? inspector->read_text(inspector->ctx, image.version, path)
+				     : NULL;
+
+		if (text == NULL)
+			continue;
+		char *what = mem_printf("%s/%s", name, path), *result = NULL;
+		const int err =
+			boot_vars_render_file(&preview->work->vars, what, text, &result, ret_error);
+
+		is_good = has_rendered(preview, err, result, "file ", what);
+		free(what);
+		free(text);
+	}
+	return is_good;
+}
+
+static bool check_system_files(struct boot_preview *preview, struct diag *ret_error)
+{
+	const struct model_levels *levels = &preview->work->vars.levels;
+	const struct boot_inspector *inspector = preview->source.lists.inspector;
+	struct text_set taken = {0};
+	bool is_good = true;
+
+	if (preview->records == NULL || inspector == NULL || inspector->read_text == NULL ||
+		!root_args_are_used(preview->work->choice.profile))
+		return true;
+	preview->is_in_file = true;
+	for (size_t i = levels->count; i-- > 0;)
+		for (size_t k = levels->level[i].file_count; is_good && k-- > 0;)
+			is_good = check_image_of_files(
+				preview, levels->level[i].files[k], &taken, ret_error);
+	preview->is_in_file = false;
+	text_set_fini(&taken);
+	return is_good;
+}
+
 static bool check_rendering(
 	struct boot_preview *preview, unsigned parts, const char *unknown, struct diag *ret_error)
 {
@@ -470,6 +544,7 @@ static bool check_rendering(
 	preview->missing.variable[0] = '\0';
 	return ((parts & BOOT_PART_ARGS) == 0 || check_args(preview, ret_error)) &&
 	       ((parts & BOOT_PART_TEXTS) == 0 || check_texts(preview, true, ret_error)) &&
+	       ((parts & BOOT_PART_SYSTEM_FILES) == 0 || check_system_files(preview, ret_error)) &&
 	       ((parts & BOOT_PART_OTHER_TEXTS) == 0 || check_texts(preview, false, ret_error));
 }
 
@@ -481,8 +556,11 @@ struct boot_preview *boot_preview_new(const struct boot_source *source,
 	static const char *const base_urls[] = {"http://" UNKNOWN};
 	struct boot_preview *preview = mem_alloc(sizeof *preview);
 
-	*preview = (struct boot_preview){
-		.source = *source, .client = *client, .model = model, .guesses = {preview, guess}};
+	*preview = (struct boot_preview){.source = *source,
+		.client = *client,
+		.model = model,
+		.records = model,
+		.guesses = {preview, guess}};
 	preview->unknown = UNKNOWN;
 	preview->work = boot_config_new(&preview->source, &preview->client, base_urls, 1);
 	preview->work->vars.missing = preview->missing.variable;

@@ -25,13 +25,14 @@ enum boot_part {
 	BOOT_PART_FILES = 1 << 4,
 	BOOT_PART_ARGS = 1 << 5,
 	BOOT_PART_TEXTS = 1 << 6, /* the loader's script, and the templates that the boot loads */
-	BOOT_PART_OTHER_TEXTS = 1 << 7, /* those that only some machines may fetch */
+	BOOT_PART_OTHER_TEXTS = 1 << 7,  /* those that only some machines may fetch */
+	BOOT_PART_SYSTEM_FILES = 1 << 8, /* the templates among the files of a diskless machine */
 };
 
 /* The variable without which a text cannot be rendered. */
 struct boot_missing {
 	char variable[TEMPLATE_NAME_MAX + 1]; /* without "vars."; "": the cause is another one */
-	char text[96];                        /* "args", "script", "template NAME" */
+	char text[96]; /* "args", "script", "template NAME", "file IMAGE/PATH" */
 };
 
 struct boot_preview {
@@ -40,6 +41,9 @@ struct boot_preview {
 	struct boot_script_work *work;
 	struct boot_missing missing; /* of the last check */
 	const struct model *model;
+	const struct model *
+		records; /* has the secrets and groups for BOOT_PART_SYSTEM_FILES; `model` at first */
+	bool is_in_file;
 	struct template_values guesses;
 	const char *unknown; /* the value of a guess */
 };

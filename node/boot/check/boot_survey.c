@@ -8,7 +8,9 @@
 #include "proto/rule/kind.h"
 #include "store/model/lookup/lookup_once.h"
 #include "store/model/lookup/lookup_rollout.h"
+#include "store/model/lookup/lookup_secret.h"
 #include "store/model/state/census.h"
+#include "store/model/state/secret_map.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -221,6 +223,7 @@ static bool begin_visit(
 		note_default(visit, settings->profile, settings->n_profiles);
 		model_each(model, KIND(GROUP), note_group, visit);
 		model_each(model, KIND(SUBNET), note_subnet, visit);
+		secret_map_each(model, MODEL_VAR_SECRET_PREFIX, survey_note_secret, survey);
 	}
 	return true;
 }

@@ -10,6 +10,7 @@
 #include "proto/rule/profile/root_args.h"
 #include "proto/wire/dhcp/dhcp4_menu.h"
 #include "proto/wire/dhcp/dhcp4_names.h"
+#include "store/model/lookup/lookup_secret.h"
 #include "store/model/state/census.h"
 #include "store/model/target/boot_variable.h"
 
@@ -47,6 +48,18 @@ const struct survey_verdict *survey_traits_of(const struct survey_visit *visit, 
 	return verdict;
 }
 
+bool survey_note_secret(void *survey, const Pxe__Secret *secret)
+{
+	const char *host = model_var_secret_host(secret->name);
+	const uint64_t key = survey_hash(4, host);
+	struct survey_verdict *own =
+		survey_find(&((struct boot_survey *)survey)->verdicts_by_key, key);
+
+	own = own != NULL ? own : survey_add_verdict(survey, key);
+	own->secrets = hash_mixed(secret->name, strlen(secret->name) - strlen(host), own->secrets);
+	return true;
+}
+
 /* Values count as equal unless they turn a section off, or have characters that a loader or a template's
  * syntax may refuse. */
 static uint64_t hash_class(const struct survey_visit *visit, const Pxe__Profile *profile,
@@ -63,6 +76,8 @@ static uint64_t hash_class(const struct survey_visit *visit, const Pxe__Profile 
 
 		if (survey_names_variable(level->more_args))
 			hash = survey_hash(hash, level->more_args);
+		for (size_t k = 0; k < level->file_count; k++)
+			hash = survey_hash(hash, level->files[k]);
 		for (size_t k = 0; k < level->var_count; k++) {
 			const char *value = level->vars[k]->value;
 			const bool is_special = strpbrk(value, ";&|#{\"'\\\n") != NULL;
@@ -73,7 +88,12 @@ static uint64_t hash_class(const struct survey_visit *visit, const Pxe__Profile 
 							  : "");
 		}
 	}
-	return hash;
+	const struct survey_verdict *own =
+		visit->kind == KIND(HOST) && boot_root_has_files(&visit->levels)
+			? survey_find(&visit->survey->verdicts_by_key, survey_hash(4, visit->name))
+			: NULL;
+
+	return own != NULL ? hash ^ own->secrets : hash;
 }
 
 /* Returns a topic on the heap, or NULL. */
@@ -84,8 +104,12 @@ static struct survey_topic *preview_fault(
 	const struct boot_missing *missing = &preview->missing;
 	struct survey_topic *topic = NULL;
 	struct diag problem;
-	const bool boots = preview->work->choice.problem.text[0] != '\0' ||
-			   boot_preview_check(preview, BOOT_PART_ARGS | BOOT_PART_TEXTS, &problem);
+
+	preview->records = visit->model;
+	const bool boots =
+		preview->work->choice.problem.text[0] != '\0' ||
+		boot_preview_check(preview,
+			BOOT_PART_ARGS | BOOT_PART_TEXTS | BOOT_PART_SYSTEM_FILES, &problem);
 
 	if (!boots || (preview->work->choice.problem.text[0] == '\0' &&
 			      !boot_preview_check(preview, BOOT_PART_OTHER_TEXTS, &problem) &&

@@ -49,6 +49,7 @@ struct survey_verdict {
 	bool needs_arming;
 	bool has_variables, is_open; /* of a profile */
 	bool is_outdated;            /* of a rollout */
+	uint64_t secrets;            /* of a host: a hash of the names of its own */
 	struct survey_topic *fault;  /* of a preview, on the heap; NULL: none */
 };
 
@@ -116,6 +117,8 @@ void survey_check_erasure(struct survey_visit *visit, const Pxe__Host *host);
 bool survey_names_variable(const char *text);
 /* Can the profile yield a finding about an erasure (`is_open`), or about a variable? */
 const struct survey_verdict *survey_traits_of(const struct survey_visit *visit, const char *name);
+/* For secret_map_each(). */
+bool survey_note_secret(void *survey, const Pxe__Secret *secret);
 bool survey_has_boot(const Pxe__Group *group);
 bool survey_hides_hardware(const struct survey_visit *visit, const Pxe__Group *group);
 /* As boot explain, this assumes x64 UEFI for a machine that has never booted. A machine whose subnet is not

@@ -20,7 +20,7 @@ struct model *tentative_begin(struct tentative *tentative, const struct model *m
 	return tentative->model;
 }
 
-bool tentative_serve_image(struct tentative *tentative, const Pxe__Command *command)
+bool tentative_apply(struct tentative *tentative, const Pxe__Command *command)
 {
 	struct model_result result = {0};
 	struct apply a = {.model = tentative->model,
@@ -28,6 +28,8 @@ bool tentative_serve_image(struct tentative *tentative, const Pxe__Command *comm
 		.result = &result,
 		.now_ms = tentative->model->stamp_ms};
 
+	if (command->op_case == PXE__COMMAND__OP_SECRET_REMOVE)
+		return apply_secret_remove(&a, command->secret_remove) == OK;
 	if (command->op_case == PXE__COMMAND__OP_IMAGE_TAG)
 		return apply_image_tag(&a, command->image_tag) == OK;
 	if (apply_image_stage(&a, command->image_stage) != OK)

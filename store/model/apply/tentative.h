@@ -21,9 +21,9 @@ struct tentative {
 
 /* Returns the same model, which may now be changed. It must have its settings. */
 struct model *tentative_begin(struct tentative *tentative, const struct model *model);
-/* For an ImageStage or an ImageTag: machines get that version at once. Returns false if the command
+/* For a SecretRemove, an ImageTag, or an ImageStage, whose version machines then get at once. Returns false if the command
  * would be refused. */
-bool tentative_serve_image(struct tentative *tentative, const Pxe__Command *command);
+bool tentative_apply(struct tentative *tentative, const Pxe__Command *command);
 /* Puts the same records back, so pointers to their messages from before the trial remain valid.
  * Pointers into derived indexes do not. */
 void tentative_revert(struct tentative *tentative);

@@ -157,9 +157,11 @@ def test_a_machine_does_not_start_half_configured_and_says_why(site, machines, t
     site.pxectl("host", "set", machine.name, "--var", "slot=7")
     wait_state(site, machine, "current")
     assert machine.path("/run/motd").read_text() == "slot 7\n" and last_boot(site, machine)["state"] == "BOOT_UP"
-    site.pxectl("host", "set", machine.name, "--var", "slot=")
+    site.pxectl("host", "set", machine.name, "--var", "slot=", "--yes")
     wait_state(site, machine, "failed")
     assert machine.path("/etc/motd").read_text() == "slot 7\n"
+    assert "lacking/etc/motd.tmpl" in site.pxectl("status", check=False).stdout
+    site.pxectl("host", "set", machine.name, "--files", "none")
 
 
 @pytest.mark.full
@@ -269,8 +271,10 @@ def test_a_site_file_and_a_pull_cover_the_files(site, tmp_path):
     write_tree(tmp_path / "files", {"etc/motd": "one",
                                     ".modes": "0777 root:root etc/localtime -> /usr/share/zoneinfo/UTC\n1777 root:root scratch/\n"})
     file = tmp_path / "site.yaml"
-    file.write_text("version: 1\nname: compute\nimages:\n  - {name: declared, from: ./files, files: yes}\n"
-                    "groups:\n  - {name: declared, files: [declared]}\n")
+    text = "version: 1\nname: compute\nimages:\n  - {name: declared, from: ./files%s}\ngroups:\n  - {name: declared, files: [declared]}\n"
+    file.write_text(text % "")
+    assert "add 'files: yes'" in site.pxectl("apply", "-f", file, check=False).stderr
+    file.write_text(text % ", files: yes")
     assert "declared" in site.pxectl("diff", "-f", file, check=False).stdout
     site.pxectl("apply", "-f", file)
     assert site.json("group", "show", "declared")["files"] == ["declared"] and site.pxectl("diff", "-f", file).returncode == 0
@@ -288,6 +292,8 @@ MISTAKES = [({"etc/a.tmpl": "1\n{{nmae}}"}, "etc/a.tmpl:2: {{nmae}} is not a kno
             ({"etc/a": "", ".modes": "0400 munge:munge etc/b"}, ".modes:1: there is no such file"),
             ({"etc/a": "", ".modes": "400 munge etc/a"}, ".modes:1: write the mode"), ({"run/a": ""}, "mounts another file system"),
             ({"etc/big": bytes(9 << 20)}, "at most 8 MiB"), ({"etc/munge/munge.key": MUNGE}, "MUNGE key"),
+            ({"etc/munge/munge.key.tmpl": "the secret. of the site"}, "MUNGE key"),
+            ({"etc/ceph/keyring.tmpl": "{{secret.munge}}\n" + "a1" * 24}, "Ceph key"),
             ({"etc/a": "x", ".modes": "0600 root:root etc/a"}, "not world-readable"),
             ({"etc/a": "", ".modes": "0700 root:root etc"}, "only its owner")]
 
@@ -296,7 +302,35 @@ def test_a_push_names_each_mistake(site, tmp_path):
     for number, (files, reason) in enumerate(MISTAKES):
         done = site.pxectl("image", "push", "mistaken", write_tree(tmp_path / str(number), files), "--files", check=False)
         assert done.returncode != 0 and reason in done.stderr, done
+    hook = write_tree(tmp_path / "crlf", {"hook": b"#!/bin/sh\r\n"}) / "hook"
+    hook.chmod(0o755)
+    assert "Windows line ends" in site.pxectl("image", "push", "mistaken", hook.parent, "--files", check=False).stderr
     assert "mistaken" not in json.dumps(site.json("image", "list"))
+
+
+@pytest.mark.full
+def test_a_change_that_breaks_the_files_of_a_host_needs_consent(site, machines, tmp_path):
+    site.pxectl("group", "add", "listed")
+    site.pxectl("secret", "set", "shared", "-", input="one")
+    push(site, "needs", tmp_path / "old", {"etc/a.tmpl": "{{vars.old}}"})
+    push(site, "needs", tmp_path / "new", {"etc/a.tmpl": "{{secret.own}} {{secret.shared}} {{vars.slot}} {{group.listed}} {{hosts}}",
+                                           "etc/b.tmpl": "{{vars.replaced}}", "etc/c.tmpl": "{{#secret.optional}}yes{{/secret.optional}}"})
+    push(site, "narrow", tmp_path / "narrow", {"etc/b": "plain"})
+    first, second = machines("--var", "slot=1").name, machines("--var", "slot=2").name
+    for host in (first, second):
+        site.pxectl("secret", "set", "own", "-", "--for", host, input=host)
+        site.pxectl("host", "set", host, "--files", "needs,narrow")
+    assert "{{secret.shared}}" in is_refused(site, "boot_broken", "secret", "remove", "shared").stdout
+    said = is_refused(site, "boot_broken", "secret", "remove", "own", "--for", second).stdout
+    assert f"host {second} cannot boot" in said and f"host {first}" not in said
+    assert "needs/etc/a.tmpl" in is_refused(site, "boot_broken", "host", "set", first, "--var", "slot=").stdout
+    is_refused(site, "boot_broken", "host", "set", first, "--files", "needs")
+    is_refused(site, "boot_broken", "group", "remove", "listed")
+    is_refused(site, "boot_broken", "image", "tag", "needs@prev")
+    is_refused(site, "boot_broken", "image", "push", "needs", write_tree(tmp_path / "next", {"etc/a.tmpl": "{{vars.next}}"}))
+    site.pxectl("secret", "remove", "shared", "--yes")
+    assert "{{secret.shared}}" in site.pxectl("boot", "once", first, "diskless", check=False).stderr
+    site.pxectl("host", "set", first, second, "--files", "none")
 
 
 def test_settings_that_would_have_no_effect_need_consent(site, machines, tmp_path):
@@ -339,3 +373,5 @@ def test_a_table_changes_only_the_addresses_that_it_has_a_column_for(site, machi
         site.pxectl("apply", "-f", write_tree(tmp_path, {"hosts.csv": f"name,{column}\n{machine.name},{cell}\n"}) / "hosts.csv", "--yes")
         host = site.json("host", "show", machine.name)
         assert {host["ip"], *host.get("more_ip", [])} == expected
+    table = write_tree(tmp_path, {"hosts.csv": f"name,ip.gateway\n{machine.name},10.77.0.28\n"}) / "hosts.csv"
+    assert "subnet 'gateway', which does not exist" in site.pxectl("apply", "-f", table, "--yes", check=False).stderr

@@ -6,6 +6,7 @@
 #include "proto/base/mem.h"
 #include "proto/base/sha256.h"
 #include "proto/rule/profile/erases.h"
+#include "proto/template/template.h"
 #include "store/blob/blob_watch.h"
 
 #include <errno.h>
@@ -275,12 +276,25 @@ static int read_tree(void *ctx, const Pxe__ImageVersion *version, const Pxe__Pro
 	return content_configs_sign(inspector->configs, version, profile, machine, ret_sign);
 }
 
+static char *read_text(void *ctx, const Pxe__ImageVersion *version, const char *path)
+{
+	const struct content_inspector *inspector = ctx;
+	struct manifest_file file;
+	char *text = NULL;
+
+	if (blob_watch_wait_ms() < INSPECTOR_STALL_MS &&
+		version_list_find(inspector->blobs, version, path, &file) == 1 &&
+		file.bytes <= TEMPLATE_SYSTEM_MAX)
+		(void)read_whole(inspector->blobs, &file, &text);
+	return text;
+}
+
 struct boot_inspector *content_inspector_new(struct blob_store *blobs)
 {
 	struct content_inspector *inspector = mem_calloc(1, sizeof *inspector);
 
 	inspector->reader = (struct boot_inspector){
-		read_grub, read_iso, read_sign, read_script, read_tree, inspector};
+		read_grub, read_iso, read_sign, read_script, read_tree, read_text, inspector};
 	inspector->configs = content_configs_new(blobs, read_whole);
 	inspector->blobs = blobs;
 	pthread_mutex_init(&inspector->lock, NULL);

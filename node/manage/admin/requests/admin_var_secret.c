@@ -2,6 +2,7 @@
 #include "node/manage/admin/requests/admin_var_secret.h"
 
 #include "node/keys/vault/vault.h"
+#include "node/manage/admin/review/admin_harm.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
@@ -52,6 +53,22 @@ static const char *refuse_set(const Pxe__SecretSet *set)
 	return NULL;
 }
 
+static bool refuse_removal(const struct admin_client *client, char *name)
+{
+	Pxe__SecretRemove removal = PXE__SECRET_REMOVE__INIT;
+	Pxe__Command command = PXE__COMMAND__INIT;
+	char *warnings = NULL;
+
+	removal.name = name;
+	command.op_case = PXE__COMMAND__OP_SECRET_REMOVE;
+	command.secret_remove = &removal;
+	const bool is_refused =
+		!client->is_confirmed && admin_harm_refuse_command(client, &command, &warnings);
+
+	free(warnings);
+	return is_refused;
+}
+
 void admin_on_secret_set(
 	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request)
 {
@@ -67,7 +84,8 @@ void admin_on_secret_set(
 		set->host[0] != '\0' ? " of host " : "", set->host,
 		set->remove ? "removed" : "set");
 	if (set->remove) {
-		admin_remove_secret(admin, client, name, &request->request_id, what);
+		if (!refuse_removal(client, name))
+			admin_remove_secret(admin, client, name, &request->request_id, what);
 		return;
 	}
 	rc = vault_seal(admin->config.vault, name, set->value.data, set->value.len, &sealed);

@@ -538,22 +538,25 @@ static bool add_user(void *ctx, const void *object)
 	return true;
 }
 
-/* A new version may lack a file, or turn a profile or the boot tree into an installer. */
-static void check_image(struct admin *admin, const Pxe__Command *command, const char *image,
+/* A new version may lack a file, or turn a profile or the boot tree into an installer. The files of diskless
+ * machines may need a secret that is removed; `image` is NULL then. */
+static void check_content(struct admin *admin, const Pxe__Command *command, const char *image,
 	struct review_list *list)
 {
-	struct warning_check check =
-		review_list_about(list, (struct review_subject){KIND(IMAGE), image, 0});
+	struct warning_check check = review_list_about(
+		list, (struct review_subject){image != NULL ? KIND(IMAGE) : KIND(SETTINGS),
+			      image != NULL ? image : "", 0});
 	struct image_users all = {.admin = admin, .image = image};
 
-	model_each(admin_model(admin), KIND(PROFILE), add_user, &all);
+	if (image != NULL)
+		model_each(admin_model(admin), KIND(PROFILE), add_user, &all);
 	const struct boot_survey *before = admin_warn_survey(admin, false);
 	struct boot_survey *after =
 		boot_survey_new((struct boot_survey_options){.lists = admin->config.lists});
 	struct tentative tentative;
 	const struct model *model = tentative_begin(&tentative, admin_model(admin));
 
-	if (tentative_serve_image(&tentative, command))
+	if (tentative_apply(&tentative, command))
 		boot_survey_add_all(after, model);
 	for (size_t i = 0; i < all.count; i++)
 		boot_check_lost_file(model, admin->config.lists, all.users[i].profile,
@@ -587,7 +590,9 @@ Pxe__Review *admin_review_command(struct admin *admin, Pxe__Command *command,
 	if (removes_image(command))
 		admin_roots_check(admin, admin_model(admin), command, 0, &list);
 	if (command->op_case == PXE__COMMAND__OP_IMAGE_STAGE)
-		check_image(admin, command, command->image_stage->version->image, &list);
+		check_content(admin, command, command->image_stage->version->image, &list);
+	if (command->op_case == PXE__COMMAND__OP_SECRET_REMOVE)
+		check_content(admin, command, NULL, &list);
 	if (command->op_case == PXE__COMMAND__OP_BOOT_ONCE) {
 		const struct warning_check check = review_list_about(
 			&list, (struct review_subject){KIND(HOST), command->boot_once->host, 0});
@@ -603,7 +608,7 @@ Pxe__Review *admin_review_command(struct admin *admin, Pxe__Command *command,
 		const struct admin_waits waits = admin_waits(admin);
 
 		admin_effect_check_tag(&waits, command->image_tag, &check);
-		check_image(admin, command, command->image_tag->name, &list);
+		check_content(admin, command, command->image_tag->name, &list);
 	}
 	return review_list_take(&list);
 }
