@@ -1,5 +1,5 @@
 /* ctl/system/catalog.h: the systems that can be downloaded by name, from the files downloads.yaml beside
- * the recipes. deploy/systems/README.md describes the format.
+ * the recipes. deploy/docs/names.md describes the format.
  *
  * Nothing here uses the network. All memory belongs to the catalogue. */
 #ifndef CTL_SYSTEM_CATALOG_H

@@ -1,5 +1,5 @@
 /* ctl/system/recipe.h: a recipe: how to recognise the medium of one operating system and how to
- * boot or install it. deploy/systems/README.md describes the format.
+ * boot or install it. deploy/docs/recipe-format.md describes the format.
  *
  * A recipe is a folder with recipe.yaml and templates. Only pxectl reads recipes; the nodes get an
  * ordinary profile. All memory of a recipe belongs to the yaml_tree that it was read into.

@@ -96,7 +96,7 @@ CONDITION(NO_ADDRESS, 42, "no_address", FAILING, FITNESS_YIELDS,
 	"Its host does not have the address to which machines are sent.",
 	"node-failures.md#changing-addresses")
 CONDITION(NO_LINK, 43, "no_link", FAILING, FITNESS_LAST | FITNESS_NO_OWNER,
-	"Its interface has no link.", "host-network.md")
+	"Its interface has no link.", "failover.md")
 CONDITION(NO_INTERFACE, 44, "no_interface", FAILING, FITNESS_ABSENT | FITNESS_NO_OWNER,
 	"An additional interface is missing, or has no address or no DHCP port.", "interfaces.md")
 CONDITION(OFF_SEGMENT, 45, "off_segment", FAILING, FITNESS_ABSENT | FITNESS_NO_OWNER,

@@ -16,7 +16,7 @@
 		BOOT_CAUSE(code), BOOT_STATE(state), patience_ms, why, advice                      \
 	}
 
-/* deploy/docs/troubleshooting.md lists these sentences. */
+/* deploy/docs/troubleshooting.md lists these codes. */
 /* clang-format off */
 static const struct timeline_cause causes[] = {
 	ROW(NONE, UNKNOWN, EARLY, "", ""),
