@@ -238,8 +238,8 @@ static const struct dnsmasq_directive directives[] = {
 	{"interface", on_interface, .pass = PASS_SERVER},
 	{"except-interface", dnsmasq_on_unserved, .pass = PASS_REST, .family = FOR_BOTH},
 	{"no-dhcp-interface", dnsmasq_on_unserved, .pass = PASS_REST, .family = FOR_BOTH},
-	{"no-dhcpv4-interface", dnsmasq_on_unserved, .pass = PASS_REST, .family = FOR_BOTH},
-	{"no-dhcpv6-interface", dnsmasq_on_unserved, .pass = PASS_REST, .family = FOR_BOTH},
+	{"no-dhcpv4-interface", dnsmasq_on_unserved, .pass = PASS_REST, .family = FOR_IP4},
+	{"no-dhcpv6-interface", dnsmasq_on_unserved, .pass = PASS_REST, .family = FOR_IP6},
 	{"listen-address", on_listen_address, .pass = PASS_SERVER},
 	{"port", on_port, .pass = PASS_SERVER},
 	{"tftp-root", on_tftp_root, .pass = PASS_SERVER},
@@ -372,7 +372,7 @@ static bool is_of_ip6(const struct dnsmasq *dn, const struct dnsmasq_line *line)
 			(run == dnsmasq_on_host && line->words[i][0] == '[') ||
 			(run == dnsmasq_on_range && import_ip6(dn->im, line->words[i]) != 0))
 			return true;
-	return line->directive->family == FOR_IP6;
+	return run == dnsmasq_on_enable_ra;
 }
 
 /* Reads the lines of `dn` again, if any of them is about IPv6. */

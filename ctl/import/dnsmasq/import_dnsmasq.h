@@ -130,6 +130,9 @@ bool dnsmasq_is_interface(const struct dnsmasq *dn, const char *name);
 /* Records that the requests of the subnet arrive on this interface. */
 void dnsmasq_set_interface(
 	struct dnsmasq *dn, struct old_scope *subnet, struct import_at at, const char *name);
+/* Records that they do not. Reports it and returns false if they are known to arrive there. */
+bool dnsmasq_exclude_interface(
+	struct dnsmasq *dn, struct old_scope *subnet, struct import_at at, const char *name);
 /* A line that names interfaces without DHCP. It is reported if a range may be on one of them. */
 void dnsmasq_on_unserved(struct dnsmasq *dn, const struct dnsmasq_line *line);
 /* Once all ranges are read: the clients whose requests arrive on the interface, or on another one. */

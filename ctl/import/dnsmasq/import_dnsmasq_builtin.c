@@ -1,8 +1,8 @@
 /* The tags that dnsmasq sets itself.
  *
  * A request has the name of the interface on which it arrived. The configuration does not have the
- * addresses of interfaces, so a subnet's interface is known only if there is just one, or if a range of
- * the subnet names it. The tag then stands for these subnets. */
+ * addresses of interfaces, so a subnet's interface is known only if there is just one, or if the ranges of
+ * the subnet name it or exclude all others. The tag then stands for these subnets. */
 #include "ctl/import/dnsmasq/import_dnsmasq.h"
 
 #include <fnmatch.h>
@@ -18,13 +18,46 @@ bool dnsmasq_is_interface(const struct dnsmasq *dn, const char *name)
 	return at != NULL && strchr(name, '*') == NULL;
 }
 
+static const char *key_of(
+	const struct dnsmasq *dn, const struct old_scope *subnet, const char *name)
+{
+	return import_text(dn->im, "%u %s", subnet->order, name);
+}
+
+static bool is_excluded(const struct dnsmasq *dn, const struct old_scope *subnet, const char *name)
+{
+	return import_recall(dn->im, "dnsmasq excluded", key_of(dn, subnet, name)) != NULL;
+}
+
 /* Returns NULL if it is not known. A listen-address may add an interface that no line names. */
 static const char *interface_of(const struct dnsmasq *dn, const struct old_scope *subnet)
 {
-	if (dn->interfaces->next == NULL &&
-		(dn->own_count == 0 || dn->old->first[OLD_SUBNET]->next == NULL))
-		return dn->interfaces->name;
-	return import_recall(dn->im, "dnsmasq interface", import_text(dn->im, "%u", subnet->order));
+	const char *last = NULL;
+	size_t count = 0;
+
+	for (const struct old_names *at = dn->interfaces; at != NULL && count < 2; at = at->next)
+		if (!is_excluded(dn, subnet, at->name)) {
+			last = at->name;
+			count++;
+		}
+	if (count == 1 && (dn->own_count == 0 || dn->old->first[OLD_SUBNET]->next == NULL))
+		return last;
+	return import_recall(dn->im, "dnsmasq interface", key_of(dn, subnet, ""));
+}
+
+static bool is_on(const struct dnsmasq *dn, const struct old_scope *subnet, const char *name)
+{
+	const char *interface = interface_of(dn, subnet);
+
+	return interface != NULL && strcmp(interface, name) == 0;
+}
+
+/* Returns false if the subnet may be on that interface. */
+static bool is_off(const struct dnsmasq *dn, const struct old_scope *subnet, const char *name)
+{
+	const char *interface = interface_of(dn, subnet);
+
+	return interface != NULL ? strcmp(interface, name) != 0 : is_excluded(dn, subnet, name);
 }
 
 void dnsmasq_set_interface(
@@ -32,27 +65,46 @@ void dnsmasq_set_interface(
 {
 	const char *other = interface_of(dn, subnet);
 
-	if (other != NULL && strcmp(other, name) != 0)
+	if (is_off(dn, subnet, name))
 		import_remark(dn->im, IMPORT_LEFT_OUT, at, NULL,
 			"this subnet has ranges for the interfaces %s and %s. The cluster does not "
 			"distinguish its clients by interface",
-			other, name);
-	import_remember(dn->im, "dnsmasq interface", import_text(dn->im, "%u", subnet->order),
-		(char *)(uintptr_t)name);
+			other != NULL ? other : import_text(dn->im, "!%s", name), name);
+	import_remember(
+		dn->im, "dnsmasq interface", key_of(dn, subnet, ""), (char *)(uintptr_t)name);
+}
+
+bool dnsmasq_exclude_interface(
+	struct dnsmasq *dn, struct old_scope *subnet, struct import_at at, const char *name)
+{
+	if (is_on(dn, subnet, name)) {
+		import_remark(dn->im, IMPORT_LEFT_OUT, at, NULL,
+			"this range excludes the interface %s, on which the requests of its subnet arrive",
+			name);
+		return false;
+	}
+	import_remark(dn->im, IMPORT_NOTE, at, NULL,
+		"this range was not used on %s; remove its pool if the subnet is on that interface",
+		name);
+	import_remember(dn->im, "dnsmasq excluded", key_of(dn, subnet, name), subnet);
+	return true;
 }
 
 struct old_cond *dnsmasq_interface_cond(struct dnsmasq *dn, const char *name, bool is_other)
 {
+	const struct old_scope *first = dn->old->first[OLD_SUBNET];
 	struct old_cond *cond = NULL;
-	bool is_complete = true;
+	bool is_complete = true, has_subnet = false;
 
-	for (const struct old_scope *at = dn->old->first[OLD_SUBNET]; at != NULL; at = at->next) {
-		const char *interface = interface_of(dn, at);
-
-		is_complete &= interface != NULL;
-		if (interface != NULL && (strcmp(interface, name) != 0) == is_other)
-			old_also(dn->old, &cond, old_inside(dn->old, at));
+	for (const struct old_scope *at = first; at != NULL; at = at->next) {
+		has_subnet |= is_on(dn, at, name);
+		is_complete &= is_on(dn, at, name) || is_off(dn, at, name);
 	}
+	/* If a range names the interface, a subnet whose ranges do not is most likely on another one. */
+	for (const struct old_scope *at = first; at != NULL; at = at->next)
+		if (is_on(dn, at, name) ? !is_other
+					: is_other && (has_subnet || is_off(dn, at, name)))
+			old_also(dn->old, &cond, old_inside(dn->old, at));
 	if (is_complete)
 		return cond != NULL ? cond : old_not(dn->old, NULL);
 	const char *rest = import_text(dn->im, "%s-%s", is_other ? "not-on" : "on", name);
@@ -72,10 +124,8 @@ static void report_unserved(struct dnsmasq *dn, const struct dnsmasq_line *line,
 	bool is_certain = false, is_possible = false;
 
 	for (const struct old_scope *at = first; at != NULL; at = at->next) {
-		const char *interface = dn->interfaces != NULL ? interface_of(dn, at) : NULL;
-
-		is_certain |= interface != NULL && strcmp(interface, name) == 0;
-		is_possible |= interface == NULL && first->next != NULL;
+		is_certain |= is_on(dn, at, name);
+		is_possible |= !is_off(dn, at, name) && first->next != NULL;
 	}
 	if (is_certain)
 		dnsmasq_left_out(dn, line,
@@ -89,8 +139,6 @@ static void report_unserved(struct dnsmasq *dn, const struct dnsmasq_line *line,
 
 void dnsmasq_on_unserved(struct dnsmasq *dn, const struct dnsmasq_line *line)
 {
-	if (strstr(line->key, dn->old->is_ip6 ? "v4" : "v6") != NULL)
-		return;
 	for (size_t i = 0; i < line->count; i++)
 		if (strcmp(line->words[i], "lo") != 0)
 			report_unserved(dn, line, line->words[i]);

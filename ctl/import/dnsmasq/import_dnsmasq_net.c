@@ -17,7 +17,8 @@ struct dnsmasq_range {
 /* What a line says. */
 struct range {
 	const char *tag;
-	const char *interface; /* that it tests or sets as a tag; NULL: none */
+	const char *interface;      /* that it tests or sets as a tag; NULL: none */
+	struct old_names *excluded; /* the interfaces of its negated tags */
 	struct dnsmasq_tags only;
 	ipaddr first, last;
 	uint32_t lease_s, mask, broadcast; /* 0: not said */
@@ -48,8 +49,7 @@ static size_t read_range_tags(
 		if (dnsmasq_is_interface(dn, name))
 			range->interface = name;
 		else if (is_test && dnsmasq_is_interface(dn, name + strspn(name, "!#")))
-			range->only.when =
-				old_all(dn->old, range->only.when, old_strange(dn->old, word));
+			old_add_name(dn->old, &range->excluded, name + strspn(name, "!#"));
 		else if (is_test)
 			dnsmasq_add_tag(dn, word, &range->only);
 	}
@@ -239,6 +239,9 @@ void dnsmasq_on_range(struct dnsmasq *dn, const struct dnsmasq_line *line)
 	}
 	if (range.interface != NULL)
 		dnsmasq_set_interface(dn, subnet, line->at, range.interface);
+	for (const struct old_names *at = range.excluded; at != NULL; at = at->next)
+		if (!dnsmasq_exclude_interface(dn, subnet, line->at, at->name))
+			range.only.when = old_not(dn->old, NULL);
 	subnet->is_stateless &= range.is_stateless;
 	subnet->has_slaac |= range.has_slaac;
 	subnet->is_advertised |= range.has_slaac;

@@ -76,10 +76,10 @@ static void read_section(struct kea *kea, struct old *old, struct yaml_node *map
 		read_own_addresses(kea, map);
 	}
 	read_lookup(kea, map);
+	kea_hooks(kea, map);
 	kea_classes(kea, map);
 	kea_subnets(kea, map);
 	kea_end_classes(kea);
-	kea_hooks(kea, map);
 	(void)import_json_take(map, "lease-database"); /* so that kea_report_rest() looks inside */
 	(void)import_json_take(map, "dhcp-ddns");
 	(void)import_json_take(map, "compatibility");

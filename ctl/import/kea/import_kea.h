@@ -73,8 +73,10 @@ unsigned kea_option_code(const struct kea *kea, const char *name);
 void kea_classes(struct kea *kea, struct yaml_node *map);
 /* Is it "VENDOR_CLASS_" followed by a value of option 60? */
 bool kea_is_vendor_class(const char *name);
-/* Creates the class if it is a built-in one, which needs no declaration. */
+/* Creates the class if it is a vendor class, which needs no declaration. */
 void kea_need_class(struct kea *kea, const char *name);
+/* Creates the classes HA_NAME that this entry of hooks-libraries assigns. Every client is a member. */
+void kea_ha_classes(struct kea *kea, struct yaml_node *hook);
 /* Whom client-class or client-classes of a map let in. NULL: everybody. */
 struct old_cond *kea_guard(struct kea *kea, struct yaml_node *map);
 /* Classes that machines of this scope are looked through for besides; at the end: whom that makes.

@@ -148,6 +148,10 @@ void kea_end_classes(struct kea *kea)
 
 		if (scope->first == NULL)
 			import_ignore(kea->im, "client classes that set no options or parameters");
+		else if (import_recall(kea->im, "kea share", class->name) != NULL)
+			old_look(kea->old, kea->old->global, scope->at,
+				"only half of the clients got the settings of the class %s; here they are for all clients",
+				class->name);
 		if (class->turn == ON_DEMAND && class->asked != NULL &&
 			(class->has_test || class->is_of_all))
 			scope->when = old_all(kea->old, class->test, class->asked);

@@ -134,10 +134,11 @@ void kea_hooks(struct kea *kea, struct yaml_node *map)
 		const char *path = import_json_text(at, "library");
 		const char *name = path != NULL ? basename(path) : "";
 		size_t begin = strncmp(name, "libdhcp_", 8) == 0 ? 8 : 0;
+		const char *stem = import_copy(kea->im, name + begin, strcspn(name + begin, "."));
 
-		if (import_is_among(kea->im,
-			    import_copy(kea->im, name + begin, strcspn(name + begin, ".")),
-			    harmless))
+		if (strcmp(stem, "ha") == 0)
+			kea_ha_classes(kea, at);
+		if (import_is_among(kea->im, stem, harmless))
 			import_ignore(kea->im, "hooks ignored because they do not affect replies");
 		else
 			kea_left_out(kea, at, "the hook %s has no equivalent", name);

@@ -97,7 +97,7 @@ struct old_group *old_group_last(
 	struct old_site *site, const struct old_cond *when, struct import_at at);
 /* Does `other` override `one`? */
 bool old_group_is_before(const struct old_group *one, const struct old_group *other);
-/* Who a condition of pools means, as names in the pool's `only` and `except`. It must admit some client. */
+/* Converts the pool's condition into group names in its `only` and `except`. The condition must admit at least one client. */
 void old_group_guard(struct old_site *site, struct yaml_node *pool, const struct old_cond *when,
 	struct import_at at);
 void old_group_write(struct old_site *site);

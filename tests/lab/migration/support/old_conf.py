@@ -132,7 +132,9 @@ class Copy:
                                    if Path(hook["library"]).name in ANSWERING_HOOKS]
         self.notes += [f"{path}: hook {hook['library']}: left out" for hook in hooks if Path(hook["library"]).name not in ANSWERING_HOOKS]
         # Its partner is gone: it answers all machines, not its share of them.
-        return re.sub(r"""\bHA_[^'"]+(?=['"])""", "ALL", json.dumps({"Dhcp4": conf}, indent=1))
+        text = json.dumps({"Dhcp4": conf}, indent=1)
+        has_partner = any(Path(hook["library"]).name == "libdhcp_ha.so" for hook in hooks)
+        return re.sub(r"""\bHA_[^'"]+(?=['"])""", "ALL", text) if has_partner else text
 
     def subnet_interfaces(self, conf):
         for network in conf.get("shared-networks", []) + [conf]:

@@ -578,7 +578,30 @@ static void a_tag_that_the_server_sets_itself_is_converted_or_reported(void **st
 		{import_dnsmasq, TWO "except-interface=eth1\n" FIRST("") SECOND("tag:eth1,"),
 			.report = "a range is for that interface"},
 		{import_dnsmasq, TWO "no-dhcp-interface=eth1\n" FIRST("tag:eth0,"), .report = NULL},
-		{import_dnsmasq, TWO FIRST("tag:!eth0,"), .report = "tag:!eth0"},
+		{import_dnsmasq, TWO FIRST("tag:!eth0,"), .site = "10.0.0.99", .absent = "only:"},
+		{import_dnsmasq,
+			TWO FIRST("tag:!eth1,") SECOND("tag:eth1,") "dhcp-option=tag:eth0,40,a",
+			.site = "10.0.0.99\n    options:\n      nis-domain: a", .absent = "match:"},
+		{import_dnsmasq,
+			TWO "interface=eth2\n" FIRST("tag:!eth1,")
+				SECOND("tag:eth1,") "dhcp-option=tag:!eth1,40,a",
+			.site = "10.0.0.99\n    options:\n      nis-domain: a", .absent = "match:"},
+		{import_dnsmasq, TWO FIRST("") SECOND("tag:eth1,") "dhcp-option=tag:!eth1,40,a",
+			.report = "'eth1' is the name of an interface", .site = "match:"},
+		{import_dnsmasq, PLAIN "interface=eth0\n" FIRST("tag:!eth0,"),
+			.report = "excludes the interface eth0", .absent = "10.0.0.99"},
+		{import_dnsmasq,
+			TWO "interface=eth2\n" FIRST(
+				"tag:!eth1,") "dhcp-range=tag:eth1,10.0.0.200,10.0.0.209",
+			.report = "interfaces !eth1 and eth1"},
+		{import_dnsmasq, TWO "no-dhcpv4-interface=eth0\n" FIRST("tag:eth0,"),
+			.report = "a range is for that interface"},
+		{import_dnsmasq, TWO "no-dhcpv6-interface=eth0\n" FIRST("tag:eth0,"),
+			.report = NULL},
+		{import_dnsmasq,
+			TWO
+			"no-dhcpv6-interface=eth0\ndhcp-range=tag:eth0,2001:db8::10,2001:db8::99",
+			.report = "a range is for that interface"},
 		{import_dnsmasq, TWO FIRST("tag:eth0,") "dhcp-range=tag:eth1,10.0.0.200,10.0.0.209",
 			.report = "interfaces eth0 and eth1"},
 		{import_dnsmasq, TWO FIRST("tag:eth0,") "dhcp-mac=set:eth1,02:*:*:*:*:*",
@@ -615,6 +638,36 @@ static void a_tag_that_the_server_sets_itself_is_converted_or_reported(void **st
 			"{\"subnet\": \"10.0.1.0/24\", \"reservations\": [{" KEA_MAC "}]}]}}",
 			.report = "was unknown in 10.0.0.0/24"},
 		{import_kea, KEA("", "\"client-class\": \"BOOTP\","), .report = "matching: BOOTP"},
+	};
+
+	(void)state;
+	check(examples, sizeof examples / sizeof examples[0]);
+}
+
+#define HA(mode, role)                                                                                             \
+	"\"hooks-libraries\": [{\"library\": \"/usr/lib/libdhcp_ha.so\", \"parameters\": {\"high-availability\": " \
+	"[{\"mode\": \"" mode "\", \"peers\": [{\"name\": \"a\", \"role\": \"primary\"}, "                         \
+	"{\"name\": \"b\", \"role\": \"" role "\"}]}]}}],"
+#define BALANCED     HA("load-balancing", "secondary")
+#define ONLY(name)   "\"client-class\": \"" name "\","
+#define HA_B(fields) "\"client-classes\": [{" fields "\"name\": \"HA_b\"}],"
+
+static void only_the_ha_hook_opens_the_pools_of_its_classes(void **state)
+{
+	static const struct example examples[] = {
+		{import_kea, KEA("", ONLY("HA_b")), .report = "matching: HA_b", .site = "only:"},
+		{import_kea, KEA(HA_B(""), ONLY("HA_b")), .report = "matching: HA_b",
+			.site = "only:"},
+		{import_kea, KEA(BALANCED, ONLY("HA_c")), .report = "matching: HA_c",
+			.site = "only:"},
+		{import_kea, KEA(HA("hot-standby", "standby"), ONLY("HA_b")),
+			.report = "matching: HA_b", .site = "only:"},
+		{import_kea, KEA(HA("hot-standby", "standby"), ONLY("HA_a")), .site = "10.0.0.99",
+			.absent = "only:"},
+		{import_kea, KEA(BALANCED HA_B(""), ONLY("HA_b")), .site = "10.0.0.99",
+			.absent = "only:"},
+		{import_kea, KEA(BALANCED HA_B("\"valid-lifetime\": 600,"), ""),
+			.report = "only half of the clients"},
 	};
 
 	(void)state;
@@ -681,6 +734,7 @@ int main(void)
 		cmocka_unit_test(dnsmasq_loses_nothing_silently),
 		cmocka_unit_test(kea_loses_nothing_silently),
 		cmocka_unit_test(a_tag_that_the_server_sets_itself_is_converted_or_reported),
+		cmocka_unit_test(only_the_ha_hook_opens_the_pools_of_its_classes),
 		cmocka_unit_test(a_global_domain_is_the_domain_of_each_subnet),
 		cmocka_unit_test(too_many_hosts_end_the_import_with_the_limit),
 		cmocka_unit_test(a_client_identifier_that_won_over_a_mac_is_reported),

@@ -133,7 +133,9 @@ static void what_a_missing_file_says_is_missing_alone(void **state)
 static void servers_that_share_machines_answer_all(void **state)
 {
 	static const char text[] =
-		"{\"Dhcp4\": {\"client-classes\": [{\"name\": \"mine\", \"test\": "
+		"{\"Dhcp4\": {\"hooks-libraries\": [{\"library\": \"libdhcp_ha.so\", \"parameters\": "
+		"{\"high-availability\": [{\"peers\": [{\"name\": \"one\", \"role\": \"primary\"}]}]}}],"
+		"\"client-classes\": [{\"name\": \"mine\", \"test\": "
 		"\"member('HA_one') and '' == option[77].hex\", \"boot-file-name\": \"x\"}],"
 		"\"subnet4\": [{" SUBNET "}]}}";
 
