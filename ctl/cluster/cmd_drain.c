@@ -18,6 +18,7 @@
 #define DRAIN_QUERY_MS 2000u
 #define DRAIN_LIMIT_MS 3600000u
 #define DRAIN_REST_MS  2000u /* a machine's next file may follow the one that ended */
+#define DRAIN_DOWN_MS  15000u
 #define DRAIN_IPS_MAX  16u
 
 /* What was told of the way. */
@@ -25,7 +26,7 @@ struct drain {
 	struct ctl *ctl;
 	const char *outcome; /* for machines, if no node takes over */
 	const char *name;
-	bool forced, led;
+	bool forced, led, is_down;
 	bool alone;                  /* nobody could take over from it, as last seen */
 	bool breaks;                 /* the others cannot commit without it, as last seen */
 	char with[DRAIN_TEXT_BYTES]; /* drain_breaks_with(), as last seen */
@@ -40,11 +41,13 @@ struct drain {
 
 /* ---- before */
 
-/* Who is missing already; is there a quorum without it? */
-static void note_quorum(struct ctl *ctl, const Pxe__Status *status, const char *name)
+/* Refuses the drain if the voters that run have no quorum without this node. */
+static int check_quorum(const struct drain *drain, const Pxe__Status *status)
 {
+	struct ctl *ctl = drain->ctl;
+	const char *name = drain->name, *sole_voter = drain_sole_voter(status, name);
 	unsigned voters = 0, left = 0;
-	char down[256];
+	char down[256], loss[DRAIN_TEXT_BYTES];
 	struct strbuf names = strbuf_over(down, sizeof down);
 
 	for (size_t i = 0; i < status->n_nodes; i++) {
@@ -57,26 +60,28 @@ static void note_quorum(struct ctl *ctl, const Pxe__Status *status, const char *
 		if (other && is_down)
 			strbuf_item(&names, ", ", "%s", node->name);
 	}
-	const char *are = strchr(down, ',') != NULL ? " are down already" : " is down already";
 	if (cluster_is(status, CLUSTER_NO_QUORUM))
-		return; /* the refusal of the change explains that */
-	const char *sole_voter = drain_sole_voter(status, name);
-	if (sole_voter != NULL && down[0] == '\0') {
+		return CTL_OK; /* the refusal of the change explains that */
+	if (down[0] != '\0')
+		ctl_hint(ctl, "%s %s down already", down, strchr(down, ',') != NULL ? "are" : "is");
+	if (sole_voter != NULL) {
 		ctl_hint(ctl, "%s is the only voter until %s is undrained, so changes continue",
 			sole_voter, name);
-	} else if (left < voters / 2 + 1) {
-		ctl_hint(ctl,
-			"%s%s%sonce %s stops, %u of %u voters are left, which is not a "
-			"quorum. Until it is back,\n"
-			"  nothing can be changed and each node leases from its fallback pool",
-			down, down[0] == '\0' ? "" : are, down[0] == '\0' ? "" : "; ", name, left,
-			voters);
+	} else if (left <= voters / 2) {
+		snprintf(loss, sizeof loss,
+			"once %s stops, %u of %u voters are left, which is not a quorum. Until it is back, "
+			"nothing can be changed and each node leases from its fallback pool",
+			name, left, voters);
+		if (!drain->forced)
+			return ctl_fail(ctl, CTL_REFUSED,
+				"%s. Start or add a voter; or, if that loss is acceptable: pxectl node drain %s --force",
+				loss, name);
+		ctl_hint(ctl, "%s", loss);
 	} else if (!node_others_commit(status, name)) {
-		ctl_hint(ctl, "once %s stops, too few sound voters are left to commit changes",
+		ctl_hint(ctl, "too few of the other voters are sound to commit changes without %s",
 			name);
-	} else if (down[0] != '\0') {
-		ctl_hint(ctl, "%s%s", down, are);
 	}
+	return CTL_OK;
 }
 
 static void remember(struct drain *drain, const Pxe__Status *status)
@@ -104,6 +109,27 @@ static const char *outcome_without(const Pxe__Status *status, const char *name)
 	return "get no answer";
 }
 
+/* The cluster does not drain its last node that is not drained, even by force. */
+static int refuse_without_successor(
+	const struct drain *drain, const Pxe__Status *status, const char *why)
+{
+	bool is_last = !client_status_node(status, drain->name)->draining;
+	char how[DRAIN_TEXT_BYTES] = "stop it without a drain";
+
+	for (size_t i = 0; i < status->n_nodes; i++) {
+		const Pxe__NodeStatus *node = status->nodes[i];
+
+		is_last &= node->witness || node->draining || node_is(node, NODE_REMOVING) ||
+			   strcmp(node->name, drain->name) == 0;
+	}
+	if (!is_last)
+		snprintf(how, sizeof how, "pxectl node drain %s --force", drain->name);
+	return ctl_fail(drain->ctl, CTL_REFUSED,
+		"no other node can take over from %s: %s. Start or add a node; or, if it is "
+		"acceptable that machines %s once it stops: %s",
+		drain->name, why, drain->outcome, how);
+}
+
 static int begin(struct drain *drain)
 {
 	struct ctl *ctl = drain->ctl;
@@ -118,14 +144,10 @@ static int begin(struct drain *drain)
 	drain->outcome = outcome_without(status, drain->name);
 	const char *why = drain_no_successor(status, drain->name);
 
-	if (!drain->forced && why != NULL) {
-		return ctl_fail(ctl, CTL_REFUSED,
-			"no other node can take over from %s: %s. Start or add a node; or, if it is "
-			"acceptable that machines %s once it stops: pxectl node drain "
-			"%s --force",
-			drain->name, why, drain->outcome, drain->name);
-	}
-	note_quorum(ctl, status, drain->name);
+	result = !drain->forced && why != NULL ? refuse_without_successor(drain, status, why)
+					       : check_quorum(drain, status);
+	if (result != CTL_OK)
+		return result;
 	char risk[DIAG_TEXT_BYTES / 2];
 	if (finding_pool_at_risk(status, risk))
 		ctl_hint(ctl, "%s. Enlarge the pool, or keep the stop short", risk);
@@ -187,6 +209,33 @@ static void tell(struct drain *drain, const Pxe__Status *status)
 	drain->transfers = transfers;
 }
 
+/* Returns true if the other nodes have a quorum, and report the node as down. */
+static bool is_down(const struct drain *drain)
+{
+	const Pxe__Status *status;
+
+	if (client_try_status(drain->ctl, NULL, DRAIN_QUERY_MS, &status) != CTL_OK)
+		return false;
+	const Pxe__NodeStatus *node = client_status_node(status, drain->name);
+
+	return node != NULL && node_is(node, NODE_DOWN) && !cluster_is(status, CLUSTER_NO_QUORUM);
+}
+
+/* The node does not answer pxectl. If it has just died, the others need a moment to notice. */
+static int wait_down(struct drain *drain)
+{
+	const uint64_t start_ms = clock_now_ms();
+
+	while (!(drain->is_down = is_down(drain))) {
+		if (clock_now_ms() - start_ms >= DRAIN_DOWN_MS)
+			return ctl_fail(drain->ctl, CTL_UNREACHABLE,
+				"%s does not answer, and no quorum reports it as down; it is marked as draining",
+				drain->name);
+		clock_sleep_ms(DRAIN_STEP_MS);
+	}
+	return CTL_OK;
+}
+
 /* Until it is safe, and was for DRAIN_REST_MS. */
 static int wait_safe(struct drain *drain)
 {
@@ -198,10 +247,8 @@ static int wait_safe(struct drain *drain)
 
 	while (clock_now_ms() - start_ms < limit_ms) {
 		const Pxe__Status *status;
-		if (client_try_status(ctl, drain->name, DRAIN_QUERY_MS, &status) != CTL_OK) {
-			return ctl_fail(ctl, CTL_UNREACHABLE,
-				"%s no longer answers; it is marked as draining", drain->name);
-		}
+		if (client_try_status(ctl, drain->name, DRAIN_QUERY_MS, &status) != CTL_OK)
+			return wait_down(drain);
 		tell(drain, status);
 		note_sole_copy(drain, status);
 		if (!drain_is_safe(status, drain->name, drain->forced, text))
@@ -223,7 +270,10 @@ static void print_safe(const struct drain *drain)
 {
 	char text[2 * DRAIN_TEXT_BYTES] = "it is safe to stop it";
 
-	if (drain->alone) {
+	if (drain->is_down) {
+		snprintf(text, sizeof text,
+			"it is down already, and the others have a quorum without it");
+	} else if (drain->alone) {
 		snprintf(text, sizeof text, "it may be stopped, but machines then %s",
 			drain->outcome);
 	} else if (drain->sole_copy[0] != '\0') {
@@ -241,10 +291,10 @@ static void print_safe(const struct drain *drain)
 	}
 	fprintf(drain->ctl->out, "%s is drained: %s. Afterwards:  pxectl node undrain %s\n",
 		drain->name, text, drain->name);
-	ctl_record(
-		drain->ctl, json_pack("{s:b, s:b, s:o}", "drained", true, "safe_to_stop",
-				    !drain->alone && !drain->breaks && drain->sole_copy[0] == '\0',
-				    "detail", msg_json_text(text)));
+	ctl_record(drain->ctl, json_pack("{s:b, s:b, s:o}", "drained", true, "safe_to_stop",
+				       drain->is_down || (!drain->alone && !drain->breaks &&
+								 drain->sole_copy[0] == '\0'),
+				       "detail", msg_json_text(text)));
 }
 
 static int cmd_node_drain(struct ctl *ctl, const struct invocation *in)
@@ -271,7 +321,7 @@ static int cmd_node_drain(struct ctl *ctl, const struct invocation *in)
 
 static const struct command_option node_drain_options[] = {
 	{"force", NULL, false,
-		"drain even if no other node can take over; the node then serves until it stops"},
+		"drain even if no other node can take over, or if stopping it loses the quorum or the only copy of an image"},
 	{"no-wait", NULL, false, "return immediately; do not wait until the node is drained"},
 };
 
@@ -283,7 +333,7 @@ const struct command drain_commands[] = {
 		"finish; after that the new owner continues them. A download that cannot be "
 		"continued, such as one by HTTPS, delays the drain for as long as it advances. "
 		"The command shows its progress and ends when the node can be stopped "
-		"safely, or with exit code 1 if that is not the case after --timeout. The node "
+		"safely, or with exit code 1 if that is not the case after --timeout. It refuses with exit code 9 if the stop would leave no successor or no quorum. A node that is down is only marked as drained. The node "
 		"keeps its vote, except in a pair, where the other node then accepts changes alone.",
 		"  pxectl node drain pxe1\n  pxectl node drain pxe1 --timeout 2m",
 		OPTIONS(node_drain_options), cmd_node_drain},

@@ -92,8 +92,10 @@ bool drain_is_safe(
 	if (moves && self != NULL && self->n_held_ip > 0)
 		strbuf_item(
 			&text, "; ", "it owns %s", show_ips(self->held_ip, self->n_held_ip, ips));
-	if (why != NULL && !forced && ret_text[0] != '\0')
-		strbuf_printf(&text, ", and no other node can take over: %s", why);
+	if (why != NULL && !forced)
+		strbuf_item(&text, ", and ", "no other node can take over: %s", why);
+	if (!forced && ret_text[0] == '\0' && !node_others_commit(status, name))
+		strbuf_printf(&text, "the other nodes cannot commit changes without it");
 	if (!forced && self != NULL && self->sole_copy[0] != '\0')
 		strbuf_item(&text, "; ", "it has the only copy of %s", self->sole_copy);
 	if (transfers > 0) {

@@ -24,8 +24,8 @@ bool drain_breaks_with(
 uint64_t drain_transfers(const Pxe__Status *status, const char *name);
 
 /* May it be stopped? true: ret_text is "". Else what there is to wait for: "it leads; it has
- * 10.20.0.5; 3 transfers run". A node goes on serving while no other one can take over; then only
- * transfers are waited for if that is `forced`. `status` is what it answered itself. */
+ * 10.20.0.5; 3 transfers run". Unless `forced`, the others must be able to take over, and to commit
+ * changes without it. `status` is what it answered itself. */
 bool drain_is_safe(
 	const Pxe__Status *status, const char *name, bool forced, char ret_text[DRAIN_TEXT_BYTES]);
 

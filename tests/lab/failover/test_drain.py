@@ -176,6 +176,27 @@ def test_the_last_node_that_can_take_over_is_not_drained_unless_forced(spread, m
 
 
 @pytest.mark.full
+def test_a_dead_node_is_drained_but_not_one_that_the_quorum_needs(spread):
+    first, second, third = spread.nodes
+    third.kill(signal.SIGKILL)
+
+    def states():
+        return [row["state"] for row in first.json("status")["nodes"]]
+    wait_for("a quorum without it", lambda: states() == ["ok", "ok", "down"] and first.json("status").get("leader") in (first.name, second.name))
+    done = first.pxectl("node", "drain", second.name, check=False)
+    assert done.returncode == 9 and "1 of 3 voters are left" in done.stderr and f"{third.name} is down" in done.stderr, done
+    assert states() == ["ok", "ok", "down"]
+    dead = first.json("node", "drain", third.name)
+    assert dead["safe_to_stop"] and "down already" in dead["detail"]
+    forced = first.json("node", "drain", second.name, "--force")
+    assert forced["drained"] and not forced["safe_to_stop"]
+    third.start()
+    wait_for("it to return drained", lambda: states() == ["ok", "draining", "draining"])
+    done = first.pxectl("node", "drain", first.name, check=False)
+    assert done.returncode == 9 and "stop it without a drain" in done.stderr, done
+
+
+@pytest.mark.full
 def test_nodes_that_drain_serve_when_the_last_other_one_is_stopped(spread, machine):
     lab = spread
     first, *rest = lab.nodes

@@ -236,7 +236,8 @@ def test_drain_counts_only_nodes_that_can_commit(clusters):
         leader, stalled = pick(site.lab, "leader"), pick(site.lab, "follower")
         other = next(node for node in site.lab.nodes if node not in (leader, stalled))
         with frozen_disk(stalled):  # so recently that the node itself does not know yet
-            assert not leader.json("node", "drain", other.name)["safe_to_stop"]
+            done = leader.pxectl("--timeout", "6s", "node", "drain", other.name, check=False)
+            assert done.returncode == 1 and "cannot commit changes without it" in done.stderr, done
             wait_for("the stall to be known", lambda: f"{stalled.name} is stalled" in " ".join(health(leader)))
             refused = leader.pxectl("node", "remove", stalled.name, "--yes", check=False)
             assert refused.returncode == 9 and "switch it off" in refused.stderr, refused

@@ -123,6 +123,21 @@ static void who_cannot_be_relieved_is_waited_for_unless_forced(void **state)
 	assert_string_equal(s->text, "it is the leader; it owns 10.0.0.5; 1 transfer is running");
 }
 
+static void an_idle_node_is_not_safe_while_the_others_need_it(void **state)
+{
+	struct site *s = *state;
+	s->node[0].n_held_ip = 0;
+	s->node[2].state = down;
+	assert_false(drain_is_safe(&s->status, "pxe1", false, s->text));
+	assert_string_equal(s->text, "the other nodes cannot commit changes without it");
+	assert_true(drain_is_safe(&s->status, "pxe1", true, s->text));
+	s->node[2].state = ok;
+	s->node[0].no_successor = (char[]){"pxe2 is draining, pxe3 is a witness"};
+	assert_false(drain_is_safe(&s->status, "pxe1", false, s->text));
+	assert_string_equal(
+		s->text, "no other node can take over: pxe2 is draining, pxe3 is a witness");
+}
+
 static void answers_that_the_kernel_still_sends_are_waited_for(void **state)
 {
 	struct site *s = *state;
@@ -197,6 +212,8 @@ int main(void)
 			each_thing_that_it_has_is_waited_for_and_named, setup, teardown),
 		cmocka_unit_test_setup_teardown(
 			who_cannot_be_relieved_is_waited_for_unless_forced, setup, teardown),
+		cmocka_unit_test_setup_teardown(
+			an_idle_node_is_not_safe_while_the_others_need_it, setup, teardown),
 		cmocka_unit_test_setup_teardown(
 			answers_that_the_kernel_still_sends_are_waited_for, setup, teardown),
 		cmocka_unit_test_setup_teardown(
