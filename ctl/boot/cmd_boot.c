@@ -193,19 +193,20 @@ static int cmd_boot_history(struct ctl *ctl, const struct invocation *in)
 	pxe__boot_history__init(history.all);
 	history.query.limit = (uint32_t)limit;
 	history.query.filter = filter.pattern;
-	history.query.hosts = filter.hosts;
-	history.query.n_hosts = filter.host_count;
+	history.query.hosts = filter.selected.name;
+	history.query.n_hosts = filter.selected.count;
 	result = query_all(ctl, query_history, &history);
+	if (result == CTL_OK && history.all->n_boots == 0)
+		result = machine_filter_check(ctl, &filter);
 	if (result == CTL_OK)
 		result = ctl->format == CTL_JSON ? ctl_print_json(ctl, &history.all->base)
 						 : print_history(ctl, history.all, limit);
-	/* An unknown name is not an error, because a script may be waiting for a new host. */
-	if (result == CTL_OK && history.all->n_boots == 0 &&
-		!machine_filter_warn_unknown(ctl, &filter) && ctl->format != CTL_JSON)
+	if (result == CTL_OK && history.all->n_boots == 0 && !filter.is_empty &&
+		ctl->format != CTL_JSON)
 		ctl_note(ctl,
 			"no boot was seen; for a machine with another MAC address, see pxectl machine list --unknown");
 	pxe__boot_history__free_unpacked(history.all, NULL);
-	free(filter.hosts);
+	select_names_fini(&filter.selected);
 	return result;
 }
 
@@ -258,8 +259,8 @@ static Pxe__BootLogQuery log_query(struct log *log)
 	Pxe__BootLogQuery query = PXE__BOOT_LOG_QUERY__INIT;
 
 	query.filter = log->filter.pattern;
-	query.hosts = log->filter.hosts;
-	query.n_hosts = log->filter.host_count;
+	query.hosts = log->filter.selected.name;
+	query.n_hosts = log->filter.selected.count;
 	return query;
 }
 
@@ -338,7 +339,7 @@ static int print_log(struct ctl *ctl, const char *word, struct log *log)
 	if (log->all.count == 0) {
 		const int result = machine_filter_check(ctl, &log->filter);
 
-		if (result == CTL_OK)
+		if (result == CTL_OK && !log->filter.is_empty)
 			ctl_note(ctl, "no events were recorded for %s", word);
 		return result;
 	}
@@ -355,6 +356,7 @@ static int print_log(struct ctl *ctl, const char *word, struct log *log)
 static int cmd_boot_log(struct ctl *ctl, const struct invocation *in)
 {
 	struct log log = {.limit = command_flag(in, "all") ? UINT64_MAX : LOG_LIMIT};
+	char words[SELECT_TEXT_BYTES];
 	int result = command_number(ctl, in, "limit", UINT32_MAX, &log.limit);
 
 	if (result == CTL_OK && command_flag(in, "all") && command_text(in, "limit") != NULL)
@@ -366,9 +368,8 @@ static int cmd_boot_log(struct ctl *ctl, const struct invocation *in)
 	if (command_flag(in, "follow"))
 		result = follow_log(ctl, &log);
 	else if ((result = query_all(ctl, query_log, &log)) == CTL_OK)
-		result = print_log(
-			ctl, log.filter.hosts != NULL ? "these hosts" : in->args[0], &log);
-	free(log.filter.hosts);
+		result = print_log(ctl, select_words_text(in->args, in->arg_count, words), &log);
+	select_names_fini(&log.filter.selected);
 	boot_merge_events_fini(&log.all);
 	return result;
 }
@@ -420,11 +421,11 @@ static int cmd_watch(struct ctl *ctl, const struct invocation *in)
 	if (result == CTL_OK)
 		result = machine_filter_check(ctl, &filter);
 	query.filter = filter.pattern;
-	query.hosts = filter.hosts;
-	query.n_hosts = filter.host_count;
+	query.hosts = filter.selected.name;
+	query.n_hosts = filter.selected.count;
 	if (result == CTL_OK)
 		result = client_watch(ctl, &query.base, call);
-	free(filter.hosts);
+	select_names_fini(&filter.selected);
 	return result;
 }
 
@@ -504,9 +505,8 @@ static int cmd_boot_explain(struct ctl *ctl, const struct invocation *in)
 	Pxe__BootExplainQuery query = PXE__BOOT_EXPLAIN_QUERY__INIT;
 	const Pxe__AdminReply *reply;
 	uint8_t mac[16], uuid[16], any_ip6[IP_BYTES_MAX] = {0};
-	char arch[64], text[3][256], told[VALUE_TOLD_BYTES], buffer[MACHINE_WORD_BYTES];
-	const char *word = in->args[0];
-	size_t cards = 1;
+	char arch[64], text[3][256], told[VALUE_TOLD_BYTES];
+	const Pxe__Host *host;
 	int result;
 
 	query.mac.data = mac;
@@ -529,17 +529,15 @@ static int cmd_boot_explain(struct ctl *ctl, const struct invocation *in)
 	explain_text(in, "class", text[0], &query.vendor_class);
 	explain_text(in, "user-class", text[1], &query.user_class);
 	explain_text(in, "render", text[2], &query.render);
-	result = machine_word_resolve(ctl, &word, buffer);
-	if (result == CTL_OK)
-		result = machine_word_mac(ctl, word, mac, &query.mac.len, &cards);
+	result = machine_word_mac(ctl, in->args, in->arg_count, &query.mac, &host);
 	if (result == CTL_OK && command_text(in, "subnet") != NULL)
 		result = name_subnet(ctl, command_text(in, "subnet"), &query);
 	if (result != CTL_OK)
 		return result;
-	query.any_card = cards > 1;
+	query.any_card = host != NULL && host->n_mac > 1;
 	result = client_request(ctl, &query.base, PXE__ADMIN_REPLY__BODY_EXPLANATION, &reply);
-	if (result == CTL_OK && cards > 1 && reply->explanation->n_lines > 0)
-		ctl_hint(ctl, "host %s has %zu MAC addresses; using %s", word, cards,
+	if (result == CTL_OK && query.any_card && reply->explanation->n_lines > 0)
+		ctl_hint(ctl, "host %s has %zu MAC addresses; using %s", host->name, host->n_mac,
 			reply->explanation->lines[0]->result);
 	return result == CTL_OK ? print_explanation(ctl, in, reply->explanation) : result;
 }
@@ -576,9 +574,10 @@ const struct command boot_commands[] = {
 		"show boots on all nodes as they happen",
 		"One line per event, until Ctrl-C. A pattern such as 'n0*' also matches hosts that are added later. " SELECT_ALSO_HELP,
 		"  pxectl watch 52:54:00:aa:00:02", NO_OPTIONS, cmd_watch},
-	{"boot", "explain", "HOST|MAC|IP", 1, 1, "show what a machine would boot, and why",
+	{"boot", "explain", "HOST|MAC|IP ...", 1, COMMAND_ARGS_MAX,
+		"show what a machine would boot, and why",
 		"Each value comes from the last scope that sets it: cluster, subnet, pool, "
-		"groups in their order, host.\n\n"
+		"groups in their order, host. A selection as in pxectl host list must have exactly one host.\n\n"
 		"Architectures: bios, uefi-x86, uefi-x64, uefi-arm32, uefi-arm64, uefi-riscv64, "
 		"uefi-x64-http, uefi-arm64-http and the others of option 93; for the full list "
 		"see: pxectl option list --arch",

@@ -105,8 +105,8 @@ static bool parse_range(const struct invocation *in, struct filter_pattern *ret_
 {
 	struct filter_error error;
 
-	return in->arg_count == 1 && strpbrk(in->args[0], "@=") == NULL &&
-	       !select_is_pattern(in->args, 1) &&
+	return in->arg_count == 1 && strchr(in->args[0], '[') != NULL &&
+	       strpbrk(in->args[0], "@=") == NULL && !select_is_pattern(in->args, 1) &&
 	       filter_pattern_parse(in->args[0], ret_range, &error);
 }
 
@@ -217,6 +217,7 @@ static void show_machine(const struct ctl *ctl, const Pxe__Machine *machine, uin
 
 static int cmd_machine_show(struct ctl *ctl, const struct invocation *in)
 {
+	char words[SELECT_TEXT_BYTES];
 	const Pxe__ObjectList *list;
 	int result = select_objects(ctl, KIND(MACHINE), in->args, in->arg_count, &list);
 
@@ -224,7 +225,8 @@ static int cmd_machine_show(struct ctl *ctl, const struct invocation *in)
 		return result;
 	if (list->n_machines == 0)
 		result = ctl_fail_as(ctl, CTL_NOT_FOUND, CODE_ONLY(object_not_found),
-			"no machine '%s' was seen", in->args[0]);
+			"no machine '%s' was seen",
+			select_words_text(in->args, in->arg_count, words));
 	for (size_t i = 0; i < list->n_machines && result == CTL_OK; i++)
 		if (ctl->format == CTL_JSON)
 			result = ctl_print_json(ctl, &list->machines[i]->base);

@@ -7,25 +7,23 @@
 #include "ctl/object/objects.h"
 #include "proto/base/array.h"
 #include "proto/base/text.h"
-#include "proto/diag/codes/object.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/rule/field/rule.h"
 
-#include <assert.h>
 #include <string.h>
 
-/* Hosts of that name or pattern. */
-static int find(struct ctl *ctl, const char *word, const Pxe__ObjectList **ret_hosts)
+static int find(struct ctl *ctl, const char *const *words, size_t word_count,
+	const Pxe__ObjectList **ret_hosts)
 {
 	int result;
 
-	if (select_is_plain(word) && !rule_is_name(word)) {
+	if (word_count == 1 && select_is_plain(words[0]) && !rule_is_name(words[0])) {
 		return ctl_fail(ctl, CTL_USAGE,
 			"'%s' is neither a complete MAC address, such as 52:54:00:aa:00:01, nor "
 			"a host name",
-			word);
+			words[0]);
 	}
-	result = select_objects(ctl, KIND(HOST), &word, 1, ret_hosts);
+	result = select_objects(ctl, KIND(HOST), words, word_count, ret_hosts);
 	if (result == CTL_NOT_FOUND)
 		ctl_note(ctl, "  declared hosts: pxectl host list; machines that were seen: pxectl "
 			      "machine list");
@@ -163,7 +161,6 @@ int machine_filter_read(struct ctl *ctl, const char *const *words, size_t word_c
 	struct machine_filter *ret_filter)
 {
 	const char *word = word_count > 0 ? words[0] : "";
-	const Pxe__ObjectList *list;
 	char buffer[MACHINE_WORD_BYTES];
 	uint8_t mac[16];
 	size_t mac_bytes;
@@ -171,10 +168,9 @@ int machine_filter_read(struct ctl *ctl, const char *const *words, size_t word_c
 
 	*ret_filter = (struct machine_filter){.pattern = ONLY_HOSTS};
 	if (!select_is_pattern(words, word_count)) {
-		result = select_list(ctl, KIND(HOST), words, word_count, &list);
-		for (size_t i = 0; result == CTL_OK && i < list->n_hosts; i++)
-			ARRAY_PUSH(ret_filter->hosts, ret_filter->host_count, list->hosts[i]->name);
-		if (result == CTL_OK && list->n_hosts == 0)
+		result = select_with_unknown(ctl, words, word_count, &ret_filter->selected);
+		ret_filter->is_empty = ret_filter->selected.count == 0;
+		if (result == CTL_OK && ret_filter->is_empty)
 			ctl_note(ctl, "no host matches");
 		return result;
 	}
@@ -203,27 +199,11 @@ int machine_filter_check(struct ctl *ctl, const struct machine_filter *filter)
 
 	if (!names_hosts(filter))
 		return CTL_OK;
-	const int result = find(ctl, filter->pattern, &hosts);
+	const int result = find(ctl, (const char *[]){filter->pattern}, 1, &hosts);
 
 	if (result == CTL_OK && hosts->n_hosts == 0)
 		ctl_hint(ctl, "no host matches '%s' yet; see: pxectl host list", filter->pattern);
 	return result;
-}
-
-bool machine_filter_warn_unknown(struct ctl *ctl, const struct machine_filter *filter)
-{
-	const char *word = filter->pattern;
-	const Pxe__ObjectList *hosts;
-
-	if (!names_hosts(filter))
-		return false;
-	const int result = client_try_objects(ctl, KIND(HOST), word, &hosts);
-
-	if (result == CTL_OK ? hosts->n_hosts > 0 : result != CTL_NOT_FOUND)
-		return false;
-	ctl_warn(ctl, NULL, CODE(object_not_found__host),
-		"'%s' is unknown: no host and no recorded boot matches it", word);
-	return true;
 }
 
 const Pxe__Machine *machine_word_newest(const Pxe__ObjectList *seen, const char *host)
@@ -259,32 +239,32 @@ static int find_bound(
 	return CTL_OK;
 }
 
-int machine_word_mac(struct ctl *ctl, const char *word, uint8_t ret_mac[16], size_t *ret_mac_bytes,
-	size_t *ret_cards)
+int machine_word_mac(struct ctl *ctl, const char *const *words, size_t word_count,
+	ProtobufCBinaryData *ret_mac, const Pxe__Host **ret_host)
 {
+	char text[SELECT_TEXT_BYTES];
+	const char *word = words[0];
 	const Pxe__ObjectList *hosts;
-	const Pxe__Host *host;
-	int result;
+	int result = word_count == 1 ? machine_word_resolve(ctl, &word, text) : CTL_OK;
 
-	assert(word != NULL && ret_mac_bytes != NULL);
-	*ret_cards = 1;
-	if (edit_mac(word, ret_mac, ret_mac_bytes) == 0)
-		return CTL_OK;
-	result = find(ctl, word, &hosts);
+	*ret_host = NULL;
+	if (result != CTL_OK ||
+		(word_count == 1 && edit_mac(word, ret_mac->data, &ret_mac->len) == 0))
+		return result;
+	result = find(ctl, word_count == 1 ? &word : words, word_count, &hosts);
 	if (result != CTL_OK)
 		return result;
-	host = hosts->n_hosts == 1 ? hosts->hosts[0] : NULL;
-	if (host == NULL) {
-		result = ctl_fail(ctl, CTL_USAGE, "'%s' matches %zu hosts; name exactly one", word,
-			hosts->n_hosts);
-	} else if (host->n_mac == 0 || host->mac[0].len == 0 || host->mac[0].len > 16) {
-		result = find_bound(ctl, host, ret_mac, ret_mac_bytes);
-	} else {
-		memcpy(ret_mac, host->mac[0].data, host->mac[0].len);
-		*ret_mac_bytes = host->mac[0].len;
-		*ret_cards = host->n_mac;
-	}
-	return result;
+	if (hosts->n_hosts != 1)
+		return ctl_fail(ctl, hosts->n_hosts == 0 ? CTL_NOT_FOUND : CTL_USAGE,
+			"'%s' matches %zu hosts; select exactly one",
+			select_words_text(words, word_count, text), hosts->n_hosts);
+	const Pxe__Host *host = *ret_host = hosts->hosts[0];
+
+	if (host->n_mac == 0 || host->mac[0].len == 0 || host->mac[0].len > 16)
+		return find_bound(ctl, host, ret_mac->data, &ret_mac->len);
+	memcpy(ret_mac->data, host->mac[0].data, host->mac[0].len);
+	ret_mac->len = host->mac[0].len;
+	return CTL_OK;
 }
 
 static uint32_t hash_mac(const ProtobufCBinaryData *mac)

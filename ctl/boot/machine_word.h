@@ -3,7 +3,7 @@
 #ifndef CTL_BOOT_MACHINE_WORD_H
 #define CTL_BOOT_MACHINE_WORD_H
 
-#include "ctl/cli/ctl.h"
+#include "ctl/client/select.h"
 #include "proto/base/hash_table.h"
 
 #define MACHINE_WORD_BYTES 64
@@ -18,8 +18,8 @@ int machine_word_resolve_host(struct ctl *ctl, const char **word, char buffer[MA
 /* The machines that a command's words mean, as WatchQuery has them. */
 struct machine_filter {
 	char pattern[MACHINE_WORD_BYTES];
-	char **hosts; /* the caller frees the array; the client owns the names */
-	size_t host_count;
+	struct select_names selected; /* the caller releases them */
+	bool is_empty;                /* the words select nothing, which has been reported */
 };
 
 /* Returns an exit code and prints the error. */
@@ -27,12 +27,10 @@ int machine_filter_read(struct ctl *ctl, const char *const *words, size_t word_c
 	struct machine_filter *ret_filter);
 /* Fails if the pattern is a name that no host has. Returns an exit code and prints the error. */
 int machine_filter_check(struct ctl *ctl, const struct machine_filter *filter);
-/* Warns and returns true if the pattern is no MAC address and matches no host. */
-bool machine_filter_warn_unknown(struct ctl *ctl, const struct machine_filter *filter);
-/* Finds the first of the *ret_cards MAC addresses that the word stands for. Prints any error, and
- * returns the exit code. */
-int machine_word_mac(struct ctl *ctl, const char *word, uint8_t ret_mac[16], size_t *ret_mac_bytes,
-	size_t *ret_cards);
+/* Finds the first MAC address of the one machine that the words mean. ret_mac->data needs 16 bytes.
+ * *ret_host is NULL unless they select a host. Prints any error, and returns the exit code. */
+int machine_word_mac(struct ctl *ctl, const char *const *words, size_t word_count,
+	ProtobufCBinaryData *ret_mac, const Pxe__Host **ret_host);
 /* Of the machines that are bound to this host, returns the one that was seen last, or NULL. */
 const Pxe__Machine *machine_word_newest(const Pxe__ObjectList *seen, const char *host);
 /* Indexes hosts by their MAC addresses. The table borrows them; release it with hash_table_fini(). */

@@ -1,9 +1,11 @@
 #include "ctl/client/select.h"
 
+#include "ctl/cli/show.h"
 #include "ctl/client/client.h"
 #include "ctl/client/client_select.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
+#include "proto/base/strbuf.h"
 #include "proto/diag/codes/filter.h"
 #include "proto/filter/filter.h"
 #include "proto/filter/filter_notes.h"
@@ -43,7 +45,7 @@ bool select_is_pattern(const char *const *words, size_t word_count)
 
 	if (word_count != 1)
 		return word_count == 0;
-	if (words[0][0] == '@' || filter_is_condition(words[0]))
+	if (words[0][0] == '\0' || words[0][0] == '@' || filter_is_condition(words[0]))
 		return false;
 	return strchr(words[0], '[') == NULL || strchr(words[0], ':') != NULL ||
 	       (filter_pattern_parse(words[0], &range, &error) && range.digits <= 1 &&
@@ -157,6 +159,45 @@ int select_objects(struct ctl *ctl, Pxe__ObjectKind kind, const char *const *wor
 		       : select_list(ctl, kind, words, word_count, ret_list);
 }
 
+static void add_name(struct select_names *names, const char *name)
+{
+	ARRAY_PUSH(names->name, names->count, mem_strdup(name));
+}
+
+int select_with_unknown(struct ctl *ctl, const char *const *words, size_t word_count,
+	struct select_names *ret_names)
+{
+	const Pxe__ObjectList *machines = NULL;
+	struct request hosts;
+	size_t conditions = 0;
+
+	*ret_names = (struct select_names){0};
+	while (conditions < word_count && filter_is_condition(words[conditions]))
+		conditions++;
+	request_init(&hosts, KIND(HOST), USE(LIST), words, word_count);
+	int result = conditions < word_count
+			     ? run(ctl, &hosts)
+			     : select_list(ctl, KIND(MACHINE), words, word_count, &machines);
+
+	/* A list of hosts refuses a value that only unknown machines have. */
+	if (machines != NULL && (result = try_send(ctl, &hosts)) != CTL_OK)
+		result = result == CTL_NOT_FOUND ? CTL_OK : client_report(ctl, result);
+	if (result != CTL_OK)
+		return result;
+	for (size_t i = 0; hosts.list != NULL && i < hosts.list->n_hosts; i++)
+		add_name(ret_names, hosts.list->hosts[i]->name);
+	for (size_t i = 0; machines != NULL && i < machines->n_machines; i++) {
+		const Pxe__Machine *machine = machines->machines[i];
+		char mac[SHOW_BYTES];
+
+		if (machine->host[0] == '\0')
+			add_name(ret_names, show_mac(&machine->mac, mac));
+		else if (hosts.list == NULL)
+			add_name(ret_names, machine->host);
+	}
+	return CTL_OK;
+}
+
 int select_resolved(struct ctl *ctl, const char *const *words, size_t word_count,
 	const Pxe__ObjectList **ret_list)
 {
@@ -219,6 +260,16 @@ int select_try_locks(struct ctl *ctl, const struct select_names *names, const ch
 char *select_names_text(const struct select_names *names, char ret_text[SELECT_TEXT_BYTES])
 {
 	return filter_notes_names(names->name, names->count, names->count, ret_text);
+}
+
+char *select_words_text(
+	const char *const *words, size_t word_count, char ret_text[SELECT_TEXT_BYTES])
+{
+	struct strbuf text = strbuf_over(ret_text, SELECT_TEXT_BYTES);
+
+	for (size_t i = 0; i < word_count; i++)
+		strbuf_item(&text, " ", "%s", words[i]);
+	return ret_text;
 }
 
 bool select_will_ask(const struct ctl *ctl)

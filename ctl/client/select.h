@@ -40,6 +40,9 @@ int select_objects(struct ctl *ctl, Pxe__ObjectKind kind, const char *const *wor
 /* Returns true for no word, and for one name, address or shell pattern. These may also mean machines that are
  * not hosts, and hosts that do not exist yet. */
 bool select_is_pattern(const char *const *words, size_t word_count);
+/* The names of the hosts of a list. Conditions alone also select unknown machines, as MAC addresses. */
+int select_with_unknown(struct ctl *ctl, const char *const *words, size_t word_count,
+	struct select_names *ret_names);
 /* Like select_list(), for ObjectList.resolved_hosts, without variables and hardware. */
 int select_resolved(struct ctl *ctl, const char *const *words, size_t word_count,
 	const Pxe__ObjectList **ret_list);
@@ -58,6 +61,9 @@ bool select_is_plain(const char *word);
 bool select_are_plain(const char *const *words, size_t word_count);
 /* "n01, n02, n03 and 90 more" */
 char *select_names_text(const struct select_names *names, char ret_text[SELECT_TEXT_BYTES]);
+/* The words as they were typed: "@rack7 phase=failed" */
+char *select_words_text(
+	const char *const *words, size_t word_count, char ret_text[SELECT_TEXT_BYTES]);
 void select_names_fini(struct select_names *names);
 /* "3 hosts will be removed: n01, n02, n03", and ctl_confirm(). */
 int select_confirm(const struct ctl *ctl, const struct select_names *names, const char *done);

@@ -99,13 +99,15 @@ static void show_lease(struct ctl *ctl, const Pxe__Lease *lease, uint64_t now_ms
 
 static int cmd_lease_show(struct ctl *ctl, const struct invocation *in)
 {
+	char words[SELECT_TEXT_BYTES];
 	const Pxe__ObjectList *list;
 	int result = select_objects(ctl, KIND(LEASE), in->args, in->arg_count, &list);
 
 	if (result != CTL_OK)
 		return result;
 	if (list->n_leases == 0)
-		result = ctl_fail(ctl, CTL_NOT_FOUND, "there is no lease for '%s'", in->args[0]);
+		result = ctl_fail(ctl, CTL_NOT_FOUND, "there is no lease for '%s'",
+			select_words_text(in->args, in->arg_count, words));
 	for (size_t i = 0; i < list->n_leases && result == CTL_OK; i++)
 		if (ctl->format == CTL_JSON)
 			result = ctl_print_json(ctl, &list->leases[i]->base);

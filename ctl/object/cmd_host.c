@@ -19,7 +19,7 @@ static int cmd_host_list(struct ctl *ctl, const struct invocation *in)
 {
 	const Pxe__ObjectList *hosts;
 
-	if (in->arg_count == 0 || (in->arg_count == 1 && in->args[0][0] == '\0'))
+	if (in->arg_count == 0)
 		return objects_list(ctl, in);
 	const int result = select_list(ctl, KIND(HOST), in->args, in->arg_count, &hosts);
 

@@ -357,8 +357,7 @@ bool filter_parse(struct filter *filter, const Pxe__Select *select, struct filte
 	}
 	for (size_t i = 0; i < select->n_words; i++)
 		if (select->words[i][0] == '\0' &&
-			(select->use == USE(LIST) ? filter->condition_count > 0
-						  : filter_needs_host(filter, "")))
+			(select->use == USE(LIST) || filter_needs_host(filter, "")))
 			return check_syntax("", ret_error);
 	return select->use == USE(LIST) || check_change(filter, ret_error);
 }

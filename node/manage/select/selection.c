@@ -275,7 +275,7 @@ static void visit_name(
 	if (item.host != NULL) {
 		consider(selection, model, item, number);
 	} else if (selection->use == USE(LIST)) {
-		if (pattern->suffix == NULL && name[0] != '\0')
+		if (pattern->suffix == NULL)
 			identities_add(&selection->identities, model, pattern->text);
 	} else if (filter_needs_host(&selection->filter, name)) {
 		filter_refuse_name(
@@ -481,4 +481,16 @@ const char *selection_take(struct selection *selection)
 bool selection_has(const struct selection *selection, const char *id)
 {
 	return has_id(&selection->selected, id);
+}
+
+bool selection_has_unknown(
+	struct selection *selection, const struct model *model, const Pxe__Machine *unknown)
+{
+	char id[ROW_ID_BYTES];
+	struct row row;
+
+	if (selection->filter.selector_count > 0)
+		return selection_has(selection, row_id(NULL, unknown, id));
+	row_init(&row, model, NULL, unknown);
+	return conditions_test(&selection->conditions, &row) == 0;
 }

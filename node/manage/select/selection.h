@@ -53,5 +53,8 @@ uint64_t selection_revision(const struct selection *selection);
 /* Of a list: the next row_id() in byte order; NULL at the end. */
 const char *selection_take(struct selection *selection);
 bool selection_has(const struct selection *selection, const char *id);
+/* The same for a machine that is no host. The model need not have a record of it. */
+bool selection_has_unknown(
+	struct selection *selection, const struct model *model, const Pxe__Machine *unknown);
 
 #endif

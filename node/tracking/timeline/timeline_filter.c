@@ -57,6 +57,9 @@ struct timeline_filter *timeline_filter_new(
 	if (text_hwaddr_parse(pattern, mac, &mac_bytes) == 0)
 		set_add(&filter->macs, &filter->arena, mac, mac_bytes);
 	for (size_t i = 0; i < host_count; i++) {
+		if (strchr(hosts[i], ':') != NULL &&
+			text_hwaddr_parse(hosts[i], mac, &mac_bytes) == 0)
+			set_add(&filter->macs, &filter->arena, mac, mac_bytes);
 		set_add(&filter->names, &filter->arena, hosts[i], strlen(hosts[i]));
 		if (model != NULL)
 			(void)add_cards(filter, model_host(model, hosts[i]));

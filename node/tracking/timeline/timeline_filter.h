@@ -7,8 +7,8 @@
 
 struct timeline_filter;
 
-/* `pattern` is a MAC address or a pattern of host names, and "" matches everything. The named `hosts` match
- * too. With a model, so do the cards that all these hosts have now. It copies its arguments. */
+/* `pattern` is a MAC address or a pattern of host names, and "" matches everything. `hosts` has further
+ * names, or MAC addresses with colons. With a model, so do the cards that all these hosts have now. It copies its arguments. */
 struct timeline_filter *timeline_filter_new(
 	const struct model *model, const char *pattern, char *const *hosts, size_t host_count);
 /* NULL is allowed. */

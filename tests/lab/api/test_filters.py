@@ -83,7 +83,7 @@ def test_all_lists_select_the_same_hosts(rack, tools):  # noqa: F811
 
 @pytest.mark.full
 def test_a_bad_word_among_names_fails_by_itself(rack):
-    assert listed(rack, "") == listed(rack) and listed(rack, "r3", "") == ["r3"]
+    assert rack.pxectl("host", "list", "r3", "", check=False).returncode == 2
     assert rack.pxectl("host", "remove", "@", "--yes", check=False).returncode == 6
     for word, code in (("", 2), ("a,b", 2), ("switch", 6)):
         assert rack.pxectl("boot", "once", "r3", word, "other", check=False).returncode == code

@@ -136,7 +136,7 @@ def test_a_directory_does_not_hide_the_image_of_its_name(node, tmp_path):
     assert compare() == [1, 1, 1, 1, 0]
 
 
-@pytest.mark.parametrize("command, code", [("boot history", 0), ("-o json boot history", 0), ("boot log", 6), ("boot show", 6), ("boot cancel", 6),
+@pytest.mark.parametrize("command, code", [("boot history", 6), ("-o json boot history", 6), ("boot log", 6), ("boot show", 6), ("boot cancel", 6),
                                            ("boot explain", 6), ("lease show", 6), ("machine show", 6), ("export --csv", 6)])
 def test_a_mistyped_name_differs_from_a_silent_host(node, command, code):
     node.pxectl("host", "add", "web01", "--mac", "52:54:00:7c:00:01")

@@ -3,10 +3,11 @@
 import json
 import re
 import subprocess
+import time
 
 import pytest
 
-from lab import spawn, wait_for
+from lab import PREFIX, spawn, wait_for
 
 pytestmark = pytest.mark.full
 LAB_NODES = 1
@@ -51,7 +52,7 @@ def test_every_command_finds_the_hosts_of_a_selection(lab, machines):
     node = lab.nodes[0]
     commands = dict(selecting(node))
     assert len(commands) >= 20
-    assert [words for words, synopsis in commands.items() if "..." not in synopsis] == ["boot explain"]
+    assert [words for words, synopsis in commands.items() if "..." not in synopsis] == []
     for words in sorted(commands.keys() - {"boot explain", "watch"}, key=lambda words: words == "host remove"):
         for selection in SELECTIONS:
             if words in ("boot show", "boot cancel"):
@@ -63,16 +64,50 @@ def test_every_command_finds_the_hosts_of_a_selection(lab, machines):
                 node.pxectl("host", "add", name, "--mac", machines[name].mac, "--group", "rack1")
 
 
-def test_every_command_refuses_a_mistyped_group(lab, machines):
-    node = lab.nodes[0]
+@pytest.mark.parametrize("word, code, message", [("@rakc1", 6, "group 'rakc1'"), ("rack1", 6, "rack1"), ("", 2, "")],
+                         ids=["a mistyped group", "a group without its sign", "an unset variable"])
+def test_every_command_refuses_a_wrong_word(lab, machines, word, code, message):
+    node, wrong = lab.nodes[0], []
     for words, _ in selecting(node):
-        done = node.pxectl("--timeout", "5s", *words.split(), "@rakc1", *MORE.get(words, ()), check=False, input="secret\n")
-        assert done.returncode == 6 and "group 'rakc1'" in done.stderr, (words, done)
+        done = node.pxectl("--yes", "--timeout", "5s", *words.split(), word, *MORE.get(words, ()), check=False, input="secret\n")
+        # These commands pass an empty name on, and report it like a missing host.
+        expected = 6 if word == "" and (words == "host remove" or words.startswith("host power")) else code
+        if done.returncode != expected or message not in done.stderr or named(done.stdout):
+            wrong.append((words, done.returncode, done.stderr))
+    assert wrong == []
+
+
+def test_a_condition_that_excludes_all_hosts_leads_to_no_false_message(lab, machines):
+    selection = "@rack1 group=rack0"
+    for words, code, message in [("boot history", 0, "no host matches"), ("boot log", 0, "no host matches"), ("boot show", 0, "no host matches"),
+                                 ("lease show", 6, f"pxectl: there is no lease for '{selection}'"),
+                                 ("machine show", 6, f"pxectl: no machine '{selection}' was seen"),
+                                 ("boot explain", 6, f"pxectl: '{selection}' matches 0 hosts; select exactly one")]:
+        done = lab.nodes[0].pxectl(*words.split(), *selection.split(), check=False)
+        assert (done.returncode, done.stderr.strip()) == (code, message), words
+
+
+def test_conditions_select_the_leases_and_boots_of_unknown_machines(lab, machines):
+    node, unknown, unseen = lab.nodes[0], lab.client("unknown", "52:54:00:5f:00:01"), "52:54:00:5f:00:02"
+    boot(unknown)
+    wait_for("the machine", lambda: unknown.mac in node.pxectl("machine", "list", "kind=unknown").stdout)
+    leases = lab.dir / "dnsmasq.leases"
+    leases.write_text(f"{int(time.time()) + 3600} {unseen} {PREFIX}.149 * *\n")
+    node.pxectl("lease", "import", "--from", "dnsmasq", leases)
+
+    def macs(*words):
+        return set(re.findall(r"52:54:00:5.:00:..", node.pxectl("-o", "json", *words).stdout))
+    assert macs("lease", "list", "kind=unknown") == {unknown.mac, unseen}
+    assert macs("lease", "list", "kind=host") == macs("boot", "history", "kind=host") == {client.mac for client in machines.values()}
+    assert macs("lease", "list", "@rack0") == {machines["n01"].mac}
+    for words in ("boot", "history"), ("boot", "log"):
+        assert macs(*words, "kind=unknown") == macs(*words, f"mac={unknown.mac}") == {unknown.mac}
 
 
 def test_explain_needs_a_selection_of_one_host(lab, machines):
     node = lab.nodes[0]
     assert machines["n01"].mac in node.pxectl("boot", "explain", "@rack0").stdout
+    assert machines["n10"].mac in node.pxectl("boot", "explain", "@rack1", "name!=n09").stdout
     assert "matches 2 hosts" in node.pxectl("boot", "explain", "@rack1", check=False).stderr
 
 

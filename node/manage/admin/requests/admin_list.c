@@ -200,10 +200,10 @@ static void begin_selection(struct list *list)
 	list->selection = query->select != NULL ? selection_new(query->select)
 						: selection_of_lines_new(query->filter, "");
 	list->is_selecting = true;
-	if (list->kind == KIND(MACHINE)) {
+	if (list->kind == KIND(MACHINE) || list->kind == KIND(LEASE))
 		selection_include_unknown(list->selection);
+	if (list->kind == KIND(MACHINE))
 		selection_find_dhcp_names(list->selection);
-	}
 	if (list->kind != KIND(HOST))
 		hold(list);
 }

@@ -172,6 +172,24 @@ static bool lease_matches(const struct list *list, const Pxe__Lease *lease)
 	       matches(list, mac) || calls_itself_so(list, lease->hostname);
 }
 
+/* The machine of an imported lease may never have been seen. */
+static bool is_lease_selected(const struct list *list, const Pxe__Lease *lease)
+{
+	const struct model *model = admin_model(list->admin);
+	Pxe__Machine unseen = PXE__MACHINE__INIT;
+
+	if (list->selection == NULL || lease->host[0] != '\0')
+		return is_selected(list, lease->host);
+	const Pxe__Machine *seen =
+		lease->mac.len > 0 ? model_machine_seen(model, lease->mac.data, lease->mac.len)
+				   : NULL;
+
+	unseen.mac = lease->mac;
+	unseen.hostname = lease->hostname;
+	*(lease->ip.len == IP_BYTES_MAX ? &unseen.ip6 : &unseen.ip) = lease->ip;
+	return selection_has_unknown(list->selection, model, seen != NULL ? seen : &unseen);
+}
+
 static bool is_full(const struct list *list)
 {
 	return list->query->limit != 0 && list->count >= list->query->limit;
@@ -183,7 +201,7 @@ static bool append_shown_lease(struct list *list, Pxe__Lease *shown)
 	if (is_full(list) || msg_ip_get(shown->ip) <= list->after_ip || !lease_matches(list, shown))
 		return false;
 	shown->host = host_of(list, shown);
-	if (!is_selected(list, shown->host) || !lease_search_matches(&list->search, shown))
+	if (!is_lease_selected(list, shown) || !lease_search_matches(&list->search, shown))
 		return false;
 	const struct model *model = admin_model(list->admin);
 	const Pxe__Subnet *subnet =

@@ -199,8 +199,8 @@ static void a_mistyped_term_is_an_error_for_every_use(void **state)
 static void a_change_refuses_what_a_list_accepts(void **state)
 {
 	static const char *const cases[] = {"locked=no", "n1|x*", "n[5-6]?", "*|text=n1",
-		"*|phase=armed", "n[50-60]|locked=no", "@rack|", "*|memory_gib!=65",
-		"*|ip=10.9.0.0/16", "*|arch=bios", "*|booted=local"};
+		"*|phase=armed", "n[50-60]|locked=no", "*|memory_gib!=65", "*|ip=10.9.0.0/16",
+		"*|arch=bios", "*|booted=local"};
 
 	for (size_t i = 0; i < 3 * ARRAY_COUNT(cases); i++) {
 		struct selection *selection = run(*state, (Pxe__SelectFor)(i % 3), cases[i / 3]);
