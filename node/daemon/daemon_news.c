@@ -164,8 +164,8 @@ void daemon_news_on_tick(struct daemon *daemon, const struct replica_view *now)
 	if (daemon_removal_dials(now))
 		dial_the_silent(daemon, now);
 	if (removed && daemon->removal != removal) {
-		events_alarm(daemon->events, CODE_NAME(node_removed), 0, "%.63s " FINDING_REMOVED,
-			daemon->conf.name);
+		events_alarm(daemon->events, CODE_NAME(node_removed), 0,
+			"%.63s " FINDING_REMOVED FINDING_REMOVED_REMEDY, daemon->conf.name);
 	}
 	daemon->removal = removal;
 	if (removed || now->left_behind || FITNESS_HAS(now->fitness, WITHDRAWN) ||

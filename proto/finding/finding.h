@@ -20,12 +20,13 @@
 #include <stddef.h>
 
 /* These follow "this node" or a node's name. */
-#define FINDING_REMOVED                                                                            \
-	"was removed from the cluster, or the other nodes have forgotten it. If you removed it, "  \
-	"stop its pxed. If not, keep its data: their disks may have been rolled back"
-#define FINDING_FENCED                                                                                    \
-	"was fenced because it was declared dead, and serves nothing; the cluster continues without it. " \
-	"If that is healthy, stop this pxed, wipe it (remove its configuration and data) and join it with a token"
+#define FINDING_REMOVED "was removed from the cluster, or the other nodes have forgotten it"
+#define FINDING_REMOVED_REMEDY                                                                     \
+	". If you removed it, stop its pxed. If not, keep its data: their disks may have been rolled back"
+#define FINDING_FENCED                                                                             \
+	"was fenced because it was declared dead, and serves nothing; the cluster continues without it"
+#define FINDING_FENCED_REMEDY                                                                      \
+	". If that is healthy, stop this pxed, wipe it (remove its configuration and data) and join it with a token"
 
 /* A format for a node's name and address. */
 #define FINDING_LEASED                                                                                 \

@@ -6,6 +6,7 @@
 #include "proto/diag/codes/cluster.h"
 #include "proto/diag/codes/general.h"
 #include "proto/diag/codes/network.h"
+#include "proto/diag/remedy.h"
 #include "proto/finding/node_state.h"
 #include "proto/msg/msg_ip.h"
 
@@ -63,11 +64,14 @@ static void check_quorum(struct check *check)
 			finding_fenced_copy(status)->text);
 		return;
 	}
-	if (finding_is_out(status))
-		check_add(check, status->left_behind ? FOR_HEALTH | FOR_DOCTOR : FOR_DOCTOR,
-			FINDING_BAD, status->left_behind ? CODE(node_fenced) : CODE(node_removed),
-			"%s %s", status->node,
-			status->left_behind ? FINDING_FENCED : FINDING_REMOVED);
+	if (status->left_behind)
+		check_add(check, FOR_HEALTH | FOR_DOCTOR, FINDING_BAD,
+			CODE_FOR(node_fenced, REMEDY(FINDING_FENCED_REMEDY)), "%s " FINDING_FENCED,
+			status->node);
+	else if (finding_is_out(status))
+		check_add(check, FOR_DOCTOR, FINDING_BAD,
+			CODE_FOR(node_removed, REMEDY(FINDING_REMOVED_REMEDY)),
+			"%s " FINDING_REMOVED, status->node);
 	if (!check->has_quorum && is_stalled_itself(status))
 		check_add(check, FOR_HEALTH | FOR_DOCTOR, FINDING_BAD, CODE_ONLY(no_quorum),
 			"no quorum at %s, which is stalled", status->node);

@@ -4,21 +4,17 @@
 #include "proto/finding/health.h"
 #include "proto/finding/node_state.h"
 
-#include <string.h>
-
 #define REASONS_MAX 3
 
-/* The warnings have the rest of each reason, and its remedy. */
+/* The warnings have the remedies. */
 static void add_reasons(const struct findings *reasons, struct strbuf *text)
 {
 	for (size_t i = 0; i < reasons->count && i < REASONS_MAX; i++) {
 		const struct finding *reason = &reasons->item[i];
-		const char *start = reason->diag.text + reason->heading_bytes;
-		const char *end = reason->diag.text + reason->diag.fact_bytes;
-		const char *stop = strstr(start, ". ");
 
 		strbuf_printf(text, "%s%.*s", i == 0 ? ": " : "; ",
-			(int)((stop != NULL && stop < end ? stop : end) - start), start);
+			(int)(reason->diag.fact_bytes - reason->heading_bytes),
+			reason->diag.text + reason->heading_bytes);
 	}
 	if (reasons->count > REASONS_MAX)
 		strbuf_printf(text, "; and %zu more", reasons->count - REASONS_MAX);

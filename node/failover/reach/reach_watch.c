@@ -167,7 +167,7 @@ static bool test_frames(struct reach_watch *watch, const struct round *round)
 {
 	const struct reach_verdict last = watch->verdict;
 	Pxe__PeerStatus status = PXE__PEER_STATUS__INIT;
-	char text[REACH_TEXT_BYTES];
+	struct diag fault;
 
 	receive_beacons(watch, round);
 	uint16_t gateway_bytes = reach_echo_step(&watch->echo, watch->config.interface,
@@ -181,7 +181,7 @@ static bool test_frames(struct reach_watch *watch, const struct round *round)
 
 	if (last.lost_bytes == 0 && self != NULL && peer != NULL)
 		log_warn("%s: %s", watch->config.interface,
-			reach_text_frames(&status, self, peer, text));
+			reach_text_frames(&status, self, peer, &fault));
 	return last.lost_bytes != watch->verdict.lost_bytes ||
 	       last.lost_peer != watch->verdict.lost_peer || last.suspect != watch->verdict.suspect;
 }
@@ -191,7 +191,7 @@ static bool test_firewall(struct reach_watch *watch, const struct round *round)
 	const uint64_t last = watch->closed_ports, last6 = watch->closed_ports6;
 	Pxe__PeerStatus status = PXE__PEER_STATUS__INIT;
 	struct reach_plan plan = {0};
-	char text[REACH_TEXT_BYTES];
+	struct diag fault;
 
 	if (watch->rounds % (watch->serve.outcome.is_passing ? PROBED_ROUNDS : FIREWALL_ROUNDS) !=
 			0 &&
@@ -209,7 +209,7 @@ static bool test_firewall(struct reach_watch *watch, const struct round *round)
 	if ((watch->closed_ports & ~last) != 0 || (watch->closed_ports6 & ~last6) != 0)
 		events_alarm(watch->config.events, CODE_NAME(firewall_blocks), 0,
 			"the firewall on %s %s", watch->config.interface,
-			reach_text_firewall(&status, text));
+			reach_text_firewall(&status, &fault));
 	return watch->closed_ports != last || watch->closed_ports6 != last6;
 }
 
@@ -228,7 +228,7 @@ static bool test_service(
 		.link = &watch->link,
 		.plan = &watch->firewall.plan};
 	Pxe__PeerStatus status = PXE__PEER_STATUS__INIT;
-	char text[REACH_TEXT_BYTES];
+	struct diag fault;
 
 	if (reach_plan_is_enabled(round->model))
 		reach_reports_read(round->model, view, scene.additional, &scene.reports);
@@ -238,7 +238,7 @@ static bool test_service(
 	if (status.serve_fault != last && status.serve_fault != PXE__SERVE_FAULT__SERVE_FAULT_NONE)
 		events_alarm(watch->config.events, CODE_NAME(node_not_serving), 0,
 			"on %s, this node %s", watch->config.interface,
-			reach_text_serve(&status, NULL, text));
+			reach_text_serve(&status, NULL, &fault));
 	return true;
 }
 

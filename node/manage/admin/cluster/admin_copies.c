@@ -1,5 +1,6 @@
 #include "node/manage/admin/cluster/admin_copies.h"
 
+#include "proto/diag/remedy.h"
 #include "store/blob/blob_writable.h"
 #include "store/model/lookup/lookup_copies.h"
 
@@ -50,24 +51,23 @@ const char *admin_copies_refuse_removal(const struct model *model, const struct 
 	return ret_text;
 }
 
-const char *admin_copies_fault(const struct model *model, const struct replica_member_view *seen,
-	char ret_text[ADMIN_COPIES_BYTES])
+bool admin_copies_fault(
+	const struct model *model, const struct replica_member_view *seen, struct diag *ret_fault)
 {
 	const Pxe__Member *member = model_member(model, seen->id);
 
 	if (member == NULL || member->removing || !seen->live)
-		return NULL;
+		return false;
 	if (seen->status.images_errno != 0)
-		snprintf(ret_text, ADMIN_COPIES_BYTES,
-			"node %.63s cannot store images: %s. Check the disk and the permissions of blobs/ in "
-			"its data directory; the node then catches up by itself",
-			member->name, blob_writable_text((int)seen->status.images_errno));
+		diag_set(ret_fault,
+			REMEDY(". Check the disk and the permissions of blobs/ in its data directory; the node then catches up by itself"),
+			"node %.63s cannot store images: %s", member->name,
+			blob_writable_text((int)seen->status.images_errno));
 	else if (seen->status.images_unfetched)
-		snprintf(ret_text, ADMIN_COPIES_BYTES,
-			"node %.63s cannot copy images from the other nodes. Check that it reaches their HTTP "
-			"port; its log has the error",
-			member->name);
+		diag_set(ret_fault,
+			REMEDY(". Check that it reaches their HTTP port; its log has the error"),
+			"node %.63s cannot copy images from the other nodes", member->name);
 	else
-		return NULL;
-	return ret_text;
+		return false;
+	return true;
 }

@@ -100,7 +100,7 @@ static void answer_survey(
 	const Pxe__Member *running[MODEL_MEMBERS_MAX];
 	const Pxe__Place *places[MODEL_SERVICE_MAX];
 	const struct model *model = admin_model(admin);
-	char text[ADMIN_SEGMENT_BYTES];
+	struct diag fault;
 	struct replica_view view;
 
 	replica_get_view(admin->config.replica, &view);
@@ -112,7 +112,7 @@ static void answer_survey(
 			continue;
 		running[reply.n_members++] = member;
 		if (seen->status.link_mac.len == 0 || admin_segment_describe(model, &view, seen->id,
-							      text) == ADMIN_SEGMENT_PROBLEM)
+							      &fault) == ADMIN_SEGMENT_PROBLEM)
 			continue;
 		if (seen->status.is_routed && admin_segment_is_off(model, &seen->status))
 			continue;

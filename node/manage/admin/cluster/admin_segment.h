@@ -3,10 +3,9 @@
 #ifndef NODE_MANAGE_ADMIN_CLUSTER_ADMIN_SEGMENT_H
 #define NODE_MANAGE_ADMIN_CLUSTER_ADMIN_SEGMENT_H
 
+#include "proto/diag/diag.h"
 #include "proto/msg/admin.pb-c.h"
 #include "store/replica/replica.h"
-
-#define ADMIN_SEGMENT_BYTES 560
 
 enum admin_segment {
 	ADMIN_SEGMENT_OK = PXE__SEGMENT_SEVERITY__SEGMENT_OK,
@@ -15,18 +14,18 @@ enum admin_segment {
 	ADMIN_SEGMENT_PROBLEM = PXE__SEGMENT_SEVERITY__SEGMENT_PROBLEM,
 };
 
-/* ret_text names the member and says what is wrong and what to do; it is empty for
+/* ret_fault names the member and says what is wrong and what to do. It has no code, and is empty for
  * ADMIN_SEGMENT_OK, which is also the result for a witness and for a member that is down. */
 enum admin_segment admin_segment_describe(const struct model *model,
-	const struct replica_view *view, uint64_t id, char ret_text[ADMIN_SEGMENT_BYTES]);
+	const struct replica_view *view, uint64_t id, struct diag *ret_fault);
 /* The same for what keeps the member from serving IPv6 (node/failover/segment/segment_ip6.h).
- * ADMIN_SEGMENT_OK leaves ret_text as it is. */
+ * ADMIN_SEGMENT_OK leaves ret_fault as it is. */
 enum admin_segment admin_segment_describe_ip6(const struct model *model,
-	const struct replica_view *view, uint64_t id, char ret_text[ADMIN_SEGMENT_BYTES]);
+	const struct replica_view *view, uint64_t id, struct diag *ret_fault);
 /* Has the member's firewall or switch port a fault (node/failover/reach) on an additional interface,
- * or on the boot interface ("")? Then ret_text describes it. A member that is down may have one too. */
+ * or on the boot interface ("")? Then ret_fault describes it. A member that is down may have one too. */
 bool admin_segment_describe_reach(const struct model *model, const struct replica_view *view,
-	uint64_t id, const char *interface, char ret_text[ADMIN_SEGMENT_BYTES]);
+	uint64_t id, const char *interface, struct diag *ret_fault);
 /* The member that this one is separated from; 0: none. Both sides notice a split, and it is
  * reported for the side that loses. A node that notices nothing itself is reported by the others.
  * `status` is its report on the interface. */
@@ -36,6 +35,6 @@ uint64_t admin_segment_separated_from(const struct replica_view *view, uint64_t 
 bool admin_segment_is_off(const struct model *model, const Pxe__PeerStatus *status);
 /* Returns false unless the member waits for a port that another program has. */
 bool admin_segment_describe_ports(const struct model *model, const struct replica_view *view,
-	uint64_t id, char ret_text[ADMIN_SEGMENT_BYTES]);
+	uint64_t id, struct diag *ret_fault);
 
 #endif

@@ -130,18 +130,18 @@ static bool refuse_promotion(
 	struct admin *admin, const struct admin_client *client, const Pxe__MemberSet *set)
 {
 	const Pxe__Member *member = model_member_named(admin_model(admin), set->name);
-	char text[ADMIN_SEGMENT_BYTES];
+	struct diag fault;
 	struct replica_view view;
 
 	if (set->mode != PXE__MEMBER_MODE__MEMBER_MODE_PROMOTE || member == NULL ||
 		!member->standby)
 		return false;
 	replica_get_view(admin->config.replica, &view);
-	if (admin_segment_describe(admin_model(admin), &view, member->id, text) !=
+	if (admin_segment_describe(admin_model(admin), &view, member->id, &fault) !=
 		ADMIN_SEGMENT_PROBLEM)
 		return false;
 	admin_reply_as(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED, CODE(node_off_segment),
-		"not promoted: %s", text);
+		"not promoted: %s", fault.text);
 	return true;
 }
 

@@ -363,7 +363,7 @@ static void refuse_for_room(
 static bool refuse_for_fault(struct admin *admin, const struct admin_pending *pending,
 	const Pxe__ImageVersion *version, uint64_t now_ms)
 {
-	char text[ADMIN_COPIES_BYTES];
+	struct diag fault;
 	struct replica_view view;
 
 	if (now_ms - pending->since_ms < PUSH_ROOM_MS)
@@ -375,12 +375,13 @@ static bool refuse_for_fault(struct admin *admin, const struct admin_pending *pe
 		if (!seen->status.images_unfetched ||
 			admin_is_listed(version->holders, version->n_holders, seen->id) ||
 			admin_is_listed(version->no_room, version->n_no_room, seen->id) ||
-			admin_copies_fault(admin_model(admin), seen, text) == NULL)
+			!admin_copies_fault(admin_model(admin), seen, &fault))
 			continue;
 		admin_reply_as(admin, &pending->client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
 			ABOUT("image", pending->text, CODE(image_not_copied)),
 			"image %s is %s: %s. The push then completes automatically", pending->text,
-			is_in_service(admin, version) ? "not on all nodes" : "not published", text);
+			is_in_service(admin, version) ? "not on all nodes" : "not published",
+			fault.text);
 		return true;
 	}
 	return false;

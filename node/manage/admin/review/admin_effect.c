@@ -97,19 +97,19 @@ static void warn_of_other_segments(const struct admin *admin, const struct warni
 {
 	const Pxe__Member *members[MODEL_MEMBERS_MAX];
 	const size_t count = admin_members(admin, members);
-	char text[ADMIN_SEGMENT_BYTES];
+	struct diag fault;
 	struct replica_view view;
 
 	replica_get_view(admin->config.replica, &view);
 	for (size_t i = 0; i < count; i++)
-		if (admin_segment_describe(admin_model(admin), &view, members[i]->id, text) !=
+		if (admin_segment_describe(admin_model(admin), &view, members[i]->id, &fault) !=
 				ADMIN_SEGMENT_OK ||
 			admin_segment_describe_ip6(admin_model(admin), &view, members[i]->id,
-				text) != ADMIN_SEGMENT_OK)
+				&fault) != ADMIN_SEGMENT_OK)
 			warning_add(check, WARNING_CLUSTER, "service_ip", 0,
 				CODE_ONLY(node_off_segment),
 				"%s. A node that can own no service address stops serving. To remove the addresses again: pxectl cluster set service=none",
-				text);
+				fault.text);
 }
 
 struct proxied_count {

@@ -34,8 +34,8 @@
 #define ADMIN_PROPOSE_MS    8000 /* how long a change waits for its outcome */
 #define ADMIN_PIECE_RECORDS 2048 /* of a long answer in one turn of the loop */
 #define ADMIN_TEXT_BYTES    640
-#define ADMIN_REMOVED       "this node " FINDING_REMOVED
-#define ADMIN_LEFT_BEHIND   "this node " FINDING_FENCED
+#define ADMIN_REMOVED       "this node " FINDING_REMOVED FINDING_REMOVED_REMEDY
+#define ADMIN_LEFT_BEHIND   "this node " FINDING_FENCED FINDING_FENCED_REMEDY
 #define ADMIN_NO_MEMORY     "this node is out of memory"
 #define ADMIN_USER_BYTES    80
 #define ADMIN_KEY_UNKNOWN                                                                          \

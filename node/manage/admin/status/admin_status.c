@@ -118,14 +118,16 @@ static void report_stale_hosts_files(struct status *status)
 
 static void report_copy_faults(struct status *status)
 {
-	char text[ADMIN_COPIES_BYTES];
+	struct diag fault;
 
 	for (unsigned i = 0; i < status->view.member_count; i++) {
 		const struct replica_member_view *seen = &status->view.member[i];
 
 		if (!replica_has_fault(seen) &&
-			admin_copies_fault(admin_model(status->admin), seen, text) != NULL)
-			admin_status_problem(status, "images", CODE(image_copy_failed), "%s", text);
+			admin_copies_fault(admin_model(status->admin), seen, &fault))
+			admin_status_problem(status, "images",
+				CODE_FOR(image_copy_failed, ADVICE_OF(&fault)), "%.*s",
+				DIAG_FACT(&fault));
 	}
 }
 

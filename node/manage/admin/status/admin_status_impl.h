@@ -28,7 +28,7 @@ struct status {
 	struct replica_view view;
 	Pxe__NodeStatus nodes[MODEL_MEMBERS_MAX], *node_list[MODEL_MEMBERS_MAX];
 	struct admin_node_texts node_texts[MODEL_MEMBERS_MAX];
-	char segment[MODEL_MEMBERS_MAX][ADMIN_SEGMENT_BYTES];
+	struct diag segment[MODEL_MEMBERS_MAX];
 	char sole_copy[MODEL_MEMBERS_MAX][ADMIN_SOLE_COPY_BYTES];
 	char addresses[MODEL_MEMBERS_MAX][TEXT_IP_BYTES];
 	Pxe__PoolStatus pools[MODEL_POOLS_MAX], *pool_list[MODEL_POOLS_MAX];

@@ -11,6 +11,7 @@
 #include "proto/diag/codes/cluster.h"
 #include "proto/diag/codes/general.h"
 #include "proto/diag/codes/variable.h"
+#include "proto/diag/remedy.h"
 #include "proto/msg/msg_settings.h"
 #include "proto/rule/kind.h"
 #include "proto/rule/variable/private_key.h"
@@ -108,16 +109,16 @@ void admin_status_find_clones(struct status *status)
 		format_mac_number(node->status.serving_copy_mac, serving);
 		format_mac_number(node->status.fenced_copy_mac, fenced);
 		if (node->id == status->view.self && node->status.is_fenced_copy)
-			admin_status_problem(status, FINDING_FENCED_COPY, CODE(node_cloned),
-				"this server (%s) is fenced and serves nothing, because another copy of %s "
-				"(%s) was running with the same address. Shut this server down. To use it "
-				"instead, shut the other one down, delete the file `clone` in this server's "
-				"data directory, and restart pxed",
+			admin_status_problem(status, FINDING_FENCED_COPY,
+				CODE_FOR(node_cloned,
+					REMEDY(". Shut this server down. To use it instead, shut the other one down, delete the file `clone` in this server's data directory, and restart pxed")),
+				"this server (%s) is fenced and serves nothing, because another copy of %s (%s) was running with the same address",
 				fenced, name, serving);
 		else if (node->live && node->status.fenced_copy_mac != 0)
-			admin_status_problem(status, "clone", CODE(node_cloned),
-				"two servers run as %s, with the same address: the one with MAC address %s "
-				"serves, and the copy with %s is fenced. Shut the copy down from its console",
+			admin_status_problem(status, "clone",
+				CODE_FOR(node_cloned,
+					REMEDY(". Shut the copy down from its console")),
+				"two servers run as %s, with the same address: the one with MAC address %s serves, and the copy with %s is fenced",
 				name, serving, fenced);
 	}
 }
@@ -151,24 +152,23 @@ static void find_in_segments(struct status *status)
 
 	for (size_t i = 0; i < status->message.n_nodes; i++) {
 		Pxe__NodeStatus *node = &status->nodes[i];
-		const bool waits = admin_segment_describe_ports(
-			model, &status->view, node->id, status->segment[i]);
-		enum admin_segment found = waits ? ADMIN_SEGMENT_PROBLEM
-						 : admin_segment_describe(model, &status->view,
-							   node->id, status->segment[i]);
+		struct diag *fault = &status->segment[i];
+		const bool waits =
+			admin_segment_describe_ports(model, &status->view, node->id, fault);
+		enum admin_segment found =
+			waits ? ADMIN_SEGMENT_PROBLEM
+			      : admin_segment_describe(model, &status->view, node->id, fault);
 		if (found == ADMIN_SEGMENT_OK || found == ADMIN_SEGMENT_NOTE)
-			found = admin_segment_describe_ip6(
-				model, &status->view, node->id, status->segment[i]);
-		node->segment = status->segment[i];
+			found = admin_segment_describe_ip6(model, &status->view, node->id, fault);
+		fault->code = waits ? CODE_NAME(node_waits_for_port) : CODE_NAME(node_off_segment);
+		node->segment = fault->text;
 		if (found == ADMIN_SEGMENT_OK && node->segment[0] != '\0')
 			found = ADMIN_SEGMENT_NOTE; /* the note about IPv4 remains */
 		node->segment_severity = (Pxe__SegmentSeverity)found;
 		if (found == ADMIN_SEGMENT_PROBLEM)
-			admin_status_problem(status, "segment",
-				waits ? CODE(node_waits_for_port) : CODE(node_off_segment), "%s",
-				node->segment);
+			admin_status_problem(status, "segment", DIAG_AS(fault));
 		else if (found == ADMIN_SEGMENT_WARNING)
-			admin_status_warn(status, CODE(node_off_segment), "%s", node->segment);
+			admin_status_warn(status, DIAG_AS(fault));
 	}
 }
 
@@ -196,10 +196,10 @@ static void find_in_boots(struct status *status)
 
 		if (node != NULL && subnet != NULL)
 			admin_status_problem(status, "subnet",
-				ABOUT("subnet", subnet->name, CODE(subnet_unreachable)),
-				"machines of subnet %s%s cannot load their %s from %s, and are sent to other "
-				"nodes, where they can. The cause is not known; check the routes, filters and "
-				"MTU between that subnet and the node, also for its service addresses",
+				ABOUT("subnet", subnet->name,
+					CODE_FOR(subnet_unreachable,
+						REMEDY(". The cause is not known; check the routes, filters and MTU between that subnet and the node, also for its service addresses"))),
+				"machines of subnet %s%s cannot load their %s from %s, and are sent to other nodes, where they can",
 				subnet->name, found[i].subnet_count > 1 ? " and of others" : "",
 				file_noun(found[i].stage), node->name);
 	}

@@ -16,6 +16,7 @@
 #include "proto/diag/codes/general.h"
 #include "proto/diag/codes/once.h"
 #include "proto/diag/codes/security.h"
+#include "proto/diag/remedy.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/wording/server_names.h"
 #include "store/migrate/migrate.h"
@@ -270,14 +271,16 @@ void admin_status_warn_of_settings(struct status *status, const Pxe__Settings *s
 	char text[ADMIN_TEXT_BYTES];
 
 	if (admin_is_removed(status->admin)) {
-		admin_status_warn(status, CODE(node_removed), "%s", ADMIN_REMOVED);
+		admin_status_warn(status, CODE_FOR(node_removed, REMEDY(FINDING_REMOVED_REMEDY)),
+			"this node " FINDING_REMOVED);
 	} else if (status->view.left_behind) {
-		admin_status_warn(status, CODE(node_fenced), "%s", ADMIN_LEFT_BEHIND);
+		admin_status_warn(status, CODE_FOR(node_fenced, REMEDY(FINDING_FENCED_REMEDY)),
+			"this node " FINDING_FENCED);
 	} else if (settings == NULL && status->view.healing) {
-		admin_status_warn(status, CODE(node_healing),
-			"this node's database was damaged, and it is waiting for the other nodes to send the state. "
-			"Start those that are down, and run pxectl health there. Only if none of them has the state, "
-			"restore a backup, such as before-damage.pxb in a node's data directory");
+		admin_status_warn(status,
+			CODE_FOR(node_healing,
+				REMEDY(". Start those that are down, and run pxectl health there. Only if none of them has the state, restore a backup, such as before-damage.pxb in a node's data directory")),
+			"this node's database was damaged, and it is waiting for the other nodes to send the state");
 	} else if (settings == NULL) {
 		admin_status_warn(status, CODE(node_without_state),
 			"this node has no state yet: it is waiting for the other nodes to send it");

@@ -1,5 +1,6 @@
 /* What monitoring is told: healthy or not, and each reason. */
 #include "proto/finding/health.h"
+#include "proto/finding/summary.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -156,6 +157,26 @@ static void what_has_no_words_here_is_told_by_the_warnings(void **state)
 	assert_string_equal(s->reasons.item[0].diag.text, "pxe1 reports the cluster as removed");
 }
 
+static void the_summary_has_whole_facts_and_no_remedies(void **state)
+{
+	struct site *s = *state;
+	Pxe__Problem lost = PXE__PROBLEM__INIT, *problems[] = {&lost};
+	char text[SUMMARY_BYTES];
+
+	lost.fact = (char[]){"profile a cannot boot: it lacks 'Vol. 2.iso'"};
+	lost.text = (char[]){"profile a cannot boot: it lacks 'Vol. 2.iso'. Push it"};
+	s->status.health = degraded;
+	s->status.ready = true;
+	s->status.problems = problems;
+	s->status.n_problems = 1;
+	(void)summary_of_cluster(&s->status, text);
+	assert_non_null(
+		strstr(text, "degraded: profile a cannot boot: it lacks 'Vol. 2.iso'. 0 of 3"));
+	s->status.left_behind = true;
+	(void)summary_of_cluster(&s->status, text);
+	assert_non_null(strstr(text, "the cluster continues without it; profile a"));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -165,6 +186,8 @@ int main(void)
 			each_thing_that_degrades_is_a_reason, setup, teardown),
 		cmocka_unit_test_setup_teardown(
 			a_problem_is_a_reason_but_leaves_the_nodes_ready, setup, teardown),
+		cmocka_unit_test_setup_teardown(
+			the_summary_has_whole_facts_and_no_remedies, setup, teardown),
 		cmocka_unit_test_setup_teardown(a_lost_quorum_is_the_first_reason, setup, teardown),
 		cmocka_unit_test_setup_teardown(
 			what_has_no_words_here_is_told_by_the_warnings, setup, teardown),
