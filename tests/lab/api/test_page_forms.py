@@ -265,7 +265,7 @@ def test_files_for_diskless_machines_are_uploaded_and_given_to_a_host(node, user
     archive = shutil.make_archive(tmp_path / "motd", "tar", write_tree(tmp_path / "files", {"etc/motd.tmpl": "I am {{name}}"}))
     user.click("#images")
     user.click("Upload an image")
-    user.fill({"file": archive, "handling": "files"})
+    user.fill({"file": tmp_path / archive, "handling": "files"})
     user.click("Upload")
     user.finished("Add image motd")
     user.sees("host files")
