@@ -89,7 +89,7 @@ ROWS: dict[str, list[str]] = {
     "proto/rule/profile/nbp": lab("boot_trees secure_boot_files raspberry_pi"),
     "proto/rule/profile/root_args": lab("root machine_files"),
     "proto/rule/profile/system_name": lab("names"),
-    "proto/rule/profile/user_data": lab("cloud_init"),
+    "proto/rule/warning/warning_profile": lab("cloud_init"),
     "proto/rule/review/": WARNINGS,
     "proto/rule/validate/": lab("refused errors config site ipv6_operator other_servers"),
     "proto/rule/variable/": lab("variables recipe_values"),

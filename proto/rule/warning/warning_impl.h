@@ -50,13 +50,12 @@ void warning_check_more_args(const struct warning_check *check, const ProtobufCM
 void warning_check_options(const struct warning_check *check, const ProtobufCMessage *object);
 /* warning_profile.c */
 void warning_check_profile(const struct warning_check *check, const Pxe__Profile *profile);
-/* warning_values.c */
-bool warning_is_changed(const struct warning_check *check, const Pxe__Variable *variable);
 /* warning_files.c */
 void warning_check_system_files(const struct warning_check *check, const ProtobufCMessage *object);
+/* warning_vars.c */
 void warning_check_first_boot(const struct warning_check *check, const ProtobufCMessage *object);
 void warning_check_unused(const struct warning_check *check, const Pxe__Profile *profile);
-/* warning_vars.c: the templates of the profile use only variables that some scope sets. */
+/* The templates of the profile use only variables that some scope sets. */
 void warning_check_unset(const struct warning_check *check, const Pxe__Profile *profile);
 
 #endif
