@@ -5,7 +5,6 @@
 #include "proto/base/mem.h"
 #include "proto/diag/codes/installed.h"
 #include "proto/diag/codes/variable.h"
-#include "proto/rule/variable/first_boot_flaw.h"
 #include "proto/rule/variable/variable_use.h"
 #include "proto/rule/warning/warning.h"
 #include "store/model/lookup/lookup_erases.h"

@@ -3,7 +3,7 @@
 #include "node/boot/installed/first_boot_bytes.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
-#include "proto/rule/variable/first_boot_flaw.h"
+#include "proto/rule/variable/first_boot.h"
 #include "proto/template/template_filter.h"
 
 #include <string.h>

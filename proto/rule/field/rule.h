@@ -143,7 +143,7 @@ bool rule_loaders(
 	struct rule *rule, const Pxe__Profile *profile, Pxe__Loader *const *loaders, size_t count);
 /* Whose it is: a site file's name, or empty. */
 bool rule_owner(struct rule *rule, const char *owner);
-/* rule_menu.c; NULL: there is none. */
+/* Also true for a profile without a menu. */
 bool rule_menu(struct rule *rule, const Pxe__Profile *profile);
 
 #endif

@@ -30,8 +30,4 @@ void review_view_fini(struct review *review);
 /* Returns the changed host that reserves the address after the changes, or NULL. */
 const Pxe__Host *review_changed_host_of_ip(const struct review *review, ipaddr ip);
 
-/* review_case.c: names that differ only in letter case. */
-void review_check_case(struct review *review, const struct review_change *change);
-void review_spellings_free(struct review_spellings *spellings);
-
 #endif

@@ -1,4 +1,4 @@
-#include "proto/rule/variable/first_boot_flaw.h"
+#include "proto/rule/variable/first_boot.h"
 
 #include "proto/diag/codes/variable.h"
 #include "proto/rule/variable/shell_syntax.h"

@@ -77,7 +77,8 @@ const char *warning_kind_name(enum warning_kind kind)
 	return kinds[kind].name;
 }
 
-bool warning_kind_is_note(enum warning_kind kind)
+/* Returns true if commands label it as a note instead of a warning. */
+static bool warning_kind_is_note(enum warning_kind kind)
 {
 	return kinds[kind].label == NOTE;
 }

@@ -146,8 +146,6 @@ void warning_add(const struct warning_check *check, enum warning_kind kind, cons
 	size_t index, struct diag_advice advice, const char *format, ...)
 	__attribute__((format(printf, 6, 7)));
 const char *warning_kind_name(enum warning_kind kind);
-/* Returns true if commands label it as a note instead of a warning. */
-bool warning_kind_is_note(enum warning_kind kind);
 /* The caller frees the result with pxe__diagnostic__free_unpacked(). */
 Pxe__Diagnostic *warning_message_new(const struct warning *warning);
 /* {"code", "kind", "field", "index", "text", "remedy"}, and "object" if it is known; a new reference. */

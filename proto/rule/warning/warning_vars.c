@@ -10,7 +10,6 @@
 #include "proto/rule/profile/profile_job.h"
 #include "proto/rule/profile/root_args.h"
 #include "proto/rule/variable/first_boot.h"
-#include "proto/rule/variable/first_boot_flaw.h"
 #include "proto/rule/variable/variable_use.h"
 #include "proto/template/template.h"
 #include "proto/template/template_names.h"

@@ -1,5 +1,5 @@
 /* Values of first_boot that cannot run are recognised, and ordinary scripts are left alone. */
-#include "proto/rule/variable/first_boot_flaw.h"
+#include "proto/rule/variable/first_boot.h"
 
 #include "proto/base/array.h"
 
