@@ -13,7 +13,7 @@
 #include "proto/diag/codes/power.h"
 #include "proto/msg/msg_copy.h"
 #include "proto/wording/event_text.h"
-#include "proto/wording/power_text.h"
+#include "proto/wording/power_report.h"
 
 #include <string.h>
 #include <unistd.h>

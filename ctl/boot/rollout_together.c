@@ -12,7 +12,6 @@
 #include "proto/base/text.h"
 #include "proto/wording/once_text.h"
 #include "proto/wording/power_report.h"
-#include "proto/wording/power_text.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 #include "ctl/object/edit_template.h"
 
 #include "ctl/cli/text_file.h"
-#include "proto/patch/patch_template.h"
+#include "proto/patch/patch.h"
 #include "proto/template/template.h"
 #include "proto/value/edit_message.h"
 

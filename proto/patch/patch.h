@@ -44,4 +44,8 @@ bool patch_field(const struct patch *patch, ProtobufCMessage *message, const str
 bool patch_values(const struct patch_io *io, ProtobufCMessage *message, const struct field *field,
 	const char *word, const char *const *texts, size_t count);
 
+/* Returns NULL if the template is well-formed and all of its names exist. Otherwise it returns the
+ * error, which begins with `source`, on the heap. */
+char *patch_template_error(const char *source, const char *text);
+
 #endif

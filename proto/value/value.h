@@ -75,4 +75,7 @@ bool value_is_none(const struct value_in *in, const char *text);
 void value_read_plain(
 	struct value_in *in, const struct field *field, const struct yaml_node *value);
 
+/* "text:..", "hex:..", 0xaabb and aa:bb:cc are what they say; all else is text. 0 or -EINVAL. */
+int identity_parse(const char *text, uint8_t *ret, size_t capacity, size_t *ret_bytes);
+
 #endif

@@ -4,7 +4,7 @@
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/rule/field/rule.h"
-#include "proto/value/identity.h"
+#include "proto/value/value.h"
 #include "proto/wire/dhcp/dhcp4_value.h"
 
 #include <inttypes.h>

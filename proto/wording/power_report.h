@@ -7,4 +7,12 @@
 /* The report borrows from both arguments. */
 Pxe__PowerReport power_report_of(char *host, const Pxe__PowerResult *result);
 
+/* How RolloutHost.power_text begins if a successful command had no confirmed effect. Rollouts store these
+ * texts. */
+#define POWER_TEXT_ALREADY_ON "is already on"
+#define POWER_TEXT_WOKEN      "Wake-on-LAN sent"
+#define POWER_TEXT_NOT_NEEDED "not sent: no longer needed"
+
+#define POWER_TEXT_LOST "the node did not report the result; see: pxectl host power status"
+
 #endif

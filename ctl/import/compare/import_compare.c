@@ -15,7 +15,7 @@
 #include "proto/msg/msg_address.h"
 #include "proto/msg/msg_host.h"
 #include "proto/msg/msg_ip.h"
-#include "proto/value/identity.h"
+#include "proto/value/value.h"
 
 #include <ctype.h>
 #include <string.h>

@@ -2,7 +2,7 @@
 
 #include "proto/base/mem.h"
 #include "proto/wording/event_text.h"
-#include "proto/wording/power_text.h"
+#include "proto/wording/power_report.h"
 #include "store/model/lookup/lookup_rollout.h"
 
 #include <assert.h>

@@ -15,7 +15,7 @@
 #include "proto/diag/codes/object.h"
 #include "proto/diag/codes/power.h"
 #include "proto/wording/event_text.h"
-#include "proto/wording/power_text.h"
+#include "proto/wording/power_report.h"
 #include "store/model/lookup/lookup_binding.h"
 #include "store/model/lookup/lookup_bmc.h"
 #include "store/model/lookup/lookup_interface.h"
