@@ -4,7 +4,6 @@
 #include "proto/base/clock.h"
 #include "proto/base/strbuf.h"
 #include "proto/host/firewall_loop.h"
-#include "proto/host/firewall_rewrite.h"
 #include "proto/host/process.h"
 #include "proto/wire/dhcp/dhcp4.h"
 

@@ -2,7 +2,7 @@
 #ifndef PROTO_HOST_TCP_ENDS_H
 #define PROTO_HOST_TCP_ENDS_H
 
-#include "proto/wire/packet/tcp_ack.h"
+#include "proto/wire/packet/tcp_segment.h"
 
 #include <stdbool.h>
 

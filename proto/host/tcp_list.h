@@ -5,7 +5,7 @@
 #ifndef PROTO_HOST_TCP_LIST_H
 #define PROTO_HOST_TCP_LIST_H
 
-#include "proto/wire/packet/tcp_ack.h"
+#include "proto/wire/packet/tcp_segment.h"
 
 #include <pthread.h>
 #include <stdbool.h>

@@ -1,6 +1,6 @@
 /* node/failover/reach/reach_firewall.h: does the host's firewall admit the requests of machines?
  *
- * It repeats the probes of proto/host/firewall_loop.h. firewall_rewrite.h corrects the addresses that their
+ * It repeats the probes of proto/host/firewall_loop.h, whose table corrects the addresses that their
  * path forces.
  *
  * Edge. A probe that cannot be sent, as without CAP_NET_RAW, counts as admitted.
@@ -9,7 +9,7 @@
 #define NODE_FAILOVER_REACH_REACH_FIREWALL_H
 
 #include "node/failover/reach/reach_plan.h"
-#include "proto/host/firewall_rewrite.h"
+#include "proto/host/firewall_loop.h"
 
 /* In a row, because a firewall that is being reloaded drops packets briefly. */
 #define REACH_MISSED_CLOSED 3u
@@ -27,7 +27,7 @@ void reach_firewall_fini(struct reach_firewall *firewall);
 /* Counts the probes of the last call that did not come back, and sends new ones. */
 void reach_firewall_probe(
 	struct reach_firewall *firewall, const struct reach_plan *plan, int interface_index);
-/* Do these probes make the table of firewall_rewrite.h? Several tests share it, so none removes it. */
+/* Do these probes make the table of firewall_loop.h? Several tests share it, so none removes it. */
 bool reach_firewall_needs_table(const struct reach_plan *plan);
 /* Has a probe not come back yet? Then the next call should follow soon. */
 bool reach_firewall_is_waiting(const struct reach_firewall *firewall);

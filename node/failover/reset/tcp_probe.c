@@ -1,7 +1,6 @@
 #include "node/failover/reset/tcp_probe.h"
 
 #include "proto/base/net.h"
-#include "proto/wire/packet/tcp_ack.h"
 
 #include <errno.h>
 #include <linux/filter.h>

@@ -13,7 +13,7 @@
 #define NODE_FAILOVER_SERVICE_IP_ADDRESS_TICKLE_H
 
 #include "proto/base/ip.h"
-#include "proto/wire/packet/tcp_ack.h"
+#include "proto/wire/packet/tcp_segment.h"
 #include "store/replica/replica.h"
 #include <stddef.h>
 #include <stdint.h>

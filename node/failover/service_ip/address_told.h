@@ -9,7 +9,7 @@
 #define NODE_FAILOVER_SERVICE_IP_ADDRESS_TOLD_H
 
 #include "proto/msg/peer.pb-c.h"
-#include "proto/wire/packet/tcp_ack.h"
+#include "proto/wire/packet/tcp_segment.h"
 #include "store/model/model.h"
 #include <stddef.h>
 #include <stdint.h>

@@ -3,7 +3,7 @@
 #ifndef NODE_FAILOVER_TAKEOVER_TAKEOVER_STALE_H
 #define NODE_FAILOVER_TAKEOVER_TAKEOVER_STALE_H
 
-#include "proto/wire/packet/tcp_ack.h"
+#include "proto/wire/packet/tcp_segment.h"
 
 /* All zero at first; the sockets are opened when they are needed. */
 struct takeover_stale {

@@ -16,7 +16,7 @@
 #include "node/events/events.h"
 #include "node/files/request/request_route.h"
 #include "proto/base/ip.h"
-#include "proto/wire/packet/tcp_ack.h"
+#include "proto/wire/packet/tcp_segment.h"
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>

@@ -15,7 +15,7 @@
 
 #include "node/files/content/content.h"
 #include "proto/base/ip.h"
-#include "proto/wire/packet/tcp_ack.h"
+#include "proto/wire/packet/tcp_segment.h"
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>

@@ -11,7 +11,7 @@
 #ifndef NODE_LINK_CONFINE_CONFINE_H
 #define NODE_LINK_CONFINE_CONFINE_H
 
-#include "proto/wire/packet/tcp_ack.h"
+#include "proto/wire/packet/tcp_segment.h"
 #include "proto/wording/confine_text.h"
 #include "store/model/model.h"
 #include <stdbool.h>

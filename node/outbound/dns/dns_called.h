@@ -7,7 +7,7 @@
 #define NODE_OUTBOUND_DNS_DNS_CALLED_H
 
 #include "node/outbound/dns/dns_plan.h"
-#include "proto/wire/service/dns_label.h"
+#include "proto/wire/service/dns.h"
 #include "store/model/model.h"
 
 #define DNS_TTL_MIN_S 60

@@ -10,7 +10,6 @@
 #define NODE_TRACKING_SYSLOG_SYSLOG_TCP_H
 
 #include "node/link/confine/confine.h"
-#include "proto/wire/packet/tcp_ack.h"
 #include <uv.h>
 
 /* At either limit, a new connection replaces the one that has been idle longest. */

@@ -6,7 +6,7 @@
 #include "proto/rule/profile/erases.h"
 #include "proto/rule/variable/private_key.h"
 #include "proto/wire/dhcp/dhcp4_names.h"
-#include "proto/wire/service/dns_label.h"
+#include "proto/wire/service/dns.h"
 #include "store/model/state/disarm_index.h"
 #include "store/model/state/group_members.h"
 #include "store/model/state/internal.h"

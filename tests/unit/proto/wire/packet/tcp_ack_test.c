@@ -1,5 +1,5 @@
 /* The bare ACK that makes a client say where its connection is. */
-#include "proto/wire/packet/tcp_ack.h"
+#include "proto/wire/packet/tcp_segment.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
