@@ -7,7 +7,6 @@
 #include "proto/base/strbuf.h"
 #include "proto/cred/node_conf.h"
 #include "store/migrate/migrate.h"
-#include "store/replica/replica_date.h"
 
 #include <dirent.h>
 #include <errno.h>

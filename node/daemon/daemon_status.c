@@ -4,7 +4,6 @@
 #include "node/files/admission/admission.h"
 #include "proto/base/version.h"
 #include "proto/msg/msg_ip.h"
-#include "store/replica/replica_self.h"
 
 #include <stdio.h>
 

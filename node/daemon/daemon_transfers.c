@@ -3,7 +3,6 @@
 #include "node/daemon/daemon_heard.h"
 #include "node/files/tftp/tftp_peers.h" /* for its limits */
 #include "proto/base/mem.h"
-#include "store/replica/replica_idle.h"
 #include "store/transport/timer_grid.h"
 
 #include <assert.h>

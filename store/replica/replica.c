@@ -1,5 +1,4 @@
 /* store/replica/replica.c: opening and closing a replica. */
-#include "store/replica/replica_idle.h"
 #include "store/replica/replica_impl.h"
 
 #include <assert.h>

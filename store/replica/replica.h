@@ -370,6 +370,21 @@ void replica_send_transfers(struct replica *replica, uint64_t to, const Pxe__Tra
 /* The last word of a process that cannot go on: all members hear why, cut to REPLICA_ENDED_BYTES, and
  * take over at once. Reads nothing from the disk. */
 void replica_tell_end(struct replica *replica, const char *why);
+
+/* For a host that has proof that a second server runs as this node, with the same address. The
+ * arguments are the three fields of PeerStatus about copies, and all zero if there is no copy. A
+ * fenced copy sends nothing to its peers, proposes nothing and answers no client. */
+void replica_set_copies(
+	struct replica *replica, uint64_t serving_mac, uint64_t fenced_mac, bool is_fenced);
+
+/* The best date that this node knows, for what it sends to other systems: the cluster's real time,
+ * which follows most clocks. This node's own clock if the node has not learned the time since it started. */
+uint64_t replica_date_ms(const struct replica *replica);
+
+/* Returns this node's member record, or NULL. Until a damaged node has a state again, the record comes
+ * from its rescue file, and has only the id, name, role, peer address and key. */
+const Pxe__Member *replica_self(const struct replica *replica);
+
 /* Leader: hand over before an orderly stop. Returns false if no other voter can lead. */
 bool replica_step_down(struct replica *replica);
 /* Proposals that still wait are told REPLICA_UNKNOWN. The uv handles are closed when the loop has
@@ -380,5 +395,13 @@ void replica_close(struct replica *replica);
 void replica_tick(struct replica *replica); /* every 10 ms */
 void replica_turn_end(
 	struct replica *replica); /* after each turn in which anything above was called */
+
+/* ---- replica_idle.c */
+#define REPLICA_IDLE_TICK_MS 100
+
+/* Any iteration of the event loop can change the result. */
+bool replica_is_idle(const struct replica *replica);
+/* While the replica is idle, one call every REPLICA_IDLE_TICK_MS replaces those of replica_tick(). */
+void replica_idle_tick(struct replica *replica);
 
 #endif

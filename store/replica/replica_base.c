@@ -2,7 +2,6 @@
  * others are, sending to them.
  */
 #include "store/replica/replica_impl.h"
-#include "store/replica/replica_self.h"
 
 #include <assert.h>
 #include <stdarg.h>

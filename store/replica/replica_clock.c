@@ -28,7 +28,6 @@
  */
 #include "store/replica/replica_impl.h"
 
-#include "store/replica/replica_date.h"
 #include <assert.h>
 
 #define CLOCK_DRIFT_PART 1000   /* the error grows by one part in so many */

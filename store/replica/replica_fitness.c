@@ -3,7 +3,6 @@
 #include "store/replica/replica_impl.h"
 
 #include "proto/base/hash.h"
-#include "store/replica/replica_self.h"
 
 #define FITNESS_ISOLATED_MS                                                                        \
 	200 /* without a quorum that this process had; its loss took some time */

@@ -1,4 +1,10 @@
-#include "store/replica/replica_idle.h"
+/* store/replica/replica_idle.c: when a replica can do with fewer ticks.
+ *
+ * An idle replica ticks only to send its statuses and heartbeats, which then leave together. Work, a
+ * download on any node, or a late message ends that state. It does so before any timeout is near, so
+ * failures are detected as early as with all ticks.
+ */
+#include "store/replica/replica.h"
 
 #include "store/replica/replica_impl.h"
 

@@ -42,7 +42,6 @@
  *   replica_stream.c       leader: a state, in chunks, to another node
  *   replica_install.c      follower: such a state
  *   replica_convert.c      a state that is older than the previous release
- *   replica_receive.c      peers' messages -> core
  *   replica_duty.c         leader: carries out its duties
  *   replica_links.c        members that are not heard, lose packets or lag
  *   replica_fitness.c      the conditions of all nodes, and whether this one yields
@@ -715,9 +714,6 @@ enum raft_status replica_raft_append(struct replica *r, const struct raft_conf *
 /* As leader, at most once a second; 0: nobody can. */
 void replica_raft_hand_over(struct replica *r, uint64_t to);
 
-/* replica_receive.c */
-void replica_receive(struct replica *r, uint64_t from, const Pxe__RaftMessage *in);
-
 /* replica_disk.c */
 void replica_disk_log(struct replica *r, uint64_t index, uint64_t term, uint32_t type,
 	uint8_t *payload, size_t payload_bytes);
@@ -897,7 +893,6 @@ void replica_former_boot(struct replica *r);
 void replica_former_connect(struct replica *r);
 void replica_former_tick(struct replica *r);
 void replica_former_fini(struct replica *r);
-void replica_former_on_epoch(struct replica *r, uint64_t epoch); /* another one was heard */
 /* A member may have been left behind, and we with it. */
 void replica_former_on_status(
 	struct replica *r, const struct replica_member *member, const Pxe__PeerStatus *status);

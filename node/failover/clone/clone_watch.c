@@ -13,7 +13,6 @@
 #include "proto/host/address_netlink.h"
 #include "proto/host/nft.h"
 #include "proto/msg/msg_ip.h"
-#include "store/replica/replica_clone.h"
 #include "store/transport/timer_grid.h"
 
 #include <limits.h>

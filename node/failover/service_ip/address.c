@@ -4,7 +4,6 @@
 #include "node/failover/service_ip/hold_input.h"
 #include "proto/base/mem.h"
 #include "store/model/state/record.h"
-#include "store/replica/replica_idle.h"
 #include "store/transport/timer_grid.h"
 
 #include <assert.h>

@@ -7,7 +7,6 @@
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "store/model/lookup/lookup_ip6.h"
-#include "store/replica/replica_idle.h"
 #include "store/transport/timer_grid.h"
 #include <assert.h>
 #include <inttypes.h>

@@ -17,7 +17,6 @@
 #include "store/model/lookup/lookup_binding.h"
 #include "store/model/state/real_time.h"
 #include "store/model/state/record.h"
-#include "store/replica/replica_date.h"
 
 #include <assert.h>
 #include <errno.h>

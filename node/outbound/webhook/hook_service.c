@@ -8,7 +8,6 @@
 #include "proto/download/download_reply.h"
 #include "store/model/state/real_time.h"
 #include "store/model/state/secret_map.h"
-#include "store/replica/replica_date.h"
 #include "store/transport/timer_grid.h"
 
 #include <errno.h>

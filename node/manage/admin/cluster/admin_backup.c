@@ -14,7 +14,6 @@
 #include "store/migrate/migrate.h"
 #include "store/model/state/real_time.h"
 #include "store/model/state/record.h"
-#include "store/replica/replica_date.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

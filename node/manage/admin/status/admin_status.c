@@ -18,7 +18,6 @@
 #include "store/model/state/levels.h"
 #include "store/model/state/real_time.h"
 #include "store/replica/replica_convert.h"
-#include "store/replica/replica_self.h"
 
 #include <stdio.h>
 #include <stdlib.h>

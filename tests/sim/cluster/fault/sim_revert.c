@@ -4,7 +4,6 @@
  * Only who runs and knows better can tell it, so until it has been told, and has that on its disk,
  * the others stay as they are. From then on anything may happen.
  */
-#include "store/replica/replica_clone.h"
 #include "store/replica/replica_impl.h"
 #include "tests/sim/cluster/fault/sim_fault.h"
 #include "tests/sim/cluster/mode/sim_mode.h"

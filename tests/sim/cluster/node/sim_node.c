@@ -17,7 +17,6 @@
 
 #include "node/tracking/machines/machines.h"
 #include "proto/msg/msg_ip.h"
-#include "store/replica/replica_idle.h"
 
 #include <assert.h>
 #include <errno.h>

@@ -1,5 +1,4 @@
 /* A follower may skip ticks only while none of them could do anything. */
-#include "store/replica/replica_idle.h"
 #include "store/replica/replica_impl.h"
 
 #include <setjmp.h>

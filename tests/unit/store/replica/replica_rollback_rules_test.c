@@ -2,7 +2,6 @@
  * clones. The functions that it calls are replaced by stubs, so the test sets every time exactly.
  * replica_rollback_test.c has the same subject in a real cluster. */
 #include "store/replica/replica_impl.h"
-#include "store/replica/replica_self.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
