@@ -95,4 +95,44 @@ bool duty_put(struct duty_commands *commands, const struct duty_command *command
 /* *ret_command borrows from *command. */
 void duty_pack(struct duty_command *command, Pxe__Command *ret_command);
 
+/* ---- duty_agree.c */
+#define DUTY_AGREE_MS 200 /* between commands that conclude nothing */
+
+/* agree_ms: when such a command was last proposed, by the host clock; 0: never. */
+void duty_agree(const struct duty_view *view, uint64_t agree_ms, struct duty_commands *commands);
+/* Returns true while servers may be about to merge the leases that they extended during an outage. Those
+ * leases look expired until then. */
+bool duty_agree_awaits_merges(const struct duty_view *view);
+
+/* ---- duty_reserve.c */
+/* Looks at one member, at each at most five times a second, and returns its id; 0: nobody's turn. To be asked
+ * again once all that came out is applied: the model does not show before what was given. */
+uint64_t duty_reserve_give(const struct duty_view *view, struct duty_commands *commands);
+/* settle_ms: when the last one was proposed, host clock; 0: never. */
+void duty_reserve_settle(
+	const struct duty_view *view, uint64_t settle_ms, struct duty_commands *commands);
+
+/* ---- duty_rollout.c */
+/* Gives one step at most, because a step may write a whole batch. The rollouts take turns: *turn is the
+ * number of the one that had the last step, and is updated. So is *cursor, with which the leader looks
+ * for active hosts that can no longer get their installation. */
+void duty_rollout_step(const struct duty_view *view, uint64_t *turn, size_t *cursor,
+	struct duty_commands *commands);
+
+/* ---- duty_room.c */
+struct duty_room {
+	unsigned voters, roomy; /* of whose disks so many have room, as far as is known */
+	bool refuses;           /* what adds */
+	uint64_t heir;          /* the most caught up of the others with room; 0: there is none */
+};
+
+/* refused: until now. */
+void duty_room(const struct duty_view *view, bool refused, struct duty_room *ret_room);
+/* Does the command make the state larger? */
+bool duty_room_adds(const struct model *model, const Pxe__Command *command);
+
+/* ---- duty_tidy.c */
+void duty_tidy_sweep(const struct duty_view *view, struct duty_commands *commands);
+void duty_tidy_publish(const struct duty_view *view, struct duty_commands *commands);
+
 #endif

@@ -1,4 +1,10 @@
-#include "store/leader/duty_agree.h"
+/* store/leader/duty_agree.c: the leader's part of the rule R11 (store/model/state/agreement.h). Pure.
+ *
+ * It commits which servers are present, proposes the ends of retained leases that the pools need, and
+ * concludes them when the present servers have confirmed a later stamp. A server is absent while it is
+ * silent, or if it does not confirm an end in time.
+ */
+#include "store/leader/duty.h"
 
 #include "proto/rule/field/defaults.h"
 #include "store/model/lookup/lookup_agreement.h"

@@ -1,5 +1,16 @@
-/* store/leader/duty_reserve.c: giving reserves, and settling. Pure. */
-#include "store/leader/duty_reserve.h"
+/* store/leader/duty_reserve.c: what the nodes need for times without the quorum. Pure.
+ *
+ *  - [R1] ReserveGive: a member that holds less than three quarters of its share of a subnet's free
+ *    addresses is given the rest of it. Only one that is there to take it.
+ *  - Settle: what waits until every member knows it (a hold [R5], a lease given up early) is let go
+ *    once all full members have told that they do. Each tells in its statuses up to which stamp it
+ *    knows everything durably and has nothing in its journal that was decided on less; it never
+ *    takes that back, so a report stays true whatever becomes of the member. One that was
+ *    removed by force is waited for by the clock instead [R7]. A cluster at rest has no newer
+ *    stamp that anybody could know: then a Settle that settles nothing makes one.
+ */
+/* giving reserves, and settling. Pure. */
+#include "store/leader/duty.h"
 
 #include "store/model/state/levels.h"
 #include <assert.h>

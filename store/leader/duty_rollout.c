@@ -1,4 +1,5 @@
-#include "store/leader/duty_rollout.h"
+/* store/leader/duty_rollout.c: the leader advances the rollouts. Pure. */
+#include "store/leader/duty.h"
 
 #include "store/model/rollout/rollout_ready.h"
 

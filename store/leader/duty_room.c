@@ -1,5 +1,14 @@
-/* store/leader/duty_room.c: who has room, and what needs it. Pure. */
-#include "store/leader/duty_room.h"
+/* store/leader/duty_room.c: before a disk is full. Pure.
+ *
+ * A node whose disk is nearly full says so in its status. A leader in that state hands over to a
+ * voter with room. Once fewer than a majority have room, the leader refuses what adds to the state:
+ * each entry would have to go to one of the disks that are nearly full, and a node whose disk is
+ * full ends. What takes away and what renews a lease in place is still taken; so an operator can
+ * make room by removing things, and nobody who has an address loses it. With room on a majority the
+ * leader goes on by itself.
+ */
+/* who has room, and what needs it. Pure. */
+#include "store/leader/duty.h"
 
 #include "proto/msg/msg_ip.h"
 #include <assert.h>

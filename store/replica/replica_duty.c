@@ -3,11 +3,7 @@
  */
 #include "store/replica/replica_impl.h"
 
-#include "store/leader/duty_agree.h"
 #include "store/leader/duty_conf.h"
-#include "store/leader/duty_reserve.h"
-#include "store/leader/duty_rollout.h"
-#include "store/leader/duty_tidy.h"
 
 _Static_assert(DUTY_COMMANDS_MAX >= REPLICA_PENDING_MAX, "what is left out would be refused");
 

@@ -1,10 +1,9 @@
 /* store/replica/replica_room.c: what is said and done when disks are nearly full
- * (store/leader/duty_room.h).
+ * (store/leader/duty_room.c).
  */
 #include "store/replica/replica_impl.h"
 
 #include "proto/diag/codes/cluster.h"
-#include "store/leader/duty_room.h"
 
 bool replica_room_is_refused(const struct replica *r)
 {

@@ -1,5 +1,4 @@
 /* Ended leases, as the leader's duty and the model handle them together [R11]. The pool has ten addresses. */
-#include "store/leader/duty_agree.h"
 #include "store/model/lookup/lookup_ended.h"
 #include "store/model/lookup/lookup_wait.h"
 #include "store/model/update/mutate.h"

@@ -1,5 +1,4 @@
 /* What a leader gives the nodes for times without the quorum, and what it takes for settled. */
-#include "store/leader/duty_reserve.h"
 #include "tests/unit/store/leader/sight.h"
 
 static uint64_t give(struct sight *sight)

@@ -1,8 +1,6 @@
 /* The smaller duties: room on disks, the level, what can go. */
 #include "store/leader/duty_conf.h"
 #include "store/leader/duty_level.h"
-#include "store/leader/duty_room.h"
-#include "store/leader/duty_tidy.h"
 #include "tests/unit/store/leader/sight.h"
 
 #define DAY_MS (UINT64_C(24) * 3600 * 1000)
