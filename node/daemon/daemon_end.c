@@ -5,7 +5,6 @@
 #include "node/daemon/daemon_impl.h"
 #include "node/log/log.h"
 #include "proto/host/last_words.h"
-#include "store/transport/transport_flush.h"
 
 #include <pthread.h>
 #include <signal.h>

@@ -1,4 +1,4 @@
-/* proto/msg/msg_copy.h: a deep copy of a message. Pure. */
+/* proto/msg/msg_copy.h: messages on the heap: deep copies, and copies as the values of fields. Pure. */
 #ifndef PROTO_MSG_MSG_COPY_H
 #define PROTO_MSG_MSG_COPY_H
 
@@ -13,5 +13,11 @@ ProtobufCBinaryData msg_pack(const ProtobufCMessage *message);
 
 /* Do two messages of one type have the same encoding? */
 bool msg_equal(const ProtobufCMessage *a, const ProtobufCMessage *b);
+
+/* A heap copy, as the value of a bytes field. */
+ProtobufCBinaryData message_data(const void *data, size_t data_bytes);
+/* Replace a field of a heap message with a copy of the value. */
+void message_set_string(char **field, const char *text);
+void message_set_data(ProtobufCBinaryData *field, const void *data, size_t data_bytes);
 
 #endif

@@ -49,15 +49,6 @@ bool blob_name_parse(const char *digits, uint8_t ret_sha256[32]);
 DIR *blob_open_directory(const struct blob_store *store, const char *name);
 /* Sync a directory below the store ("." for itself). */
 int blob_sync_directory(const struct blob_store *store, const char *name);
-/* syncfs(). Fails if any write to the file system has failed since the writer was opened: Linux
- * reports an error once for each open file, so a descriptor that threads share would hide it. */
-int blob_writer_sync_file_system(const struct blob_writer *writer);
-/* The two halves of a commit, without any sync. Hash and size are right: 0, or -EBADMSG (what was
- * written is gone). */
-int blob_writer_prove(struct blob_writer *writer);
-/* Give the blob its name; *ret_made: the folder that holds it is new. Until that is synced,
- * blob_writer_abort(writer, false) takes the blob away again. */
-int blob_writer_name(struct blob_writer *writer, bool *ret_made);
 /* Read fd from its start to the end into hash and sums; *ret_bytes is what was read. */
 int blob_hash_file(int fd, struct sha256 *hash, struct blob_sums *sums, uint64_t *ret_bytes);
 

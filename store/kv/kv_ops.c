@@ -1,5 +1,6 @@
-#include "store/kv/kv_ops.h"
+/* store/kv/kv_ops.c: the queue of writes. Pure but for the heap block it owns. */
 #include "proto/base/mem.h"
+#include "store/kv/kv_internal.h"
 #include <assert.h>
 #include <errno.h>
 #include <stdlib.h>

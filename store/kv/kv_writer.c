@@ -242,7 +242,7 @@ static int write_op(struct write *w, const struct kv_op *op)
 	case KV_OP_FORMAT: return write_format(w, op->type);
 	case KV_OP_RESCUE: kv_rescue_take(w->kv, op); return 0;
 	}
-	abort(); /* a kind of write that kv_ops.h does not name */
+	abort(); /* a kind of write that enum kv_op_kind does not name */
 }
 
 int kv_writer_commit(struct kv *kv, const struct kv_ops *work)

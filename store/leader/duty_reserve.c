@@ -9,7 +9,6 @@
  *    removed by force is waited for by the clock instead [R7]. A cluster at rest has no newer
  *    stamp that anybody could know: then a Settle that settles nothing makes one.
  */
-/* giving reserves, and settling. Pure. */
 #include "store/leader/duty.h"
 
 #include "store/model/state/levels.h"

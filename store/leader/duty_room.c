@@ -7,7 +7,6 @@
  * make room by removing things, and nobody who has an address loses it. With room on a majority the
  * leader goes on by itself.
  */
-/* who has room, and what needs it. Pure. */
 #include "store/leader/duty.h"
 
 #include "proto/msg/msg_ip.h"

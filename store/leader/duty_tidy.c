@@ -1,6 +1,5 @@
 /* store/leader/duty_tidy.c: what has run out is swept away, and an image that only dead nodes hold up
  * is published. If no running node has its current version, machines get its fallback. Pure. */
-/* sweeping, and publishing for the dead. Pure. */
 #include "store/leader/duty.h"
 
 #include "store/model/lookup/lookup_copies.h"

@@ -29,7 +29,7 @@ void raft_follow_acknowledge(struct raft *raft, uint64_t to, uint64_t stamp_ms)
 }
 
 /* Take `from` as the leader of `term`, which is not below ours. False: no correct peer says so. */
-bool raft_follow_adopt(struct raft *raft, uint64_t from, uint64_t term)
+static bool raft_follow_adopt(struct raft *raft, uint64_t from, uint64_t term)
 {
 	assert(term >= raft->term);
 	if (term == raft->term &&

@@ -68,7 +68,6 @@ void raft_elect_on_vote_reply(struct raft *raft, const struct raft_message *mess
 void raft_elect_on_timeout_now(struct raft *raft, const struct raft_message *message);
 
 /* raft_replicate.c */
-struct raft_peer *raft_replicate_peer(struct raft *raft, uint64_t id);
 void raft_replicate_sync_peers(struct raft *raft);
 void raft_replicate_heartbeat(struct raft *raft, struct raft_peer *peer);
 void raft_replicate_more(struct raft *raft, struct raft_peer *peer);
@@ -82,7 +81,6 @@ void raft_lead_begin(struct raft *raft);
 void raft_lead_tick(struct raft *raft);
 
 /* raft_follow.c */
-bool raft_follow_adopt(struct raft *raft, uint64_t from, uint64_t term);
 void raft_follow_on_append(
 	struct raft *raft, const struct raft_message *message, const struct raft_entry *entry);
 void raft_follow_acknowledge(struct raft *raft, uint64_t to, uint64_t stamp_ms);

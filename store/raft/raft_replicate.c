@@ -14,7 +14,7 @@
 
 #include <string.h>
 
-struct raft_peer *raft_replicate_peer(struct raft *raft, uint64_t id)
+static struct raft_peer *raft_replicate_peer(struct raft *raft, uint64_t id)
 {
 	for (unsigned i = 0; i < raft->peer_count; i++)
 		if (raft->peer[i].id == id)

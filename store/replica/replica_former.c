@@ -146,7 +146,7 @@ void replica_former_boot(struct replica *r)
 	r->status.left_epoch = r->former.left_epoch;
 }
 
-/* Another one was heard. */
+/* Another epoch was heard. */
 static void replica_former_on_epoch(struct replica *r, uint64_t epoch)
 {
 	if (epoch <= replica_epoch(r) || epoch <= r->former.left_epoch)

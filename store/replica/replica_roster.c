@@ -8,8 +8,6 @@
  */
 #include "store/replica/replica_impl.h"
 
-#include "store/model/update/message.h"
-
 #define ROSTER_MS 1000
 
 void replica_roster_fini(struct replica *r)

@@ -359,3 +359,62 @@ void transport_set_epoch(struct transport *t, uint64_t epoch)
 {
 	t->config.epoch = epoch;
 }
+
+/* ---- The last messages of a process */
+
+#define POLL_MS 5
+
+static bool is_connected(const struct transport_peer *peer)
+{
+	struct tcp_counts counts;
+
+	return peer != NULL && peer->fd >= 0 && tcp_counts_get(peer->fd, &counts);
+}
+
+/* libzmq has no flush, but it closes the connection of a lingering socket only after it has written the
+ * socket's queue. */
+void transport_flush(struct transport *t, unsigned limit_ms)
+{
+	unsigned waited_ms = 0;
+
+	for (unsigned i = 0; i < TRANSPORT_PEERS_MAX; i++) {
+		if (!is_connected(t->peer[i]))
+			continue;
+		(void)transport_set_int(t->peer[i]->dealer, ZMQ_LINGER, (int)limit_ms);
+		zmq_close(t->peer[i]->dealer);
+	}
+	for (unsigned i = 0; i < TRANSPORT_PEERS_MAX; i++)
+		for (; waited_ms < limit_ms && is_connected(t->peer[i]); waited_ms += POLL_MS)
+			uv_sleep(POLL_MS);
+}
+
+/* ---- What the kernel knows about the connection to a peer.
+ *
+ * TCP hides lost packets from the messages that it carries, and a late message may as well come from
+ * a busy host. Retransmissions are the network's fault alone.
+ */
+
+static void sample(struct transport_peer *peer)
+{
+	struct tcp_counts now;
+
+	peer->link.is_connected = peer->fd >= 0 && tcp_counts_get(peer->fd, &now);
+	/* libzmq may have closed the descriptor a moment ago. Another connection that has got its
+	 * number since then has smaller counters. */
+	if (!peer->link.is_connected || now.sent < peer->seen.sent ||
+		now.retransmitted < peer->seen.retransmitted)
+		return;
+	peer->link.sent += now.sent - peer->seen.sent;
+	peer->link.retransmitted += now.retransmitted - peer->seen.retransmitted;
+	peer->seen = now;
+}
+
+struct transport_link transport_get_link(struct transport *t, uint64_t id)
+{
+	struct transport_peer **slot = find_slot(t, id);
+
+	if (slot == NULL)
+		return (struct transport_link){.is_connected = false};
+	sample(*slot);
+	return (*slot)->link;
+}

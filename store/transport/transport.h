@@ -17,6 +17,8 @@
 
 #define TRANSPORT_PEERS_MAX 30 /* members, and as many that a recovery took for lost */
 #define TRANSPORT_PROTOCOL  1
+/* The length of the queue to each peer. Further messages are dropped; Raft repeats its own. */
+#define TRANSPORT_SEND_MESSAGES 256
 
 struct transport;
 
@@ -79,6 +81,11 @@ void transport_introduce(struct transport *t, uint64_t to, Pxe__Envelope *envelo
 /* All zero for an unknown peer. Segments are counted up to the last call for each connection. */
 struct transport_link transport_get_link(struct transport *t, uint64_t id);
 void transport_get_stats(const struct transport *t, struct transport_stats *ret_stats);
+
+/* For a process that is about to exit. Blocks until the kernel has the queued messages of all connected
+ * peers, but at most for limit_ms. It closes the connections, so neither the transport nor its loop may run afterwards. */
+void transport_flush(struct transport *t, unsigned limit_ms);
+
 /* May be called from on_message; no callback comes after it. Its sockets are closed when the loop
  * has run once more. */
 void transport_close(struct transport *t);

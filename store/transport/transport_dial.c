@@ -8,7 +8,6 @@
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "store/transport/transport_internal.h"
-#include "store/transport/transport_limit.h"
 #include <assert.h>
 #include <errno.h>
 #include <inttypes.h>

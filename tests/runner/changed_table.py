@@ -115,7 +115,7 @@ ROWS: dict[str, list[str]] = {
     "store/model/state_level": ["golden/", *SIM, *UPGRADE],
     "store/model/apply/state_level": ["golden/", *SIM, *UPGRADE, *lab("conversion_records scripts:-unfinished-")],
     "store/model/{apply/apply_image,update/image_keep,lookup/lookup_copies}": ["golden/", *lab("image push")],
-    "store/model/apply/apply_{member,keys,api_key}": ["golden/", *SIM, *lab("nodes keys")],
+    "store/model/apply/{apply_member,apply_api_key,put_cluster}": ["golden/", *SIM, *lab("nodes keys")],
     "store/model/{update/apply_vault,update/check_secret,lookup/lookup_secret,state/secret_map}": ["golden/", *SIM, *SECRETS],
     "store/model/apply/lock_guard": ["golden/", *SIM, *lab("locks erasing_profiles disarm identity")],
     "store/model/host/": ["golden/", *SIM, *lab("identity commands site reservations")],

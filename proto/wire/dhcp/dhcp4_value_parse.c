@@ -54,7 +54,15 @@ bool dhcp4_value_is_mask(uint32_t address)
 	return (zeros & (zeros + 1)) == 0;
 }
 
-int dhcp4_value_next(struct dhcp4_value_items *items, char ret_item[DHCP4_VALUE_ITEM_BYTES])
+/* The items of a list, apart by commas and blanks, or by commas alone. */
+struct dhcp4_value_items {
+	const char *at;
+	bool by_commas;
+};
+
+/* The next item, without blanks around it. 1: there it is, 0: the end, -EINVAL: two commas with
+ * nothing between, a comma at either end, or an item that is too long. */
+static int dhcp4_value_next(struct dhcp4_value_items *items, char ret_item[DHCP4_VALUE_ITEM_BYTES])
 {
 	const char *at = items->at + strspn(items->at, BLANKS);
 	if (*at == '\0')

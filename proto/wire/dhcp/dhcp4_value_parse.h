@@ -31,16 +31,6 @@ __attribute__((format(printf, 2, 3))) int dhcp4_value_fail(
 /* Read the whole text; 0 or -EINVAL with the message written. */
 int dhcp4_value_read(struct dhcp4_value_parse *parse, const char *text);
 
-/* The items of a list, apart by commas and blanks, or by commas alone. */
-struct dhcp4_value_items {
-	const char *at;
-	bool by_commas;
-};
-
-/* The next item, without blanks around it. 1: there it is, 0: the end, -EINVAL: two commas with
- * nothing between, a comma at either end, or an item that is too long. */
-int dhcp4_value_next(struct dhcp4_value_items *items, char ret_item[DHCP4_VALUE_ITEM_BYTES]);
-
 /* Does the text begin with one of the prefixes ("hex:")? */
 bool dhcp4_value_has_prefix(const char *text);
 

@@ -15,7 +15,6 @@
 #include "proto/diag/codes/security.h"
 #include "proto/msg/msg_settings.h"
 #include "proto/rule/field/defaults.h"
-#include "store/model/apply/apply_keys.h"
 #include "store/model/lookup/lookup_interface.h"
 #include "store/model/update/check.h"
 #include "store/model/update/mutate.h"

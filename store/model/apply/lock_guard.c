@@ -1,4 +1,15 @@
-#include "store/model/apply/lock_guard.h"
+/* store/model/apply/lock_guard.c: refuses the changes of objects that would get round a lock [P10]. Pure,
+ * but uses the heap.
+ *
+ * - Only `locked: no` ends a lock. Unless a command says that of every lock that a machine has, the
+ *   machine must still be locked afterwards, by whichever host or group.
+ * - A locked host or group gets no further usual profile whose effect is unknown. It keeps those that
+ *   it has, so nothing prevents locking it.
+ *
+ * Only the state after the whole command counts, so a ChangeSet may move a machine from one lock to
+ * another. A group that matches only unknown machines is meant to let go of one that is declared.
+ */
+#include "store/model/state/internal.h"
 
 #include "proto/base/array.h"
 #include "proto/base/text.h"
@@ -11,7 +22,6 @@
 #include "store/model/lookup/lookup_bar.h"
 #include "store/model/lookup/lookup_once.h"
 #include "store/model/lookup/lookup_resolve.h"
-#include "store/model/state/group_members.h"
 #include "store/model/trial.h"
 #include "store/model/update/check.h"
 #include "store/model/update/once.h"

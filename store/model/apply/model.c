@@ -2,7 +2,6 @@
  */
 #include "proto/base/mem.h"
 #include "proto/diag/codes/general.h"
-#include "store/model/apply/lock_guard.h"
 #include "store/model/apply/task_record.h"
 #include "store/model/trial.h"
 #include "store/model/update/mutate.h"

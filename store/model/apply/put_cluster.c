@@ -238,3 +238,20 @@ Pxe__Verdict put_token(struct apply *a, const Pxe__Put *put)
 	mutate_put(a, RECORD_TOKEN, msg_copy(&token->base));
 	return OK;
 }
+
+/* After a restore or a recovery, the state may lack the revocation of any key, and the use of any token.
+ * Keys are therefore suspended until an admin confirms them, and tokens are removed. */
+void apply_keys_on_loss(struct apply *a)
+{
+	const Pxe__Operator *stored;
+	const Pxe__Token *token;
+
+	for (size_t i = 0; (stored = internal_at(a->model, RECORD_OPERATOR, i)) != NULL; i++) {
+		Pxe__Operator *key = msg_copy(&stored->base);
+
+		key->suspended = true;
+		mutate_put(a, RECORD_OPERATOR, &key->base);
+	}
+	while ((token = internal_at(a->model, RECORD_TOKEN, 0)) != NULL)
+		mutate_remove_same(a, RECORD_TOKEN, &token->base);
+}

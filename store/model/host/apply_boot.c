@@ -7,6 +7,7 @@
 #include "proto/diag/codes/erasure.h"
 #include "proto/diag/codes/object.h"
 #include "proto/diag/codes/once.h"
+#include "proto/msg/msg_copy.h"
 #include "proto/rule/kind.h"
 #include "proto/rule/profile/nbp.h"
 #include "proto/rule/profile/profile_job.h"
@@ -20,7 +21,6 @@
 #include "store/model/target/target.h"
 #include "store/model/update/check.h"
 #include "store/model/update/check_secret.h"
-#include "store/model/update/message.h"
 #include "store/model/update/rollout.h"
 #include <stdio.h>
 #include <string.h>

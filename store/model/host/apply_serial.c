@@ -3,8 +3,8 @@
 #include "store/model/update/once.h"
 
 #include "proto/diag/codes/once.h"
+#include "proto/msg/msg_copy.h"
 #include "store/model/lookup/lookup_serial.h"
-#include "store/model/update/message.h"
 
 #include <string.h>
 

@@ -68,7 +68,8 @@ void apply_settle_hold(struct apply *a, ProtobufCBinaryData ip, const Pxe__Host 
 	settle_keep(a, &hold);
 }
 
-void apply_settle_known(struct apply *a)
+/* What is held for leases that are not known is held from now on as any other. */
+static void apply_settle_known(struct apply *a)
 {
 	const struct shelf *holds = &a->model->shelf[RECORD_HOLD];
 	for (size_t i = 0; i < holds->count;) {
@@ -159,4 +160,29 @@ uint64_t model_unsettled_ms(const struct model *model)
 	if (model->mclt_was_ms != 0)
 		oldest = internal_min(oldest, model->mclt_was_ms);
 	return oldest == UINT64_MAX ? 0 : oldest;
+}
+
+/* ---- The end of the time, after a recovery, in which leases may run that
+ * the state does not know.
+ *
+ * It ends by itself. Earlier by the word of an operator, who knows that the machines are off: what
+ * waited for that time alone waits no more, and what members that are gone leased is over too [R7].
+ */
+
+Pxe__Verdict apply_known(struct apply *a, const Pxe__LeasesKnown *known)
+{
+	struct model *model = a->model;
+	if (a->now_ms >= model->unknown_until_ms)
+		return internal_refuse(
+			a, CONFLICT, "there is nothing to wait for: all leases are known");
+	if (known->until_ms != model->unknown_until_ms)
+		return internal_refuse(a, CONFLICT,
+			"the cluster has been recovered again in the meantime: see pxectl status");
+	apply_settle_known(a);
+	apply_reserve_known(a);
+	model->unknown_until_ms = a->now_ms;
+	model->restored_ms = 0;
+	model->settle_after_ms = internal_min(model->settle_after_ms, a->now_ms);
+	mutate_next_revision(a);
+	return OK;
 }

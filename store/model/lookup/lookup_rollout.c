@@ -174,7 +174,7 @@ bool model_rollout_outlasts(const Pxe__Rollout *rollout, Pxe__Erases erases)
 
 /* ---- what is due */
 
-bool rollout_may_arm(const Pxe__Rollout *rollout)
+static bool rollout_may_arm(const Pxe__Rollout *rollout)
 {
 	if (rollout->options->together)
 		return rollout->state == ROLLOUT_STATE(RUNNING) && rollout->waiting > 0;

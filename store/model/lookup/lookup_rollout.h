@@ -73,7 +73,6 @@ bool model_rollout_outlasts(const Pxe__Rollout *rollout, Pxe__Erases erases);
 bool rollout_may_continue(const Pxe__Rollout *rollout);
 /* Did it lose its operator, who may not know how far it has come? */
 bool rollout_is_interrupted(const Pxe__Rollout *rollout, uint64_t now_ms);
-bool rollout_may_arm(const Pxe__Rollout *rollout);
 bool rollout_lost_client(const Pxe__Rollout *rollout, uint64_t now_ms);
 bool rollout_has_expired(const struct model *model, const Pxe__Rollout *rollout, uint64_t now_ms);
 

@@ -124,7 +124,8 @@ void once_draft_start_clock(struct once_draft *d)
 	d->once.deadline_ms = internal_min(deadline_ms, once_latest_deadline_ms(&d->once));
 }
 
-void once_draft_begin_try(struct once_draft *d)
+/* Takes the event's claim. */
+static void once_draft_begin_try(struct once_draft *d)
 {
 	const Pxe__BootClaim *claim = d->event->claim;
 	Pxe__Once *once = &d->once;

@@ -41,7 +41,6 @@ void once_draft_record_first_boot(struct once_draft *d);
 void once_draft_start_clock(struct once_draft *d);
 
 /* These take the event's claim. */
-void once_draft_begin_try(struct once_draft *d);
 void once_draft_repeat_claim(struct once_draft *d);
 void once_draft_refuse_claim(struct once_draft *d);
 /* May this request for answers come from an installer that has started from another medium? */

@@ -1,5 +1,6 @@
 #include "store/model/state/census.h"
 
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/msg/once_status.h"
 #include "proto/msg/rollout_names.h"
@@ -7,13 +8,166 @@
 #include "proto/rule/variable/private_key.h"
 #include "proto/wire/dhcp/dhcp4_names.h"
 #include "proto/wire/service/dns.h"
-#include "store/model/state/disarm_index.h"
-#include "store/model/state/group_members.h"
 #include "store/model/state/internal.h"
 #include "store/model/state/levels.h"
 
 #include <stdlib.h>
 #include <string.h>
+
+/* ---- The hosts that name each group. Pure; derived from the records. */
+
+struct members {
+	const Pxe__Host **hosts; /* in the order of names */
+	size_t count;
+	char group[];
+};
+
+static void free_members(struct members *members)
+{
+	if (members != NULL)
+		free(members->hosts);
+	free(members);
+}
+
+static void group_members_fini(struct hash_table *groups)
+{
+	for (size_t i = 0; i < groups->node_end; i++)
+		free_members(groups->nodes[i].item);
+	hash_table_fini(groups);
+}
+
+static struct members *find_members(const struct hash_table *groups, const char *group)
+{
+	struct members *members;
+	size_t cursor = 0;
+
+	while ((members = hash_table_next(groups, hash_string(group), &cursor)) != NULL)
+		if (strcmp(members->group, group) == 0)
+			break;
+	return members;
+}
+
+static size_t index_after(const struct members *members, const char *name)
+{
+	size_t low = 0, high = members->count;
+
+	/* A state is loaded in the order of names. */
+	if (high > 0 && strcmp(members->hosts[high - 1]->name, name) <= 0)
+		return high;
+	while (low < high) {
+		const size_t middle = low + (high - low) / 2;
+
+		if (strcmp(members->hosts[middle]->name, name) <= 0)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return low;
+}
+
+/* The host is borrowed. It replaces an earlier record with its name, whose removal then has no effect. */
+static void group_members_add(struct hash_table *groups, const char *group, const Pxe__Host *host)
+{
+	struct members *members = find_members(groups, group);
+
+	if (members == NULL) {
+		members = mem_calloc(1, sizeof *members + strlen(group) + 1);
+		memcpy(members->group, group, strlen(group) + 1);
+		hash_table_put(groups, hash_string(group), members);
+	}
+	size_t at = index_after(members, host->name);
+
+	if (at > 0 && strcmp(members->hosts[at - 1]->name, host->name) == 0)
+		at--;
+	else
+		ARRAY_INSERT(members->hosts, members->count, at);
+	members->hosts[at] = host;
+}
+
+static void group_members_remove(
+	struct hash_table *groups, const char *group, const Pxe__Host *host)
+{
+	struct members *members = find_members(groups, group);
+	const size_t at = members != NULL ? index_after(members, host->name) : 0;
+
+	if (at == 0 || members->hosts[at - 1] != host)
+		return;
+	ARRAY_REMOVE(members->hosts, members->count, at - 1);
+	if (members->count == 0) {
+		hash_table_remove(groups, hash_string(group), members);
+		free_members(members);
+	}
+}
+
+const Pxe__Host *group_members_after(
+	const struct hash_table *groups, const char *group, const char *name)
+{
+	const struct members *members = find_members(groups, group);
+
+	if (members == NULL)
+		return NULL;
+	const size_t at = index_after(members, name);
+
+	return at < members->count ? members->hosts[at] : NULL;
+}
+
+/* ---- The one-time boots that a change has disarmed or detached, by the
+ * revision of that change. Pure; derived from the records, and kept in the census. */
+
+/* A key is the record's kind, the revision, and the rest of the record's own key. */
+
+#define PREFIX_BYTES (1 + sizeof(uint64_t))
+
+/* Returns 0 if the record does not belong in the index. */
+static uint64_t revision_of(enum record_kind kind, const void *record)
+{
+	const Pxe__DetachedOnce *detached = record;
+	const Pxe__Once *once = record;
+
+	if (kind == RECORD_ONCE && once->disarmed_revision == 0 && once_is_open(once) &&
+		once->target != NULL)
+		return once->target->replanned_revision;
+	if (kind == RECORD_ONCE)
+		return once->disarmed_revision;
+	return kind == RECORD_DETACHED_ONCE && once_is_open(detached->once) ? detached->revision + 1
+									    : 0;
+}
+
+static void note(struct shelf *index, enum record_kind kind, const void *record, bool is_added)
+{
+	const uint64_t revision = record != NULL ? revision_of(kind, record) : 0;
+	uint8_t own[RECORD_KEY_MAX], key[PREFIX_BYTES + RECORD_KEY_MAX];
+
+	if (revision == 0)
+		return;
+	const size_t name_bytes = record_key_of(kind, record, own) - 1;
+
+	memcpy(key + record_key_u64(kind, revision, key), own + 1, name_bytes);
+	shelf_set_key(index, key, PREFIX_BYTES + name_bytes, is_added);
+}
+
+/* A record of any kind has changed from `old` to `now`; either may be NULL. */
+static void disarm_index_on_record(
+	struct shelf *index, enum record_kind kind, const void *old, const void *now)
+{
+	note(index, kind, old, false);
+	note(index, kind, now, true);
+}
+
+void model_each_disarmed(const struct model *model, enum record_kind kind, uint64_t first,
+	uint64_t last, void (*visit)(void *ctx, const void *record), void *ctx)
+{
+	const struct shelf *index = &model->census.disarmed;
+	uint8_t key[RECORD_KEY_MAX];
+	size_t at = shelf_lower_bound(index, key, record_key_u64(kind, first, key));
+
+	(void)record_key_u64(kind, last, key);
+	for (; at < index->count && memcmp(index->records[at]->key, key, PREFIX_BYTES) <= 0; at++)
+		visit(ctx, internal_find(model, kind, index->records[at]->key + PREFIX_BYTES,
+				   index->records[at]->key_bytes - PREFIX_BYTES));
+}
+
+/* ---- The counts */
 
 void census_fini(struct census *census)
 {

@@ -24,7 +24,7 @@ struct census {
 	struct tally host_boots;
 	struct tally host_groups;
 	struct tally host_variables;      /* their names */
-	struct hash_table group_members;  /* see group_members.h */
+	struct hash_table group_members;  /* the hosts that name each group */
 	struct tally common_uuid_hosts;   /* those that have no MAC address, by name */
 	struct hash_table hosts_by_label; /* Pxe__Host: see model_has_host_label() */
 	struct hash_table
@@ -40,7 +40,7 @@ struct census {
 	/* By the number of a rollout: its stalled boots, and its done hosts whose first boot has failed or
 	 * whose result is unknown. */
 	struct tally stalled_boots, failed_first_boots, unknown_results;
-	struct shelf disarmed; /* see disarm_index.h */
+	struct shelf disarmed; /* see model_each_disarmed() */
 };
 
 void census_fini(struct census *census);
@@ -54,5 +54,14 @@ const struct census *model_census(const struct model *model);
 /* Does the name or the hostname of a host make the same DNS label as `text`, by dns_label() for a
  * declared host? */
 bool model_has_host_label(const struct model *model, const char *text);
+
+/* The first member whose name sorts after `name`; NULL: there is none. */
+const Pxe__Host *group_members_after(
+	const struct hash_table *groups, const char *group, const char *name);
+
+/* Visits the records of the revisions from `first` to `last`. `kind` is RECORD_ONCE, or
+ * RECORD_DETACHED_ONCE for the boots that were open when they were detached. */
+void model_each_disarmed(const struct model *model, enum record_kind kind, uint64_t first,
+	uint64_t last, void (*visit)(void *ctx, const void *record), void *ctx);
 
 #endif

@@ -292,6 +292,9 @@ Pxe__Verdict apply_lease_sweep(struct apply *a, const Pxe__Sweep *sweep);
 Pxe__Verdict apply_put(struct apply *a, const Pxe__Put *put);
 Pxe__Verdict apply_delete(struct apply *a, const Pxe__Delete *remove);
 Pxe__Verdict apply_set(struct apply *a, const Pxe__ChangeSet *set);
+/* Applies a->command, which is a well-formed Put, Delete or ChangeSet, and reverts it if it breaks one
+ * of the rules of lock_guard.c. A trial only gets the refusals (trial.h). */
+Pxe__Verdict lock_guard_apply(struct apply *a);
 Pxe__Verdict apply_rename(struct apply *a, const Pxe__HostRename *rename);
 Pxe__Verdict apply_image_stage(struct apply *a, const Pxe__ImageStage *stage);
 Pxe__Verdict apply_image_held(struct apply *a, const Pxe__ImageHeld *held);
@@ -353,6 +356,8 @@ Pxe__Verdict apply_member_set(struct apply *a, const Pxe__MemberSet *set);
 Pxe__Verdict apply_take_over(struct apply *a, const Pxe__TakeOver *take_over);
 Pxe__Verdict apply_journal_lost(struct apply *a);
 Pxe__Verdict apply_recover(struct apply *a, const Pxe__Recover *recover);
+/* put_cluster.c. Part of Recover. */
+void apply_keys_on_loss(struct apply *a);
 /* apply_vault.c */
 Pxe__Verdict apply_vault_key(struct apply *a, const Pxe__VaultKey *key);
 Pxe__Verdict apply_vault_share(struct apply *a, const Pxe__VaultShare *share);
@@ -412,8 +417,6 @@ void apply_serial_move_host(struct apply *a, const char *host, const char *name)
 Pxe__Verdict apply_settle(struct apply *a, const Pxe__Settle *settle);
 /* The address stops being fixed to the host's machine as it is declared now; NULL: to nobody. */
 void apply_settle_hold(struct apply *a, ProtobufCBinaryData ip, const Pxe__Host *host);
-/* What is held for leases that are not known is held from now on as any other. */
-void apply_settle_known(struct apply *a);
 /* Make room for one more lease if what ended long ago can go; false: the table is full. */
 bool apply_lease_make_room(struct apply *a);
 /* The same for a derived address of an undeclared machine. No pool bounds their number, so they

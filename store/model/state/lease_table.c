@@ -257,12 +257,13 @@ static struct lease_record *lease_of_node(struct heap_node *node, size_t offset)
 	return node == NULL ? NULL : (struct lease_record *)(void *)((uint8_t *)node - offset);
 }
 
-struct lease_record *lease_record_of_freeing(struct heap_node *node)
+/* The records of the nodes of their heaps. These return NULL for NULL. */
+static struct lease_record *lease_record_of_freeing(struct heap_node *node)
 {
 	return lease_of_node(node, offsetof(struct lease_record, freeing));
 }
 
-struct lease_record *lease_record_of_released(struct heap_node *node)
+static struct lease_record *lease_record_of_released(struct heap_node *node)
 {
 	return lease_of_node(node, offsetof(struct lease_record, released));
 }

@@ -76,10 +76,6 @@ struct lease_record *lease_table_next_free(
 /* The record that was given up first, of those that wait to be settled; NULL: none. */
 struct lease_record *lease_table_first_released(const struct lease_table *leases);
 
-/* The records of the nodes of their heaps. These return NULL for NULL. */
-struct lease_record *lease_record_of_freeing(struct heap_node *node);
-struct lease_record *lease_record_of_released(struct heap_node *node);
-
 /* The last holder's frees the record. */
 void lease_record_let_go(struct lease_record *record);
 

@@ -118,7 +118,7 @@ size_t record_key_ip(enum record_kind kind, ipaddr ip, uint8_t ret_key[RECORD_KE
 	return 1 + ip_write(ip, ret_key + 1);
 }
 
-size_t record_key_hold(ipaddr ip, uint64_t since_ms, uint8_t ret_key[RECORD_KEY_MAX])
+static size_t record_key_hold(ipaddr ip, uint64_t since_ms, uint8_t ret_key[RECORD_KEY_MAX])
 {
 	size_t bytes = record_key_ip(RECORD_HOLD, ip, ret_key);
 	for (unsigned i = 0; i < 8; i++)

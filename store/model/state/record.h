@@ -89,7 +89,6 @@ size_t record_key(enum record_kind kind, const void *name, size_t name_bytes,
 	uint8_t ret_key[RECORD_KEY_MAX]);
 size_t record_key_u64(enum record_kind kind, uint64_t id, uint8_t ret_key[RECORD_KEY_MAX]);
 size_t record_key_ip(enum record_kind kind, ipaddr ip, uint8_t ret_key[RECORD_KEY_MAX]);
-size_t record_key_hold(ipaddr ip, uint64_t since_ms, uint8_t ret_key[RECORD_KEY_MAX]);
 size_t record_key_rollout_host(
 	uint64_t number, const char *host, uint32_t position, uint8_t ret_key[RECORD_KEY_MAX]);
 size_t record_key_version(

@@ -3,6 +3,7 @@
 #include "proto/base/array.h"
 #include "proto/base/text.h"
 #include "proto/diag/codes/erasure.h"
+#include "proto/msg/msg_copy.h"
 #include "proto/rule/machine/hardware.h"
 #include "proto/wording/once_text.h"
 #include "store/model/lookup/lookup_bar.h"
@@ -11,7 +12,6 @@
 #include "store/model/target/boot_disk.h"
 #include "store/model/target/disk.h"
 #include "store/model/target/last_disk.h"
-#include "store/model/update/message.h"
 
 #include <stdarg.h>
 #include <stdio.h>

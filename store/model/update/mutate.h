@@ -3,8 +3,8 @@
 #ifndef STORE_MODEL_UPDATE_MUTATE_H
 #define STORE_MODEL_UPDATE_MUTATE_H
 
+#include "proto/msg/msg_copy.h"
 #include "store/model/state/internal.h"
-#include "store/model/update/message.h"
 
 /* Set a record. Takes ownership of the heap message, and frees the record's previous one. */
 void mutate_put(struct apply *a, enum record_kind kind, ProtobufCMessage *message);

@@ -1,9 +1,9 @@
 #include "store/model/update/state_level_fields.h"
 
 #include "proto/base/array.h"
+#include "proto/msg/msg_copy.h"
 #include "proto/msg/msg_field.h"
 #include "proto/rule/rule_level.h"
-#include "store/model/update/message.h"
 #include <assert.h>
 #include <stdio.h>
 #include <string.h>

@@ -13,11 +13,11 @@
 #include "proto/diag/codes/boot.h"
 #include "proto/diag/codes/general.h"
 #include "proto/diag/codes/once.h"
+#include "proto/msg/msg_copy.h"
 #include "proto/msg/once_phase.h"
 #include "store/model/apply/tentative.h"
 #include "store/model/lookup/lookup_once.h"
 #include "store/model/lookup/lookup_rollout.h"
-#include "store/model/update/message.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -8,7 +8,7 @@
 #include "store/model/lookup/lookup_load.h"
 #include "store/model/lookup/lookup_once.h"
 #include "store/model/lookup/lookup_rollout.h"
-#include "store/model/state/disarm_index.h"
+#include "store/model/state/census.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -22,7 +22,6 @@
 #include "proto/rule/field/defaults.h"
 #include "store/model/lookup/usage.h"
 #include "store/model/state/secret_map.h"
-#include "store/transport/transport_limit.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,7 +1,6 @@
 /* No key and no join token outlives a restore or a recovery, at any feature level. */
 #include "tests/unit/store/model/model_kit.h"
 
-#include "store/model/apply/apply_keys.h"
 #include "store/model/state/internal.h"
 
 #define EXPIRES_MS (KIT_START_MS + 3600000)
