@@ -212,21 +212,6 @@ static int read_empty(struct dhcp4_value_parse *parse, const char *text)
 	return 0;
 }
 
-static int read_u8_list(struct dhcp4_value_parse *parse, const char *text)
-{
-	return read_list(parse, text, false, read_u8);
-}
-
-static int read_u16_list(struct dhcp4_value_parse *parse, const char *text)
-{
-	return read_list(parse, text, false, read_u16);
-}
-
-static int read_u32_list(struct dhcp4_value_parse *parse, const char *text)
-{
-	return read_list(parse, text, false, read_u32);
-}
-
 /* --- addresses --- */
 
 static int read_ip4(struct dhcp4_value_parse *parse, const char *text)
@@ -248,11 +233,6 @@ static int read_ip6(struct dhcp4_value_parse *parse, const char *text)
 	return 0;
 }
 
-static int read_ip6_list(struct dhcp4_value_parse *parse, const char *text)
-{
-	return read_list(parse, text, false, read_ip6);
-}
-
 static int read_mask(struct dhcp4_value_parse *parse, const char *text)
 {
 	uint32_t address;
@@ -260,11 +240,6 @@ static int read_mask(struct dhcp4_value_parse *parse, const char *text)
 		return dhcp4_value_fail(parse, "'%.60s' is not a mask such as 255.255.255.0", text);
 	cursor_put_u32(&parse->out, address);
 	return 0;
-}
-
-static int read_ip4_list(struct dhcp4_value_parse *parse, const char *text)
-{
-	return read_list(parse, text, false, read_ip4);
 }
 
 static int read_ip4_pairs(struct dhcp4_value_parse *parse, const char *text)
@@ -359,16 +334,6 @@ static int take_search(struct dhcp4_value_parse *parse, const char *text)
 	return 0;
 }
 
-static int read_domain_list(struct dhcp4_value_parse *parse, const char *text)
-{
-	return read_list(parse, text, false, take_domain);
-}
-
-static int read_search_list(struct dhcp4_value_parse *parse, const char *text)
-{
-	return read_list(parse, text, false, take_search);
-}
-
 /* A byte says what follows: 1 addresses, 0 names (RFC 3361 §3). The first item decides. */
 static int read_sip(struct dhcp4_value_parse *parse, const char *text)
 {
@@ -389,20 +354,10 @@ static int take_class(struct dhcp4_value_parse *parse, const char *text)
 	return read_text(parse, text);
 }
 
-static int read_classes(struct dhcp4_value_parse *parse, const char *text)
-{
-	return read_list(parse, text, true, take_class);
-}
-
 static int take_item6(struct dhcp4_value_parse *parse, const char *text)
 {
 	cursor_put_u16(&parse->out, (uint16_t)strlen(text));
 	return read_text(parse, text);
-}
-
-static int read_items6(struct dhcp4_value_parse *parse, const char *text)
-{
-	return read_list(parse, text, true, take_item6);
 }
 
 static int take_ntp6(struct dhcp4_value_parse *parse, const char *text)
@@ -418,11 +373,6 @@ static int take_ntp6(struct dhcp4_value_parse *parse, const char *text)
 	cursor_put_u16(&parse->out, DHCP4_VALUE_NTP_NAME);
 	cursor_put_u16(&parse->out, (uint16_t)(length + (text[length - 1] == '.' ? 1 : 2)));
 	return take_domain(parse, text);
-}
-
-static int read_ntp6(struct dhcp4_value_parse *parse, const char *text)
-{
-	return read_list(parse, text, false, take_ntp6);
 }
 
 /* --- bytes --- */
@@ -489,24 +439,35 @@ static int read_any_text(struct dhcp4_value_parse *parse, const char *text)
 static int read_any_ip(struct dhcp4_value_parse *parse, const char *text)
 {
 	bool is6 = parse->is_dhcp6 && strchr(text, ':') != NULL;
-	return is6 ? read_ip6_list(parse, text) : read_ip4_list(parse, text);
+	return read_list(parse, text, false, is6 ? read_ip6 : read_ip4);
 }
 
-typedef int (*read_fn)(struct dhcp4_value_parse *parse, const char *text);
+/* `take` reads the whole text, or each item of a list. */
+struct reader {
+	int (*take)(struct dhcp4_value_parse *parse, const char *text);
+	enum { WHOLE, LIST, BY_COMMAS } form;
+};
+
+static int read_with(struct dhcp4_value_parse *parse, const char *text, struct reader reader)
+{
+	if (reader.form == WHOLE)
+		return reader.take(parse, text);
+	return read_list(parse, text, reader.form == BY_COMMAS, reader.take);
+}
 
 struct prefix {
 	const char *word;
-	read_fn read;
+	struct reader reader;
 };
 
 static const struct prefix prefixes[] = {
-	{"hex:", read_any_hex},
-	{"text:", read_any_text},
-	{"ip:", read_any_ip},
-	{"u8:", read_u8_list},
-	{"u16:", read_u16_list},
-	{"u32:", read_u32_list},
-	{"flag:", read_flag},
+	{"hex:", {read_any_hex, WHOLE}},
+	{"text:", {read_any_text, WHOLE}},
+	{"ip:", {read_any_ip, WHOLE}},
+	{"u8:", {read_u8, LIST}},
+	{"u16:", {read_u16, LIST}},
+	{"u32:", {read_u32, LIST}},
+	{"flag:", {read_flag, WHOLE}},
 };
 
 static const struct prefix *find_prefix(const char *text)
@@ -531,7 +492,7 @@ static int read_prefixed(struct dhcp4_value_parse *parse, const char *text)
 			"or flag:",
 			text);
 	parse->info = NULL; /* the prefix says all; the option's own limits do not count */
-	return prefix->read(parse, text + strlen(prefix->word));
+	return read_with(parse, text + strlen(prefix->word), prefix->reader);
 }
 
 /* --- values by enterprise --- */
@@ -579,11 +540,6 @@ static int take_vivco(struct dhcp4_value_parse *parse, const char *item)
 	return take_sized(parse, text);
 }
 
-static int read_vivco(struct dhcp4_value_parse *parse, const char *text)
-{
-	return read_list(parse, text, true, take_vivco);
-}
-
 /* Sub-options of one enterprise that follow each other share one length (RFC 3925 §4), which lies 5
  * bytes before the first of them. */
 static int read_vivso(struct dhcp4_value_parse *parse, const char *text)
@@ -623,34 +579,34 @@ static int read_vivso(struct dhcp4_value_parse *parse, const char *text)
 	return 0;
 }
 
-static const read_fn readers[DHCP4_FORMAT_COUNT] = {
-	[DHCP4_FORMAT_BYTES] = read_bytes,
-	[DHCP4_FORMAT_FLAG] = read_flag,
-	[DHCP4_FORMAT_EMPTY] = read_empty,
-	[DHCP4_FORMAT_U8] = read_u8,
-	[DHCP4_FORMAT_U16] = read_u16,
-	[DHCP4_FORMAT_U32] = read_u32,
-	[DHCP4_FORMAT_S32] = read_s32,
-	[DHCP4_FORMAT_SECONDS] = read_seconds,
-	[DHCP4_FORMAT_U8_LIST] = read_u8_list,
-	[DHCP4_FORMAT_U16_LIST] = read_u16_list,
-	[DHCP4_FORMAT_U32_LIST] = read_u32_list,
-	[DHCP4_FORMAT_IP4] = read_ip4,
-	[DHCP4_FORMAT_IP4_LIST] = read_ip4_list,
-	[DHCP4_FORMAT_IP4_PAIRS] = read_ip4_pairs,
-	[DHCP4_FORMAT_MASK] = read_mask,
-	[DHCP4_FORMAT_TEXT] = read_text,
-	[DHCP4_FORMAT_DOMAIN] = take_domain,
-	[DHCP4_FORMAT_DOMAIN_LIST] = read_domain_list,
-	[DHCP4_FORMAT_SEARCH_LIST] = read_search_list,
-	[DHCP4_FORMAT_ROUTES] = read_routes,
-	[DHCP4_FORMAT_SIP] = read_sip,
-	[DHCP4_FORMAT_CLASSES] = read_classes,
-	[DHCP4_FORMAT_VIVCO] = read_vivco,
-	[DHCP4_FORMAT_VIVSO] = read_vivso,
-	[DHCP4_FORMAT_IP6_LIST] = read_ip6_list,
-	[DHCP4_FORMAT_NTP6] = read_ntp6,
-	[DHCP4_FORMAT_ITEMS6] = read_items6,
+static const struct reader readers[DHCP4_FORMAT_COUNT] = {
+	[DHCP4_FORMAT_BYTES] = {read_bytes, WHOLE},
+	[DHCP4_FORMAT_FLAG] = {read_flag, WHOLE},
+	[DHCP4_FORMAT_EMPTY] = {read_empty, WHOLE},
+	[DHCP4_FORMAT_U8] = {read_u8, WHOLE},
+	[DHCP4_FORMAT_U16] = {read_u16, WHOLE},
+	[DHCP4_FORMAT_U32] = {read_u32, WHOLE},
+	[DHCP4_FORMAT_S32] = {read_s32, WHOLE},
+	[DHCP4_FORMAT_SECONDS] = {read_seconds, WHOLE},
+	[DHCP4_FORMAT_U8_LIST] = {read_u8, LIST},
+	[DHCP4_FORMAT_U16_LIST] = {read_u16, LIST},
+	[DHCP4_FORMAT_U32_LIST] = {read_u32, LIST},
+	[DHCP4_FORMAT_IP4] = {read_ip4, WHOLE},
+	[DHCP4_FORMAT_IP4_LIST] = {read_ip4, LIST},
+	[DHCP4_FORMAT_IP4_PAIRS] = {read_ip4_pairs, WHOLE},
+	[DHCP4_FORMAT_MASK] = {read_mask, WHOLE},
+	[DHCP4_FORMAT_TEXT] = {read_text, WHOLE},
+	[DHCP4_FORMAT_DOMAIN] = {take_domain, WHOLE},
+	[DHCP4_FORMAT_DOMAIN_LIST] = {take_domain, LIST},
+	[DHCP4_FORMAT_SEARCH_LIST] = {take_search, LIST},
+	[DHCP4_FORMAT_ROUTES] = {read_routes, WHOLE},
+	[DHCP4_FORMAT_SIP] = {read_sip, WHOLE},
+	[DHCP4_FORMAT_CLASSES] = {take_class, BY_COMMAS},
+	[DHCP4_FORMAT_VIVCO] = {take_vivco, BY_COMMAS},
+	[DHCP4_FORMAT_VIVSO] = {read_vivso, WHOLE},
+	[DHCP4_FORMAT_IP6_LIST] = {read_ip6, LIST},
+	[DHCP4_FORMAT_NTP6] = {take_ntp6, LIST},
+	[DHCP4_FORMAT_ITEMS6] = {take_item6, BY_COMMAS},
 };
 
 int dhcp4_value_read(struct dhcp4_value_parse *parse, const char *text)
@@ -659,7 +615,7 @@ int dhcp4_value_read(struct dhcp4_value_parse *parse, const char *text)
 	if (parse->info == NULL || dhcp4_value_has_prefix(text))
 		status = read_prefixed(parse, text);
 	else
-		status = readers[parse->info->format](parse, text);
+		status = read_with(parse, text, readers[parse->info->format]);
 	if (status == 0 && parse->out.failed)
 		status = dhcp4_value_fail(
 			parse, "the value is longer than %zu bytes", parse->out.capacity);
