@@ -36,7 +36,7 @@ ProtobufCBinaryData message_data(const void *data, size_t data_bytes)
 		data_bytes, data_bytes == 0 ? NULL : mem_dup(data, data_bytes)};
 }
 
-void message_set_string(char **field, const char *text)
+void edit_set_text(char **field, const char *text)
 {
 	char *copy = mem_strdup(text);
 	if (*field != protobuf_c_empty_string)
@@ -44,7 +44,7 @@ void message_set_string(char **field, const char *text)
 	*field = copy;
 }
 
-void message_set_data(ProtobufCBinaryData *field, const void *data, size_t data_bytes)
+void edit_set_bytes(ProtobufCBinaryData *field, const void *data, size_t data_bytes)
 {
 	ProtobufCBinaryData copy = message_data(data, data_bytes);
 	free(field->data);

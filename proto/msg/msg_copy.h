@@ -17,7 +17,7 @@ bool msg_equal(const ProtobufCMessage *a, const ProtobufCMessage *b);
 /* A heap copy, as the value of a bytes field. */
 ProtobufCBinaryData message_data(const void *data, size_t data_bytes);
 /* Replace a field of a heap message with a copy of the value. */
-void message_set_string(char **field, const char *text);
-void message_set_data(ProtobufCBinaryData *field, const void *data, size_t data_bytes);
+void edit_set_text(char **field, const char *text);
+void edit_set_bytes(ProtobufCBinaryData *field, const void *data, size_t data_bytes);
 
 #endif

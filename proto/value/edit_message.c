@@ -21,23 +21,6 @@ static void free_text(char *text)
 		free(text);
 }
 
-void edit_set_text(char **field, const char *value)
-{
-	char *copy = mem_strdup(value);
-
-	free_text(*field);
-	*field = copy;
-}
-
-void edit_set_bytes(ProtobufCBinaryData *field, const void *data, size_t bytes)
-{
-	uint8_t *copy = bytes == 0 ? NULL : mem_dup(data, bytes);
-
-	free(field->data);
-	field->data = copy;
-	field->len = bytes;
-}
-
 void edit_set_ip(ProtobufCBinaryData *field, ipaddr ip)
 {
 	uint8_t bytes[IP_BYTES_MAX];

@@ -4,10 +4,9 @@
 #define PROTO_VALUE_EDIT_MESSAGE_H
 
 #include "proto/base/ip.h"
+#include "proto/msg/msg_copy.h"
 #include "proto/msg/records.pb-c.h"
 
-void edit_set_text(char **field, const char *value);
-void edit_set_bytes(ProtobufCBinaryData *field, const void *data, size_t bytes);
 void edit_set_ip(ProtobufCBinaryData *field, ipaddr ip);
 void edit_clear_bytes(ProtobufCBinaryData **list, size_t *count);
 void edit_append_bytes(ProtobufCBinaryData **list, size_t *count, const void *data, size_t bytes);

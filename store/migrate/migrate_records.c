@@ -70,7 +70,7 @@ static void store_promise(Pxe__Profile *profile)
 	char checksum[ERASING_CHECKSUM_BYTES];
 
 	erasing_permit_checksum(profile, checksum);
-	message_set_string(&profile->permit, checksum);
+	edit_set_text(&profile->permit, checksum);
 }
 
 static void convert_profiles(struct apply *a)

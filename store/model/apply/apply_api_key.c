@@ -116,8 +116,7 @@ Pxe__Verdict apply_api_key_change(struct apply *a, const Pxe__ApiKeyChange *chan
 	for (size_t i = 0; i < change->n_secrets; i++)
 		mutate_put(a, RECORD_SECRET, msg_copy(&change->secrets[i]->base));
 	Pxe__Settings *settings = msg_copy(&model_settings(a->model)->base);
-	message_set_data(
-		&settings->api_public_key, change->public_key.data, change->public_key.len);
+	edit_set_bytes(&settings->api_public_key, change->public_key.data, change->public_key.len);
 	mutate_put(a, RECORD_SETTINGS, &settings->base);
 	mutate_next_revision(a);
 	return OK;

@@ -207,9 +207,9 @@ static void image_choose_fallback(
 	image->serves_fallback = false;
 	if (next->n_holders == 0 || image_has_majority(model, next) ||
 		internal_same_bytes(image->fallback_digest, next->digest))
-		message_set_data(&image->fallback_digest, NULL, 0);
+		edit_set_bytes(&image->fallback_digest, NULL, 0);
 	else if (image->fallback_digest.len == 0)
-		message_set_data(&image->fallback_digest, image->current_digest.data,
+		edit_set_bytes(&image->fallback_digest, image->current_digest.data,
 			image->current_digest.len);
 }
 
@@ -221,7 +221,7 @@ static bool image_drop_fallback(struct apply *a, const Pxe__Image *image)
 			model_image_version(a->model, image->name, image->current_digest.data)))
 		return false;
 	Pxe__Image *copy = msg_copy(&image->base);
-	message_set_data(&copy->fallback_digest, NULL, 0);
+	edit_set_bytes(&copy->fallback_digest, NULL, 0);
 	copy->serves_fallback = false;
 	image_write(a, copy);
 	return true;
@@ -232,11 +232,11 @@ static void image_point(struct apply *a, Pxe__Image *image, const uint8_t digest
 {
 	image_choose_fallback(a->model, image, model_image_version(a->model, image->name, digest));
 	if (image->current_digest.len != 0)
-		message_set_data(&image->previous_digest, image->current_digest.data,
+		edit_set_bytes(&image->previous_digest, image->current_digest.data,
 			image->current_digest.len);
-	message_set_data(&image->current_digest, digest, 32);
+	edit_set_bytes(&image->current_digest, digest, 32);
 	if (internal_same_bytes(image->staged_digest, image->current_digest))
-		message_set_data(&image->staged_digest, NULL, 0);
+		edit_set_bytes(&image->staged_digest, NULL, 0);
 	image->published_ms = a->now_ms;
 }
 
@@ -387,7 +387,7 @@ static Pxe__Verdict image_stage_checked(struct apply *a, Pxe__ImageVersion *vers
 	Pxe__Image *draft = image_draft(a, version->image);
 	image_mark_push(a, draft, order);
 	bool is_current = internal_same_bytes(draft->current_digest, version->digest);
-	message_set_data(&draft->staged_digest, version->digest.data, is_current ? 0 : 32);
+	edit_set_bytes(&draft->staged_digest, version->digest.data, is_current ? 0 : 32);
 	if (image != NULL && internal_same_bytes(image->staged_digest, draft->staged_digest)) {
 		if (draft->pushed_ms != image->pushed_ms)
 			mutate_put(a, RECORD_IMAGE, &draft->base);
@@ -538,7 +538,7 @@ Pxe__Verdict apply_image_publish(struct apply *a, const Pxe__ImagePublish *publi
 static void image_copy_version(struct apply *a, const Pxe__ImageVersion *version, const char *name)
 {
 	Pxe__ImageVersion *copy = msg_copy(&version->base);
-	message_set_string(&copy->image, name);
+	edit_set_text(&copy->image, name);
 	mutate_put(a, RECORD_IMAGE_VERSION, &copy->base);
 }
 

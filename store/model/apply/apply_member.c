@@ -259,7 +259,7 @@ static void member_move_server_ip(struct apply *a, const Pxe__Member *old, const
 		internal_same_bytes(old->serve_ip, now->serve_ip))
 		return;
 	Pxe__Settings *moved = msg_copy(&settings->base);
-	message_set_data(&moved->server_ip, now->serve_ip.data, now->serve_ip.len);
+	edit_set_bytes(&moved->server_ip, now->serve_ip.data, now->serve_ip.len);
 	mutate_put(a, RECORD_SETTINGS, &moved->base);
 }
 
@@ -275,11 +275,11 @@ Pxe__Verdict apply_member_update(struct apply *a, const Pxe__MemberUpdate *updat
 	if (update->interface_address != NULL)
 		return member_update_interface(a, old, update);
 	Pxe__Member *member = msg_copy(&old->base);
-	message_set_string(&member->peer_address, given->peer_address);
-	message_set_string(&member->api_address, given->api_address);
-	message_set_string(&member->join_address, given->join_address);
-	message_set_data(&member->serve_ip, given->serve_ip.data, given->serve_ip.len);
-	message_set_data(&member->serve_ip6, given->serve_ip6.data, given->serve_ip6.len);
+	edit_set_text(&member->peer_address, given->peer_address);
+	edit_set_text(&member->api_address, given->api_address);
+	edit_set_text(&member->join_address, given->join_address);
+	edit_set_bytes(&member->serve_ip, given->serve_ip.data, given->serve_ip.len);
+	edit_set_bytes(&member->serve_ip6, given->serve_ip6.data, given->serve_ip6.len);
 	member->http_port = given->http_port;
 	Pxe__Verdict verdict = member_check_addresses(a, member, member->id);
 	ProtobufCBinaryData before = msg_pack(&old->base);

@@ -304,11 +304,11 @@ static Pxe__Verdict delete_image_version(struct apply *a, const Pxe__Delete *rem
 			"this version of image %s is used by %s %s", image_name, user, user_name);
 	Pxe__Image *copy = msg_copy(&image->base);
 	if (internal_same_bytes(version->digest, copy->previous_digest))
-		message_set_data(&copy->previous_digest, NULL, 0);
+		edit_set_bytes(&copy->previous_digest, NULL, 0);
 	if (internal_same_bytes(version->digest, copy->staged_digest))
-		message_set_data(&copy->staged_digest, NULL, 0);
+		edit_set_bytes(&copy->staged_digest, NULL, 0);
 	if (internal_same_bytes(version->digest, copy->fallback_digest)) {
-		message_set_data(&copy->fallback_digest, NULL, 0);
+		edit_set_bytes(&copy->fallback_digest, NULL, 0);
 		copy->serves_fallback = false;
 	}
 	mutate_put(a, RECORD_IMAGE, &copy->base);

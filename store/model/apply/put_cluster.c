@@ -165,8 +165,8 @@ Pxe__Verdict put_settings(struct apply *a, const Pxe__Put *put)
 	if (verdict != OK)
 		return verdict;
 	Pxe__Settings *copy = msg_copy(&settings->base);
-	message_set_data(&copy->cluster_id, old->cluster_id.data, old->cluster_id.len);
-	message_set_data(&copy->api_public_key, old->api_public_key.data, old->api_public_key.len);
+	edit_set_bytes(&copy->cluster_id, old->cluster_id.data, old->cluster_id.len);
+	edit_set_bytes(&copy->api_public_key, old->api_public_key.data, old->api_public_key.len);
 	copy->next_member_id = old->next_member_id;
 	copy->epoch = old->epoch;
 	uint64_t mclt_was_ms = model_mclt_bound_ms(a->model);

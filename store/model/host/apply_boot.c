@@ -183,7 +183,7 @@ static void boot_inherit_uuid(const Pxe__Once *earlier, Pxe__OnceTarget *target)
 {
 	if (earlier == NULL || earlier->target == NULL || earlier->target->uuid.len == 0)
 		return;
-	message_set_data(&target->uuid, earlier->target->uuid.data, earlier->target->uuid.len);
+	edit_set_bytes(&target->uuid, earlier->target->uuid.data, earlier->target->uuid.len);
 }
 
 /* Without any other plan, a rollout's retry is for the disk that the failed attempt has found. In another
@@ -226,7 +226,7 @@ static void boot_set_target(const struct model *model, const Pxe__Host *host,
 	if (entry != NULL && draft->planned_disk == NULL && draft->target->n_disks == 0)
 		boot_inherit_disks(entry->boot, draft);
 	if (!target_binds_uuid(model, host))
-		message_set_data(&draft->target->uuid, NULL, 0);
+		edit_set_bytes(&draft->target->uuid, NULL, 0);
 }
 
 /* An operator's arming keeps the source, and a serial that was recorded earlier keeps its revision. */

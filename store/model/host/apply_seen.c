@@ -66,7 +66,7 @@ static bool seen_make_room(struct apply *a, const Pxe__Machine *newcomer)
 static void seen_merge_text(char **field, const char *text, bool is_good)
 {
 	if (is_good)
-		message_set_string(field, text);
+		edit_set_text(field, text);
 }
 
 /* A report may be delayed, so only an Identify replaces a UUID. */
@@ -74,7 +74,7 @@ static void seen_merge_identity(
 	const struct apply *a, Pxe__Machine *machine, const Pxe__Machine *news)
 {
 	if (news->uuid.len == 16 && machine->uuid.len == 0) {
-		message_set_data(&machine->uuid, news->uuid.data, 16);
+		edit_set_bytes(&machine->uuid, news->uuid.data, 16);
 		machine->uuid_ms = a->now_ms;
 	}
 	if (news->has_arch && news->arch <= UINT16_MAX) {
@@ -98,7 +98,7 @@ static void seen_merge_traits(Pxe__Machine *machine, ProtobufCBinaryData news)
 		machine->traits = mem_realloc(machine->traits, ++machine->n_traits, sizeof news);
 		machine->traits[at] = (ProtobufCBinaryData){0, NULL};
 	}
-	message_set_data(&machine->traits[at], news.data, news.len);
+	edit_set_bytes(&machine->traits[at], news.data, news.len);
 }
 
 static void seen_merge_system(
@@ -118,19 +118,19 @@ static void seen_merge(struct apply *a, Pxe__Machine *machine, const Pxe__Machin
 	seen_merge_identity(a, machine, news);
 	seen_merge_system(a, machine, news->system);
 	if (news->ip.len == 4)
-		message_set_data(&machine->ip, news->ip.data, 4);
+		edit_set_bytes(&machine->ip, news->ip.data, 4);
 	if (ip_is6(msg_ip_get(news->ip6)))
-		message_set_data(&machine->ip6, news->ip6.data, news->ip6.len);
+		edit_set_bytes(&machine->ip6, news->ip6.data, news->ip6.len);
 	if (news->link_ip.len == 4)
-		message_set_data(&machine->link_ip, news->link_ip.data, 4);
+		edit_set_bytes(&machine->link_ip, news->link_ip.data, 4);
 	if (ip_is6(msg_ip_get(news->link_ip6)))
-		message_set_data(&machine->link_ip6, news->link_ip6.data, news->link_ip6.len);
+		edit_set_bytes(&machine->link_ip6, news->link_ip6.data, news->link_ip6.len);
 	for (size_t i = 0; i < news->n_traits; i++)
 		seen_merge_traits(machine, news->traits[i]);
 	/* Each IPv4 address comes with the host that DHCP has recognised, or with none. */
 	if ((news->ip.len == 4 || news->host[0] != '\0') &&
 		!model_names_locked_host(a->model, machine))
-		message_set_string(&machine->host, rule_is_name(news->host) ? news->host : "");
+		edit_set_text(&machine->host, rule_is_name(news->host) ? news->host : "");
 	seen_merge_text(&machine->subnet, news->subnet, rule_is_name(news->subnet));
 	machine->last_ms = internal_max(machine->last_ms, last_ms != 0 ? last_ms : a->now_ms);
 	if (machine->first_ms == 0)

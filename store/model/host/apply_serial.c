@@ -39,7 +39,7 @@ static void put_detached_sources(struct apply *a, const char *source)
 			continue;
 		Pxe__DetachedOnce *next = msg_copy(&old->base);
 
-		message_set_string(&next->once->serial_source, source);
+		edit_set_text(&next->once->serial_source, source);
 		mutate_put(a, RECORD_DETACHED_ONCE, &next->base);
 	}
 }
@@ -95,7 +95,7 @@ Pxe__Verdict apply_serial_cancel(struct apply *a, const Pxe__BootCancel *cancel)
 		verdict == PXE__CANCELLED__CANCELLED_NO_PERMIT)
 		next->serial--;
 	next->serial_use = SERIAL_USE(SPENT);
-	message_set_string(&next->serial_source, cancel->file);
+	edit_set_text(&next->serial_source, cancel->file);
 	mutate_put(a, RECORD_ONCE, &next->base);
 	return OK;
 }

@@ -56,7 +56,7 @@ static void name_host(void *ctx, const Pxe__Machine *machine)
 		return;
 	Pxe__Machine *copy = add_copy(changes, machine);
 
-	message_set_string(&copy->host, changes->host->name);
+	edit_set_text(&copy->host, changes->host->name);
 	/* Without a binding, lists would show the name as the machine's host. */
 	if (copy->binding == NULL) {
 		copy->binding = mem_calloc(1, sizeof *copy->binding);
@@ -138,7 +138,7 @@ static void forget_former_host(void *ctx, const Pxe__Machine *machine)
 				  model_bound_host(changes->model, machine) == NULL;
 
 	if (is_newly_declared && model_is_locked(changes->model, next, machine->mac, lock))
-		message_set_string(&add_copy(changes, machine)->host, "");
+		edit_set_text(&add_copy(changes, machine)->host, "");
 }
 
 void host_machines_on_declare(struct apply *a, const Pxe__Host *next)
@@ -162,7 +162,7 @@ void host_machines_on_rename(struct apply *a, const Pxe__Host *old, const char *
 		return;
 	for (size_t i = 0; (machine = internal_at(a->model, RECORD_MACHINE, i)) != NULL; i++)
 		if (strcmp(machine->host, old->name) == 0)
-			message_set_string(&add_copy(&changes, machine)->host, name);
+			edit_set_text(&add_copy(&changes, machine)->host, name);
 	store(a, &changes);
 }
 

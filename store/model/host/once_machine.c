@@ -175,7 +175,7 @@ static void adopt(struct apply *a, const Pxe__Host *host, ProtobufCBinaryData id
 	event.other_erases = model_once_event(a->model, detached->once, ONCE_ON_INHERIT).erases;
 	Pxe__Once *next = once_after(a, base, &event);
 
-	message_set_string(&next->host, host->name);
+	edit_set_text(&next->host, host->name);
 	if (own != NULL || is_renamed(a, detached, host, is_new)) {
 		mutate_put(a, RECORD_ONCE, &next->base);
 	} else {

@@ -261,7 +261,7 @@ static void choose_append(Pxe__Host *host, ipaddr ip)
 {
 	uint8_t bytes[IP_BYTES_MAX];
 	if (host->ip.len == 0) {
-		message_set_data(&host->ip, bytes, ip_write(ip, bytes));
+		edit_set_bytes(&host->ip, bytes, ip_write(ip, bytes));
 		return;
 	}
 	host->more_ip = mem_realloc(host->more_ip, host->n_more_ip + 1, sizeof *host->more_ip);
@@ -326,7 +326,7 @@ static bool choose_as_it_is(const struct apply *a, const Pxe__Subnet *subnet, Px
 		model_subnet_of(a->model, msg_ip_get(old->ip)) == NULL ||
 		(subnet != NULL && !msg_host_is_in(old, subnet)))
 		return false;
-	message_set_data(&host->ip, old->ip.data, old->ip.len);
+	edit_set_bytes(&host->ip, old->ip.data, old->ip.len);
 	host->more_ip = mem_calloc(old->n_more_ip + 1, sizeof *host->more_ip);
 	for (size_t i = 0; i < old->n_more_ip; i++)
 		host->more_ip[host->n_more_ip++] =

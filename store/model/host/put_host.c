@@ -350,9 +350,9 @@ void put_host_yield(struct apply *a, const Pxe__Host *host, const Pxe__Host *nex
 {
 	Pxe__Host *less = msg_copy(&host->base);
 	if (!keeps_ips && !put_has_ip(next, less->ip))
-		message_set_data(&less->ip, NULL, 0);
+		edit_set_bytes(&less->ip, NULL, 0);
 	if (!internal_same_bytes(less->uuid, next->uuid))
-		message_set_data(&less->uuid, NULL, 0);
+		edit_set_bytes(&less->uuid, NULL, 0);
 	size_t kept = 0;
 	for (size_t i = 0; i < less->n_more_ip; i++)
 		if (keeps_ips || put_has_ip(next, less->more_ip[i]))

@@ -25,7 +25,7 @@ static void pin_image(const struct model *model, char **reference)
 		return;
 	snprintf(text, sizeof text, "%s@%.*s", version->image, PIN_DIGITS,
 		text_hex_format(version->digest.data, version->digest.len, digits, sizeof digits));
-	message_set_string(reference, text);
+	edit_set_text(reference, text);
 }
 
 Pxe__Profile *rollout_pin(const struct model *model, const Pxe__Profile *profile)

@@ -236,7 +236,7 @@ void rollout_on_rename(struct apply *a, const char *host, const char *name)
 				break;
 			Pxe__RolloutHost *moved = msg_copy(&old->base);
 			mutate_remove_same(a, RECORD_ROLLOUT_HOST, &old->base);
-			message_set_string(&moved->host, name);
+			edit_set_text(&moved->host, name);
 			moved->changed_ms = a->now_ms;
 			mutate_put(a, RECORD_ROLLOUT_HOST, &moved->base);
 		}
