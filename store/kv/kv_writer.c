@@ -4,6 +4,7 @@
  * While one commit waits for the disk, the loop queues the next; so the busier the node, the larger
  * the batch.
  */
+#include "proto/base/little_endian.h"
 #include "store/kv/kv_internal.h"
 #include <assert.h>
 #include <stdlib.h>
@@ -12,12 +13,6 @@
 #define MEASURE_NS ((uint64_t)1000000000)
 #define SLOW_NS    ((uint64_t)200000000)
 #define SYNC_NS    ((uint64_t)300000000000) /* an idle node syncs at least this often */
-
-static void put_le(uint8_t *to, uint64_t value, size_t bytes)
-{
-	for (size_t i = 0; i < bytes; i++)
-		to[i] = (uint8_t)(value >> (8 * i));
-}
 
 /* A write transaction, which frees its cursors when it ends. */
 struct write {
@@ -64,8 +59,8 @@ static int write_append(struct write *w, const struct kv_op *op)
 	if (error)
 		return error;
 	at = value.mv_data;
-	put_le(at, op->term, 8);
-	put_le(at + 8, op->type, 4);
+	little_endian_put(at, op->term, 8);
+	little_endian_put(at + 8, op->type, 4);
 	if (op->value_bytes)
 		memcpy(at + KV_HEAD_BYTES, op->value, op->value_bytes);
 	write_seal(w, KV_LOG, &key, &value);
@@ -221,7 +216,7 @@ static int write_format(struct write *w, uint32_t format)
 		for (enum kv_table table = KV_LOG; table < KV_TABLES && !error; table++)
 			error = write_convert(w, table);
 	}
-	put_le(bytes, format, sizeof bytes);
+	little_endian_put(bytes, format, sizeof bytes);
 	return error ? error : mdb_put(w->txn, w->kv->table[KV_META], &key, &value, 0);
 }
 

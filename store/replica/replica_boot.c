@@ -151,7 +151,7 @@ static bool boot_digest_fits(struct replica *r)
 		return true;
 	model_digest(r->model, digest);
 	return status == 0 && count == sizeof stored &&
-	       replica_u64_get(stored) == r->applied.index &&
+	       little_endian_64(stored) == r->applied.index &&
 	       memcmp(stored + 8, digest, sizeof digest) == 0;
 }
 
@@ -222,10 +222,11 @@ static int boot_restore_log(struct replica *r, char *ret_error, size_t error_byt
 	if (status != 0 && status != -ENOENT)
 		return error_set(
 			-EBADMSG, ret_error, error_bytes, "the base of the Raft log is corrupt");
-	uint64_t term = replica_u64_get(vote) > base_term ? replica_u64_get(vote) : base_term;
+	uint64_t term = little_endian_64(vote) > base_term ? little_endian_64(vote) : base_term;
 	bool known = status == 0;
-	raft_restore(&r->raft, term, term == replica_u64_get(vote) ? replica_u64_get(vote + 8) : 0,
-		base, base_term, conf.index, known ? &conf.conf : NULL);
+	raft_restore(&r->raft, term,
+		term == little_endian_64(vote) ? little_endian_64(vote + 8) : 0, base, base_term,
+		conf.index, known ? &conf.conf : NULL);
 	if (known)
 		replica_apply_conf(r, conf.index, &conf.conf);
 	kv_log_range(r->kv, &first, &last);

@@ -6,20 +6,6 @@ uint8_t *replica_copy(const uint8_t *bytes, size_t count)
 	return count == 0 ? NULL : mem_dup(bytes, count);
 }
 
-uint64_t replica_u64_get(const uint8_t *bytes)
-{
-	uint64_t value = 0;
-	for (unsigned i = 0; i < 8; i++)
-		value |= (uint64_t)bytes[i] << (8 * i);
-	return value;
-}
-
-void replica_u64_put(uint8_t *ret_bytes, uint64_t value)
-{
-	for (unsigned i = 0; i < 8; i++)
-		ret_bytes[i] = (uint8_t)(value >> (8 * i));
-}
-
 bool replica_conf_unpack(const Pxe__Configuration *message, struct raft_conf *ret_conf)
 {
 	struct raft_conf conf = {0};

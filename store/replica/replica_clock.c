@@ -41,8 +41,8 @@ static struct replica_clock_fact clock_get_fact(struct kv *kv, const char *name)
 	if (kv_meta_get(kv, name, bytes, sizeof bytes, &count) != 0 || count != sizeof bytes)
 		return (struct replica_clock_fact){0};
 	struct replica_clock_fact fact = {
-		.cluster_ms = replica_u64_get(bytes),
-		.wall_ms = replica_u64_get(bytes + 8),
+		.cluster_ms = little_endian_64(bytes),
+		.wall_ms = little_endian_64(bytes + 8),
 		.synchronised = bytes[16] == 1,
 	};
 	/* What no clock of ours wrote is no fact. */
@@ -102,8 +102,8 @@ static void clock_lead(struct replica *r)
 static void clock_put_fact(struct kv *kv, const char *name, const struct replica_clock_fact *fact)
 {
 	uint8_t bytes[REPLICA_CLOCK_FACT_BYTES];
-	replica_u64_put(bytes, fact->cluster_ms);
-	replica_u64_put(bytes + 8, fact->wall_ms);
+	little_endian_put(bytes, fact->cluster_ms, 8);
+	little_endian_put(bytes + 8, fact->wall_ms, 8);
 	bytes[16] = fact->synchronised ? 1 : 0;
 	kv_meta_put(kv, name, bytes, sizeof bytes);
 }

@@ -140,8 +140,8 @@ bool replica_disk_entry(
 void replica_disk_put_vote(struct kv *kv, uint64_t term, uint64_t vote)
 {
 	uint8_t bytes[16];
-	replica_u64_put(bytes, term);
-	replica_u64_put(bytes + 8, vote);
+	little_endian_put(bytes, term, 8);
+	little_endian_put(bytes + 8, vote, 8);
 	kv_meta_put(kv, "vote", bytes, sizeof bytes);
 }
 
@@ -168,7 +168,7 @@ static void disk_put_fact(struct kv *kv, const char *name, uint64_t index, uint6
 void replica_disk_put_u64(struct kv *kv, const char *name, uint64_t value)
 {
 	uint8_t bytes[8];
-	replica_u64_put(bytes, value);
+	little_endian_put(bytes, value, 8);
 	kv_meta_put(kv, name, bytes, sizeof bytes);
 }
 
@@ -178,7 +178,7 @@ uint64_t replica_disk_get_u64(struct kv *kv, const char *name)
 	size_t count;
 	if (kv_meta_get(kv, name, bytes, sizeof bytes, &count) != 0 || count != sizeof bytes)
 		return 0;
-	return replica_u64_get(bytes);
+	return little_endian_64(bytes);
 }
 
 void replica_disk_put_facts(struct kv *kv, uint64_t index, uint64_t term,
@@ -188,7 +188,7 @@ void replica_disk_put_facts(struct kv *kv, uint64_t index, uint64_t term,
 	if (level >= STATE_LEVEL_MIN) /* an old state stays readable for its own release */
 		kv_set_format(kv, KV_FORMAT_3);
 	disk_put_fact(kv, "applied", index, term, conf);
-	replica_u64_put(bytes, index);
+	little_endian_put(bytes, index, 8);
 	memcpy(bytes + 8, digest, DIGEST_BYTES);
 	kv_meta_put(kv, "digest", bytes, sizeof bytes);
 }

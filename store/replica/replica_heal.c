@@ -35,7 +35,7 @@ static void rescue_put_u64(struct kv_records *records, const char *name, uint64_
 {
 	uint8_t bytes[8];
 
-	replica_u64_put(bytes, value);
+	little_endian_put(bytes, value, 8);
 	rescue_put(records, name, (ProtobufCBinaryData){sizeof bytes, bytes});
 }
 

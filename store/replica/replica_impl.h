@@ -61,6 +61,7 @@
 #define STORE_REPLICA_REPLICA_IMPL_H
 
 #include "proto/base/array.h"
+#include "proto/base/little_endian.h"
 #include "proto/base/mem.h"
 #include "proto/msg/msg_copy.h"
 #include "store/leader/duty_conf.h"
@@ -630,8 +631,6 @@ struct replica_conf_view {
 	Pxe__Configuration message;
 	Pxe__Configuration__Entry entry[RAFT_MEMBERS_MAX], *pointer[RAFT_MEMBERS_MAX];
 };
-uint64_t replica_u64_get(const uint8_t *bytes); /* 8 bytes, little endian */
-void replica_u64_put(uint8_t *ret_bytes, uint64_t value);
 uint8_t *replica_copy(const uint8_t *bytes, size_t count);
 struct model *replica_model_copy(const struct model *model); /* the caller frees it */
 bool replica_conf_unpack(const Pxe__Configuration *message, struct raft_conf *ret_conf);

@@ -1,23 +1,10 @@
 #include "store/transport/receipt.h"
 
+#include "proto/base/little_endian.h"
+
 #include <sodium.h>
 
 _Static_assert(sizeof(struct receipt) == 80, "a receipt has no padding");
-
-static void put_number(uint64_t value, uint8_t ret_bytes[8])
-{
-	for (unsigned i = 0; i < 8; i++)
-		ret_bytes[i] = (uint8_t)(value >> 8 * i);
-}
-
-static uint64_t get_number(const uint8_t bytes[8])
-{
-	uint64_t value = 0;
-
-	for (unsigned i = 0; i < 8; i++)
-		value |= (uint64_t)bytes[i] << 8 * i;
-	return value;
-}
 
 struct receipt_issuer receipt_issuer_of(const uint8_t secret_key[32], uint64_t self)
 {
@@ -38,10 +25,10 @@ struct receipt receipt_make(
 {
 	struct receipt receipt;
 
-	put_number(facts->epoch, receipt.facts[0]);
-	put_number(facts->applied, receipt.facts[1]);
-	put_number(facts->incarnation, receipt.facts[2]);
-	put_number(facts->sole_incarnation, receipt.facts[3]);
+	little_endian_put(receipt.facts[0], facts->epoch, 8);
+	little_endian_put(receipt.facts[1], facts->applied, 8);
+	little_endian_put(receipt.facts[2], facts->incarnation, 8);
+	little_endian_put(receipt.facts[3], facts->sole_incarnation, 8);
 	receipt_guest_key(issuer, holder, receipt.guest_key);
 	crypto_generichash(receipt.mac, sizeof receipt.mac, (const uint8_t *)&receipt,
 		offsetof(struct receipt, mac), issuer->key, sizeof issuer->key);
@@ -55,10 +42,10 @@ const struct receipt *receipt_from_bytes(const uint8_t *bytes, size_t count)
 
 struct receipt_facts receipt_read(const struct receipt *receipt)
 {
-	return (struct receipt_facts){.epoch = get_number(receipt->facts[0]),
-		.applied = get_number(receipt->facts[1]),
-		.incarnation = get_number(receipt->facts[2]),
-		.sole_incarnation = get_number(receipt->facts[3])};
+	return (struct receipt_facts){.epoch = little_endian_64(receipt->facts[0]),
+		.applied = little_endian_64(receipt->facts[1]),
+		.incarnation = little_endian_64(receipt->facts[2]),
+		.sole_incarnation = little_endian_64(receipt->facts[3])};
 }
 
 bool receipt_is_genuine(

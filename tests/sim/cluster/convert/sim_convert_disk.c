@@ -38,7 +38,7 @@ static uint64_t read_index(const struct sim_disk *disk)
 	const struct sim_record *fact = sim_map_get(&disk->meta, digest_key, sizeof digest_key);
 
 	assert(fact != NULL);
-	return replica_u64_get(fact->byte + fact->key_bytes);
+	return little_endian_64(fact->byte + fact->key_bytes);
 }
 
 uint64_t sim_convert_stored_index(const struct sim_node *node)
@@ -100,7 +100,7 @@ void sim_convert_relabel(struct sim_node *node, uint32_t level)
 
 	model_each_record(
 		model, &(struct model_sink){.ctx = &node->disk.state, .put = sim_map_on_put});
-	replica_u64_put(fact, sim_convert_stored_index(node));
+	little_endian_put(fact, sim_convert_stored_index(node), 8);
 	model_digest(model, fact + sizeof(uint64_t));
 	model_free(model);
 	sim_map_put(&node->disk.meta, digest_key, sizeof digest_key, fact, sizeof fact);

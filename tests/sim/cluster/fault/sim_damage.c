@@ -214,7 +214,7 @@ static bool damage_is_healing(const struct sim_node *node)
 	const struct sim_record *fact =
 		sim_map_get(&node->disk.meta, (const uint8_t *)name, strlen(name));
 
-	return fact != NULL && replica_u64_get(fact->byte + fact->key_bytes) != REPLICA_HEAL_SOUND;
+	return fact != NULL && little_endian_64(fact->byte + fact->key_bytes) != REPLICA_HEAL_SOUND;
 }
 
 struct sim_node *sim_damage_victim(struct sim *sim)
