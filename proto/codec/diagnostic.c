@@ -6,7 +6,6 @@
 #include "proto/diag/codes/general.h"
 #include "proto/diag/harm.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 Pxe__Diagnostic *diagnostic_vnew(struct diag_advice advice, const char *format, va_list args)

@@ -1,6 +1,5 @@
 #include "proto/template/template.h"
 
-#include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
 #include "proto/template/template_filter.h"
 #include "proto/template/template_names.h"

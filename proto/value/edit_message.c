@@ -4,7 +4,6 @@
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/base/word.h"
-#include "proto/msg/msg_ip.h"
 #include "proto/rule/field/rule.h"
 
 #include <errno.h>

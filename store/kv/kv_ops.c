@@ -2,7 +2,6 @@
 #include "proto/base/mem.h"
 #include "store/kv/kv_internal.h"
 #include <assert.h>
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -8,7 +8,6 @@
 #include "proto/diag/codes/review.h"
 #include "proto/diag/harm.h"
 #include "proto/msg/msg_address.h"
-#include "proto/msg/msg_host.h"
 
 #include <ctype.h>
 #include <stdlib.h>

@@ -3,7 +3,6 @@
 
 #include "proto/base/array.h"
 #include "proto/msg/msg_address.h"
-#include "proto/msg/msg_host.h"
 
 #include <assert.h>
 #include <stdlib.h>

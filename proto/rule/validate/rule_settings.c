@@ -3,7 +3,6 @@
 
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
-#include "proto/msg/msg_settings.h"
 
 #include <string.h>
 

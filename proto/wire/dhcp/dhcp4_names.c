@@ -5,7 +5,6 @@
 
 #include "proto/base/array.h"
 #include "proto/base/text.h"
-#include "proto/wire/dhcp/dhcp4.h"
 
 struct arch_entry {
 	uint16_t arch;

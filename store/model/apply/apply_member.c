@@ -13,7 +13,6 @@
 #include "proto/diag/codes/general.h"
 #include "proto/diag/codes/object.h"
 #include "proto/diag/codes/security.h"
-#include "proto/msg/msg_settings.h"
 #include "proto/rule/field/defaults.h"
 #include "store/model/lookup/lookup_interface.h"
 #include "store/model/update/check.h"

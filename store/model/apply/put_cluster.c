@@ -7,7 +7,6 @@
 #include "proto/diag/codes/object.h"
 #include "proto/diag/codes/security.h"
 #include "proto/msg/msg_interface.h"
-#include "proto/msg/msg_settings.h"
 #include "proto/rule/profile/erases.h"
 #include "proto/rule/profile/profile_job.h"
 #include "store/model/update/check_installer.h"

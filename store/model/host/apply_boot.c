@@ -22,7 +22,6 @@
 #include "store/model/update/check.h"
 #include "store/model/update/check_secret.h"
 #include "store/model/update/rollout.h"
-#include <stdio.h>
 #include <string.h>
 
 #define BOOT_TRIES_MAX 20

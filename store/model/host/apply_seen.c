@@ -5,7 +5,6 @@
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/diag/codes/general.h"
-#include "proto/rule/machine/hardware.h"
 #include "proto/rule/machine/traits.h"
 #include "store/model/host/apply_finding.h"
 #include "store/model/host/apply_waiting.h"

@@ -8,7 +8,6 @@
 #include "store/model/lookup/waiting_hosts.h"
 #include "store/model/state/levels.h"
 #include "store/model/state_level.h"
-#include "store/model/update/mutate.h"
 #include <string.h>
 
 /* Remove what is free for others anyway, first come first, until an address of the asker's pools is

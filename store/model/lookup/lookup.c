@@ -1,8 +1,5 @@
 /* store/model/lookup/lookup.c: reading the state. Pure. */
-#include "proto/base/array.h"
 #include "proto/base/mem.h"
-#include "proto/base/text.h"
-#include "proto/msg/msg_settings.h"
 #include "store/model/state/internal.h"
 #include "store/model/state/lease_order.h"
 #include "store/model/state/levels.h"

@@ -1,6 +1,5 @@
 #include "store/model/lookup/lookup_erases.h"
 
-#include "proto/msg/msg_ip.h"
 #include "store/model/lookup/lookup_resolve.h"
 #include "store/model/state_level.h"
 

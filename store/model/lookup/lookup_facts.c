@@ -3,7 +3,6 @@
 #include "proto/msg/msg_ip.h"
 #include "store/model/lookup/lookup_binding.h"
 #include "store/model/state/internal.h"
-#include "store/model/state/levels.h"
 
 #include <string.h>
 

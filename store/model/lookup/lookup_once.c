@@ -5,7 +5,6 @@
 #include "proto/msg/msg_host.h"
 #include "proto/rule/kind.h"
 #include "proto/rule/machine/hardware.h"
-#include "proto/rule/machine/match_facts.h"
 #include "proto/rule/profile/menu.h"
 #include "store/model/lookup/lookup_binding.h"
 #include "store/model/lookup/lookup_resolve.h"

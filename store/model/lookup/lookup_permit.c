@@ -9,7 +9,6 @@
 #include "proto/diag/codes/once.h"
 #include "proto/diag/codes/security.h"
 #include "proto/rule/kind.h"
-#include "proto/wording/once_text.h"
 #include "store/model/lookup/lookup_bar.h"
 #include "store/model/lookup/lookup_permit.h"
 #include "store/model/lookup/lookup_usual.h"

@@ -1,7 +1,6 @@
 #include "store/model/lookup/lookup_wait.h"
 
 #include "proto/msg/msg_address.h"
-#include "proto/msg/msg_host.h"
 #include "store/model/lookup/lookup_ip6.h"
 #include "store/model/state/internal.h"
 

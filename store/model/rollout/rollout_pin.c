@@ -8,7 +8,6 @@
 #include "store/model/lookup/lookup_resolve.h"
 #include "store/model/rollout/rollout_ready.h"
 #include "store/model/target/last_disk.h"
-#include "store/model/update/once.h"
 
 #include <stdio.h>
 #include <stdlib.h>

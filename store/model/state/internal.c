@@ -3,7 +3,6 @@
 #include "proto/base/text_copy.h"
 #include "proto/msg/msg_interface.h"
 #include "proto/rule/kind.h"
-#include <assert.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>

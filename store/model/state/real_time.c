@@ -2,7 +2,6 @@
 
 #include "proto/base/mem.h"
 #include <stdbool.h>
-#include <stdlib.h>
 #include <string.h>
 
 #define NEVER_MS (INT64_MAX / 2) /* and all that is later */

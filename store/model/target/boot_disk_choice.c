@@ -1,7 +1,6 @@
 #include "store/model/target/boot_disk_choice.h"
 
 #include "proto/base/array.h"
-#include "proto/base/strbuf.h"
 #include "proto/diag/codes/erasure.h"
 #include "proto/rule/machine/disk_rule.h"
 #include "proto/template/template.h"

@@ -7,10 +7,8 @@
 #include "proto/base/mem.h"
 #include "proto/wording/event_text.h"
 #include "store/model/lookup/lookup_request.h"
-#include "store/model/update/check.h"
 #include "store/model/update/mutate.h"
 #include <endian.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
