@@ -54,11 +54,6 @@ const char *value_text(struct value_in *in, const struct yaml_node *node)
 	return node->text;
 }
 
-bool value_is_none(const struct value_in *in, const char *text)
-{
-	return in->edits && edit_is_none(text);
-}
-
 bool value_number(struct value_in *in, const struct yaml_node *node, uint32_t min, uint32_t max,
 	uint32_t *ret_value)
 {

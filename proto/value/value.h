@@ -68,8 +68,6 @@ bool value_is_map(struct value_in *in, const struct yaml_node *node, const char 
 /* What is wrong with the name or number of an architecture; NULL: nothing. */
 const char *value_arch_flaw(const char *text, char ret_text[VALUE_TOLD_BYTES]);
 bool value_check_arch(struct value_in *in, const struct yaml_node *node, const char *text);
-/* "" and "none", in a command. */
-bool value_is_none(const struct value_in *in, const char *text);
 
 /* For value_read(): a single value, or a list of such values. */
 void value_read_plain(

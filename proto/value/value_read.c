@@ -232,7 +232,7 @@ static void read_pair(struct value_in *in, const struct field *field, const stru
 	if (text == NULL || !is_pair_name(in, field, item->key))
 		return;
 	/* A variable may have any text. */
-	goes = field->type == FIELD_VARS ? in->edits && text[0] == '\0' : value_is_none(in, text);
+	goes = in->edits && (field->type == FIELD_VARS ? text[0] == '\0' : edit_is_none(text));
 	snprintf(what, sizeof what, "template %.80s", name);
 	if (!goes && is_script && (text = in->script(in, item, what)) == NULL)
 		return;

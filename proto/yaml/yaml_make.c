@@ -116,17 +116,16 @@ void yaml_add(struct yaml_tree *tree, struct yaml_node *map, const char *key, co
 	node->quoted = true;
 }
 
-/* A copy of all that is below `from`, at the end of `to`. */
-static void copy_below(struct yaml_tree *tree, struct yaml_node *to, const struct yaml_node *from)
+/* Adds a copy of `from`, with all that is below it, at the end of `to`. */
+static void add_copy(struct yaml_tree *tree, struct yaml_node *to, const struct yaml_node *from)
 {
-	for (const struct yaml_node *child = from->first; child != NULL; child = child->next) {
-		struct yaml_node *copy = yaml_tree_add(tree, to, child->kind);
+	struct yaml_node *copy = yaml_tree_add(tree, to, from->kind);
 
-		copy->key = child->key;
-		copy->text = child->text;
-		copy->quoted = child->quoted;
-		copy_below(tree, copy, child);
-	}
+	copy->key = from->key;
+	copy->text = from->text;
+	copy->quoted = from->quoted;
+	for (const struct yaml_node *child = from->first; child != NULL; child = child->next)
+		add_copy(tree, copy, child);
 }
 
 void yaml_inherit(struct yaml_tree *tree, struct yaml_node *to, const struct yaml_node *from)
@@ -134,15 +133,10 @@ void yaml_inherit(struct yaml_tree *tree, struct yaml_node *to, const struct yam
 	for (const struct yaml_node *child = from->first; child != NULL; child = child->next) {
 		struct yaml_node *own = yaml_child(to, child->key->text);
 
-		if (own == NULL) {
-			own = yaml_tree_add(tree, to, child->kind);
-			own->key = child->key;
-			own->text = child->text;
-			own->quoted = child->quoted;
-			copy_below(tree, own, child);
-		} else if (own->kind == YAML_MAP && child->kind == YAML_MAP) {
+		if (own == NULL)
+			add_copy(tree, to, child);
+		else if (own->kind == YAML_MAP && child->kind == YAML_MAP)
 			yaml_inherit(tree, own, child);
-		}
 	}
 }
 

@@ -300,13 +300,6 @@ int blob_writer_gather(struct blob_writer *writer, const void *data, size_t byte
 	return writer->flush_error;
 }
 
-/* syncfs(). Fails if any write to the file system has failed since the writer was opened: Linux
- * reports an error once for each open file, so a descriptor that threads share would hide it. */
-static int blob_writer_sync_file_system(const struct blob_writer *writer)
-{
-	return syncfs(writer->fd) == 0 ? 0 : -errno;
-}
-
 /* The two halves of a commit, without any sync. Hash and size are right: 0, or -EBADMSG (what was
  * written is gone). */
 static int blob_writer_prove(struct blob_writer *writer)
@@ -395,10 +388,12 @@ void blob_writer_abort(struct blob_writer *writer, bool keep)
  * all, a second one for their names: two commits of its journal, where each file alone would cost two
  * or three. */
 
-/* What no writer has failed at so far. */
+/* What no writer has failed at so far. syncfs() fails if any write to the file system has failed since
+ * the writer was opened: Linux reports an error once for each open file, so a descriptor that threads
+ * share would hide it. */
 static void sync_all(const struct blob_writer *oldest, size_t count, int *errors)
 {
-	int err = blob_writer_sync_file_system(oldest);
+	int err = syncfs(oldest->fd) == 0 ? 0 : -errno;
 
 	for (size_t i = 0; i < count; i++)
 		errors[i] = errors[i] == 0 ? err : errors[i];

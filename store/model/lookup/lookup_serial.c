@@ -85,8 +85,3 @@ uint64_t model_serials_lost_ms(const struct model *model)
 {
 	return model->serials_lost_ms;
 }
-
-const Pxe__KnownHost *model_known_host_at(const struct model *model, size_t index)
-{
-	return internal_at(model, RECORD_KNOWN_HOST, index);
-}

@@ -286,15 +286,8 @@ void model_levels_fill(struct model_levels *levels, const struct model *model,
 void model_levels_of(const struct model *model, const Pxe__Subnet *subnet,
 	const Pxe__ClientInfo *who, ipaddr ip, struct model_levels *ret_levels)
 {
-	model_levels_of_machine(model, subnet, who, NULL, ip, ret_levels);
-}
-
-void model_levels_of_machine(const struct model *model, const Pxe__Subnet *subnet,
-	const Pxe__ClientInfo *who, const Pxe__Machine *machine, ipaddr ip,
-	struct model_levels *ret_levels)
-{
 	ret_levels->host = model_host_of(model, subnet, who, &ret_levels->host_by);
-	model_levels_fill(ret_levels, model, subnet, who, machine, ip);
+	model_levels_fill(ret_levels, model, subnet, who, NULL, ip);
 }
 
 const struct model_level *model_bond_of_levels(const struct model_levels *levels)

@@ -57,10 +57,6 @@ bool model_in_group(const struct model *model, const Pxe__Subnet *subnet,
 /* subnet may be NULL. ip: its address, for the pool's level; 0: none yet. */
 void model_levels_of(const struct model *model, const Pxe__Subnet *subnet,
 	const Pxe__ClientInfo *who, ipaddr ip, struct model_levels *ret_levels);
-/* The same for a model that holds only the configuration: `machine` is the client's record, or NULL. */
-void model_levels_of_machine(const struct model *model, const Pxe__Subnet *subnet,
-	const Pxe__ClientInfo *who, const Pxe__Machine *machine, ipaddr ip,
-	struct model_levels *ret_levels);
 
 /* The common part of these, for model_resolve(). The caller has set `host` and `host_by`. */
 void model_levels_fill(struct model_levels *levels, const struct model *model,

@@ -1,5 +1,6 @@
 /* Which serials arm a one-time boot, and which boots a site file takes back [P10]. */
 #include "store/model/lookup/lookup_serial.h"
+#include "store/model/state/internal.h"
 #include "tests/unit/store/model/boot_kit.h"
 
 #define API ""
@@ -303,7 +304,7 @@ static void the_upgrade_keeps_the_doubt_of_a_restore(void **state)
 	restore(kit);
 	assert_false(arms(kit, API, "n1", 2));
 	raise_level(kit);
-	assert_null(model_known_host_at(kit->model, 0));
+	assert_null(internal_at(kit->model, RECORD_KNOWN_HOST, 0));
 	assert_true(arms(kit, "rack", "n1", 3));
 	assert_false(arms(kit, "rack", "n2", 2));
 }
@@ -333,7 +334,7 @@ static void at_level_8_an_operator_ends_only_the_doubt_that_they_saw(void **stat
 	assert_false(arms(kit, API, "n1", 1));
 	known.lost_ms = model_serials_lost_ms(kit->model);
 	kit_expect(kit, apply(kit, PXE__COMMAND__OP_SERIALS_KNOWN, &known), V(OK), "");
-	assert_null(model_known_host_at(kit->model, 0));
+	assert_null(internal_at(kit->model, RECORD_KNOWN_HOST, 0));
 	assert_true(arms(kit, API, "n2", 1));
 }
 
