@@ -83,7 +83,8 @@ struct transport_link transport_get_link(struct transport *t, uint64_t id);
 void transport_get_stats(const struct transport *t, struct transport_stats *ret_stats);
 
 /* For a process that is about to exit. Blocks until the kernel has the queued messages of all connected
- * peers, but at most for limit_ms. It closes the connections, so neither the transport nor its loop may run afterwards. */
+ * peers, but at most for limit_ms. It closes the connections, so neither the transport nor its loop
+ * may run afterwards. */
 void transport_flush(struct transport *t, unsigned limit_ms);
 
 /* May be called from on_message; no callback comes after it. Its sockets are closed when the loop

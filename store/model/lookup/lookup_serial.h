@@ -46,6 +46,5 @@ bool model_serial_is_armed(const Pxe__Once *once, uint64_t now_ms);
 
 /* Clock.serials_lost_ms. */
 uint64_t model_serials_lost_ms(const struct model *model);
-/* Visits the records in the order of their keys. Returns NULL after the last one. */
 
 #endif

@@ -55,7 +55,7 @@ const struct census *model_census(const struct model *model);
  * declared host? */
 bool model_has_host_label(const struct model *model, const char *text);
 
-/* The first member whose name sorts after `name`; NULL: there is none. */
+/* The first host that names the group and whose name sorts after `name`; NULL: there is none. */
 const Pxe__Host *group_members_after(
 	const struct hash_table *groups, const char *group, const char *name);
 
