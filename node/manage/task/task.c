@@ -1,15 +1,19 @@
 #include "node/manage/task/task.h"
 
 #include "node/manage/task/task_ending.h"
-#include "node/manage/task/task_result.h"
+#include "node/manage/task/task_kind.h"
 #include "proto/base/clock.h"
 #include "proto/base/file.h"
 #include "proto/base/strbuf.h"
 #include "proto/codec/msg_json_text.h"
+#include "proto/codec/report.h"
+#include "proto/host/task_child.h"
 
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
 
 /* A task is shown as running until its result is committed, so that a client which has seen its end
  * gets that result from other nodes too; but no longer than this. */
@@ -130,6 +134,52 @@ static void add_text(json_t *json, const char *name, int fd)
 
 	json_object_set_new(json, name, msg_json_text(text));
 	free(text);
+}
+
+/* Parts beyond this are left out, which bounds the memory of one request. */
+#define TASK_RESULT_MAX TASK_CHILD_REPORT_MAX
+
+static void name_fields(json_t *remarks, const struct task_kind *kind)
+{
+	for (size_t i = 0; i < json_array_size(remarks); i++) {
+		json_t *remark = json_array_get(remarks, i);
+		const char *field = json_string_value(json_object_get(remark, "field"));
+		const struct task_member *member = kind->members;
+
+		if (field == NULL || json_object_get(remark, "file") != NULL)
+			continue;
+		while (member->name != NULL &&
+			(member->option == NULL || strcmp(member->option, field) != 0))
+			member++;
+		if (member->name != NULL)
+			json_object_set_new(remark, "field", json_string(member->name));
+	}
+}
+
+/* Maps the file, which must not shrink. A `field` that is one of the command's options gets the name of
+ * the task's member. */
+static json_t *task_result(int fd, const struct task_kind *kind, bool has_ended)
+{
+	struct report report;
+	struct stat st;
+	const size_t bytes = fstat(fd, &st) == 0 ? (size_t)st.st_size : 0;
+	void *text = bytes > 0 ? mmap(NULL, bytes, PROT_READ, MAP_SHARED, fd, 0) : MAP_FAILED;
+	json_t *json;
+
+	report_init(&report);
+	if (text != MAP_FAILED) {
+		report_merge_lines(&report, text, bytes, TASK_RESULT_MAX);
+		munmap(text, bytes);
+	} else if (bytes > 0) {
+		json_object_set_new(report.json, "truncated", json_true());
+	}
+	if (has_ended)
+		report_end(&report);
+	name_fields(json_object_get(report.json, "warnings"), kind);
+	name_fields(json_object_get(report.json, "errors"), kind);
+	json = json_incref(report.json);
+	report_fini(&report);
+	return json;
 }
 
 /* The members that an ending has. */

@@ -2,7 +2,7 @@
  * the heap memory that it owns.
  *
  * A server that refuses queries does not reveal its records, so they can be changed or removed only
- * if their values are known (dns_probe.h). Every node therefore keeps each version that an entry
+ * if their values are known (probes in dns_job.c). Every node therefore keeps each version that an entry
  * was to have, from the last one that it confirmed. A version is the name of an address, or the
  * addresses of a name with commas between them. dns_entry.history has the versions, oldest first,
  * each followed by a space.

@@ -9,12 +9,11 @@
  * address follows its CNAME instead (RFC 2317). Queries ask for no recursion, and only authoritative
  * responses count. An entry is right only when a query has shown its records.
  *
- * If the server refuses a query, the job goes on with PROBE --> UPDATE --> DONE (dns_probe.h).
+ * If the server refuses a query, the job goes on with PROBE --> UPDATE --> DONE.
  */
 #ifndef NODE_OUTBOUND_DNS_DNS_JOB_H
 #define NODE_OUTBOUND_DNS_DNS_JOB_H
 
-#include "node/outbound/dns/dns_probe.h"
 #include "node/outbound/dns/dns_records.h"
 
 enum dns_step {
@@ -26,6 +25,33 @@ enum dns_step {
 	DNS_STEP_PROBE, /* this step and the next send updates */
 	DNS_STEP_UPDATE,
 	DNS_STEP_DONE, /* see `outcome` */
+};
+
+#define DNS_NON_ZONES_MAX 256
+
+enum dns_probe_step {
+	DNS_PROBE_ZONE,
+	DNS_PROBE_MARKS,
+	DNS_PROBE_VALUES,
+	DNS_PROBE_NO_VALUES,
+	DNS_PROBE_WILDCARD,
+};
+
+struct dns_probe {
+	enum dns_probe_step step;
+	unsigned query_rcode; /* with which the query was refused */
+	size_t zone_at;       /* offset of the zone in the owner name */
+	size_t guess;         /* counts the guesses of MARKS, then of VALUES */
+	bool has_name_mark;
+};
+
+/* Names that the server recently denied as zones, so that a missing zone does not cost several
+ * probes for each address. A name may displace another one. */
+struct dns_non_zones {
+	struct dns_non_zone {
+		uint64_t hash;
+		uint32_t until_s, retry_count;
+	} slot[DNS_NON_ZONES_MAX];
 };
 
 struct dns_job {
@@ -61,9 +87,11 @@ void dns_job_on_query(struct dns_job *job, const struct dns_answer *answer, uint
 void dns_job_on_update(struct dns_job *job, unsigned rcode, uint32_t now_s);
 void dns_job_end(struct dns_job *job, enum dns_fault fault, unsigned rcode);
 
-/* For dns_probe.c. */
-bool dns_job_is_of_unknown_client(const struct dns_job *job);
-/* Go to DNS_STEP_UPDATE, or end if the job has found what it wants. */
-void dns_job_update_if_different(struct dns_job *job, uint32_t now_s);
+/* The server refused the job's query with `rcode`. The job goes to DNS_STEP_PROBE, or ends. */
+void dns_probe_begin(struct dns_job *job, unsigned rcode, uint32_t now_s);
+/* Write the next probe of a job at DNS_STEP_PROBE; returns its size. */
+size_t dns_probe_build(const struct dns_job *job, uint16_t id, uint8_t *data, size_t capacity);
+/* The response to that probe. The entry must not have changed since the job began. */
+void dns_probe_on_response(struct dns_job *job, unsigned rcode, uint32_t now_s);
 
 #endif

@@ -1,6 +1,6 @@
 /* node/outbound/http_client/outward_impl.h: one request on its way.
  *
- *   outward.c (loop) --fresh--> outward_thread.c --ended--> outward.c: callback, freed
+ *   loop --fresh--> thread --ended--> loop: callback, freed
  *
  * outward_job.c makes a handle of libcurl of what was asked for, and words of what became of it.
  */
@@ -65,7 +65,5 @@ struct outward {
 	uint64_t last_number;
 	bool closed;
 };
-
-void outward_thread(void *client);
 
 #endif

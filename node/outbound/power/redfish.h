@@ -5,7 +5,7 @@
  *                       set the boot override, read it back   (redfish_boot.c)
  *                       reset, read the power state back      (redfish_reset.c)
  *
- * Either change may become a task, which is followed (redfish_task.c). A success is what was read
+ * Either change may become a task, which is followed. A success is what was read
  * back, not what the controller acknowledged. A restart is sent once; when its result cannot be
  * established, the outcome is unsure. Controllers have few sessions, so the job logs out whatever
  * has gone wrong.

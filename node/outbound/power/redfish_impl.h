@@ -8,14 +8,6 @@
 #define REDFISH_RETRIES  4 /* of an idempotent request, while the controller is busy */
 #define REDFISH_RETRY_MS 2000
 
-/* redfish_login.c: the service root, the session, and the search for the system. */
-void redfish_login_on_root(struct redfish *redfish, const struct redfish_reply *reply);
-json_t *redfish_login_body(const struct redfish *redfish);
-void redfish_login_on_session(struct redfish *redfish, const struct redfish_reply *reply);
-/* A 401 for any request but the login. */
-void redfish_login_on_unauthorized(struct redfish *redfish, const struct redfish_reply *reply);
-void redfish_login_on_systems(struct redfish *redfish, const struct redfish_reply *reply);
-
 /* redfish_boot.c */
 void redfish_boot_on_system(struct redfish *redfish, const struct redfish_reply *reply);
 /* The resource of the present BOOT step. */
@@ -37,12 +29,5 @@ void redfish_reset_on_post(struct redfish *redfish, const struct redfish_reply *
 void redfish_reset_on_check(struct redfish *redfish, const struct redfish_reply *reply);
 /* Fails the job, because the power state has not become the requested one. */
 void redfish_reset_give_up(struct redfish *redfish);
-
-/* redfish_task.c */
-/* True: the reply to a change names a task, and the step is now TASK. */
-bool redfish_task_begin(struct redfish *redfish, struct redfish_reply *reply);
-const char *redfish_task_path(const struct redfish *redfish);
-/* True: the task is over. The step is that of the change again, and `reply` is its result. */
-bool redfish_task_on_poll(struct redfish *redfish, struct redfish_reply *reply);
 
 #endif

@@ -1,8 +1,16 @@
 #include "node/tracking/machines/machines_end.h"
 
+#include "node/boot/boot_choice.h"
+#include "node/events/events.h"
+#include "proto/rule/machine/hardware.h"
+#include "proto/rule/profile/served_root.h"
+#include "proto/template/template_names.h"
 #include "proto/wire/dhcp/dhcp4_names.h"
 #include "proto/wording/once_text.h"
 #include "store/model/lookup/lookup_once.h"
+#include "store/model/lookup/lookup_system.h"
+#include "store/model/model.h"
+#include "store/model/target/boot_variable.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -130,4 +138,153 @@ bool machines_end_text(
 			after->profile, once_text_reason(after)[0] != '\0' ? ": " : "",
 			MACHINES_END_REASON_MAX, once_text_reason(after));
 	return once_phase(after) != ONCE_PHASE(NONE);
+}
+
+/* ---- boots whose root the cluster serves */
+
+/* One-time boots whose root file system the cluster serves.
+ *
+ * The initrd of such a system requests an address long before it has its root, so only the read of that root
+ * ends the boot. The node that serves the read proposes the result. Pure, but uses the heap.
+ */
+
+#define END(name) PXE__BOOT_END_KIND__BOOT_END_##name
+
+struct subject {
+	const struct model *model;
+	const char *host;
+	const Pxe__Profile *profile;
+};
+
+static const char *predict(void *ctx, const char *name)
+{
+	const struct subject *subject = ctx;
+	const Pxe__Host *host = model_host(subject->model, subject->host);
+	const char *variable = template_name_variable(name), *value;
+
+	if (host == NULL || host->n_mac == 0 || variable == NULL ||
+		!boot_variable_predict(subject->model, host, subject->profile, variable, &value))
+		return template_uncertain;
+	return value;
+}
+
+void machines_root_of(const struct model *model, const char *host, const Pxe__Profile *profile,
+	struct served_root *ret_root)
+{
+	struct subject subject = {model, host, profile};
+
+	ret_root->way = SERVED_ROOT_NONE;
+	if (profile != NULL)
+		served_root_of(profile, &(struct template_values){&subject, predict}, ret_root);
+	ret_root->reports = model_profile_reports(model, profile);
+}
+
+static bool is_read(const struct event *event)
+{
+	return event->kind == PXE__EVENT_KIND__EVENT_NFS_READ ||
+	       ((event->kind == PXE__EVENT_KIND__EVENT_HTTP_DONE ||
+			event->kind == PXE__EVENT_KIND__EVENT_TFTP_DONE) &&
+		       (event->stage == PXE__BOOT_STAGE__STAGE_FILE ||
+			       event->stage == PXE__BOOT_STAGE__STAGE_NONE));
+}
+
+static bool completes_root(const struct served_root *root, const struct event *event)
+{
+	if (event->kind == PXE__EVENT_KIND__EVENT_NFS_READ)
+		return root->way == SERVED_ROOT_MOUNTED ||
+		       (root->way == SERVED_ROOT_COPIED && !event->is_part);
+	return !event->is_part && served_root_is_file(root, event->text, event->file_bytes);
+}
+
+/* An open boot is repeated at the next start. A read that nobody has noticed must therefore not keep an
+ * erasing one open [P10], which ends without a success anyway. */
+static bool erases(const struct model *model, const Pxe__Once *once)
+{
+	return (once_is_under_way(once) && once_last_try(once).erases == PXE__ERASES__ERASES_YES) ||
+	       model_once_may_erase(model, once);
+}
+
+Pxe__BootEndKind machines_root_end_of(const struct model *model, const Pxe__Once *once,
+	const struct event *event, Pxe__BootEndKind kind, char *text, size_t text_bytes)
+{
+	struct served_root root;
+
+	/* An armed boot counts too, because this node may not have applied its claim yet. */
+	if (!once_is_open(once) || once_ends(once) != PXE__ENDS__ENDS_ADDRESS ||
+		(kind != END(ADDRESS) && !is_read(event)))
+		return kind;
+	machines_root_of(model, once->host, model_once_profile(model, once), &root);
+	if (root.way == SERVED_ROOT_NONE || (is_read(event) && !completes_root(&root, event)) ||
+		erases(model, once))
+		return kind;
+	if (is_read(event) && !root.reports) {
+		text_copy(text, text_bytes, "the system has read its root");
+		return END(ADDRESS);
+	}
+	text_copy(text, text_bytes,
+		root.reports ? "the system has yet to report that it is up"
+			     : "the system has yet to read its root");
+	return strcmp(text, once->progress) != 0 ? END(PROGRESS) : END(NONE);
+}
+
+/* ---- boots whose first program may have been refused */
+
+/* One-time boots whose first program may have been refused.
+ *
+ * If UEFI firmware loads a profile's own boot loader or ISO, that download claims the boot. Secure
+ * Boot may then refuse the program. No script runs that could report this, and the old system on
+ * the disk requests an address. Such a request therefore counts only after a sign that the program
+ * has run: it has fetched something else. Pure.
+ */
+
+static bool may_have_secure_boot(const Pxe__Machine *machine)
+{
+	const Pxe__Hardware *hardware = hardware_trusted(machine, true);
+
+	return machine != NULL && machine->has_arch &&
+	       dhcp4_arch_is_uefi((uint16_t)machine->arch) &&
+	       (hardware == NULL || strcmp(hardware->firmware, "uefi") != 0);
+}
+
+static bool loads_own_program(const struct model *model, const Pxe__Once *once, uint16_t arch)
+{
+	struct boot_choice choice = {
+		.settings = model_settings(model), .profile_name = once->profile};
+	struct boot_source source;
+	struct boot_loader loader;
+
+	boot_source_of_model(model, &source);
+	choice.profile = model_profile(model, once->profile);
+	if (choice.profile == NULL)
+		return false;
+	choice.image = boot_is_set(once->image) ? once->image : choice.profile->image;
+	return boot_loader_find(&source, &choice, arch, &loader, &choice.problem) && loader.own &&
+	       !loader.chain && !boot_is_ipxe_file(loader.path);
+}
+
+/* A boot with a number was claimed by a script, which reports a refusal itself. */
+bool machines_unproven_is(
+	const struct model *model, const Pxe__Once *once, const struct event *event)
+{
+	if (!once_is_under_way(once) || once_ends(once) != PXE__ENDS__ENDS_ADDRESS ||
+		once->boot[0] != '\0' || once->progress[0] != '\0')
+		return false;
+	const Pxe__Machine *machine = model_machine_seen(model, event->mac, event->mac_bytes);
+
+	return may_have_secure_boot(machine) &&
+	       loads_own_program(model, once, (uint16_t)machine->arch);
+}
+
+/* A plain ISO is fetched as the kernel. */
+bool machines_unproven_is_sign(
+	const struct model *model, const Pxe__Once *once, const struct event *event)
+{
+	if (event->kind != PXE__EVENT_KIND__EVENT_TFTP_START &&
+		event->kind != PXE__EVENT_KIND__EVENT_HTTP_START &&
+		event->kind != PXE__EVENT_KIND__EVENT_HTTP_DONE && !event_is_script(event))
+		return false;
+	return event->stage != PXE__BOOT_STAGE__STAGE_NONE &&
+	       event->stage != PXE__BOOT_STAGE__STAGE_LOADER &&
+	       (event->stage != PXE__BOOT_STAGE__STAGE_KERNEL ||
+		       !boot_profile_boots_iso(model_profile(model, once->profile)));
 }

@@ -5,6 +5,8 @@
 
 #include "node/events/events.h"
 #include "proto/msg/command.pb-c.h"
+#include "proto/rule/profile/served_root.h"
+#include "store/model/model.h"
 #include "store/model/once/once.h"
 
 /* Firmware that asks so long after the claim has begun anew; sooner it may be a program that the
@@ -30,5 +32,28 @@ bool machines_end_begins_again(const Pxe__Once *once, const struct event *event,
  * debian12, try 1 of 3". false: nothing that is worth a word. */
 bool machines_end_text(
 	const Pxe__Once *before, const Pxe__Once *after, char *ret_text, size_t text_bytes);
+
+/* The root of `profile` for the host of this name, which may be empty. */
+void machines_root_of(const struct model *model, const char *host, const Pxe__Profile *profile,
+	struct served_root *ret_root);
+
+/* Corrects the `kind` that machines_end_of() has found for the event, and its text. `once` may be NULL. */
+Pxe__BootEndKind machines_root_end_of(const struct model *model, const Pxe__Once *once,
+	const struct event *event, Pxe__BootEndKind kind, char *text, size_t text_bytes);
+
+/* After its request for an address, the system has this long to report to its phone_home URL. */
+#define MACHINES_UNPROVEN_MS 20000
+
+#define MACHINES_UNPROVEN_SIGN "the boot loader has started"
+#define MACHINES_UNPROVEN_END                                                                       \
+	"the result is unknown: a system requested an address, but it may be the one on the disk, " \
+	"because Secure Boot may have refused the boot file"
+
+/* Does the boot of the event's machine still lack a sign that its first program has run? `once` may be NULL. */
+bool machines_unproven_is(
+	const struct model *model, const Pxe__Once *once, const struct event *event);
+/* Is the event such a sign? Only for a boot that lacks one. */
+bool machines_unproven_is_sign(
+	const struct model *model, const Pxe__Once *once, const struct event *event);
 
 #endif

@@ -5,8 +5,6 @@
 #include "node/tracking/machines/machines_change.h"
 #include "node/tracking/machines/machines_end.h"
 #include "node/tracking/machines/machines_inventory.h"
-#include "node/tracking/machines/machines_root.h"
-#include "node/tracking/machines/machines_unproven.h"
 #include "proto/base/mem.h"
 #include "proto/msg/msg_copy.h"
 #include "store/model/lookup/lookup_once.h"

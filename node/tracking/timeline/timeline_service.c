@@ -2,7 +2,7 @@
 
 #include "node/events/event_stored.h"
 #include "node/log/log.h"
-#include "node/tracking/machines/machines_root.h"
+#include "node/tracking/machines/machines_end.h"
 #include "node/tracking/machines/machines_who.h"
 #include "node/tracking/timeline/timeline_history.h"
 #include "node/tracking/timeline/timeline_propose.h"

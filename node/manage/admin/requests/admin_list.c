@@ -7,7 +7,6 @@
 
 #include "node/manage/admin/requests/admin_pack.h"
 #include "node/manage/admin/requests/admin_select.h"
-#include "node/manage/admin/server/admin_cursor.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
@@ -19,7 +18,11 @@
 #include "store/model/lookup/still.h"
 #include "store/model/state/levels.h"
 #include "store/model/state/recent.h"
+#include "store/model/state/record.h"
+#include "store/replica/replica.h"
 
+#include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -35,6 +38,39 @@ static bool has_page(const Pxe__ListQuery *query)
 static bool has_filter(const Pxe__ListQuery *query)
 {
 	return query->select != NULL || (query->filter[0] != '\0' && query->kind != KIND(LEASE));
+}
+
+/* A cursor (ListQuery.cursor) names a version of this process's copy of the state
+ * (store/model/state/recent.h), so it means nothing to any other process. */
+
+static char *format_cursor(
+	const struct replica *replica, uint64_t version, char ret_text[ADMIN_CURSOR_BYTES])
+{
+	struct replica_view view;
+
+	replica_get_view(replica, &view);
+	snprintf(ret_text, ADMIN_CURSOR_BYTES, "%" PRIx64 "-%" PRIx64 "-%" PRIx64, version,
+		view.self, replica_incarnation(replica));
+	return ret_text;
+}
+
+/* The cursor of the present state. Returns ret_text. */
+static char *admin_cursor_format(const struct replica *replica, char ret_text[ADMIN_CURSOR_BYTES])
+{
+	return format_cursor(replica, model_version(replica_model(replica)), ret_text);
+}
+
+/* 0: the changes since that cursor are not known here. */
+static uint64_t admin_cursor_version(
+	const struct replica *replica, enum record_kind kind, const char *cursor)
+{
+	const uint64_t version = strtoull(cursor, NULL, 16);
+	char own[ADMIN_CURSOR_BYTES];
+
+	return version != 0 && model_knows_version(replica_model(replica), kind, version) &&
+			       strcmp(cursor, format_cursor(replica, version, own)) == 0
+		       ? version
+		       : 0;
 }
 
 static void add_removed(void *ctx, const uint8_t *name, size_t name_bytes)

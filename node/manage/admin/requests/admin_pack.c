@@ -9,6 +9,7 @@
 #include "proto/msg/msg_host.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/msg/once_phase.h"
+#include "proto/msg/records.pb-c.h"
 #include "proto/rule/kind.h"
 #include "proto/rule/profile/profile_job.h"
 #include "proto/rule/variable/private_key.h"
@@ -20,6 +21,7 @@
 #include "store/model/state/agreement.h"
 #include "store/model/state/levels.h"
 
+#include <ctype.h>
 #include <fnmatch.h>
 #include <stdlib.h>
 #include <string.h>
@@ -107,6 +109,56 @@ void admin_pack_send(struct list *list, bool more)
 	free(data);
 	list->sent_bytes += list->bytes;
 	list->bytes = 0;
+}
+
+/* A search visits every lease, so an address is formatted only if the text could be a part of it. */
+
+#define LEASE_SEARCH_HEX        "0123456789abcdefABCDEF"
+#define LEASE_SEARCH_MAC_DIGITS 4 /* fewer would match most leases */
+
+static bool consists_of(const char *text, const char *characters)
+{
+	return text[strspn(text, characters)] == '\0';
+}
+
+struct lease_search lease_search_of(const char *text)
+{
+	struct lease_search search = {.text = text,
+		.may_be_ip4 = consists_of(text, "0123456789."),
+		.may_be_ip6 = consists_of(text, LEASE_SEARCH_HEX ":")};
+	const char *dot = strchr(text, '.');
+	/* Cisco's spelling has four digits between its dots, and an IPv4 address at most three. */
+	const bool is_ip4 =
+		search.may_be_ip4 && dot != NULL && dot - text < 4 && strcspn(dot + 1, ".") < 4;
+	size_t count = 0;
+
+	if (is_ip4 || !consists_of(text, LEASE_SEARCH_HEX ":-. ") ||
+		strlen(text) >= sizeof search.mac_digits)
+		return search;
+	for (const char *at = text; *at != '\0'; at++)
+		if (isxdigit((unsigned char)*at))
+			search.mac_digits[count++] = (char)tolower((unsigned char)*at);
+	if (count < LEASE_SEARCH_MAC_DIGITS)
+		search.mac_digits[0] = '\0';
+	return search;
+}
+
+/* `lease` is as a list shows it, with its host. */
+static bool lease_search_matches(const struct lease_search *search, const Pxe__Lease *lease)
+{
+	const ipaddr ip = msg_ip_get(lease->ip);
+	char mac[TEXT_HWADDR_BYTES];
+
+	if (strcasestr(lease->host, search->text) != NULL ||
+		strcasestr(lease->hostname, search->text) != NULL)
+		return true;
+	if ((ip_is6(ip) ? search->may_be_ip6 : search->may_be_ip4) &&
+		strcasestr(TEXT_IP(ip), search->text) != NULL)
+		return true;
+	return search->mac_digits[0] != '\0' && lease->mac.len > 0 &&
+	       2 * lease->mac.len < sizeof mac &&
+	       strstr(text_hex_format(lease->mac.data, lease->mac.len, mac, sizeof mac),
+		       search->mac_digits) != NULL;
 }
 
 static bool matches(const struct list *list, const char *text)

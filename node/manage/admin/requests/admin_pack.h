@@ -3,10 +3,9 @@
 #ifndef NODE_MANAGE_ADMIN_REQUESTS_ADMIN_PACK_H
 #define NODE_MANAGE_ADMIN_REQUESTS_ADMIN_PACK_H
 
-#include "node/manage/admin/server/admin_cursor.h"
 #include "node/manage/admin/server/admin_impl.h"
-#include "node/manage/select/lease_search.h"
 #include "node/manage/select/selection.h"
+#include "proto/base/text.h"
 
 #define PART_BYTES         (256 * 1024)
 #define READERS_FIELD      20  /* ObjectList.readers */
@@ -17,6 +16,15 @@
 #define EFFECTS_FIELD      30  /* ObjectList.effects */
 #define RESOLVED_FIELD     31  /* ObjectList.resolved_hosts */
 #define NEXT_BOOTS_FIELD   470 /* ObjectList.next_boots */
+
+#define ADMIN_CURSOR_BYTES 64
+
+struct lease_search {
+	const char *text; /* borrowed; empty: every lease matches */
+	bool may_be_ip4, may_be_ip6;
+	char mac_digits
+		[TEXT_HWADDR_BYTES]; /* in lower case; empty: it is no part of a MAC address */
+};
 
 struct list {
 	struct admin *admin;
@@ -60,5 +68,7 @@ void admin_pack_field(struct list *list, unsigned field, const ProtobufCMessage 
 void admin_pack_send(struct list *list, bool more);
 /* Appends the tail, and sends the last part. */
 void admin_pack_send_last(struct list *list);
+
+struct lease_search lease_search_of(const char *text);
 
 #endif

@@ -2,18 +2,225 @@
 #include "node/manage/admin/requests/admin_rollout.h"
 
 #include "node/manage/rollout/rollout_power.h"
-#include "node/manage/rollout/rollout_replan.h"
-#include "node/manage/rollout/rollout_view.h"
+#include "node/tracking/timeline/timeline_once.h"
 #include "proto/base/array.h"
+#include "proto/base/mem.h"
 #include "proto/codec/diagnostic.h"
 #include "proto/diag/codes/object.h"
 #include "proto/diag/codes/power.h"
+#include "proto/msg/msg_copy.h"
 #include "proto/wording/once_summary.h"
+#include "proto/wording/once_text.h"
+#include "store/model/lookup/lookup_once.h"
+#include "store/model/lookup/lookup_rollout.h"
+#include "store/model/rollout/rollout_ready.h"
+#include "store/model/state/census.h"
+#include "store/model/target/boot_disk.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+/* ---- the reply to a RolloutQuery */
+
+#define ROLLOUT_VIEW_HOSTS 1000 /* of one reply */
+
+struct rollout_view {
+	Pxe__RolloutList list; /* borrows from the model and from this struct */
+	Pxe__Rollout rollouts[MODEL_ROLLOUTS_ALL_MAX], *rollout_list[MODEL_ROLLOUTS_ALL_MAX];
+	Pxe__RolloutHost hosts[ROLLOUT_VIEW_HOSTS], *host_list[ROLLOUT_VIEW_HOSTS];
+	struct timeline_once_shown boots[ROLLOUT_VIEW_HOSTS];
+};
+
+static void *borrowed(const void *object)
+{
+	return (void *)(uintptr_t)object; /* only read while packing */
+}
+
+static uint32_t count_of(const struct tally *tally, uint64_t number)
+{
+	const struct tally_entry *entry = tally_find(tally, &number, sizeof number);
+
+	return entry != NULL ? (uint32_t)entry->count : 0;
+}
+
+/* A shallow copy with the state and the counts that replies show. The model keeps a host done if its first
+ * boot fails later, so that no retry erases it [P10]. Replies show it as failed and taken out. */
+static Pxe__Rollout rollout_view_counted(const struct model *model, const Pxe__Rollout *stored)
+{
+	const struct census *census = model_census(model);
+	const uint32_t failed_late = count_of(&census->failed_first_boots, stored->number);
+	Pxe__Rollout shown = *stored;
+
+	shown.stalled = count_of(&census->stalled_boots, stored->number);
+	shown.unknown = count_of(&census->unknown_results, stored->number);
+	shown.done -= failed_late + shown.unknown;
+	shown.failed += failed_late;
+	if (shown.state == ROLLOUT_STATE(DONE) && shown.done < shown.total)
+		shown.state = failed_late > 0 ? ROLLOUT_STATE(FAILED) : ROLLOUT_STATE(UNKNOWN);
+	return shown;
+}
+
+static void add_host(struct rollout_view *view, const struct model *model,
+	const Pxe__Rollout *rollout, const Pxe__RolloutHost *stored)
+{
+	Pxe__RolloutHost *host = &view->hosts[view->list.n_hosts];
+	struct timeline_once_shown *boot = &view->boots[view->list.n_hosts];
+
+	view->host_list[view->list.n_hosts++] = host;
+	*host = *stored;
+	host->state = model_rollout_state_of(rollout, stored);
+	if (rollout_host_is_active(host->state))
+		host->boot = borrowed(model_rollout_boot_of(model, stored));
+	if (host->boot == NULL)
+		return;
+	const bool has_finding = host->boot->finding != NULL && host->boot->finding->why[0] != '\0';
+
+	host->boot = timeline_once_show(host->boot, boot);
+	if (host->state == ROLLOUT_HOST(DONE) && once_first_boot_failed(host->boot)) {
+		host->state = ROLLOUT_HOST(FAILED);
+		host->cause = ROLLOUT_CAUSE(FIRST_BOOT);
+		host->is_final = true;
+	} else if (host->state == ROLLOUT_HOST(DONE) && once_lacks_result(host->boot)) {
+		host->state = ROLLOUT_HOST(UNKNOWN);
+	}
+	/* The rollout's own text lacks the stall that has made the host run out of time. */
+	if (host->state == ROLLOUT_HOST(FAILED) &&
+		(host->text[0] == '\0' ||
+			(has_finding && host->cause == ROLLOUT_CAUSE(TIME_LIMIT))))
+		host->text = host->boot->summary->reason;
+	else if (host->text[0] == '\0')
+		host->text = host->state == ROLLOUT_HOST(RUNNING)
+				     ? host->boot->progress
+				     : borrowed(once_text_reason(host->boot));
+}
+
+static void add_hosts(struct rollout_view *view, const struct model *model,
+	const Pxe__Rollout *rollout, const Pxe__RolloutQuery *query)
+{
+	const Pxe__RolloutHost **wanted = mem_calloc(rollout->total, sizeof(Pxe__RolloutHost *));
+	struct model_rollout_hosts hosts = model_rollout_hosts(model, rollout->number, NULL);
+	const Pxe__RolloutHost *host;
+
+	/* A host that is to be repeated has changed without being written. */
+	while ((host = model_rollout_next(&hosts)) != NULL)
+		if (host->position < rollout->total &&
+			(host->changed_ms >= query->since_ms ||
+				rollout_host_is_active(host->state) ||
+				model_rollout_state_of(rollout, host) != host->state))
+			wanted[host->position] = host;
+	for (uint32_t i = query->first; i < rollout->total && view->list.next == 0; i++)
+		if (wanted[i] != NULL && view->list.n_hosts == ROLLOUT_VIEW_HOSTS)
+			view->list.next = i;
+		else if (wanted[i] != NULL)
+			add_host(view, model, rollout, wanted[i]);
+	free(wanted);
+}
+
+/* To be freed with free(). NULL: there is no rollout with that number. */
+static struct rollout_view *rollout_view_new(
+	const struct model *model, const Pxe__RolloutQuery *query, uint64_t now_ms)
+{
+	struct rollout_view *view = mem_alloc(sizeof *view);
+	Pxe__RolloutList *list = &view->list;
+	const Pxe__Rollout *rollout;
+
+	pxe__rollout_list__init(list);
+	list->rollouts = view->rollout_list;
+	list->hosts = view->host_list;
+	list->now_ms = now_ms;
+	list->stamp_ms = model_stamp_ms(model);
+	for (size_t i = 0;
+		i < MODEL_ROLLOUTS_ALL_MAX && (rollout = model_rollout_at(model, i)) != NULL; i++)
+		if (rollout_is_listed(rollout) &&
+			(query->number == 0 || query->number == rollout->number)) {
+			view->rollouts[list->n_rollouts] = rollout_view_counted(model, rollout);
+			view->rollout_list[list->n_rollouts] = &view->rollouts[list->n_rollouts];
+			list->n_rollouts++;
+		}
+	if (query->number == 0)
+		return view;
+	if (list->n_rollouts == 0) {
+		free(view);
+		return NULL;
+	}
+	rollout = model_rollout(model, query->number);
+	list->profile_changed = model_rollout_is_outdated(model, rollout);
+	add_hosts(view, model, rollout, query);
+	return view;
+}
+
+/* ---- the plan of a retry */
+
+/* A failed host may also have got its first rule. */
+static bool has_new_rule(const struct model *model, const Pxe__RolloutHost *entry)
+{
+	return model_rollout_leaves_plan(model, entry) ||
+	       (entry->state == ROLLOUT_HOST(FAILED) && entry->planned_disk == NULL &&
+		       model_rollout_declared_rule(model, entry) != entry->planned_rule);
+}
+
+/* A failed host whose plan has no disk may have been inspected since. */
+static bool may_change(const struct model *model, const Pxe__RolloutHost *entry)
+{
+	const Pxe__Host *host = model_host(model, entry->host);
+
+	return host != NULL &&
+	       (has_new_rule(model, entry) ||
+		       (entry->state == ROLLOUT_HOST(FAILED) && entry->planned_disk == NULL &&
+			       model_host_inventory(model, host) != NULL));
+}
+
+/* A host whose installer would refuse its rule keeps the plan, so it fails again without a restart. */
+static void replan_host(
+	const struct model *model, const Pxe__RolloutHost *entry, Pxe__RolloutReplan *plan)
+{
+	Pxe__RolloutDisk item = PXE__ROLLOUT_DISK__INIT;
+	struct boot_disk disk;
+
+	boot_disk_predict(model, model_host(model, entry->host),
+		model_rollout_profile(model, entry->number), &disk);
+	if (disk.verdict == BOOT_DISK_REFUSED || (disk.disk == NULL && !has_new_rule(model, entry)))
+		return;
+	item.host = entry->host;
+	item.disk = (Pxe__Disk *)(uintptr_t)disk.disk; /* only read */
+	ARRAY_PUSH(plan->hosts, plan->n_hosts, msg_copy(&item.base));
+}
+
+static void replan_hosts(const struct model *model, const Pxe__Rollout *rollout,
+	Pxe__RolloutHostState state, size_t *left, Pxe__RolloutReplan *plan)
+{
+	struct model_rollout_hosts hosts = model_rollout_hosts(model, rollout->number, NULL);
+	const Pxe__RolloutHost *entry;
+
+	while (*left > 0 && (entry = model_rollout_next(&hosts)) != NULL) {
+		if (model_rollout_state_of(rollout, entry) != state ||
+			!rollout_may_replan(rollout, entry) || !may_change(model, entry))
+			continue;
+		replan_host(model, entry, plan);
+		(*left)--;
+	}
+}
+
+/* The hosts whose planned disks a retry would change, on the heap. NULL if there is no such rollout. */
+static Pxe__RolloutReplan *rollout_replan(const struct model *model, uint64_t number)
+{
+	const Pxe__RolloutReplan empty = PXE__ROLLOUT_REPLAN__INIT;
+	const Pxe__Rollout *rollout = model_rollout(model, number);
+
+	if (rollout == NULL)
+		return NULL;
+	Pxe__RolloutReplan *plan = msg_copy(&empty.base);
+	size_t left =
+		rollout->options->together || rollout->retryable == 0 ? 0 : ROLLOUT_REPLAN_MAX;
+
+	replan_hosts(model, rollout, ROLLOUT_HOST(FAILED), &left, plan);
+	replan_hosts(model, rollout, ROLLOUT_HOST(WAITING), &left, plan);
+	return plan;
+}
+
+/* ---- requests */
 
 void admin_rollout_give(
 	struct admin *admin, const struct admin_client *client, const Pxe__RolloutQuery *query)

@@ -30,4 +30,9 @@ void admin_effect_check_tag(const struct admin_waits *waits, const Pxe__ImageTag
 void admin_effect_list_disarmed(
 	const struct model *model, uint64_t revision, struct review_list *list);
 
+/* Warns of the machines that would lose their files on NFS.
+ * `model` is the state before the command, which has the position `index` among its changes. */
+void admin_roots_check(const struct admin *admin, const struct model *model,
+	const Pxe__Command *command, size_t index, struct review_list *list);
+
 #endif

@@ -9,7 +9,6 @@
 #include "node/manage/admin/review/admin_effect.h"
 #include "node/manage/admin/review/admin_foreign.h"
 #include "node/manage/admin/review/admin_probe.h"
-#include "node/manage/admin/review/admin_roots.h"
 #include "node/manage/admin/review/admin_source.h"
 #include "node/manage/admin/server/admin_rollout_warn.h"
 #include "proto/base/array.h"

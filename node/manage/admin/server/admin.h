@@ -11,7 +11,7 @@
  * bounded queues, pushed bytes go to the image intake and are acknowledged from its callbacks.
  * Requests that do not parse are counted and dropped. Loop thread only.
  *
- *   request -> admin_server, admin_web (listeners) -> admin_request (decode, authorize, route)
+ *   request -> admin_server (listeners) -> admin_request (decode, authorize, route)
  *           -> a handler from the table in admin_requests.h -> admin_reply
  *   loop    -> admin_metrics: the same as text for GET /metrics
  */

@@ -10,7 +10,6 @@
 #include "node/boot/check/boot_check.h"
 #include "node/manage/admin/server/admin.h"
 #include "node/manage/admin/server/admin_requests.h"
-#include "node/manage/admin/server/admin_unread.h"
 #include "node/manage/admin/server/admin_values.h"
 #include "node/manage/admin/server/admin_wait.h"
 #include "node/manage/admin/server/admin_warn.h"
@@ -233,7 +232,7 @@ struct admin {
 	TAILQ_HEAD(, admin_held) held;      /* replies that wait until their change is served */
 	size_t pending_count;               /* of both */
 	unsigned keys_waits;                /* ADMIN_PENDING_KEYS */
-	struct admin_unread *unread;
+	struct admin_unread *unread;        /* a list; NULL at first */
 	struct admin_limits *limits;
 	struct admin_watcher watchers[ADMIN_WATCHERS_MAX];
 	size_t watchers_end; /* no slot from this index on has ever been used */
@@ -290,6 +289,12 @@ void admin_send_when_served(
 	struct admin *admin, const struct admin_client *client, const void *data, size_t bytes);
 /* Sends all held replies now. Call it before their connections are closed. */
 void admin_send_held(struct admin *admin);
+/* Bytes that this key's clients have not been sent yet. */
+size_t admin_unread_bytes(const struct admin_unread *all, const char *key);
+/* Forget keys that nothing is on the way to. */
+void admin_unread_sweep(struct admin_unread **all);
+/* Forget all keys; messages may still be under way. */
+void admin_unread_close(struct admin_unread **all);
 
 /* admin_reply.c */
 /* Set sequence (and, on the last reply, the members) and send; the confirmation of a change is held
@@ -338,16 +343,11 @@ bool admin_is_reading(struct admin *admin, const struct admin_client *client);
 /* admin_request.c: decodes a request, checks it and calls its handler. */
 void admin_on_request(
 	struct admin *admin, struct admin_client *client, const uint8_t *data, size_t bytes);
-
-/* admin_who.c */
 /* Is it a member's or an operator's? */
 bool admin_knows_key(const struct admin *admin, const uint8_t key[32]);
 /* Keys are taken away while connections stand: asked for each request, and of who watches. Gives
  * the client its name and role. NULL, or why it may not ask. */
 const char *admin_refuse_client(const struct admin *admin, struct admin_client *client);
-/* What the client's role does not let it ask: NULL, or why, in ret_text. */
-const char *admin_refuse_right(const struct admin_client *client, const Pxe__AdminRequest *request,
-	char *ret_text, size_t text_bytes);
 
 /* admin_keys.c */
 /* The doors follow the API's keys; 0 or negative errno. */
@@ -407,7 +407,7 @@ static inline struct admin_warnings admin_warnings_for(const struct admin_client
 		.is_for_web = client->door->kind == ADMIN_DOOR_WEB && !client->is_task};
 }
 
-/* admin_outcome.c */
+/* admin_propose.c: outcomes */
 Pxe__AdminStatus admin_status_of_verdict(Pxe__Verdict verdict);
 /* Proposes a command that the audit describes as `what`; on_done(pending, ...) follows. If it cannot
  * be proposed, replies with the reason and frees `pending`. */
@@ -456,6 +456,14 @@ bool admin_is_removed(const struct admin *admin);
 const Pxe__Member *admin_partner(const struct model *model, uint64_t self);
 bool admin_is_left_behind(const struct admin *admin);
 void admin_reply_no_quorum(struct admin *admin, const struct admin_client *client);
+
+static inline bool admin_is_rolled_back(const struct replica_member_view *member)
+{
+	return member->live && member->status.owed != 0 && member->status.owed != UINT64_MAX;
+}
+
+/* Is a voter rolled back, and are the other running voters no majority? */
+bool admin_rollback_blocks(const struct replica_view *view);
 
 /* admin_newest.c: calls the handler once this node has applied all earlier changes, or sends a refusal.
  * The request's body must have no unknown fields. */

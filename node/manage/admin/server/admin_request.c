@@ -12,8 +12,10 @@
 #include "proto/diag/codes/general.h"
 #include "proto/rule/rule_level.h"
 #include "store/migrate/migrate.h"
+#include "store/migrate/old_key.h"
 #include "store/replica/replica_convert.h"
 
+#include <assert.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <string.h>
@@ -24,6 +26,67 @@
  * host of a set of changes up to thirty. */
 #define ADMIN_REQUEST_BLOCKS 131072
 #define ADMIN_REQUEST_HEAP   (16u << 20) /* bytes */
+
+/* ---- authorization */
+
+/* Who asks: whose key the connection has, now, and what its role lets be asked. */
+
+#define WHO_EXPIRED                                                                                \
+	"this key has expired: an admin can renew it with pxectl key set NAME --expires TIME"
+
+bool admin_knows_key(const struct admin *admin, const uint8_t key[32])
+{
+	return model_operator_of_key(admin_model(admin), key) != NULL ||
+	       admin_member_of_key(admin, key, false) != NULL;
+}
+
+const char *admin_refuse_client(const struct admin *admin, struct admin_client *client)
+{
+	const Pxe__Operator *operator_key;
+	const Pxe__Member *member;
+	uint8_t key[32];
+
+	client->role = PXE__KEY_ROLE__KEY_ADMIN;
+	if (client->door->kind == ADMIN_DOOR_IPC) {
+		snprintf(client->user, sizeof client->user, "local");
+		return NULL;
+	}
+	/* "" if no ZAP handler was asked: that is no key. */
+	if (keyfile_z85_decode(client->key, key) != 0)
+		return ADMIN_KEY_UNKNOWN;
+	operator_key = model_operator_of_key(admin_model(admin), key);
+	if (operator_key != NULL) {
+		snprintf(client->user, sizeof client->user, "operator:%.63s", operator_key->name);
+		client->role = operator_key->role;
+		if (old_key_read(operator_key).suspended)
+			return ADMIN_KEY_SUSPENDED;
+		return operator_key->expires_ms != 0 &&
+				       operator_key->expires_ms <=
+					       replica_real_ms(admin->config.replica)
+			       ? WHO_EXPIRED
+			       : NULL;
+	}
+	member = admin_member_of_key(admin, key, false);
+	if (member == NULL)
+		return ADMIN_KEY_UNKNOWN;
+	snprintf(client->user, sizeof client->user, "node:%.63s", member->name);
+	return NULL;
+}
+
+/* What the client's role does not let it ask: NULL, or why, in ret_text. */
+static const char *admin_refuse_right(const struct admin_client *client,
+	const Pxe__AdminRequest *request, char *ret_text, size_t text_bytes)
+{
+	enum admin_right needed = admin_right_of(request);
+	const char *colon = strchr(client->user, ':');
+
+	if (admin_right_has(client->role, needed))
+		return NULL;
+	return admin_right_refusal(colon != NULL ? colon + 1 : client->user, client->role, needed,
+		ret_text, text_bytes);
+}
+
+/* ---- routing */
 
 #define ROW(body, handler, role, quorum, reply)                                                    \
 	[PXE__ADMIN_REQUEST__BODY_##body] = {handler, NEEDS_##quorum, REPLY_##reply},
@@ -165,4 +228,46 @@ void admin_on_request(
 		request->secret_set->value.len > 0)
 		sodium_memzero(request->secret_set->value.data, request->secret_set->value.len);
 	pxe__admin_request__free_unpacked(request, NULL);
+}
+
+/* ---- requests by HTTP */
+
+/* Requests that came by HTTP (node/manage/api): from who has an operator's key, by the same table, rights
+ * and audit as those of pxectl. */
+
+void admin_set_web(struct admin *admin, admin_web_cb *on_reply, void *ctx)
+{
+	admin_send_held(admin);
+	admin->on_web = on_reply;
+	admin->should_pause = NULL;
+	admin->web_ctx = ctx;
+}
+
+void admin_set_web_pause(struct admin *admin, admin_pause_cb *should_pause)
+{
+	admin->should_pause = should_pause;
+}
+
+const uint8_t *admin_origin_secret(const struct admin *admin)
+{
+	return admin->key_count > 0 ? admin->keys[0].secret_key : NULL;
+}
+
+void admin_ask_web(struct admin *admin, const struct admin_web *request)
+{
+	struct admin_client client = {
+		.door = &admin->doors[ADMIN_DOOR_WEB], .identity_bytes = sizeof request->number};
+
+	assert(request->bytes <= ADMIN_REQUEST_MAX);
+	memcpy(client.identity, &request->number, sizeof request->number);
+	keyfile_z85_encode(request->key, client.key);
+	snprintf(client.address, sizeof client.address, "%s", request->address);
+	admin->stats.requests++;
+	client.is_task = request->is_task;
+	client.is_change = request->known_id != NULL;
+	/* Whose key is none any more is told so by the request itself. */
+	if (request->known_id != NULL && admin_refuse_client(admin, &client) == NULL &&
+		admin_answer_known(admin, &client, request->known_id))
+		return;
+	admin_on_request(admin, &client, request->data, request->bytes);
 }

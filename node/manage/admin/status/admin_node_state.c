@@ -1,7 +1,7 @@
 #include "node/manage/admin/status/admin_node_state.h"
 
 #include "node/manage/admin/cluster/admin_segment.h"
-#include "node/manage/admin/server/admin_rollback.h"
+#include "node/manage/admin/server/admin_impl.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "store/model/lookup/lookup_interface.h"

@@ -1,7 +1,6 @@
 #include "node/manage/api/openapi/api_spec.h"
 
 #include "node/manage/admin/server/admin_right.h"
-#include "node/manage/api/openapi/api_spec_local.h"
 #include "node/manage/api/openapi/api_spec_result.h"
 #include "node/manage/api/route/api_build.h"
 #include "node/manage/api/route/api_hosts.h"

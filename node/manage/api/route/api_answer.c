@@ -19,6 +19,7 @@
 
 #include <assert.h>
 #include <inttypes.h>
+#include <jansson.h>
 #include <sodium.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -103,6 +104,15 @@ bool api_answer_refuse_as(struct api_answer *answer, Pxe__AdminStatus status,
 	va_end(args);
 	set_error(answer, status, refusal.code != NULL ? refusal.code : "", refusal.text);
 	return false;
+}
+
+void api_flaws_add(json_t *flaws, const char *field, size_t index, const char *text)
+{
+	if (json_array_size(flaws) < API_FLAWS_MAX) {
+		json_array_append_new(
+			flaws, json_pack("{s:s, s:I, s:o}", "field", field, "index",
+				       (json_int_t)index, "error", msg_json_text(text)));
+	}
 }
 
 void api_answer_flaws(struct api_answer *answer, json_t *flaws)

@@ -12,6 +12,7 @@
 #include "proto/diag/diag.h"
 #include "proto/rule/field/rule.h"
 
+#include <jansson.h>
 #include <stdint.h>
 
 #define API_ETAG_BYTES  24 /* "16 digits", quotes and NUL */
@@ -32,7 +33,7 @@ bool api_answer_refuse(struct api_answer *answer, Pxe__AdminStatus status, const
 /* The same with a specific diagnostic code. */
 bool api_answer_refuse_as(struct api_answer *answer, Pxe__AdminStatus status,
 	struct diag_advice advice, const char *format, ...) __attribute__((format(printf, 4, 5)));
-/* A refusal with a list of api_flaws.h. */
+/* A refusal with a list of api_flaws_add(). */
 void api_answer_flaws(struct api_answer *answer, json_t *flaws);
 /* Adds "field" to a refusal, unless it is "". Returns false, as api_answer_refuse() does. */
 bool api_answer_name_field(struct api_answer *answer, const char *field);
@@ -50,5 +51,10 @@ void api_answer_object(struct api_answer *answer, const ProtobufCMessage *object
 void api_etag(const ProtobufCMessage *object, char ret_etag[API_ETAG_BYTES]);
 /* Is it among those of an If-Match or If-None-Match? "*" means any. */
 bool api_etag_fits(const char *header, const char *etag);
+
+#define API_FLAWS_MAX 100
+
+/* Appends an invalid field to the array `flaws`, unless it is full. */
+void api_flaws_add(json_t *flaws, const char *field, size_t index, const char *text);
 
 #endif

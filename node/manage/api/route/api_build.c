@@ -1,6 +1,6 @@
 #include "node/manage/api/route/api_build.h"
 
-#include "node/manage/api/route/api_flaws.h"
+#include "node/manage/api/route/api_answer.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/codec/msg_json_read.h"

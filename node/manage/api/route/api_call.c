@@ -4,7 +4,6 @@
 #include "node/manage/api/route/api_form.h"
 #include "node/manage/api/route/api_hosts.h"
 #include "node/manage/api/route/api_input.h"
-#include "node/manage/api/route/api_plain.h"
 #include "proto/base/mem.h"
 #include "proto/base/word.h"
 #include "proto/codec/msg_json_read.h"

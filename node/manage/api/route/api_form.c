@@ -1,6 +1,6 @@
 #include "node/manage/api/route/api_form.h"
 
-#include "node/manage/api/route/api_flaws.h"
+#include "node/manage/api/route/api_answer.h"
 #include "proto/base/mem.h"
 #include "proto/codec/msg_json_text.h"
 #include "proto/rule/kind.h"

@@ -20,7 +20,7 @@ struct api_auto_ip {
 json_t *api_form_fields(void);
 /* The object as JSON text, on the heap. */
 char *api_form_text(const ProtobufCMessage *object);
-/* Replaces the fields that `form` has; null clears one. Returns the errors (api_flaws.h), which the
+/* Replaces the fields that `form` has; null clears one. Returns the errors (api_flaws_add()), which the
  * caller frees. */
 json_t *api_form_read(json_t *form, ProtobufCMessage *object, struct api_auto_ip *ret_auto);
 

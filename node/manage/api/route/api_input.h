@@ -29,4 +29,9 @@ bool api_input_body(const struct api_route *route, const char *body, size_t body
 /* Removes the parameter "force" or "yes", and returns its value. */
 bool api_input_take_flag(json_t *params, const char *name);
 
+/* Rewrites the command-line forms in the JSON of an object into those of replies. Other values stay
+ * as they are, valid or not. Returns false with the error in `answer`. */
+bool api_plain_rewrite(
+	json_t *object, const ProtobufCMessageDescriptor *type, struct api_answer *answer);
+
 #endif
