@@ -8,7 +8,6 @@
 #include "node/manage/api/server/api_server.h"
 #include "node/manage/api/server/api_task_link.h"
 #include "node/manage/api/stream/api_feed.h"
-#include "node/manage/task/task_sync.h"
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
@@ -34,8 +33,7 @@ struct api {
 	struct api_feed *feed;
 	struct api_keys *keys;
 	struct api_local *local;
-	struct task_sync *sync;
-	struct api_task_link link;
+	struct api_task_link *link;
 	struct api_server *server; /* NULL: shut */
 	uint16_t port;
 	/* Of its certificate. */
@@ -268,14 +266,13 @@ static void open_it(struct api *api, uint16_t port)
 	api->feed = api_feed_new(api->keys, replica_now_ms(api->config.replica));
 	api->local = api_local_new(api->config.directory, api->config.data_dir, api->keys);
 	api->local->blobs = api->config.blobs;
-	api->sync = task_sync_open(&(struct task_sync_config){.loop = api->config.loop,
+	api->link = api_task_link_open(&(struct api_task_link_config){.loop = api->config.loop,
 		.replica = api->config.replica,
 		.self = api->config.self,
 		.tasks = api->local->tasks,
+		.desk = api->desk,
 		.on_change = on_tasks_changed,
 		.ctx = api});
-	api_task_link_init(&api->link, api->desk, on_tasks_changed, api);
-	tasks_set_link(api->local->tasks, &api->link.base);
 	server.local = api->local;
 	server.desk = api->desk;
 	server.feed = api->feed;
@@ -298,7 +295,7 @@ static void begin_end(struct api *api)
 static void end(struct api *api)
 {
 	api_server_free(api->server);
-	task_sync_close(api->sync);
+	api_task_link_close(api->link);
 	api_desk_free(api->desk);
 	api_feed_free(api->feed);
 	api_local_free(api->local);

@@ -199,7 +199,7 @@ static json_t *outcome(const struct task *task, bool has_ended, bool with_output
 	return json;
 }
 
-static json_t *describe(const struct task *task, bool with_output)
+json_t *task_json(const struct task *task, bool with_output)
 {
 	json_t *members = outcome(task, !task_is_running(task), with_output);
 	json_t *json = summary(task, json_object_get(members, "code"));
@@ -208,16 +208,6 @@ static json_t *describe(const struct task *task, bool with_output)
 		json_object_update_missing(json, members);
 	json_decref(members);
 	return json;
-}
-
-json_t *task_summary(const struct task *task)
-{
-	return describe(task, false);
-}
-
-json_t *task_json(const struct task *task)
-{
-	return describe(task, true);
 }
 
 /* ---- following it */

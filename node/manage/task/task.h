@@ -48,8 +48,6 @@ int task_launch(struct task *task, char ret_error[TASK_ERROR_BYTES]);
 bool task_follow(struct task *task);
 void task_fini(struct task *task);
 
-json_t *task_summary(const struct task *task);
-/* With its output. */
-json_t *task_json(const struct task *task);
+json_t *task_json(const struct task *task, bool with_output);
 
 #endif

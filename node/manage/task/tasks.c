@@ -57,15 +57,12 @@ void tasks_set_endpoint(struct tasks *tasks, const char *address,
 	pthread_mutex_unlock(&tasks->lock);
 }
 
-void tasks_set_wake(struct tasks *tasks, void (*wake)(void *ctx), void *ctx)
-{
-	tasks->wake = wake;
-	tasks->wake_ctx = ctx;
-}
-
-void tasks_set_link(struct tasks *tasks, const struct task_link *link)
+void tasks_set_link(
+	struct tasks *tasks, const struct task_link *link, void (*wake)(void *ctx), void *ctx)
 {
 	tasks->link = link;
+	tasks->wake = wake;
+	tasks->wake_ctx = ctx;
 }
 
 void tasks_free(struct tasks *tasks)
@@ -445,7 +442,7 @@ json_t *tasks_list(struct tasks *tasks, const struct task_caller *caller)
 	pthread_mutex_lock(&tasks->lock);
 	for (size_t i = 0; i < tasks->count; i++)
 		if (is_visible(tasks->list[i], caller))
-			json_array_append_new(list, task_summary(tasks->list[i]));
+			json_array_append_new(list, task_json(tasks->list[i], false));
 	pthread_mutex_unlock(&tasks->lock);
 	return json_pack("{s:o}", "tasks", list);
 }
@@ -458,9 +455,7 @@ json_t *tasks_show(struct tasks *tasks, const struct task_caller *caller, const 
 	const struct task *task = find(tasks, id);
 
 	if (task != NULL && is_visible(task, caller))
-		json = task->kind->outputs_secret && !is_owned(task, caller->key)
-			       ? task_summary(task)
-			       : task_json(task);
+		json = task_json(task, !task->kind->outputs_secret || is_owned(task, caller->key));
 	pthread_mutex_unlock(&tasks->lock);
 	return json;
 }

@@ -43,16 +43,15 @@ struct task_caller {
 /* Returns NULL if the key may still run a task of this kind, and otherwise why it is stopped. */
 typedef const char *tasks_check_cb(void *ctx, const uint8_t *key, const struct task_kind *kind);
 
-/* These six do not block, and are for the event loop. The directories are the node's. */
+/* These five do not block, and are for the event loop. The directories are the node's. */
 struct tasks *tasks_new(const char *directory, const char *data_dir);
 /* Call it periodically: it does nothing while another thread holds the lock. */
 void tasks_set_endpoint(struct tasks *tasks, const char *address,
 	const uint8_t server_key[KEYFILE_KEY_BYTES],
 	const uint8_t origin_secret[KEYFILE_KEY_BYTES]);
-/* Before other threads use the tasks. They call `wake` when tasks_sync() has work to do. */
-void tasks_set_wake(struct tasks *tasks, void (*wake)(void *ctx), void *ctx);
-/* Likewise. The link is borrowed. */
-void tasks_set_link(struct tasks *tasks, const struct task_link *link);
+/* Before other threads use the tasks. They borrow the link, and call `wake` when tasks_sync() has work to do. */
+void tasks_set_link(
+	struct tasks *tasks, const struct task_link *link, void (*wake)(void *ctx), void *ctx);
 /* Advances the claims. Returns true if it should be called again soon. Sets *ret_has_changed if
  * tasks_turn() has work to do. */
 bool tasks_sync(struct tasks *tasks, struct replica *replica, uint64_t self, bool *ret_has_changed);

@@ -1,18 +1,22 @@
-/* node/manage/api/server/api_task_link.h: sends the requests of tasks through the API's queue. Edge. */
+/* node/manage/api/server/api_task_link.h: connects tasks to the event loop: their requests and their claims. Edge. */
 #ifndef NODE_MANAGE_API_SERVER_API_TASK_LINK_H
 #define NODE_MANAGE_API_SERVER_API_TASK_LINK_H
 
 #include "node/manage/api/server/api_desk.h"
-#include "node/manage/task/task_link.h"
+#include "node/manage/task/tasks.h"
 
-struct api_task_link {
-	struct task_link base;
+struct api_task_link_config {
+	uv_loop_t *loop;
+	struct replica *replica;
+	uint64_t self; /* member id */
+	struct tasks *tasks;
 	struct api_desk *desk;
-	void (*wake)(void *ctx); /* called on the event loop when a reply has arrived */
+	void (*on_change)(void *ctx); /* on the event loop: tasks_turn() has work to do */
 	void *ctx;
 };
 
-void api_task_link_init(
-	struct api_task_link *link, struct api_desk *desk, void (*wake)(void *ctx), void *ctx);
+/* For the event loop. Open it before other threads use the tasks, and close it when they have ended. */
+struct api_task_link *api_task_link_open(const struct api_task_link_config *config);
+void api_task_link_close(struct api_task_link *link);
 
 #endif
