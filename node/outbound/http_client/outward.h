@@ -36,7 +36,7 @@ struct outward_answer {
 /* All is borrowed until the callback returns, which may send, cancel and close. */
 typedef void outward_done_cb(void *ctx, const struct outward_answer *answer);
 
-/* What is 0 or NULL has the default. All texts are copied. */
+/* What is 0 or NULL has the default. All texts are copied. A redirect is not followed. */
 struct outward_request {
 	/* "GET", "PATCH". NULL: nothing is asked. Only the server's key is looked at, whoever it is,
 	 * so that somebody can compare and pin it. */
@@ -59,7 +59,7 @@ struct outward_request {
 	/* "sha256//" and the SHA-256 of the server's public key in base64, as curl --pinnedpubkey:
 	 * it has to be this key, and no authority is asked. */
 	const char *pin;
-	unsigned redirects; /* followed at most; else a redirect is an answer like others */
+
 	outward_done_cb *on_done;
 	void *ctx;
 };
@@ -72,7 +72,7 @@ int outward_open(uv_loop_t *loop, unsigned at_once, struct outward **ret_client)
 uint64_t outward_send(struct outward *client, const struct outward_request *request);
 /* No callback comes any more; the server may have had the request. A number that is over is nothing. */
 void outward_cancel(struct outward *client, uint64_t number);
-/* In a callback: a header of the answer (of the last one, after redirects), or NULL. */
+/* In a callback: a header of the answer , or NULL. */
 const char *outward_header(const struct outward_answer *answer, const char *name);
 /* Ends all that runs, without callbacks. The loop has to run once more. NULL: nothing. */
 void outward_close(struct outward *client);

@@ -25,7 +25,7 @@ struct outward_job {
 	struct curl_slist *headers;
 	bool is_look; /* for the server's key only */
 	bool only_status, own_connection;
-	unsigned time_ms, redirects;
+	unsigned time_ms;
 	size_t answer_max;
 	char *body;
 	char trouble[CURL_ERROR_SIZE]; /* in libcurl's words */

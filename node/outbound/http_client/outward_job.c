@@ -133,10 +133,6 @@ static void set_method(CURL *easy, const struct outward_request *request)
 
 	if (method == NULL)
 		return;
-	if (strcmp(method, "HEAD") == 0) {
-		curl_easy_setopt(easy, CURLOPT_NOBODY, 1L);
-		return;
-	}
 	if (request->body_bytes > 0 || strcmp(method, "POST") == 0) {
 		curl_easy_setopt(
 			easy, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)request->body_bytes);
@@ -154,9 +150,6 @@ static void set_options(struct outward_job *job, const struct outward_request *r
 	curl_easy_setopt(easy, CURLOPT_PRIVATE, job);
 	curl_easy_setopt(easy, CURLOPT_URL, request->url);
 	curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, schemes);
-	curl_easy_setopt(easy, CURLOPT_REDIR_PROTOCOLS_STR, schemes);
-	curl_easy_setopt(easy, CURLOPT_FOLLOWLOCATION, request->redirects > 0 ? 1L : 0L);
-	curl_easy_setopt(easy, CURLOPT_MAXREDIRS, (long)request->redirects);
 	curl_easy_setopt(easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
 	curl_easy_setopt(easy, CURLOPT_USERAGENT, "pxecluster/" PXE_VERSION);
 	curl_easy_setopt(easy, CURLOPT_NOPROXY, "*");
@@ -191,7 +184,6 @@ struct outward_job *outward_job_new(const struct outward_request *request)
 	job->only_status = request->only_status;
 	job->time_ms = request->time_ms != 0 ? request->time_ms : OUTWARD_TIME_MS;
 	job->answer_max = request->answer_max != 0 ? request->answer_max : OUTWARD_ANSWER_MAX;
-	job->redirects = request->redirects;
 	job->own_connection = request->own_connection;
 	job->answer.body = "";
 	job->answer.impl = job;
@@ -276,7 +268,7 @@ static void say_why(struct outward_job *job, CURLcode code)
 	long error = 0;
 
 	job->answer.is_unsent =
-		job->own_connection && job->redirects == 0 &&
+		job->own_connection &&
 		(code == CURLE_COULDNT_RESOLVE_HOST || code == CURLE_COULDNT_CONNECT ||
 			code == CURLE_SSL_CONNECT_ERROR || code == CURLE_SSL_PINNEDPUBKEYNOTMATCH);
 	if (code == CURLE_COULDNT_RESOLVE_HOST) {
@@ -294,8 +286,6 @@ static void say_why(struct outward_job *job, CURLcode code)
 	} else if (code == CURLE_GOT_NOTHING || code == CURLE_PARTIAL_FILE ||
 		   code == CURLE_RECV_ERROR || code == CURLE_SEND_ERROR) {
 		fail(job, "the server closed the connection before the response was complete");
-	} else if (code == CURLE_TOO_MANY_REDIRECTS) {
-		fail(job, "the server redirects more than %u times", job->redirects);
 	} else {
 		fail(job, "%s", trouble);
 	}

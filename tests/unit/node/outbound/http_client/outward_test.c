@@ -297,16 +297,12 @@ static void test_what_is_asked_arrives_and_the_answer_comes_back(void **state)
 	assert_string_equal(asked.error, "");
 }
 
-static void test_redirects_are_followed_only_when_asked(void **state)
+static void test_redirects_are_not_followed(void **state)
 {
 	struct outward_request request = get();
 	struct asked asked = ask(*state, server.https_port, "/redirect", request);
 
 	assert_int_equal(asked.status, 302);
-	request.redirects = 1;
-	asked = ask(*state, server.https_port, "/redirect", request);
-	assert_int_equal(asked.status, 200);
-	assert_string_equal(asked.body, "hello");
 }
 
 static void test_a_server_is_believed_by_authority_or_by_its_pinned_key(void **state)
@@ -498,7 +494,7 @@ int main(void)
 #define WITH_CLIENT(test) cmocka_unit_test_setup_teardown(test, open_client, close_client)
 	const struct CMUnitTest tests[] = {
 		WITH_CLIENT(test_what_is_asked_arrives_and_the_answer_comes_back),
-		WITH_CLIENT(test_redirects_are_followed_only_when_asked),
+		WITH_CLIENT(test_redirects_are_not_followed),
 		WITH_CLIENT(test_a_server_is_believed_by_authority_or_by_its_pinned_key),
 		WITH_CLIENT(test_plain_http_has_to_be_allowed),
 		WITH_CLIENT(test_errors_are_in_words),
