@@ -220,7 +220,7 @@ ROWS: dict[str, list[str]] = {
     "node/manage/admin/review/": [*WARNINGS, *lab("usual_profile")],
     "node/manage/admin/review/admin_probe": lab("reservations"),
     "node/manage/admin/review/admin_foreign": lab("harms create:turning servers:leased"),
-    "node/manage/admin/review/admin_effect": lab("readers:consent"),
+    "node/manage/admin/review/admin_effect": [*WARNINGS, *lab("usual_profile readers:consent")],
     "node/manage/admin/cluster/admin_successor": lab("failover_finding fitness nodes two_buildings"),
     "node/manage/admin/status/admin_status_failover": lab("failover_finding"),
     "node/manage/admin/status/": [*HEALTH, *lab("limits pair:survivor unused_armings")],

@@ -211,7 +211,7 @@ static void on_tick(uv_timer_t *timer)
 	admin_trial_tick(admin, now_ms);
 	admin_probe_tick(admin, now_ms);
 	admin_foreign_tick(admin);
-	admin_unread_sweep(&admin->unread);
+	admin_unread_forget(&admin->unread, false);
 	admin_limits_sample(admin->limits, &admin->config, admin_model(admin), now_ms);
 	replica_set_overload(admin->config.replica, admin_limits_overload(admin->limits));
 }
@@ -362,7 +362,7 @@ void admin_close(struct admin *admin)
 	}
 	for (size_t i = 0; i < admin->watchers_end; i++)
 		timeline_filter_free(admin->watchers[i].filter);
-	admin_unread_close(&admin->unread);
+	admin_unread_forget(&admin->unread, true);
 	if (admin->config.zap != NULL) {
 		zap_set_domain(admin->config.zap, "api", NULL, NULL);
 		zap_set_domain(admin->config.zap, "join", NULL, NULL);

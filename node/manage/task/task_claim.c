@@ -16,20 +16,13 @@
 #define CHECK_FIRST                                                                                \
 	"The task is not repeated. Check what it has changed; to run it again, use a new Idempotency-Key"
 
-static void on_proposed(void *ctx, enum replica_outcome outcome, const struct model_result *result)
-{
-	(void)ctx;
-	(void)outcome;
-	(void)result;
-}
-
 static bool propose(struct replica *replica, Pxe__TaskRecord *record)
 {
 	Pxe__Command command = PXE__COMMAND__INIT;
 
 	command.op_case = PXE__COMMAND__OP_TASK_RECORD;
 	command.task_record = record;
-	return replica_propose(replica, &command, PROPOSE_MS, on_proposed, NULL) == REPLICA_APPLIED;
+	return replica_propose(replica, &command, PROPOSE_MS, NULL, NULL) == REPLICA_APPLIED;
 }
 
 static bool propose_claim(struct task_claim *claim, struct replica *replica)

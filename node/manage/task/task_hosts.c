@@ -34,11 +34,6 @@ struct task_view {
 	struct text_set warned; /* a plan and the reply to its change may have the same warning */
 };
 
-static void task_view_fini(struct task_view *view)
-{
-	text_set_fini(&view->warned);
-}
-
 /* ---- writing */
 
 /* Takes the reference over. */
@@ -350,7 +345,7 @@ void task_hosts_free(struct task_hosts *hosts)
 	if (hosts->call != NULL)
 		pxe__admin_reply__free_unpacked(hosts->link->receive(hosts->call), NULL);
 	hosts_job_free(hosts->job);
-	task_view_fini(&hosts->view);
+	text_set_fini(&hosts->view.warned);
 	free(hosts->address);
 	free(hosts);
 }

@@ -126,8 +126,7 @@ struct upload *upload_list(const char *root, size_t *ret_count)
 	}
 	if (directory != NULL)
 		closedir(directory);
-	if (count > 1)
-		qsort(list, count, sizeof *list, by_activity);
+	ARRAY_SORT(list, count, by_activity);
 	*ret_count = count;
 	return list;
 }

@@ -88,9 +88,7 @@ static char *format_lines(struct dns_hosts_copy *copy, const char *header)
 {
 	struct strbuf text = {0};
 
-	if (copy->count > 0)
-		qsort(copy->lines, copy->count, sizeof(struct dns_hosts_line *),
-			compare_hosts_lines);
+	ARRAY_SORT(copy->lines, copy->count, compare_hosts_lines);
 	strbuf_add(&text, header);
 	for (size_t i = 0, first = 0; i < copy->count; i++) {
 		if (compare_labels(copy->lines[i], copy->lines[first]) != 0)

@@ -22,13 +22,6 @@ bool hook_gone_is_recorded(const struct model *model, uint64_t target)
 }
 
 /* A proposal that fails is made again, because the state still differs from the box. */
-static void on_decided(void *ctx, enum replica_outcome outcome, const struct model_result *result)
-{
-	(void)ctx;
-	(void)outcome;
-	(void)result;
-}
-
 static void propose_record(struct replica *replica, struct vault *vault, const struct hook *hook)
 {
 	char name[GONE_NAME_BYTES];
@@ -37,7 +30,7 @@ static void propose_record(struct replica *replica, struct vault *vault, const s
 	if (vault_seal(vault, name_of(hook->target, name), hook->name, strlen(hook->name),
 		    &command) != 0)
 		return;
-	(void)replica_propose(replica, command, 0, on_decided, NULL);
+	(void)replica_propose(replica, command, 0, NULL, NULL);
 	pxe__command__free_unpacked(command, NULL);
 }
 
@@ -77,6 +70,6 @@ bool hook_gone_record(struct replica *replica, struct vault *vault, const struct
 	removal.name = search.obsolete;
 	command.op_case = PXE__COMMAND__OP_SECRET_REMOVE;
 	command.secret_remove = &removal;
-	(void)replica_propose(replica, &command, 0, on_decided, NULL);
+	(void)replica_propose(replica, &command, 0, NULL, NULL);
 	return true;
 }

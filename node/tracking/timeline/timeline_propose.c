@@ -41,25 +41,16 @@ static bool examine(void *ctx, const struct timeline_boot *boot)
 	if (once == NULL || !once_is_open(once) ||
 		!timeline_once_find(batch->timeline, boot, once, batch->now_ms, finding))
 		return !is_full(batch);
-	if (once_finding_is_news(once, &finding->message)) {
-		Pxe__SeenBoot *seen = &batch->boots[batch->count];
 
-		pxe__seen_boot__init(seen);
-		seen->host = once->host;
-		seen->armed_ms = once->armed_ms;
-		seen->tries = once->tries;
-		seen->finding = &finding->message;
-		batch->list[batch->count++] = seen;
-	}
+	Pxe__SeenBoot *seen = &batch->boots[batch->count];
+
+	pxe__seen_boot__init(seen);
+	seen->host = once->host;
+	seen->armed_ms = once->armed_ms;
+	seen->tries = once->tries;
+	seen->finding = &finding->message;
+	batch->list[batch->count++] = seen;
 	return !is_full(batch);
-}
-
-static void ignore_outcome(
-	void *ctx, enum replica_outcome outcome, const struct model_result *result)
-{
-	(void)ctx;
-	(void)outcome;
-	(void)result;
 }
 
 static bool has_open_boots(const struct model *model)
@@ -92,6 +83,6 @@ void timeline_propose(const struct timeline *timeline, struct replica *replica, 
 	command.op_case = PXE__COMMAND__OP_SEEN;
 	command.seen = &seen;
 	if (batch->count > 0)
-		(void)replica_propose(replica, &command, 0, ignore_outcome, NULL);
+		(void)replica_propose(replica, &command, 0, NULL, NULL);
 	free(batch);
 }

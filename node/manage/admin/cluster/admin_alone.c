@@ -13,7 +13,7 @@
 
 struct admin_alone {
 	struct alone_item {
-		ipaddr ip;
+		ipaddr ip; /* first, for ip_compare() */
 		uint8_t *value;
 		uint32_t value_bytes;
 		bool is_listed; /* the list has the state's lease instead */
@@ -37,13 +37,6 @@ static bool on_entry(
 	return true;
 }
 
-static int compare(const void *a, const void *b)
-{
-	ipaddr x = ((const struct alone_item *)a)->ip, y = ((const struct alone_item *)b)->ip;
-
-	return x < y ? -1 : x > y;
-}
-
 static bool is_sorted(const struct admin_alone *alone)
 {
 	for (size_t i = 1; i < alone->count; i++)
@@ -64,7 +57,7 @@ struct admin_alone *admin_alone_new(const struct admin *admin, ipaddr only_ip, u
 		return NULL;
 	}
 	if (!is_sorted(alone)) /* the keys of the two families may be interleaved */
-		qsort(alone->item, alone->count, sizeof alone->item[0], compare);
+		qsort(alone->item, alone->count, sizeof alone->item[0], ip_compare);
 	return alone;
 }
 
@@ -105,9 +98,9 @@ static Pxe__JournalEntry *decode_lease(
 bool admin_alone_replaces(struct admin_alone *alone, const Pxe__Lease *stored)
 {
 	const struct alone_item wanted = {.ip = msg_ip_get(stored->ip)};
-	struct alone_item *item =
-		alone != NULL ? bsearch(&wanted, alone->item, alone->count, sizeof wanted, compare)
-			      : NULL;
+	struct alone_item *item = alone != NULL ? bsearch(&wanted, alone->item, alone->count,
+							  sizeof wanted, ip_compare)
+						: NULL;
 	Pxe__JournalEntry *entry = item != NULL ? decode_lease(alone, item) : NULL;
 
 	if (entry == NULL)

@@ -54,12 +54,6 @@ static char *format_cursor(
 	return ret_text;
 }
 
-/* The cursor of the present state. Returns ret_text. */
-static char *admin_cursor_format(const struct replica *replica, char ret_text[ADMIN_CURSOR_BYTES])
-{
-	return format_cursor(replica, model_version(replica_model(replica)), ret_text);
-}
-
 /* 0: the changes since that cursor are not known here. */
 static uint64_t admin_cursor_version(
 	const struct replica *replica, enum record_kind kind, const char *cursor)
@@ -118,7 +112,8 @@ static void hold(struct list *list)
 	still_add(list->still, model, part);
 	hold_others(list, model);
 	if (list->query->cursor[0] != '\0')
-		list->tail.cursor = admin_cursor_format(list->admin->config.replica, list->cursor);
+		list->tail.cursor = format_cursor(
+			list->admin->config.replica, model_version(model), list->cursor);
 	list->tail.changes_only = part.version != 0;
 	if (list->tail.changes_only)
 		model_each_removed(model, part.kind, part.version, add_removed, list);

@@ -67,7 +67,7 @@ struct probe_round {
 	struct admin *admin;
 	struct admin_client client;
 	struct probe_target {
-		ipaddr ip;
+		ipaddr ip; /* first, for ip_compare() */
 		struct dhcp_probe *probe;
 	} * targets;
 	size_t count;
@@ -368,14 +368,6 @@ static void list_used(
 	}
 }
 
-static int compare_targets(const void *a, const void *b)
-{
-	const ipaddr x = ((const struct probe_target *)a)->ip,
-		     y = ((const struct probe_target *)b)->ip;
-
-	return (x > y) - (x < y);
-}
-
 /* Adds the addresses that the model chooses next, if devices or concurrent changes take the first. */
 static void add_spares(struct probe_round *round, const struct model *model, size_t hosts)
 {
@@ -384,7 +376,7 @@ static void add_spares(struct probe_round *round, const struct model *model, siz
 			      PROBE_PENDING_IPS * round->admin->pending_count;
 	const Pxe__Pool *previous = NULL;
 
-	ARRAY_SORT(round->targets, round->count, compare_targets);
+	ARRAY_SORT(round->targets, round->count, ip_compare);
 	for (size_t i = 0; i < chosen; i++) {
 		const ipaddr lowest = round->targets[i].ip;
 		const Pxe__Pool *pool = model_pool_of(model, lowest);

@@ -291,10 +291,8 @@ void admin_send_when_served(
 void admin_send_held(struct admin *admin);
 /* Bytes that this key's clients have not been sent yet. */
 size_t admin_unread_bytes(const struct admin_unread *all, const char *key);
-/* Forget keys that nothing is on the way to. */
-void admin_unread_sweep(struct admin_unread **all);
-/* Forget all keys; messages may still be under way. */
-void admin_unread_close(struct admin_unread **all);
+/* Forgets the keys that have no unread replies. With `is_end` it forgets all, although messages may remain. */
+void admin_unread_forget(struct admin_unread **all, bool is_end);
 
 /* admin_reply.c */
 /* Set sequence (and, on the last reply, the members) and send; the confirmation of a change is held

@@ -58,8 +58,7 @@ static void visit_removed(const struct search *search)
 	const Pxe__DetachedOnce **found = search->removed;
 	const size_t count = search->removed_count;
 
-	if (count > 1)
-		qsort(found, count, sizeof(Pxe__DetachedOnce *), by_host);
+	ARRAY_SORT(found, count, by_host);
 	for (size_t i = 0; i < count; i++)
 		if (i == 0 || by_host(&found[i - 1], &found[i]) != 0)
 			search->visit(search->ctx, found[i]->once, found[i]->revision + 1,

@@ -171,24 +171,12 @@ static void add_voters(struct strbuf *text, const struct replica_view *view,
 	}
 }
 
-/* Voters, and those of them that answer. */
-static unsigned count_live_voters(const struct replica_view *view, unsigned *ret_live)
-{
-	unsigned voters = 0;
-
-	*ret_live = 0;
-	for (unsigned i = 0; i < view->member_count; i++) {
-		voters += view->member[i].voter;
-		*ret_live += view->member[i].voter && view->member[i].live;
-	}
-	return voters;
-}
-
 char *admin_quorum_line(const struct replica_view *view, const struct model *model, char *ret_text,
 	size_t text_bytes)
 {
 	struct strbuf text = strbuf_over(ret_text, text_bytes);
-	unsigned live, voters = count_live_voters(view, &live);
+	const struct voters count = count_voters(view);
+	const unsigned voters = count.all, live = count.all - count.down;
 
 	if (FITNESS_HAS(view->fitness, WITHDRAWN)) {
 		char buffer[32];
@@ -233,7 +221,8 @@ char *admin_quorum_advice(const struct replica_view *view, const struct model *m
 	char *ret_text, size_t text_bytes)
 {
 	struct strbuf text = strbuf_over(ret_text, text_bytes);
-	unsigned live, voters = count_live_voters(view, &live), missing;
+	const struct voters count = count_voters(view);
+	const unsigned voters = count.all, live = count.all - count.down;
 
 	if (FITNESS_HAS(view->fitness, WITHDRAWN)) {
 		strbuf_add(&text, "this node is stalled and out of service; use another node. "
@@ -266,7 +255,7 @@ char *admin_quorum_advice(const struct replica_view *view, const struct model *m
 			partner->name, partner->name);
 		return ret_text;
 	}
-	missing = voters / 2 + 1 - live;
+	const unsigned missing = voters / 2 + 1 - live;
 	strbuf_add(&text, "bring back ");
 	if (missing < voters - live)
 		strbuf_printf(&text, "%u of ", missing);
@@ -283,15 +272,14 @@ char *admin_quorum_text(const struct admin *admin, char ret_text[ADMIN_TEXT_BYTE
 {
 	char advice[ADMIN_TEXT_BYTES];
 	struct replica_view view;
-	unsigned live;
 
 	replica_get_view(admin->config.replica, &view);
-	unsigned voters = count_live_voters(&view, &live);
+	const struct voters count = count_voters(&view);
 	struct strbuf text = strbuf_resume(
 		admin_quorum_line(&view, admin_model(admin), ret_text, ADMIN_TEXT_BYTES),
 		ADMIN_TEXT_BYTES);
 	strbuf_printf(&text, ".\n  This request changed nothing%s\n  To do: %s",
-		live > voters / 2 ? "." : "; existing leases stay valid.",
+		count.all - count.down > count.all / 2 ? "." : "; existing leases stay valid.",
 		admin_quorum_advice(&view, admin_model(admin), advice, sizeof advice));
 	return ret_text;
 }

@@ -115,7 +115,7 @@ static int admin_unread_message(struct admin_unread **all, const char *key, cons
 	return 0;
 }
 
-static void forget(struct admin_unread **all, bool is_end)
+void admin_unread_forget(struct admin_unread **all, bool is_end)
 {
 	while (*all != NULL) {
 		struct admin_unread *unread = *all;
@@ -126,16 +126,6 @@ static void forget(struct admin_unread **all, bool is_end)
 		*all = unread->next;
 		leave(unread);
 	}
-}
-
-void admin_unread_sweep(struct admin_unread **all)
-{
-	forget(all, false);
-}
-
-void admin_unread_close(struct admin_unread **all)
-{
-	forget(all, true);
 }
 
 /* ---- sending */

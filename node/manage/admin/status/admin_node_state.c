@@ -52,26 +52,20 @@ static void set_remedy(struct subject *subject, const char *remedy)
 
 /* ---- links */
 
-static bool is_listed(const uint64_t *ids, size_t count, uint64_t id)
-{
-	for (size_t i = 0; i < count; i++)
-		if (ids[i] == id)
-			return true;
-	return false;
-}
-
 /* Only a steady node counts: for a moment after a start or a partition, any link may be missing. */
 static bool is_deaf_to(
 	const struct replica_member_view *one, const struct replica_member_view *other)
 {
 	return one->is_steady && other->is_steady &&
-	       is_listed(one->status.unheard, one->status.n_unheard, other->id);
+	       admin_is_listed(one->status.unheard, one->status.n_unheard, other->id);
 }
 
 static bool is_lossy(const struct replica_member_view *one, const struct replica_member_view *other)
 {
-	return (one->is_steady && is_listed(one->status.lossy, one->status.n_lossy, other->id)) ||
-	       (other->is_steady && is_listed(other->status.lossy, other->status.n_lossy, one->id));
+	return (one->is_steady &&
+		       admin_is_listed(one->status.lossy, one->status.n_lossy, other->id)) ||
+	       (other->is_steady &&
+		       admin_is_listed(other->status.lossy, other->status.n_lossy, one->id));
 }
 
 static bool is_bad_link(const struct subject *subject, const struct replica_member_view *one,
@@ -125,7 +119,7 @@ static const Pxe__Member *find_listener(const struct subject *subject)
 		const struct replica_member_view *other = &subject->view->member[i];
 
 		if (other->id != subject->view->self && other->live && other->is_steady &&
-			!is_listed(
+			!admin_is_listed(
 				other->status.unheard, other->status.n_unheard, subject->seen->id))
 			return model_member(subject->model, other->id);
 	}

@@ -9,6 +9,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #define POOL_LOW_PART 4 /* a pool that has less than this part left may run out */
 
@@ -69,11 +70,6 @@ static Pxe__PoolStatus *pool_of_block(struct status *status, const Pxe__Block *b
 		status, msg_ip_get(block->first_ip) + (uint32_t)__builtin_ctzll(block->mask));
 }
 
-static uint64_t at_most(uint64_t count, uint64_t limit)
-{
-	return count < limit ? count : limit;
-}
-
 /* A running node returns its fallback addresses when the pool needs them. */
 static bool add_block_of_live_node(void *ctx, const Pxe__Block *block)
 {
@@ -93,7 +89,7 @@ static bool use_own_block(void *ctx, const Pxe__Block *block)
 
 	if (pool != NULL) {
 		const uint64_t count =
-			at_most((uint64_t)__builtin_popcountll(block->mask), pool->reserve);
+			MIN((uint64_t)__builtin_popcountll(block->mask), pool->reserve);
 
 		pool->used += count;
 		pool->reserve -= count;
@@ -128,7 +124,7 @@ static void count_in_isolation(struct status *status, const struct dhcp_service 
 	for (size_t i = 0; i < status->message.n_pools; i++) {
 		Pxe__PoolStatus *pool = &status->pools[i];
 
-		pool->available = at_most(pool->available, pool->used);
+		pool->available = MIN(pool->available, pool->used);
 		pool->used -= pool->available;
 		pool->reserve += pool->available;
 	}
@@ -143,8 +139,7 @@ static void count_with_quorum(struct status *status, const struct model_pool_use
 		Pxe__PoolStatus *pool = &status->pools[i];
 
 		pool->available +=
-			pool->size -
-			at_most(pool->used + pool->reserve + uses[i].retained, pool->size);
+			pool->size - MIN(pool->used + pool->reserve + uses[i].retained, pool->size);
 	}
 }
 
@@ -159,9 +154,9 @@ static void count_available(struct status *status, const struct model_pool_use *
 		count_in_isolation(status, dhcp);
 	for (size_t i = 0; i < status->message.n_pools; i++) {
 		Pxe__PoolStatus *pool = &status->pools[i];
-		const uint64_t unused = pool->size - at_most(pool->used, pool->size);
+		const uint64_t unused = pool->size - MIN(pool->used, pool->size);
 
-		pool->available = at_most(pool->available, unused);
+		pool->available = MIN(pool->available, unused);
 		pool->blocked = unused - pool->available;
 	}
 }

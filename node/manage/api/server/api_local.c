@@ -159,43 +159,34 @@ static json_int_t search_list(FILE *in, const char *text, json_t *files)
 	return ferror(in) == 0 ? matches : -1;
 }
 
-/* Sets *ret_result to {"files": [{path, bytes}], "matches": N}: the first files whose path contains
- * `text` in any case, and the number of all such files. `digest` is the version's, in hexadecimal.
- * Returns 0, or a negative errno with a sentence in ret_error. */
-static int api_files_search(const struct blob_store *blobs, const char *digest, const char *text,
-	json_t **ret_result, char ret_error[TASK_ERROR_BYTES])
+/* The result has the first files whose path contains the text in any case, and the number of all such files. */
+static int search_files(struct local_request *request)
 {
+	const char *text = json_string_value(json_object_get(request->in.params, "contains"));
 	uint8_t sha256[32];
 	size_t count;
 
-	if (text_hex_parse(digest, sha256, sizeof sha256, &count) != 0 || count != sizeof sha256)
-		return error_set(-EINVAL, ret_error, TASK_ERROR_BYTES,
+	if (text_hex_parse(request->in.name, sha256, sizeof sha256, &count) != 0 ||
+		count != sizeof sha256)
+		return error_set(-EINVAL, request->error, sizeof request->error,
 			"write the version's digest as 64 hexadecimal digits");
-	int fd = blob_open(blobs, sha256, &(uint64_t){0});
+	int fd = blob_open(request->local->blobs, sha256, &(uint64_t){0});
 	if (fd < 0)
-		return error_set(-ENOENT, ret_error, TASK_ERROR_BYTES,
+		return error_set(-ENOENT, request->error, sizeof request->error,
 			"this node has no separate list of files for that version; its files are in "
 			"/image-versions, or on a node that stores the image");
 	FILE *in = mem_check(fdopen(fd, "r"));
 	json_t *files = json_array();
-	json_int_t matches = search_list(in, text, files);
+	json_int_t matches = search_list(in, text != NULL ? text : "", files);
 
 	fclose(in);
 	if (matches < 0) {
 		json_decref(files);
-		return error_set(-ENOENT, ret_error, TASK_ERROR_BYTES,
+		return error_set(-ENOENT, request->error, sizeof request->error,
 			"that digest does not name a readable list of files");
 	}
-	*ret_result = json_pack("{s:o, s:I}", "files", files, "matches", matches);
+	request->result = json_pack("{s:o, s:I}", "files", files, "matches", matches);
 	return 0;
-}
-
-static int search_files(struct local_request *request)
-{
-	const char *text = json_string_value(json_object_get(request->in.params, "contains"));
-
-	return api_files_search(request->local->blobs, request->in.name, text != NULL ? text : "",
-		&request->result, request->error);
 }
 
 /* ---- uploads */

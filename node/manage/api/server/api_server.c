@@ -72,13 +72,10 @@ static void api_server_resume_late(struct api_server *server, bool all)
 
 void api_server_resume(struct api_server *server, struct api_request *request)
 {
-	const uint64_t one = 1;
-
 	request->next = atomic_load(&server->done);
 	while (!atomic_compare_exchange_weak(&server->done, &request->next, request))
 		;
-	if (write(server->answered, &one, sizeof one) < 0)
-		return; /* it was woken often enough */
+	(void)eventfd_write(server->answered, 1); /* it fails only if it was woken often enough */
 }
 
 static void api_server_resume_done(struct api_server *server)
@@ -340,10 +337,7 @@ void api_server_set_ip6(struct api_server *server, bool serves_ip6)
 
 void api_server_wake(struct api_server *server)
 {
-	const uint64_t one = 1;
-
-	if (write(server->wake, &one, sizeof one) < 0)
-		return; /* it was woken often enough */
+	(void)eventfd_write(server->wake, 1); /* it fails only if it was woken often enough */
 }
 
 bool api_server_end(struct api_server *server)
