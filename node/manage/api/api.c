@@ -22,7 +22,6 @@
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #define API_CLOCK_BACK_S 3600 /* a certificate stands a clock that is put back so far */
 

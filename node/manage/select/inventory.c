@@ -18,7 +18,6 @@
 #include "store/model/lookup/lookup_rollout.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
 #define KEY_BYTES      128

@@ -12,7 +12,6 @@
 #include "store/model/lookup/lookup_facts.h"
 #include "store/model/lookup/lookup_load.h"
 #include "store/model/lookup/lookup_resolve.h"
-#include "store/model/lookup/lookup_rollout.h"
 #include "store/model/lookup/lookup_system.h"
 
 #include <string.h>

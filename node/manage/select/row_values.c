@@ -1,7 +1,6 @@
 #include "node/manage/select/row_values.h"
 
 #include "proto/base/array.h"
-#include "proto/base/hash_table.h"
 #include "proto/msg/msg_address.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/msg/once_status.h"

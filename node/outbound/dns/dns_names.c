@@ -4,7 +4,6 @@
 #include "node/outbound/dns/dns_history.h"
 #include "proto/base/mem.h"
 
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -1,7 +1,6 @@
 #include "node/outbound/webhook/hook_text.h"
 
 #include "proto/base/mem.h"
-#include "proto/base/text.h"
 #include "proto/codec/msg_json.h"
 
 #include <curl/curl.h>

@@ -1,6 +1,5 @@
 #include "node/tracking/machines/machines_claims.h"
 
-#include "node/boot/boot_choice.h"
 #include "node/link/observed/sighting.h"
 #include "node/tracking/machines/machines_await.h"
 #include "node/tracking/machines/machines_change.h"

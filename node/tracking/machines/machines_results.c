@@ -1,6 +1,5 @@
 #include "node/tracking/machines/machines_results.h"
 
-#include "node/boot/boot_choice.h"
 #include "node/log/log.h"
 #include "node/tracking/machines/machines_change.h"
 #include "node/tracking/machines/machines_end.h"

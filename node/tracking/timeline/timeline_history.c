@@ -1,6 +1,5 @@
 #include "node/tracking/timeline/timeline_history.h"
 
-#include "proto/base/array.h"
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
 

@@ -4,8 +4,6 @@
 #include "proto/msg/msg_ip.h"
 #include "proto/wording/event_text.h"
 
-#include <stdio.h>
-
 static char *borrowed(const char *text)
 {
 	return (char *)(uintptr_t)text; /* only read while packing */

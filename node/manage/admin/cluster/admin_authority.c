@@ -12,7 +12,6 @@
 #include "proto/diag/codes/general.h"
 #include "proto/diag/codes/security.h"
 #include "proto/rule/field/https.h"
-#include "proto/rule/field/rule.h"
 
 #include <errno.h>
 #include <sodium.h>

@@ -7,7 +7,6 @@
 #include "node/outbound/dns/dns_hosts.h"
 #include "node/outbound/dns/dns_service.h"
 #include "proto/base/mem.h"
-#include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/msg/msg_settings.h"
 

@@ -17,9 +17,7 @@
 #include "store/model/lookup/lookup_facts.h"
 #include "store/model/lookup/lookup_load.h"
 #include "store/model/lookup/lookup_once.h"
-#include "store/model/lookup/lookup_rollout.h"
 #include "store/model/state/agreement.h"
-#include "store/model/state/levels.h"
 
 #include <ctype.h>
 #include <fnmatch.h>

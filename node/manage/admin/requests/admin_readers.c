@@ -4,7 +4,6 @@
 #include "proto/base/mem.h"
 #include "proto/msg/msg_ip.h"
 #include "store/model/lookup/lookup_binding.h"
-#include "store/model/state/levels.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -18,7 +18,6 @@
 #include "proto/msg/once_phase.h"
 #include "proto/patch/patch_set.h"
 #include "store/model/apply/tentative.h"
-#include "store/model/lookup/lookup_once.h"
 #include "store/model/lookup/lookup_rollout.h"
 
 #include <inttypes.h>

@@ -10,7 +10,6 @@
 #include "store/model/lookup/still.h"
 #include "store/model/lookup/usage.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -10,7 +10,6 @@
 #include "proto/msg/msg_copy.h"
 #include "proto/rule/kind.h"
 #include "proto/rule/review/review.h"
-#include "store/model/state/levels.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -17,7 +17,6 @@
 #include "store/model/host/put_choose.h"
 #include "store/model/lookup/lookup_binding.h"
 #include "store/model/lookup/lookup_ip6.h"
-#include "store/model/lookup/lookup_link.h"
 #include "store/model/state/host_of.h"
 #include "store/plan/plan.h"
 

@@ -11,12 +11,10 @@
 #include "node/manage/admin/server/admin_once.h"
 #include "node/manage/admin/server/admin_rollout_warn.h"
 #include "proto/diag/codes/cluster.h"
-#include "proto/wording/once_text.h"
 #include "store/model/lookup/lookup_request.h"
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 /* ---- outcomes */

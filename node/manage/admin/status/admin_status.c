@@ -4,7 +4,6 @@
 
 #include "node/manage/admin/cluster/admin_successor.h"
 #include "proto/base/array.h"
-#include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/base/version.h"
 #include "proto/diag/codes/cluster.h"

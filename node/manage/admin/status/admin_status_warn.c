@@ -29,7 +29,6 @@
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #define USUAL_WARNINGS_MAX 4 /* so that they do not displace other warnings */

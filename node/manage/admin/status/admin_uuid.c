@@ -7,8 +7,6 @@
 #include "store/model/state/census.h"
 #include "store/model/state/machine_map.h"
 
-#include <stdio.h>
-
 static const Pxe__Host *host_of(const struct model *model, const Pxe__Machine *machine)
 {
 	return model_host_of_mac(model, machine->mac.data, machine->mac.len);

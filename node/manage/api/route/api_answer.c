@@ -18,7 +18,6 @@
 #include "proto/rule/field/rule.h"
 
 #include <assert.h>
-#include <inttypes.h>
 #include <jansson.h>
 #include <sodium.h>
 #include <stdarg.h>
