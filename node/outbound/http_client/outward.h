@@ -72,7 +72,7 @@ int outward_open(uv_loop_t *loop, unsigned at_once, struct outward **ret_client)
 uint64_t outward_send(struct outward *client, const struct outward_request *request);
 /* No callback comes any more; the server may have had the request. A number that is over is nothing. */
 void outward_cancel(struct outward *client, uint64_t number);
-/* In a callback: a header of the answer , or NULL. */
+/* In a callback: a header of the answer, or NULL. */
 const char *outward_header(const struct outward_answer *answer, const char *name);
 /* Ends all that runs, without callbacks. The loop has to run once more. NULL: nothing. */
 void outward_close(struct outward *client);

@@ -13,7 +13,6 @@
 
 #define PAGES_MAX 256
 
-/* redfish_login.c: the service root, the session, and the search for the system. */
 static void redfish_login_on_root(struct redfish *redfish, const struct redfish_reply *reply)
 {
 	const json_t *links = json_object_get(reply->body, "Links");
@@ -223,7 +222,6 @@ static bool redfish_task_begin(struct redfish *redfish, struct redfish_reply *re
 	return true;
 }
 
-/* redfish_task.c */
 static const char *redfish_task_path(const struct redfish *redfish)
 {
 	const struct redfish_task *task = &redfish->task;

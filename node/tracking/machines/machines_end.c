@@ -142,9 +142,7 @@ bool machines_end_text(
 
 /* ---- boots whose root the cluster serves */
 
-/* One-time boots whose root file system the cluster serves.
- *
- * The initrd of such a system requests an address long before it has its root, so only the read of that root
+/* The initrd of such a system requests an address long before it has its root, so only the read of that root
  * ends the boot. The node that serves the read proposes the result. Pure, but uses the heap.
  */
 
@@ -229,9 +227,7 @@ Pxe__BootEndKind machines_root_end_of(const struct model *model, const Pxe__Once
 
 /* ---- boots whose first program may have been refused */
 
-/* One-time boots whose first program may have been refused.
- *
- * If UEFI firmware loads a profile's own boot loader or ISO, that download claims the boot. Secure
+/* If UEFI firmware loads a profile's own boot loader or ISO, that download claims the boot. Secure
  * Boot may then refuse the program. No script runs that could report this, and the old system on
  * the disk requests an address. Such a request therefore counts only after a sign that the program
  * has run: it has fetched something else. Pure.
