@@ -6,9 +6,11 @@
 #ifndef NODE_FAILOVER_REACH_REACH_PROBER_H
 #define NODE_FAILOVER_REACH_REACH_PROBER_H
 
-#include "node/failover/reach/reach_fetch.h"
 #include "node/failover/reach/reach_plan.h"
 #include "node/failover/reach/reach_reports.h"
+#include "proto/host/address_netlink.h"
+
+#include <uv.h>
 
 /* What one round knows; all is borrowed. */
 struct reach_scene {

@@ -1,6 +1,6 @@
 /* node/failover/reach/reach_serve.h: compares how this node and the others serve one interface.
  *
- *   reach_prober.h, reach_routes.h --> PeerStatus --> reach_reports.h --> reach_outcome.h
+ *   reach_prober.h, the routes --> PeerStatus --> reach_reports.h --> reach_outcome.h
  *
  * While probes of this node fail, it also looks for the reasons why machines may succeed. Edge.
  */
@@ -8,7 +8,15 @@
 #define NODE_FAILOVER_REACH_REACH_SERVE_H
 
 #include "node/failover/reach/reach_firewall.h"
-#include "node/failover/reach/reach_routes.h"
+#include "node/failover/reach/reach_prober.h"
+
+/* All zero at the start. */
+struct reach_routes {
+	uint32_t pathless_subnet, has_path_for; /* for PeerStatus */
+	Pxe__ServeFault fault;                  /* why there is no path */
+	size_t next_subnet;
+	unsigned waited; /* calls since another node last had a path to that subnet */
+};
 
 struct reach_serve {
 	struct reach_prober prober;

@@ -1,21 +1,23 @@
 #include "node/failover/reach/reach_watch.h"
 
 #include "node/events/events_printf.h"
-#include "node/failover/reach/reach_echo.h"
 #include "node/failover/reach/reach_firewall.h"
-#include "node/failover/reach/reach_paths.h"
+#include "node/failover/reach/reach_peers.h"
 #include "node/failover/reach/reach_serve.h"
 #include "node/link/packet/packet.h"
 #include "node/log/log.h"
+#include "proto/base/ip.h"
 #include "proto/base/mem.h"
 #include "proto/diag/codes/cluster.h"
 #include "proto/diag/codes/network.h"
 #include "proto/host/address_netlink.h"
+#include "proto/host/echo.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/wire/cursor.h"
 #include "proto/wire/service/fetch_probe.h"
 #include "proto/wording/reach_text.h"
 #include "store/model/lookup/lookup_interface.h"
+#include "store/replica/replica.h"
 #include "store/transport/timer_grid.h"
 
 #include <assert.h>
@@ -30,6 +32,143 @@
 static_assert(FIREWALL_ROUNDS <= PROBED_ROUNDS &&
 		      PROBED_ROUNDS + REACH_MISSED_CLOSED <= REACH_NOTICE_ROUNDS,
 	"a closed port is found in time");
+
+/* ---- the gateway's echo
+ * A reply proves that this node's switch port passes that size. Silence proves nothing.
+ * IPv4 only. The socket is open only while a size is tested. */
+
+struct reach_echo {
+	int fd;         /* -1 at the start */
+	uint16_t bytes; /* of the last reply */
+	uint64_t heard_ms;
+};
+
+static void reach_echo_fini(struct reach_echo *echo)
+{
+	if (echo->fd >= 0)
+		close(echo->fd);
+	*echo = (struct reach_echo){.fd = -1};
+}
+
+/* Reads replies and, unless `bytes` or `gateway_ip` is 0, sends a request. Returns the size of a
+ * recent reply, or 0. */
+static uint16_t reach_echo_step(struct reach_echo *echo, const char *interface, ipaddr gateway_ip,
+	uint16_t bytes, uint64_t now_ms)
+{
+	if (gateway_ip == 0 || ip_is6(gateway_ip) || bytes <= ECHO_BYTES_MIN ||
+		bytes > ECHO_BYTES_MAX) {
+		reach_echo_fini(echo);
+		return 0;
+	}
+	if (echo->fd < 0)
+		echo->fd = echo_open(interface, gateway_ip);
+	if (echo->fd < 0)
+		return 0;
+	uint16_t echoed_bytes = echo_receive(echo->fd);
+
+	if (echoed_bytes != 0) {
+		echo->bytes = echoed_bytes;
+		echo->heard_ms = now_ms;
+	}
+	echo_send(echo->fd, bytes);
+	return now_ms - echo->heard_ms < REACH_SILENT_MS ? echo->bytes : 0;
+}
+
+/* ---- the two paths to each peer
+ * Beacons need no reply, so they show that a peer runs although TCP fails in either direction.
+ * Replication without beacons shows that the switch blocks the nodes' EtherType. */
+
+struct reach_sign {
+	uint64_t peer;   /* 0: none */
+	unsigned rounds; /* in a row */
+};
+
+/* All zero at the start. */
+struct reach_paths {
+	struct reach_sign only_beacons, no_beacons;
+	bool is_deaf;         /* the peer of `only_beacons` receives none from this node */
+	uint32_t beacon_rank; /* as in PeerStatus */
+};
+
+/* A node that starts uses one path before the other. */
+#define ROUNDS_CONFIRMED 5u
+/* A peer that has died has no recent beacon by the time that it is silent. */
+#define RECENT_MS (3 * REACH_ROUND_MS)
+_Static_assert(RECENT_MS + REACH_ROUND_MS <= REPLICA_SILENCE_MS, "beacons are read once a round");
+
+static void note_sign(struct reach_sign *sign, uint64_t peer)
+{
+	if (peer != sign->peer)
+		*sign = (struct reach_sign){.peer = peer};
+	sign->rounds += sign->rounds < ROUNDS_CONFIRMED;
+}
+
+static uint64_t confirmed_peer(const struct reach_sign *sign)
+{
+	return sign->rounds == ROUNDS_CONFIRMED ? sign->peer : 0;
+}
+
+/* A node that is not fit, such as a fenced one, may be silent on purpose. */
+static bool has_only_beacons(
+	const struct reach_peer *peer, const struct replica_member_view *member, uint64_t now_ms)
+{
+	return peer->heard_ms != 0 && now_ms - peer->heard_ms < RECENT_MS &&
+	       peer->said.rank < FITNESS_IMPAIRED && member->heard_ms_ago >= REPLICA_SILENCE_MS;
+}
+
+/* A split segment has a finding of its own. */
+static bool has_no_beacons(
+	const struct reach_peer *peer, const struct replica_member_view *member, uint64_t now_ms)
+{
+	return !reach_peer_is_heard(peer, now_ms) && member->is_steady &&
+	       member->status.segment_weight != 0 && member->status.segment_unheard == 0;
+}
+
+/* A beacon counts only if it is clearly newer than the status, because it is read up to a round late. */
+static void note_rank(struct reach_paths *paths, const struct reach_peer *peer,
+	const struct replica_member_view *member, uint64_t now_ms)
+{
+	const uint32_t rank = peer->said.rank < FITNESS_FENCED ? peer->said.rank : FITNESS_FENCED;
+
+	if (reach_peer_is_heard(peer, now_ms) &&
+		now_ms - peer->heard_ms + 3 * REACH_ROUND_MS / 2 < member->heard_ms_ago &&
+		(paths->beacon_rank == 0 || 1 + rank < paths->beacon_rank))
+		paths->beacon_rank = 1 + rank;
+}
+
+/* Call it in each round. */
+static void reach_paths_step(struct reach_paths *paths, const struct reach_peers *peers,
+	const struct replica_view *view, uint64_t now_ms)
+{
+	uint64_t only_beacons = 0, no_beacons = 0;
+
+	paths->beacon_rank = 0;
+	for (unsigned i = 0; i < view->member_count; i++) {
+		const struct reach_peer *peer = reach_peers_find(peers, view->member[i].id);
+
+		if (peer != NULL)
+			note_rank(paths, peer, &view->member[i], now_ms);
+		if (peer != NULL && has_only_beacons(peer, &view->member[i], now_ms)) {
+			only_beacons = peer->id;
+			paths->is_deaf = peer->said.sent_bytes[NODE_SIZE_STANDARD] == 0;
+		}
+		if (peer != NULL && has_no_beacons(peer, &view->member[i], now_ms))
+			no_beacons = peer->id;
+	}
+	note_sign(&paths->only_beacons, only_beacons);
+	note_sign(&paths->no_beacons, no_beacons);
+}
+
+/* Fills unconnected_*, beacon_rank and beacons_unheard. */
+static void reach_paths_fill_status(const struct reach_paths *paths, Pxe__PeerStatus *status)
+{
+	status->unconnected_peer = confirmed_peer(&paths->only_beacons);
+	status->unconnected_is_deaf = status->unconnected_peer != 0 && paths->is_deaf;
+	status->beacon_rank = paths->beacon_rank;
+	status->beacons_unheard = confirmed_peer(&paths->no_beacons);
+}
+
+/* ---- the watch */
 
 struct reach_watch {
 	struct reach_watch_config config;

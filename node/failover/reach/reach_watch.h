@@ -3,7 +3,7 @@
  *
  *   the host's firewall (reach_firewall.h) ----\
  *   beacons of other nodes (reach_peers.h) -----> conditions, PeerStatus, alarms
- *   the gateway's echo (reach_echo.h) ---------/
+ *   the gateway's echo ------------------------/
  *   probes and routes (reach_serve.h) --------/
  *
  * The beacons also carry the sender's rank, because a firewall or a loss of frames may stop replication.
@@ -50,7 +50,7 @@ __attribute__((warn_unused_result)) int reach_watch_open(
 /* An event of this node about a machine on this interface. With has_failed_here, it is another
  * node's, which has sent the file that the machine did not get from this one. */
 void reach_watch_on_event(struct reach_watch *watch, const Pxe__Event *event, bool has_failed_here);
-/* Fills lost_frame_*, firewall_*, busy_*_port, and the fields of reach_paths.h and reach_serve.h,
+/* Fills lost_frame_*, firewall_*, busy_*_port, unconnected_*, beacon*, and the fields of reach_serve.h,
  * and adds to the conditions. */
 void reach_watch_fill_status(const struct reach_watch *watch, Pxe__PeerStatus *status);
 /* Did a beacon of this member arrive in the last two rounds? */

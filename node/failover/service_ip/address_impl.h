@@ -83,9 +83,4 @@ bool address_conflict_on_probe(struct address_service *service, ipaddr ip,
 void address_conflict_report(struct address_service *service, unsigned slot, ipaddr ip);
 void address_conflict_watch(struct address_service *service, unsigned number);
 
-/* ---- address_effect.c */
-bool address_effect_run(struct address_service *service, const struct hold_effect *effect);
-bool address_effect_remove(struct address_service *service, const struct hold_effect *effect);
-void address_effect_note_changes(struct address_service *service);
-
 #endif

@@ -47,4 +47,10 @@ void takeover_download_end(struct takeover_download *download);
 /* Frees the download just before its socket is closed. Returns true if it is left to another node. */
 bool takeover_download_close(struct takeover_download *download);
 
+/* Has a recent download had the ends of this new connection? */
+bool takeover_reuse_is_found(struct takeover *takeover, const struct tcp_connection *ends);
+/* May the request that such a connection has just received be answered? If not, the other nodes are
+ * asked to discard their records, and a later call may succeed. */
+bool takeover_reuse_clear(struct takeover *takeover, int fd, const struct tcp_connection *ends);
+
 #endif

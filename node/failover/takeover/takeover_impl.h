@@ -171,13 +171,6 @@ void takeover_peers_send_changes(struct takeover *takeover);
 void takeover_peers_on_message(
 	struct takeover *takeover, uint64_t from, const Pxe__Continuations *message);
 
-/* ---- takeover_orphans.c */
-/* Notes the connections that a crashed process has left. Call it before any download begins. */
-void takeover_orphans_open(struct takeover *takeover);
-/* Resets some of those for which no node has sent a record. */
-void takeover_orphans_step(struct takeover *takeover, int64_t now_ms);
-void takeover_orphans_close(struct takeover *takeover);
-
 /* ---- takeover_adopt.c */
 /* Advances the adoptions at the address. Returns false if the time did not suffice for all. */
 bool takeover_adopt_step(

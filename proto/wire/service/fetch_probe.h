@@ -1,5 +1,5 @@
 /* proto/wire/service/fetch_probe.h: the file that nodes request from each other to test their file
- * servers (node/failover/reach/reach_fetch.h). It causes no event and is not counted.
+ * servers (node/failover/reach/reach_prober.h). It causes no event and is not counted.
  *
  * By HTTP, it has several full segments. By TFTP, the reply is a single full-size DATA packet that
  * needs no ACK. The request must have a minimum size, so that it is of no use for amplification.
