@@ -3,7 +3,6 @@
 #include "node/files/http/http_impl.h"
 
 #include "node/failover/takeover/takeover_download.h"
-#include "node/failover/takeover/takeover_reuse.h"
 #include "node/failover/takeover/takeover_socket.h"
 #include "node/files/admission/admission.h"
 #include "proto/base/text.h"

@@ -1,16 +1,13 @@
 /* node/files/http/http_impl.h: what the files of the HTTP server share.
  *
- *   http.c              opens and closes it, counts
+ *   http.c              opens and closes it, counts, and keeps the text of /metrics
  *   http_worker.c       threads: they accept connections, and wait for all that happens to them
- *   http_conn.c         one connection: request after request
- *   http_conn_tls.c     its TLS handshake, on the threads of http_handshakes.c
+ *   http_conn.c         one connection: its TLS handshake, then request after request
  *   http_tls.c          its TLS session
  *   http_request.c      what is asked for, what is answered
  *   http_watch.c        what is told about it
- *   http_claim.c, http_relay.c   a request that sleeps for the cluster, or for another node
  *   http_continue.c     responses that move between nodes
- *   http_wake.c         connections that continue without a socket event
- *   http_metrics.c      the text of /metrics
+ *   http_wake.c         connections that sleep for the cluster or for another node, and continue without a socket event
  *   http_reply.c        an answer on its way
  *   http_connections.c  who is connected, as other threads may know it
  */
@@ -183,6 +180,20 @@ void http_conn_wake(struct http_conn *conn);
 /* The same from its own thread, for one that has more to do when others had their turn. */
 void http_conn_call_again(struct http_conn *conn);
 
+/* Put the connection to sleep until the relay has more than `at`, or has failed. To be ended. */
+struct http_relay *http_relay_await(struct http_conn *conn, struct relay *relay, uint64_t at);
+void http_relay_end(struct http_relay *reader);
+
+/* Put the connection to sleep until the claim's outcome is known. NULL: the server is closing. The
+ * request has one claim at most. */
+struct http_claim *http_claim_begin(struct http_conn *conn, const struct content_claim *what);
+/* NULL: there is no claim, or the server closed before it was decided. */
+const struct content_outcome *http_claim_outcome(struct http_claim *claim);
+/* The request ends. */
+void http_claim_end(struct http_server *server, struct http_claim *claim);
+/* All go on; none begins any more. */
+void http_claim_close(struct http_server *server);
+
 /* ---- http_conn.c */
 /* Do all that can be done now. False: the connection is over, and to be closed. */
 bool http_conn_go_on(struct http_conn *conn, uint64_t now_ms);
@@ -191,11 +202,6 @@ bool http_conn_go_on(struct http_conn *conn, uint64_t now_ms);
 bool http_conn_is_overdue(const struct http_conn *conn, uint64_t now_ms);
 /* Before it is closed: what it was doing is broken off. */
 void http_conn_fini(struct http_conn *conn);
-
-/* ---- http_conn_tls.c */
-/* 0: the handshake is complete. -EAGAIN: the connection waits for an event, or sleeps. Another negative
- * errno: it is over. */
-int http_conn_handshake(struct http_conn *conn, uint64_t now_ms);
 
 /* ---- http_request.c */
 /* The head is there. False: its body need not come, the answer is due. */
@@ -245,23 +251,7 @@ void http_continue_poll(struct http_conn *conn);
 void http_continue_close(struct http_conn *conn);
 void http_continue_count_fragile(struct http_worker *worker, uint64_t now_ms);
 
-/* ---- http_relay.c */
-/* Put the connection to sleep until the relay has more than `at`, or has failed. To be ended. */
-struct http_relay *http_relay_await(struct http_conn *conn, struct relay *relay, uint64_t at);
-void http_relay_end(struct http_relay *reader);
-
-/* ---- http_claim.c */
-/* Put the connection to sleep until the claim's outcome is known. NULL: the server is closing. The
- * request has one claim at most. */
-struct http_claim *http_claim_begin(struct http_conn *conn, const struct content_claim *what);
-/* NULL: there is no claim, or the server closed before it was decided. */
-const struct content_outcome *http_claim_outcome(struct http_claim *claim);
-/* The request ends. */
-void http_claim_end(struct http_server *server, struct http_claim *claim);
-/* All go on; none begins any more. */
-void http_claim_close(struct http_server *server);
-
-/* ---- http_metrics.c */
+/* ---- http.c */
 /* A copy of the metrics, to be freed; NULL: none yet. Any thread. */
 char *http_metrics_copy(struct http_server *server);
 

@@ -3,7 +3,6 @@
 #include "node/files/http/http_impl.h"
 
 #include "node/failover/takeover/takeover_download.h"
-#include "node/failover/takeover/takeover_reuse.h"
 #include "node/log/log.h"
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"

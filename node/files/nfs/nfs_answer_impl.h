@@ -19,8 +19,6 @@ struct nfs_work {
 
 /* False: there is no such procedure. */
 bool nfs_files_answer(struct nfs_work *work);
-bool nfs_mount_answer(struct nfs_work *work);
-bool nfs_portmap_answer(struct nfs_work *work);
 
 void nfs_put_handle(struct cursor_writer *out, const struct nfs_tree *tree, uint32_t node);
 

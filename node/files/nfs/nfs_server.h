@@ -42,7 +42,7 @@ struct nfs_server_config {
 };
 
 struct nfs_server_stats {
-	uint64_t connections, requests, bytes, errors; /* see nfs_talk.h */
+	uint64_t connections, requests, bytes, errors; /* see struct nfs_counters */
 };
 
 /* No port is open yet. 0 or negative errno. */

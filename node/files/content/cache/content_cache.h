@@ -24,7 +24,7 @@ void content_cache_free(struct content_cache *cache);
 int content_cache_find(struct content_cache *cache, const uint8_t digest[32], const char *path,
 	uint8_t ret_sha256[32], uint64_t *ret_bytes);
 /* Reads the list of a version, on one thread for all; the longest unused list makes room. 0, or as
- * content_list_open(). */
+ * version_list_read_sound(). */
 int content_cache_add_list(
 	struct content_cache *cache, struct blob_store *blobs, const Pxe__ImageVersion *version);
 /* The list of this digest is on its way by `relay`, a share of which is kept: when it is whole,

@@ -1,5 +1,5 @@
 /* node/files/images/intake/intake_impl.h: the intake's parts. intake.c and intake_op.c run on the loop;
- * intake_work.c, intake_list.c and intake_store.c run on workers. */
+ * intake_work.c runs on workers. */
 #ifndef NODE_FILES_IMAGES_INTAKE_IMPL_H
 #define NODE_FILES_IMAGES_INTAKE_IMPL_H
 
@@ -93,16 +93,5 @@ void intake_unreference(struct image_intake *intake);
 
 /* ---- intake_work.c */
 void intake_work_run(uv_work_t *request);
-
-/* ---- intake_store.c */
-bool intake_is_here(const struct intake_op *op, const uint8_t sha256[32], uint64_t bytes);
-/* Is it here now, or was it made, as an empty file has no bytes to send? */
-bool intake_have(const struct intake_op *op, const uint8_t sha256[32], uint64_t bytes);
-void intake_check_room(struct intake_op *op, uint64_t needed);
-
-/* ---- intake_list.c */
-void intake_list_run(struct intake_op *op);
-/* The whole list is sound, and all that it names is here. */
-void intake_list_commit(struct intake_op *op);
 
 #endif

@@ -1,5 +1,5 @@
-/* node/files/images/puller/puller_impl.h: the puller's parts: puller_versions.c, puller_upkeep.c and
- * puller_check.c decide what is to be done; puller_work.c does it on workers.
+/* node/files/images/puller/puller_impl.h: the puller's parts: puller.c and puller_versions.c
+ * decide what is to be done; puller_work.c does it on workers.
  *
  * Every struct puller_work is one uv_queue_work() request; the puller lives until the last of them
  * has come back.
@@ -131,17 +131,6 @@ static inline const struct model *puller_model(const struct image_puller *puller
 {
 	return puller->config.cluster.model(puller->config.cluster.ctx);
 }
-
-/* ---- puller_check.c: as image_puller_verify(); every tick; at the end */
-int puller_check_begin(
-	struct image_puller *puller, const char *image, image_puller_verified_cb *done, void *ctx);
-void puller_check_step(struct image_puller *puller);
-void puller_check_end(struct image_puller *puller);
-
-/* ---- puller_upkeep.c: every tick */
-void puller_verify_step(struct image_puller *puller);
-void puller_collect_step(struct image_puller *puller);
-void puller_test_step(struct image_puller *puller);
 
 /* ---- puller_versions.c */
 /* Moves each version one step on. */

@@ -63,11 +63,4 @@ int content_open_seed(struct request_context *context, struct content_kv *state,
 	const struct content_request *request, const struct content_path *path,
 	struct content *content);
 
-/* ---- content_cmdline.c */
-/* Returns true if the path names the cmdline.txt of a Raspberry Pi whose profile adds to it. `content`
- * and *ret_err are then the result of request_route(). */
-bool content_cmdline_open(struct request_context *context, struct content_kv *state,
-	const struct content_request *request, const struct content_path *path,
-	struct content *content, int *ret_err);
-
 #endif

@@ -50,7 +50,4 @@ int host_files_make(struct host_files *files, const struct boot_source *source,
 /* Wipes and frees. */
 void host_files_fini(struct host_files *files);
 
-/* host_values.c: {{secret.NAME}}, {{hosts}} or {{group.NAME}}. NULL: it is not defined, or `value_error` is set. */
-const struct host_value *host_values_find(struct host_files *files, const char *name);
-
 #endif
