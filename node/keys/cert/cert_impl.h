@@ -23,11 +23,6 @@ bool cert_add_names(gnutls_x509_crt_t cert, const struct cert_names *names);
 bool cert_write(gnutls_x509_crt_t cert, char *ret_pem, size_t pem_bytes);
 bool cert_write_key(gnutls_x509_privkey_t key, char *ret_pem, size_t pem_bytes);
 
-/* The stored form of a machine authority. Also false if it is too large. */
-struct cert_machines;
-bool cert_machines_pack(
-	gnutls_x509_crt_t cert, gnutls_x509_privkey_t key, struct cert_machines *ret_authority);
-
 /* For GnuTLS functions that only read it. */
 static inline gnutls_datum_t cert_datum(const void *data, size_t bytes)
 {
