@@ -65,23 +65,6 @@ static int listen_on(ipaddr ip, uint16_t *port)
 	return fd;
 }
 
-static int listen_on_all(struct http_server *server, const ipaddr *addresses, size_t count,
-	char *ret_error, size_t error_bytes)
-{
-	server->ip4 = addresses[0];
-	while (server->listener_count < HTTP_LISTENER_IP4)
-		server->listener[server->listener_count++] = -1;
-	for (size_t i = 0; i < count; i++) {
-		int fd = listen_on(addresses[i], &server->port);
-		if (fd < 0) {
-			name_error("HTTP", fd, addresses[i], server->port, ret_error, error_bytes);
-			return fd;
-		}
-		server->listener[server->listener_count++] = fd;
-	}
-	return 0;
-}
-
 /* Opens or closes a listener, unless it is so already. 0 or negative errno. */
 static int set_listener(
 	struct http_server *server, size_t index, bool is_wanted, ipaddr ip, uint16_t port)
@@ -173,14 +156,10 @@ static void init_listener_lock(pthread_rwlock_t *lock)
 int http_server_open(const struct http_config *config, struct http_server **ret_server,
 	char *ret_error, size_t error_bytes)
 {
-	const ipaddr any = INADDR_ANY;
-	const ipaddr *addresses = config->addresses != NULL ? config->addresses : &any;
-	size_t count = config->addresses != NULL ? config->address_count : 1;
 	struct http_server *server;
-	int err;
+	int err = 0;
 
 	assert(config->requests != NULL && ret_server != NULL && ret_error != NULL);
-	assert(count >= 1 && count <= HTTP_ADDRESSES_MAX && (config->port != 0 || count == 1));
 	server = mem_calloc(1, sizeof *server);
 	pthread_mutex_init(&server->metrics_lock, NULL);
 	pthread_mutex_init(&server->claims_lock, NULL);
@@ -200,11 +179,18 @@ int http_server_open(const struct http_config *config, struct http_server **ret_
 	server->claim_ctx = config->claim_ctx;
 	server->claim = config->claim;
 	server->port = config->port;
-	err = listen_on_all(
-		server, addresses, config->is_deferred ? 0 : count, ret_error, error_bytes);
-	if (config->is_deferred)
-		server->listener[server->listener_count++] = -1;
-	if (err == 0) {
+	server->ip4 = config->address;
+	for (size_t i = 0; i < HTTP_LISTENERS; i++)
+		server->listener[i] = -1;
+	if (!config->is_deferred) {
+		const int fd = listen_on(server->ip4, &server->port);
+
+		server->listener[HTTP_LISTENER_IP4] = fd;
+		err = fd < 0 ? fd : 0;
+	}
+	if (err != 0) {
+		name_error("HTTP", err, server->ip4, server->port, ret_error, error_bytes);
+	} else {
 		err = http_workers_start(
 			server, config->threads > 0 ? config->threads : threads_default());
 		if (err != 0)
@@ -311,7 +297,7 @@ void http_server_close(struct http_server *server)
 	http_workers_stop(server);
 	http_handshakes_free(server->handshakes);
 	http_tls_context_fini(&server->tls);
-	for (size_t i = 0; i < server->listener_count; i++)
+	for (size_t i = 0; i < HTTP_LISTENERS; i++)
 		if (server->listener[i] >= 0)
 			close(server->listener[i]);
 	pthread_rwlock_destroy(&server->listener_lock);

@@ -30,11 +30,9 @@ struct takeover_download;
 
 struct http_config {
 	struct request_context *requests; /* borrowed until close */
-	uint16_t port; /* 0: any free port, see http_server_port() (one address only) */
-	/* NULL: every address. An address need not be ours yet. */
-	const ipaddr *addresses;
-	size_t address_count;
-	bool is_deferred; /* it has one address, and listens only after http_server_listen() */
+	uint16_t port;                    /* 0: any free port, see http_server_port() */
+	ipaddr address;                   /* 0: every address. It need not be ours yet. */
+	bool is_deferred;                 /* it listens only after http_server_listen() */
 	struct confine *confine;   /* borrowed until close; NULL: content on every interface */
 	struct takeover *takeover; /* borrowed until close; NULL: no download is continued */
 	unsigned threads;          /* 0: max(4, 2 * cores) */
@@ -79,7 +77,7 @@ int http_server_set_ip6(struct http_server *server, ipaddr address);
 /* The certificate chain and key, in PEM, of HTTPS connections that begin from now on. 0 or negative
  * errno. From the same thread. */
 int http_server_certify(struct http_server *server, const char *chain, const char *key);
-/* Serves HTTPS on this port, at the first address and at the IPv6 address that HTTP has now; 0 stops
+/* Serves HTTPS on this port, at the address and at the IPv6 address that HTTP has now; 0 stops
  * listening, and open connections continue. Does nothing if that is so already. Needs a certificate.
  * 0, or negative errno: it does not listen, and ret_error, unless NULL, has a line. From the same
  * thread. */

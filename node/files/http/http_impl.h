@@ -26,9 +26,8 @@
 #include <stdatomic.h>
 #include <sys/queue.h>
 
-#define HTTP_ADDRESSES_MAX 16
-#define HTTP_URI_MAX       2048
-#define HTTP_HEAD_MAX      (16u << 10) /* bytes of a request's head */
+#define HTTP_URI_MAX  2048
+#define HTTP_HEAD_MAX (16u << 10) /* bytes of a request's head */
 
 struct http_counters {
 	atomic_uint_least64_t requests, files, texts, partial, not_modified, redirects, relays;
@@ -39,8 +38,14 @@ struct http_counters {
 	atomic_uint_least64_t handshakes, handshakes_failed, handshakes_dropped;
 };
 
-/* Indexes of listeners. Those of HTTP by IPv4 follow, one for each address. */
-enum { HTTP_LISTENER_TLS4, HTTP_LISTENER_TLS6, HTTP_LISTENER_IP6, HTTP_LISTENER_IP4 };
+/* Indexes of listeners. */
+enum {
+	HTTP_LISTENER_TLS4,
+	HTTP_LISTENER_TLS6,
+	HTTP_LISTENER_IP6,
+	HTTP_LISTENER_IP4,
+	HTTP_LISTENERS
+};
 
 struct http_server {
 	struct request_context *requests;
@@ -53,10 +58,9 @@ struct http_server {
 	pthread_mutex_t claims_lock;    /* of the next two */
 	LIST_HEAD(, http_claim) claims; /* those that requests have */
 	bool closing;
-	uint16_t port, tls_port; /* tls_port 0: no HTTPS */
-	ipaddr ip4, ip6;         /* HTTP's first address of each family; ip6 0: none */
-	int listener[HTTP_LISTENER_IP4 + HTTP_ADDRESSES_MAX]; /* -1: closed */
-	size_t listener_count;
+	uint16_t port, tls_port;        /* tls_port 0: no HTTPS */
+	ipaddr ip4, ip6;                /* HTTP's address of each family; ip6 0: none */
+	int listener[HTTP_LISTENERS];   /* -1: closed */
 	pthread_rwlock_t listener_lock; /* so that no listener is closed while a thread uses it */
 	struct http_worker *worker;
 	size_t worker_count;

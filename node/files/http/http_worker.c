@@ -197,7 +197,7 @@ static void on_event(struct http_worker *worker, const struct epoll_event *event
 	struct http_conn *conn = event->data.ptr;
 	uint64_t rings;
 
-	for (size_t i = 0; i < server->listener_count; i++) {
+	for (size_t i = 0; i < HTTP_LISTENERS; i++) {
 		if (event->data.ptr == &server->listener[i]) {
 			on_listener(worker, &server->listener[i], now_ms);
 			return;
@@ -346,7 +346,7 @@ static int start(struct http_server *server, struct http_worker *worker)
 	if (worker->epoll < 0 || worker->bell < 0)
 		return -errno;
 	err = watch(worker, worker->bell, worker, 0);
-	for (size_t i = 0; i < server->listener_count && err == 0; i++)
+	for (size_t i = 0; i < HTTP_LISTENERS && err == 0; i++)
 		if (server->listener[i] >= 0)
 			err = watch(
 				worker, server->listener[i], &server->listener[i], EPOLLEXCLUSIVE);

@@ -8,6 +8,7 @@
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
 #include "proto/base/net.h"
+#include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/host/packet_info.h"
 #include "proto/host/port_holder.h"
@@ -32,24 +33,13 @@
 #define SWEEPS_AT_FULL_PACE 10u
 #define RECEIVE_BYTES       (1 << 20) /* a rack that powers on asks all at once */
 
-/* NULL: that family is no longer served. */
-static const struct tftp_listener *listener_for(const struct tftp_server *server, ipaddr local_ip)
-{
-	if (ip_is6(local_ip))
-		return server->listener6;
-	for (unsigned i = 0; i < server->listener_count; i++)
-		if (server->listener[i].address == local_ip)
-			return &server->listener[i];
-	return &server->listener[0]; /* bound to every address */
-}
-
 /* Single-port mode: what a transfer's socket got for us. */
 static void on_passed_request(
 	void *ctx, const struct tftp_job_request *from, const uint8_t *bytes, size_t size)
 {
 	struct tftp_server *server = ctx;
 	struct tftp_arrival arrival = {
-		.listener = listener_for(server, from->local_ip),
+		.listener = ip_is6(from->local_ip) ? server->listener6 : &server->listener,
 		.bytes = bytes,
 		.size = size,
 		.client_ip = from->client_ip,
@@ -58,7 +48,7 @@ static void on_passed_request(
 		.scope = from->scope,
 		.is_admitted = true,
 	};
-	if (arrival.listener != NULL)
+	if (arrival.listener != NULL) /* else IPv6 is no longer served */
 		tftp_request_on_packet(server, &arrival);
 }
 
@@ -129,10 +119,9 @@ static void start_deferred_listener(struct tftp_server *server)
 	const int fd = atomic_exchange(&server->next_fd4, -1);
 	if (fd < 0)
 		return;
-	assert(server->listener_count == 0);
-	server->listener[server->listener_count++] =
-		(struct tftp_listener){.server = server, .fd = fd};
-	start_listener(&server->listener[0]);
+	assert(server->listener.fd < 0);
+	server->listener.fd = fd;
+	start_listener(&server->listener);
 }
 
 static void on_listener6_closed(uv_handle_t *poll)
@@ -293,8 +282,8 @@ static void on_stop(uv_async_t *stop)
 	tftp_job_end_all(&server->jobs);
 	replace_listener6(server, TFTP_CLOSE6);
 	tftp_peers_flush_now(&server->peers, uv_now(&server->loop));
-	for (unsigned i = 0; i < server->listener_count; i++)
-		uv_close((uv_handle_t *)&server->listener[i].poll, NULL);
+	if (server->listener.fd >= 0)
+		uv_close((uv_handle_t *)&server->listener.poll, NULL);
 	uv_close((uv_handle_t *)&server->wake, NULL);
 	uv_close((uv_handle_t *)&server->turn, NULL);
 	uv_close((uv_handle_t *)&server->retry, NULL);
@@ -322,16 +311,6 @@ static int open_socket(ipaddr address, uint16_t *port, bool single_port)
 	if (single_port)
 		(void)setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
 	return fd;
-}
-
-static int listen_on(struct tftp_server *server, ipaddr address, bool single_port)
-{
-	int fd = open_socket(address, &server->port, single_port);
-	if (fd < 0)
-		return fd;
-	server->listener[server->listener_count++] =
-		(struct tftp_listener){.server = server, .address = address, .fd = fd};
-	return 0;
 }
 
 int tftp_server_listen(struct tftp_server *server)
@@ -364,35 +343,28 @@ int tftp_server_set_ip6(struct tftp_server *server, ipaddr address)
 	return 0;
 }
 
-static int listen_on_all(struct tftp_server *server, const struct tftp_server_config *config,
+static int listen_now(struct tftp_server *server, const struct tftp_server_config *config,
 	char *ret_error, size_t error_bytes)
 {
-	static const ipaddr every[1] = {INADDR_ANY};
-	const ipaddr *addresses = config->addresses != NULL ? config->addresses : every;
-	size_t address_count = config->addresses != NULL ? config->address_count : 1;
-	assert(address_count <= TFTP_LISTENERS_MAX);
-	for (size_t i = 0; i < address_count; i++) {
-		int status = listen_on(server, addresses[i], config->single_port);
-		if (status == 0)
-			continue;
-		char holder[128] = "";
-		if (status == -EADDRINUSE &&
-			port_holder(IPPROTO_UDP, server->port, holder, sizeof holder) == 0)
-			snprintf(ret_error, error_bytes, "TFTP: %s port %u is in use by %s",
-				TEXT_IP(addresses[i]), server->port, holder);
-		else
-			snprintf(ret_error, error_bytes, "TFTP: cannot use %s port %u: %s",
-				TEXT_IP(addresses[i]), server->port, strerror(-status));
-		return status;
+	const int fd = open_socket(config->address, &server->port, config->single_port);
+	char holder[128] = "";
+
+	if (fd >= 0) {
+		server->listener.fd = fd;
+		return 0;
 	}
-	return 0;
+	if (fd == -EADDRINUSE && port_holder(IPPROTO_UDP, server->port, holder, sizeof holder) == 0)
+		return error_set(fd, ret_error, error_bytes, "TFTP: %s port %u is in use by %s",
+			TEXT_IP(config->address), server->port, holder);
+	return error_set(fd, ret_error, error_bytes, "TFTP: cannot use %s port %u: %s",
+		TEXT_IP(config->address), server->port, strerror(-fd));
 }
 
 /* Everything but the loop. */
 static void free_server(struct tftp_server *server)
 {
-	for (unsigned i = 0; i < server->listener_count; i++)
-		close(server->listener[i].fd);
+	if (server->listener.fd >= 0)
+		close(server->listener.fd);
 	tftp_claims_fini(&server->claims);
 	tftp_peers_fini(&server->peers);
 	hash_table_fini(&server->jobs.files);
@@ -422,8 +394,8 @@ static int start_loop(struct tftp_server *server)
 	uv_timer_init(&server->loop, &server->retry);
 	uv_timer_init(&server->loop, &server->pause);
 	server->stop.data = server->wake.data = server->turn.data = server->retry.data = server;
-	for (unsigned i = 0; i < server->listener_count; i++)
-		start_listener(&server->listener[i]);
+	if (server->listener.fd >= 0)
+		start_listener(&server->listener);
 	status = start_thread(server);
 	if (status != 0) {
 		on_stop(&server->stop);
@@ -442,6 +414,7 @@ int tftp_server_open(const struct tftp_server_config *config, struct tftp_server
 	server->content = config->content;
 	server->confine = config->confine;
 	server->port = config->port;
+	server->listener = (struct tftp_listener){.server = server, .fd = -1};
 	atomic_init(&server->next_fd4, -1);
 	atomic_init(&server->next_fd6, TFTP_KEEP6);
 	TAILQ_INIT(&server->jobs.unanswered);
@@ -454,8 +427,7 @@ int tftp_server_open(const struct tftp_server_config *config, struct tftp_server
 	server->jobs.suspect = config->content.suspect;
 	server->claims.ctx = config->claim_ctx;
 	server->claims.claim = config->claim;
-	int status =
-		config->is_deferred ? 0 : listen_on_all(server, config, ret_error, error_bytes);
+	int status = config->is_deferred ? 0 : listen_now(server, config, ret_error, error_bytes);
 	if (config->single_port) {
 		server->jobs.single_port = server->port;
 		server->jobs.server = server;

@@ -46,12 +46,10 @@ typedef void tftp_tell_cb(void *ctx, uint64_t number, const uint8_t *packed, siz
 
 struct tftp_server_config {
 	struct tftp_content content;
-	/* NULL: every address. An address need not be ours yet. */
-	const ipaddr *addresses;
-	size_t address_count; /* at most 16 */
-	bool is_deferred;     /* it listens only after tftp_server_listen(), and on every address */
+	ipaddr address;   /* 0: every address. It need not be ours yet. */
+	bool is_deferred; /* it listens only after tftp_server_listen(), and on every address */
 	struct confine *confine; /* borrowed until close; NULL: every interface is served */
-	uint16_t port; /* 0: any free one, the same for all addresses; see tftp_server_port() */
+	uint16_t port;           /* 0: any free one; see tftp_server_port() */
 	/* Transfers run at the server's port instead of a port each: for clients behind a NAT or a
 	 * container's network that loses answers from another port (FIELD 61). Against RFC 1350 §4,
 	 * which every client bears that does not insist on a new port. */

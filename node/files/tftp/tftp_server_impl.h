@@ -7,14 +7,12 @@
 #include "node/files/tftp/tftp_job.h"
 #include "proto/base/ip.h"
 
-#define TFTP_LISTENERS_MAX 16u
-#define TFTP_CLOSE6        (-1)
-#define TFTP_KEEP6         (-2)
+#define TFTP_CLOSE6 (-1)
+#define TFTP_KEEP6  (-2)
 
 struct tftp_listener {
 	struct tftp_server *server;
 	uv_poll_t poll;
-	ipaddr address; /* host order; 0: all */
 	int fd;
 };
 
@@ -24,8 +22,7 @@ struct tftp_server {
 	struct tftp_counts counts;
 	struct tftp_job_table jobs;
 	struct tftp_claims claims;
-	struct tftp_listener listener[TFTP_LISTENERS_MAX];
-	unsigned listener_count;
+	struct tftp_listener listener;   /* its fd is -1 while it is deferred */
 	atomic_int next_fd4;             /* from tftp_server_listen() to the thread; -1: none */
 	struct tftp_listener *listener6; /* NULL: IPv6 is not served */
 	/* From tftp_server_set_ip6() to the thread: a socket, TFTP_CLOSE6 or TFTP_KEEP6. */

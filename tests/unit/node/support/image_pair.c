@@ -192,8 +192,7 @@ void pair_puller_start(struct node *n, uint64_t remove_after_ms)
 void pair_http_start(struct node *n, uint16_t port)
 {
 	const ipaddr ip = 0x7f000001;
-	const struct http_config config = {
-		.requests = n->f->requests, .addresses = &ip, .address_count = 1, .port = port};
+	const struct http_config config = {.requests = n->f->requests, .address = ip, .port = port};
 	char error[256] = "";
 
 	assert_int_equal(http_server_open(&config, &n->http, error, sizeof error), 0);

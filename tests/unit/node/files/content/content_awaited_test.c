@@ -100,8 +100,7 @@ static void make_version(struct site *s, uint16_t holder_port)
 static struct http_server *serve(struct request_context *requests)
 {
 	const ipaddr ip = LOOPBACK;
-	const struct http_config http = {
-		.requests = requests, .addresses = &ip, .address_count = 1};
+	const struct http_config http = {.requests = requests, .address = ip};
 	struct http_server *server;
 	char error[256] = "";
 

@@ -24,8 +24,7 @@ static inline struct http_server *http_serve(struct http_config config)
 	struct http_server *server = NULL;
 	char error[256] = "";
 
-	config.addresses = &loopback;
-	config.address_count = 1;
+	config.address = loopback;
 	assert_int_equal(http_server_open(&config, &server, error, sizeof error), 0);
 	return server;
 }

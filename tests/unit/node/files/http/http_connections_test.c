@@ -49,7 +49,7 @@ static void test_the_longest_idle_gives_way_when_places_run_short(void **state)
 	struct site *s = *state;
 	const ipaddr ip = INADDR_LOOPBACK;
 	const struct http_config config = {
-		.requests = s->f->requests, .addresses = &ip, .address_count = 1, .places = PLACES};
+		.requests = s->f->requests, .address = ip, .places = PLACES};
 	struct http_server *server = NULL;
 	struct http_stats stats;
 	char error[256], url[64];

@@ -187,10 +187,8 @@ static void test_a_busy_port_is_named(void **state)
 {
 	struct site *s = *state;
 	const ipaddr ip = INADDR_LOOPBACK;
-	const struct http_config config = {.requests = s->f->requests,
-		.port = http_server_port(s->server),
-		.addresses = &ip,
-		.address_count = 1};
+	const struct http_config config = {
+		.requests = s->f->requests, .port = http_server_port(s->server), .address = ip};
 	struct http_server *server = NULL;
 	char error[256] = "", mine[64];
 

@@ -201,7 +201,7 @@ struct net {
 static void source_open(struct source *source, uint64_t self)
 {
 	const ipaddr ip = 0x7f000001;
-	struct http_config config = {.addresses = &ip, .address_count = 1};
+	struct http_config config = {.address = ip};
 	char error[256] = "";
 
 	source->f = fixture_open(self);

@@ -112,11 +112,10 @@ static inline int node_setup(void **state)
 		.kv = n->f->kv, .blobs = n->f->blobs, .relays = n->relays, .self = 1};
 	assert_int_equal(content_source_open(&content, &n->content), 0);
 	n->requests = fixture_requests(n->content);
-	const struct http_config http = {
-		.requests = n->requests, .addresses = &ip, .address_count = 1};
+	const struct http_config http = {.requests = n->requests, .address = ip};
 	assert_int_equal(http_server_open(&http, &n->http, error, sizeof error), 0);
 	const struct tftp_server_config tftp = {
-		.content = tftp_content_of(n->requests), .addresses = &ip, .address_count = 1};
+		.content = tftp_content_of(n->requests), .address = ip};
 	assert_int_equal(tftp_server_open(&tftp, &n->tftp, error, sizeof error), 0);
 	*state = n;
 	return 0;

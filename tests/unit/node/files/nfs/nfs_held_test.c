@@ -50,8 +50,7 @@ static int setup(void **state)
 		fixture_blob(s->there->blobs, bytes, sizeof bytes, s->answer[i].sha256);
 		s->answer[i].file_bytes = sizeof bytes;
 	}
-	const struct http_config http = {
-		.requests = s->there->requests, .addresses = &ip, .address_count = 1};
+	const struct http_config http = {.requests = s->there->requests, .address = ip};
 	assert_int_equal(http_server_open(&http, &s->http, error, sizeof error), 0);
 	fixture_member(
 		s->here, 2, "n", (const uint8_t[4]){127, 0, 0, 1}, http_server_port(s->http));

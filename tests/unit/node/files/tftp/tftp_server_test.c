@@ -398,8 +398,7 @@ static void a_taken_port_is_named(void **state)
 	char error[256] = "";
 	struct tftp_server_config config = {
 		.content = {.source = fixture, .open = open_content, .fini = fini_content},
-		.addresses = &address,
-		.address_count = 1,
+		.address = address,
 		.port = fixture->port,
 	};
 	assert_int_equal(tftp_server_open(&config, &second, error, sizeof error), -EADDRINUSE);

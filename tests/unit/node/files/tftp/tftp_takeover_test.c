@@ -138,8 +138,7 @@ static void start(struct node *node, ipaddr address, uint16_t port)
 	char error[256] = "";
 	struct tftp_server_config config = {
 		.content = {.source = node, .open = open_content, .fini = fini_content},
-		.addresses = &address,
-		.address_count = 1,
+		.address = address,
 		.port = port,
 		.ctx = node,
 		.on_event = on_event,
