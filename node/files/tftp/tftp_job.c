@@ -388,16 +388,6 @@ static void on_timer(uv_timer_t *timer)
 	}
 }
 
-/* Its client asks anew, and the kernel gave the packet to the socket that is its by now. */
-static void pass_request(const struct tftp_job *job, const uint8_t *bytes, size_t size)
-{
-	struct tftp_job_request from = {.client_ip = job->handover.client_ip,
-		.client_port = job->handover.client_port,
-		.local_ip = job->handover.local_ip,
-		.scope = job->handover.scope};
-	job->table->on_request(job->table->server, &from, bytes, size);
-}
-
 static void on_packet(struct tftp_job *job, const uint8_t *bytes, size_t size)
 {
 	struct tftp_counts *counts = job->table->counts;
@@ -414,7 +404,8 @@ static void on_packet(struct tftp_job *job, const uint8_t *bytes, size_t size)
 	else if (packet.opcode == TFTP_ERROR)
 		tftp_job_apply(job, tftp_transfer_on_error(&job->transfer));
 	else if (packet.opcode == TFTP_RRQ && job->table->single_port != 0)
-		pass_request(job, bytes, size);
+		/* Its client asks anew, and the kernel gave the packet to the socket that is its by now. */
+		job->table->on_request(job->table->server, &job->handover, bytes, size);
 	else
 		tftp_count_add(counts, TFTP_COUNT_STRAYS, 1);
 }

@@ -66,9 +66,8 @@ static inline void tftp_count_add(struct tftp_counts *counts, unsigned which, ui
 
 /* In single-port mode a transfer's socket also receives its client's next requests; they are the
  * server's. The transfer may be ended meanwhile. */
-struct tftp_job_request;
 typedef void tftp_job_on_request_cb(
-	void *ctx, const struct tftp_job_request *from, const uint8_t *bytes, size_t size);
+	void *ctx, const struct tftp_handover *from, const uint8_t *bytes, size_t size);
 
 LIST_HEAD(tftp_job_list, tftp_job);
 
@@ -90,27 +89,11 @@ struct tftp_job_table {
 	unsigned active, active_service;
 };
 
-/* Who asked for what, and what it is. Addresses and ports in host order. */
-struct tftp_job_request {
-	ipaddr client_ip;
-	uint16_t client_port;
-	ipaddr local_ip;
-	int scope;        /* as in struct tftp_handover */
-	uint64_t digest;  /* of the request's bytes: tells a repeated request from a new one */
-	const char *path; /* copied */
-	struct tftp_options asked; /* already without what the mode forbids */
-	uint32_t blksize_max;      /* besides the limit of the route; 0: none */
-	struct tftp_file *file;    /* one user passes to the job, also on failure */
-	const uint8_t *sha256;     /* of the blob that is sent; NULL: it was made for this client */
-	bool netascii;             /* the blob is converted */
-	uint8_t mac[16];
-	uint8_t mac_bytes;
-	const char *host, *profile; /* for events, copied; NULL: not known */
-	Pxe__BootStage stage;
-};
-
-/* Begin: opens the socket and sends the OACK or the first block. 0 or negative errno. */
-int tftp_job_start(struct tftp_job_table *table, const struct tftp_job_request *request);
+/* Begin: opens the socket and sends the OACK or the first block. One user of `file` passes to the job,
+ * also on failure. `asked` is already without what the mode forbids. `blksize_max` applies besides the
+ * limit of the route; 0: none. 0 or negative errno. */
+int tftp_job_start(struct tftp_job_table *table, const struct tftp_handover *handover,
+	struct tftp_file *file, const struct tftp_options *asked, uint32_t blksize_max);
 
 /* Go on with a transfer of another node, or an earlier life of this one. `file` as above; `share`:
  * so many are taken over at a time. 0 or negative errno; -EALREADY: at its port, the client has a

@@ -1,22 +1,16 @@
 /* Starts transfers and takes them over; decides which running ones are replaced or evicted. */
 #include "node/files/tftp/tftp_job_impl.h"
 
-#include "node/files/tftp/tftp_name.h"
 #include "proto/base/clock.h"
 
 #include <errno.h>
-#include <stdio.h>
-#include <string.h>
 #include <time.h>
 
 #define WINDOW_BYTES (1u << 20) /* granted at most, whatever the blocks' size */
 
 static struct tftp_transfer_limits limits_for(
-	const struct tftp_job_request *request, uint32_t blksize_max)
+	const struct tftp_options *asked, uint32_t blksize_max)
 {
-	const struct tftp_options *asked = &request->asked;
-	if (request->blksize_max != 0 && request->blksize_max < blksize_max)
-		blksize_max = request->blksize_max;
 	uint32_t blksize =
 		asked->present & TFTP_HAS_BLKSIZE ? asked->blksize : TFTP_BLKSIZE_DEFAULT;
 	if (blksize > blksize_max)
@@ -27,41 +21,17 @@ static struct tftp_transfer_limits limits_for(
 	return (struct tftp_transfer_limits){.blksize_max = blksize_max, .windowsize_max = window};
 }
 
-static struct tftp_handover handover_of(
-	const struct tftp_job_table *table, const struct tftp_job_request *request)
+int tftp_job_start(struct tftp_job_table *table, const struct tftp_handover *handover,
+	struct tftp_file *file, const struct tftp_options *asked, uint32_t blksize_max)
 {
-	struct tftp_handover handover = {.client_ip = request->client_ip,
-		.local_ip = request->local_ip,
-		.client_port = request->client_port,
-		.scope = request->scope,
-		.local_port = table->single_port,
-		.started_us = clock_read_us(CLOCK_REALTIME),
-		.request = request->digest,
-		.is_blob = request->sha256 != NULL,
-		.netascii = request->netascii,
-		.file_bytes = request->file->bytes,
-		.mac_bytes = request->mac_bytes,
-		.stage = request->stage};
-	if (request->sha256 != NULL)
-		memcpy(handover.sha256, request->sha256, sizeof handover.sha256);
-	memcpy(handover.mac, request->mac, sizeof handover.mac);
-	tftp_name_printable(request->path, handover.path, sizeof handover.path);
-	snprintf(handover.host, sizeof handover.host, "%s",
-		request->host != NULL ? request->host : "");
-	snprintf(handover.profile, sizeof handover.profile, "%s",
-		request->profile != NULL ? request->profile : "");
-	return handover;
-}
-
-int tftp_job_start(struct tftp_job_table *table, const struct tftp_job_request *request)
-{
-	struct tftp_handover handover = handover_of(table, request);
 	int status = 0;
-	struct tftp_job *job = tftp_job_new(table, &handover, request->file, &status);
+	struct tftp_job *job = tftp_job_new(table, handover, file, &status);
 	if (job == NULL)
 		return status;
-	struct tftp_transfer_limits limits = limits_for(request, job->socket.blksize_max);
-	tftp_transfer_init(&job->transfer, &request->asked, request->file->bytes, &limits);
+	if (blksize_max == 0 || blksize_max > job->socket.blksize_max)
+		blksize_max = job->socket.blksize_max;
+	struct tftp_transfer_limits limits = limits_for(asked, blksize_max);
+	tftp_transfer_init(&job->transfer, asked, file->bytes, &limits);
 	job->handover.agreed = job->transfer.agreed;
 	tftp_job_begin(job);
 	return 0;

@@ -5,6 +5,7 @@
 #include "node/files/tftp/tftp_name.h"
 #include "node/files/tftp/tftp_socket.h"
 #include "node/link/confine/confine.h"
+#include "proto/base/clock.h"
 #include "proto/base/hash.h"
 #include "proto/base/net.h"
 #include "proto/host/packet_info.h"
@@ -89,31 +90,31 @@ static void start_job(struct tftp_server *server, const struct tftp_arrival *arr
 	const char *name, const struct tftp_packet *packet, const struct content *content,
 	struct tftp_file *file)
 {
-	struct tftp_job_request request = {
-		.client_ip = arrival->client_ip,
-		.client_port = arrival->client_port,
-		.scope = arrival->scope,
+	struct tftp_handover handover = {.client_ip = arrival->client_ip,
 		.local_ip = arrival->local_ip,
-		.digest = hash_fnv64(HASH_FNV64_START, arrival->bytes, arrival->size),
-		.path = name,
-		.asked = packet->options,
-		.blksize_max = content->blksize_max,
-		.file = file,
-		.sha256 = content->kind == CONTENT_FILE || content->kind == CONTENT_RELAY
-				  ? content->sha256
-				  : NULL,
+		.client_port = arrival->client_port,
+		.local_port = server->jobs.single_port,
+		.scope = arrival->scope,
+		.started_us = clock_read_us(CLOCK_REALTIME),
+		.request = hash_fnv64(HASH_FNV64_START, arrival->bytes, arrival->size),
+		.is_blob = content->kind == CONTENT_FILE || content->kind == CONTENT_RELAY,
 		.netascii = packet->mode == TFTP_NETASCII,
+		.file_bytes = file->bytes,
 		.mac_bytes = content->mac_bytes,
-		.host = content->host,
-		.profile = content->profile,
-		.stage = content->stage,
-	};
-	memcpy(request.mac, content->mac, sizeof request.mac);
+		.stage = content->stage};
+	struct tftp_options asked = packet->options;
+
+	if (handover.is_blob)
+		memcpy(handover.sha256, content->sha256, sizeof handover.sha256);
+	memcpy(handover.mac, content->mac, sizeof handover.mac);
+	tftp_name_printable(name, handover.path, sizeof handover.path);
+	snprintf(handover.host, sizeof handover.host, "%s", content->host);
+	snprintf(handover.profile, sizeof handover.profile, "%s", content->profile);
 	/* The size after conversion would be no use to the client, and windows of text are not
 	 * worth the trouble (FIELD 48, 60). */
 	if (packet->mode == TFTP_NETASCII)
-		request.asked.present &= ~(TFTP_HAS_TSIZE | TFTP_HAS_WINDOWSIZE);
-	if (tftp_job_start(&server->jobs, &request) != 0)
+		asked.present &= ~(TFTP_HAS_TSIZE | TFTP_HAS_WINDOWSIZE);
+	if (tftp_job_start(&server->jobs, &handover, file, &asked, content->blksize_max) != 0)
 		count(server, TFTP_COUNT_LIMITED); /* no socket or memory; the client retries */
 }
 

@@ -35,7 +35,7 @@
 
 /* Single-port mode: what a transfer's socket got for us. */
 static void on_passed_request(
-	void *ctx, const struct tftp_job_request *from, const uint8_t *bytes, size_t size)
+	void *ctx, const struct tftp_handover *from, const uint8_t *bytes, size_t size)
 {
 	struct tftp_server *server = ctx;
 	struct tftp_arrival arrival = {
