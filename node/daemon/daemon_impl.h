@@ -48,7 +48,6 @@
 #include "node/files/nfs/nfs_readers.h"
 #include "node/files/nfs/nfs_server.h"
 #include "node/files/request/request_route.h"
-#include "node/files/tftp/tftp_content.h"
 #include "node/files/tftp/tftp_server.h"
 #include "node/keys/vault/cluster_key.h"
 #include "node/keys/vault/vault.h"

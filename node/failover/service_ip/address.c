@@ -14,6 +14,7 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #define ADDRESS_TICK_MS   50u
 #define ADDRESS_BUSY_MS   10u   /* while an address is waited for */
@@ -482,7 +483,8 @@ void address_close(struct address_service *service)
 		service->listed_count > 0) /* no client is left to protect */
 		(void)address_filter_set(service->table, NULL, 0, 0, 0, 0);
 	address_macs_free(service->macs);
-	address_traffic_fini(&service->traffic);
+	if (service->traffic.fd >= 0)
+		close(service->traffic.fd);
 	address_neighbour_close(service->neighbour);
 	address_netlink_close(service->netlink);
 	uv_close((uv_handle_t *)&service->timer, on_closed);

@@ -5,13 +5,26 @@
 #include "node/failover/service_ip/address.h"
 #include "node/failover/service_ip/address_mac.h"
 #include "node/failover/service_ip/address_neighbour.h"
-#include "node/failover/service_ip/address_traffic.h"
 #include "proto/base/clock.h"
 #include "proto/host/address_netlink.h"
 #include "store/model/lookup/lookup_interface.h"
 #include <net/if.h>
 
 #define ADDRESS_WHY_BYTES 240
+
+#define ADDRESS_TRAFFIC_HOSTS 24u /* more than the other nodes */
+
+struct address_traffic {
+	int fd, interface_index; /* fd is negative at the start */
+	uint64_t heard_ms;       /* 0: nothing since the link came up */
+	uint64_t probed_ms;
+	bool reads_unicast;
+	unsigned next; /* the host to probe */
+	struct address_traffic_host {
+		ipaddr ip;
+		uint8_t mac[6];
+	} host[ADDRESS_TRAFFIC_HOSTS]; /* the one that was heard last comes first */
+};
 
 /* What goes with a slot of the machine. */
 struct address_slot {

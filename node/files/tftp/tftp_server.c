@@ -4,6 +4,7 @@
  * has a lock, and wakes it. */
 #include "node/files/tftp/tftp_server_impl.h"
 
+#include "node/files/tftp/tftp_server.h"
 #include "node/link/confine/confine.h"
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
@@ -490,4 +491,23 @@ void tftp_server_close(struct tftp_server *server)
 	assert(status == 0);
 	(void)status;
 	free_server(server);
+}
+
+/* ---- request_route() as the server takes it */
+
+static int route_request(
+	void *source, const struct content_request *request, struct content *ret_content)
+{
+	return request_route(source, request, ret_content);
+}
+
+static void suspect(void *source, const uint8_t sha256[32])
+{
+	content_suspect(request_context_content(source), sha256);
+}
+
+struct tftp_content tftp_content_of(struct request_context *context)
+{
+	return (struct tftp_content){
+		.source = context, .open = route_request, .fini = content_fini, .suspect = suspect};
 }

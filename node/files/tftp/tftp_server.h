@@ -29,8 +29,7 @@
 struct confine;
 struct tftp_server;
 
-/* Where files come from: request_route() and content_fini(), see tftp_content.h.
- */
+/* Where files come from: request_route() and content_fini(), see tftp_content_of(). */
 struct tftp_content {
 	void *source; /* borrowed until tftp_server_close() */
 	int (*open)(
@@ -39,6 +38,9 @@ struct tftp_content {
 	/* A file of this hash could not be read to its end. May be NULL. */
 	void (*suspect)(void *source, const uint8_t sha256[32]);
 };
+
+/* `context` must outlive the server that gets the result. */
+struct tftp_content tftp_content_of(struct request_context *context);
 
 /* A packed Transfers message for the other nodes, but for its number, which may be 0: no answer is
  * wanted. `packed` is borrowed. */

@@ -1,7 +1,6 @@
 #include "node/lease/dhcp4/dhcp4_socket_impl.h"
 
 #include "node/link/packet/packet.h"
-#include "node/link/packet/packet_priority.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"

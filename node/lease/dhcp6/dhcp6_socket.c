@@ -2,7 +2,6 @@
 
 #include "node/lease/dhcp6/dhcp6_protocol.h"
 #include "node/link/packet/packet.h"
-#include "node/link/packet/packet_priority.h"
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
 #include "proto/base/net.h"

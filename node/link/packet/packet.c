@@ -1,6 +1,5 @@
 #include "node/link/packet/packet.h"
 
-#include "node/link/packet/packet_priority.h"
 #include "proto/wire/dhcp/dhcp6.h"
 #include "proto/wire/packet/nd.h"
 #include "proto/wire/packet/node_frame.h"
@@ -9,10 +8,12 @@
 #include <assert.h>
 #include <errno.h>
 #include <linux/if_packet.h>
+#include <linux/pkt_sched.h>
 #include <net/ethernet.h>
 #include <net/if.h>
 #include <net/if_arp.h>
 #include <netinet/in.h>
+#include <netinet/ip.h>
 #include <netinet/ip6.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -159,6 +160,15 @@ int packet_bind(int fd, int interface_index, uint16_t ethertype)
 		.sll_protocol = htons(ethertype == ETHERTYPE_IP ? ETH_P_ALL : ethertype),
 		.sll_ifindex = interface_index};
 	return bind(fd, (const struct sockaddr *)&address, sizeof address) < 0 ? -errno : 0;
+}
+
+void packet_priority_raise(int fd)
+{
+	const int tos = IPTOS_LOWDELAY, priority = TC_PRIO_INTERACTIVE;
+
+	(void)setsockopt(fd, IPPROTO_IP, IP_TOS, &tos, sizeof tos);
+	(void)setsockopt(fd, IPPROTO_IPV6, IPV6_TCLASS, &tos, sizeof tos);
+	(void)setsockopt(fd, SOL_SOCKET, SO_PRIORITY, &priority, sizeof priority);
 }
 
 static int prepare(

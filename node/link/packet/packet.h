@@ -89,4 +89,9 @@ int packet_mac(const char *interface, uint8_t ret_mac[6]);
  * does not have. Without memory it is closed here, and that blocks. */
 void packet_close_soon(uv_loop_t *loop, int fd);
 
+/* Lets DHCP and probes overtake the downloads that fill a port.
+ * For any socket. It sets the priority in this host's queue and, where the kernel writes the IP header,
+ * the same TOS as replication has. A failure is harmless. */
+void packet_priority_raise(int fd);
+
 #endif

@@ -68,4 +68,15 @@ int fetch_run(
 bool fetch_range(const char *base_url, const uint8_t sha256[32], uint64_t offset, size_t bytes,
 	void *ret_data);
 
+#define FETCH_MANY_FILE_BYTES (1u << 20)  /* of one file at most */
+#define FETCH_MANY_BYTES      (32u << 20) /* after which no further one is taken */
+#define FETCH_MANY_FILES      BLOB_MANY_MAX
+
+/* Many small blobs from one node, on one connection, and made durable together: a file alone costs a
+ * connection and three syncs of the disk. What it does not bring is left to fetch_run(), which tells why.
+ * `files`: at most FETCH_MANY_FILES, by sha256 and bytes; their errors are set. Ends at the first that
+ * the node does not give. Returns the bytes that came over the network. */
+uint64_t fetch_many(struct blob_store *blobs, const char *base_url, struct blob_small *files,
+	size_t count, const atomic_bool *stop);
+
 #endif

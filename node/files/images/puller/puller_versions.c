@@ -9,7 +9,6 @@
  */
 #include "node/files/images/puller/puller_impl.h"
 
-#include "node/files/images/fetch/fetch_many.h"
 #include "node/files/images/fetch/plan.h"
 #include "node/log/log.h"
 #include "proto/base/array.h"

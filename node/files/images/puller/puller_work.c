@@ -1,7 +1,6 @@
 /* What the puller does on workers: looking for blobs, fetching, reading and comparing, removing. */
 #include "node/files/images/puller/puller_impl.h"
 
-#include "node/files/images/fetch/fetch_many.h"
 #include "node/files/images/version_list.h"
 #include "proto/base/array.h"
 #include "proto/base/clock.h"

@@ -44,21 +44,11 @@ int content_open_config(struct request_context *context, struct content_kv *stat
 	const struct content_request *request, const struct content_path *path,
 	struct content *content);
 
-/* ---- content_initrd.c: CONTENT_NAME_INITRD. As request_route(). */
+/* ---- content_initrd.c: CONTENT_NAME_INITRD and CONTENT_NAME_SEED. As request_route(). */
 int content_open_initrd(struct request_context *context, struct content_kv *state,
 	const struct content_request *request, const struct content_path *path,
 	struct content *content);
 
-struct content_cpio_file {
-	const char *name;
-	char *text;
-};
-
-/* Makes the content an archive of the files. `is_private`: only root may read them. */
-void content_set_cpio(struct content *content, const struct content_cpio_file *files, size_t count,
-	bool is_private);
-
-/* ---- content_seed.c: CONTENT_NAME_SEED. As request_route(). */
 int content_open_seed(struct request_context *context, struct content_kv *state,
 	const struct content_request *request, const struct content_path *path,
 	struct content *content);

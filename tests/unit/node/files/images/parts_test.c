@@ -1,7 +1,7 @@
 /* The parts of image replication alone: what is planned, what is guarded, and one blob fetched from
  * real servers. */
 #include "node/files/http/http.h"
-#include "node/files/images/fetch/fetch_many.h"
+#include "node/files/images/fetch/fetch.h"
 #include "node/files/images/fetch/plan.h"
 #include "node/files/images/guard.h"
 #include "proto/base/backoff.h"

@@ -5,7 +5,6 @@
 
 #include "node/files/http/http.h"
 #include "node/files/images/relay/relay.h"
-#include "node/files/tftp/tftp_content.h"
 #include "node/files/tftp/tftp_server.h"
 #include "tests/unit/node/files/content/content_fixture.h"
 #include "tests/unit/node/files/images/relay_source.h"
