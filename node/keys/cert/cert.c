@@ -19,11 +19,23 @@
 
 /* ---- pieces; each false when GnuTLS refuses */
 
-static bool make_key(gnutls_x509_privkey_t *ret_key)
+bool cert_pair_init(struct cert_pair *pair)
 {
-	*ret_key = NULL;
-	return gnutls_x509_privkey_init(ret_key) == 0 &&
-	       gnutls_x509_privkey_generate(*ret_key, GNUTLS_PK_ECDSA,
+	return gnutls_x509_crt_init(&pair->cert) == 0 && gnutls_x509_privkey_init(&pair->key) == 0;
+}
+
+void cert_pair_fini(struct cert_pair *pair)
+{
+	if (pair->cert != NULL)
+		gnutls_x509_crt_deinit(pair->cert);
+	if (pair->key != NULL)
+		gnutls_x509_privkey_deinit(pair->key);
+}
+
+static bool generate(struct cert_pair *pair)
+{
+	return cert_pair_init(pair) &&
+	       gnutls_x509_privkey_generate(pair->key, GNUTLS_PK_ECDSA,
 		       GNUTLS_CURVE_TO_BITS(GNUTLS_ECC_CURVE_SECP256R1), 0) == 0;
 }
 
@@ -47,22 +59,6 @@ bool cert_fill(gnutls_x509_crt_t cert, gnutls_x509_privkey_t key, const char *na
 	       gnutls_x509_crt_set_key(cert, key) == 0 &&
 	       gnutls_x509_crt_get_key_id(cert, 0, id, &id_bytes) == 0 &&
 	       gnutls_x509_crt_set_subject_key_id(cert, id, id_bytes) == 0;
-}
-
-bool cert_fill_authority(
-	gnutls_x509_crt_t cert, gnutls_x509_privkey_t key, const char *name, uint64_t now_s)
-{
-	return cert_fill(cert, key, name, YEAR_2000_S,
-		(now_s > YEAR_2026_S ? now_s : YEAR_2026_S) +
-			(uint64_t)CERT_AUTHORITY_DAYS * CERT_DAY_S);
-}
-
-/* Clocks of clients may be a day behind. */
-static bool fill_node(
-	gnutls_x509_crt_t cert, gnutls_x509_privkey_t key, const char *name, uint64_t now_s)
-{
-	return cert_fill(cert, key, name, now_s > CERT_DAY_S ? now_s - CERT_DAY_S : 1,
-		now_s + (uint64_t)CERT_DAYS * CERT_DAY_S);
 }
 
 bool cert_add_names(gnutls_x509_crt_t cert, const struct cert_names *names)
@@ -222,29 +218,33 @@ int cert_get_scope(const char *authority, struct cert_scope *ret_scope)
 
 /* ---- the authority */
 
+bool cert_sign_authority(const struct cert_pair *pair, const char *name,
+	const struct cert_scope *scope, uint64_t now_s)
+{
+	const uint64_t until_s = (now_s > YEAR_2026_S ? now_s : YEAR_2026_S) +
+				 (uint64_t)CERT_AUTHORITY_DAYS * CERT_DAY_S;
+
+	return cert_fill(pair->cert, pair->key, name, YEAR_2000_S, until_s) &&
+	       gnutls_x509_crt_set_basic_constraints(pair->cert, 1, 0) == 0 &&
+	       gnutls_x509_crt_set_key_usage(
+		       pair->cert, GNUTLS_KEY_KEY_CERT_SIGN | GNUTLS_KEY_CRL_SIGN) == 0 &&
+	       (scope == NULL || constrain(pair->cert, scope)) &&
+	       gnutls_x509_crt_sign2(pair->cert, pair->cert, pair->key, GNUTLS_DIG_SHA256, 0) == 0;
+}
+
 int cert_make_authority(const char *cluster, const struct cert_scope *scope, uint64_t now_s,
 	char ret_pem[CERT_PEM_BYTES])
 {
-	gnutls_x509_privkey_t key;
-	gnutls_x509_crt_t cert = NULL;
+	struct cert_pair pair = {NULL, NULL};
 	char name[128];
-	size_t used = 0;
-	bool good = make_key(&key) && gnutls_x509_crt_init(&cert) == 0;
 
 	snprintf(name, sizeof name, "pxecluster %.60s", cluster);
-	good = good && cert_fill_authority(cert, key, name, now_s) &&
-	       gnutls_x509_crt_set_basic_constraints(cert, 1, 0) == 0 &&
-	       gnutls_x509_crt_set_key_usage(
-		       cert, GNUTLS_KEY_KEY_CERT_SIGN | GNUTLS_KEY_CRL_SIGN) == 0 &&
-	       (scope == NULL || constrain(cert, scope)) &&
-	       gnutls_x509_crt_sign2(cert, cert, key, GNUTLS_DIG_SHA256, 0) == 0 &&
-	       cert_write_key(key, ret_pem, CERT_PEM_BYTES);
-	used = good ? strlen(ret_pem) : 0;
-	good = good && cert_write(cert, ret_pem + used, CERT_PEM_BYTES - used);
-	if (cert != NULL)
-		gnutls_x509_crt_deinit(cert);
-	if (key != NULL)
-		gnutls_x509_privkey_deinit(key);
+	const bool good =
+		generate(&pair) && cert_sign_authority(&pair, name, scope, now_s) &&
+		cert_write_key(pair.key, ret_pem, CERT_PEM_BYTES) &&
+		cert_write(pair.cert, ret_pem + strlen(ret_pem), CERT_PEM_BYTES - strlen(ret_pem));
+
+	cert_pair_fini(&pair);
 	return good ? 0 : -EIO;
 }
 
@@ -258,21 +258,17 @@ const char *cert_public(const char *authority)
 static bool sign(gnutls_x509_crt_t cert, const char *authority)
 {
 	const gnutls_datum_t text = cert_datum(authority, strlen(authority));
-	gnutls_x509_privkey_t key = NULL;
-	gnutls_x509_crt_t issuer = NULL;
+	struct cert_pair issuer = {NULL, NULL};
 	uint8_t id[64];
 	size_t id_bytes = sizeof id;
-	bool good = gnutls_x509_privkey_init(&key) == 0 && gnutls_x509_crt_init(&issuer) == 0 &&
-		    gnutls_x509_privkey_import(key, &text, GNUTLS_X509_FMT_PEM) == 0 &&
-		    read_cert(authority, issuer) &&
-		    gnutls_x509_crt_get_subject_key_id(issuer, id, &id_bytes, NULL) == 0 &&
+	bool good = cert_pair_init(&issuer) &&
+		    gnutls_x509_privkey_import(issuer.key, &text, GNUTLS_X509_FMT_PEM) == 0 &&
+		    read_cert(authority, issuer.cert) &&
+		    gnutls_x509_crt_get_subject_key_id(issuer.cert, id, &id_bytes, NULL) == 0 &&
 		    gnutls_x509_crt_set_authority_key_id(cert, id, id_bytes) == 0 &&
-		    gnutls_x509_crt_sign2(cert, issuer, key, GNUTLS_DIG_SHA256, 0) == 0;
+		    gnutls_x509_crt_sign2(cert, issuer.cert, issuer.key, GNUTLS_DIG_SHA256, 0) == 0;
 
-	if (issuer != NULL)
-		gnutls_x509_crt_deinit(issuer);
-	if (key != NULL)
-		gnutls_x509_privkey_deinit(key);
+	cert_pair_fini(&issuer);
 	return good;
 }
 
@@ -294,22 +290,23 @@ static bool select_names(
 int cert_issue(const char *authority, const struct cert_names *names, uint64_t now_s,
 	char ret_cert[CERT_PEM_BYTES], char ret_key[CERT_PEM_BYTES])
 {
-	gnutls_x509_privkey_t key;
-	gnutls_x509_crt_t cert = NULL;
+	/* Clocks of clients may be a day behind. */
+	const uint64_t from_s = now_s > CERT_DAY_S ? now_s - CERT_DAY_S : 1;
+	struct cert_pair own = {NULL, NULL};
 	struct cert_names permitted;
-	bool good = make_key(&key) && gnutls_x509_crt_init(&cert) == 0;
 
 	assert(names->count > 0 && names->count <= CERT_NAMES_MAX);
-	good = good && select_names(authority, names, &permitted) &&
-	       fill_node(cert, key, permitted.name[0], now_s) && cert_add_names(cert, &permitted) &&
-	       gnutls_x509_crt_set_basic_constraints(cert, 0, -1) == 0 &&
-	       gnutls_x509_crt_set_key_usage(cert, GNUTLS_KEY_DIGITAL_SIGNATURE) == 0 &&
-	       gnutls_x509_crt_set_key_purpose_oid(cert, GNUTLS_KP_TLS_WWW_SERVER, 0) == 0 &&
-	       sign(cert, authority) && cert_write(cert, ret_cert, CERT_PEM_BYTES) &&
-	       cert_write_key(key, ret_key, CERT_PEM_BYTES);
-	if (cert != NULL)
-		gnutls_x509_crt_deinit(cert);
-	if (key != NULL)
-		gnutls_x509_privkey_deinit(key);
+	const bool good =
+		generate(&own) && select_names(authority, names, &permitted) &&
+		cert_fill(own.cert, own.key, permitted.name[0], from_s,
+			now_s + (uint64_t)CERT_DAYS * CERT_DAY_S) &&
+		cert_add_names(own.cert, &permitted) &&
+		gnutls_x509_crt_set_basic_constraints(own.cert, 0, -1) == 0 &&
+		gnutls_x509_crt_set_key_usage(own.cert, GNUTLS_KEY_DIGITAL_SIGNATURE) == 0 &&
+		gnutls_x509_crt_set_key_purpose_oid(own.cert, GNUTLS_KP_TLS_WWW_SERVER, 0) == 0 &&
+		sign(own.cert, authority) && cert_write(own.cert, ret_cert, CERT_PEM_BYTES) &&
+		cert_write_key(own.key, ret_key, CERT_PEM_BYTES);
+
+	cert_pair_fini(&own);
 	return good ? 0 : -EIO;
 }

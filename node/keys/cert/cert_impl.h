@@ -12,12 +12,21 @@
 #define CERT_AUTHORITY_DAYS 7300u      /* twenty years */
 #define YEAR_2000_S         946684800u /* since 1970 */
 
+struct cert_pair {
+	gnutls_x509_crt_t cert;
+	gnutls_x509_privkey_t key;
+};
+
+/* The pair must be zeroed. cert_pair_fini() is due even after a failure. */
+bool cert_pair_init(struct cert_pair *pair);
+void cert_pair_fini(struct cert_pair *pair);
 /* Sets the version, a random serial number, the validity, the common name and the public key. */
 bool cert_fill(gnutls_x509_crt_t cert, gnutls_x509_privkey_t key, const char *name, uint64_t from_s,
 	uint64_t until_s);
-/* The same for an authority. It is valid today even if the clock that gave now_s is wrong. */
-bool cert_fill_authority(
-	gnutls_x509_crt_t cert, gnutls_x509_privkey_t key, const char *name, uint64_t now_s);
+/* The same for an authority, which then signs itself. It is valid today even if the clock that gave now_s
+ * is wrong. `scope` may be NULL. */
+bool cert_sign_authority(const struct cert_pair *pair, const char *name,
+	const struct cert_scope *scope, uint64_t now_s);
 bool cert_add_names(gnutls_x509_crt_t cert, const struct cert_names *names);
 /* Both write a NUL-terminated PEM text. */
 bool cert_write(gnutls_x509_crt_t cert, char *ret_pem, size_t pem_bytes);

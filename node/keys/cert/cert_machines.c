@@ -70,39 +70,20 @@ static bool unpack(const struct cert_machines *authority, gnutls_datum_t ret_par
 
 /* ---- keys and certificates */
 
-struct pair {
-	gnutls_x509_crt_t cert;
-	gnutls_x509_privkey_t key;
-};
-
-/* pair_fini() is due even after a failure. */
-static bool pair_init(struct pair *pair)
+static bool generate(struct cert_pair *pair)
 {
-	return gnutls_x509_crt_init(&pair->cert) == 0 && gnutls_x509_privkey_init(&pair->key) == 0;
-}
-
-static void pair_fini(struct pair *pair)
-{
-	if (pair->cert != NULL)
-		gnutls_x509_crt_deinit(pair->cert);
-	if (pair->key != NULL)
-		gnutls_x509_privkey_deinit(pair->key);
-}
-
-static bool generate(struct pair *pair)
-{
-	return pair_init(pair) &&
+	return cert_pair_init(pair) &&
 	       gnutls_x509_privkey_generate(pair->key, GNUTLS_PK_RSA, KEY_BITS, 0) == 0;
 }
 
-static bool load_certificate(
-	const struct cert_machines *authority, struct pair *pair, gnutls_datum_t ret_part[PARTS])
+static bool load_certificate(const struct cert_machines *authority, struct cert_pair *pair,
+	gnutls_datum_t ret_part[PARTS])
 {
-	return pair_init(pair) && unpack(authority, ret_part) &&
+	return cert_pair_init(pair) && unpack(authority, ret_part) &&
 	       gnutls_x509_crt_import(pair->cert, &ret_part[CERTIFICATE], GNUTLS_X509_FMT_DER) == 0;
 }
 
-static bool load(const struct cert_machines *authority, struct pair *pair)
+static bool load(const struct cert_machines *authority, struct cert_pair *pair)
 {
 	gnutls_datum_t part[PARTS];
 
@@ -113,27 +94,23 @@ static bool load(const struct cert_machines *authority, struct pair *pair)
 
 int cert_machines_create(const char *cluster, uint64_t now_s, struct cert_machines *ret_authority)
 {
-	struct pair pair = {NULL, NULL};
+	struct cert_pair pair = {NULL, NULL};
 	uint32_t number = 0;
 	char name[64];
 	bool good = generate(&pair) && gnutls_rnd(GNUTLS_RND_NONCE, &number, sizeof number) == 0;
 
 	/* Clients find an issuer by its name, and firmware may still have a previous authority. */
 	snprintf(name, sizeof name, "pxecluster %.32s machines %08x", cluster, (unsigned)number);
-	good = good && cert_fill_authority(pair.cert, pair.key, name, now_s) &&
-	       gnutls_x509_crt_set_basic_constraints(pair.cert, 1, 0) == 0 &&
-	       gnutls_x509_crt_set_key_usage(
-		       pair.cert, GNUTLS_KEY_KEY_CERT_SIGN | GNUTLS_KEY_CRL_SIGN) == 0 &&
-	       gnutls_x509_crt_sign2(pair.cert, pair.cert, pair.key, GNUTLS_DIG_SHA256, 0) == 0 &&
+	good = good && cert_sign_authority(&pair, name, NULL, now_s) &&
 	       cert_machines_pack(pair.cert, pair.key, ret_authority);
-	pair_fini(&pair);
+	cert_pair_fini(&pair);
 	return good ? 0 : -EIO;
 }
 
 int cert_machines_get_public(
 	const struct cert_machines *authority, struct cert_machines_public *ret_public)
 {
-	struct pair pair = {NULL, NULL};
+	struct cert_pair pair = {NULL, NULL};
 	gnutls_datum_t part[PARTS];
 	bool good = load_certificate(authority, &pair, part) &&
 		    cert_write(pair.cert, ret_public->pem, sizeof ret_public->pem);
@@ -142,21 +119,21 @@ int cert_machines_get_public(
 		sha256_of(part[CERTIFICATE].data, part[CERTIFICATE].size, ret_public->sha256);
 		ret_public->expires_s = (uint64_t)gnutls_x509_crt_get_expiration_time(pair.cert);
 	}
-	pair_fini(&pair);
+	cert_pair_fini(&pair);
 	return good ? 0 : -EIO;
 }
 
 int cert_machines_create_key(char ret_key[CERT_PEM_BYTES])
 {
-	struct pair pair = {NULL, NULL};
+	struct cert_pair pair = {NULL, NULL};
 	bool good = generate(&pair) && cert_write_key(pair.key, ret_key, CERT_PEM_BYTES);
 
-	pair_fini(&pair);
+	cert_pair_fini(&pair);
 	return good ? 0 : -EIO;
 }
 
 /* An imported authority need not have a key identifier. */
-static bool sign(gnutls_x509_crt_t cert, const struct pair *issuer)
+static bool sign(gnutls_x509_crt_t cert, const struct cert_pair *issuer)
 {
 	uint8_t id[64];
 	size_t id_bytes = sizeof id;
@@ -172,9 +149,9 @@ int cert_machines_issue(const struct cert_machines *authority, const char *key, 
 	/* Older firmware knows only RSA key transport, which needs key encipherment. */
 	const unsigned usage = GNUTLS_KEY_DIGITAL_SIGNATURE | GNUTLS_KEY_KEY_ENCIPHERMENT;
 	const gnutls_datum_t key_text = cert_datum(key, strlen(key));
-	struct pair issuer = {NULL, NULL}, own = {NULL, NULL};
+	struct cert_pair issuer = {NULL, NULL}, own = {NULL, NULL};
 	bool good =
-		load(authority, &issuer) && pair_init(&own) &&
+		load(authority, &issuer) && cert_pair_init(&own) &&
 		gnutls_x509_privkey_import(own.key, &key_text, GNUTLS_X509_FMT_PEM) == 0 &&
 		cert_fill(own.cert, own.key, node, YEAR_2000_S,
 			(uint64_t)gnutls_x509_crt_get_expiration_time(issuer.cert)) &&
@@ -185,8 +162,8 @@ int cert_machines_issue(const struct cert_machines *authority, const char *key, 
 		sign(own.cert, &issuer) && cert_write(own.cert, ret_chain, CERT_PEM_BYTES) &&
 		cert_write(issuer.cert, ret_chain + strlen(ret_chain), CERT_PEM_BYTES);
 
-	pair_fini(&issuer);
-	pair_fini(&own);
+	cert_pair_fini(&issuer);
+	cert_pair_fini(&own);
 	return good ? 0 : -EIO;
 }
 

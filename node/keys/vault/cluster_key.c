@@ -1,6 +1,7 @@
 #include "node/keys/vault/cluster_key.h"
 
 #include "proto/base/mem.h"
+#include "proto/value/edit_message.h"
 
 #include <sodium.h>
 #include <stdio.h>
@@ -70,13 +71,11 @@ static int seal(struct vault *vault, const struct cluster_key *key, Pxe__Secret 
 int cluster_key_change(struct vault *vault, const struct cluster_key *current,
 	uint64_t old_until_ms, bool removal, Pxe__Command **ret_command)
 {
-	Pxe__Command *command = mem_calloc(1, sizeof *command);
-	Pxe__ApiKeyChange *change = mem_calloc(1, sizeof *change);
+	Pxe__Command *command = edit_new(&pxe__command__descriptor);
+	Pxe__ApiKeyChange *change = edit_new(&pxe__api_key_change__descriptor);
 	struct cluster_key next;
 	int result;
 
-	pxe__command__init(command);
-	pxe__api_key_change__init(change);
 	command->op_case = PXE__COMMAND__OP_API_KEY_CHANGE;
 	command->api_key_change = change;
 	crypto_box_keypair(next.public_key, next.secret_key);
@@ -102,12 +101,10 @@ int cluster_key_change(struct vault *vault, const struct cluster_key *current,
 
 static Pxe__Command *end_command(void)
 {
-	Pxe__Command *command = mem_calloc(1, sizeof *command);
+	Pxe__Command *command = edit_new(&pxe__command__descriptor);
 
-	pxe__command__init(command);
 	command->op_case = PXE__COMMAND__OP_API_KEY_END;
-	command->api_key_end = mem_calloc(1, sizeof *command->api_key_end);
-	pxe__api_key_end__init(command->api_key_end);
+	command->api_key_end = edit_new(&pxe__api_key_end__descriptor);
 	return command;
 }
 

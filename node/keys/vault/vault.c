@@ -2,6 +2,7 @@
 
 #include "node/keys/vault/vault_keys.h"
 #include "proto/base/mem.h"
+#include "proto/value/edit_message.h"
 #include "store/model/state/record.h"
 #include "store/model/state/secret_map.h"
 
@@ -70,9 +71,8 @@ static const struct vault_keys *look(struct vault *vault)
 
 static Pxe__Command *new_command(Pxe__Command__OpCase op)
 {
-	Pxe__Command *command = mem_calloc(1, sizeof *command);
+	Pxe__Command *command = edit_new(&pxe__command__descriptor);
 
-	pxe__command__init(command);
 	command->op_case = op;
 	return command;
 }
@@ -81,11 +81,9 @@ static Pxe__Command *put_command(
 	const struct vault_keys *keys, const char *name, const void *data, size_t bytes)
 {
 	Pxe__Command *command = new_command(PXE__COMMAND__OP_SECRET_PUT);
-	Pxe__Secret *secret = mem_calloc(1, sizeof *secret);
+	Pxe__Secret *secret = edit_new(&pxe__secret__descriptor);
 
-	command->secret_put = mem_calloc(1, sizeof *command->secret_put);
-	pxe__secret_put__init(command->secret_put);
-	pxe__secret__init(secret);
+	command->secret_put = edit_new(&pxe__secret_put__descriptor);
 	command->secret_put->secret = secret;
 	secret->name = mem_strdup(name);
 	secret->generation = keys->list[0].generation;
@@ -240,8 +238,7 @@ static Pxe__Command *renew(const struct model *model, const struct vault_keys *k
 {
 	Pxe__Command *command = new_command(PXE__COMMAND__OP_VAULT_KEY);
 
-	command->vault_key = mem_calloc(1, sizeof *command->vault_key);
-	pxe__vault_key__init(command->vault_key);
+	command->vault_key = edit_new(&pxe__vault_key__descriptor);
 	command->vault_key->vault = vault_keys_renew(model, keys);
 	return command;
 }
@@ -250,8 +247,7 @@ static Pxe__Command *share(const struct vault_keys *keys, const Pxe__Member *mem
 {
 	Pxe__Command *command = new_command(PXE__COMMAND__OP_VAULT_SHARE);
 
-	command->vault_share = mem_calloc(1, sizeof *command->vault_share);
-	pxe__vault_share__init(command->vault_share);
+	command->vault_share = edit_new(&pxe__vault_share__descriptor);
 	command->vault_share->generation = keys->list[0].generation;
 	command->vault_share->copy = vault_keys_copy(keys, member);
 	return command;

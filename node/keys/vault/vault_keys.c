@@ -1,6 +1,7 @@
 #include "node/keys/vault/vault_keys.h"
 
 #include "proto/base/mem.h"
+#include "proto/value/edit_message.h"
 #include "store/model/lookup/lookup_secret.h"
 #include "store/model/state/secret_map.h"
 
@@ -145,10 +146,9 @@ static ProtobufCBinaryData write_older(
 
 Pxe__VaultCopy *vault_keys_copy(const struct vault_keys *keys, const Pxe__Member *member)
 {
-	Pxe__VaultCopy *copy = mem_calloc(1, sizeof *copy);
+	Pxe__VaultCopy *copy = edit_new(&pxe__vault_copy__descriptor);
 
 	assert(keys->count > 0 && member->public_key.len == 32);
-	pxe__vault_copy__init(copy);
 	copy->public_key = (ProtobufCBinaryData){32, mem_dup(member->public_key.data, 32)};
 	copy->box.len = VAULT_KEY_BYTES + crypto_box_SEALBYTES;
 	copy->box.data = mem_calloc(1, copy->box.len);
@@ -163,9 +163,8 @@ Pxe__Vault *vault_keys_renew(const struct model *model, const struct vault_keys 
 	size_t count = model_members(model, members, MODEL_MEMBERS_MAX);
 	struct vault_key first = {.generation = (old == NULL ? 0 : old->generation) + 1};
 	const struct vault_keys now = {.list = &first, .count = 1};
-	Pxe__Vault *vault = mem_calloc(1, sizeof *vault);
+	Pxe__Vault *vault = edit_new(&pxe__vault__descriptor);
 
-	pxe__vault__init(vault);
 	vault->generation = first.generation;
 	randombytes_buf(first.key, sizeof first.key);
 	vault->copies = mem_calloc(1, count * sizeof(void *));
