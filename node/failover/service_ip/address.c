@@ -238,8 +238,6 @@ static void address_effect_note_changes(struct address_service *service)
 	}
 }
 
-/* ---- the service */
-
 /* ---- can this machine hold any? */
 
 static bool can_hold_any(const struct address_service *service)

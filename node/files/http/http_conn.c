@@ -24,8 +24,6 @@
 
 enum step { STEP_ON, STEP_WAITS, STEP_OVER };
 
-/* ---- what comes in */
-
 /* ---- the TLS handshake
  * The connection sleeps while a handshake thread computes each step. */
 
@@ -86,28 +84,27 @@ static bool continue_if_readable(struct http_conn *conn)
 	return true;
 }
 
-/* 0: the handshake is complete. -EAGAIN: the connection waits for an event, or sleeps. Another negative
- * errno: it is over. */
-static int http_conn_handshake(struct http_conn *conn, uint64_t now_ms)
+static enum step shake_hands(struct http_conn *conn, uint64_t now_ms)
 {
 	enum http_tls_state state = http_tls_state(conn->tls);
 	int err = http_tls_flush(conn->tls);
 
 	if (state == HTTP_TLS_FAILED) {
 		report_failure(conn, now_ms);
-		return -EPROTO;
+		return STEP_OVER;
 	}
 	if (err != 0)
-		return err;
+		return err == -EAGAIN ? STEP_WAITS : STEP_OVER;
 	if (state != HTTP_TLS_READY)
-		return continue_if_readable(conn) ? -EAGAIN : -ECONNRESET;
+		return continue_if_readable(conn) ? STEP_WAITS : STEP_OVER;
 	atomic_fetch_add(&conn->server->counters.handshakes, 1);
 	/* The wait in the queue does not count against the request. */
 	http_connections_enter(conn->listed, HTTP_NEW, now_ms);
-	return 0;
+	conn->state = HTTP_CONN_HEAD;
+	return STEP_ON;
 }
 
-/* ---- requests */
+/* ---- what comes in */
 
 /* For the next event. */
 static enum step wait_for_more(struct http_conn *conn)
@@ -189,16 +186,6 @@ static void consume(struct http_conn *conn, size_t bytes)
 
 	conn->in_bytes -= bytes;
 	memmove(conn->in + from, conn->in + from + bytes, conn->in_bytes - from);
-}
-
-static enum step shake_hands(struct http_conn *conn, uint64_t now_ms)
-{
-	int err = http_conn_handshake(conn, now_ms);
-
-	if (err != 0)
-		return err == -EAGAIN ? STEP_WAITS : STEP_OVER;
-	conn->state = HTTP_CONN_HEAD;
-	return STEP_ON;
 }
 
 /* ---- one request */

@@ -180,7 +180,7 @@ void http_workers_stop(struct http_server *server);
 
 /* ---- http_wake.c */
 /* The connection is served again, soon. Any thread; once for each sleep. */
-void http_conn_wake(struct http_conn *conn);
+void http_conn_wake(void *conn);
 /* The same from its own thread, for one that has more to do when others had their turn. */
 void http_conn_call_again(struct http_conn *conn);
 

@@ -145,11 +145,6 @@ static struct admission *admission_of(const struct http_conn *conn)
 	return request_context_admission(conn->server->requests);
 }
 
-static void wake(void *conn)
-{
-	http_conn_wake(conn);
-}
-
 /* Returns true if the request sleeps instead of being told to wait. */
 static bool hold(struct http_conn *conn, const struct content *content)
 {
@@ -157,7 +152,7 @@ static bool hold(struct http_conn *conn, const struct content *content)
 		return false;
 	conn->request.hold_key = content->hold_key;
 	conn->sleeps = true;
-	admission_hold(admission_of(conn), content->hold_key, wake, conn, clock_now_ms());
+	admission_hold(admission_of(conn), content->hold_key, http_conn_wake, conn, clock_now_ms());
 	return true;
 }
 

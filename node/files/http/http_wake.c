@@ -14,8 +14,9 @@ void http_conn_call_again(struct http_conn *conn)
 	LIST_INSERT_HEAD(&conn->worker->due, conn, due);
 }
 
-void http_conn_wake(struct http_conn *conn)
+void http_conn_wake(void *ctx)
 {
+	struct http_conn *conn = ctx;
 	struct http_worker *worker = conn->worker;
 
 	pthread_mutex_lock(&worker->lock);
@@ -35,11 +36,6 @@ struct http_claim {
 	LIST_ENTRY(http_claim) link; /* in the server's list, under its lock */
 };
 
-static void wake(void *conn)
-{
-	http_conn_wake(conn);
-}
-
 struct http_claim *http_claim_begin(struct http_conn *conn, const struct content_claim *what)
 {
 	struct http_server *server = conn->server;
@@ -51,8 +47,8 @@ struct http_claim *http_claim_begin(struct http_conn *conn, const struct content
 		claim = mem_calloc(1, sizeof *claim);
 		claim->conn = conn;
 		conn->sleeps = true; /* before anything can wake it */
-		claim->pending =
-			content_pending_begin(what, server->claim, server->claim_ctx, wake, conn);
+		claim->pending = content_pending_begin(
+			what, server->claim, server->claim_ctx, http_conn_wake, conn);
 		LIST_INSERT_HEAD(&server->claims, claim, link);
 	}
 	pthread_mutex_unlock(&server->claims_lock);
@@ -98,7 +94,8 @@ struct http_relay *http_relay_await(struct http_conn *conn, struct relay *relay,
 	struct http_relay *reader = mem_calloc(1, sizeof *reader);
 
 	reader->relay = relay_share(relay);
-	reader->waiter = (struct relay_waiter){.offset = at, .on_ready = wake, .ctx = conn};
+	reader->waiter =
+		(struct relay_waiter){.offset = at, .on_ready = http_conn_wake, .ctx = conn};
 	conn->sleeps = true;
 	if (!relay_wait(relay, &reader->waiter))
 		http_conn_wake(conn);

@@ -12,10 +12,6 @@
 #include <errno.h>
 #include <string.h>
 
-typedef int handler_fn(struct request_context *context, struct content_kv *state,
-	const struct content_request *request, const struct content_path *path,
-	struct content *content);
-
 static int open_blob(struct request_context *context, struct content_kv *state,
 	const struct content_request *request, const struct content_path *path,
 	struct content *content)
@@ -34,7 +30,7 @@ static int open_blob(struct request_context *context, struct content_kv *state,
 }
 
 /* Returns NULL for a name that a site's own file may have. */
-static handler_fn *handler_of(enum content_name kind)
+static content_handler_fn *handler_of(enum content_name kind)
 {
 	switch (kind) {
 	case CONTENT_NAME_PHONE_HOME: return content_open_phone_home;
@@ -71,7 +67,7 @@ static int dispatch(struct request_context *context, struct content_kv *state,
 		return -ENOENT;
 	if (content_path_parse(name, &path) != 0)
 		return content_lookup(context, state, &request, name, NULL, content);
-	handler_fn *handler = handler_of(path.kind);
+	content_handler_fn *handler = handler_of(path.kind);
 
 	return handler != NULL ? handler(context, state, &request, &path, content)
 			       : content_lookup(context, state, &request, name, &path, content);

@@ -116,56 +116,31 @@ static int read_whole(struct blob_store *blobs, const struct manifest_file *file
 	return 0;
 }
 
-/* 1, or a negative errno. */
-static int read_program(
-	struct blob_store *blobs, const struct manifest_file *file, struct boot_grub_info *ret_info)
+/* For all kinds but INSPECTOR_ISO. `info` is zeroed, and stays so for a file that is empty or too large.
+ * 1, or a negative errno. */
+static int read_content(struct blob_store *blobs, const struct manifest_file *file,
+	enum inspector_kind kind, union inspector_info *info)
 {
-	char *program = NULL;
+	static const uint64_t max_bytes[] = {[INSPECTOR_GRUB] = INSPECTOR_PROGRAM_MAX,
+		[INSPECTOR_SIGN] = ERASES_FILE_MAX,
+		[INSPECTOR_SCRIPT] = INSPECTOR_SCRIPT_MAX};
+	char *data = NULL;
 
-	if (file->bytes == 0 || file->bytes > INSPECTOR_PROGRAM_MAX) {
-		*ret_info = (struct boot_grub_info){0};
+	if (file->bytes == 0 || file->bytes > max_bytes[kind])
 		return 1;
-	}
-	const int err = read_whole(blobs, file, &program);
+	const int err = read_whole(blobs, file, &data);
 
-	if (err == 0)
-		*ret_info = boot_grub_info_of(program, (size_t)file->bytes);
-	free(program);
-	return err == 0 ? 1 : err;
-}
-
-/* 1, or a negative errno. A file with a NUL is not a text. */
-static int read_answers(
-	struct blob_store *blobs, const struct manifest_file *file, const char **ret_sign)
-{
-	char *text = NULL;
-
-	*ret_sign = NULL;
-	if (file->bytes == 0 || file->bytes > ERASES_FILE_MAX)
-		return 1;
-	const int err = read_whole(blobs, file, &text);
-
-	if (text != NULL && strlen(text) == file->bytes)
-		*ret_sign = erases_sign_in(text);
-	free(text);
-	return err == 0 ? 1 : err;
-}
-
-/* 1, or a negative errno. */
-static int read_magic(
-	struct blob_store *blobs, const struct manifest_file *file, bool *ret_is_script)
-{
-	char *text = NULL;
-
-	*ret_is_script = false;
-	if (file->bytes == 0 || file->bytes > INSPECTOR_SCRIPT_MAX)
-		return 1;
-	const int err = read_whole(blobs, file, &text);
-
-	if (text != NULL)
-		*ret_is_script = strncmp(text, "#!ipxe", 6) == 0 || strncmp(text, "#!gpxe", 6) == 0;
-	free(text);
-	return err == 0 ? 1 : err;
+	if (err != 0)
+		return err;
+	if (kind == INSPECTOR_GRUB)
+		info->grub = boot_grub_info_of(data, (size_t)file->bytes);
+	else if (kind == INSPECTOR_SCRIPT)
+		info->is_script =
+			strncmp(data, "#!ipxe", 6) == 0 || strncmp(data, "#!gpxe", 6) == 0;
+	else if (strlen(data) == file->bytes) /* a file with a NUL is not a text */
+		info->sign = erases_sign_in(data);
+	free(data);
+	return 1;
 }
 
 struct iso_file {
@@ -212,13 +187,9 @@ static int inspect(struct content_inspector *inspector, const Pxe__ImageVersion 
 		return -EIO; /* the caller may be the event loop, which must not hang too */
 	found = version_list_find(inspector->blobs, version, path, &file);
 	if (found == 1)
-		found = kind == INSPECTOR_GRUB
-				? read_program(inspector->blobs, &file, &ret_info->grub)
-			: kind == INSPECTOR_SIGN
-				? read_answers(inspector->blobs, &file, &ret_info->sign)
-			: kind == INSPECTOR_SCRIPT
-				? read_magic(inspector->blobs, &file, &ret_info->is_script)
-				: read_catalogue(inspector->blobs, &file, &ret_info->disc);
+		found = kind == INSPECTOR_ISO
+				? read_catalogue(inspector->blobs, &file, &ret_info->disc)
+				: read_content(inspector->blobs, &file, kind, ret_info);
 	if (found >= 0)
 		cache_add(inspector, version->digest.data, path, kind, found, *ret_info);
 	return found;

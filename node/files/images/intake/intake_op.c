@@ -87,18 +87,6 @@ struct intake_op *intake_op_new(struct image_intake *intake, enum intake_kind ki
 	return op;
 }
 
-static void op_free(struct intake_op *op)
-{
-	if (op->version != NULL)
-		pxe__image_version__free_unpacked(op->version, NULL);
-	free(op->missing);
-	free(op->missing_bytes);
-	free(op->data);
-	free(op->files);
-	free(op->file_blobs);
-	free(op);
-}
-
 static void after_op(uv_work_t *request, int status);
 
 void intake_op_start(struct intake_op *op)
@@ -131,7 +119,13 @@ static void op_finish(struct intake_op *op)
 	struct image_intake *intake = op->intake;
 
 	op_call_back(op);
-	op_free(op);
+	pxe__image_version__free_unpacked(op->version, NULL);
+	free(op->missing);
+	free(op->missing_bytes);
+	free(op->data);
+	free(op->files);
+	free(op->file_blobs);
+	free(op);
 	intake_unreference(intake);
 }
 

@@ -310,8 +310,7 @@ static void run_begin(struct intake_op *op)
 		image_guard_pin(op->intake->config.guard, file->sha256.data, until_ms);
 		if (intake_have(op, file->sha256.data, file->bytes))
 			continue;
-		memcpy(op->missing[op->missing_count], file->sha256.data, 32);
-		op->missing_bytes[op->missing_count++] = file->bytes;
+		add_missing(op, file->sha256.data, file->bytes);
 		needed += file->bytes;
 	}
 	intake_check_room(op, needed);
@@ -429,10 +428,7 @@ static void run_chain(struct intake_op *first)
 /* Not declared any more, but here: a repeated request. */
 static void files_settle(struct intake_op *op, struct blob_small *file)
 {
-	uint64_t bytes;
-
-	if (file->error == -ENOENT && blob_exists(op->intake->config.blobs, file->sha256, &bytes) &&
-		bytes == file->bytes)
+	if (file->error == -ENOENT && intake_is_here(op, file->sha256, file->bytes))
 		file->error = 0;
 	if (file->error == 0 || op->error != 0)
 		return;

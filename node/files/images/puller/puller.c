@@ -111,25 +111,6 @@ static bool gather_version(void *ctx, const void *object)
 	return true;
 }
 
-static int puller_check_begin(
-	struct image_puller *puller, const char *image, image_puller_verified_cb *done, void *ctx)
-{
-	struct gather gather = {.image = image};
-
-	assert(puller != NULL && !puller->closing && done != NULL);
-	if (puller->check != NULL)
-		return -EBUSY;
-	if (image != NULL && model_image(puller_model(puller), image) == NULL)
-		return -ENOENT;
-	gather.check = mem_calloc(1, sizeof *gather.check);
-	gather.check->done = done;
-	gather.check->ctx = ctx;
-	model_each(puller_model(puller), PXE__OBJECT_KIND__OBJECT_IMAGE_VERSION, gather_version,
-		&gather);
-	puller->check = gather.check;
-	return 0;
-}
-
 static void puller_check_end(struct image_puller *puller)
 {
 	struct puller_check *check = puller->check;
@@ -352,11 +333,21 @@ void image_puller_on_record(struct image_puller *puller, const uint8_t *key, siz
 int image_puller_verify(
 	struct image_puller *puller, const char *image, image_puller_verified_cb *done, void *ctx)
 {
-	int err = puller_check_begin(puller, image, done, ctx);
+	struct gather gather = {.image = image};
 
-	if (err == 0)
-		uv_timer_start(&puller->tick, on_tick, PULLER_WAKE_MS, 0);
-	return err;
+	assert(puller != NULL && !puller->closing && done != NULL);
+	if (puller->check != NULL)
+		return -EBUSY;
+	if (image != NULL && model_image(puller_model(puller), image) == NULL)
+		return -ENOENT;
+	gather.check = mem_calloc(1, sizeof *gather.check);
+	gather.check->done = done;
+	gather.check->ctx = ctx;
+	model_each(puller_model(puller), PXE__OBJECT_KIND__OBJECT_IMAGE_VERSION, gather_version,
+		&gather);
+	puller->check = gather.check;
+	uv_timer_start(&puller->tick, on_tick, PULLER_WAKE_MS, 0);
+	return 0;
 }
 
 void image_puller_get_stats(const struct image_puller *puller, struct image_puller_stats *ret_stats)

@@ -34,23 +34,13 @@ int content_render_args(const struct content_boot *boot, char **ret_args, struct
 /* Gives a CONTENT_TEXT the hash of its bytes. */
 void content_hash_text(struct content *content);
 /* What is made for a machine. As request_route(). */
-int content_open_script(struct request_context *context, struct content_kv *state,
-	const struct content_request *request, const struct content_path *path,
-	struct content *content);
-int content_open_template(struct request_context *context, struct content_kv *state,
-	const struct content_request *request, const struct content_path *path,
-	struct content *content);
-int content_open_config(struct request_context *context, struct content_kv *state,
-	const struct content_request *request, const struct content_path *path,
-	struct content *content);
+content_handler_fn content_open_script;
+content_handler_fn content_open_template;
+content_handler_fn content_open_config;
 
 /* ---- content_initrd.c: CONTENT_NAME_INITRD and CONTENT_NAME_SEED. As request_route(). */
-int content_open_initrd(struct request_context *context, struct content_kv *state,
-	const struct content_request *request, const struct content_path *path,
-	struct content *content);
+content_handler_fn content_open_initrd;
 
-int content_open_seed(struct request_context *context, struct content_kv *state,
-	const struct content_request *request, const struct content_path *path,
-	struct content *content);
+content_handler_fn content_open_seed;
 
 #endif

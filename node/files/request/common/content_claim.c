@@ -1,5 +1,6 @@
 #include "node/files/request/common/content_claim.h"
 
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
 
 #include <pthread.h>
@@ -10,11 +11,8 @@
 void content_outcome_add(
 	struct content_outcome *outcome, const char *name, const void *value, size_t bytes)
 {
-	struct content_secret *secret;
+	struct content_secret *secret = ARRAY_APPEND(outcome->secrets, outcome->secret_count);
 
-	outcome->secrets =
-		mem_realloc(outcome->secrets, outcome->secret_count + 1, sizeof *outcome->secrets);
-	secret = &outcome->secrets[outcome->secret_count++];
 	snprintf(secret->name, sizeof secret->name, "%s", name);
 	secret->value = mem_strndup(value, bytes);
 }

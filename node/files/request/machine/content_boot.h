@@ -12,6 +12,11 @@
 #include "node/link/observed/observed.h"
 #include "proto/msg/msg_member.h"
 
+/* Answers a request for one kind of path, as request_route(). */
+typedef int content_handler_fn(struct request_context *context, struct content_kv *state,
+	const struct content_request *request, const struct content_path *path,
+	struct content *content);
+
 /* ---- content_boot.c: the machine that asks, and what it boots */
 struct content_boot {
 	struct request_context *owner;

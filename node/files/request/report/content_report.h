@@ -6,14 +6,8 @@
 #include "node/files/request/machine/content_boot.h"
 
 /* ---- content_hardware.c, content_report.c. As request_route(). */
-int content_open_hardware(struct request_context *context, struct content_kv *state,
-	const struct content_request *request, const struct content_path *path,
-	struct content *content);
-int content_open_phone_home(struct request_context *context, struct content_kv *state,
-	const struct content_request *request, const struct content_path *path,
-	struct content *content);
-int content_open_failed(struct request_context *context, struct content_kv *state,
-	const struct content_request *request, const struct content_path *path,
-	struct content *content);
+content_handler_fn content_open_hardware;
+content_handler_fn content_open_phone_home;
+content_handler_fn content_open_failed;
 
 #endif

@@ -23,8 +23,6 @@
 
 #include "node/files/request/machine/content_boot.h"
 
-int content_open_system(struct request_context *context, struct content_kv *state,
-	const struct content_request *request, const struct content_path *path,
-	struct content *content);
+content_handler_fn content_open_system;
 
 #endif
