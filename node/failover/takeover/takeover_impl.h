@@ -171,11 +171,4 @@ void takeover_peers_send_changes(struct takeover *takeover);
 void takeover_peers_on_message(
 	struct takeover *takeover, uint64_t from, const Pxe__Continuations *message);
 
-/* ---- takeover_adopt.c */
-/* Advances the adoptions at the address. Returns false if the time did not suffice for all. */
-bool takeover_adopt_step(
-	struct takeover *takeover, struct takeover_address *address, int64_t budget_ms);
-/* Ends them, and makes the address unused. */
-void takeover_adopt_abandon(struct takeover_address *address);
-
 #endif
