@@ -20,14 +20,6 @@
 #include <string.h>
 #include <unistd.h>
 
-/* ---- who has it */
-
-struct holders {
-	size_t count; /* members that hold the version, but for this one */
-	/* One that lives, another one for each client, so that a rack spreads its load; "": none. */
-	char base_url[BOOT_URL_BASE_BYTES];
-};
-
 /* ---- the nodes that can serve files, as the loop last reported them */
 
 void content_source_set_nodes(struct content_source *source, const struct content_nodes *nodes)
@@ -62,6 +54,14 @@ bool content_node_is_live(const struct content_nodes *nodes, uint64_t id, const 
 			return (absent >> i & 1) == 0;
 	return false;
 }
+
+/* ---- who has it */
+
+struct holders {
+	size_t count; /* members that hold the version, but for this one */
+	/* One that lives, another one for each client, so that a rack spreads its load; "": none. */
+	char base_url[BOOT_URL_BASE_BYTES];
+};
 
 static size_t peers_of(struct content_source *source, struct content_kv *state,
 	const Pxe__ImageVersion *version, struct plan_peer peers[MODEL_MEMBERS_MAX])
@@ -275,6 +275,8 @@ static int content_know_list(struct content_source *source, struct content_kv *s
 	file->relay = NULL;
 	return send_elsewhere(source, state, version, want, file);
 }
+
+/* ---- this node's own disk, and the whole lookup */
 
 /* Of the file that is open, if it is small: its bytes are right, and are in *ret_bytes. 0 or -EIO.
  */

@@ -33,8 +33,7 @@
 #define SERVER_SILENCE_S 60
 #define SERVER_PROBE_S   10
 
-/* ---- one connection
- * One connection: calls come in, answers go out in their order.
+/* ---- one connection: calls come in, answers go out in their order.
  *
  *   recv -> record (nfs_rpc.h) -> nfs_answer() -> head by send, the file's bytes by sendfile
  *

@@ -18,8 +18,7 @@
 #include <string.h>
 #include <strings.h>
 
-/* ---- the cmdline.txt of a Raspberry Pi
- * The kernel command line of a Raspberry Pi, whose firmware reads it from cmdline.txt.
+/* ---- the kernel command line of a Raspberry Pi, whose firmware reads it from cmdline.txt.
  *
  * It is the first line of the profile's template of that name, or else of the image's file, followed
  * by the profile's arguments. The kernel takes the last of two values, so the arguments prevail.

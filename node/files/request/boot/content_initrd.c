@@ -168,8 +168,7 @@ int content_open_initrd(struct request_context *context, struct content_kv *stat
  * The templates that a machine receives as its last initrd (node/boot/script/boot_seed.h).
  *
  * A seed with secrets is opened twice [P9]. The first time verifies the ticket and requests BootGive;
- * the second time has the log's verdict and the secrets. Nothing is kept between two requests.
- * */
+ * the second time has the log's verdict and the secrets. Nothing is kept between two requests. */
 
 /* ---- rendering */
 

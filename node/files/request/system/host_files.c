@@ -27,8 +27,7 @@
 #define HIDDEN        "(secret)"
 #define HOST_KEY_PATH "/etc/ssh/ssh_host_ed25519_key"
 
-/* ---- the values of templates
- * The values that only the files of diskless machines have. */
+/* ---- the values that only the files of diskless machines have */
 
 /* Anyone can be an unknown machine, so only a host has secrets. */
 static char *open_secret(struct host_files *files, const char *name, size_t *ret_bytes)
