@@ -34,6 +34,14 @@ int content_list_has(
 /* ---- content_verify.c */
 blob_repair_fn content_repair;
 
+/* ---- content_elsewhere.c: what this node lacks, and others have */
+/* A published file: through us from a member that has it, or else the client is sent there. 0 or
+ * -EIO. */
+int content_open_elsewhere(struct content_source *source, struct content_kv *state,
+	const struct content_want *want, struct content_file *file);
+/* A blob by its hash alone, of so many bytes. As content_open_blob(). */
+int content_open_blob_elsewhere(struct content_source *source, struct content_kv *state,
+	uint64_t bytes, struct content_file *file);
 /* The other nodes to ask for ret_want->sha256, the live ones first: returns how many those are.
  * Not between content_source_read() and content_kv_fini(). */
 size_t content_find_sources(struct content_source *source, struct relay_want *ret_want);
@@ -41,5 +49,10 @@ size_t content_find_sources(struct content_source *source, struct relay_want *re
  * the caller's, tells when; -EIO: nobody can give it. */
 int content_fetch_list(struct content_source *source, struct content_kv *state,
 	const Pxe__ImageVersion *version, struct relay **ret_relay);
+/* The same for a client that wants a file: 0, and `file` says what it is to do until the
+ * list is here, or is still at CONTENT_AT_DISK. */
+int content_know_list(struct content_source *source, struct content_kv *state,
+	const Pxe__ImageVersion *version, const struct content_want *want,
+	struct content_file *file);
 
 #endif

@@ -1,6 +1,6 @@
 /* node/files/http/http_impl.h: what the files of the HTTP server share.
  *
- *   http.c              opens and closes it, counts, and keeps the text of /metrics
+ *   http.c              opens and closes it, counts
  *   http_worker.c       threads: they accept connections, and wait for all that happens to them
  *   http_conn.c         one connection: its TLS handshake, then request after request
  *   http_tls.c          its TLS session
@@ -8,6 +8,7 @@
  *   http_watch.c        what is told about it
  *   http_continue.c     responses that move between nodes
  *   http_wake.c         connections that sleep for the cluster or for another node, and continue without a socket event
+ *   http_metrics.c      the text of /metrics
  *   http_reply.c        an answer on its way
  *   http_connections.c  who is connected, as other threads may know it
  */
@@ -255,7 +256,7 @@ void http_continue_poll(struct http_conn *conn);
 void http_continue_close(struct http_conn *conn);
 void http_continue_count_fragile(struct http_worker *worker, uint64_t now_ms);
 
-/* ---- http.c */
+/* ---- http_metrics.c */
 /* A copy of the metrics, to be freed; NULL: none yet. Any thread. */
 char *http_metrics_copy(struct http_server *server);
 
