@@ -1,6 +1,6 @@
 /* node/daemon/daemon_impl.h: what the files of this folder share.
  *
- *   daemon.c            configuration, event loop, start and cleanup
+ *   daemon.c            configuration, event loop, start, orderly stop and cleanup
  *   daemon_parts.c      the table of parts, and their order
  *   daemon_state.c      disk, replica and peers: everything that the cluster's state needs
  *   daemon_tick.c       the work of each second
@@ -20,9 +20,7 @@
  *   daemon_interfaces.c additional interfaces, as they come and go
  *   daemon_interfaces_status.c  the reports of all interfaces
  *   daemon_advert.c     router advertisements
- *   daemon_stop.c       an orderly end
- *   daemon_end.c        an end at once, and why
- *   daemon_damage.c     the backups of a node whose database is damaged
+ *   daemon_end.c        an end at once, and why; the backups of a node whose database is damaged
  *   daemon_offline.h    recover, restore: no daemon runs
  */
 #ifndef NODE_DAEMON_DAEMON_IMPL_H
@@ -238,18 +236,10 @@ bool daemon_network_wants_nfs(const struct daemon *daemon);
 /* replica_config.on_record */
 void daemon_network_on_record(struct daemon *daemon, const uint8_t *key, size_t key_bytes);
 
-/* Signals that end the daemon. */
-void daemon_stop_init(struct daemon *daemon);
-void daemon_stop_fini(struct daemon *daemon);
-/* Closing waits for the threads that read files. From this call on, a read that hangs ends the process
- * instead, which loses nothing that was acknowledged. */
-void daemon_stop_watch_reads(void);
 /* Any thread: the process ends at once. `text` says why and what to do; `and_now`, for the log, what
  * becomes of this node. */
 void daemon_end_init(struct daemon *daemon);
 _Noreturn void daemon_end(struct daemon *daemon, const char *text, const char *and_now);
-/* Writes the state in memory to a backup in the data directory, unless it is known to be wrong. */
-void daemon_damage_save_state(const struct daemon *daemon);
 /* Appends a sentence that names the newest backup on this host, if there is one. */
 void daemon_damage_name_backup(const struct daemon *daemon, struct strbuf *text);
 void daemon_tick_on_timer(uv_timer_t *timer);

@@ -29,7 +29,7 @@
 #define ERROR_BYTES    200
 #define STATUS_TICKS   5
 #define PROGRESS_TICKS (REPLICA_CHECK_MS * SIM_MS / TICK_US)
-#define STOP_MOVE_US   (12 * (uint64_t)SIM_S) /* STOP_MOVE_MS of node/daemon/daemon_stop.c */
+#define STOP_MOVE_US   (12 * (uint64_t)SIM_S) /* STOP_MOVE_MS of node/daemon/daemon.c */
 
 /* ---- clocks and chance */
 
@@ -469,7 +469,7 @@ bool sim_node_stop_on(struct sim_node *node)
 	return !waits;
 }
 
-/* As node/daemon/daemon_stop.c: what has no service address is gone at once. */
+/* As node/daemon/daemon.c: what has no service address is gone at once. */
 void sim_node_stop(struct sim_node *node, uint64_t restart_us)
 {
 	if (!sim_node_runs(node) || node->stopping)
