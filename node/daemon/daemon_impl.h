@@ -15,11 +15,9 @@
  *   daemon_move.c       this node's member record follows its node.yaml and its server
  *   daemon_https.h      the machine authority, this node's certificate and its HTTPS port
  *   daemon_dns.c        the name server that names go to, and the key that it knows
- *   daemon_network.c    what all interfaces share: confinement, IPv6 listeners
+ *   daemon_network.c    what all interfaces share: confinement, IPv6 listeners, router advertisements
  *   daemon_interface.h  one interface: service addresses, segment, DHCP listeners
- *   daemon_interfaces.c additional interfaces, as they come and go
- *   daemon_interfaces_status.c  the reports of all interfaces
- *   daemon_advert.c     router advertisements
+ *   daemon_interfaces.c additional interfaces, as they come and go; the reports of all
  *   daemon_end.c        an end at once, and why; the backups of a node whose database is damaged
  *   daemon_offline.h    recover, restore: no daemon runs
  */
@@ -79,7 +77,7 @@
 
 #define DAEMON_BOOTS_S 600 /* boots are counted over so long */
 
-/* Images that machines read from, while the cluster is told (daemon_reads.c). */
+/* Images that machines read from, while the cluster is told (daemon_readers.c). */
 struct daemon_reads {
 	uint8_t digest[NFS_SERVER_READ_MAX][32];
 	size_t count; /* 0: nothing is under way */
@@ -219,8 +217,6 @@ int daemon_dns_open(struct daemon *daemon);
 int daemon_dns_open_hosts(struct daemon *daemon);
 int daemon_interfaces_open(struct daemon *daemon);
 void daemon_interfaces_close(struct daemon *daemon);
-/* An additional interface that is served; NULL: none. */
-struct daemon_interface *daemon_interfaces_find(const struct daemon *daemon, const char *name);
 /* address_held_slots() of all interfaces. */
 uint32_t daemon_interfaces_held_slots(const struct daemon *daemon);
 /* Also passes the reports on the additional interfaces to the replica. */
