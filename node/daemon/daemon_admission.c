@@ -1,5 +1,4 @@
-#include "node/daemon/daemon_admission.h"
-
+/* Connects node/files/admission to the other nodes and to the state. */
 #include "node/daemon/daemon_impl.h"
 #include "node/files/admission/admission.h"
 #include "proto/base/clock.h"

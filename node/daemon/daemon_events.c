@@ -1,5 +1,6 @@
-#include "node/daemon/daemon_events.h"
-
+/* Connects events_peers.h to the replica, and counts the events that a
+ * reachable member did not get. Loop thread.
+ */
 #include "node/daemon/daemon_impl.h"
 
 #include <string.h>

@@ -9,14 +9,14 @@
  *   daemon_transfers.h  the TFTP server's word with those of the others
  *   daemon_news.c       changes of the cluster's view become events
  *   daemon_turns.h      how long the loop's turns take
- *   daemon_watch.h      stalled reads, free space and file descriptors
+ *   daemon_watch.c      stalled reads, free space and file descriptors
  *   daemon_gather.h     under load each turn does more at once
  *   daemon_vault.c      the key of the nodes' secrets follows the members
  *   daemon_move.c       this node's member record follows its node.yaml and its server
  *   daemon_https.h      the machine authority, this node's certificate and its HTTPS port
  *   daemon_dns.c        the name server that names go to, and the key that it knows
  *   daemon_network.c    what all interfaces share: confinement, IPv6 listeners, router advertisements
- *   daemon_interface.h  one interface: service addresses, segment, DHCP listeners
+ *   daemon_interface.c  one interface: service addresses, segment, DHCP listeners
  *   daemon_interfaces.c additional interfaces, as they come and go; the reports of all
  *   daemon_end.c        an end at once, and why; the backups of a node whose database is damaged
  *   daemon_offline.h    recover, restore: no daemon runs
@@ -25,17 +25,17 @@
 #define NODE_DAEMON_DAEMON_IMPL_H
 
 #include "node/daemon/daemon.h"
-#include "node/daemon/daemon_backup.h"
-#include "node/daemon/daemon_events.h"
 #include "node/daemon/daemon_gather.h"
 #include "node/daemon/daemon_https.h"
-#include "node/daemon/daemon_interface.h"
 #include "node/daemon/daemon_removal.h"
 #include "node/daemon/daemon_transfers.h"
 #include "node/daemon/daemon_turns.h"
-#include "node/daemon/daemon_watch.h"
 #include "node/events/events.h"
+#include "node/events/events_peers.h"
+#include "node/failover/reach/reach_watch.h"
 #include "node/failover/segment/segment_neighbours.h"
+#include "node/failover/segment/segment_watch.h"
+#include "node/failover/service_ip/address.h"
 #include "node/failover/service_ip/address_tickle.h"
 #include "node/failover/takeover/takeover.h"
 #include "node/files/http/http.h"
@@ -47,6 +47,9 @@
 #include "node/files/tftp/tftp_server.h"
 #include "node/keys/vault/cluster_key.h"
 #include "node/keys/vault/vault.h"
+#include "node/lease/advert/advert_service.h"
+#include "node/lease/dhcp4/dhcp4_server.h"
+#include "node/lease/dhcp6/dhcp6_server.h"
 #include "node/link/confine/confine.h"
 #include "node/link/mtu/mtu.h"
 #include "node/manage/admin/server/admin.h"
@@ -60,14 +63,18 @@
 #include "node/tracking/timeline/timeline_service.h"
 #include "proto/base/strbuf.h"
 #include "proto/cred/keyfile.h"
+#include "proto/cred/node_conf.h"
+#include "proto/msg/peer.pb-c.h"
 #include "store/blob/blob.h"
 #include "store/kv/kv.h"
+#include "store/model/model.h"
 #include "store/replica/replica.h"
 #include "store/transport/transport.h"
 #include "store/transport/zap.h"
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdbool.h>
+#include <uv.h>
 
 #define DAEMON_TICK_MS      1000
 #define DAEMON_NICE         (-10)
@@ -86,6 +93,67 @@ struct daemon_reads {
 
 struct daemon_interface_counts {
 	uint64_t addresses_taken, adverts[ADVERT_COUNTS];
+};
+
+/* A part that is not open is NULL. */
+struct daemon_interface {
+	struct daemon *daemon;
+	const char *name;
+	char additional[MSG_INTERFACE_BYTES]; /* the same, or "" for the boot interface */
+	char data_dir[NODE_CONF_PATH_BYTES + 32];
+	struct address_service *addresses;
+	struct segment_watch *segment;
+	struct reach_watch *reach; /* open together with `segment` */
+	struct advert_service *advert;
+	struct dhcp_link *dhcp;
+	struct dhcp4_server *dhcp4;
+	struct dhcp6_server *dhcp6;
+	bool stood_aside; /* as last logged */
+	/* Of an additional interface: */
+	unsigned index;
+	uint32_t ip4; /* DHCPv4 was last opened with this address, or that was tried; 0: none */
+	uint64_t ip4_retry_ms; /* loop time */
+	struct daemon_interface *next;
+};
+
+/* All zero: not open. */
+struct daemon_events {
+	struct events_peers *peers;
+	uint64_t reached[MODEL_MEMBERS_MAX]; /* live members whose queue has accepted a batch */
+	uint64_t unsent;
+};
+
+#define DAEMON_SPARE_DESCRIPTORS 4
+
+struct daemon_space {
+	uint64_t free_bytes;
+	bool is_full;
+};
+
+struct daemon_watch {
+	uv_timer_t timer;
+	unsigned checks;
+	struct daemon_space space; /* of the data directory, measured once a second */
+	int read_error;            /* of the last read of an image file; 0 or negative errno */
+	/* They are closed when no others are left, so that pxectl can still connect. */
+	int spare[DAEMON_SPARE_DESCRIPTORS];
+	unsigned spare_count;
+	Pxe__NodeFault told_fault;
+	bool told_withdrawn;
+	struct {
+		uv_work_t work;
+		bool is_running; /* the other members are the worker's */
+		struct blob_store *blobs;
+		uint8_t sha256[32];
+		int read_error;
+		struct daemon_space space;
+	} probe;
+};
+
+/* All zero when the daemon starts. */
+struct daily_backup {
+	uint64_t first_ms; /* no backup is due before this cluster time */
+	uint64_t day;      /* of the last attempt, in days since 1970 */
 };
 
 struct daemon {
@@ -272,5 +340,57 @@ void daemon_news_on_isolation(struct daemon *daemon, const struct replica_view *
 /* replica_config.on_alarm */
 void daemon_news_on_alarm(void *ctx, const char *code, const char *text);
 void daemon_news_name_servers(void *ctx, struct event *event);
+
+/* ---- daemon_interface.c */
+void daemon_interface_init(
+	struct daemon_interface *interface, struct daemon *daemon, const char *additional);
+
+/* In this order. Those that can fail return 0, or a negative errno and a message in daemon->error. */
+void daemon_interface_open_addresses(struct daemon_interface *interface);
+int daemon_interface_open_segment(struct daemon_interface *interface);
+/* Without DHCPv4 if `ip4` is 0. */
+int daemon_interface_open_dhcp(struct daemon_interface *interface, uint32_t ip4);
+
+/* In this order. Each is safe after a failure to open. */
+void daemon_interface_close_addresses(struct daemon_interface *interface);
+void daemon_interface_close_dhcp(struct daemon_interface *interface);
+void daemon_interface_close_segment(struct daemon_interface *interface);
+
+/* ---- daemon_events.c */
+void daemon_events_open(struct daemon *daemon);
+/* Every second: notes a gap while other nodes may be serving boots behind a partition. */
+void daemon_events_tick(struct daemon *daemon, const struct replica_view *view);
+void daemon_events_close(struct daemon *daemon);
+
+/* Callbacks of the event queue and of the replica; ctx is the daemon. */
+void daemon_events_broadcast(void *ctx, const Pxe__Event *event);
+void daemon_events_on_batch(void *ctx, uint64_t from, const Pxe__Events *batch);
+
+/* ---- daemon_watch.c */
+/* Before other descriptors are opened: a spare one is of use only if its number is below the limit. */
+void daemon_watch_init(struct daemon *daemon);
+/* When the state is open. */
+void daemon_watch_start(struct daemon *daemon);
+void daemon_watch_stop(struct daemon *daemon);
+
+/* ---- daemon_steer.c */
+/* After the event queue. Returns 0. daemon->steer is freed with the daemon. */
+int daemon_steer_open(struct daemon *daemon);
+/* The reader has just mounted an image, at any node. It may be named again. */
+void daemon_steer_on_mount(const struct daemon *daemon, const struct nfs_reader *reader);
+/* Once a second. */
+void daemon_steer_tick(struct daemon *daemon, const struct replica_view *view);
+
+/* ---- daemon_admission.c */
+/* Every REPLICA_CHECK_MS. */
+void daemon_admission_tick(struct daemon *daemon);
+
+/* ---- daemon_backup.c */
+/* Writes DIRECTORY/before-level-N.pxb, from which the previous version can be restored. N is the new level. */
+void daemon_backup_before_level(
+	uv_loop_t *loop, const struct replica *replica, const char *directory, uint32_t level);
+/* Call it every second. It writes DIRECTORY/daily-DATE.pxb when that is due, and deletes the oldest. */
+void daemon_backup_daily(struct daily_backup *daily, uv_loop_t *loop, const struct replica *replica,
+	const char *directory);
 
 #endif

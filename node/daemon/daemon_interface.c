@@ -1,5 +1,8 @@
-#include "node/daemon/daemon_interface.h"
-
+/* The parts that a serving node runs once for each interface.
+ *
+ * Edge; loop thread only. daemon_parts.c opens and closes those of the boot interface between the
+ * other parts. daemon_interfaces.c does so for additional interfaces, as they come and go.
+ */
 #include "node/daemon/daemon_impl.h"
 #include "proto/base/strbuf.h"
 

@@ -2,7 +2,6 @@
  * and in which order. A part borrows only from the parts above it in the table. */
 #include "node/daemon/daemon_impl.h"
 
-#include "node/daemon/daemon_steer.h"
 #include "node/files/images/version_list.h"
 #include "proto/base/array.h"
 #include "proto/base/strbuf.h"

@@ -2,8 +2,6 @@
  * them, so that any node can tell an operator. */
 #include "node/daemon/daemon_impl.h"
 
-#include "node/daemon/daemon_steer.h"
-
 #include <stdlib.h>
 
 #define READERS_TICKS 5

@@ -1,4 +1,3 @@
-#include "node/daemon/daemon_backup.h"
 #include "node/daemon/daemon_impl.h"
 #include "node/failover/clone/clone_watch.h"
 #include "node/log/log.h"

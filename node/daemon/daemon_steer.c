@@ -1,5 +1,5 @@
-#include "node/daemon/daemon_steer.h"
-
+/* Feeds node/boot/steer with the events and the states of all nodes.
+ * Edge; loop thread only. */
 #include "node/boot/boot_choice.h"
 #include "node/boot/boot_service.h"
 #include "node/boot/check/boot_preview.h"

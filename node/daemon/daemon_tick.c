@@ -1,5 +1,4 @@
 #include "node/daemon/daemon_impl.h"
-#include "node/daemon/daemon_steer.h"
 #include "node/log/log.h"
 #include "node/manage/admin/status/admin_node_state.h"
 #include "proto/base/clock.h"

@@ -1,6 +1,10 @@
+/* Looks for the faults of this node that the replica cannot see, and
+ * reports all of them as events [P11].
+ *
+ * It never waits for the disk on the event loop: a worker reads from it and measures its free space.
+ */
 #include "node/daemon/daemon_impl.h"
 
-#include "node/daemon/daemon_admission.h"
 #include "node/events/events_printf.h"
 #include "node/log/log.h"
 #include "node/manage/admin/status/admin_node_state.h"
