@@ -2,25 +2,44 @@
 
 #include "node/agent/disks.h"
 #include "node/agent/names.h"
-#include "node/agent/permit.h"
-#include "node/agent/preview.h"
 #include "node/agent/seed.h"
 #include "node/agent/stream.h"
+#include "node/agent/sysfs.h"
+#include "node/agent/target.h"
 #include "node/agent/uefi.h"
+#include "node/agent/volume.h"
+#include "proto/base/little_endian.h"
 #include "proto/base/mem.h"
+#include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_copy.h"
+#include "proto/msg/records.pb-c.h"
 #include "proto/rule/machine/disk_rule.h"
 #include "proto/value/edit_message.h"
+#include "proto/wire/disk/disk_map.h"
 
+#include <ctype.h>
+#include <curl/curl.h>
+#include <glob.h>
+#include <inttypes.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <unistd.h>
 
 #define BOOT_CODE_BYTES 440
 /* ZFS, bcachefs, DRBD, Linux RAID and firmware RAID keep signatures this near to the end of a volume. */
 #define SIGNATURE_BYTES ((uint64_t)4 << 20)
+
+#define CARDS_MAX 64   /* that a node reads */
+#define QUERY_MAX 1700 /* leaves room for one more disk and the path in a URL of 2048 bytes */
+
+#define MBR_BYTES       512
+#define MBR_ENTRIES_AT  446
+#define MBR_ENTRIES     4
+#define MBR_ENTRY_BYTES 16
+#define LOGICALS_MAX    256
 
 struct install {
 	struct target target;
@@ -30,6 +49,164 @@ struct install {
 	const char *obstacle; /* why the seed stays in its partition; NULL: it does not */
 	bool is_seed_disabled;
 };
+
+/* ---- the permit */
+
+/* Describes the machine and its disk in the request for a permit [P10]. */
+
+static void add_text(struct strbuf *query, const char *name, const char *text)
+{
+	char *escaped = mem_check(curl_easy_escape(NULL, text, 0));
+
+	strbuf_printf(query, "&%s=%s", name, escaped);
+	curl_free(escaped);
+}
+
+/* The card that booted comes first, so that it is among those that a node reads. The agent configures
+ * no bond, so the addresses are the permanent ones. */
+static void add_macs(struct strbuf *query, const char *booted)
+{
+	struct strbuf others = {0};
+	bool has_booted = false;
+	size_t count = 0;
+	glob_t cards;
+
+	glob("/sys/class/net/*", 0, NULL, &cards);
+	for (size_t i = 0; i < cards.gl_pathc; i++) {
+		const char *mac = SYSFS_TEXT(cards.gl_pathv[i], "address");
+
+		if (strcmp(mac, booted) == 0)
+			has_booted = true;
+		else if (strlen(mac) == strlen(booted) && mac[strspn(mac, "0:")] != '\0' &&
+			 count++ < CARDS_MAX)
+			strbuf_printf(&others, ",%s", mac);
+	}
+	globfree(&cards);
+	char *list = strbuf_take(&others);
+	strbuf_printf(query, "&macs=%s%s", has_booted ? booted : "", list);
+	free(list);
+}
+
+/* The nodes treat all punctuation in serial numbers as equal. */
+static void add_disks(struct strbuf *query, const Pxe__Hardware *hardware)
+{
+	strbuf_add(query, "&disks=");
+	for (size_t i = 0; i < hardware->n_disks; i++) {
+		if (query->bytes > QUERY_MAX) {
+			strbuf_add(query, "more");
+			return;
+		}
+		strbuf_printf(query, "%" PRIu64 ":", hardware->disks[i]->bytes);
+		for (const char *at = hardware->disks[i]->serial; *at != '\0'; at++)
+			strbuf_printf(query, "%c", isalnum((unsigned char)*at) ? *at : '_');
+		strbuf_add(query, ",");
+	}
+}
+
+/* Returns only if the target may be erased. `disk` is the target among the disks of `hardware`, or NULL if
+ * the caller has named a device or file, which may be meant for another machine. */
+static void permit_get(
+	const struct target *target, const Pxe__Disk *disk, const Pxe__Hardware *hardware)
+{
+	struct strbuf query = {0};
+
+	strbuf_printf(&query, "bytes=%" PRIu64, target->bytes);
+	add_text(&query, "boot_id", SYSFS_TEXT("/proc/sys/kernel/random", "boot_id"));
+	add_text(&query, "disk", basename(target->path));
+	if (disk != NULL) {
+		add_text(&query, "model", disk->model);
+		add_text(&query, "serial", disk->serial);
+		add_text(&query, "link", disk->path);
+		strbuf_printf(&query, "&type=%s&removable=%d", disk->type, disk->removable);
+		add_macs(&query, target->job->mac);
+		add_disks(&query, hardware);
+	}
+	job_get_permit(target->job, query.text);
+	free(query.text);
+}
+
+/* ---- the preview */
+
+/* Looking into the job's disk image before it is written. Only the chunks that
+ * are looked at are downloaded, into a sparse file in memory. */
+
+struct preview {
+	struct job *job;
+	const struct disk_map *map;
+	int fd;
+	bool *is_loaded; /* for each chunk */
+};
+
+static void load(void *ctx, uint64_t offset, uint64_t bytes)
+{
+	struct preview *preview = ctx;
+
+	for (size_t i = offset / DISK_MAP_CHUNK_BYTES; i * DISK_MAP_CHUNK_BYTES < offset + bytes;
+		i++) {
+		if (preview->is_loaded[i] || preview->map->chunks[i].hash == DISK_MAP_HOLE)
+			continue;
+		uint8_t *chunk = stream_fetch(preview->job, preview->map, i);
+		size_t chunk_bytes = disk_map_chunk_bytes(preview->map, i);
+		if (pwrite(preview->fd, chunk, chunk_bytes, (off_t)(i * DISK_MAP_CHUNK_BYTES)) !=
+			(ssize_t)chunk_bytes)
+			job_fail(preview->job, "not enough memory to examine the image");
+		preview->is_loaded[i] = true;
+		free(chunk);
+	}
+}
+
+/* The start of the extended partition that the table in this sector lists; 0: it lists none. */
+static uint64_t find_extended(const struct volume *image, uint64_t sector)
+{
+	uint8_t table[MBR_BYTES];
+
+	if (!volume_read(image, sector * image->sector_bytes, table, sizeof table))
+		return 0;
+	for (size_t i = 0; i < MBR_ENTRIES; i++) {
+		const uint8_t *entry = table + MBR_ENTRIES_AT + i * MBR_ENTRY_BYTES;
+
+		if (entry[4] == 0x05 || entry[4] == 0x0f || entry[4] == 0x85)
+			return little_endian_32(entry + 8);
+	}
+	return 0;
+}
+
+/* Each logical partition has a table of its own, which libblkid must find in the file. */
+static void load_logical_tables(const struct volume *image)
+{
+	uint64_t first = find_extended(image, 0), link = 0;
+
+	for (size_t i = 0; first != 0 && i < LOGICALS_MAX; i++) {
+		link = find_extended(image, first + link);
+		if (link == 0)
+			break;
+	}
+}
+
+/* The image must have the target's sector size. `map` must stay valid until preview_close(). */
+static struct volume preview_open(const struct target *target, const struct disk_map *map)
+{
+	struct preview *preview = mem_alloc(sizeof *preview);
+
+	*preview = (struct preview){target->job, map, memfd_create("image", MFD_CLOEXEC),
+		mem_calloc(map->count, sizeof(bool))};
+	if (preview->fd < 0 || ftruncate(preview->fd, (off_t)map->bytes) != 0)
+		job_fail(target->job, "not enough memory to examine the image");
+	struct volume image = {preview->fd, 0, map->bytes, target->sector_bytes, load, preview};
+	load_logical_tables(&image);
+	return image;
+}
+
+static void preview_close(struct volume *image)
+{
+	struct preview *preview = image->ctx;
+
+	close(preview->fd);
+	free(preview->is_loaded);
+	free(preview);
+}
+
+/* ---- writing */
 
 static void prepare(struct job *job, const char *path, struct install *ret_install)
 {
