@@ -7,7 +7,6 @@
 #define NODE_BOOT_BOOT_CHOICE_H
 
 #include "node/boot/boot.h"
-#include "node/boot/boot_levels.h"
 #include "proto/diag/diag.h"
 #include "store/model/lookup/lookup_bar.h"
 #include "store/model/model.h"
@@ -64,6 +63,21 @@ void boot_choose(const struct boot_source *source, const struct boot_client *cli
  * of the first item if there is nothing to choose. Does nothing if the choice has a problem. */
 void boot_choose_of_menu(const struct boot_source *source, const struct boot_client *client,
 	struct boot_choice *choice);
+
+/* The levels that decide for a client: client->levels, or what the source says, in `room`. */
+const struct model_levels *boot_levels(const struct boot_source *source,
+	const struct boot_client *client, struct model_levels *room);
+
+/* NULL: the source knows none. */
+const Pxe__Host *boot_levels_host_of_mac(
+	const struct boot_source *source, const struct boot_client *client);
+const Pxe__Subnet *boot_levels_subnet_of(
+	const struct boot_source *source, const struct boot_client *client);
+
+/* An option as DHCP sends it, from the strongest scope that sets it; NULL: none. If a field of the subnet
+ * has the same meaning (`subnet_says`), the cluster's option does not count. */
+const Pxe__Option *boot_levels_option(
+	const struct model_levels *levels, bool is6, uint32_t code, bool subnet_says);
 
 /* "NAME", "NAME@PIN", "NAME@prev": the image of a profile, with the version that its name points to
  * now. */

@@ -1,4 +1,5 @@
-#include "node/boot/boot_levels.h"
+/* The cluster, subnet, groups and host whose settings apply to a client. */
+#include "node/boot/boot_choice.h"
 
 #include <string.h>
 

@@ -2,7 +2,7 @@
 
 #include "node/boot/boot_memory.h"
 #include "node/boot/check/boot_review.h"
-#include "node/boot/script/boot_menu.h"
+#include "node/boot/script/boot_config.h"
 #include "node/boot/vars/boot_installed.h"
 #include "proto/diag/codes/once.h"
 #include "proto/diag/codes/variable.h"

@@ -4,7 +4,7 @@
  * - unlocked machines whose usual profile is an installer without Profile.every_boot, which is withheld
  *   unless the site's own menu or boot tree starts it, and locked ones whose answer is "unknown" [P10];
  * - machines for which the arguments, a script or a template cannot be rendered (boot_preview.h);
- * - hosts to which groups of the same order give different values (boot_tie.h).
+ * - hosts to which groups of the same order give different values.
  *
  * The warnings of any change are the findings that the survey before it did not have. Groups, subnets and
  * the cluster stand in for the machines without a host.

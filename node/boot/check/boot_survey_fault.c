@@ -2,9 +2,9 @@
 #include "node/boot/check/boot_survey_impl.h"
 
 #include "node/boot/check/boot_preview.h"
-#include "node/boot/check/boot_tie.h"
 #include "node/boot/vars/boot_root.h"
 #include "proto/base/mem.h"
+#include "proto/msg/msg_copy.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/rule/kind.h"
 #include "proto/rule/profile/root_args.h"
@@ -12,6 +12,7 @@
 #include "proto/wire/dhcp/dhcp4_names.h"
 #include "store/model/lookup/lookup_secret.h"
 #include "store/model/state/census.h"
+#include "store/model/state/levels.h"
 #include "store/model/target/boot_variable.h"
 
 #include <stdio.h>
@@ -181,6 +182,80 @@ static bool find_fault(const struct survey_visit *visit, struct boot_client *cli
 	if (is_set || tally_has(&model_census(visit->model)->host_variables, ret_fault->subject))
 		ret_fault->kind = TOPIC_OF_OTHERS;
 	return true;
+}
+
+/* Groups of the same order that give a machine different values. */
+struct boot_tie {
+	const struct model_level *winner, *loser;
+	char values[112]; /* "profiles", "values of vars.NAME", "values of option 66" */
+};
+
+static const Pxe__Option *find_option(const struct model_level *level, const Pxe__Option *like)
+{
+	for (size_t i = 0; i < level->option_count; i++)
+		if (level->options[i]->code == like->code &&
+			level->options[i]->space == like->space &&
+			level->options[i]->enterprise == like->enterprise)
+			return level->options[i];
+	return NULL;
+}
+
+static bool differ_in_option(const struct model_levels *levels, struct boot_tie *tie)
+{
+	for (size_t i = 0; i < tie->loser->option_count; i++) {
+		const Pxe__Option *lost = tie->loser->options[i], *won = NULL;
+		const struct model_level *level = &levels->level[levels->count];
+
+		while (won == NULL)
+			won = find_option(--level, lost);
+		if (level == tie->winner && !msg_equal(&won->base, &lost->base)) {
+			snprintf(
+				tie->values, sizeof tie->values, "values of option %u", lost->code);
+			return true;
+		}
+	}
+	return false;
+}
+
+static bool differ(const struct model_levels *levels, uint16_t arch, struct boot_tie *tie)
+{
+	const struct model_level *level;
+	const char *lost = model_profile_of_level(tie->loser, arch);
+	const char *won = model_profile_of_levels(levels, arch, &level);
+
+	if (lost != NULL && level == tie->winner && strcmp(won, lost) != 0) {
+		strcpy(tie->values, "profiles");
+		return true;
+	}
+	for (size_t i = 0; i < tie->loser->var_count; i++) {
+		const Pxe__Variable *variable = tie->loser->vars[i];
+
+		won = model_var_of_levels(levels, NULL, variable->name, &level);
+		if (level == tie->winner && strcmp(won, variable->value) != 0) {
+			snprintf(tie->values, sizeof tie->values, "values of vars.%s",
+				variable->name);
+			return true;
+		}
+	}
+	return differ_in_option(levels, tie);
+}
+
+/* Finds the strongest tie for the profile, a variable or a DHCP option that no stronger scope sets. */
+static bool boot_tie_find(
+	const struct model_levels *levels, uint16_t arch, struct boot_tie *ret_tie)
+{
+	for (size_t i = levels->count; i-- > 0;) {
+		ret_tie->winner = &levels->level[i];
+		for (size_t k = i; ret_tie->winner->group != NULL && k-- > 0;) {
+			ret_tie->loser = &levels->level[k];
+			if (ret_tie->loser->group == NULL ||
+				ret_tie->loser->group->order != ret_tie->winner->group->order)
+				break;
+			if (differ(levels, arch, ret_tie))
+				return true;
+		}
+	}
+	return false;
 }
 
 static void find_tie(const struct survey_visit *visit, uint16_t arch)

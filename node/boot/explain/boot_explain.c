@@ -8,7 +8,6 @@
 #include "node/boot/check/boot_preview.h"
 #include "node/boot/explain/boot_explain.h"
 #include "node/boot/script/boot_initrd.h"
-#include "node/boot/vars/boot_ip4.h"
 #include "node/boot/vars/boot_network.h"
 #include "node/boot/vars/boot_vars.h"
 #include "proto/base/array.h"

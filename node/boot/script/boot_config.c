@@ -1,5 +1,6 @@
 #include "node/boot/script/boot_config.h"
 
+#include "node/boot/boot_choice.h"
 #include "node/boot/boot_erases.h"
 #include "node/boot/script/boot_wimboot.h"
 #include "node/boot/vars/boot_accept.h"
@@ -222,4 +223,19 @@ void boot_config_each(const struct boot_script_work *work, boot_config_own own,
 
 	if (work->source->each_profile != NULL)
 		work->source->each_profile(work->source->ctx, each_profile, &each);
+}
+
+struct boot_menu boot_menu_of(const struct boot_source *source, const Pxe__Settings *settings)
+{
+	struct boot_menu menu = {.preselected = "local"};
+	const Pxe__Profile *profile = NULL;
+
+	if (settings == NULL)
+		return menu;
+	menu.timeout_s = settings->menu_timeout_s;
+	if (boot_is_set(settings->menu_default))
+		profile = source->profile(source->ctx, settings->menu_default);
+	if (profile != NULL && menu_builtin_may_preselect(profile))
+		menu.preselected = profile->name;
+	return menu;
 }

@@ -7,9 +7,11 @@
 #ifndef NODE_BOOT_BOOT_CONFIG_H
 #define NODE_BOOT_BOOT_CONFIG_H
 
+#include "node/boot/boot.h"
 #include "node/boot/script/boot_initrd.h"
 #include "node/boot/script/boot_script.h"
 #include "proto/diag/diag.h"
+#include "proto/rule/profile/menu_builtin.h"
 
 #define BOOT_CONFIG_ERROR_BYTES 512 /* of what a boot loader prints */
 
@@ -58,5 +60,15 @@ void boot_config_mac_name(const struct boot_script_work *work, char name[32]);
 /* Each profile that `own` or a kernel could start. */
 void boot_config_each(const struct boot_script_work *work, boot_config_own own,
 	void (*visit)(void *ctx, const struct boot_script_work *item), void *ctx);
+
+/* The built-in menu of all profiles, as every boot loader shows it. */
+struct boot_menu {
+	unsigned timeout_s;      /* 0: the menu waits for a choice */
+	const char *preselected; /* "local" or a profile's name, borrowed from the source */
+};
+
+/* `settings` may be NULL. A profile that erases a disk is never preselected, even if it was changed
+ * to do so after it became the default. */
+struct boot_menu boot_menu_of(const struct boot_source *source, const Pxe__Settings *settings);
 
 #endif

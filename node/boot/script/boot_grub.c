@@ -10,7 +10,6 @@
 #include "node/boot/boot_memory.h"
 #include "node/boot/script/boot_config.h"
 #include "node/boot/script/boot_detour.h"
-#include "node/boot/script/boot_menu.h"
 
 #include "proto/base/strbuf.h"
 #include "proto/rule/profile/args.h"

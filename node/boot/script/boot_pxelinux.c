@@ -5,7 +5,6 @@
  * initrd, knows no SAY and no CONFIG, and expands $, backslash and quotes in arguments
  * (cli_simple.c). */
 #include "node/boot/script/boot_config.h"
-#include "node/boot/script/boot_menu.h"
 
 #include "proto/base/strbuf.h"
 #include "proto/diag/codes/boot.h"

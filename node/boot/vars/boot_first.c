@@ -1,14 +1,20 @@
 #include "node/boot/vars/boot_first.h"
 
 #include "node/boot/boot_ticket.h"
-#include "node/boot/installed/first_boot.h"
+#include "node/boot/installed/first_boot_bytes.h"
+#include "node/boot/installed/system_files.h"
+#include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/word.h"
 #include "proto/msg/once_phase.h"
 #include "proto/rule/profile/profile_job.h"
+#include "proto/rule/variable/first_boot.h"
+#include "proto/template/template_filter.h"
 
 #include <stdlib.h>
 #include <string.h>
+
+#define DIRECTORY "/etc/pxecluster-first-boot"
 
 /* ---- the variables */
 
@@ -73,7 +79,76 @@ bool boot_first_wants_report(const struct boot_vars *vars)
 		       (vars->choice->is_once && once_wants_system(vars->choice->once)));
 }
 
-/* ---- the unit */
+/* ---- the unit, which runs installed/first-boot.sh */
+
+/* - cloud-final.service follows multi-user.target. Unless this unit says that it does so too, that target
+ *   waits for it, and the three form a cycle.
+ * - The timers of apt may fire in the first boot, and a script that installs packages would find it locked.
+ * - With KillMode=mixed, a script that restarts the machine is not signalled, so its exit code counts.
+ * - Without RemainAfterExit, systemd would kill the daemons that the script has started. */
+static const char service[] =
+	"[Unit]\n"
+	"Description=First boot after the installation by pxecluster\n"
+	"ConditionPathExists=" DIRECTORY "/settings\n"
+	"Wants=network-online.target\n"
+	"After=network-online.target multi-user.target cloud-final.service\n"
+	"After=apt-daily.service apt-daily-upgrade.service\n"
+	"\n"
+	"[Service]\n"
+	"ExecStart=/bin/sh " DIRECTORY "/run /var/log/pxecluster-first-boot.log\n"
+	"Environment=HOME=/root\n"
+	"KillMode=mixed\n"
+	"RemainAfterExit=yes\n"
+	"\n"
+	"[Install]\n"
+	"WantedBy=multi-user.target\n";
+
+/* The kernel would not find the interpreter after a byte order mark or an empty line, or with a CR. */
+static char *executable_text(const char *script)
+{
+	struct strbuf out = {0};
+
+	script = first_boot_start(script);
+	if (strncmp(script, "#!", 2) != 0)
+		strbuf_add(&out, "#!/bin/sh\n");
+	/* The shell's $(cat FILE) leaves the CR of the last line. */
+	for (; *script != '\0'; script++)
+		if (*script != '\r' || (script[1] != '\n' && script[1] != '\0'))
+			strbuf_add_char(&out, *script);
+	if (out.text[out.bytes - 1] != '\n')
+		strbuf_add_char(&out, '\n');
+	return strbuf_take(&out);
+}
+
+/* `urls` take the report, and `addresses` must be up. The lists are separated by spaces, and may be empty. */
+static char *settings_text(const char *urls, const char *addresses)
+{
+	template_filter_cb *add_quoted = template_filter_find("sh", strlen("sh"));
+	struct strbuf out = {0};
+
+	strbuf_add(&out, "urls=");
+	add_quoted(urls, &out);
+	strbuf_add(&out, "\naddresses=");
+	add_quoted(addresses, &out);
+	strbuf_add_char(&out, '\n');
+	return strbuf_take(&out);
+}
+
+/* The settings enable the unit, so they come after the script. Both are for root only.
+ * `script` is the site's, as its editor has saved it, or NULL. */
+static void add_unit(
+	const char *script, const char *urls, const char *addresses, struct system_files *files)
+{
+	system_files_add(files, SYSTEM_ALWAYS, DIRECTORY "/run", 0644,
+		mem_strdup((const char *)first_boot_bytes));
+	if (script != NULL)
+		system_files_add(
+			files, SYSTEM_ALWAYS, DIRECTORY "/script", 0700, executable_text(script));
+	system_files_add(
+		files, SYSTEM_ALWAYS, DIRECTORY "/settings", 0600, settings_text(urls, addresses));
+	system_files_add(files, SYSTEM_UNIT, "/etc/systemd/system/pxecluster-first-boot.service",
+		0644, mem_strdup(service));
+}
 
 /* A rollout waits for what the try has recorded, even if the configuration has changed since. */
 static bool reports(const struct boot_vars *vars)
@@ -139,8 +214,7 @@ void boot_first_add(
 	char *addresses = list_addresses(vars, network);
 
 	if (script != NULL || urls != NULL)
-		first_boot_add(
-			&(struct first_boot){script, urls != NULL ? urls : "", addresses}, files);
+		add_unit(script, urls != NULL ? urls : "", addresses, files);
 	free(addresses);
 	free(urls);
 }

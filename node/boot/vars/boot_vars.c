@@ -1,7 +1,6 @@
 #include "node/boot/vars/boot_vars.h"
 
 #include "node/boot/boot_service.h"
-#include "node/boot/vars/boot_args.h"
 #include "node/boot/vars/boot_installed.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
@@ -44,7 +43,9 @@ static bool is_of_family(ipaddr ip, bool is6)
 	return ip != 0 && ip_is6(ip) == is6;
 }
 
-ipaddr boot_vars_ip(const struct boot_client *client, const Pxe__Host *host, bool is6)
+/* The machine's address of a family: the one that it uses, else a reservation; 0: none. `host` may be
+ * NULL. */
+static ipaddr boot_vars_ip(const struct boot_client *client, const Pxe__Host *host, bool is6)
 {
 	if (is_of_family(client->ip, is6))
 		return client->ip;

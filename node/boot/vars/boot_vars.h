@@ -67,10 +67,6 @@ struct boot_vars {
 	char root_server[TEXT_IP_HOST_BYTES]; /* "": there is no service address */
 };
 
-/* The machine's address of a family: the one that it uses, else a reservation; 0: none. `host` may be
- * NULL. */
-ipaddr boot_vars_ip(const struct boot_client *client, const Pxe__Host *host, bool is6);
-
 /* choice: of boot_choose(), after boot_choose_of_menu(). base_urls: this node's first; there may be
  * none. */
 void boot_vars_init(struct boot_vars *vars, const struct boot_source *source,
@@ -118,6 +114,8 @@ int boot_vars_check_args(const struct boot_vars *vars, struct diag *ret_error);
 /* 0, or -EINVAL with a line if the arguments need IPv4 and the cluster knows of none. Another server
  * may still assign IPv4 addresses, so this is no reason to withhold a boot script. */
 int boot_vars_check_ip4(const struct boot_vars *vars, struct diag *ret_error);
+/* The first of these kernel arguments that requires IPv4, or NULL. */
+const char *boot_ip4_argument(const char *args);
 /* args_check() for rendered arguments, with its error as a diagnostic. */
 bool boot_args_check(enum args_program program, const char *args, struct diag *ret_error);
 /* The kernel's arguments, filled in: the profile's, then what subnet, groups and host add. One
@@ -125,5 +123,11 @@ bool boot_args_check(enum args_program program, const char *args, struct diag *r
 int boot_vars_render_args(const struct boot_vars *vars, char **ret_args, struct diag *ret_error);
 /* What reads this template of the chosen profile. */
 enum template_use boot_vars_use_of(const struct boot_vars *vars, const Pxe__Template *template);
+
+/* The levels that may add kernel arguments. A unified kernel image takes none. */
+static inline size_t boot_args_level_count(const struct boot_vars *vars)
+{
+	return vars->choice->profile->uki ? 0 : vars->levels.count;
+}
 
 #endif
