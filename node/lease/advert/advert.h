@@ -7,8 +7,8 @@
 #ifndef NODE_LEASE_ADVERT_ADVERT_H
 #define NODE_LEASE_ADVERT_ADVERT_H
 
+#include "node/lease/advert/advert_link.h"
 #include "node/lease/advert/advert_memory.h"
-#include "node/lease/advert/advert_routers.h"
 #include "proto/msg/peer.pb-c.h"
 
 #define ADVERT_CLIENT_SLOTS 1024 /* clients that collide forget each other */
@@ -23,6 +23,23 @@ enum advert_count {
 	ADVERT_COUNT_MALFORMED,
 	ADVERT_COUNT_SEND_FAILED,
 	ADVERT_COUNTS,
+};
+
+#define ADVERT_ROUTERS_MAX 4
+#define ADVERT_ROUND_TRIES 3
+
+/* All zero is the state at the start. */
+struct advert_routers {
+	struct advert_router {
+		ipaddr ip;
+		uint64_t heard_ms;
+		uint32_t traits; /* Pxe__RouterTrait */
+	} list[ADVERT_ROUTERS_MAX];
+	size_t count;
+	bool has_searched;    /* a round has ended, or a router was heard */
+	uint64_t lifetime_ms; /* until then, hosts may still use a router that was heard */
+	uint64_t due_ms;      /* the next step of a round */
+	unsigned tries;
 };
 
 struct advert_peer {
