@@ -12,7 +12,7 @@
 #define DHCP6_CLIENT_ID_MAX  (5 + DHCP6_DUID_MAX)
 #define DHCP6_CLIENT_BY_DUID 0 /* the first byte of an identity without a MAC address */
 
-/* What a client is identified by; see dhcp6_identity.h. */
+/* What a client is identified by; see dhcp6_request.c. */
 enum dhcp6_evidence {
 	DHCP6_BY_FRAME, /* or by option 79 */
 	DHCP6_BY_EUI64,
