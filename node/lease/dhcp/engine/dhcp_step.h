@@ -13,8 +13,7 @@
  *   dhcp_pace.c       later, or not so often
  *   dhcp_ask.c        asks the link for an address
  *   dhcp_reserve.c    from the node's own reserve
- *   dhcp_suggest.c    which address to suggest to the log
- *   dhcp_propose.c    commands for it
+ *   dhcp_propose.c    commands for the log, and which address they suggest
  *   dhcp_lease.c      what each state of a client gets
  *   dhcp_heard.c      what the link said
  *   dhcp_decided.c    what the log said
@@ -385,11 +384,6 @@ void dhcp_propose_found_full(struct dhcp_step *step, const struct diag *why);
  * are effects. */
 bool dhcp_propose_again(
 	struct dhcp_engine *engine, const struct dhcp_view *view, struct dhcp_effects *ret_effects);
-
-/* ---- dhcp_suggest.c */
-/* For Offer.wanted_ip: the address that the client requests if it can have that, else for a new client
- * a free one of our stripes; 0: any. */
-ipaddr dhcp_suggest_address(struct dhcp_step *step);
 
 /* ---- dhcp_lease.c */
 /* Answer at once, or propose. */
