@@ -75,7 +75,7 @@ static void put_chosen(const struct boot_script_work *script, const char *first,
 {
 	boot_script_rounds_begin(script, out);
 	put_tries(script, first, out);
-	boot_script_rounds_end(script, out);
+	boot_script_rounds_end(script, "", out);
 }
 
 /* Every node in turn. */
@@ -117,7 +117,7 @@ void boot_menu_script_first(const struct boot_script_work *script, struct strbuf
 	}
 	strbuf_add(out, "clear crosscert ||\necho HTTPS failed: trying HTTP\n");
 	put_tries(script, text, out);
-	boot_script_rounds_end(script, out);
+	boot_script_rounds_end(script, "", out);
 }
 
 /* With Secure Boot on, a script that has ended without an error may have ignored a refusal. */
@@ -137,7 +137,7 @@ void boot_menu_script_guard(const struct boot_script_work *script, struct strbuf
 	strbuf_add(out, ":run\nimgexec --autofree script || goto refused\n" BOOT_SCRIPT_IS_SECURE
 			" || exit 0\n:refused\n");
 	boot_script_fail(script, BOOT_SCRIPT_RETURNED, out);
-	boot_script_rounds_end(script, out);
+	boot_script_rounds_end(script, "", out);
 }
 
 /* Reports the choice of the local disk for the boot history. The disk boots whether or not a node

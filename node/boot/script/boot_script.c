@@ -58,6 +58,14 @@ static bool args_expand(const struct boot_script_work *script, size_t index, cha
 	return err == 0;
 }
 
+static void put_file(const struct boot_image *image, const char *path, struct strbuf *out)
+{
+	strbuf_add_char(out, '/');
+	boot_url_path(out, image->reference);
+	strbuf_add_char(out, '/');
+	boot_url_path(out, path);
+}
+
 /* One initrd from one node; what is there already is not fetched again when this fails, but where
  * the kernel was told its node by URLs: those must not name one that is lost. */
 static void put_initrd_try(const struct boot_script_work *script, size_t index,
@@ -91,10 +99,7 @@ static void put_shim(const struct boot_script_work *script, size_t index,
 	strbuf_printf(out, BOOT_SCRIPT_IS_SECURE " || goto noshim%zu\nshim --timeout %d ", index,
 		BOOT_SCRIPT_STALL_MS);
 	boot_script_fetch_url(script, index, out);
-	strbuf_add_char(out, '/');
-	boot_url_path(out, image->reference);
-	strbuf_add_char(out, '/');
-	boot_url_path(out, shim);
+	put_file(image, shim, out);
 	boot_script_next(script, index, out);
 	strbuf_printf(out, ":noshim%zu\n", index);
 }
@@ -117,10 +122,7 @@ static void put_kernel_try(const struct boot_script_work *script, size_t index,
 
 	boot_script_try(script, index,
 		script->choice.profile->uki ? "kernel --name ${uki}" : "kernel", out);
-	strbuf_add_char(out, '/');
-	boot_url_path(out, image->reference);
-	strbuf_add_char(out, '/');
-	boot_url_path(out, boot_choice_kernel(&script->choice, script->client->arch));
+	put_file(image, boot_choice_kernel(&script->choice, script->client->arch), out);
 	for (size_t i = 0; i < initrds->count; i++)
 		strbuf_printf(out, " initrd=%s", initrds->part[i].label);
 	strbuf_printf(out, "%s%s", args[0] != '\0' ? " " : "", args);
@@ -162,17 +164,6 @@ static bool open_image(
 		return false;
 	}
 	return true;
-}
-
-static void put_rounds_begin(
-	const struct boot_script_work *script, const struct boot_image *image, struct strbuf *out)
-{
-	strbuf_add(out, "echo Booting ");
-	boot_script_plain(out, script->choice.profile_name);
-	strbuf_add(out, " (");
-	boot_script_plain(out, image->reference);
-	strbuf_add(out, ")\n");
-	boot_script_rounds_begin(script, out);
 }
 
 /* Precedes whatever may be a script of the user's. Such a script may rely on all cards being open, and
@@ -236,7 +227,7 @@ static void put_kernel(const struct boot_script_work *script, struct strbuf *out
 			put_open_all_cards(script, out);
 		if (script->choice.profile->uki)
 			put_uki_name(out);
-		put_rounds_begin(script, &image, out);
+		boot_script_announce(script, &image, out);
 		boot_script_skip_first_node(script, out);
 		for (size_t i = 0; i < script->base_url_count; i++)
 			put_kernel_try(script, i, &image, initrds, args, out);
@@ -244,7 +235,7 @@ static void put_kernel(const struct boot_script_work *script, struct strbuf *out
 			boot_memory_cause(script->choice.profile, &image, script->client->arch);
 
 		put_refused(script, cause.text, out);
-		boot_script_rounds_end_with(script, cause.text, out);
+		boot_script_rounds_end(script, cause.text, out);
 	}
 	for (size_t i = 0; i < SCRIPT_NODES_MAX; i++)
 		free(args[i]);
@@ -258,16 +249,12 @@ static void put_memdisk(const struct boot_script_work *script, const struct boot
 {
 	for (size_t i = 0; i < script->base_url_count; i++) {
 		boot_script_try(script, i, "kernel", out);
-		strbuf_add_char(out, '/');
-		boot_url_path(out, memdisk->reference);
-		strbuf_add(out, "/" BOOT_ISO_MEMDISK " iso raw");
+		put_file(memdisk, BOOT_ISO_MEMDISK, out);
+		strbuf_add(out, " iso raw");
 		boot_script_next(script, i, out);
 		strbuf_printf(out, "initrd --timeout %d ", BOOT_SCRIPT_STALL_MS);
 		boot_script_fetch_url(script, i, out);
-		strbuf_add_char(out, '/');
-		boot_url_path(out, image->reference);
-		strbuf_add_char(out, '/');
-		boot_url_path(out, script->choice.profile->iso);
+		put_file(image, script->choice.profile->iso, out);
 		boot_script_next(script, i, out);
 		strbuf_add(out, "boot ||\ngoto refused\n");
 	}
@@ -287,10 +274,8 @@ static void put_san(
 {
 	strbuf_add(out, "sanhook --no-describe");
 	for (size_t i = 0; i < script->base_url_count; i++) {
-		strbuf_printf(out, " ${node%zu}/", i);
-		boot_url_path(out, image->reference);
-		strbuf_add_char(out, '/');
-		boot_url_path(out, script->choice.profile->iso);
+		strbuf_printf(out, " ${node%zu}", i);
+		put_file(image, script->choice.profile->iso, out);
 	}
 	strbuf_printf(out, " || goto failed\nsanboot --no-describe ||%s\nsanunhook ||\n",
 		reports_return(script) ? " goto refused" : "");
@@ -318,7 +303,7 @@ static void put_iso(const struct boot_script_work *script, struct strbuf *out)
 				   EL_TORITO_BIOS_EMULATED &&
 			   boot_iso_memdisk(script->source, &memdisk);
 
-	put_rounds_begin(script, &image, out);
+	boot_script_announce(script, &image, out);
 	if (has_memdisk && arch == UINT16_MAX)
 		strbuf_add(out, "iseq ${platform} pcbios && goto try0 ||\n");
 	if (!has_memdisk || arch != DHCP4_ARCH_BIOS)
@@ -330,7 +315,7 @@ static void put_iso(const struct boot_script_work *script, struct strbuf *out)
 		put_memdisk(script, &image, &memdisk, out);
 		put_refused(script, cause.text, out);
 	}
-	boot_script_rounds_end_with(script, cause.text, out);
+	boot_script_rounds_end(script, cause.text, out);
 }
 
 static void put_remote(const Pxe__Profile *profile, const char *file, struct strbuf *out)
@@ -392,7 +377,7 @@ static void put_loader(const struct boot_script_work *script, struct strbuf *out
 		strbuf_add(out, ":refused\n");
 		boot_script_fail(script, BOOT_SCRIPT_RETURNED, out);
 	}
-	boot_script_rounds_end(script, out);
+	boot_script_rounds_end(script, "", out);
 }
 
 /* The profile's own script, from its own first line on; ours stands above it as comments. */
@@ -586,7 +571,7 @@ char *boot_script_identify(const struct boot_source *source, const struct boot_c
 			tries_https ? "&" BOOT_HTTPS_TRY : "");
 		boot_script_next(script, i, &out);
 	}
-	boot_script_rounds_end(script, &out);
+	boot_script_rounds_end(script, "", &out);
 	free(script);
 	return strbuf_take(&out);
 }

@@ -55,6 +55,9 @@ const char *boot_script_fatal(const struct boot_script_work *work, const struct 
 /* ":start", and the nodes as ${node0}, ${node1}...; then ":tryN" of each; then ":failed" and what
  * follows it. */
 void boot_script_rounds_begin(const struct boot_script_work *script, struct strbuf *out);
+/* The same after a line that names the profile and its image. */
+void boot_script_announce(
+	const struct boot_script_work *script, const struct boot_image *image, struct strbuf *out);
 /* Precedes ":try0": see boot_client.skips_first_node. */
 void boot_script_skip_first_node(const struct boot_script_work *script, struct strbuf *out);
 /* The URL from which iPXE itself fetches while it tries that node. Under HTTPS this is not ${base},
@@ -67,9 +70,8 @@ void boot_script_try(const struct boot_script_work *script, size_t index, const 
 void boot_script_node_url(
 	const struct boot_script_work *script, size_t index, bool secure, struct strbuf *out);
 void boot_script_next(const struct boot_script_work *script, size_t index, struct strbuf *out);
-void boot_script_rounds_end(const struct boot_script_work *script, struct strbuf *out);
-/* The same, with the text of boot_memory_cause(). */
-void boot_script_rounds_end_with(
+/* `cause` is the text of boot_memory_cause(), or "". */
+void boot_script_rounds_end(
 	const struct boot_script_work *script, const char *cause, struct strbuf *out);
 /* The path at which a one-time boot reports, "/phone-home/..."; NULL for any other boot. A script
  * that leaves for the next boot device must report a failure there first. Otherwise the disk's old

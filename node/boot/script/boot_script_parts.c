@@ -83,6 +83,17 @@ void boot_script_rounds_begin(const struct boot_script_work *script, struct strb
 	strbuf_add(out, ":start\n");
 }
 
+void boot_script_announce(
+	const struct boot_script_work *script, const struct boot_image *image, struct strbuf *out)
+{
+	strbuf_add(out, "echo Booting ");
+	boot_script_plain(out, script->choice.profile_name);
+	strbuf_add(out, " (");
+	boot_script_plain(out, image->reference);
+	strbuf_add(out, ")\n");
+	boot_script_rounds_begin(script, out);
+}
+
 void boot_script_skip_first_node(const struct boot_script_work *script, struct strbuf *out)
 {
 	if (script->client->skips_first_node && script->base_url_count > 1)
@@ -158,12 +169,7 @@ void boot_script_not_started(
 		GIVE_UP_S - BOOT_SCRIPT_STALL_MS / 1000);
 }
 
-void boot_script_rounds_end(const struct boot_script_work *script, struct strbuf *out)
-{
-	boot_script_rounds_end_with(script, "", out);
-}
-
-void boot_script_rounds_end_with(
+void boot_script_rounds_end(
 	const struct boot_script_work *script, const char *cause, struct strbuf *out)
 {
 	const struct boot_failure_texts texts =

@@ -236,16 +236,11 @@ static void put_node(const struct plan *plan, size_t node, struct strbuf *out)
 static void put_plan(const struct plan *plan, struct strbuf *out)
 {
 	strbuf_add(out, "iseq ${platform}-${buildarch} efi-x86_64 || goto unsupported\n");
-	strbuf_add(out, "echo Booting ");
-	boot_script_plain(out, plan->work->choice.profile_name);
-	strbuf_add(out, " (");
-	boot_script_plain(out, plan->image.reference);
-	strbuf_add(out, ")\n");
-	boot_script_rounds_begin(plan->work, out);
+	boot_script_announce(plan->work, &plan->image, out);
 	boot_script_skip_first_node(plan->work, out);
 	for (size_t node = 0; node < plan->work->base_url_count; node++)
 		put_node(plan, node, out);
-	boot_script_rounds_end_with(plan->work,
+	boot_script_rounds_end(plan->work,
 		boot_memory_cause(
 			plan->work->choice.profile, &plan->image, plan->work->client->arch)
 			.text,
