@@ -190,8 +190,6 @@ uint64_t reserve_rule_binding_ms(
 /* The part of that which the committed promise covers. */
 uint64_t reserve_rule_promised_ms(
 	const struct reserve *reserve, const struct reserve_ask *ask, ipaddr ip);
-/* What is left of the lease's promise at the latest time that it may be; 0 if the time is unknown. */
-uint64_t reserve_rule_left_ms(const struct reserve_view *view, const struct lease *lease);
 uint64_t reserve_rule_fixed_ms(
 	const struct reserve *reserve, const struct reserve_ask *ask, ipaddr ip);
 uint64_t reserve_rule_own_ms(

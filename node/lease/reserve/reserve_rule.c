@@ -88,7 +88,8 @@ static bool find_binding(const struct reserve *reserve, const struct reserve_ask
 	       ip_is6(ip) == msg_subnet_is6(ask->subnet) && !is_taken(reserve, ask, ip);
 }
 
-uint64_t reserve_rule_left_ms(const struct reserve_view *view, const struct lease *lease)
+/* What is left of the lease's promise at the latest time that it may be; 0 if the time is unknown. */
+static uint64_t reserve_rule_left_ms(const struct reserve_view *view, const struct lease *lease)
 {
 	const uint64_t latest_ms = view->now_ms + view->time_error_ms;
 	return view->time_known && lease->promised_ms > latest_ms ? lease->promised_ms - latest_ms

@@ -235,14 +235,6 @@ bool dhcp_wait_for_address(struct dhcp_step *step)
 	return true;
 }
 
-static bool is_live(const struct dhcp_view *view, uint64_t member)
-{
-	for (size_t i = 0; i < view->live_count; i++)
-		if (view->live[i] == member)
-			return true;
-	return false;
-}
-
 /* The subnet has remembered addresses, and only running nodes hold fallback addresses of it. */
 static bool may_recall_unused(const struct dhcp_view *view, const Pxe__Subnet *subnet)
 {
@@ -271,7 +263,7 @@ bool dhcp_wait_may_recall(const struct dhcp_step *step, bool *ret_is_recalled)
 	}
 	*ret_is_recalled = block != NULL && (block->recalled >> (ip % MODEL_BLOCK_IPS) & 1) != 0;
 	/* This node's state may lack a block that the address has just joined. */
-	return block == NULL || is_live(view, block->owner);
+	return block == NULL || dhcp_answer_is_live(view, block->owner, "");
 }
 
 bool dhcp_wait_for_returns(struct dhcp_step *step)

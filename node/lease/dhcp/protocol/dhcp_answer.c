@@ -4,8 +4,9 @@
 
 #include <assert.h>
 
-/* While the nodes do not all reach each other on an additional interface, each of them answers. */
-bool dhcp_answer_reaches(
+/* Can view->live[index] be relied on to reach the clients of this interface and family?
+ * While the nodes do not all reach each other on an additional interface, each of them answers. */
+static bool dhcp_answer_reaches(
 	const struct dhcp_view *view, size_t index, const char *interface, bool is6)
 {
 	if (interface[0] == '\0')
@@ -13,6 +14,14 @@ bool dhcp_answer_reaches(
 	const Pxe__PeerStatus *report = replica_interfaces_find(view->interfaces[index], interface);
 	return report->serving && report->segment_unheard == 0 &&
 	       !(is6 && (report->ip6_disabled || report->unserved_port6 == DHCP6_SERVER_PORT));
+}
+
+bool dhcp_answer_is_live(const struct dhcp_view *view, uint64_t member, const char *interface)
+{
+	for (size_t i = 0; i < view->live_count; i++)
+		if (view->live[i] == member)
+			return dhcp_answer_reaches(view, i, interface, false);
+	return false;
 }
 
 unsigned dhcp_answer_rank(const struct dhcp_view *view, const char *interface, bool is6,

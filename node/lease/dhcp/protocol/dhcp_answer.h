@@ -15,9 +15,8 @@
 /* A power of two; clients that collide forget each other, no more. */
 #define DHCP_REPEAT_SLOTS 8192
 
-/* Can view->live[index] be relied on to reach the clients of this interface and family? */
-bool dhcp_answer_reaches(
-	const struct dhcp_view *view, size_t index, const char *interface, bool is6);
+/* Is the member live, and can it be relied on to reach the DHCPv4 clients of this interface? */
+bool dhcp_answer_is_live(const struct dhcp_view *view, uint64_t member, const char *interface);
 
 /* How many live members come before us for this client; 0: we answer. Also 0 if we are not among
  * the live ones: whoever asks has no reason to wait then. first: the member whose turn it is

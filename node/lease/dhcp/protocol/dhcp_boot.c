@@ -45,46 +45,15 @@ bool dhcp_boot_image_of(const char *file, char ret_image[MODEL_NAME_MAX + 1], ch
 	return true;
 }
 
-struct version_search {
-	const char *image;
-	const char *digest_prefix;
-	const Pxe__ImageVersion *found;
-};
-
-static bool match_version(void *ctx, const void *object)
+static const Pxe__ImageVersion *find_version(const struct model *model,
+	const struct boot_source *source, const char *image_name, const char *digest_prefix)
 {
-	struct version_search *search = ctx;
-	const Pxe__ImageVersion *version = object;
-	char hex[65];
-	if (strcmp(version->image, search->image) != 0 || version->digest.len != 32)
-		return true;
-	text_hex_format(version->digest.data, version->digest.len, hex, sizeof hex);
-	if (strncmp(hex, search->digest_prefix, strlen(search->digest_prefix)) != 0)
-		return true;
-	search->found = version;
-	return false;
-}
-
-static const Pxe__ImageVersion *find_version(
-	const struct model *model, const char *image_name, const char *digest_prefix)
-{
-	if (digest_prefix[0] != '\0') {
-		struct version_search search = {image_name, digest_prefix, NULL};
-		model_each(model, PXE__OBJECT_KIND__OBJECT_IMAGE_VERSION, match_version, &search);
-		return search.found;
-	}
+	if (digest_prefix[0] != '\0')
+		return source->pinned(source->records_ctx, image_name, digest_prefix);
 	const Pxe__Image *image = model_image(model, image_name);
 	if (image == NULL || image->current_digest.len != 32)
 		return NULL;
 	return model_image_version(model, image_name, msg_image_served(image)->data);
-}
-
-static bool is_live(const struct dhcp_view *view, uint64_t member, const char *interface)
-{
-	for (size_t i = 0; i < view->live_count; i++)
-		if (view->live[i] == member)
-			return dhcp_answer_reaches(view, i, interface, false);
-	return false;
 }
 
 /* The live member that holds the version and comes first for this client; NULL: we do, or nobody
@@ -98,8 +67,9 @@ static const Pxe__Member *choose_holder(const struct dhcp_view *view,
 		uint64_t id = version->holders[i];
 		if (id == view->self)
 			return NULL;
-		const Pxe__Member *member =
-			is_live(view, id, interface) ? model_member(view->model, id) : NULL;
+		const Pxe__Member *member = dhcp_answer_is_live(view, id, interface)
+						    ? model_member(view->model, id)
+						    : NULL;
 		if (msg_member_ip_on(member, interface, request->is6) == 0)
 			continue;
 		uint64_t score = dhcp_request_hash(request->client, request->client_bytes, id);
@@ -121,7 +91,7 @@ static const Pxe__Member *choose_node(const struct dhcp_view *view,
 	const Pxe__Member *best = NULL;
 	uint64_t best_score = 0, least = UINT64_MAX;
 	const bool follows_leader = request->is_relayed && request->unicast &&
-				    is_live(view, view->leader, interface) &&
+				    dhcp_answer_is_live(view, view->leader, interface) &&
 				    steer_rating_of(advice, view->leader).hears_subnet;
 	const uint64_t usual = follows_leader ? view->leader : view->self;
 
@@ -134,7 +104,7 @@ static const Pxe__Member *choose_node(const struct dhcp_view *view,
 							 : dhcp_request_hash(request->client,
 								   request->client_bytes, node->id);
 
-		if ((node->id != view->self && !is_live(view, node->id, interface)) ||
+		if ((node->id != view->self && !dhcp_answer_is_live(view, node->id, interface)) ||
 			msg_member_ip_on(member, interface, request->is6) == 0 ||
 			node->penalty > least || (node->penalty == least && score <= best_score))
 			continue;
@@ -329,7 +299,7 @@ void dhcp_boot_choose(const struct dhcp_view *view, const struct dhcp_request *r
 	char image[MODEL_NAME_MAX + 1], digest[65];
 	if (!dhcp_boot_image_of(ret_decision->loader, image, digest))
 		return;
-	const Pxe__ImageVersion *version = find_version(view->model, image, digest);
+	const Pxe__ImageVersion *version = find_version(view->model, &source, image, digest);
 	const Pxe__Member *holder =
 		version != NULL ? choose_holder(view, request, interface, version) : NULL;
 	if (holder == NULL)
