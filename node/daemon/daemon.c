@@ -1,7 +1,7 @@
 /* The life of the daemon: configuration, event loop, start and cleanup.
  *
- * kill -9 is just as safe as an orderly stop, only slower for the clients: the peers
- * notice after some hundred milliseconds.
+ * kill -9 is just as safe as an orderly stop, only slower for the clients: the peers notice
+ * after some hundred milliseconds.
  */
 #include "node/boot/steer/steer.h"
 #include "node/daemon/daemon_impl.h"

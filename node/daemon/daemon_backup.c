@@ -1,9 +1,4 @@
-/* The backups that a node writes to its own data directory.
- *
- * Loop thread. Each iteration of the loop copies some records, and a worker writes the file. A failure
- * is logged, and delays nothing else.
- */
-#include "node/daemon/daemon_impl.h"
+#include "node/daemon/daemon_backup.h"
 
 #include "node/log/log.h"
 #include "node/manage/admin/cluster/admin_backup.h"

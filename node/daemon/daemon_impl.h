@@ -25,6 +25,7 @@
 #define NODE_DAEMON_DAEMON_IMPL_H
 
 #include "node/daemon/daemon.h"
+#include "node/daemon/daemon_backup.h"
 #include "node/daemon/daemon_gather.h"
 #include "node/daemon/daemon_https.h"
 #include "node/daemon/daemon_removal.h"
@@ -148,12 +149,6 @@ struct daemon_watch {
 		int read_error;
 		struct daemon_space space;
 	} probe;
-};
-
-/* All zero when the daemon starts. */
-struct daily_backup {
-	uint64_t first_ms; /* no backup is due before this cluster time */
-	uint64_t day;      /* of the last attempt, in days since 1970 */
 };
 
 struct daemon {
@@ -384,13 +379,5 @@ void daemon_steer_tick(struct daemon *daemon, const struct replica_view *view);
 /* ---- daemon_admission.c */
 /* Every REPLICA_CHECK_MS. */
 void daemon_admission_tick(struct daemon *daemon);
-
-/* ---- daemon_backup.c */
-/* Writes DIRECTORY/before-level-N.pxb, from which the previous version can be restored. N is the new level. */
-void daemon_backup_before_level(
-	uv_loop_t *loop, const struct replica *replica, const char *directory, uint32_t level);
-/* Call it every second. It writes DIRECTORY/daily-DATE.pxb when that is due, and deletes the oldest. */
-void daemon_backup_daily(struct daily_backup *daily, uv_loop_t *loop, const struct replica *replica,
-	const char *directory);
 
 #endif

@@ -1,7 +1,7 @@
 /* The admin server: the level of the state, who holds it back, and raising it. */
 #include "tests/unit/node/manage/admin/admin_rig.h"
 
-#include "node/daemon/daemon_impl.h"
+#include "node/daemon/daemon_backup.h"
 #include "node/manage/admin/server/admin_impl.h"
 #include "proto/codec/backup.h"
 #include "store/migrate/migrate.h"

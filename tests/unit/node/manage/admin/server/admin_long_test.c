@@ -2,7 +2,7 @@
  * asked for by the door of the HTTP API, whose replies come in the turn that makes them. */
 #include "tests/unit/node/manage/admin/admin_rig.h"
 
-#include "node/daemon/daemon_impl.h"
+#include "node/daemon/daemon_backup.h"
 #include "node/manage/admin/server/admin_impl.h"
 #include "proto/codec/backup.h"
 #include "proto/msg/msg_ip.h"
