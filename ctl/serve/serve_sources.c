@@ -8,7 +8,6 @@
 #include "ctl/image/media/temp_tree.h"
 #include "ctl/image/named/named.h"
 #include "ctl/image/transfer/image_archive.h"
-#include "ctl/image/transfer/image_source.h"
 #include "ctl/serve/serve_file.h"
 #include "ctl/serve/serve_isos.h"
 #include "proto/base/mem.h"

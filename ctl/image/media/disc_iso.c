@@ -1,13 +1,15 @@
 #include "ctl/image/media/disc_iso.h"
 
-#include "ctl/image/media/disc_rock.h"
+#include "ctl/image/media/disc_list.h"
 #include "proto/base/array.h"
 #include "proto/base/little_endian.h"
 #include "proto/base/mem.h"
+#include "proto/base/strbuf.h"
 
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include <zlib.h>
 
 #define ISO_DESCRIPTOR_FIRST 16
 #define ISO_DESCRIPTORS_MAX  64
@@ -43,6 +45,114 @@ static bool read_block(int fd, uint64_t block, uint8_t ret_data[DISC_BLOCK_BYTES
 static uint32_t first_block(const uint8_t *record)
 {
 	return little_endian_32(record + RECORD_BLOCK) + record[RECORD_ATTRIBUTE_BLOCKS];
+}
+
+/* ---- the Rock Ridge extensions of an ISO 9660 directory record (IEEE P1281 and
+ * P1282): long names, file types, symbolic links, relocated directories. Blocks on the disk. */
+
+struct disc_rock {
+	char name[PATH_MAX];   /* "": none */
+	char target[PATH_MAX]; /* of a symbolic link */
+	bool needs_slash;      /* before the next component of the target */
+	uint32_t mode;         /* 0: none */
+	uint32_t child_block;  /* the record stands for the directory that was moved there; 0: no */
+	bool is_relocated;     /* the record is such a directory, and is listed elsewhere */
+	bool is_zisofs;
+};
+
+#define ROCK_AREAS_MAX    16
+#define ROCK_HEADER_BYTES 4 /* signature, length, version */
+
+enum { COMPONENT_CONTINUES = 1, COMPONENT_CURRENT = 2, COMPONENT_PARENT = 4, COMPONENT_ROOT = 8 };
+
+static bool append(char text[PATH_MAX], const void *more, size_t bytes)
+{
+	struct strbuf buf = strbuf_resume(text, PATH_MAX);
+
+	strbuf_add_bytes(&buf, more, bytes);
+	return !buf.overflowed && memchr(more, '\0', bytes) == NULL;
+}
+
+/* The component records of an SL entry (P1282 §4.1.3.1). */
+static bool take_components(struct disc_rock *rock, const uint8_t *at, size_t bytes)
+{
+	while (bytes > 0) {
+		bool fits;
+		if (bytes < 2 || at[1] > bytes - 2 ||
+			(rock->needs_slash && !append(rock->target, "/", 1)))
+			return false;
+		if (at[0] & COMPONENT_ROOT)
+			fits = append(rock->target, "/", 1);
+		else if (at[0] & (COMPONENT_CURRENT | COMPONENT_PARENT))
+			fits = append(rock->target, "..", at[0] & COMPONENT_PARENT ? 2 : 1);
+		else
+			fits = append(rock->target, at + 2, at[1]);
+		if (!fits)
+			return false;
+		rock->needs_slash = !(at[0] & (COMPONENT_CONTINUES | COMPONENT_ROOT));
+		bytes -= 2u + at[1];
+		at += 2u + at[1];
+	}
+	return true;
+}
+
+static bool is_entry(const uint8_t *entry, const char *signature, size_t bytes_min)
+{
+	return memcmp(entry, signature, 2) == 0 && entry[2] >= bytes_min;
+}
+
+static bool take_entry(struct disc_rock *rock, const uint8_t *entry, struct disc_extent *ret_next)
+{
+	if (is_entry(entry, "NM", 5))
+		return append(rock->name, entry + 5, entry[2] - 5u);
+	if (is_entry(entry, "SL", 5))
+		return take_components(rock, entry + 5, entry[2] - 5u);
+	if (is_entry(entry, "PX", 12))
+		rock->mode = little_endian_32(entry + 4);
+	if (is_entry(entry, "CL", 12))
+		rock->child_block = little_endian_32(entry + 4);
+	if (is_entry(entry, "CE", 28)) {
+		ret_next->offset = (uint64_t)little_endian_32(entry + 4) * DISC_BLOCK_BYTES +
+				   little_endian_32(entry + 12);
+		ret_next->bytes = little_endian_32(entry + 20);
+	}
+	rock->is_relocated |= is_entry(entry, "RE", 4);
+	rock->is_zisofs |= is_entry(entry, "ZF", 4) || is_entry(entry, "Z2", 4);
+	return true;
+}
+
+static bool take_area(
+	struct disc_rock *rock, const uint8_t *at, size_t bytes, struct disc_extent *ret_next)
+{
+	while (bytes >= ROCK_HEADER_BYTES && at[0] != 0 && !is_entry(at, "ST", 4)) {
+		if (at[2] < ROCK_HEADER_BYTES || at[2] > bytes || !take_entry(rock, at, ret_next))
+			return false;
+		bytes -= at[2];
+		at += at[2];
+	}
+	return true;
+}
+
+/* Parse the system use area of a record, and its continuation areas in `fd`. False: it is damaged. */
+static bool disc_rock_read(int fd, const uint8_t *area, size_t bytes, struct disc_rock *ret_rock)
+{
+	uint8_t continuation[DISC_BLOCK_BYTES];
+
+	memset(ret_rock, 0, sizeof *ret_rock);
+	for (unsigned i = 0; i < ROCK_AREAS_MAX; i++) {
+		struct disc_extent next = {0};
+		if (!take_area(ret_rock, area, bytes, &next))
+			return false;
+		if (next.bytes == 0)
+			return true;
+		if (next.bytes > sizeof continuation ||
+			pread(fd, continuation, next.bytes, (off_t)next.offset) !=
+				(ssize_t)next.bytes)
+			return false;
+		area = continuation;
+		bytes = next.bytes;
+	}
+	return false;
 }
 
 /* ---- directory records */
@@ -293,4 +403,117 @@ void disc_iso_probe(int fd, struct disc_volume *ret_volume)
 		if (!is_whole || (!ret_volume->has_iso && !has_extended_area))
 			return;
 	}
+}
+
+/* ---- the content of a file in an ISO 9660 file system: as it is, or compressed with zisofs. */
+
+/* zisofs: a header (magic, size, header size / 4, log2 of the block size), the offsets of all blocks
+ * and of their end, and the blocks as zlib streams. An empty block stands for zeros. */
+#define ZISOFS_MAGIC        "\x37\xe4\x53\x96\xc9\xdb\xd6\x07"
+#define ZISOFS_HEADER_BYTES 16
+#define ZISOFS_SHIFT_MIN    15
+#define ZISOFS_SHIFT_MAX    17
+
+struct copy {
+	struct unpack *unpack;
+	const struct disc_entry *entry;
+	struct unpack_file file;
+	uint8_t in[UNPACK_READ_BYTES], out[1u << ZISOFS_SHIFT_MAX];
+};
+
+/* Read a range of `extent` into copy->in. */
+static bool read_range(
+	struct copy *copy, const struct disc_extent *extent, uint64_t offset, size_t bytes)
+{
+	if (bytes > sizeof copy->in || offset + bytes > extent->bytes)
+		return false;
+	unpack_advance(copy->unpack, extent->offset + offset);
+	return pread(copy->unpack->source_fd, copy->in, bytes, (off_t)(extent->offset + offset)) ==
+	       (ssize_t)bytes;
+}
+
+static int copy_plain(struct copy *copy)
+{
+	const struct disc_entry *entry = copy->entry;
+	uint64_t written = 0;
+	int result = unpack_file_open(copy->unpack, entry->path, entry->bytes, &copy->file);
+
+	if (result != CTL_OK)
+		return result;
+	for (size_t i = 0; i < entry->extent_count; i++) {
+		const struct disc_extent *extent = &entry->extents[i];
+		for (uint64_t at = 0; result == CTL_OK && at < extent->bytes;
+			at += sizeof copy->in) {
+			size_t bytes = extent->bytes - at < sizeof copy->in
+					       ? (size_t)(extent->bytes - at)
+					       : sizeof copy->in;
+			result = read_range(copy, extent, at, bytes)
+					 ? unpack_file_write(copy->unpack, &copy->file, written,
+						   copy->in, bytes)
+					 : unpack_refuse_source(copy->unpack, entry->path, NULL);
+			written += bytes;
+		}
+	}
+	return unpack_file_close(copy->unpack, &copy->file, result);
+}
+
+/* Decompress the block whose offset is stored at `pointer` into copy->out. */
+static bool inflate_block(struct copy *copy, uint64_t pointer, size_t bytes)
+{
+	const struct disc_extent *extent = copy->entry->extents;
+	uLongf out_bytes = sizeof copy->out;
+	uint32_t start, end;
+
+	if (!read_range(copy, extent, pointer, 8))
+		return false;
+	start = little_endian_32(copy->in);
+	end = little_endian_32(copy->in + 4);
+	if (start == end) {
+		memset(copy->out, 0, bytes);
+		return start > pointer;
+	}
+	return start < end && read_range(copy, extent, start, end - start) &&
+	       uncompress(copy->out, &out_bytes, copy->in, end - start) == Z_OK &&
+	       out_bytes == bytes;
+}
+
+static int copy_zisofs(struct copy *copy)
+{
+	const struct disc_entry *entry = copy->entry;
+	uint64_t size, pointer, step;
+	int result;
+
+	if (entry->extent_count != 1 || !read_range(copy, entry->extents, 0, ZISOFS_HEADER_BYTES) ||
+		memcmp(copy->in, ZISOFS_MAGIC, 8) != 0 || copy->in[13] < ZISOFS_SHIFT_MIN ||
+		copy->in[13] > ZISOFS_SHIFT_MAX) {
+		return unpack_refuse_entry(copy->unpack, entry->path,
+			"is corrupt, or compressed in an unknown format");
+	}
+	size = little_endian_32(copy->in + 8);
+	pointer = UINT64_C(4) * copy->in[12];
+	step = UINT64_C(1) << copy->in[13];
+	result = unpack_file_open(copy->unpack, entry->path, size, &copy->file);
+	if (result != CTL_OK)
+		return result;
+	for (uint64_t at = 0; result == CTL_OK && at < size; at += step, pointer += 4) {
+		size_t bytes = (size_t)(size - at < step ? size - at : step);
+		result =
+			inflate_block(copy, pointer, bytes)
+				? unpack_file_write(copy->unpack, &copy->file, at, copy->out, bytes)
+				: unpack_refuse_source(
+					  copy->unpack, entry->path, "the zisofs data is corrupt");
+	}
+	return unpack_file_close(copy->unpack, &copy->file, result);
+}
+
+int disc_iso_file_copy(struct unpack *unpack, const struct disc_entry *entry)
+{
+	struct copy *copy = mem_alloc(sizeof *copy);
+	int result;
+
+	copy->unpack = unpack;
+	copy->entry = entry;
+	result = entry->is_zisofs ? copy_zisofs(copy) : copy_plain(copy);
+	free(copy);
+	return result;
 }

@@ -26,7 +26,7 @@ void disc_iso_probe(int fd, struct disc_volume *ret_volume);
 /* The functions below return CTL_OK, or an exit code after printing the error. */
 int disc_iso_list(
 	const struct unpack *unpack, const struct disc_iso_tree *tree, struct disc_list *list);
-/* Write a file of that list (disc_iso_file.c). */
+/* Write a file of that list. */
 int disc_iso_file_copy(struct unpack *unpack, const struct disc_entry *entry);
 
 #endif

@@ -67,7 +67,7 @@ int unpack_file_write(struct unpack *unpack, struct unpack_file *file, uint64_t 
 	const void *data, size_t bytes);
 int unpack_file_close(const struct unpack *unpack, const struct unpack_file *file, int result);
 
-/* ---- symbolic links; unpack_link.c creates them */
+/* ---- symbolic links */
 
 struct unpack_link {
 	char *path, *target;

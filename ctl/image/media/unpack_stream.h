@@ -36,4 +36,10 @@ bool unpack_stream_open_tar(struct unpack_stream *stream, struct archive *archiv
 const char *unpack_stream_end_tar(struct unpack_stream *stream, struct archive *archive);
 const struct unpack_stream_state *unpack_stream_state(const struct unpack_stream *stream);
 
+/* ---- the size that a compressed file states for its content. Blocks on the disk. */
+
+/* A lower limit: the size of the first zstd frame or of the last xz stream. 0 for other files; gzip
+ * states its size only modulo 4 GiB, and bzip2 not at all. */
+uint64_t unpack_size_stated(int fd);
+
 #endif

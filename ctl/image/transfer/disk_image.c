@@ -3,7 +3,6 @@
 #include "ctl/cli/progress.h"
 #include "ctl/image/media/sniff.h"
 #include "ctl/image/media/unpack_archive.h"
-#include "ctl/image/media/unpack_size.h"
 #include "ctl/image/media/unpack_stream.h"
 #include "ctl/image/transfer/image_archive.h"
 #include "ctl/image/transfer/image_set.h"

@@ -8,6 +8,7 @@
 #define CTL_IMAGE_TRANSFER_IMAGE_ARCHIVE_H
 
 #include "ctl/cli/ctl.h"
+#include "ctl/image/media/temp_tree.h"
 
 enum image_archive_kind {
 	IMAGE_ARCHIVE_NONE,
@@ -27,5 +28,25 @@ enum image_archive_kind image_archive_kind(const char *path);
  * CTL_REFUSED (this machine) after printing the error; then the directory holds a part. */
 int image_archive_unpack(
 	const struct ctl *ctl, const char *path, const char *directory, uint64_t room_bytes);
+
+/* ---- a path given for an image, unpacked if it is an archive. Blocks on the disk. */
+
+/* Which files are unpacked. */
+enum image_unpack {
+	IMAGE_UNPACK_BY_NAME,    /* those whose name ends like an archive's */
+	IMAGE_UNPACK_BY_CONTENT, /* those, and files whose content is an ISO, tar or zip archive */
+	IMAGE_UNPACK_NEVER,
+};
+
+/* What `path` names, as a directory or file that image_files_read() takes: an archive is unpacked
+ * into a tree that image_source_close() removes. */
+struct image_source {
+	char path[4096];
+	char iso[4096]; /* the ISO image that was unpacked; "": the source is something else */
+	struct temp_tree tree; /* not open unless an archive was unpacked */
+};
+int image_source_open(const struct ctl *ctl, const char *path, enum image_unpack unpack,
+	struct image_source *ret_source);
+void image_source_close(struct image_source *source);
 
 #endif

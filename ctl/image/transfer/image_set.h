@@ -6,8 +6,8 @@
 #ifndef CTL_IMAGE_TRANSFER_IMAGE_SET_H
 #define CTL_IMAGE_TRANSFER_IMAGE_SET_H
 
+#include "ctl/image/transfer/image_archive.h"
 #include "ctl/image/transfer/image_push.h"
-#include "ctl/image/transfer/image_source.h"
 
 /* The path under which an image holds the ISO that it was unpacked from. */
 #define IMAGE_SET_ISO "image.iso"
