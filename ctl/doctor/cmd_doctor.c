@@ -4,10 +4,14 @@
 #include "ctl/cluster/cmd_upgrade.h"
 #include "ctl/doctor/doctor.h"
 #include "proto/base/mem.h"
+#include "proto/base/strbuf.h"
+#include "proto/base/text.h"
 #include "proto/codec/diagnostic.h"
 #include "proto/diag/codes/doctor.h"
 #include "proto/diag/codes/general.h"
+#include "proto/diag/codes/security.h"
 #include "proto/finding/node_state.h"
+#include "store/migrate/old_key.h"
 
 #include <errno.h>
 #include <jansson.h>
@@ -84,6 +88,70 @@ static void check_cluster(struct doctor *doctor)
 			finding_has_old_state(doctor->status) ? FINDING_NOTE : FINDING_OK,
 			"upgrade", CODE(ok), "%s", text);
 }
+
+/* ---- the certificate authority of the HTTP API: people import it into browsers, so it must not be able
+ * to certify other sites, and it should cover every node. */
+
+static void check_coverage(struct doctor *doctor, const Pxe__Authority *authority)
+{
+	enum finding_level level =
+		FINDING_OK; /* a node whose name is missing works by its address */
+	char text[300];
+	struct strbuf names = strbuf_over(text, sizeof text);
+
+	for (size_t i = 0; i < authority->n_not_permitted; i++) {
+		ipaddr ip;
+
+		strbuf_item(&names, ", ", "%s", authority->not_permitted[i]);
+		if (text_ip_parse(authority->not_permitted[i], &ip) == 0)
+			level = FINDING_WARN;
+	}
+	finding_add(&doctor->list, level, "API authority", CODE_ONLY(authority_names),
+		"its name constraints do not permit %s, so HTTPS clients cannot verify a node under "
+		"these names; to include them: pxectl cluster ca --new",
+		text);
+}
+
+static void doctor_authority(struct doctor *doctor)
+{
+	Pxe__AuthorityQuery query = PXE__AUTHORITY_QUERY__INIT;
+	const Pxe__AdminReply *reply;
+
+	if (client_try_request(
+		    doctor->ctl, &query.base, PXE__ADMIN_REPLY__BODY_AUTHORITY, &reply) != CTL_OK)
+		return; /* the API was never on */
+	const Pxe__Authority *authority = reply->authority;
+
+	if (authority->unconstrained) {
+		finding_add(&doctor->list, FINDING_WARN, "API authority",
+			CODE(authority_unconstrained),
+			"it has no name constraints, so a browser that imported it trusts this "
+			"cluster's key for any site. Replace it with pxectl cluster ca --new, "
+			"and delete the old one from browsers");
+	} else if (authority->n_not_permitted > 0) {
+		check_coverage(doctor, authority);
+	}
+}
+
+/* ---- A suspended key stops the tools that use it, perhaps long after the restore that suspended it. */
+
+static void doctor_keys(struct doctor *doctor)
+{
+	const Pxe__ObjectList *keys;
+	size_t count = 0;
+
+	if (client_try_objects(doctor->ctl, PXE__OBJECT_KIND__OBJECT_OPERATOR, "", &keys) != CTL_OK)
+		return;
+	for (size_t i = 0; i < keys->n_operators; i++)
+		count += old_key_read(keys->operators[i]).suspended != 0;
+	if (count > 0)
+		finding_add(&doctor->list, FINDING_WARN, "keys", CODE_ONLY(keys_suspended),
+			"%zu of %zu suspended since a restore or a recovery. Check pxectl key list, "
+			"then run pxectl key confirm NAME or pxectl key revoke NAME",
+			count, keys->n_operators);
+}
+
+/* ---- the command */
 
 static void load_conf(struct doctor *doctor, struct node_conf *conf)
 {

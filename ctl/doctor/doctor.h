@@ -1,22 +1,15 @@
 /* ctl/doctor/doctor.h: what `pxectl doctor` looks at; each finding is one line with its remedy.
  *
- *   cmd_doctor.c      runs the checks and prints the findings
- *   doctor_local.c    this machine, if it is a node: interface, disk, clock
+ *   cmd_doctor.c      runs the checks and prints the findings; checks the API authority and the keys
+ *   doctor_local.c    this machine, if it is a node: interface, disk, clock, large frames
  *   doctor_ports.c    its ports and its firewall, by ctl/preflight
- *   doctor_host.c     its routes and sysctls, and its nightly backup
- *   doctor_ruleset.c  its saved firewall
- *   doctor_frames.c   large frames between the only node and its gateway
+ *   doctor_host.c     its routes and sysctls, its nightly backup and its saved firewall
  *   proto/finding     the cluster as a node reports it
- *   doctor_network.c  the nodes' segments and subnets, and the interfaces that serve boot content
- *   doctor_pools.c    a device that answers ARP for a whole pool
+ *   doctor_network.c  the nodes' segments, subnets and pools, and the interfaces that serve boot content
  *   doctor_load.c     neighbour tables, kernels, and nodes without a service address
  *   doctor_fetch.c    boot loaders, from each node as a machine would load them
- *   doctor_profiles.c profiles with missing files
- *   doctor_answers.c  faulty answer files that earlier releases have generated
+ *   doctor_profiles.c profiles with missing files, faulty answer files or outdated roots
  *   doctor_signers.c  signers and SBAT levels of boot loaders and kernels
- *   doctor_authority.c name constraints of the HTTP API's certificate authority
- *   doctor_keys.c     operator keys that are suspended
- *   doctor_root.c     root images of diskless machines that must be pushed again
  *
  * Blocks on the network for some seconds.
  */
@@ -50,19 +43,10 @@ void doctor_local(struct doctor *doctor);
 /* `own` is this node in the status, or NULL. */
 void doctor_ports(struct doctor *doctor, const Pxe__NodeStatus *own);
 void doctor_host(struct doctor *doctor, bool serves);
-void doctor_ruleset(struct doctor *doctor);
-void doctor_frames(struct doctor *doctor, long mtu);
 void doctor_network(struct doctor *doctor);
-void doctor_pools(struct doctor *doctor);
 void doctor_fetch(struct doctor *doctor);
 void doctor_profiles(struct doctor *doctor);
-/* Returns true if it has reported the template. */
-bool doctor_answers(
-	struct doctor *doctor, const Pxe__Profile *profile, const Pxe__Template *template);
-void doctor_permits(struct doctor *doctor, const Pxe__Profile *profile);
 void doctor_signers(struct doctor *doctor);
-void doctor_authority(struct doctor *doctor);
-void doctor_keys(struct doctor *doctor);
 void doctor_root(struct doctor *doctor);
 
 #endif

@@ -2,7 +2,10 @@
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
 #include "ctl/doctor/doctor.h"
+#include "ctl/image/profile/profile_root.h"
+#include "ctl/image/root/root_facts.h"
 #include "ctl/image/transfer/image_needs.h"
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
 #include "proto/codec/diagnostic.h"
@@ -10,11 +13,85 @@
 #include "proto/diag/codes/image.h"
 #include "proto/diag/codes/network.h"
 #include "proto/diag/codes/review.h"
+#include "proto/diag/codes/system.h"
 #include "proto/diag/codes/variable.h"
 #include "proto/rule/profile/answer_report.h"
+#include "proto/rule/profile/erases.h"
 
 #include <stdlib.h>
 #include <string.h>
+
+/* ---- answer files that early releases have generated. An upgrade does not change stored profiles, and these
+ * files choose the disks to erase without asking. */
+
+/* The faulty lines themselves, so that an edited copy is found as long as it has them. */
+static const struct {
+	const char *lines, *fault;
+} old_answers[] = {
+	{"ignoredisk --only-use={{vars.disk}}\n{{/vars.disk}}\nzerombr\nclearpart --all",
+		"erases every disk unless the variable disk is set"},
+	{"disk=$(list-devices disk | head -n 1); debconf-set partman-auto/disk",
+		"erases the first disk that it finds unless the variable disk is set"},
+	{"root-password-crypted password {{#vars.root_password_hash}}{{vars.root_password_hash}}"
+	 "{{/vars.root_password_hash}}{{^vars.root_password_hash}}!{{/",
+		"stops to ask for the root password unless root_password_hash is set"},
+	{"      name: direct\n{{#vars.disk}}\n      match: {path: {{vars.disk}} }\n",
+		"erases the largest disk unless the variable disk is set"},
+	{"if [ -n \"$pxe_disk\" ]; then\n\t\tcase $pxe_disk in /*)",
+		"may choose a SAN volume, and may let the installer erase RAID and LVM members on other disks"},
+	{"if defined usb if not defined disk exit /b",
+		"may erase a SAN volume unless the variable disk is set"},
+};
+
+/* Returns true if it has reported the template. */
+static bool doctor_answers(
+	struct doctor *doctor, const Pxe__Profile *profile, const Pxe__Template *template)
+{
+	char faults[300];
+	struct strbuf list = strbuf_over(faults, sizeof faults);
+
+	for (size_t i = 0; i < ARRAY_COUNT(old_answers); i++)
+		if (strstr(template->text, old_answers[i].lines) != NULL)
+			strbuf_item(&list, ", and ", "%s", old_answers[i].fault);
+	if (faults[0] == '\0')
+		return false;
+	finding_add(&doctor->list, FINDING_WARN, "profiles", CODE(answers_outdated),
+		"%s of profile %s comes from an earlier pxectl: it %s. Replace the profile%s; its "
+		"variables are kept, edits to its scripts and arguments are not. An answer file that "
+		"you wrote or edited is kept too; to correct it, add --answers FILE: pxectl profile "
+		"add-os %s --replace",
+		template->name, profile->name, faults,
+		profile->owner[0] != '\0' ? " and then update its site file" : "", profile->name);
+	return true;
+}
+
+/* ---- erasing profiles whose installer asks for no permit, so that a cancel or a lock cannot stop it once
+ * it has started [P10]. */
+
+static void doctor_permits(struct doctor *doctor, const Pxe__Profile *profile)
+{
+	if (erases_of(profile, NULL).erases != ERASES(YES) || erasing_asks_permit(profile))
+		return;
+	if (strstr(profile->args, "proxmox-start-auto-installer") != NULL) {
+		finding_add(&doctor->list, FINDING_NOTE, "permits",
+			ABOUT("profile", profile->name, CODE(permit_missing)),
+			"profile %s cannot ask for a permit, because Proxmox's installer runs no "
+			"script before it erases. To stop an installer that has started, switch the "
+			"machine off",
+			profile->name);
+		return;
+	}
+	finding_add(&doctor->list, FINDING_WARN, "permits",
+		ABOUT("profile", profile->name, CODE(permit_missing)),
+		"profile %s asks for no permit before it erases a disk, so a cancel or a lock does "
+		"not stop an installer that has started. In your own answer file, call one_disk of "
+		"install.sh, or request {{permit_url}} and stop if that fails. If add-os made the "
+		"profile, renew its scripts%s: pxectl profile add-os %s --replace",
+		profile->name, profile->owner[0] != '\0' ? " and then update its site file" : "",
+		profile->name);
+}
+
+/* ---- all profiles */
 
 /* An outdated profile asks for no permit either, and the remedy is the same. */
 static void check_templates(struct doctor *doctor, const Pxe__Profile *profile)
@@ -117,4 +194,48 @@ void doctor_profiles(struct doctor *doctor)
 	check_usual_profiles(doctor);
 	check_grub(doctor, list);
 	image_needs_check(doctor->ctl, on_missing_file, doctor);
+}
+
+/* ---- root images that must be pushed again */
+
+static void check_root(
+	struct doctor *doctor, const struct image_lists *lists, const Pxe__Profile *profile)
+{
+	const Pxe__ImageVersion *version;
+	struct root_facts facts;
+	struct image_ref ref;
+	char error[400], what[48];
+
+	if (image_ref_parse(profile->image, &ref, error, sizeof error) != 0)
+		return;
+	version = image_lists_find(lists, &ref, error, sizeof error);
+	if (version == NULL || root_facts_file(version) == NULL ||
+		root_facts_fetch(doctor->ctl, lists, version, &facts) != CTL_OK)
+		return;
+	snprintf(what, sizeof what, "profile %.39s", profile->name);
+	if (facts.is_outdated && profile_root_needs_nfs(profile))
+		finding_add(&doctor->list, FINDING_WARN, what,
+			ABOUT("image", profile->image, CODE(root_outdated)),
+			"image %s: " ROOT_FACTS_OUTDATED, profile->image);
+	else if (facts.breaks_ssh_socket)
+		finding_add(&doctor->list, FINDING_NOTE, what,
+			ABOUT("image", profile->image, CODE(root_outdated)),
+			"image %s: " ROOT_FACTS_SSH_SOCKET, profile->image);
+}
+
+void doctor_root(struct doctor *doctor)
+{
+	struct image_lists lists = {0};
+	const Pxe__ObjectList *list;
+
+	if (client_objects_with(doctor->ctl, PXE__OBJECT_KIND__OBJECT_PROFILE, "", CLIENT_BRIEF,
+		    &list) != CTL_OK)
+		return;
+	for (size_t i = 0; i < list->n_profiles; i++) {
+		if (!profile_root_is_diskless(list->profiles[i]))
+			continue;
+		if (lists.images == NULL && image_lists_load(doctor->ctl, &lists) != CTL_OK)
+			break;
+		check_root(doctor, &lists, list->profiles[i]);
+	}
 }
