@@ -26,8 +26,6 @@ struct backup_content {
 	bool restores_secrets; /* set by a restore: its node can decrypt them */
 };
 
-/* Begin to gather with `reader`; both stay where they are until backup_content_fini(). */
-void backup_content_begin(struct backup_reader *reader, struct backup_content *content);
 void backup_content_fini(struct backup_content *content);
 /* A backup as it was before it was sealed, to be read from its start: `path` itself ("-": stdin), or
  * a copy of it in memory, for a state is small. *ret_key: what it was sealed with, or NULL. CTL_OK;
@@ -41,5 +39,12 @@ int backup_file_read(
 /* Open, read and close. Call backup_content_fini() in any case. */
 int backup_file_load(struct passphrase *passphrase, const char *path,
 	struct backup_content *ret_content, const struct seal_key **ret_key);
+
+/* Writes the state of the cluster, from whichever node answers, into a file. What comes is written and
+ * read at the same time, so that no broken file is kept.
+ * fd: an empty file, or a pipe; it stays the caller's. key: sealed; NULL: as it is. An exit code, told
+ * unless CTL_OK; the content is to be freed in any case. */
+int backup_take(
+	struct ctl *ctl, int fd, const struct seal_key *key, struct backup_content *ret_content);
 
 #endif

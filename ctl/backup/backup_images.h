@@ -40,4 +40,23 @@ const char *backup_lost_image(
 int backup_blob_read(const char *folder, const struct seal_key *key, const struct backup_blob *blob,
 	int (*put)(void *ctx, const void *data, size_t bytes), void *ctx, bool *ret_right);
 
+/* ---- reading back the stored image files that a new backup relies on
+ *
+ * All backups of a directory share one copy of each file, so damage to it would affect them all. A run
+ * that reaches its time limit records where it stopped, and the next one continues there. A round
+ * is one pass over all files.
+ */
+
+struct backup_verified {
+	size_t files; /* that were read, including the damaged ones */
+	size_t damaged;
+	size_t left;    /* to the next run */
+	bool is_midway; /* files remain that no run of the present round has read */
+};
+
+/* Removes damaged files, so that backup_fetch() fetches them again. It starts no file after
+ * `limit_ms`, but reads at least one. Returns an exit code, and prints the error unless CTL_OK. */
+int backup_verify(const struct backup_folder *folder, const struct backup_content *content,
+	uint64_t limit_ms, struct backup_verified *ret_verified);
+
 #endif

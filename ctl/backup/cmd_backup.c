@@ -1,9 +1,9 @@
 /* backup create: all that the cluster holds, in one file; or into a directory of backups, with the files
  * of images that are not there yet. */
 #include "ctl/backup/backup_fetch.h"
+#include "ctl/backup/backup_file.h"
+#include "ctl/backup/backup_images.h"
 #include "ctl/backup/backup_prune.h"
-#include "ctl/backup/backup_take.h"
-#include "ctl/backup/backup_verify.h"
 #include "ctl/backup/passphrase.h"
 #include "ctl/cli/command.h"
 #include "ctl/cli/ctl_report.h"

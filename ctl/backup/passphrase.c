@@ -129,7 +129,9 @@ static int make_key(struct passphrase *passphrase, const struct seal_salt *salt,
 	return CTL_OK;
 }
 
-int passphrase_key(struct passphrase *passphrase, const struct seal_salt *salt,
+/* The key of the passphrase with this salt; it is the passphrase's. An exit code, told unless
+ * CTL_OK. */
+static int passphrase_key(struct passphrase *passphrase, const struct seal_salt *salt,
 	const struct seal_key **ret_key)
 {
 	int result;

@@ -33,10 +33,6 @@ int passphrase_begin(
 void passphrase_end(struct passphrase *passphrase);
 /* Is there one without a question on the terminal? */
 bool passphrase_is_given(const struct passphrase *passphrase);
-/* The key of the passphrase with this salt; it is the passphrase's. An exit code, told unless
- * CTL_OK. */
-int passphrase_key(struct passphrase *passphrase, const struct seal_salt *salt,
-	const struct seal_key **ret_key);
 /* With a new salt; on a terminal it is asked for twice. */
 int passphrase_new_key(struct passphrase *passphrase, const struct seal_key **ret_key);
 /* Open a file, sealed or not, to be read from its start; `name` is told. *ret_key (may be NULL):

@@ -133,8 +133,9 @@ static void doctor_authority(struct doctor *doctor)
 	}
 }
 
-/* ---- A suspended key stops the tools that use it, perhaps long after the restore that suspended it. */
+/* ---- keys */
 
+/* A suspended key stops the tools that use it, perhaps long after the restore that suspended it. */
 static void doctor_keys(struct doctor *doctor)
 {
 	const Pxe__ObjectList *keys;

@@ -354,7 +354,9 @@ static void check_conntrack(struct doctor *doctor)
 			count, max);
 }
 
-/* ---- tests the switch port of the only serving node with the gateway, because it has no peer with which
+/* ---- large frames */
+
+/* Tests the switch port of the only serving node with the gateway, because it has no peer with which
  * to exchange full-size frames. A gateway may drop large echo requests on purpose, so this is only a
  * warning, and does not affect the cluster's health. */
 

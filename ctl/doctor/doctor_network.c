@@ -134,7 +134,9 @@ static void check_retention(struct doctor *doctor)
 			"%s", text);
 }
 
-/* ---- finds one device that answers ARP for many addresses of a pool, as a router with proxy ARP or a
+/* ---- pools */
+
+/* Finds one device that answers ARP for many addresses of a pool, as a router with proxy ARP or a
  * firewall with NAT does. The nodes take each such address for a conflict, and lease none of them. */
 
 #define POOLS_MAX    4u /* each takes 1.6 s */

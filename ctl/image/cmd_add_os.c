@@ -13,7 +13,6 @@
 #include "ctl/system/recipe_answers.h"
 #include "ctl/system/recipe_choose.h"
 #include "ctl/system/recipe_list.h"
-#include "ctl/system/recipe_memory.h"
 #include "ctl/system/recipe_secret.h"
 #include "proto/base/array.h"
 #include "proto/diag/codes/object.h"
@@ -232,7 +231,7 @@ static int read_settings(struct add_os *add)
 
 	if (result != CTL_OK)
 		return result;
-	return recipe_memory_choose_way(&add->job, command_text(add->in, "by"),
+	return recipe_choose_way(&add->job, command_text(add->in, "by"),
 		settings->settings != NULL && toggle_is_on(settings->settings->nfs, DEFAULT_NFS));
 }
 

@@ -12,7 +12,7 @@
 #include "ctl/image/root/root_facts.h"
 #include "ctl/image/root/root_image.h"
 #include "ctl/image/transfer/disk_image.h"
-#include "ctl/image/transfer/image_secrets.h"
+#include "ctl/image/transfer/image_push.h"
 #include "ctl/image/transfer/image_system.h"
 #include "ctl/object/edit.h"
 #include "proto/base/array.h"

@@ -4,7 +4,7 @@
 #include "ctl/client/client.h"
 #include "ctl/image/download/fetch_proxy.h"
 #include "ctl/image/named/named.h"
-#include "ctl/image/transfer/image_secrets.h"
+#include "ctl/image/transfer/image_push.h"
 #include "ctl/object/edit.h"
 #include "ctl/serve/serve_menu.h"
 #include "ctl/serve/serve_sources.h"

@@ -4,7 +4,7 @@
 #include "ctl/object/edit.h"
 #include "ctl/object/neighbour_ask.h"
 #include "ctl/serve/serve_menu.h"
-#include "ctl/serve/serve_ports.h"
+#include "ctl/serve/serve_network.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/host/tcp_probe.h"

@@ -41,4 +41,8 @@ int serve_network_start(
 /* Prints which server assigns the addresses, and warns if machines cannot boot on this network. */
 int serve_network_print(struct ctl *ctl, const struct serve_network *network);
 
+/* Fails if another `pxectl serve`, a node or a TFTP server uses the interface. Otherwise the interface
+ * is claimed until this process and its worker end. Returns an exit code and prints the error. */
+int serve_ports_claim(const struct ctl *ctl, const struct serve_network *network);
+
 #endif

@@ -3,7 +3,6 @@
 #include "ctl/cli/ctl_report.h"
 #include "ctl/object/subnet_reach.h"
 #include "ctl/site/apply/site_apply.h"
-#include "ctl/site/apply/site_armed.h"
 #include "ctl/site/apply/site_confirm.h"
 #include "ctl/site/apply/site_kept.h"
 #include "ctl/site/apply/site_partial.h"
@@ -25,7 +24,6 @@
 
 #include "ctl/client/client.h"
 #include "ctl/client/select.h"
-#include "ctl/site/apply/site_named.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/diag/codes/object.h"

@@ -2,9 +2,11 @@
 
 #include "proto/base/strbuf.h"
 #include "proto/base/suggest.h"
+#include "proto/diag/codes/boot.h"
 #include "proto/diag/codes/general.h"
 #include "proto/diag/codes/image.h"
 #include "proto/diag/codes/system.h"
+#include "proto/rule/profile/initrd.h"
 
 #include <string.h>
 
@@ -178,4 +180,51 @@ int recipe_choose(
 			recipe_match_text(match, system), match->recipe->refuse);
 	}
 	return check_release(job, word, image);
+}
+
+/* ---- NFS or HTTP */
+
+/* The path of an export is a kernel argument, and cannot be encoded like that of a URL. */
+static bool can_be_mounted(const struct recipe_job *job)
+{
+	const char *folder = job->match.folder;
+
+	return folder[0] == '\0' ||
+	       initrd_is_name(arena_copy(&job->medium->arena, folder, strlen(folder) - 1));
+}
+
+static bool can_use_nfs(
+	const struct recipe_job *job, bool cluster_has_nfs, struct diag *ret_obstacle)
+{
+	if (job->match.recipe->nfs_args == NULL)
+		return diag_fail(false, ret_obstacle, NO_CODE,
+			"this system's recipe has no arguments for NFS; remove the option");
+	if (!cluster_has_nfs)
+		return diag_fail(false, ret_obstacle, CODE(nfs_off__enable), "NFS is off");
+	return can_be_mounted(job) ||
+	       diag_fail(false, ret_obstacle, NO_CODE,
+		       "the name of the system's directory has special characters; push only that directory");
+}
+
+int recipe_choose_way(struct recipe_job *job, const char *by, bool cluster_has_nfs)
+{
+	struct diag obstacle;
+	const bool is_possible = can_use_nfs(job, cluster_has_nfs, &obstacle);
+
+	/* A profile that works by HTTP stays so, because a firewall may block NFS. */
+	if (by == NULL) {
+		job->by_nfs =
+			is_possible && (job->replaced == NULL ||
+					       strstr(job->replaced->args, "/{{image}}") != NULL);
+		job->could_use_nfs = is_possible && !job->by_nfs;
+		return CTL_OK;
+	}
+	job->by_nfs = strcmp(by, "nfs") == 0;
+	if (!job->by_nfs && strcmp(by, "http") != 0)
+		return ctl_fail_field(
+			job->ctl, "by", CTL_USAGE, "--by %s: expected nfs or http", by);
+	return job->by_nfs && !is_possible
+		       ? ctl_fail_as(job->ctl, CTL_USAGE, diag_field("by", ADVICE_OF(&obstacle)),
+				 "--by nfs: %.*s", DIAG_FACT(&obstacle))
+		       : CTL_OK;
 }

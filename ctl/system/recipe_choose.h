@@ -16,5 +16,7 @@ int recipe_choose_refuse_no_image(
 /* Sets job->match to a recipe that can boot job->medium, which is the content of `image`. */
 int recipe_choose(
 	struct recipe_job *job, const struct recipe_set *set, const char *word, const char *image);
+/* Sets job->by_nfs. `by` is the value of --by, or NULL. */
+int recipe_choose_way(struct recipe_job *job, const char *by, bool cluster_has_nfs);
 
 #endif

@@ -1,16 +1,17 @@
 /* What profile add-os prints after it has stored a profile. */
-#include "ctl/system/recipe_memory.h"
 #include "ctl/system/recipe_profile.h"
 #include "ctl/system/recipe_secret.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/suggest.h"
+#include "proto/diag/codes/boot.h"
 #include "proto/diag/codes/secure_boot.h"
 #include "proto/diag/codes/security.h"
 #include "proto/diag/codes/system.h"
 #include "proto/diag/codes/variable.h"
 #include "proto/rule/field/rule.h"
 #include "proto/rule/profile/answer_report.h"
+#include "proto/rule/profile/memory_need.h"
 #include "proto/rule/variable/accept.h"
 #include "proto/rule/variable/first_boot.h"
 
@@ -39,6 +40,46 @@ static void note_system(const struct recipe_job *job)
 			"%s. To use another directory, push only that one",
 			match->folder, match->other_folder, match->folder);
 	}
+}
+
+/* An ISO that machines download from another server is as large as the files that it contains. */
+static uint64_t file_bytes(const void *ctx, const char *path)
+{
+	const struct recipe_job *job = ctx;
+	const struct medium_file *file = medium_find(job->medium, "", path);
+	uint64_t bytes = 0;
+
+	if (file != NULL)
+		return file->bytes;
+	for (size_t i = 0; strcmp(path, RECIPE_ISO) == 0 && i < job->medium->count; i++)
+		bytes += job->medium->files[i].bytes;
+	return bytes;
+}
+
+/* Prints the need of the profile with the files of the job's medium. */
+static void note_memory(const struct recipe_job *job, const Pxe__Profile *profile)
+{
+	const struct recipe *recipe = job->match.recipe;
+	Pxe__Profile complete = *profile;
+	char iso[] = RECIPE_ISO;
+
+	if (recipe->needs_iso)
+		complete.iso = iso;
+	const struct memory_need need = memory_need_of(&complete, file_bytes, job);
+
+	if (need.bytes > 0)
+		ctl_hint(job->ctl, "the machine needs %s of memory%s%s", MEMORY_SIZE(need.bytes),
+			need.reason[0] != '\0' ? ": " : "", need.reason);
+	if (recipe->memory != NULL && recipe->memory_mib == 0)
+		ctl_hint(job->ctl, "the system needs %s of memory", recipe->memory);
+	if (job->by_nfs)
+		ctl_advise(job->ctl, CTL_HINT, CODE(recipe_by_nfs),
+			"the machine copies its system by NFS (ports 111 and 2049)");
+	else if (job->replaced != NULL && memory_need_relies_on_nfs(job->replaced))
+		ctl_hint(job->ctl, "the machine now loads its system by HTTP instead of NFS");
+	if (job->could_use_nfs)
+		ctl_advise(job->ctl, CTL_HINT, CODE(recipe_by_nfs__possible),
+			"it needs less memory by NFS");
 }
 
 static void note_tried(const struct recipe_job *job)
@@ -304,7 +345,7 @@ void recipe_notes(const struct recipe_job *job, const Pxe__Profile *profile)
 
 	fflush(job->ctl->out);
 	note_system(job);
-	recipe_memory_note(job, profile);
+	note_memory(job, profile);
 	note_tried(job);
 	if (note != NULL && recipe->remedy != NULL)
 		ctl_advise(job->ctl, CTL_HINT, CODE(recipe_note, recipe->remedy), "%s", note);

@@ -53,4 +53,7 @@ void recipe_notes(const struct recipe_job *job, const Pxe__Profile *profile);
 /* Warns if the value of this variable or secret must be a password hash, and is not one. */
 void recipe_warn_of_password(const struct ctl *ctl, const char *name, const char *value);
 
+/* Adds a rule to Profile.accepts, unless the profile has one of that name. */
+void recipe_rules_add(Pxe__Profile *profile, const char *name, const char *text);
+
 #endif

@@ -6,20 +6,11 @@
 #include "ctl/top/stages.h"
 #include "proto/finding/summary.h"
 
-#define DRAW_LOST_BYTES 80
-
 static inline enum canvas_look draw_look(enum finding_level level)
 {
 	return level == FINDING_OK ? LOOK_GOOD : level == FINDING_WARN ? LOOK_WARN : LOOK_BAD;
 }
 
-/* draw_head.c: "No node answers since 05:13:20. ..."; "" if one does. */
-char *draw_lost(const struct known *known, char ret_text[DRAW_LOST_BYTES]);
-/* Is the cluster well, who leads, what stands in the way. */
-unsigned draw_head(const struct known *known, uint64_t now_ms, struct canvas *canvas);
-/* draw_nodes.c: nodes, pools, images, unknown machines. */
-unsigned draw_nodes(const struct known *known, unsigned row, struct canvas *canvas);
-unsigned draw_stores(const struct known *known, unsigned row, struct canvas *canvas);
 /* draw_boots.c: as many boots as there are rows before `end`. */
 void draw_boots(const struct known *known, const struct view *view, uint64_t now_ms, unsigned row,
 	unsigned end, struct canvas *canvas);

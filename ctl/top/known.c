@@ -283,7 +283,7 @@ static void choose(struct view *view, const struct known *known, size_t index)
 	}
 }
 
-size_t view_story_lines(const struct view *view)
+static size_t view_story_lines(const struct view *view)
 {
 	size_t lines = 0;
 

@@ -85,7 +85,6 @@ struct view {
 
 /* Index in known->boot; known->boot_count: none is chosen. */
 size_t view_chosen(const struct view *view, const struct known *known);
-size_t view_story_lines(const struct view *view);
 /* What a key does. page_rows: how many rows a page has. False: the person wants to leave. */
 bool view_key(struct view *view, const struct known *known, enum view_key key, size_t page_rows);
 

@@ -36,8 +36,7 @@ struct fetching {
 	size_t error_bytes;
 };
 
-/* ---- removes the content coding (RFC 9110 §8.4) from a downloaded file. Blocks
- * on the disk. */
+/* ---- the content coding (RFC 9110 §8.4) */
 
 #define COPY_BYTES  (1u << 30)
 #define UNDECODABLE "the server used a Content-Encoding that cannot be decoded"

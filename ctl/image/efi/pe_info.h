@@ -9,7 +9,11 @@
 #ifndef CTL_IMAGE_EFI_PE_INFO_H
 #define CTL_IMAGE_EFI_PE_INFO_H
 
-#include "ctl/image/efi/pe_signer.h"
+#include "proto/base/sha256.h"
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
 
 #define PE_SIGNERS_MAX 4
 #define PE_VENDORS_MAX 16
@@ -19,6 +23,24 @@
 #define PE_MACHINE_X86   0x014c
 #define PE_MACHINE_X64   0x8664
 #define PE_MACHINE_ARM64 0xaa64
+
+#define PE_NAME_BYTES 80
+#define PE_CHAIN_MAX  6
+
+/* An X.509 distinguished name. */
+struct pe_name {
+	char text[PE_NAME_BYTES];     /* its common name, truncated to fit */
+	uint8_t sha256[SHA256_BYTES]; /* of its DER encoding, for comparisons */
+};
+
+enum pe_authority { PE_AUTHORITY_OTHER, PE_AUTHORITY_MICROSOFT_2011, PE_AUTHORITY_MICROSOFT_2023 };
+
+struct pe_signer {
+	enum pe_authority authority;
+	/* The signer, then each issuer as far as the signature names it. At least one. */
+	struct pe_name chain[PE_CHAIN_MAX];
+	size_t chain_count;
+};
 
 enum pe_kind {
 	PE_NONE,    /* not a PE file */
@@ -60,5 +82,7 @@ void pe_info_read(const uint8_t *data, size_t bytes, struct pe_info *ret_info);
 bool pe_info_is_uki(const uint8_t *data, size_t bytes);
 /* "uefi-x64"; "another architecture" for those without a name here. Static. */
 const char *pe_info_arch(uint16_t machine);
+/* Is `name` the signer or one of its issuers? */
+bool pe_signer_has(const struct pe_signer *signer, const struct pe_name *name);
 
 #endif

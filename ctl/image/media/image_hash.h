@@ -40,4 +40,7 @@ int image_hash_one(struct image_hash *file);
 /* Prints that a source of an image cannot be read, for an errno. Returns CTL_USAGE. */
 int image_refuse_read(const struct ctl *ctl, const char *source, int error);
 
+/* Opens a file for reading, if possible without changing its atime, which the cache may rely on. */
+int hash_cache_open_source(const char *path, int flags);
+
 #endif

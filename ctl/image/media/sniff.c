@@ -1,6 +1,6 @@
 #include "ctl/image/media/sniff.h"
 
-#include "ctl/image/media/hash_cache.h"
+#include "ctl/image/media/image_hash.h"
 #include "proto/base/array.h"
 
 #include <fcntl.h>

@@ -7,7 +7,6 @@
 #include "ctl/system/catalog.h"
 #include "ctl/system/recipe_basic.h"
 #include "ctl/system/recipe_profile.h"
-#include "ctl/system/recipe_rules.h"
 #include "proto/base/mem.h"
 #include "proto/diag/codes/image.h"
 #include "proto/rule/field/field.h"

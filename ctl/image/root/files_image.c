@@ -266,7 +266,7 @@ static int check_items(const struct files_tree *tree)
 	return tree->count > 0 ? CTL_OK : ctl_fail(tree->ctl, CTL_USAGE, "%s is empty", tree->name);
 }
 
-/* The copy is private if the file is, so that the push refuses to publish it (image_secrets.h). */
+/* The copy is private if the file is, so that the push refuses to publish it (image_push.c). */
 static int store_file(
 	const struct files_tree *tree, const struct files_item *item, struct root_image *image)
 {

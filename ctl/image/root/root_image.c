@@ -6,7 +6,7 @@
 #include "ctl/image/root/root_firmware.h"
 #include "ctl/image/root/root_initrd.h"
 #include "ctl/image/root/root_pack.h"
-#include "ctl/image/transfer/image_secrets.h"
+#include "ctl/image/transfer/image_push.h"
 #include "proto/base/array.h"
 #include "proto/base/file.h"
 #include "proto/base/hash.h"

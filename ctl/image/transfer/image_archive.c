@@ -2,7 +2,7 @@
 
 #include "ctl/cli/charset.h"
 #include "ctl/image/media/disc.h"
-#include "ctl/image/media/disc_compressed.h"
+#include "ctl/image/media/disc_whole.h"
 #include "ctl/image/media/image_hash.h"
 #include "ctl/image/media/unpack_archive.h"
 #include "proto/base/array.h"

@@ -15,4 +15,15 @@ int image_push_list(struct ctl *ctl, const char *image, struct image_file_at *li
 int image_push_live(struct ctl *ctl, const char *image, struct image_file_at *list, size_t count,
 	const char *system_json, struct image_live *live);
 
+/* A root's files are packed, so its version has a small file with this prefix for each secret in them. That
+ * file has two lines: the secret's path, and its kind. */
+#define IMAGE_SECRETS_NOTE "root.secrets/"
+
+/* A command with this option sets ctl->publishing. */
+#define PUBLISH_OPTION                                                                                                    \
+	{                                                                                                                 \
+		"publish", "PATH", true,                                                                                  \
+			"allow a private file, a directory of them or a pattern; a file that the image has stays allowed" \
+	}
+
 #endif

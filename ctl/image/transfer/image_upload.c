@@ -1,7 +1,7 @@
 #include "ctl/image/transfer/image_upload.h"
 
 #include "ctl/cli/progress.h"
-#include "ctl/image/media/hash_cache.h"
+#include "ctl/image/media/image_hash.h"
 #include "proto/base/clock.h"
 #include "proto/base/file.h"
 #include "proto/base/mem.h"

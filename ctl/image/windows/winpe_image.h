@@ -1,6 +1,6 @@
 /* ctl/image/windows/winpe_image.h: the image that add-os generates for an unattended Windows installation.
  *
- * A profile has one image, and Windows PE needs more than the medium has (winpe_files.h). The image
+ * A profile has one image, and Windows PE needs more than the medium has (winpe_image.c). The image
  * PROFILE-winpe therefore holds boot.wim, install.wim and those files. The nodes store equal files
  * once, so the WIMs take no further space.
  *

@@ -20,4 +20,12 @@ int site_apply_images(struct ctl *ctl, struct site *site, const struct site_have
  * which may adapt the profiles. */
 void site_apply_check_images(struct ctl *ctl, struct site *site);
 
+/* ---- the images of a site file whose `from` is the name of a system.
+ *
+ * Such an image is downloaded if the cluster lacks it, or has it from another name. The publisher is never
+ * asked for a newer file, and only a push uses the network. */
+
+/* Reports unknown names, and keys that do not go together, as errors of the site. */
+void site_named_check(const struct ctl *ctl, struct site *site);
+
 #endif

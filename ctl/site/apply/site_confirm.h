@@ -22,4 +22,13 @@ int site_confirm(struct ctl *ctl, const struct site *site, const struct site_pla
 void site_confirm_warn(struct ctl *ctl, const struct site_plan *plan, struct site_effects effects);
 bool site_confirm_has_harm(const struct site_plan *plan, struct site_effects effects);
 
+/* A site file hides no host that is about to be erased [P10]. A file disarms only what it has armed, and
+ * not the boot of an operator or a rollout.
+ *
+ * Warns of each host of the file that remains armed to erase, or waits in a rollout that erases. Those
+ * that the plan itself arms have their own warning. `is_applied`: the plan was committed after `have`
+ * was read. Blocks on the cluster. */
+void site_armed_warn(struct ctl *ctl, const struct site *site, const struct site_have *have,
+	const struct site_plan *plan, bool is_applied);
+
 #endif

@@ -180,7 +180,8 @@ bool site_plan_is_same(const struct site_have *before, const struct site_have *n
 	return same;
 }
 
-bool site_plan_differs(const ProtobufCMessage *before, const ProtobufCMessage *after)
+/* Do two versions of an object differ in a setting? */
+static bool site_plan_differs(const ProtobufCMessage *before, const ProtobufCMessage *after)
 {
 	return !msg_equal(before, after) && value_diff(before, after, ignore, NULL) > 0;
 }

@@ -79,8 +79,6 @@ static inline const ProtobufCMessage *site_plan_find(
 	return kind_find(have->list[kind], kind, name);
 }
 
-/* Do two versions of an object differ in a setting? */
-bool site_plan_differs(const ProtobufCMessage *before, const ProtobufCMessage *after);
 /* Did nobody change an object or the settings between the two? Images do not count. */
 bool site_plan_is_same(const struct site_have *before, const struct site_have *now);
 /* The host that a step adds or changes; NULL for other steps. */

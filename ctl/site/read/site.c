@@ -24,7 +24,7 @@ int site_compare_texts(const void *a, const void *b)
 	return strcmp(*(const char *const *)a, *(const char *const *)b);
 }
 
-/* Does the cluster, as a site, have the same error (site_excuse.c)? */
+/* Does the cluster, as a site, have the same error (site_excuse())? */
 static bool is_excused(const struct site *site, const char *text)
 {
 	const struct site *cluster = site->excused;

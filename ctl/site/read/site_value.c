@@ -1,8 +1,8 @@
 /* The values of a site file into its objects: what is wrong is told with its place, and scripts may
  * be files. */
+#include "ctl/cli/var_file.h"
+#include "ctl/site/read/site.h"
 #include "ctl/site/read/site_impl.h"
-
-#include "ctl/site/read/site_var_file.h"
 #include "proto/base/array.h"
 #include "proto/base/text.h"
 #include "proto/rule/field/rule.h"
@@ -20,6 +20,43 @@ struct reading {
 	struct site *site;
 	struct site_object *object;
 };
+
+/* ---- variables of a site file that are written as {file: PATH}. */
+
+/* Returns "" after an error. */
+static const char *read_value(struct site *site, const struct yaml_node *file)
+{
+	const char *path = site_path(site, file);
+	const char *text = site_read_file(site, file, path, false, VAR_FILE_BYTES_MAX);
+	char why[VAR_FILE_WHY_BYTES];
+
+	if (text == NULL)
+		return "";
+	const size_t bytes = var_file_value_bytes(text, why);
+
+	if (bytes == 0)
+		site_error(site, file, "cannot read %s: %s", path, why);
+	return yaml_tree_copy(site->tree, text, bytes);
+}
+
+/* Replaces each such value among the object's `vars` by the file's text, or reports an error. */
+static void site_var_file_expand(struct site *site, const struct yaml_node *object)
+{
+	const struct yaml_node *vars = yaml_tree_get(object, "vars");
+
+	for (struct yaml_node *var = vars != NULL ? vars->first : NULL; var != NULL;
+		var = var->next) {
+		const struct yaml_node *file = yaml_tree_get(var, "file");
+
+		if (file == NULL || file->kind != YAML_TEXT || var->count != 1)
+			continue;
+		var->text = read_value(site, file);
+		var->kind = YAML_TEXT;
+		var->quoted = true;
+		var->first = var->last = NULL;
+		var->count = 0;
+	}
+}
 
 static void tell(struct value_in *in, const struct yaml_node *node, bool is_value, const char *text)
 {
