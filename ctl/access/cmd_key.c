@@ -39,16 +39,16 @@ static const char *role_name(Pxe__KeyRole role)
 static const struct table_column columns[] = {{"KEY", false, false}, {"ROLE", false, false},
 	{"EXPIRES", false, false}, {"STATE", false, false}, {"PUBLIC", false, true}};
 
-static const char *expires(const Pxe__Operator *key, uint64_t now_ms, char text[SHOW_BYTES])
-{
-	return key->expires_ms == 0        ? "never"
-	       : key->expires_ms <= now_ms ? "expired"
-					   : show_when(key->expires_ms, now_ms, text);
-}
-
 static bool has_expired(const Pxe__Operator *key, uint64_t now_ms)
 {
 	return key->expires_ms != 0 && key->expires_ms <= now_ms;
+}
+
+static const char *expires(const Pxe__Operator *key, uint64_t now_ms, char text[SHOW_BYTES])
+{
+	return key->expires_ms == 0       ? "never"
+	       : has_expired(key, now_ms) ? "expired"
+					  : show_when(key->expires_ms, now_ms, text);
 }
 
 static const char *state_name(const Pxe__Operator *key, uint64_t now_ms)

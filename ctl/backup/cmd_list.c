@@ -7,6 +7,7 @@
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
+#include "proto/value/edit_message.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -130,10 +131,9 @@ static bool is_sealed(const char *path)
 
 static Pxe__BackupItem *new_item(struct listing *listing, const char *name)
 {
-	Pxe__BackupItem *item = mem_alloc(sizeof *item);
+	Pxe__BackupItem *item = edit_new(&pxe__backup_item__descriptor);
 	struct stat st;
 
-	pxe__backup_item__init(item);
 	item->file = mem_printf("%s/%s", listing->folder, name);
 	item->taken_ms = backup_taken_ms(item->file);
 	if (stat(item->file, &st) == 0)
@@ -217,10 +217,9 @@ static int cmd_backup_list(struct ctl *ctl, const struct invocation *in)
 {
 	struct listing listing = {
 		.ctl = ctl, .folder = in->arg_count > 0 ? in->args[0] : LIST_FOLDER};
-	Pxe__BackupList *list = mem_alloc(sizeof *list);
+	Pxe__BackupList *list = edit_new(&pxe__backup_list__descriptor);
 	int result = passphrase_begin(ctl, in, &listing.passphrase);
 
-	pxe__backup_list__init(list);
 	if (result == CTL_OK)
 		result = read_all(&listing, list);
 	if (result == CTL_NOT_FOUND && in->arg_count == 0)

@@ -205,14 +205,6 @@ static void check_disk(struct doctor *doctor)
 	}
 }
 
-/* pxed runs under more limits than whoever asks here. */
-static bool pxed_sees_no_clock(const struct doctor *doctor)
-{
-	const Pxe__NodeStatus *own = own_node(doctor);
-
-	return own != NULL && own->clock_unsynchronised;
-}
-
 static bool retains_leases(const struct doctor *doctor)
 {
 	return doctor->status->partner[0] != '\0' ||
@@ -237,7 +229,8 @@ static void check_clock(struct doctor *doctor)
 	} else if (state == TIME_ERROR || (clock.status & STA_UNSYNC) != 0) {
 		finding_add(&doctor->list, FINDING_WARN, "clock", CODE(clock_unsynchronised),
 			"not synchronised: %s; run chrony or systemd-timesyncd", effect);
-	} else if (pxed_sees_no_clock(doctor)) {
+	} else if (own != NULL && own->clock_unsynchronised) {
+		/* pxed runs under more limits than whoever asks here. */
 		finding_add(&doctor->list, FINDING_WARN, "clock", CODE(clock_unsynchronised),
 			"synchronised, but pxed cannot see that: %s; if this persists, allow its unit to call "
 			"clock_adjtime (systemctl cat pxecluster: ProtectClock, SystemCallFilter)",

@@ -22,6 +22,7 @@
 #include "proto/rule/field/defaults.h"
 #include "proto/rule/field/field.h"
 #include "proto/rule/field/rule.h"
+#include "proto/rule/kind.h"
 #include "proto/rule/profile/erases.h"
 #include "proto/rule/profile/system_name.h"
 #include "proto/rule/variable/ssh_key.h"
@@ -39,9 +40,8 @@ struct add_os {
 	struct named named; /* with `system` */
 	struct recipe_set recipes;
 	struct image_lists lists;
-	const Pxe__ObjectList *profiles; /* with --replace */
-	char *kept_args;                 /* of the replaced profile, or NULL */
-	uint64_t revision;               /* at which the replaced profile was read */
+	char *kept_args;   /* of the replaced profile, or NULL */
+	uint64_t revision; /* at which the replaced profile was read */
 	struct medium_image image;
 	struct winpe_image winpe;
 	struct recipe_job job;
@@ -51,18 +51,18 @@ struct add_os {
 
 static int find_replaced(struct add_os *add)
 {
+	const Pxe__ObjectList *profiles;
 	int result;
 
 	if (!command_flag(add->in, "replace"))
 		return CTL_OK;
 	add->ctl->reads_newest = true;
-	result = client_objects(add->ctl, PXE__OBJECT_KIND__OBJECT_PROFILE, "", &add->profiles);
-	for (size_t i = 0; result == CTL_OK && i < add->profiles->n_profiles; i++)
-		if (strcmp(add->profiles->profiles[i]->name, add->name) == 0)
-			add->job.replaced = add->profiles->profiles[i];
-	if (result == CTL_OK)
-		add->revision = add->profiles->revision;
-	return result;
+	result = client_objects(add->ctl, PXE__OBJECT_KIND__OBJECT_PROFILE, "", &profiles);
+	if (result != CTL_OK)
+		return result;
+	add->job.replaced = (const void *)kind_find(profiles, KIND(PROFILE), add->name);
+	add->revision = profiles->revision;
+	return CTL_OK;
 }
 
 static const char *image_of(const struct add_os *add)
@@ -87,12 +87,11 @@ static int provide_system(struct add_os *add)
 	const Pxe__ObjectList *list;
 	int result = client_objects(add->ctl, PXE__OBJECT_KIND__OBJECT_PROFILE, "", &list);
 
-	for (size_t i = 0; result == CTL_OK && !replaces && i < list->n_profiles; i++)
-		if (strcmp(list->profiles[i]->name, add->name) == 0)
-			return ctl_fail_as(add->ctl, CTL_CONFLICT, CODE_ONLY(object_exists),
-				"profile %s already exists. To update it and its image, and keep its "
-				"variables, add --replace",
-				add->name);
+	if (result == CTL_OK && !replaces && kind_find(list, KIND(PROFILE), add->name) != NULL)
+		return ctl_fail_as(add->ctl, CTL_CONFLICT, CODE_ONLY(object_exists),
+			"profile %s already exists. To update it and its image, and keep its "
+			"variables, add --replace",
+			add->name);
 	add->ctl->adapts_profiles = true;
 	return result == CTL_OK ? named_provide(&add->named, image_of(add), replaces) : result;
 }

@@ -9,6 +9,7 @@
 #include "proto/diag/codes/security.h"
 #include "proto/diag/codes/system.h"
 #include "proto/diag/codes/variable.h"
+#include "proto/msg/msg_variable.h"
 #include "proto/rule/field/rule.h"
 #include "proto/rule/profile/answer_report.h"
 #include "proto/rule/profile/memory_need.h"
@@ -22,10 +23,9 @@
 
 static bool is_set(const Pxe__Profile *profile, const char *name)
 {
-	for (size_t i = 0; i < profile->n_vars; i++)
-		if (strcmp(profile->vars[i]->name, name) == 0)
-			return profile->vars[i]->value[0] != '\0';
-	return false;
+	const char *value = msg_variable_value(profile->vars, profile->n_vars, name);
+
+	return value != NULL && value[0] != '\0';
 }
 
 static void note_system(const struct recipe_job *job)

@@ -159,20 +159,9 @@ static const struct {
 
 static bool holds_iso(int fd)
 {
-	struct unpack_stream *stream = unpack_stream_new(fd);
-	char head[ISO_MAGIC_OFFSET + sizeof ISO_MAGIC - 1];
-	const void *block;
-	size_t filled = 0;
-	ssize_t result;
+	uint8_t head[ISO_MAGIC_OFFSET + sizeof ISO_MAGIC - 1];
 
-	while (filled < sizeof head && (result = unpack_stream_read(stream, &block)) > 0) {
-		size_t room = sizeof head - filled;
-		size_t bytes = (size_t)result < room ? (size_t)result : room;
-		memcpy(head + filled, block, bytes);
-		filled += bytes;
-	}
-	unpack_stream_free(stream);
-	return filled == sizeof head &&
+	return unpack_stream_head(fd, head, sizeof head) == sizeof head &&
 	       memcmp(head + ISO_MAGIC_OFFSET, ISO_MAGIC, strlen(ISO_MAGIC)) == 0;
 }
 

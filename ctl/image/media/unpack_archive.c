@@ -257,6 +257,14 @@ bool unpack_archive_ends_as_zip(int fd, uint64_t bytes)
 	return read_zip_end(fd, bytes, &end);
 }
 
+/* Close the reader in every case. */
+static bool open_zip(struct reader *reader, int fd)
+{
+	reader->archive = mem_check(archive_read_new());
+	archive_read_support_format_zip_seekable(reader->archive);
+	return archive_read_open_fd(reader->archive, fd, UNPACK_READ_BYTES) == ARCHIVE_OK;
+}
+
 int unpack_archive_zip(struct unpack *unpack)
 {
 	struct reader reader = {.unpack = unpack};
@@ -268,12 +276,8 @@ int unpack_archive_zip(struct unpack *unpack)
 		(!end.follows_directory && unpack_archive_is_zip(unpack->source_fd)))
 		return unpack_refuse_source(
 			unpack, NULL, "the zip directory at its end is missing");
-	reader.archive = mem_check(archive_read_new());
-	archive_read_support_format_zip_seekable(reader.archive);
-	result = archive_read_open_fd(reader.archive, unpack->source_fd, UNPACK_READ_BYTES) ==
-				 ARCHIVE_OK
-			 ? take_entries(&reader)
-			 : refuse(&reader, NULL);
+	result = open_zip(&reader, unpack->source_fd) ? take_entries(&reader)
+						      : refuse(&reader, NULL);
 	if (result == CTL_OK && end.entry_count != UINT16_MAX &&
 		end.entry_count != (uint16_t)reader.entry_count)
 		result = unpack_refuse_source(unpack, NULL, "the zip directory is corrupt");
@@ -288,15 +292,9 @@ uint64_t unpack_archive_first_bytes(int fd)
 	struct reader reader = {0};
 	struct archive_entry *entry;
 	int64_t bytes = 0;
-	bool is_open;
+	const bool is_open =
+		unpack_archive_is_zip(fd) ? open_zip(&reader, fd) : open_tar(&reader, fd);
 
-	if (unpack_archive_is_zip(fd)) {
-		reader.archive = mem_check(archive_read_new());
-		archive_read_support_format_zip_seekable(reader.archive);
-		is_open = archive_read_open_fd(reader.archive, fd, UNPACK_READ_BYTES) == ARCHIVE_OK;
-	} else {
-		is_open = open_tar(&reader, fd);
-	}
 	while (is_open && bytes == 0 &&
 		archive_read_next_header(reader.archive, &entry) == ARCHIVE_OK)
 		bytes = archive_entry_filetype(entry) == AE_IFREG ? archive_entry_size(entry) : 0;

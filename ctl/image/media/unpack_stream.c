@@ -11,6 +11,7 @@
 #include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
 #include <zlib.h>
@@ -228,6 +229,19 @@ ssize_t unpack_stream_read(struct unpack_stream *stream, const void **ret_block)
 	if (stream->has_ended)
 		return stream->state.error != NULL ? -1 : 0;
 	return (ssize_t)bytes;
+}
+
+size_t unpack_stream_head(int fd, uint8_t *ret_head, size_t head_bytes)
+{
+	struct unpack_stream *stream = unpack_stream_new(fd);
+	const void *block;
+	size_t at = 0;
+
+	for (ssize_t bytes; at < head_bytes && (bytes = unpack_stream_read(stream, &block)) > 0;
+		at += (size_t)bytes)
+		memcpy(ret_head + at, block, MIN((size_t)bytes, head_bytes - at));
+	unpack_stream_free(stream);
+	return MIN(at, head_bytes);
 }
 
 const char *unpack_stream_refusal(int fd)

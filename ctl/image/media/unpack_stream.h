@@ -25,6 +25,8 @@ struct unpack_stream *unpack_stream_new_outer(int fd);
 void unpack_stream_free(struct unpack_stream *stream);
 /* The next decompressed block of a file that is not read as an archive. 0: the end; -1: see the state. */
 ssize_t unpack_stream_read(struct unpack_stream *stream, const void **ret_block);
+/* Reads the beginning of the decompressed content, and returns how many bytes it got. */
+size_t unpack_stream_head(int fd, uint8_t *ret_head, size_t head_bytes);
 /* Whether an error text of libarchive reports a feature or memory that it lacks, and not damage. */
 bool unpack_stream_is_unsupported(const char *error);
 /* For a file that is not in the expected format: see sniff_refusal(). Looks inside a compressed file. */

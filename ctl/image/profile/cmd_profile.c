@@ -13,6 +13,7 @@
 #include "proto/diag/codes/object.h"
 #include "proto/diag/codes/secure_boot.h"
 #include "proto/rule/field/rule.h"
+#include "proto/rule/kind.h"
 #include "proto/rule/warning/warning.h"
 
 #include <string.h>
@@ -242,14 +243,11 @@ static void set_option(struct invocation *in, const char *option, const char *va
 static int check_existence(struct ctl *ctl, const char *name, const char *system, bool is_new)
 {
 	const Pxe__ObjectList *list;
-	bool exists = false;
 	int result = edit_check_name(ctl, "profile", name);
 
 	if (result == CTL_OK)
 		result = client_objects(ctl, PXE__OBJECT_KIND__OBJECT_PROFILE, "", &list);
-	for (size_t i = 0; result == CTL_OK && i < list->n_profiles; i++)
-		exists = exists || strcmp(list->profiles[i]->name, name) == 0;
-	if (result != CTL_OK || exists != is_new)
+	if (result != CTL_OK || (kind_find(list, KIND(PROFILE), name) != NULL) != is_new)
 		return result;
 	return is_new ? ctl_fail_as(ctl, CTL_CONFLICT, CODE(object_exists__system, name, system),
 				"profile %s already exists", name)

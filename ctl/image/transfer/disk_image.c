@@ -20,7 +20,6 @@
 #include <jansson.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
 #include <zstd.h>
@@ -320,14 +319,7 @@ bool disk_image_is(const char *path)
 
 	if (fd < 0)
 		return false;
-	struct unpack_stream *stream = unpack_stream_new(fd);
-	const void *block;
-	ssize_t bytes;
-
-	for (size_t at = 0; at < sizeof head && (bytes = unpack_stream_read(stream, &block)) > 0;
-		at += (size_t)bytes)
-		memcpy(head + at, block, MIN((size_t)bytes, sizeof head - at));
-	unpack_stream_free(stream);
+	(void)unpack_stream_head(fd, head, sizeof head);
 	close(fd);
 	if (memcmp(head, QCOW2_MAGIC, 4) == 0)
 		return true;

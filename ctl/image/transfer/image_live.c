@@ -3,6 +3,7 @@
 #include "ctl/client/client.h"
 #include "ctl/image/media/disc_whole.h"
 #include "ctl/image/transfer/image_list.h"
+#include "proto/base/array.h"
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
 #include "proto/diag/codes/image.h"
@@ -229,16 +230,6 @@ static bool is_listing_outdated(const struct settling *settling)
 	return false;
 }
 
-/* Returns the grown array, with a zeroed element at `index`. */
-static void *insert_element(void *array, size_t count, size_t index, size_t bytes)
-{
-	char *grown = mem_realloc(array, count + 1, bytes);
-
-	memmove(grown + (index + 1) * bytes, grown + index * bytes, (count - index) * bytes);
-	memset(grown + index * bytes, 0, bytes);
-	return grown;
-}
-
 /* Puts the published file `old` back into the list. */
 static void restore_file(struct image_files *files, const Pxe__ImageFile *old, const char *source)
 {
@@ -249,12 +240,11 @@ static void restore_file(struct image_files *files, const Pxe__ImageFile *old, c
 	while (at < count && strcmp(version->files[at]->path, old->path) < 0)
 		at++;
 	if (at == count || strcmp(version->files[at]->path, old->path) != 0) {
-		version->files =
-			insert_element(version->files, count, at, sizeof(Pxe__ImageFile *));
-		files->sources = insert_element(files->sources, count, at, sizeof(char *));
-		files->stamps = insert_element(files->stamps, count, at, sizeof *files->stamps);
-		files->is_download = insert_element(files->is_download, count, at, sizeof(bool));
-		files->churn = insert_element(files->churn, count, at, sizeof *files->churn);
+		version->files = array_insert(version->files, count, at, sizeof(Pxe__ImageFile *));
+		files->sources = array_insert(files->sources, count, at, sizeof(char *));
+		files->stamps = array_insert(files->stamps, count, at, sizeof *files->stamps);
+		files->is_download = array_insert(files->is_download, count, at, sizeof(bool));
+		files->churn = array_insert(files->churn, count, at, sizeof *files->churn);
 		files->sources[at] = mem_strdup(source);
 		version->n_files++;
 	}

@@ -6,6 +6,7 @@
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/diag/codes/site.h"
+#include "proto/yaml/yaml_make.h"
 
 #include <glob.h>
 #include <stdlib.h>
@@ -13,22 +14,16 @@
 
 /* ---- reading the files of a site: YAML, tables and scripts. */
 
-/* from: the file that names the path; NULL: none does, as in what an import makes. */
-static char *join(struct site *site, const char *from, const char *path)
-{
-	const char *slash = path[0] == '/' || from == NULL ? NULL : strrchr(from, '/');
-	size_t length = slash == NULL ? 0 : (size_t)(slash - from) + 1, bytes = strlen(path);
-	char *joined = yaml_tree_alloc(site->tree, length + bytes + 1);
-
-	if (length > 0)
-		memcpy(joined, from, length);
-	memcpy(joined + length, path, bytes);
-	return strcmp(joined, "-") != 0 ? joined : yaml_tree_copy(site->tree, "./-", 3);
-}
-
+/* A node has no file if an import has made it. */
 char *site_path(struct site *site, const struct yaml_node *from)
 {
-	return join(site, from->file, from->text);
+	const char *slash =
+		from->text[0] == '/' || from->file == NULL ? NULL : strrchr(from->file, '/');
+	char *joined =
+		yaml_format(site->tree, "%.*s%s", slash == NULL ? 0 : (int)(slash - from->file) + 1,
+			slash == NULL ? "" : from->file, from->text);
+
+	return strcmp(joined, "-") != 0 ? joined : yaml_tree_copy(site->tree, "./-", 3);
 }
 
 /* Remembers a file and takes over `real`. False: there are too many. */
