@@ -79,9 +79,6 @@ const char *site_read_file(struct site *site, const struct yaml_node *from, cons
 void site_bad(struct site *site, struct site_object *object, const struct yaml_node *node,
 	const char *format, ...) __attribute__((format(printf, 4, 5)));
 
-/* site_value.c: the keys of an object's map into it. */
-void site_read_values(struct site *site, struct site_object *object, const struct yaml_node *map);
-
 /* site_read.c: the sections of one file. */
 void site_read_root(struct site *site, const struct yaml_node *root, bool is_first);
 /* One object of its map; NULL after telling that its name is missing, bad or taken. */
