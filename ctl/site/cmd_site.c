@@ -770,20 +770,36 @@ static int cmd_apply(struct ctl *ctl, const struct invocation *in)
 		"file", "FILE", false,                                                             \
 			"the site file or CSV table (or -f FILE); - is standard input"             \
 	}
-/* clang-format off */
-#define PLAN_OPTIONS SITE_FILE, \
-	{"prune", NULL, false, "also remove what this file created and no longer contains"}, \
-	{"allow-empty", NULL, false, "with --prune: also if the file has no object, or includes an empty one"}, \
-	{"merge", NULL, false, "the default: hosts of a table keep the settings that have no column"}, \
-	{"arm-after-restore", NULL, false, "also arm first once serials, as for new machines; they are otherwise only recorded"}
-/* clang-format on */
-
+#define SITE_PRUNE                                                                                 \
+	{                                                                                          \
+		"prune", NULL, false, "also remove what this file created and no longer contains"  \
+	}
+#define SITE_ALLOW_EMPTY                                                                           \
+	{                                                                                          \
+		"allow-empty", NULL, false,                                                        \
+			"with --prune: also if the file has no object, or includes an empty one"   \
+	}
+#define SITE_MERGE                                                                                 \
+	{                                                                                          \
+		"merge", NULL, false,                                                              \
+			"the default: hosts of a table keep the settings that have no column"      \
+	}
+#define SITE_ARM_ALL                                                                                         \
+	{                                                                                                    \
+		"arm-after-restore", NULL, false,                                                            \
+			"also arm first once serials, as for new machines; they are otherwise only recorded" \
+	}
 static const struct command_option site_options[] = {SITE_FILE};
 
-static const struct command_option diff_options[] = {PLAN_OPTIONS};
+static const struct command_option diff_options[] = {
+	SITE_FILE, SITE_PRUNE, SITE_ALLOW_EMPTY, SITE_MERGE, SITE_ARM_ALL};
 
 static const struct command_option apply_options[] = {
-	PLAN_OPTIONS,
+	SITE_FILE,
+	SITE_PRUNE,
+	SITE_ALLOW_EMPTY,
+	SITE_MERGE,
+	SITE_ARM_ALL,
 	{"dry-run", NULL, false, "show what would change, change nothing"},
 	{"if-revision", "N", false,
 		"apply only if the cluster is still at revision N, which diff prints"},

@@ -1,5 +1,6 @@
-#include "ctl/cli/show.h"
 #include "ctl/top/draw_impl.h"
+
+#include "ctl/cli/show.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
 #include "proto/diag/codes/failover.h"
@@ -12,14 +13,6 @@
 
 #define STORY_BOOTS 5u
 #define STORY_IN    14u
-
-/* ---- the head */
-
-#define DRAW_LOST_BYTES 80
-
-#define HEAD_TEXT_BYTES 2048
-#define MOVED_MS        120000u /* so long it is told that another node answers */
-#define STUCK_MS        900000u /* boots that went wrong since */
 
 /* ---- nodes */
 
@@ -271,6 +264,14 @@ static unsigned draw_stores(const struct known *known, unsigned row, struct canv
 	}
 	return row;
 }
+
+/* ---- the head */
+
+#define DRAW_LOST_BYTES 80
+
+#define HEAD_TEXT_BYTES 2048
+#define MOVED_MS        120000u /* so long it is told that another node answers */
+#define STUCK_MS        900000u /* boots that went wrong since */
 
 /* Who leads, who has which address: as much as there is room for. */
 static void draw_facts(const Pxe__Status *status, unsigned row, struct canvas *canvas)

@@ -28,7 +28,7 @@ struct reading {
 	struct site_object *object;
 };
 
-/* ---- variables of a site file that are written as {file: PATH}. */
+/* ---- variables that are written as {file: PATH} */
 
 /* Returns "" after an error. */
 static const char *read_value(struct site *site, const struct yaml_node *file)
