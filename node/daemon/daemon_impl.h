@@ -15,6 +15,7 @@
  *   daemon_move.c       this node's member record follows its node.yaml and its server
  *   daemon_https.h      the machine authority, this node's certificate and its HTTPS port
  *   daemon_dns.c        the name server that names go to, and the key that it knows
+ *   daemon_interfaces_status.c  the reports of all interfaces
  *   daemon_network.c    what all interfaces share: confinement, IPv6 listeners, router advertisements
  *   daemon_interface.c  one interface: service addresses, segment, DHCP listeners
  *   daemon_interfaces.c additional interfaces, as they come and go; the reports of all
@@ -280,6 +281,8 @@ int daemon_dns_open(struct daemon *daemon);
 int daemon_dns_open_hosts(struct daemon *daemon);
 int daemon_interfaces_open(struct daemon *daemon);
 void daemon_interfaces_close(struct daemon *daemon);
+/* An additional interface that is served; NULL: none. */
+struct daemon_interface *daemon_interfaces_find(const struct daemon *daemon, const char *name);
 /* address_held_slots() of all interfaces. */
 uint32_t daemon_interfaces_held_slots(const struct daemon *daemon);
 /* Also passes the reports on the additional interfaces to the replica. */

@@ -35,14 +35,20 @@ const char *site_place(const struct yaml_node *node, char ret_text[SITE_PLACE_BY
 const struct yaml_node *site_item_node(
 	const struct site_object *object, const char *key, size_t index);
 
+/* site_check_rule.c: what each object of the file may say by itself (proto/rule/field/rule.h). */
+void site_check_rules(struct site_view *view);
 /* The value that sets a field of the record; NULL: the object does not have it. */
 const struct yaml_node *site_field_node(
 	const struct site_object *object, const char *field, size_t index);
+/* site_check_case.c: names and variables that differ only in letter case. */
+void site_check_case(struct site_view *view);
 /* site_check_plan.c: what the model refuses, such as a duplicate address or a missing group. */
 void site_check_plan(struct site_view *view);
 /* site_check_files.c, after site_check(): files that profiles name are in their images, as far as
  * these are directories here or, with `ctl`, in the cluster; others are warnings. */
 void site_check_files(struct ctl *ctl, struct site *site);
+/* site_check_vars.c: texts are sound; objects with others are marked as broken. */
+void site_check_texts(struct site *site);
 /* The file's machines can boot. `state` has the file's objects. */
 struct model;
 void site_check_boots(struct site_view *view, const struct model *state);

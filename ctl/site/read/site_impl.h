@@ -67,9 +67,11 @@ struct site_object *site_add(struct site *site, Pxe__ObjectKind kind, const stru
 	const char *name, const struct yaml_node *name_node);
 const struct yaml_node *site_key_node(const struct site_object *object, const char *key);
 
-/* site_open.c */
+/* site_file.c */
 /* The path of a file that `from` names, relative to the file that `from` stands in. */
 char *site_path(struct site *site, const struct yaml_node *from);
+/* Remembers a file and takes over `real`. False: there are too many. */
+bool site_keep_file(struct site *site, const char *path, const char *text, char *real);
 /* All of a file, kept for carets; NULL after telling why not. `is_script`: no byte of it is changed,
  * else it is read as ctl/cli/text_file.h does. */
 const char *site_read_file(struct site *site, const struct yaml_node *from, const char *path,

@@ -341,11 +341,16 @@ bool admin_is_reading(struct admin *admin, const struct admin_client *client);
 /* admin_request.c: decodes a request, checks it and calls its handler. */
 void admin_on_request(
 	struct admin *admin, struct admin_client *client, const uint8_t *data, size_t bytes);
+
+/* admin_who.c */
 /* Is it a member's or an operator's? */
 bool admin_knows_key(const struct admin *admin, const uint8_t key[32]);
 /* Keys are taken away while connections stand: asked for each request, and of who watches. Gives
  * the client its name and role. NULL, or why it may not ask. */
 const char *admin_refuse_client(const struct admin *admin, struct admin_client *client);
+/* What the client's role does not let it ask: NULL, or why, in ret_text. */
+const char *admin_refuse_right(const struct admin_client *client, const Pxe__AdminRequest *request,
+	char *ret_text, size_t text_bytes);
 
 /* admin_keys.c */
 /* The doors follow the API's keys; 0 or negative errno. */
@@ -405,7 +410,7 @@ static inline struct admin_warnings admin_warnings_for(const struct admin_client
 		.is_for_web = client->door->kind == ADMIN_DOOR_WEB && !client->is_task};
 }
 
-/* admin_propose.c: outcomes */
+/* admin_outcome.c */
 Pxe__AdminStatus admin_status_of_verdict(Pxe__Verdict verdict);
 /* Proposes a command that the audit describes as `what`; on_done(pending, ...) follows. If it cannot
  * be proposed, replies with the reason and frees `pending`. */

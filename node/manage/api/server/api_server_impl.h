@@ -79,12 +79,15 @@ struct api_request {
 	struct api_request *next; /* in server->late, or server->done */
 };
 
-/* api_server.c */
+/* api_resume.c */
 /* Suspend the request's connection for at least this long. False: the server ends. */
 bool api_server_delay(struct api_server *server, struct api_request *request, unsigned delay_ms);
 
 /* The request goes on soon. For the loop: it waits for no lock, as libmicrohttpd would have it. */
 void api_server_resume(struct api_server *server, struct api_request *request);
+/* Resume the delayed requests that are due, or all of them; and those that the node has answered. */
+void api_server_resume_late(struct api_server *server, bool all);
+void api_server_resume_done(struct api_server *server);
 
 /* api_request.c: libmicrohttpd's callbacks; cls is the server. */
 enum MHD_Result api_request_on_access(void *cls, struct MHD_Connection *connection, const char *url,
