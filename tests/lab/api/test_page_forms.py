@@ -271,6 +271,7 @@ def test_files_for_diskless_machines_are_uploaded_and_given_to_a_host(node, user
     user.sees("host files")
     user.click("#machines")
     user.click("Add a host")
+    user.click("More settings")
     user.fill({"name": "diskless1", "mac": "52:54:00:7c:09:01", "files": "motd"})
     user.click("Add")
     user.finished("Added host diskless1")
