@@ -122,7 +122,7 @@ async function answerQuestion(event) {
 		if (typeof result === "string") {
 			notify(result);
 			if (asked.isFinal)
-				asked.back = null;
+				asked.back = asked.back?.back;
 			if (isShown())
 				closeQuestion();
 		} else if (isShown()) {
