@@ -203,13 +203,16 @@ static bool is_load_light(
 
 /* ---- the choice of the node */
 
-/* Downloads delay a further machine only if they fill the node. */
+/* Downloads delay a further machine only if they fill the node. Slow ones take slots only under a fixed limit. */
 static uint64_t running_bytes(const struct admission *admission)
 {
 	const bool is_full =
 		admission->limit.capacity_bytes_per_s != 0 || count_free(admission) == 0;
+	const uint64_t slow_bytes =
+		admission->cluster.fixed_slots != 0 ? admission->slots.slow_left_bytes : 0;
 
-	return admission->slots.reserved_bytes + (is_full ? admission->slots.left_bytes : 0);
+	return admission->slots.reserved_bytes +
+	       (is_full ? admission->slots.left_bytes + slow_bytes : 0);
 }
 
 /* A node that has not been saturated is assumed to be as fast as the fastest one. */

@@ -15,11 +15,12 @@ struct admission_slots {
 	size_t reservation_count;
 	/* Each flow that is not between two files of its machine is in one of these. */
 	uint32_t admitted, unasked, slow;
-	uint32_t silent;         /* slow flows that acknowledge nothing */
-	uint32_t overtaking;     /* admitted flows and reservations that have passed the queue */
-	uint32_t lasting;        /* flows of the first two kinds that have run for a second */
-	uint64_t left_bytes;     /* of flows of the first two kinds */
-	uint64_t round_trips_us; /* their sum, likewise */
+	uint32_t silent;          /* slow flows that acknowledge nothing */
+	uint32_t overtaking;      /* admitted flows and reservations that have passed the queue */
+	uint32_t lasting;         /* flows of the first two kinds that have run for a second */
+	uint64_t left_bytes;      /* of flows of the first two kinds */
+	uint64_t slow_left_bytes; /* of the slow downloads that are not silent */
+	uint64_t round_trips_us;  /* their sum, likewise */
 	uint64_t reserved_bytes;
 	uint64_t begun, ticks;                    /* flows and ticks so far */
 	uint64_t pace_bytes_per_s;                /* of each flow; 0: no limit */

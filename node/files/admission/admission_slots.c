@@ -137,6 +137,8 @@ static void account(struct admission_slots *slots, const struct admission_flow *
 	if (flow->is_slow) {
 		slots->slow += (uint32_t)sign;
 		slots->silent += flow->silent_ms >= SILENT_MS ? (uint32_t)sign : 0;
+		slots->slow_left_bytes +=
+			flow->silent_ms < SILENT_MS ? (uint64_t)sign * flow->left_bytes : 0;
 		return;
 	}
 	*(flow->is_admitted ? &slots->admitted : &slots->unasked) += (uint32_t)sign;
