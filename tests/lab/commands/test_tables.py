@@ -170,9 +170,9 @@ def test_the_audit_of_a_large_change_keeps_old_values_first_and_counts_the_rest(
 
 def test_a_site_file_prunes_the_hosts_that_its_table_created_before_it_was_included(healthy):
     node = healthy.nodes[0]
-    rows = ["name,mac\n", "r1,52:54:00:7b:00:01\n", "r2,52:54:00:7b:00:02\n"]
+    rows = ["name,mac\n", "r1,52:54:00:7b:09:01\n", "r2,52:54:00:7b:09:02\n"]
     node.pxectl("apply", write(healthy, "rack9.csv", "".join(rows)))
-    node.pxectl("apply", write(healthy, "rack8.csv", "name,mac\nr3,52:54:00:7b:00:03\n"))
+    node.pxectl("apply", write(healthy, "rack8.csv", "name,mac\nr3,52:54:00:7b:09:03\n"))
     site = write(healthy, "hall.yaml", "version: 1\ninclude: [rack9.csv]\n")
     assert node.pxectl("diff", site, "--prune", check=False).returncode == 0
     write(healthy, "rack9.csv", "".join(rows[:2]))
