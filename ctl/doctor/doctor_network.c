@@ -4,6 +4,7 @@
 #include "ctl/object/neighbour_ask.h"
 #include "ctl/object/service_note.h"
 #include "ctl/object/subnet_reach.h"
+#include "proto/base/array.h"
 #include "proto/base/text.h"
 #include "proto/diag/codes/address.h"
 #include "proto/diag/codes/cluster.h"
@@ -139,9 +140,10 @@ static void check_retention(struct doctor *doctor)
 /* Finds one device that answers ARP for many addresses of a pool, as a router with proxy ARP or a
  * firewall with NAT does. The nodes take each such address for a conflict, and lease none of them. */
 
-#define POOLS_MAX    4u /* each takes 1.6 s */
-#define SAMPLES      8u
-#define ANSWERS_MANY 3u /* a host may well have two addresses */
+#define POOLS_MAX     4u /* each takes 0.4 s, or 1.6 s if a device answers */
+#define FIRST_PAIR_MS 400u
+#define SAMPLES       8u
+#define ANSWERS_MANY  3u /* a host may well have two addresses */
 
 /* The interface of this node on which the pool's machines are; NULL if there is nothing to check. */
 static const char *interface_of(const struct doctor *doctor, const Pxe__Pool *pool)
@@ -185,12 +187,30 @@ static size_t sample(const Pxe__Pool *pool, ipaddr ret_ips[NEIGHBOUR_ASK_MAX])
 	return count;
 }
 
-static void check_pool(struct doctor *doctor, const Pxe__Pool *pool, const char *interface)
+/* Returns as neighbour_ask(). Any ANSWERS_MANY consecutive samples include the third or the sixth one, so the
+ * others are probed only if one of those is in use. */
+static int probe_samples(const char *interface, const ipaddr *ips, size_t count, bool is_suspect,
+	struct neighbour_answer ret_answers[2 * NEIGHBOUR_ASK_MAX])
 {
-	struct neighbour_answer answers[NEIGHBOUR_ASK_MAX];
+	if (is_suspect || count < SAMPLES)
+		return neighbour_ask(interface, ips, count, NEIGHBOUR_ASK_WAIT_MS, ret_answers);
+	const ipaddr pair[] = {ips[2], ips[5]},
+		     rest[] = {ips[0], ips[1], ips[3], ips[4], ips[6], ips[7]};
+	const int first =
+		neighbour_ask(interface, pair, ARRAY_COUNT(pair), FIRST_PAIR_MS, ret_answers);
+
+	return first <= 0 ? first
+			  : first + neighbour_ask(interface, rest, ARRAY_COUNT(rest),
+					    NEIGHBOUR_ASK_WAIT_MS, ret_answers + first);
+}
+
+static void check_pool(
+	struct doctor *doctor, const Pxe__Pool *pool, const char *interface, bool is_suspect)
+{
+	struct neighbour_answer answers[2 * NEIGHBOUR_ASK_MAX];
 	ipaddr ips[NEIGHBOUR_ASK_MAX];
 	size_t count = sample(pool, ips), most = 0;
-	int answered = neighbour_ask(interface, ips, count, NEIGHBOUR_ASK_WAIT_MS, answers);
+	int answered = probe_samples(interface, ips, count, is_suspect, answers);
 	const uint8_t *mac = NULL;
 	char what[80];
 
@@ -229,7 +249,7 @@ static void doctor_pools(struct doctor *doctor)
 							   strcmp(doctor->status->pools[j]->name,
 								   pool->name) == 0);
 		if (interface != NULL && (is_suspect || checked++ < POOLS_MAX))
-			check_pool(doctor, pool, interface);
+			check_pool(doctor, pool, interface, is_suspect);
 	}
 }
 
