@@ -169,26 +169,41 @@ static const struct field *tentative_field(const char *title)
 		       : NULL;
 }
 
-size_t site_table_score(struct csv row)
+static bool is_name_title(const char *title)
 {
-	size_t score = 0;
-	bool has_name = false, more = true;
+	return name_rank(title) < ARRAY_COUNT(name_titles);
+}
+
+static bool is_known_title(const char *title)
+{
+	char word[WORD_BYTES];
+
+	return is_name_title(title) || field_of(word_of(title, word), false) != NULL ||
+	       prefixed_field(title) != NULL || tentative_field(title) != NULL;
+}
+
+static size_t count_titles(struct csv row, bool (*counts)(const char *title))
+{
+	size_t count = 0;
+	bool more = true;
 
 	for (size_t i = 0; more && i < SITE_COLUMNS_MAX; i++) {
-		char title[WORD_BYTES], word[WORD_BYTES];
+		char title[WORD_BYTES];
 		struct csv_cell cell;
 
 		more = csv_next(&row, &cell);
 		if (cell.error == CSV_OPEN_QUOTE)
 			break;
 		csv_trim(&cell);
-		bool is_name =
-			name_rank(csv_text(&cell, title, sizeof title)) < ARRAY_COUNT(name_titles);
-		has_name = has_name || is_name;
-		score += is_name || field_of(word_of(title, word), false) != NULL ||
-			 prefixed_field(title) != NULL || tentative_field(title) != NULL;
+		count += counts(csv_text(&cell, title, sizeof title));
 	}
-	return has_name ? score : 0;
+	return count;
+}
+
+/* Few rows have the title of a name, and the other titles cost far more to recognise. */
+size_t site_table_score(struct csv row)
+{
+	return count_titles(row, is_name_title) > 0 ? count_titles(row, is_known_title) : 0;
 }
 
 /* ---- columns that hold a setting */
