@@ -1,5 +1,6 @@
 #include "proto/value/value_diff.h"
 
+#include "proto/msg/msg_field.h"
 #include "proto/value/value_write.h"
 
 #include <string.h>
@@ -92,6 +93,28 @@ static const char *find_leaf(const struct leaf *leaves, size_t count, const char
 	return NULL;
 }
 
+/* Most fields are empty lists, or unchanged texts and numbers. Writing them to compare them costs far more. */
+static bool is_unchanged(
+	const struct field *field, const ProtobufCMessage *before, const ProtobufCMessage *after)
+{
+	if (before == NULL || after == NULL || field->json == NULL || field->type == FIELD_RESERVED)
+		return false;
+	const ProtobufCFieldDescriptor *stored =
+		protobuf_c_message_descriptor_get_field_by_name(before->descriptor, field->json);
+
+	if (stored == NULL)
+		return false;
+	if (stored->label == PROTOBUF_C_LABEL_REPEATED)
+		return *(size_t *)msg_field_at(before, stored->quantifier_offset) == 0 &&
+		       *(size_t *)msg_field_at(after, stored->quantifier_offset) == 0;
+	const void *old = msg_field_at(before, stored->offset),
+		   *new = msg_field_at(after, stored->offset);
+
+	if (field->type <= FIELD_SCRIPT)
+		return strcmp(*(char *const *)old, *(char *const *)new) == 0;
+	return field->type <= FIELD_WORD && memcmp(old, new, msg_field_bytes(stored)) == 0;
+}
+
 size_t value_diff(const ProtobufCMessage *before, const ProtobufCMessage *after,
 	void (*visit)(void *ctx, const char *key, const char *before, const char *after), void *ctx)
 {
@@ -102,6 +125,8 @@ size_t value_diff(const ProtobufCMessage *before, const ProtobufCMessage *after,
 	size_t differences = 0;
 
 	while ((field = field_next(of, field)) != NULL) {
+		if (is_unchanged(field, before, after))
+			continue;
 		size_t old_count = leaves_of(tree, field, before, old);
 		size_t new_count = leaves_of(tree, field, after, new);
 

@@ -12,9 +12,10 @@
 #include <string.h>
 #include <strings.h>
 
+/* `start` begins with a lower-case letter. */
 static bool begins_with(const char *text, const char *start)
 {
-	return strncasecmp(text, start, strlen(start)) == 0;
+	return (text[0] | 0x20) == start[0] && strncasecmp(text, start, strlen(start)) == 0;
 }
 
 static bool has_secret_word(const char *text, size_t bytes)
