@@ -132,19 +132,22 @@ bool model_command_is_sound(const Pxe__Command *command)
 	return true;
 }
 
-/* What nodes command for machines is their own, and must be fast. */
-static bool model_admits(struct apply *a)
+/* What nodes command for machines is their own, and must be fast. A command without unknown fields is sound, so
+ * only one that is refused anyway needs the costly test for that. */
+static Pxe__Verdict model_admit(struct apply *a)
 {
 	struct state_level_flaw flaw;
 	if (model_is_of_nodes(a->command) ||
 		state_level_admits(
 			&state_level_table, model_state_level(a->model), &a->command->base, &flaw))
-		return true;
-	internal_refuse_as(a, PXE__VERDICT__VERDICT_UNSUPPORTED, CODE(level_too_low),
+		return OK;
+	if (!model_command_is_sound(a->command))
+		return internal_refuse(
+			a, INVALID, "the command is malformed: one of its fields has no number");
+	return internal_refuse_as(a, PXE__VERDICT__VERDICT_UNSUPPORTED, CODE(level_too_low),
 		"the cluster is at feature level %u, which does not support %s: "
 		"upgrade all nodes first",
 		model_state_level(a->model), flaw.what);
-	return false;
 }
 
 static Pxe__Verdict model_apply_op(struct apply *a)
@@ -152,11 +155,9 @@ static Pxe__Verdict model_apply_op(struct apply *a)
 	const Pxe__Command *command = a->command;
 	if (command->op_case != PXE__COMMAND__OP__NOT_SET && command->offer == NULL)
 		return internal_refuse(a, INVALID, "the command has no content");
-	if (!model_command_is_sound(command))
-		return internal_refuse(
-			a, INVALID, "the command is malformed: one of its fields has no number");
-	if (!model_admits(a))
-		return PXE__VERDICT__VERDICT_UNSUPPORTED;
+	const Pxe__Verdict admitted = model_admit(a);
+	if (admitted != OK)
+		return admitted;
 	switch (command->op_case) {
 	case PXE__COMMAND__OP_OFFER: return apply_lease_offer(a, command->offer);
 	case PXE__COMMAND__OP_BIND: return apply_lease_bind(a, command->bind);
