@@ -157,8 +157,6 @@ void power_run_refuse(struct power_run *run, size_t index, enum ctl_exit code,
 	report.code = refusal != NULL && refusal->code[0] != '\0'
 			      ? refusal->code
 			      : (char *)(uintptr_t)ctl_exit_name(code);
-	if (run->order->ret_failed != NULL)
-		run->order->ret_failed[index] = true;
 	run->reports[index] = msg_copy(&report.base);
 	if (run->exit_code == CTL_OK)
 		run->exit_code = (int)code;
@@ -265,8 +263,6 @@ void power_run_skip(struct power_run *run, size_t index, char *why, bool is_disa
 		json_pack("{s:o}", "text", msg_json_text(why)));
 	if (run->ctl->format != CTL_JSON)
 		fprintf(run->ctl->out, "%s  %s\n", report.host, why);
-	if (run->order->ret_failed != NULL)
-		run->order->ret_failed[index] = is_disarmed;
 	power_batch_move(&run->batch, index, POWER_DONE, clock_now_ms());
 }
 
@@ -333,12 +329,8 @@ static int go_on(struct power_run *run)
 	size_t index;
 	int result = CTL_OK;
 
-	while (result == CTL_OK && (index = power_batch_next(&run->batch)) != POWER_BATCH_NONE) {
-		if (run->order->on_turn != NULL)
-			run->order->on_turn(run->order->ctx, run, index);
-		if (!power_run_has_result(run, index))
-			result = post(run, index);
-	}
+	while (result == CTL_OK && (index = power_batch_next(&run->batch)) != POWER_BATCH_NONE)
+		result = post(run, index);
 	if (result == CTL_OK)
 		result = client_take(run->ctl, 500, &reply);
 	if (reply != NULL) {

@@ -19,11 +19,6 @@ struct power_order {
 	const char *once; /* the profile that they are armed with (boot once); NULL: none */
 	/* Instead: a login that the nodes are to try and keep. Its user "": none any more. */
 	const Pxe__PowerLogin *login;
-	bool *ret_failed; /* optional: set for each machine that has failed or was disarmed */
-	/* Optional: called just before a machine is switched. If it gives the machine a result, the
-	 * machine is not switched. */
-	void (*on_turn)(void *ctx, struct power_run *run, size_t index);
-	void *ctx;
 };
 
 #define POWER_BATCH_OPTION                                                                         \

@@ -6,8 +6,5 @@
 
 /* Makes `config` borrow the objects of one kind from `list`, which may be NULL. */
 void config_borrow(Pxe__ObjectList *config, const Pxe__ObjectList *list, Pxe__ObjectKind kind);
-/* Reads the level, the settings, subnets, pools, groups, profiles and members, which the client owns.
- * Returns CTL_OK, or an exit code after printing the error. */
-int config_read(struct ctl *ctl, Pxe__ObjectList *ret_config);
 
 #endif

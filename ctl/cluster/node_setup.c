@@ -32,8 +32,6 @@
 
 #define OPEN_DIRECTORIES_MAX 16
 
-extern char **environ;
-
 /* ---- options */
 
 static int set_port(

@@ -18,8 +18,6 @@
 #define OFFLINE_WORDS_MAX  6
 #define OFFLINE_NOT_DONE   75 /* EX_TEMPFAIL of pxed: another process has the state open */
 
-extern char **environ;
-
 /* ---- what pxed says */
 
 static size_t split(char *line, char *ret_words[OFFLINE_WORDS_MAX])

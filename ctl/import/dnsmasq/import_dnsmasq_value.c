@@ -36,7 +36,6 @@ unsigned dnsmasq_option(struct dnsmasq *dn, const struct dnsmasq_line *line, con
 {
 	uint64_t code = 0;
 
-	*ret_type = IMPORT_GUESS;
 	if (dnsmasq_is_option6(word)) {
 		if (text_u64_parse(word + 8, UINT16_MAX, &code) != 0)
 			code = import_option6_code(word + 8, ret_type);

@@ -125,7 +125,6 @@ static void write_subnet(struct old_site *site, struct old_scope *subnet, bool h
 		return;
 	}
 	old_node_subnet(site, subnet);
-	old_place(subnet->node, subnet->at);
 	put_mode(site, subnet);
 	old_ip6_ask(site, subnet, &answer);
 	old_put(site, subnet->node, answer.said[OLD_LEASE]);
