@@ -65,20 +65,15 @@ static bool may_dial(const struct request *request, size_t i)
 	return request->ctl->node == NULL || strcmp(request->ctl->node, endpoint->name) == 0;
 }
 
-static bool dial_one(struct request *request, size_t i)
+static void dial_one(struct request *request, size_t i)
 {
 	struct client *client = request->client;
 	const struct endpoint *endpoint = &client->endpoints.list[i];
 
 	client->dialled[i] = true;
 	request->dialled_ms = clock_now_ms();
-	if (link_open(&client->links[i], client->zmq, endpoint->url, endpoint->name,
-		    endpoint->local ? NULL : &client->endpoints.keys) != 0) {
-		client->links[i].state = LINK_DEAD;
-		client->links[i].cause = LINK_NOBODY;
-		return false;
-	}
-	return true;
+	link_open(&client->links[i], client->zmq, endpoint->url,
+		endpoint->local ? NULL : &client->endpoints.keys);
 }
 
 /* Dial the next candidate that was not dialled yet. */

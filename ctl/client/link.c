@@ -28,7 +28,7 @@ static void set_int(void *socket, int option, int value)
 	(void)result;
 }
 
-static int open_monitor(struct link *link, void *zmq_context)
+static bool open_monitor(struct link *link)
 {
 	char endpoint[64];
 
@@ -36,46 +36,36 @@ static int open_monitor(struct link *link, void *zmq_context)
 	snprintf(endpoint, sizeof endpoint, "inproc://monitor-%p-%08x", link->socket,
 		(unsigned)randombytes_random());
 	if (zmq_socket_monitor(link->socket, endpoint, LINK_EVENTS) != 0)
-		return -errno;
-	link->monitor = zmq_socket(zmq_context, ZMQ_PAIR);
-	if (link->monitor == NULL || zmq_connect(link->monitor, endpoint) != 0)
-		return -errno;
-	return 0;
+		return false;
+	link->monitor = zmq_socket(link->zmq_context, ZMQ_PAIR);
+	return link->monitor != NULL && zmq_connect(link->monitor, endpoint) == 0;
 }
 
-int link_open(struct link *link, void *zmq_context, const char *endpoint, const char *name,
-	const struct link_keys *keys)
+static bool set_options(void *socket, const char *endpoint, const struct link_keys *keys)
 {
-	int result;
+	set_int(socket, ZMQ_LINGER, 0);
+	set_int(socket, ZMQ_RCVHWM, 10000);
+	set_int(socket, ZMQ_RECONNECT_IVL, 200);
+	set_int(socket, ZMQ_IPV6, strncmp(endpoint, "tcp://[", 7) == 0);
+	return keys == NULL ||
+	       (zmq_setsockopt(socket, ZMQ_CURVE_SERVERKEY, keys->server_key, 32) == 0 &&
+		       zmq_setsockopt(socket, ZMQ_CURVE_PUBLICKEY, keys->public_key, 32) == 0 &&
+		       zmq_setsockopt(socket, ZMQ_CURVE_SECRETKEY, keys->secret_key, 32) == 0);
+}
 
-	assert(link != NULL && endpoint != NULL && name != NULL);
-	memset(link, 0, sizeof *link);
+void link_open(
+	struct link *link, void *zmq_context, const char *endpoint, const struct link_keys *keys)
+{
+	*link = (struct link){.zmq_context = zmq_context,
+		.socket = zmq_socket(zmq_context, ZMQ_DEALER),
+		.attempt_ms = clock_now_ms(),
+		.has_keys = keys != NULL};
 	snprintf(link->endpoint, sizeof link->endpoint, "%s", endpoint);
-	snprintf(link->name, sizeof link->name, "%s", name);
-	link->has_keys = keys != NULL;
-	link->zmq_context = zmq_context;
-	link->attempt_ms = clock_now_ms();
-	link->socket = zmq_socket(zmq_context, ZMQ_DEALER);
-	if (link->socket == NULL)
-		return -errno;
-	set_int(link->socket, ZMQ_LINGER, 0);
-	set_int(link->socket, ZMQ_RCVHWM, 10000);
-	set_int(link->socket, ZMQ_RECONNECT_IVL, 200);
-	set_int(link->socket, ZMQ_IPV6, strncmp(endpoint, "tcp://[", 7) == 0);
-	if (keys != NULL &&
-		(zmq_setsockopt(link->socket, ZMQ_CURVE_SERVERKEY, keys->server_key, 32) != 0 ||
-			zmq_setsockopt(link->socket, ZMQ_CURVE_PUBLICKEY, keys->public_key, 32) !=
-				0 ||
-			zmq_setsockopt(link->socket, ZMQ_CURVE_SECRETKEY, keys->secret_key, 32) !=
-				0))
-		result = -errno;
-	else
-		result = open_monitor(link, zmq_context);
-	if (result == 0 && zmq_connect(link->socket, endpoint) != 0)
-		result = -errno;
-	if (result != 0)
+	if (link->socket == NULL || !set_options(link->socket, endpoint, keys) ||
+		!open_monitor(link) || zmq_connect(link->socket, endpoint) != 0) {
 		link_close(link);
-	return result;
+		link->cause = LINK_NOBODY;
+	}
 }
 
 void link_close(struct link *link)

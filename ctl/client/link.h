@@ -31,7 +31,6 @@ struct link_keys {
 
 struct link {
 	char endpoint[160]; /* "ipc:///run/..." or "tcp://10.20.0.11:7441" */
-	char name[64];      /* the node's name, "" unknown */
 	void *zmq_context, *socket, *monitor;
 	uint64_t attempt_ms; /* the current handshake began no earlier than this */
 	bool has_keys;
@@ -39,9 +38,9 @@ struct link {
 	enum link_cause cause;
 };
 
-/* Begins to connect. 0 or negative errno. */
-int link_open(struct link *link, void *zmq_context, const char *endpoint, const char *name,
-	const struct link_keys *keys);
+/* Begins to connect. If that is impossible, the link is dead, with the cause LINK_NOBODY. */
+void link_open(
+	struct link *link, void *zmq_context, const char *endpoint, const struct link_keys *keys);
 void link_close(struct link *link);
 /* 0, or -EAGAIN. */
 int link_send(struct link *link, const void *data, size_t bytes);

@@ -238,10 +238,7 @@ static void dial(struct join *join, void *zmq, size_t i)
 	memcpy(keys.server_key, join->token.api_public_key, 32);
 	snprintf(endpoint, sizeof endpoint, "tcp://%s",
 		IP_PORT(join->token.address[i].ip, join->token.address[i].port));
-	if (link_open(&join->links[i], zmq, endpoint, "", &keys) != 0) {
-		join->links[i].state = LINK_DEAD;
-		join->links[i].cause = LINK_NOBODY;
-	}
+	link_open(&join->links[i], zmq, endpoint, &keys);
 	sodium_memzero(&keys, sizeof keys);
 }
 
