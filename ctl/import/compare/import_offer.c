@@ -165,12 +165,11 @@ static void compare_times(const struct import_pair *pair)
 static void compare_replies(const struct import_pair *pair, const Pxe__DhcpPreview *preview)
 {
 	const struct import_question *question = pair->question;
-	const struct old_value *silent = pair->answer->said[OLD_SILENT];
 	char old[TEXT_BYTES], new[TEXT_BYTES];
 	bool is_proxy = question->client->subnet->is_proxy;
 	const char *address = is_proxy ? NULL : old_address(pair, old);
 	bool was_answered =
-		(silent == NULL || silent->number == 0) &&
+		!old_is_silent(pair->answer) &&
 		(is_proxy ? old_kind_is_pxe(question->arch) &&
 					(pair->load.file != NULL || pair->load.menu != NULL)
 			  : address != NULL);

@@ -89,8 +89,7 @@ static const struct old_value *ban_of(const struct old *old, const struct old_cl
 	if (!old_client_asker(old, client, OLD_NO_ARCH, false, &asker) || asker.pool == NULL)
 		return NULL;
 	old_ask(old, &asker, &answer);
-	const struct old_value *silent = answer.said[OLD_SILENT];
-	return silent != NULL && silent->number != 0 ? silent : NULL;
+	return old_is_silent(&answer) ? answer.said[OLD_SILENT] : NULL;
 }
 
 void dhcpd_check_unknown(struct old *old)

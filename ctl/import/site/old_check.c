@@ -141,15 +141,6 @@ static void compare_derived(const struct check *check)
 					before.seconds[i], after.seconds[i]));
 }
 
-static const struct old_value *find_option(
-	const struct old_answer *answer, const struct old_value *like)
-{
-	for (size_t i = 0; i < answer->option_count; i++)
-		if (old_is_about_same(answer->option[i], like))
-			return answer->option[i];
-	return NULL;
-}
-
 static void compare_options(const struct check *check)
 {
 	struct old_load load;
@@ -162,7 +153,7 @@ static void compare_options(const struct check *check)
 		if (old_is_derived(value) || value->text != NULL)
 			continue;
 		if (!boots || !old_load_replaces(value))
-			compare(check, value, find_option(&check->after, value));
+			compare(check, value, old_option_like(&check->after, value));
 		else if (old_load_needs(&load, value))
 			report(check, value,
 				"got this with its boot file. The cluster sends PXE clients its own "
@@ -172,7 +163,7 @@ static void compare_options(const struct check *check)
 		const struct old_value *value = check->after.option[i];
 
 		if (!old_is_derived(value) && !(boots && old_load_replaces(value)) &&
-			find_option(&check->before, value) == NULL)
+			old_option_like(&check->before, value) == NULL)
 			compare(check, NULL, value);
 	}
 }
@@ -197,7 +188,7 @@ static void compare_answers(const struct check *check)
 {
 	const struct old_value *before = check->before.said[OLD_SILENT];
 	const struct old_value *after = check->after.said[OLD_SILENT];
-	bool was_silent = before != NULL && before->number != 0;
+	bool was_silent = old_is_silent(&check->before);
 
 	if (was_silent && after == NULL)
 		report(check, before, "got no reply, but gets one here. Set ignore: on its host");

@@ -109,7 +109,7 @@ static void put_ban(struct old_site *site, const struct old_scope *subnet)
 
 	old_ask(site->old, &known, &answer);
 	yaml_add(site->tree, match, "subnet", yaml_get(subnet->node, "name"));
-	if (!old_ip6_is_silent(&answer))
+	if (!old_is_silent(&answer))
 		yaml_set_plain(site->tree, match, "known", "false");
 	yaml_set_plain(site->tree, group, "ignore", "true");
 }
@@ -132,7 +132,7 @@ static void write_subnet(struct old_site *site, struct old_scope *subnet, bool h
 	old_ip6_put_options(site, subnet->node, &none, &answer);
 	if (answer.said[OLD_RAPID_COMMIT] != NULL)
 		old_put(site, subnet->node, answer.said[OLD_RAPID_COMMIT]);
-	if (old_ip6_is_silent(&answer))
+	if (old_is_silent(&answer))
 		put_ban(site, subnet);
 	if (facts_of(site, subnet)->ranges == 0 && guard_of(site->old, subnet, NULL) != NULL)
 		import_remark(site->im, IMPORT_TODO, subnet->at, subnet->node,

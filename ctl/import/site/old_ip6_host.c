@@ -115,10 +115,9 @@ static const struct old_value *find_result(const struct old_site *site,
 	const struct old_scope *host, const struct old_answer *of_pool,
 	const struct old_value *like)
 {
-	const struct old_value *found = of_pool->said[like->key];
+	const struct old_value *found =
+		like->key == OLD_OPTION ? old_option_like(of_pool, like) : of_pool->said[like->key];
 
-	for (size_t i = 0; i < of_pool->option_count; i++)
-		found = old_is_about_same(of_pool->option[i], like) ? of_pool->option[i] : found;
 	for (const struct old_said *at = old_put_values(site, host->node); at != NULL;
 		at = at->next)
 		found = old_is_about_same(at->value, like) ? at->value : found;
@@ -189,9 +188,9 @@ static bool put_values(void *ctx, const struct old_client *client)
 				"to all of its addresses");
 	}
 	bool is_ignored = find_put(site, host->node, OLD_SILENT) != NULL;
-	if (old_ip6_is_silent(&answer) && !is_ignored && !has_ip4(site))
+	if (old_is_silent(&answer) && !is_ignored && !has_ip4(site))
 		old_put(site, host->node, answer.said[OLD_SILENT]);
-	else if (old_ip6_is_silent(&answer) != is_ignored)
+	else if (old_is_silent(&answer) != is_ignored)
 		report(site, host,
 			"this host was ignored in only one address family, but ignore: applies to both");
 	if (host->range == NULL)

@@ -5,11 +5,6 @@
 
 #include <string.h>
 
-bool old_ip6_is_silent(const struct old_answer *answer)
-{
-	return answer->said[OLD_SILENT] != NULL && answer->said[OLD_SILENT]->number != 0;
-}
-
 void old_ip6_ask(
 	const struct old_site *site, const struct old_scope *subnet, struct old_answer *ret_answer)
 {
@@ -17,15 +12,6 @@ void old_ip6_ask(
 		.subnet = subnet, .pool = subnet->derived, .is_no_host = true};
 
 	old_ask(site->old, &asker, ret_answer);
-}
-
-static const struct old_value *find_option(
-	const struct old_answer *answer, const struct old_value *like)
-{
-	for (size_t i = 0; i < answer->option_count; i++)
-		if (old_is_about_same(answer->option[i], like))
-			return answer->option[i];
-	return NULL;
 }
 
 static void report(struct old_site *site, struct yaml_node *object, const struct old_value *value,
@@ -55,15 +41,16 @@ static void put_ntp(struct old_site *site, struct yaml_node *subnet, const struc
 			"sends the same servers in options 31 and 56; check ntp:");
 }
 
+static const struct old_value *find_option6(const struct old_answer *answer, unsigned code)
+{
+	return old_option_like(answer, &(struct old_value){.key = OLD_OPTION,
+					       .option = {.space = IMPORT_DHCP6, .code = code}});
+}
+
 static void check_ntp(
 	struct old_site *site, struct yaml_node *subnet, const struct old_answer *answer)
 {
-	const struct old_value *sntp =
-		find_option(answer, &(struct old_value){.key = OLD_OPTION,
-					    .option = {.space = IMPORT_DHCP6, .code = 31}});
-	const struct old_value *ntp =
-		find_option(answer, &(struct old_value){.key = OLD_OPTION,
-					    .option = {.space = IMPORT_DHCP6, .code = 56}});
+	const struct old_value *sntp = find_option6(answer, 31), *ntp = find_option6(answer, 56);
 
 	if ((sntp == NULL) != (ntp == NULL) && yaml_child(subnet, "ntp") != NULL)
 		report(site, subnet, sntp != NULL ? sntp : ntp,
@@ -113,7 +100,7 @@ void old_ip6_put_options(struct old_site *site, struct yaml_node *object,
 {
 	for (size_t i = 0; i < answer->option_count; i++) {
 		const struct old_value *value = answer->option[i],
-				       *usual = find_option(base, value);
+				       *usual = old_option_like(base, value);
 
 		if (usual != NULL && old_says_same(usual, value))
 			continue;
@@ -126,7 +113,7 @@ void old_ip6_put_options(struct old_site *site, struct yaml_node *object,
 	if (import_is_in(object, "subnets"))
 		check_ntp(site, object, answer);
 	for (size_t i = 0; i < base->option_count; i++)
-		if (find_option(answer, base->option[i]) == NULL)
+		if (old_option_like(answer, base->option[i]) == NULL)
 			report(site, object, base->option[i],
 				"did not get this, but does here. If that matters, move it from the "
 				"subnet to a group of the clients that need it");

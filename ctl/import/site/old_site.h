@@ -132,6 +132,5 @@ void old_ip6_ask(
 /* Puts the options in which `answer` differs from `base` into the object. */
 void old_ip6_put_options(struct old_site *site, struct yaml_node *object,
 	const struct old_answer *base, const struct old_answer *answer);
-bool old_ip6_is_silent(const struct old_answer *answer);
 
 #endif

@@ -6,12 +6,6 @@
 
 #include <string.h>
 
-static bool is_option(const struct old_value *value, unsigned code)
-{
-	return value->key == OLD_OPTION && value->option.space == IMPORT_DHCP &&
-	       value->option.code == code;
-}
-
 static void check_server(struct old_site *site, const struct old_value *value)
 {
 	const struct old *old = site->old;
@@ -59,9 +53,10 @@ static void check_path(struct old_site *site, const struct old_value *value)
 void old_tftp_check(struct old_site *site)
 {
 	for (const struct old_value *at = NULL; (at = old_next_value(site->old, at)) != NULL;) {
+		const unsigned code = old_code_of(at);
+
 		check_server(site, at);
-		if (is_option(at, 67) || is_option(at, OLD_PXELINUX_CONFIG) ||
-			is_option(at, OLD_PXELINUX_PREFIX))
+		if (code == 67 || code == OLD_PXELINUX_CONFIG || code == OLD_PXELINUX_PREFIX)
 			check_path(site, at);
 	}
 }

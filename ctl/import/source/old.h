@@ -123,6 +123,8 @@ struct old_value {
 	struct old_value *next;
 };
 
+/* The code of a plain DHCPv4 option; 0 for any other value. */
+unsigned old_code_of(const struct old_value *value);
 /* Of boot, or option 66 or 67. */
 bool old_decides_boot(const struct old_value *value);
 /* Netmask, broadcast address and timers: the cluster derives them from the subnet. */
@@ -375,6 +377,9 @@ void old_ask(const struct old *old, const struct old_asker *asker, struct old_an
 const struct old_value **old_answer_place(struct old_answer *answer, const struct old_value *value);
 /* NULL: the answer has no such option. */
 const struct old_value *old_option_of(const struct old_answer *answer, unsigned code);
+const struct old_value *old_option_like(
+	const struct old_answer *answer, const struct old_value *like);
+bool old_is_silent(const struct old_answer *answer);
 /* For a client that requests no lease time. */
 uint32_t old_lease_s(const struct old *old, const struct old_answer *answer);
 

@@ -289,6 +289,20 @@ const struct old_value *old_option_of(const struct old_answer *answer, unsigned 
 	return NULL;
 }
 
+const struct old_value *old_option_like(
+	const struct old_answer *answer, const struct old_value *like)
+{
+	for (size_t i = 0; i < answer->option_count; i++)
+		if (old_is_about_same(answer->option[i], like))
+			return answer->option[i];
+	return NULL;
+}
+
+bool old_is_silent(const struct old_answer *answer)
+{
+	return answer->said[OLD_SILENT] != NULL && answer->said[OLD_SILENT]->number != 0;
+}
+
 uint32_t old_lease_s(const struct old *old, const struct old_answer *answer)
 {
 	const struct old_value *lease = answer->said[OLD_LEASE],

@@ -51,9 +51,7 @@ static const char *server_of_list(const struct old *old, const struct old_value 
 
 const char *old_load_server_of(const struct old *old, const struct old_value *value)
 {
-	unsigned code = value->key == OLD_OPTION && value->option.space == IMPORT_DHCP
-				? value->option.code
-				: 0;
+	unsigned code = old_code_of(value);
 	const char *text = old_load_text(value);
 
 	if (code == OLD_TFTP_SERVERS)

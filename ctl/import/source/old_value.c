@@ -9,7 +9,7 @@ bool old_is_of_boot(enum old_key key)
 	       key == OLD_PROFILE;
 }
 
-static unsigned code_of(const struct old_value *value)
+unsigned old_code_of(const struct old_value *value)
 {
 	return value->key == OLD_OPTION && value->option.space == IMPORT_DHCP ? value->option.code
 									      : 0;
@@ -17,12 +17,12 @@ static unsigned code_of(const struct old_value *value)
 
 bool old_decides_boot(const struct old_value *value)
 {
-	return old_is_of_boot(value->key) || code_of(value) == 66 || code_of(value) == 67;
+	return old_is_of_boot(value->key) || old_code_of(value) == 66 || old_code_of(value) == 67;
 }
 
 bool old_is_derived(const struct old_value *value)
 {
-	unsigned code = code_of(value);
+	unsigned code = old_code_of(value);
 
 	return code == 1 || code == 28 || code == 58 || code == 59 ||
 	       value->key == OLD_RENEW_SHARE || value->key == OLD_REBIND_SHARE;
