@@ -260,6 +260,14 @@ void *import_get(struct import *im, const char *kind, const char *name, size_t b
 	return what;
 }
 
+bool import_is_new(struct import *im, const char *kind, const char *name)
+{
+	if (import_recall(im, kind, name) != NULL)
+		return false;
+	import_remember(im, kind, name, im);
+	return true;
+}
+
 struct yaml_node *import_named(struct import *im, const char *kind, const char *name)
 {
 	const char *clean = import_clean_name(im, name);
@@ -352,10 +360,7 @@ bool import_is_first(struct import *im, struct import_at at, const char *what)
 
 	snprintf(key, sizeof key, "%u %.*s %s", at.line, (int)REMARK_BYTES, what,
 		at.file != NULL ? at.file : "");
-	if (import_recall(im, "remarked", key) != NULL)
-		return false;
-	import_remember(im, "remarked", key, im);
-	return true;
+	return import_is_new(im, "remarked", key);
 }
 
 void import_ignore(struct import *im, const char *what)

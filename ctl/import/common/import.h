@@ -95,6 +95,8 @@ void import_remember(struct import *im, const char *kind, const char *name, void
 void *import_recall(const struct import *im, const char *kind, const char *name);
 /* The same; what is not there yet becomes so many bytes, zeroed. */
 void *import_get(struct import *im, const char *kind, const char *name, size_t bytes);
+/* Returns true only the first time for this kind and name. */
+bool import_is_new(struct import *im, const char *kind, const char *name);
 /* A name of that kind that is not taken: `name`, else name-2, name-3 ... */
 const char *import_free_name(struct import *im, const char *kind, const char *name);
 /* `name` with what the cluster does not take in names replaced by '-', at most 63 long. */

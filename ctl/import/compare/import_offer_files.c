@@ -100,11 +100,10 @@ static void warn_of_no_configuration(const struct import_pair *pair, const char 
 {
 	const struct import_trees *trees = pair->rows->trees;
 	const struct import_loader loader = loader_of(pair, file);
-	bool *has_warned = import_get(trees->old->im, "no configuration", file, sizeof *has_warned);
 
-	if (*has_warned || !import_loader_needs_config(&loader))
+	if (!import_loader_needs_config(&loader) ||
+		!import_is_new(trees->old->im, "no configuration", file))
 		return;
-	*has_warned = true;
 	ctl_caution(trees->ctl, CODE(import_incomplete),
 		"some machines load %s, but the image has no configuration for them in the usual "
 		"places. Check that you have copied the whole TFTP root",

@@ -53,16 +53,14 @@ static bool is_resolved(const struct import_pair *pair, unsigned code, struct im
 static void accept_successor(const struct import_pair *pair, struct import_told *told)
 {
 	const struct import_trees *trees = pair->rows->trees;
-	bool *is_noted = import_get(trees->old->im, "successor",
-		import_text(trees->old->im, "%s %s", told->value, told->new), sizeof *is_noted);
+	const char *key = import_text(trees->old->im, "%s %s", told->value, told->new);
 
 	told->is_harmless = true;
-	if (!*is_noted)
+	if (import_is_new(trees->old->im, "successor", key))
 		ctl_note(trees->ctl, "%s: accepted %s instead of %s. Check that this is intended",
 			told->value, told->new,
 			strcmp(told->old, OWN_ADDRESS) == 0 ? "the old server's own address"
 							    : told->old);
-	*is_noted = true;
 }
 
 static void compare(const struct import_pair *pair, struct import_option name,

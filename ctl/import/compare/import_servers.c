@@ -317,9 +317,8 @@ static void add_reference(
 	char line[2 * WORD_BYTES], clean[4 * WORD_BYTES];
 
 	snprintf(line, sizeof line, "%s: %.*s", place, WORD_BYTES, what);
-	if (import_recall(servers->im, "server reference", line) != NULL)
+	if (!import_is_new(servers->im, "server reference", line))
 		return;
-	import_remember(servers->im, "server reference", line, server);
 	if (server->host == NULL) {
 		server->host = import_text(servers->im, "%s", host);
 		*servers->end = server;

@@ -51,15 +51,13 @@ static void add_difference(
 {
 	struct import *im = check->trees->old->im;
 	char clean[2 * MANIFEST_PATH_MAX];
-	bool *is_known = import_get(im, "differing name",
-		import_text(im, "%p %s", (const void *)check->tree, name), sizeof *is_known);
+	const char *key = import_text(im, "%p %s", (const void *)check->tree, name);
 
-	if (!*is_known && check->count++ < NAMED_MAX)
+	if (import_is_new(im, "differing name", key) && check->count++ < NAMED_MAX)
 		strbuf_item(&check->text, ", ", "%s %s", verb,
 			event_text_clean(
 				detail != NULL ? import_text(im, "%s (%s)", name, detail) : name,
 				clean, sizeof clean));
-	*is_known = true;
 }
 
 /* Whether a configuration in another letter case is served depends on its text, so a node is asked. */

@@ -278,11 +278,9 @@ void dnsmasq_end_menus(struct dnsmasq *dn)
 			const struct dnsmasq_service *at = &dn->services[i];
 			const char *key = import_text(dn->im, "%u %s", at->arch, at->tags.text);
 
-			if ((at->tags.count > 0) != has_tags ||
-				import_recall(dn->im, "dnsmasq menu", key) != NULL)
-				continue;
-			import_remember(dn->im, "dnsmasq menu", key, dn);
-			say_menu(dn, at);
+			if ((at->tags.count > 0) == has_tags &&
+				import_is_new(dn->im, "dnsmasq menu", key))
+				say_menu(dn, at);
 		}
 	}
 }

@@ -79,12 +79,9 @@ static void keep_groups(struct old *old)
 	for (const struct old_value *at = old->global->first; at != NULL; at = at->next) {
 		if (at->when == NULL)
 			continue;
-		bool *is_counted = import_get(old->im, "dnsmasq condition",
-			old_cond_text(old, at->when), sizeof *is_counted);
-
-		if (!*is_counted && ++conditions > RULE_GROUPS_MAX)
+		if (import_is_new(old->im, "dnsmasq condition", old_cond_text(old, at->when)) &&
+			++conditions > RULE_GROUPS_MAX)
 			return;
-		*is_counted = true;
 		if (at->when->test == OLD_ALL)
 			mark_combined_tags(old, at->when);
 	}
