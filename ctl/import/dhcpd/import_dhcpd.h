@@ -164,6 +164,8 @@ bool dhcpd_next(struct dhcpd *dd);
 const char *dhcpd_word(const struct dhcpd *dd, size_t at);
 bool dhcpd_is(const struct dhcpd *dd, size_t at, const char *text);
 const char *dhcpd_text(const struct dhcpd *dd, size_t from);
+/* Like dhcpd_is(), for a list as import_is_among() takes it. */
+bool dhcpd_is_among(const struct dhcpd *dd, size_t at, const char *list);
 /* Like dhcpd_is(), but false for a word in quotes. */
 bool dhcpd_is_token(const struct dhcpd *dd, size_t at, const char *text);
 

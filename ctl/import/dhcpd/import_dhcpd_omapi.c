@@ -17,14 +17,9 @@ struct entry {
 	bool is_read;
 };
 
-static bool is_one_of(const struct dhcpd *dd, const char *list)
-{
-	return import_is_among(dd->im, import_lower(dd->im, dhcpd_word(dd, 0)), list);
-}
-
 static bool opens_lease(const struct dhcpd *dd)
 {
-	return dd->statement.end == '{' && is_one_of(dd, " lease ia-na ia-ta ia-pd ");
+	return dd->statement.end == '{' && dhcpd_is_among(dd, 0, " lease ia-na ia-ta ia-pd ");
 }
 
 static const char *kind_of(const struct dhcpd *dd)
@@ -55,8 +50,8 @@ static bool is_lease_file(const struct import_source *source)
 	/* The file may have no entry yet. */
 	bool found = strncmp(source->text, header, sizeof header - 1) == 0;
 
-	while (!found && dhcpd_next(scratch) && !is_one_of(scratch, " subnet subnet6 "))
-		found = opens_lease(scratch) || is_one_of(scratch, " dynamic deleted ");
+	while (!found && dhcpd_next(scratch) && !dhcpd_is_among(scratch, 0, " subnet subnet6 "))
+		found = opens_lease(scratch) || dhcpd_is_among(scratch, 0, " dynamic deleted ");
 	import_free(scratch->im);
 	return found;
 }
@@ -196,7 +191,7 @@ bool dhcpd_omapi_translate(struct dhcpd *dd)
 	struct import_bytes bytes = {.size = 0};
 	uint32_t number = 0;
 
-	if (is_one_of(dd, " dynamic static authoring-byte-order "))
+	if (dhcpd_is_among(dd, 0, " dynamic static authoring-byte-order "))
 		return false;
 	if (!dhcpd_is(dd, 0, "supersede") || strncmp(dhcpd_word(dd, 1), "server.", 7) != 0)
 		return true;

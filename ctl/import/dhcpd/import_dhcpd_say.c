@@ -191,18 +191,10 @@ static bool read_permit(struct dhcpd *dd, struct old_cond **ret_who)
 	return true;
 }
 
-static bool is_among(const char *word, const char *const *words)
-{
-	while (*words != NULL && strcasecmp(word, *words) != 0)
-		words++;
-	return *words != NULL;
-}
-
 static void on_permit(struct dhcpd *dd)
 {
-	static const char *const allowed[] = {
-		"bootp", "duplicates", "declines", "known-clients", "client-updates", NULL};
-	static const char *const denied[] = {"duplicates", "client-updates", "leasequery", NULL};
+	static const char allowed[] = " bootp duplicates declines known-clients client-updates ";
+	static const char denied[] = " duplicates client-updates leasequery ";
 	struct dhcpd_block *block = dd->block;
 	bool allows = dhcpd_is(dd, 0, "allow"), is_in_pool = block->kind == DHCPD_POOL;
 	struct old_cond **list = allows ? &block->allow : &block->deny, *who;
@@ -210,7 +202,7 @@ static void on_permit(struct dhcpd *dd)
 	if (is_in_pool && !block->is_if && read_permit(dd, &who))
 		old_also(dd->old, list, who);
 	else if (!is_in_pool && dd->old->is_ip6 &&
-		 (dhcpd_is(dd, 1, "booting") || dhcpd_is(dd, 1, "unknown-clients")))
+		 dhcpd_is_among(dd, 1, " booting unknown-clients "))
 		dhcpd_note(dd,
 			"%s: dhcpd -6 does not apply this outside a pool6, so it is not imported",
 			dhcpd_text(dd, 0));
@@ -220,7 +212,7 @@ static void on_permit(struct dhcpd *dd)
 		old_say_number(dd->old, block->scope, dd->statement.at,
 			old_all(dd->old, block->when, old_not(dd->old, old_known(dd->old))),
 			OLD_SILENT, allows ? 0 : 1);
-	else if (!is_in_pool && is_among(dhcpd_word(dd, 1), allows ? allowed : denied))
+	else if (!is_in_pool && dhcpd_is_among(dd, 1, allows ? allowed : denied))
 		dhcpd_note(dd, "%s: the cluster does this by default", dhcpd_text(dd, 0));
 	else if (import_is_among(dd->im, dhcpd_word(dd, 1), " bootp declines leasequery "))
 		report_harmless(dd, " has no equivalent");
@@ -393,15 +385,14 @@ static const struct {
 	{"omapi-port", on_omapi_port}};
 
 /* About dhcpd's process, files and probes, and the details of DNS updates. */
-static const char *const harmless[] = {"db-time-format", "ddns-domainname",
-	"ddns-dual-stack-mixed-mode", "ddns-guard-id-must-match", "ddns-hostname",
-	"ddns-local-address4", "ddns-local-address6", "ddns-other-guard-is-dynamic",
-	"ddns-rev-domainname", "ddns-ttl", "ddns-updates", "delayed-ack", "dhcp-cache-threshold",
-	"dhcpv6-lease-file-name", "dhcpv6-pid-file-name", "do-forward-updates",
-	"do-reverse-updates", "lease-file-name", "lease-id-format", "log", "log-facility",
-	"log-threshold-high", "log-threshold-low", "max-ack-delay", "omapi-key", "pid-file-name",
-	"ping-cltt-secs", "ping-timeout", "ping-timeout-ms", "server-duid", "set",
-	"update-conflict-detection", "update-optimization", "update-static-leases", NULL};
+static const char harmless[] =
+	" db-time-format ddns-domainname ddns-dual-stack-mixed-mode ddns-guard-id-must-match"
+	" ddns-hostname ddns-local-address4 ddns-local-address6 ddns-other-guard-is-dynamic"
+	" ddns-rev-domainname ddns-ttl ddns-updates delayed-ack dhcp-cache-threshold"
+	" dhcpv6-lease-file-name dhcpv6-pid-file-name do-forward-updates do-reverse-updates"
+	" lease-file-name lease-id-format log log-facility log-threshold-high log-threshold-low"
+	" max-ack-delay omapi-key pid-file-name ping-cltt-secs ping-timeout ping-timeout-ms"
+	" server-duid set update-conflict-detection update-optimization update-static-leases ";
 
 /* Rewrites "ping-check = 1" as "ping-check 1". Reports any other expression, and returns false. */
 static bool unwrap_constant(struct dhcpd *dd)
@@ -431,7 +422,7 @@ void dhcpd_on_statement(struct dhcpd *dd)
 			return;
 		}
 	}
-	if (is_among(dhcpd_word(dd, 0), harmless))
+	if (dhcpd_is_among(dd, 0, harmless))
 		on_process(dd);
 	else if (dhcpd_is(dd, 0, "execute"))
 		report_harmless(dd, " has no equivalent");

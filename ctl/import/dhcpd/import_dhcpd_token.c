@@ -36,6 +36,11 @@ bool dhcpd_is(const struct dhcpd *dd, size_t at, const char *text)
 	return strcasecmp(dhcpd_word(dd, at), text) == 0;
 }
 
+bool dhcpd_is_among(const struct dhcpd *dd, size_t at, const char *list)
+{
+	return import_is_among(dd->im, import_lower(dd->im, dhcpd_word(dd, at)), list);
+}
+
 bool dhcpd_is_token(const struct dhcpd *dd, size_t at, const char *text)
 {
 	return at < dd->statement.count && !dd->statement.word[at].quoted && dhcpd_is(dd, at, text);

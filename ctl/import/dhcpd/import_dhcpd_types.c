@@ -67,8 +67,7 @@ static bool read_type(const struct dhcpd *dd, size_t at, struct dhcpd_option *ma
 	for (; at < dd->statement.count; at++) {
 		if (dhcpd_is(dd, at, "array"))
 			made->array_from = made->field_count;
-		if (import_is_among(dd->im, import_lower(dd->im, dhcpd_word(dd, at)),
-			    " array of signed unsigned integer compressed { , } "))
+		if (dhcpd_is_among(dd, at, " array of signed unsigned integer compressed { , } "))
 			continue;
 		if (made->field_count == DHCPD_FIELDS_MAX ||
 			!import_type_by_name(dhcpd_word(dd, at), &made->field[made->field_count]))
