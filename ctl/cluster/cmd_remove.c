@@ -4,23 +4,32 @@
  * it is gone. By force: it cannot be asked any more; the operator's word that it is off stands for
  * it, and its addresses are free once the longest lease that it could have given has run out [R7].
  */
+#include "ctl/boot/cmd_boot.h"
+#include "ctl/cli/ctl.h"
+#include "ctl/cli/ctl_report.h"
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
 #include "ctl/cluster/cmd_node.h"
 #include "ctl/cluster/offline.h"
-#include "ctl/cluster/remove_history.h"
 #include "ctl/object/objects.h"
 
 #include "proto/base/clock.h"
+#include "proto/base/file.h"
+#include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
+#include "proto/codec/msg_json.h"
+#include "proto/diag/codes/cluster.h"
 #include "proto/diag/codes/image.h"
 #include "proto/finding/finding.h"
 #include "proto/finding/node_state.h"
 #include "proto/wording/server_names.h"
 
 #include <inttypes.h>
+#include <pwd.h>
+#include <stdlib.h>
 #include <string.h>
+#include <time.h>
 #include <unistd.h>
 
 #define REMOVE_STEP_MS    300u
@@ -220,6 +229,87 @@ static int wait_gone(struct ctl *ctl, const char *name)
 			      "background, see: pxectl status\n"
 			      "  If it is permanently off:  pxectl node remove %s --force",
 			      name, line, name);
+}
+
+/* ---- saving the node's boot history and installer logs
+ *
+ * They are not replicated: a node has no events from before its join, or from while it was down.
+ * The file is in $XDG_STATE_HOME/pxectl (~/.local/state/pxectl). */
+
+static void warn_unsaved(const struct ctl *ctl, const char *node, const char *why)
+{
+	ctl_warn(ctl, "history_unsaved", CODE(history_unsaved),
+		"the boot history and installer logs of %s are not saved: %s. To keep them, copy "
+		"history/ from its data directory before you wipe it",
+		node, why);
+}
+
+/* The caller frees it. A service may run without HOME. */
+static char *state_directory(void)
+{
+	const char *state = getenv("XDG_STATE_HOME"), *home = getenv("HOME");
+
+	if (state != NULL && state[0] == '/')
+		return mem_printf("%s/pxectl", state);
+	if (home == NULL || home[0] != '/') {
+		const struct passwd *user = getpwuid(geteuid());
+
+		home = user != NULL ? user->pw_dir : "";
+	}
+	return mem_printf("%s/.local/state/pxectl", home);
+}
+
+static void write_file(const struct ctl *ctl, const char *node, const char *text, size_t bytes)
+{
+	const time_t now = time(NULL);
+	char stamp[32], error[1024];
+	struct tm utc;
+
+	strftime(stamp, sizeof stamp, "%Y%m%dT%H%M%SZ", gmtime_r(&now, &utc));
+	char *directory = state_directory();
+	char *path = mem_printf("%s/history-%s-%s.txt", directory, node, stamp);
+	int result = file_make_directories(directory, 0700, 0700);
+
+	if (result == 0)
+		result = file_replace(path, 0600, text, bytes, error, sizeof error);
+	else
+		snprintf(error, sizeof error, "cannot create %s: %s", directory, strerror(-result));
+	if (result == 0) {
+		ctl_hint(ctl, "saved the boot history and installer logs of %s on this host, in %s",
+			node, path);
+		ctl_record(ctl, json_pack("{s:o}", "history_file", msg_json_text(path)));
+	} else {
+		warn_unsaved(ctl, node, error);
+	}
+	free(path);
+	free(directory);
+}
+
+/* Names the file in a note and in the report. A failure is a warning, because the node's own files
+ * remain until it is wiped. */
+static void remove_history_save(const struct ctl *ctl, const char *node)
+{
+	struct ctl reader = *ctl;
+	char *text = NULL;
+	size_t bytes = 0;
+
+	reader.node = node;
+	reader.client = NULL;
+	reader.report = NULL;
+	reader.format = CTL_WIDE;
+	reader.quiet = true;
+	reader.out = mem_check(open_memstream(&text, &bytes));
+	const int result = cmd_boot_print_all(&reader);
+	const bool is_whole = !ferror(reader.out);
+
+	if (fclose(reader.out) != 0 || !is_whole)
+		warn_unsaved(ctl, node, "out of memory");
+	else if (result != CTL_OK)
+		warn_unsaved(ctl, node, client_error(&reader));
+	else if (bytes > 0)
+		write_file(ctl, node, text, bytes);
+	client_close(reader.client);
+	free(text);
 }
 
 /* ---- the command */
