@@ -2,7 +2,6 @@
 #include "ctl/client/client_impl.h"
 
 #include "ctl/cli/ctl_report.h"
-#include "ctl/client/node_warning.h"
 #include "proto/base/clock.h"
 #include "proto/base/strbuf.h"
 #include "proto/diag/codes/general.h"
@@ -392,10 +391,10 @@ static bool on_reply(struct request *request, int i, const Pxe__AdminReply *repl
 	request->election_ms = 0; /* a stream that has begun has no deadline of an election */
 	request->bound = reply->more ? i : -1;
 	if (reply->body_case == PXE__ADMIN_REPLY__BODY_CHANGES_DONE)
-		node_warning_print_change(request->ctl, reply, reply->changes_done->warnings);
+		review_print_committed(request->ctl, reply, reply->changes_done->warnings);
 	if (reply->body_case == PXE__ADMIN_REPLY__BODY_DONE ||
 		reply->body_case == PXE__ADMIN_REPLY__BODY_PUSH)
-		node_warning_print_change(request->ctl, reply, reply->message);
+		review_print_committed(request->ctl, reply, reply->message);
 	if (reply->status != PXE__ADMIN_STATUS__ADMIN_OK) {
 		request->exit_code = fail_refused(request, reply);
 		return true;

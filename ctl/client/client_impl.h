@@ -38,6 +38,12 @@ int client_failover_run(struct ctl *ctl, const struct client_call *call, const u
 	size_t bytes, enum client_purpose purpose);
 void client_failover_close_links(struct client *client, bool only_failed);
 
+/* ---- client_list.c */
+
+/* As client_try_objects(), with ListQuery.select. *ret_selected may also be set after a refusal. */
+int client_try_select(struct ctl *ctl, Pxe__ListQuery query, const Pxe__ObjectList **ret_list,
+	const Pxe__Selected **ret_selected);
+
 /* ---- client.c */
 
 /* The open client takes ownership of an unpacked message. */

@@ -1,7 +1,6 @@
 /* Lists arrive in parts. Concatenating the packed parts merges them. */
 #include "ctl/cli/ctl_report.h"
 #include "ctl/client/client_impl.h"
-#include "ctl/client/client_select.h"
 
 #include "ctl/cli/show.h"
 #include "proto/base/array.h"

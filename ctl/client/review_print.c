@@ -7,12 +7,15 @@
 #include "proto/base/strbuf.h"
 #include "proto/base/url_mask.h"
 #include "proto/codec/diagnostic.h"
+#include "proto/diag/codes/general.h"
 #include "proto/diag/codes/review.h"
 #include "proto/diag/codes/security.h"
+#include "proto/msg/admin.pb-c.h"
 #include "proto/rule/kind.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
+#include <string.h>
 
 #define LINES_MAX 20 /* of one kind */
 #define NAMES_MAX 8
@@ -227,6 +230,25 @@ int review_confirm_reply(const struct ctl *ctl, Pxe__Diagnostic *const *warnings
 
 	free(items);
 	return result;
+}
+
+void review_print_committed(const struct ctl *ctl, const Pxe__AdminReply *reply, const char *lines)
+{
+	for (size_t i = 0; *lines != '\0'; i++) {
+		const size_t bytes = strcspn(lines, "\n");
+		char *text = mem_strndup(lines, bytes);
+
+		text_set_add(&review_memory_of(ctl)->committed, text);
+		if (!text_set_has(&review_memory_of(ctl)->shown, text)) {
+			if (i < reply->n_diagnostics)
+				ctl_warn_of_node(ctl, reply->diagnostics[i]->kind,
+					DIAGNOSTIC_AS(reply->diagnostics[i]));
+			else /* a long reply has diagnostics only for its first lines */
+				ctl_warn_of_node(ctl, "", CODE(other), "%s", text);
+		}
+		free(text);
+		lines += bytes + (lines[bytes] != '\0');
+	}
 }
 
 void review_print_omitted(const struct ctl *ctl, const Pxe__Review *review)

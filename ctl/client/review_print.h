@@ -41,6 +41,8 @@ int review_confirm(const struct ctl *ctl, const struct review_item *items, size_
 /* The same two for the warnings in a node's reply. */
 void review_print_reply(const struct ctl *ctl, Pxe__Diagnostic *const *warnings, size_t count);
 int review_confirm_reply(const struct ctl *ctl, Pxe__Diagnostic *const *warnings, size_t count);
+/* `lines` are the warnings of the change that `reply` answers. They are printed even with --quiet. */
+void review_print_committed(const struct ctl *ctl, const Pxe__AdminReply *reply, const char *lines);
 /* Says how many warnings the review has left out, if it has. */
 void review_print_omitted(const struct ctl *ctl, const Pxe__Review *review);
 

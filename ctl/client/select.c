@@ -2,7 +2,7 @@
 
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
-#include "ctl/client/client_select.h"
+#include "ctl/client/client_impl.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"

@@ -1,14 +1,16 @@
 #include "ctl/site/check/site_warnings.h"
 
-#include "ctl/client/config.h"
 #include "ctl/site/check/site_check.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/codec/diagnostic.h"
 #include "proto/msg/msg_address.h"
+#include "proto/msg/msg_field.h"
+#include "proto/rule/kind.h"
 #include "proto/rule/review/review.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 /* ---- places */
 
@@ -123,6 +125,22 @@ static bool find_lease(void *ctx, ipaddr ip, struct warning_lease *ret_lease)
 							     sizeof(Pxe__Lease *), compare_lease);
 
 	return found != NULL && warning_lease_of(*found, config->now_ms, ret_lease);
+}
+
+/* Makes `config` borrow the objects of one kind from `list`, which may be NULL. */
+static void config_borrow(
+	Pxe__ObjectList *config, const Pxe__ObjectList *list, Pxe__ObjectKind kind)
+{
+	const ProtobufCFieldDescriptor *field = kind_list_field(kind_of(kind));
+
+	if (list == NULL)
+		return;
+	config->level = list->level;
+	memcpy(msg_field_at(&config->base, field->offset), msg_field_at(&list->base, field->offset),
+		sizeof(void *));
+	if (field->label == PROTOBUF_C_LABEL_REPEATED)
+		(void)kind_objects(
+			list, kind, msg_field_at(&config->base, field->quantifier_offset));
 }
 
 static void borrow_cluster(struct local *local, const struct site_have *have)
