@@ -4,7 +4,6 @@
 #include "ctl/boot/once_arm.h"
 #include "ctl/boot/once_wait.h"
 #include "ctl/boot/rollout_start.h"
-#include "ctl/boot/rollout_together.h"
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
 #include "ctl/client/select.h"
@@ -131,19 +130,6 @@ static int read_rollout(const struct ctl *ctl, const struct invocation *in,
 	return CTL_OK;
 }
 
-static int arm_together(
-	struct ctl *ctl, const struct select_names *names, const struct once_arm *order)
-{
-	/* A single arming gives the same verdict by itself. */
-	int result = names->count > 1 || order->switches_power ? once_arm_check(ctl, names, order)
-							       : CTL_OK;
-
-	if (result == CTL_OK)
-		result = order->switches_power ? rollout_together_run(ctl, names, order)
-					       : once_arm_all(ctl, names, order);
-	return result == CTL_OK && order->waits ? once_wait(ctl, names, order->profile) : result;
-}
-
 static int cmd_boot_once(struct ctl *ctl, const struct invocation *in)
 {
 	char profile[128];
@@ -166,7 +152,7 @@ static int cmd_boot_once(struct ctl *ctl, const struct invocation *in)
 		result = once_arm_skip_locked(ctl, &names, &order);
 	if (result == CTL_OK)
 		result = start.options.together && !start.is_dry_run
-				 ? arm_together(ctl, &names, &order)
+				 ? once_arm_run(ctl, &names, &order)
 				 : rollout_start_run(ctl, &names, &start);
 	select_names_fini(&names);
 	return result;

@@ -91,7 +91,10 @@ static bool find_in_machines(
 	return newest != NULL && take_mac(&newest->mac, ret_word);
 }
 
-int machine_word_resolve(struct ctl *ctl, const char **word, char buffer[MACHINE_WORD_BYTES])
+/* If *word is an IP address, points it to `buffer` with the MAC address or host name of the machine
+ * that has leased the address, has it reserved, or was last seen with it. Returns an exit code and
+ * prints the error. */
+static int machine_word_resolve(struct ctl *ctl, const char **word, char buffer[MACHINE_WORD_BYTES])
 {
 	static const struct {
 		Pxe__ObjectKind kind;

@@ -8,11 +8,8 @@
 
 #define MACHINE_WORD_BYTES 64
 
-/* If *word is an IP address, points it to `buffer` with the MAC address or host name of the machine
- * that has leased the address, has it reserved, or was last seen with it. Returns an exit code and
- * prints the error. */
-int machine_word_resolve(struct ctl *ctl, const char **word, char buffer[MACHINE_WORD_BYTES]);
-/* The same, but an IP or MAC address always becomes a host name. */
+/* If *word is an IP or MAC address, points it to `buffer` with the name of that machine's host. Returns an
+ * exit code and prints the error. */
 int machine_word_resolve_host(struct ctl *ctl, const char **word, char buffer[MACHINE_WORD_BYTES]);
 
 /* The machines that a command's words mean, as WatchQuery has them. */
