@@ -2,7 +2,7 @@
  *
  *   dnsmasq  dnsmasq.leases: EXPIRES MAC IP NAME CLIENT-ID, times in seconds since 1970, 0: endless
  *   dhcpd    dhcpd.leases: blocks, a journal; times in UTC
- *   kea      kea-leases4.csv: a journal; older parts of it are in other files (lease_files.h)
+ *   kea      kea-leases4.csv: a journal; older parts of it are in other files (cmd_lease_import.c)
  *
  * A DHCPv6 lease names its client by DUID and IAID. It gets a MAC address only where that is certain,
  * since a DUID may contain the address of another interface. Without one, the cluster keeps the
