@@ -1,13 +1,11 @@
 /* ctl/import/site/old_site.h: the parts that write the site file of a struct old.
  *
- *   old_site.c     cluster, subnets, pools, hosts: what is said to all of them
+ *   old_site.c     cluster, subnets, pools, hosts: what is said to all of them, and whom a pool admits
  *   old_node.c     one new subnet, pool or host
  *   old_put.c      one value as a setting
  *   old_group.c    what is said on conditions: groups, in the order in which they override each other
- *   old_guard.c    the groups that a pool is for
  *   old_boot.c     which objects get a `boot`, found by querying as each client
  *   old_profile.c  one `boot` and its profiles
- *   old_tftp.c     next servers and options that lead to a TFTP server without a boot file
  *   old_check.c    reports what clients would get differently from the result
  *   old_ip6.c      the IPv6 subnets and pools, added to that result
  *   old_ip6_put.c  DHCPv6 options as settings
@@ -97,9 +95,6 @@ struct old_group *old_group_last(
 	struct old_site *site, const struct old_cond *when, struct import_at at);
 /* Does `other` override `one`? */
 bool old_group_is_before(const struct old_group *one, const struct old_group *other);
-/* Converts the pool's condition into group names in its `only` and `except`. The condition must admit at least one client. */
-void old_group_guard(struct old_site *site, struct yaml_node *pool, const struct old_cond *when,
-	struct import_at at);
 void old_group_write(struct old_site *site);
 /* The groups that a host names. */
 void old_group_of_host(struct old_site *site, const struct old_scope *host, struct yaml_node *node);
