@@ -3,7 +3,6 @@
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
 #include "ctl/client/select.h"
-#include "ctl/object/edit.h"
 #include "ctl/object/objects.h"
 
 #include "ctl/boot/machine_adopt.h"

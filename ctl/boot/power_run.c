@@ -16,7 +16,6 @@
 #include "proto/wording/power_report.h"
 
 #include <string.h>
-#include <unistd.h>
 
 #define BATCH_USUAL  10
 #define ASKED_MOST   32    /* controllers that are asked at a time */

@@ -1,7 +1,6 @@
 /* One request in flight: which node to connect to and send it to next, and when to give up. */
 #include "ctl/client/client_impl.h"
 
-#include "ctl/cli/ctl_report.h"
 #include "proto/base/clock.h"
 #include "proto/base/strbuf.h"
 #include "proto/diag/codes/general.h"

@@ -4,7 +4,6 @@
 
 #include "ctl/cli/show.h"
 #include "proto/base/array.h"
-#include "proto/base/strbuf.h"
 #include "proto/diag/codes/general.h"
 #include "proto/msg/msg_copy.h"
 

@@ -6,8 +6,6 @@
 #include "proto/base/mem.h"
 #include "proto/msg/msg_copy.h"
 
-#include <string.h>
-
 #define KEEP_MS 2000
 
 static int ask(struct ctl *ctl, Pxe__RolloutQuery *query, const Pxe__RolloutList **ret_list)

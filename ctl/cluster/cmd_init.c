@@ -1,7 +1,6 @@
 /* cluster init: a new cluster, whose first node is this machine. */
 #include "ctl/cli/command.h"
 #include "ctl/cli/ctl_report.h"
-#include "ctl/cli/show.h"
 #include "ctl/client/client.h"
 #include "ctl/cluster/node_setup.h"
 #include "ctl/object/edit.h"

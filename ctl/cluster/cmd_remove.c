@@ -18,7 +18,6 @@
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
-#include "proto/codec/msg_json.h"
 #include "proto/diag/codes/cluster.h"
 #include "proto/diag/codes/image.h"
 #include "proto/finding/finding.h"

@@ -10,7 +10,6 @@
 #include "proto/wording/server_names.h"
 
 #include <inttypes.h>
-#include <string.h>
 
 #define STATUS_TEXT_BYTES 640
 

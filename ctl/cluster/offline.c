@@ -5,7 +5,6 @@
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/host/process.h"
-#include "proto/rule/rule_level.h"
 
 #include <errno.h>
 #include <fcntl.h>
