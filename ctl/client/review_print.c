@@ -10,7 +10,6 @@
 #include "proto/diag/codes/general.h"
 #include "proto/diag/codes/review.h"
 #include "proto/diag/codes/security.h"
-#include "proto/msg/admin.pb-c.h"
 #include "proto/rule/kind.h"
 
 #include <inttypes.h>

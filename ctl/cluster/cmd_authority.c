@@ -7,9 +7,6 @@
 
 #include <endian.h>
 #include <gnutls/gnutls.h>
-#include <stdbool.h>
-#include <stdint.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>

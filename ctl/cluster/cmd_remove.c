@@ -5,7 +5,6 @@
  * it, and its addresses are free once the longest lease that it could have given has run out [R7].
  */
 #include "ctl/boot/cmd_boot.h"
-#include "ctl/cli/ctl.h"
 #include "ctl/cli/ctl_report.h"
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"

@@ -11,8 +11,6 @@
 #include "proto/wire/dhcp/dhcp4_names.h"
 
 #include <fnmatch.h>
-#include <stdbool.h>
-#include <stdint.h>
 #include <string.h>
 
 /* ---- where a boot loader looks for its configuration
