@@ -269,7 +269,6 @@ static void open_it(struct api *api, uint16_t port)
 		.replica = api->config.replica,
 		.self = api->config.self,
 		.tasks = api->local->tasks,
-		.desk = api->desk,
 		.on_change = on_tasks_changed,
 		.ctx = api});
 	server.local = api->local;

@@ -19,14 +19,9 @@
  * gets that result from other nodes too; but no longer than this. */
 #define RECORD_WAIT_MS 2000
 
-static bool is_unstarted(const struct task *task)
-{
-	return task->words.count > 0 || (task->hosts != NULL && !task->is_launched);
-}
-
 bool task_is_active(const struct task *task)
 {
-	return task->process.pid != 0 || (task->hosts != NULL && task->is_launched);
+	return task->process.pid != 0;
 }
 
 void task_stop(struct task *task, const char *why)
@@ -43,7 +38,7 @@ bool task_is_accepted(const struct task *task)
 
 static bool may_launch(const struct task *task)
 {
-	return is_unstarted(task) && task->refusal == 0 &&
+	return task->words.count > 0 && task->refusal == 0 &&
 	       (task->claim.state == TASK_CLAIM_GRANTED || task->claim.state == TASK_CLAIM_NONE);
 }
 
@@ -61,22 +56,14 @@ bool task_is_running(const struct task *task)
 					       clock_now_ms() < task->ended_ms + RECORD_WAIT_MS);
 }
 
-static void drop_hosts(struct task *task)
-{
-	task_hosts_free(task->hosts);
-	task->hosts = NULL;
-}
-
 static void drop_command(struct task *task)
 {
-	if (!task->is_launched)
-		drop_hosts(task);
 	task_words_fini(&task->words);
 	task->words = (struct task_words){0};
 	explicit_bzero(task->key.secret_key, sizeof task->key.secret_key);
 }
 
-static int start_process(struct task *task)
+int task_launch(struct task *task, char ret_error[TASK_ERROR_BYTES])
 {
 	int err = file_make_directories(task->scratch, 0700, 0700);
 
@@ -84,22 +71,13 @@ static int start_process(struct task *task)
 		err = task_process_start(task->words.word, &task->key, task->origin,
 			task->upload[0] != '\0' ? task->upload : task->scratch, task->scratch,
 			&task->process);
-	if (err != 0)
-		file_remove_tree(task->scratch);
-	return err;
-}
-
-int task_launch(struct task *task, char ret_error[TASK_ERROR_BYTES])
-{
-	const bool needs_process = task->hosts == NULL;
-	const int err = needs_process ? start_process(task) : task_hosts_start(task->hosts);
-
 	task->is_launched = err == 0;
 	drop_command(task);
-	return err == 0
-		       ? 0
-		       : error_set(-EIO, ret_error, TASK_ERROR_BYTES, "this node cannot run %s: %s",
-				 needs_process ? "pxectl" : "the task", strerror(-err));
+	if (err == 0)
+		return 0;
+	file_remove_tree(task->scratch);
+	return error_set(-EIO, ret_error, TASK_ERROR_BYTES, "this node cannot run pxectl: %s",
+		strerror(-err));
 }
 
 void task_fini(struct task *task)
@@ -107,7 +85,6 @@ void task_fini(struct task *task)
 	if (task->is_launched)
 		task_process_fini(&task->process);
 	drop_command(task);
-	drop_hosts(task);
 	free(task->claim.result);
 }
 
@@ -269,8 +246,6 @@ bool task_follow(struct task *task)
 		drop_command(task);
 	if (task_is_active(task)) {
 		task_process_poll(&task->process);
-		if (task->hosts != NULL && !task_hosts_step(task->hosts))
-			drop_hosts(task);
 		if (task_is_active(task))
 			enforce_limits(task);
 		else

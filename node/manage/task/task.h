@@ -7,7 +7,7 @@
 #define NODE_MANAGE_TASK_TASK_H
 
 #include "node/manage/task/task_claim.h"
-#include "node/manage/task/task_hosts.h"
+#include "node/manage/task/task_process.h"
 #include "node/manage/task/task_words.h"
 #include "proto/cred/task_origin.h"
 
@@ -18,9 +18,8 @@ struct task {
 	char origin[TASK_ORIGIN_BYTES];
 	const struct task_kind *kind;
 	struct task_claim claim;
-	struct task_words words;  /* until the process starts */
-	struct task_hosts *hosts; /* instead of the words and a process, until it ends */
-	int refusal;              /* why this node cannot run it: a negative errno, or 0 */
+	struct task_words words; /* until the process starts */
+	int refusal;             /* why this node cannot run it: a negative errno, or 0 */
 	char refusal_text[TASK_ERROR_BYTES];
 	bool is_launched;
 	struct task_process process;

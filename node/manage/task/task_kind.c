@@ -1,7 +1,6 @@
 #include "node/manage/task/task_kind.h"
 
 #include "proto/base/array.h"
-#include "proto/patch/hosts_job.h"
 #include "proto/rule/profile/system_name.h"
 
 #include <assert.h>
@@ -80,7 +79,7 @@ static const struct task_kind kinds[] = {
 		ARGUMENT("upload", TASK_TABLE, "the id of a complete upload of a .csv or .tsv file"),
 		OPTION("preview", TASK_FLAG, "dry-run", "only list the changes"),
 		OPTION("if_revision", TASK_NUMBER, "if-revision", "fail if the configuration has another revision"), YES}},
-	{"host-set", "host set", "change several hosts: all of them, or none. @GROUP includes those that match its rules", .action = HOSTS_ACTION(SET), .members = {
+	{"host-set", "host set", "change several hosts: all of them, or none. @GROUP includes those that match its rules", .members = {
 		HOSTS,
 		OPTION("profile", TASK_TEXT, "profile", "their profile, or none"),
 		OPTION("groups", TASK_LIST, "group", "replaces their groups; or none"),
@@ -89,7 +88,7 @@ static const struct task_kind kinds[] = {
 		OPTION("vars", TASK_MAP, "var", "variables to set; an empty value removes one"),
 		OPTION("locked", TASK_TEXT, "locked", "yes or no"),
 		OPTION("more_args", TASK_TEXT, "more-args", "additional kernel arguments, or none"), YES}},
-	{"host-remove", "host remove --force", "remove hosts, even if they are in use", .action = HOSTS_ACTION(REMOVE), .members = {HOSTS, YES}},
+	{"host-remove", "host remove --force", "remove hosts, even if they are in use", .members = {HOSTS, YES}},
 	{"boot-once", "boot once", "arm a one-time boot of several hosts or a group", .members = {
 		HOSTS,
 		ARGUMENT("profile", TASK_TEXT, "what they boot"),
@@ -107,7 +106,7 @@ static const struct task_kind kinds[] = {
 		OPTION("detach", TASK_FLAG, "detach", "start a rollout even without its other options"),
 		OPTION("dry_run", TASK_FLAG, "dry-run", "only check the hosts, and find the disk that each would lose"),
 		BATCH, BOOT_MODE, YES}},
-	{"boot-cancel", "boot cancel", "cancel the one-time boots of several hosts. @GROUP includes those that match its rules", .action = HOSTS_ACTION(CANCEL), .members = {HOSTS}},
+	{"boot-cancel", "boot cancel", "cancel the one-time boots of several hosts. @GROUP includes those that match its rules", .members = {HOSTS}},
 	{"power-on", "host power on", "power machines on", .members = {HOSTS, PXE, BATCH, BOOT_MODE}},
 	{"power-off", "host power off", "power machines off immediately", .members = {HOSTS}},
 	{"power-cycle", "host power cycle", "power-cycle machines", .members = {HOSTS, PXE, BATCH, BOOT_MODE,

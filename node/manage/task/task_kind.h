@@ -7,7 +7,6 @@
 #define NODE_MANAGE_TASK_TASK_KIND_H
 
 #include "node/manage/task/task_limits.h"
-#include "proto/msg/admin.pb-c.h"
 
 #include <jansson.h>
 #include <stdbool.h>
@@ -45,7 +44,6 @@ struct task_kind {
 	const char *command; /* words with one space between them */
 	const char *help;
 	struct task_member members[TASK_MEMBERS_MAX];
-	Pxe__HostsAction action; /* if it has one, the node runs the command without a process */
 	bool needs_admin;
 	bool uses_disk;      /* it may write files of any size, and consumes its upload */
 	bool outputs_secret; /* only the key that started it may read its output */

@@ -111,31 +111,17 @@ static int create_report(void)
 	return -1;
 }
 
-int task_process_open(struct task_process *ret_process)
+int task_process_start(char *const *args, const struct keyfile *key, const char *origin,
+	const char *directory, const char *scratch, struct task_process *ret_process)
 {
 	struct task_process process = {.output = memfd_create("output", MFD_CLOEXEC),
 		.messages = memfd_create("messages", MFD_CLOEXEC),
 		.report = create_report()};
-
-	if (process.output < 0 || process.messages < 0 || process.report < 0) {
-		task_process_fini(&process);
-		return -EMFILE;
-	}
-	*ret_process = process;
-	return 0;
-}
-
-int task_process_start(char *const *args, const struct keyfile *key, const char *origin,
-	const char *directory, const char *scratch, struct task_process *ret_process)
-{
-	struct task_process process;
-	int err = task_process_open(&process);
-
-	if (err != 0)
-		return err;
 	const int key_fd = memfd_create("key", MFD_CLOEXEC);
+	int err = process.output < 0 || process.messages < 0 || process.report < 0 || key_fd < 0
+			  ? -EMFILE
+			  : write_key(key_fd, key);
 
-	err = key_fd < 0 ? -EMFILE : write_key(key_fd, key);
 	if (err == 0)
 		err = spawn(&process, args, key_fd, directory, environment_of(scratch, origin));
 	if (key_fd >= 0)
@@ -194,7 +180,7 @@ void task_process_poll(struct task_process *process)
 
 void task_process_kill(struct task_process *process, const char *why)
 {
-	if (process->is_stopped || (process->pid != 0 && kill(process->pid, SIGKILL) != 0))
+	if (process->is_stopped || process->pid == 0 || kill(process->pid, SIGKILL) != 0)
 		return;
 	process->is_stopped = true;
 	dprintf(process->messages, "%s\n", why);

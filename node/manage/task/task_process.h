@@ -17,14 +17,12 @@
 #define TASK_PROCESS_TEXT_MAX (4u << 20)
 
 struct task_process {
-	pid_t pid;       /* 0: it has ended, or there is none */
+	pid_t pid;       /* 0: it has ended */
 	bool is_stopped; /* by task_process_kill() */
 	int code;
 	int output, messages, report; /* descriptors */
 };
 
-/* Opens only the descriptors, for a task that writes to them itself. Returns 0 or a negative errno. */
-int task_process_open(struct task_process *ret_process);
 /* `scratch` is its directory for downloads and temporary files. Returns 0 or a negative errno. */
 int task_process_start(char *const *args, const struct keyfile *key, const char *origin,
 	const char *directory, const char *scratch, struct task_process *ret_process);

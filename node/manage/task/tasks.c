@@ -26,7 +26,6 @@ struct tasks {
 	char *directory, *scratch;
 	void (*wake)(void *ctx);
 	void *wake_ctx;
-	const struct task_link *link;
 	pthread_mutex_t lock; /* of the rest */
 	bool is_clean;        /* the files of an earlier process were removed */
 	char endpoint[64], server_key[2 * KEYFILE_KEY_BYTES + 1];
@@ -57,10 +56,8 @@ void tasks_set_endpoint(struct tasks *tasks, const char *address,
 	pthread_mutex_unlock(&tasks->lock);
 }
 
-void tasks_set_link(
-	struct tasks *tasks, const struct task_link *link, void (*wake)(void *ctx), void *ctx)
+void tasks_set_wake(struct tasks *tasks, void (*wake)(void *ctx), void *ctx)
 {
-	tasks->link = link;
 	tasks->wake = wake;
 	tasks->wake_ctx = ctx;
 }
@@ -151,22 +148,6 @@ void tasks_turn(struct tasks *tasks, tasks_check_cb *check, void *ctx)
 	}
 	forget_old(tasks);
 	pthread_mutex_unlock(&tasks->lock);
-}
-
-bool tasks_step_hosts(struct tasks *tasks)
-{
-	bool has_any = false;
-
-	pthread_mutex_lock(&tasks->lock);
-	for (size_t i = 0; i < tasks->count; i++) {
-		if (tasks->list[i]->hosts == NULL)
-			continue;
-		has_any = true;
-		if (task_follow(tasks->list[i]))
-			tasks->wake(tasks->wake_ctx);
-	}
-	pthread_mutex_unlock(&tasks->lock);
-	return has_any;
 }
 
 void tasks_stop(struct tasks *tasks)
@@ -346,10 +327,7 @@ static struct task *new_task(const struct tasks *tasks, const struct task_order 
 	set_subject(task, order);
 	if (order->upload != NULL)
 		memcpy(task->upload, order->upload->directory, sizeof task->upload);
-	if (order->kind->action != PXE__HOSTS_ACTION__HOSTS_NONE)
-		task->hosts = task_hosts_new(order, tasks->link, &task->process);
-	else
-		task->refusal = set_command(tasks, order, task);
+	task->refusal = set_command(tasks, order, task);
 	if (task->refusal == 0)
 		task->refusal = check_slot(tasks, task->refusal_text);
 	return task;

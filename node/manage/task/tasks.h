@@ -4,7 +4,6 @@
  * duplicates that code nor parses those files. The process connects with the client's own key: roles,
  * revocation and the audit log apply as they do to any remote pxectl. Only that key and admins see
  * the task. One that has an Idempotency-Key starts only when the cluster grants it (task_claim.h).
- * Changing, removing and disarming hosts need no process (task_hosts.h).
  *
  * Edge. Any thread but the event loop's, unless stated otherwise.
  */
@@ -20,7 +19,6 @@
 #define TASKS_KEPT_MS     (UINT64_C(3600) * 1000)
 
 struct replica;
-struct task_link;
 struct tasks;
 
 struct task_order {
@@ -49,9 +47,8 @@ struct tasks *tasks_new(const char *directory, const char *data_dir);
 void tasks_set_endpoint(struct tasks *tasks, const char *address,
 	const uint8_t server_key[KEYFILE_KEY_BYTES],
 	const uint8_t origin_secret[KEYFILE_KEY_BYTES]);
-/* Before other threads use the tasks. They borrow the link, and call `wake` when tasks_sync() has work to do. */
-void tasks_set_link(
-	struct tasks *tasks, const struct task_link *link, void (*wake)(void *ctx), void *ctx);
+/* Before other threads use the tasks. They call `wake` when tasks_sync() has work to do. */
+void tasks_set_wake(struct tasks *tasks, void (*wake)(void *ctx), void *ctx);
 /* Advances the claims. Returns true if it should be called again soon. Sets *ret_has_changed if
  * tasks_turn() has work to do. */
 bool tasks_sync(struct tasks *tasks, struct replica *replica, uint64_t self, bool *ret_has_changed);
@@ -61,8 +58,6 @@ void tasks_free(struct tasks *tasks);
 /* On one thread, first before any task starts: starts those that were granted, reaps, cleans up, and
  * stops those that exceed a limit or fail the check. */
 void tasks_turn(struct tasks *tasks, tasks_check_cb *check, void *ctx);
-/* Advances only the tasks without a process, which is cheap. Returns false if there is none. */
-bool tasks_step_hosts(struct tasks *tasks);
 /* Kills and forgets all tasks. No other thread may use them any more. */
 void tasks_stop(struct tasks *tasks);
 

@@ -194,7 +194,7 @@ def test_concurrent_patches_all_take_effect(healthy, node):
 
 
 @pytest.mark.sanitized
-def test_the_tasks_need_no_process_and_report_what_pxectl_reports(node, tools):  # noqa: F811
+def test_the_tasks_report_what_pxectl_reports(node, tools):  # noqa: F811
     operator = Caller(tools["operator"], node)
     steps = [("host-set", {"groups": ["other"], "locked": "yes"}, "--group other --locked yes"),
              ("host-set", {"profile": "absent"}, "--profile absent"),
@@ -210,18 +210,13 @@ def test_the_tasks_need_no_process_and_report_what_pxectl_reports(node, tools): 
         """A task names its own member in `field`."""
         return {key: [{**item, "revision": None, "field": "field" in item} for item in report.get(key, [])]
                 for key in ("results", "warnings", "notes", "errors")}
-
-    def child_faults():
-        return Path(f"/proc/{node.process.pid}/stat").read_text().rpartition(")")[2].split()[8]
     node.pxectl("group", "add", "other")
     prepare()
     reports = [reported(node, *kind.split("-"), "j*", *options.split()) for kind, _, options in steps]
     assert [report["code"] for report in reports] == [0, 2, 2, 0, 6, 7, 0, 0]
     prepare()
-    faults = child_faults()
     for (kind, body, _), report in zip(steps, reports):
         assert essence(operator.run(kind, report["code"], hosts=["j*"], **body)["result"]) == essence(report)
-    assert child_faults() == faults
     entries = node.json("audit", "list")["entries"][-5:]
     assert {entry["who"] for entry in entries} == {f"{tools['operator'].client.name}-operator"}
     assert all(entry["from"] not in ("", node.ip, node.name) for entry in entries)

@@ -101,7 +101,6 @@ struct admin_web {
 	/* 16 bytes; if a change with this request id was decided before, its outcome is the answer.
 	 * NULL: none is looked for. */
 	const uint8_t *known_id;
-	bool is_task; /* the reply has the warnings that pxectl would get */
 };
 /* A reply to it (AdminReply); false: nobody waits for any more. */
 typedef bool admin_web_cb(void *ctx, uint64_t number, const void *data, size_t bytes);

@@ -60,7 +60,6 @@ struct admin_client {
 	Pxe__KeyRole role;
 	char address[MODEL_ASKER_MAX + 1]; /* that it comes from; "" on the unix socket */
 	char login[MODEL_ASKER_MAX + 1];   /* as its pxectl says, "" it does not */
-	bool is_task;                      /* see admin_web */
 	bool is_confirmed;                 /* as in AdminRequest */
 	bool has_searched_dhcp;            /* its request has waited for admin_foreign.h */
 	unsigned probe_rounds;             /* for which its request has waited: see admin_probe.h */
@@ -406,8 +405,7 @@ void admin_report_disarmed(const struct admin_pending *pending, uint64_t first, 
 	struct admin_warnings *warnings);
 static inline struct admin_warnings admin_warnings_for(const struct admin_client *client)
 {
-	return (struct admin_warnings){
-		.is_for_web = client->door->kind == ADMIN_DOOR_WEB && !client->is_task};
+	return (struct admin_warnings){.is_for_web = client->door->kind == ADMIN_DOOR_WEB};
 }
 
 /* admin_outcome.c */

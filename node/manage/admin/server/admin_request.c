@@ -203,7 +203,6 @@ void admin_ask_web(struct admin *admin, const struct admin_web *request)
 	keyfile_z85_encode(request->key, client.key);
 	snprintf(client.address, sizeof client.address, "%s", request->address);
 	admin->stats.requests++;
-	client.is_task = request->is_task;
 	client.is_change = request->known_id != NULL;
 	/* Whose key is none any more is told so by the request itself. */
 	if (request->known_id != NULL && admin_refuse_client(admin, &client) == NULL &&

@@ -80,17 +80,6 @@ bool api_replies_last(const struct api_replies *replies, struct api_part *ret_pa
 	return has_any && at == replies->bytes;
 }
 
-Pxe__AdminReply *api_replies_unpack_last(const struct api_replies *replies)
-{
-	size_t bytes = 0;
-
-	for (size_t at = 0; at < replies->bytes; at += sizeof bytes + bytes)
-		memcpy(&bytes, replies->data + at, sizeof bytes);
-	return bytes > 0 ? pxe__admin_reply__unpack(
-				   NULL, bytes, replies->data + replies->bytes - bytes)
-			 : NULL;
-}
-
 /* Bodies one behind the other are one message: that is protobuf's encoding. */
 ProtobufCMessage *api_replies_join(
 	const struct api_replies *replies, const ProtobufCMessageDescriptor *type)

@@ -39,8 +39,6 @@ void api_replies_fini(struct api_replies *replies);
 bool api_replies_next(const struct api_replies *replies, size_t *at, struct api_part *ret_part);
 /* The last one: what it all came to. False: there is none. */
 bool api_replies_last(const struct api_replies *replies, struct api_part *ret_part);
-/* The whole of the last one, on the heap. NULL: there is none, or it is malformed. */
-Pxe__AdminReply *api_replies_unpack_last(const struct api_replies *replies);
 /* Their bodies as one message of this type, of the heap: lists go on where the one before ended.
  * NULL: malformed, or no memory. */
 ProtobufCMessage *api_replies_join(

@@ -143,7 +143,6 @@ static void submit(struct api_desk *desk, struct api_ask *ask)
 		.address = ask->address,
 		.data = ask->request,
 		.bytes = ask->request_bytes,
-		.is_task = ask->is_task,
 		.known_id = ask->has_known_id ? ask->known_id : NULL};
 
 	ask->number = request.number;

@@ -46,7 +46,6 @@ struct api_ask {
 	size_t request_bytes;
 	bool has_known_id; /* as admin_web.known_id */
 	uint8_t known_id[16];
-	bool is_task; /* as admin_web.is_task */
 	bool may_pause;
 	unsigned time_ms; /* for the node's answer; 0: API_ASK_MS */
 	/* On the loop thread; the question may be gone when it returns. */

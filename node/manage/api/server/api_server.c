@@ -196,12 +196,8 @@ static void rest(struct api_server *server)
 
 	if (poll(&wake, 1, SERVER_TURN_MS) > 0 && !atomic_load(&server->ending)) {
 		size_t watchers = api_feed_watchers(server->config.feed);
-		size_t left_ms = SERVER_BATCH_MS + watchers / SERVER_PER_WATCHERS;
 
-		/* A task that cancels a rack must not wait this long for each of its hosts. */
-		for (; left_ms > 0 && tasks_step_hosts(server->config.local->tasks); left_ms--)
-			usleep(1000);
-		usleep((useconds_t)left_ms * 1000);
+		usleep((useconds_t)(SERVER_BATCH_MS + watchers / SERVER_PER_WATCHERS) * 1000);
 	}
 	if (read(server->wake, &count, sizeof count) < 0)
 		return; /* nobody woke us */

@@ -1,16 +1,16 @@
-/* node/manage/api/server/api_task_link.h: connects tasks to the event loop: their requests and their claims. Edge. */
+/* node/manage/api/server/api_task_link.h: connects the claims of tasks to the event loop. Edge. */
 #ifndef NODE_MANAGE_API_SERVER_API_TASK_LINK_H
 #define NODE_MANAGE_API_SERVER_API_TASK_LINK_H
 
-#include "node/manage/api/server/api_desk.h"
 #include "node/manage/task/tasks.h"
+
+#include <uv.h>
 
 struct api_task_link_config {
 	uv_loop_t *loop;
 	struct replica *replica;
 	uint64_t self; /* member id */
 	struct tasks *tasks;
-	struct api_desk *desk;
 	void (*on_change)(void *ctx); /* on the event loop: tasks_turn() has work to do */
 	void *ctx;
 };
