@@ -3,7 +3,6 @@
 #include "ctl/cli/ctl_report.h"
 #include "ctl/client/client.h"
 #include "proto/base/mem.h"
-#include "proto/codec/outcome.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -18,25 +17,53 @@ void each_print(const struct ctl *ctl, const char *label, const char *const *nam
 	fputc('\n', ctl->err);
 }
 
+/* In the order of the lists. */
+enum outcome {
+	OUTCOME_DONE,
+	OUTCOME_SKIPPED,
+	OUTCOME_FAILED,
+	OUTCOME_UNKNOWN,
+	OUTCOME_NOT_STARTED,
+	OUTCOME_COUNT
+};
+
+struct outcomes {
+	const char *const *names;
+	enum outcome *of;
+	size_t count;
+};
+
 static enum outcome outcome_of(int result)
 {
-	return result == EACH_SKIPPED ? OUTCOME_SKIPPED : outcome_of_code(result);
+	if (result == CTL_OK || result == EACH_SKIPPED)
+		return result == CTL_OK ? OUTCOME_DONE : OUTCOME_SKIPPED;
+	return result == CTL_UNKNOWN ? OUTCOME_UNKNOWN : OUTCOME_FAILED;
 }
 
 const char *each_outcome(int result)
 {
-	return outcome_word(outcome_of(result));
+	static const char *const words[] = {
+		REPORT_DONE, REPORT_SKIPPED, REPORT_FAILED, REPORT_UNKNOWN};
+
+	return words[outcome_of(result)];
+}
+
+static size_t count_outcome(const struct outcomes *all, enum outcome outcome)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < all->count; i++)
+		count += all->of[i] == outcome;
+	return count;
 }
 
 /* A name that was given twice stays done when its second step fails. */
-static void record(const struct ctl *ctl, const struct outcomes *all, size_t index)
+static void record(const struct ctl *ctl, const struct outcomes *all, size_t index, int result)
 {
-	enum outcome outcome = all->of[index];
-
-	for (size_t i = 0; outcome == OUTCOME_FAILED && i < index; i++)
+	for (size_t i = 0; outcome_of(result) == OUTCOME_FAILED && i < index; i++)
 		if (all->of[i] == OUTCOME_DONE && strcmp(all->names[i], all->names[index]) == 0)
-			outcome = OUTCOME_DONE;
-	ctl_record_result(ctl, all->names[index], outcome_word(outcome), NULL);
+			result = CTL_OK;
+	ctl_record_result(ctl, all->names[index], each_outcome(result), NULL);
 }
 
 static int run_step(struct ctl *ctl, const char *name, const struct each_job *job)
@@ -53,24 +80,38 @@ static int run_step(struct ctl *ctl, const char *name, const struct each_job *jo
 	return result;
 }
 
+/* The next name would get a failure of the cluster or of the key too. */
 static bool may_continue(const struct each_job *job, int result)
 {
 	if (result == CTL_OK || result == EACH_SKIPPED)
 		return true;
-	return job->continues && !outcome_ends_all(result);
+	return job->continues && result != CTL_UNKNOWN && result != CTL_UNREACHABLE &&
+	       result != CTL_NO_QUORUM && result != CTL_NOT_ALLOWED;
 }
 
-static void print_lists(const struct ctl *ctl, const struct outcomes *all)
+static void print_lists(
+	const struct ctl *ctl, const struct each_job *job, const struct outcomes *all)
 {
-	char *summary = outcome_summary(all), *lists = outcome_lists(all);
+	const char *const labels[] = {
+		job->done, "needed no change", "failed", "unknown", "not attempted"};
+	const char **names = mem_calloc(all->count, sizeof *names);
 
-	(void)ctl_fail(ctl, CTL_NO, "%s", summary);
-	fprintf(ctl->err, "%s\n", lists);
-	free(lists);
-	free(summary);
+	(void)ctl_fail(ctl, CTL_NO, "%s%zu of %zu %s were %s",
+		count_outcome(all, OUTCOME_UNKNOWN) > 0 ? "at least " : "",
+		count_outcome(all, OUTCOME_DONE), all->count, job->plural, job->done);
+	for (enum outcome outcome = OUTCOME_DONE; outcome < OUTCOME_COUNT; outcome++) {
+		size_t count = 0;
+
+		for (size_t i = 0; i < all->count; i++)
+			if (all->of[i] == outcome)
+				names[count++] = all->names[i];
+		each_print(ctl, labels[outcome], names, count);
+	}
+	free(names);
 }
 
-void each_hold_signals(sigset_t *ret_before)
+/* As ctl_hold_signals(), but `pxectl ... | head` cannot end the program between two names either. */
+static void hold_signals(sigset_t *ret_before)
 {
 	sigset_t broken_pipe;
 
@@ -82,19 +123,18 @@ void each_hold_signals(sigset_t *ret_before)
 
 int each_run(struct ctl *ctl, const char *const *names, size_t count, const struct each_job *job)
 {
-	const struct outcomes all = {
-		job->plural, job->done, names, mem_calloc(count, sizeof *all.of), count};
+	const struct outcomes all = {names, mem_calloc(count, sizeof *all.of), count};
 	int exit_code = CTL_OK, result = CTL_OK;
 	size_t next = 0;
 	sigset_t before;
 
 	if (count > 1)
-		each_hold_signals(&before);
+		hold_signals(&before);
 	ctl_record_results(ctl, names, count, REPORT_NOT_STARTED);
 	for (; next < count && may_continue(job, result) && !ctl_is_ending(); next++) {
 		result = run_step(ctl, names[next], job);
 		all.of[next] = outcome_of(result);
-		record(ctl, &all, next);
+		record(ctl, &all, next, result);
 		if (result == CTL_UNKNOWN || (exit_code == CTL_OK && result != EACH_SKIPPED))
 			exit_code = result;
 	}
@@ -103,9 +143,9 @@ int each_run(struct ctl *ctl, const char *const *names, size_t count, const stru
 	while (next < count)
 		all.of[next++] = OUTCOME_NOT_STARTED;
 	if (exit_code != CTL_OK && count > 1)
-		print_lists(ctl, &all);
+		print_lists(ctl, job, &all);
 	if (job->ret_done != NULL)
-		*job->ret_done = outcome_count(&all, OUTCOME_DONE);
+		*job->ret_done = count_outcome(&all, OUTCOME_DONE);
 	free(all.of);
 	if (count > 1)
 		ctl_release_signals(ctl, &before);

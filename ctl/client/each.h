@@ -20,7 +20,7 @@
 
 struct each_job {
 	const char *plural; /* "hosts" */
-	const char *done;   /* "armed" */
+	const char *done;   /* "armed"; a step may still change it */
 	/* A refusal of one name does not stop the others. A failure of the cluster always does. */
 	bool continues;
 	/* Prints its result or error. Returns an exit code, or EACH_SKIPPED. */
@@ -32,10 +32,6 @@ struct each_job {
 /* Blocks. With several names, Ctrl-C ends the program only after the current step and the lists.
  * Returns CTL_UNKNOWN if an outcome is unknown, and otherwise the exit code of the first failure. */
 int each_run(struct ctl *ctl, const char *const *names, size_t count, const struct each_job *job);
-
-/* As ctl_hold_signals(), but `pxectl ... | head` cannot end the program between two names either.
- * `ret_before` may be NULL. */
-void each_hold_signals(sigset_t *ret_before);
 
 /* The outcome in the report for a step's result: REPORT_DONE, ... */
 const char *each_outcome(int result);

@@ -6,6 +6,8 @@
 #include "proto/msg/admin.pb-c.h"
 #include "proto/patch/patch_notes.h"
 
+#define HOSTS_ACTION(name) PXE__HOSTS_ACTION__HOSTS_##name
+
 struct patch_set {
 	const struct patch *patch;
 	size_t host_count; /* that are selected */

@@ -9,7 +9,6 @@
 #define NODE_MANAGE_ADMIN_REQUESTS_ADMIN_HOSTS_H
 
 #include "node/manage/admin/server/admin_impl.h"
-#include "proto/patch/hosts_job.h"
 #include "proto/patch/patch_set.h"
 
 /* admin_hosts_plan.c: replies with the plan. */
