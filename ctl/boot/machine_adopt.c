@@ -4,6 +4,7 @@
 #include "ctl/boot/machine_word.h"
 #include "ctl/client/client.h"
 #include "ctl/object/edit.h"
+#include "ctl/object/hosts_change.h"
 #include "ctl/object/objects.h"
 #include "proto/base/clock.h"
 #include "proto/base/text.h"
@@ -210,7 +211,8 @@ static int declare(struct ctl *ctl, const struct invocation *in, const struct ad
 	}
 	if (ids->has_other_uuid)
 		give(&host, "uuid", "none");
-	return adoption->old != NULL ? objects_set(ctl, &host) : objects_add(ctl, &host);
+	return adoption->old != NULL ? hosts_change_run(ctl, &host, HOSTS_ACTION(SET))
+				     : objects_add(ctl, &host);
 }
 
 /* Adopting a host's own machine again only adds the cards of its inventory. */

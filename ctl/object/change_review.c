@@ -65,9 +65,9 @@ static int confirm_pending(struct ctl *ctl)
 	return result;
 }
 
-int change_review_take(struct ctl *ctl, const Pxe__Review *review)
+int change_review_take(struct ctl *ctl, const Pxe__Review *review, bool is_plural)
 {
-	keep(ctl, review, true);
+	keep(ctl, review, is_plural);
 	return confirm_pending(ctl);
 }
 

@@ -16,8 +16,9 @@ int change_review_confirm(struct ctl *ctl, const Pxe__Command *const *commands, 
 /* For writing one object. `auto_subnet` is as for objects_put(). With `is_new`, it must not exist. */
 int change_review_confirm_put(
 	struct ctl *ctl, ProtobufCMessage *object, const char *auto_subnet, bool is_new);
-/* For warnings that another request has returned. `review` is copied. */
-int change_review_take(struct ctl *ctl, const Pxe__Review *review);
+/* For warnings that another request has returned. `review` is copied. With `is_plural`, each
+ * warning names its objects. */
+int change_review_take(struct ctl *ctl, const Pxe__Review *review, bool is_plural);
 
 /* ---- after one of those */
 

@@ -1,4 +1,4 @@
-/* host set. One host by its name is changed like any other object. */
+/* host set */
 #include "ctl/client/select.h"
 #include "ctl/object/hosts_change.h"
 #include "ctl/object/objects.h"
@@ -18,11 +18,12 @@ static void note_group_lock(struct ctl *ctl, const char *name)
 
 static int cmd_host_set(struct ctl *ctl, const struct invocation *in)
 {
-	if (in->given_count > 0 && (in->arg_count != 1 || !select_is_plain(in->args[0])))
-		return hosts_change_run(ctl, in, HOSTS_ACTION(SET));
-	const int result = objects_set(ctl, in);
+	if (in->given_count == 0)
+		return objects_fail_unchanged(ctl, in);
+	const int result = hosts_change_run(ctl, in, HOSTS_ACTION(SET));
 
-	if (result == CTL_OK && command_text(in, "locked") != NULL)
+	if (result == CTL_OK && command_text(in, "locked") != NULL && in->arg_count == 1 &&
+		select_is_plain(in->args[0]))
 		note_group_lock(ctl, in->args[0]);
 	return result;
 }

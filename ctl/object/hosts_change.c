@@ -22,6 +22,8 @@
 #define SET_TOTAL_MS 90000
 /* Each conflict means that another change was committed, so this many commands can run at once. */
 #define PLANS_MAX 32
+/* Below this level, a plan may come from a node of 0.8.0, which probes a new address only in a trial. */
+#define STATE_LEVEL_PLAN_PROBES 9
 
 struct run {
 	struct ctl *ctl;
@@ -101,6 +103,12 @@ static void print_done(const struct ctl *ctl, const char *what, const Pxe__Chang
 
 /* ---- host set: all hosts in one commit */
 
+/* Such a command has the texts of any other object, and the time limits of a small change. */
+static bool names_one_host(const struct run *run)
+{
+	return run->in->arg_count == 1 && select_is_plain(run->in->args[0]);
+}
+
 static void record_all(const struct run *run, const char *outcome)
 {
 	ctl_record_results(
@@ -112,8 +120,7 @@ static int commit_plan(struct run *run)
 {
 	Pxe__HostsChange change = run->change;
 	Pxe__HostsPlan plan = PXE__HOSTS_PLAN__INIT;
-	/* A single host may get a new address, which only its commit probes. */
-	struct client_call call = {.is_confirmed = run->names.count > 1};
+	struct client_call call = {.is_confirmed = true};
 
 	plan.id = run->plan->id;
 	plan.revision = run->plan->revision;
@@ -121,8 +128,10 @@ static int commit_plan(struct run *run)
 	plan.n_hosts = run->plan->n_hosts;
 	change.select = NULL;
 	change.plan = &plan;
-	call.idle_ms = SET_IDLE_MS;
-	call.total_ms = run->ctl->timeout_ms != 0 ? run->ctl->timeout_ms : SET_TOTAL_MS;
+	if (!names_one_host(run)) {
+		call.idle_ms = SET_IDLE_MS;
+		call.total_ms = run->ctl->timeout_ms != 0 ? run->ctl->timeout_ms : SET_TOTAL_MS;
+	}
 	record_all(run, REPORT_RUNNING);
 	return send_request(run, &change, call);
 }
@@ -153,7 +162,7 @@ static int report_set_failure(const struct run *run, int result)
 	if (host != NULL)
 		ctl_record_result(ctl, host, REPORT_FAILED,
 			json_pack("{s:o}", "text", msg_json_text(client_error(ctl))));
-	if (result == CTL_UNKNOWN || client_error(ctl)[0] == '\0')
+	if (result == CTL_UNKNOWN || names_one_host(run))
 		return client_report(ctl, result);
 	return ctl_fail_refusal(ctl, (enum ctl_exit)result, client_refusal(ctl),
 		"%s%s%s\n  No host was changed", host != NULL ? host : "", host != NULL ? ": " : "",
@@ -205,8 +214,12 @@ static void report_set_success(const struct run *run, uint64_t revision)
 	done.detail = filter_notes_names(changed.texts, changed.count, changed.count, names);
 	snprintf(what, sizeof what, "%zu host%s changed", changed.count,
 		changed.count == 1 ? "" : "s");
-	print_done(run->ctl, what, &done);
-	print_addresses(run);
+	if (names_one_host(run)) {
+		objects_print_host(run->ctl, run->names.name[0], "changed", revision);
+	} else {
+		print_done(run->ctl, what, &done);
+		print_addresses(run);
+	}
 	for (size_t i = 0; i < run->plan->n_notes; i++)
 		edit_print_note(run->ctl, run->plan->notes[i]);
 	change_review_print(run->ctl);
@@ -228,13 +241,26 @@ static int report_set(const struct run *run, int result)
 	return CTL_OK;
 }
 
+static bool may_lack_probe(const struct run *run)
+{
+	const char *ip = command_text(run->in, "ip");
+
+	return run->reply->level < STATE_LEVEL_PLAN_PROBES && names_one_host(run) && ip != NULL &&
+	       edit_auto_subnet(ip) == NULL;
+}
+
 static int set_hosts(struct run *run)
 {
+	if (names_one_host(run) && edit_check_name(run->ctl, "host", run->in->args[0]) != CTL_OK)
+		return CTL_USAGE;
 	for (unsigned plans = 1;; plans++) {
 		int result = request_plan(run);
 
+		if (result == CTL_OK && may_lack_probe(run))
+			return objects_set(run->ctl, run->in);
 		if (result == CTL_OK)
-			result = change_review_take(run->ctl, run->plan->review);
+			result = change_review_take(
+				run->ctl, run->plan->review, !names_one_host(run));
 		if (result != CTL_OK)
 			return result;
 		result = commit_plan(run);
@@ -333,7 +359,7 @@ static int run_job(struct run *run)
 		!select_are_plain(run->in->args, run->in->arg_count))
 		result = select_confirm(run->ctl, &run->names, "removed");
 	if (result == CTL_OK)
-		result = change_review_take(run->ctl, run->plan->review);
+		result = change_review_take(run->ctl, run->plan->review, true);
 	return result != CTL_OK ? result
 				: each_run(run->ctl, (const char *const *)run->names.name,
 					  run->names.count, &run->job);

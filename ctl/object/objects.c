@@ -153,20 +153,6 @@ int objects_change(struct ctl *ctl, const ProtobufCMessage *op, const char *what
 		       : objects_print_done(ctl, what, name, words, done.revision, done.detail);
 }
 
-/* ---- ip auto: the machine's lease if it has one, else a free address of a pool */
-
-/* The cluster chooses the address when it applies the change. */
-static void clear_addresses(Pxe__Host *host)
-{
-	edit_set_bytes(&host->ip, NULL, 0);
-	edit_clear_bytes(&host->more_ip, &host->n_more_ip);
-}
-
-static const char *auto_subnet_of(Pxe__ObjectKind kind, const struct invocation *in)
-{
-	return kind == KIND(HOST) ? edit_auto_subnet(command_text(in, "ip")) : NULL;
-}
-
 /* ---- changes */
 
 int objects_put(struct ctl *ctl, ProtobufCMessage *object, const char *auto_subnet,
@@ -191,34 +177,22 @@ int objects_put(struct ctl *ctl, ProtobufCMessage *object, const char *auto_subn
 	return client_try_change(&sender, &command, ret_done, ret_error, OBJECTS_ERROR_BYTES);
 }
 
-/* What an operator would like to read back of a new or changed object. */
-static void summary(const struct kind *kind, const ProtobufCMessage *object, const char *detail,
-	char *ret_text, size_t text_bytes)
-{
-	const Pxe__Host *host = (const Pxe__Host *)(const void *)object;
-	struct strbuf text = strbuf_over(ret_text, text_bytes);
-	ipaddr ip;
-
-	strbuf_add(&text, detail);
-	if (kind->id != KIND(HOST) || detail[0] != '\0')
-		return;
-	for (size_t i = 0; (ip = msg_host_ip(host, i)) != 0; i++)
-		if (i == 0 || ip_is6(ip))
-			strbuf_item(&text, ", ", "%s", TEXT_IP(ip));
-	if (host->profile[0] != '\0')
-		strbuf_item(&text, ", ", "boots %s", host->profile);
-}
-
-/* What the cluster chose is in its own copy. */
-static void fetch_ip(struct ctl *ctl, Pxe__Host *host)
+/* The nodes choose automatic addresses in the commit, so only the stored host has them. */
+void objects_print_host(struct ctl *ctl, const char *name, const char *done, uint64_t revision)
 {
 	const Pxe__ObjectList *list;
+	char detail[600];
+	struct strbuf text = strbuf_over(detail, sizeof detail);
+	ipaddr ip;
 
-	if (host->ip.len > 0 || client_objects(ctl, KIND(HOST), host->name, &list) != CTL_OK ||
-		list->n_hosts != 1)
-		return;
-	for (size_t i = 0; msg_host_ip(list->hosts[0], i) != 0; i++)
-		edit_reserve_ip(host, msg_host_ip(list->hosts[0], i));
+	if (client_try_objects(ctl, KIND(HOST), name, &list) == CTL_OK && list->n_hosts == 1) {
+		for (size_t i = 0; (ip = msg_host_ip(list->hosts[0], i)) != 0; i++)
+			if (i == 0 || ip_is6(ip))
+				strbuf_item(&text, ", ", "%s", TEXT_IP(ip));
+		if (list->hosts[0]->profile[0] != '\0')
+			strbuf_item(&text, ", ", "boots %s", list->hosts[0]->profile);
+	}
+	(void)objects_print_done(ctl, "host", name, done, revision, detail);
 }
 
 static void note_dropped(const struct ctl *ctl, const struct invocation *in,
@@ -233,41 +207,37 @@ static void note_dropped(const struct ctl *ctl, const struct invocation *in,
 }
 
 /* `before` NULL: the object was added. */
-static int print_put(struct ctl *ctl, const struct invocation *in, const ProtobufCMessage *before,
-	ProtobufCMessage *object, const struct client_done *outcome)
+static void print_put(struct ctl *ctl, const struct invocation *in, const ProtobufCMessage *before,
+	const ProtobufCMessage *object, const struct client_done *outcome)
 {
-	const struct kind *kind = kind_of_noun(in->command->noun);
-	const bool chose_ip = auto_subnet_of(kind->id, in) != NULL;
-	char text[600];
-	int result;
+	const struct kind *kind = kind_of_type(object->descriptor);
+	const char *name = kind_object_name(object), *done = before == NULL ? "added" : "changed";
 
-	if (chose_ip)
-		fetch_ip(ctl, (Pxe__Host *)(void *)object);
-	summary(kind, object, outcome->detail, text, sizeof text);
-	result = objects_print_done(ctl, kind->noun, kind_object_name(object),
-		before == NULL ? "added" : "changed", outcome->revision, text);
+	if (kind->id == KIND(HOST))
+		objects_print_host(ctl, name, done, outcome->revision);
+	else
+		(void)objects_print_done(
+			ctl, kind->noun, name, done, outcome->revision, outcome->detail);
 	if (before != NULL)
 		note_dropped(ctl, in, before, object);
-	if (result == CTL_OK)
-		change_review_print(ctl);
-	return result;
+	change_review_print(ctl);
 }
 
 static int create(struct ctl *ctl, const struct invocation *in, ProtobufCMessage *object)
 {
-	const char *subnet = auto_subnet_of(kind_of_type(object->descriptor)->id, in);
+	const char *subnet = object->descriptor == &pxe__host__descriptor
+				     ? edit_auto_subnet(command_text(in, "ip"))
+				     : NULL;
 	char error[OBJECTS_ERROR_BYTES];
 	struct client_done done;
-
-	if (subnet != NULL)
-		clear_addresses((Pxe__Host *)(void *)object);
 	int result = change_review_confirm_put(ctl, object, subnet, true);
 
 	if (result != CTL_OK)
 		return result;
 	result = objects_put(ctl, object, subnet, OBJECTS_CREATE, &done, error);
-	return result == CTL_OK ? print_put(ctl, in, NULL, object, &done)
-				: client_report(ctl, result);
+	if (result == CTL_OK)
+		print_put(ctl, in, NULL, object, &done);
+	return client_report(ctl, result);
 }
 
 static int edit_and_inspect(struct ctl *ctl, const struct invocation *in, ProtobufCMessage *object)
@@ -302,7 +272,6 @@ int objects_add(struct ctl *ctl, const struct invocation *in)
 static int set_once(struct ctl *ctl, const struct kind *kind, const struct invocation *in,
 	bool last_try, bool *ret_moved)
 {
-	const char *subnet = auto_subnet_of(kind->id, in);
 	char error[OBJECTS_ERROR_BYTES] = "";
 	const Pxe__ObjectList *now;
 	ProtobufCMessage *object = NULL;
@@ -316,15 +285,13 @@ static int set_once(struct ctl *ctl, const struct kind *kind, const struct invoc
 	const ProtobufCMessage *before = object;
 	object = msg_copy(before);
 	result = edit_and_inspect(ctl, in, object);
-	if (result == CTL_OK && subnet != NULL)
-		clear_addresses((Pxe__Host *)(void *)object);
 	if (result == CTL_OK)
-		result = change_review_confirm_put(ctl, object, subnet, false);
+		result = change_review_confirm_put(ctl, object, NULL, false);
 	const bool is_sent = result == CTL_OK;
 	if (is_sent)
-		result = objects_put(ctl, object, subnet, revision, &done, error);
+		result = objects_put(ctl, object, NULL, revision, &done, error);
 	if (result == CTL_OK) {
-		(void)print_put(ctl, in, before, object, &done);
+		print_put(ctl, in, before, object, &done);
 		subnet_reach_note_change(ctl, before, object);
 	}
 	protobuf_c_message_free_unpacked(object, NULL);
@@ -338,16 +305,20 @@ static int set_once(struct ctl *ctl, const struct kind *kind, const struct invoc
 				    ctl, (enum ctl_exit)result, client_refusal(ctl), "%s", error);
 }
 
+int objects_fail_unchanged(const struct ctl *ctl, const struct invocation *in)
+{
+	return ctl_fail(ctl, CTL_USAGE, "no setting to change was given; see: pxectl %s set --help",
+		in->command->noun);
+}
+
 int objects_set(struct ctl *ctl, const struct invocation *in)
 {
 	const struct kind *kind = kind_of_noun(in->command->noun);
 	bool moved = true;
 	int result = CTL_OK;
 
-	if (in->given_count == 0) {
-		return ctl_fail(ctl, CTL_USAGE,
-			"no setting to change was given; see: pxectl %s set --help", kind->noun);
-	}
+	if (in->given_count == 0)
+		return objects_fail_unchanged(ctl, in);
 	ctl->reads_newest = true;
 	for (unsigned tries = 0; moved && tries < SET_TRIES; tries++)
 		result = set_once(ctl, kind, in, tries + 1 == SET_TRIES, &moved);

@@ -2,7 +2,8 @@
  * commands (proto/rule/kind.h).
  *
  * `set` reads the object, changes the given fields and writes it back on the condition that the
- * cluster's revision is unchanged; otherwise it retries a few times. */
+ * cluster's revision is unchanged; otherwise it retries a few times. Hosts are patched by the node
+ * instead (hosts_change.h). */
 #ifndef CTL_OBJECT_OBJECTS_H
 #define CTL_OBJECT_OBJECTS_H
 
@@ -21,6 +22,8 @@ int objects_show(struct ctl *ctl, const struct invocation *in);
 int objects_add(struct ctl *ctl, const struct invocation *in);
 int objects_set(struct ctl *ctl, const struct invocation *in);
 int objects_remove(struct ctl *ctl, const struct invocation *in);
+/* Reports a `set` without options. Returns CTL_USAGE. */
+int objects_fail_unchanged(const struct ctl *ctl, const struct invocation *in);
 
 /* Prints a list as `list` does; `in` names the kind of object. */
 int objects_print_list(struct ctl *ctl, const struct invocation *in, const Pxe__ObjectList *list);
@@ -38,6 +41,8 @@ int objects_delete(
 /* "host n07 added (revision 18343)", or the ChangeDone as JSON. Always CTL_OK. */
 int objects_print_done(const struct ctl *ctl, const char *what, const char *name, const char *done,
 	uint64_t revision, const char *detail);
+/* The same for a host, which it reads back for its addresses and its profile. */
+void objects_print_host(struct ctl *ctl, const char *name, const char *done, uint64_t revision);
 /* Propose `op`, a member of Command's oneof, and print the result as objects_print_done() does. */
 int objects_change(struct ctl *ctl, const ProtobufCMessage *op, const char *what, const char *name,
 	const char *words);

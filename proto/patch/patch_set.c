@@ -59,8 +59,6 @@ bool patch_set_add(struct patch_set *set, const Pxe__Host *host)
 	if (subnet != NULL) {
 		put->choose_ip = true;
 		edit_set_text(&put->choose_subnet, subnet);
-		edit_set_bytes(&put->host->ip, NULL, 0);
-		edit_clear_bytes(&put->host->more_ip, &put->host->n_more_ip);
 	}
 	patch_notes_compare(&set->notes, set->patch, &host->base, &put->host->base);
 	set->bytes += pxe__command__get_packed_size(set->changes->commands[index]);

@@ -3,12 +3,14 @@
 import json
 import re
 import runpy
+from pathlib import Path
 from typing import NamedTuple
 
 import pytest
-from conftest import ROOT
+from conftest import BUILD, ROOT
 from consent import is_refused, needs_consent, state_of
 from disk_images import make_image, push_placeholder_agent
+from previous_release import PREVIOUS, cluster_of, needs_previous
 from ssh_keys import KEY
 from test_api import tools  # noqa: F401 (a fixture)
 from test_review import write_site
@@ -162,6 +164,25 @@ def test_a_change_of_several_hosts_needs_consent_before_the_first_one(node, tool
     task_needs_consent(node, tools["operator"], "erasing_profile", "host-set", {"hosts": ["web", "fine"], "profile": "hasty"})
     reset(node)
     task_needs_consent(node, tools["operator"], "erasing_profile", "host-set", {"hosts": ["web"], "profile": "hasty"})
+
+
+@pytest.mark.full
+@pytest.mark.parametrize("selector", ["keyless", "keyles?"])
+def test_a_change_of_one_host_that_is_refused_gets_its_refusal_instead_of_a_question(node, selector):
+    done = node.pxectl("-o", "json", "host", "set", selector, "--profile", "hasty", "--mac", "52:54:00:c6:00:01", check=False)
+    assert (done.returncode, json.loads(done.stdout)["errors"][0]["code"]) == (7, "mac_in_use"), done
+
+
+@pytest.mark.release
+@needs_previous
+def test_a_used_address_needs_consent_at_a_node_of_the_previous_release():
+    with cluster_of(PREVIOUS) as lab:
+        [node] = lab.nodes
+        node.bin = Path(BUILD)
+        lab.client("printer", "52:54:00:c6:01:01").run("ip", "address", "add", f"{PRINTER}/24", "dev", "eth0")
+        node.pxectl("subnet", "add", "lab", "10.77.0.0/24")
+        node.pxectl("host", "add", "web", "--mac", CARD)
+        needs_consent(node, "address_conflict", "host", "set", "web", "--ip", PRINTER)
 
 
 @pytest.mark.full

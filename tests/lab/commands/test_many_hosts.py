@@ -185,6 +185,18 @@ def test_a_confirmation_does_not_cover_a_host_that_joins_the_group_later(node, b
     assert not any(host["profile"] for host in node.json("host", "list", "@h")["hosts"])
 
 
+def test_one_host_by_its_name_has_a_result_and_the_texts_of_one_object(node):
+    declare(node, "l", 1)
+    done = node.pxectl("host", "set", "l0000", "--ip", "auto", "--profile", "local", "--lease", "5s")
+    ip = node.json("host", "show", "l0000")["ip"]
+    assert done.stdout.startswith(f"host l0000 changed: {ip}, boots local (revision ") and "This applies to" not in done.stderr, done
+    assert node.json("audit", "list")["entries"][-1]["what"].startswith("host l0000 changed: ")
+    assert outcomes(reported(node, "host", "set", "l0000", "--lease", "2h")) == ["done"]
+    assert outcomes(reported(node, "host", "set", "l0000", "--profile", "absent")) == ["failed"]
+    assert [reported(node, "host", "set", name, "--lease", "2h")["code"] for name in ("absent", "a,b")] == [6, 2]
+    node.pxectl("host", "remove", "l0000")
+
+
 def test_concurrent_patches_all_take_effect(healthy, node):
     declare(node, "i", 5)
     commands = [["ip", "netns", "exec", one.ns, one.bin / "ctl/pxectl", "--dir", one.conf, "-q", "host", "set", "@i", "--var", f"v{number}=x"]

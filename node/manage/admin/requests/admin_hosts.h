@@ -1,4 +1,4 @@
-/* node/manage/admin/requests/admin_hosts.h: one change of many hosts (HostsChange).
+/* node/manage/admin/requests/admin_hosts.h: a change of one or many hosts (HostsChange).
  *
  * A request with selectors gets a plan, and changes nothing. A patch with that plan is turned into the
  * ordinary commands, so it has their checks, audit entries, events and warnings. The node keeps nothing

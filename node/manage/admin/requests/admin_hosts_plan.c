@@ -2,6 +2,7 @@
 #include "node/manage/admin/requests/admin_hosts.h"
 
 #include "node/manage/admin/requests/admin_select.h"
+#include "node/manage/admin/review/admin_probe.h"
 #include "node/manage/admin/review/admin_review.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
@@ -53,11 +54,13 @@ static bool review(struct planner *planner, const Pxe__Changes *piece)
 	Pxe__Review *found = admin_review_try(planner->admin, piece, false, &result);
 	/* The other verdicts may depend on leases, or on the hosts of other pieces. */
 	const bool is_refused = result.verdict == PXE__VERDICT__VERDICT_INVALID;
+	bool ends_plan = result.refusal.cause == PXE__REFUSAL_CAUSE__REFUSAL_LOCKED;
 
 	for (size_t i = 0; i < found->n_warnings; i++) {
 		const bool is_urgent = diagnostic_is_harm(found->warnings[i]);
 
-		/* A change that will be refused needs no question. */
+		/* A change that will be refused needs no question. One host's trial is the whole change. */
+		ends_plan |= is_urgent && planner->set.changes->n_commands == 1;
 		if (is_urgent ? is_refused : planner->change->action != HOSTS_ACTION(SET))
 			continue;
 		if (all->n_warnings < (is_urgent ? 2u : 1u) * REVIEW_LIST_MAX)
@@ -68,17 +71,17 @@ static bool review(struct planner *planner, const Pxe__Changes *piece)
 	}
 	all->omitted += found->omitted;
 	pxe__review__free_unpacked(found, NULL);
-	if (result.verdict == PXE__VERDICT__VERDICT_OK ||
-		result.refusal.cause != PXE__REFUSAL_CAUSE__REFUSAL_LOCKED)
+	if (result.verdict == PXE__VERDICT__VERDICT_OK || !ends_plan)
 		return true;
 	admin_reply_verdict(planner->admin, &planner->client, &result);
 	return false;
 }
 
-/* Returns false if it has sent a refusal. */
+/* Returns false if it has sent a refusal, or if the request begins again after a probe. */
 static bool try_patch(struct planner *planner, char *const *names, size_t count)
 {
 	const Pxe__Changes *all = planner->set.changes;
+	Pxe__AdminRequest request = PXE__ADMIN_REQUEST__INIT;
 	Pxe__Changes piece = PXE__CHANGES__INIT;
 
 	for (size_t i = 0; i < count; i++)
@@ -86,7 +89,11 @@ static bool try_patch(struct planner *planner, char *const *names, size_t count)
 			return false;
 	piece.commands = all->commands + all->n_commands - count;
 	piece.n_commands = count;
-	return review(planner, &piece);
+	request.body_case = PXE__ADMIN_REQUEST__BODY_HOSTS_CHANGE;
+	request.hosts_change = planner->change;
+	return !admin_probe_defers_review(&planner->client, &request, admin_hosts_plan,
+		       admin_model(planner->admin), &piece) &&
+	       review(planner, &piece);
 }
 
 static bool try_removal(struct planner *planner, char *const *names, size_t count)
@@ -161,7 +168,7 @@ static void describe_host(
 	}
 }
 
-/* Returns false if it has sent a refusal. */
+/* Returns false if this planner ends without a plan. */
 static bool add_hosts(struct planner *planner, char *const *names, size_t count)
 {
 	for (size_t i = 0; i < count; i++) {

@@ -532,8 +532,9 @@ bool admin_probe_defers_review(const struct admin_client *client, const Pxe__Adm
 		return true;
 	if (count == 0)
 		return false;
-	/* A commit by pxectl follows its trial, and need not wait for the same probes again. */
+	/* A commit by pxectl follows its trial or plan, and need not wait for the same probes again. */
 	const bool is_first = request->body_case == PXE__ADMIN_REQUEST__BODY_TRIAL ||
+			      request->body_case == PXE__ADMIN_REQUEST__BODY_HOSTS_CHANGE ||
 			      admin_warnings_for(client).is_for_web;
 	struct probe_round round = begin_round(client, is_first ? 0 : PROBE_KEPT_MS / 2);
 

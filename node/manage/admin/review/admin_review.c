@@ -491,9 +491,11 @@ Pxe__Review *admin_review_try(struct admin *admin, const Pxe__Changes *changes, 
 		ret_result);
 }
 
-static bool may_lose(const struct review_change *change)
+/* The client of a write that requires a revision has its losses from the trial at that revision. */
+static bool may_lose(const Pxe__Command *command, const struct review_change *change)
 {
-	return change->after == NULL || change->subject.kind == KIND(HOST);
+	return change->after == NULL ||
+	       (change->subject.kind == KIND(HOST) && command->put->if_revision == 0);
 }
 
 /* The profiles that load files of an image. */
@@ -583,7 +585,7 @@ Pxe__Review *admin_review_command(struct admin *admin, Pxe__Command *command,
 	if (model_settings(admin_model(admin)) == NULL)
 		return review_list_take(&list);
 	if (review_change_of(command, 0, &change) &&
-		(scope != ADMIN_REVIEW_LOSSES || may_lose(&change)))
+		(scope != ADMIN_REVIEW_LOSSES || may_lose(command, &change)))
 		return try_set(admin, (Pxe__Changes){.commands = &command, .n_commands = 1}, scope,
 			ret_result);
 	if (removes_image(command))
