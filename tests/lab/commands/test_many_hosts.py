@@ -240,7 +240,8 @@ COMPARED = ["host set @m --var a=1 --var b= --lease 2h --option domain-name=exam
             "host set @m --mac 52:54:00:00:00:01", "host set m0000 absent --lease 1h", "host set @m --profile absent", "host set @m --lease soon",
             "boot once m0001 m0002 local", "boot cancel m0000 m0001", "boot cancel @m", "boot cancel @m", "boot cancel absent",
             "boot once m0001 local", f"boot cancel a,b {'x' * 200} m0001", "host remove a,b m0000",
-            "host set m[0000-0001] --locked yes", "host remove absent", "host remove m0000 absent m0001", "host remove x*", "host remove @m"]
+            "host set m[0000-0001] --locked yes", "host remove absent", "host remove m0000 absent m0001", "host remove x*", "host remove @m",
+            "host set m* --locked no", "host remove m*"]
 
 
 @pytest.mark.release
