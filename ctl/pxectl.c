@@ -4,11 +4,13 @@
 #include "ctl/client/client.h"
 #include "ctl/commands.h"
 #include "proto/base/arena.h"
+#include "proto/base/file.h"
 #include "proto/base/mem.h"
 #include "proto/base/url_mask.h"
 #include "proto/cred/node_conf.h"
 #include "proto/host/task_child.h"
 
+#include <argz.h>
 #include <jansson.h>
 #include <stdlib.h>
 #include <string.h>
@@ -38,6 +40,23 @@ static char **take_arguments(struct arena *arena, int argc, char **argv)
 	return copies;
 }
 
+/* Returns the arguments that pxed has given to a task, or NULL. */
+static char **read_task_words(struct arena *arena, int *ret_count)
+{
+	char *data;
+	size_t bytes;
+
+	if (file_read(TASK_CHILD_WORDS, (size_t)task_child_memory_mib() << 20, &data, &bytes) != 0)
+		return NULL;
+	const size_t count = argz_count(data, bytes);
+	char **words = arena_alloc(arena, (count + 1) * sizeof *words);
+
+	argz_extract(arena_copy(arena, data, bytes), bytes, words);
+	free(data);
+	*ret_count = (int)count;
+	return words;
+}
+
 int main(int argc, char **argv)
 {
 	static struct arena arguments; /* they live as long as the process */
@@ -52,7 +71,11 @@ int main(int argc, char **argv)
 	json_set_alloc_funcs(mem_alloc, free);
 	if (task_child_confine() != 0)
 		return ctl_fail(&ctl, CTL_REFUSED, "cannot limit the memory of this task");
-	argv = take_arguments(&arguments, argc, argv);
+	argv = task_child_memory_mib() > 0 && argc == 2 && strcmp(argv[1], TASK_CHILD_WORDS) == 0
+		       ? read_task_words(&arguments, &argc)
+		       : take_arguments(&arguments, argc, argv);
+	if (argv == NULL)
+		return ctl_fail(&ctl, CTL_REFUSED, "cannot read the arguments of this task");
 	if (ctl.directory == NULL)
 		ctl.directory = NODE_CONF_DIRECTORY;
 	ctl.color =

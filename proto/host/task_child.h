@@ -9,6 +9,9 @@
 #define TASK_CHILD_VARIABLE "PXE_TASK_MEMORY_MIB"
 /* Likewise: the value of AdminRequest.origin. */
 #define TASK_CHILD_ORIGIN "PXE_TASK_ORIGIN"
+/* The only argument of a task. Any user could read the others in /proc, and they may contain variables and
+ * credentials, so they are in this file, each followed by a NUL. */
+#define TASK_CHILD_WORDS "/dev/fd/5"
 /* Of its report, pxed leaves out the parts beyond this many bytes. */
 #define TASK_CHILD_REPORT_MAX (4u << 20)
 

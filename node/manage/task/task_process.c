@@ -23,6 +23,7 @@
 
 #define KEY_FD    3
 #define REPORT_FD 4
+#define WORDS_FD  5 /* TASK_CHILD_WORDS */
 
 /* The pxectl that was installed or built with this pxed, else the one in PATH. On the heap. */
 static char *find_program(void)
@@ -60,10 +61,11 @@ static struct task_words environment_of(const char *scratch, const char *origin)
 }
 
 /* Frees the environment. */
-static int spawn(struct task_process *process, char *const *args, int key_fd, const char *directory,
+static int spawn(struct task_process *process, int words_fd, int key_fd, const char *directory,
 	struct task_words environment)
 {
-	char *program = find_program();
+	static char name[] = "pxectl", words[] = TASK_CHILD_WORDS;
+	char *program = find_program(), *args[] = {name, words, NULL};
 	posix_spawn_file_actions_t actions;
 	posix_spawnattr_t attributes;
 	sigset_t signals;
@@ -75,7 +77,8 @@ static int spawn(struct task_process *process, char *const *args, int key_fd, co
 	posix_spawn_file_actions_adddup2(&actions, process->messages, STDERR_FILENO);
 	posix_spawn_file_actions_adddup2(&actions, key_fd, KEY_FD);
 	posix_spawn_file_actions_adddup2(&actions, process->report, REPORT_FD);
-	posix_spawn_file_actions_addclosefrom_np(&actions, REPORT_FD + 1);
+	posix_spawn_file_actions_adddup2(&actions, words_fd, WORDS_FD);
+	posix_spawn_file_actions_addclosefrom_np(&actions, WORDS_FD + 1);
 	posix_spawn_file_actions_addchdir_np(&actions, directory);
 	posix_spawnattr_init(&attributes);
 	sigemptyset(&signals);
@@ -117,13 +120,19 @@ int task_process_start(char *const *args, const struct keyfile *key, const char 
 	struct task_process process = {.output = memfd_create("output", MFD_CLOEXEC),
 		.messages = memfd_create("messages", MFD_CLOEXEC),
 		.report = create_report()};
-	const int key_fd = memfd_create("key", MFD_CLOEXEC);
-	int err = process.output < 0 || process.messages < 0 || process.report < 0 || key_fd < 0
+	const int key_fd = memfd_create("key", MFD_CLOEXEC),
+		  words_fd = memfd_create("words", MFD_CLOEXEC);
+	int err = process.output < 0 || process.messages < 0 || process.report < 0 || key_fd < 0 ||
+				  words_fd < 0
 			  ? -EMFILE
 			  : write_key(key_fd, key);
 
+	for (; err == 0 && *args != NULL; args++)
+		err = file_write_all(words_fd, *args, strlen(*args) + 1);
 	if (err == 0)
-		err = spawn(&process, args, key_fd, directory, environment_of(scratch, origin));
+		err = spawn(&process, words_fd, key_fd, directory, environment_of(scratch, origin));
+	if (words_fd >= 0)
+		close(words_fd);
 	if (key_fd >= 0)
 		close(key_fd);
 	if (err == 0)

@@ -220,6 +220,7 @@ def test_a_task_has_a_memory_limit_and_is_the_first_to_be_killed_under_the_syste
     task = start_waiting(operator, arm)
     [pid] = processes(node)
     assert Path(f"/proc/{pid}/oom_score_adj").read_text() == "1000\n" != Path(f"/proc/{node.process.pid}/oom_score_adj").read_text()
+    assert Path(f"/proc/{pid}/cmdline").read_bytes() == b"pxectl\0/dev/fd/5\0"  # every user can read that
     assert "OOMPolicy=continue" in (ROOT / "deploy/systemd/pxecluster.service").read_text().splitlines()
     os.kill(pid, signal.SIGKILL)
     task = operator.wait(task)
