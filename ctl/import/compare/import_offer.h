@@ -63,6 +63,7 @@ void import_offer_told(const struct import_pair *pair, struct import_told told);
 /* The same, whatever the first kind has; names_kind: "boots, bios". */
 void import_offer_add(const struct import_pair *pair, struct import_told told, bool names_kind);
 void import_offer_options(const struct import_pair *pair);
+void import_offer_boot(const struct import_pair *pair, const Pxe__DhcpPreview *preview);
 /* Adds a row if the cluster's TFTP root lacks a file of the old one, or has other bytes. */
 void import_offer_root(const struct import_pair *pair);
 /* Follows the loader preview->path, which both replies name, to its configuration. */

@@ -1,6 +1,7 @@
 /* ISC dhcpd's configuration: blocks are scopes; an `if` is a condition for what stands in it. */
 #include "ctl/import/dhcpd/import_dhcpd.h"
 
+#include "ctl/import/dhcpd/import_dhcpd_lease.h"
 #include "ctl/import/site/old_site.h"
 #include "proto/base/array.h"
 #include "proto/base/text.h"

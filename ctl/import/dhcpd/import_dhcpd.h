@@ -5,8 +5,10 @@
  *   import_dhcpd.c         blocks, and who is meant by them
  *   import_dhcpd_omapi.c   hosts and groups that OMAPI wrote into the lease file
  *   import_dhcpd_say.c     statements: what machines are told
- *   import_dhcpd_option.c  options: their spaces, definitions and values
+ *   import_dhcpd_types.c   definitions of options
+ *   import_dhcpd_option.c  values of options
  *   import_dhcpd_compute.c values that are expressions
+ *   import_dhcpd_space.c   where the options of a space are sent
  *   import_dhcpd_pool.c    hosts that are declared inside a pool
  *   import_dhcpd_lease.c   limits of lease times, and who is an unknown client
  */
@@ -132,6 +134,8 @@ enum dhcpd_family { DHCPD_IP4 = 1, DHCPD_IP6 = 2 };
  * union of these. A source without `text` is for none. */
 unsigned dhcpd_families(struct import *im, const struct import_source *sources, size_t count,
 	unsigned *ret_families);
+/* The family that the current statement is restricted to; 0: none. */
+unsigned dhcpd_family_of(const struct dhcpd *dd);
 /* True: the current statement is for the other family, and is counted or reported. */
 bool dhcpd_skip_family(struct dhcpd *dd);
 
@@ -178,6 +182,8 @@ bool dhcpd_find_field(const void *dd, const char *name, struct old_field *ret_fi
 /* The words from `from` on as an identity of a host: that option's bytes. */
 void dhcpd_on_identity(struct dhcpd *dd, const char *option, size_t from);
 
+void dhcpd_define_space(struct dhcpd *dd);
+void dhcpd_define_option(struct dhcpd *dd);
 /* Returns false if no option has this name. */
 bool dhcpd_find_option(const struct dhcpd *dd, const char *name, struct dhcpd_option *ret);
 /* Appends one word of the statement as a field of this type. Returns NULL, or why that is impossible. */
@@ -197,8 +203,12 @@ void dhcpd_record_option(
 	struct dhcpd *dd, const struct dhcpd_option *option, const struct import_bytes *bytes);
 void dhcpd_end_expressions(struct dhcpd *dd);
 
+/* Made if it is not there. */
+struct dhcpd_space *dhcpd_space(struct dhcpd *dd, const char *name);
 /* vendor-option-space and site-option-space */
 void dhcpd_on_space(struct dhcpd *dd);
+/* The newest value of the current scope is an option of this space. */
+void dhcpd_space_value(struct dhcpd *dd, struct dhcpd_space *space);
 void dhcpd_end_spaces(struct dhcpd *dd);
 
 /* Returns the group of the hosts that are declared in the pool. It is made inside `around`. */
@@ -206,11 +216,5 @@ struct old_scope *dhcpd_pool_group(
 	struct dhcpd *dd, const struct old_scope *pool, struct old_scope *around);
 /* Gives these groups the values of their pools, which must be final. */
 void dhcpd_end_pools(struct dhcpd *dd);
-
-/* dhcpd keeps the default lease time between min-lease-time and max-lease-time; the cluster does
- * not. Gives each subnet, pool and host the time that its clients had. */
-void dhcpd_limit_leases(struct old *old);
-/* Reports a "deny unknown-clients" that also barred hosts with a fixed address on another link. */
-void dhcpd_check_unknown(struct old *old);
 
 #endif

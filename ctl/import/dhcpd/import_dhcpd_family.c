@@ -20,8 +20,7 @@ static bool is_among(const char *word, const char *list)
 	return strcasestr(list, blanked) != NULL;
 }
 
-/* The family that the current statement is restricted to; 0: none. */
-static unsigned dhcpd_family_of(const struct dhcpd *dd)
+unsigned dhcpd_family_of(const struct dhcpd *dd)
 {
 	const char *first = dhcpd_word(dd, 0);
 	const char *option = dhcpd_word(dd, dhcpd_is(dd, 0, "host-identifier") ? 2 : 1);

@@ -1,5 +1,4 @@
-/* dhcpd's rules for access to leases and for lease times, where they differ from the cluster's. */
-#include "ctl/import/dhcpd/import_dhcpd.h"
+#include "ctl/import/dhcpd/import_dhcpd_lease.h"
 
 #include "ctl/import/source/old_client.h"
 #include "proto/base/array.h"
