@@ -43,6 +43,7 @@ static int ask_value(const struct ctl *ctl, Pxe__SecretSet *set)
 		hidden_line(terminal, "Repeat the secret", again, sizeof again);
 	tcflush(fileno(terminal), TCIFLUSH); /* further lines must not reach the shell */
 	fclose(terminal);
+	line[strcspn(line, "\n")] = again[strcspn(again, "\n")] = '\0';
 	if (strcmp(line, again) != 0)
 		result = ctl_fail(ctl, CTL_USAGE,
 			"the two entries differ, and nothing was set; for a text of several lines, "

@@ -156,9 +156,11 @@ def test_bad_input_is_refused_and_not_repeated(lab, tmp_path):
     assert "swordfish" not in refused(node, 2, "cannot be an argument", "secret", "set", "x", "swordfish").stderr
     assert "swordfish" not in refused(node, 2, "letters, digits and '_'", "secret", "set", "x=swordfish", "-", input="a").stderr
     refused(node, 2, "no terminal", "secret", "set", "x", stdin=subprocess.DEVNULL)
-    for value, text in (("\n", "is empty"), ("x" * 4097, "more than 4096"), ("x" * 70000, "more than 4096"), ("ab\0c", "base64"),
-                        ("a\x1bb", "control characters")):
+    for value, text in (("\n", "is empty"), ("x" * 4097, "more than 4096"), ("x" * 70000, "more than 4096")):
         refused(node, 2, text, "secret", "set", "x", "-", input=value)
+    for value in ("ab\0c", "a\x1bb"):
+        assert "stored unchanged" in node.pxectl("secret", "set", "x", "-", input=value).stderr
+    node.pxectl("secret", "remove", "x")
     refused(node, 2, "--for needs", "secret", "set", "x", "-", "--for", "", input="a")
     refused(node, 6, "there is no host nobody", "secret", "set", "x", "-", "--for", "nobody", input="a")
     refused(node, 6, "missing", "secret", "set", "x", "--file", tmp_path / "missing")
