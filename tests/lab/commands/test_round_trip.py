@@ -56,14 +56,18 @@ def random_host(rng, number):
         {"lease": "90m", "lease_min": "10m", "lease_max": "1d"}, {"vars": {name: text() for name in names}},
         {"options": {rng.choice(["root-path", "!root-path"]): rng.choice(["/a,b", "=x", "text:none"]), "ntp-servers": "10.77.0.1,10.77.0.2"}},
         {"quirks": {"broadcast": rng.random() < 0.5, "reply_delay": "1s"}}, {"args+": rng.choice(["console=ttyS0,9600", '-- a="b c"'])},
-        {"https_boot": rng.random() < 0.5}, {"bond": rng.choice(["off", "lacp"])}, {"locked": True}, {"ignore": True}]
+        {"https_boot": rng.random() < 0.5}, {"bond": rng.choice(["off", "lacp"])}, {"locked": True}, {"ignore": True},
+        {"files": rng.sample(["f1", "f2"], rng.randint(1, 2))}]
     name = ["name", "007", "none", "true"][number] if number < 4 else f"h{number}"
     return {"name": name, "mac": macs, **{key: value for choice in choices if rng.random() < 0.5 for key, value in choice.items()}}
 
 
 @pytest.mark.parametrize("seed", range(4))
-def test_every_export_of_random_hosts_is_imported_unchanged(node, seed):
+def test_every_export_of_random_hosts_is_imported_unchanged(node, seed, tmp_path):
     rng = random.Random(seed)
+    (tmp_path / "motd").write_text("hello")
+    for name in ("f1", "f2"):
+        node.pxectl("image", "push", name, tmp_path, "--files")
     apply(node, json.dumps({"version": 1, "groups": [{"name": "a"}, {"name": "b"}], "hosts": [random_host(rng, number) for number in range(50)]}))
     hosts = stored(node)
     assert [key for key in hosts[0] if not any(host.get(key) for host in hosts)] == ["more_ip"], "add a new setting to random_host()"
