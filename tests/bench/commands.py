@@ -31,7 +31,7 @@ from collections import defaultdict
 from pathlib import Path
 from typing import Any
 
-import yaml
+import yaml  # type: ignore[import]
 
 ROOT = Path(__file__).resolve().parents[2]
 sys.path[:0] = [str(ROOT / "deploy" / "lab"), str(ROOT / "tests" / "lab")]
@@ -50,6 +50,7 @@ from test_answers import make_medium  # noqa: E402
 RACK, RACKS_MAX, LINE_S = 40, 200, 2
 TEMPLATES = {"etc/motd.tmpl": "{{name}} {{vars.role}}\n", "etc/hosts.tmpl": "{{hosts}}", "etc/nodes.tmpl": "{{group.compute}}",
              "etc/key.tmpl": "{{secret.munge}}"}
+RECEIVER = ROOT / "tests" / "lab" / "webhook_receiver.py"
 LOADED = "!document.querySelector('[aria-busy=true]') && !document.body.textContent.includes('Loading…')"
 
 
@@ -112,7 +113,7 @@ class Site(LimitsSite):
             self.node.pxectl("--yes", *shlex.split(command), cwd=self.lab.dir, timeout=5 * PATIENCE)
         self.import_leases(range(self.hosts))
         self.see([*range(self.hosts), *(len(SMALL) * (100 + n) for n in range(self.hosts // 20))])
-        for server in (["-m", "http.server", "-d", self.lab.dir, 8000], [ROOT / "tests/lab/webhook_receiver.py", 8001, "whsec_", self.lab.dir / "events"]):
+        for server in ["-m", "http.server", "-d", self.lab.dir, 8000], [RECEIVER, 8001, "whsec_", self.lab.dir / "events"]:
             with open(self.lab.dir / "servers.log", "ab") as log:
                 spawn(["ip", "netns", "exec", f"{self.lab.name}-relay", sys.executable, *map(str, server)], stdout=log, stderr=log)
         self.lab.wait_healthy()
