@@ -79,6 +79,7 @@ static bool renew(struct daemon *daemon, struct lease *lease)
 	Pxe__Command command = PXE__COMMAND__INIT;
 	Pxe__Bind bind = PXE__BIND__INIT;
 	const struct model *model = replica_model(daemon->replica);
+	const Pxe__Subnet *subnet = model_subnet(model, lease->subnet);
 	Pxe__ClientInfo who;
 	uint32_t usual_s, was_s;
 	uint8_t ip[IP_BYTES_MAX];
@@ -88,7 +89,8 @@ static bool renew(struct daemon *daemon, struct lease *lease)
 	bind.subnet = lease->subnet;
 	bind.ip = msg_ip_field(lease->ip, ip);
 	/* As long as usual; or as it was, if the machine had asked for more. */
-	usual_s = model_lease_time_s(model, model_subnet(model, lease->subnet), &who, lease->ip, 0);
+	usual_s = model_lease_time_s(
+		model, subnet, model_client_of(model, subnet, &who), lease->ip, 0);
 	was_s = (uint32_t)((lease->expires_ms - lease->started_ms) / 1000);
 	bind.lease_s = was_s > usual_s ? was_s : usual_s;
 	command.op_case = PXE__COMMAND__OP_BIND;

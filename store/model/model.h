@@ -80,6 +80,7 @@
 #define MODEL_REST_MS (MODEL_MAX_SKEW_MS + 1000)
 
 struct model;
+struct model_client; /* state/host_of.h */
 
 /* The facts of one lease that the engines need, copied out. ip in host byte order. */
 struct lease {
@@ -273,11 +274,10 @@ bool model_binding_of_client(const struct model *model, const char *subnet, cons
 	size_t client_bytes, uint64_t now_ms, struct lease *ret_lease);
 /* The address that the client was offered last on this link, as far as the state shows it; 0: it has
  * neither an offer nor a running lease. */
-ipaddr model_offered_ip(const struct model *model, const Pxe__Subnet *link,
-	const Pxe__ClientInfo *who, uint64_t now_ms);
+ipaddr model_offered_ip(const struct model *model, struct model_client client, uint64_t now_ms);
 /* The address that a reservation gives this client in this subnet; 0: none. */
 ipaddr model_reserved_ip(
-	const struct model *model, const Pxe__Subnet *subnet, const Pxe__ClientInfo *who);
+	const struct model *model, const Pxe__Subnet *subnet, struct model_client client);
 
 /* How much of a pool is used. */
 struct model_pool_use {
@@ -341,7 +341,7 @@ void model_reserve_limits(
  * every state that some member may still act on [R5]; in no block, and with no record of another
  * machine's lease, ended or not. An IPv6 address is not fixed to a host with several ports. */
 bool model_is_fixed_to(const struct model *model, const Pxe__Subnet *subnet,
-	const Pxe__ClientInfo *who, ipaddr ip);
+	struct model_client client, ipaddr ip);
 /* May a node that is alone lease the address by what it was fixed to until lately [R5]? */
 bool model_is_on_hold(const struct model *model, ipaddr ip);
 /* Something waits for every member to know it (a hold, a lease given up early): the oldest such
@@ -367,7 +367,7 @@ uint64_t model_epoch(const struct model *model);
 /* Lease time granted when the client asks for asked_s (0: nothing) and gets `ip` (0: not known
  * yet): by the levels of levels.h. */
 uint32_t model_lease_time_s(const struct model *model, const Pxe__Subnet *subnet,
-	const Pxe__ClientInfo *who, ipaddr ip, uint32_t asked_s);
+	struct model_client client, ipaddr ip, uint32_t asked_s);
 
 /* Visit all objects of a kind in name (address) order; stop early when visit returns false.
  * `object` is the Pxe__X of the kind. */

@@ -148,7 +148,7 @@ void survey_check_erasure(struct survey_visit *visit, const Pxe__Host *host)
 		if (place_count > 0)
 			model_levels_fill(&visit->levels, visit->model,
 				model_subnet(visit->model, visit->survey->places[i]), &card.who,
-				card.machine, 0);
+				card.machine, NULL);
 		if (!visit->levels.ignore)
 			judge_levels(visit);
 	}

@@ -328,7 +328,7 @@ void survey_check_boot(struct survey_visit *visit, const char *profile)
 		if (place_count > 0)
 			model_levels_fill(&visit->levels, visit->model,
 				model_subnet(visit->model, survey->places[i]), &card.who,
-				card.machine, 0);
+				card.machine, NULL);
 		const char *usual = model_profile_of_levels(&visit->levels, client.arch, &level);
 
 		/* A group stands only for the machines that get its own profile. */

@@ -7,6 +7,7 @@
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
+#include "store/model/lookup/lookup_link.h"
 #include "store/model/state/levels.h"
 
 #include <stdio.h>
@@ -16,6 +17,7 @@ struct work {
 	struct dhcp_view view;
 	struct dhcp4_request request;
 	Pxe__ClientInfo who;
+	struct model_client client;
 	const Pxe__Subnet *link;
 	struct model_levels levels;
 	struct boot_decision boot;
@@ -41,8 +43,8 @@ static bool visit_pool(void *ctx, const void *object)
 	const Pxe__Subnet *subnet = model_subnet_on_link(work->view.model, work->link, first);
 
 	if (subnet == NULL ||
-		(model_pool_for(work->view.model, subnet, &work->who, first) == NULL &&
-			model_pool_for(work->view.model, subnet, &work->who, last) == NULL))
+		(model_pool_for(work->view.model, subnet, work->client, first) == NULL &&
+			model_pool_for(work->view.model, subnet, work->client, last) == NULL))
 		return true;
 	if (work->request.common.wanted_ip >= first && work->request.common.wanted_ip <= last)
 		work->ip = ip_v4(work->request.common.wanted_ip);
@@ -58,11 +60,7 @@ static bool visit_pool(void *ctx, const void *object)
 
 static void choose_address(struct work *work)
 {
-	const Pxe__Subnet *subnets[MODEL_LINK_SUBNETS_MAX];
-	size_t count = model_link_subnets(work->view.model, work->link, subnets);
-
-	for (size_t i = 0; i < count && work->ip == 0; i++)
-		work->ip = ip_v4(model_reserved_ip(work->view.model, subnets[i], &work->who));
+	work->ip = ip_v4(model_link_reserved_ip(work->view.model, work->client));
 	work->preview->reserved = work->ip != 0;
 	if (work->ip == 0)
 		model_each(work->view.model, PXE__OBJECT_KIND__OBJECT_POOL, visit_pool, work);
@@ -128,11 +126,11 @@ static const char *build_offer(struct work *work, bool is_proxy)
 		.server_id = work->view.serve_ip,
 		.ip = work->ip};
 
-	model_levels_of(model, plan.subnet, &work->who, work->ip, &work->levels);
+	model_levels_of(model, plan.subnet, work->client, work->ip, &work->levels);
 	plan.host = work->levels.host;
 	dhcp_terms_of(&work->levels, &plan.terms);
 	if (!is_proxy)
-		plan.lease_s = model_lease_time_s(model, plan.subnet, &work->who, work->ip, 0);
+		plan.lease_s = model_lease_time_of_levels(&work->levels, 0);
 	dhcp_boot_choose(&work->view, &work->request.common,
 		(struct dhcp_boot_machine){&work->levels, NULL}, work->ip, "", &work->boot);
 	describe_boot(work);
@@ -166,7 +164,8 @@ static const char *preview_of(struct work *work, ProtobufCBinaryData discover, u
 		dhcp4_request_by_client_id(request);
 	dhcp_request_client_info(&request->common, &work->who);
 	dhcp_request_attributes(&request->common, &work->who);
-	model_levels_of(work->view.model, work->link, &work->who, 0, &work->levels);
+	work->client = model_client_of(work->view.model, work->link, &work->who);
+	model_levels_of(work->view.model, work->link, work->client, 0, &work->levels);
 	if (work->levels.ignore)
 		return "its host or one of its groups is ignored";
 	if (work->link->dhcp == PXE__SUBNET_DHCP__SUBNET_DHCP_PROXY)

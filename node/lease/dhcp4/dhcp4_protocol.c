@@ -89,7 +89,7 @@ static bool dhcp4_send(struct dhcp_step *step, const struct dhcp_plan *decided)
 		.subnet = decided->subnet,
 		.levels = decided->levels,
 		.terms = decided->terms,
-		.host = step->host,
+		.host = step->client.host,
 		.boot = decided->boot,
 		.type = type_of(step, decided->kind),
 		.rapid = decided->kind == DHCP_PLAN_ACK &&
@@ -135,8 +135,9 @@ static enum observed_claim claim_of(const struct dhcp_step *step)
 	if (request->common.stage != DHCP_STAGE_INIT_REBOOT ||
 		dhcp4_pxe_is_for_boot_server(request))
 		return OBSERVED_USES;
-	bool is_reserved = step->host != NULL && step->host == model_host_of_ip(step->view->model,
-								       request->common.wanted_ip);
+	bool is_reserved =
+		step->client.host != NULL &&
+		step->client.host == model_host_of_ip(step->view->model, request->common.wanted_ip);
 	return is_reserved ? OBSERVED_USES : OBSERVED_REMEMBERS;
 }
 
@@ -158,7 +159,7 @@ static void dhcp4_proxy_observe(struct dhcp_step *step)
 static bool is_followed(const struct dhcp_step *step)
 {
 	const struct dhcp4_request *request = dhcp4_step_request(step);
-	return !request->common.is_system || step->host != NULL || !step->view->has_quorum ||
+	return !request->common.is_system || step->client.host != NULL || !step->view->has_quorum ||
 	       model_machine_seen(
 		       step->view->model, request->common.mac, request->common.mac_bytes) != NULL;
 }
@@ -204,7 +205,7 @@ static void answer(struct dhcp_step *step, enum dhcp4_type type, enum dhcp4_mann
 		.request = request,
 		.levels = &step->engine->levels,
 		.terms = step->terms,
-		.host = step->host,
+		.host = step->client.host,
 		.boot = boot,
 		.type = type,
 		.manner = manner,

@@ -76,7 +76,7 @@ static bool is_surely_not_clients(const struct dhcp_step *step, ipaddr ip)
 	return step->view->has_quorum && dhcp_step_is_confirmed(step) &&
 	       !dhcp_step_is_unknown_time(step) && model_block_of(model, ip) == NULL &&
 	       !model_is_on_hold(model, ip) && !dhcp_step_is_derived(step, ip) &&
-	       model_reserved_ip(model, step->subnet, &step->who) != ip;
+	       model_reserved_ip(model, step->subnet, step->client) != ip;
 }
 
 /* The reply that moves a client leaves its old address valid, so that open connections can finish.
@@ -241,10 +241,10 @@ static void put_fqdn(
 	char own[DHCP4_DOMAIN_BYTES] = "", complete[DHCP4_DOMAIN_BYTES];
 	const char *name = own;
 	bool has_sent = dhcp6_fqdn(options, &asked, own);
-	if (step->host != NULL && step->host->hostname[0] != '\0')
-		name = step->host->hostname;
-	else if (step->host != NULL && plan->terms.tell_name)
-		name = step->host->name;
+	if (step->client.host != NULL && step->client.host->hostname[0] != '\0')
+		name = step->client.host->hostname;
+	else if (step->client.host != NULL && plan->terms.tell_name)
+		name = step->client.host->name;
 	if (registers) /* in the cluster's domain, whichever one the client names */
 		own[strcspn(own, ".")] = '\0';
 	if (has_sent && (asked & DHCP6_FQDN_S) != (flags & DHCP6_FQDN_S))

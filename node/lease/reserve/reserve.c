@@ -130,11 +130,13 @@ void reserve_on_durable(struct reserve *reserve, uint64_t durable)
 
 /* ---- offers and grants */
 
-static bool begin(const struct reserve_view *view, const Pxe__ClientInfo *who,
+/* `subnet` is the one to look at; NULL: the client's own. */
+static bool begin(const struct reserve_view *view, struct model_client client,
 	const Pxe__Subnet *subnet, struct reserve_ask *ret_ask)
 {
-	*ret_ask = (struct reserve_ask){.view = view, .who = who, .subnet = subnet};
-	return reserve_rule_serves(view) && reserve_client_of(who, &ret_ask->client);
+	*ret_ask = (struct reserve_ask){
+		.view = view, .sender = client, .subnet = subnet != NULL ? subnet : client.link};
+	return reserve_rule_serves(view) && reserve_client_of(client.who, &ret_ask->client);
 }
 
 /* Never more than MCLT, nor than the client would get with the quorum; rounded down. */
@@ -143,7 +145,8 @@ static bool fill_grant(const struct reserve_ask *ask, enum reserve_source source
 {
 	uint64_t mclt_ms = model_mclt_ms(ask->view->model);
 	uint64_t lease_s = (left_ms < mclt_ms ? left_ms : mclt_ms) / 1000;
-	uint32_t usual_s = model_lease_time_s(ask->view->model, ask->subnet, ask->who, ip, asked_s);
+	uint32_t usual_s =
+		model_lease_time_s(ask->view->model, ask->subnet, ask->sender, ip, asked_s);
 	if (lease_s > usual_s)
 		lease_s = usual_s;
 	if (lease_s == 0)
@@ -175,7 +178,7 @@ static bool offer_binding(const struct reserve *reserve, const struct reserve_as
 static bool offer_fixed(const struct reserve *reserve, const struct reserve_ask *ask,
 	uint32_t asked_s, struct reserve_grant *ret_grant)
 {
-	ipaddr ip = model_reserved_ip(ask->view->model, ask->subnet, ask->who);
+	ipaddr ip = model_reserved_ip(ask->view->model, ask->subnet, ask->sender);
 	return ip != 0 && fill_grant(ask, RESERVE_FIXED, ip,
 				  reserve_rule_fixed_ms(reserve, ask, ip), asked_s, ret_grant);
 }
@@ -184,7 +187,7 @@ static bool offer_retained(const struct reserve *reserve, const struct reserve_a
 	uint32_t asked_s, struct reserve_grant *ret_grant)
 {
 	struct lease lease;
-	return model_subnet_assigns(ask->subnet, ask->who) &&
+	return model_subnet_assigns(ask->subnet, ask->sender.who) &&
 	       model_ended_lease_of_client(ask->view->model, ask->subnet->name, ask->client.bytes,
 		       ask->client.count, &lease) &&
 	       fill_grant(ask, RESERVE_BINDING, lease.ip,
@@ -195,7 +198,7 @@ static bool offer_retained(const struct reserve *reserve, const struct reserve_a
 static bool offer_new(const struct reserve *reserve, const struct reserve_ask *ask,
 	ipaddr wanted_ip, uint32_t asked_s, struct reserve_grant *ret_grant)
 {
-	if (!model_subnet_assigns(ask->subnet, ask->who))
+	if (!model_subnet_assigns(ask->subnet, ask->sender.who))
 		return false;
 	if (model_subnet_derives(ask->view->model, ask->subnet))
 		return grant_derived(reserve, ask, reserve_rule_derive(reserve, ask, wanted_ip),
@@ -265,21 +268,21 @@ static bool look_at_leased(const struct reserve *reserve, const struct reserve_a
 	return best != NULL;
 }
 
-bool reserve_leases(const struct reserve *reserve, const struct reserve_view *view,
-	const Pxe__ClientInfo *who, const Pxe__Subnet *subnet)
+bool reserve_leases(
+	const struct reserve *reserve, const struct reserve_view *view, struct model_client client)
 {
 	struct reserve_ask ask;
 	struct reserve_grant grant;
-	return begin(view, who, subnet, &ask) && look_at_leased(reserve, &ask, 0, &grant);
+	return begin(view, client, NULL, &ask) && look_at_leased(reserve, &ask, 0, &grant);
 }
 
 bool reserve_offer(struct reserve *reserve, const struct reserve_view *view,
-	const Pxe__ClientInfo *who, const Pxe__Subnet *subnet, ipaddr wanted_ip, uint32_t asked_s,
+	struct model_client client, ipaddr wanted_ip, uint32_t asked_s,
 	struct reserve_grant *ret_grant)
 {
 	struct reserve_ask ask;
 	struct reserve_grant grant;
-	if (!begin(view, who, subnet, &ask))
+	if (!begin(view, client, NULL, &ask))
 		return false;
 	if (!look_at_leased(reserve, &ask, asked_s, &grant) &&
 		!offer_on_link(reserve, &ask, wanted_ip, asked_s, &grant))
@@ -287,7 +290,7 @@ bool reserve_offer(struct reserve *reserve, const struct reserve_view *view,
 	/* Any node can grant a derived address, and a flood of them must not fill the table. */
 	bool kept = grant.source != RESERVE_DERIVED &&
 		    reserve_table_offer(&reserve->table, grant.ip, &ask.client,
-			    reserve_link_of(subnet), view->boot_ms);
+			    reserve_link_of(client.link), view->boot_ms);
 	/* The others are this client's whether we remember the offer or not. */
 	if (!kept && grant.source == RESERVE_OWN)
 		return false;
@@ -364,7 +367,7 @@ static void note_grant(const struct reserve *reserve, const struct reserve_ask *
 	entry->expires_ms = view->time_known ? view->now_ms + (end_ms - view->boot_ms) : 0;
 	entry->incarnation = view->incarnation;
 	entry->version++;
-	reserve_entry_set_who(entry, ask->who);
+	reserve_entry_set_who(entry, ask->sender.who);
 	snprintf(entry->subnet, sizeof entry->subnet, "%s", ask->subnet->name);
 }
 
@@ -393,14 +396,13 @@ static struct reserve_entry *enter_grant(
 }
 
 bool reserve_grant(struct reserve *reserve, const struct reserve_view *view,
-	const Pxe__ClientInfo *who, const Pxe__Subnet *subnet, ipaddr ip, uint32_t asked_s,
-	struct reserve_grant *ret_grant, struct reserve_write *ret_write)
+	struct model_client client, ipaddr ip, uint32_t asked_s, struct reserve_grant *ret_grant,
+	struct reserve_write *ret_write)
 {
 	struct reserve_ask ask;
 	struct reserve_grant grant;
-	const Pxe__Subnet *own = model_subnet_on_link(view->model, subnet, ip);
-	if (!begin(view, who, own != NULL ? own : subnet, &ask) ||
-		!find_grant(reserve, &ask, ip, asked_s, &grant))
+	const Pxe__Subnet *own = model_subnet_on_link(view->model, client.link, ip);
+	if (!begin(view, client, own, &ask) || !find_grant(reserve, &ask, ip, asked_s, &grant))
 		return false;
 	struct reserve_entry *entry = enter_grant(reserve, &ask, &grant);
 	if (entry == NULL)
@@ -414,16 +416,15 @@ bool reserve_grant(struct reserve *reserve, const struct reserve_view *view,
  * this process runs, the entry in memory prevents that. After a crash, a release from before the next
  * start keeps its promise (apply_settle.c). That does not hold for a firm offer [R10]. */
 bool reserve_confirm(struct reserve *reserve, const struct reserve_view *view,
-	const Pxe__ClientInfo *who, const Pxe__Subnet *subnet, ipaddr ip, uint32_t asked_s,
-	struct reserve_grant *ret_grant, struct reserve_write *ret_write)
+	struct model_client client, ipaddr ip, uint32_t asked_s, struct reserve_grant *ret_grant,
+	struct reserve_write *ret_write)
 {
 	struct reserve_ask ask;
 	struct reserve_grant grant;
 	struct lease lease;
-	const Pxe__Subnet *own = model_subnet_on_link(view->model, subnet, ip);
+	const Pxe__Subnet *own = model_subnet_on_link(view->model, client.link, ip);
 	if (!model_lease_of_ip(view->model, ip, &lease) ||
-		lease.state == PXE__LEASE_STATE__LEASE_OFFERED ||
-		!begin(view, who, own != NULL ? own : subnet, &ask) ||
+		lease.state == PXE__LEASE_STATE__LEASE_OFFERED || !begin(view, client, own, &ask) ||
 		!fill_grant(&ask, RESERVE_BINDING, ip, reserve_rule_promised_ms(reserve, &ask, ip),
 			asked_s, &grant))
 		return false;
@@ -452,13 +453,13 @@ static struct reserve_entry *entry_of(
 }
 
 bool reserve_is_vacant(const struct reserve *reserve, const struct reserve_view *view,
-	const Pxe__ClientInfo *who, const Pxe__Subnet *subnet, ipaddr ip)
+	struct model_client client, ipaddr ip)
 {
-	const struct reserve_entry *entry = entry_of(reserve, who, ip);
-	const Pxe__Subnet *own = model_subnet_on_link(view->model, subnet, ip);
+	const struct reserve_entry *entry = entry_of(reserve, client.who, ip);
+	const Pxe__Subnet *own = model_subnet_on_link(view->model, client.link, ip);
 	struct reserve_ask ask;
 	return (entry == NULL || view->boot_ms >= reserve_rule_over_ms(reserve, view, entry)) &&
-	       own != NULL && begin(view, who, own, &ask) &&
+	       own != NULL && begin(view, client, own, &ask) &&
 	       reserve_rule_own_ms(reserve, &ask, ip) > 0;
 }
 
@@ -488,10 +489,11 @@ bool reserve_extend(struct reserve *reserve, const struct reserve_view *view, ip
 		reserve_entry_who(&copy, &who);
 		holder = &who;
 	}
-	return begin(view, holder, subnet, &ask) &&
+	const struct model_client client = model_client_of(view->model, subnet, holder);
+	return begin(view, client, NULL, &ask) &&
 	       (reserve_rule_block(view, ip) != NULL ||
 		       reserve_rule_binding_ms(reserve, &ask, ip) == UINT64_MAX) &&
-	       reserve_grant(reserve, view, holder, subnet, ip, 0, &grant, ret_write);
+	       reserve_grant(reserve, view, client, ip, 0, &grant, ret_write);
 }
 
 static void quarantine(
@@ -516,13 +518,12 @@ bool reserve_decline(struct reserve *reserve, const struct reserve_view *view,
 }
 
 bool reserve_taken(struct reserve *reserve, const struct reserve_view *view,
-	const Pxe__ClientInfo *who, const Pxe__Subnet *subnet, ipaddr ip,
-	struct reserve_write *ret_write)
+	struct model_client client, ipaddr ip, struct reserve_write *ret_write)
 {
 	struct reserve_grant grant;
 	if ((reserve_rule_block(view, ip) == NULL && !reserve_is_past_promise(view, ip) &&
-		    !model_is_derived_for(view->model, subnet, who, ip)) ||
-		!reserve_grant(reserve, view, who, subnet, ip, 0, &grant, ret_write))
+		    !model_is_derived_for(view->model, client.link, client.who, ip)) ||
+		!reserve_grant(reserve, view, client, ip, 0, &grant, ret_write))
 		return false;
 	struct reserve_entry *entry = reserve_table_entry(&reserve->table, ip);
 	quarantine(reserve, view, entry);

@@ -29,7 +29,7 @@
 #define NODE_LEASE_RESERVE_RESERVE_H
 
 #include "proto/msg/journal.pb-c.h"
-#include "store/model/model.h"
+#include "store/model/state/host_of.h"
 
 #define RESERVE_DERIVED_MAX 12288 /* journal entries for derived addresses of unknown machines */
 #define RESERVE_OFFERS_MAX  4096  /* addresses offered and not yet asked for */
@@ -74,11 +74,11 @@ void reserve_free(struct reserve *reserve);
 /* An entry of the journal, at start. 0 or -EBADMSG. */
 int reserve_load(struct reserve *reserve, const uint8_t *value, size_t value_bytes);
 
-/* DISCOVER: what the client may be offered, in `subnet` or another one of its shared network.
+/* DISCOVER: what the client may be offered, in any subnet of its link.
  * `wanted_ip` 0: none. It keeps the address, in memory, for RESERVE_OFFER_MS, unless it is derived.
  * false: nothing. */
 bool reserve_offer(struct reserve *reserve, const struct reserve_view *view,
-	const Pxe__ClientInfo *who, const Pxe__Subnet *subnet, ipaddr wanted_ip, uint32_t asked_s,
+	struct model_client client, ipaddr wanted_ip, uint32_t asked_s,
 	struct reserve_grant *ret_grant);
 /* The address that reserve_offer() keeps for the client on the link of this subnet; 0: none. */
 ipaddr reserve_offered_ip(struct reserve *reserve, const struct reserve_view *view,
@@ -87,19 +87,19 @@ ipaddr reserve_offered_ip(struct reserve *reserve, const struct reserve_view *vi
  * link is free again. */
 void reserve_on_selected(struct reserve *reserve, const struct reserve_view *view,
 	const Pxe__ClientInfo *who, const Pxe__Subnet *subnet, ipaddr ip);
-/* REQUEST of `ip`, in `subnet` or its shared network: may the client have it? On true the entry in
+/* REQUEST of `ip`, in any subnet of the link: may the client have it? On true the entry in
  * ret_write must be durable before the ACK leaves; it counts as taken from now on. */
 bool reserve_grant(struct reserve *reserve, const struct reserve_view *view,
-	const Pxe__ClientInfo *who, const Pxe__Subnet *subnet, ipaddr ip, uint32_t asked_s,
-	struct reserve_grant *ret_grant, struct reserve_write *ret_write);
+	struct model_client client, ipaddr ip, uint32_t asked_s, struct reserve_grant *ret_grant,
+	struct reserve_write *ret_write);
 /* The same while the disk stalls, only for a lease that the cluster has acknowledged: the ACK may leave
  * at once. ret_write->key_bytes is 0 if there is nothing to write. */
 bool reserve_confirm(struct reserve *reserve, const struct reserve_view *view,
-	const Pxe__ClientInfo *who, const Pxe__Subnet *subnet, ipaddr ip, uint32_t asked_s,
-	struct reserve_grant *ret_grant, struct reserve_write *ret_write);
+	struct model_client client, ipaddr ip, uint32_t asked_s, struct reserve_grant *ret_grant,
+	struct reserve_write *ret_write);
 /* Would this node give the client that address of its own blocks, although no lease of it runs? */
 bool reserve_is_vacant(const struct reserve *reserve, const struct reserve_view *view,
-	const Pxe__ClientInfo *who, const Pxe__Subnet *subnet, ipaddr ip);
+	struct model_client client, ipaddr ip);
 /* Renews the lease of a machine that runs but sends no requests, once half of its entry's time has
  * passed. `holder` is the client of a committed lease that is about to expire, or NULL. No client is
  * told, so nothing waits for ret_write. Returns false if there is nothing to write. */
@@ -111,8 +111,7 @@ bool reserve_decline(struct reserve *reserve, const struct reserve_view *view,
 /* Another device uses an address of our own blocks that was offered to the client, the client's
  * derived address, or its lease past the promise: it is quarantined. false: it is none of these. */
 bool reserve_taken(struct reserve *reserve, const struct reserve_view *view,
-	const Pxe__ClientInfo *who, const Pxe__Subnet *subnet, ipaddr ip,
-	struct reserve_write *ret_write);
+	struct model_client client, ipaddr ip, struct reserve_write *ret_write);
 /* Is the address offered or leased to this client by us, and the cluster does not know? Then we
  * answer for it, whoever's turn it is. */
 bool reserve_knows(const struct reserve *reserve, const struct reserve_view *view,
@@ -125,10 +124,10 @@ bool reserve_is_merging(const struct reserve *reserve, const Pxe__ClientInfo *wh
  * promise has ended or the time is unknown [R11]. */
 bool reserve_is_past_promise(const struct reserve_view *view, ipaddr ip);
 
-/* Does the client lease an address of our own in `subnet`, and the cluster does not know? Then
+/* Does the client lease an address of our own on its link, and the cluster does not know? Then
  * reserve_offer() has that one for it, and the cluster would have another one [P6]. */
-bool reserve_leases(const struct reserve *reserve, const struct reserve_view *view,
-	const Pxe__ClientInfo *who, const Pxe__Subnet *subnet);
+bool reserve_leases(
+	const struct reserve *reserve, const struct reserve_view *view, struct model_client client);
 
 /* What is to be told to the cluster, with the quorum and on fresh state; one thing at a time. */
 enum reserve_duty { RESERVE_DUTY_NONE, RESERVE_DUTY_WRITE, RESERVE_DUTY_PROPOSE };

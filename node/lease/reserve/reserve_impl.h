@@ -174,7 +174,7 @@ void reserve_entry_set_who(struct reserve_entry *entry, const Pxe__ClientInfo *w
 /* ---- reserve_rule.c */
 struct reserve_ask {
 	const struct reserve_view *view;
-	const Pxe__ClientInfo *who;
+	struct model_client sender;
 	const Pxe__Subnet *subnet;
 	struct reserve_client client;
 };

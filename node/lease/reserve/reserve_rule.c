@@ -59,7 +59,7 @@ uint64_t reserve_rule_over_ms(const struct reserve *reserve, const struct reserv
 /* Does our own memory stand against the client? */
 static bool is_taken(const struct reserve *reserve, const struct reserve_ask *ask, ipaddr ip)
 {
-	if (ask->who != NULL && model_is_relay_address(ask->who, ip))
+	if (ask->sender.who != NULL && model_is_relay_address(ask->sender.who, ip))
 		return true;
 	const struct reserve_entry *entry = reserve_table_entry(&reserve->table, ip);
 	if (entry == NULL || entry->is_removing)
@@ -82,7 +82,7 @@ static bool find_binding(const struct reserve *reserve, const struct reserve_ask
 	const struct model *model = ask->view->model;
 	return (model_lease_of_ip(model, ip, ret_lease) ||
 		       (model_retained_lease_of_ip(model, ip, ret_lease) &&
-			       model_pool_for(model, ask->subnet, ask->who, ip) != NULL)) &&
+			       model_pool_for(model, ask->subnet, ask->sender, ip) != NULL)) &&
 	       is_lease_of(ret_lease, &ask->client) &&
 	       strcmp(ret_lease->subnet, ask->subnet->name) == 0 &&
 	       ip_is6(ip) == msg_subnet_is6(ask->subnet) && !is_taken(reserve, ask, ip);
@@ -147,7 +147,7 @@ static bool may_go_to_another(const struct reserve_ask *ask, ipaddr ip)
 	if (model_is_on_hold(model, ip))
 		return true;
 	if (model_host_of_ip(model, ip) != NULL)
-		return model_reserved_ip(model, ask->subnet, ask->who) != ip;
+		return model_reserved_ip(model, ask->subnet, ask->sender) != ip;
 	return model_subnet_derives(model, ask->subnet);
 }
 
@@ -190,7 +190,7 @@ static uint64_t exclusive_ms(
 uint64_t reserve_rule_fixed_ms(
 	const struct reserve *reserve, const struct reserve_ask *ask, ipaddr ip)
 {
-	bool is_fixed = model_is_fixed_to(ask->view->model, ask->subnet, ask->who, ip);
+	bool is_fixed = model_is_fixed_to(ask->view->model, ask->subnet, ask->sender, ip);
 	return is_fixed ? exclusive_ms(reserve, ask, ip) : 0;
 }
 
@@ -230,7 +230,7 @@ uint64_t reserve_rule_derived_ms(
 	const struct reserve *reserve, const struct reserve_ask *ask, ipaddr ip)
 {
 	const struct model *model = ask->view->model;
-	if (!model_is_derived_for(model, ask->subnet, ask->who, ip) ||
+	if (!model_is_derived_for(model, ask->subnet, ask->sender.who, ip) ||
 		model_is_on_hold(model, ip) || !has_room(reserve, ask, ip))
 		return 0;
 	return exclusive_ms(reserve, ask, ip);
@@ -318,7 +318,7 @@ static bool is_bit(const Pxe__Block *block, uint64_t bits, ipaddr ip)
 /* By the groups of the address's pool. */
 static bool is_admitted(const struct reserve_ask *ask, ipaddr ip)
 {
-	return model_pool_for(ask->view->model, ask->subnet, ask->who, ip) != NULL;
+	return model_pool_for(ask->view->model, ask->subnet, ask->sender, ip) != NULL;
 }
 
 uint64_t reserve_rule_own_ms(

@@ -213,7 +213,7 @@ const struct row_scopes *row_scopes(struct row *row)
 			match_facts_of(row->host, card->machine, card->mac, false);
 
 		model_levels_fill(
-			&levels, row->model, subnet_of_card(row, card), &who, card->machine, 0);
+			&levels, row->model, subnet_of_card(row, card), &who, card->machine, NULL);
 		add_groups(row, &levels);
 	}
 	/* A group may have been removed by force. */

@@ -402,7 +402,7 @@ bool dns_look_isolated(struct dns_plan *plan, const struct model *model, ipaddr 
 		return false;
 	/* The state's time stands still, and the journal's leases are newer than all that it has. */
 	struct dns_called called =
-		name_machine(model, subnet, model_host_of(model, subnet, who, NULL), who->hostname,
+		name_machine(model, subnet, model_client_of(model, subnet, who).host, who->hostname,
 			rank_at(now_ms + ++plan->isolated_claims), plan->has_bare_names);
 
 	if (called.name[0] == '\0')

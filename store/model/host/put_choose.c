@@ -77,11 +77,11 @@ static struct choose_scope choose_scope_of(
 static bool choose_admits(const struct choose_scope *scope, ipaddr ip, const Pxe__Pool *pool)
 {
 	const Pxe__Subnet *subnet = model_subnet_of(scope->model, ip);
+	const struct model_client client = {.who = &scope->who, .host = scope->host};
 	return ip_is6(ip) == scope->is6 && (scope->subnet == NULL || subnet == scope->subnet) &&
 	       (scope->link == NULL || model_is_same_link(scope->link, subnet)) &&
 	       (pool == NULL || scope->ignores_groups ||
-		       internal_pool_admits_host(
-			       scope->model, subnet, &scope->who, scope->host, pool));
+		       internal_pool_admits(scope->model, subnet, client, pool));
 }
 
 /* Returns the first pool of the scope at or after *index, in the order of their names, or NULL. */

@@ -34,13 +34,13 @@ static bool choose_guard_admits(void *ctx, const Pxe__Pool *pool)
 {
 	const struct choose_guarded *guarded = ctx;
 	return internal_pool_admits(
-		guarded->model, guarded->asker->subnet, guarded->asker->who, pool);
+		guarded->model, guarded->asker->subnet, guarded->asker->client, pool);
 }
 
 static bool choose_guard_skips(void *ctx, ipaddr ip)
 {
 	const struct choose_guarded *guarded = ctx;
-	return model_is_relay_address(guarded->asker->who, ip);
+	return model_is_relay_address(guarded->asker->client.who, ip);
 }
 
 /* A flood of strangers must leave something for declared machines. Looked at when the pools are
@@ -51,7 +51,7 @@ static bool choose_for_known_only(const struct apply *a, const struct lease_aske
 	uint32_t percent = settings != NULL ? settings->known_percent : 0;
 	uint64_t size = 0, free = 0;
 	size_t begin, end = pool_map_spans_in(&a->model->pools, asker->first, asker->last, &begin);
-	if (asker->host != NULL || a->model->shelf[RECORD_HOST].count == 0)
+	if (asker->client.host != NULL || a->model->shelf[RECORD_HOST].count == 0)
 		return false;
 	for (size_t i = begin; i < end; i++) {
 		const struct pool_span *span = &a->model->pools.spans[i];
@@ -81,7 +81,7 @@ static bool choose_is_available(const struct apply *a, const struct lease_asker 
 /* No other client can have it, so it is safe after a recovery, too. 0: all are unusable. */
 static ipaddr choose_derived(const struct apply *a, const struct lease_asker *asker, ipaddr wanted)
 {
-	ProtobufCBinaryData client = asker->who->client;
+	ProtobufCBinaryData client = asker->client.who->client;
 	if (choose_is_available(a, asker, wanted))
 		return wanted;
 	for (unsigned number = 0; number < DERIVED_IP_NUMBERS; number++) {
@@ -133,7 +133,8 @@ static ipaddr choose_dynamic(struct apply *a, const struct lease_asker *asker, i
 		return wanted;
 	struct choose_guarded guarded = {a->model, asker};
 	struct pool_guard guard = {&guarded, choose_guard_admits, choose_guard_skips};
-	uint64_t hash = hash_mixed(asker->who->client.data, asker->who->client.len, 0);
+	uint64_t hash =
+		hash_mixed(asker->client.who->client.data, asker->client.who->client.len, 0);
 	ipaddr ip;
 	do {
 		ip = pool_map_pick(&a->model->pools, asker->first, asker->last, hash, &guard);
@@ -148,7 +149,7 @@ static bool choose_may_recall(const struct apply *a, const struct lease_asker *a
 	const Pxe__Block *block = asker->recalls ? model_block_of(a->model, ip) : NULL;
 	return block != NULL && block->free_at_ms == 0 &&
 	       lease_asker_right_to(a, asker, ip) == LEASE_RIGHT_POOL &&
-	       !model_is_relay_address(asker->who, ip) && !model_is_on_hold(a->model, ip);
+	       !model_is_relay_address(asker->client.who, ip) && !model_is_on_hold(a->model, ip);
 }
 
 /* The address of the asker's ended lease in this subnet, if it may have that again; 0: none. */
@@ -166,13 +167,13 @@ static ipaddr choose_previous(const struct apply *a, const struct lease_asker *a
 /* The asker's reserved address, if it can have it now; 0: none or taken (said in the detail). */
 static ipaddr choose_reserved(struct apply *a, const struct lease_asker *asker)
 {
-	ipaddr ip = model_reserved_ip(a->model, asker->subnet, asker->who);
+	ipaddr ip = model_reserved_ip(a->model, asker->subnet, asker->client);
 	struct lease_record *record = ip == 0 ? NULL : internal_lease_at(a->model, ip);
 	if (ip != 0 && lease_asker_is_kept(a, asker, ip)) {
 		internal_refuse(a, OK,
 			"reserved address %s of host %s is %s: "
 			"the host gets a pool address until then",
-			TEXT_IP(ip), asker->host->name,
+			TEXT_IP(ip), asker->client.host->name,
 			model_block_of(a->model, ip) != NULL
 				? "in a node's fallback pool until the node returns it"
 				: "blocked until all nodes know that its reservation "
@@ -184,7 +185,7 @@ static ipaddr choose_reserved(struct apply *a, const struct lease_asker *asker)
 	internal_refuse(a, OK,
 		"reserved address %s of host %s is %s for another %s: "
 		"the host gets a pool address until then",
-		TEXT_IP(ip), asker->host->name,
+		TEXT_IP(ip), asker->client.host->name,
 		record->state == PXE__LEASE_STATE__LEASE_DECLINED ? "in quarantine"
 								  : "leased to another client",
 		TEXT_DURATION_SHORT(internal_lease_left_ms(record, a->now_ms)));
@@ -234,7 +235,7 @@ static void choose_running_first(const struct apply *a, const struct lease_asker
 static ipaddr choose(struct apply *a, struct lease_asker *asker, ipaddr wanted, bool uses_pools)
 {
 	const Pxe__Subnet *subnets[MODEL_LINK_SUBNETS_MAX];
-	size_t count = model_link_subnets(a->model, asker->link, subnets);
+	size_t count = model_link_subnets(a->model, asker->client.link, subnets);
 	ipaddr ip = 0, still_mine = 0;
 	size_t still_at = 0; /* the subnet that the lease names: its address may be in none now */
 	for (size_t i = 0; ip == 0 && i < count; i++) {
@@ -255,7 +256,7 @@ static ipaddr choose(struct apply *a, struct lease_asker *asker, ipaddr wanted, 
 	}
 	for (size_t i = 0; ip == 0 && i < count; i++) {
 		lease_asker_look_at(asker, subnets[i]);
-		if (!model_subnet_assigns(subnets[i], asker->who))
+		if (!model_subnet_assigns(subnets[i], asker->client.who))
 			continue;
 		if (model_subnet_derives(a->model, subnets[i]))
 			ip = choose_derived(a, asker, wanted);
@@ -269,7 +270,7 @@ static ipaddr choose(struct apply *a, struct lease_asker *asker, ipaddr wanted, 
 		return still_mine;
 	}
 	if (ip == 0)
-		lease_asker_look_at(asker, asker->link);
+		lease_asker_look_at(asker, asker->client.link);
 	return ip;
 }
 
@@ -278,19 +279,19 @@ ipaddr apply_choose(struct apply *a, struct lease_asker *asker, ipaddr wanted)
 	return choose(a, asker, wanted, true);
 }
 
-ipaddr model_address_without_offer(const struct model *model, const Pxe__Subnet *link,
-	const Pxe__ClientInfo *who, uint64_t now_ms)
+ipaddr model_address_without_offer(
+	const struct model *model, struct model_client client, uint64_t now_ms)
 {
 	struct model_result unused;
 	struct lease_asker asker;
 	struct apply a = {.model = (struct model *)(uintptr_t)model, /* only read */
 		.result = &unused,
 		.now_ms = internal_max(now_ms, model->stamp_ms)};
-	if (lease_asker_init(&a, who, link->name, &asker) != OK)
+	if (lease_asker_init(&a, client, &asker) != OK)
 		return 0;
 	ipaddr ip = choose(&a, &asker, 0, false);
 	if (ip == 0 || lease_asker_right_to(&a, &asker, ip) == LEASE_RIGHT_RESERVED ||
-		model_is_derived_for(model, asker.subnet, who, ip))
+		model_is_derived_for(model, asker.subnet, client.who, ip))
 		return ip;
 	const struct lease_record *own = lease_table_find(&model->leases, ip);
 	return own != NULL && lease_is_live(&a, own, BOUND) ? ip : 0;
@@ -299,11 +300,11 @@ ipaddr model_address_without_offer(const struct model *model, const Pxe__Subnet 
 ipaddr apply_choose_reserved(struct apply *a, const struct lease_asker *asker)
 {
 	const Pxe__Subnet *subnets[MODEL_LINK_SUBNETS_MAX];
-	size_t count = model_link_subnets(a->model, asker->link, subnets);
+	size_t count = model_link_subnets(a->model, asker->client.link, subnets);
 	struct lease_asker at = *asker;
 	for (size_t i = 0; i < count; i++) {
 		lease_asker_look_at(&at, subnets[i]);
-		ipaddr ip = model_reserved_ip(a->model, subnets[i], asker->who);
+		ipaddr ip = model_reserved_ip(a->model, subnets[i], asker->client);
 		if (ip != 0 && !lease_asker_is_kept(a, &at, ip) &&
 			!lease_asker_is_taken(a, &at, internal_lease_at(a->model, ip)))
 			return ip;

@@ -45,14 +45,13 @@ static Pxe__Verdict import_check(struct apply *a, const Pxe__Lease *lease)
 }
 
 /* May nobody else act on the address? */
-static Pxe__Verdict import_check_place(
-	struct apply *a, const Pxe__ClientInfo *who, const Pxe__Subnet *subnet, ipaddr ip)
+static Pxe__Verdict import_check_place(struct apply *a, struct model_client client, ipaddr ip)
 {
 	char text[TEXT_IP_BYTES];
 	text_ip_format(ip, text);
 	const Pxe__Host *host = model_host_of_ip(a->model, ip);
-	const char *whose = host != NULL ? internal_why_not_reserved(a->model, subnet, ip)
-					 : internal_ip_of_cluster(a->model, subnet, ip);
+	const char *whose = host != NULL ? internal_why_not_reserved(a->model, client.link, ip)
+					 : internal_ip_of_cluster(a->model, client.link, ip);
 	if (whose != NULL)
 		return internal_refuse_as(
 			a, CONFLICT, CODE_ONLY(address_special), "address %s is %s", text, whose);
@@ -64,10 +63,10 @@ static Pxe__Verdict import_check_place(
 			"address %s is in the fallback pool of %s: "
 			"import leases before their pool is added",
 			text, owner != NULL ? owner->name : "a node that was removed");
-	if (host != NULL && model_machine_of(a->model, who) != host)
+	if (host != NULL && client.machine != host)
 		return internal_refuse_as(a, CONFLICT, CODE_ONLY(address_reserved),
 			"address %s is reserved for host %s", text, host->name);
-	if (!internal_hold_admits(a->model, ip, who))
+	if (!internal_hold_admits(a->model, ip, client.who))
 		return internal_refuse(a, PXE__VERDICT__VERDICT_RESERVE,
 			"address %s is blocked until all nodes know that its reservation changed",
 			text);
@@ -83,28 +82,28 @@ static bool import_replaces(const struct apply *a, const Pxe__Subnet *subnet,
 	       record->state == BOUND && record->expires_ms < lease->expires_ms;
 }
 
-static Pxe__Verdict import_check_others(struct apply *a, const Pxe__ClientInfo *who,
-	const Pxe__Subnet *subnet, const Pxe__Lease *lease)
+static Pxe__Verdict import_check_others(
+	struct apply *a, struct model_client client, const Pxe__Lease *lease)
 {
 	ipaddr ip = msg_ip_get(lease->ip);
 	const struct lease_record *record = lease_table_find(&a->model->leases, ip);
 	if (record != NULL && !internal_lease_has_ended(a->model, record, a->now_ms) &&
-		!internal_lease_is_of(a->model, record, who) &&
-		!import_replaces(a, subnet, record, lease))
+		!internal_lease_is_of(a->model, record, client) &&
+		!import_replaces(a, client.link, record, lease))
 		return internal_refuse_as(a, PXE__VERDICT__VERDICT_IN_USE,
 			CODE_ONLY(address_leased),
 			"address %s is leased to another client in this cluster", TEXT_IP(ip));
 	record = lease_table_find(&a->model->ended.table, ip);
-	if (ended_is_retained(record) && !internal_lease_is_of(a->model, record, who) &&
+	if (ended_is_retained(record) && !internal_lease_is_of(a->model, record, client) &&
 		agreement_blocker(&a->model->agreement, record->tenure_ms) != NULL)
 		return internal_refuse_as(a, PXE__VERDICT__VERDICT_IN_USE,
 			CODE_ONLY(address_leased),
 			"a server that is down may still lease address %s to another client: see pxectl status",
 			TEXT_IP(ip));
-	const struct lease_record *own = internal_lease_of_client(
-		&a->model->leases, subnet->name, who->client.data, who->client.len);
+	const struct lease_record *own = internal_lease_of_client(&a->model->leases,
+		client.link->name, client.who->client.data, client.who->client.len);
 	if (own != NULL && own->ip != ip && a->now_ms < own->expires_ms &&
-		!import_replaces(a, subnet, own, lease))
+		!import_replaces(a, client.link, own, lease))
 		return internal_refuse(
 			a, CONFLICT, "the client already has %s in this cluster", TEXT_IP(own->ip));
 	return OK;
@@ -115,6 +114,7 @@ struct import_subject {
 	const Pxe__Lease *lease;
 	const Pxe__Subnet *subnet;
 	Pxe__ClientInfo who;
+	struct model_client lessee;
 	uint8_t client[MODEL_CLIENT_MAX];
 };
 
@@ -162,10 +162,9 @@ static Pxe__Verdict import_judge(
 			CODE_ONLY(subnet_missing),
 			"the address is in no subnet: pxectl subnet add");
 	import_identify(ret_subject);
-	verdict = import_check_place(a, &ret_subject->who, ret_subject->subnet, ip);
-	return verdict != OK
-		       ? verdict
-		       : import_check_others(a, &ret_subject->who, ret_subject->subnet, lease);
+	ret_subject->lessee = model_client_of(a->model, ret_subject->subnet, &ret_subject->who);
+	verdict = import_check_place(a, ret_subject->lessee, ip);
+	return verdict != OK ? verdict : import_check_others(a, ret_subject->lessee, lease);
 }
 
 static Pxe__Verdict import_refuse_full(struct apply *a)
@@ -179,7 +178,7 @@ static void import_make_way(struct apply *a, const struct import_subject *subjec
 {
 	struct lease_record *record = lease_table_find(&a->model->leases, ip);
 	if (record != NULL && !internal_lease_has_ended(a->model, record, a->now_ms) &&
-		!internal_lease_is_of(a->model, record, &subject->who))
+		!internal_lease_is_of(a->model, record, subject->lessee))
 		mutate_remove_lease(a, record);
 	const struct lease_record *own = internal_lease_of_client(&a->model->leases,
 		subject->subnet->name, subject->who.client.data, subject->who.client.len);

@@ -49,14 +49,14 @@ static struct lease_record *lease_write(struct apply *a, Pxe__Lease *lease)
 static bool lease_is_of_resident(
 	const struct apply *a, const struct lease_asker *asker, const struct lease_record *own)
 {
-	if (asker->host != NULL || (own != NULL && own->is_resident))
+	if (asker->client.host != NULL || (own != NULL && own->is_resident))
 		return true;
 	if (own == NULL || own->since_ms == 0)
 		return false;
 	return a->now_ms >= own->since_ms + ENDED_RESIDENT_MS ||
-	       (a->now_ms >= own->expires_ms &&
-		       (a->now_ms - own->started_ms) / 1000 >=
-			       model_lease_time_s(a->model, asker->subnet, asker->who, own->ip, 0));
+	       (a->now_ms >= own->expires_ms && (a->now_ms - own->started_ms) / 1000 >=
+							model_lease_time_s(a->model, asker->subnet,
+								asker->client, own->ip, 0));
 }
 
 /* The lease of `ip` for the asker to build on: its machine's own as it is, else a fresh one. Of a
@@ -64,9 +64,9 @@ static bool lease_is_of_resident(
 static Pxe__Lease lease_draft(struct apply *a, const struct lease_asker *asker,
 	struct lease_record *record, ipaddr ip, uint8_t ip_bytes[IP_BYTES_MAX])
 {
-	const Pxe__ClientInfo *who = asker->who;
+	const Pxe__ClientInfo *who = asker->client.who;
 	Pxe__Lease lease = PXE__LEASE__INIT;
-	const bool is_mine = record != NULL && lease_asker_is_mine(a, asker, record);
+	bool is_mine = record != NULL && internal_lease_is_of(a->model, record, asker->client);
 	if (is_mine)
 		lease = lease_record_view(record, ip_bytes);
 	if (record != NULL &&
@@ -120,7 +120,7 @@ static struct lease_record *lease_withdraw(struct apply *a, struct lease_record 
 static struct lease_record *lease_other_offer(
 	const struct apply *a, const struct lease_asker *asker, ipaddr but_ip)
 {
-	ProtobufCBinaryData client = asker->who->client;
+	ProtobufCBinaryData client = asker->client.who->client;
 	struct lease_record *record, *lowest = NULL;
 	size_t cursor = 0;
 	while ((record = lease_table_next_of_client(&a->model->leases, asker->subnet->name,
@@ -136,7 +136,7 @@ static struct lease_record *lease_other_offer(
 static void lease_withdraw_others(struct apply *a, const struct lease_asker *asker, ipaddr but_ip)
 {
 	const Pxe__Subnet *subnets[MODEL_LINK_SUBNETS_MAX];
-	size_t count = model_link_subnets(a->model, asker->link, subnets);
+	size_t count = model_link_subnets(a->model, asker->client.link, subnets);
 	struct lease_asker at = *asker;
 	for (size_t i = 0; i < count; i++) {
 		struct lease_record *other;
@@ -177,7 +177,8 @@ static Pxe__Verdict lease_make_room(struct apply *a)
 
 static Pxe__Verdict lease_make_room_for(struct apply *a, const struct lease_asker *asker, ipaddr ip)
 {
-	if (asker->host != NULL || !model_is_derived_for(a->model, asker->subnet, asker->who, ip))
+	if (asker->client.host != NULL ||
+		!model_is_derived_for(a->model, asker->subnet, asker->client.who, ip))
 		return lease_make_room(a);
 	if (apply_lease_make_room_derived(a))
 		return OK;
@@ -185,6 +186,16 @@ static Pxe__Verdict lease_make_room_for(struct apply *a, const struct lease_aske
 		"the cluster is near its limit of %d leases, so only declared hosts get derived "
 		"addresses: shorten lease times, or run pxectl host add",
 		MODEL_LEASES_MAX);
+}
+
+/* `who` may be NULL, which lease_asker_init() refuses. No lease command changes hosts or subnets. */
+static Pxe__Verdict lease_begin(struct apply *a, const Pxe__ClientInfo *who, const char *subnet,
+	struct lease_asker *ret_asker)
+{
+	struct model_client client = {0};
+	if (who != NULL)
+		client = model_client_of(a->model, model_subnet(a->model, subnet), who);
+	return lease_asker_init(a, client, ret_asker);
 }
 
 /* Does the field hold an address of this family? */
@@ -236,7 +247,7 @@ static uint64_t lease_setting_ms(uint32_t set_s, uint32_t otherwise_s)
 static void lease_make_firm(
 	const struct apply *a, const struct lease_asker *asker, ipaddr ip, Pxe__Lease *offer)
 {
-	uint32_t lease_s = model_lease_time_s(a->model, asker->subnet, asker->who, ip, 0);
+	uint32_t lease_s = model_lease_time_s(a->model, asker->subnet, asker->client, ip, 0);
 	uint64_t end_ms = internal_max(
 		offer->expires_ms, internal_after(a->now_ms, (uint64_t)lease_s * 1000));
 	offer->promised_ms =
@@ -259,7 +270,7 @@ static void lease_remember_previous(struct lease_record *record, Pxe__Lease *off
 static struct lease_record *lease_hold(struct apply *a, const struct lease_asker *asker, ipaddr ip)
 {
 	struct lease_record *record = internal_lease_at(a->model, ip);
-	bool is_mine = record != NULL && lease_asker_is_mine(a, asker, record);
+	bool is_mine = record != NULL && internal_lease_is_of(a->model, record, asker->client);
 	if (is_mine && lease_is_live(a, record, BOUND))
 		return record;
 	const Pxe__Settings *settings = model_settings(a->model);
@@ -286,14 +297,14 @@ static struct lease_record *lease_hold(struct apply *a, const struct lease_asker
 static bool lease_would_displace(const struct apply *a, const struct lease_asker *asker, ipaddr ip)
 {
 	const struct lease_record *previous = lease_table_find(&a->model->ended.table, ip);
-	return previous != NULL && !lease_asker_is_mine(a, asker, previous) &&
+	return previous != NULL && !internal_lease_is_of(a->model, previous, asker->client) &&
 	       model_is_free(a->model, ip) && model_withholds_unused(a->model, asker->subnet);
 }
 
 Pxe__Verdict apply_lease_offer(struct apply *a, const Pxe__Offer *offer)
 {
 	struct lease_asker asker;
-	Pxe__Verdict verdict = lease_asker_init(a, offer->who, offer->subnet, &asker);
+	Pxe__Verdict verdict = lease_begin(a, offer->who, offer->subnet, &asker);
 	if (verdict != OK)
 		return verdict;
 	/* A wanted address is a hint: one that the link does not have is ignored. */
@@ -360,7 +371,7 @@ static Pxe__Verdict lease_judge(struct apply *a, const struct lease_asker *asker
 		return internal_refuse(a, verdict, "address %s is in no pool of subnet %s%s", text,
 			asker->subnet->name, not_renewed);
 	return internal_refuse(a, verdict, "host %s has the reserved address %s, not %s%s",
-		asker->host->name, TEXT_IP(reserved), text, not_renewed);
+		asker->client.host->name, TEXT_IP(reserved), text, not_renewed);
 }
 
 /* Times are told in whole seconds, rounded: the client may think for a moment longer that it has
@@ -389,26 +400,17 @@ static Pxe__Verdict lease_taken_by_other(
 		record->mac_bytes > 0 ? mac : "without a MAC address", left);
 }
 
-static uint64_t lease_time_ms(
-	const struct apply *a, const struct lease_asker *asker, ipaddr ip, const Pxe__Bind *bind)
-{
-	if (bind->bootp)
-		return MODEL_BOOTP_MS;
-	return (uint64_t)model_lease_time_s(
-		       a->model, asker->subnet, asker->who, ip, bind->lease_s) *
-	       1000;
-}
-
 static struct lease_record *lease_grant(
 	struct apply *a, const struct lease_asker *asker, ipaddr ip, const Pxe__Bind *bind)
 {
 	uint64_t mclt_ms = model_mclt_ms(a->model);
-	uint64_t time_ms = lease_time_ms(a, asker, ip, bind);
+	uint64_t lease_s =
+		model_lease_time_s(a->model, asker->subnet, asker->client, ip, bind->lease_s);
 	struct lease_record *record = internal_lease_at(a->model, ip);
 	uint8_t ip_bytes[IP_BYTES_MAX];
 	Pxe__Lease lease = lease_draft(a, asker, record, ip, ip_bytes);
 	lease.state = BOUND;
-	lease.expires_ms = internal_after(a->now_ms, time_ms);
+	lease.expires_ms = internal_after(a->now_ms, bind->bootp ? MODEL_BOOTP_MS : lease_s * 1000);
 	lease.promised_ms =
 		internal_max(lease.promised_ms, internal_after(lease.expires_ms, mclt_ms));
 	lease.started_ms = a->now_ms;
@@ -444,8 +446,8 @@ static struct lease_record *lease_end(struct apply *a, struct lease_record *reco
 static void lease_give_back_others(struct apply *a, const struct lease_asker *asker, ipaddr but_ip)
 {
 	const Pxe__Subnet *subnets[MODEL_LINK_SUBNETS_MAX];
-	size_t count = model_link_subnets(a->model, asker->link, subnets);
-	ProtobufCBinaryData client = asker->who->client;
+	size_t count = model_link_subnets(a->model, asker->client.link, subnets);
+	ProtobufCBinaryData client = asker->client.who->client;
 	for (size_t i = 0; i < count; i++) {
 		struct lease_record *record;
 		size_t cursor = 0;
@@ -454,7 +456,7 @@ static void lease_give_back_others(struct apply *a, const struct lease_asker *as
 			const Pxe__Host *reserved = model_host_of_ip(a->model, record->ip);
 			if (record->ip == but_ip || !lease_is_live(a, record, BOUND) ||
 				record->promised_ms > a->now_ms + MODEL_BOOTP_MS / 2 ||
-				(reserved != NULL && reserved == asker->host))
+				(reserved != NULL && reserved == asker->client.host))
 				continue;
 			lease_end(a, record);
 			cursor = 0; /* the table has changed */
@@ -489,14 +491,14 @@ static void lease_keep_promise(struct apply *a, struct lease_record *record)
 static Pxe__Verdict lease_bind(struct apply *a, struct lease_asker asker, const Pxe__Bind *bind,
 	ipaddr ip, bool *ret_renewed)
 {
-	const Pxe__Subnet *subnet = model_subnet_on_link(a->model, asker.link, ip);
+	const Pxe__Subnet *subnet = model_subnet_on_link(a->model, asker.client.link, ip);
 	if (subnet != NULL)
 		lease_asker_look_at(&asker, subnet);
-	if (bind->bootp && model_reserved_ip(a->model, asker.subnet, asker.who) != ip)
+	if (bind->bootp && model_reserved_ip(a->model, asker.subnet, asker.client) != ip)
 		return internal_refuse(a, NOT_FOUND,
 			"BOOTP clients keep their address permanently, "
 			"so they get only reserved addresses");
-	if (model_is_relay_address(asker.who, ip))
+	if (model_is_relay_address(asker.client.who, ip))
 		return internal_refuse(a, PXE__VERDICT__VERDICT_IN_USE,
 			"address %s is in use by a relay: exclude it from its pool", TEXT_IP(ip));
 	struct lease_record *record = internal_lease_at(a->model, ip);
@@ -518,7 +520,7 @@ static Pxe__Verdict lease_bind(struct apply *a, struct lease_asker asker, const 
 		return lease_kept_for_now(a, ip);
 	}
 	struct lease_record *own = NULL;
-	if (record != NULL && lease_asker_is_mine(a, &asker, record) &&
+	if (record != NULL && internal_lease_is_of(a->model, record, asker.client) &&
 		!lease_is_passed_on(a, record))
 		own = record;
 	Pxe__Verdict verdict = lease_judge(a, &asker, ip, own, bind->create, ret_renewed);
@@ -552,11 +554,11 @@ static Pxe__Verdict lease_bind_chosen(
 {
 	ipaddr hint = msg_ip_get(bind->ip);
 	bool is_renewed = false;
-	const Pxe__Subnet *subnet = model_subnet_on_link(a->model, asker->link, hint);
+	const Pxe__Subnet *subnet = model_subnet_on_link(a->model, asker->client.link, hint);
 	Pxe__Bind chosen = *bind;
 	if (!bind->create && subnet != NULL) {
 		/* An isolated node may have leased any of the client's derived addresses [P6]. */
-		chosen.create = model_is_derived_for(a->model, subnet, asker->who, hint);
+		chosen.create = model_is_derived_for(a->model, subnet, asker->client.who, hint);
 		Pxe__Verdict verdict = lease_bind(a, *asker, &chosen, hint, &is_renewed);
 		if (verdict == PXE__VERDICT__VERDICT_RESERVE || (verdict == OK && is_renewed))
 			return verdict;
@@ -573,7 +575,7 @@ static Pxe__Verdict lease_bind_any(struct apply *a, const Pxe__Bind *bind)
 {
 	struct lease_asker asker;
 	bool is_renewed;
-	Pxe__Verdict verdict = lease_asker_init(a, bind->who, bind->subnet, &asker);
+	Pxe__Verdict verdict = lease_begin(a, bind->who, bind->subnet, &asker);
 	if (verdict != OK)
 		return verdict;
 	bool is6 = ip_is6(asker.first);

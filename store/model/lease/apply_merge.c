@@ -93,8 +93,9 @@ static void merge_new_lease(struct apply *a, const struct merge_entry *entry)
 	lease.since_ms = lease.started_ms;
 	lease.tenure_ms = merge_tenure_ms(a, entry);
 	const struct lease_record *previous = lease_table_find(&a->model->ended.table, entry->ip);
-	lease.resident = state_level_is(a->model, STATE_LEVEL_RESIDENTS) && previous != NULL &&
-			 internal_lease_is_of(a->model, previous, who);
+	lease.resident =
+		state_level_is(a->model, STATE_LEVEL_RESIDENTS) && previous != NULL &&
+		internal_lease_is_of(a->model, previous, model_client_of(a->model, NULL, who));
 	lease.node = (uint32_t)a->command->origin;
 	apply_lease_make_room(a);
 	mutate_put_lease(a, &lease);
@@ -235,7 +236,7 @@ static bool merge_may_run(const struct apply *a, const struct merge_entry *entry
 static bool merge_is_removed_port(
 	const struct apply *a, const Pxe__Hold *hold, const Pxe__ClientInfo *who)
 {
-	return model_machine_of(a->model, who) == NULL &&
+	return model_client_of(a->model, NULL, who).machine == NULL &&
 	       (internal_has_bytes(hold->mac, hold->n_mac, who->mac) ||
 		       internal_has_bytes(hold->client_id, hold->n_client_id, who->client_id));
 }
@@ -244,7 +245,8 @@ static bool merge_is_removed_port(
  * that address still shows that they are one machine. */
 static bool merge_is_same_machine(const struct apply *a, const struct merge_entry *entry)
 {
-	if (internal_lease_is_of(a->model, entry->record, entry->told->who))
+	if (internal_lease_is_of(
+		    a->model, entry->record, model_client_of(a->model, NULL, entry->told->who)))
 		return true;
 	if (ip_is6(entry->ip))
 		return false;

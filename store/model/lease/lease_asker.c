@@ -31,9 +31,10 @@ static bool lease_check_matches(struct apply *a, const Pxe__ClientInfo *who)
 	return is_good;
 }
 
-Pxe__Verdict lease_asker_init(struct apply *a, const Pxe__ClientInfo *who, const char *subnet,
-	struct lease_asker *ret_asker)
+Pxe__Verdict lease_asker_init(
+	struct apply *a, struct model_client client, struct lease_asker *ret_asker)
 {
+	const Pxe__ClientInfo *who = client.who;
 	if (who == NULL || who->client.len == 0 || who->client.len > MODEL_CLIENT_MAX)
 		return internal_refuse(a, INVALID, "client identity has %zu bytes: give 1 to %d",
 			who == NULL ? 0 : who->client.len, MODEL_CLIENT_MAX);
@@ -42,7 +43,7 @@ Pxe__Verdict lease_asker_init(struct apply *a, const Pxe__ClientInfo *who, const
 			"hardware address has %zu bytes: give at most 16", who->mac.len);
 	if (!lease_check_matches(a, who))
 		return INVALID;
-	const Pxe__Subnet *found = model_subnet(a->model, subnet);
+	const Pxe__Subnet *found = client.link;
 	if (found == NULL)
 		return internal_refuse_as(a, PXE__VERDICT__VERDICT_NO_SUBNET,
 			CODE_ONLY(subnet_missing),
@@ -58,39 +59,20 @@ Pxe__Verdict lease_asker_init(struct apply *a, const Pxe__ClientInfo *who, const
 			"DHCPv6 is off in subnet %s (to change that: pxectl subnet set %s --dhcpv6 "
 			"stateful)",
 			found->name, found->name);
-	const Pxe__Host *host = model_host_of(a->model, found, who, NULL);
-	const char *name, *kind = internal_ignored_by(a->model, found, who, host, &name);
+	const char *name, *kind = internal_ignored_by(a->model, found, client, &name);
 	if (kind != NULL)
 		return internal_refuse_as(a, PXE__VERDICT__VERDICT_IGNORED, CODE(boot_ignored),
 			"%s %s is set to be ignored: pxectl %s show %s", kind, name, kind, name);
-	*ret_asker = (struct lease_asker){.who = who,
-		.link = found,
-		.host = host,
-		.machine = model_machine_of(a->model, who)};
+	*ret_asker = (struct lease_asker){.client = client};
 	lease_asker_look_at(ret_asker, found);
 	return OK;
-}
-
-bool lease_is_client(const struct lease_record *record, ProtobufCBinaryData client)
-{
-	return record->client_bytes == client.len && client.len > 0 &&
-	       memcmp(lease_record_client(record), client.data, client.len) == 0;
-}
-
-bool lease_asker_is_mine(
-	const struct apply *a, const struct lease_asker *asker, const struct lease_record *record)
-{
-	if (lease_is_client(record, asker->who->client))
-		return true;
-	return asker->machine != NULL && !ip_is6(record->ip) &&
-	       internal_machine_of_lease(a->model, record) == asker->machine;
 }
 
 bool lease_asker_is_taken(
 	const struct apply *a, const struct lease_asker *asker, const struct lease_record *record)
 {
 	return record != NULL && !internal_lease_has_ended(a->model, record, a->now_ms) &&
-	       !lease_asker_is_mine(a, asker, record);
+	       !internal_lease_is_of(a->model, record, asker->client);
 }
 
 bool lease_is_live(const struct apply *a, const struct lease_record *record, uint8_t state)
@@ -100,15 +82,15 @@ bool lease_is_live(const struct apply *a, const struct lease_record *record, uin
 
 bool lease_asker_is_kept(const struct apply *a, const struct lease_asker *asker, ipaddr ip)
 {
-	if (model_is_relay_address(asker->who, ip))
+	if (model_is_relay_address(asker->client.who, ip))
 		return true;
 	if (model_block_of(a->model, ip) != NULL)
 		return true;
 	const struct lease_record *record = lease_table_find(&a->model->leases, ip);
 	if (record != NULL && !internal_lease_has_ended(a->model, record, a->now_ms) &&
-		lease_is_client(record, asker->who->client))
+		lease_is_client(record, asker->client.who->client))
 		return false;
-	return !internal_hold_admits(a->model, ip, asker->who);
+	return !internal_hold_admits(a->model, ip, asker->client.who);
 }
 
 bool lease_is_unknown_time(const struct apply *a)
@@ -136,14 +118,15 @@ enum lease_right lease_asker_right_to(
 		return LEASE_RIGHT_NONE;
 	const Pxe__Host *reserved = model_host_of_ip(a->model, ip);
 	if (reserved != NULL)
-		return reserved == asker->host && !internal_is_other_server(a->model, reserved, ip)
+		return reserved == asker->client.host &&
+				       !internal_is_other_server(a->model, reserved, ip)
 			       ? LEASE_RIGHT_RESERVED
 			       : LEASE_RIGHT_OTHERS;
-	if (!model_subnet_assigns(asker->subnet, asker->who))
+	if (!model_subnet_assigns(asker->subnet, asker->client.who))
 		return LEASE_RIGHT_NONE;
-	if (model_is_derived_for(a->model, asker->subnet, asker->who, ip))
+	if (model_is_derived_for(a->model, asker->subnet, asker->client.who, ip))
 		return LEASE_RIGHT_POOL;
-	if (model_pool_for(a->model, asker->subnet, asker->who, ip) == NULL ||
+	if (model_pool_for(a->model, asker->subnet, asker->client, ip) == NULL ||
 		internal_never_leased(a->model, asker->subnet, ip))
 		return LEASE_RIGHT_NONE;
 	return LEASE_RIGHT_POOL;
@@ -154,11 +137,11 @@ enum lease_right lease_asker_right_to(
 static size_t lease_sibling(
 	const struct lease_asker *asker, size_t index, uint8_t ret_client[MODEL_CLIENT_MAX])
 {
-	const Pxe__ClientInfo *who = asker->who;
+	const Pxe__ClientInfo *who = asker->client.who;
 	if (who->mac.len == 0 || who->client.len != who->mac.len + 1 ||
 		memcmp(who->client.data + 1, who->mac.data, who->mac.len) != 0)
 		return 0;
-	ProtobufCBinaryData mac = asker->machine->mac[index];
+	ProtobufCBinaryData mac = asker->client.machine->mac[index];
 	if (mac.len == 0 || mac.len > 16 || internal_same_bytes(mac, who->mac))
 		return 0;
 	ret_client[0] = who->client.data[0];
@@ -170,11 +153,11 @@ static struct lease_record *lease_newest(
 	const struct apply *a, const struct lease_table *table, const struct lease_asker *asker)
 {
 	const char *subnet = asker->subnet->name;
-	ProtobufCBinaryData client = asker->who->client;
+	ProtobufCBinaryData client = asker->client.who->client;
 	struct lease_record *best =
 		internal_lease_of_client(table, subnet, client.data, client.len);
-	size_t ports = asker->machine == NULL || ip_is6(asker->first) ? 0 : asker->machine->n_mac;
-	for (size_t i = 0; i < ports; i++) {
+	const Pxe__Host *machine = ip_is6(asker->first) ? NULL : asker->client.machine;
+	for (size_t i = 0; machine != NULL && i < machine->n_mac; i++) {
 		uint8_t sibling[MODEL_CLIENT_MAX];
 		size_t bytes = lease_sibling(asker, i, sibling);
 		struct lease_record *other = NULL;

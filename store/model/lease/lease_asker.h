@@ -6,15 +6,13 @@
 #define STORE_MODEL_LOOKUP_LEASE_ASKER_H
 
 #include "proto/base/ip.h"
+#include "store/model/state/host_of.h"
 #include "store/model/state/internal.h"
 
 /* A client that asks, and what is known of it. */
 struct lease_asker {
-	const Pxe__ClientInfo *who;
-	const Pxe__Subnet *link;   /* where it is; others may share the link */
-	const Pxe__Subnet *subnet; /* of that link: the one that is looked at */
-	const Pxe__Host *host;     /* NULL: unknown machine */
-	const Pxe__Host *machine;  /* the host, unless it is known by the relay's circuit only */
+	struct model_client client;
+	const Pxe__Subnet *subnet; /* of its link: the one that is looked at */
 	ipaddr first, last;        /* of the subnet */
 	bool recalls;              /* Offer.recalls */
 };
@@ -27,14 +25,10 @@ enum lease_right {
 };
 
 /* Judge what the client says of itself and where it is; on a refusal *ret_asker is untouched. */
-Pxe__Verdict lease_asker_init(struct apply *a, const Pxe__ClientInfo *who, const char *subnet,
-	struct lease_asker *ret_asker);
+Pxe__Verdict lease_asker_init(
+	struct apply *a, struct model_client client, struct lease_asker *ret_asker);
 /* From now on, this subnet of its link. */
 void lease_asker_look_at(struct lease_asker *asker, const Pxe__Subnet *subnet);
-/* Held by the asker's machine, by whichever of its declared hardware addresses; in IPv6, by the
- * asker itself (internal_lease_is_of()). */
-bool lease_asker_is_mine(
-	const struct apply *a, const struct lease_asker *asker, const struct lease_record *record);
 /* Another client's, or in quarantine, at the stamp of this command; record may be NULL. */
 bool lease_asker_is_taken(
 	const struct apply *a, const struct lease_asker *asker, const struct lease_record *record);
@@ -48,7 +42,6 @@ struct lease_record *lease_asker_own(const struct apply *a, const struct lease_a
 /* The same among the ended leases. */
 struct lease_record *lease_asker_previous(const struct apply *a, const struct lease_asker *asker);
 
-bool lease_is_client(const struct lease_record *record, ProtobufCBinaryData client);
 /* In this state, and not over. */
 bool lease_is_live(const struct apply *a, const struct lease_record *record, uint8_t state);
 /* Since a recovery, leases that this state does not know may run. */

@@ -28,17 +28,16 @@ void model_preview_offer(const struct model *model, const Pxe__Subnet *link,
 	ret_result->verdict = apply_lease_offer(&a, &offer);
 }
 
-struct model_blocked model_blocked_reservation(const struct model *model, const Pxe__Subnet *link,
-	const Pxe__ClientInfo *who, uint64_t now_ms)
+struct model_blocked model_blocked_reservation(
+	const struct model *model, struct model_client client, uint64_t now_ms)
 {
 	struct model_result unused;
 	struct apply a = begin_preview(model, now_ms, &unused);
 	struct lease_asker asker;
 
-	if (lease_asker_init(&a, who, link->name, &asker) != OK ||
-		apply_choose_reserved(&a, &asker) != 0)
+	if (lease_asker_init(&a, client, &asker) != OK || apply_choose_reserved(&a, &asker) != 0)
 		return (struct model_blocked){0};
-	const ipaddr ip = model_link_reserved_ip(model, link, who);
+	const ipaddr ip = model_link_reserved_ip(model, client);
 	const struct lease_record *record = lease_table_find(&model->leases, ip);
 
 	if (!lease_asker_is_taken(&a, &asker, record))
@@ -62,7 +61,7 @@ enum offer_rank {
 
 struct offer_search {
 	const struct model *model;
-	const Pxe__ClientInfo *who;
+	struct model_client client;
 	uint64_t now_ms;
 	enum offer_rank rank;
 	const struct lease_record *best;
@@ -74,16 +73,16 @@ static enum offer_rank offer_rank_of(const struct offer_search *search, const Px
 	const struct model *model = search->model;
 	if (record->state == PXE__LEASE_STATE__LEASE_DECLINED ||
 		search->now_ms >= record->expires_ms ||
-		!internal_lease_is_of(model, record, search->who))
+		!internal_lease_is_of(model, record, search->client))
 		return OFFER_NOT;
-	if (model_reserved_ip(model, subnet, search->who) == record->ip)
+	if (model_reserved_ip(model, subnet, search->client) == record->ip)
 		return OFFER_RESERVED;
 	if (record->state == OFFERED)
 		return OFFER_HELD;
-	if (model_is_derived_for(model, subnet, search->who, record->ip))
+	if (model_is_derived_for(model, subnet, search->client.who, record->ip))
 		return OFFER_RENEWED;
 	bool is_renewed = model_host_of_ip(model, record->ip) == NULL &&
-			  model_pool_for(model, subnet, search->who, record->ip) != NULL &&
+			  model_pool_for(model, subnet, search->client, record->ip) != NULL &&
 			  !internal_never_leased(model, subnet, record->ip);
 	return is_renewed ? OFFER_RENEWED : OFFER_RUNS_OUT;
 }
@@ -108,7 +107,7 @@ static void offer_search_client(
 static void offer_search_machine(
 	struct offer_search *search, const Pxe__Subnet *subnet, const Pxe__Host *machine)
 {
-	uint8_t client[MODEL_CLIENT_MAX] = {search->who->client.data[0]};
+	uint8_t client[MODEL_CLIENT_MAX] = {search->client.who->client.data[0]};
 	for (size_t i = 0; i < machine->n_mac; i++) {
 		if (machine->mac[i].len == 0 || machine->mac[i].len >= sizeof(client))
 			continue;
@@ -117,17 +116,16 @@ static void offer_search_machine(
 	}
 }
 
-ipaddr model_offered_ip(const struct model *model, const Pxe__Subnet *link,
-	const Pxe__ClientInfo *who, uint64_t now_ms)
+ipaddr model_offered_ip(const struct model *model, struct model_client client, uint64_t now_ms)
 {
 	const Pxe__Subnet *subnets[MODEL_LINK_SUBNETS_MAX];
-	size_t count = model_link_subnets(model, link, subnets);
-	const Pxe__Host *machine = model_machine_of(model, who);
-	struct offer_search search = {.model = model, .who = who, .now_ms = now_ms};
-	for (size_t i = 0; i < count && who->client.len > 0; i++) {
-		offer_search_client(&search, subnets[i], who->client.data, who->client.len);
-		if (machine != NULL)
-			offer_search_machine(&search, subnets[i], machine);
+	size_t count = model_link_subnets(model, client.link, subnets);
+	const ProtobufCBinaryData id = client.who->client;
+	struct offer_search search = {.model = model, .client = client, .now_ms = now_ms};
+	for (size_t i = 0; i < count && id.len > 0; i++) {
+		offer_search_client(&search, subnets[i], id.data, id.len);
+		if (client.machine != NULL)
+			offer_search_machine(&search, subnets[i], client.machine);
 	}
 	return search.best != NULL ? search.best->ip : 0;
 }

@@ -15,7 +15,7 @@ struct model_blocked {
 };
 
 /* Returns the reserved address that an Offer would have to skip. */
-struct model_blocked model_blocked_reservation(const struct model *model, const Pxe__Subnet *link,
-	const Pxe__ClientInfo *who, uint64_t now_ms);
+struct model_blocked model_blocked_reservation(
+	const struct model *model, struct model_client client, uint64_t now_ms);
 
 #endif

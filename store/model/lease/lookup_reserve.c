@@ -43,15 +43,19 @@ uint64_t model_reserve_held(const struct model *model, uint64_t owner)
 	return held_count_of(&model->reserves.held, owner);
 }
 
-bool internal_lease_is_of(
-	const struct model *model, const struct lease_record *record, const Pxe__ClientInfo *who)
+bool lease_is_client(const struct lease_record *record, ProtobufCBinaryData client)
 {
-	ProtobufCBinaryData client = {.len = record->client_bytes,
-		.data = (uint8_t *)(uintptr_t)lease_record_client(record)};
-	if (client.len > 0 && internal_same_bytes(client, who->client))
+	return record->client_bytes == client.len && client.len > 0 &&
+	       memcmp(lease_record_client(record), client.data, client.len) == 0;
+}
+
+bool internal_lease_is_of(
+	const struct model *model, const struct lease_record *record, struct model_client client)
+{
+	if (lease_is_client(record, client.who->client))
 		return true;
-	const Pxe__Host *host = ip_is6(record->ip) ? NULL : model_machine_of(model, who);
-	return host != NULL && internal_machine_of_lease(model, record) == host;
+	return client.machine != NULL && !ip_is6(record->ip) &&
+	       internal_machine_of_lease(model, record) == client.machine;
 }
 
 /* A circuit is a port: who is at it may be another machine by now. */
@@ -82,23 +86,21 @@ static bool lookup_is_only_port(const Pxe__Host *host, const Pxe__ClientInfo *wh
 }
 
 bool model_is_fixed_to(
-	const struct model *model, const Pxe__Subnet *subnet, const Pxe__ClientInfo *who, ipaddr ip)
+	const struct model *model, const Pxe__Subnet *subnet, struct model_client client, ipaddr ip)
 {
-	const Pxe__Host *host = model_machine_of(model, who);
 	const char *name;
-	if (ip == 0 || host == NULL ||
-		internal_ignored_by(model, subnet, who, host, &name) != NULL ||
-		model_host_of(model, subnet, who, NULL) != host ||
-		model_reserved_ip(model, subnet, who) != ip ||
-		(ip_is6(ip) && !lookup_is_only_port(host, who)))
+	if (ip == 0 || client.machine == NULL ||
+		internal_ignored_by(model, subnet, client, &name) != NULL ||
+		model_reserved_ip(model, subnet, client) != ip ||
+		(ip_is6(ip) && !lookup_is_only_port(client.machine, client.who)))
 		return false;
 	/* An offer or a lease that was there before the reservation may go on: who does not know
 	 * better leaves it alone, whatever its own clock says. */
 	const struct lease_record *record = internal_lease_at(model, ip);
 	if (record != NULL && (!ended_is_record(record) || ended_is_retained(record)) &&
-		!internal_lease_is_of(model, record, who))
+		!internal_lease_is_of(model, record, client))
 		return false;
-	return model_block_of(model, ip) == NULL && internal_hold_admits(model, ip, who);
+	return model_block_of(model, ip) == NULL && internal_hold_admits(model, ip, client.who);
 }
 
 uint64_t model_settled_ms(const struct model *model)

@@ -1,6 +1,6 @@
 /* store/model/lookup/lookup_bar.h: when a machine's identifiers bar erasure [P10]. Pure.
  *
- * Harmless boots follow the precedence of model_host_of(). An erasure needs more: no identifier may
+ * Harmless boots follow the precedence of model_client_of(). An erasure needs more: no identifier may
  * point to another machine, and no lock of another host may cover this one. A machine is barred if
  *
  * - its host declares another UUID, or its card has left the machine of the host's other cards;

@@ -48,10 +48,10 @@ static const Pxe__Host *host_at(const struct model *model, ProtobufCBinaryData m
 	who.uuid = binding->uuid;
 	who.client_id = binding->client_id;
 	if (port == NULL)
-		return model_host_of(model, NULL, &who, NULL);
+		return model_client_of(model, NULL, &who).host;
 	who.circuit_id = port->circuit_id;
 	who.remote_id = port->remote_id;
-	return model_host_of(model, model_link_of_port(model, port), &who, NULL);
+	return model_client_of(model, model_link_of_port(model, port), &who).host;
 }
 
 const Pxe__Host *model_host_of_binding(
@@ -116,7 +116,7 @@ const Pxe__Host *model_host_of_request(const struct model *model, const Pxe__Sub
 
 const Pxe__Host *model_host_of_lessee(const struct model *model, const Pxe__ClientInfo *who)
 {
-	const Pxe__Host *host = model_host_of(model, NULL, who, NULL);
+	const Pxe__Host *host = model_client_of(model, NULL, who).host;
 
 	if (host != NULL || model_is_by_client_id(who))
 		return host;

@@ -3,7 +3,7 @@
  * Only DHCP sees a machine's client identifier, UUID and switch port, and not in every request. The
  * record of each MAC address therefore keeps these identifiers (Machine.uuid, Machine.binding). DHCP
  * commits a change before it replies. The file servers, permits, reports, renewals by unicast and the
- * installed system's own requests then resolve the host from that record, with model_host_of().
+ * installed system's own requests then resolve the host from that record, with model_client_of().
  *
  * The record holds identifiers and no host name, so it stays true when hosts are added, renamed or
  * removed. An identifier stays until other evidence arrives:

@@ -276,10 +276,10 @@ bool model_frees_soon(const struct model *model, const Pxe__Subnet *subnet)
 	return false;
 }
 
-bool model_frees_reserved_soon(const struct model *model, ipaddr ip, const Pxe__ClientInfo *who)
+bool model_frees_reserved_soon(const struct model *model, ipaddr ip, struct model_client client)
 {
 	const struct lease_record *record = lease_table_find(&model->ended.table, ip);
-	return ended_is_retained(record) && !internal_lease_is_of(model, record, who) &&
+	return ended_is_retained(record) && !internal_lease_is_of(model, record, client) &&
 	       agreement_blocker(&model->agreement, record->tenure_ms) == NULL;
 }
 
@@ -299,12 +299,12 @@ static size_t free_spans(const struct model *model, const Pxe__Subnet *subnet, s
 
 ipaddr model_next_free(const struct model *model, const Pxe__Subnet *subnet, ipaddr from)
 {
-	const Pxe__ClientInfo anybody = PXE__CLIENT_INFO__INIT;
+	const struct model_client anybody = {.who = &(Pxe__ClientInfo)PXE__CLIENT_INFO__INIT};
 	size_t begin, end = free_spans(model, subnet, &begin);
 	ipaddr ip = 0;
 	for (size_t i = begin; ip == 0 && i < end; i++) {
 		const struct pool_span *span = &model->pools.spans[i];
-		if (from <= span->last && internal_pool_admits(model, subnet, &anybody, span->pool))
+		if (from <= span->last && internal_pool_admits(model, subnet, anybody, span->pool))
 			ip = pool_map_next_free(span, from);
 	}
 	return ip;

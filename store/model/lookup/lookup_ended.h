@@ -55,6 +55,6 @@ uint64_t model_first_ending_ms(const struct model *model);
 /* Returns true if the running servers are about to free an address of the subnet's pools. */
 bool model_frees_soon(const struct model *model, const Pxe__Subnet *subnet);
 /* The same for a reserved address that is retained for a client other than `who`. */
-bool model_frees_reserved_soon(const struct model *model, ipaddr ip, const Pxe__ClientInfo *who);
+bool model_frees_reserved_soon(const struct model *model, ipaddr ip, struct model_client client);
 
 #endif

@@ -67,7 +67,7 @@ static const Pxe__Host *host_of_lease(const struct model *model, const Pxe__Mach
 	if (who.mac.len != machine->mac.len ||
 		memcmp(who.mac.data, machine->mac.data, who.mac.len) != 0)
 		return NULL;
-	const Pxe__Host *host = model_host_of(model, NULL, &who, NULL);
+	const Pxe__Host *host = model_client_of(model, NULL, &who).host;
 
 	return host != NULL ? host : model_host_of_ip(model, msg_ip_get(machine->ip));
 }

@@ -41,7 +41,7 @@ bool model_is_derived_for(const struct model *model, const Pxe__Subnet *subnet,
 /* The address that an Offer would choose, if it need not be held for the client: its reservation, its
  * running lease or a derived address. 0: propose an Offer, which takes a pool address or says why
  * there is none. In apply_choose.c. */
-ipaddr model_address_without_offer(const struct model *model, const Pxe__Subnet *link,
-	const Pxe__ClientInfo *who, uint64_t now_ms);
+ipaddr model_address_without_offer(
+	const struct model *model, struct model_client client, uint64_t now_ms);
 
 #endif

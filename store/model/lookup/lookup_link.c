@@ -52,25 +52,24 @@ bool model_link_has_node(const struct model *model, const Pxe__Subnet *subnet)
 	return false;
 }
 
-struct model_link_room model_link_room(
-	const struct model *model, const Pxe__Subnet *link, const Pxe__ClientInfo *who)
+struct model_link_room model_link_room(const struct model *model, struct model_client client)
 {
 	const Pxe__Subnet *subnets[MODEL_LINK_SUBNETS_MAX];
-	const size_t count = model_link_subnets(model, link, subnets);
+	const size_t count = model_link_subnets(model, client.link, subnets);
 	struct model_link_room room = {false, 0};
 
 	for (size_t i = 0; i < count; i++) {
 		ipaddr first, last;
 		size_t at;
 
-		if (!model_subnet_assigns(subnets[i], who))
+		if (!model_subnet_assigns(subnets[i], client.who))
 			continue;
 		internal_subnet_range(subnets[i], &first, &last);
 		for (size_t end = pool_map_spans_in(&model->pools, first, last, &at); at < end;
 			at++) {
 			const struct pool_span *span = &model->pools.spans[at];
 
-			if (!internal_pool_admits(model, subnets[i], who, span->pool))
+			if (!internal_pool_admits(model, subnets[i], client, span->pool))
 				continue;
 			room.has_pool = true;
 			room.free += pool_span_free_count(span) + span->count[POOL_KEPT];
@@ -80,7 +79,7 @@ struct model_link_room model_link_room(
 }
 
 const Pxe__Pool *model_next_usable_pool(const struct model *model, const Pxe__Subnet *subnet,
-	const Pxe__ClientInfo *who, const Pxe__Pool *previous)
+	struct model_client client, const Pxe__Pool *previous)
 {
 	ipaddr first, last;
 	size_t at;
@@ -94,21 +93,20 @@ const Pxe__Pool *model_next_usable_pool(const struct model *model, const Pxe__Su
 		const struct pool_span *span = &model->pools.spans[at];
 
 		if (pool_span_free_count(span) > 0 &&
-			internal_pool_admits(model, subnet, who, span->pool))
+			internal_pool_admits(model, subnet, client, span->pool))
 			return span->pool;
 	}
 	return NULL;
 }
 
-ipaddr model_link_reserved_ip(
-	const struct model *model, const Pxe__Subnet *link, const Pxe__ClientInfo *who)
+ipaddr model_link_reserved_ip(const struct model *model, struct model_client client)
 {
 	const Pxe__Subnet *subnets[MODEL_LINK_SUBNETS_MAX];
-	const size_t count = model_link_subnets(model, link, subnets);
+	const size_t count = model_link_subnets(model, client.link, subnets);
 	ipaddr ip = 0;
 
 	for (size_t i = 0; ip == 0 && i < count; i++)
-		ip = model_reserved_ip(model, subnets[i], who);
+		ip = model_reserved_ip(model, subnets[i], client);
 	return ip;
 }
 

@@ -24,15 +24,13 @@ struct model_link_room {
 	bool has_pool; /* one of them admits the client */
 	uint64_t free; /* addresses of those pools, including the nodes' fallback pools */
 };
-struct model_link_room model_link_room(
-	const struct model *model, const Pxe__Subnet *link, const Pxe__ClientInfo *who);
+struct model_link_room model_link_room(const struct model *model, struct model_client client);
 /* The subnet's next pool that admits the client and has a free address. NULL begins and ends. */
 const Pxe__Pool *model_next_usable_pool(const struct model *model, const Pxe__Subnet *subnet,
-	const Pxe__ClientInfo *who, const Pxe__Pool *previous);
+	struct model_client client, const Pxe__Pool *previous);
 
 /* The client's first reservation in a subnet of the link; 0: none. */
-ipaddr model_link_reserved_ip(
-	const struct model *model, const Pxe__Subnet *link, const Pxe__ClientInfo *who);
+ipaddr model_link_reserved_ip(const struct model *model, struct model_client client);
 /* The address of the card's newest lease or offer in this family; 0: none. */
 ipaddr model_newest_ip_of_mac(const struct model *model, ProtobufCBinaryData mac, bool is6);
 /* An address of the link on which the card was last seen in this family; 0: not known. It need not be

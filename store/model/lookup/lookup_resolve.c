@@ -83,7 +83,10 @@ static const Pxe__Host *read_request(const struct model *model, const struct res
 
 		if (bound != NULL)
 			card->who.host = bound->name;
-		host = model_host_of(model, card->subnet, &card->who, ret_by);
+		const struct model_client client = model_client_of(model, card->subnet, &card->who);
+
+		host = client.host;
+		*ret_by = client.by;
 	}
 	match_facts_complete(&card->who, card->machine, query->is6);
 	return host;
@@ -177,15 +180,19 @@ struct resolved model_resolve(const struct model *model, const struct resolve_qu
 		card.subnet = model_subnet_of(model, query->ip);
 	const Pxe__Host *host = query->sent != NULL ? read_request(model, query, &card, &by)
 						    : read_record(model, query, &card);
+	const Pxe__Pool *pool = NULL;
 
-	if (ret_levels != NULL) {
-		ret_levels->host = host;
-		ret_levels->host_by = host != NULL ? by : MODEL_HOST_BY_NOTHING;
-		model_levels_fill(
-			ret_levels, model, card.subnet, &card.who, card.machine, query->ip);
-		if (query->sent != NULL && card.machine != NULL && card.machine->binding != NULL)
-			drop_unconfirmed_profiles(model, query, &card, ret_levels);
-	}
+	if (ret_levels == NULL)
+		return card;
+	/* The completed facts may select another host, and that one counts for the pool. */
+	if (card.subnet != NULL && query->ip != 0)
+		pool = model_pool_for(model, card.subnet,
+			model_client_of(model, card.subnet, &card.who), query->ip);
+	ret_levels->host = host;
+	ret_levels->host_by = host != NULL ? by : MODEL_HOST_BY_NOTHING;
+	model_levels_fill(ret_levels, model, card.subnet, &card.who, card.machine, pool);
+	if (query->sent != NULL && card.machine != NULL && card.machine->binding != NULL)
+		drop_unconfirmed_profiles(model, query, &card, ret_levels);
 	return card;
 }
 

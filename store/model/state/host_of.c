@@ -167,8 +167,8 @@ bool model_is_by_client_id(const Pxe__ClientInfo *who)
 	return who->client.len > 0 && who->client.data[0] == MODEL_BY_CLIENT_ID;
 }
 
-const Pxe__Host *model_host_of(const struct model *model, const Pxe__Subnet *link,
-	const Pxe__ClientInfo *who, enum model_host_by *ret_by)
+struct model_client model_client_of(
+	const struct model *model, const Pxe__Subnet *link, const Pxe__ClientInfo *who)
 {
 	const Pxe__Host *host = NULL;
 	enum model_host_by by = MODEL_HOST_BY_MAC;
@@ -179,6 +179,9 @@ const Pxe__Host *model_host_of(const struct model *model, const Pxe__Subnet *lin
 		host = model_host_of_client_id(model, who->client_id);
 		by = MODEL_HOST_BY_CLIENT_ID;
 	}
+	const Pxe__Host *machine =
+		by == MODEL_HOST_BY_MAC || !is_made_of_uuid(who->client_id) ? host : NULL;
+
 	if (host == NULL && who->uuid.len == 16) {
 		host = model_host_of_uuid(model, who->uuid.data);
 		by = MODEL_HOST_BY_UUID;
@@ -189,21 +192,15 @@ const Pxe__Host *model_host_of(const struct model *model, const Pxe__Subnet *lin
 	}
 	if (host == NULL) {
 		host = model_host_of_circuit(model, link, who->circuit_id, who->remote_id);
-		by = MODEL_HOST_BY_CIRCUIT;
+		by = host != NULL ? MODEL_HOST_BY_CIRCUIT : MODEL_HOST_BY_NOTHING;
 	}
-	if (ret_by != NULL)
-		*ret_by = host != NULL ? by : MODEL_HOST_BY_NOTHING;
-	return host;
+	return (struct model_client){who, link, host, by, machine};
 }
 
-const Pxe__Host *model_machine_of(const struct model *model, const Pxe__ClientInfo *who)
+const Pxe__Host *model_host_in(
+	const struct model *model, const Pxe__Subnet *subnet, struct model_client client)
 {
-	Pxe__ClientInfo machine = *who;
-
-	machine.circuit_id = no_bytes;
-	machine.host = (char *)(uintptr_t)protobuf_c_empty_string;
-	machine.uuid = no_bytes;
-	if (is_made_of_uuid(machine.client_id))
-		machine.client_id = no_bytes;
-	return model_host_of(model, NULL, &machine, NULL);
+	if (client.by != MODEL_HOST_BY_CIRCUIT || subnet == client.link)
+		return client.host;
+	return model_host_of_circuit(model, subnet, client.who->circuit_id, client.who->remote_id);
 }

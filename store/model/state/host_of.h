@@ -20,13 +20,22 @@ enum model_host_by {
 	MODEL_HOST_BY_CIRCUIT,
 };
 
-/* NULL: the machine is unknown. `link` is a subnet of the client's link, or NULL. ret_by may be NULL. */
-const Pxe__Host *model_host_of(const struct model *model, const Pxe__Subnet *link,
-	const Pxe__ClientInfo *who, enum model_host_by *ret_by);
-
-/* The host whose network ports share one lease. A circuit, a UUID and a binding do not count, because
- * several machines may have them [P1]. */
-const Pxe__Host *model_machine_of(const struct model *model, const Pxe__ClientInfo *who);
+/* A client and its host, resolved once for a request or a command. It is valid until a host, a subnet or
+ * an identifier in *who changes. Functions that take it with a subnet require a subnet of its link. */
+struct model_client {
+	const Pxe__ClientInfo *who;
+	const Pxe__Subnet *link; /* a subnet of the client's link, or NULL */
+	const Pxe__Host *host;   /* NULL: the machine is unknown */
+	enum model_host_by by;
+	/* The host again if its network ports share one lease, or else NULL. A circuit, a UUID and a
+	 * binding do not count, because several machines may have them [P1]. */
+	const Pxe__Host *machine;
+};
+struct model_client model_client_of(
+	const struct model *model, const Pxe__Subnet *link, const Pxe__ClientInfo *who);
+/* If hosts in several subnets of a link have the client's circuit ID, each subnet prefers its own. */
+const Pxe__Host *model_host_in(
+	const struct model *model, const Pxe__Subnet *subnet, struct model_client client);
 
 /* Does the client's subnet tell clients with one MAC address apart by their identifiers? */
 bool model_is_by_client_id(const Pxe__ClientInfo *who);

@@ -248,10 +248,7 @@ ipaddr internal_host_ip_in(const Pxe__Host *host, ipaddr first, ipaddr last);
 
 /* levels.c. May a machine lease from the pool, as far as its groups go? */
 bool internal_pool_admits(const struct model *model, const Pxe__Subnet *subnet,
-	const Pxe__ClientInfo *who, const Pxe__Pool *pool);
-/* The same for a given host, which need not be stored yet. */
-bool internal_pool_admits_host(const struct model *model, const Pxe__Subnet *subnet,
-	const Pxe__ClientInfo *who, const Pxe__Host *host, const Pxe__Pool *pool);
+	struct model_client client, const Pxe__Pool *pool);
 /* Members that vote, or are about to. */
 size_t internal_voters(const struct model *model);
 /* What a lease records of its client. Borrows from the record. */
@@ -261,7 +258,7 @@ const Pxe__Host *internal_machine_of_lease(
 	const struct model *model, const struct lease_record *record);
 /* What says that the machine is never answered: "host" or "group", and its name; NULL: nothing. */
 const char *internal_ignored_by(const struct model *model, const Pxe__Subnet *subnet,
-	const Pxe__ClientInfo *who, const Pxe__Host *host, const char **ret_name);
+	struct model_client client, const char **ret_name);
 /* False if the subnet itself says that another server assigns its addresses. */
 bool internal_subnet_leases(const Pxe__Subnet *subnet);
 bool internal_pool_excludes(const Pxe__Pool *pool, ipaddr ip);
@@ -271,11 +268,12 @@ void internal_lease_copy(const struct lease_record *record, struct lease *ret_le
 struct lease_record *internal_lease_of_client(const struct lease_table *table, const char *subnet,
 	const uint8_t *client, size_t client_bytes);
 
+bool lease_is_client(const struct lease_record *record, ProtobufCBinaryData client);
 /* The lease is this client's, or that of the machine that the client belongs to by a host's
  * hardware addresses. An IPv6 lease is one client's alone: on a second port of the machine the address
  * would fail duplicate address detection. */
 bool internal_lease_is_of(
-	const struct model *model, const struct lease_record *record, const Pxe__ClientInfo *who);
+	const struct model *model, const struct lease_record *record, struct model_client client);
 /* Whether a client may get an address, as far as its holds go: every machine that it was fixed to
  * lately is this one. */
 bool internal_hold_admits(const struct model *model, ipaddr ip, const Pxe__ClientInfo *who);

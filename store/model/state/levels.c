@@ -78,7 +78,7 @@ const Pxe__Host *internal_machine_of_lease(
 	const struct model *model, const struct lease_record *record)
 {
 	Pxe__ClientInfo who = internal_client_of_lease(record);
-	return model_machine_of(model, &who);
+	return model_client_of(model, NULL, &who).machine;
 }
 
 const Pxe__Host *model_host_of_lease(const struct model *model, ipaddr ip)
@@ -90,49 +90,50 @@ const Pxe__Host *model_host_of_lease(const struct model *model, ipaddr ip)
 /* A bond has the MAC address of the host's first card, and cannot take over an IPv6 lease of another
  * card. So the others get no reservation where a /64 provides them with a different address. */
 static bool levels_is_kept_for_bond(const struct model *model, const Pxe__Subnet *subnet,
-	const Pxe__ClientInfo *who, const Pxe__Host *host)
+	struct model_client client, const Pxe__Host *host)
 {
 	struct model_levels levels;
 	bool is_other_card = false;
 
 	for (size_t i = 1; i < host->n_mac; i++)
-		is_other_card |= host->mac[i].len == who->mac.len &&
-				 memcmp(host->mac[i].data, who->mac.data, who->mac.len) == 0;
+		is_other_card |= internal_same_bytes(host->mac[i], client.who->mac);
 	if (!is_other_card || !msg_subnet_is6(subnet) || subnet->prefix_len != DERIVED_IP_PREFIX)
 		return false;
-	model_levels_of(model, subnet, who, 0, &levels);
+	model_levels_of(model, subnet, client, 0, &levels);
 	const struct model_level *level = model_bond_of_levels(&levels);
 
 	return level != NULL && level->bond != PXE__BOND__BOND_OFF;
 }
 
 ipaddr model_reserved_ip(
-	const struct model *model, const Pxe__Subnet *subnet, const Pxe__ClientInfo *who)
+	const struct model *model, const Pxe__Subnet *subnet, struct model_client client)
 {
-	const Pxe__Host *host = model_host_of(model, subnet, who, NULL);
+	const Pxe__Host *host = model_host_in(model, subnet, client);
 	ipaddr first, last;
 	internal_subnet_range(subnet, &first, &last);
 	const ipaddr ip = host == NULL ? 0 : internal_host_ip_in(host, first, last);
 	if (ip == 0 || internal_is_other_server(model, host, ip))
 		return 0;
-	return levels_is_kept_for_bond(model, subnet, who, host) ? 0 : ip;
+	return levels_is_kept_for_bond(model, subnet, client, host) ? 0 : ip;
 }
 
 const char *internal_ignored_by(const struct model *model, const Pxe__Subnet *subnet,
-	const Pxe__ClientInfo *who, const Pxe__Host *host, const char **ret_name)
+	struct model_client client, const char **ret_name)
 {
-	if (host != NULL && host->ignore) {
-		*ret_name = host->name;
+	if (client.host != NULL && client.host->ignore) {
+		*ret_name = client.host->name;
 		return "host";
 	}
 	if (model->groups.ignoring == 0)
 		return NULL;
-	const struct group_set candidates = levels_candidates(model, subnet, who, NULL, host);
+	const struct group_set candidates =
+		levels_candidates(model, subnet, client.who, NULL, client.host);
 	const Pxe__Group *group;
 	for (size_t i = group_set_next(&candidates, 0);
 		(group = internal_at(model, RECORD_GROUP, i)) != NULL;
 		i = group_set_next(&candidates, i + 1)) {
-		if (!group->ignore || !levels_admits(model, group, subnet, who, NULL, host))
+		if (!group->ignore ||
+			!levels_admits(model, group, subnet, client.who, NULL, client.host))
 			continue;
 		*ret_name = group->name;
 		return "group";
@@ -270,24 +271,25 @@ static void levels_add_groups(struct model_levels *levels, const struct model *m
 
 void model_levels_fill(struct model_levels *levels, const struct model *model,
 	const Pxe__Subnet *subnet, const Pxe__ClientInfo *who, const Pxe__Machine *machine,
-	ipaddr ip)
+	const Pxe__Pool *pool)
 {
 	levels->count = 0;
 	levels->ignore = levels->locked = false;
 	levels->settings = model_settings(model);
 	levels_add_settings(levels, levels->settings);
 	levels_add_subnet(levels, subnet);
-	if (subnet != NULL && ip != 0)
-		levels_add_pool(levels, model_pool_for(model, subnet, who, ip));
+	levels_add_pool(levels, pool);
 	levels_add_groups(levels, model, subnet, who, machine);
 	levels_add_host(levels, levels->host);
 }
 
 void model_levels_of(const struct model *model, const Pxe__Subnet *subnet,
-	const Pxe__ClientInfo *who, ipaddr ip, struct model_levels *ret_levels)
+	struct model_client client, ipaddr ip, struct model_levels *ret_levels)
 {
-	ret_levels->host = model_host_of(model, subnet, who, &ret_levels->host_by);
-	model_levels_fill(ret_levels, model, subnet, who, NULL, ip);
+	ret_levels->host = model_host_in(model, subnet, client);
+	ret_levels->host_by = client.by;
+	model_levels_fill(ret_levels, model, subnet, client.who, NULL,
+		subnet != NULL && ip != 0 ? model_pool_for(model, subnet, client, ip) : NULL);
 }
 
 const struct model_level *model_bond_of_levels(const struct model_levels *levels)
@@ -301,28 +303,21 @@ const struct model_level *model_bond_of_levels(const struct model_levels *levels
 /* ---- pools and links ---- */
 
 static bool levels_any_group(const struct model *model, const Pxe__Subnet *subnet,
-	const Pxe__ClientInfo *who, const Pxe__Host *host, char *const *names, size_t count)
+	struct model_client client, char *const *names, size_t count)
 {
 	for (size_t i = 0; i < count; i++)
-		if (model_in_group(model, subnet, who, host, names[i]))
+		if (model_in_group(model, subnet, client.who, model_host_in(model, subnet, client),
+			    names[i]))
 			return true;
 	return false;
 }
 
-bool internal_pool_admits_host(const struct model *model, const Pxe__Subnet *subnet,
-	const Pxe__ClientInfo *who, const Pxe__Host *host, const Pxe__Pool *pool)
+bool internal_pool_admits(const struct model *model, const Pxe__Subnet *subnet,
+	struct model_client client, const Pxe__Pool *pool)
 {
 	return (pool->n_only == 0 ||
-		       levels_any_group(model, subnet, who, host, pool->only, pool->n_only)) &&
-	       !levels_any_group(model, subnet, who, host, pool->except, pool->n_except);
-}
-
-bool internal_pool_admits(const struct model *model, const Pxe__Subnet *subnet,
-	const Pxe__ClientInfo *who, const Pxe__Pool *pool)
-{
-	return (pool->n_only == 0 && pool->n_except == 0) ||
-	       internal_pool_admits_host(
-		       model, subnet, who, model_host_of(model, subnet, who, NULL), pool);
+		       levels_any_group(model, subnet, client, pool->only, pool->n_only)) &&
+	       !levels_any_group(model, subnet, client, pool->except, pool->n_except);
 }
 
 bool internal_pool_excludes(const Pxe__Pool *pool, ipaddr ip)
@@ -344,12 +339,12 @@ bool model_is_relay_address(const Pxe__ClientInfo *who, ipaddr ip)
 }
 
 const Pxe__Pool *model_pool_for(
-	const struct model *model, const Pxe__Subnet *subnet, const Pxe__ClientInfo *who, ipaddr ip)
+	const struct model *model, const Pxe__Subnet *subnet, struct model_client client, ipaddr ip)
 {
 	const struct pool_span *span = pool_map_span_of(&model->pools, ip);
 	if (span == NULL || strcmp(span->pool->subnet, subnet->name) != 0 ||
 		internal_pool_excludes(span->pool, ip) ||
-		!internal_pool_admits(model, subnet, who, span->pool))
+		!internal_pool_admits(model, subnet, client, span->pool))
 		return NULL;
 	return span->pool;
 }
@@ -423,17 +418,14 @@ uint32_t model_lease_of_levels(
 	return DEFAULT_LEASE_S;
 }
 
-uint32_t model_lease_time_s(const struct model *model, const Pxe__Subnet *subnet,
-	const Pxe__ClientInfo *who, ipaddr ip, uint32_t asked_s)
+uint32_t model_lease_time_of_levels(const struct model_levels *levels, uint32_t asked_s)
 {
-	struct model_levels levels;
 	const struct model_level *level;
 	uint32_t min = DEFAULT_LEASE_MIN_S, max = 0;
-	model_levels_of(model, subnet, who, ip, &levels);
-	uint32_t usual = model_lease_of_levels(&levels, &level);
-	for (size_t i = 0; i < levels.count; i++) {
-		min = levels_or(levels.level[i].lease_min_s, min);
-		max = levels_or(levels.level[i].lease_max_s, max);
+	uint32_t usual = model_lease_of_levels(levels, &level);
+	for (size_t i = 0; i < levels->count; i++) {
+		min = levels_or(levels->level[i].lease_min_s, min);
+		max = levels_or(levels->level[i].lease_max_s, max);
 	}
 	if (max < usual)
 		max = usual;
@@ -442,6 +434,14 @@ uint32_t model_lease_time_s(const struct model *model, const Pxe__Subnet *subnet
 	if (asked_s == 0)
 		return usual;
 	return asked_s < min ? min : asked_s > max ? max : asked_s;
+}
+
+uint32_t model_lease_time_s(const struct model *model, const Pxe__Subnet *subnet,
+	struct model_client client, ipaddr ip, uint32_t asked_s)
+{
+	struct model_levels levels;
+	model_levels_of(model, subnet, client, ip, &levels);
+	return model_lease_time_of_levels(&levels, asked_s);
 }
 
 /* ---- profiles and variables ---- */

@@ -56,12 +56,13 @@ bool model_in_group(const struct model *model, const Pxe__Subnet *subnet,
 
 /* subnet may be NULL. ip: its address, for the pool's level; 0: none yet. */
 void model_levels_of(const struct model *model, const Pxe__Subnet *subnet,
-	const Pxe__ClientInfo *who, ipaddr ip, struct model_levels *ret_levels);
+	struct model_client client, ipaddr ip, struct model_levels *ret_levels);
 
-/* The common part of these, for model_resolve(). The caller has set `host` and `host_by`. */
+/* The common part of these, for model_resolve(). The caller has set `host` and `host_by`.
+ * `pool` may be NULL. */
 void model_levels_fill(struct model_levels *levels, const struct model *model,
 	const Pxe__Subnet *subnet, const Pxe__ClientInfo *who, const Pxe__Machine *machine,
-	ipaddr ip);
+	const Pxe__Pool *pool);
 
 /* Has the node that received the request found that a relay uses the address? */
 bool model_is_relay_address(const Pxe__ClientInfo *who, ipaddr ip);
@@ -69,7 +70,7 @@ bool model_is_relay_address(const Pxe__ClientInfo *who, ipaddr ip);
 /* The pool that holds the address, if this machine may lease from it (its groups, exclusions);
  * NULL: none. */
 const Pxe__Pool *model_pool_for(const struct model *model, const Pxe__Subnet *subnet,
-	const Pxe__ClientInfo *who, ipaddr ip);
+	struct model_client client, ipaddr ip);
 
 /* The subnet of the address if it is on the same link as `link`: that subnet itself, or one of the
  * same shared network and address family; NULL: neither. */
@@ -90,6 +91,8 @@ size_t model_link_subnets(const struct model *model, const Pxe__Subnet *link,
  * says so, NULL: built in. */
 uint32_t model_lease_of_levels(
 	const struct model_levels *levels, const struct model_level **ret_level);
+/* The result of model_lease_time_s() for scopes that the caller has already. */
+uint32_t model_lease_time_of_levels(const struct model_levels *levels, uint32_t asked_s);
 
 /* What this level says that a machine of the architecture (option 93; UINT16_MAX: not known) boots:
  * the entry for the architecture, where "uefi-x64" also means "uefi-x64-http" if that has none of

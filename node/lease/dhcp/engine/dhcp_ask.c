@@ -69,7 +69,7 @@ static bool is_to_be_asked_for(const struct dhcp_step *step, const struct lease 
 		lease->since_ms != 0 || is_probed(step, lease->ip) ||
 		(lease->is_returning && may_answer_echo(step, lease->ip)))
 		return false;
-	return model_reserved_ip(step->view->model, step->subnet, &step->who) != lease->ip &&
+	return model_reserved_ip(step->view->model, step->subnet, step->client) != lease->ip &&
 	       !dhcp_step_is_derived(step, lease->ip);
 }
 

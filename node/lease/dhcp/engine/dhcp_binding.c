@@ -70,8 +70,8 @@ static void recall_client_id(const struct dhcp_step *step, struct dhcp_binding *
 	pxe__identify__free_unpacked(old, NULL);
 }
 
-/* A renewal by unicast keeps the groups of its switch port. */
-static void recall_port(struct dhcp_step *step, const Pxe__Machine *machine)
+/* A renewal by unicast keeps the groups of its switch port. Returns true if it has set the port. */
+static bool recall_port(struct dhcp_step *step, const Pxe__Machine *machine)
 {
 	const struct model *model = step->view->model;
 	const Pxe__Binding binding = model_binding_of(machine);
@@ -80,9 +80,10 @@ static void recall_port(struct dhcp_step *step, const Pxe__Machine *machine)
 	if (port == NULL || shows_port(step->request) || !model_has_matches(model) ||
 		step->who.circuit_id.len + step->who.remote_id.len > 0 ||
 		!model_is_same_link(step->subnet, model_link_of_port(model, port)))
-		return;
+		return false;
 	step->who.circuit_id = port->circuit_id;
 	step->who.remote_id = port->remote_id;
+	return true;
 }
 
 void dhcp_binding_resolve(struct dhcp_step *step)
@@ -90,6 +91,7 @@ void dhcp_binding_resolve(struct dhcp_step *step)
 	const struct model *model = step->view->model;
 	struct dhcp_binding *identity = &step->engine->identity;
 
+	step->client = model_client_of(model, step->subnet, &step->who);
 	step->identity = has_binding(step) ? identity : NULL;
 	if (step->identity == NULL)
 		return;
@@ -103,9 +105,13 @@ void dhcp_binding_resolve(struct dhcp_step *step)
 		model_is_by_client_id(&step->who))
 		return;
 	const Pxe__Host *host =
-		model_host_of_request(model, step->subnet, machine, &identity->sent);
+		step->client.by == MODEL_HOST_BY_MAC
+			? NULL
+			: model_host_of_request(model, step->subnet, machine, &identity->sent);
+	const bool selects_host = host != NULL && host != step->client.host;
 
-	if (host != NULL && host != model_host_of(model, step->subnet, &step->who, NULL))
+	if (selects_host)
 		step->who.host = host->name;
-	recall_port(step, machine);
+	if (recall_port(step, machine) || selects_host)
+		step->client = model_client_of(model, step->subnet, &step->who);
 }

@@ -142,7 +142,7 @@ static void refuse_decision(struct dhcp_step *step, enum dhcp_purpose purpose, i
 {
 	struct diag why;
 
-	dhcp_obstacle_of_refusal(step->view->model, step->subnet, &step->who, result, &why);
+	dhcp_obstacle_of_refusal(step->view->model, step->client, result, &why);
 	if (purpose == DHCP_PURPOSE_BIND && calls_for_nak(step, wanted_ip, result)) {
 		dhcp_send_nak(step, wanted_ip, why.text);
 		return;

@@ -93,7 +93,7 @@ static void count_fallback(void *ctx, ipaddr ip, int addresses)
 	const struct dhcp_step *step = count->step;
 	const Pxe__Subnet *subnet = dhcp_step_subnet_of(step, ip);
 
-	if (subnet != NULL && model_pool_for(step->view->model, subnet, &step->who, ip) != NULL)
+	if (subnet != NULL && model_pool_for(step->view->model, subnet, step->client, ip) != NULL)
 		count->free += addresses;
 }
 
@@ -104,7 +104,7 @@ static uint64_t count_free(const struct dhcp_step *step)
 	struct fallback_count count = {step, 0};
 
 	if (view->reserve == NULL || (!view->isolated && !dhcp_step_is_unknown_time(step)))
-		return model_link_room(view->model, step->subnet, &step->who).free;
+		return model_link_room(view->model, step->client).free;
 	reserve_count_free(view->reserve, &view->reserve_view, count_fallback, &count);
 	return count.free > 0 ? (uint64_t)count.free : 0;
 }
@@ -130,7 +130,7 @@ static bool is_over_limit(const struct dhcp_step *step, uint64_t sender)
 static bool has_usable_reservation(const struct dhcp_step *step)
 {
 	const struct model *model = step->view->model;
-	const ipaddr ip = model_reserved_ip(model, step->subnet, &step->who);
+	const ipaddr ip = model_reserved_ip(model, step->subnet, step->client);
 	struct lease lease;
 
 	if (ip == 0 || model_block_of(model, ip) != NULL || model_is_on_hold(model, ip))
@@ -143,7 +143,7 @@ static bool has_usable_reservation(const struct dhcp_step *step)
 static bool has_address(const struct dhcp_step *step)
 {
 	const struct dhcp_view *view = step->view;
-	ipaddr ip = model_offered_ip(view->model, step->subnet, &step->who, view->now_ms);
+	ipaddr ip = model_offered_ip(view->model, step->client, view->now_ms);
 
 	if ((ip != 0 && !dhcp_declined_is(step, ip)) || has_usable_reservation(step))
 		return true;
@@ -151,7 +151,7 @@ static bool has_address(const struct dhcp_step *step)
 		return false;
 	ip = reserve_offered_ip(view->reserve, &view->reserve_view, &step->who, step->subnet);
 	return (ip != 0 && !dhcp_declined_is(step, ip)) ||
-	       reserve_leases(view->reserve, &view->reserve_view, &step->who, step->subnet);
+	       reserve_leases(view->reserve, &view->reserve_view, step->client);
 }
 
 bool dhcp_declined_refuse(struct dhcp_step *step)

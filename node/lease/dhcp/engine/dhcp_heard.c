@@ -10,7 +10,7 @@ static bool is_of_client(const struct dhcp_step *step, const uint8_t mac[6])
 	const struct dhcp_request *request = step->request;
 	if (request->mac_bytes == 6 && memcmp(request->mac, mac, 6) == 0)
 		return true;
-	const Pxe__Host *machine = model_machine_of(step->view->model, &step->who);
+	const Pxe__Host *machine = step->client.machine;
 	for (size_t i = 0; machine != NULL && !request->is6 && i < machine->n_mac; i++)
 		if (machine->mac[i].len == 6 && memcmp(machine->mac[i].data, mac, 6) == 0)
 			return true;

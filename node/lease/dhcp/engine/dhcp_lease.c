@@ -23,7 +23,7 @@
 bool dhcp_lease_is_still_given(const struct dhcp_step *step, ipaddr ip)
 {
 	const struct model *model = step->view->model;
-	ipaddr reserved = model_link_reserved_ip(model, step->subnet, &step->who);
+	ipaddr reserved = model_link_reserved_ip(model, step->client);
 	if (reserved != 0)
 		return reserved == ip;
 	if (model_host_of_ip(model, ip) != NULL || model_is_relay_address(&step->who, ip))
@@ -32,7 +32,7 @@ bool dhcp_lease_is_still_given(const struct dhcp_step *step, ipaddr ip)
 	if (subnet == NULL || !model_subnet_assigns(subnet, &step->who))
 		return false;
 	return (step->is6 && model_is_derived_for(model, subnet, &step->who, ip)) ||
-	       model_pool_for(model, subnet, &step->who, ip) != NULL;
+	       model_pool_for(model, subnet, step->client, ip) != NULL;
 }
 
 /* The binding that may be offered without the log [R9]. Since a recovery another may have been given
@@ -116,17 +116,16 @@ static bool is_known_lease(const struct dhcp_step *step, ipaddr ip, struct lease
  * client's last one (FIELD 13); 0: none is known. */
 static ipaddr requested_address(const struct dhcp_step *step)
 {
+	const struct dhcp_view *view = step->view;
 	struct lease lease;
 	if (step->request->wanted_ip != 0)
 		return step->request->wanted_ip;
 	if (step->is6) /* FIELD6 15 */
-		return model_address_without_offer(
-			step->view->model, step->subnet, &step->who, step->view->now_ms);
+		return model_address_without_offer(view->model, step->client, view->now_ms);
 	ipaddr from_reserve = dhcp_reserve_offered(step);
-	if (from_reserve != 0 && (step->view->isolated || dhcp_reserve_leases(step)))
+	if (from_reserve != 0 && (view->isolated || dhcp_reserve_leases(step)))
 		return from_reserve;
-	ipaddr ip =
-		model_offered_ip(step->view->model, step->subnet, &step->who, step->view->now_ms);
+	ipaddr ip = model_offered_ip(view->model, step->client, view->now_ms);
 	if (ip != 0 || from_reserve != 0)
 		return ip != 0 ? ip : from_reserve;
 	return dhcp_step_lease(step, &lease) ? lease.ip : 0;
@@ -140,7 +139,7 @@ bool dhcp_lease_is_unknown(const struct dhcp_step *step, ipaddr ip)
 	struct lease lease;
 	return !model_lease_of_ip(model, ip, &lease) && model_host_of_ip(model, ip) == NULL &&
 	       dhcp_step_previous_ip(step) != ip &&
-	       model_reserved_ip(model, step->subnet, &step->who) == 0;
+	       model_reserved_ip(model, step->subnet, step->client) == 0;
 }
 
 /* Is the client wrong about its address: it starts anew with one that it remembers, and the cluster
@@ -156,7 +155,7 @@ bool dhcp_lease_is_mistaken(const struct dhcp_step *step, ipaddr ip)
 		dhcp_step_is_unknown_time(step) || !dhcp_step_lease(step, &own) || own.ip == ip ||
 		own.since_ms == 0 || lease_state_at(&own, now_ms) == PXE__LEASE_STATE__LEASE_FREE)
 		return false;
-	return model_reserved_ip(model, step->subnet, &step->who) != ip &&
+	return model_reserved_ip(model, step->subnet, step->client) != ip &&
 	       (!model_lease_of_ip(model, ip, &asked) ||
 		       (!dhcp_step_is_clients(step, &asked) &&
 			       lease_state_at(&asked, now_ms) == PXE__LEASE_STATE__LEASE_FREE)) &&
@@ -201,7 +200,8 @@ static bool may_have_expired(const struct dhcp_step *step, ipaddr ip)
 {
 	const struct dhcp_view *view = step->view;
 	struct lease lease;
-	if (!view->others_suffice || model_reserved_ip(view->model, step->subnet, &step->who) == ip)
+	if (!view->others_suffice ||
+		model_reserved_ip(view->model, step->subnet, step->client) == ip)
 		return false;
 	return ((model_lease_of_ip(view->model, ip, &lease) ||
 			model_retained_lease_of_ip(view->model, ip, &lease)) &&
@@ -301,14 +301,10 @@ void dhcp_lease_offer(struct dhcp_step *step, ipaddr ip)
 		dhcp_step_drop(step, DHCP_COUNT_DROP_TAKEN);
 		return;
 	}
-	if (is_rapid(step)) {
+	if (is_rapid(step))
 		bind_lease(step, ip, true);
-		return;
-	}
-	const Pxe__Subnet *subnet = dhcp_step_subnet_of(step, ip);
-	uint32_t lease_s = model_lease_time_s(step->view->model,
-		subnet != NULL ? subnet : step->subnet, &step->who, ip, step->request->asked_s);
-	dhcp_send_reply(step, DHCP_PLAN_OFFER, ip, lease_s);
+	else
+		dhcp_send_reply(step, DHCP_PLAN_OFFER, ip, 0);
 }
 
 static void refuse_isolated(struct dhcp_step *step)
@@ -345,8 +341,7 @@ static bool offer_without_log(struct dhcp_step *step)
 	const struct dhcp_view *view = step->view;
 	if (!step->is6 || !view->has_quorum)
 		return false;
-	ipaddr ip =
-		model_address_without_offer(view->model, step->subnet, &step->who, view->now_ms);
+	ipaddr ip = model_address_without_offer(view->model, step->client, view->now_ms);
 	if (ip == 0 || dhcp_declined_is(step, ip))
 		return false;
 	if (dhcp_step_is_known(step) || dhcp_pace_admit(step)) {
@@ -418,13 +413,13 @@ static bool may_create(const struct dhcp_step *step)
 static bool restarts_with_reservation(const struct dhcp_step *step, ipaddr ip)
 {
 	const struct dhcp_view *view = step->view;
-	if (step->request->stage != DHCP_STAGE_INIT_REBOOT || step->host == NULL ||
+	if (step->request->stage != DHCP_STAGE_INIT_REBOOT || step->client.host == NULL ||
 		!view->has_quorum || dhcp_step_is_unknown_time(step) ||
-		model_host_of_ip(view->model, ip) == step->host || dhcp_reserve_knows(step, ip))
+		model_host_of_ip(view->model, ip) == step->client.host ||
+		dhcp_reserve_knows(step, ip))
 		return false;
-	return model_link_reserved_ip(view->model, step->subnet, &step->who) != 0 &&
-	       model_blocked_reservation(view->model, step->subnet, &step->who, view->now_ms).ip ==
-		       0;
+	return model_link_reserved_ip(view->model, step->client) != 0 &&
+	       model_blocked_reservation(view->model, step->client, view->now_ms).ip == 0;
 }
 
 /* Why our state refuses the address to the client; NULL: it does not. */
@@ -502,7 +497,7 @@ static void answer_inform(struct dhcp_step *step)
  * and never says so. */
 static void answer_bootp(struct dhcp_step *step)
 {
-	ipaddr ip = model_reserved_ip(step->view->model, step->subnet, &step->who);
+	ipaddr ip = model_reserved_ip(step->view->model, step->subnet, step->client);
 	if (ip == 0)
 		dhcp_step_drop(step, DHCP_COUNT_DROP_BOOTP);
 	else
@@ -522,7 +517,8 @@ static bool is_from_card(const struct dhcp_step *step, const Pxe__NodeCard *card
 		return false;
 	return request->wanted_ip == msg_ip_get(card->ip) ||
 	       (card->leased && !model_is_by_client_id(&step->who) &&
-		       (step->host == NULL || !once_is_open(model_once(model, step->host->name))));
+		       (step->client.host == NULL ||
+			       !once_is_open(model_once(model, step->client.host->name))));
 }
 
 /* Returns the node's address on the client's link if the client is that node's server, or 0. */
@@ -555,14 +551,12 @@ static bool answer_own_server(struct dhcp_step *step)
 	if (ip == 0)
 		return false;
 	const bool discovers = request->stage == DHCP_STAGE_DISCOVER;
-	const uint32_t lease_s = model_lease_time_s(
-		step->view->model, dhcp_step_subnet_of(step, ip), &step->who, ip, request->asked_s);
 	dhcp_step_event(step,
 		discovers ? PXE__EVENT_KIND__EVENT_DHCP_DISCOVER
 			  : PXE__EVENT_KIND__EVENT_DHCP_REQUEST,
 		request->wanted_ip, "");
 	if (discovers || request->wanted_ip == ip || request->wanted_ip == 0)
-		dhcp_send_reply(step, discovers ? DHCP_PLAN_OFFER : DHCP_PLAN_ACK, ip, lease_s);
+		dhcp_send_reply(step, discovers ? DHCP_PLAN_OFFER : DHCP_PLAN_ACK, ip, 0);
 	else if (step->view->fresh)
 		dhcp_send_nak(step, request->wanted_ip, "this client has another address");
 	else
@@ -631,7 +625,7 @@ static void refuse_relay_address(struct dhcp_step *step)
 {
 	const ipaddr ip = step->request->relay_ip;
 	struct diag diag;
-	dhcp_obstacle_of_relay(step->host, ip, &diag);
+	dhcp_obstacle_of_relay(step->client.host, ip, &diag);
 	dhcp_step_drop(step, DHCP_COUNT_DROP_TAKEN);
 	dhcp_step_refused(step, PXE__VERDICT__VERDICT_IN_USE, &diag);
 	if (dhcp_relay_take_alarm(step))

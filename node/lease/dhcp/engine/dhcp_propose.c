@@ -32,7 +32,7 @@ static bool has_address(const struct dhcp_step *step)
 {
 	struct lease lease;
 	return dhcp_step_lease(step, &lease) || dhcp_step_previous_ip(step) != 0 ||
-	       model_reserved_ip(step->view->model, step->subnet, &step->who) != 0;
+	       model_reserved_ip(step->view->model, step->subnet, step->client) != 0;
 }
 
 /* For Offer.wanted_ip: the address that the client requests if it can have that, else for a new client
@@ -168,7 +168,7 @@ bool dhcp_propose_identify(struct dhcp_step *step)
 {
 	if (step->identity == NULL || !step->identity->draft.is_changed ||
 		!step->view->has_quorum || step->is_identified || step->was_proposed ||
-		step->delayed || (step->host == NULL && !dhcp_pace_admit_identify(step)))
+		step->delayed || (step->client.host == NULL && !dhcp_pace_admit_identify(step)))
 		return false;
 	uint64_t ticket = enter(step, DHCP_PURPOSE_IDENTIFY, 0);
 	if (ticket != 0) {

@@ -23,7 +23,7 @@ static const Pxe__Pool *pool_of(const struct dhcp_step *step, ipaddr ip)
 	if (subnet == NULL || msg_subnet_has_gateway(subnet, ip) ||
 		model_host_of_ip(model, ip) != NULL)
 		return NULL;
-	return model_pool_for(model, subnet, &step->who, ip);
+	return model_pool_for(model, subnet, step->client, ip);
 }
 
 static void withhold(struct dhcp_step *step, ipaddr ip)
@@ -119,7 +119,7 @@ static struct dhcp_relay *claim_entry(const struct dhcp_step *step, const Pxe__P
 bool dhcp_relay_is_reserved(const struct dhcp_step *step)
 {
 	const ipaddr ip = step->request->relay_ip;
-	return ip != 0 && model_reserved_ip(step->view->model, step->subnet, &step->who) == ip;
+	return ip != 0 && model_reserved_ip(step->view->model, step->subnet, step->client) == ip;
 }
 
 bool dhcp_relay_take_alarm(struct dhcp_step *step)

@@ -38,8 +38,8 @@ ipaddr dhcp_reserve_choose(struct dhcp_step *step)
 {
 	const struct dhcp_view *view = step->view;
 	struct reserve_grant grant;
-	if (!has_reserve(step) || !reserve_offer(view->reserve, &view->reserve_view, &step->who,
-					  step->subnet, step->request->wanted_ip, 0, &grant))
+	if (!has_reserve(step) || !reserve_offer(view->reserve, &view->reserve_view, step->client,
+					  step->request->wanted_ip, 0, &grant))
 		return 0;
 	return grant.ip;
 }
@@ -48,8 +48,7 @@ bool dhcp_reserve_leases(const struct dhcp_step *step)
 {
 	if (!has_reserve(step))
 		return false;
-	return reserve_leases(
-		step->view->reserve, &step->view->reserve_view, &step->who, step->subnet);
+	return reserve_leases(step->view->reserve, &step->view->reserve_view, step->client);
 }
 
 static void count_reply(struct dhcp_step *step, enum dhcp_count isolated)
@@ -60,13 +59,13 @@ static void count_reply(struct dhcp_step *step, enum dhcp_count isolated)
 
 bool dhcp_reserve_stands_in(const struct dhcp_step *step)
 {
-	return step->view->isolated || step->host != NULL || dhcp_step_is_unknown_time(step);
+	return step->view->isolated || step->client.host != NULL || dhcp_step_is_unknown_time(step);
 }
 
 static bool find_offer(struct dhcp_step *step, struct reserve_grant *ret_grant)
 {
 	const struct dhcp_view *view = step->view;
-	return reserve_offer(view->reserve, &view->reserve_view, &step->who, step->subnet,
+	return reserve_offer(view->reserve, &view->reserve_view, step->client,
 		step->request->wanted_ip, step->request->asked_s, ret_grant);
 }
 
@@ -149,7 +148,7 @@ static bool confirm_lease(struct dhcp_step *step, ipaddr ip)
 	const struct dhcp_view *view = step->view;
 	struct dhcp_journal *journal = &step->effects->journal;
 	struct reserve_grant grant;
-	if (!reserve_confirm(view->reserve, &view->reserve_view, &step->who, step->subnet, ip,
+	if (!reserve_confirm(view->reserve, &view->reserve_view, step->client, ip,
 		    step->request->asked_s, &grant, &journal->write))
 		return false;
 	journal->ticket = 0;
@@ -178,7 +177,7 @@ bool dhcp_reserve_request(struct dhcp_step *step, ipaddr ip)
 		dhcp_step_drop(step, DHCP_COUNT_DROP_PENDING_FULL);
 		return true;
 	}
-	if (!reserve_grant(view->reserve, &view->reserve_view, &step->who, step->subnet, ip,
+	if (!reserve_grant(view->reserve, &view->reserve_view, step->client, ip,
 		    step->request->asked_s, &grant, &journal->write))
 		return false;
 	dhcp_wait_drop_other_extension(step, ip);
@@ -234,7 +233,7 @@ bool dhcp_reserve_taken(struct dhcp_step *step, ipaddr ip)
 	assert(!step->effects->has_journal);
 	if (!has_reserve(step))
 		return false;
-	if (!reserve_taken(view->reserve, &view->reserve_view, &step->who, step->subnet, ip,
+	if (!reserve_taken(view->reserve, &view->reserve_view, step->client, ip,
 		    &step->effects->journal.write))
 		return false;
 	step->effects->has_journal = true;

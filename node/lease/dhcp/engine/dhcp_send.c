@@ -9,7 +9,7 @@ static void set_scopes(const struct dhcp_step *step, ipaddr at_ip, struct dhcp_p
 	const Pxe__Subnet *own = dhcp_step_subnet_of(step, at_ip);
 	struct model_levels *levels = &step->engine->levels;
 	plan->subnet = own != NULL ? own : step->subnet;
-	model_levels_of(step->view->model, plan->subnet, &step->who, at_ip, levels);
+	model_levels_of(step->view->model, plan->subnet, step->client, at_ip, levels);
 	plan->levels = levels;
 	dhcp_terms_of(levels, &plan->terms);
 }
@@ -26,7 +26,7 @@ void dhcp_send_choose_boot(struct dhcp_step *step, ipaddr ip)
 {
 	struct dhcp_engine *engine = step->engine;
 	const char *number =
-		dhcp_number_of(&engine->numbers, step->view, step->request, step->host);
+		dhcp_number_of(&engine->numbers, step->view, step->request, step->client.host);
 	const struct dhcp_boot_machine machine = {
 		&engine->levels, step->identity != NULL ? &step->identity->draft.machine : NULL};
 
@@ -54,6 +54,8 @@ void dhcp_send_reply(struct dhcp_step *step, enum dhcp_plan_kind kind, ipaddr ip
 	struct boot_decision *boot = &step->engine->boot;
 	struct dhcp_plan plan = {.kind = kind, .ip = ip, .lease_s = lease_s, .boot = boot};
 	set_scopes(step, at_ip, &plan);
+	if (ip != 0 && lease_s == 0)
+		plan.lease_s = model_lease_time_of_levels(plan.levels, step->request->asked_s);
 	dhcp_send_choose_boot(step, at_ip);
 	if (!step->input->protocol->send(step, &plan))
 		return;

@@ -76,8 +76,7 @@ enum dhcp_count dhcp_step_resolve(struct dhcp_step *step)
 	}
 	dhcp_binding_resolve(step);
 	dhcp_relay_resolve(step);
-	model_levels_of(model, step->subnet, &step->who, 0, levels);
-	step->host = levels->host;
+	model_levels_of(model, step->subnet, step->client, 0, levels);
 	if (levels->ignore)
 		return DHCP_COUNT_DROP_IGNORED;
 	dhcp_terms_of(levels, &step->terms);
@@ -170,7 +169,7 @@ bool dhcp_step_lease(const struct dhcp_step *step, struct lease *ret_lease)
 bool dhcp_step_is_known(const struct dhcp_step *step)
 {
 	struct lease lease;
-	return step->host != NULL || dhcp_step_lease(step, &lease) ||
+	return step->client.host != NULL || dhcp_step_lease(step, &lease) ||
 	       dhcp_step_previous_ip(step) != 0;
 }
 
@@ -255,9 +254,9 @@ static bool is_entitled(const struct dhcp_step *step)
 	const struct model *model = step->view->model;
 
 	return step->subnet != NULL &&
-	       (model_link_room(model, step->subnet, &step->who).has_pool ||
+	       (model_link_room(model, step->client).has_pool ||
 		       model_link_derives(model, step->subnet) ||
-		       model_reserved_ip(model, step->subnet, &step->who) != 0);
+		       model_reserved_ip(model, step->subnet, step->client) != 0);
 }
 
 /* Returns EventFacts.link_ip. */
@@ -290,10 +289,10 @@ static void describe_obstacle(const struct dhcp_step *step, struct event *event)
 	struct diag obstacle;
 
 	if (event->kind == PXE__EVENT_KIND__EVENT_DHCP_REQUEST && event->text[0] == '\0' &&
-		step->host != NULL && step->subnet != NULL && !step->is_leaseless &&
-		begins_lease(step->request) && !msg_host_has_ip(step->host, event->ip) &&
+		step->client.host != NULL && step->subnet != NULL && !step->is_leaseless &&
+		begins_lease(step->request) && !msg_host_has_ip(step->client.host, event->ip) &&
 		dhcp_obstacle_of_reservation(
-			step->view->model, step->subnet, &step->who, step->view->now_ms, &obstacle))
+			step->view->model, step->client, step->view->now_ms, &obstacle))
 		event_set_diag(event, &obstacle);
 }
 
@@ -321,7 +320,8 @@ void dhcp_step_event(struct dhcp_step *step, Pxe__EventKind kind, ipaddr ip, con
 		step->view->boot_ms > step->input->received_ms + event->took_ms)
 		event->took_ms = (uint32_t)(step->view->boot_ms - step->input->received_ms);
 	/* An unknown machine is no host, whatever it calls itself. */
-	text_copy(event->host, sizeof event->host, step->host != NULL ? step->host->name : "");
+	text_copy(event->host, sizeof event->host,
+		step->client.host != NULL ? step->client.host->name : "");
 	if (kind == PXE__EVENT_KIND__EVENT_DHCP_DISCOVER && request->is_ipxe)
 		text = "iPXE";
 	text_copy(event->text, sizeof event->text, text);

@@ -151,7 +151,7 @@ struct dhcp_step {
 	const struct dhcp_request *request;
 	Pxe__ClientInfo who;           /* the client, for the model; borrows from the request */
 	const Pxe__Subnet *subnet;     /* of the link, as the relay or interface says; NULL: none */
-	const Pxe__Host *host;         /* NULL: unknown machine */
+	struct model_client client;    /* `who` on that link, with its host */
 	struct dhcp_binding *identity; /* the engine's; NULL: the request has no binding */
 	bool is_identified;            /* its binding was proposed, whatever the outcome */
 	bool is6;
@@ -174,7 +174,7 @@ struct dhcp_step {
 	struct dhcp_effects *effects;
 };
 
-/* ---- dhcp_binding.c. Sets step->identity, and step->who.host if the request needs it. */
+/* ---- dhcp_binding.c. Sets step->identity and step->client, and step->who.host if it is needed. */
 void dhcp_binding_resolve(struct dhcp_step *step);
 
 /* ---- dhcp_relay.c */
@@ -216,7 +216,7 @@ static inline bool dhcp_step_is_vacant(const struct dhcp_step *step, ipaddr ip)
 {
 	const struct dhcp_view *view = step->view;
 	return view->reserve != NULL &&
-	       reserve_is_vacant(view->reserve, &view->reserve_view, &step->who, step->subnet, ip);
+	       reserve_is_vacant(view->reserve, &view->reserve_view, step->client, ip);
 }
 
 /* The subnet of an address on the client's link; NULL: it is on no subnet of that link. */
@@ -264,7 +264,7 @@ bool dhcp_declined_refuse(struct dhcp_step *step);
 /* ---- dhcp_send.c */
 /* Decides engine->boot for a reply, by engine->levels. `ip`: the client's address; 0: unknown. */
 void dhcp_send_choose_boot(struct dhcp_step *step, ipaddr ip);
-/* An OFFER or ACK of `ip` with this lease time; ip 0: to INFORM. */
+/* An OFFER or ACK of `ip`; ip 0: to INFORM. lease_s 0: the lease time that the scopes give. */
 void dhcp_send_reply(struct dhcp_step *step, enum dhcp_plan_kind kind, ipaddr ip, uint32_t lease_s);
 /* The ACK of a lease that runs, with the time that is left of it. */
 void dhcp_send_ack(struct dhcp_step *step, const struct lease *lease);

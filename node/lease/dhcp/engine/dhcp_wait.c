@@ -276,8 +276,8 @@ bool dhcp_wait_for_returns(struct dhcp_step *step)
 bool dhcp_wait_for_reserved(struct dhcp_step *step)
 {
 	const struct model *model = step->view->model;
-	return step->host != NULL &&
-	       model_frees_reserved_soon(model,
-		       model_link_reserved_ip(model, step->subnet, &step->who), &step->who) &&
+	return step->client.host != NULL &&
+	       model_frees_reserved_soon(
+		       model, model_link_reserved_ip(model, step->client), step->client) &&
 	       dhcp_wait_for_address(step);
 }

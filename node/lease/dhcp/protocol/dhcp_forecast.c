@@ -199,7 +199,7 @@ static void observe_address(
 /* When the pools are exhausted, a node serves a declared host from its fallback pool. For other
  * machines, it returns addresses to the pools. */
 static bool has_fallback(
-	const struct dhcp_forecast *forecast, const Pxe__ClientInfo *who, uint64_t now_ms)
+	const struct dhcp_forecast *forecast, struct model_client sender, uint64_t now_ms)
 {
 	const struct model *model = forecast->model;
 	uint64_t free_count, held, lost;
@@ -210,12 +210,11 @@ static bool has_fallback(
 			model, forecast->link, forecast->down[i]->id, &free_count, &lost);
 		held -= lost;
 	}
-	return held > 0 && model_link_room(model, forecast->link, who).free > 0 &&
-	       (free_count == 0 || now_ms < model_unknown_until_ms(model) ||
-		       model_host_of(model, forecast->link, who, NULL) != NULL);
+	return held > 0 && model_link_room(model, sender).free > 0 &&
+	       (free_count == 0 || now_ms < model_unknown_until_ms(model) || sender.host != NULL);
 }
 
-static void name_pools(struct dhcp_forecast *forecast, const Pxe__ClientInfo *who)
+static void name_pools(struct dhcp_forecast *forecast, struct model_client sender)
 {
 	const Pxe__Pool *pool = model_pool_of(forecast->model, forecast->pool_ip);
 	const Pxe__Subnet *subnet = model_subnet_of(forecast->model, forecast->pool_ip);
@@ -223,7 +222,7 @@ static void name_pools(struct dhcp_forecast *forecast, const Pxe__ClientInfo *wh
 
 	strbuf_add(&names, pool->name);
 	for (const Pxe__Pool *other = NULL;
-		(other = model_next_usable_pool(forecast->model, subnet, who, other)) != NULL;)
+		(other = model_next_usable_pool(forecast->model, subnet, sender, other)) != NULL;)
 		if (other != pool)
 			strbuf_item(&names, " or ", "%s", other->name);
 }
@@ -239,14 +238,14 @@ static bool is_own_lease(
 }
 
 static void choose_address(
-	struct dhcp_forecast *forecast, const Pxe__ClientInfo *who, struct boot_client *client)
+	struct dhcp_forecast *forecast, struct model_client sender, struct boot_client *client)
 {
 	const struct model *model = forecast->model;
 	const Pxe__Subnet *link = forecast->link;
-	const ipaddr reserved = model_reserved_ip(model, link, who);
+	const ipaddr reserved = model_reserved_ip(model, link, sender);
 	struct model_result result;
 
-	model_preview_offer(model, link, who, client->now_ms, &result);
+	model_preview_offer(model, link, sender.who, client->now_ms, &result);
 	const ipaddr ip = result.lease.ip;
 
 	if (result.verdict == PXE__VERDICT__VERDICT_IGNORED) /* boot_explain() reports that */
@@ -255,27 +254,27 @@ static void choose_address(
 		client->ip = forecast->reserved_ip;
 		return;
 	}
-	if (model_is_relay_address(who, reserved)) {
+	if (model_is_relay_address(sender.who, reserved)) {
 		dhcp_obstacle_of_relay(
 			model_host_of_ip(model, reserved), reserved, &forecast->refusal);
 		return;
 	}
-	(void)dhcp_obstacle_of_reservation(model, link, who, client->now_ms, &forecast->obstacle);
+	(void)dhcp_obstacle_of_reservation(model, sender, client->now_ms, &forecast->obstacle);
 	if (result.verdict == PXE__VERDICT__VERDICT_POOL_FULL &&
-		has_fallback(forecast, who, client->now_ms)) {
+		has_fallback(forecast, sender, client->now_ms)) {
 		snprintf(forecast->pools, sizeof forecast->pools, "a node's fallback pool");
 	} else if (result.verdict == PXE__VERDICT__VERDICT_POOL_FULL &&
 		   forecast->obstacle.code != NULL) {
 		diag_set(&forecast->refusal, CODE(pool_full__add),
 			"no pool of subnet %s has one for it instead", link->name);
 	} else if (ip == 0) {
-		dhcp_obstacle_of_refusal(model, link, who, &result, &forecast->refusal);
+		dhcp_obstacle_of_refusal(model, sender, &result, &forecast->refusal);
 	} else if (model_pool_of(model, ip) == NULL || model_host_of_ip(model, ip) != NULL ||
-		   is_own_lease(model, who, ip, client->now_ms)) {
+		   is_own_lease(model, sender.who, ip, client->now_ms)) {
 		client->ip = ip;
 	} else {
 		forecast->pool_ip = ip;
-		name_pools(forecast, who);
+		name_pools(forecast, sender);
 	}
 }
 
@@ -298,9 +297,11 @@ static void forecast_request(struct dhcp_forecast *forecast, struct boot_client 
 		return;
 	}
 	assume_request(forecast, client, &request);
-	forecast->reserved_ip = model_link_reserved_ip(model, forecast->link, &request.who);
+	const struct model_client sender = model_client_of(model, forecast->link, &request.who);
+
+	forecast->reserved_ip = model_link_reserved_ip(model, sender);
 	if (is_on)
-		choose_address(forecast, &request.who, client);
+		choose_address(forecast, sender, client);
 	else
 		observe_address(forecast, &request.who, client);
 	client->subnet_ip = client->ip != 0          ? client->ip

@@ -57,24 +57,25 @@ static ipaddr find_off_link(
 	return found;
 }
 
-bool dhcp_obstacle_of_reservation(const struct model *model, const Pxe__Subnet *link,
-	const Pxe__ClientInfo *who, uint64_t now_ms, struct diag *ret_why)
+bool dhcp_obstacle_of_reservation(const struct model *model, struct model_client client,
+	uint64_t now_ms, struct diag *ret_why)
 {
-	const Pxe__Host *host = model_host_of(model, link, who, NULL);
+	const Pxe__Host *host = client.host;
 
 	if (host == NULL || host->ip.len == 0)
 		return false;
-	const struct model_blocked blocked = model_blocked_reservation(model, link, who, now_ms);
-	const ipaddr off_link = find_off_link(model, link, host);
+	const struct model_blocked blocked = model_blocked_reservation(model, client, now_ms);
+	const ipaddr off_link = find_off_link(model, client.link, host);
 
 	if (blocked.ip != 0)
 		describe_blocked(model, blocked, MAX(now_ms, model_stamp_ms(model)), ret_why);
 	else if (off_link != 0)
 		diag_set(ret_why,
-			host->n_more_ip == 0 ? CODE(address_off_link, host->name, link->name)
+			host->n_more_ip == 0 ? CODE(address_off_link, host->name, client.link->name)
 					     : CODE(address_off_link__several, host->name),
 			"the reserved address %s is in subnet %s, but the machine is in subnet %s",
-			TEXT_IP(off_link), model_subnet_of(model, off_link)->name, link->name);
+			TEXT_IP(off_link), model_subnet_of(model, off_link)->name,
+			client.link->name);
 	return blocked.ip != 0 || off_link != 0;
 }
 
@@ -104,32 +105,31 @@ static const char *verdict_text(Pxe__Verdict verdict)
 }
 
 /* The model has one refusal for pools that are full and for those that are for other groups. */
-static bool is_excluded(const struct model *model, const Pxe__Subnet *link,
-	const Pxe__ClientInfo *who, const struct model_result *result)
+static bool is_excluded(
+	const struct model *model, struct model_client client, const struct model_result *result)
 {
 	return result->refusal.code != NULL &&
 	       strcmp(result->refusal.code, CODE_NAME(pool_full)) == 0 &&
-	       !model_link_derives(model, link) && !model_link_room(model, link, who).has_pool;
+	       !model_link_derives(model, client.link) && !model_link_room(model, client).has_pool;
 }
 
-void dhcp_obstacle_of_refusal(const struct model *model, const Pxe__Subnet *link,
-	const Pxe__ClientInfo *who, const struct model_result *result, struct diag *ret_why)
+void dhcp_obstacle_of_refusal(const struct model *model, struct model_client client,
+	const struct model_result *result, struct diag *ret_why)
 {
 	if (result->verdict == PXE__VERDICT__VERDICT_POOL_FULL &&
-		dhcp_obstacle_of_reservation(model, link, who, model_stamp_ms(model), ret_why))
+		dhcp_obstacle_of_reservation(model, client, model_stamp_ms(model), ret_why))
 		return;
-	if (is_excluded(model, link, who, result))
+	if (is_excluded(model, client, result))
 		diag_set(ret_why, CODE(pool_restricted), "no pool of subnet %s admits this %s",
-			link->name,
-			model_host_of(model, link, who, NULL) != NULL ? "host"
-								      : "undeclared machine");
+			client.link->name, client.host != NULL ? "host" : "undeclared machine");
 	else if (result->detail[0] != '\0')
 		diag_set(ret_why,
 			result->refusal.code != NULL ? diag_recode(result->refusal.code, NO_CODE)
 						     : CODE(lease_refused),
 			"%s", result->detail);
 	else if (result->verdict == PXE__VERDICT__VERDICT_POOL_FULL)
-		diag_set(ret_why, CODE(pool_full__add), "no free address in subnet %s", link->name);
+		diag_set(ret_why, CODE(pool_full__add), "no free address in subnet %s",
+			client.link->name);
 	else if (result->verdict == PXE__VERDICT__VERDICT_NO_SUBNET)
 		diag_set(ret_why, CODE(subnet_missing__add), "no subnet for this link");
 	else

@@ -8,14 +8,14 @@
 
 /* Returns true and fills *ret_why if the client's host reserves an address of the link's family, but
  * would not be offered it. */
-bool dhcp_obstacle_of_reservation(const struct model *model, const Pxe__Subnet *link,
-	const Pxe__ClientInfo *who, uint64_t now_ms, struct diag *ret_why);
+bool dhcp_obstacle_of_reservation(const struct model *model, struct model_client client,
+	uint64_t now_ms, struct diag *ret_why);
 /* Returns true and fills *ret_why if a reservation of this address has no effect, because the cluster is
  * only a DHCP proxy in its subnet. */
 bool dhcp_obstacle_of_proxy(const struct model *model, ipaddr ip, struct diag *ret_why);
 /* Describes an Offer or a Bind that the model has refused. */
-void dhcp_obstacle_of_refusal(const struct model *model, const Pxe__Subnet *link,
-	const Pxe__ClientInfo *who, const struct model_result *result, struct diag *ret_why);
+void dhcp_obstacle_of_refusal(const struct model *model, struct model_client client,
+	const struct model_result *result, struct diag *ret_why);
 /* Describes a reservation of the relay's own address. */
 void dhcp_obstacle_of_relay(const Pxe__Host *host, ipaddr ip, struct diag *ret_why);
 

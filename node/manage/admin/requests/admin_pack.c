@@ -257,7 +257,9 @@ static bool append_shown_lease(struct list *list, Pxe__Lease *shown)
 	const Pxe__Subnet *subnet =
 		shown->host[0] != '\0' ? model_subnet(model, shown->subnet) : NULL;
 	const Pxe__ClientInfo who = client_of(shown);
-	const ipaddr reserved_ip = subnet != NULL ? model_reserved_ip(model, subnet, &who) : 0;
+	const ipaddr reserved_ip = subnet == NULL ? 0
+						  : model_reserved_ip(model, subnet,
+							    model_client_of(model, subnet, &who));
 	Pxe__Lease listed = *shown;
 	uint8_t bytes[IP_BYTES_MAX];
 

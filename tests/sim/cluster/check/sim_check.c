@@ -321,7 +321,7 @@ static bool has_another_fixed(
 	sim_client_uuid(client->at, uuid);
 	who.uuid = (ProtobufCBinaryData){.data = uuid, .len = sizeof uuid};
 	/* A request without these identifiers belongs to the host that its MAC address is bound to. */
-	return reserves_another(model_host_of(model, NULL, &who, NULL), ip) ||
+	return reserves_another(model_client_of(model, NULL, &who).host, ip) ||
 	       reserves_another(model_bound_host_of_mac(model, mac, sizeof mac), ip);
 }
 

@@ -161,7 +161,7 @@ static void test_what_a_group_matches(void **state)
 		group.name = text("g");
 		group.match = &match;
 		assert_int_equal(put_group(&kit, &group), V(OK));
-		const Pxe__Host *host = model_host_of(kit.model, NULL, info, NULL);
+		const Pxe__Host *host = model_client_of(kit.model, NULL, info).host;
 		if (model_in_group(kit.model, model_subnet(kit.model, "lab"), info, host, "g") !=
 			rows[i].expected)
 			fail_msg("%s %s", rows[i].field, rows[i].pattern);
@@ -196,7 +196,7 @@ static void test_levels_stand_in_their_order(void **state)
 	kit_host(&kit, "n01", 1, 0, NULL);
 	struct model_levels levels;
 	const Pxe__Subnet *subnet = model_subnet(kit.model, "lab");
-	model_levels_of(kit.model, subnet, kit_who(1, &who), IP(12), &levels);
+	model_levels_of(kit.model, subnet, kit_client(kit.model, 1, &who), IP(12), &levels);
 	const char *expected[] = {
 		"cluster", "subnet", "pool", "group b", "group c", "group a", "host"};
 	assert_int_equal(levels.count, 7);
@@ -207,7 +207,9 @@ static void test_levels_stand_in_their_order(void **state)
 			strcmp(levels.level[i].kind, "group") == 0 ? levels.level[i].name : "");
 		assert_string_equal(shown, expected[i]);
 	}
-	assert_int_equal(model_lease_time_s(kit.model, subnet, kit_who(1, &who), IP(12), 0), 1000);
+	assert_int_equal(
+		model_lease_time_s(kit.model, subnet, kit_client(kit.model, 1, &who), IP(12), 0),
+		1000);
 	assert_int_equal(kit_bind(&kit, 1, IP(12), 0, true), V(OK));
 	assert_int_equal(kit.result.lease.expires_ms, kit.now_ms + 1000000);
 	kit_fini(&kit);
@@ -513,11 +515,14 @@ static void test_r5_a_circuit_is_no_machine(void **state)
 	const Pxe__Subnet *lab = model_subnet(kit.model, "lab");
 	Pxe__ClientInfo *info = kit_who(1, &who);
 	info->client_id = kit_bytes("printer-7", 9);
-	assert_true(model_is_fixed_to(kit.model, lab, info, IP(41)));
+	assert_true(
+		model_is_fixed_to(kit.model, lab, model_client_of(kit.model, lab, info), IP(41)));
 	info = kit_who(2, &who);
 	info->circuit_id = kit_bytes("eth0/7", 6);
-	assert_int_equal(model_reserved_ip(kit.model, lab, info), IP(43));
-	assert_false(model_is_fixed_to(kit.model, lab, info, IP(43)));
+	assert_int_equal(
+		model_reserved_ip(kit.model, lab, model_client_of(kit.model, lab, info)), IP(43));
+	assert_false(
+		model_is_fixed_to(kit.model, lab, model_client_of(kit.model, lab, info), IP(43)));
 	/* What it is recognised by has changed: everybody must know first. */
 	id.client_id = "printer-8";
 	assert_int_equal(put_identity(&kit, "printer", &id), V(OK));

@@ -63,7 +63,7 @@ static ipaddr advertised(const struct kit *kit, unsigned n)
 {
 	struct kit_who who;
 	return model_address_without_offer(
-		kit->model, model_subnet(kit->model, "lab"), kit_who(n, &who), kit->now_ms);
+		kit->model, kit_client(kit->model, n, &who), kit->now_ms);
 }
 
 static void add_pool(struct kit *kit)

@@ -16,6 +16,7 @@
 #include "store/model/lookup/lookup_once.h"
 #include "store/model/model.h"
 #include "store/model/once/once.h"
+#include "store/model/state/host_of.h"
 #include "store/model/state/record.h"
 #include "store/model/state_level.h"
 #include <errno.h>
@@ -380,6 +381,12 @@ KIT Pxe__ClientInfo *kit_who(unsigned n, struct kit_who *who)
 	who->info.client = kit_bytes(who->client, 7);
 	who->info.mac = kit_bytes(who->client + 1, 6);
 	return &who->info;
+}
+
+/* Client `n` in subnet "lab". */
+KIT struct model_client kit_client(const struct model *model, unsigned n, struct kit_who *who)
+{
+	return model_client_of(model, model_subnet(model, "lab"), kit_who(n, who));
 }
 
 KIT Pxe__Verdict kit_offer_in(struct kit *kit, const char *subnet, unsigned n, ipaddr wanted)

@@ -453,7 +453,8 @@ static const char *profile_for(struct kit *kit, uint16_t arch, const char **ret_
 	struct model_levels levels;
 	struct kit_who who;
 	const struct model_level *level;
-	model_levels_of(kit->model, model_subnet(kit->model, "lab"), kit_who(1, &who), 0, &levels);
+	model_levels_of(kit->model, model_subnet(kit->model, "lab"),
+		kit_client(kit->model, 1, &who), 0, &levels);
 	const char *profile = model_profile_of_levels(&levels, arch, &level);
 	*ret_kind = level == NULL ? "" : level->kind;
 	return profile;
@@ -500,7 +501,8 @@ static const char *var_for(struct kit *kit, const Pxe__Profile *profile, const c
 	struct model_levels levels;
 	struct kit_who who;
 	const struct model_level *level;
-	model_levels_of(kit->model, model_subnet(kit->model, "lab"), kit_who(1, &who), 0, &levels);
+	model_levels_of(kit->model, model_subnet(kit->model, "lab"),
+		kit_client(kit->model, 1, &who), 0, &levels);
 	return model_var_of_levels(&levels, profile, name, &level);
 }
 

@@ -246,7 +246,8 @@ static size_t hostname_bytes(struct rig *rig, unsigned client)
 
 	rig_mac(client, mac);
 	who.mac = (ProtobufCBinaryData){sizeof mac, mac};
-	model_levels_of(rig->model, model_subnet(rig->model, "lab"), &who, 0, &levels);
+	const Pxe__Subnet *lab = model_subnet(rig->model, "lab");
+	model_levels_of(rig->model, lab, model_client_of(rig->model, lab, &who), 0, &levels);
 	dhcp_terms_of(&levels, &terms);
 	dhcp4_options_collect(
 		&levels, model_subnet(rig->model, "lab"), terms.tell_name, false, true, &options);

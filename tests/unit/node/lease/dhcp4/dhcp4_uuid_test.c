@@ -123,11 +123,13 @@ static void a_node_that_is_alone_fixes_nothing_to_a_uuid(void **state)
 	node_give(node, 1, 20);
 	text_uuid_swap(cloned, uuid);
 	who.uuid = (ProtobufCBinaryData){16, uuid};
-	assert_int_equal(model_reserved_ip(node->rig.model, node_subnet(node), &who), FIXED_IP);
-	assert_false(reserve_grant(node->reserve, &view, &who, node_subnet(node), FIXED_IP, 0,
+	assert_int_equal(
+		model_reserved_ip(node->rig.model, node_subnet(node), node_client(node, &who)),
+		FIXED_IP);
+	assert_false(reserve_grant(node->reserve, &view, node_client(node, &who), FIXED_IP, 0,
 		&node->grant, &node->write));
 	assert_true(reserve_offer(
-		node->reserve, &view, &who, node_subnet(node), 0, 0, &node->grant)); /* [P3] */
+		node->reserve, &view, node_client(node, &who), 0, 0, &node->grant)); /* [P3] */
 	assert_int_equal(node->grant.source, RESERVE_OWN);
 }
 

@@ -116,7 +116,7 @@ static void a_flood_of_derived_leases_leaves_room_in_the_journal(void **state)
 	move_to_lab6(node);
 	for (unsigned client = 1; client <= RESERVE_DERIVED_MAX; client++) {
 		Pxe__ClientInfo who = who_is(node, client);
-		assert_true(reserve_grant(node->reserve, &view, &who, node_subnet(node),
+		assert_true(reserve_grant(node->reserve, &view, node_client(node, &who),
 			DERIVED(0, client), 0, &node->grant, &node->write));
 		reserve_on_written(node->reserve, ++node->number);
 	}
@@ -144,7 +144,7 @@ static void a_flood_in_a_hosts_name_leaves_room_for_every_lease(void **state)
 		Pxe__ClientInfo who = who_is(node, 1);
 		memcpy(identity + 1, &number, sizeof number);
 		who.client = (ProtobufCBinaryData){sizeof identity, identity};
-		if (!reserve_grant(node->reserve, &view, &who, node_subnet(node),
+		if (!reserve_grant(node->reserve, &view, node_client(node, &who),
 			    derived_ip(DERIVED(0, 0), identity, sizeof identity, 0), 0,
 			    &node->grant, &node->write))
 			break;

@@ -47,7 +47,7 @@ static void identifiers_that_do_not_fit_are_left_out(void **state)
 	who.uuid = (ProtobufCBinaryData){sizeof uuid, uuid};
 	node_give(node, 1, 2);
 	assert_true(node_offer(node, 1, 0));
-	assert_true(reserve_grant(node->reserve, &view, &who, node_subnet(node), node->grant.ip, 0,
+	assert_true(reserve_grant(node->reserve, &view, node_client(node, &who), node->grant.ip, 0,
 		&node->grant, &node->write));
 	node_write(node, &node->write);
 	Pxe__JournalEntry *entry =
@@ -60,7 +60,7 @@ static void identifiers_that_do_not_fit_are_left_out(void **state)
 	/* But for the one by which a lease is found. */
 	who.client.len = 0;
 	assert_false(
-		reserve_offer(node->reserve, &view, &who, node_subnet(node), 0, 0, &node->grant));
+		reserve_offer(node->reserve, &view, node_client(node, &who), 0, 0, &node->grant));
 }
 
 static void a_kind_of_entry_that_is_not_known_is_refused(void **state)

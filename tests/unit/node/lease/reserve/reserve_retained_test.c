@@ -49,7 +49,7 @@ static void a_machine_that_was_off_gets_its_address_without_a_clock(void **state
 	view.time_known = false;
 	view.now_ms = 0;
 	assert_true(
-		reserve_offer(node->reserve, &view, &who, node_subnet(node), 0, 0, &node->grant));
+		reserve_offer(node->reserve, &view, node_client(node, &who), 0, 0, &node->grant));
 	assert_int_equal(node->grant.ip, ip);
 	assert_false(node_grant(node, 2, ip));
 	assert_true(node_grant(node, 1, ip));

@@ -201,19 +201,24 @@ static inline Pxe__ClientInfo who_is(struct node *node, unsigned client)
 	return who;
 }
 
+static inline struct model_client node_client(struct node *node, const Pxe__ClientInfo *who)
+{
+	return model_client_of(node->rig.model, node_subnet(node), who);
+}
+
 static inline bool node_offer(struct node *node, unsigned client, ipaddr wanted_ip)
 {
 	struct reserve_view view = node_view(node);
 	Pxe__ClientInfo who = who_is(node, client);
 	return reserve_offer(
-		node->reserve, &view, &who, node_subnet(node), wanted_ip, 0, &node->grant);
+		node->reserve, &view, node_client(node, &who), wanted_ip, 0, &node->grant);
 }
 
 static inline bool node_grant(struct node *node, unsigned client, ipaddr ip)
 {
 	struct reserve_view view = node_view(node);
 	Pxe__ClientInfo who = who_is(node, client);
-	if (!reserve_grant(node->reserve, &view, &who, node_subnet(node), ip, 0, &node->grant,
+	if (!reserve_grant(node->reserve, &view, node_client(node, &who), ip, 0, &node->grant,
 		    &node->write))
 		return false;
 	node_write(node, &node->write);

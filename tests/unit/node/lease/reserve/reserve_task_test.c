@@ -116,7 +116,7 @@ static void while_it_is_told_a_lease_is_renewed_only_as_far_as_the_cluster_promi
 	struct reserve_view view = node_view(node);
 	Pxe__ClientInfo who = who_is(node, 1);
 	assert_true(reserve_grant(
-		node->reserve, &view, &who, node_subnet(node), ip, 60, &node->grant, &node->write));
+		node->reserve, &view, node_client(node, &who), ip, 60, &node->grant, &node->write));
 	node_write(node, &node->write);
 	node_writes(node, &task);
 	node_sync(node);
@@ -170,7 +170,7 @@ static void a_machine_that_is_off_at_the_merge_gets_its_fallback_address_again(v
 	Pxe__ClientInfo who = who_is(node, 1);
 	who.hostname = (char *)(uintptr_t) "desk";
 	assert_true(reserve_grant(
-		node->reserve, &view, &who, node_subnet(node), ip, 0, &node->grant, &node->write));
+		node->reserve, &view, node_client(node, &who), ip, 0, &node->grant, &node->write));
 	node_write(node, &node->write);
 	rig_pass(&node->rig, 2 * RIG_MCLT_S * 1000);
 	assert_int_equal(node_settle(node), 1);

@@ -44,7 +44,7 @@ static void a_shorter_lease_is_granted_as_with_the_quorum(void **state)
 	Pxe__ClientInfo who = who_is(node, 1);
 	node_give(node, 1, 20);
 	assert_true(
-		reserve_offer(node->reserve, &view, &who, node_subnet(node), 0, 120, &node->grant));
+		reserve_offer(node->reserve, &view, node_client(node, &who), 0, 120, &node->grant));
 	assert_int_equal(node->grant.lease_s, 120);
 }
 
@@ -83,17 +83,21 @@ static void what_was_leased_on_another_subnet_of_the_link_is_offered_again(void 
 	struct reserve_view view = node_view(node);
 	Pxe__ClientInfo who = who_is(node, 1);
 	const Pxe__Subnet *subnet = model_subnet(node->rig.model, "a");
-	assert_false(reserve_leases(node->reserve, &view, &who, subnet));
-	assert_true(reserve_offer(node->reserve, &view, &who, subnet, 0, 0, &node->grant));
+	assert_false(
+		reserve_leases(node->reserve, &view, model_client_of(view.model, subnet, &who)));
+	assert_true(reserve_offer(node->reserve, &view, model_client_of(view.model, subnet, &who),
+		0, 0, &node->grant));
 	uint32_t ip = ip_v4(node->grant.ip);
 	assert_int_equal(ip >> 16, IP(10, 8, 0, 0) >> 16);
-	assert_true(reserve_grant(
-		node->reserve, &view, &who, subnet, ip, 0, &node->grant, &node->write));
+	assert_true(reserve_grant(node->reserve, &view, model_client_of(view.model, subnet, &who),
+		ip, 0, &node->grant, &node->write));
 	node_write(node, &node->write);
 	node_give_in(node, "a", 1, 10);
 	subnet = model_subnet(node->rig.model, "a");
-	assert_true(reserve_leases(node->reserve, &view, &who, subnet));
-	assert_true(reserve_offer(node->reserve, &view, &who, subnet, 0, 0, &node->grant));
+	assert_true(
+		reserve_leases(node->reserve, &view, model_client_of(view.model, subnet, &who)));
+	assert_true(reserve_offer(node->reserve, &view, model_client_of(view.model, subnet, &who),
+		0, 0, &node->grant));
 	assert_int_equal(node->grant.ip, ip);
 }
 
@@ -193,13 +197,16 @@ static void an_address_that_a_stranger_uses_is_offered_to_nobody(void **state)
 	const Pxe__Subnet *lab = node_subnet(node);
 	uint32_t leased_ip = rig_lease(&node->rig, 1);
 	node_give(node, 1, 1);
-	assert_false(reserve_taken(node->reserve, &view, &who, lab, leased_ip, &node->write));
+	assert_false(reserve_taken(node->reserve, &view, model_client_of(view.model, lab, &who),
+		leased_ip, &node->write));
 	assert_true(node_offer(node, 2, 0));
 	uint32_t ip = ip_v4(node->grant.ip);
 	who = who_is(node, 3);
-	assert_false(reserve_taken(node->reserve, &view, &who, lab, ip, &node->write));
+	assert_false(reserve_taken(
+		node->reserve, &view, model_client_of(view.model, lab, &who), ip, &node->write));
 	who = who_is(node, 2);
-	assert_true(reserve_taken(node->reserve, &view, &who, lab, ip, &node->write));
+	assert_true(reserve_taken(
+		node->reserve, &view, model_client_of(view.model, lab, &who), ip, &node->write));
 	node_write(node, &node->write);
 	for (unsigned client = 2; client <= 3; client++)
 		assert_false(node_offer(node, client, ip));
@@ -249,7 +256,7 @@ static void a_shorter_renewal_does_not_free_the_address_sooner(void **state) /* 
 	node_give(node, 1, 1);
 	uint32_t ip = node_lease(node, 1);
 	assert_true(reserve_grant(
-		node->reserve, &view, &who, node_subnet(node), ip, 60, &node->grant, &node->write));
+		node->reserve, &view, node_client(node, &who), ip, 60, &node->grant, &node->write));
 	node_write(node, &node->write);
 	assert_int_equal(node->grant.lease_s, 60);
 	rig_pass(&node->rig, 120 * 1000);
@@ -294,16 +301,16 @@ static void what_the_clock_may_be_off_by_is_not_told(void **state) /* [R8] */
 	Pxe__ClientInfo who = who_is(node, 1);
 	view.time_error_ms = 40001;
 	assert_true(reserve_grant(
-		node->reserve, &view, &who, node_subnet(node), ip, 0, &node->grant, &node->write));
+		node->reserve, &view, node_client(node, &who), ip, 0, &node->grant, &node->write));
 	node_write(node, &node->write);
 	assert_int_equal(node->grant.lease_s, 59);
 	view.time_error_ms = 99001;
 	assert_false(reserve_grant(
-		node->reserve, &view, &who, node_subnet(node), ip, 0, &node->grant, &node->write));
+		node->reserve, &view, node_client(node, &who), ip, 0, &node->grant, &node->write));
 	view.time_error_ms = 0;
 	view.time_known = false;
 	assert_false(reserve_grant(
-		node->reserve, &view, &who, node_subnet(node), ip, 0, &node->grant, &node->write));
+		node->reserve, &view, node_client(node, &who), ip, 0, &node->grant, &node->write));
 }
 
 static void a_binding_with_little_left_is_no_offer(void **state)

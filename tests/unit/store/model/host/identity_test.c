@@ -273,6 +273,31 @@ static void a_circuit_matches_in_its_scope(void **state)
 		"set its circuit");
 }
 
+static void each_subnet_of_a_link_prefers_its_own_host_at_a_circuit(void **state)
+{
+	struct kit *kit = *state;
+	const char *names[] = {"rack30", "rack31"}, *ips[] = {"10.30.0.12", "10.31.0.12"};
+	Pxe__ClientInfo who = PXE__CLIENT_INFO__INIT;
+
+	for (size_t i = 0; i < 2; i++)
+		declare(kit, names[i], IDS(.circuit = "p12", .ip = ips[i]));
+	for (size_t i = 0; i < 2; i++) {
+		Pxe__Subnet subnet = *model_subnet(kit->model, names[i]);
+
+		subnet.shared_network = text("floor");
+		kit_expect(kit, kit_put_subnet(kit, &subnet), V(OK), "");
+	}
+	who.circuit_id = bytes_of("p12");
+	const struct model_client client =
+		model_client_of(kit->model, model_subnet(kit->model, "rack30"), &who);
+
+	assert_string_equal(client.host->name, "rack30");
+	assert_null(client.machine);
+	for (size_t i = 0; i < 2; i++)
+		assert_true(model_reserved_ip(kit->model, model_subnet(kit->model, names[i]),
+				    client) == kit_address(ips[i]));
+}
+
 static void a_circuit_behind_two_switches_selects_no_machine_for_erasure(void **state)
 {
 	struct kit *kit = *state;
@@ -609,6 +634,7 @@ int main(void)
 		TEST(a_delayed_report_does_not_restore_an_old_uuid),
 		TEST(the_record_of_a_removed_host_may_be_evicted),
 		TEST(a_circuit_matches_in_its_scope),
+		TEST(each_subnet_of_a_link_prefers_its_own_host_at_a_circuit),
 		TEST(a_circuit_behind_two_switches_selects_no_machine_for_erasure),
 		TEST(a_reservation_in_another_rack_disarms_the_host),
 		TEST(one_set_can_swap_the_racks_of_two_hosts),

@@ -251,7 +251,8 @@ static inline void fixed_alone(struct world *world, struct node *node, ipaddr ip
 {
 	struct kit_who who;
 	const Pxe__Subnet *subnet = model_subnet(node->model, "lab");
-	if (!model_is_fixed_to(node->model, subnet, kit_who(client, &who), ip) ||
+	if (!model_is_fixed_to(node->model, subnet,
+		    model_client_of(node->model, subnet, kit_who(client, &who)), ip) ||
 		!may_touch(world, node, ip, client, 0))
 		return;
 	lease_alone(world, node, ip, client, 0, 1 + below(world, model_mclt_ms(node->model)));

@@ -671,8 +671,8 @@ static void test_lease_time_is_bounded(void **state)
 		subnet.lease_s = rows[i].usual;
 		subnet.lease_min_s = rows[i].min;
 		subnet.lease_max_s = rows[i].max;
-		assert_int_equal(
-			model_lease_time_s(kit.model, &subnet, kit_who(1, &who), 0, rows[i].asked),
+		assert_int_equal(model_lease_time_s(kit.model, &subnet,
+					 kit_client(kit.model, 1, &who), 0, rows[i].asked),
 			rows[i].expected);
 	}
 	kit_fini(&kit);

@@ -23,7 +23,8 @@ static uint32_t first_of(const Pxe__Block *block)
 static bool is_fixed(const struct kit *kit, unsigned n, uint32_t ip)
 {
 	struct kit_who who;
-	return model_is_fixed_to(kit->model, model_subnet(kit->model, "lab"), kit_who(n, &who), ip);
+	return model_is_fixed_to(
+		kit->model, model_subnet(kit->model, "lab"), kit_client(kit->model, n, &who), ip);
 }
 
 /* ---- [R1] */

@@ -149,8 +149,9 @@ static void check_automatic(struct site *site, const Pxe__Put *put, const Pxe__S
 		: pool != NULL && !admits_hosts(pool) ? subnet
 						      : NULL;
 
-	for (pool = NULL; better != NULL &&
-			  (pool = model_next_usable_pool(model, better, &who, pool)) != NULL;)
+	for (pool = NULL;
+		better != NULL && (pool = model_next_usable_pool(model, better,
+					   model_client_of(model, better, &who), pool)) != NULL;)
 		for (ipaddr other = msg_ip_get(pool->first_ip); other <= msg_ip_get(pool->last_ip);
 			other++)
 			assert_true(other == used_ip || !model_is_free(model, other));
