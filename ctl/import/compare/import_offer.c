@@ -100,13 +100,15 @@ static const char *old_address(const struct import_pair *pair, char ret_text[TEX
 	const struct old_client *client = pair->question->client;
 	struct old_client there = *client;
 	struct ranges ranges = {.count = 0};
+	uint32_t ip = ip_v4(old_client_address(client));
 
+	if (ip != 0)
+		return text_ip4_format(ip, ret_text);
 	for (there.subnet = old->first[OLD_SUBNET]; there.subnet != NULL;
 		there.subnet = there.subnet->next) {
 		if (old_link_of(there.subnet) != old_link_of(client->subnet))
 			continue;
-		uint32_t ip = ip_v4(old_client_address(client));
-		if (ip != 0 || (ip = ip_v4(old_client_address(&there))) != 0)
+		if ((ip = ip_v4(old_client_address(&there))) != 0)
 			return text_ip4_format(ip, ret_text);
 		for (const struct old_scope *pool = old->first[OLD_POOL]; pool != NULL;
 			pool = pool->next) {
