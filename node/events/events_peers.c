@@ -134,7 +134,7 @@ void events_peers_on_batch(struct events_peers *peers, uint64_t from, const Pxe_
 
 	expect(peers, sender, batch->newest >= count ? batch->newest - count : 0);
 	sender->newest = batch->newest;
-	(void)event_bytes_each(batch->packed.data, batch->packed.len, take, peers);
+	(void)event_bytes_each(batch->packed.data, batch->packed.len, NULL, take, peers);
 }
 
 uint64_t events_peers_missed(const struct events_peers *peers)

@@ -1,6 +1,7 @@
 #include "node/tracking/timeline/timeline_filter.h"
 
 #include "proto/base/arena.h"
+#include "proto/base/array.h"
 #include "proto/base/hash.h"
 #include "proto/base/hash_table.h"
 #include "proto/base/mem.h"
@@ -9,17 +10,23 @@
 #include <fnmatch.h>
 #include <string.h>
 
+#define WILDCARDS "*?[\\"
+
 struct timeline_filter {
 	const char *pattern;
 	struct hash_table names, macs; /* of ProtobufCBinaryData */
+	struct event_needles needles;  /* the same */
 	struct arena arena;
 };
 
-static void set_add(struct hash_table *set, struct arena *arena, const void *data, size_t bytes)
+static void set_add(
+	struct timeline_filter *filter, struct hash_table *set, const void *data, size_t bytes)
 {
-	ProtobufCBinaryData *key = arena_alloc(arena, sizeof *key);
+	ProtobufCBinaryData *key = arena_alloc(&filter->arena, sizeof *key);
 
-	*key = (ProtobufCBinaryData){bytes, (uint8_t *)arena_copy(arena, data, bytes)};
+	*key = (ProtobufCBinaryData){bytes, (uint8_t *)arena_copy(&filter->arena, data, bytes)};
+	if (filter->needles.count++ < ARRAY_COUNT(filter->needles.needle))
+		filter->needles.needle[filter->needles.count - 1] = *key;
 	hash_table_put(set, (uint32_t)hash_mixed(data, bytes, 0), key);
 }
 
@@ -42,7 +49,7 @@ static bool add_cards(void *ctx, const void *object)
 
 	if (host != NULL && timeline_filter_takes(filter, (ProtobufCBinaryData){0}, host->name))
 		for (size_t i = 0; i < host->n_mac; i++)
-			set_add(&filter->macs, &filter->arena, host->mac[i].data, host->mac[i].len);
+			set_add(filter, &filter->macs, host->mac[i].data, host->mac[i].len);
 	return true;
 }
 
@@ -54,17 +61,18 @@ struct timeline_filter *timeline_filter_new(
 	size_t mac_bytes;
 
 	filter->pattern = arena_copy(&filter->arena, pattern, strlen(pattern));
+	set_add(filter, &filter->names, pattern, strlen(pattern));
 	if (text_hwaddr_parse(pattern, mac, &mac_bytes) == 0)
-		set_add(&filter->macs, &filter->arena, mac, mac_bytes);
+		set_add(filter, &filter->macs, mac, mac_bytes);
 	for (size_t i = 0; i < host_count; i++) {
 		if (strchr(hosts[i], ':') != NULL &&
 			text_hwaddr_parse(hosts[i], mac, &mac_bytes) == 0)
-			set_add(&filter->macs, &filter->arena, mac, mac_bytes);
-		set_add(&filter->names, &filter->arena, hosts[i], strlen(hosts[i]));
+			set_add(filter, &filter->macs, mac, mac_bytes);
+		set_add(filter, &filter->names, hosts[i], strlen(hosts[i]));
 		if (model != NULL)
 			(void)add_cards(filter, model_host(model, hosts[i]));
 	}
-	if (model != NULL && strpbrk(pattern, "*?[\\") != NULL)
+	if (model != NULL && strpbrk(pattern, WILDCARDS) != NULL)
 		model_each(model, PXE__OBJECT_KIND__OBJECT_HOST, add_cards, filter);
 	else if (model != NULL)
 		(void)add_cards(filter, model_host(model, pattern));
@@ -87,4 +95,11 @@ bool timeline_filter_takes(
 	return filter->pattern[0] == '\0' || set_has(&filter->macs, mac.data, mac.len) ||
 	       set_has(&filter->names, host, strlen(host)) ||
 	       fnmatch(filter->pattern, host, 0) == 0;
+}
+
+const struct event_needles *timeline_filter_needles(const struct timeline_filter *filter)
+{
+	return filter->pattern[0] != '\0' && strpbrk(filter->pattern, WILDCARDS) == NULL
+		       ? &filter->needles
+		       : NULL;
 }

@@ -36,7 +36,7 @@ static int open_last(struct timeline_history *history)
 
 	path_of(history, history->last, path);
 	if (file_read(path, SIZE_MAX, &data, &bytes) == 0)
-		whole = event_bytes_each((const uint8_t *)data, bytes, NULL, NULL);
+		whole = event_bytes_each((const uint8_t *)data, bytes, NULL, NULL, NULL);
 	free(data);
 	history->fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0640);
 	if (history->fd < 0 || (whole < bytes && ftruncate(history->fd, (off_t)whole) != 0))
@@ -97,7 +97,7 @@ void timeline_history_close(struct timeline_history *history)
 	}
 }
 
-int timeline_history_each(struct timeline_history *history,
+int timeline_history_each(struct timeline_history *history, const struct event_needles *needles,
 	bool (*visit)(void *ctx, const Pxe__Event *event), void *ctx)
 {
 	int result = 0;
@@ -109,7 +109,7 @@ int timeline_history_each(struct timeline_history *history,
 		path_of(history, number, path);
 		int rc = file_read(path, SIZE_MAX, &data, &bytes);
 		if (rc == 0)
-			(void)event_bytes_each((const uint8_t *)data, bytes, visit, ctx);
+			(void)event_bytes_each((const uint8_t *)data, bytes, needles, visit, ctx);
 		else if (rc != -ENOENT)
 			result = rc;
 		free(data);

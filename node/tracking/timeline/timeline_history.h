@@ -22,8 +22,8 @@ struct timeline_history;
 int timeline_history_open(const char *directory, struct timeline_history **ret_history,
 	char *ret_error, size_t error_bytes);
 void timeline_history_close(struct timeline_history *history);
-/* Visit all, oldest first. 0 or negative errno; what cannot be read is left out. */
-int timeline_history_each(struct timeline_history *history,
+/* Visit all that event_bytes_each() would, oldest first. 0 or negative errno; what cannot be read is left out. */
+int timeline_history_each(struct timeline_history *history, const struct event_needles *needles,
 	bool (*visit)(void *ctx, const Pxe__Event *event), void *ctx);
 /* Append, and drop the oldest segment when there are too many. 0 or negative errno. */
 int timeline_history_write(struct timeline_history *history, const uint8_t *data, size_t bytes);

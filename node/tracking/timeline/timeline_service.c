@@ -312,7 +312,9 @@ static void do_work(uv_work_t *work)
 	struct timeline_service *service = work->data;
 
 	if (service->running != NULL) {
-		(void)timeline_history_each(service->history, on_found, service->running);
+		(void)timeline_history_each(service->history,
+			timeline_filter_needles(service->running->filter), on_found,
+			service->running);
 	} else {
 		service->write_result = timeline_history_write(
 			service->history, service->writing.data, service->writing.bytes);
@@ -325,7 +327,8 @@ static void end_search(struct timeline_service *service, struct search *search)
 	Pxe__Event **row;
 
 	/* What came while the worker searched. */
-	(void)event_bytes_each(service->unsaved.data, service->unsaved.bytes, on_found, search);
+	(void)event_bytes_each(
+		service->unsaved.data, service->unsaved.bytes, NULL, on_found, search);
 	row = mem_calloc(search->count, sizeof *row);
 	for (size_t i = 0; i < search->count; i++)
 		row[i] = search->found[(search->at + i) % search->count];
@@ -465,7 +468,7 @@ int timeline_service_open(
 	STAILQ_INIT(&service->searches);
 	snprintf(service->node, sizeof service->node, "%s", config->node);
 	if (timeline_history_open(config->directory, &service->history, text, sizeof text) == 0) {
-		(void)timeline_history_each(service->history, on_kept, service);
+		(void)timeline_history_each(service->history, NULL, on_kept, service);
 		timeline_tick(service->timeline, service->loaded_ms,
 			&(struct timeline_ticker){.on_changed = on_changed, .ctx = service});
 		events_note_gap(config->events); /* while this node was not running */

@@ -343,7 +343,7 @@ static void history_is_there_after_a_restart_and_a_torn_tail_is_cut_off(void **s
 	close(fd);
 	assert_int_equal(timeline_history_open(directory, &history, text, sizeof text), 0);
 	write_events(history, 11, 12);
-	assert_int_equal(timeline_history_each(history, count_event, &seen), 0);
+	assert_int_equal(timeline_history_each(history, NULL, count_event, &seen), 0);
 	assert_int_equal(seen, 12);
 	timeline_history_close(history);
 	unlink(path);
