@@ -58,14 +58,11 @@ static void scanner_init(struct scanner *scanner, const char *text, char *error,
 
 static void move_to(struct scanner *scanner, const char *to)
 {
-	for (; scanner->at < to; scanner->at++) {
-		if (*scanner->at == '\n') {
-			scanner->place.line++;
-			scanner->place.column = 1;
-		} else {
-			scanner->place.column++;
-		}
-	}
+	for (const char *end; (end = memchr(scanner->at, '\n', (size_t)(to - scanner->at))) != NULL;
+		scanner->at = end + 1)
+		scanner->place = (struct template_place){scanner->place.line + 1, 1};
+	scanner->place.column += (unsigned)(to - scanner->at);
+	scanner->at = to;
 }
 
 static const char *skip_blanks(const char *at)
@@ -247,6 +244,8 @@ static int scan(struct scanner *scanner, struct token *token)
 	scanner->at_line_start = token->tag != TAG_VALUE &&
 				 is_alone(scanner, tag, end, &from, &to) && to[-1] == '\n';
 	token->text_bytes = (size_t)(from - token->text);
+	scanner->at = tag;
+	scanner->place = token->place;
 	move_to(scanner, to);
 	return 0;
 }
