@@ -20,7 +20,7 @@ from lab import PATIENCE, remove, wait_for
 
 pytestmark = pytest.mark.full
 
-LEASES = 299_990  # the limit leaves room for the tests' clients
+LEASES = 299_900  # the limit leaves room for the tests' clients
 DISCOVER = """
 import socket, sys, time
 sender = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
