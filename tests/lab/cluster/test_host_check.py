@@ -3,6 +3,7 @@
 import json
 import re
 import shutil
+import sys
 from subprocess import DEVNULL
 
 import pytest
@@ -127,6 +128,16 @@ def test_doctor_opens_a_further_interface_in_its_own_zone(lab, files):
     wait_for("the fault to end", lambda: "firewall" not in doctor(node, "note", "warn", "bad"))
 
 
+# The daemon may probe the same port for another subnet while doctor waits for its own probe.
+OTHER_PROBES = """import socket, time
+probe = socket.socket(type=socket.SOCK_DGRAM)
+probe.setsockopt(socket.IPPROTO_IP, socket.IP_MULTICAST_TTL, 0)
+probe.setsockopt(socket.IPPROTO_IP, socket.IP_MULTICAST_IF, socket.inet_aton("10.20.0.11"))
+while not time.sleep(0.1):
+    probe.sendto(b"pxed firewall check\\0", ("224.0.0.1", 67))
+"""
+
+
 def test_doctor_tests_relayed_and_ipv6_machines_and_later_services(lab, files):
     node = lab.nodes[0]
     node.exec("sh", "-ec", f"ip address add 2001:db8:20::11/64 dev eth1 nodad; ip route add 10.30.0.0/24 via {ROUTER}")
@@ -137,7 +148,12 @@ def test_doctor_tests_relayed_and_ipv6_machines_and_later_services(lab, files):
                           ("ip6 daddr 2001:db8:20::11 tcp dport 80", "TCP 80 on eth1, for hosts such as 2001:db8:20:"),
                           ("tcp dport { 514, 8443 }", "TCP 514, 8443 on eth1")):
         drop(node, rule)
-        assert f"blocks {blocked}" in doctor(node, "note", "warn")
+        other = spawn(["ip", "netns", "exec", node.ns, sys.executable, "-c", OTHER_PROBES])
+        try:
+            assert f"blocks {blocked}" in doctor(node, "note", "warn")
+        finally:
+            other.kill()
+            other.wait()
         node.exec("nft", "delete table inet site")
 
 
