@@ -239,6 +239,8 @@ static const char *sign_in_template(struct guess *guess, const char *text)
 	char *rendered = NULL, error[200];
 	size_t bytes;
 
+	if (text[0] == '\0')
+		return NULL;
 	if (strstr(text, "{{") != NULL &&
 		template_render(text, &(struct template_values){guess, value_of}, &rendered, &bytes,
 			&place, error, sizeof error) == 0)

@@ -170,6 +170,17 @@ static void drop_unconfirmed_profiles(const struct model *model, const struct re
 	}
 }
 
+/* The completed facts may select another host, and that one counts for the pool. Most reservations are in none. */
+static const Pxe__Pool *pool_of_card(
+	const struct model *model, const struct resolved *card, ipaddr ip)
+{
+	const Pxe__Pool *pool = model_pool_of(model, ip);
+
+	return pool == NULL ? NULL
+			    : model_pool_for(model, card->subnet,
+				      model_client_of(model, card->subnet, &card->who), ip);
+}
+
 struct resolved model_resolve(const struct model *model, const struct resolve_query *query,
 	struct model_levels *ret_levels)
 {
@@ -184,10 +195,8 @@ struct resolved model_resolve(const struct model *model, const struct resolve_qu
 
 	if (ret_levels == NULL)
 		return card;
-	/* The completed facts may select another host, and that one counts for the pool. */
 	if (card.subnet != NULL && query->ip != 0)
-		pool = model_pool_for(model, card.subnet,
-			model_client_of(model, card.subnet, &card.who), query->ip);
+		pool = pool_of_card(model, &card, query->ip);
 	ret_levels->host = host;
 	ret_levels->host_by = host != NULL ? by : MODEL_HOST_BY_NOTHING;
 	model_levels_fill(ret_levels, model, card.subnet, &card.who, card.machine, pool);
