@@ -246,7 +246,7 @@ def test_a_shortened_list_does_not_prove_that_the_disk_is_absent(server, client)
 def test_an_answer_applies_only_to_the_disk_that_the_question_has_named(server, client, tmp_path):
     node, other, log = server.node, f"{client.name}-b", tmp_path / "question"
     node.pxectl("host", "set", client.name, "--var", "disk=serial=SYS-1")
-    node.pxectl("host", "add", other, "--mac", f"56{client.mac[2:]}", "--profile", "local")
+    node.pxectl("host", "add", other, "--mac", f"56{client.mac[2:]}", "--profile", "local", "--var", "disc=sda")  # the typo causes the question
     words = (node.bin / "ctl/pxectl", "--dir", node.conf, "boot", "once", client.name, other, "install")
     ours, theirs = pty.openpty()
     with ThreadPoolExecutor() as pool, open(ours), open(theirs):
