@@ -6,6 +6,7 @@
 #define PROTO_MSG_MSG_FIELD_H
 
 #include <protobuf-c/protobuf-c.h>
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -39,6 +40,15 @@ static inline size_t msg_field_bytes(const ProtobufCFieldDescriptor *field)
 	}
 	return 0;
 }
+
+/* Returns how many values the field has on the wire: a plain one that is 0 or empty has none. */
+size_t msg_field_count(const ProtobufCMessage *message, const ProtobufCFieldDescriptor *field);
+/* Returns the address of one of those values. */
+const void *msg_field_value(
+	const ProtobufCMessage *message, const ProtobufCFieldDescriptor *field, size_t index);
+/* These take two messages of one type, and the name of one of its fields. */
+bool msg_field_equal(const ProtobufCMessage *a, const ProtobufCMessage *b, const char *name);
+void msg_field_swap(ProtobufCMessage *a, ProtobufCMessage *b, const char *name); /* no oneof */
 
 /* How bytes are written as text. */
 enum msg_bytes { MSG_BYTES_HEX, MSG_BYTES_IP, MSG_BYTES_MAC };

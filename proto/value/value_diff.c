@@ -93,26 +93,19 @@ static const char *find_leaf(const struct leaf *leaves, size_t count, const char
 	return NULL;
 }
 
-/* Most fields are empty lists, or unchanged texts and numbers. Writing them to compare them costs far more. */
+/* Most fields are unchanged, and writing them to compare them costs far more. The text of the
+ * four types below also depends on a second field. */
 static bool is_unchanged(
 	const struct field *field, const ProtobufCMessage *before, const ProtobufCMessage *after)
 {
-	if (before == NULL || after == NULL || field->json == NULL || field->type == FIELD_RESERVED)
+	if (field->key == NULL || field->type == FIELD_ELSEWHERE || field->other_way)
+		return true;
+	if (before == NULL || after == NULL || field->type == FIELD_CIDR ||
+		field->type == FIELD_RANGE)
 		return false;
-	const ProtobufCFieldDescriptor *stored =
-		protobuf_c_message_descriptor_get_field_by_name(before->descriptor, field->json);
-
-	if (stored == NULL)
-		return false;
-	if (stored->label == PROTOBUF_C_LABEL_REPEATED)
-		return *(size_t *)msg_field_at(before, stored->quantifier_offset) == 0 &&
-		       *(size_t *)msg_field_at(after, stored->quantifier_offset) == 0;
-	const void *old = msg_field_at(before, stored->offset),
-		   *new = msg_field_at(after, stored->offset);
-
-	if (field->type <= FIELD_SCRIPT)
-		return strcmp(*(char *const *)old, *(char *const *)new) == 0;
-	return field->type <= FIELD_WORD && memcmp(old, new, msg_field_bytes(stored)) == 0;
+	return msg_field_equal(before, after, field->json) &&
+	       (field->type != FIELD_RESERVED || msg_field_equal(before, after, "more_ip")) &&
+	       (field->type != FIELD_BOOT || msg_field_equal(before, after, "profiles"));
 }
 
 size_t value_diff(const ProtobufCMessage *before, const ProtobufCMessage *after,

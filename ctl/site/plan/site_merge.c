@@ -13,7 +13,6 @@
 #include "proto/value/value_diff.h"
 #include "proto/wire/dhcp/dhcp4_value.h"
 
-#include <assert.h>
 #include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
@@ -166,28 +165,6 @@ static bool is_set_by(const struct site_object *row, const struct field *field, 
 	       (field->type == FIELD_BOOT && yaml_tree_get(value, "default") != NULL);
 }
 
-static void swap_bytes(void *a, void *b, size_t bytes)
-{
-	uint8_t held[sizeof(ProtobufCBinaryData)];
-
-	assert(bytes <= sizeof held);
-	memcpy(held, a, bytes);
-	memcpy(a, b, bytes);
-	memcpy(b, held, bytes);
-}
-
-static void swap_field(ProtobufCMessage *a, ProtobufCMessage *b, const char *json)
-{
-	const ProtobufCFieldDescriptor *type =
-		protobuf_c_message_descriptor_get_field_by_name(a->descriptor, json);
-	size_t *a_count, *b_count;
-	void *in_a = field_at(a, json, &a_count), *in_b = field_at(b, json, &b_count);
-
-	swap_bytes(in_a, in_b, a_count != NULL ? sizeof(void *) : msg_field_bytes(type));
-	if (a_count != NULL)
-		swap_bytes(a_count, b_count, sizeof *a_count);
-}
-
 /* The row keeps the entries that have a column, and takes the others from `old`. */
 static void merge_entries(const struct site_object *object, const struct field *field,
 	ProtobufCMessage *row, ProtobufCMessage *old)
@@ -220,7 +197,7 @@ static void merge_quirks(
 	old->quirks = old->quirks != NULL ? old->quirks : edit_new(&pxe__quirks__descriptor);
 	while ((quirk = field_next(OF_QUIRKS, quirk)) != NULL)
 		if (!quirk->other_way && !has_column(table, field, quirk))
-			swap_field(&row->quirks->base, &old->quirks->base, quirk->json);
+			msg_field_swap(&row->quirks->base, &old->quirks->base, quirk->json);
 	if (pxe__quirks__get_packed_size(row->quirks) == 0)
 		value_clear(&row->base, field);
 }
@@ -279,8 +256,8 @@ static void merge_reserved(const struct site_table *table, const struct field *f
 		if (!msg_host_has_ip(merged, ip) && !is_replaced(table, field, subnets, given, ip))
 			edit_reserve_ip(merged, ip);
 	pxe__host__free_unpacked(given, NULL);
-	swap_field(&row->base, &merged->base, "ip");
-	swap_field(&row->base, &merged->base, "more_ip");
+	msg_field_swap(&row->base, &merged->base, "ip");
+	msg_field_swap(&row->base, &merged->base, "more_ip");
 	pxe__host__free_unpacked(merged, NULL);
 }
 
@@ -307,7 +284,7 @@ static void merge_host(const struct site_object *object, const Pxe__ObjectList *
 			merge_quirks(
 				table, field, (Pxe__Host *)(void *)row, (Pxe__Host *)(void *)old);
 		else
-			swap_field(row, old, field->json);
+			msg_field_swap(row, old, field->json);
 	}
 	protobuf_c_message_free_unpacked(old, NULL);
 }

@@ -183,7 +183,7 @@ bool site_plan_is_same(const struct site_have *before, const struct site_have *n
 /* Do two versions of an object differ in a setting? */
 static bool site_plan_differs(const ProtobufCMessage *before, const ProtobufCMessage *after)
 {
-	return !msg_equal(before, after) && value_diff(before, after, ignore, NULL) > 0;
+	return value_diff(before, after, ignore, NULL) > 0;
 }
 
 /* A host with `auto` is unchanged if it has an address, in the named subnet if there is one. */

@@ -46,38 +46,6 @@ static const struct state_level_item items[] = {
 
 const struct state_level_table state_level_table = {items, ARRAY_COUNT(items)};
 
-/* ---- fields by their descriptors */
-
-/* How many values the field has on the wire: a plain one that is 0 or empty has none. */
-static size_t value_count(const ProtobufCMessage *message, const ProtobufCFieldDescriptor *field)
-{
-	static const uint8_t zeros[sizeof(ProtobufCBinaryData)];
-	const void *value = msg_field_at(message, field->offset);
-
-	if (field->label == PROTOBUF_C_LABEL_REPEATED)
-		return *(const size_t *)msg_field_at(message, field->quantifier_offset);
-	if ((field->flags & PROTOBUF_C_FIELD_FLAG_ONEOF) != 0)
-		return *(const uint32_t *)msg_field_at(message, field->quantifier_offset) ==
-		       field->id;
-	if (field->type == PROTOBUF_C_TYPE_STRING) {
-		const char *text = *(char *const *)value;
-		return text != NULL && text[0] != '\0';
-	}
-	if (field->type == PROTOBUF_C_TYPE_BYTES)
-		return ((const ProtobufCBinaryData *)value)->len > 0;
-	return memcmp(value, zeros, msg_field_bytes(field)) != 0;
-}
-
-static const void *value_at(
-	const ProtobufCMessage *message, const ProtobufCFieldDescriptor *field, size_t index)
-{
-	const char *values = msg_field_at(message, field->offset);
-
-	if (field->label == PROTOBUF_C_LABEL_REPEATED)
-		values = *(char *const *)(const void *)values;
-	return values + index * msg_field_bytes(field);
-}
-
 /* ---- what a level has */
 
 static const struct state_level_item *find_item(
@@ -148,12 +116,12 @@ bool state_level_admits(const struct state_level_table *table, uint32_t level,
 		return is_unknown("an unknown field", type->short_name, ret_flaw);
 	for (unsigned i = 0; i < type->n_fields; i++) {
 		const ProtobufCFieldDescriptor *field = &type->fields[i];
-		size_t count = value_count(message, field);
+		size_t count = msg_field_count(message, field);
 		if (count > 0 &&
 			!admits_name(table, level, type, field->name, type->short_name, ret_flaw))
 			return false;
 		for (size_t j = 0; j < count; j++)
-			if (!admits_value(table, level, field, value_at(message, field, j),
+			if (!admits_value(table, level, field, msg_field_value(message, field, j),
 				    type->short_name, ret_flaw))
 				return false;
 	}
@@ -161,29 +129,6 @@ bool state_level_admits(const struct state_level_table *table, uint32_t level,
 }
 
 /* ---- what an older writer does not know */
-
-static void swap_bytes(void *a, void *b, size_t bytes)
-{
-	uint8_t held[sizeof(ProtobufCBinaryData)];
-
-	assert(bytes <= sizeof held);
-	memcpy(held, a, bytes);
-	memcpy(a, b, bytes);
-	memcpy(b, held, bytes);
-}
-
-static void swap_field(
-	ProtobufCMessage *a, ProtobufCMessage *b, const ProtobufCFieldDescriptor *field)
-{
-	bool repeated = field->label == PROTOBUF_C_LABEL_REPEATED;
-
-	assert((field->flags & PROTOBUF_C_FIELD_FLAG_ONEOF) == 0); /* objects have none */
-	swap_bytes(msg_field_at(a, field->offset), msg_field_at(b, field->offset),
-		repeated ? sizeof(void *) : msg_field_bytes(field));
-	if (repeated)
-		swap_bytes(msg_field_at(a, field->quantifier_offset),
-			msg_field_at(b, field->quantifier_offset), sizeof(size_t));
-}
 
 void state_level_keep(const struct state_level_table *table, uint32_t writer,
 	const ProtobufCMessage *old, ProtobufCMessage *now)
@@ -198,8 +143,7 @@ void state_level_keep(const struct state_level_table *table, uint32_t writer,
 			continue;
 		if (from == NULL)
 			from = msg_copy(old);
-		swap_field(now, from,
-			protobuf_c_message_descriptor_get_field_by_name(item->of, item->name));
+		msg_field_swap(now, from, item->name);
 	}
 	if (from != NULL)
 		protobuf_c_message_free_unpacked(from, NULL);
