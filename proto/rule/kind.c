@@ -6,39 +6,42 @@
 #include <assert.h>
 #include <string.h>
 
-#define ADMINS    .role = PXE__KEY_ROLE__KEY_ADMIN
-#define OPERATORS .role = PXE__KEY_ROLE__KEY_OPERATOR
+#define ADMINS            .role = PXE__KEY_ROLE__KEY_ADMIN
+#define OPERATORS         .role = PXE__KEY_ROLE__KEY_OPERATOR
+#define NAME(type, field) .name_offset = offsetof(Pxe__##type, field)
 
 static const struct kind kinds[] = {
 	{KIND(SETTINGS), "settings", &pxe__settings__descriptor, ADMINS, .check = rule_settings,
 		.section = "cluster"},
-	{KIND(PROFILE), "profile", &pxe__profile__descriptor, OPERATORS, .record = 'F',
-		.check = rule_profile, .max = RULE_PROFILES_MAX, .section = "profiles",
-		.columns = "image boots | args"},
-	{KIND(GROUP), "group", &pxe__group__descriptor, OPERATORS, .record = 'G',
+	{KIND(PROFILE), "profile", &pxe__profile__descriptor, OPERATORS, NAME(Profile, name),
+		.record = 'F', .check = rule_profile, .max = RULE_PROFILES_MAX,
+		.section = "profiles", .columns = "image boots | args"},
+	{KIND(GROUP), "group", &pxe__group__descriptor, OPERATORS, NAME(Group, name), .record = 'G',
 		.check = rule_group, .max = RULE_GROUPS_MAX, .section = "groups",
 		.columns = "order profile lease options match | quirk:QUIRKS"},
-	{KIND(SUBNET), "subnet", &pxe__subnet__descriptor, OPERATORS, .record = 'N',
-		.check = rule_subnet, .max = RULE_SUBNETS_MAX, .section = "subnets",
+	{KIND(SUBNET), "subnet", &pxe__subnet__descriptor, OPERATORS, NAME(Subnet, name),
+		.record = 'N', .check = rule_subnet, .max = RULE_SUBNETS_MAX, .section = "subnets",
 		.columns = "cidr:NETWORK gateway lease profile dns "
 			   "| domain ntp mtu dhcp shared-network:SHARED quirk:QUIRKS"},
-	{KIND(POOL), "pool", &pxe__pool__descriptor, OPERATORS, .record = 'P', .check = rule_pool,
-		.max = RULE_POOLS_MAX, .section = "pools" /* inside its subnet */,
+	{KIND(POOL), "pool", &pxe__pool__descriptor, OPERATORS, NAME(Pool, name), .record = 'P',
+		.check = rule_pool, .max = RULE_POOLS_MAX,
+		.section = "pools" /* inside its subnet */,
 		.columns = "subnet first last size only except | lease exclude:EXCLUDED"},
-	{KIND(HOST), "host", &pxe__host__descriptor, OPERATORS, .record = 'H', .check = rule_host,
-		.max = RULE_HOSTS_MAX, .section = "hosts",
+	{KIND(HOST), "host", &pxe__host__descriptor, OPERATORS, NAME(Host, name), .record = 'H',
+		.check = rule_host, .max = RULE_HOSTS_MAX, .section = "hosts",
 		.columns = "ip profile mac | hostname uuid group:GROUPS client-id circuit"},
-	{KIND(IMAGE), "image", &pxe__image__descriptor, OPERATORS, .record = 'I',
+	{KIND(IMAGE), "image", &pxe__image__descriptor, OPERATORS, NAME(Image, name), .record = 'I',
 		.section = "images"},
 
 	{KIND(IMAGE_VERSION), "image version", &pxe__image_version__descriptor, OPERATORS,
-		.name_field = "image"},
+		NAME(ImageVersion, image)},
 	{KIND(LEASE), "lease", &pxe__lease__descriptor, OPERATORS},
 	{KIND(MACHINE), "machine", &pxe__machine__descriptor, OPERATORS},
-	{KIND(ONCE), "one-time boot", &pxe__once__descriptor, OPERATORS, .name_field = "host"},
-	{KIND(MEMBER), "node", &pxe__member__descriptor, ADMINS},
-	{KIND(OPERATOR), "key", &pxe__operator__descriptor, ADMINS, .record = 'O'},
-	{KIND(TOKEN), "token", &pxe__token__descriptor, ADMINS, .name_field = "for_name"},
+	{KIND(ONCE), "one-time boot", &pxe__once__descriptor, OPERATORS, NAME(Once, host)},
+	{KIND(MEMBER), "node", &pxe__member__descriptor, ADMINS, NAME(Member, name)},
+	{KIND(OPERATOR), "key", &pxe__operator__descriptor, ADMINS, NAME(Operator, name),
+		.record = 'O'},
+	{KIND(TOKEN), "token", &pxe__token__descriptor, ADMINS, NAME(Token, for_name)},
 };
 
 /* Messages that are part of an object and have rows in the field table. */
@@ -139,10 +142,9 @@ ProtobufCMessage *const *kind_objects(
 
 const char *kind_object_name(const ProtobufCMessage *object)
 {
-	const char *field = kind_of_type(object->descriptor)->name_field;
-	char **name = field_at(object, field != NULL ? field : "name", NULL);
+	const unsigned offset = kind_of_type(object->descriptor)->name_offset;
 
-	return name != NULL ? *name : "";
+	return offset != 0 ? *(char **)msg_field_at(object, offset) : "";
 }
 
 bool kind_check(struct rule *rule, const ProtobufCMessage *object)

@@ -20,7 +20,7 @@ struct kind {
 	/* Its objects are stored under this letter and their name. Letters are permanent, and unique
 	 * among those of store/model/state/record.h. 0: record.c describes its keys. */
 	char record;
-	const char *name_field; /* that lists are filtered by; NULL: "name" */
+	unsigned name_offset; /* of the text that lists are filtered by; 0: it has none */
 	/* Validates an object on its own; NULL: its rows in the field table suffice. */
 	bool (*check)(struct rule *rule, const void *object);
 	uint32_t max;        /* objects in a cluster; 0: site files do not check the number */

@@ -57,15 +57,11 @@ struct record_type record_type_of(enum record_kind kind)
 {
 	if (kind == 0 || record_types[kind].form != RECORD_KEY_UNKNOWN)
 		return record_types[kind];
-	for (const struct kind *named = kind_next(NULL); named != NULL; named = kind_next(named)) {
-		if ((enum record_kind)named->record == kind) {
-			unsigned offset =
-				protobuf_c_message_descriptor_get_field_by_name(named->type, "name")
-					->offset;
-			return (struct record_type){named->type, RECORD_KEY_NAME, offset,
-				.max_bytes = MODEL_NAME_MAX, .object = named->id};
-		}
-	}
+	for (const struct kind *named = kind_next(NULL); named != NULL; named = kind_next(named))
+		if ((enum record_kind)named->record == kind)
+			return (struct record_type){named->type, RECORD_KEY_NAME,
+				named->name_offset, .max_bytes = MODEL_NAME_MAX,
+				.object = named->id};
 	return record_types[kind];
 }
 
