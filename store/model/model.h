@@ -146,6 +146,7 @@ struct model_result {
 };
 
 struct model *model_new(void);
+struct model *model_new_for_trial(void); /* keeps no digest, because no node compares it */
 void model_free(struct model *model);
 /* The same, for one who has no time for all: `max` leases with each call. True: it is freed. Until
  * then nothing else may be done with it but model_free(). */

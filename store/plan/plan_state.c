@@ -30,11 +30,10 @@ struct model *plan_state_new(const Pxe__Settings *settings, uint32_t level)
 {
 	const Pxe__Settings defaults = PXE__SETTINGS__INIT;
 	Pxe__Settings *own = msg_copy(settings != NULL ? &settings->base : &defaults.base);
-	struct apply apply = {.model = model_new()};
+	struct apply apply = {.model = model_new_for_trial()};
 
 	apply.model->level = level < state_level_max() ? level : state_level_max();
 	apply.model->revision = 1;
-	apply.model->skips_digest = true;
 	mutate_put(&apply, RECORD_SETTINGS, &own->base);
 	internal_place_on_settings(&apply, own);
 	return apply.model;

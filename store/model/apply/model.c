@@ -16,6 +16,14 @@ struct model *model_new(void)
 	return mem_calloc(1, sizeof(struct model));
 }
 
+struct model *model_new_for_trial(void)
+{
+	struct model *model = model_new();
+
+	model->skips_digest = true;
+	return model;
+}
+
 void model_clear(struct model *model)
 {
 	assert(model != NULL);
@@ -121,7 +129,11 @@ static bool model_is_of_nodes(const Pxe__Command *command)
 
 bool model_command_is_sound(const Pxe__Command *command)
 {
-	if (model_is_of_nodes(command))
+	struct state_level_flaw flaw;
+
+	/* Only a command with unknown fields needs the costly test. */
+	if (model_is_of_nodes(command) ||
+		state_level_admits(&state_level_table, UINT32_MAX, &command->base, &flaw))
 		return true;
 	ProtobufCBinaryData packed = msg_pack(&command->base);
 	Pxe__Command *again = pxe__command__unpack(NULL, packed.len, packed.data);
@@ -132,8 +144,7 @@ bool model_command_is_sound(const Pxe__Command *command)
 	return true;
 }
 
-/* What nodes command for machines is their own, and must be fast. A command without unknown fields is sound, so
- * only one that is refused anyway needs the costly test for that. */
+/* What nodes command for machines is their own, and must be fast. */
 static Pxe__Verdict model_admit(struct apply *a)
 {
 	struct state_level_flaw flaw;

@@ -54,7 +54,7 @@ struct model {
 	struct hash_table hosts_by_bmc;         /* Pxe__Host: see lookup_bmc.h */
 	struct digest digest;                   /* not of all records: see model_digest() */
 	uint64_t record_bytes;                  /* keys and values of the records in `digest` */
-	bool skips_digest;                      /* a client's model is never compared */
+	bool skips_digest;                      /* see model_new_for_trial() */
 	/* What the Clock record holds. */
 	uint64_t stamp_ms, revision, serial, settled_ms, settle_after_ms, unknown_until_ms;
 	uint64_t merge_conflicts, kept_ms, mclt_was_ms, place_serial, restored_ms, serials_lost_ms;

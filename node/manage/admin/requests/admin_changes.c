@@ -24,6 +24,7 @@
 #include "proto/diag/codes/general.h"
 #include "proto/diag/codes/object.h"
 #include "proto/diag/codes/once.h"
+#include "proto/msg/msg_copy.h"
 #include "proto/msg/once_phase.h"
 #include "store/model/lookup/lookup_request.h"
 #include "store/plan/plan_set.h"
@@ -409,21 +410,6 @@ void admin_changes_reply_outdated(
 		model_revision(admin_model(admin)), revision);
 }
 
-/* The request's memory goes with it: a copy. NULL: no memory. */
-static Pxe__Changes *copy_of(const Pxe__Changes *changes)
-{
-	size_t bytes = pxe__changes__get_packed_size(changes);
-	uint8_t *data = malloc(bytes + 1);
-	Pxe__Changes *copy = NULL;
-
-	if (data != NULL) {
-		pxe__changes__pack(changes, data);
-		copy = pxe__changes__unpack(NULL, bytes, data);
-		free(data);
-	}
-	return copy;
-}
-
 static bool is_retry(const struct admin *admin, const Pxe__Changes *changes)
 {
 	return model_request(admin_model(admin), changes->commands[0]->request_id.data) != NULL;
@@ -442,7 +428,6 @@ void admin_on_changes(
 {
 	const Pxe__Changes *changes = request->changes;
 	uint64_t revision = model_revision(admin_model(admin));
-	struct admin_changes *all;
 
 	if (admin_changes_refuse(admin, client, request, changes))
 		return;
@@ -459,21 +444,15 @@ void admin_on_changes(
 			client, request, admin_on_changes, admin_model(admin), changes) ||
 		(needs_review && admin_harm_refuse_changes(client, changes)))
 		return;
-	all = calloc(1, sizeof *all);
-	if (all == NULL)
-		return; /* unanswered: it is asked again */
-	all->request = copy_of(changes);
-	all->change = calloc(changes->n_commands, sizeof *all->change);
-	all->pending = all->request == NULL || all->change == NULL
-			       ? NULL
-			       : admin_pending_new(admin, client, ADMIN_PENDING_CHANGE);
-	if (all->pending == NULL) {
-		if (all->request != NULL)
-			pxe__changes__free_unpacked(all->request, NULL);
-		free(all->change);
-		free(all);
+	struct admin_pending *pending = admin_pending_new(admin, client, ADMIN_PENDING_CHANGE);
+
+	if (pending == NULL)
 		return;
-	}
+	struct admin_changes *all = mem_calloc(1, sizeof *all);
+
+	all->pending = pending;
+	all->request = msg_copy(&changes->base);
+	all->change = mem_calloc(changes->n_commands, sizeof *all->change);
 	for (size_t i = 0; i < changes->n_commands; i++)
 		all->change[i].all = all;
 	all->set = changes->together ? plan_set_new(all->request) : NULL;

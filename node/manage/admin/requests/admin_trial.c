@@ -201,7 +201,7 @@ static void begin(
 		*trial = (struct admin_trial){.next = admin->trial,
 			.admin = admin,
 			.client = *client,
-			.copy = model_new(),
+			.copy = model_new_for_trial(),
 			.records = still_new(model),
 			.wants_review = query->reviews,
 			.is_preview = query->is_preview,
