@@ -170,17 +170,6 @@ static void drop_unconfirmed_profiles(const struct model *model, const struct re
 	}
 }
 
-/* The completed facts may select another host, and that one counts for the pool. Most reservations are in none. */
-static const Pxe__Pool *pool_of_card(
-	const struct model *model, const struct resolved *card, ipaddr ip)
-{
-	const Pxe__Pool *pool = model_pool_of(model, ip);
-
-	return pool == NULL ? NULL
-			    : model_pool_for(model, card->subnet,
-				      model_client_of(model, card->subnet, &card->who), ip);
-}
-
 struct resolved model_resolve(const struct model *model, const struct resolve_query *query,
 	struct model_levels *ret_levels)
 {
@@ -196,7 +185,10 @@ struct resolved model_resolve(const struct model *model, const struct resolve_qu
 	if (ret_levels == NULL)
 		return card;
 	if (card.subnet != NULL && query->ip != 0)
-		pool = pool_of_card(model, &card, query->ip);
+		pool = model_pool_for(model, card.subnet,
+			(struct model_client){
+				.who = &card.who, .link = card.subnet, .host = host, .by = by},
+			query->ip);
 	ret_levels->host = host;
 	ret_levels->host_by = host != NULL ? by : MODEL_HOST_BY_NOTHING;
 	model_levels_fill(ret_levels, model, card.subnet, &card.who, card.machine, pool);
