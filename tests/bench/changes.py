@@ -1,15 +1,15 @@
 #!/usr/bin/python3
 """How the cost of `apply`, and of changing 40 hosts, depends on the number of hosts in the site.
 
-usage: sudo /usr/bin/python3 tests/bench/changes.py [--hosts N,N] [--only PART,...] [--rounds N] [--build DIR]
+usage: sudo /usr/bin/python3 tests/bench/changes.py [--hosts N,N] [--nodes N] [--only PART,...] [--rounds N] [--build DIR]
 
 yaml, csv  A file with all hosts is applied to a cluster without hosts, applied again unchanged, applied with a new variable for every
            host, and then pruned to one host.
 few        40 hosts are changed, disarmed and removed, by names, by a range and by a group, with pxectl and with the API's tasks.
 
-Each size has its own cluster of one node, with its data in memory. Each host has a reservation, a variable and one of 200 groups.
-A cell gives the wall time and the CPU time in milliseconds, as the median of the rounds. The CPU time is that of the client, the node
-and the node's tasks together. The last column divides the CPU time at the last size by that at the first.
+Each size has its own cluster, by default of one node, with its data in memory.
+Each host has a reservation, a variable and one of 200 groups. A cell gives the wall time and the CPU time in milliseconds, as the median of the rounds.
+The CPU time is that of the client, the nodes and the tasks together. The last column divides the CPU time at the last size by that at the first.
 
 Up to 2 048 changes are one commit. A larger plan is validated on a copy of the state, and then takes one commit for every 64 changes,
 so each host costs more. To compare two plans of that kind, use --hosts 3000,30000.
@@ -71,7 +71,7 @@ class Bench:
         clients = resource.getrusage(resource.RUSAGE_CHILDREN)
         stat = Path(f"/proc/{self.node.process.pid}/stat").read_text(encoding="utf-8").rpartition(")")[2].split()
         tasks = (int(stat[13]) + int(stat[14])) / os.sysconf("SC_CLK_TCK")
-        return float(clients.ru_utime + clients.ru_stime + tasks + self.node.cpu_seconds())
+        return float(clients.ru_utime + clients.ru_stime + tasks + sum(node.cpu_seconds() for node in self.lab.nodes))
 
     @contextlib.contextmanager
     def measure(self, title: str) -> Iterator[None]:
@@ -141,6 +141,7 @@ def print_table(benches: list[Bench]) -> None:
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--hosts", type=lambda text: [int(word) for word in text.split(",")], default=[2000, 20000], metavar="N,N")
+    parser.add_argument("--nodes", type=int, default=1)
     parser.add_argument("--only", type=lambda text: text.split(","), default=PARTS, metavar="PART,...")
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--build", type=Path, default=ROOT / "build" / "dev", help="folder with pxed and pxectl")
@@ -151,7 +152,7 @@ def main() -> int:
     benches = []
     try:
         for hosts in options.hosts:
-            with Lab("pxbchanges", nodes=1, build=options.build.resolve(), in_memory=True) as lab:
+            with Lab("pxbchanges", nodes=options.nodes, build=options.build.resolve(), in_memory=True) as lab:
                 benches.append(Bench(lab, hosts))
                 benches[-1].run(options.only, options.rounds)
     except LabError as error:
