@@ -65,11 +65,15 @@ static int set_path(
 	return CTL_OK;
 }
 
+static bool has_service(const struct ctl *ctl)
+{
+	return unit_paths_has_unit("") && access("/run/systemd/system", F_OK) == 0 &&
+	       strcmp(ctl->directory, NODE_CONF_DIRECTORY) == 0;
+}
+
 bool node_setup_will_start(const struct ctl *ctl, const struct invocation *in)
 {
-	return !command_flag(in, "no-start") && unit_paths_has_unit("") &&
-	       access("/run/systemd/system", F_OK) == 0 &&
-	       strcmp(ctl->directory, NODE_CONF_DIRECTORY) == 0;
+	return !command_flag(in, "no-start") && has_service(ctl);
 }
 
 /* Before anything is written or the cluster is asked. */
@@ -474,7 +478,10 @@ int node_setup_start_with(struct ctl *ctl, const struct invocation *in, const ch
 	if (ret_started != NULL)
 		*ret_started = starts;
 	if (!starts) {
-		ctl_note(ctl, "Start the node with:  pxed --dir %s", ctl->directory);
+		if (has_service(ctl))
+			ctl_note(ctl, "Start the node with:  systemctl enable --now " DAEMON_UNIT);
+		else
+			ctl_note(ctl, "Start the node with:  pxed --dir %s", ctl->directory);
 		return CTL_OK;
 	}
 	if (process_run(PROCESS_WORDS("systemctl", "enable", "--now", "--quiet", DAEMON_UNIT), NULL,
