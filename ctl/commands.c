@@ -1,6 +1,6 @@
 #include "ctl/commands.h"
 
-#include "ctl/cli/command_json.h"
+#include "ctl/cli/command.h"
 #include "ctl/object/objects.h"
 #include "proto/base/mem.h"
 #include "proto/base/version.h"
@@ -43,16 +43,15 @@ static const struct command own_commands[] = {
 	add_os_commands, agent_commands, audit_commands, authority_commands, backup_commands,      \
 		backup_list_commands, boot_commands, cluster_commands, cluster_set_commands,       \
 		context_commands, create_commands, dns_commands, doctor_commands, drain_commands,  \
-		group_commands, health_commands, host_commands, host_set_commands,                 \
-		host_replace_commands, image_add_commands, image_commands, image_version_commands, \
-		import_commands, init_commands, join_commands, key_commands, lease_commands,       \
-		lease_import_commands, loaders_commands, machine_commands, node_commands,          \
-		object_commands, once_commands, option_commands, page_commands, power_commands,    \
-		profile_commands, profile_vars_commands, pull_commands, push_commands,             \
-		recover_commands, remove_commands, restore_commands, rollout_commands,             \
-		secret_commands, serve_commands, site_commands, status_commands,                   \
-		system_add_commands, system_commands, top_commands, upgrade_commands,              \
-		webhook_commands
+		group_commands, health_commands, host_commands, host_replace_commands,             \
+		image_add_commands, image_commands, image_version_commands, import_commands,       \
+		init_commands, join_commands, key_commands, lease_commands, lease_import_commands, \
+		loaders_commands, machine_commands, node_commands, object_commands, once_commands, \
+		option_commands, page_commands, power_commands, profile_commands,                  \
+		profile_vars_commands, pull_commands, push_commands, recover_commands,             \
+		remove_commands, restore_commands, rollout_commands, secret_commands,              \
+		serve_commands, site_commands, status_commands, system_add_commands,               \
+		system_commands, top_commands, upgrade_commands, webhook_commands
 typedef const struct command command_group[];
 extern command_group GROUPS;
 static const struct command *const groups[] = {own_commands, GROUPS};

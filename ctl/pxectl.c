@@ -1,5 +1,5 @@
 /* pxectl: parses the command line and runs the command. */
-#include "ctl/boot/host_words.h"
+#include "ctl/boot/machine_word.h"
 #include "ctl/cli/var_file.h"
 #include "ctl/client/client.h"
 #include "ctl/commands.h"

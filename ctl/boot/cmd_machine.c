@@ -1,20 +1,300 @@
-/* machine list, show and remove, and the table entry of host adopt. */
+/* machine list, show and remove, and host adopt. */
+#include "ctl/boot/machine_word.h"
 #include "ctl/cli/command.h"
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
 #include "ctl/client/select.h"
+#include "ctl/object/edit.h"
+#include "ctl/object/hosts_change.h"
 #include "ctl/object/objects.h"
 
-#include "ctl/boot/machine_adopt.h"
 #include "ctl/boot/machine_hardware.h"
 #include "proto/base/array.h"
+#include "proto/base/clock.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/diag/codes/object.h"
+#include "proto/msg/msg_uuid.h"
+#include "proto/rule/field/rule.h"
+#include "proto/rule/kind.h"
 #include "proto/wire/dhcp/dhcp4_names.h"
 
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
+
+/* `pxectl host adopt` declares a machine with all that is known of it. */
+
+/* The record of a machine is committed just after its first request. */
+#define RECORD_POLLS   20
+#define RECORD_POLL_MS 100
+
+struct adoption {
+	const Pxe__ObjectList *hosts;
+	const Pxe__Host *old; /* of that name; NULL: it is new */
+	struct hash_table index;
+	const char *name;            /* of the host that gets the machine */
+	char mac[TEXT_HWADDR_BYTES]; /* "": none has asked yet */
+};
+
+/* A machine that wants to boot, or is waiting for somebody to approve it. */
+static bool asks(const Pxe__Event *event)
+{
+	return event->stage != PXE__BOOT_STAGE__STAGE_SYSTEM && event->mac.len > 0 &&
+	       event->mac.len <= 16 &&
+	       (event->kind == PXE__EVENT_KIND__EVENT_MACHINE_NEW ||
+		       event->kind == PXE__EVENT_KIND__EVENT_DHCP_DISCOVER ||
+		       event->kind == PXE__EVENT_KIND__EVENT_DHCP_OFFER ||
+		       event->kind == PXE__EVENT_KIND__EVENT_DHCP_REFUSED ||
+		       event->kind == PXE__EVENT_KIND__EVENT_DHCP_PROXY ||
+		       event->kind == PXE__EVENT_KIND__EVENT_SCRIPT);
+}
+
+/* A host without a MAC address may adopt the machine that already counts as that host. */
+static bool is_other_host(const struct adoption *adoption, const Pxe__Event *event)
+{
+	for (size_t i = 0; i < adoption->hosts->n_hosts; i++) {
+		const Pxe__Host *host = adoption->hosts->hosts[i];
+
+		if (host->n_mac == 0 && strcmp(host->name, event->host) == 0)
+			return strcmp(host->name, adoption->name) != 0;
+	}
+	return machine_word_host(&adoption->index, &event->mac) != NULL;
+}
+
+static bool take_next(void *ctx, const Pxe__AdminReply *reply)
+{
+	struct adoption *adoption = ctx;
+
+	if (reply->body_case != PXE__ADMIN_REPLY__BODY_EVENT || !asks(reply->event) ||
+		is_other_host(adoption, reply->event))
+		return true;
+	text_hwaddr_format(reply->event->mac.data, reply->event->mac.len, adoption->mac);
+	return false;
+}
+
+static int wait_for_next(struct ctl *ctl, struct adoption *adoption)
+{
+	Pxe__WatchQuery query = PXE__WATCH_QUERY__INIT;
+	struct client_call call = {.on_reply = take_next, .ctx = adoption};
+	int result;
+
+	ctl_note(ctl, "waiting for a request from an unknown machine ...");
+	result = client_watch(ctl, &query.base, call);
+	if (result == CTL_OK && adoption->mac[0] == '\0')
+		return ctl_fail(
+			ctl, CTL_NO, "no unknown machine sent a request before the timeout");
+	ctl_note(ctl, "%s", adoption->mac);
+	return result;
+}
+
+/* ---- what is known of the machine */
+
+struct identifiers {
+	char mac[RULE_MACS_MAX][TEXT_HWADDR_BYTES]; /* the first is the one that was named */
+	size_t mac_count;
+	bool has_other_uuid; /* it has sent another one than the host declares */
+};
+
+static bool is_same(ProtobufCBinaryData a, ProtobufCBinaryData b)
+{
+	return a.len == b.len && a.len > 0 && memcmp(a.data, b.data, a.len) == 0;
+}
+
+static bool lists_mac(const Pxe__Machine *machine, ProtobufCBinaryData mac)
+{
+	for (size_t i = 0; machine->hardware != NULL && i < machine->hardware->n_nics; i++)
+		if (is_same(machine->hardware->nics[i]->mac, mac))
+			return true;
+	return is_same(machine->mac, mac);
+}
+
+/* The USB adapter of a BMC has the same address in every server of its model. */
+static bool is_own_port(const struct adoption *adoption, const Pxe__ObjectList *seen,
+	const Pxe__Machine *machine, const Pxe__Nic *nic)
+{
+	static const uint8_t zeros[6];
+	const Pxe__Host *owner = machine_word_host(&adoption->index, &nic->mac);
+
+	if (nic->mac.len != sizeof zeros || (nic->mac.data[0] & 1) != 0 ||
+		memcmp(nic->mac.data, zeros, sizeof zeros) == 0 ||
+		strncmp(nic->driver, "cdc_", 4) == 0 || strcmp(nic->driver, "rndis_host") == 0 ||
+		(owner != NULL && strcmp(owner->name, adoption->name) != 0))
+		return false;
+	for (size_t i = 0; i < seen->n_machines; i++) {
+		const Pxe__Machine *other = seen->machines[i];
+		bool is_other_board = msg_uuid_is_distinct(other->uuid) &&
+				      msg_uuid_is_distinct(machine->uuid) &&
+				      !is_same(other->uuid, machine->uuid);
+
+		if (lists_mac(other, nic->mac) &&
+			(is_other_board || !lists_mac(machine, other->mac)))
+			return false;
+	}
+	return true;
+}
+
+static void add_mac(struct identifiers *ids, ProtobufCBinaryData mac)
+{
+	char text[TEXT_HWADDR_BYTES];
+
+	text_hwaddr_format(mac.data, mac.len, text);
+	for (size_t i = 0; i < ids->mac_count; i++)
+		if (strcmp(ids->mac[i], text) == 0)
+			return;
+	if (ids->mac_count < RULE_MACS_MAX)
+		memcpy(ids->mac[ids->mac_count++], text, sizeof text);
+}
+
+static int find_record(struct ctl *ctl, const struct adoption *adoption, bool is_due,
+	const Pxe__ObjectList **ret_seen, const Pxe__Machine **ret_machine)
+{
+	uint8_t mac[16];
+	ProtobufCBinaryData wanted = {0, mac};
+
+	*ret_machine = NULL;
+	if (edit_mac(adoption->mac, mac, &wanted.len) != 0)
+		return CTL_OK; /* the declaration reports it */
+	for (unsigned poll = 0;; poll++) {
+		int result = client_objects(ctl, PXE__OBJECT_KIND__OBJECT_MACHINE, "", ret_seen);
+
+		for (size_t i = 0; result == CTL_OK && i < (*ret_seen)->n_machines; i++)
+			if (is_same((*ret_seen)->machines[i]->mac, wanted))
+				*ret_machine = (*ret_seen)->machines[i];
+		if (result != CTL_OK || *ret_machine != NULL || !is_due || poll == RECORD_POLLS)
+			return result;
+		clock_sleep_ms(RECORD_POLL_MS);
+	}
+}
+
+/* is_due: the machine has just sent a request. */
+static int collect(
+	struct ctl *ctl, const struct adoption *adoption, bool is_due, struct identifiers *ret_ids)
+{
+	const Pxe__ObjectList *seen;
+	const Pxe__Machine *machine;
+	int result = find_record(ctl, adoption, is_due, &seen, &machine);
+
+	*ret_ids = (struct identifiers){.mac_count = 0};
+	if (machine == NULL)
+		return result;
+	add_mac(ret_ids, machine->mac);
+	for (size_t i = 0; machine->hardware != NULL && i < machine->hardware->n_nics; i++)
+		if (is_own_port(adoption, seen, machine, machine->hardware->nics[i]))
+			add_mac(ret_ids, machine->hardware->nics[i]->mac);
+	ret_ids->has_other_uuid = adoption->old != NULL && adoption->old->uuid.len > 0 &&
+				  machine->uuid.len > 0 &&
+				  !is_same(machine->uuid, adoption->old->uuid);
+	return CTL_OK;
+}
+
+/* ---- the declaration */
+
+static void give(struct invocation *in, const char *option, const char *value)
+{
+	if (in->given_count == COMMAND_GIVEN_MAX)
+		return;
+	in->given[in->given_count].option = option;
+	in->given[in->given_count++].value = value;
+}
+
+/* As `host add`, or `host set` if there is such a host. The UUID stays in the machine's record, where a
+ * lock covers it. As the host's, it would select every board that shares it. The UUID of a host's
+ * previous machine would contradict the new one, so it is removed. */
+static int declare(struct ctl *ctl, const struct invocation *in, const struct adoption *adoption,
+	const struct identifiers *ids)
+{
+	struct invocation host = *in;
+
+	host.given_count = 0;
+	give(&host, "mac", adoption->mac);
+	for (size_t i = 0; i < in->given_count; i++)
+		if (strcmp(in->given[i].option, "next") != 0 &&
+			strcmp(in->given[i].option, "mac") != 0 &&
+			strcmp(in->given[i].option, "serial") != 0 &&
+			strcmp(in->given[i].option, "port") != 0)
+			give(&host, in->given[i].option, in->given[i].value);
+	for (size_t i = 1; i < ids->mac_count; i++) {
+		give(&host, "mac", ids->mac[i]);
+		give(&host, "inventory-mac", ids->mac[i]);
+	}
+	if (ids->has_other_uuid)
+		give(&host, "uuid", "none");
+	return adoption->old != NULL ? hosts_change_run(ctl, &host, HOSTS_ACTION(SET))
+				     : objects_add(ctl, &host);
+}
+
+/* Adopting a host's own machine again only adds the cards of its inventory. */
+static bool drops_card(const struct adoption *adoption, const struct identifiers *ids)
+{
+	for (size_t i = 0; adoption->old != NULL && i < adoption->old->n_mac; i++) {
+		const char *card =
+			TEXT_HWADDR(adoption->old->mac[i].data, adoption->old->mac[i].len);
+		bool stays = strcasecmp(card, adoption->mac) == 0;
+
+		for (size_t k = 0; k < ids->mac_count; k++)
+			stays = stays || strcmp(card, ids->mac[k]) == 0;
+		if (!stays)
+			return true;
+	}
+	return false;
+}
+
+static int refuse_cards(const struct ctl *ctl, const char *name)
+{
+	return ctl_fail_as(ctl, CTL_CONFLICT, ABOUT("host", name, CODE(object_exists__cards, name)),
+		"host %s already has a machine", name);
+}
+
+static int machine_adopt(struct ctl *ctl, const struct invocation *in)
+{
+	struct adoption adoption = {.name = in->args[0]};
+	const char *mac = command_text(in, "mac"), *serial = command_text(in, "serial"),
+		   *port = command_text(in, "port");
+	const Pxe__Machine *machine = NULL;
+	const Pxe__ObjectList *hosts;
+	struct identifiers ids;
+	int result = edit_check_name(ctl, "host", in->args[0]);
+
+	if (result == CTL_OK &&
+		(mac != NULL) + (serial != NULL) + (port != NULL) + command_flag(in, "next") != 1) {
+		return ctl_fail(ctl, CTL_USAGE,
+			"write either --next, for the next unknown machine that sends a request, "
+			"or --mac MAC, --serial TEXT or --port SWITCH:PORT; "
+			"to list the candidates: pxectl machine list --unknown");
+	}
+	if (result == CTL_OK)
+		result = client_objects(ctl, PXE__OBJECT_KIND__OBJECT_HOST, "", &hosts);
+	if (result == CTL_OK && port != NULL && strchr(port, ':') == NULL)
+		return ctl_fail_field(ctl, "port", CTL_USAGE, "--port %s: write SWITCH:PORT", port);
+	if (result == CTL_OK && (serial != NULL || port != NULL))
+		result = machine_hardware_find(ctl, serial, port, &machine);
+	if (result != CTL_OK)
+		return result;
+	adoption.hosts = hosts;
+	adoption.old = (const void *)kind_find(hosts, PXE__OBJECT_KIND__OBJECT_HOST, adoption.name);
+	if (adoption.old != NULL && adoption.old->n_mac > 0 && mac == NULL && machine == NULL)
+		return refuse_cards(ctl, adoption.name);
+	adoption.index = machine_word_index(hosts);
+	if (machine != NULL)
+		text_hwaddr_format(machine->mac.data, machine->mac.len, adoption.mac);
+	else if (mac == NULL)
+		result = wait_for_next(ctl, &adoption);
+	else
+		snprintf(adoption.mac, sizeof adoption.mac, "%s", mac);
+	if (result == CTL_OK)
+		result = collect(ctl, &adoption, command_flag(in, "next"), &ids);
+	hash_table_fini(&adoption.index);
+	if (result == CTL_OK && drops_card(&adoption, &ids))
+		result = refuse_cards(ctl, adoption.name);
+	if (result == CTL_OK)
+		result = declare(ctl, in, &adoption, &ids);
+	if (result == CTL_OK && machine != NULL && !machine->hardware->requested)
+		ctl_hint(ctl,
+			"to use its inventory in groups and templates, run: pxectl boot once %s inspect",
+			in->args[0]);
+	return result;
+}
 
 static const char *arch_of(const Pxe__Machine *machine, char text[SHOW_BYTES])
 {

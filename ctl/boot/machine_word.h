@@ -3,7 +3,9 @@
 #ifndef CTL_BOOT_MACHINE_WORD_H
 #define CTL_BOOT_MACHINE_WORD_H
 
+#include "ctl/cli/command.h"
 #include "ctl/client/select.h"
+#include "proto/base/arena.h"
 #include "proto/base/hash_table.h"
 
 #define MACHINE_WORD_BYTES 64
@@ -34,5 +36,13 @@ const Pxe__Machine *machine_word_newest(const Pxe__ObjectList *seen, const char 
 struct hash_table machine_word_index(const Pxe__ObjectList *hosts);
 /* NULL: no host of the index has this MAC address. */
 const Pxe__Host *machine_word_host(const struct hash_table *hosts, const ProtobufCBinaryData *mac);
+
+/* Lets every command that takes the name of a host take its MAC address too.
+ * Blocks on the cluster, but only if the command line has such an address. */
+
+/* Replaces MAC addresses by the names of their hosts wherever the command's synopsis has HOST, or the
+ * NAME of an existing host. Where it has MAC, an address with dots gets colons. The new texts are in
+ * `arena`. Returns CTL_OK, or an exit code after printing the error. */
+int host_words_expand(struct ctl *ctl, struct invocation *in, struct arena *arena);
 
 #endif

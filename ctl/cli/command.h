@@ -9,7 +9,9 @@
 
 #include "ctl/cli/ctl.h"
 #include "proto/base/array.h"
-#include "proto/rule/field/field_syntax.h"
+#include "proto/rule/field/field.h"
+
+#include <jansson.h>
 
 #define COMMAND_ARGS_MAX  10004 /* the names of SELECT_MAX hosts, and a few more words */
 #define COMMAND_GIVEN_MAX 128
@@ -132,5 +134,10 @@ const char *command_next(const struct invocation *in, const char *option, size_t
 #define COMMAND_HELP_OPTIONS "options"
 void command_help(FILE *out, const struct command_table *table, const char *noun,
 	const struct command *command);
+
+/* {"commands": [...], "options": [...]}: the commands that command_help() would describe for the same
+ * arguments, and the options of all commands. */
+json_t *command_json(
+	const struct command_table *table, const char *noun, const struct command *command);
 
 #endif

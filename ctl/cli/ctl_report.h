@@ -13,9 +13,8 @@
 #define CTL_CLI_CTL_REPORT_H
 
 #include "ctl/cli/ctl.h"
-#include "proto/codec/msg_json_text.h"
+#include "proto/codec/msg_json.h"
 #include "proto/codec/report.h"
-#include "proto/codec/report_part.h"
 
 /* What standard output has with -o json. */
 enum ctl_json {

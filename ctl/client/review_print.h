@@ -9,7 +9,7 @@
 
 #include "ctl/cli/ctl.h"
 #include "proto/base/text_set.h"
-#include "proto/rule/review/review_style.h"
+#include "proto/rule/review/review_list.h"
 #include "proto/yaml/yaml_tree.h"
 
 struct review_item {

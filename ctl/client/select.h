@@ -6,7 +6,7 @@
 #define CTL_CLIENT_SELECT_H
 
 #include "ctl/cli/ctl.h"
-#include "proto/filter/filter_pattern.h"
+#include "proto/filter/filter_value.h"
 
 #define SELECT_MAX        FILTER_HOSTS_MAX
 #define SELECT_TEXT_BYTES 512

@@ -8,7 +8,6 @@
 #include "ctl/image/windows/winpe_image.h"
 #include "ctl/object/change_review.h"
 #include "ctl/object/edit.h"
-#include "ctl/object/edit_template.h"
 #include "ctl/object/objects.h"
 #include "ctl/system/recipe_answers.h"
 #include "ctl/system/recipe_choose.h"

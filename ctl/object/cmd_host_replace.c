@@ -4,7 +4,6 @@
  * interruption, the same command does the remaining steps. */
 #include "ctl/object/change_review.h"
 #include "ctl/object/edit.h"
-#include "ctl/object/edit_name.h"
 #include "ctl/object/objects.h"
 #include "proto/base/array.h"
 #include "proto/base/clock.h"

@@ -6,7 +6,7 @@
 #define CTL_OBJECT_EDIT_H
 
 #include "ctl/cli/command.h"
-#include "ctl/object/edit_name.h"
+#include "ctl/cli/ctl.h"
 #include "proto/patch/patch_notes.h"
 #include "proto/value/edit_message.h"
 
@@ -27,5 +27,18 @@ struct patch edit_patch(const struct ctl *ctl, const struct invocation *in);
 /* These print and record what a patch has dropped. With -q they only record it. */
 void edit_print_note(const struct ctl *ctl, const Pxe__Diagnostic *note);
 void edit_print_notes(const struct ctl *ctl, const struct patch_notes *notes);
+
+/* CTL_OK, or CTL_USAGE after printing what a name may contain. */
+int edit_check_name(const struct ctl *ctl, const char *noun, const char *name);
+
+/* Texts that are filled in for each machine, judged before they are sent. Pure
+ * but for messages on ctl->err and the file that is read.
+ *
+ * Each returns CTL_OK, or CTL_USAGE after telling what is wrong. */
+
+/* Is the text a sound template that uses names which exist? `source` is what places begin with. */
+int edit_template_check(const struct ctl *ctl, const char *source, const char *text);
+/* The text of a file into `field`, or "" for none. */
+int edit_template_read(const struct ctl *ctl, const char *option, const char *path, char **field);
 
 #endif

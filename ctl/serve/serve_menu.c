@@ -5,7 +5,7 @@
 #include "proto/base/array.h"
 #include "proto/rule/field/field.h"
 #include "proto/rule/field/rule.h"
-#include "proto/rule/profile/installer.h"
+#include "proto/rule/profile/erases.h"
 #include "proto/rule/profile/menu_builtin.h"
 #include "proto/rule/rule_level.h"
 #include "proto/wording/event_text.h"

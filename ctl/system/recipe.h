@@ -99,7 +99,7 @@ struct recipe {
 	const char *secrets_refusal; /* why this system cannot take secrets */
 	bool has_unattended, ends_with_report;
 	uint32_t time_limit_s;
-	const char *host_name_rule; /* of proto/rule/variable/host_name.h */
+	const char *host_name_rule; /* of proto/rule/variable/accept.h */
 	struct recipe_texts needs_one_of, sources;
 	struct recipe_var *vars;
 	size_t var_count;

@@ -17,4 +17,8 @@ int recipe_answers_keep(struct recipe_job *job, const struct recipe_set *recipes
 /* Marks an answer file that was generated from a site's recipe, so that it can be told from the operator's own. */
 void recipe_answers_mark(const struct recipe_job *job, Pxe__Profile *profile);
 
+/* Returns the text without the sections and filters that stored profiles may lack, because their cluster
+ * did not support them yet. The fingerprints of recipe_answers.c depend on the result. Heap. */
+char *recipe_basic_form(const char *text);
+
 #endif

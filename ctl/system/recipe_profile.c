@@ -1,6 +1,6 @@
 #include "ctl/system/recipe_profile.h"
 
-#include "ctl/object/edit_template.h"
+#include "ctl/object/edit.h"
 #include "ctl/system/recipe_secret.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
@@ -8,7 +8,7 @@
 #include "proto/diag/codes/system.h"
 #include "proto/rule/field/rule.h"
 #include "proto/rule/profile/answer_report.h"
-#include "proto/rule/variable/host_name.h"
+#include "proto/rule/variable/accept.h"
 #include "proto/rule/variable/login.h"
 #include "proto/rule/variable/ssh_key.h"
 #include "proto/value/edit_message.h"

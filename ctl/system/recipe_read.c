@@ -4,7 +4,7 @@
 #include "proto/base/text.h"
 #include "proto/rule/field/field.h"
 #include "proto/rule/field/rule.h"
-#include "proto/rule/variable/host_name.h"
+#include "proto/rule/variable/accept.h"
 #include "proto/template/template.h"
 #include "proto/template/template_names.h"
 #include "proto/yaml/yaml_make.h"

@@ -6,7 +6,7 @@
 #include "ctl/boot/cmd_once.h"
 #include "ctl/client/client.h"
 #include "ctl/top/draw.h"
-#include "ctl/top/story.h"
+#include "ctl/top/stages.h"
 #include "ctl/top/terminal.h"
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"

@@ -4,7 +4,7 @@
 
 #include "ctl/top/draw.h"
 #include "ctl/top/stages.h"
-#include "proto/finding/summary.h"
+#include "proto/finding/health.h"
 
 static inline enum canvas_look draw_look(enum finding_level level)
 {

@@ -2,10 +2,12 @@
 #ifndef CTL_TOP_STAGES_H
 #define CTL_TOP_STAGES_H
 
+#include "proto/msg/admin.pb-c.h"
 #include "proto/msg/boot_stages.h"
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
 
 /* As Pxe__BootPart. */
 enum stage { STAGE_DHCP, STAGE_LOADER, STAGE_KERNEL, STAGE_INITRD, STAGE_SYSTEM, STAGE_COUNT };
@@ -50,5 +52,24 @@ bool stages_is_wrong(const struct stages *stages);
 
 /* "9.5 s", "24 s", "12 min". */
 char *stages_took(uint64_t ms, char *ret_text, size_t bytes);
+
+/* The steps of a boot for a person. Pure. The web page tells them in the same way
+ * (joinSteps() in node/manage/web/boots/stages.js).
+ */
+
+#define STORY_NODES 16
+
+/* What several nodes heard alike is one line, a file's start and its end are one, too. */
+struct story_line {
+	const Pxe__BootStep *first; /* borrowed, as the next */
+	const Pxe__BootStep *step;  /* of a file the newest, else the first */
+	const char *node[STORY_NODES];
+	size_t node_count;
+};
+
+/* How many; the caller frees them. */
+size_t story_read(const Pxe__Boot *boot, struct story_line **ret_lines);
+/* Each as text: when, which node, what. */
+void story_steps(const Pxe__Boot *boot, FILE *out);
 
 #endif

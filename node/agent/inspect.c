@@ -8,7 +8,7 @@
 #include "proto/base/mem.h"
 #include "proto/codec/msg_json.h"
 #include "proto/host/process.h"
-#include "proto/rule/machine/serial_number.h"
+#include "proto/rule/machine/hardware.h"
 #include "proto/value/edit_message.h"
 
 #include <fcntl.h>

@@ -3,7 +3,7 @@
 #include "node/boot/boot_inspector.h"
 #include "node/boot/boot_tree.h"
 #include "proto/msg/msg_ip.h"
-#include "proto/rule/profile/installer.h"
+#include "proto/rule/profile/erases.h"
 #include "proto/rule/profile/nbp.h"
 #include "store/model/lookup/lookup_erases.h"
 

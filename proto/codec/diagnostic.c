@@ -2,7 +2,7 @@
 
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
-#include "proto/codec/msg_json_text.h"
+#include "proto/codec/msg_json.h"
 #include "proto/diag/codes/general.h"
 #include "proto/diag/harm.h"
 

@@ -1,5 +1,6 @@
 #include "proto/codec/msg_json.h"
 
+#include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_field.h"
 
@@ -268,4 +269,16 @@ char *msg_json_string(const char *text)
 		return NULL;
 	put_string(out, text);
 	return finish(out, &quoted);
+}
+
+json_t *msg_json_text(const char *text)
+{
+	json_t *string = json_string(text);
+
+	if (string == NULL) {
+		char *quoted = mem_check(msg_json_string(text));
+		string = json_loads(quoted, JSON_DECODE_ANY, NULL);
+		free(quoted);
+	}
+	return string != NULL ? string : mem_check(json_string("(invalid text)"));
 }

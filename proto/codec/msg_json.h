@@ -13,6 +13,7 @@
 #ifndef PROTO_CODEC_MSG_JSON_H
 #define PROTO_CODEC_MSG_JSON_H
 
+#include <jansson.h>
 #include <protobuf-c/protobuf-c.h>
 #include <stdbool.h>
 #include <stddef.h>
@@ -27,5 +28,8 @@ void msg_json_put(FILE *out, const ProtobufCMessage *message);
 char *msg_json_list(const ProtobufCMessage *const *messages, size_t count, bool indented);
 /* One string in quotes, escaped; heap. */
 char *msg_json_string(const char *text);
+
+/* Invalid bytes become U+FFFD. Never NULL. */
+json_t *msg_json_text(const char *text);
 
 #endif

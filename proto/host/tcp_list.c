@@ -1,8 +1,11 @@
 #include "proto/host/tcp_list.h"
 
+#include "proto/base/net.h"
+
 #include <assert.h>
 #include <stdatomic.h>
 #include <stdlib.h>
+#include <sys/socket.h>
 
 void tcp_list_init(struct tcp_list *list)
 {
@@ -78,4 +81,19 @@ void tcp_list_set_numbers(
 		atomic_fetch_add(&list->changes, 1);
 	entry->ends.numbers = numbers;
 	pthread_mutex_unlock(&list->lock);
+}
+
+bool tcp_ends_get(int fd, struct tcp_connection *ret_ends)
+{
+	union net_address local, client;
+	socklen_t local_bytes = sizeof local, client_bytes = sizeof client;
+
+	if (getsockname(fd, &local.any, &local_bytes) != 0 ||
+		getpeername(fd, &client.any, &client_bytes) != 0)
+		return false;
+	*ret_ends = (struct tcp_connection){.local_ip = net_address_ip(&local.any),
+		.client_ip = net_address_ip(&client.any),
+		.local_port = net_address_port(&local.any),
+		.client_port = net_address_port(&client.any)};
+	return true;
 }

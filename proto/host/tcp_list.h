@@ -50,4 +50,7 @@ size_t tcp_list_get(struct tcp_list *list, struct tcp_connection *ret_ends, size
 void tcp_list_set_numbers(
 	struct tcp_list *list, struct tcp_list_entry *entry, struct tcp_numbers numbers);
 
+/* False: the socket is connected to nobody. */
+bool tcp_ends_get(int fd, struct tcp_connection *ret_ends);
+
 #endif

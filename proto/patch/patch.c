@@ -4,7 +4,7 @@
 #include "proto/base/strbuf.h"
 #include "proto/base/suggest.h"
 #include "proto/base/url_mask.h"
-#include "proto/rule/field/field_syntax.h"
+#include "proto/rule/field/field.h"
 #include "proto/template/template.h"
 #include "proto/template/template_names.h"
 #include "proto/value/edit_message.h"

@@ -1,7 +1,7 @@
 #include "ctl/image/download/checksum_option.h"
 
 #include "ctl/cli/text_file.h"
-#include "ctl/image/download/checksum_list.h"
+#include "ctl/image/download/checksum.h"
 #include "ctl/image/download/fetch_file.h"
 #include "ctl/image/media/sniff.h"
 #include "proto/base/mem.h"

@@ -1,6 +1,6 @@
 /* ctl/image/download/checksum_option.h: the option --checksum, and its older name --sha256.
  *
- * A value is a checksum, a line or several lines of a list (checksum_list.h), or the path or URL of a
+ * A value is a checksum, a line or several lines of a list (checksum.h), or the path or URL of a
  * list. There is one value for each file, in the same order, or one list for all files. Blocks on the
  * network and the disk. */
 #ifndef CTL_IMAGE_DOWNLOAD_CHECKSUM_OPTION_H

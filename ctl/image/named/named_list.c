@@ -1,7 +1,7 @@
 #include "ctl/image/named/named_list.h"
 
 #include "ctl/cli/text_file.h"
-#include "ctl/image/download/checksum_list.h"
+#include "ctl/image/download/checksum.h"
 #include "ctl/image/named/origin.h"
 #include "ctl/image/named/signature.h"
 #include "ctl/object/edit.h"

@@ -2,7 +2,7 @@
 
 #include "ctl/cli/directory.h"
 #include "ctl/cli/text_file.h"
-#include "ctl/image/download/checksum_list.h"
+#include "ctl/image/download/checksum.h"
 #include "ctl/image/media/temp_tree.h"
 #include "proto/base/array.h"
 #include "proto/base/file.h"

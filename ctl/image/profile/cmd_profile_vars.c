@@ -3,7 +3,7 @@
 #include "ctl/cli/ctl_report.h"
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
-#include "ctl/object/edit_name.h"
+#include "ctl/object/edit.h"
 #include "ctl/system/recipe_profile.h"
 #include "ctl/system/recipe_set.h"
 #include "proto/base/mem.h"

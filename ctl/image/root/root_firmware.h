@@ -9,7 +9,7 @@
 #define CTL_IMAGE_ROOT_ROOT_FIRMWARE_H
 
 #include "ctl/image/root/root_image.h"
-#include "ctl/image/root/root_kernel.h"
+#include "ctl/image/root/root_survey.h"
 
 /* Patterns for unsquashfs that cover all of these files outside boot/. */
 #define ROOT_FIRMWARE_FOLDERS                                                                      \

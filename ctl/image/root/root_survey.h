@@ -4,6 +4,7 @@
 #ifndef CTL_IMAGE_ROOT_ROOT_SURVEY_H
 #define CTL_IMAGE_ROOT_ROOT_SURVEY_H
 
+#include "ctl/cli/ctl.h"
 #include "ctl/image/media/key_scan.h"
 #include "ctl/image/root/root_path.h"
 #include "ctl/image/root/root_source.h"
@@ -47,5 +48,15 @@ const struct root_file *root_survey_newest(const struct root_survey *survey);
 /* What belongs to a kernel's version; NULL: nothing does. */
 const struct root_file *root_survey_part(
 	const struct root_survey *survey, enum root_part part, const char *version);
+
+/* The format of a root file system's kernel. Blocks on the disk. */
+
+enum root_cpu { ROOT_CPU_OTHER, ROOT_CPU_ARM32, ROOT_CPU_ARM64 };
+
+/* Some distributions compress their ARM64 kernel with gzip, and UEFI cannot start that. Such a kernel
+ * is unpacked into the new file `unpacked`, which *path then names. Returns CTL_OK, or an exit code
+ * after printing the error. */
+int root_kernel_prepare(
+	const struct ctl *ctl, const char **path, const char *unpacked, enum root_cpu *ret_cpu);
 
 #endif

@@ -10,7 +10,6 @@
  *   import_dhcpd_compute.c values that are expressions
  *   import_dhcpd_space.c   where the options of a space are sent
  *   import_dhcpd_pool.c    hosts that are declared inside a pool
- *   import_dhcpd_lease.c   limits of lease times, and who is an unknown client
  */
 #ifndef CTL_IMPORT_DHCPD_IMPORT_DHCPD_H
 #define CTL_IMPORT_DHCPD_IMPORT_DHCPD_H

@@ -4,7 +4,6 @@
 #include "proto/base/strbuf.h"
 #include "proto/diag/codes/variable.h"
 #include "proto/rule/variable/accept.h"
-#include "proto/rule/variable/host_name.h"
 #include "proto/rule/variable/login.h"
 
 #include <errno.h>

@@ -4,7 +4,7 @@
 #include "node/failover/takeover/takeover_socket.h"
 #include "proto/base/net.h"
 #include "proto/host/address_netlink.h"
-#include "proto/host/tcp_ends.h"
+#include "proto/host/tcp_list.h"
 #include "proto/msg/peer.pb-c.h"
 
 #include <libmnl/libmnl.h>

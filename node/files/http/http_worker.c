@@ -6,7 +6,7 @@
 #include "node/log/log.h"
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
-#include "proto/host/tcp_ends.h"
+#include "proto/host/tcp_list.h"
 
 #include <errno.h>
 #include <sched.h>

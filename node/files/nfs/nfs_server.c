@@ -12,7 +12,7 @@
 #include "proto/base/array.h"
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
-#include "proto/host/tcp_ends.h"
+#include "proto/host/tcp_list.h"
 #include "store/blob/blob_watch.h"
 
 #include <assert.h>

@@ -5,7 +5,7 @@
 #include "proto/base/clock.h"
 #include "proto/base/file.h"
 #include "proto/base/strbuf.h"
-#include "proto/codec/msg_json_text.h"
+#include "proto/codec/msg_json.h"
 #include "proto/codec/report.h"
 #include "proto/host/task_child.h"
 

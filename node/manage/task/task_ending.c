@@ -2,7 +2,7 @@
 
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
-#include "proto/codec/msg_json_text.h"
+#include "proto/codec/msg_json.h"
 #include "store/model/apply/task_record.h"
 
 #include <assert.h>

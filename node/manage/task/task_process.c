@@ -4,7 +4,7 @@
 #include "proto/base/array.h"
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
-#include "proto/codec/msg_json_text.h"
+#include "proto/codec/msg_json.h"
 #include "proto/diag/codes/general.h"
 #include "proto/host/task_child.h"
 

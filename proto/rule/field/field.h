@@ -146,4 +146,7 @@ char *field_word(const struct field *field, int number, char ret_word[FIELD_WORD
 /* The number of a word; -1: it is none. */
 int field_word_number(const struct field *field, const char *word);
 
+/* Returns what the help shows for it, such as "IP,IP". */
+const char *field_syntax(const struct field *field);
+
 #endif

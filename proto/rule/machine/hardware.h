@@ -30,4 +30,14 @@ const Pxe__Hardware *hardware_preferred(const Pxe__Hardware *a, const Pxe__Hardw
 const char *hardware_fact(
 	const Pxe__Hardware *hardware, const char *name, char buffer[HARDWARE_TEXT_BYTES]);
 
+/* Serial numbers in a machine's SMBIOS tables. Pure. */
+
+/* Whether the text is empty or one that firmware has until a manufacturer sets the field, such as
+ * "To Be Filled By O.E.M." or "0123456789". */
+bool serial_number_is_placeholder(const char *text);
+
+/* The first that is not a placeholder, or else `system`. The board precedes the chassis, which several
+ * machines may share. */
+const char *serial_number_choose(const char *system, const char *board, const char *chassis);
+
 #endif

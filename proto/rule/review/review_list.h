@@ -2,6 +2,7 @@
 #ifndef PROTO_RULE_REVIEW_REVIEW_LIST_H
 #define PROTO_RULE_REVIEW_REVIEW_LIST_H
 
+#include "proto/codec/report.h"
 #include "proto/msg/admin.pb-c.h"
 #include "proto/rule/warning/warning.h"
 
@@ -34,5 +35,25 @@ Pxe__Review *review_list_take(struct review_list *list);
 enum warning_kind review_kind_of(const Pxe__Diagnostic *warning);
 /* Returns true if a warning of this kind puts the disks of a whole scope at risk, so that no limit may hide it. */
 bool review_is_wide_risk(enum warning_kind kind, const char *noun);
+
+/* How a warning appears in the report of a command or task. Pure. */
+
+/* Scripts rely on these three forms of a warning in the report. */
+enum review_style {
+	REVIEW_RULE,   /* "text" is the fact alone. With -q, it is only recorded */
+	REVIEW_RISK,   /* "text" is the whole message */
+	REVIEW_EFFECT, /* likewise, but "kind" is "other", and "node_kind" has the kind */
+};
+
+enum review_style review_style_of(const Pxe__Diagnostic *warning);
+
+/* A warning as the report has it, without the passwords of URLs. */
+struct review_remark {
+	struct report_remark remark; /* borrows from the warning, and from the texts below */
+	char *text, *fact, *remedy;
+};
+
+struct review_remark review_remark_of(const Pxe__Diagnostic *warning, enum review_style style);
+void review_remark_fini(struct review_remark *remark);
 
 #endif

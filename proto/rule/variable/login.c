@@ -4,7 +4,7 @@
 #include "proto/base/strbuf.h"
 #include "proto/diag/codes/variable.h"
 #include "proto/rule/profile/erases.h"
-#include "proto/rule/variable/host_name.h"
+#include "proto/rule/variable/accept.h"
 #include "proto/rule/variable/password_hash.h"
 #include "proto/rule/variable/private_key.h"
 #include "proto/rule/variable/ssh_key.h"

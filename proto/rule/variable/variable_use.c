@@ -2,8 +2,8 @@
 
 #include "proto/base/suggest.h"
 #include "proto/rule/profile/profile_job.h"
+#include "proto/rule/variable/accept.h"
 #include "proto/rule/variable/first_boot.h"
-#include "proto/rule/variable/host_name.h"
 #include "proto/rule/variable/login.h"
 #include "proto/rule/variable/own_network.h"
 #include "proto/template/template.h"

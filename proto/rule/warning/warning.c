@@ -3,7 +3,7 @@
 
 #include "proto/base/mem.h"
 #include "proto/codec/diagnostic.h"
-#include "proto/codec/msg_json_text.h"
+#include "proto/codec/msg_json.h"
 
 #include <stdarg.h>
 #include <stdio.h>

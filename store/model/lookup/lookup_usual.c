@@ -3,7 +3,7 @@
 #include "proto/base/text.h"
 #include "proto/rule/machine/match.h"
 #include "proto/rule/machine/match_facts.h"
-#include "proto/rule/profile/installer.h"
+#include "proto/rule/profile/erases.h"
 #include "proto/rule/profile/menu.h"
 #include "proto/rule/profile/nbp.h"
 #include "store/model/lookup/lookup_binding.h"

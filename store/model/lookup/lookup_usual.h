@@ -4,7 +4,7 @@
  * The machine must have loaded an erasing profile, and must still be offered it: as its usual profile
  * or through a menu. A site's own script may also request any profile by name. Such a profile counts as
  * offered until the machine's usual profile changes. Unless the site's own menu or script has offered it,
- * the profile also needs Profile.every_boot (proto/rule/profile/installer.h). */
+ * the profile also needs Profile.every_boot (proto/rule/profile/erases.h). */
 #ifndef STORE_MODEL_LOOKUP_LOOKUP_USUAL_H
 #define STORE_MODEL_LOOKUP_LOOKUP_USUAL_H
 

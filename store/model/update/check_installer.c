@@ -3,7 +3,7 @@
 #include "proto/diag/codes/erasure.h"
 #include "proto/rule/field/field.h"
 #include "proto/rule/kind.h"
-#include "proto/rule/profile/installer.h"
+#include "proto/rule/profile/erases.h"
 #include "store/model/lookup/lookup_erases.h"
 #include "store/model/lookup/lookup_resolve.h"
 #include "store/model/update/check.h"

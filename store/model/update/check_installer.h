@@ -1,5 +1,5 @@
 /* store/model/update/check_installer.h: refuses a change that makes an unattended installer a usual
- * profile [P10]; see proto/rule/profile/installer.h. Pure, but uses the heap.
+ * profile [P10]; see proto/rule/profile/erases.h. Pure, but uses the heap.
  *
  * These checks only tell the operator early. The nodes withhold such a profile however it has come
  * about, and one that is withheld already does not block other changes. */

@@ -6,7 +6,6 @@
 #include "proto/diag/codes/general.h"
 #include "proto/rule/machine/hardware.h"
 #include "proto/rule/machine/match.h"
-#include "proto/rule/machine/serial_number.h"
 #include "proto/value/edit_message.h"
 
 #include <errno.h>

@@ -5,7 +5,7 @@
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/codec/diagnostic.h"
-#include "proto/codec/msg_json_text.h"
+#include "proto/codec/msg_json.h"
 #include "store/model/lookup/usage.h"
 
 #include <stdlib.h>

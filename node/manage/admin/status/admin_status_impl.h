@@ -10,7 +10,7 @@
 #include "node/manage/admin/status/admin_node_state.h"
 #include "proto/base/text.h"
 #include "proto/diag/diag.h"
-#include "proto/finding/summary.h"
+#include "proto/finding/health.h"
 
 #define STATUS_WARNINGS_MAX 48
 #define STATUS_PROBLEMS_MAX 12

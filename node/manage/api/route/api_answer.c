@@ -6,7 +6,6 @@
 #include "proto/base/text.h"
 #include "proto/codec/diagnostic.h"
 #include "proto/codec/msg_json.h"
-#include "proto/codec/msg_json_text.h"
 #include "proto/codec/outcome.h"
 #include "proto/codec/refusal.h"
 #include "proto/diag/codes/object.h"

@@ -2,7 +2,7 @@
 
 #include "node/manage/api/route/api_answer.h"
 #include "proto/base/mem.h"
-#include "proto/codec/msg_json_text.h"
+#include "proto/codec/msg_json.h"
 #include "proto/rule/kind.h"
 #include "proto/value/edit_message.h"
 #include "proto/value/value.h"

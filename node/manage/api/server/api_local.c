@@ -9,7 +9,7 @@
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/codec/manifest_list.h"
-#include "proto/codec/msg_json_text.h"
+#include "proto/codec/msg_json.h"
 #include "store/blob/blob.h"
 
 #include <errno.h>

@@ -1,5 +1,5 @@
 /* Reading recipes, and matching them against lists of files. */
-#include "ctl/system/recipe_basic.h"
+#include "ctl/system/recipe_answers.h"
 #include "ctl/system/recipe_secret.h"
 
 #include <ftw.h>

@@ -1,7 +1,6 @@
 /* What steps of a boot mean, as proto/msg/boot_stages.c derives it. The web page displays the same cases
  * (tests/lab/monitoring/test_stages.py). */
 #include "ctl/top/stages.h"
-#include "ctl/top/story.h"
 
 #include "proto/codec/msg_json_read.h"
 #include "proto/msg/boot_stages.h"

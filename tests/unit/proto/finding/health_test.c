@@ -1,6 +1,5 @@
 /* What monitoring is told: healthy or not, and each reason. */
 #include "proto/finding/health.h"
-#include "proto/finding/summary.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,5 @@
 /* Lists of checksums in the forms that publishers use, and the choice of a file's entry. */
-#include "ctl/image/download/checksum_list.h"
+#include "ctl/image/download/checksum.h"
 
 #include "proto/base/array.h"
 

@@ -1,4 +1,4 @@
-#include "proto/rule/machine/serial_number.h"
+#include "proto/rule/machine/hardware.h"
 
 #include "proto/base/array.h"
 

@@ -1,5 +1,5 @@
 /* An unattended installer is a usual profile only with Profile.every_boot [P10]. */
-#include "proto/rule/profile/installer.h"
+#include "proto/rule/profile/erases.h"
 #include "tests/unit/store/model/boot_kit.h"
 
 #define KICKSTART "inst.ks=http://10.0.0.1/ks.cfg"
