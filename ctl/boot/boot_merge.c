@@ -41,14 +41,6 @@ static bool has_step(const Pxe__Boot *boot, const Pxe__BootStep *step)
 	return false;
 }
 
-static bool has_node(const Pxe__Boot *boot, const char *node)
-{
-	for (size_t i = 0; i < boot->n_nodes; i++)
-		if (strcmp(boot->nodes[i], node) == 0)
-			return true;
-	return false;
-}
-
 static int compare_steps(const void *a, const void *b)
 {
 	const Pxe__BootStep *x = *(Pxe__BootStep *const *)a, *y = *(Pxe__BootStep *const *)b;
@@ -78,7 +70,7 @@ static void join(Pxe__Boot *into, Pxe__Boot *from)
 	from->n_steps = kept;
 	kept = 0;
 	for (size_t i = 0; i < from->n_nodes; i++)
-		if (has_node(into, from->nodes[i]))
+		if (ARRAY_HAS_TEXT(into->nodes, into->n_nodes, from->nodes[i]))
 			from->nodes[kept++] = from->nodes[i];
 		else
 			ARRAY_PUSH(into->nodes, into->n_nodes, from->nodes[i]);

@@ -139,9 +139,8 @@ static void add_mac(struct identifiers *ids, ProtobufCBinaryData mac)
 	char text[TEXT_HWADDR_BYTES];
 
 	text_hwaddr_format(mac.data, mac.len, text);
-	for (size_t i = 0; i < ids->mac_count; i++)
-		if (strcmp(ids->mac[i], text) == 0)
-			return;
+	if (ARRAY_HAS_TEXT(ids->mac, ids->mac_count, text))
+		return;
 	if (ids->mac_count < RULE_MACS_MAX)
 		memcpy(ids->mac[ids->mac_count++], text, sizeof text);
 }
@@ -230,11 +229,9 @@ static bool drops_card(const struct adoption *adoption, const struct identifiers
 	for (size_t i = 0; adoption->old != NULL && i < adoption->old->n_mac; i++) {
 		const char *card =
 			TEXT_HWADDR(adoption->old->mac[i].data, adoption->old->mac[i].len);
-		bool stays = strcasecmp(card, adoption->mac) == 0;
 
-		for (size_t k = 0; k < ids->mac_count; k++)
-			stays = stays || strcmp(card, ids->mac[k]) == 0;
-		if (!stays)
+		if (strcasecmp(card, adoption->mac) != 0 &&
+			!ARRAY_HAS_TEXT(ids->mac, ids->mac_count, card))
 			return true;
 	}
 	return false;

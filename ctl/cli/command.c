@@ -75,9 +75,9 @@ static const char *nearest_harmless(const char *word, const char *const *candida
 	const char *nearest = suggest_nearest(word, candidates, count);
 	const char *blank = nearest != NULL ? strrchr(nearest, ' ') : NULL;
 
-	for (size_t i = 0; nearest != NULL && i < ARRAY_COUNT(destructive); i++)
-		if (strcmp(blank != NULL ? blank + 1 : nearest, destructive[i]) == 0)
-			return NULL;
+	if (nearest != NULL && ARRAY_HAS_TEXT(destructive, ARRAY_COUNT(destructive),
+				       blank != NULL ? blank + 1 : nearest))
+		return NULL;
 	return nearest;
 }
 
@@ -155,10 +155,7 @@ static int command_unknown_option(
 
 static bool is_noun(const struct command_table *table, const char *word)
 {
-	for (size_t i = 0; i < table->count; i++)
-		if (strcmp(table->commands[i].noun, word) == 0)
-			return true;
-	return false;
+	return ARRAY_FIND(table->commands, table->count, noun, word) != NULL;
 }
 
 /* How many of the words (after the noun) the verb takes; 0: it is another verb. "token create"
@@ -330,9 +327,8 @@ static int keep_option(struct parse *parse, const struct command_option *option,
 {
 	struct invocation *in = parse->in;
 
-	for (size_t i = 0; !option->many && i < in->given_count; i++)
-		if (strcmp(in->given[i].option, option->name) == 0)
-			return ctl_fail(parse->ctl, CTL_USAGE, "--%s is given twice", option->name);
+	if (!option->many && ARRAY_FIND(in->given, in->given_count, option, option->name) != NULL)
+		return ctl_fail(parse->ctl, CTL_USAGE, "--%s is given twice", option->name);
 	if (in->given_count == COMMAND_GIVEN_MAX)
 		return ctl_fail(parse->ctl, CTL_USAGE, "more than %d options", COMMAND_GIVEN_MAX);
 	in->given[in->given_count].option = option->name;
@@ -523,10 +519,7 @@ const char *command_text(const struct invocation *in, const char *option)
 
 bool command_flag(const struct invocation *in, const char *option)
 {
-	for (size_t i = 0; i < in->given_count; i++)
-		if (strcmp(in->given[i].option, option) == 0)
-			return true;
-	return false;
+	return ARRAY_FIND(in->given, in->given_count, option, option) != NULL;
 }
 
 int command_number(const struct ctl *ctl, const struct invocation *in, const char *option,

@@ -259,10 +259,7 @@ static bool copy_reply(void *ctx, const Pxe__AdminReply *reply)
 
 static bool knows_node(const struct client *client, const char *name)
 {
-	for (size_t i = 0; i < client->endpoints.count; i++)
-		if (strcmp(client->endpoints.list[i].name, name) == 0)
-			return true;
-	return false;
+	return ARRAY_FIND(client->endpoints.list, client->endpoints.count, name, name) != NULL;
 }
 
 /* Every reply has the members and the feature level. */
@@ -430,10 +427,7 @@ int client_status(struct ctl *ctl, const Pxe__Status **ret_status)
 
 const Pxe__NodeStatus *client_status_node(const Pxe__Status *status, const char *name)
 {
-	for (size_t i = 0; i < status->n_nodes; i++)
-		if (strcmp(status->nodes[i]->name, name) == 0)
-			return status->nodes[i];
-	return NULL;
+	return ARRAY_FIND_POINTER(status->nodes, status->n_nodes, name, name);
 }
 
 int client_try_change(struct ctl *ctl, Pxe__Command *command, struct client_done *ret_done,

@@ -3,6 +3,7 @@
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
 #include "proto/base/strbuf.h"
+#include "proto/finding/finding.h"
 #include "proto/finding/node_state.h"
 
 #include <inttypes.h>
@@ -55,20 +56,13 @@ bool drain_breaks_with(
 	return ret_names[0] != '\0';
 }
 
-static uint64_t counter(const Pxe__Status *status, const char *name)
-{
-	for (size_t i = 0; i < status->n_counters; i++)
-		if (strcmp(status->counters[i]->name, name) == 0)
-			return status->counters[i]->value;
-	return 0;
-}
-
 uint64_t drain_transfers(const Pxe__Status *status, const char *name)
 {
 	const Pxe__NodeStatus *self = client_status_node(status, name);
-	uint64_t http = counter(status, "http_active");
-	uint64_t fragile = counter(status, "http_fragile_active");
-	uint64_t active = (fragile > http ? fragile : http) + counter(status, "tftp_active");
+	uint64_t http = finding_counter(status, "http_active");
+	uint64_t fragile = finding_counter(status, "http_fragile_active");
+	uint64_t active =
+		(fragile > http ? fragile : http) + finding_counter(status, "tftp_active");
 
 	/* Answers that were given to the kernel whole may be on their way; transfers from service
 	 * addresses are in both numbers. */

@@ -179,12 +179,10 @@ static int check_variables(const struct add_os *add, const Pxe__Profile *profile
 static void keep_empty_key(const struct add_os *add, Pxe__Profile *profile)
 {
 	const struct recipe_texts *logins = &add->job.match.recipe->needs_one_of;
-	bool is_login = false;
+	const bool is_login = ARRAY_HAS_TEXT(logins->text, logins->count, SSH_KEY_VARIABLE);
 	size_t iterator = 0;
 	const char *text;
 
-	for (size_t i = 0; i < logins->count; i++)
-		is_login = is_login || strcmp(logins->text[i], SSH_KEY_VARIABLE) == 0;
 	if (!is_login || add->job.replaced != NULL || is_given_as_variable(add, SSH_KEY_VARIABLE))
 		return;
 	while ((text = command_next(add->in, "var", &iterator)) != NULL)
@@ -301,10 +299,7 @@ static char *find_own_args(const struct add_os *add)
 
 static bool is_of_part(const struct recipe_part *part, const char *name)
 {
-	for (size_t i = 0; i < part->template_count; i++)
-		if (strcmp(part->templates[i].name, name) == 0)
-			return true;
-	return false;
+	return ARRAY_FIND(part->templates, part->template_count, name, name) != NULL;
 }
 
 /* A template that no recipe names is the operator's. */

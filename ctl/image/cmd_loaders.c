@@ -7,6 +7,7 @@
 #include "ctl/image/transfer/image_files.h"
 #include "ctl/image/transfer/image_push.h"
 #include "ctl/image/transfer/loaders.h"
+#include "proto/base/array.h"
 #include "proto/base/file.h"
 #include "proto/base/strbuf.h"
 #include "proto/diag/codes/image.h"
@@ -72,10 +73,7 @@ static bool is_file(const char *source)
 
 static struct image_file_at *find_path(const struct from *from, const char *path)
 {
-	for (size_t i = 0; i < *from->count; i++)
-		if (strcmp((*from->files)[i].path, path) == 0)
-			return &(*from->files)[i];
-	return NULL;
+	return ARRAY_FIND(*from->files, *from->count, path, path);
 }
 
 /* Replaces a file with the same path. */
@@ -341,10 +339,7 @@ struct gathering {
 
 static bool has_path(const struct gathering *gathering, const char *path)
 {
-	for (size_t i = 0; i < gathering->count; i++)
-		if (strcmp(gathering->files[i].path, path) == 0)
-			return true;
-	return false;
+	return ARRAY_FIND(gathering->files, gathering->count, path, path) != NULL;
 }
 
 static void add(struct gathering *gathering, const char *path, const char *source)

@@ -339,9 +339,8 @@ static int check_urls(const struct ctl *ctl, const char *const *urls, size_t cou
 	for (size_t i = 0; i < count; i++) {
 		if (fetch_file_check_url(urls[i], error) != CTL_OK)
 			return ctl_fail(ctl, CTL_USAGE, "%s", error);
-		for (size_t k = 0; k < i; k++)
-			if (strcmp(urls[k], urls[i]) == 0)
-				return ctl_fail(ctl, CTL_USAGE, "%s is given twice", urls[i]);
+		if (ARRAY_HAS_TEXT(urls, i, urls[i]))
+			return ctl_fail(ctl, CTL_USAGE, "%s is given twice", urls[i]);
 	}
 	return CTL_OK;
 }

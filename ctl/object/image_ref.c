@@ -1,6 +1,7 @@
 #include "ctl/object/image_ref.h"
 
 #include "ctl/client/client.h"
+#include "proto/base/array.h"
 #include "proto/base/text.h"
 #include "proto/rule/field/field.h"
 
@@ -73,10 +74,7 @@ int image_lists_load_one(struct ctl *ctl, const char *name, struct image_lists *
 
 const Pxe__Image *image_lists_image(const struct image_lists *lists, const char *name)
 {
-	for (size_t i = 0; i < lists->images->n_images; i++)
-		if (strcmp(lists->images->images[i]->name, name) == 0)
-			return lists->images->images[i];
-	return NULL;
+	return ARRAY_FIND_POINTER(lists->images->images, lists->images->n_images, name, name);
 }
 
 static bool same(const ProtobufCBinaryData *a, const ProtobufCBinaryData *b)

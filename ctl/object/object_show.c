@@ -5,6 +5,7 @@
 #include "ctl/client/client.h"
 #include "ctl/object/objects.h"
 #include "ctl/object/show_field.h"
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
@@ -33,10 +34,7 @@ static bool lacks_pool(struct ctl *ctl, const Pxe__Subnet *subnet)
 
 	if (client_try_objects(ctl, KIND(POOL), "", &list) != CTL_OK)
 		return false;
-	for (size_t i = 0; i < list->n_pools; i++)
-		if (strcmp(list->pools[i]->subnet, subnet->name) == 0)
-			return false;
-	return true;
+	return ARRAY_FIND_POINTER(list->pools, list->n_pools, subnet, subnet->name) == NULL;
 }
 
 /* Where the addresses of an IPv6 subnet without a pool come from. */

@@ -1,6 +1,7 @@
 #include "ctl/object/subnet_reach.h"
 
 #include "ctl/client/client.h"
+#include "proto/base/array.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/diag/codes/address.h"
@@ -81,10 +82,9 @@ static void mark_clients(struct ctl *ctl, struct subnet_reach *reach)
 
 static bool is_in_status(const Pxe__Status *status, const Pxe__Subnet *subnet)
 {
-	for (size_t i = 0; i < status->n_segments6; i++)
-		if (strcmp(status->segments6[i]->subnet, subnet->name) == 0)
-			return true;
-	return subnet->interface[0] != '\0' || strcmp(status->unreached_subnet6, subnet->name) == 0;
+	return ARRAY_FIND_POINTER(status->segments6, status->n_segments6, subnet, subnet->name) !=
+		       NULL ||
+	       subnet->interface[0] != '\0' || strcmp(status->unreached_subnet6, subnet->name) == 0;
 }
 
 static bool needs_requests(const Pxe__Subnet *subnet)

@@ -11,6 +11,7 @@
 #include "ctl/serve/serve_menu.h"
 #include "ctl/serve/serve_step.h"
 #include "ctl/system/recipe_match.h"
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/codec/manifest.h"
 #include "proto/diag/codes/object.h"
@@ -79,10 +80,8 @@ static int words_run(struct words *words, const struct serve_systems *all, bool 
 
 static bool is_taken(const struct serve_systems *all, const char *name)
 {
-	for (size_t i = 0; i < all->count; i++)
-		if (strcmp(all->names[i].text, name) == 0)
-			return true;
-	return rule_is_builtin_profile(name) || manifest_name_is_taken(name) ||
+	return ARRAY_FIND(all->names, all->count, text, name) != NULL ||
+	       rule_is_builtin_profile(name) || manifest_name_is_taken(name) ||
 	       loader_image_find(name) != NULL || strcmp(name, SERVE_MENU_SCRIPTED) == 0 ||
 	       (all->keeps_objects && strcmp(name, IMAGE_TFTP_ROOT) == 0);
 }
@@ -559,15 +558,12 @@ static int set_titles(struct system *system)
 	const struct serve_systems *all = system->all;
 	char *title = system->name.title, *unattended;
 	struct strbuf out = strbuf_over(title, sizeof system->name.title);
-	bool is_repeated = false;
 	int result;
 
 	strbuf_add(&out, all->name != NULL ? system->name.text : basename(system->path));
 	if (system->recognised[0] != '\0')
 		strbuf_item(&out, " - ", "%s", system->recognised);
-	for (size_t i = 0; i < all->count; i++)
-		is_repeated = is_repeated || strcmp(all->names[i].title, title) == 0;
-	if (is_repeated)
+	if (ARRAY_FIND(all->names, all->count, title, title) != NULL)
 		strbuf_printf(&out, " [%s]", system->name.text);
 	result = serve_menu_set_title(all->ctl, system->name.text,
 		has_own_title(system) ? system->replaced->title : title);

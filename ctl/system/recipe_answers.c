@@ -60,10 +60,7 @@ static bool recipe_released_has(const char *text)
 
 	sha256_of(text, strlen(text), digest);
 	text_hex_format(digest, DIGEST_BYTES, hex, sizeof hex);
-	for (size_t i = 0; i < ARRAY_COUNT(released); i++)
-		if (strcmp(released[i], hex) == 0)
-			return true;
-	return false;
+	return ARRAY_HAS_TEXT(released, ARRAY_COUNT(released), hex);
 }
 
 /* ---- a replaced profile */

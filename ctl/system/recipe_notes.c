@@ -1,6 +1,7 @@
 /* What profile add-os prints after it has stored a profile. */
 #include "ctl/system/recipe_profile.h"
 #include "ctl/system/recipe_secret.h"
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/suggest.h"
@@ -247,9 +248,8 @@ static bool note_secret(void *ctx, const char *name)
 {
 	struct named_secrets *named = ctx;
 
-	for (size_t i = 0; i < named->count; i++)
-		if (strcmp(named->name[i], name) == 0)
-			return true;
+	if (ARRAY_HAS_TEXT(named->name, named->count, name))
+		return true;
 	ctl_next(named->ctl, "next: pxectl secret set %s   (unless it is set)", name);
 	named->name[named->count++] = arena_copy(named->arena, name, strlen(name));
 	return named->count < NOTES_VARS_MAX;

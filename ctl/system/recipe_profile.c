@@ -73,9 +73,8 @@ static bool has_value_line(const char *text, const char *use)
 
 void recipe_rules_add(Pxe__Profile *profile, const char *name, const char *text)
 {
-	for (size_t i = 0; i < profile->n_accepts; i++)
-		if (strcmp(profile->accepts[i]->name, name) == 0)
-			return;
+	if (ARRAY_FIND_POINTER(profile->accepts, profile->n_accepts, name, name) != NULL)
+		return;
 	Pxe__Variable *rule = edit_new(&pxe__variable__descriptor);
 
 	edit_set_text(&rule->name, name);
@@ -260,11 +259,8 @@ static int add_part(
 /* Replaces an earlier loader of the same architecture. */
 static void set_loader(Pxe__Profile *profile, const char *arch, const char *path)
 {
-	Pxe__Loader *loader = NULL;
+	Pxe__Loader *loader = ARRAY_FIND_POINTER(profile->loaders, profile->n_loaders, arch, arch);
 
-	for (size_t i = 0; i < profile->n_loaders; i++)
-		if (strcmp(profile->loaders[i]->arch, arch) == 0)
-			loader = profile->loaders[i];
 	if (loader == NULL) {
 		loader = edit_new(&pxe__loader__descriptor);
 		edit_append_message(&profile->loaders, &profile->n_loaders, loader);
@@ -330,11 +326,8 @@ static int set_iso(const struct recipe_job *job, Pxe__Profile *profile)
 
 void recipe_profile_set_var(Pxe__Profile *profile, const char *name, const char *value)
 {
-	Pxe__Variable *variable = NULL;
+	Pxe__Variable *variable = ARRAY_FIND_POINTER(profile->vars, profile->n_vars, name, name);
 
-	for (size_t i = 0; i < profile->n_vars; i++)
-		if (strcmp(profile->vars[i]->name, name) == 0)
-			variable = profile->vars[i];
 	if (variable == NULL) {
 		variable = edit_new(&pxe__variable__descriptor);
 		edit_append_message(&profile->vars, &profile->n_vars, variable);

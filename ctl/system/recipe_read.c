@@ -1,6 +1,7 @@
 /* Reads a recipe's folder into a struct recipe, and validates it. */
 #include "ctl/cli/text_file.h"
 #include "ctl/system/recipe_yaml.h"
+#include "proto/base/array.h"
 #include "proto/base/text.h"
 #include "proto/rule/field/field.h"
 #include "proto/rule/field/rule.h"
@@ -45,13 +46,10 @@ static int read_file(struct yaml_tree *tree, const char *folder, const char *nam
 
 static bool has_placeholder(const struct recipe *recipe, const char *name)
 {
-	for (size_t i = 0; i < recipe->files.count; i++)
-		if (strcmp(recipe->files.pair[i].name, name) == 0)
-			return true;
-	for (size_t i = 0; i < recipe->value_count; i++)
-		if (strcmp(recipe->values[i].name, name) == 0)
-			return true;
-	return strcmp(name, "url") == 0 || strcmp(name, "release") == 0 ||
+	if (ARRAY_FIND(recipe->files.pair, recipe->files.count, name, name) != NULL)
+		return true;
+	return ARRAY_FIND(recipe->values, recipe->value_count, name, name) != NULL ||
+	       strcmp(name, "url") == 0 || strcmp(name, "release") == 0 ||
 	       strcmp(name, "seed") == 0 || strcmp(name, "export") == 0;
 }
 

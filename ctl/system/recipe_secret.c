@@ -1,5 +1,6 @@
 #include "ctl/system/recipe_secret.h"
 
+#include "proto/base/array.h"
 #include "proto/base/strbuf.h"
 #include "proto/diag/codes/security.h"
 #include "proto/rule/field/rule.h"
@@ -91,10 +92,7 @@ bool recipe_secret_is_wanted(const struct recipe_job *job)
 
 bool recipe_secret_replaces(const struct recipe_job *job, const char *name)
 {
-	for (size_t i = 0; i < job->secrets.count; i++)
-		if (strcmp(job->secrets.text[i], name) == 0)
-			return true;
-	return false;
+	return ARRAY_HAS_TEXT(job->secrets.text, job->secrets.count, name);
 }
 
 static bool is_another(void *ctx, const char *name)

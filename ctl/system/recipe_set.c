@@ -43,9 +43,8 @@ static void add_recipe(struct recipe_set *set, const char *name, const char *fol
 	struct recipe *recipe;
 
 	ARRAY_PUSH(set->folders.text, set->folders.count, yaml_format(set->tree, "%s", folder));
-	for (size_t i = 0; i < set->count; i++)
-		if (strcmp(set->recipes[i]->name, name) == 0)
-			return;
+	if (ARRAY_FIND_POINTER(set->recipes, set->count, name, name) != NULL)
+		return;
 	recipe = recipe_read(set->tree, name, folder, &set->commons, error);
 	if (recipe == NULL) {
 		add_invalid(set, name, error);

@@ -1,5 +1,6 @@
 #include "ctl/top/stages.h"
 
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/wording/event_text.h"
 
@@ -115,10 +116,7 @@ char *stages_words(const struct stages *stages, char *ret_text, size_t bytes)
 
 static bool has_node(const struct story_line *line, const char *node)
 {
-	for (size_t i = 0; i < line->node_count; i++)
-		if (strcmp(line->node[i], node) == 0)
-			return true;
-	return false;
+	return ARRAY_HAS_TEXT(line->node, line->node_count, node);
 }
 
 /* The line of the file's start that has no end yet; NULL: none. */

@@ -4,6 +4,7 @@
 
 #include <assert.h>
 #include <malloc.h>
+#include <stdint.h>
 #include <string.h>
 
 void *array_reserve(void *items, size_t count, size_t item_bytes)
@@ -39,4 +40,35 @@ void array_sort(
 {
 	if (count > 1)
 		qsort(items, count, item_bytes, compare);
+}
+
+static bool has_key(const char *item, size_t key_offset, bool is_pointer, const char *text)
+{
+	const char *key = item + key_offset;
+
+	if (is_pointer)
+		memcpy(&key, key, sizeof key);
+	return strcmp(key, text) == 0;
+}
+
+void *array_find(const void *items, size_t count, size_t item_bytes, size_t key_offset,
+	bool is_pointer, const char *text)
+{
+	for (char *item = (char *)(uintptr_t)items; count > 0; count--, item += item_bytes)
+		if (has_key(item, key_offset, is_pointer, text))
+			return item;
+	return NULL;
+}
+
+void *array_find_pointer(
+	const void *items, size_t count, size_t key_offset, bool is_pointer, const char *text)
+{
+	for (size_t i = 0; i < count; i++) {
+		char *item;
+
+		memcpy(&item, (const char *)items + i * sizeof item, sizeof item);
+		if (has_key(item, key_offset, is_pointer, text))
+			return item;
+	}
+	return NULL;
 }

@@ -6,11 +6,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-static uint32_t hash_of(const char *text)
-{
-	return hash_fnv32(HASH_FNV32_START, text, strlen(text));
-}
-
 void text_set_fini(struct text_set *set)
 {
 	for (size_t i = 0; i < set->count; i++)
@@ -21,7 +16,7 @@ void text_set_fini(struct text_set *set)
 
 bool text_set_has(const struct text_set *set, const char *text)
 {
-	const uint32_t hash = hash_of(text);
+	const uint32_t hash = hash_string(text);
 	const char *member;
 	size_t cursor = 0;
 
@@ -38,6 +33,6 @@ bool text_set_add(struct text_set *set, const char *text)
 	char *copy = mem_strdup(text);
 
 	ARRAY_PUSH(set->texts, set->count, copy);
-	hash_table_put(&set->index, hash_of(text), copy);
+	hash_table_put(&set->index, hash_string(text), copy);
 	return true;
 }

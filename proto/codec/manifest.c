@@ -102,10 +102,7 @@ bool manifest_name_is_taken(const char *image)
 	static const char *const taken[] = {
 		"t", "boot", "blob", "phone-home", "boot.ipxe", "autoexec.ipxe"};
 
-	for (size_t i = 0; i < ARRAY_COUNT(taken); i++)
-		if (strcmp(image, taken[i]) == 0)
-			return true;
-	return false;
+	return ARRAY_HAS_TEXT(taken, ARRAY_COUNT(taken), image);
 }
 
 static int check_sorted(Pxe__ImageFile *const *files, size_t count, uint64_t *ret_sum,

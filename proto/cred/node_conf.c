@@ -198,14 +198,6 @@ static const char *set_value(const struct conf_key *key, const char *text, struc
 	return "nothing";
 }
 
-static const struct conf_key *find_key(const char *name)
-{
-	for (size_t i = 0; i < CONF_KEY_COUNT; i++)
-		if (strcmp(conf_keys[i].name, name) == 0)
-			return &conf_keys[i];
-	return NULL;
-}
-
 static void report_unknown(struct yaml_file *file, const struct yaml_node *key)
 {
 	const char *names[CONF_KEY_COUNT], *nearest;
@@ -223,7 +215,7 @@ static void report_unknown(struct yaml_file *file, const struct yaml_node *key)
 static void read_value(
 	struct yaml_file *file, const struct yaml_node *value, struct node_conf *conf)
 {
-	const struct conf_key *key = find_key(value->key->text);
+	const struct conf_key *key = ARRAY_FIND(conf_keys, CONF_KEY_COUNT, name, value->key->text);
 	const char *wanted;
 
 	if (key == NULL) {

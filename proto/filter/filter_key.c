@@ -1,5 +1,6 @@
 #include "proto/filter/filter_key.h"
 
+#include "proto/base/array.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/suggest.h"
 #include "proto/msg/once_status.h"
@@ -94,9 +95,8 @@ size_t filter_key_words(enum filter_key key, const char *ret_words[FILTER_WORDS_
 
 bool filter_key_is_reserved(const char *word)
 {
-	for (size_t i = 0; i < FILTER_KEYS; i++)
-		if (strcmp(word, keys[i].name) == 0)
-			return true;
+	if (ARRAY_FIND(keys, FILTER_KEYS, name, word) != NULL)
+		return true;
 	for (size_t i = 0; i < ONCE_STATUSES; i++)
 		if (strcmp(word, once_status_name((Pxe__OnceStatus)i)) == 0)
 			return true;

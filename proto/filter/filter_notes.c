@@ -14,11 +14,9 @@
 void filter_notes_leave_out(
 	Pxe__Selected *selected, const char *group, const char *host, bool is_narrowed)
 {
-	Pxe__LeftOut *left_out = NULL;
+	Pxe__LeftOut *left_out =
+		ARRAY_FIND_POINTER(selected->left_out, selected->n_left_out, group, group);
 
-	for (size_t i = 0; i < selected->n_left_out; i++)
-		if (strcmp(selected->left_out[i]->group, group) == 0)
-			left_out = selected->left_out[i];
 	if (left_out == NULL) {
 		left_out = mem_alloc(sizeof *left_out);
 		pxe__left_out__init(left_out);

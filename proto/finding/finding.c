@@ -84,10 +84,7 @@ char *check_age(uint64_t ms, char ret_text[TEXT_DURATION_BYTES])
 
 const Pxe__Problem *finding_fenced_copy(const Pxe__Status *status)
 {
-	for (size_t i = 0; i < status->n_problems; i++)
-		if (strcmp(status->problems[i]->kind, FINDING_FENCED_COPY) == 0)
-			return status->problems[i];
-	return NULL;
+	return ARRAY_FIND_POINTER(status->problems, status->n_problems, kind, FINDING_FENCED_COPY);
 }
 
 bool finding_has_old_state(const Pxe__Status *status)
@@ -138,11 +135,9 @@ char *finding_service_state(
 {
 	uint64_t age_ms =
 		status->cluster_ms > address->since_ms ? status->cluster_ms - address->since_ms : 0;
-	bool held = false;
+	const bool held = ARRAY_HAS_TEXT(address->held_by, address->n_held_by, address->holder);
 	char age[TEXT_DURATION_BYTES];
 
-	for (size_t i = 0; i < address->n_held_by; i++)
-		held = held || strcmp(address->held_by[i], address->holder) == 0;
 	check_age(age_ms, age);
 	if (address->holder_id == 0) {
 		snprintf(ret_text, bytes, "without an owner for %s", age);
@@ -160,4 +155,12 @@ char *finding_service_state(
 		snprintf(ret_text, bytes, "assigned to %s", address->holder);
 	}
 	return ret_text;
+}
+
+uint64_t finding_counter(const Pxe__Status *status, const char *name)
+{
+	const Pxe__Counter *counter =
+		ARRAY_FIND_POINTER(status->counters, status->n_counters, name, name);
+
+	return counter != NULL ? counter->value : 0;
 }

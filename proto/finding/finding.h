@@ -93,4 +93,7 @@ bool finding_clock_is_off(const Pxe__NodeStatus *node);
 /* Adds a warning with all conditions of each node that has a fault. */
 void finding_conditions(const Pxe__Status *status, struct findings *list);
 
+/* The value of one of the status's counters; 0 if it is not listed. */
+uint64_t finding_counter(const Pxe__Status *status, const char *name);
+
 #endif

@@ -272,25 +272,17 @@ static void check_dhcp(struct check *check)
 		check_pools(check);
 }
 
-static uint64_t counter_of(const Pxe__Status *status, const char *name)
-{
-	for (size_t i = 0; i < status->n_counters; i++)
-		if (strcmp(status->counters[i]->name, name) == 0)
-			return status->counters[i]->value;
-	return 0;
-}
-
 static void check_other_services(struct check *check)
 {
 	const Pxe__Status *status = check->status;
 
 	check_about(check, "HTTP", "");
-	if (counter_of(status, "http_short_active") > 0)
+	if (finding_counter(status, "http_short_active") > 0)
 		check_add(check, FOR_PEOPLE, FINDING_BAD, CODE_ONLY(limit_reached),
 			"HTTP on %s: connection limit reached with %" PRIu64
 			" open, so idle connections are "
 			"being closed; its log names the client with the most: journalctl -u pxecluster",
-			status->node, counter_of(status, "http_connections_active"));
+			status->node, finding_counter(status, "http_connections_active"));
 	check_about(check, "DNS", "");
 	if (status->dns_trouble)
 		check_add(check, FOR_PEOPLE, FINDING_WARN, CODE(dns_names_missing),

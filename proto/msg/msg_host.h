@@ -2,6 +2,7 @@
 #ifndef PROTO_MSG_MSG_HOST_H
 #define PROTO_MSG_MSG_HOST_H
 
+#include "proto/base/array.h"
 #include "proto/msg/records.pb-c.h"
 
 #include <stdbool.h>
@@ -10,10 +11,7 @@
 /* The group's match rules do not count. */
 static inline bool msg_host_names_group(const Pxe__Host *host, const char *group)
 {
-	for (size_t i = 0; i < host->n_groups; i++)
-		if (strcmp(host->groups[i], group) == 0)
-			return true;
-	return false;
+	return ARRAY_HAS_TEXT(host->groups, host->n_groups, group);
 }
 
 /* All that identifies the host's machine: the MAC addresses first, then the client identifiers, the

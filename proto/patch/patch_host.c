@@ -98,10 +98,7 @@ static bool names_one_machine(const struct patch_item *item)
 	if (edit_is_none(item->value) ||
 		(strcmp(item->option, "ip") == 0 && edit_auto_subnet(item->value) != NULL))
 		return false;
-	for (size_t i = 0; i < ARRAY_COUNT(own); i++)
-		if (strcmp(item->option, own[i]) == 0)
-			return true;
-	return false;
+	return ARRAY_HAS_TEXT(own, ARRAY_COUNT(own), item->option);
 }
 
 /* Comparing two lists takes quadratic time, which a node must not spend on a list that cannot be valid. */

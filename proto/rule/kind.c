@@ -78,10 +78,7 @@ const struct kind *kind_of_type(const ProtobufCMessageDescriptor *type)
 
 const struct kind *kind_of_noun(const char *noun)
 {
-	for (size_t i = 0; i < ARRAY_COUNT(kinds); i++)
-		if (strcmp(kinds[i].noun, noun) == 0)
-			return &kinds[i];
-	return NULL;
+	return ARRAY_FIND(kinds, ARRAY_COUNT(kinds), noun, noun);
 }
 
 const char *kind_noun(Pxe__ObjectKind id)

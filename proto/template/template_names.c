@@ -118,10 +118,8 @@ const char *template_name_group(const char *name)
 
 bool template_name_is_known(const char *name)
 {
-	for (size_t i = 0; i < ARRAY_COUNT(names); i++)
-		if (strcmp(names[i].name, name) == 0)
-			return true;
-	return template_name_variable(name) != NULL;
+	return ARRAY_FIND(names, ARRAY_COUNT(names), name, name) != NULL ||
+	       template_name_variable(name) != NULL;
 }
 
 bool template_name_is_of_system(const char *name)

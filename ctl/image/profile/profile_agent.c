@@ -7,6 +7,7 @@
 #include "ctl/system/catalog.h"
 #include "ctl/system/recipe_answers.h"
 #include "ctl/system/recipe_profile.h"
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/diag/codes/image.h"
 #include "proto/rule/field/field.h"
@@ -56,10 +57,7 @@ static const char vendor_data[] =
 
 static bool has_file(const Pxe__ImageVersion *version, const char *path)
 {
-	for (size_t i = 0; i < version->n_files; i++)
-		if (strcmp(version->files[i]->path, path) == 0)
-			return true;
-	return false;
+	return ARRAY_FIND_POINTER(version->files, version->n_files, path, path) != NULL;
 }
 
 /* NULL after printing the error. */

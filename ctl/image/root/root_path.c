@@ -37,10 +37,7 @@ static bool is_below(const char *path, const char *folder)
 
 bool root_path_is_void(const char *folder)
 {
-	for (size_t i = 0; i < ARRAY_COUNT(voids); i++)
-		if (strcmp(folder, voids[i]) == 0)
-			return true;
-	return false;
+	return ARRAY_HAS_TEXT(voids, ARRAY_COUNT(voids), folder);
 }
 
 enum root_fate root_path_fate(const char *path, bool is_folder)

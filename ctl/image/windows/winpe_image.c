@@ -8,6 +8,7 @@
 #include "ctl/image/transfer/image_push.h"
 #include "ctl/image/windows/wim_file.h"
 #include "ctl/object/image_ref.h"
+#include "proto/base/array.h"
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
@@ -15,6 +16,7 @@
 #include "proto/diag/codes/image.h"
 #include "proto/diag/codes/object.h"
 #include "proto/msg/msg_copy.h"
+#include "proto/msg/msg_variable.h"
 #include "proto/rule/field/rule.h"
 #include "proto/value/edit_message.h"
 
@@ -295,9 +297,9 @@ static int check_name(const struct medium_image *source, const char *name)
 			"the profile's name is too long for its image %s: use at most %zu characters",
 			name, RULE_NAME_MAX - strlen(WINPE_SUFFIX));
 	version = image_lists_find(source->lists, &ref, error, sizeof error);
-	for (size_t i = 0; version != NULL && i < version->n_files; i++)
-		if (strcmp(version->files[i]->path, WINPE_FILES_MEDIUM) == 0)
-			return CTL_OK;
+	if (version != NULL && ARRAY_FIND_POINTER(version->files, version->n_files, path,
+				       WINPE_FILES_MEDIUM) != NULL)
+		return CTL_OK;
 	return version == NULL ? CTL_OK
 			       : ctl_fail(source->ctl, CTL_CONFLICT,
 					 "add-os would replace image %s, which it did not "
@@ -424,14 +426,6 @@ int winpe_image_prepare(struct ctl *ctl, struct winpe_image *image,
 
 /* ---- the profile */
 
-static const char *edition_of(const Pxe__Profile *profile)
-{
-	for (size_t i = 0; i < profile->n_vars; i++)
-		if (strcmp(profile->vars[i]->name, "edition") == 0)
-			return profile->vars[i]->value;
-	return NULL;
-}
-
 /* The name in the line "editionINDEX=NAME" of medium.ini; NULL: there is no such line. */
 static const char *edition_name(struct medium *medium, const char *text, const char *index)
 {
@@ -450,7 +444,7 @@ static const char *edition_name(struct medium *medium, const char *text, const c
 static int check_edition(const struct recipe_job *job, const Pxe__Profile *profile)
 {
 	const char *text = medium_text(job->medium, "", WINPE_FILES_MEDIUM), *name;
-	const char *wanted = edition_of(profile);
+	const char *wanted = msg_variable_value(profile->vars, profile->n_vars, "edition");
 	struct strbuf list = {0};
 	bool is_found = false;
 	int result = CTL_OK;
@@ -482,10 +476,8 @@ static int check_edition(const struct recipe_job *job, const Pxe__Profile *profi
 
 static bool has_drivers(const Pxe__Profile *profile)
 {
-	for (size_t i = 0; profile != NULL && i < profile->n_initrd; i++)
-		if (strcmp(profile->initrd[i], WINPE_FILES_DRIVERS) == 0)
-			return true;
-	return false;
+	return profile != NULL &&
+	       ARRAY_HAS_TEXT(profile->initrd, profile->n_initrd, WINPE_FILES_DRIVERS);
 }
 
 /* Standard output is reserved for the result of add-os. */

@@ -123,9 +123,8 @@ static bool is_member(
 {
 	const struct old_scope *class = old_class(old, name);
 
-	for (size_t i = 0; i < asker->class_count; i++)
-		if (strcmp(asker->classes[i], name) == 0)
-			return true;
+	if (ARRAY_HAS_TEXT(asker->classes, asker->class_count, name))
+		return true;
 	if (class == NULL || depth == CLASS_DEPTH_MAX || *old->left == 0)
 		return false;
 	--*old->left;

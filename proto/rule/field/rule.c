@@ -1,5 +1,6 @@
 #include "proto/rule/field/rule.h"
 
+#include "proto/base/array.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
 
@@ -189,10 +190,7 @@ bool rule_seconds(struct rule *rule, const char *what, uint32_t value, uint32_t 
 bool rule_is_builtin_profile(const char *name)
 {
 	static const char *const names[] = {"local", "none", "menu", "wait"};
-	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
-		if (strcmp(names[i], name) == 0)
-			return true;
-	return false;
+	return ARRAY_HAS_TEXT(names, ARRAY_COUNT(names), name);
 }
 
 bool rule_is_builtin_group(const char *name)

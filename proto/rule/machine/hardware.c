@@ -141,9 +141,8 @@ static bool is_prose(const char *text, const char *plain)
 	static const char *const words[] = {
 		"na", "none", "null", "oem", "tbd", "empty", "unset", "notset"};
 
-	for (size_t i = 0; i < ARRAY_COUNT(words); i++)
-		if (strcmp(plain, words[i]) == 0)
-			return true;
+	if (ARRAY_HAS_TEXT(words, ARRAY_COUNT(words), plain))
+		return true;
 	/* The digit in "Type2 - Board Serial Number" is that of the SMBIOS table. */
 	if (strpbrk(plain + (strncmp(plain, "type", 4) == 0 && plain[4] != '\0' ? 5 : 0),
 		    "0123456789") != NULL)

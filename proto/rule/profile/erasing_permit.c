@@ -107,18 +107,11 @@ bool erasing_has_command(const char *text, const char *command)
 	return false;
 }
 
-static bool is_library(const Pxe__Template *template)
-{
-	for (size_t i = 0; i < ARRAY_COUNT(libraries); i++)
-		if (strcmp(template->name, libraries[i]) == 0)
-			return true;
-	return false;
-}
-
 static bool is_in(const Pxe__Profile *profile, bool in_libraries, const char *command)
 {
 	for (size_t i = 0; i < profile->n_templates; i++)
-		if (is_library(profile->templates[i]) == in_libraries &&
+		if (ARRAY_HAS_TEXT(libraries, ARRAY_COUNT(libraries),
+			    profile->templates[i]->name) == in_libraries &&
 			erasing_has_command(profile->templates[i]->text, command))
 			return true;
 	return !in_libraries && (erasing_has_command(profile->args, command) ||

@@ -1,4 +1,5 @@
 #include "proto/rule/profile/initrd.h"
+#include "proto/base/array.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -35,8 +36,5 @@ bool initrd_split(const char *text, struct initrd_entry *ret_entry)
 
 const Pxe__Template *initrd_template(const Pxe__Profile *profile, const char *path)
 {
-	for (size_t i = 0; i < profile->n_templates; i++)
-		if (strcmp(profile->templates[i]->name, path) == 0)
-			return profile->templates[i];
-	return NULL;
+	return ARRAY_FIND_POINTER(profile->templates, profile->n_templates, name, path);
 }

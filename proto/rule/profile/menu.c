@@ -1,5 +1,6 @@
 #include "proto/rule/profile/menu.h"
 
+#include "proto/base/array.h"
 #include "proto/msg/msg_ip.h"
 #include <assert.h>
 #include <string.h>
@@ -92,8 +93,6 @@ bool menu_fits(const Pxe__PxeMenu *menu)
 
 bool menu_has_profile(const Pxe__PxeMenu *menu, const char *name)
 {
-	for (size_t i = 0; menu != NULL && i < menu->n_items; i++)
-		if (strcmp(menu->items[i]->profile, name) == 0)
-			return true;
-	return false;
+	return menu != NULL &&
+	       ARRAY_FIND_POINTER(menu->items, menu->n_items, profile, name) != NULL;
 }

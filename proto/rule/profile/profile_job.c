@@ -1,4 +1,5 @@
 #include "proto/rule/profile/profile_job.h"
+#include "proto/base/array.h"
 
 #include <assert.h>
 #include <string.h>
@@ -33,8 +34,5 @@ const struct profile_job *profile_job_of(const Pxe__Profile *profile)
 
 const struct profile_job *profile_job_named(const char *name)
 {
-	for (size_t i = 0; i < PROFILE_JOBS; i++)
-		if (strcmp(jobs[i].name, name) == 0)
-			return &jobs[i];
-	return NULL;
+	return ARRAY_FIND(jobs, PROFILE_JOBS, name, name);
 }

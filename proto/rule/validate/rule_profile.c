@@ -1,6 +1,7 @@
 /* Profiles: files of an image, scripts, templates. */
 #include "proto/rule/field/rule.h"
 
+#include "proto/base/array.h"
 #include "proto/rule/field/field.h"
 #include "proto/rule/profile/agent.h"
 #include "proto/rule/profile/args.h"
@@ -215,11 +216,9 @@ static const char *rule_profile_flaw(const Pxe__Profile *profile)
 
 static void rule_profile_disk(struct rule *rule, const Pxe__Profile *profile, const char *what)
 {
-	bool has_job = false;
+	const bool has_job = ARRAY_HAS_TEXT(profile->seed, profile->n_seed, AGENT_JOB);
 
 	rule_image_ref(rule_at(rule, "disk_image", 0), "disk image", profile->disk_image);
-	for (size_t i = 0; i < profile->n_seed; i++)
-		has_job = has_job || strcmp(profile->seed[i], AGENT_JOB) == 0;
 	if (!has_job || profile->ends != PXE__ENDS__ENDS_REPORT)
 		rule_refuse(rule,
 			"%s has a disk image, so it needs 'ends: report' and " AGENT_JOB

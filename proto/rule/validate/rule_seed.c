@@ -1,6 +1,7 @@
 /* A profile's seed and its secrets, its shim, and the kinds of kernel that take no seed. */
 #include "proto/rule/field/rule.h"
 
+#include "proto/base/array.h"
 #include "proto/rule/profile/initrd.h"
 #include "proto/template/template.h"
 #include "proto/template/template_names.h"
@@ -9,10 +10,7 @@
 
 bool rule_profile_seeds(const Pxe__Profile *profile, const char *template_name)
 {
-	for (size_t i = 0; i < profile->n_seed; i++)
-		if (strcmp(profile->seed[i], template_name) == 0)
-			return true;
-	return false;
+	return ARRAY_HAS_TEXT(profile->seed, profile->n_seed, template_name);
 }
 
 struct secret_walk {
@@ -67,10 +65,9 @@ static bool rule_seed_name(struct rule *rule, const Pxe__Profile *profile, size_
 			"the seed of profile %s lists %s, which is not one of its templates: add "
 			"the template, or remove it from the seed",
 			profile->name, name);
-	for (size_t i = 0; i < index; i++)
-		if (strcmp(profile->seed[i], name) == 0)
-			return rule_refuse(rule, "the seed of profile %s lists %s twice: keep one",
-				profile->name, name);
+	if (ARRAY_HAS_TEXT(profile->seed, index, name))
+		return rule_refuse(rule, "the seed of profile %s lists %s twice: keep one",
+			profile->name, name);
 	return true;
 }
 

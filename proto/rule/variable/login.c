@@ -104,10 +104,7 @@ static bool may_allow_ssh_password(const Pxe__Profile *profile)
 
 static bool has_rule(const Pxe__Profile *profile, const char *name)
 {
-	for (size_t i = 0; i < profile->n_accepts; i++)
-		if (strcmp(profile->accepts[i]->name, name) == 0)
-			return true;
-	return false;
+	return ARRAY_FIND_POINTER(profile->accepts, profile->n_accepts, name, name) != NULL;
 }
 
 /* The recipes of 0.5.0 had no LOGIN_RULE, but gave their profiles a rule for the host name. */

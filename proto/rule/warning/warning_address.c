@@ -1,6 +1,7 @@
 /* Warnings about the addresses of subnets, hosts and the cluster. */
 #include "proto/rule/warning/warning_impl.h"
 
+#include "proto/base/array.h"
 #include "proto/base/text.h"
 #include "proto/diag/codes/address.h"
 #include "proto/diag/codes/installed.h"
@@ -60,9 +61,9 @@ static bool lacks_pool(const struct warning_check *check, const Pxe__Subnet *sub
 {
 	const Pxe__ObjectList *list = warning_list(check, KIND(POOL));
 
-	for (size_t i = 0; list != NULL && i < list->n_pools; i++)
-		if (strcmp(list->pools[i]->subnet, subnet->name) == 0)
-			return false;
+	if (list != NULL &&
+		ARRAY_FIND_POINTER(list->pools, list->n_pools, subnet, subnet->name) != NULL)
+		return false;
 	return list != NULL;
 }
 

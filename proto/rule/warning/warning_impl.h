@@ -2,6 +2,7 @@
 #ifndef PROTO_RULE_WARNING_IMPL_H
 #define PROTO_RULE_WARNING_IMPL_H
 
+#include "proto/base/array.h"
 #include "proto/rule/kind.h"
 #include "proto/rule/warning/warning.h"
 
@@ -32,10 +33,7 @@ static inline bool warning_has_variable(const ProtobufCMessage *object, const ch
 	size_t count;
 	Pxe__Variable *const *vars = warning_vars(object, &count);
 
-	for (size_t i = 0; i < count; i++)
-		if (strcmp(vars[i]->name, name) == 0)
-			return true;
-	return false;
+	return ARRAY_FIND_POINTER(vars, count, name, name) != NULL;
 }
 
 /* warning_address.c */

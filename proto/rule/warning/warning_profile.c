@@ -306,10 +306,7 @@ static bool is_read_by_agent(const char *template)
 {
 	static const char *const names[] = {AGENT_JOB, AGENT_ONCE, AGENT_CLOUD_FILES};
 
-	for (size_t i = 0; i < ARRAY_COUNT(names); i++)
-		if (strcmp(template, names[i]) == 0)
-			return true;
-	return false;
+	return ARRAY_HAS_TEXT(names, ARRAY_COUNT(names), template);
 }
 
 /* The operator's own user-data may provide another way to log in. */
