@@ -3,6 +3,7 @@
 #include "ctl/cli/directory.h"
 
 #include "proto/base/array.h"
+#include "proto/base/file.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_copy.h"
@@ -141,10 +142,7 @@ static int compare_names(const void *a, const void *b)
 
 static bool is_state(const char *name)
 {
-	size_t bytes = strlen(name), suffix = sizeof BACKUP_SUFFIX - 1;
-
-	return name[0] != '.' && bytes > suffix &&
-	       strcmp(name + bytes - suffix, BACKUP_SUFFIX) == 0;
+	return name[0] != '.' && text_ends_with(name, BACKUP_SUFFIX);
 }
 
 int backup_folder_states(const struct ctl *ctl, const char *path, struct backup_states *ret_states)
@@ -175,11 +173,10 @@ void backup_states_fini(struct backup_states *states)
 static void find_files(const char *folder, const char *name, struct backup_source *source)
 {
 	char files[PATH_MAX];
-	struct stat st;
 
 	snprintf(source->folder, sizeof source->folder, "%s", folder);
 	snprintf(files, sizeof files, "%.3071s/files", folder);
-	if (stamp_of(name) == NULL || stat(files, &st) != 0 || !S_ISDIR(st.st_mode))
+	if (stamp_of(name) == NULL || !file_is_directory(files))
 		source->folder[0] = '\0';
 	source->omits_images = access(backup_folder_no_images(folder, name, files), F_OK) == 0;
 }
@@ -208,10 +205,9 @@ int backup_source_find(const struct ctl *ctl, const char *path, struct backup_so
 	const char *slash = strrchr(path, '/');
 	char folder[PATH_MAX];
 	struct backup_states states;
-	struct stat st;
 	int result;
 
-	if (stat(path, &st) != 0 || !S_ISDIR(st.st_mode)) {
+	if (!file_is_directory(path)) {
 		snprintf(ret_source->path, sizeof ret_source->path, "%s", path);
 		snprintf(folder, sizeof folder, "%.*s",
 			slash == NULL || slash == path ? 1 : (int)(slash - path),

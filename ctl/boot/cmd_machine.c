@@ -14,6 +14,7 @@
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/diag/codes/object.h"
+#include "proto/msg/msg_copy.h"
 #include "proto/msg/msg_uuid.h"
 #include "proto/rule/field/rule.h"
 #include "proto/rule/kind.h"
@@ -96,17 +97,12 @@ struct identifiers {
 	bool has_other_uuid; /* it has sent another one than the host declares */
 };
 
-static bool is_same(ProtobufCBinaryData a, ProtobufCBinaryData b)
-{
-	return a.len == b.len && a.len > 0 && memcmp(a.data, b.data, a.len) == 0;
-}
-
 static bool lists_mac(const Pxe__Machine *machine, ProtobufCBinaryData mac)
 {
 	for (size_t i = 0; machine->hardware != NULL && i < machine->hardware->n_nics; i++)
-		if (is_same(machine->hardware->nics[i]->mac, mac))
+		if (msg_data_is_same(machine->hardware->nics[i]->mac, mac))
 			return true;
-	return is_same(machine->mac, mac);
+	return msg_data_is_same(machine->mac, mac);
 }
 
 /* The USB adapter of a BMC has the same address in every server of its model. */
@@ -125,7 +121,7 @@ static bool is_own_port(const struct adoption *adoption, const Pxe__ObjectList *
 		const Pxe__Machine *other = seen->machines[i];
 		bool is_other_board = msg_uuid_is_distinct(other->uuid) &&
 				      msg_uuid_is_distinct(machine->uuid) &&
-				      !is_same(other->uuid, machine->uuid);
+				      !msg_data_is_same(other->uuid, machine->uuid);
 
 		if (lists_mac(other, nic->mac) &&
 			(is_other_board || !lists_mac(machine, other->mac)))
@@ -158,7 +154,7 @@ static int find_record(struct ctl *ctl, const struct adoption *adoption, bool is
 		int result = client_objects(ctl, PXE__OBJECT_KIND__OBJECT_MACHINE, "", ret_seen);
 
 		for (size_t i = 0; result == CTL_OK && i < (*ret_seen)->n_machines; i++)
-			if (is_same((*ret_seen)->machines[i]->mac, wanted))
+			if (msg_data_is_same((*ret_seen)->machines[i]->mac, wanted))
 				*ret_machine = (*ret_seen)->machines[i];
 		if (result != CTL_OK || *ret_machine != NULL || !is_due || poll == RECORD_POLLS)
 			return result;
@@ -183,7 +179,7 @@ static int collect(
 			add_mac(ret_ids, machine->hardware->nics[i]->mac);
 	ret_ids->has_other_uuid = adoption->old != NULL && adoption->old->uuid.len > 0 &&
 				  machine->uuid.len > 0 &&
-				  !is_same(machine->uuid, adoption->old->uuid);
+				  !msg_data_is_same(machine->uuid, adoption->old->uuid);
 	return CTL_OK;
 }
 

@@ -9,6 +9,7 @@
 #include <assert.h>
 #include <stdarg.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistr.h>
 
 #define GAP 2u /* between columns, and before the cells that stand below their row */
@@ -86,16 +87,6 @@ struct layout {
 	size_t beside; /* the columns that stand side by side; the others go below each row */
 };
 
-static size_t larger(size_t a, size_t b)
-{
-	return a > b ? a : b;
-}
-
-static size_t smaller(size_t a, size_t b)
-{
-	return a < b ? a : b;
-}
-
 /* In a pipe, columns are aligned by characters, as `cut` and `awk` count them. */
 static size_t measure_text(const struct layout *layout, const char *text, size_t bytes)
 {
@@ -116,15 +107,15 @@ static void measure_cell(const struct layout *layout, const char *text, struct c
 {
 	const size_t width = measure_text(layout, text, strlen(text));
 
-	column->most = larger(column->most, width);
-	column->least = larger(column->least, smaller(width, TEXT_COLUMNS_MIN));
+	column->most = MAX(column->most, width);
+	column->least = MAX(column->least, MIN(width, TEXT_COLUMNS_MIN));
 	for (size_t bytes; width > column->least && *text != '\0'; text += bytes) {
 		text += strspn(text, " ");
 		bytes = strcspn(text, " ");
 		const size_t word = measure_text(layout, text, bytes);
 
 		if (word <= WORD_COLUMNS_MAX)
-			column->least = larger(column->least, word);
+			column->least = MAX(column->least, word);
 	}
 }
 
@@ -158,7 +149,7 @@ static struct column *find_column_to_widen(struct layout *layout)
 static void fit(struct layout *layout)
 {
 	struct column *column = layout->columns;
-	size_t used = column->width = smaller(column->least, layout->width);
+	size_t used = column->width = MIN(column->least, layout->width);
 
 	for (layout->beside = 1; layout->beside < layout->count; layout->beside++) {
 		column = &layout->columns[layout->beside];
@@ -184,8 +175,8 @@ static bool print_line(const struct layout *layout, const char **rest, FILE *out
 		const bool is_right = layout->table->columns[column->index].right;
 		const size_t bytes =
 			layout->width > 0 ? wrap_line(rest[c], column->width) : strlen(rest[c]);
-		const size_t fill = column->width -
-				    smaller(column->width, measure_text(layout, rest[c], bytes));
+		const size_t fill =
+			column->width - MIN(column->width, measure_text(layout, rest[c], bytes));
 
 		pending += is_right ? fill : 0;
 		if (bytes > 0) {

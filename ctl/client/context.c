@@ -5,6 +5,7 @@
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
+#include "proto/base/text.h"
 
 #include <ctype.h>
 #include <dirent.h>
@@ -60,9 +61,8 @@ bool context_path(const char *name, char ret_path[CONTEXT_PATH_BYTES])
 bool context_exists(const char *name)
 {
 	char path[CONTEXT_PATH_BYTES];
-	struct stat st;
 
-	return context_path(name, path) && stat(path, &st) == 0 && S_ISDIR(st.st_mode);
+	return context_path(name, path) && file_is_directory(path);
 }
 
 int context_find(const struct ctl *ctl, const char *name, char ret_path[CONTEXT_PATH_BYTES])
@@ -100,11 +100,6 @@ int context_use(const struct ctl *ctl, const char *name)
 		       : ctl_fail(ctl, CTL_REFUSED, "%s", error);
 }
 
-static int compare(const void *a, const void *b)
-{
-	return strcmp(*(char *const *)a, *(char *const *)b);
-}
-
 size_t context_list(char ***ret_names)
 {
 	char path[CONTEXT_PATH_BYTES];
@@ -117,7 +112,7 @@ size_t context_list(char ***ret_names)
 			ARRAY_PUSH(*ret_names, count, mem_strdup(entry->d_name));
 	if (directory != NULL)
 		closedir(directory);
-	ARRAY_SORT(*ret_names, count, compare);
+	ARRAY_SORT(*ret_names, count, text_compare);
 	return count;
 }
 

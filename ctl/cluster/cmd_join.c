@@ -138,14 +138,6 @@ static bool agrees(const struct invocation *in, const char *option, const char *
 	return command_text(in, option) == NULL || strcmp(command_text(in, option), value) == 0;
 }
 
-static bool is_same_directory(const char *option, const char *path)
-{
-	struct stat one, other;
-
-	return option == NULL || (stat(option, &one) == 0 && stat(path, &other) == 0 &&
-					 one.st_dev == other.st_dev && one.st_ino == other.st_ino);
-}
-
 /* Loads node.yaml if an unfinished run has written it for this cluster, and for these options. */
 static bool load_unfinished(struct join *join, const struct invocation *in, const char *name)
 {
@@ -158,7 +150,8 @@ static bool load_unfinished(struct join *join, const struct invocation *in, cons
 	snprintf(http, sizeof http, "%u", conf->http_port);
 	snprintf(tftp, sizeof tftp, "%u", conf->tftp_port);
 	return memcmp(conf->cluster_id, join->token.cluster_id, 16) == 0 &&
-	       is_same_directory(command_text(in, "data"), conf->data_dir) &&
+	       (command_text(in, "data") == NULL ||
+		       file_is_same(command_text(in, "data"), conf->data_dir)) &&
 	       (name == NULL || strcmp(name, conf->name) == 0) &&
 	       agrees(in, "interface", conf->interface) &&
 	       agrees(in, "address", TEXT_IP(conf->serve_ip)) && agrees(in, "http-port", http) &&

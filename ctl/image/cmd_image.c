@@ -10,6 +10,7 @@
 #include "proto/base/strbuf.h"
 #include "proto/codec/manifest.h"
 #include "proto/diag/codes/object.h"
+#include "proto/msg/msg_copy.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -21,17 +22,12 @@ static const struct table_column image_columns[] = {{"NAME", false, false},
 	{"CURRENT", false, false}, {"SIZE", true, false}, {"FILES", true, false},
 	{"NODES", false, false}, {"STATE", false, false}, {"PREVIOUS", false, true}};
 
-static bool same(const ProtobufCBinaryData *a, const ProtobufCBinaryData *b)
-{
-	return a->len == b->len && a->len > 0 && memcmp(a->data, b->data, a->len) == 0;
-}
-
 static const Pxe__ImageVersion *find_version(
 	const Pxe__ObjectList *versions, const char *image, const ProtobufCBinaryData *digest)
 {
 	for (size_t i = 0; i < versions->n_image_versions; i++)
 		if (strcmp(versions->image_versions[i]->image, image) == 0 &&
-			same(&versions->image_versions[i]->digest, digest))
+			msg_data_is_same(versions->image_versions[i]->digest, *digest))
 			return versions->image_versions[i];
 	return NULL;
 }
@@ -146,12 +142,12 @@ static void show_readers(
 	size_t count = 0, shown = 0;
 
 	for (size_t i = 0; i < versions->n_readers; i++)
-		count += same(&versions->readers[i]->digest, &version->digest);
+		count += msg_data_is_same(versions->readers[i]->digest, version->digest);
 	if (count == 0)
 		return;
 	fprintf(ctl->out, "  %zu machine%s it by NFS:\n", count, count == 1 ? " reads" : "s read");
 	for (size_t i = 0; i < versions->n_readers; i++) {
-		if (same(&versions->readers[i]->digest, &version->digest) &&
+		if (msg_data_is_same(versions->readers[i]->digest, version->digest) &&
 			(shown < READERS_SHOWN || ctl->format == CTL_WIDE)) {
 			show_reader(ctl, versions->readers[i], now_ms);
 			shown++;
@@ -185,7 +181,8 @@ static size_t keep_readers(const Pxe__ObjectList *versions, size_t count)
 		Pxe__ImageReader *reader = versions->readers[i];
 		bool found = false;
 		for (size_t v = 0; v < count && !found; v++)
-			found = same(&reader->digest, &versions->image_versions[v]->digest);
+			found = msg_data_is_same(
+				reader->digest, versions->image_versions[v]->digest);
 		if (found) {
 			versions->readers[i] = versions->readers[kept];
 			versions->readers[kept++] = reader;
@@ -198,11 +195,12 @@ static void show_version(struct ctl *ctl, const Pxe__Image *image, const Pxe__Im
 	const Pxe__ObjectList *versions, const Pxe__ObjectList *members)
 {
 	uint64_t now_ms = client_list_now_ms(members);
-	const char *role = same(&version->digest, &image->current_digest)    ? "current"
-			   : same(&version->digest, &image->previous_digest) ? "previous"
-			   : same(&version->digest, &image->staged_digest)   ? "being copied"
-			   : same(&version->digest, &image->fallback_digest) ? "fallback"
-									     : "kept";
+	const char *role = msg_data_is_same(version->digest, image->current_digest)    ? "current"
+			   : msg_data_is_same(version->digest, image->previous_digest) ? "previous"
+			   : msg_data_is_same(version->digest, image->staged_digest)
+				   ? "being copied"
+			   : msg_data_is_same(version->digest, image->fallback_digest) ? "fallback"
+										       : "kept";
 	char text[SHOW_BYTES], when[SHOW_BYTES], size[SHOW_BYTES], names[SHOW_BYTES];
 	char replaced[2 * SHOW_BYTES], full[SHOW_BYTES];
 

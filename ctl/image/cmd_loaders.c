@@ -64,13 +64,6 @@ struct program {
 	struct pe_info info;
 };
 
-static bool is_file(const char *source)
-{
-	struct stat st;
-
-	return stat(source, &st) == 0 && S_ISREG(st.st_mode);
-}
-
 static struct image_file_at *find_path(const struct from *from, const char *path)
 {
 	return ARRAY_FIND(*from->files, *from->count, path, path);
@@ -105,7 +98,7 @@ static bool name_released(
 		name);
 	snprintf(program->shown, sizeof program->shown, "%.20s/%.20s in %.4000s", directory, name,
 		from->given);
-	return is_file(program->source);
+	return file_is_regular(program->source);
 }
 
 /* `machine` 0: any. */
@@ -260,7 +253,7 @@ static int put_unsigned(const struct from *from)
 
 	for (size_t i = 0; i < ARRAY_COUNT(unsigned_files); i++) {
 		snprintf(source, sizeof source, "%s/%.40s", from->top, unsigned_files[i].source);
-		if (find_path(from, unsigned_files[i].path) == NULL && is_file(source))
+		if (find_path(from, unsigned_files[i].path) == NULL && file_is_regular(source))
 			put(from, unsigned_files[i].path, source);
 	}
 	for (size_t i = 0; i < ARRAY_COUNT(needed); i++) {

@@ -476,14 +476,6 @@ static char *dhcpd_next(struct piece *piece, const char **text, unsigned *line, 
 	return statement;
 }
 
-static bool begins_with_any(const char *text, const char *const *words)
-{
-	for (size_t i = 0; words[i] != NULL; i++)
-		if (strncmp(text, words[i], strlen(words[i])) == 0)
-			return true;
-	return false;
-}
-
 /* Where the reader is in the file. A DHCPv6 lease is an iaaddr block within an ia-na block. */
 struct dhcpd_reader {
 	struct import *im;
@@ -527,8 +519,8 @@ static void dhcpd_begin_lease(struct dhcpd_reader *reader, ipaddr ip)
 
 static void dhcpd_open(struct dhcpd_reader *reader, const char *statement)
 {
-	static const char *const unsupported[] = {"ia-ta ", "ia-pd ", NULL};
-	static const char *const of_omapi[] = {"host ", "group ", NULL};
+	static const char *const unsupported[] = {"ia-ta ", "ia-pd "};
+	static const char *const of_omapi[] = {"host ", "group "};
 	char text[TEXT_IP_BYTES];
 	bool is_understood = true;
 	ipaddr ip;
@@ -546,11 +538,11 @@ static void dhcpd_open(struct dhcpd_reader *reader, const char *statement)
 	} else if (sscanf(statement, "lease %15[0-9.] {", text) == 1 &&
 		   text_ip_parse(text, &ip) == 0) {
 		dhcpd_begin_lease(reader, ip);
-	} else if (begins_with_any(statement, unsupported)) {
+	} else if (text_begins_with_any(statement, unsupported, ARRAY_COUNT(unsupported))) {
 		reader->list->unsupported++;
 	} else if (strncmp(statement, "ia-na ", 6) == 0) {
 		is_understood = dhcpd_client6(reader, statement);
-	} else if (begins_with_any(statement, of_omapi)) {
+	} else if (text_begins_with_any(statement, of_omapi, ARRAY_COUNT(of_omapi))) {
 		if (import_is_first(reader->im, (struct import_at){reader->at.file, 0}, "omapi"))
 			import_remark(reader->im, IMPORT_LEFT_OUT, reader->at, NULL,
 				"hosts and groups that were added by OMAPI are not leases. If the site file "
@@ -566,7 +558,7 @@ static void dhcpd_open(struct dhcpd_reader *reader, const char *statement)
 void lease_import_dhcpd(
 	struct import *im, const char *path, const char *text, struct lease_list *ret_list)
 {
-	static const char *const quiet[] = {"authoring-byte-order ", "server-duid ", NULL};
+	static const char *const quiet[] = {"authoring-byte-order ", "server-duid "};
 	struct dhcpd_reader reader = {.im = im, .list = ret_list, .at = {path, 0}};
 	struct piece piece = {NULL};
 	unsigned end = 1;
@@ -585,7 +577,8 @@ void lease_import_dhcpd(
 			dhcpd_statement(im, statement, reader.entry);
 		else if (reader.depth == 1 && strncmp(statement, "cltt ", 5) == 0)
 			dhcpd_time(statement + 5, &reader.client.granted_s);
-		else if (reader.depth == 0 && !begins_with_any(statement, quiet))
+		else if (reader.depth == 0 &&
+			 !text_begins_with_any(statement, quiet, ARRAY_COUNT(quiet)))
 			import_remark(im, IMPORT_LEFT_OUT, reader.at, NULL, "not a dhcpd lease");
 		else if (reader.depth == 0)
 			reader.is_big_endian |=

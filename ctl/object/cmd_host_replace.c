@@ -16,6 +16,7 @@
 #include "proto/msg/msg_copy.h"
 #include "proto/msg/msg_host.h"
 #include "proto/rule/kind.h"
+#include "proto/rule/validate/rule_object.h"
 #include "proto/value/edit_message.h"
 
 #define REPLACE_WAIT_MS   60000
@@ -51,11 +52,6 @@ static int read_host(struct ctl *ctl, const char *name, struct replacement *chan
 	return CTL_OK;
 }
 
-static bool is_same_mac(ProtobufCBinaryData a, ProtobufCBinaryData b)
-{
-	return a.len == b.len && memcmp(a.data, b.data, a.len) == 0;
-}
-
 /* The new card takes the old one's position, because a bond has the address of the first card. */
 static int keep_other_cards(struct ctl *ctl, const char *old_text, struct replacement *change)
 {
@@ -79,7 +75,7 @@ static int keep_other_cards(struct ctl *ctl, const char *old_text, struct replac
 	edit_clear_bytes(&host->mac, &host->n_mac);
 	for (size_t i = 0; i < before->n_mac; i++) {
 		const ProtobufCBinaryData mac = before->mac[i];
-		const bool is_replaced = is_same_mac(mac, old) || is_same_mac(mac, card);
+		const bool is_replaced = rule_is_same(mac, old) || rule_is_same(mac, card);
 
 		if (is_replaced && msg_host_has_mac(host, &card))
 			continue;

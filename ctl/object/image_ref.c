@@ -3,6 +3,7 @@
 #include "ctl/client/client.h"
 #include "proto/base/array.h"
 #include "proto/base/text.h"
+#include "proto/msg/msg_copy.h"
 #include "proto/rule/field/field.h"
 
 #include <ctype.h>
@@ -77,22 +78,17 @@ const Pxe__Image *image_lists_image(const struct image_lists *lists, const char 
 	return ARRAY_FIND_POINTER(lists->images->images, lists->images->n_images, name, name);
 }
 
-static bool same(const ProtobufCBinaryData *a, const ProtobufCBinaryData *b)
-{
-	return a->len == b->len && a->len > 0 && memcmp(a->data, b->data, a->len) == 0;
-}
-
 const char *image_lists_role(const struct image_lists *lists, const Pxe__ImageVersion *version)
 {
 	const Pxe__Image *image = image_lists_image(lists, version->image);
 
-	return image == NULL                                     ? ""
-	       : same(&version->digest, &image->current_digest)  ? "current"
-	       : same(&version->digest, &image->previous_digest) ? "previous"
-	       : same(&version->digest, &image->staged_digest)   ? "staged"
-	       : same(&version->digest, &image->fallback_digest) ? "fallback"
-	       : version->until_ms != 0                          ? "replaced"
-								 : "";
+	return image == NULL                                               ? ""
+	       : msg_data_is_same(version->digest, image->current_digest)  ? "current"
+	       : msg_data_is_same(version->digest, image->previous_digest) ? "previous"
+	       : msg_data_is_same(version->digest, image->staged_digest)   ? "staged"
+	       : msg_data_is_same(version->digest, image->fallback_digest) ? "fallback"
+	       : version->until_ms != 0                                    ? "replaced"
+									   : "";
 }
 
 uint64_t image_lists_until_ms(const struct image_lists *lists, const Pxe__ImageVersion *version)
@@ -114,9 +110,9 @@ static bool matches(
 	if (strcmp(version->image, ref->name) != 0 || version->digest.len != 32)
 		return false;
 	if (ref->previous)
-		return same(&version->digest, &image->previous_digest);
+		return msg_data_is_same(version->digest, image->previous_digest);
 	if (ref->digits[0] == '\0')
-		return same(&version->digest, &image->current_digest);
+		return msg_data_is_same(version->digest, image->current_digest);
 	text_hex_format(version->digest.data, 32, digits, sizeof digits);
 	return strncmp(digits, ref->digits, strlen(ref->digits)) == 0;
 }

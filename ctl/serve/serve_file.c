@@ -38,13 +38,6 @@ static bool has_magic(const char *path, const struct magic *magics, size_t count
 	return found;
 }
 
-bool serve_file_is_directory(const char *path)
-{
-	struct stat st;
-
-	return stat(path, &st) == 0 && S_ISDIR(st.st_mode);
-}
-
 bool serve_file_is_kernel(const char *path)
 {
 	static const struct magic magics[] = {{X86_MAGIC_AT, "HdrS"}, {0x38, "ARM\x64"}, {0, "MZ"}};

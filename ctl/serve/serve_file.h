@@ -7,7 +7,6 @@
 
 #define SERVE_FILE_STEM_BYTES 48 /* leaves room for suffixes in an object's name */
 
-bool serve_file_is_directory(const char *path);
 /* Linux for x86 or ARM64, or a UEFI program. */
 bool serve_file_is_kernel(const char *path);
 /* An x86 kernel that is shorter than its header says. */

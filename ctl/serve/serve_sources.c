@@ -11,6 +11,7 @@
 #include "ctl/image/transfer/image_archive.h"
 #include "ctl/serve/serve_file.h"
 #include "proto/base/array.h"
+#include "proto/base/file.h"
 #include "proto/base/mem.h"
 #include "proto/base/url_mask.h"
 
@@ -230,7 +231,7 @@ static int locate(
 
 	if (!is_url(word)) {
 		/* "." and "isos/" need their real name. */
-		*ret_path = serve_file_is_directory(word) ? realpath(word, NULL) : mem_strdup(word);
+		*ret_path = file_is_directory(word) ? realpath(word, NULL) : mem_strdup(word);
 		return *ret_path != NULL ? CTL_OK : ctl_fail_read(systems->ctl, word, errno);
 	}
 	char *url = url_mask_text(word), *directory = mem_printf("%s/%zu", downloads, index);
@@ -378,7 +379,7 @@ int serve_sources_add(struct serve_systems *systems)
 		const char *path = paths[i];
 		if (path == NULL)
 			result = add_named(systems, systems->in->args[i]);
-		else if (serve_file_is_directory(path))
+		else if (file_is_directory(path))
 			result = add_directory(systems, path);
 		else if (!is_loose(path))
 			result = add_file(systems, path);

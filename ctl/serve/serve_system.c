@@ -12,6 +12,7 @@
 #include "ctl/serve/serve_step.h"
 #include "ctl/system/recipe_match.h"
 #include "proto/base/array.h"
+#include "proto/base/file.h"
 #include "proto/base/mem.h"
 #include "proto/codec/manifest.h"
 #include "proto/diag/codes/object.h"
@@ -295,7 +296,7 @@ static int add_recognised(struct system *system, const struct recipe_match *matc
 	if (recipe->refuse != NULL)
 		return ctl_fail(ctl, CTL_USAGE, "%s contains %s\n  %.*s", system->path, title,
 			(int)recipe->refuse_fact_bytes, recipe->refuse);
-	if (match->folder[0] != '\0' && serve_file_is_directory(system->path)) {
+	if (match->folder[0] != '\0' && file_is_directory(system->path)) {
 		return ctl_fail(ctl, CTL_USAGE,
 			"%s/%s contains %s. Name that directory, so that the other files are not published",
 			system->path, match->folder, title);
@@ -634,7 +635,7 @@ bool serve_system_is_tree(
 		struct recipe_match match = recipe_match(&systems->recipes, &medium, NULL);
 
 		is_system = match.recipe != NULL &&
-			    (match.folder[0] == '\0' || !serve_file_is_directory(path));
+			    (match.folder[0] == '\0' || !file_is_directory(path));
 		medium_fini(&medium);
 		for (size_t i = 0; i < set.file_count && !is_system; i++)
 			is_system = strchr(set.files[i].path, '/') == NULL &&

@@ -6,6 +6,7 @@
 #ifndef PROTO_BASE_FILE_H
 #define PROTO_BASE_FILE_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -44,6 +45,10 @@ int file_sync_parent(const char *path);
 int file_make_directories(const char *path, mode_t parent_mode, mode_t mode);
 /* As rm -rf; symbolic links are not followed. What cannot be removed stays. */
 void file_remove_tree(const char *path);
+/* These follow symbolic links, and return false after any error. */
+bool file_is_directory(const char *path);
+bool file_is_regular(const char *path);
+bool file_is_same(const char *path, const char *other_path);
 /* Bytes that an unprivileged user may still write to the file system; UINT64_MAX if unknown. */
 uint64_t file_free_bytes(const char *path);
 

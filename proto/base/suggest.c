@@ -3,11 +3,7 @@
 #include <assert.h>
 #include <stdint.h>
 #include <string.h>
-
-static size_t least(size_t a, size_t b)
-{
-	return a < b ? a : b;
-}
+#include <sys/param.h>
 
 /* Optimal string alignment: Levenshtein with swaps, three rows at a time. */
 size_t suggest_distance(const char *a, const char *b)
@@ -28,9 +24,9 @@ size_t suggest_distance(const char *a, const char *b)
 		now[0] = i;
 		for (size_t j = 1; j <= b_length; j++) {
 			size_t cost = a[i - 1] != b[j - 1];
-			now[j] = least(least(before[j] + 1, now[j - 1] + 1), before[j - 1] + cost);
+			now[j] = MIN(MIN(before[j] + 1, now[j - 1] + 1), before[j - 1] + cost);
 			if (i > 1 && j > 1 && a[i - 1] == b[j - 2] && a[i - 2] == b[j - 1])
-				now[j] = least(now[j], earlier[j - 2] + 1);
+				now[j] = MIN(now[j], earlier[j - 2] + 1);
 		}
 	}
 	return rows[a_length % 3][b_length];

@@ -497,3 +497,40 @@ char *text_ip_host_format(ipaddr address, char buffer[TEXT_IP_HOST_BYTES])
 	snprintf(buffer, TEXT_IP_HOST_BYTES, ip_is6(address) ? "[%s]" : "%s", TEXT_IP(address));
 	return buffer;
 }
+
+bool text_begins_with(const char *text, const char *prefix)
+{
+	return strncmp(text, prefix, strlen(prefix)) == 0;
+}
+
+bool text_ends_with(const char *text, const char *suffix)
+{
+	return strlen(text) >= strlen(suffix) &&
+	       strcmp(text + strlen(text) - strlen(suffix), suffix) == 0;
+}
+
+const char *text_after(const char *text, const char *prefix)
+{
+	return text != NULL && text_begins_with(text, prefix) ? text + strlen(prefix) : NULL;
+}
+
+bool text_begins_with_any(const char *text, const char *const *words, size_t count)
+{
+	for (size_t i = 0; i < count; i++)
+		if (text_begins_with(text, words[i]))
+			return true;
+	return false;
+}
+
+bool text_contains_any(const char *text, const char *const *words, size_t count)
+{
+	for (size_t i = 0; i < count; i++)
+		if (strstr(text, words[i]) != NULL)
+			return true;
+	return false;
+}
+
+int text_compare(const void *a, const void *b)
+{
+	return strcmp(*(char *const *)a, *(char *const *)b);
+}

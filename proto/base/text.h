@@ -83,6 +83,16 @@ char *text_uuid_format(const uint8_t uuid[16], char buffer[TEXT_UUID_BYTES]);
  * This turns one order into the other. */
 void text_uuid_swap(const uint8_t uuid[16], uint8_t ret_swapped[16]);
 
+bool text_begins_with(const char *text, const char *prefix);
+bool text_ends_with(const char *text, const char *suffix);
+/* What follows the prefix; NULL if the text does not begin with it, or is NULL. */
+const char *text_after(const char *text, const char *prefix);
+/* Does the text begin with one of the words, or contain one? */
+bool text_begins_with_any(const char *text, const char *const *words, size_t count);
+bool text_contains_any(const char *text, const char *const *words, size_t count);
+/* Compares two `char *`, for qsort(). */
+int text_compare(const void *a, const void *b);
+
 /* A whole number in decimal, no sign, at most `max`. */
 TEXT_CHECK int text_u64_parse(const char *text, uint64_t max, uint64_t *ret_value);
 

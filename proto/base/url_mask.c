@@ -2,6 +2,7 @@
 
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
+#include "proto/base/text.h"
 
 #include <string.h>
 #include <strings.h>
@@ -23,18 +24,13 @@ struct word {
 	bool is_at_harmless; /* a version of an image or the name of a file follows it */
 };
 
-static bool begins_with(const char *text, const char *prefix)
-{
-	return strncmp(text, prefix, strlen(prefix)) == 0;
-}
-
 /* "prev/", or hexadecimal digits and a slash after an optional "sha256:" */
 static bool is_version(const char *text)
 {
-	const char *digits = text + (begins_with(text, "sha256:") ? strlen("sha256:") : 0);
+	const char *digits = text + (text_begins_with(text, "sha256:") ? strlen("sha256:") : 0);
 	const size_t count = strspn(digits, DIGITS "abcdef");
 
-	return begins_with(text, "prev/") || (count > 0 && digits[count] == '/');
+	return text_begins_with(text, "prev/") || (count > 0 && digits[count] == '/');
 }
 
 static struct word word_at(const char *text)
@@ -52,7 +48,7 @@ static bool is_plainly_host(const char *authority)
 	const char *dot = authority + strspn(authority, DIGITS);
 	const size_t rest = dot > authority && *dot == '.' ? strspn(dot + 1, DIGITS ".") : 0;
 
-	return begins_with(authority, "localhost:") || (rest > 0 && dot[1 + rest] == ':');
+	return text_begins_with(authority, "localhost:") || (rest > 0 && dot[1 + rest] == ':');
 }
 
 /* The '@' that ends the credentials at the start of `authority`; NULL if there are none. */

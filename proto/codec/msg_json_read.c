@@ -3,6 +3,7 @@
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
+#include "proto/msg/msg_copy.h"
 #include "proto/msg/msg_field.h"
 
 #include <arpa/inet.h>
@@ -37,11 +38,6 @@ __attribute__((format(printf, 2, 3))) static bool refuse(
 	return false;
 }
 
-ProtobufCMessage *msg_json_empty(const ProtobufCMessageDescriptor *type)
-{
-	return mem_check(protobuf_c_message_unpack(type, NULL, 0, (const uint8_t *)""));
-}
-
 /* ---- one value: `at` is empty and gets it */
 
 static bool read_number(struct reader *reader, const json_t *json, uint64_t max, uint64_t *ret)
@@ -73,13 +69,6 @@ static bool read_enum(
 	return refuse(reader, "expected one of %s", names);
 }
 
-static bool is_uuid(const char *name)
-{
-	size_t bytes = strlen(name);
-
-	return bytes >= 4 && strcmp(name + bytes - 4, "uuid") == 0;
-}
-
 static bool read_bytes(
 	struct reader *reader, const json_t *json, const char *name, ProtobufCBinaryData *ret_data)
 {
@@ -100,7 +89,7 @@ static bool read_bytes(
 		good = text_hwaddr_parse(text, data, &bytes) == 0;
 	} else {
 		good = text_hex_parse(text, data, capacity, &bytes) == 0;
-		if (!good && is_uuid(name)) {
+		if (!good && text_ends_with(name, "uuid")) {
 			bytes = 16;
 			good = text_uuid_parse(text, data) == 0;
 		}
@@ -131,7 +120,7 @@ static bool read_message(struct reader *reader, const json_t *json,
 	const ProtobufCMessageDescriptor *type, ProtobufCMessage **message)
 {
 	if (*message == NULL)
-		*message = msg_json_empty(type);
+		*message = edit_new(type);
 	return read_members(reader, json, *message);
 }
 
@@ -173,28 +162,6 @@ static bool read_value(
 
 /* ---- fields */
 
-/* Back to nothing: the value changes places with that of an empty message, which takes it along. */
-static void clear(ProtobufCMessage *message, const ProtobufCFieldDescriptor *field)
-{
-	ProtobufCMessage *empty = msg_json_empty(message->descriptor);
-	bool is_list = field->label == PROTOBUF_C_LABEL_REPEATED;
-	size_t bytes = is_list ? sizeof(void *) : msg_field_bytes(field);
-	void *value = msg_field_at(message, field->offset);
-	void *nothing = msg_field_at(empty, field->offset);
-	uint8_t held[sizeof(ProtobufCBinaryData)];
-
-	assert(bytes <= sizeof held);
-	memcpy(held, value, bytes);
-	memcpy(value, nothing, bytes);
-	memcpy(nothing, held, bytes);
-	if (is_list) {
-		size_t *count = msg_field_at(message, field->quantifier_offset);
-		*(size_t *)msg_field_at(empty, field->quantifier_offset) = *count;
-		*count = 0;
-	}
-	protobuf_c_message_free_unpacked(empty, NULL);
-}
-
 static bool read_list(struct reader *reader, const json_t *json, ProtobufCMessage *message,
 	const ProtobufCFieldDescriptor *field)
 {
@@ -213,7 +180,7 @@ static bool read_list(struct reader *reader, const json_t *json, ProtobufCMessag
 		snprintf(reader->path + path_bytes, PATH_BYTES - path_bytes, "[%zu]", i);
 		/* What is freed must be there. */
 		if (field->type == PROTOBUF_C_TYPE_MESSAGE)
-			*(ProtobufCMessage **)value = msg_json_empty(field->descriptor);
+			*(ProtobufCMessage **)value = edit_new(field->descriptor);
 		*count = i + 1;
 		if (!read_value(reader, json_array_get(json, i), field, value))
 			return false;
@@ -246,7 +213,7 @@ static bool read_field(struct reader *reader, const json_t *json, ProtobufCMessa
 	/* A message inside is changed; all else is replaced. */
 	if (json_is_null(json) || field->label == PROTOBUF_C_LABEL_REPEATED ||
 		(field->type != PROTOBUF_C_TYPE_MESSAGE && !is_one_of))
-		clear(message, field);
+		msg_clear_field(message, field);
 	if (json_is_null(json))
 		return true;
 	if (field->label == PROTOBUF_C_LABEL_REPEATED)

@@ -18,7 +18,4 @@
 int msg_json_read(
 	const json_t *json, ProtobufCMessage *message, char *ret_error, size_t error_bytes);
 
-/* An empty message of the heap, for it. */
-ProtobufCMessage *msg_json_empty(const ProtobufCMessageDescriptor *type);
-
 #endif

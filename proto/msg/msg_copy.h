@@ -14,6 +14,13 @@ ProtobufCBinaryData msg_pack(const ProtobufCMessage *message);
 /* Do two messages of one type have the same encoding? */
 bool msg_equal(const ProtobufCMessage *a, const ProtobufCMessage *b);
 
+/* Are two bytes fields equal, and not empty? */
+bool msg_data_is_same(ProtobufCBinaryData a, ProtobufCBinaryData b);
+/* An empty message, which is freed as an unpacked one. */
+void *edit_new(const ProtobufCMessageDescriptor *type);
+/* Frees a field of a heap message, and gives it its default value. Not for a member of a oneof. */
+void msg_clear_field(ProtobufCMessage *message, const ProtobufCFieldDescriptor *field);
+
 /* A heap copy, as the value of a bytes field. */
 ProtobufCBinaryData message_data(const void *data, size_t data_bytes);
 /* Replace a field of a heap message with a copy of the value. */

@@ -1,6 +1,7 @@
 #include "proto/template/template_filter.h"
 
 #include "proto/base/array.h"
+#include "proto/base/text.h"
 #include "proto/base/url.h"
 
 #include <stdbool.h>
@@ -209,10 +210,7 @@ static bool is_one_line_answer(const char *line)
 	static const char *const beginnings[] = {"d-i ", "tasksel tasksel/", "lang ", "keyboard ",
 		"timezone ", "rootpw ", "install --disk="};
 
-	for (size_t i = 0; i < ARRAY_COUNT(beginnings); i++)
-		if (strncmp(line, beginnings[i], strlen(beginnings[i])) == 0)
-			return true;
-	return false;
+	return text_begins_with_any(line, beginnings, ARRAY_COUNT(beginnings));
 }
 
 /* An empty line, a comment, or one that begins as in "d-i time/zone string". */

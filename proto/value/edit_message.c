@@ -89,11 +89,6 @@ void edit_append_message(void *list, size_t *count, void *message)
 	memcpy(list, &messages, sizeof messages);
 }
 
-void *edit_new(const ProtobufCMessageDescriptor *type)
-{
-	return mem_check(protobuf_c_message_unpack(type, NULL, 0, (const uint8_t *)""));
-}
-
 /* ---- values */
 
 bool edit_is_none(const char *text)

@@ -18,8 +18,6 @@ void edit_clear_texts(char ***list, size_t *count);
 void edit_append_text(char ***list, size_t *count, const char *text, size_t bytes);
 /* Room for one more pointer at the end of a list of messages. */
 void edit_append_message(void *list, size_t *count, void *message);
-/* An empty message of the type, to be freed with the object that it goes into. */
-void *edit_new(const ProtobufCMessageDescriptor *type);
 
 /* Returns the subnet in "auto:SUBNET", "" for "auto", and NULL for any other text or for NULL. */
 const char *edit_auto_subnet(const char *text);

@@ -148,50 +148,12 @@ bool value_check_arch(struct value_in *in, const struct yaml_node *node, const c
 
 /* ---- fields */
 
-/* Empty a list of messages. */
-static void clear_messages(void *list, size_t *count)
-{
-	ProtobufCMessage **messages;
-
-	memcpy(&messages, list, sizeof messages);
-	for (size_t i = 0; i < *count; i++)
-		protobuf_c_message_free_unpacked(messages[i], NULL);
-	*count = 0;
-}
-
-static void clear_scalar(const ProtobufCFieldDescriptor *type, void *at)
-{
-	ProtobufCMessage **inner = at;
-
-	if (type->type == PROTOBUF_C_TYPE_STRING)
-		edit_set_text(at, "");
-	else if (type->type == PROTOBUF_C_TYPE_BYTES)
-		edit_set_bytes(at, NULL, 0);
-	else if (type->type != PROTOBUF_C_TYPE_MESSAGE)
-		*(uint32_t *)at = 0; /* numbers, enums and protobuf_c_boolean */
-	else if (*inner != NULL) {
-		protobuf_c_message_free_unpacked(*inner, NULL);
-		*inner = NULL;
-	}
-}
-
 void value_clear(ProtobufCMessage *message, const struct field *field)
 {
-	const ProtobufCFieldDescriptor *type =
-		protobuf_c_message_descriptor_get_field_by_name(message->descriptor, field->json);
-	size_t *count;
-	void *at = field_at(message, field->json, &count);
-
-	if (count == NULL)
-		clear_scalar(type, at);
-	else if (type->type == PROTOBUF_C_TYPE_STRING)
-		edit_clear_texts(at, count);
-	else if (type->type == PROTOBUF_C_TYPE_BYTES)
-		edit_clear_bytes(at, count);
-	else
-		clear_messages(at, count);
+	msg_clear_field(message,
+		protobuf_c_message_descriptor_get_field_by_name(message->descriptor, field->json));
 	if (field->type == FIELD_WAIT)
-		*(uint32_t *)at = field->max;
+		*(uint32_t *)field_at(message, field->json, NULL) = field->max;
 	if (field->type == FIELD_RESERVED) {
 		Pxe__Host *host = (Pxe__Host *)(void *)message;
 		edit_clear_bytes(&host->more_ip, &host->n_more_ip);

@@ -4,6 +4,7 @@
 #include "proto/base/array.h"
 #include "proto/base/little_endian.h"
 #include "proto/base/mem.h"
+#include "proto/base/text.h"
 #include "proto/diag/codes/image.h"
 #include "proto/host/task_child.h"
 
@@ -118,10 +119,7 @@ static bool is_harmless_warning(const char *text)
 	static const char *const marks[] = {
 		"be converted", "Parse error: SCHILY.acl", "ACL", "xattr"};
 
-	for (size_t i = 0; text != NULL && i < ARRAY_COUNT(marks); i++)
-		if (strstr(text, marks[i]) != NULL)
-			return true;
-	return false;
+	return text != NULL && text_contains_any(text, marks, ARRAY_COUNT(marks));
 }
 
 static int take_entries(struct reader *reader)

@@ -199,11 +199,6 @@ static int print_listing(const struct ctl *ctl, const struct listing *listing)
 	return CTL_OK;
 }
 
-static int compare_names(const void *a, const void *b)
-{
-	return strcmp(*(char *const *)a, *(char *const *)b);
-}
-
 static int list_variables(const struct ctl *ctl, const Pxe__Profile *profile)
 {
 	struct listing listing = {.profile = profile};
@@ -213,7 +208,7 @@ static int list_variables(const struct ctl *ctl, const Pxe__Profile *profile)
 	variable_use_add_profile(&listing.names, profile);
 	for (size_t i = 0; i < profile->n_vars; i++)
 		text_set_add(&listing.names, profile->vars[i]->name);
-	ARRAY_SORT(listing.names.texts, listing.names.count, compare_names);
+	ARRAY_SORT(listing.names.texts, listing.names.count, text_compare);
 	(void)recipe_set_load(ctl, NULL, &recipes);
 	listing.recipe = find_recipe(&listing, &recipes);
 	const int result = print_listing(ctl, &listing);

@@ -7,6 +7,7 @@
 #include "ctl/image/transfer/image_list.h"
 #include "ctl/object/edit.h"
 #include "proto/base/array.h"
+#include "proto/base/text.h"
 #include "proto/rule/field/defaults.h"
 #include "proto/rule/profile/root_args.h"
 
@@ -31,9 +32,8 @@ static bool names_root(const char *args)
 	static const char *const words[] = {"root=", "nfsroot=", "fetch="};
 
 	for (const char *at = args; *at != '\0'; at += strspn(at, " ")) {
-		for (size_t i = 0; i < ARRAY_COUNT(words); i++)
-			if (strncmp(at, words[i], strlen(words[i])) == 0)
-				return true;
+		if (text_begins_with_any(at, words, ARRAY_COUNT(words)))
+			return true;
 		at += strcspn(at, " ");
 	}
 	return false;

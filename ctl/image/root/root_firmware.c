@@ -4,6 +4,7 @@
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
+#include "proto/base/text.h"
 #include "proto/codec/manifest.h"
 #include "proto/diag/codes/image.h"
 
@@ -58,13 +59,6 @@ static bool matches(const char *pattern, const char *path)
 	return path != NULL && fnmatch(pattern, path, FNM_EXTMATCH | FNM_PATHNAME) == 0;
 }
 
-/* Returns the rest of the path, or NULL if it lacks the prefix or is NULL. */
-static const char *after(const char *prefix, const char *path)
-{
-	return path != NULL && strncmp(path, prefix, strlen(prefix)) == 0 ? path + strlen(prefix)
-									  : NULL;
-}
-
 static bool is_device_tree(const char *name)
 {
 	return name != NULL && (fnmatch("*.dtb", name, 0) == 0 || fnmatch("*.dtbo", name, 0) == 0);
@@ -76,11 +70,11 @@ bool root_firmware_is_wanted(const char *path)
 		if (matches(efi_files[i].pattern, path))
 			return true;
 	for (size_t i = 0; i < ARRAY_COUNT(pi_folders); i++)
-		if (matches(PI_FILES, after(pi_folders[i], path)) ||
-			matches("*.txt", after(pi_folders[i], path)))
+		if (matches(PI_FILES, text_after(path, pi_folders[i])) ||
+			matches("*.txt", text_after(path, pi_folders[i])))
 			return true;
 	for (size_t i = 0; i < ARRAY_COUNT(dtb_folders); i++)
-		if (is_device_tree(after(dtb_folders[i].before, path)))
+		if (is_device_tree(text_after(path, dtb_folders[i].before)))
 			return true;
 	return false;
 }
@@ -160,10 +154,11 @@ static int add_device_trees(struct adding *adding, enum root_cpu cpu)
 	for (size_t row = 0; row < ARRAY_COUNT(dtb_folders); row++) {
 		for (size_t i = 0; i < adding->survey->file_count; i++) {
 			const struct root_file *file = &adding->survey->files[i];
-			const char *name = after(dtb_folders[row].before, file->path);
+			const char *name = text_after(file->path, dtb_folders[row].before);
 
 			if (dtb_folders[row].after != NULL)
-				name = after(dtb_folders[row].after, after(adding->version, name));
+				name = text_after(
+					text_after(name, adding->version), dtb_folders[row].after);
 			if (!is_device_tree(name))
 				continue;
 			char *path = mem_printf("dtb/%s", name);
@@ -187,7 +182,7 @@ static const struct root_file *find_pi_file(const struct root_survey *survey, co
 {
 	for (size_t row = 0; row < ARRAY_COUNT(pi_folders); row++)
 		for (size_t i = 0; i < survey->file_count; i++)
-			if (matches(pattern, after(pi_folders[row], survey->files[i].path)))
+			if (matches(pattern, text_after(survey->files[i].path, pi_folders[row])))
 				return &survey->files[i];
 	return NULL;
 }
@@ -243,7 +238,7 @@ static void add_pi_files(struct adding *adding)
 	for (size_t row = 0; row < ARRAY_COUNT(pi_folders); row++) {
 		for (size_t i = 0; i < adding->survey->file_count; i++) {
 			const struct root_file *file = &adding->survey->files[i];
-			const char *name = after(pi_folders[row], file->path);
+			const char *name = text_after(file->path, pi_folders[row]);
 
 			if (matches(PI_FILES, name))
 				add(adding, name, file->copy, file->bytes);
@@ -256,7 +251,7 @@ static void add_pi_files(struct adding *adding)
 		if (matches("dtb/?(broadcom/)bcm2*-rpi-*.dtb", file.path))
 			add(adding, basename(file.path), file.source, file.bytes);
 		else if (matches("dtb/overlays/*", file.path))
-			add(adding, after("dtb/", file.path), file.source, file.bytes);
+			add(adding, text_after(file.path, "dtb/"), file.source, file.bytes);
 	}
 }
 

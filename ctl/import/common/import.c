@@ -2,6 +2,7 @@
 
 #include "ctl/cli/text_file.h"
 #include "proto/base/array.h"
+#include "proto/base/file.h"
 #include "proto/base/hash_table.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
@@ -128,10 +129,9 @@ static bool is_of_this_machine(const char *path)
 {
 	static const char *const places[] = {"/etc/", "/usr/", "/var/", "/opt/"};
 	char *whole = realpath(path, NULL);
-	bool found = false;
+	const bool found =
+		whole != NULL && text_begins_with_any(whole, places, ARRAY_COUNT(places));
 
-	for (size_t i = 0; whole != NULL && i < ARRAY_COUNT(places); i++)
-		found |= strncmp(whole, places[i], strlen(places[i])) == 0;
 	free(whole);
 	return found;
 }
@@ -152,14 +152,6 @@ static const char *path_beside(struct import *im, const char *path, const char *
 	return NULL;
 }
 
-static bool is_same_file(const char *one, const char *other)
-{
-	struct stat first, second;
-
-	return stat(one, &first) == 0 && stat(other, &second) == 0 &&
-	       first.st_dev == second.st_dev && first.st_ino == second.st_ino;
-}
-
 const char *import_path(struct import *im, const char *path, struct import_at at)
 {
 	if (im->no_files || at.file == NULL || strlen(path) >= PATH_MAX)
@@ -173,7 +165,7 @@ const char *import_path(struct import *im, const char *path, struct import_at at
 			"%s was read from this host. If it is not the old server's file, copy the "
 			"right one next to this file and import again",
 			path);
-	else if (is_here && beside != NULL && !is_same_file(beside, path))
+	else if (is_here && beside != NULL && !file_is_same(beside, path))
 		import_remark(im, IMPORT_NOTE, at, NULL, "%s was read instead of this host's %s",
 			beside, path);
 	return beside != NULL ? beside : path;

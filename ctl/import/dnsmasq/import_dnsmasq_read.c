@@ -2,6 +2,7 @@
 #include "ctl/import/dnsmasq/import_dnsmasq.h"
 
 #include "proto/base/array.h"
+#include "proto/base/file.h"
 #include "proto/base/mem.h"
 
 #include <dirent.h>
@@ -242,20 +243,11 @@ static void push_directory(struct reader *reader, const char *path, const char *
 	if (count == 0 && at.file != NULL)
 		import_remark(im, IMPORT_NOTE, at, NULL, "%s contains no matching files", path);
 	ARRAY_SORT(names, count, by_name_down);
-	for (size_t i = 0; i < count; i++) {
-		struct stat status;
+	for (size_t i = 0; i < count; i++)
 
-		if (stat(names[i], &status) == 0 && S_ISREG(status.st_mode))
+		if (file_is_regular(names[i]))
 			push_file(reader, names[i], as, at);
-	}
 	free(names);
-}
-
-static bool is_directory(const char *path)
-{
-	struct stat status;
-
-	return stat(path, &status) == 0 && S_ISDIR(status.st_mode);
 }
 
 /* Does the line name other files? Then these are read at once, or after all others. */
@@ -282,7 +274,7 @@ static bool include(struct reader *reader, struct dnsmasq_line *line)
 		return true;
 	}
 	const char *path = import_path(reader->dn->im, line->words[0], line->at);
-	if (is_directory(path))
+	if (file_is_directory(path))
 		push_directory(
 			reader, path, includes[i].as, line->words + 1, line->count - 1, line->at);
 	else
@@ -333,7 +325,7 @@ int dnsmasq_read(struct dnsmasq *dn, const struct import_source *sources, size_t
 	for (size_t i = 0; i < count; i++) {
 		const char *path = sources[i].path, *text = sources[i].text;
 
-		if (text == NULL && is_directory(path))
+		if (text == NULL && file_is_directory(path))
 			push_directory(&reader, path, NULL, NULL, 0, nowhere);
 		else if (text == NULL)
 			push_file(&reader, path, NULL, nowhere);

@@ -147,10 +147,8 @@ static bool is_prose(const char *text, const char *plain)
 	if (strpbrk(plain + (strncmp(plain, "type", 4) == 0 && plain[4] != '\0' ? 5 : 0),
 		    "0123456789") != NULL)
 		return false;
-	for (size_t i = 0; i < ARRAY_COUNT(parts); i++)
-		if (strstr(plain, parts[i]) != NULL)
-			return true;
-	return strchr(text + strspn(text, " "), ' ') != NULL;
+	return text_contains_any(plain, parts, ARRAY_COUNT(parts)) ||
+	       strchr(text + strspn(text, " "), ' ') != NULL;
 }
 
 bool serial_number_is_placeholder(const char *text)

@@ -2,6 +2,7 @@
 
 #include "proto/base/array.h"
 #include "proto/base/strbuf.h"
+#include "proto/base/text.h"
 #include "proto/codec/report_status.h"
 
 #include <ctype.h>
@@ -22,24 +23,9 @@ struct scan {
 	bool mentions_url, requests_url, passes_url, has_success, runs_script, names_script;
 };
 
-static bool has_any(const char *text, const char *const *words, size_t count)
-{
-	for (size_t i = 0; i < count; i++)
-		if (strstr(text, words[i]) != NULL)
-			return true;
-	return false;
-}
-
 static bool is_name_char(char c)
 {
 	return isalnum((unsigned char)c) || c == '_';
-}
-
-static bool is_script(const Pxe__Template *template)
-{
-	const char *dot = strrchr(template->name, '.');
-
-	return dot != NULL && strcmp(dot, ".sh") == 0;
 }
 
 /* The text with one shell command on each line, and without comment lines. Heap. */
@@ -92,10 +78,8 @@ static bool only_prints(const char *command)
 		"wget", "curl", "urlopen", "phone", "?status", "&status"};
 
 	command += strspn(command, "-" QUOTING); /* an item of a YAML list */
-	for (size_t i = 0; i < ARRAY_COUNT(printers); i++)
-		if (strncmp(command, printers[i], strlen(printers[i])) == 0)
-			return !has_any(command, signs, ARRAY_COUNT(signs));
-	return false;
+	return text_begins_with_any(command, printers, ARRAY_COUNT(printers)) &&
+	       !text_contains_any(command, signs, ARRAY_COUNT(signs));
 }
 
 static bool has_success(const char *command)
@@ -119,7 +103,7 @@ static bool has_url(const char *command)
 	static const char *const signs[] = {"phone_home}}", "phone_home }}", "phone_home|",
 		"phone_home%>", "phone_home %>", "/phone-home/"};
 
-	return has_any(command, signs, ARRAY_COUNT(signs));
+	return text_contains_any(command, signs, ARRAY_COUNT(signs));
 }
 
 static bool uses_variable(const char *command, const char *name)
@@ -150,7 +134,7 @@ static bool has_hidden_content(const char *command)
 				return true;
 		}
 	}
-	return has_any(command, signs, ARRAY_COUNT(signs));
+	return text_contains_any(command, signs, ARRAY_COUNT(signs));
 }
 
 static bool is_request(const struct scan *scan, const char *command)
@@ -160,8 +144,8 @@ static bool is_request(const struct scan *scan, const char *command)
 
 	if (has_hidden_content(command) || strstr(command, "phone_home|url") != NULL)
 		return false;
-	return has_any(command, clients, ARRAY_COUNT(clients)) ||
-	       (scan->has_hook && has_any(command, keys, ARRAY_COUNT(keys)));
+	return text_contains_any(command, clients, ARRAY_COUNT(clients)) ||
+	       (scan->has_hook && text_contains_any(command, keys, ARRAY_COUNT(keys)));
 }
 
 /* Can another program find the report URL in its environment, or build it from the base URL? */
@@ -202,7 +186,7 @@ static void scan_scripts(struct scan *scan, const char *command)
 	scan->runs_script |= strstr(command, "}}/install.sh") != NULL;
 	for (size_t i = 0; i < scan->template_count; i++) {
 		if (strstr(command, scan->templates[i]->name) == NULL ||
-			!is_script(scan->templates[i]))
+			!text_ends_with(scan->templates[i]->name, ".sh"))
 			continue;
 		snprintf(word, sizeof word, "%c%s", is_url ? '/' : ' ', scan->templates[i]->name);
 		if (strstr(command, word) == NULL)
@@ -225,7 +209,7 @@ enum answer_report answer_report_of(
 		if (key != NULL)
 			command += (size_t)(key - command) + strlen(PRESEED_COMMAND);
 		command += strspn(command, " \t&");
-		scan.has_hook |= has_any(command, hooks, ARRAY_COUNT(hooks));
+		scan.has_hook |= text_contains_any(command, hooks, ARRAY_COUNT(hooks));
 		scan.has_success |= has_success(command);
 		scan_url(&scan, command);
 		scan_scripts(&scan, command);
@@ -245,7 +229,8 @@ static const Pxe__Template *find(const Pxe__Profile *profile, enum answer_report
 {
 	for (size_t i = 0; i < profile->n_templates; i++) {
 		const Pxe__Template *template = profile->templates[i];
-		if ((is_script(template) && strstr(profile->args, template->name) == NULL) ||
+		if ((text_ends_with(template->name, ".sh") &&
+			    strstr(profile->args, template->name) == NULL) ||
 			strcmp(template->name, "phone-home.url") == 0)
 			continue;
 		if (answer_report_of(template->text, profile->templates, profile->n_templates) ==

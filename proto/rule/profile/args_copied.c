@@ -3,6 +3,7 @@
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
+#include "proto/base/text.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,20 +13,12 @@
 #define LETTERS    "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
 #define NAME_CHARS LETTERS "0123456789_"
 
-/* Returns the text after the prefix, or NULL. */
-static const char *skip_prefix(const char *text, const char *prefix)
-{
-	return strncmp(text, prefix, strlen(prefix)) == 0 ? text + strlen(prefix) : NULL;
-}
-
 bool args_copied_are_for_loader(const Pxe__Profile *profile)
 {
 	static const char *const signs[] = {".c32", ".lkrn", "ipxe.", "wimboot"};
 
-	for (size_t i = 0; i < ARRAY_COUNT(signs); i++)
-		if (strstr(basename(profile->kernel), signs[i]) != NULL)
-			return true;
-	return profile->chain == PXE__CHAIN__CHAIN_WIMBOOT;
+	return text_contains_any(basename(profile->kernel), signs, ARRAY_COUNT(signs)) ||
+	       profile->chain == PXE__CHAIN__CHAIN_WIMBOOT;
 }
 
 size_t args_copied_word_bytes(const char *args)
@@ -41,13 +34,13 @@ size_t args_copied_word_bytes(const char *args)
 /* An argument with spaces is usually a shell command. */
 bool args_copied_is_expanded_later(const char *word)
 {
-	return skip_prefix(word, "talos.config=") != NULL || strchr(word, ' ') != NULL;
+	return text_after(word, "talos.config=") != NULL || strchr(word, ' ') != NULL;
 }
 
 /* "initrd=0xADDRESS,SIZE" names memory instead of a file. */
 const char *args_copied_initrds(const char *word)
 {
-	return skip_prefix(word, "initrd=0x") == NULL ? skip_prefix(word, "initrd=") : NULL;
+	return text_after(word, "initrd=0x") == NULL ? text_after(word, "initrd=") : NULL;
 }
 
 /* PXELINUX downloads the listed files, so a list that selects a server or an image's version, has an
@@ -79,7 +72,7 @@ struct args_variable args_copied_variable(const char *text)
 	if (end == name || (variable.has_braces ? *end != '}' : strchr(LETTERS, *name) == NULL))
 		return variable;
 	if (variable.has_braces &&
-		(skip_prefix(name, "net0/") != NULL || skip_prefix(name, "netX/") != NULL))
+		(text_after(name, "net0/") != NULL || text_after(name, "netX/") != NULL))
 		name += strlen("netX/");
 	snprintf(variable.name, sizeof variable.name, "%.*s", (int)(end - name), name);
 	variable.bytes = (size_t)(end - text) + variable.has_braces;
@@ -109,7 +102,7 @@ static const char *find_value(const struct args_boot *boot, const struct args_va
 /* GRUB needs quotes or a backslash for the semicolon in cloud-init's "ds=nocloud;s=URL". */
 static void put_word(const struct args_boot *boot, const char *word, struct strbuf *out)
 {
-	const bool is_datasource = skip_prefix(word + strspn(word, "\"'"), "ds=") != NULL;
+	const bool is_datasource = text_after(word + strspn(word, "\"'"), "ds=") != NULL;
 
 	if (args_copied_is_expanded_later(word)) {
 		strbuf_add(out, word);

@@ -6,6 +6,7 @@
 #include "proto/rule/profile/erases.h"
 
 #include "proto/base/array.h"
+#include "proto/base/text.h"
 #include "proto/rule/profile/initrd.h"
 #include "proto/template/template.h"
 #include "proto/template/template_names.h"
@@ -134,10 +135,7 @@ static const char *sign_of_name(const char *name)
 
 bool erases_partitions_disk(const Pxe__Template *template)
 {
-	for (size_t i = 0; i < ARRAY_COUNT(first_signs); i++)
-		if (strstr(template->text, first_signs[i]) != NULL)
-			return true;
-	return false;
+	return text_contains_any(template->text, first_signs, ARRAY_COUNT(first_signs));
 }
 
 bool erases_is_answer_file(const Pxe__Profile *profile, const Pxe__Template *template)

@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #define PATH_BYTES 512
 /* Less than this in files fits into any machine. */
@@ -79,11 +80,6 @@ struct file {
 	char path[PATH_BYTES];
 	uint64_t bytes;
 };
-
-static uint64_t larger(uint64_t one, uint64_t other)
-{
-	return one > other ? one : other;
-}
 
 /* ---- kernel arguments */
 
@@ -260,7 +256,7 @@ static uint64_t with_system(uint64_t bytes)
 /* The most that Linux occupies until it has unpacked its initrds, which it frees only then. */
 static uint64_t linux_peak(const Pxe__Profile *profile, uint64_t loaded_bytes, uint64_t unpacked)
 {
-	return larger(loaded_bytes + initramfs_factor(profile->args) * unpacked,
+	return MAX(loaded_bytes + initramfs_factor(profile->args) * unpacked,
 		UEFI_COPIES * loaded_bytes);
 }
 
@@ -270,8 +266,8 @@ static uint64_t copy_peak(const Pxe__Profile *profile, const struct copy_rule *r
 {
 	switch (rule->place) {
 	case PLACE_INITRAMFS: return initramfs_factor(profile->args) * (unpacked + bytes);
-	case PLACE_HALF: return larger(2 * bytes, unpacked + bytes);
-	case PLACE_FIFTH: return larger(5 * bytes, unpacked + bytes);
+	case PLACE_HALF: return MAX(2 * bytes, unpacked + bytes);
+	case PLACE_FIFTH: return MAX(5 * bytes, unpacked + bytes);
 	case PLACE_MEMORY: break;
 	}
 	return unpacked + rule->copies * bytes;
@@ -316,13 +312,13 @@ static struct memory_need need_of_kernel(const struct image *image)
 
 	need.least_bytes = need.loaded_bytes + (is_linux ? loaded.named_bytes : 0);
 	if (rule != NULL) {
-		peak = larger(peak, copy_peak(profile, rule, copied.bytes, unpacked));
+		peak = MAX(peak, copy_peak(profile, rule, copied.bytes, unpacked));
 		if (!is_conditional(profile->args, rule->key) &&
 			!is_conditional(profile->args, rule->with))
-			need.least_bytes = larger(need.least_bytes, rule->copies * copied.bytes);
+			need.least_bytes = MAX(need.least_bytes, rule->copies * copied.bytes);
 	}
 	/* The running system keeps the copy, and half of its usual minimum for itself. */
-	need.bytes = larger(with_system(peak), copied.bytes + MEMORY_MIB(profile->memory_mib) / 2);
+	need.bytes = MAX(with_system(peak), copied.bytes + MEMORY_MIB(profile->memory_mib) / 2);
 	describe(&loaded, rule, &copied, &need);
 	return need;
 }
@@ -356,7 +352,7 @@ struct memory_need memory_need_of(
 		need = need_of_iso(&image);
 	const uint64_t step = MEMORY_MIB(need.bytes <= MEMORY_MIB(1024) ? 256 : 512);
 
-	need.bytes = larger((need.bytes + step - 1) / step * step, MEMORY_MIB(profile->memory_mib));
+	need.bytes = MAX((need.bytes + step - 1) / step * step, MEMORY_MIB(profile->memory_mib));
 	return need;
 }
 

@@ -2,6 +2,7 @@
 
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
+#include "proto/base/text.h"
 #include "proto/msg/msg_copy.h"
 #include "proto/msg/rollout.pb-c.h"
 #include "proto/rule/field/field.h"
@@ -19,10 +20,7 @@ bool private_key_is_in_text(const char *text)
 		"PRIVATE KEY FILE", "PuTTY-User-Key-File",
 		"Private-Lines:", "b3BlbnNzaC1rZXktdjE" /* "openssh-key-v1" in base64 */};
 
-	for (size_t i = 0; i < ARRAY_COUNT(signs); i++)
-		if (strstr(text, signs[i]) != NULL)
-			return true;
-	return false;
+	return text_contains_any(text, signs, ARRAY_COUNT(signs));
 }
 
 static bool is_for_public_keys(const char *name)

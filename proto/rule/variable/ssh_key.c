@@ -3,6 +3,7 @@
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
+#include "proto/base/text.h"
 
 #include <gnutls/abstract.h>
 #include <sodium.h>
@@ -148,11 +149,6 @@ static const char *ssh_key_blob_check(
 
 static const char no_key[] = "is not a public key";
 
-static bool begins_with(const char *text, const char *prefix)
-{
-	return strncmp(text, prefix, strlen(prefix)) == 0;
-}
-
 static bool is_word(const char *text, size_t bytes, const char *word)
 {
 	return strlen(word) == bytes && strncasecmp(text, word, bytes) == 0;
@@ -168,14 +164,14 @@ static const char *check_key(const char *text)
 	const char *type;
 
 	/* Every key begins with the length of its type's name. */
-	if (!begins_with(base64, "AAAA"))
+	if (!text_begins_with(base64, "AAAA"))
 		return no_key;
 	const char *flaw = ssh_key_blob_check(base64, strcspn(base64, BLANKS), &type);
 
-	if (flaw != NULL || (strlen(type) == type_bytes && begins_with(text, type)))
+	if (flaw != NULL || (strlen(type) == type_bytes && text_begins_with(text, type)))
 		return flaw;
 	if (strcmp(type, "ssh-rsa") == 0 && type_bytes == strlen("rsa-sha2-256") &&
-		(begins_with(text, "rsa-sha2-256") || begins_with(text, "rsa-sha2-512")))
+		(text_begins_with(text, "rsa-sha2-256") || text_begins_with(text, "rsa-sha2-512")))
 		return NULL;
 	return "does not name the type of its key correctly";
 }
@@ -211,9 +207,9 @@ static const char *skip_option(const char *text)
 
 	if (*text == ',' || is_flag(text, bytes))
 		return text + bytes;
-	if (!takes_value(text, bytes) || !begins_with(text + bytes, "=\""))
+	if (!takes_value(text, bytes) || !text_begins_with(text + bytes, "=\""))
 		return NULL;
-	for (text += bytes + 2; *text != '"'; text += begins_with(text, "\\\"") ? 2 : 1)
+	for (text += bytes + 2; *text != '"'; text += text_begins_with(text, "\\\"") ? 2 : 1)
 		if (*text == '\0')
 			return NULL;
 	return text + 1;
@@ -247,7 +243,7 @@ static bool remove_opening_quote(char *line)
 	const char *at = line + strspn(line, BLANKS);
 
 	for (size_t i = 0; i < ARRAY_COUNT(quotes); i++) {
-		if (begins_with(at, quotes[i])) {
+		if (text_begins_with(at, quotes[i])) {
 			at += strlen(quotes[i]);
 			memmove(line, at, strlen(at) + 1);
 			return true;
@@ -265,7 +261,8 @@ static bool remove_closing_quote(char *line)
 	for (size_t i = 0; i < ARRAY_COUNT(quotes); i++) {
 		const size_t quote_bytes = strlen(quotes[i]);
 
-		if (bytes >= quote_bytes && begins_with(line + bytes - quote_bytes, quotes[i])) {
+		if (bytes >= quote_bytes &&
+			text_begins_with(line + bytes - quote_bytes, quotes[i])) {
 			line[bytes - quote_bytes] = '\0';
 			return true;
 		}
@@ -277,10 +274,10 @@ static bool is_bare_tag(const char *at)
 {
 	static const char name[] = "vars." SSH_KEY_VARIABLE;
 
-	if (!begins_with(at, "{{"))
+	if (!text_begins_with(at, "{{"))
 		return false;
 	at += 2 + strspn(at + 2, BLANKS);
-	if (!begins_with(at, name))
+	if (!text_begins_with(at, name))
 		return false;
 	at += strlen(name);
 	return at[strspn(at, BLANKS)] == '}';
@@ -288,7 +285,7 @@ static bool is_bare_tag(const char *at)
 
 static bool line_needs_quotes(const char *line)
 {
-	const bool is_command = begins_with(line, "sshkey ");
+	const bool is_command = text_begins_with(line, "sshkey ");
 	char quote = '\0', previous = ' ';
 
 	for (const char *at = line; *at != '\0' && *at != '\n'; at++) {
@@ -321,7 +318,7 @@ bool ssh_key_needs_quotes(const char *value, const char *template)
 
 static size_t line_end_bytes(const char *at)
 {
-	return begins_with(at, "\r\n") ? 2 : *at != '\0';
+	return text_begins_with(at, "\r\n") ? 2 : *at != '\0';
 }
 
 /* Reads the header at `at` with its continuation lines, and returns what follows it. A form field of
@@ -334,7 +331,7 @@ static const char *read_header(const char *at, const char *end, struct strbuf *c
 	for (at += strspn(at, BLANKS); at < end && strchr(LINE_ENDS, *at) == NULL; at++)
 		if (*at == '\\' && strchr(LINE_ENDS, at[1]) != NULL)
 			at += line_end_bytes(at + 1);
-		else if (begins_with(at, "\"AAAA") || begins_with(at, "\" AAAA"))
+		else if (text_begins_with(at, "\"AAAA") || text_begins_with(at, "\" AAAA"))
 			return at + 1;
 		else if (is_comment && *at != '"')
 			strbuf_add_char(comment, *at);
@@ -380,7 +377,7 @@ struct reader {
 /* The next line without its end, or the next block as one line. Heap. */
 static char *read_line(struct reader *reader)
 {
-	const char *at = reader->at + (begins_with(reader->at, BOM) ? strlen(BOM) : 0);
+	const char *at = reader->at + (text_begins_with(reader->at, BOM) ? strlen(BOM) : 0);
 	const char *end = at + strcspn(at, LINE_ENDS);
 	const char *block = memmem(at, (size_t)(end - at), BLOCK_BEGIN, strlen(BLOCK_BEGIN));
 	const char *block_end = block != NULL && at[strspn(at, BLANKS)] != '#'

@@ -4,6 +4,7 @@
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/codec/msg_json_read.h"
+#include "proto/msg/msg_copy.h"
 #include "proto/msg/msg_field.h"
 #include "proto/rule/rule_level.h"
 #include "proto/value/edit_message.h"
@@ -108,7 +109,7 @@ static ProtobufCMessage *choose(ProtobufCMessage *message, unsigned number)
 	ProtobufCMessage *inner;
 
 	assert(field != NULL && field->type == PROTOBUF_C_TYPE_MESSAGE);
-	inner = msg_json_empty(field->descriptor);
+	inner = edit_new(field->descriptor);
 	*(ProtobufCMessage **)msg_field_at(message, field->offset) = inner;
 	if ((field->flags & PROTOBUF_C_FIELD_FLAG_ONEOF) != 0)
 		*(uint32_t *)msg_field_at(message, field->quantifier_offset) = number;
@@ -118,7 +119,7 @@ static ProtobufCMessage *choose(ProtobufCMessage *message, unsigned number)
 static Pxe__AdminRequest *request_new(
 	Pxe__AdminRequest__BodyCase asks, Pxe__Command__OpCase op, ProtobufCMessage **ret_inner)
 {
-	ProtobufCMessage *message = msg_json_empty(&pxe__admin_request__descriptor);
+	ProtobufCMessage *message = edit_new(&pxe__admin_request__descriptor);
 	ProtobufCMessage *inner = choose(message, (unsigned)asks);
 	Pxe__AdminRequest *request = (Pxe__AdminRequest *)(void *)message;
 

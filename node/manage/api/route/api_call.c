@@ -179,7 +179,7 @@ static bool take_form(struct api_call *call, ProtobufCMessage *object)
 
 static enum api_next parse(struct api_call *call)
 {
-	ProtobufCMessage *object = msg_json_empty(call->kind->type);
+	ProtobufCMessage *object = edit_new(call->kind->type);
 
 	if (take_form(call, object))
 		api_answer_object(&call->answer, object);
@@ -248,7 +248,7 @@ static enum api_next put(struct api_call *call, ProtobufCMessage *object,
 
 static enum api_next put_anew(struct api_call *call, uint64_t if_revision)
 {
-	ProtobufCMessage *object = msg_json_empty(call->kind->type);
+	ProtobufCMessage *object = edit_new(call->kind->type);
 	bool is_new = call->route->what == API_CREATE || strcmp(call->if_none_match, "*") == 0;
 
 	if (call->name[0] != '\0') {

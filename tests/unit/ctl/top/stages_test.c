@@ -4,6 +4,7 @@
 
 #include "proto/codec/msg_json_read.h"
 #include "proto/msg/boot_stages.h"
+#include "proto/msg/msg_copy.h"
 #include "tests/unit/beside.h"
 
 #include <setjmp.h>
@@ -25,7 +26,7 @@ static const char *const ends[] = {[END_RUNNING] = "running",
 
 static Pxe__Boot *read_boot(const json_t *json)
 {
-	Pxe__Boot *boot = (Pxe__Boot *)msg_json_empty(&pxe__boot__descriptor);
+	Pxe__Boot *boot = (Pxe__Boot *)edit_new(&pxe__boot__descriptor);
 	char error[256] = "";
 
 	if (msg_json_read(json, &boot->base, error, sizeof error) != 0)

@@ -3,6 +3,7 @@
 #include "proto/codec/msg_json.h"
 #include "proto/codec/msg_json_read.h"
 #include "proto/msg/admin.pb-c.h"
+#include "proto/msg/msg_copy.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -43,8 +44,8 @@ static void test_a_message_comes_back_as_it_was_written(void **state)
 		"\"always\": true}], \"dhcp\": \"SUBNET_DHCP_ON\", "
 		"\"quirks\": {\"broadcast\": \"TOGGLE_YES\"}, \"vars\": [{\"name\": \"a\", "
 		"\"value\": \"\\u00e9\\\"\"}]}";
-	ProtobufCMessage *first = msg_json_empty(&pxe__subnet__descriptor);
-	ProtobufCMessage *second = msg_json_empty(&pxe__subnet__descriptor);
+	ProtobufCMessage *first = edit_new(&pxe__subnet__descriptor);
+	ProtobufCMessage *second = edit_new(&pxe__subnet__descriptor);
 	char error[400], *once, *again;
 
 	(void)state;
@@ -63,7 +64,7 @@ static void test_a_message_comes_back_as_it_was_written(void **state)
 
 static void test_a_change_leaves_the_rest_alone_and_null_takes_away(void **state)
 {
-	ProtobufCMessage *host = msg_json_empty(&pxe__host__descriptor);
+	ProtobufCMessage *host = edit_new(&pxe__host__descriptor);
 	char error[400];
 
 	(void)state;
@@ -90,7 +91,7 @@ static void test_a_change_leaves_the_rest_alone_and_null_takes_away(void **state
 
 static void test_of_several_one_can_be_chosen(void **state)
 {
-	ProtobufCMessage *put = msg_json_empty(&pxe__put__descriptor);
+	ProtobufCMessage *put = edit_new(&pxe__put__descriptor);
 	char error[400];
 
 	(void)state;
@@ -125,7 +126,7 @@ static void test_each_refusal_says_where_and_what_to_write(void **state)
 
 	(void)state;
 	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
-		ProtobufCMessage *host = msg_json_empty(&pxe__host__descriptor);
+		ProtobufCMessage *host = edit_new(&pxe__host__descriptor);
 		char error[400];
 		assert_int_not_equal(read_text(cases[i].json, host, error), 0);
 		if (strncmp(error, cases[i].error, strlen(cases[i].error)) != 0)

@@ -3,6 +3,7 @@
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
 #include "proto/codec/msg_json_read.h"
+#include "proto/msg/msg_copy.h"
 #include "proto/rule/profile/erases.h"
 #include "proto/rule/profile/profile_job.h"
 
@@ -21,7 +22,7 @@
 /* `members` is JSON with single quotes; a backquote stands for a double quote in a string. */
 static Pxe__Profile *profile_of(const char *members)
 {
-	ProtobufCMessage *message = msg_json_empty(&pxe__profile__descriptor);
+	ProtobufCMessage *message = edit_new(&pxe__profile__descriptor);
 	char *text = mem_calloc(2 * strlen(members) + 3, 1), *at = text, error[300] = "not JSON";
 
 	*at++ = '{';
