@@ -1,6 +1,6 @@
 /* proto/wire/dhcp/dhcp4_value.h: the values of DHCP options as people write them, both ways.
  *
- * Pure: no heap, no I/O. The format of an option comes from dhcp4_names.h or dhcp6_names.h:
+ * Pure, but formatting uses the heap. An option's format is in dhcp4_names.h or dhcp6_names.h:
  *
  *     10.0.0.1, 10.0.0.2                             addresses
  *     10.1.0.0 10.0.0.1, 10.2.0.0 10.0.0.2           pairs of addresses (21, 33)

@@ -109,9 +109,9 @@ static int read_list(struct dhcp4_value_parse *parse, const char *text, bool by_
 /* --- numbers --- */
 
 /* Decimal or 0x1f, from the option's least value to `max`. */
-static int read_number(
-	struct dhcp4_value_parse *parse, const char *text, uint32_t max, uint32_t *ret)
+static int read_number(struct dhcp4_value_parse *parse, const char *text, unsigned bytes)
 {
+	const uint32_t max = UINT32_MAX >> (32 - 8 * bytes);
 	uint64_t value = 0;
 	int status;
 	if (text[0] == '0' && (text[1] == 'x' || text[1] == 'X')) {
@@ -130,35 +130,24 @@ static int read_number(
 		return dhcp4_value_fail(parse, "%.40s is above %u", text, max);
 	if (value < least)
 		return dhcp4_value_fail(parse, "%.40s is below %u", text, least);
-	*ret = (uint32_t)value;
+	while (bytes-- > 0)
+		cursor_put_u8(&parse->out, (uint8_t)(value >> 8 * bytes));
 	return 0;
 }
 
 static int read_u8(struct dhcp4_value_parse *parse, const char *text)
 {
-	uint32_t value;
-	int status = read_number(parse, text, UINT8_MAX, &value);
-	if (status == 0)
-		cursor_put_u8(&parse->out, (uint8_t)value);
-	return status;
+	return read_number(parse, text, 1);
 }
 
 static int read_u16(struct dhcp4_value_parse *parse, const char *text)
 {
-	uint32_t value;
-	int status = read_number(parse, text, UINT16_MAX, &value);
-	if (status == 0)
-		cursor_put_u16(&parse->out, (uint16_t)value);
-	return status;
+	return read_number(parse, text, 2);
 }
 
 static int read_u32(struct dhcp4_value_parse *parse, const char *text)
 {
-	uint32_t value;
-	int status = read_number(parse, text, UINT32_MAX, &value);
-	if (status == 0)
-		cursor_put_u32(&parse->out, value);
-	return status;
+	return read_number(parse, text, 4);
 }
 
 static int read_s32(struct dhcp4_value_parse *parse, const char *text)
