@@ -128,27 +128,6 @@ int ctl_fail_refusal(const struct ctl *ctl, enum ctl_exit code, const Pxe__Refus
 	return (int)code;
 }
 
-int ctl_fail(const struct ctl *ctl, enum ctl_exit code, const char *format, ...)
-{
-	va_list args;
-
-	va_start(args, format);
-	fail(ctl, code, NULL, message_format(ctl, NO_CODE, format, args));
-	va_end(args);
-	return (int)code;
-}
-
-int ctl_fail_field(
-	const struct ctl *ctl, const char *field, enum ctl_exit code, const char *format, ...)
-{
-	va_list args;
-
-	va_start(args, format);
-	fail(ctl, code, NULL, message_format(ctl, diag_field(field, NO_CODE), format, args));
-	va_end(args);
-	return (int)code;
-}
-
 int ctl_fail_read(const struct ctl *ctl, const char *path, int error)
 {
 	return ctl_fail(ctl,
@@ -225,33 +204,6 @@ void ctl_next(const struct ctl *ctl, const char *format, ...)
 	va_end(args);
 	message.remark.fact = "";
 	emit(ctl, CTL_PLAIN, NULL, !ctl->quiet && !ctl->omits_remedies, message);
-}
-
-void ctl_note(const struct ctl *ctl, const char *format, ...)
-{
-	va_list args;
-
-	va_start(args, format);
-	emit(ctl, CTL_PLAIN, NULL, !ctl->quiet, message_format(ctl, NO_CODE, format, args));
-	va_end(args);
-}
-
-void ctl_hint(const struct ctl *ctl, const char *format, ...)
-{
-	va_list args;
-
-	va_start(args, format);
-	emit(ctl, CTL_HINT, NULL, !ctl->quiet, message_format(ctl, NO_CODE, format, args));
-	va_end(args);
-}
-
-void ctl_caution(const struct ctl *ctl, struct diag_advice advice, const char *format, ...)
-{
-	va_list args;
-
-	va_start(args, format);
-	emit(ctl, CTL_WARNING, NULL, !ctl->quiet, message_format(ctl, advice, format, args));
-	va_end(args);
 }
 
 /* These warnings have the kind "other" in the report, and scripts may select them by it. */

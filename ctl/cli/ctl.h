@@ -89,8 +89,7 @@ struct ctl {
 
 /* "pxectl: ..." on err; returns code. Errors, notes and warnings mask the passwords of URLs. If
  * `serve` may print one, its advice about pxectl commands or options must be the remedy of a code. */
-int ctl_fail(const struct ctl *ctl, enum ctl_exit code, const char *format, ...)
-	__attribute__((format(printf, 3, 4)));
+#define ctl_fail(ctl, code, ...) ctl_fail_as((ctl), (code), NO_CODE, __VA_ARGS__)
 /* The same with a specific diagnostic code, instead of the name of the exit code. */
 int ctl_fail_as(const struct ctl *ctl, enum ctl_exit code, struct diag_advice advice,
 	const char *format, ...) __attribute__((format(printf, 4, 5)));
@@ -99,15 +98,14 @@ int ctl_fail_as(const struct ctl *ctl, enum ctl_exit code, struct diag_advice ad
 int ctl_fail_refusal(const struct ctl *ctl, enum ctl_exit code, const Pxe__Refusal *refusal,
 	const char *format, ...) __attribute__((format(printf, 4, 5)));
 /* The same, for an error in the value of one option or setting. */
-int ctl_fail_field(const struct ctl *ctl, const char *field, enum ctl_exit code, const char *format,
-	...) __attribute__((format(printf, 4, 5)));
+#define ctl_fail_field(ctl, field, code, ...)                                                      \
+	ctl_fail_as((ctl), (code), diag_field((field), NO_CODE), __VA_ARGS__)
 /* "cannot read PATH: ..." for an errno; returns CTL_NOT_FOUND, CTL_NOT_ALLOWED or CTL_REFUSED. */
 int ctl_fail_read(const struct ctl *ctl, const char *path, int error);
 /* These three print on err unless -q is given: without a label, after "note: " and after "warning: ". */
-void ctl_note(const struct ctl *ctl, const char *format, ...) __attribute__((format(printf, 2, 3)));
-void ctl_hint(const struct ctl *ctl, const char *format, ...) __attribute__((format(printf, 2, 3)));
-void ctl_caution(const struct ctl *ctl, struct diag_advice advice, const char *format, ...)
-	__attribute__((format(printf, 3, 4)));
+#define ctl_note(ctl, ...)    ctl_advise((ctl), CTL_PLAIN, NO_CODE, __VA_ARGS__)
+#define ctl_hint(ctl, ...)    ctl_advise((ctl), CTL_HINT, NO_CODE, __VA_ARGS__)
+#define ctl_caution(ctl, ...) ctl_advise((ctl), CTL_WARNING, __VA_ARGS__)
 /* The same for any label, with a code. */
 void ctl_advise(const struct ctl *ctl, enum ctl_label label, struct diag_advice advice,
 	const char *format, ...) __attribute__((format(printf, 4, 5)));
