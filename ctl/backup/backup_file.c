@@ -2,6 +2,7 @@
 
 #include "ctl/client/client.h"
 #include "proto/base/array.h"
+#include "proto/base/file.h"
 #include "proto/base/mem.h"
 #include "proto/msg/msg_copy.h"
 #include "proto/msg/msg_settings.h"
@@ -154,16 +155,14 @@ static int read_fd(int fd, struct backup_reader *reader, struct backup_content *
 static int copy_to_memory(struct seal_reader *reader, int *ret_fd)
 {
 	uint8_t *chunk = mem_alloc(BACKUP_FILE_CHUNK);
-	struct seal_writer *writer = NULL;
 	int fd = memfd_create("pxectl-backup", MFD_CLOEXEC);
 	ssize_t got = fd < 0 ? -errno : 1;
-	int result = got < 0 ? (int)got : seal_writer_open(fd, NULL, &writer);
+	int result = got < 0 ? (int)got : 0;
 
 	while (result == 0 && got > 0) {
 		got = seal_read(reader, chunk, BACKUP_FILE_CHUNK);
-		result = got > 0 ? seal_write(writer, chunk, (size_t)got) : (int)got;
+		result = got > 0 ? file_write_all(fd, chunk, (size_t)got) : (int)got;
 	}
-	seal_writer_drop(writer);
 	sodium_memzero(chunk, BACKUP_FILE_CHUNK);
 	free(chunk);
 	if (result != 0 && fd >= 0)

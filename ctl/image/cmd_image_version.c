@@ -13,6 +13,7 @@
 #include "ctl/object/image_ref.h"
 #include "ctl/object/objects.h"
 #include "proto/base/array.h"
+#include "proto/base/file.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/codec/manifest.h"
@@ -146,15 +147,9 @@ static bool is_image_name(struct ctl *ctl, const char *word)
 /* A word without a slash is a path if that exists, unless the path would be compared with itself. */
 static void find_paths(const char *const words[2], bool ret_is_path[2])
 {
-	struct stat st[2];
-	bool exists[2];
-
-	for (size_t i = 0; i < 2; i++) {
-		exists[i] = stat(words[i], &st[i]) == 0;
-		ret_is_path[i] = exists[i] || strchr(words[i], '/') != NULL;
-	}
-	if (!exists[0] || !exists[1] || st[0].st_dev != st[1].st_dev ||
-		st[0].st_ino != st[1].st_ino)
+	for (size_t i = 0; i < 2; i++)
+		ret_is_path[i] = access(words[i], F_OK) == 0 || strchr(words[i], '/') != NULL;
+	if (!file_is_same(words[0], words[1]))
 		return;
 	if (strchr(words[0], '/') == NULL)
 		ret_is_path[0] = false;

@@ -49,13 +49,20 @@ static const struct {
 	{"riscv64/snponly.efi", "snponly-riscv64.efi"},
 };
 
+#define LOADERS_PACKAGES_MAX 512
+
+struct gathering {
+	struct image_file_at *files;
+	size_t count;
+	char packages[LOADERS_PACKAGES_MAX]; /* that are missing, " a b" */
+};
+
 struct from {
 	const struct ctl *ctl;
 	const char *given; /* --from, for messages */
 	char top[PATH_MAX];
 	const char *shims[ARRAY_COUNT(signed_archs)]; /* --shim; NULL: the release's */
-	struct image_file_at **files;
-	size_t *count;
+	struct gathering *gathering;
 };
 
 /* A file, and how messages name it. */
@@ -64,23 +71,23 @@ struct program {
 	struct pe_info info;
 };
 
-static struct image_file_at *find_path(const struct from *from, const char *path)
+static struct image_file_at *find_path(const struct gathering *gathering, const char *path)
 {
-	return ARRAY_FIND(*from->files, *from->count, path, path);
+	return ARRAY_FIND(gathering->files, gathering->count, path, path);
 }
 
 /* Replaces a file with the same path. */
-static void put(const struct from *from, const char *path, const char *source)
+static void put(struct gathering *gathering, const char *path, const char *source)
 {
-	struct image_file_at *old = find_path(from, path);
+	struct image_file_at *old = find_path(gathering, path);
 	struct stat st;
 
 	if (old != NULL) {
 		free(old->path);
 		free(old->source);
-		*old = (*from->files)[--*from->count];
+		*old = gathering->files[--gathering->count];
 	}
-	image_files_add(from->files, from->count, path, source,
+	image_files_add(&gathering->files, &gathering->count, path, source,
 		stat(source, &st) == 0 ? (uint64_t)st.st_size : 0);
 }
 
@@ -190,18 +197,18 @@ static int put_build(const struct from *from, const struct signed_arch *arch, co
 	if (result != CTL_OK)
 		return result;
 	snprintf(path, sizeof path, "%s%s.efi", build, arch->suffix);
-	put(from, path, ipxe.source);
+	put(from->gathering, path, ipxe.source);
 	snprintf(path, sizeof path, "%s%s-shim.efi", build, arch->suffix);
 	if (is_default || shim->info.is_ipxe_shim)
-		put(from, path, shim->source);
+		put(from->gathering, path, shim->source);
 	if (!is_default || shim->info.is_ipxe_shim)
 		return CTL_OK;
-	if (find_path(from, shim->info.second_stage) != NULL) {
+	if (find_path(from->gathering, shim->info.second_stage) != NULL) {
 		return ctl_fail(from->ctl, CTL_USAGE,
 			"the shims of two architectures both load %s; use iPXE's own shim for one",
 			shim->info.second_stage);
 	}
-	put(from, shim->info.second_stage, ipxe.source);
+	put(from->gathering, shim->info.second_stage, ipxe.source);
 	ctl_hint(from->ctl, "%s is not iPXE's shim and loads %s, so iPXE also gets that name",
 		shim->shown, shim->info.second_stage);
 	return CTL_OK;
@@ -253,11 +260,12 @@ static int put_unsigned(const struct from *from)
 
 	for (size_t i = 0; i < ARRAY_COUNT(unsigned_files); i++) {
 		snprintf(source, sizeof source, "%s/%.40s", from->top, unsigned_files[i].source);
-		if (find_path(from, unsigned_files[i].path) == NULL && file_is_regular(source))
-			put(from, unsigned_files[i].path, source);
+		if (find_path(from->gathering, unsigned_files[i].path) == NULL &&
+			file_is_regular(source))
+			put(from->gathering, unsigned_files[i].path, source);
 	}
 	for (size_t i = 0; i < ARRAY_COUNT(needed); i++) {
-		if (find_path(from, needed[i]) == NULL) {
+		if (find_path(from->gathering, needed[i]) == NULL) {
 			return ctl_fail(from->ctl, CTL_NOT_FOUND,
 				"%s has no %s for x86 machines; use the whole ipxeboot.tar.gz, or "
 				"install iPXE on this host",
@@ -270,13 +278,12 @@ static int put_unsigned(const struct from *from)
 /* `top` is the unpacked ipxeboot.tar.gz, or its directory ipxeboot. Reads --from and --shim. The list
  * may hold the files of the package ipxe: its BIOS programs stay, and its UEFI programs are replaced. */
 static int loaders_from_ipxe(const struct ctl *ctl, const struct invocation *in, const char *top,
-	struct image_file_at **files, size_t *count)
+	struct gathering *gathering)
 {
-	struct from from = {.ctl = ctl, .given = command_text(in, "from"), .files = files};
+	struct from from = {.ctl = ctl, .given = command_text(in, "from"), .gathering = gathering};
 	struct stat st;
 	int result;
 
-	from.count = count;
 	snprintf(from.top, sizeof from.top, "%.4000s/ipxeboot", top);
 	if (stat(from.top, &st) != 0)
 		snprintf(from.top, sizeof from.top, "%s", top);
@@ -303,13 +310,11 @@ static bool contains(const char *source, const char *text)
 
 /* The x86-64 build is both an EFI program and a BIOS kernel. */
 static int loaders_from_wimboot(
-	const struct ctl *ctl, const char *source, struct image_file_at **files, size_t *count)
+	const struct ctl *ctl, const char *source, struct gathering *gathering)
 {
-	struct from from = {.ctl = ctl, .files = files};
 	struct program wimboot;
 	int result;
 
-	from.count = count;
 	name_given(source, &wimboot);
 	result = read_program(ctl, &wimboot, PE_MACHINE_X64);
 	if (result == CTL_OK && !contains(source, "wimboot")) {
@@ -318,28 +323,15 @@ static int loaders_from_wimboot(
 			source);
 	}
 	if (result == CTL_OK)
-		put(&from, "wimboot", source);
+		put(gathering, "wimboot", source);
 	return result;
-}
-
-#define LOADERS_PACKAGES_MAX 512
-
-struct gathering {
-	struct image_file_at *files;
-	size_t count;
-	char packages[LOADERS_PACKAGES_MAX]; /* that are missing, " a b" */
-};
-
-static bool has_path(const struct gathering *gathering, const char *path)
-{
-	return ARRAY_FIND(gathering->files, gathering->count, path, path) != NULL;
 }
 
 static void add(struct gathering *gathering, const char *path, const char *source)
 {
 	struct stat st;
 
-	if (stat(source, &st) == 0 && S_ISREG(st.st_mode) && !has_path(gathering, path))
+	if (stat(source, &st) == 0 && S_ISREG(st.st_mode) && find_path(gathering, path) == NULL)
 		image_files_add(
 			&gathering->files, &gathering->count, path, source, (uint64_t)st.st_size);
 }
@@ -371,7 +363,7 @@ static void gather(const struct loader_image *image, struct gathering *ret_gathe
 			else
 				add(ret_gathering, file->path, source);
 		}
-		if (!file->optional && !has_path(ret_gathering, file->path) &&
+		if (!file->optional && find_path(ret_gathering, file->path) == NULL &&
 			strstr(packages.text, file->package) == NULL)
 			strbuf_printf(&packages, " %s", file->package);
 	}
@@ -520,12 +512,11 @@ static int add_release(struct ctl *ctl, const struct invocation *in)
 
 	gather(loader_image_find(name), &gathering);
 	if (strcmp(name, "wimboot") == 0) {
-		result = loaders_from_wimboot(ctl, from, &gathering.files, &gathering.count);
+		result = loaders_from_wimboot(ctl, from, &gathering);
 	} else {
 		result = image_source_open(ctl, from, IMAGE_UNPACK_BY_CONTENT, &source);
 		if (result == CTL_OK)
-			result = loaders_from_ipxe(
-				ctl, in, source.path, &gathering.files, &gathering.count);
+			result = loaders_from_ipxe(ctl, in, source.path, &gathering);
 	}
 	if (result == CTL_OK)
 		result = push_and_report(ctl, name, &gathering);

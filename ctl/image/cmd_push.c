@@ -16,6 +16,7 @@
 #include "ctl/image/transfer/image_system.h"
 #include "ctl/object/edit.h"
 #include "proto/base/array.h"
+#include "proto/base/file.h"
 #include "proto/base/mem.h"
 #include "proto/diag/codes/boot.h"
 
@@ -127,10 +128,8 @@ static int push_sources(struct ctl *ctl, const struct invocation *in, const char
 
 static bool has_directory(const char *const *paths, size_t count)
 {
-	struct stat st;
-
 	for (size_t i = 0; i < count; i++)
-		if (stat(paths[i], &st) == 0 && S_ISDIR(st.st_mode))
+		if (file_is_directory(paths[i]))
 			return true;
 	return false;
 }
@@ -382,7 +381,7 @@ static int add_urls(struct ctl *ctl, const struct invocation *in)
 {
 	size_t count = in->arg_count - 1;
 	struct fetch_file *files = mem_calloc(count, sizeof *files);
-	const char *paths[COMMAND_ARGS_MAX];
+	const char *paths[COMMAND_ARGS_MAX] = {0};
 	int result = read_arguments(ctl, in, files);
 
 	for (size_t i = 0; i < count && result == CTL_OK; i++) {

@@ -409,29 +409,19 @@ struct neighbour {
 	uint8_t mac[6];
 };
 
-static int on_neighbour_attribute(const struct nlattr *attribute, void *data)
-{
-	struct neighbour *found = data;
-	const uint16_t type = mnl_attr_get_type(attribute),
-		       bytes = mnl_attr_get_payload_len(attribute);
-
-	if (type == NDA_DST)
-		found->ip = ip_read(mnl_attr_get_payload(attribute), bytes);
-	if (type == NDA_LLADDR && bytes == sizeof found->mac) {
-		found->has_mac = true;
-		memcpy(found->mac, mnl_attr_get_payload(attribute), bytes);
-	}
-	return MNL_CB_OK;
-}
-
 static int on_neighbour(const struct nlmsghdr *message, void *data)
 {
-	struct neighbour *wanted = data, found = {0};
+	const void *payload = mnl_nlmsg_get_payload_offset(message, sizeof(struct ndmsg));
+	const size_t bytes = mnl_nlmsg_get_payload_len(message) - sizeof(struct ndmsg);
+	const struct nlattr *ip = find_attribute(payload, bytes, NDA_DST),
+			    *mac = find_attribute(payload, bytes, NDA_LLADDR);
+	struct neighbour *wanted = data;
 
-	(void)mnl_attr_parse(message, sizeof(struct ndmsg), on_neighbour_attribute, &found);
-	if (found.ip != wanted->ip || !found.has_mac)
+	if (ip == NULL || mac == NULL || mnl_attr_get_payload_len(mac) != sizeof wanted->mac ||
+		ip_read(mnl_attr_get_payload(ip), mnl_attr_get_payload_len(ip)) != wanted->ip)
 		return MNL_CB_OK;
-	*wanted = found;
+	wanted->has_mac = true;
+	memcpy(wanted->mac, mnl_attr_get_payload(mac), sizeof wanted->mac);
 	return MNL_CB_STOP;
 }
 

@@ -1,45 +1,13 @@
 #include "proto/wire/dhcp/dhcp4_menu.h"
 
+#include "proto/wire/cursor.h"
+
 #include <assert.h>
 #include <string.h>
 
 #define LAYER_CREDENTIALS 0x8000
 
-/* One sub-option's value. */
-struct dhcp4_menu_value {
-	uint8_t data[255];
-	size_t size;
-	bool failed;
-};
-
-static void add(struct dhcp4_menu_value *value, const void *data, size_t size)
-{
-	if (size > sizeof value->data - value->size) {
-		value->failed = true;
-		return;
-	}
-	memcpy(value->data + value->size, data, size);
-	value->size += size;
-}
-
-static void add_u8(struct dhcp4_menu_value *value, uint8_t number)
-{
-	add(value, &number, 1);
-}
-
-static void add_u16(struct dhcp4_menu_value *value, uint16_t number)
-{
-	add_u8(value, (uint8_t)(number >> 8));
-	add_u8(value, (uint8_t)number);
-}
-
-static void add_text(struct dhcp4_menu_value *value, const char *text)
-{
-	add(value, text, strlen(text));
-}
-
-static void put(
-	struct dhcp4_sub_builder *builder, uint8_t code, const struct dhcp4_menu_value *value)
+static void put(struct dhcp4_sub_builder *builder, uint8_t code, const struct cursor_writer *value)
 {
 	if (value->failed)
 		builder->failed = true;
@@ -50,18 +18,16 @@ static void put(
 /* Type, number of addresses, addresses. The local disk has no server. */
 static void put_servers(const struct dhcp4_menu *menu, struct dhcp4_sub_builder *builder)
 {
-	struct dhcp4_menu_value value = {.size = 0};
+	struct cursor_writer value = {.data = (uint8_t[UINT8_MAX]){0}, .capacity = UINT8_MAX};
 	for (size_t i = 0; i < menu->item_count; i++) {
 		const struct dhcp4_menu_item *item = &menu->item[i];
 		if (item->type == DHCP4_MENU_LOCAL || item->server_count == 0)
 			continue;
 		assert(item->server_count <= DHCP4_MENU_SERVERS_MAX);
-		add_u16(&value, item->type);
-		add_u8(&value, (uint8_t)item->server_count);
-		for (size_t k = 0; k < item->server_count; k++) {
-			add_u16(&value, (uint16_t)(item->server_ip[k] >> 16));
-			add_u16(&value, (uint16_t)item->server_ip[k]);
-		}
+		cursor_put_u16(&value, item->type);
+		cursor_put_u8(&value, (uint8_t)item->server_count);
+		for (size_t k = 0; k < item->server_count; k++)
+			cursor_put_u32(&value, item->server_ip[k]);
 	}
 	if (value.size > 0 || value.failed)
 		put(builder, DHCP4_PXE_BOOT_SERVERS, &value);
@@ -69,12 +35,12 @@ static void put_servers(const struct dhcp4_menu *menu, struct dhcp4_sub_builder 
 
 static void put_items(const struct dhcp4_menu *menu, struct dhcp4_sub_builder *builder)
 {
-	struct dhcp4_menu_value value = {.size = 0};
+	struct cursor_writer value = {.data = (uint8_t[UINT8_MAX]){0}, .capacity = UINT8_MAX};
 	for (size_t i = 0; i < menu->item_count; i++) {
 		size_t bytes = strlen(menu->item[i].text);
-		add_u16(&value, menu->item[i].type);
-		add_u8(&value, (uint8_t)bytes);
-		add_text(&value, menu->item[i].text);
+		cursor_put_u16(&value, menu->item[i].type);
+		cursor_put_u8(&value, (uint8_t)bytes);
+		cursor_put_bytes(&value, menu->item[i].text, bytes);
 	}
 	put(builder, DHCP4_PXE_BOOT_MENU, &value);
 }
@@ -93,9 +59,10 @@ void dhcp4_menu_put(const struct dhcp4_menu *menu, struct dhcp4_sub_builder *bui
 	put_servers(menu, builder);
 	put_items(menu, builder);
 	if (menu->has_prompt) {
-		struct dhcp4_menu_value value = {.size = 0};
-		add_u8(&value, menu->timeout_s);
-		add_text(&value, menu->prompt);
+		struct cursor_writer value = {
+			.data = (uint8_t[UINT8_MAX]){0}, .capacity = UINT8_MAX};
+		cursor_put_u8(&value, menu->timeout_s);
+		cursor_put_bytes(&value, menu->prompt, strlen(menu->prompt));
 		put(builder, DHCP4_PXE_MENU_PROMPT, &value);
 	}
 }
@@ -112,8 +79,8 @@ bool dhcp4_menu_item_decode(
 
 void dhcp4_menu_item_put(uint16_t type, uint16_t layer, struct dhcp4_sub_builder *builder)
 {
-	struct dhcp4_menu_value value = {.size = 0};
-	add_u16(&value, type);
-	add_u16(&value, layer);
+	struct cursor_writer value = {.data = (uint8_t[UINT8_MAX]){0}, .capacity = UINT8_MAX};
+	cursor_put_u16(&value, type);
+	cursor_put_u16(&value, layer);
 	put(builder, DHCP4_PXE_BOOT_ITEM, &value);
 }

@@ -1,6 +1,7 @@
 #include "proto/wire/disk/disk_map.h"
 
 #include "proto/base/array.h"
+#include "proto/base/little_endian.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 
@@ -61,15 +62,6 @@ bool disk_map_decode(char *text, struct disk_map *ret_map)
 	return text[0] == '\0';
 }
 
-static uint64_t little_endian(const uint8_t *data, size_t bytes)
-{
-	uint64_t number = 0;
-
-	while (bytes > 0)
-		number = number << 8 | data[--bytes];
-	return number;
-}
-
 /* The boot sector of a file system also ends in 55 AA. It has code or text in place of the entries, or,
  * from mformat and mkfs.fat, one entry for the file system itself. As in Linux, a table is valid only
  * if each status is 0 or 0x80. Returns the end of the last partition, or 0. */
@@ -79,7 +71,7 @@ static uint64_t mbr_bytes(const uint8_t *head)
 	uint64_t bytes = 0;
 
 	for (const uint8_t *entry = head + 446; entry < head + 510; entry += 16) {
-		uint64_t start = little_endian(entry + 8, 4), size = little_endian(entry + 12, 4);
+		uint64_t start = little_endian_32(entry + 8), size = little_endian_32(entry + 12);
 
 		if ((entry[0] != 0 && entry[0] != 0x80) || entry[4] == MBR_PROTECTIVE)
 			return 0;
@@ -98,7 +90,8 @@ unsigned disk_map_geometry(const uint8_t *head, uint64_t *ret_bytes)
 		return 0;
 	for (unsigned sector = 512; sector <= 4096; sector *= 8) {
 		if (memcmp(head + sector, "EFI PART", 8) == 0) {
-			*ret_bytes = (little_endian(head + sector + 32, 6) + 1) * sector;
+			*ret_bytes = ((little_endian_64(head + sector + 32) & 0xffffffffffff) + 1) *
+				     sector;
 			return sector;
 		}
 	}

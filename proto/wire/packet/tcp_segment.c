@@ -29,10 +29,7 @@ uint32_t tcp_connection_hash(const struct tcp_connection *ends, uint64_t seed)
 void tcp_segment_encode(const struct tcp_segment *segment, uint8_t ret_header[TCP_SEGMENT_BYTES])
 {
 	struct cursor_writer writer;
-	uint8_t ips[2 * IP_BYTES_MAX];
-	size_t ips_bytes = ip_write(segment->ends.local_ip, ips);
 
-	ips_bytes += ip_write(segment->ends.client_ip, ips + ips_bytes);
 	cursor_writer_init(&writer, ret_header, TCP_SEGMENT_BYTES);
 	cursor_put_u16(&writer, segment->ends.local_port);
 	cursor_put_u16(&writer, segment->ends.client_port);
@@ -43,7 +40,8 @@ void tcp_segment_encode(const struct tcp_segment *segment, uint8_t ret_header[TC
 	cursor_put_u16(&writer, segment->window);
 	cursor_put_u32(&writer, 0); /* checksum, urgent pointer */
 	/* The pseudo headers of both families sum up the same fields. */
-	uint64_t sum = ip_sum(IP_PROTOCOL_TCP + TCP_SEGMENT_BYTES, ips, ips_bytes);
+	uint64_t sum = ip_sum_pseudo(segment->ends.local_ip, segment->ends.client_ip,
+		IP_PROTOCOL_TCP, TCP_SEGMENT_BYTES);
 
 	ip_sum_put(ret_header + CHECKSUM_AT,
 		(uint16_t)~ip_sum_fold(ip_sum(sum, ret_header, TCP_SEGMENT_BYTES)));

@@ -1,5 +1,7 @@
 #include "proto/wire/service/http1.h"
 
+#include "proto/base/text.h"
+
 #include <sodium.h>
 #include <string.h>
 #include <strings.h>
@@ -110,21 +112,6 @@ static bool has_token(const char *list, const char *token)
 	return false;
 }
 
-static bool parse_length(const char *text, uint64_t *ret_bytes)
-{
-	uint64_t bytes = 0;
-
-	if (*text == '\0')
-		return false;
-	for (; *text != '\0'; text++) {
-		if (*text < '0' || *text > '9' || bytes > UINT64_MAX / 10 - 1)
-			return false;
-		bytes = bytes * 10 + (uint64_t)(*text - '0');
-	}
-	*ret_bytes = bytes;
-	return true;
-}
-
 /* What headers say of the request itself. How long its body is must be beyond doubt (§6.3). */
 static bool understand(struct http1_head *head)
 {
@@ -143,7 +130,7 @@ static bool understand(struct http1_head *head)
 				return false;
 			head->is_chunked = true;
 		} else if (strcasecmp(name, "Content-Length") == 0) {
-			if (!parse_length(value, &bytes) ||
+			if (text_u64_parse(value, UINT64_MAX / 10 * 10 - 1, &bytes) != 0 ||
 				(has_length && bytes != head->body_bytes))
 				return false;
 			has_length = true;
