@@ -423,8 +423,7 @@ static bool read_replies(struct request *request)
 			bool done = reply != NULL && reply->sequence == request->sequence &&
 				    on_reply(request, (int)i, reply);
 			free(data);
-			if (reply != NULL)
-				pxe__admin_reply__free_unpacked(reply, NULL);
+			pxe__admin_reply__free_unpacked(reply, NULL);
 			if (done)
 				return true;
 		}

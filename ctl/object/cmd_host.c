@@ -109,28 +109,20 @@ static void note_old_name(struct ctl *ctl, const Pxe__HostRename *rename)
 
 static int cmd_host_rename(struct ctl *ctl, const struct invocation *in)
 {
-	Pxe__Command command = PXE__COMMAND__INIT;
 	Pxe__HostRename rename = PXE__HOST_RENAME__INIT;
-	struct client_done done;
-	char old_name[64], new_name[64], text[96];
+	char text[96];
 	int result = edit_check_name(ctl, "host", in->args[0]);
 
 	if (result == CTL_OK)
 		result = edit_check_name(ctl, "host", in->args[1]);
 	if (result != CTL_OK)
 		return result;
-	snprintf(old_name, sizeof old_name, "%s", in->args[0]);
-	snprintf(new_name, sizeof new_name, "%s", in->args[1]);
-	rename.host = old_name;
-	rename.name = new_name;
-	command.op_case = PXE__COMMAND__OP_HOST_RENAME;
-	command.host_rename = &rename;
-	result = client_change(ctl, &command, &done);
-	if (result != CTL_OK)
-		return result;
-	snprintf(text, sizeof text, "renamed to %s", new_name);
-	result = objects_print_done(ctl, "host", old_name, text, done.revision, done.detail);
-	note_old_name(ctl, &rename);
+	rename.host = (char *)(uintptr_t)in->args[0];
+	rename.name = (char *)(uintptr_t)in->args[1];
+	snprintf(text, sizeof text, "renamed to %s", rename.name);
+	result = objects_change(ctl, &rename.base, "host", rename.host, text);
+	if (result == CTL_OK)
+		note_old_name(ctl, &rename);
 	return result;
 }
 

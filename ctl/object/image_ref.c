@@ -2,6 +2,7 @@
 
 #include "ctl/client/client.h"
 #include "proto/base/array.h"
+#include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_copy.h"
 #include "proto/rule/field/field.h"
@@ -20,12 +21,10 @@ int image_ref_parse(
 	size_t name_bytes = at == NULL ? strlen(text) : (size_t)(at - text), count;
 	struct image_ref ref = {.previous = false};
 
-	if (name_bytes == 0 || name_bytes >= sizeof ref.name) {
-		snprintf(ret_error, error_bytes,
+	if (name_bytes == 0 || name_bytes >= sizeof ref.name)
+		return error_set(-EINVAL, ret_error, error_bytes,
 			"'%.80s' is not an image reference: write NAME, NAME@prev or NAME@DIGEST",
 			text);
-		return -EINVAL;
-	}
 	memcpy(ref.name, text, name_bytes);
 	if (at != NULL && strcasecmp(at + 1, "prev") == 0) {
 		ref.previous = true;
@@ -33,13 +32,11 @@ int image_ref_parse(
 		digits = strncmp(at + 1, "sha256:", 7) == 0 ? at + 8 : at + 1;
 		count = strlen(digits);
 		if (strspn(digits, "0123456789abcdefABCDEF") != count ||
-			count < IMAGE_REF_DIGITS_MIN || count > 64) {
-			snprintf(ret_error, error_bytes,
+			count < IMAGE_REF_DIGITS_MIN || count > 64)
+			return error_set(-EINVAL, ret_error, error_bytes,
 				"'%.80s': after '@', write prev or %d to 64 hexadecimal digits of "
 				"a version, as image show prints them",
 				text, IMAGE_REF_DIGITS_MIN);
-			return -EINVAL;
-		}
 		for (size_t i = 0; i < count; i++)
 			ref.digits[i] = (char)tolower((unsigned char)digits[i]);
 	}

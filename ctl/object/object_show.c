@@ -47,16 +47,6 @@ static void show_derived_of_subnet(struct ctl *ctl, const Pxe__Subnet *subnet)
 				: "reservations only (no pool, and not a /64)");
 }
 
-static bool has_reservation(const Pxe__Host *host, const Pxe__Subnet *subnet)
-{
-	ipaddr ip;
-
-	for (size_t i = 0; (ip = msg_host_ip(host, i)) != 0; i++)
-		if (msg_subnet_has(subnet, ip))
-			return true;
-	return false;
-}
-
 /* Does a reservation place the host on another link? Links are known only by their shared network. */
 static bool is_elsewhere(
 	const Pxe__ObjectList *list, const Pxe__Host *host, const Pxe__Subnet *subnet)
@@ -65,7 +55,7 @@ static bool is_elsewhere(
 
 	for (size_t i = 0; i < list->n_subnets; i++) {
 		const Pxe__Subnet *other = list->subnets[i];
-		if (!has_reservation(host, other))
+		if (!msg_host_is_in(host, other))
 			continue;
 		if (msg_subnets_share_link(other, subnet))
 			return false;
@@ -112,7 +102,7 @@ static void show_derived_of_host(struct ctl *ctl, const Pxe__Host *host)
 		if (!msg_subnet_leases_ip6(subnet) || msg_subnet_needs_no_node(subnet) ||
 			subnet->prefix_len != DERIVED_IP_PREFIX ||
 			subnet->identify != PXE__SUBNET_IDENTIFY__SUBNET_IDENTIFY_MAC ||
-			has_reservation(host, subnet) || is_elsewhere(list, host, subnet) ||
+			msg_host_is_in(host, subnet) || is_elsewhere(list, host, subnet) ||
 			!lacks_pool(ctl, subnet))
 			continue;
 		for (size_t j = 0; j < host->n_mac; j++) {

@@ -158,8 +158,8 @@ int objects_change(struct ctl *ctl, const ProtobufCMessage *op, const char *what
 int objects_put(struct ctl *ctl, ProtobufCMessage *object, const char *auto_subnet,
 	uint64_t if_revision, struct client_done *ret_done, char ret_error[OBJECTS_ERROR_BYTES])
 {
-	Pxe__Command command = PXE__COMMAND__INIT;
 	Pxe__Put put = PXE__PUT__INIT;
+	Pxe__Command command = client_command(&put.base);
 
 	put.precondition = if_revision == OBJECTS_CREATE ? PXE__PRECONDITION__PUT_CREATE
 							 : PXE__PRECONDITION__PUT_UPDATE;
@@ -168,8 +168,6 @@ int objects_put(struct ctl *ctl, ProtobufCMessage *object, const char *auto_subn
 	if (put.choose_ip)
 		put.choose_subnet = (char *)(uintptr_t)auto_subnet; /* only read */
 	kind_put_set(&put, object);
-	command.op_case = PXE__COMMAND__OP_PUT;
-	command.put = &put;
 	/* The operator has accepted the harms of the trial, and a second review would take as long again. */
 	struct ctl sender = *ctl;
 
@@ -328,16 +326,14 @@ int objects_set(struct ctl *ctl, const struct invocation *in)
 int objects_delete(
 	struct ctl *ctl, Pxe__ObjectKind kind, const char *noun, const char *name, bool force)
 {
-	Pxe__Command command = PXE__COMMAND__INIT;
 	Pxe__Delete message = PXE__DELETE__INIT;
+	Pxe__Command command = client_command(&message.base);
 	struct client_done done;
 	int result;
 
 	message.kind = kind;
 	message.name = (char *)(uintptr_t)name; /* only read */
 	message.even_if_used = force;
-	command.op_case = PXE__COMMAND__OP_REMOVE;
-	command.remove = &message;
 	result = client_try_change(ctl, &command, &done, NULL, 0);
 	if (result == CTL_CONFLICT && !force) {
 		result = (int)ctl_confirm_refusal(ctl, client_refusal(ctl), client_error(ctl));

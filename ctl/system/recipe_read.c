@@ -360,13 +360,8 @@ static void read_root(struct reader *reader, const struct yaml_node *root)
 	const char *remedy = recipe_yaml_text(yaml, root, "remedy");
 
 	recipe->refuse_fact_bytes = strlen(recipe->refuse);
-	if (remedy != NULL) {
-		const size_t bytes = recipe->refuse_fact_bytes + strlen(remedy) + sizeof " ";
-		char *whole = yaml_tree_alloc(yaml->tree, bytes);
-
-		snprintf(whole, bytes, "%s %s", recipe->refuse, remedy);
-		recipe->refuse = whole;
-	}
+	if (remedy != NULL)
+		recipe->refuse = yaml_format(yaml->tree, "%s %s", recipe->refuse, remedy);
 	for (const struct yaml_node *at = root->first; at != NULL; at = at->next) {
 		char word[32];
 		snprintf(word, sizeof word, " %s ", at->key->text);

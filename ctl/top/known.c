@@ -34,8 +34,7 @@ void known_fini(struct known *known)
 {
 	forget_stalls(known);
 	known_forget_boots(known);
-	if (known->status != NULL)
-		pxe__status__free_unpacked(known->status, NULL);
+	pxe__status__free_unpacked(known->status, NULL);
 	known->status = NULL;
 }
 
@@ -46,8 +45,7 @@ void known_status(struct known *known, Pxe__Status *status)
 		snprintf(known->moved_from, sizeof known->moved_from, "%s", known->status->node);
 		known->moved_ms = status->cluster_ms;
 	}
-	if (known->status != NULL)
-		pxe__status__free_unpacked(known->status, NULL);
+	pxe__status__free_unpacked(known->status, NULL);
 	known->status = status;
 	known->lost_ms = 0;
 }

@@ -5,15 +5,15 @@
 #include "proto/codec/msg_json.h"
 #include "proto/diag/codes/general.h"
 #include "proto/diag/harm.h"
+#include "proto/msg/msg_copy.h"
 
 #include <string.h>
 
 Pxe__Diagnostic *diagnostic_vnew(struct diag_advice advice, const char *format, va_list args)
 {
-	Pxe__Diagnostic *message = mem_alloc(sizeof *message);
+	Pxe__Diagnostic *message = edit_new(&pxe__diagnostic__descriptor);
 	struct strbuf fact = {0};
 
-	pxe__diagnostic__init(message);
 	strbuf_vprintf(&fact, format, args);
 	message->code = mem_strdup(advice.code != NULL ? advice.code : CODE_NAME(other));
 	message->fact = strbuf_take(&fact);
@@ -22,8 +22,7 @@ Pxe__Diagnostic *diagnostic_vnew(struct diag_advice advice, const char *format, 
 	if (advice.field != NULL)
 		message->field = mem_strdup(advice.field);
 	if (advice.kind != NULL) {
-		message->object = mem_alloc(sizeof *message->object);
-		pxe__diagnostic_object__init(message->object);
+		message->object = edit_new(&pxe__diagnostic_object__descriptor);
 		message->object->kind = mem_strdup(advice.kind);
 		message->object->name = mem_strdup(advice.name);
 	}

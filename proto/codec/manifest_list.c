@@ -1,6 +1,7 @@
 #include "proto/codec/manifest_list.h"
 
 #include "proto/base/mem.h"
+#include "proto/msg/msg_copy.h"
 
 #include <assert.h>
 #include <endian.h>
@@ -124,9 +125,8 @@ static void drop_files(Pxe__ImageVersion *version)
 
 static Pxe__ImageFile *new_file(const struct manifest_file *from)
 {
-	Pxe__ImageFile *file = mem_alloc(sizeof *file);
+	Pxe__ImageFile *file = edit_new(&pxe__image_file__descriptor);
 
-	pxe__image_file__init(file);
 	file->path = mem_strdup(from->path);
 	file->bytes = from->bytes;
 	file->sha256 = (ProtobufCBinaryData){32, mem_dup(from->sha256, 32)};

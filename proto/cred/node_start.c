@@ -206,10 +206,8 @@ int node_start_done(const char *directory)
 void node_start_fini(struct node_start *start)
 {
 	assert(start != NULL);
-	if (start->settings != NULL)
-		pxe__settings__free_unpacked(start->settings, NULL);
-	if (start->self != NULL)
-		pxe__member__free_unpacked(start->self, NULL);
+	pxe__settings__free_unpacked(start->settings, NULL);
+	pxe__member__free_unpacked(start->self, NULL);
 	for (size_t i = 0; i < start->member_count; i++)
 		pxe__member__free_unpacked(start->members[i], NULL);
 	free(start->members);

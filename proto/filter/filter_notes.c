@@ -5,6 +5,7 @@
 #include "proto/base/strbuf.h"
 #include "proto/diag/codes/filter.h"
 #include "proto/diag/codes/object.h"
+#include "proto/msg/msg_copy.h"
 #include "proto/rule/machine/match_facts.h"
 
 #include <string.h>
@@ -18,8 +19,7 @@ void filter_notes_leave_out(
 		ARRAY_FIND_POINTER(selected->left_out, selected->n_left_out, group, group);
 
 	if (left_out == NULL) {
-		left_out = mem_alloc(sizeof *left_out);
-		pxe__left_out__init(left_out);
+		left_out = edit_new(&pxe__left_out__descriptor);
 		left_out->group = mem_strdup(group);
 		left_out->narrowed = is_narrowed;
 		ARRAY_PUSH(selected->left_out, selected->n_left_out, left_out);

@@ -7,6 +7,7 @@
 
 #include "proto/base/array.h"
 #include "proto/base/text.h"
+#include "proto/msg/msg_variable.h"
 #include "proto/rule/profile/initrd.h"
 #include "proto/template/template.h"
 #include "proto/template/template_names.h"
@@ -187,9 +188,8 @@ static const char *value_of(void *ctx, const char *name)
 	if (guess->context->machine.variable != NULL)
 		value = guess->context->machine.variable(
 			guess->context->machine.ctx, profile, variable);
-	for (size_t i = 0; value == NULL && i < profile->n_vars; i++)
-		if (strcmp(profile->vars[i]->name, variable) == 0)
-			value = profile->vars[i]->value;
+	if (value == NULL)
+		value = msg_variable_value(profile->vars, profile->n_vars, variable);
 	return value != NULL ? limit_expansion(guess, value) : "";
 }
 
