@@ -11,6 +11,7 @@
 #include "proto/diag/codes/general.h"
 #include "proto/diag/codes/security.h"
 #include "proto/finding/node_state.h"
+#include "proto/rule/kind.h"
 #include "store/migrate/old_key.h"
 
 #include <errno.h>
@@ -167,6 +168,19 @@ static void load_conf(struct doctor *doctor, struct node_conf *conf)
 			&doctor->list, FINDING_BAD, "node.yaml", CODE(config_invalid), "%s", error);
 }
 
+static void load_objects(struct doctor *doctor)
+{
+	struct ctl *ctl = doctor->ctl;
+	const Pxe__ObjectList *list;
+
+	(void)client_try_objects(ctl, KIND(SUBNET), "", &doctor->subnets);
+	(void)client_try_objects(ctl, KIND(POOL), "", &doctor->pools);
+	(void)client_objects(ctl, KIND(PROFILE), "", &doctor->profiles);
+	(void)image_lists_load(ctl, &doctor->lists);
+	if (client_objects(ctl, KIND(SETTINGS), "", &list) == CTL_OK)
+		doctor->settings = list->settings;
+}
+
 static int cmd_doctor(struct ctl *ctl, const struct invocation *in)
 {
 	struct doctor *doctor = &(struct doctor){.ctl = ctl};
@@ -179,17 +193,12 @@ static int cmd_doctor(struct ctl *ctl, const struct invocation *in)
 	(void)client_try_status(ctl, NULL, DOCTOR_ASK_MS, &doctor->status);
 	const bool can_query = doctor->status != NULL && !finding_has_old_state(doctor->status);
 
-	if (can_query) {
-		const Pxe__ObjectList *list;
-
-		(void)client_try_objects(
-			ctl, PXE__OBJECT_KIND__OBJECT_SUBNET, "", &doctor->subnets);
-		if (client_objects(ctl, PXE__OBJECT_KIND__OBJECT_SETTINGS, "", &list) == CTL_OK)
-			doctor->settings = list->settings;
-	}
+	if (can_query)
+		load_objects(doctor);
 	doctor_local(doctor);
 	check_cluster(doctor);
 	if (can_query) {
+		(void)client_try_objects(ctl, KIND(MACHINE), "", &doctor->machines);
 		doctor_network(doctor);
 		doctor_fetch(doctor);
 		doctor_profiles(doctor);

@@ -17,18 +17,21 @@
 #define CTL_DOCTOR_DOCTOR_H
 
 #include "ctl/cli/ctl.h"
+#include "ctl/object/image_ref.h"
 #include "proto/cred/node_conf.h"
 #include "proto/finding/finding.h"
 
 struct doctor {
 	struct ctl *ctl;
-	const struct node_conf *conf;   /* NULL: this host is not a node, or see conf_error */
-	int conf_error;                 /* of node_conf_load() */
-	const Pxe__Status *status;      /* NULL: no node answers */
-	const Pxe__ObjectList *subnets; /* NULL: not known */
-	const Pxe__Settings *settings;  /* NULL: not known */
-	bool is_idle;                   /* this machine is a node, and no pxed runs here */
-	uint16_t https_port;            /* of boot content; 0: it is not checked */
+	const struct node_conf *conf; /* NULL: this host is not a node, or see conf_error */
+	int conf_error;               /* of node_conf_load() */
+	const Pxe__Status *status;    /* NULL: no node answers */
+	/* Each is requested once, and is NULL if it is not known. */
+	const Pxe__ObjectList *subnets, *pools, *profiles, *machines;
+	struct image_lists lists; /* its `members` are set only if all three are known */
+	const Pxe__Settings *settings;
+	bool is_idle;            /* this machine is a node, and no pxed runs here */
+	uint16_t https_port;     /* of boot content; 0: it is not checked */
 	char authority_path[32]; /* of the machine authority's certificate, with https_port */
 	struct findings list;
 };

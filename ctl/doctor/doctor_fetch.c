@@ -437,14 +437,12 @@ void doctor_fetch(struct doctor *doctor)
 {
 	static const char *const archs[] = {"bios", "uefi-x64", "uefi-x86", "uefi-arm64"};
 	char program[FETCH_PATH] = "";
-	const Pxe__ObjectList *machines = NULL;
 	struct answer answer;
 	int authority_fd = open_authority(doctor);
 
-	(void)client_try_objects(doctor->ctl, PXE__OBJECT_KIND__OBJECT_MACHINE, "", &machines);
 	for (size_t i = 0; i < ARRAY_COUNT(archs); i++) {
 		explain(doctor, archs[i], &answer);
-		judge(doctor, archs[i], &answer, was_seen(machines, archs[i]));
+		judge(doctor, archs[i], &answer, was_seen(doctor->machines, archs[i]));
 		if (program[0] == '\0' && strchr(answer.path, ' ') == NULL)
 			memcpy(program, answer.path, sizeof program);
 	}

@@ -1,4 +1,3 @@
-#include "ctl/client/client.h"
 #include "ctl/doctor/doctor.h"
 #include "ctl/doctor/doctor_load.h"
 #include "ctl/object/neighbour_ask.h"
@@ -37,7 +36,7 @@ static void check_segments(struct doctor *doctor)
 /* With dhcp=off, no relay can show, and another server may be meant to serve the subnet. */
 static void check_subnets(struct doctor *doctor)
 {
-	struct subnet_reach reach = {.count = 0};
+	struct subnet_reach reach = {.machines = doctor->machines};
 	char what[80];
 
 	if (doctor->subnets != NULL)
@@ -96,11 +95,10 @@ bool doctor_has_subnet6(const struct doctor *doctor, bool dhcp)
 
 static void check_file_address6(struct doctor *doctor, const Pxe__Settings *settings)
 {
-	const Pxe__ObjectList *list;
+	const Pxe__ObjectList *list = doctor->lists.members;
 
-	if (!doctor_has_subnet6(doctor, true) || msg_service_ip(settings, true) != 0 ||
-		client_try_objects(doctor->ctl, PXE__OBJECT_KIND__OBJECT_MEMBER, "", &list) !=
-			CTL_OK)
+	if (list == NULL || !doctor_has_subnet6(doctor, true) ||
+		msg_service_ip(settings, true) != 0)
 		return;
 	for (size_t i = 0; i < list->n_members; i++) {
 		const Pxe__Member *member = list->members[i];
@@ -116,10 +114,11 @@ static void check_file_address6(struct doctor *doctor, const Pxe__Settings *sett
 
 static void check_load(struct doctor *doctor)
 {
-	struct doctor_load load = {.status = doctor->status, .subnets = doctor->subnets};
+	const struct doctor_load load = {.status = doctor->status,
+		.subnets = doctor->subnets,
+		.members = doctor->lists.members};
 
-	if (load.subnets == NULL || client_try_objects(doctor->ctl, PXE__OBJECT_KIND__OBJECT_MEMBER,
-					    "", &load.members) != CTL_OK)
+	if (load.subnets == NULL || load.members == NULL)
 		return;
 	doctor_load_kernels(&load, &doctor->list);
 	doctor_load_neighbours(&load, &doctor->list);
@@ -233,11 +232,10 @@ static void check_pool(
 
 static void doctor_pools(struct doctor *doctor)
 {
-	const Pxe__ObjectList *list;
+	const Pxe__ObjectList *list = doctor->pools;
 	unsigned checked = 0;
 
-	if (doctor->conf == NULL || doctor->subnets == NULL ||
-		client_try_objects(doctor->ctl, PXE__OBJECT_KIND__OBJECT_POOL, "", &list) != CTL_OK)
+	if (doctor->conf == NULL || doctor->subnets == NULL || list == NULL)
 		return;
 	for (size_t i = 0; i < list->n_pools; i++) {
 		const Pxe__Pool *pool = list->pools[i];

@@ -2,7 +2,6 @@
  * interfaces, so it is tested from another node, and from a machine of every subnet. */
 #include "ctl/doctor/doctor.h"
 
-#include "ctl/client/client.h"
 #include "ctl/cluster/node_interface.h"
 #include "ctl/preflight/host_check.h"
 #include "ctl/preflight/own_address.h"
@@ -26,13 +25,9 @@ static bool assigns_addresses(const struct doctor *doctor)
 	return strcmp(doctor->status->dhcp, "on") == 0;
 }
 
-static bool uses_nfs(struct doctor *doctor)
+static bool uses_nfs(const Pxe__ObjectList *list)
 {
-	const Pxe__ObjectList *list;
-
-	if (client_try_objects(doctor->ctl, PXE__OBJECT_KIND__OBJECT_PROFILE, "", &list) != CTL_OK)
-		return false;
-	for (size_t i = 0; i < list->n_profiles; i++)
+	for (size_t i = 0; list != NULL && i < list->n_profiles; i++)
 		if (strstr(list->profiles[i]->args, "nfs") != NULL &&
 			strstr(list->profiles[i]->args, "server}}") != NULL)
 			return true;
@@ -64,7 +59,7 @@ static void apply_settings(struct doctor *doctor, bool is_witness, struct host_c
 		check->unfiltered |= PORT_BIT(PORT_API);
 	if (settings->api_port != 0)
 		check->path.port[PORT_API] = (uint16_t)settings->api_port;
-	if ((check->ports & PORTS_OF_NFS) != 0 && !uses_nfs(doctor))
+	if ((check->ports & PORTS_OF_NFS) != 0 && !uses_nfs(doctor->profiles))
 		check->unfiltered &= ~PORTS_OF_NFS;
 	if (doctor->status->n_nodes == 1)
 		check->optional |= PORT_BIT(PORT_PEER);
@@ -106,7 +101,7 @@ static bool reports_firewall(const Pxe__NodeStatus *own, const char *interface)
  * knows better which ports of DHCP and files its machines need. Unless it reports a fault, a closed one
  * is therefore only a note. */
 static void check_subnets_on(struct doctor *doctor, const Pxe__NodeStatus *own,
-	const char *interface, const Pxe__ObjectList *pools, struct host_check check)
+	const char *interface, struct host_check check)
 {
 	const struct firewall_path boot = check.path;
 	unsigned closed = 0;
@@ -116,7 +111,7 @@ static void check_subnets_on(struct doctor *doctor, const Pxe__NodeStatus *own,
 
 		if (strcmp(subnet->interface, interface) != 0 || msg_subnet_needs_no_node(subnet))
 			continue;
-		const struct firewall_path path = path_from(subnet, pools, boot);
+		const struct firewall_path path = path_from(subnet, doctor->pools, boot);
 
 		if (closed == 0)
 			check.path = path;
@@ -131,16 +126,14 @@ static void check_subnets(
 	struct doctor *doctor, const Pxe__NodeStatus *own, const struct host_check *check)
 {
 	Pxe__Subnet *const *subnets = doctor->subnets->subnets;
-	const Pxe__ObjectList *pools = NULL;
 
-	(void)client_try_objects(doctor->ctl, PXE__OBJECT_KIND__OBJECT_POOL, "", &pools);
 	for (size_t i = 0; i < doctor->subnets->n_subnets; i++) {
 		size_t first = 0;
 
 		while (strcmp(subnets[first]->interface, subnets[i]->interface) != 0)
 			first++;
 		if (first == i)
-			check_subnets_on(doctor, own, subnets[i]->interface, pools, *check);
+			check_subnets_on(doctor, own, subnets[i]->interface, *check);
 	}
 }
 

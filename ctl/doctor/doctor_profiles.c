@@ -1,6 +1,5 @@
 /* Profiles whose files are missing from their image, or whose answer files have a fault. */
 #include "ctl/cli/show.h"
-#include "ctl/client/client.h"
 #include "ctl/doctor/doctor.h"
 #include "ctl/image/profile/profile_root.h"
 #include "ctl/image/root/root_facts.h"
@@ -126,15 +125,12 @@ static void on_missing_file(void *ctx, const char *user, const char *profile, co
 		text);
 }
 
-static bool uses_proxy_mode(struct doctor *doctor)
+static bool uses_proxy_mode(const struct doctor *doctor)
 {
 	bool uses = strcmp(doctor->status->dhcp, "proxy") == 0;
-	const Pxe__ObjectList *list;
+	const Pxe__ObjectList *list = doctor->subnets;
 
-	if (uses ||
-		client_objects(doctor->ctl, PXE__OBJECT_KIND__OBJECT_SUBNET, "", &list) != CTL_OK)
-		return uses;
-	for (size_t i = 0; i < list->n_subnets; i++)
+	for (size_t i = 0; list != NULL && i < list->n_subnets; i++)
 		uses = uses || list->subnets[i]->dhcp == PXE__SUBNET_DHCP__SUBNET_DHCP_PROXY;
 	return uses;
 }
@@ -183,9 +179,9 @@ static void check_usual_profiles(struct doctor *doctor)
 
 void doctor_profiles(struct doctor *doctor)
 {
-	const Pxe__ObjectList *list;
+	const Pxe__ObjectList *list = doctor->profiles;
 
-	if (client_objects(doctor->ctl, PXE__OBJECT_KIND__OBJECT_PROFILE, "", &list) != CTL_OK)
+	if (list == NULL)
 		return;
 	for (size_t i = 0; i < list->n_profiles; i++)
 		check_templates(doctor, list->profiles[i]);
@@ -198,9 +194,9 @@ void doctor_profiles(struct doctor *doctor)
 
 /* ---- root images that must be pushed again */
 
-static void check_root(
-	struct doctor *doctor, const struct image_lists *lists, const Pxe__Profile *profile)
+static void check_root(struct doctor *doctor, const Pxe__Profile *profile)
 {
+	const struct image_lists *lists = &doctor->lists;
 	const Pxe__ImageVersion *version;
 	struct root_facts facts;
 	struct image_ref ref;
@@ -225,17 +221,11 @@ static void check_root(
 
 void doctor_root(struct doctor *doctor)
 {
-	struct image_lists lists = {0};
-	const Pxe__ObjectList *list;
+	const Pxe__ObjectList *list = doctor->profiles;
 
-	if (client_objects_with(doctor->ctl, PXE__OBJECT_KIND__OBJECT_PROFILE, "", CLIENT_BRIEF,
-		    &list) != CTL_OK)
+	if (list == NULL || doctor->lists.members == NULL)
 		return;
-	for (size_t i = 0; i < list->n_profiles; i++) {
-		if (!profile_root_is_diskless(list->profiles[i]))
-			continue;
-		if (lists.images == NULL && image_lists_load(doctor->ctl, &lists) != CTL_OK)
-			break;
-		check_root(doctor, &lists, list->profiles[i]);
-	}
+	for (size_t i = 0; i < list->n_profiles; i++)
+		if (profile_root_is_diskless(list->profiles[i]))
+			check_root(doctor, list->profiles[i]);
 }

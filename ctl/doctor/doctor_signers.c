@@ -1,6 +1,5 @@
 /* Reports the signers of boot loaders and kernels, and which machines will refuse them. A site
  * without Secure Boot needs no signatures, so an unsigned loader is no warning. */
-#include "ctl/client/client.h"
 #include "ctl/doctor/doctor.h"
 #include "ctl/image/efi/efi_report.h"
 #include "ctl/image/transfer/loaders.h"
@@ -12,20 +11,18 @@
 
 struct signers {
 	struct doctor *doctor;
-	struct image_lists lists;
-	const Pxe__ObjectList *profiles, *settings;
 	struct efi_set set;
 	struct findings list;
 };
 
 static bool find_image(struct signers *signers, const char *name, struct efi_image *ret_image)
 {
-	return efi_image_find(signers->doctor->ctl, &signers->lists, name, ret_image);
+	return efi_image_find(signers->doctor->ctl, &signers->doctor->lists, name, ret_image);
 }
 
 static void fetch_cluster_loaders(struct signers *signers)
 {
-	const Pxe__Settings *settings = signers->settings->settings;
+	const Pxe__Settings *settings = signers->doctor->settings;
 	const struct loader_image *builtin;
 	struct efi_image image;
 	char name[EFI_PATH_BYTES];
@@ -168,21 +165,17 @@ static void add_distinct(const struct findings *from, struct findings *list)
 void doctor_signers(struct doctor *doctor)
 {
 	struct signers signers = {.doctor = doctor};
-	struct ctl *ctl = doctor->ctl;
+	const Pxe__ObjectList *list = doctor->profiles;
 
-	if (image_lists_load(ctl, &signers.lists) != CTL_OK ||
-		client_objects(ctl, PXE__OBJECT_KIND__OBJECT_SETTINGS, "", &signers.settings) !=
-			CTL_OK ||
-		client_objects_with(ctl, PXE__OBJECT_KIND__OBJECT_PROFILE, "", CLIENT_BRIEF,
-			&signers.profiles) != CTL_OK)
+	if (list == NULL || doctor->lists.members == NULL)
 		return;
 	fetch_cluster_loaders(&signers);
-	for (size_t i = 0; i < signers.profiles->n_profiles; i++)
-		fetch_profile_loaders(&signers, signers.profiles->profiles[i]);
+	for (size_t i = 0; i < list->n_profiles; i++)
+		fetch_profile_loaders(&signers, list->profiles[i]);
 	efi_report_loaders(&signers.set, &signers.list);
-	for (size_t i = 0; i < signers.profiles->n_profiles; i++) {
-		check_kernel(&signers, signers.profiles->profiles[i]);
-		check_undeclared_uki(&signers, signers.profiles->profiles[i]);
+	for (size_t i = 0; i < list->n_profiles; i++) {
+		check_kernel(&signers, list->profiles[i]);
+		check_undeclared_uki(&signers, list->profiles[i]);
 	}
 	if (signers.list.count > 0)
 		finding_add(

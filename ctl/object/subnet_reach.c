@@ -49,9 +49,10 @@ static bool is_among(const struct subnet_reach *reach, const Pxe__Subnet *subnet
 static void mark_clients(struct ctl *ctl, struct subnet_reach *reach)
 {
 	struct subnet_reach unseen = *reach;
-	const Pxe__ObjectList *list;
+	const Pxe__ObjectList *list = reach->machines;
 
-	if (reach->count == 0 || client_try_objects(ctl, KIND(MACHINE), "", &list) != CTL_OK)
+	if (reach->count == 0 ||
+		(list == NULL && client_try_objects(ctl, KIND(MACHINE), "", &list) != CTL_OK))
 		return;
 	for (size_t i = 0; i < list->n_machines; i++) {
 		const Pxe__Machine *machine = list->machines[i];
@@ -95,9 +96,8 @@ static bool needs_requests(const Pxe__Subnet *subnet)
 }
 
 void subnet_reach_find(struct ctl *ctl, const Pxe__Status *status, const Pxe__ObjectList *subnets,
-	struct subnet_reach *ret_reach)
+	struct subnet_reach *reach)
 {
-	struct subnet_reach *reach = ret_reach;
 	const Pxe__ObjectList *list;
 	size_t kept = 0;
 
@@ -149,7 +149,7 @@ static void warn(struct ctl *ctl, const char *name)
 {
 	const Pxe__ObjectList *subnets;
 	const Pxe__Status *status;
-	struct subnet_reach reach;
+	struct subnet_reach reach = {.machines = NULL};
 	size_t count = 0;
 
 	if (client_try_status(ctl, NULL, ctl->timeout_ms, &status) != CTL_OK ||

@@ -9,6 +9,7 @@
 #include "proto/rule/field/rule.h"
 
 struct subnet_reach {
+	const Pxe__ObjectList *machines; /* set by the caller; NULL: they are requested if needed */
 	const Pxe__Subnet *unreached[RULE_SUBNETS_MAX];
 	size_t count;
 };
@@ -16,7 +17,7 @@ struct subnet_reach {
 /* Leaves out the subnets that have turned DHCP off for themselves, and those that name an interface,
  * on which `status` reports. The result borrows from `subnets`. */
 void subnet_reach_find(struct ctl *ctl, const Pxe__Status *status, const Pxe__ObjectList *subnets,
-	struct subnet_reach *ret_reach);
+	struct subnet_reach *reach);
 /* Returns the fact and the remedy for one or more such subnets. The caller frees it. */
 char *subnet_reach_text(const Pxe__Subnet *const *subnets, size_t count);
 /* Does the subnet get no replies only because the cluster has dhcp=off? */
