@@ -3,6 +3,7 @@
 #include "ctl/client/client.h"
 #include "ctl/cluster/cmd_upgrade.h"
 #include "ctl/doctor/doctor.h"
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
@@ -16,6 +17,7 @@
 
 #include <errno.h>
 #include <jansson.h>
+#include <pthread.h>
 #include <string.h>
 
 #define DOCTOR_ASK_MS 3000
@@ -181,6 +183,48 @@ static void load_objects(struct doctor *doctor)
 		doctor->settings = list->settings;
 }
 
+/* The probes are 200 ms apart, so they run beside the other checks, on a copy of the doctor. */
+static void *run_probes(void *ctx)
+{
+	struct doctor *copy = ctx;
+
+	if (copy->conf != NULL) {
+		doctor_service(copy);
+		doctor_pools(copy);
+	}
+	return NULL;
+}
+
+static void run_checks(struct doctor *doctor, bool can_query)
+{
+	struct doctor copy = *doctor;
+	pthread_t thread;
+
+	copy.list = (struct findings){.count = 0};
+	const bool has_thread = pthread_create(&thread, NULL, run_probes, &copy) == 0;
+
+	doctor_local(doctor);
+	check_cluster(doctor);
+	if (can_query) {
+		(void)client_try_objects(doctor->ctl, KIND(MACHINE), "", &doctor->machines);
+		doctor_network(doctor);
+		doctor_fetch(doctor);
+		doctor_profiles(doctor);
+		doctor_signers(doctor);
+		doctor_authority(doctor);
+		doctor_keys(doctor);
+	}
+	if (can_query && !cluster_is(doctor->status, CLUSTER_NO_QUORUM))
+		doctor_root(doctor);
+	if (has_thread)
+		pthread_join(thread, NULL);
+	else
+		run_probes(&copy);
+	for (size_t i = 0; i < copy.list.count; i++)
+		ARRAY_PUSH(doctor->list.item, doctor->list.count, copy.list.item[i]);
+	finding_clear(&copy.list);
+}
+
 static int cmd_doctor(struct ctl *ctl, const struct invocation *in)
 {
 	struct doctor *doctor = &(struct doctor){.ctl = ctl};
@@ -195,19 +239,7 @@ static int cmd_doctor(struct ctl *ctl, const struct invocation *in)
 
 	if (can_query)
 		load_objects(doctor);
-	doctor_local(doctor);
-	check_cluster(doctor);
-	if (can_query) {
-		(void)client_try_objects(ctl, KIND(MACHINE), "", &doctor->machines);
-		doctor_network(doctor);
-		doctor_fetch(doctor);
-		doctor_profiles(doctor);
-		doctor_signers(doctor);
-		doctor_authority(doctor);
-		doctor_keys(doctor);
-	}
-	if (can_query && !cluster_is(doctor->status, CLUSTER_NO_QUORUM))
-		doctor_root(doctor);
+	run_checks(doctor, can_query);
 	if (ctl->format == CTL_JSON)
 		print_json(doctor);
 	else

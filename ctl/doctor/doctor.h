@@ -47,6 +47,9 @@ void doctor_local(struct doctor *doctor);
 void doctor_ports(struct doctor *doctor, const Pxe__NodeStatus *own);
 void doctor_host(struct doctor *doctor, bool serves);
 void doctor_network(struct doctor *doctor);
+/* These two send ARP probes, and no requests to a node. Both require `conf`. */
+void doctor_service(struct doctor *doctor);
+void doctor_pools(struct doctor *doctor);
 void doctor_fetch(struct doctor *doctor);
 void doctor_profiles(struct doctor *doctor);
 void doctor_signers(struct doctor *doctor);

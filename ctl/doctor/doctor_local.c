@@ -307,7 +307,7 @@ static void check_strangers(struct doctor *doctor, const ipaddr *ips, size_t cou
 	}
 }
 
-static void check_service(struct doctor *doctor)
+void doctor_service(struct doctor *doctor)
 {
 	ipaddr ips[NEIGHBOUR_ASK_MAX];
 	size_t count = 0;
@@ -433,7 +433,6 @@ void doctor_local(struct doctor *doctor)
 	check_disk(doctor);
 	check_clock(doctor);
 	check_segment(doctor);
-	check_service(doctor);
 	doctor_frames(doctor, query_interface(doctor->conf->interface, SIOCGIFMTU).ifr_mtu);
 	doctor_host(doctor, !is_witness(doctor));
 }

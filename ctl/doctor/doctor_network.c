@@ -230,12 +230,12 @@ static void check_pool(
 		TEXT_MAC(mac), most, count);
 }
 
-static void doctor_pools(struct doctor *doctor)
+void doctor_pools(struct doctor *doctor)
 {
 	const Pxe__ObjectList *list = doctor->pools;
 	unsigned checked = 0;
 
-	if (doctor->conf == NULL || doctor->subnets == NULL || list == NULL)
+	if (doctor->subnets == NULL || list == NULL)
 		return;
 	for (size_t i = 0; i < list->n_pools; i++) {
 		const Pxe__Pool *pool = list->pools[i];
@@ -257,7 +257,6 @@ void doctor_network(struct doctor *doctor)
 {
 	check_segments(doctor);
 	check_subnets(doctor);
-	doctor_pools(doctor);
 	check_load(doctor);
 	if (doctor->settings != NULL) {
 		check_interfaces(doctor, doctor->settings->boot_interface_only);
