@@ -19,13 +19,12 @@
 
 /* ---- the test */
 
-static int send_test(const char *interface, int protocol, const struct firewall_flow *flow)
+static int send_test(int index, int protocol, const struct firewall_flow *flow)
 {
 	const bool is6 = ip_is6(flow->destination);
 	const enum firewall_service service = protocol == IPPROTO_UDP
 						      ? (is6 ? FIREWALL_TFTP6 : FIREWALL_TFTP)
 						      : (is6 ? FIREWALL_HTTP6 : FIREWALL_HTTP);
-	const int index = (int)if_nametoindex(interface);
 
 	/* The loopback interface has no other hosts. */
 	if (index == 0 || ip_is_loopback(flow->destination) ||
@@ -88,6 +87,7 @@ struct firewall_path firewall_path_of(const struct node_conf *conf)
 /* A table for rewriting that exists already belongs to the daemon, and stays. */
 unsigned firewall_closed_ports(const struct firewall_path *path, unsigned ports)
 {
+	const int index = (int)if_nametoindex(path->interface);
 	struct firewall_rewrite rewrite = {0};
 	int fds[PORT_COUNT];
 	unsigned closed = 0;
@@ -100,7 +100,7 @@ unsigned firewall_closed_ports(const struct firewall_path *path, unsigned ports)
 			continue;
 		if (firewall_rewrite_applies(&flow) && !firewall_rewrite_exists())
 			(void)firewall_rewrite_ensure(&rewrite);
-		fds[id] = send_test(path->interface, port_table[id].protocol, &flow);
+		fds[id] = send_test(index, port_table[id].protocol, &flow);
 	}
 	const uint64_t end_ms = clock_now_ms() + FIREWALL_WAIT_MS;
 
