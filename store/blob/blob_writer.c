@@ -77,7 +77,8 @@ static int room_check(const struct blob_store *store, uint64_t bytes)
 
 /* Open and lock the part file. The file that was locked must still be the one that the name means:
  * the writer before us may have renamed or removed it in between. */
-static int part_open(const struct blob_store *store, const char *name, int *ret_fd)
+static int part_open(
+	const struct blob_store *store, const char *name, int *ret_fd, uint64_t *ret_bytes)
 {
 	struct stat held, named;
 
@@ -94,6 +95,7 @@ static int part_open(const struct blob_store *store, const char *name, int *ret_
 			fstatat(store->fd, name, &named, AT_SYMLINK_NOFOLLOW) == 0 &&
 			held.st_ino == named.st_ino) {
 			*ret_fd = fd;
+			*ret_bytes = (uint64_t)held.st_size;
 			return 0;
 		}
 		close(fd);
@@ -102,13 +104,11 @@ static int part_open(const struct blob_store *store, const char *name, int *ret_
 }
 
 /* Take what is there into the hash, or begin anew. */
-static int part_resume(struct blob_writer *writer, bool resume)
+static int part_resume(struct blob_writer *writer, uint64_t part_bytes, bool resume)
 {
-	struct stat st;
-
-	if (fstat(writer->fd, &st) != 0)
-		return -errno;
-	if (!resume || (uint64_t)st.st_size > writer->expected_bytes)
+	if (part_bytes == 0)
+		return 0;
+	if (!resume || part_bytes > writer->expected_bytes)
 		return ftruncate(writer->fd, 0) == 0 ? 0 : -errno;
 	return blob_hash_file(writer->fd, writer->hash, &writer->sums, &writer->written_bytes);
 }
@@ -151,34 +151,24 @@ static struct blob_writer *writer_new(
 	return writer;
 }
 
-/* Before what is there is read, which takes its time. */
-static int part_check_room(const struct blob_writer *writer)
-{
-	struct stat st;
-
-	if (fstat(writer->fd, &st) != 0)
-		return -errno;
-	return (uint64_t)st.st_size >= writer->expected_bytes
-		       ? 0
-		       : room_check(writer->store, writer->expected_bytes - (uint64_t)st.st_size);
-}
-
 int blob_writer_open(struct blob_store *store, const uint8_t sha256[32], uint64_t expected_bytes,
 	bool resume, struct blob_writer **ret_writer, uint64_t *ret_have)
 {
 	char name[BLOB_PART_BYTES];
 	struct blob_writer *writer;
+	uint64_t part_bytes = 0;
 	int err;
 
 	assert(store != NULL && ret_writer != NULL);
 	writer = writer_new(store, sha256, expected_bytes);
 	blob_part_name(sha256, name);
-	err = part_open(store, name, &writer->fd);
-	if (err == 0)
-		err = part_check_room(writer);
+	err = part_open(store, name, &writer->fd, &part_bytes);
+	/* Before what is there is read, which takes its time. */
+	if (err == 0 && part_bytes < expected_bytes)
+		err = room_check(store, expected_bytes - part_bytes);
 	if (err == 0) { /* only now is the size known to be reasonable */
 		blob_sums_init(&writer->sums, sha256, expected_bytes);
-		err = part_resume(writer, resume);
+		err = part_resume(writer, part_bytes, resume);
 	}
 	if (err != 0) {
 		writer_free(writer);
