@@ -189,6 +189,9 @@ int image_fetch_file(
 	int fd = open(part, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0666);
 	int result =
 		fd < 0 ? refuse_write(part, ret_error) : fetch_into(fetch, file, fd, ret_error);
+	/* The disk writes this file while the next ones arrive. It writes small ones better together. */
+	if (result == CTL_OK && file->bytes > FETCH_SMALL_BYTES)
+		(void)sync_file_range(fd, 0, 0, SYNC_FILE_RANGE_WRITE);
 	if (fd >= 0)
 		close(fd);
 	if (result == CTL_OK && rename(part, path) != 0)
