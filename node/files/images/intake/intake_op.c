@@ -242,10 +242,13 @@ static void start_batches(struct image_intake *intake)
 		do {
 			last = next;
 			files += last->file_count;
-			STAILQ_REMOVE_HEAD(&intake->whole, link);
-			next = STAILQ_FIRST(&intake->whole);
+			next = STAILQ_NEXT(last, link);
 		} while (next != NULL && ++requests < INTAKE_BATCH_REQUESTS &&
 			 files + next->file_count <= INTAKE_FILES_MAX);
+		if (next == NULL && intake->batches > 0)
+			return; /* it may fill up until the others have ended */
+		while (STAILQ_FIRST(&intake->whole) != next)
+			STAILQ_REMOVE_HEAD(&intake->whole, link);
 		STAILQ_NEXT(last, link) = NULL; /* the ops of the batch stay chained */
 		intake->batches++;
 		intake_op_start(first);
