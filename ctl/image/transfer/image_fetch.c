@@ -68,34 +68,13 @@ static void make_url(const struct image_fetch *fetch, const Pxe__Member *node,
 
 /* ---- one file */
 
-/* At once, for there may be 100 000s of them. */
-static bool is_small_right(const char *path, const Pxe__ImageFile *file)
-{
-	uint8_t data[FETCH_SMALL_BYTES + 1], sha256[32];
-	int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-	ssize_t bytes = fd < 0 ? -1 : read(fd, data, sizeof data);
-
-	if (fd >= 0)
-		close(fd);
-	if (bytes < 0 || (uint64_t)bytes != file->bytes)
-		return false;
-	sha256_of(data, (size_t)bytes, sha256);
-	return memcmp(sha256, file->sha256.data, 32) == 0;
-}
-
-static bool is_large_right(const char *path, const Pxe__ImageFile *file)
+bool image_fetch_is_right(const char *path, const Pxe__ImageFile *file)
 {
 	struct image_hash hash = {.source = path};
 	struct stat st;
 
 	return stat(path, &st) == 0 && S_ISREG(st.st_mode) && (uint64_t)st.st_size == file->bytes &&
 	       image_hash_one(&hash) == 0 && memcmp(hash.sha256, file->sha256.data, 32) == 0;
-}
-
-bool image_fetch_is_right(const char *path, const Pxe__ImageFile *file)
-{
-	return file->bytes <= FETCH_SMALL_BYTES ? is_small_right(path, file)
-						: is_large_right(path, file);
 }
 
 /* What comes, hashed as it is written. */
