@@ -80,18 +80,7 @@ size_t event_bytes_count(const uint8_t *data, size_t bytes)
 	return count;
 }
 
-static bool may_be_wanted(const struct event_needles *needles, const uint8_t *data, size_t bytes)
-{
-	bool is_found = needles == NULL || needles->count == 0 ||
-			needles->count > ARRAY_COUNT(needles->needle);
-
-	for (size_t i = 0; !is_found && i < needles->count; i++)
-		is_found = memmem(data, bytes, needles->needle[i].data, needles->needle[i].len) !=
-			   NULL;
-	return is_found;
-}
-
-size_t event_bytes_each(const uint8_t *data, size_t bytes, const struct event_needles *needles,
+size_t event_bytes_each(const uint8_t *data, size_t bytes, event_bytes_filter_fn *filter,
 	bool (*visit)(void *ctx, const Pxe__Event *event), void *ctx)
 {
 	size_t at = 0, size, head;
@@ -103,7 +92,7 @@ size_t event_bytes_each(const uint8_t *data, size_t bytes, const struct event_ne
 		head = get_varint(data + at, bytes - at, &size);
 		if (head == 0 || size > bytes - at - head)
 			break;
-		if (may_be_wanted(needles, data + at + head, size)) {
+		if (filter == NULL || filter(ctx, data + at + head, size)) {
 			const Pxe__Event *event =
 				pxe__event__unpack(&allocator, size, data + at + head);
 			if (event == NULL)

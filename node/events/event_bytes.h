@@ -20,14 +20,11 @@ struct event_bytes {
 /* False: the event is longer than EVENT_BYTES_MAX, and was not added. */
 bool event_bytes_add(struct event_bytes *bytes, const Pxe__Event *event);
 void event_bytes_fini(struct event_bytes *bytes);
-/* Byte strings of which a wanted event contains at least one. Searching for them costs far less than unpacking. */
-struct event_needles {
-	ProtobufCBinaryData needle[16];
-	size_t count; /* 0, or more than fit: any event may be wanted */
-};
-/* Visits the events in order, until `visit` returns false. It and `needles` may be NULL. Returns the bytes of
+/* Returns false if a packed event need not be unpacked and visited. */
+typedef bool event_bytes_filter_fn(void *ctx, const uint8_t *packed, size_t bytes);
+/* Visits the events in order, until `visit` returns false. It and `filter` may be NULL. Returns the bytes of
  * whole events. */
-size_t event_bytes_each(const uint8_t *data, size_t bytes, const struct event_needles *needles,
+size_t event_bytes_each(const uint8_t *data, size_t bytes, event_bytes_filter_fn *filter,
 	bool (*visit)(void *ctx, const Pxe__Event *event), void *ctx);
 /* The number of whole events, which are not unpacked. */
 size_t event_bytes_count(const uint8_t *data, size_t bytes);

@@ -1,7 +1,6 @@
 #include "node/tracking/timeline/timeline_filter.h"
 
 #include "proto/base/arena.h"
-#include "proto/base/array.h"
 #include "proto/base/hash.h"
 #include "proto/base/hash_table.h"
 #include "proto/base/mem.h"
@@ -10,12 +9,13 @@
 #include <fnmatch.h>
 #include <string.h>
 
-#define WILDCARDS "*?[\\"
+#define WILDCARDS  "*?[\\"
+#define SEARCH_MAX 16 /* keys; searching for more costs as much as unpacking */
 
 struct timeline_filter {
 	const char *pattern;
 	struct hash_table names, macs; /* of ProtobufCBinaryData */
-	struct event_needles needles;  /* the same */
+	bool is_searchable;            /* every event that it takes contains one of these keys */
 	struct arena arena;
 };
 
@@ -25,8 +25,6 @@ static void set_add(
 	ProtobufCBinaryData *key = arena_alloc(&filter->arena, sizeof *key);
 
 	*key = (ProtobufCBinaryData){bytes, (uint8_t *)arena_copy(&filter->arena, data, bytes)};
-	if (filter->needles.count++ < ARRAY_COUNT(filter->needles.needle))
-		filter->needles.needle[filter->needles.count - 1] = *key;
 	hash_table_put(set, (uint32_t)hash_mixed(data, bytes, 0), key);
 }
 
@@ -76,6 +74,8 @@ struct timeline_filter *timeline_filter_new(
 		model_each(model, PXE__OBJECT_KIND__OBJECT_HOST, add_cards, filter);
 	else if (model != NULL)
 		(void)add_cards(filter, model_host(model, pattern));
+	filter->is_searchable = pattern[0] != '\0' && strpbrk(pattern, WILDCARDS) == NULL &&
+				filter->names.count + filter->macs.count <= SEARCH_MAX;
 	return filter;
 }
 
@@ -97,9 +97,20 @@ bool timeline_filter_takes(
 	       fnmatch(filter->pattern, host, 0) == 0;
 }
 
-const struct event_needles *timeline_filter_needles(const struct timeline_filter *filter)
+static bool set_occurs_in(const struct hash_table *set, const uint8_t *data, size_t bytes)
 {
-	return filter->pattern[0] != '\0' && strpbrk(filter->pattern, WILDCARDS) == NULL
-		       ? &filter->needles
-		       : NULL;
+	for (size_t i = 0; i < set->count; i++) { /* no key is ever removed */
+		const ProtobufCBinaryData *key = set->nodes[i].item;
+
+		if (memmem(data, bytes, key->data, key->len) != NULL)
+			return true;
+	}
+	return false;
+}
+
+bool timeline_filter_may_take(
+	const struct timeline_filter *filter, const uint8_t *packed, size_t bytes)
+{
+	return !filter->is_searchable || set_occurs_in(&filter->names, packed, bytes) ||
+	       set_occurs_in(&filter->macs, packed, bytes);
 }

@@ -3,7 +3,6 @@
 #ifndef NODE_TRACKING_TIMELINE_TIMELINE_FILTER_H
 #define NODE_TRACKING_TIMELINE_TIMELINE_FILTER_H
 
-#include "node/events/event_bytes.h"
 #include "store/model/model.h"
 
 struct timeline_filter;
@@ -17,7 +16,8 @@ void timeline_filter_free(struct timeline_filter *filter);
 /* `host` may be "". */
 bool timeline_filter_takes(
 	const struct timeline_filter *filter, ProtobufCBinaryData mac, const char *host);
-/* For event_bytes_each(). NULL if the pattern is not a plain name or address. */
-const struct event_needles *timeline_filter_needles(const struct timeline_filter *filter);
+/* Returns false if the filter cannot take this packed event. That costs far less than unpacking it. */
+bool timeline_filter_may_take(
+	const struct timeline_filter *filter, const uint8_t *packed, size_t bytes);
 
 #endif

@@ -97,7 +97,7 @@ void timeline_history_close(struct timeline_history *history)
 	}
 }
 
-int timeline_history_each(struct timeline_history *history, const struct event_needles *needles,
+int timeline_history_each(struct timeline_history *history, event_bytes_filter_fn *filter,
 	bool (*visit)(void *ctx, const Pxe__Event *event), void *ctx)
 {
 	int result = 0;
@@ -109,7 +109,7 @@ int timeline_history_each(struct timeline_history *history, const struct event_n
 		path_of(history, number, path);
 		int rc = file_read(path, SIZE_MAX, &data, &bytes);
 		if (rc == 0)
-			(void)event_bytes_each((const uint8_t *)data, bytes, needles, visit, ctx);
+			(void)event_bytes_each((const uint8_t *)data, bytes, filter, visit, ctx);
 		else if (rc != -ENOENT)
 			result = rc;
 		free(data);

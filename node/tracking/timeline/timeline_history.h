@@ -23,7 +23,7 @@ int timeline_history_open(const char *directory, struct timeline_history **ret_h
 	char *ret_error, size_t error_bytes);
 void timeline_history_close(struct timeline_history *history);
 /* Visit all that event_bytes_each() would, oldest first. 0 or negative errno; what cannot be read is left out. */
-int timeline_history_each(struct timeline_history *history, const struct event_needles *needles,
+int timeline_history_each(struct timeline_history *history, event_bytes_filter_fn *filter,
 	bool (*visit)(void *ctx, const Pxe__Event *event), void *ctx);
 /* Append, and drop the oldest segment when there are too many. 0 or negative errno. */
 int timeline_history_write(struct timeline_history *history, const uint8_t *data, size_t bytes);

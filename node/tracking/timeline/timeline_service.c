@@ -286,6 +286,13 @@ static void free_service(struct timeline_service *service)
 	free(service);
 }
 
+static bool may_be_found(void *ctx, const uint8_t *packed, size_t bytes)
+{
+	const struct search *search = ctx;
+
+	return timeline_filter_may_take(search->filter, packed, bytes);
+}
+
 static bool on_found(void *ctx, const Pxe__Event *event)
 {
 	struct search *search = ctx;
@@ -312,9 +319,8 @@ static void do_work(uv_work_t *work)
 	struct timeline_service *service = work->data;
 
 	if (service->running != NULL) {
-		(void)timeline_history_each(service->history,
-			timeline_filter_needles(service->running->filter), on_found,
-			service->running);
+		(void)timeline_history_each(
+			service->history, may_be_found, on_found, service->running);
 	} else {
 		service->write_result = timeline_history_write(
 			service->history, service->writing.data, service->writing.bytes);
