@@ -7,7 +7,6 @@
 #include <linux/filter.h>
 #include <linux/netfilter.h>
 #include <netinet/in.h>
-#include <string.h>
 #include <unistd.h>
 
 #define IP4_ID_AT    4
@@ -105,28 +104,29 @@ static bool set_option(int fd, int level, int option, int value)
 	return setsockopt(fd, level, option, &value, sizeof value) == 0;
 }
 
-/* Recognises the probe by its destination port (in ICMPv6, its checksum), and by its TTL and identification
- * or its last two bytes. Masquerading may change the source port. A raw IPv6 socket does not see the IP header. */
+/* Recognises the probe by its destination port (in ICMPv6, its checksum), and by its identification and TTL
+ * or, in IPv6, its last two bytes. Masquerading may change the source port. A raw IPv6 socket does not see
+ * the IP header. */
 static bool attach_filter(int fd, const uint8_t *packet, bool is6)
 {
 	const uint8_t *seen = packet + (is6 ? IP6_HEADER_BYTES : 0);
-	const uint32_t first_at = (is6 ? 0 : IP4_PORTS_AT) + PORT_BYTES;
-	const uint32_t second_at =
-		is6 ? FIREWALL_PROBE_BYTES_MAX - IP6_HEADER_BYTES - 1 : IP4_TTL_AT;
-	const uint32_t port = (uint32_t)seen[first_at] << 8 | seen[first_at + 1];
-	const uint32_t mark_at = is6 ? second_at - 1 : IP4_ID_AT;
+	const uint32_t port_at = (is6 ? 0 : IP4_PORTS_AT) + PORT_BYTES;
+	const uint32_t mark_at = is6 ? FIREWALL_PROBE_BYTES_MAX - IP6_HEADER_BYTES - 2 : IP4_ID_AT;
+	const uint32_t port = (uint32_t)seen[port_at] << 8 | seen[port_at + 1];
 	const uint32_t mark = (uint32_t)seen[mark_at] << 8 | seen[mark_at + 1];
 	struct sock_filter code[] = {
+		BPF_STMT(BPF_LD | BPF_B | BPF_ABS, IP4_TTL_AT),
+		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, seen[IP4_TTL_AT], 0, 5),
 		BPF_STMT(BPF_LD | BPF_H | BPF_ABS, mark_at),
-		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, mark, 0, 5),
-		BPF_STMT(BPF_LD | BPF_B | BPF_ABS, second_at),
-		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, seen[second_at], 0, 3),
-		BPF_STMT(BPF_LD | BPF_H | BPF_ABS, first_at),
+		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, mark, 0, 3),
+		BPF_STMT(BPF_LD | BPF_H | BPF_ABS, port_at),
 		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, port, 0, 1),
 		BPF_STMT(BPF_RET | BPF_K, FIREWALL_PROBE_BYTES_MAX),
 		BPF_STMT(BPF_RET | BPF_K, 0),
 	};
-	const struct sock_fprog program = {ARRAY_COUNT(code), code};
+	const unsigned first = is6 ? 2 : 0; /* IPv6 skips the test of the TTL */
+	const struct sock_fprog program = {
+		(unsigned short)(ARRAY_COUNT(code) - first), code + first};
 
 	return setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof program) == 0;
 }
@@ -160,11 +160,6 @@ int firewall_loop_send(
 
 	if (fd < 0)
 		return -1;
-	/* pxed and pxectl may probe one port for different hosts at once. The kernel would replace a 0. */
-	const uint16_t id = (uint16_t)(ip_hash(flow->source) + 3 * ip_hash(flow->destination)) | 1;
-
-	if (!is6)
-		memcpy(packet + IP4_ID_AT, &id, sizeof id);
 	bool is_ready = attach_filter(fd, packet, is6) &&
 			set_option(fd, SOL_SOCKET, SO_BINDTOIFINDEX, interface_index) &&
 			prepare_sending(fd, is6, interface_index) &&

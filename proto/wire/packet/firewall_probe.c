@@ -47,7 +47,11 @@ static void put_ip4(
 
 	cursor_put_u16(writer, 0x4500);
 	cursor_put_u16(writer, (uint16_t)(IP4_HEADER_BYTES + bytes));
-	cursor_put_fill(writer, 0, 5); /* identification, fragment, TTL */
+	/* The identification: pxed and pxectl may probe one port for different hosts at once. The kernel
+	 * would replace a 0. */
+	cursor_put_u16(
+		writer, (uint16_t)(ip_hash(flow->source) + 3 * ip_hash(flow->destination)) | 1);
+	cursor_put_fill(writer, 0, 3); /* fragment, TTL */
 	cursor_put_u8(writer, (uint8_t)protocol);
 	cursor_put_u16(writer, 0); /* the kernel fills in this checksum */
 	cursor_put_u32(writer, ip_v4(flow->source));
