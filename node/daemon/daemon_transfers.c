@@ -3,6 +3,7 @@
 #include "node/daemon/daemon_heard.h"
 #include "node/files/tftp/tftp_peers.h" /* for its limits */
 #include "proto/base/mem.h"
+#include "store/transport/handles.h"
 #include "store/transport/timer_grid.h"
 
 #include <assert.h>
@@ -39,7 +40,6 @@ struct daemon_transfers {
 	struct tftp_server *server;
 	uv_async_t wake;
 	uv_timer_t look;
-	unsigned open_handles;
 	pthread_mutex_t lock; /* of the next two */
 	struct message_queue queue;
 	size_t queue_bytes;
@@ -229,7 +229,6 @@ struct daemon_transfers *daemon_transfers_open(uv_loop_t *loop, struct replica *
 	pthread_mutex_init(&transfers->lock, NULL);
 	uv_async_init(loop, &transfers->wake, on_wake);
 	uv_timer_init(loop, &transfers->look);
-	transfers->open_handles = 2;
 	transfers->wake.data = transfers->look.data = transfers;
 	uv_timer_start(&transfers->look, on_look, LOOK_MS, LOOK_MS);
 	return transfers;
@@ -240,12 +239,9 @@ void daemon_transfers_serve(struct daemon_transfers *transfers, struct tftp_serv
 	transfers->server = server;
 }
 
-static void on_closed(uv_handle_t *handle)
+static void free_transfers(void *ctx)
 {
-	struct daemon_transfers *transfers = handle->data;
-	assert(transfers->open_handles > 0);
-	if (--transfers->open_handles > 0)
-		return;
+	struct daemon_transfers *transfers = ctx;
 	pthread_mutex_destroy(&transfers->lock);
 	free(transfers);
 }
@@ -256,6 +252,5 @@ void daemon_transfers_close(struct daemon_transfers *transfers)
 		return;
 	transfers->server = NULL;
 	send_all(transfers);
-	uv_close((uv_handle_t *)&transfers->wake, on_closed);
-	uv_close((uv_handle_t *)&transfers->look, on_closed);
+	handles_close(free_transfers, transfers, &transfers->wake, &transfers->look, NULL);
 }

@@ -23,6 +23,7 @@
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/wording/event_text.h"
+#include "store/transport/handles.h"
 #include "store/transport/timer_grid.h"
 
 #include <assert.h>
@@ -57,7 +58,6 @@ struct events {
 	char node[64];
 	uv_async_t wake;
 	uv_timer_t gathered, period;
-	unsigned open_handles;
 	pthread_mutex_t lock; /* of the next eight; `count` events from `head` on are the loop's */
 	struct events_downloads downloads;
 	struct event ring[EVENTS_RING];
@@ -387,7 +387,6 @@ int events_open(const struct events_config *config, struct events **ret_events)
 	pthread_mutex_init(&events->lock, NULL);
 	uv_timer_init(config->loop, &events->gathered);
 	uv_timer_init(config->loop, &events->period);
-	events->open_handles = 3;
 	uv_unref((uv_handle_t *)&events->gathered);
 	uv_unref((uv_handle_t *)&events->period);
 	events->wake.data = events->gathered.data = events->period.data = events;
@@ -461,12 +460,10 @@ uint64_t events_gaps(const struct events *events)
 	return events->gaps;
 }
 
-static void on_closed(uv_handle_t *handle)
+static void free_events(void *ctx)
 {
-	struct events *events = handle->data;
+	struct events *events = ctx;
 
-	if (--events->open_handles > 0)
-		return;
 	pthread_mutex_destroy(&events->lock);
 	free(events);
 }
@@ -475,7 +472,5 @@ void events_close(struct events *events)
 {
 	if (events == NULL)
 		return;
-	uv_close((uv_handle_t *)&events->wake, on_closed);
-	uv_close((uv_handle_t *)&events->gathered, on_closed);
-	uv_close((uv_handle_t *)&events->period, on_closed);
+	handles_close(free_events, events, &events->wake, &events->gathered, &events->period, NULL);
 }

@@ -3,6 +3,7 @@
 #include "node/events/event_bytes.h"
 #include "proto/base/mem.h"
 #include "store/model/model.h"
+#include "store/transport/handles.h"
 #include "store/transport/timer_grid.h"
 
 #include <stdlib.h>
@@ -155,14 +156,9 @@ struct events_peers *events_peers_open(const struct events_peers_config *config)
 	return peers;
 }
 
-static void on_closed(uv_handle_t *handle)
-{
-	free(handle->data);
-}
-
 void events_peers_close(struct events_peers *peers)
 {
 	send_batch(peers);
 	event_bytes_fini(&peers->queued);
-	uv_close((uv_handle_t *)&peers->timer, on_closed);
+	handles_close(free, peers, &peers->timer, NULL);
 }

@@ -5,6 +5,7 @@
  * the loop does not sleep on it.
  */
 #include "store/replica/replica_impl.h"
+#include "store/transport/handles.h"
 #include "store/transport/timer_grid.h"
 
 #include <stdlib.h>
@@ -16,7 +17,6 @@ struct replica_loop {
 	uv_timer_t timer, soon;
 	uv_prepare_t prepare;
 	uv_idle_t idle;
-	unsigned open_handles;
 };
 
 struct loop_work {
@@ -51,7 +51,6 @@ struct replica_loop *replica_loop_open(uv_loop_t *uv, const struct replica_turn 
 	loop->turn = turn;
 	loop->ctx = ctx;
 	loop->loop = uv;
-	loop->open_handles = 4;
 	/* None of these can fail (libuv 1.44: they only fill in the structure). */
 	uv_timer_init(uv, &loop->timer);
 	uv_timer_init(uv, &loop->soon);
@@ -96,21 +95,11 @@ void replica_loop_soon(struct replica_loop *loop)
 		uv_timer_start(&loop->soon, loop_on_soon, 1, 0);
 }
 
-static void loop_on_closed(uv_handle_t *handle)
-{
-	struct replica_loop *loop = handle->data;
-	if (--loop->open_handles == 0)
-		free(loop);
-}
-
 void replica_loop_close(struct replica_loop *loop)
 {
 	if (loop == NULL)
 		return;
-	uv_close((uv_handle_t *)&loop->timer, loop_on_closed);
-	uv_close((uv_handle_t *)&loop->soon, loop_on_closed);
-	uv_close((uv_handle_t *)&loop->prepare, loop_on_closed);
-	uv_close((uv_handle_t *)&loop->idle, loop_on_closed);
+	handles_close(free, loop, &loop->timer, &loop->soon, &loop->prepare, &loop->idle, NULL);
 }
 
 static void loop_on_work(uv_work_t *request)

@@ -16,6 +16,7 @@
  */
 #include "store/transport/zmq_uv.h"
 #include "proto/base/mem.h"
+#include "store/transport/handles.h"
 #include <assert.h>
 #include <errno.h>
 #include <stdbool.h>
@@ -32,7 +33,6 @@ struct zmq_uv {
 	void *socket;
 	zmq_uv_message_cb *on_message;
 	void *ctx;
-	unsigned open_handles;
 	bool closing;
 	bool is_empty; /* when it was last used */
 };
@@ -147,7 +147,6 @@ int zmq_uv_open(uv_loop_t *loop, void *socket, zmq_uv_message_cb *on_message, vo
 	uv_prepare_init(loop, &z->prepare);
 	uv_idle_init(loop, &z->idle);
 	z->poll.data = z->prepare.data = z->idle.data = z;
-	z->open_handles = 3;
 	z->socket = socket;
 	z->on_message = on_message;
 	z->ctx = ctx;
@@ -197,12 +196,10 @@ int zmq_uv_send_message(struct zmq_uv *z, const void *id, size_t id_bytes, zmq_m
 	return send_frames(z->socket, id, id_bytes, body);
 }
 
-static void on_closed(uv_handle_t *handle)
+static void free_socket(void *ctx)
 {
-	struct zmq_uv *z = handle->data;
+	struct zmq_uv *z = ctx;
 
-	if (--z->open_handles)
-		return;
 	zmq_close(z->socket);
 	free(z);
 }
@@ -212,7 +209,5 @@ void zmq_uv_close(struct zmq_uv *z)
 	assert(!z->closing);
 	z->closing = true;
 	uv_poll_stop(&z->poll);
-	uv_close((uv_handle_t *)&z->poll, on_closed);
-	uv_close((uv_handle_t *)&z->prepare, on_closed);
-	uv_close((uv_handle_t *)&z->idle, on_closed);
+	handles_close(free_socket, z, &z->poll, &z->prepare, &z->idle, NULL);
 }

@@ -9,6 +9,7 @@
 #include "proto/wire/service/fetch_probe.h"
 #include "proto/wire/service/tftp.h"
 #include "store/model/lookup/lookup_interface.h"
+#include "store/transport/handles.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -188,18 +189,13 @@ static bool reach_fetch_step(struct reach_fetch *fetch, struct reach_result *ret
 	return true;
 }
 
-static void on_closed(uv_handle_t *handle)
-{
-	free(handle->data);
-}
-
 /* Memory goes when the loop has run once more. NULL is allowed. */
 static void reach_fetch_close(struct reach_fetch *fetch)
 {
 	if (fetch == NULL)
 		return;
 	if (fetch->poll.data != NULL)
-		uv_close((uv_handle_t *)&fetch->poll, on_closed);
+		handles_close(free, fetch, &fetch->poll, NULL);
 	if (fetch->udp >= 0)
 		close(fetch->udp);
 	if (fetch->tcp >= 0)

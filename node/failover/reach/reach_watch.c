@@ -18,6 +18,7 @@
 #include "proto/wording/reach_text.h"
 #include "store/model/lookup/lookup_interface.h"
 #include "store/replica/replica.h"
+#include "store/transport/handles.h"
 #include "store/transport/timer_grid.h"
 
 #include <assert.h>
@@ -474,11 +475,6 @@ void reach_watch_stop(struct reach_watch *watch)
 	reach_serve_fini(&watch->serve);
 }
 
-static void on_closed(uv_handle_t *handle)
-{
-	free(handle->data);
-}
-
 void reach_watch_close(struct reach_watch *watch)
 {
 	if (watch == NULL)
@@ -488,5 +484,5 @@ void reach_watch_close(struct reach_watch *watch)
 	reach_echo_fini(&watch->echo);
 	reach_watch_stop(watch);
 	address_netlink_close(watch->netlink);
-	uv_close((uv_handle_t *)&watch->timer, on_closed);
+	handles_close(free, watch, &watch->timer, NULL);
 }

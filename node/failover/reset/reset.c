@@ -4,6 +4,7 @@
 #include "proto/base/hash_table.h"
 #include "proto/base/mem.h"
 #include "proto/msg/msg_ip.h"
+#include "store/transport/handles.h"
 
 #include <errno.h>
 #include <sodium.h>
@@ -436,11 +437,6 @@ struct reset *reset_open(const struct reset_config *config)
 	return reset;
 }
 
-static void on_closed(uv_handle_t *handle)
-{
-	free(handle->data);
-}
-
 void reset_close(struct reset *reset)
 {
 	for (struct entry *entry = TAILQ_FIRST(&reset->entries), *next; entry != NULL;
@@ -451,5 +447,5 @@ void reset_close(struct reset *reset)
 	hash_table_fini(&reset->table);
 	for (size_t i = 0; i < MODEL_SERVICE_MAX; i++)
 		close_probe(&reset->held[i]);
-	uv_close((uv_handle_t *)&reset->timer, on_closed);
+	handles_close(free, reset, &reset->timer, NULL);
 }

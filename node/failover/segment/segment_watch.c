@@ -10,6 +10,7 @@
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
 #include "store/model/lookup/lookup_interface.h"
+#include "store/transport/handles.h"
 #include "store/transport/timer_grid.h"
 
 #include <assert.h>
@@ -455,11 +456,6 @@ int segment_watch_open(const struct segment_watch_config *config, struct segment
 	return 0;
 }
 
-static void on_closed(uv_handle_t *handle)
-{
-	free(handle->data);
-}
-
 void segment_watch_close(struct segment_watch *watch)
 {
 	if (watch == NULL)
@@ -468,5 +464,5 @@ void segment_watch_close(struct segment_watch *watch)
 	segment_publish_free(watch->publish);
 	segment_ip6_fini(&watch->ip6);
 	address_netlink_close(watch->netlink);
-	uv_close((uv_handle_t *)&watch->timer, on_closed);
+	handles_close(free, watch, &watch->timer, NULL);
 }

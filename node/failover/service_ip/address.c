@@ -8,6 +8,7 @@
 #include "proto/base/text.h"
 #include "proto/diag/codes/network.h"
 #include "store/model/state/record.h"
+#include "store/transport/handles.h"
 #include "store/transport/timer_grid.h"
 
 #include <assert.h>
@@ -465,11 +466,6 @@ struct address_service *address_open(const struct address_config *config)
 	return service;
 }
 
-static void on_closed(uv_handle_t *handle)
-{
-	free(handle->data);
-}
-
 void address_close(struct address_service *service)
 {
 	if (service == NULL)
@@ -485,5 +481,5 @@ void address_close(struct address_service *service)
 		close(service->traffic.fd);
 	address_neighbour_close(service->neighbour);
 	address_netlink_close(service->netlink);
-	uv_close((uv_handle_t *)&service->timer, on_closed);
+	handles_close(free, service, &service->timer, NULL);
 }

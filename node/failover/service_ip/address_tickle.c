@@ -7,6 +7,7 @@
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/wire/packet/tcp_segment.h"
+#include "store/transport/handles.h"
 #include "store/transport/timer_grid.h"
 
 #include <sodium.h>
@@ -378,11 +379,6 @@ struct address_tickle *address_tickle_new(const struct address_tickle_config *co
 	return tickle;
 }
 
-static void on_closed(uv_handle_t *handle)
-{
-	free(handle->data);
-}
-
 void address_tickle_close(struct address_tickle *tickle)
 {
 	if (tickle == NULL)
@@ -391,5 +387,5 @@ void address_tickle_close(struct address_tickle *tickle)
 	address_told_file_close(tickle->file);
 	reset_close(tickle->reset);
 	address_told_fini(&tickle->told);
-	uv_close((uv_handle_t *)&tickle->timer, on_closed);
+	handles_close(free, tickle, &tickle->timer, NULL);
 }

@@ -7,6 +7,7 @@
 #include "proto/base/mem.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/rule/field/defaults.h"
+#include "store/transport/handles.h"
 #include "store/transport/timer_grid.h"
 
 #include <errno.h>
@@ -525,14 +526,6 @@ void takeover_stop(struct takeover *takeover)
 	pthread_mutex_unlock(&takeover->lock);
 }
 
-static void on_closed(uv_handle_t *handle)
-{
-	struct takeover *takeover = handle->data;
-
-	if (++takeover->closed_handles == 2)
-		free(takeover);
-}
-
 void takeover_close(struct takeover *takeover)
 {
 	struct takeover_entry *entry = LIST_FIRST(&takeover->all), *next;
@@ -545,6 +538,5 @@ void takeover_close(struct takeover *takeover)
 	takeover_orphans_close(takeover);
 	takeover_stale_fini(&takeover->stale);
 	pthread_mutex_destroy(&takeover->lock);
-	uv_close((uv_handle_t *)&takeover->wake, on_closed);
-	uv_close((uv_handle_t *)&takeover->timer, on_closed);
+	handles_close(free, takeover, &takeover->wake, &takeover->timer, NULL);
 }

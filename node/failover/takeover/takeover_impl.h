@@ -92,7 +92,6 @@ struct takeover {
 	struct takeover_config config;
 	uv_timer_t timer;
 	uv_async_t wake; /* the table is no longer empty */
-	unsigned closed_handles;
 	uint64_t process;
 	bool can_repair;
 	atomic_bool is_able; /* also by the setting */

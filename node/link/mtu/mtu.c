@@ -10,6 +10,7 @@
 #include "proto/wire/dhcp/dhcp4.h"
 #include "proto/wire/packet/tcp_segment.h"
 #include "proto/wire/service/nfs.h"
+#include "store/transport/handles.h"
 
 #include <linux/netfilter.h>
 #include <stdlib.h>
@@ -231,13 +232,8 @@ bool mtu_clamp_is_refused(const struct mtu_clamp *clamp)
 	return clamp->is_refused;
 }
 
-static void free_clamp(uv_handle_t *timer)
-{
-	free(timer->data);
-}
-
 void mtu_clamp_close(struct mtu_clamp *clamp)
 {
 	remove_table(clamp);
-	uv_close((uv_handle_t *)&clamp->timer, free_clamp);
+	handles_close(free, clamp, &clamp->timer, NULL);
 }

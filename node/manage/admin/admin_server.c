@@ -12,6 +12,7 @@
 #include "proto/base/strbuf.h"
 #include "proto/cred/keyfile.h"
 #include "store/model/state/record.h"
+#include "store/transport/handles.h"
 #include "store/transport/timer_grid.h"
 
 #include <assert.h>
@@ -308,7 +309,6 @@ int admin_open(const struct admin_config *config, struct admin **ret_admin, char
 	uv_timer_init(config->loop, &admin->web_lane);
 	admin->timer.data = admin->newest.data = admin->lane.data = admin->web_lane.data = admin;
 	admin->pushes.data = admin;
-	admin->handles = 5;
 	admin_rollout_open(admin);
 	result = open_doors(admin, config, ret_error, error_bytes);
 	if (result == 0) {
@@ -325,12 +325,10 @@ int admin_open(const struct admin_config *config, struct admin **ret_admin, char
 	return result;
 }
 
-static void on_timer_closed(uv_handle_t *handle)
+static void free_admin(void *ctx)
 {
-	struct admin *admin = handle->data;
+	struct admin *admin = ctx;
 
-	if (--admin->handles > 0)
-		return;
 	gate_close(admin->gate); /* by now it has the last replies */
 	admin_limits_free(admin->limits);
 	sodium_memzero(admin, sizeof *admin);
@@ -387,9 +385,6 @@ void admin_close(struct admin *admin)
 	admin_trial_close(admin);
 	admin_probe_close(admin);
 	boot_survey_free(admin->survey_cache.survey);
-	uv_close((uv_handle_t *)&admin->timer, on_timer_closed);
-	uv_close((uv_handle_t *)&admin->newest, on_timer_closed);
-	uv_close((uv_handle_t *)&admin->pushes, on_timer_closed);
-	uv_close((uv_handle_t *)&admin->lane, on_timer_closed);
-	uv_close((uv_handle_t *)&admin->web_lane, on_timer_closed);
+	handles_close(free_admin, admin, &admin->timer, &admin->newest, &admin->pushes,
+		&admin->lane, &admin->web_lane, NULL);
 }

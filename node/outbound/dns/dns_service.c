@@ -12,6 +12,7 @@
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
 #include "store/model/state/record.h"
+#include "store/transport/handles.h"
 #include "store/transport/timer_grid.h"
 
 #include <errno.h>
@@ -506,16 +507,11 @@ void dns_service_get_report(const struct dns_service *service, struct dns_report
 	ret_report->problem_ms = replica_now_ms(service->config.replica) - since_ms;
 }
 
-static void on_closed(uv_handle_t *handle)
-{
-	free(handle->data);
-}
-
 void dns_service_close(struct dns_service *service)
 {
 	hang_up(service);
 	dns_memory_free(service->memory, &service->plan);
 	dns_follow_fini(&service->follow);
 	explicit_bzero(&service->key, sizeof service->key);
-	uv_close((uv_handle_t *)&service->tick, on_closed);
+	handles_close(free, service, &service->tick, NULL);
 }

@@ -8,6 +8,7 @@
 #include "proto/download/download_reply.h"
 #include "store/model/state/real_time.h"
 #include "store/model/state/secret_map.h"
+#include "store/transport/handles.h"
 #include "store/transport/timer_grid.h"
 
 #include <errno.h>
@@ -497,11 +498,6 @@ int hook_service_open(const struct hook_service_config *config, struct hook_serv
 	return 0;
 }
 
-static void on_closed(uv_handle_t *handle)
-{
-	free(handle->data);
-}
-
 void hook_service_close(struct hook_service *service)
 {
 	if (service == NULL)
@@ -514,5 +510,5 @@ void hook_service_close(struct hook_service *service)
 		free(test);
 	}
 	hook_box_free(service->box);
-	uv_close((uv_handle_t *)&service->tick, on_closed);
+	handles_close(free, service, &service->tick, NULL);
 }

@@ -10,6 +10,7 @@
 #include "proto/msg/msg_ip.h"
 #include "store/model/lookup/lookup_binding.h"
 #include "store/model/state_level.h"
+#include "store/transport/handles.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -342,11 +343,6 @@ int machines_open(const struct machines_config *config, struct machines **ret_ma
 	return 0;
 }
 
-static void on_closed(uv_handle_t *handle)
-{
-	free(handle->data);
-}
-
 void machines_close(struct machines *machines)
 {
 	if (machines == NULL)
@@ -355,5 +351,5 @@ void machines_close(struct machines *machines)
 	machines_results_fini(&machines->results);
 	if (machines->proposal != NULL)
 		machines->proposal->machines = NULL;
-	uv_close((uv_handle_t *)&machines->pace, on_closed);
+	handles_close(free, machines, &machines->pace, NULL);
 }

@@ -13,6 +13,7 @@
 #include "store/model/lookup/lookup_secret.h"
 #include "store/model/state/record.h"
 #include "store/model/state_level.h"
+#include "store/transport/handles.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -70,7 +71,6 @@ struct machines_claims {
 	struct delivery deliveries[DELIVERIES_KEPT]; /* a collision only repeats an event */
 	uv_async_t wake;
 	uv_timer_t settle;
-	unsigned open_handles;
 };
 
 static const struct model *model_of(const struct machines_claims *claims)
@@ -602,20 +602,17 @@ int machines_claims_open(const struct machines_config *config, struct machines_r
 	pthread_mutex_init(&claims->lock, NULL);
 	uv_timer_init(config->loop, &claims->settle);
 	claims->wake.data = claims->settle.data = claims;
-	claims->open_handles = 2;
 	share_key(claims);
 	*ret_claims = claims;
 	return 0;
 }
 
-static void on_closed(uv_handle_t *handle)
+static void free_claims(void *ctx)
 {
-	struct machines_claims *claims = handle->data;
+	struct machines_claims *claims = ctx;
 
-	if (--claims->open_handles == 0) {
-		pthread_mutex_destroy(&claims->lock);
-		free(claims);
-	}
+	pthread_mutex_destroy(&claims->lock);
+	free(claims);
 }
 
 void machines_claims_close(struct machines_claims *claims)
@@ -632,6 +629,5 @@ void machines_claims_close(struct machines_claims *claims)
 			task->claims = NULL;
 	}
 	LIST_INIT(&claims->tasks);
-	uv_close((uv_handle_t *)&claims->wake, on_closed);
-	uv_close((uv_handle_t *)&claims->settle, on_closed);
+	handles_close(free_claims, claims, &claims->wake, &claims->settle, NULL);
 }

@@ -8,6 +8,7 @@
 #include "proto/base/net.h"
 #include "proto/host/port_holder.h"
 #include "store/model/lookup/lookup_binding.h"
+#include "store/transport/handles.h"
 #include "store/transport/timer_grid.h"
 
 #include <arpa/inet.h>
@@ -160,16 +161,11 @@ static void on_readable(uv_poll_t *handle, int status, int events)
 
 /* ---- the port, as the settings say */
 
-static void on_closed(uv_handle_t *handle)
-{
-	free(handle->data);
-}
-
 static void stop_listening(struct listener **listener)
 {
 	if (*listener == NULL)
 		return;
-	uv_close((uv_handle_t *)&(*listener)->poll, on_closed);
+	handles_close(free, *listener, &(*listener)->poll, NULL);
 	close((*listener)->fd);
 	*listener = NULL;
 }
@@ -343,6 +339,6 @@ void syslog_server_close(struct syslog_server *server)
 		stop_listening(&server->listener4);
 		stop_listening(&server->listener6);
 		syslog_tcp_close(server->tcp);
-		uv_close((uv_handle_t *)&server->tick, on_closed);
+		handles_close(free, server, &server->tick, NULL);
 	}
 }

@@ -4,6 +4,7 @@
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/net.h"
+#include "store/transport/handles.h"
 #include "store/transport/timer_grid.h"
 
 #include <assert.h>
@@ -268,15 +269,10 @@ size_t syslog_tcp_get_connections(
 	return count;
 }
 
-static void on_closed(uv_handle_t *handle)
-{
-	free(handle->data);
-}
-
 void syslog_tcp_close(struct syslog_tcp *tcp)
 {
 	syslog_tcp_stop(tcp, false);
 	syslog_tcp_stop(tcp, true);
 	close(tcp->epoll_fd);
-	uv_close((uv_handle_t *)&tcp->timer, on_closed);
+	handles_close(free, tcp, &tcp->timer, NULL);
 }

@@ -226,7 +226,6 @@ struct admin {
 	uv_timer_t newest; /* runs while more LIST wait for their answer than one turn gives */
 	uv_timer_t pushes; /* runs once after an image version has changed */
 	uv_timer_t lane, web_lane;          /* each runs while a LONG is in it */
-	unsigned handles;                   /* that are open */
 	LIST_HEAD(, admin_pending) pending; /* newest first */
 	TAILQ_HEAD(, admin_held) held;      /* replies that wait until their change is served */
 	size_t pending_count;               /* of both */

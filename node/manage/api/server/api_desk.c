@@ -1,6 +1,7 @@
 #include "node/manage/api/server/api_desk.h"
 
 #include "proto/base/mem.h"
+#include "store/transport/handles.h"
 #include "store/transport/timer_grid.h"
 
 #include <assert.h>
@@ -16,7 +17,6 @@ struct api_desk {
 	uv_async_t wake;
 	uv_timer_t timer, again;
 	uint64_t rest_until_ms; /* of the loop's time */
-	unsigned handles;       /* that are open */
 	uint64_t number;
 	struct api_ask *open; /* asked, not answered yet; of the loop, as all above */
 	atomic_size_t bytes;  /* of all replies that are held */
@@ -317,12 +317,10 @@ void api_ask_fini(struct api_ask *ask)
 	ask->request = NULL;
 }
 
-static void on_closed(uv_handle_t *handle)
+static void free_desk(void *ctx)
 {
-	struct api_desk *desk = handle->data;
+	struct api_desk *desk = ctx;
 
-	if (--desk->handles > 0)
-		return;
 	uv_mutex_destroy(&desk->lock);
 	free(desk);
 }
@@ -330,8 +328,5 @@ static void on_closed(uv_handle_t *handle)
 void api_desk_free(struct api_desk *desk)
 {
 	assert(desk->closed && desk->open == NULL);
-	desk->handles = 3;
-	uv_close((uv_handle_t *)&desk->wake, on_closed);
-	uv_close((uv_handle_t *)&desk->timer, on_closed);
-	uv_close((uv_handle_t *)&desk->again, on_closed);
+	handles_close(free_desk, desk, &desk->wake, &desk->timer, &desk->again, NULL);
 }

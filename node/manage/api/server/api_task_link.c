@@ -1,6 +1,7 @@
 #include "node/manage/api/server/api_task_link.h"
 
 #include "proto/base/mem.h"
+#include "store/transport/handles.h"
 #include "store/transport/timer_grid.h"
 
 #include <stdlib.h>
@@ -13,7 +14,6 @@ struct api_task_link {
 	struct api_task_link_config config;
 	uv_async_t wake;
 	uv_timer_t timer;
-	unsigned handles; /* that are open */
 };
 
 static void on_timer(uv_timer_t *timer)
@@ -50,23 +50,13 @@ struct api_task_link *api_task_link_open(const struct api_task_link_config *conf
 		abort();
 	uv_timer_init(config->loop, &link->timer);
 	link->config = *config;
-	link->handles = 2;
 	link->wake.data = link->timer.data = link;
 	tasks_set_wake(config->tasks, wake_loop, link);
 	uv_timer_start(&link->timer, on_timer, IDLE_MS, 0);
 	return link;
 }
 
-static void on_closed(uv_handle_t *handle)
-{
-	struct api_task_link *link = handle->data;
-
-	if (--link->handles == 0)
-		free(link);
-}
-
 void api_task_link_close(struct api_task_link *link)
 {
-	uv_close((uv_handle_t *)&link->wake, on_closed);
-	uv_close((uv_handle_t *)&link->timer, on_closed);
+	handles_close(free, link, &link->wake, &link->timer, NULL);
 }
