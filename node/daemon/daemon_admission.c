@@ -6,32 +6,21 @@
 
 #include <stdlib.h>
 
-static void ignore_outcome(
-	void *ctx, enum replica_outcome outcome, const struct model_result *result)
-{
-	(void)ctx;
-	(void)outcome;
-	(void)result;
-}
-
 static void extend_time_limits(struct daemon *daemon, struct admission *admission)
 {
 	const struct model *model = replica_model(daemon->replica);
 	const uint64_t now_ms = replica_now_ms(daemon->replica);
 	char *names[WAITING_HOSTS_MAX];
-	Pxe__Command command = PXE__COMMAND__INIT;
 	Pxe__Seen seen = PXE__SEEN__INIT;
 	size_t count;
 	struct admission_host *hosts = admission_get_hosts(admission, &count);
 
-	command.op_case = PXE__COMMAND__OP_SEEN;
-	command.seen = &seen;
 	seen.waiting = names;
 	for (size_t i = 0; i < count; i++) {
 		if (waiting_needs_time(model, hosts[i].name, now_ms))
 			names[seen.n_waiting++] = hosts[i].name;
 		if (seen.n_waiting == WAITING_HOSTS_MAX || (seen.n_waiting > 0 && i + 1 == count)) {
-			(void)replica_propose(daemon->replica, &command, 0, ignore_outcome, NULL);
+			(void)replica_propose_op(daemon->replica, &seen.base, NULL, NULL);
 			seen.n_waiting = 0;
 		}
 	}

@@ -76,7 +76,6 @@ static void describe(const struct model *model, struct lease *lease, Pxe__Client
 
 static bool renew(struct daemon *daemon, struct lease *lease)
 {
-	Pxe__Command command = PXE__COMMAND__INIT;
 	Pxe__Bind bind = PXE__BIND__INIT;
 	const struct model *model = replica_model(daemon->replica);
 	const Pxe__Subnet *subnet = model_subnet(model, lease->subnet);
@@ -93,9 +92,7 @@ static bool renew(struct daemon *daemon, struct lease *lease)
 		model, subnet, model_client_of(model, subnet, &who), lease->ip, 0);
 	was_s = (uint32_t)((lease->expires_ms - lease->started_ms) / 1000);
 	bind.lease_s = was_s > usual_s ? was_s : usual_s;
-	command.op_case = PXE__COMMAND__OP_BIND;
-	command.bind = &bind;
-	return replica_propose(daemon->replica, &command, 0, on_renewed, daemon) == REPLICA_APPLIED;
+	return replica_propose_op(daemon->replica, &bind.base, on_renewed, daemon);
 }
 
 /* A lease that the servers retain has not ended for a machine that still reads its root [R11]. */

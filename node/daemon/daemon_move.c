@@ -47,7 +47,6 @@ void daemon_move_tick(struct daemon *daemon, const struct replica_view *view)
 {
 	const Pxe__Member *self = model_member(replica_model(daemon->replica), view->self);
 	Pxe__MemberUpdate update = PXE__MEMBER_UPDATE__INIT;
-	Pxe__Command command = PXE__COMMAND__INIT;
 	uint8_t serve_ip[IP_BYTES_MAX];
 
 	if (daemon->ticks < daemon->move_due_tick || daemon->stopping || !view->fresh ||
@@ -66,9 +65,7 @@ void daemon_move_tick(struct daemon *daemon, const struct replica_view *view)
 	if (msg_equal(&member.base, &self->base))
 		return;
 	update.member = &member;
-	command.op_case = PXE__COMMAND__OP_MEMBER_UPDATE;
-	command.member_update = &update;
-	if (replica_propose(daemon->replica, &command, 0, on_done, daemon) == REPLICA_APPLIED)
+	if (replica_propose_op(daemon->replica, &update.base, on_done, daemon))
 		daemon->move_due_tick = UINT64_MAX;
 }
 
@@ -152,7 +149,6 @@ void daemon_move_record_server(struct daemon *daemon, const struct replica_view 
 	const struct model *model = replica_model(daemon->replica);
 	struct server server = {.self = model_member(model, view->self)};
 	Pxe__MemberUpdate update = PXE__MEMBER_UPDATE__INIT;
-	Pxe__Command command = PXE__COMMAND__INIT;
 	Pxe__Member member = PXE__MEMBER__INIT;
 
 	if (daemon->ticks < daemon->server_due_tick || daemon->stopping || !view->has_quorum ||
@@ -167,9 +163,6 @@ void daemon_move_record_server(struct daemon *daemon, const struct replica_view 
 	member.id = view->self;
 	update.member = &member;
 	update.server = &server.message;
-	command.op_case = PXE__COMMAND__OP_MEMBER_UPDATE;
-	command.member_update = &update;
-	if (replica_propose(daemon->replica, &command, 0, on_server_recorded, daemon) ==
-		REPLICA_APPLIED)
+	if (replica_propose_op(daemon->replica, &update.base, on_server_recorded, daemon))
 		daemon->server_due_tick = UINT64_MAX;
 }

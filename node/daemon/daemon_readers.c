@@ -93,7 +93,6 @@ void daemon_reads_tell(struct daemon *daemon, const struct replica_view *view)
 {
 	struct daemon_reads *reads = &daemon->reads;
 	ProtobufCBinaryData read[NFS_SERVER_READ_MAX];
-	Pxe__Command command = PXE__COMMAND__INIT;
 	Pxe__Seen seen = PXE__SEEN__INIT;
 
 	if (reads->count > 0 || !view->has_quorum || view->refusing)
@@ -106,8 +105,6 @@ void daemon_reads_tell(struct daemon *daemon, const struct replica_view *view)
 		read[i] = (ProtobufCBinaryData){sizeof reads->digest[i], reads->digest[i]};
 	seen.n_read = reads->count;
 	seen.read = read;
-	command.op_case = PXE__COMMAND__OP_SEEN;
-	command.seen = &seen;
-	if (replica_propose(daemon->replica, &command, 0, on_told, daemon) != REPLICA_APPLIED)
+	if (!replica_propose_op(daemon->replica, &seen.base, on_told, daemon))
 		reads->count = 0;
 }

@@ -15,6 +15,7 @@
 #ifndef STORE_REPLICA_REPLICA_H
 #define STORE_REPLICA_REPLICA_H
 
+#include "proto/msg/msg_oneof.h"
 #include "proto/msg/peer.pb-c.h"
 #include "store/kv/kv.h"
 #include "store/leader/duty_level.h"
@@ -254,6 +255,16 @@ uint64_t replica_epoch(const struct replica *replica);
 #define REPLICA_FOREVER_MAX 4
 enum replica_outcome replica_propose(struct replica *replica, Pxe__Command *command,
 	unsigned timeout_ms, replica_done_cb *done, void *ctx);
+
+/* Proposes a command that has only this operation, with the usual timeout. Returns false if it was
+ * refused at once. `done` may be NULL. */
+static inline bool replica_propose_op(
+	struct replica *replica, const ProtobufCMessage *op, replica_done_cb *done, void *ctx)
+{
+	Pxe__Command command = msg_command(op);
+
+	return replica_propose(replica, &command, 0, done, ctx) == REPLICA_APPLIED;
+}
 
 const struct model *replica_model(const struct replica *replica);
 void replica_get_view(const struct replica *replica, struct replica_view *ret_view);

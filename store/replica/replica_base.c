@@ -189,9 +189,17 @@ void replica_send(struct replica *r, uint64_t to, Pxe__Envelope *envelope)
 		(void)transport_send(r->transport, to, envelope);
 }
 
-void replica_broadcast(struct replica *r, Pxe__Envelope *envelope)
+void replica_send_body(struct replica *r, uint64_t to, const ProtobufCMessage *body)
+{
+	Pxe__Envelope envelope = PXE__ENVELOPE__INIT;
+
+	msg_oneof_set(&envelope.base, body);
+	replica_send(r, to, &envelope);
+}
+
+void replica_broadcast(struct replica *r, const ProtobufCMessage *body)
 {
 	for (unsigned i = 0; i < REPLICA_MEMBERS; i++)
 		if (r->member[i].id != 0 && r->member[i].live)
-			replica_send(r, r->member[i].id, envelope);
+			replica_send_body(r, r->member[i].id, body);
 }

@@ -58,6 +58,17 @@ bool replica_conf_read(const uint8_t *bytes, size_t count, struct raft_conf *ret
 	return is_valid;
 }
 
+ProtobufCBinaryData replica_batch_pack(const ProtobufCMessage *op, uint64_t stamp_ms)
+{
+	Pxe__Command command = msg_command(op), *commands[] = {&command};
+	Pxe__Batch batch = PXE__BATCH__INIT;
+
+	batch.stamp_ms = stamp_ms;
+	batch.commands = commands;
+	batch.n_commands = 1;
+	return msg_pack(&batch.base);
+}
+
 uint64_t replica_batch_stamp_ms(const uint8_t *bytes, size_t count)
 {
 	uint64_t value = 0;

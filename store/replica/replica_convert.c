@@ -127,18 +127,11 @@ struct model *replica_convert_model(struct replica *r, uint64_t last)
 static void convert_name_converter(struct replica *r, uint64_t converter)
 {
 	Pxe__LevelRaise raise = PXE__LEVEL_RAISE__INIT;
-	Pxe__Command command = PXE__COMMAND__INIT, *commands[] = {&command};
-	Pxe__Batch batch = PXE__BATCH__INIT;
 	uint64_t index;
 
 	raise.level = REPLICA_CONVERT_LEVEL;
 	raise.converter = converter;
-	command.op_case = PXE__COMMAND__OP_LEVEL_RAISE;
-	command.level_raise = &raise;
-	batch.stamp_ms = r->time.floor_ms;
-	batch.commands = commands;
-	batch.n_commands = 1;
-	const ProtobufCBinaryData packed = msg_pack(&batch.base);
+	const ProtobufCBinaryData packed = replica_batch_pack(&raise.base, r->time.floor_ms);
 
 	(void)replica_raft_append(
 		r, NULL, packed.data, packed.len, &index); /* or in the next tick */

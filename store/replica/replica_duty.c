@@ -129,12 +129,10 @@ static void duty_do_tidy(
 static void duty_do_time(struct replica *r)
 {
 	Pxe__TimeCorrect correct = PXE__TIME_CORRECT__INIT;
-	Pxe__Command command = PXE__COMMAND__INIT;
 	if (!replica_time_correction(r, &correct.offset_ms))
 		return;
-	command.op_case = PXE__COMMAND__OP_TIME_CORRECT;
-	command.time_correct = &correct;
-	(void)replica_propose(r, &command, 0, NULL, NULL); /* the difference lasts if it fails */
+	(void)replica_propose_op(
+		r, &correct.base, NULL, NULL); /* the difference lasts if it fails */
 }
 
 void replica_duty_tick(struct replica *r)

@@ -119,15 +119,13 @@ void replica_former_connect(struct replica *r)
 
 void replica_former_tick(struct replica *r)
 {
-	Pxe__Envelope envelope = PXE__ENVELOPE__INIT;
 	Pxe__PeerStatus status = PXE__PEER_STATUS__INIT;
 	if (r->former.count == 0 || r->now_ms < r->former.due_ms)
 		return;
 	r->former.due_ms = r->now_ms + FORMER_MS;
-	envelope.body_case = PXE__ENVELOPE__BODY_STATUS;
-	envelope.status = &status; /* the epoch is what counts, and is on the envelope */
+	/* the epoch is what counts, and is on the envelope */
 	for (unsigned i = 0; i < r->former.count; i++)
-		replica_send(r, r->former.member[i]->id, &envelope);
+		replica_send_body(r, r->former.member[i]->id, &status.base);
 }
 
 void replica_former_fini(struct replica *r)

@@ -178,12 +178,8 @@ static void heal_on_reported(
 static void heal_report_journal(struct replica *r)
 {
 	Pxe__JournalLost lost = PXE__JOURNAL_LOST__INIT;
-	Pxe__Command command = PXE__COMMAND__INIT;
 
-	command.op_case = PXE__COMMAND__OP_JOURNAL_LOST;
-	command.journal_lost = &lost;
-	r->heal.is_reporting =
-		replica_propose(r, &command, 0, heal_on_reported, r) == REPLICA_APPLIED;
+	r->heal.is_reporting = replica_propose_op(r, &lost.base, heal_on_reported, r);
 }
 
 void replica_heal_tick(struct replica *r)

@@ -639,6 +639,8 @@ bool replica_conf_read(const uint8_t *bytes, size_t count, struct raft_conf *ret
 Pxe__Configuration *replica_conf_view(
 	const struct raft_conf *conf, struct replica_conf_view *ret_view);
 ProtobufCBinaryData replica_conf_pack(const struct raft_conf *conf); /* the caller frees `data` */
+/* A Batch of one command without an origin. The caller frees `data`. */
+ProtobufCBinaryData replica_batch_pack(const ProtobufCMessage *op, uint64_t stamp_ms);
 /* The stamp of a packed Batch, 0 without. */
 uint64_t replica_batch_stamp_ms(const uint8_t *bytes, size_t count);
 
@@ -684,7 +686,8 @@ bool replica_is_converting(const struct replica *r);
 bool replica_is_mute(const struct replica *r); /* no member hears anything of us */
 /* Send to one member; what cannot be sent is lost, as on any network. */
 void replica_send(struct replica *r, uint64_t to, Pxe__Envelope *envelope);
-void replica_broadcast(struct replica *r, Pxe__Envelope *envelope); /* to all live members */
+void replica_send_body(struct replica *r, uint64_t to, const ProtobufCMessage *body);
+void replica_broadcast(struct replica *r, const ProtobufCMessage *body); /* to all live members */
 
 /* replica_tell.c */
 void replica_tell_record(struct replica *r, const uint8_t *key, size_t key_bytes);

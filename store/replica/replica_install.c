@@ -23,14 +23,11 @@
 static void install_ack(
 	struct replica *r, uint64_t to, uint64_t stream, uint32_t number, bool refused)
 {
-	Pxe__Envelope envelope = PXE__ENVELOPE__INIT;
 	Pxe__SnapshotAck ack = PXE__SNAPSHOT_ACK__INIT;
 	ack.stream = stream;
 	ack.number = number;
 	ack.refused = refused;
-	envelope.body_case = PXE__ENVELOPE__BODY_SNAPSHOT_ACK;
-	envelope.snapshot_ack = &ack;
-	replica_send(r, to, &envelope);
+	replica_send_body(r, to, &ack.base);
 }
 
 static bool install_is_loading(const struct replica_install *install)

@@ -165,15 +165,11 @@ static int offline_take_over(struct model *model, struct offline_recovery *recov
 	recovery->take_over.partner = partner;
 	recovery->take_over.epoch = model_epoch(model) + 1;
 	recovery->take_over.may_be_old = may_be_old;
-	pxe__command__init(&recovery->command);
+	recovery->command = msg_command(&recovery->take_over.base);
 	recovery->command.incarnation = incarnation;
-	recovery->command.op_case = PXE__COMMAND__OP_TAKE_OVER;
-	recovery->command.take_over = &recovery->take_over;
 	pxe__member_gone__init(&recovery->gone);
 	recovery->gone.id = partner;
-	pxe__command__init(&recovery->second);
-	recovery->second.op_case = PXE__COMMAND__OP_MEMBER_GONE;
-	recovery->second.member_gone = &recovery->gone;
+	recovery->second = msg_command(&recovery->gone.base);
 	return offline_apply_batch(model, recovery, 2, wall_ms, ret_error, error_bytes);
 }
 
@@ -184,17 +180,15 @@ static int offline_apply(struct model *model, struct offline_recovery *recovery,
 {
 	uint64_t incarnation = recovery->command.incarnation;
 	uint64_t epoch = model_epoch(model), heard = recovery->recover.epoch;
-	pxe__command__init(&recovery->command);
-	recovery->command.incarnation = incarnation;
 	pxe__recover__init(&recovery->recover);
+	recovery->command = msg_command(&recovery->recover.base);
+	recovery->command.incarnation = incarnation;
 	recovery->recover.survivor = self;
 	recovery->recover.epoch = (heard > epoch ? heard : epoch) + 1;
 	recovery->recover.drop_blocks = drop_blocks;
 	recovery->recover.unknown_s = unknown_s;
 	recovery->command.origin = self;
 	recovery->command.seq = 1;
-	recovery->command.op_case = PXE__COMMAND__OP_RECOVER;
-	recovery->command.recover = &recovery->recover;
 	return offline_apply_batch(model, recovery, 1, wall_ms, ret_error, error_bytes);
 }
 

@@ -64,17 +64,10 @@ static ProtobufCBinaryData pair_pack_take_over(
 	const struct replica *r, uint64_t partner, uint64_t stamp_ms)
 {
 	Pxe__TakeOver take_over = PXE__TAKE_OVER__INIT;
-	Pxe__Command command = PXE__COMMAND__INIT, *commands[] = {&command};
-	Pxe__Batch batch = PXE__BATCH__INIT;
 	take_over.partner = partner;
 	take_over.epoch = replica_epoch(r) + 1;
 	take_over.may_be_old = replica_has_rebooted(r->kv, r->config.env);
-	command.op_case = PXE__COMMAND__OP_TAKE_OVER;
-	command.take_over = &take_over;
-	batch.stamp_ms = stamp_ms;
-	batch.commands = commands;
-	batch.n_commands = 1;
-	return msg_pack(&batch.base);
+	return replica_batch_pack(&take_over.base, stamp_ms);
 }
 
 bool replica_take_over(struct replica *r)

@@ -80,14 +80,11 @@ enum replica_outcome replica_propose(struct replica *r, Pxe__Command *command, u
 
 static void propose_send_refusal(struct replica *r, uint64_t to, uint64_t *seq, size_t seq_count)
 {
-	Pxe__Envelope envelope = PXE__ENVELOPE__INIT;
 	Pxe__ProposeRefused refused = PXE__PROPOSE_REFUSED__INIT;
 	refused.leader = r->raft.leader;
 	refused.seq = seq;
 	refused.n_seq = seq_count;
-	envelope.body_case = PXE__ENVELOPE__BODY_PROPOSE_REFUSED;
-	envelope.propose_refused = &refused;
-	replica_send(r, to, &envelope);
+	replica_send_body(r, to, &refused.base);
 }
 
 static bool propose_wait(struct replica *r, const Pxe__Command *command)
@@ -143,13 +140,10 @@ void replica_propose_on_refused(
 
 static void propose_send(struct replica *r, Pxe__Command **command, size_t count)
 {
-	Pxe__Envelope envelope = PXE__ENVELOPE__INIT;
 	Pxe__Propose propose = PXE__PROPOSE__INIT;
 	propose.commands = command;
 	propose.n_commands = count;
-	envelope.body_case = PXE__ENVELOPE__BODY_PROPOSE;
-	envelope.propose = &propose;
-	replica_send(r, r->raft.leader, &envelope);
+	replica_send_body(r, r->raft.leader, &propose.base);
 	for (size_t i = 0; i < count; i++)
 		pxe__command__free_unpacked(command[i], NULL);
 }
@@ -217,13 +211,11 @@ static void propose_batch_put(struct propose_batch *batch, const uint8_t *bytes,
 static void propose_batch_put_correction(struct replica *r, struct propose_batch *batch)
 {
 	Pxe__TimeCorrect correct = PXE__TIME_CORRECT__INIT;
-	Pxe__Command command = PXE__COMMAND__INIT;
+	Pxe__Command command = msg_command(&correct.base);
 	uint8_t bytes[4 * PROPOSE_VARINT_MAX];
 
 	if (!replica_time_first_correction(r, &correct.offset_ms))
 		return;
-	command.op_case = PXE__COMMAND__OP_TIME_CORRECT;
-	command.time_correct = &correct;
 	propose_batch_put(batch, bytes, pxe__command__pack(&command, bytes));
 }
 

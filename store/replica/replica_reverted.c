@@ -50,14 +50,10 @@ static void reverted_on_reported(
 static void reverted_report(struct replica *r)
 {
 	Pxe__Recover recover = PXE__RECOVER__INIT;
-	Pxe__Command command = PXE__COMMAND__INIT;
 	if (!r->reverted.is_unreported || r->reverted.is_reporting)
 		return;
 	recover.was_reverted = true;
-	command.op_case = PXE__COMMAND__OP_RECOVER;
-	command.recover = &recover;
-	r->reverted.is_reporting =
-		replica_propose(r, &command, 0, reverted_on_reported, r) == REPLICA_APPLIED;
+	r->reverted.is_reporting = replica_propose_op(r, &recover.base, reverted_on_reported, r);
 }
 
 /* In a pair, one reverted node is enough to prevent a majority. As when it takes over, the other node

@@ -52,16 +52,13 @@ static void roster_send(struct replica *r, uint64_t to)
 {
 	const Pxe__Member *member[MODEL_MEMBERS_MAX];
 	Pxe__Member *told[MODEL_MEMBERS_MAX];
-	Pxe__Envelope envelope = PXE__ENVELOPE__INIT;
 	Pxe__Roster roster = PXE__ROSTER__INIT;
 	roster.n_member = model_members(r->model, member, MODEL_MEMBERS_MAX);
 	for (size_t i = 0; i < roster.n_member; i++)
 		told[i] = (Pxe__Member *)(uintptr_t)member[i];
 	roster.applied = r->applied.index;
 	roster.member = told;
-	envelope.body_case = PXE__ENVELOPE__BODY_ROSTER;
-	envelope.roster = &roster;
-	replica_send(r, to, &envelope);
+	replica_send_body(r, to, &roster.base);
 }
 
 void replica_roster_tick(struct replica *r)

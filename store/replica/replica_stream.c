@@ -14,7 +14,6 @@
 
 static void stream_send_chunk(struct replica *r, struct replica_stream *stream, uint32_t number)
 {
-	Pxe__Envelope envelope = PXE__ENVELOPE__INIT;
 	Pxe__SnapshotChunk chunk = PXE__SNAPSHOT_CHUNK__INIT;
 	size_t first = (size_t)number * REPLICA_CHUNK_BYTES,
 	       left = stream->records.used_bytes - first;
@@ -33,9 +32,7 @@ static void stream_send_chunk(struct replica *r, struct replica_stream *stream, 
 		chunk.records.data = stream->records.block + first;
 		chunk.records.len = left < REPLICA_CHUNK_BYTES ? left : REPLICA_CHUNK_BYTES;
 	}
-	envelope.body_case = PXE__ENVELOPE__BODY_SNAPSHOT_CHUNK;
-	envelope.snapshot_chunk = &chunk;
-	replica_send(r, stream->to, &envelope);
+	replica_send_body(r, stream->to, &chunk.base);
 	stream->sent_ms = r->now_ms;
 }
 

@@ -73,85 +73,61 @@ void replica_transfers_on_hooks(struct replica *r, uint64_t from, const Pxe__Hoo
 }
 
 /* Members that serve, and live. */
-static void transfers_broadcast(struct replica *r, Pxe__Envelope *envelope)
+static void transfers_broadcast(struct replica *r, const ProtobufCMessage *body)
 {
 	for (unsigned i = 0; i < REPLICA_MEMBERS; i++) {
 		const Pxe__Member *member = model_member(r->model, r->member[i].id);
 		if (r->member[i].id != 0 && r->member[i].live && member != NULL &&
 			member->role == PXE__MEMBER_ROLE__MEMBER_FULL)
-			replica_send(r, r->member[i].id, envelope);
+			replica_send_body(r, r->member[i].id, body);
 	}
 }
 
 void replica_broadcast_transfers(struct replica *r, const Pxe__Transfers *transfers)
 {
-	Pxe__Envelope envelope = PXE__ENVELOPE__INIT;
 	assert(r != NULL && transfers != NULL && transfers->n_transfer <= REPLICA_TRANSFERS_MAX);
-	envelope.body_case = PXE__ENVELOPE__BODY_TRANSFERS;
-	envelope.transfers = (Pxe__Transfers *)transfers;
-	transfers_broadcast(r, &envelope);
+	transfers_broadcast(r, &transfers->base);
 }
 
 void replica_broadcast_connections(struct replica *r, const Pxe__Connections *connections)
 {
-	Pxe__Envelope envelope = PXE__ENVELOPE__INIT;
 	assert(r != NULL && connections != NULL &&
 		connections->ip4.len <= REPLICA_CONNECTIONS_MAX * REPLICA_CONNECTION_BYTES);
-	envelope.body_case = PXE__ENVELOPE__BODY_CONNECTIONS;
-	envelope.connections = (Pxe__Connections *)connections;
-	transfers_broadcast(r, &envelope);
+	transfers_broadcast(r, &connections->base);
 }
 
 void replica_broadcast_readers(struct replica *r, const Pxe__Readers *readers)
 {
-	Pxe__Envelope envelope = PXE__ENVELOPE__INIT;
 	assert(r != NULL && readers != NULL && readers_are_sound(readers));
-	envelope.body_case = PXE__ENVELOPE__BODY_READERS;
-	envelope.readers = (Pxe__Readers *)readers;
-	replica_broadcast(r, &envelope);
+	replica_broadcast(r, &readers->base);
 }
 
 void replica_send_transfers(struct replica *r, uint64_t to, const Pxe__Transfers *transfers)
 {
-	Pxe__Envelope envelope = PXE__ENVELOPE__INIT;
 	assert(r != NULL && transfers != NULL && transfers->n_transfer <= REPLICA_TRANSFERS_MAX);
-	envelope.body_case = PXE__ENVELOPE__BODY_TRANSFERS;
-	envelope.transfers = (Pxe__Transfers *)transfers;
-	replica_send(r, to, &envelope);
+	replica_send_body(r, to, &transfers->base);
 }
 
 void replica_send_continuations(struct replica *r, uint64_t to, const Pxe__Continuations *message)
 {
-	Pxe__Envelope envelope = PXE__ENVELOPE__INIT;
 	assert(r != NULL && message != NULL);
-	envelope.body_case = PXE__ENVELOPE__BODY_CONTINUATIONS;
-	envelope.continuations = (Pxe__Continuations *)message;
-	replica_send(r, to, &envelope);
+	replica_send_body(r, to, &message->base);
 }
 
 void replica_send_hooks(struct replica *r, uint64_t to, const Pxe__Hooks *hooks)
 {
-	Pxe__Envelope envelope = PXE__ENVELOPE__INIT;
 	assert(r != NULL && hooks != NULL && hooks->n_event <= REPLICA_HOOKS_MAX);
-	envelope.body_case = PXE__ENVELOPE__BODY_HOOKS;
-	envelope.hooks = (Pxe__Hooks *)hooks;
 	if (to == 0)
-		replica_broadcast(r, &envelope);
+		replica_broadcast(r, &hooks->base);
 	else
-		replica_send(r, to, &envelope);
-}
-
-static bool try_send(struct replica *r, uint64_t to, Pxe__Envelope *envelope)
-{
-	return r->transport == NULL || replica_is_mute(r) ||
-	       transport_send(r->transport, to, envelope) != -EAGAIN;
+		replica_send_body(r, to, &hooks->base);
 }
 
 bool replica_send_events(struct replica *r, uint64_t to, const Pxe__Events *events)
 {
 	Pxe__Envelope envelope = PXE__ENVELOPE__INIT;
 	assert(r != NULL && events != NULL);
-	envelope.body_case = PXE__ENVELOPE__BODY_EVENTS;
-	envelope.events = (Pxe__Events *)events;
-	return try_send(r, to, &envelope);
+	msg_oneof_set(&envelope.base, &events->base);
+	return r->transport == NULL || replica_is_mute(r) ||
+	       transport_send(r->transport, to, &envelope) != -EAGAIN;
 }

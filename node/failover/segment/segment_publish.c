@@ -141,7 +141,6 @@ static void on_decided(void *ctx, enum replica_outcome outcome, const struct mod
 
 static void propose(struct segment_publish *publish, const Pxe__Member *self, struct target *target)
 {
-	Pxe__Command command = PXE__COMMAND__INIT;
 	Pxe__MemberUpdate update = PXE__MEMBER_UPDATE__INIT;
 	Pxe__InterfaceAddress address = PXE__INTERFACE_ADDRESS__INIT;
 	Pxe__Member member = *self;
@@ -157,10 +156,8 @@ static void propose(struct segment_publish *publish, const Pxe__Member *self, st
 		update.withdraw = ip == 0;
 	}
 	update.member = &member;
-	command.op_case = PXE__COMMAND__OP_MEMBER_UPDATE;
-	command.member_update = &update;
 	publish->proposed = target;
-	if (replica_propose(publish->replica, &command, 0, on_decided, publish) != REPLICA_APPLIED)
+	if (!replica_propose_op(publish->replica, &update.base, on_decided, publish))
 		publish->proposed = NULL;
 }
 

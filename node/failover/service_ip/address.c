@@ -7,6 +7,7 @@
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/diag/codes/network.h"
+#include "proto/msg/msg_oneof.h"
 #include "store/model/state/record.h"
 #include "store/transport/handles.h"
 #include "store/transport/timer_grid.h"
@@ -31,22 +32,13 @@
 #define ADDRESS_BROKEN_MS   60000u /* then the interface is left alone so long */
 
 /* Its outcome is seen in the state; if it is not, it is proposed again. */
-static void on_taken(void *ctx, enum replica_outcome outcome, const struct model_result *result)
-{
-	(void)ctx;
-	(void)outcome;
-	(void)result;
-}
-
 static void propose_taken(struct address_service *service, const struct hold_effect *effect)
 {
-	Pxe__Command command = PXE__COMMAND__INIT;
 	Pxe__PlaceTaken taken = PXE__PLACE_TAKEN__INIT;
+	Pxe__Command command = msg_command(&taken.base);
 	taken.ip = (ProtobufCBinaryData){effect->ip_bytes, (uint8_t *)(uintptr_t)effect->ip};
 	taken.serial = effect->serial;
-	command.op_case = PXE__COMMAND__OP_PLACE_TAKEN;
-	command.place_taken = &taken;
-	(void)replica_propose(service->config.replica, &command, ADDRESS_TAKEN_MS, on_taken, NULL);
+	(void)replica_propose(service->config.replica, &command, ADDRESS_TAKEN_MS, NULL, NULL);
 }
 
 static void on_refused(struct address_service *service, unsigned slot, ipaddr ip, int status)

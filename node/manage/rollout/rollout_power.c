@@ -235,7 +235,6 @@ static void propose(struct rollout_power *power)
 	const uint64_t now_ms = replica_now_ms(power->config.replica);
 	Pxe__RolloutSwitch__Item *items[ROLLOUT_POWER_JOBS];
 	Pxe__RolloutSwitch body = PXE__ROLLOUT_SWITCH__INIT;
-	Pxe__Command command = PXE__COMMAND__INIT;
 
 	for (struct job *job = power->jobs; job < power->jobs + ROLLOUT_POWER_JOBS; job++) {
 		if (!job->is_wanted || job->stage == SENDING || job->stage == REFUSED ||
@@ -247,10 +246,8 @@ static void propose(struct rollout_power *power)
 		items[body.n_items++] = &job->item;
 	}
 	body.items = items;
-	command.op_case = PXE__COMMAND__OP_ROLLOUT_SWITCH;
-	command.rollout_switch = &body;
 	if (body.n_items > 0)
-		(void)replica_propose(power->config.replica, &command, 0, NULL, NULL);
+		(void)replica_propose_op(power->config.replica, &body.base, NULL, NULL);
 }
 
 static bool has_jobs_of(const struct rollout_power *power, uint64_t number)

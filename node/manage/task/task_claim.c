@@ -2,6 +2,7 @@
 
 #include "node/manage/task/task_ending.h"
 #include "proto/base/mem.h"
+#include "proto/msg/msg_oneof.h"
 #include "store/model/state/real_time.h"
 #include "store/replica/replica.h"
 
@@ -18,10 +19,8 @@
 
 static bool propose(struct replica *replica, Pxe__TaskRecord *record)
 {
-	Pxe__Command command = PXE__COMMAND__INIT;
+	Pxe__Command command = msg_command(&record->base);
 
-	command.op_case = PXE__COMMAND__OP_TASK_RECORD;
-	command.task_record = record;
 	return replica_propose(replica, &command, PROPOSE_MS, NULL, NULL) == REPLICA_APPLIED;
 }
 

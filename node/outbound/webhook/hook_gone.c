@@ -54,7 +54,6 @@ static bool find_obsolete(void *ctx, const Pxe__Secret *secret)
 bool hook_gone_record(struct replica *replica, struct vault *vault, const struct hook_box *box)
 {
 	Pxe__SecretRemove removal = PXE__SECRET_REMOVE__INIT;
-	Pxe__Command command = PXE__COMMAND__INIT;
 	struct search search = {box, NULL};
 
 	for (size_t i = 0; i < HOOK_BOX_HOOKS; i++) {
@@ -68,8 +67,6 @@ bool hook_gone_record(struct replica *replica, struct vault *vault, const struct
 	if (search.obsolete == NULL)
 		return false;
 	removal.name = search.obsolete;
-	command.op_case = PXE__COMMAND__OP_SECRET_REMOVE;
-	command.secret_remove = &removal;
-	(void)replica_propose(replica, &command, 0, NULL, NULL);
+	(void)replica_propose_op(replica, &removal.base, NULL, NULL);
 	return true;
 }

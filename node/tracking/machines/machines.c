@@ -112,7 +112,6 @@ static void fill(struct machines *machines, size_t i, char *node)
 static void propose_seen(struct machines *machines)
 {
 	const Pxe__Member *self = model_member(model_of(machines), machines->config.self);
-	Pxe__Command command = PXE__COMMAND__INIT;
 	Pxe__Seen seen = PXE__SEEN__INIT;
 	struct replica_view view;
 	char node[64];
@@ -128,14 +127,11 @@ static void propose_seen(struct machines *machines)
 	for (size_t i = 0; i < seen.n_machines; i++)
 		fill(machines, i, node);
 	seen.machines = machines->messages;
-	command.op_case = PXE__COMMAND__OP_SEEN;
-	command.seen = &seen;
 	machines->proposal = mem_calloc(1, sizeof *machines->proposal);
 	machines->proposal->machines = machines;
 	machines->seen_waits = machines->inventory.count >= MACHINES_BATCH;
 	machines->seen_ms = uv_now(machines->config.loop);
-	if (replica_propose(machines->config.replica, &command, 0, on_seen, machines->proposal) !=
-		REPLICA_APPLIED)
+	if (!replica_propose_op(machines->config.replica, &seen.base, on_seen, machines->proposal))
 		on_seen(machines->proposal, REPLICA_UNKNOWN, NULL);
 }
 

@@ -341,13 +341,11 @@ static void on_ended(void *ctx, enum replica_outcome outcome, const struct model
 static void propose(struct machines_result *entry)
 {
 	const struct machines_config *config = entry->results->config;
-	Pxe__Command command = PXE__COMMAND__INIT;
 	Pxe__BootEnd end = with_token(entry);
+	Pxe__Command command = msg_command(&end.base);
 
 	entry->once_ms = end.once_ms;
 	entry->attempt = end.attempt;
-	command.op_case = PXE__COMMAND__OP_BOOT_END;
-	command.boot_end = &end;
 	machines_change_begin(&entry->change, config, end.host);
 	entry->is_proposed = true;
 	if (replica_propose(config->replica, &command, MACHINES_CLAIM_MS, on_ended, entry) !=

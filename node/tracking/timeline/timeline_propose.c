@@ -63,7 +63,6 @@ static bool has_open_boots(const struct model *model)
 void timeline_propose(const struct timeline *timeline, struct replica *replica, uint64_t *cursor)
 {
 	const struct model *model = replica_model(replica);
-	Pxe__Command command = PXE__COMMAND__INIT;
 	Pxe__Seen seen = PXE__SEEN__INIT;
 	struct replica_view view;
 
@@ -80,9 +79,7 @@ void timeline_propose(const struct timeline *timeline, struct replica *replica, 
 	*cursor = is_full(batch) ? batch->before : 0;
 	seen.boots = batch->list;
 	seen.n_boots = batch->count;
-	command.op_case = PXE__COMMAND__OP_SEEN;
-	command.seen = &seen;
 	if (batch->count > 0)
-		(void)replica_propose(replica, &command, 0, NULL, NULL);
+		(void)replica_propose_op(replica, &seen.base, NULL, NULL);
 	free(batch);
 }

@@ -10,6 +10,7 @@
 #include "proto/diag/codes/erasure.h"
 #include "proto/diag/codes/general.h"
 #include "proto/msg/msg_ip.h"
+#include "proto/msg/msg_oneof.h"
 #include "proto/msg/once_phase.h"
 #include "proto/rule/machine/hardware.h"
 #include "proto/wording/event_text.h"
@@ -118,7 +119,7 @@ static void content_report_read(const struct content_request *request, struct co
 /* Adds the machine and the token to the report. */
 static void propose(const struct content_boot *boot, Pxe__BootEnd end, struct content *content)
 {
-	Pxe__Command command = PXE__COMMAND__INIT;
+	Pxe__Command command = msg_command(&end.base);
 
 	end.host = content->host;
 	end.mac = (ProtobufCBinaryData){content->mac_bytes, content->mac};
@@ -126,8 +127,6 @@ static void propose(const struct content_boot *boot, Pxe__BootEnd end, struct co
 	end.boot = content->ticket.boot;
 	end.once_ms = end.armed_ms != 0 ? end.armed_ms : boot->once_ms;
 	end.attempt = boot->attempt;
-	command.op_case = PXE__COMMAND__OP_BOOT_END;
-	command.boot_end = &end;
 	content_boot_propose(&command, content);
 }
 

@@ -6,6 +6,7 @@
 #include "proto/base/hash.h"
 #include "proto/base/mem.h"
 #include "proto/diag/codes/image.h"
+#include "proto/msg/msg_oneof.h"
 #include "proto/msg/once_phase.h"
 #include "proto/wording/event_text.h"
 #include "store/model/lookup/lookup_system.h"
@@ -87,8 +88,8 @@ static void post(const struct system_poll *poll, const struct event *event)
 static bool ends_once(struct system_poll *poll, const struct event *event)
 {
 	const Pxe__Once *once = poll->boot.choice.once;
-	Pxe__Command command = PXE__COMMAND__INIT;
 	Pxe__BootEnd end = PXE__BOOT_END__INIT;
+	Pxe__Command command = msg_command(&end.base);
 	char text[sizeof event->text + 32];
 
 	if (event->stage != PXE__BOOT_STAGE__STAGE_SYSTEM || poll->boot.request->claim_tried ||
@@ -103,8 +104,6 @@ static bool ends_once(struct system_poll *poll, const struct event *event)
 	end.mac = (ProtobufCBinaryData){poll->content->mac_bytes, poll->content->mac};
 	end.once_ms = once->armed_ms;
 	end.text = text;
-	command.op_case = PXE__COMMAND__OP_BOOT_END;
-	command.boot_end = &end;
 	content_boot_propose(&command, poll->content);
 	return true;
 }

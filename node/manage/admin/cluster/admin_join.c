@@ -236,8 +236,8 @@ static void propose_join(
 	struct admin *admin, const struct admin_client *client, Pxe__JoinRequest *request)
 {
 	struct admin_pending *pending = admin_pending_new(admin, client, ADMIN_PENDING_JOIN);
-	Pxe__Command command = PXE__COMMAND__INIT;
 	Pxe__MemberJoin join = PXE__MEMBER_JOIN__INIT;
+	Pxe__Command command = msg_command(&join.base);
 	enum replica_outcome outcome;
 	char text[ADMIN_TEXT_BYTES], name[64];
 	Pxe__Member member = *request->member;
@@ -264,8 +264,6 @@ static void propose_join(
 	join.token_secret = request->token_secret;
 	join.member = &member;
 	command.request_id = request->request_id;
-	command.op_case = PXE__COMMAND__OP_MEMBER_JOIN;
-	command.member_join = &join;
 	snprintf(text, sizeof text, "node %s joined with a token", name);
 	admin_audit(admin, client, text, &command, &pending->asked);
 	outcome = replica_propose(
@@ -405,8 +403,8 @@ static const char *refuse_creation(const struct admin *admin, const Pxe__AdminRe
 void admin_on_token_create(
 	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request)
 {
-	Pxe__Command command = PXE__COMMAND__INIT;
 	Pxe__Put put = PXE__PUT__INIT;
+	Pxe__Command command = msg_command(&put.base);
 	Pxe__Token record = PXE__TOKEN__INIT;
 	struct admin_pending *pending;
 	struct token token;
@@ -433,8 +431,6 @@ void admin_on_token_create(
 	record.expires_ms = pending->number;
 	put.object_case = PXE__PUT__OBJECT_TOKEN;
 	put.token = &record;
-	command.op_case = PXE__COMMAND__OP_PUT;
-	command.put = &put;
 	admin_propose_pending(admin, pending, &command, &request->request_id);
 	sodium_memzero(&token, sizeof token);
 }

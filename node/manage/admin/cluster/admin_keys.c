@@ -222,15 +222,13 @@ void admin_on_rotate_key(
 {
 	const Pxe__RotateKey *rotate = request->rotate_key;
 	uint64_t keep_ms = rotate->keep_ms;
-	Pxe__Command end = PXE__COMMAND__INIT, *command = NULL;
 	Pxe__ApiKeyEnd all = PXE__API_KEY_END__INIT;
+	Pxe__Command end = msg_command(&all.base), *command = NULL;
 	char text[ADMIN_TEXT_BYTES];
 	const char *refusal;
 	int result;
 
 	all.all = true;
-	end.op_case = PXE__COMMAND__OP_API_KEY_END;
-	end.api_key_end = &all;
 	refusal = admin_level_refuse(admin, &end, text, sizeof text);
 	if (admin_refuse_as(
 		    admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED, CODE(level_too_low), refusal))

@@ -205,7 +205,6 @@ bool admin_import_is_known(
 void admin_on_import(
 	struct admin *admin, const struct admin_client *client, const Pxe__LeaseImport *request)
 {
-	Pxe__Command command = PXE__COMMAND__INIT;
 	char text[ADMIN_TEXT_BYTES];
 
 	if (request->lease != NULL || request->n_leases > RULE_IMPORT_MAX) {
@@ -225,8 +224,8 @@ void admin_on_import(
 		free_import(import);
 		return;
 	}
-	command.op_case = PXE__COMMAND__OP_LEASE_IMPORT;
-	command.lease_import = import->leases;
+	Pxe__Command command = msg_command(&import->leases->base);
+
 	snprintf(text, sizeof text, "%zu %sleases imported from another server", import->count,
 		request->have_ended ? "ended " : "");
 	admin_audit(admin, client, text, &command, &import->pending->asked);

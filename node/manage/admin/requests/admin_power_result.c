@@ -77,7 +77,7 @@ static void store(struct admin_pending *pending)
 {
 	Pxe__PowerResult result = message_of(pending);
 	Pxe__HostPower power = PXE__HOST_POWER__INIT;
-	Pxe__Command command = PXE__COMMAND__INIT;
+	Pxe__Command command = msg_command(&power.base);
 
 	if (now_ms(pending) > result.at_ms + RESULT_WAIT_MS) {
 		admin_pending_free(pending);
@@ -88,8 +88,6 @@ static void store(struct admin_pending *pending)
 	power.result = &result;
 	power.host = pending->text;
 	power.action = pending->power.action;
-	command.op_case = PXE__COMMAND__OP_HOST_POWER;
-	command.host_power = &power;
 	pending->kind = ADMIN_PENDING_POWER;
 	if (replica_propose(pending->admin->config.replica, &command, ADMIN_PROPOSE_MS, on_stored,
 		    pending) != REPLICA_APPLIED)

@@ -102,12 +102,10 @@ static void on_begun(void *ctx, int error, const char *message, const uint8_t (*
 static const char *refuse_level(
 	const struct admin *admin, Pxe__ImageVersion *version, char ret_text[ADMIN_TEXT_BYTES])
 {
-	Pxe__Command command = PXE__COMMAND__INIT;
 	Pxe__ImageStage stage = PXE__IMAGE_STAGE__INIT;
+	Pxe__Command command = msg_command(&stage.base);
 
 	stage.version = version;
-	command.op_case = PXE__COMMAND__OP_IMAGE_STAGE;
-	command.image_stage = &stage;
 	return admin_level_refuse(admin, &command, ret_text, ADMIN_TEXT_BYTES);
 }
 
@@ -456,8 +454,8 @@ void admin_on_push_commit(
 {
 	const Pxe__ImageVersion *version = request->push_commit->version;
 	struct admin_pending *pending;
-	Pxe__Command told = PXE__COMMAND__INIT;
 	Pxe__ImageStage stage = PXE__IMAGE_STAGE__INIT;
+	Pxe__Command told = msg_command(&stage.base);
 	char text[ADMIN_TEXT_BYTES];
 
 	if (refuse(admin, client,
@@ -484,8 +482,6 @@ void admin_on_push_commit(
 	}
 	snprintf(text, sizeof text, "image %s pushed", pending->text);
 	stage.version = request->push_commit->version;
-	told.op_case = PXE__COMMAND__OP_IMAGE_STAGE;
-	told.image_stage = &stage;
 	if (admin_harm_refuse_command(client, &told, &pending->warnings)) {
 		admin_pending_free(pending);
 		return;

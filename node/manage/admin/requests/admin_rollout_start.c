@@ -59,7 +59,7 @@ static void propose_part(struct start *start)
 {
 	const Pxe__RolloutStart *request = start->plan.start;
 	Pxe__RolloutAdd add = PXE__ROLLOUT_ADD__INIT;
-	Pxe__Command command = PXE__COMMAND__INIT;
+	Pxe__Command command = msg_command(&add.base);
 	struct admin_asked asked;
 	char what[MODEL_ASKED_MAX + 1];
 
@@ -77,9 +77,7 @@ static void propose_part(struct start *start)
 	add.n_planned_disks = add.n_hosts;
 	start->added += (uint32_t)add.n_hosts;
 	if (start->added < add.total)
-		pxe__command__init(&command);
-	command.op_case = PXE__COMMAND__OP_ROLLOUT_ADD;
-	command.rollout_add = &add;
+		command = msg_command(&add.base);
 	const enum replica_outcome outcome = replica_propose(
 		start->admin->config.replica, &command, ADMIN_PROPOSE_MS, on_added, start);
 	if (outcome != REPLICA_APPLIED) {
@@ -222,13 +220,11 @@ static bool admit(
 {
 	const struct model *model = admin_model(admin);
 	Pxe__RolloutAdd add = PXE__ROLLOUT_ADD__INIT;
-	Pxe__Command command = PXE__COMMAND__INIT;
+	Pxe__Command command = msg_command(&add.base);
 	struct model_result result;
 	char text[ADMIN_TEXT_BYTES];
 	const char *repeated;
 
-	command.op_case = PXE__COMMAND__OP_ROLLOUT_ADD;
-	command.rollout_add = &add;
 	add.options = request->options;
 	if (admin_refuse_as(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED, CODE(level_too_low),
 		    admin_level_refuse(admin, &command, text, sizeof text)))

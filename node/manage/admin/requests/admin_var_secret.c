@@ -56,12 +56,10 @@ static const char *refuse_set(const Pxe__SecretSet *set)
 static bool refuse_removal(const struct admin_client *client, char *name)
 {
 	Pxe__SecretRemove removal = PXE__SECRET_REMOVE__INIT;
-	Pxe__Command command = PXE__COMMAND__INIT;
+	Pxe__Command command = msg_command(&removal.base);
 	char *warnings = NULL;
 
 	removal.name = name;
-	command.op_case = PXE__COMMAND__OP_SECRET_REMOVE;
-	command.secret_remove = &removal;
 	const bool is_refused =
 		!client->is_confirmed && admin_harm_refuse_command(client, &command, &warnings);
 

@@ -193,10 +193,8 @@ void admin_remove_secret(struct admin *admin, const struct admin_client *client,
 	const ProtobufCBinaryData *request_id, const char *what)
 {
 	Pxe__SecretRemove removal = PXE__SECRET_REMOVE__INIT;
-	Pxe__Command command = PXE__COMMAND__INIT;
+	Pxe__Command command = msg_command(&removal.base);
 
 	removal.name = (char *)(uintptr_t)name; /* only read */
-	command.op_case = PXE__COMMAND__OP_SECRET_REMOVE;
-	command.secret_remove = &removal;
 	admin_propose(admin, client, &command, request_id, what);
 }

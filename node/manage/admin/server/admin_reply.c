@@ -80,16 +80,9 @@ int admin_reply(struct admin *admin, const struct admin_client *client, Pxe__Adm
 int admin_reply_part(struct admin *admin, const struct admin_client *client,
 	const ProtobufCMessage *body, bool more)
 {
-	const ProtobufCMessageDescriptor *type = &pxe__admin_reply__descriptor;
-	const ProtobufCFieldDescriptor *field = type->fields;
 	Pxe__AdminReply reply = PXE__ADMIN_REPLY__INIT;
 
-	while (field->descriptor != body->descriptor) {
-		field++;
-		assert(field < type->fields + type->n_fields);
-	}
-	reply.body_case = (Pxe__AdminReply__BodyCase)field->id;
-	memcpy((char *)&reply + field->offset, &body, sizeof(void *));
+	msg_oneof_set(&reply.base, body);
 	reply.more = more;
 	return admin_reply(admin, client, &reply);
 }
