@@ -2,21 +2,12 @@
 
 #include "proto/base/arena.h"
 #include "proto/base/array.h"
+#include "proto/codec/msg_wire.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #define EVENTS_PER_ARENA 64
-
-static size_t put_varint(uint8_t *out, size_t value)
-{
-	size_t n = 0;
-
-	for (; value >= 0x80; value >>= 7)
-		out[n++] = (uint8_t)(value | 0x80);
-	out[n++] = (uint8_t)value;
-	return n;
-}
 
 /* 0: not whole, or more than an event may have. */
 static size_t get_varint(const uint8_t *data, size_t bytes, size_t *ret_value)
@@ -56,7 +47,7 @@ bool event_bytes_add(struct event_bytes *bytes, const Pxe__Event *event)
 	if (packed.bytes == 0 || packed.bytes > EVENT_BYTES_MAX)
 		return false;
 	bytes->data = array_reserve(bytes->data, bytes->bytes + packed.bytes + 4, 1);
-	bytes->bytes += put_varint(bytes->data + bytes->bytes, packed.bytes);
+	bytes->bytes += msg_wire_put_varint(bytes->data + bytes->bytes, packed.bytes);
 	memcpy(bytes->data + bytes->bytes, packed.data, packed.bytes);
 	bytes->bytes += packed.bytes;
 	return true;

@@ -40,3 +40,13 @@ bool msg_wire_next(struct msg_wire *in, struct msg_wire_field *ret_field)
 	in->at += bytes;
 	return true;
 }
+
+size_t msg_wire_put_varint(uint8_t *out, uint64_t value)
+{
+	size_t count = 0;
+
+	for (; value >= 0x80; value >>= 7)
+		out[count++] = (uint8_t)(value | 0x80);
+	out[count++] = (uint8_t)value;
+	return count;
+}

@@ -19,4 +19,8 @@ struct msg_wire_field {
 /* Reads the next field. False: the input has ended or is malformed. */
 bool msg_wire_next(struct msg_wire *in, struct msg_wire_field *ret_field);
 
+#define MSG_WIRE_VARINT_MAX 10 /* bytes */
+/* Returns the number of bytes that it has written. */
+size_t msg_wire_put_varint(uint8_t *out, uint64_t value);
+
 #endif

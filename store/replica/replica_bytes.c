@@ -1,4 +1,5 @@
 /* store/replica/replica_bytes.c: memory, and what is packed by more than one part. Pure. */
+#include "proto/codec/msg_wire.h"
 #include "store/replica/replica_impl.h"
 
 uint8_t *replica_copy(const uint8_t *bytes, size_t count)
@@ -71,16 +72,12 @@ ProtobufCBinaryData replica_batch_pack(const ProtobufCMessage *op, uint64_t stam
 
 uint64_t replica_batch_stamp_ms(const uint8_t *bytes, size_t count)
 {
-	uint64_t value = 0;
-	if (count < 2 ||
-		bytes[0] != 0x08) /* field 1, varint: written first by whoever packs a Batch */
-		return 0;
-	for (size_t i = 1; i < count && i < 10; i++) {
-		value |= (uint64_t)(bytes[i] & 0x7f) << (7 * (i - 1));
-		if ((bytes[i] & 0x80) == 0)
-			return value;
-	}
-	return 0;
+	struct msg_wire_field first; /* whoever packs a Batch writes its stamp first */
+
+	return count > 0 && msg_wire_next(&(struct msg_wire){bytes, bytes + count}, &first) &&
+			       first.number == 1
+		       ? first.value
+		       : 0;
 }
 
 static void bytes_copy_record(

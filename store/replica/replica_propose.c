@@ -1,13 +1,12 @@
 /* store/replica/replica_propose.c: commands on their way into the log: our own, and those that
  * followers hand over.
  */
+#include "proto/codec/msg_wire.h"
 #include "store/replica/replica_impl.h"
 
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
-
-#define PROPOSE_VARINT_MAX 10
 
 /* ---- our own */
 
@@ -181,27 +180,18 @@ struct propose_batch {
 	size_t byte_count, command_count;
 };
 
-static size_t propose_put_varint(uint8_t *at, uint64_t value)
-{
-	size_t count = 0;
-	for (; value >= 0x80; value >>= 7)
-		at[count++] = (uint8_t)(value | 0x80);
-	at[count++] = (uint8_t)value;
-	return count;
-}
-
 static bool propose_batch_takes(const struct propose_batch *batch, size_t byte_count)
 {
 	return batch->command_count == 0 ||
 	       (batch->command_count < REPLICA_BATCH_COMMANDS &&
-		       batch->byte_count + byte_count + 1 + PROPOSE_VARINT_MAX <=
+		       batch->byte_count + byte_count + 1 + MSG_WIRE_VARINT_MAX <=
 			       REPLICA_BATCH_BYTES);
 }
 
 static void propose_batch_put(struct propose_batch *batch, const uint8_t *bytes, size_t byte_count)
 {
 	batch->bytes[batch->byte_count++] = 0x12; /* field 2, length-delimited */
-	batch->byte_count += propose_put_varint(batch->bytes + batch->byte_count, byte_count);
+	batch->byte_count += msg_wire_put_varint(batch->bytes + batch->byte_count, byte_count);
 	memcpy(batch->bytes + batch->byte_count, bytes, byte_count);
 	batch->byte_count += byte_count;
 	batch->command_count++;
@@ -212,7 +202,7 @@ static void propose_batch_put_correction(struct replica *r, struct propose_batch
 {
 	Pxe__TimeCorrect correct = PXE__TIME_CORRECT__INIT;
 	Pxe__Command command = msg_command(&correct.base);
-	uint8_t bytes[4 * PROPOSE_VARINT_MAX];
+	uint8_t bytes[4 * MSG_WIRE_VARINT_MAX];
 
 	if (!replica_time_first_correction(r, &correct.offset_ms))
 		return;
@@ -265,7 +255,7 @@ static void propose_append(struct replica *r)
 		struct propose_batch batch = {.bytes = proposals->scratch};
 		uint64_t stamp_ms = cluster_time_now(&r->time, r->now_ms);
 		batch.bytes[batch.byte_count++] = 0x08; /* field 1, varint */
-		batch.byte_count += propose_put_varint(batch.bytes + batch.byte_count, stamp_ms);
+		batch.byte_count += msg_wire_put_varint(batch.bytes + batch.byte_count, stamp_ms);
 		propose_batch_fill(r, &batch);
 		if (batch.command_count == 0)
 			return;

@@ -6,6 +6,7 @@
 #include "node/manage/select/row.h"
 #include "node/tracking/timeline/timeline_once.h"
 #include "proto/base/text.h"
+#include "proto/codec/msg_wire.h"
 #include "proto/msg/msg_host.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/msg/once_phase.h"
@@ -44,26 +45,14 @@ static bool reserve(struct list *list, size_t more)
 	return true;
 }
 
-static size_t put_varint(uint8_t *out, uint64_t value)
-{
-	size_t n = 0;
-
-	while (value >= 0x80) {
-		out[n++] = (uint8_t)(value | 0x80);
-		value >>= 7;
-	}
-	out[n++] = (uint8_t)value;
-	return n;
-}
-
 void admin_pack_field(struct list *list, unsigned field, const ProtobufCMessage *object)
 {
 	size_t size = protobuf_c_message_get_packed_size(object);
 
 	if (!reserve(list, size + 16))
 		return;
-	list->bytes += put_varint(list->data + list->bytes, (uint64_t)field << 3 | 2u);
-	list->bytes += put_varint(list->data + list->bytes, size);
+	list->bytes += msg_wire_put_varint(list->data + list->bytes, (uint64_t)field << 3 | 2u);
+	list->bytes += msg_wire_put_varint(list->data + list->bytes, size);
 	list->bytes += protobuf_c_message_pack(object, list->data + list->bytes);
 	list->count += field == list->field;
 }
@@ -98,8 +87,9 @@ void admin_pack_send(struct list *list, bool more)
 		return;
 	}
 	pxe__admin_reply__pack(&reply, data);
-	head_bytes += put_varint(data + head_bytes, PXE__ADMIN_REPLY__BODY_OBJECTS << 3 | 2u);
-	head_bytes += put_varint(data + head_bytes, list->bytes);
+	head_bytes +=
+		msg_wire_put_varint(data + head_bytes, PXE__ADMIN_REPLY__BODY_OBJECTS << 3 | 2u);
+	head_bytes += msg_wire_put_varint(data + head_bytes, list->bytes);
 	if (list->bytes > 0)
 		memcpy(data + head_bytes, list->data, list->bytes);
 	if (admin_send(list->admin, list->client, data, head_bytes + list->bytes) != 0)

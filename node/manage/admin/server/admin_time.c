@@ -1,11 +1,10 @@
 #include "node/manage/admin/server/admin_time.h"
 
 #include "proto/base/array.h"
+#include "proto/codec/msg_wire.h"
 
 #include <assert.h>
 #include <string.h>
-
-#define VARINT_BYTES_MAX 10
 
 /* ---- replies. Lists are packed as they are read, so the packed form is converted. */
 
@@ -54,12 +53,9 @@ static uint64_t read_varint(const uint8_t **at)
 /* Replaces the varint of `old_bytes` at offset `at`, and moves what follows it. */
 static void replace_varint(ProtobufCBinaryData *out, size_t at, size_t old_bytes, uint64_t value)
 {
-	uint8_t bytes[VARINT_BYTES_MAX];
-	size_t count = 0;
+	uint8_t bytes[MSG_WIRE_VARINT_MAX];
+	const size_t count = msg_wire_put_varint(bytes, value);
 
-	for (; value >= 0x80; value >>= 7)
-		bytes[count++] = (uint8_t)(value | 0x80);
-	bytes[count++] = (uint8_t)value;
 	if (count != old_bytes) {
 		out->data = array_reserve(out->data, out->len + count, 1);
 		memmove(out->data + at + count, out->data + at + old_bytes,
