@@ -25,14 +25,6 @@ static const char *name_of(const struct daemon *daemon, uint64_t id)
 	return member != NULL ? member->name : "a member that this node does not know yet";
 }
 
-static const struct replica_member_view *member_in(const struct replica_view *view, uint64_t id)
-{
-	for (unsigned i = 0; i < view->member_count; i++)
-		if (view->member[i].id == id)
-			return &view->member[i];
-	return NULL;
-}
-
 /* Somebody whose record is gone, or going: that it is not heard is no news. */
 static bool is_leaving(const struct daemon *daemon, uint64_t id)
 {
@@ -46,7 +38,8 @@ static void tell_members(struct daemon *daemon, const struct replica_view *now)
 {
 	for (unsigned i = 0; i < now->member_count; i++) {
 		const struct replica_member_view *member = &now->member[i];
-		const struct replica_member_view *before = member_in(&daemon->seen, member->id);
+		const struct replica_member_view *before =
+			replica_view_member(&daemon->seen, member->id);
 
 		if (member->id == now->self || is_leaving(daemon, member->id))
 			continue;

@@ -192,6 +192,16 @@ struct replica_view {
 	struct replica_member_view member[MODEL_MEMBERS_MAX];
 };
 
+/* Returns NULL if the view has no such member. */
+static inline const struct replica_member_view *replica_view_member(
+	const struct replica_view *view, uint64_t id)
+{
+	for (unsigned i = 0; i < view->member_count; i++)
+		if (view->member[i].id == id)
+			return &view->member[i];
+	return NULL;
+}
+
 /* Must this node do no work for the cluster, because its state is wrong or it has withdrawn? */
 static inline bool replica_is_suspended(const struct replica_view *view)
 {

@@ -36,7 +36,7 @@ void admin_level_get(const struct admin *admin, struct admin_level *ret_level)
 	for (unsigned i = 0; i < ret_level->state.held_count; i++) {
 		const struct duty_level_hold *hold = &ret_level->state.held[i];
 		const Pxe__Member *member = model_member(admin_model(admin), hold->member);
-		const struct replica_member_view *seen = admin_view_of(&view, hold->member);
+		const struct replica_member_view *seen = replica_view_member(&view, hold->member);
 		snprintf(what, sizeof what, hold->is_down ? " is down" : " has %.30s",
 			seen != NULL ? admin_version_of(seen) : "");
 		add_held(ret_level, PXE__LEVEL_HOLD__LEVEL_HOLD_NODE,

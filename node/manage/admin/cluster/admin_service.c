@@ -23,7 +23,7 @@ static void judge(const struct model *model, const struct replica_view *view,
 	const Pxe__Place *place, uint64_t now_ms, const Pxe__ServiceAddress *address,
 	char text[300])
 {
-	const struct replica_member_view *holder = admin_view_of(view, place->holder);
+	const struct replica_member_view *holder = replica_view_member(view, place->holder);
 	uint64_t age_ms = now_ms > place->since_ms ? now_ms - place->since_ms : 0;
 
 	text[0] = '\0';

@@ -42,14 +42,6 @@ const Pxe__Member *admin_member_of_key(
 	return NULL;
 }
 
-const struct replica_member_view *admin_view_of(const struct replica_view *view, uint64_t id)
-{
-	for (unsigned i = 0; i < view->member_count; i++)
-		if (view->member[i].id == id)
-			return &view->member[i];
-	return NULL;
-}
-
 struct token_search {
 	const uint8_t *id;
 	const Pxe__Token *found;

@@ -268,7 +268,6 @@ bool admin_is_listed(const uint64_t *ids, size_t count, uint64_t id);
 /* with_leaving: also a member that is being removed. */
 const Pxe__Member *admin_member_of_key(
 	const struct admin *admin, const uint8_t key[32], bool with_leaving);
-const struct replica_member_view *admin_view_of(const struct replica_view *view, uint64_t id);
 /* `id` has TOKEN_ID_BYTES. */
 const Pxe__Token *admin_token_of(const struct admin *admin, const uint8_t *id);
 /* Of this node; all 0 if it serves no DHCP. */

@@ -128,21 +128,13 @@ static const Pxe__Member *find_listener(const struct subject *subject)
 
 /* ---- causes */
 
-static const Pxe__PeerStatus *own_status(const struct replica_view *view)
-{
-	unsigned i = 0;
-
-	while (i + 1 < view->member_count && view->member[i].id != view->self)
-		i++;
-	return &view->member[i].status;
-}
-
 static void explain_silence(struct subject *subject)
 {
 	const struct replica_member_view *seen = subject->seen;
 	const Pxe__Member *self = model_member(subject->model, subject->view->self);
 	const Pxe__Member *listener = find_listener(subject);
-	const Pxe__PeerStatus *own = own_status(subject->view);
+	const Pxe__PeerStatus *own =
+		&replica_view_member(subject->view, subject->view->self)->status;
 	bool was_heard = seen->heard_ms_ago != UINT64_MAX;
 
 	if (seen->heard_ms_ago < HUNG_MS || self == NULL || subject->node->n_bad_links > 0)

@@ -93,7 +93,7 @@ static void add_segments(struct status *status, const char *interface)
 
 	for (size_t i = 0; i < count; i++) {
 		const struct replica_member_view *seen =
-			admin_view_of(&status->view, members[i]->id);
+			replica_view_member(&status->view, members[i]->id);
 		const Pxe__Subnet *subnet =
 			advert_link_main(model, model_own_subnet6(model, members[i], interface));
 		if (subnet == NULL || members[i]->role != PXE__MEMBER_ROLE__MEMBER_FULL)

@@ -356,7 +356,7 @@ Pxe__Diagnostic *admin_status_failover(const struct status *status)
 	for (size_t i = 0; i < all.status->n_nodes; i++) {
 		const Pxe__NodeStatus *node = all.status->nodes[i];
 		const bool is_server = admin_can_take_over(
-			all.model, admin_view_of(all.view, node->id), failover_work(0, NULL));
+			all.model, replica_view_member(all.view, node->id), failover_work(0, NULL));
 
 		if (is_server && node->remote)
 			all.remote = node;

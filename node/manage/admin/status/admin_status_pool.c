@@ -74,7 +74,7 @@ static Pxe__PoolStatus *pool_of_block(struct status *status, const Pxe__Block *b
 static bool add_block_of_live_node(void *ctx, const Pxe__Block *block)
 {
 	struct status *status = ctx;
-	const struct replica_member_view *owner = admin_view_of(&status->view, block->owner);
+	const struct replica_member_view *owner = replica_view_member(&status->view, block->owner);
 	Pxe__PoolStatus *pool = pool_of_block(status, block);
 
 	if (pool != NULL && block->free_at_ms == 0 && owner != NULL && owner->live)

@@ -480,7 +480,7 @@ void admin_status_add_findings(struct status *status)
 
 	for (size_t i = 0; i < status->message.n_nodes; i++) {
 		const struct replica_member_view *node =
-			admin_view_of(&status->view, status->nodes[i].id);
+			replica_view_member(&status->view, status->nodes[i].id);
 		short_of_room[i] = node->live && node->status.short_of_room;
 	}
 	find_full_links(status, link_full);
