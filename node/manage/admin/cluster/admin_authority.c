@@ -38,25 +38,22 @@ static bool get_certificate(const struct admin *admin, char ret_pem[CERT_PEM_BYT
 	return certificate != NULL;
 }
 
-/* The leader makes one as soon as the API is on, and in place of one that came from a backup. */
-static void tell_no_authority(struct admin *admin, const struct admin_client *client)
+/* The leader creates an authority as soon as it is due, which includes replacing one from a backup. */
+static void reply_no_authority(struct admin *admin, const struct admin_client *client, bool is_due,
+	const char *noun, const char *why_not_due)
 {
-	const Pxe__Settings *settings = model_settings(admin_model(admin));
-	bool is_due = (settings != NULL && toggle_is_on(settings->api, DEFAULT_API)) ||
-		      model_secret(admin_model(admin), CERT_SECRET) != NULL;
 	struct replica_view view;
 
 	replica_get_view(admin->config.replica, &view);
-	if (!is_due) {
+	if (!is_due)
 		admin_reply_as(admin, client, PXE__ADMIN_STATUS__ADMIN_NOT_FOUND,
-			CODE(authority_missing),
-			"the cluster has no certificate, because its HTTP API was never enabled; to enable it: pxectl cluster set api=on");
-	} else if (!view.has_quorum) {
+			CODE(authority_missing), "the cluster has no %s, because %s", noun,
+			why_not_due);
+	else if (!view.has_quorum)
 		admin_reply_no_quorum(admin, client);
-	} else {
+	else
 		admin_reply_as(admin, client, PXE__ADMIN_STATUS__ADMIN_NO, CODE_ONLY(busy),
-			"the cluster has no certificate yet: the leader will create one in a moment");
-	}
+			"the cluster has no %s yet: the leader will create one in a moment", noun);
 }
 
 /* What an Authority message points to. */
@@ -97,22 +94,30 @@ static bool find_missing(const Pxe__Settings *settings, const char *certificate,
 	return true;
 }
 
+/* Appends the members' names that the authority cannot certify. Returns true if there are any. */
+static bool list_missing(const struct admin *admin, const Pxe__Settings *settings,
+	const Pxe__Member *const *members, size_t count, bool addresses_only, struct strbuf list)
+{
+	char pem[CERT_PEM_BYTES];
+	struct coverage coverage;
+	ipaddr ip;
+
+	if (settings == NULL || !get_certificate(admin, pem) ||
+		!find_missing(settings, pem, members, count, &coverage))
+		return false;
+	for (size_t i = 0; i < coverage.missing.count; i++)
+		if (!addresses_only || text_ip_parse(coverage.missing.name[i], &ip) == 0)
+			strbuf_item(&list, ", ", "%s", coverage.missing.name[i]);
+	return list.bytes > 0;
+}
+
 static bool check_members(const struct admin *admin, const Pxe__Member *const *members,
 	size_t count, bool addresses_only, char ret_text[ADMIN_TEXT_BYTES])
 {
-	char pem[CERT_PEM_BYTES], names[200];
-	struct strbuf list = strbuf_over(names, sizeof names);
-	struct coverage coverage;
+	char names[200];
 
-	if (model_settings(admin_model(admin)) == NULL || !get_certificate(admin, pem) ||
-		!find_missing(model_settings(admin_model(admin)), pem, members, count, &coverage))
-		return false;
-	for (size_t i = 0; i < coverage.missing.count; i++) {
-		ipaddr ip;
-		if (!addresses_only || text_ip_parse(coverage.missing.name[i], &ip) == 0)
-			strbuf_item(&list, ", ", "%s", coverage.missing.name[i]);
-	}
-	if (names[0] == '\0')
+	if (!list_missing(admin, model_settings(admin_model(admin)), members, count, addresses_only,
+		    strbuf_over(names, sizeof names)))
 		return false;
 	snprintf(ret_text, ADMIN_TEXT_BYTES,
 		"the HTTP API's authority cannot certify %s, so HTTPS clients cannot verify a node "
@@ -137,17 +142,10 @@ bool admin_authority_check_addresses(const struct admin *admin, char ret_text[AD
 bool admin_authority_lacks(const struct admin *admin, const Pxe__Settings *settings,
 	char ret_names[ADMIN_AUTHORITY_NAMES_BYTES])
 {
-	struct strbuf list = strbuf_over(ret_names, ADMIN_AUTHORITY_NAMES_BYTES);
 	const Pxe__Member *members[MODEL_MEMBERS_MAX];
-	struct coverage coverage;
-	char pem[CERT_PEM_BYTES];
 
-	if (!get_certificate(admin, pem) ||
-		!find_missing(settings, pem, members, admin_members(admin, members), &coverage))
-		return false;
-	for (size_t i = 0; i < coverage.missing.count; i++)
-		strbuf_item(&list, ", ", "%s", coverage.missing.name[i]);
-	return coverage.missing.count > 0;
+	return list_missing(admin, settings, members, admin_members(admin, members), false,
+		strbuf_over(ret_names, ADMIN_AUTHORITY_NAMES_BYTES));
 }
 
 static void describe_scope(
@@ -169,6 +167,7 @@ static void describe_scope(
 
 static void show_authority(struct admin *admin, const struct admin_client *client)
 {
+	const Pxe__Settings *settings = model_settings(admin_model(admin));
 	Pxe__Authority authority = PXE__AUTHORITY__INIT;
 	struct coverage coverage = {.missing.count = 0};
 	char pem[CERT_PEM_BYTES];
@@ -178,7 +177,11 @@ static void show_authority(struct admin *admin, const struct admin_client *clien
 		describe_scope(admin_model(admin), &coverage, &authority);
 		admin_reply_body(admin, client, &authority.base);
 	} else {
-		tell_no_authority(admin, client);
+		reply_no_authority(admin, client,
+			(settings != NULL && toggle_is_on(settings->api, DEFAULT_API)) ||
+				model_secret(admin_model(admin), CERT_SECRET) != NULL,
+			"certificate",
+			"its HTTP API was never enabled; to enable it: pxectl cluster set api=on");
 	}
 }
 
@@ -281,25 +284,6 @@ bool admin_machine_authority_get(const struct admin *admin, struct cert_machines
 	return found;
 }
 
-static void reply_no_machine_authority(struct admin *admin, const struct admin_client *client)
-{
-	const struct model *model = admin_model(admin);
-	struct replica_view view;
-
-	replica_get_view(admin->config.replica, &view);
-	if (https_port_of(model_settings(model)) == 0 &&
-		model_secret(model, CERT_MACHINES_SECRET) == NULL) {
-		admin_reply_as(admin, client, PXE__ADMIN_STATUS__ADMIN_NOT_FOUND,
-			CODE(authority_missing),
-			"the cluster has no machine authority, because HTTPS was never enabled; to enable it: pxectl cluster set https=on; to create only the authority, add --new");
-	} else if (!view.has_quorum) {
-		admin_reply_no_quorum(admin, client);
-	} else {
-		admin_reply_as(admin, client, PXE__ADMIN_STATUS__ADMIN_NO, CODE_ONLY(busy),
-			"the cluster has no machine authority yet: the leader will create one in a moment");
-	}
-}
-
 static void show_machine_authority(struct admin *admin, const struct admin_client *client)
 {
 	Pxe__Authority authority = PXE__AUTHORITY__INIT;
@@ -307,7 +291,11 @@ static void show_machine_authority(struct admin *admin, const struct admin_clien
 	char sha256[2 * sizeof public.sha256 + 1];
 
 	if (!admin_machine_authority_get(admin, &public)) {
-		reply_no_machine_authority(admin, client);
+		reply_no_authority(admin, client,
+			https_port_of(model_settings(admin_model(admin))) != 0 ||
+				model_secret(admin_model(admin), CERT_MACHINES_SECRET) != NULL,
+			"machine authority",
+			"HTTPS was never enabled; to enable it: pxectl cluster set https=on; to create only the authority, add --new");
 		return;
 	}
 	authority.machines = authority.unconstrained = true;
