@@ -160,8 +160,7 @@ static bool look_at_stored(
 	for (unsigned i = 0; member != NULL && i < offline->info.member_count; i++)
 		if (offline->info.member[i].id == member->id && offline->address[i] == NULL)
 			offline->address[i] = mem_strdup(member->peer_address);
-	if (member != NULL)
-		pxe__member__free_unpacked(member, NULL);
+	pxe__member__free_unpacked(member, NULL);
 	return true;
 }
 
@@ -280,10 +279,10 @@ static void keep_record(struct restoring *restoring, const uint8_t *key, size_t 
 static void keep_message(struct restoring *restoring, const uint8_t *key, size_t key_bytes,
 	const ProtobufCMessage *message)
 {
-	uint8_t *packed = mem_alloc(protobuf_c_message_get_packed_size(message));
+	const ProtobufCBinaryData packed = msg_pack(message);
 
-	keep_record(restoring, key, key_bytes, packed, protobuf_c_message_pack(message, packed));
-	free(packed);
+	keep_record(restoring, key, key_bytes, packed.data, packed.len);
+	free(packed.data);
 }
 
 /* A subnet that answers whatever the cluster's settings say waits for them; one that another server
@@ -463,12 +462,10 @@ static int restore_into(struct offline *offline, struct restoring *restoring,
 	unknown = unknown_s(offline, wall_ms, wall_ms);
 	result = replica_offline_restore(offline->kv, restoring->record, restoring->count, self,
 		wall_ms, unknown, &id, ret_error, error_bytes);
-	if (result == 0 && id != self->id) {
-		snprintf(ret_error, error_bytes,
+	if (result == 0 && id != self->id)
+		result = error_set(-EINVAL, ret_error, error_bytes,
 			"the next member ID in the backup is %" PRIu64 ", not %" PRIu64, id,
 			self->id);
-		result = -EINVAL;
-	}
 	if (result == 0)
 		result = replica_offline_info(offline->kv, &offline->info, ret_error, error_bytes);
 	if (result == 0)
@@ -483,10 +480,9 @@ int daemon_offline_start(
 
 	if (result == 0 && ret_start->kind != NODE_START_RESTORE) {
 		node_start_fini(ret_start);
-		snprintf(ret_error, error_bytes,
+		result = error_set(-EINVAL, ret_error, error_bytes,
 			"%s/%s does not name a node to restore: use pxectl backup restore",
 			directory, NODE_START_FILE);
-		result = -EINVAL;
 	}
 	return result;
 }
@@ -512,13 +508,9 @@ int daemon_offline_restore(
 			restore_into(&offline, &restoring, start.self, out, ret_error, error_bytes);
 		close_disk(&offline);
 	}
-	if (result == 0) {
-		result = node_start_done(directory);
-		if (result != 0) {
-			snprintf(ret_error, error_bytes, "cannot rename %s/%s: %s", directory,
-				NODE_START_FILE, strerror(-result));
-		}
-	}
+	if (result == 0 && (result = node_start_done(directory)) != 0)
+		(void)error_set(result, ret_error, error_bytes, "cannot rename %s/%s: %s",
+			directory, NODE_START_FILE, strerror(-result));
 	free_records(&restoring);
 	node_start_fini(&start);
 	return result;

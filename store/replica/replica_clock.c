@@ -29,6 +29,7 @@
 #include "store/replica/replica_impl.h"
 
 #include <assert.h>
+#include <sys/param.h>
 
 #define CLOCK_DRIFT_PART 1000   /* the error grows by one part in so many */
 #define CLOCK_IDLE_MS    600000 /* between two facts while the state does not change */
@@ -328,14 +329,9 @@ static uint64_t clock_follow_ms(const struct replica_clock_fact *fact, uint64_t 
 	return fact->cluster_ms + (wall_ms > fact->wall_ms ? wall_ms - fact->wall_ms : 0);
 }
 
-static uint64_t clock_min(uint64_t a, uint64_t b)
-{
-	return a < b ? a : b;
-}
-
 uint64_t replica_clock_of_wall_ms(const struct replica *r, uint64_t wall_ms)
 {
-	int64_t ms = (int64_t)clock_min(wall_ms, CLUSTER_TIME_MAX_MS) -
+	int64_t ms = (int64_t)MIN(wall_ms, CLUSTER_TIME_MAX_MS) -
 		     real_time_offset_ms(model_real_time(r->model));
 	return ms > 0 ? (uint64_t)ms : 1;
 }
@@ -345,14 +341,13 @@ static uint64_t clock_claimed_ms(const struct replica *r, uint64_t wall_ms, uint
 {
 	uint64_t ms = clock_follow_ms(&r->clock.right, right_ms);
 	if (right_ms != 0 && ms != 0)
-		return clock_min(ms, replica_clock_of_wall_ms(r, right_ms));
+		return MIN(ms, replica_clock_of_wall_ms(r, right_ms));
 	/* Our clock may have been set, which looks like a sleep: only what we counted is sure. */
 	if (r->clock.counted)
 		return cluster_time_heading(&r->time, r->now_ms);
 	/* A clock that was far behind when the pair was written, and was set since, makes it seem
 	 * that much time has passed. The lower one keeps leases too long, at worst. */
-	return clock_min(
-		clock_follow_ms(&r->clock.fact, wall_ms), replica_clock_of_wall_ms(r, wall_ms));
+	return MIN(clock_follow_ms(&r->clock.fact, wall_ms), replica_clock_of_wall_ms(r, wall_ms));
 }
 
 /* Cluster time is at least this. The host clock proves what has passed since the fact, or after a
@@ -368,7 +363,7 @@ static uint64_t clock_proven_ms(const struct replica *r, uint64_t wall_ms, uint6
 	/* A restore or a recovery stores no uptime, and the host may have been up long before it. */
 	uint64_t by_uptime_ms =
 		clock->fact.cluster_ms + r->now_ms - (clock->fact_boot_ms == 0 ? r->opened_ms : 0);
-	uint64_t by_clocks_ms = clock_min(
+	uint64_t by_clocks_ms = MIN(
 		clock_follow_ms(&clock->fact, wall_ms), clock_follow_ms(&clock->right, right_ms));
 	return by_clocks_ms > by_uptime_ms ? by_clocks_ms : by_uptime_ms;
 }

@@ -13,6 +13,8 @@
 
 #include "proto/base/array.h"
 
+#include <sys/param.h>
+
 #define PROGRESS_PROBE_MS   2000 /* an idle node writes this often */
 #define PROGRESS_RECOVER_MS 3000
 #define PROGRESS_PAUSE_MS   1000 /* between two checks: the process did not run */
@@ -21,11 +23,6 @@
 /* The candidate and then the voter may each wait for one write before they store their vote. */
 #define PROGRESS_VOTE_WRITES  5
 #define PROGRESS_WRITE_MAX_MS 5000
-
-static uint64_t progress_min(uint64_t a, uint64_t b)
-{
-	return a < b ? a : b;
-}
 
 /* ---- symptoms */
 
@@ -36,7 +33,7 @@ static void progress_note(struct replica *r, struct replica_symptom *symptom, ui
 	if (symptom->since_ms == 0)
 		symptom->since_ms = r->now_ms - age_ms;
 	symptom->seen_ms = r->now_ms;
-	if (progress_min(r->now_ms - symptom->since_ms, r->now_ms - r->progress.awake_ms) >=
+	if (MIN(r->now_ms - symptom->since_ms, r->now_ms - r->progress.awake_ms) >=
 		REPLICA_STALL_MS)
 		symptom->is_fault = true;
 }
@@ -53,8 +50,7 @@ static void progress_check_writes(struct replica *r)
 	const struct replica_tickets *tickets = &r->tickets;
 	struct replica_symptom *writes = &r->progress.writes;
 	uint64_t wait_ms = tickets->count > 0 ? r->now_ms - tickets->writing_ms : 0;
-	bool are_both_slow =
-		progress_min(tickets->took_ms[0], tickets->took_ms[1]) >= REPLICA_STALL_MS / 2;
+	bool are_both_slow = MIN(tickets->took_ms[0], tickets->took_ms[1]) >= REPLICA_STALL_MS / 2;
 
 	if (wait_ms >= REPLICA_LATE_WRITE_MS || are_both_slow)
 		progress_note(r, writes, wait_ms);
@@ -166,15 +162,14 @@ static void progress_check_commits(struct replica *r)
 /* A single slow write says little, so the quicker of the last two counts. */
 static void progress_time_votes(struct replica *r)
 {
-	uint64_t own_ms = progress_min(r->tickets.took_ms[0], r->tickets.took_ms[1]);
+	uint64_t own_ms = MIN(r->tickets.took_ms[0], r->tickets.took_ms[1]);
 	uint64_t slowest_ms = own_ms;
 
-	r->progress.write_ms = (uint32_t)progress_min(own_ms + 1, PROGRESS_WRITE_MAX_MS);
+	r->progress.write_ms = (uint32_t)MIN(own_ms + 1, PROGRESS_WRITE_MAX_MS);
 	for (unsigned i = 0; i < REPLICA_MEMBERS; i++)
 		if (r->member[i].live && r->member[i].status.write_ms > slowest_ms)
 			slowest_ms = r->member[i].status.write_ms;
-	r->raft.vote_ms =
-		PROGRESS_VOTE_WRITES * (unsigned)progress_min(slowest_ms, PROGRESS_WRITE_MAX_MS);
+	r->raft.vote_ms = PROGRESS_VOTE_WRITES * (unsigned)MIN(slowest_ms, PROGRESS_WRITE_MAX_MS);
 }
 
 void replica_check_progress(struct replica *r, const struct replica_signs *signs)

@@ -139,8 +139,7 @@ static struct slot *make(struct nfs_trees *trees, const struct content_version *
 			drop(trees, other);
 		slot->users = 0;
 	}
-	if (record != NULL)
-		pxe__image_version__free_unpacked(record, NULL);
+	pxe__image_version__free_unpacked(record, NULL);
 	return slot;
 }
 

@@ -407,10 +407,8 @@ static Pxe__Verdict set_make_all(struct apply *a, const struct set *set)
 static void set_fini(struct set *set)
 {
 	for (size_t i = 0; i < set->count; i++) {
-		if (set->parts[i].whole != NULL)
-			protobuf_c_message_free_unpacked(set->parts[i].whole, NULL);
-		if (set->parts[i].before != NULL)
-			protobuf_c_message_free_unpacked(set->parts[i].before, NULL);
+		protobuf_c_message_free_unpacked(set->parts[i].whole, NULL);
+		protobuf_c_message_free_unpacked(set->parts[i].before, NULL);
 	}
 	free(set->parts);
 }

@@ -11,8 +11,7 @@ void shelf_record_let_go(struct shelf_record *record)
 {
 	if (record == NULL || --record->holders > 0)
 		return;
-	if (record->message != NULL)
-		protobuf_c_message_free_unpacked(record->message, NULL);
+	protobuf_c_message_free_unpacked(record->message, NULL);
 	free(record->value);
 	free(record);
 }

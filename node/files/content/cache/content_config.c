@@ -104,8 +104,7 @@ static int read_stored(struct content_config *config, uint64_t durable, struct s
 		.clears = clears,
 		.revision = clock != NULL ? clock->revision : 0,
 		.is_whole = clock != NULL};
-	if (clock != NULL)
-		pxe__clock__free_unpacked(clock, NULL);
+	pxe__clock__free_unpacked(clock, NULL);
 	return err;
 }
 

@@ -60,8 +60,7 @@ void content_record_release(struct content_record *record)
 {
 	if (record == NULL || atomic_fetch_sub(&record->shares, 1) > 1)
 		return;
-	if (record->message != NULL)
-		protobuf_c_message_free_unpacked(record->message, NULL);
+	protobuf_c_message_free_unpacked(record->message, NULL);
 	free(record);
 }
 

@@ -90,8 +90,7 @@ static Pxe__JournalEntry *decode_lease(
 	if (entry != NULL && entry->kind == PXE__JOURNAL_KIND__JOURNAL_LEASE && !entry->merging &&
 		entry->who != NULL && (entry->expires_ms == 0 || entry->expires_ms > alone->now_ms))
 		return entry;
-	if (entry != NULL)
-		pxe__journal_entry__free_unpacked(entry, NULL);
+	pxe__journal_entry__free_unpacked(entry, NULL);
 	return NULL;
 }
 

@@ -63,8 +63,7 @@ static void describe_put(
 		ProtobufCMessage *whole = put_keep(before, put);
 
 		admin_differ(before, whole != NULL ? whole : after, what, sizeof what);
-		if (whole != NULL)
-			protobuf_c_message_free_unpacked(whole, NULL);
+		protobuf_c_message_free_unpacked(whole, NULL);
 	}
 	snprintf(ret_text, text_bytes, "%s%s%.63s %s%s%s", kind, name[0] == '\0' ? "" : " ", name,
 		is_new ? "added" : "changed", what[0] == '\0' ? "" : ": ", what);

@@ -151,13 +151,6 @@ bool admin_right_has(Pxe__KeyRole role, enum admin_right needed)
 	return false;
 }
 
-static const char *role_text(Pxe__KeyRole role)
-{
-	return role == PXE__KEY_ROLE__KEY_ADMIN      ? "an admin"
-	       : role == PXE__KEY_ROLE__KEY_OPERATOR ? "an operator"
-						     : "a viewer";
-}
-
 const char *admin_right_text(enum admin_right needed)
 {
 	return needed == VIEWER ? "a viewer" : needed == OPERATOR ? "an operator" : "an admin";
@@ -168,6 +161,9 @@ const char *admin_right_refusal(const char *name, Pxe__KeyRole role, enum admin_
 {
 	snprintf(ret_text, text_bytes,
 		"%s is %s, but this request requires %s; see pxectl key show %s", name,
-		role_text(role), admin_right_text(needed), name);
+		admin_right_text(role == PXE__KEY_ROLE__KEY_ADMIN      ? ADMIN
+				 : role == PXE__KEY_ROLE__KEY_OPERATOR ? OPERATOR
+								       : VIEWER),
+		admin_right_text(needed), name);
 	return ret_text;
 }

@@ -94,8 +94,7 @@ static void add_object(struct admin_values *values, const Pxe__Put *put)
 	if (values->chooses_ip)
 		keep(values, "ip", "", "auto");
 	values->chooses_ip = false;
-	if (whole != NULL)
-		protobuf_c_message_free_unpacked(whole, NULL);
+	protobuf_c_message_free_unpacked(whole, NULL);
 }
 
 /* ---- keys, images, next boots and nodes */

@@ -78,8 +78,7 @@ static void set_id(struct api_call *call)
 
 static enum api_next ask(struct api_call *call, Pxe__AdminRequest *request, enum call_stage stage)
 {
-	if (call->request != NULL)
-		pxe__admin_request__free_unpacked(call->request, NULL);
+	pxe__admin_request__free_unpacked(call->request, NULL);
 	call->request = request;
 	call->stage = stage;
 	request->is_confirmed = call->is_confirmed;
