@@ -150,10 +150,11 @@ static void on_passed(uv_work_t *work, int status)
 	bool more = admin_backup_next(kept->records, &kept->writer);
 
 	(void)status; /* nobody cancels it */
-	if (kept->no_memory || kept->writer.failed ||
-		uv_queue_work(work->loop, work, more ? pass : kept->write,
-			more ? on_passed : on_written) != 0)
+	if (kept->no_memory || kept->writer.failed)
 		give_up(kept);
+	else
+		(void)uv_queue_work(
+			work->loop, work, more ? pass : kept->write, more ? on_passed : on_written);
 }
 
 /* A node that converts serves no machine, so it can finish the backup before its state is replaced. */
@@ -196,8 +197,8 @@ void daemon_backup_before_level(
 		log_info("storing the converted state; from now on, older versions cannot use %s",
 			directory);
 		keep_at_once(kept);
-	} else if (uv_queue_work(loop, &kept->work, pass, on_passed) != 0) {
-		give_up(kept);
+	} else {
+		(void)uv_queue_work(loop, &kept->work, pass, on_passed);
 	}
 }
 
@@ -233,6 +234,5 @@ void daemon_backup_daily(struct daily_backup *daily, uv_loop_t *loop, const stru
 
 	kept->subject = "today's state";
 	kept->write = write_daily;
-	if (uv_queue_work(loop, &kept->work, pass, on_passed) != 0)
-		give_up(kept);
+	(void)uv_queue_work(loop, &kept->work, pass, on_passed);
 }

@@ -55,11 +55,10 @@ static int open_events(struct daemon *daemon)
 		.broadcast = daemon_events_broadcast,
 		.annotate = daemon_news_name_servers,
 		.on_own = on_own_event};
-	int rc = events_open(&config, &daemon->events);
 
-	if (rc == 0)
-		daemon_events_open(daemon);
-	return rc;
+	daemon->events = events_open(&config);
+	daemon_events_open(daemon);
+	return 0;
 }
 
 static int open_nftables(struct daemon *daemon)
@@ -146,7 +145,8 @@ static int open_timelines(struct daemon *daemon)
 		.directory = directory};
 
 	snprintf(directory, sizeof directory, "%s/history", daemon->conf.data_dir);
-	return timeline_service_open(&config, &daemon->timelines);
+	daemon->timelines = timeline_service_open(&config);
+	return 0;
 }
 
 static int open_syslog(struct daemon *daemon)
@@ -457,14 +457,14 @@ static const struct part {
 	unsigned close_rank;
 	void (*close[4])(struct daemon *daemon);
 } parts[] = {
-	{"the event queue", ALL_NODES, open_events, 0, {NULL}},
+	{NULL, ALL_NODES, open_events, 0, {NULL}},
 	{NULL, ALL_NODES, daemon_steer_open, 0, {NULL}},
 	{NULL, FULL_NODES, open_nftables, 16, {close_nftables}},
 	{NULL, FULL_NODES, open_observed, 0, {NULL}},
 	{"the image store", FULL_NODES, open_images, 15,
 		{close_puller, close_intake, close_requests, close_content}},
 	{"the machine inventory", FULL_NODES, open_machines, 14, {close_machines}},
-	{"the boot timelines", FULL_NODES, open_timelines, 13, {close_timelines}},
+	{NULL, FULL_NODES, open_timelines, 13, {close_timelines}},
 	{NULL, FULL_NODES, open_transfers, 8, {close_transfers}},
 	{NULL, FULL_NODES, open_takeover, 11, {close_takeover}},
 	{NULL, FULL_NODES, daemon_network_find_busy_ports, 0, {NULL}},

@@ -369,21 +369,16 @@ static void on_period(uv_timer_t *timer)
 	unlock_and_wake(events);
 }
 
-int events_open(const struct events_config *config, struct events **ret_events)
+struct events *events_open(const struct events_config *config)
 {
 	struct events *events;
-	int result;
 
 	assert(config != NULL && config->loop != NULL && config->node != NULL &&
 		config->now_ms != NULL);
 	events = mem_calloc(1, sizeof *events);
 	events->config = *config;
 	snprintf(events->node, sizeof events->node, "%s", config->node);
-	result = uv_async_init(config->loop, &events->wake, on_wake);
-	if (result != 0) {
-		free(events);
-		return result;
-	}
+	uv_async_init(config->loop, &events->wake, on_wake);
 	pthread_mutex_init(&events->lock, NULL);
 	uv_timer_init(config->loop, &events->gathered);
 	uv_timer_init(config->loop, &events->period);
@@ -394,8 +389,7 @@ int events_open(const struct events_config *config, struct events **ret_events)
 	events->downloads.ctx = events;
 	uv_timer_start(
 		&events->period, on_period, EVENTS_DOWNLOADS_PERIOD_MS, EVENTS_DOWNLOADS_PERIOD_MS);
-	*ret_events = events;
-	return 0;
+	return events;
 }
 
 void events_post(struct events *events, const struct event *event)

@@ -92,7 +92,7 @@ struct events_config {
 	void (*on_own)(void *ctx, const struct event *posted, const Pxe__Event *event);
 };
 
-int events_open(const struct events_config *config, struct events **ret_events);
+struct events *events_open(const struct events_config *config);
 void events_post(struct events *events, const struct event *event);
 /* An event of another node: to watchers only. Loop thread. */
 void events_deliver_foreign(struct events *events, const Pxe__Event *event);

@@ -657,7 +657,7 @@ void replica_loop_soon(struct replica_loop *loop); /* one more turn in a millise
 void replica_loop_close(struct replica_loop *loop);
 /* work() on a worker, then after() on the loop, also when the replica is closed meanwhile. loop
  * NULL: both at once. */
-int replica_loop_work(
+void replica_loop_work(
 	struct replica_loop *loop, void (*work)(void *ctx), void (*after)(void *ctx), void *ctx);
 
 /* replica_base.c */

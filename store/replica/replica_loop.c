@@ -116,19 +116,16 @@ static void loop_on_worked(uv_work_t *request, int status)
 	free(work);
 }
 
-int replica_loop_work(
+void replica_loop_work(
 	struct replica_loop *loop, void (*work)(void *ctx), void (*after)(void *ctx), void *ctx)
 {
 	if (loop == NULL) {
 		work(ctx);
 		after(ctx);
-		return 0;
+		return;
 	}
 	struct loop_work *item = mem_calloc(1, sizeof *item);
 	*item = (struct loop_work){.work = work, .after = after, .ctx = ctx};
 	item->request.data = item;
-	int status = uv_queue_work(loop->loop, &item->request, loop_on_work, loop_on_worked);
-	if (status != 0)
-		free(item);
-	return status;
+	(void)uv_queue_work(loop->loop, &item->request, loop_on_work, loop_on_worked);
 }

@@ -109,10 +109,10 @@ void replica_scan_start(struct replica *r, uint64_t stream, replica_scan_cb *don
 		.done = done,
 		.result.stream = stream};
 	r->scan.jobs = job;
-	/* These fail only without memory, or without a function to call. */
-	if (uv_mutex_init(&job->mutex) != 0 || uv_cond_init(&job->cond) != 0 ||
-		replica_loop_work(r->loop, scan_work, scan_after, job) != 0)
+	/* These fail only without memory. */
+	if (uv_mutex_init(&job->mutex) != 0 || uv_cond_init(&job->cond) != 0)
 		abort();
+	replica_loop_work(r->loop, scan_work, scan_after, job);
 }
 
 void replica_scan_fini(struct replica *r)

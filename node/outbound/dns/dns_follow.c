@@ -126,8 +126,7 @@ void dns_follow_stop(struct dns_follow *follow, uv_loop_t *loop)
 	old->work.data = old;
 	old->plan = *follow->plan;
 	dns_plan_init(follow->plan);
-	if (uv_queue_work(loop, &old->work, release_plan, on_plan_released) != 0)
-		abort(); /* it fails only without a function */
+	(void)uv_queue_work(loop, &old->work, release_plan, on_plan_released);
 	free(follow->changed);
 	*follow =
 		(struct dns_follow){.plan = follow->plan, .look = follow->look, .ctx = follow->ctx};

@@ -108,8 +108,7 @@ static void start_writing(struct dns_hosts *hosts)
 	hosts->is_copying = hosts->is_stale = false;
 	hosts->is_writing = true;
 	hosts->removes = !hosts->is_on;
-	if (uv_queue_work(hosts->tick.loop, &hosts->work, write_hosts, on_hosts_written) != 0)
-		abort(); /* it fails only without a function */
+	(void)uv_queue_work(hosts->tick.loop, &hosts->work, write_hosts, on_hosts_written);
 }
 
 /* ---- the names */

@@ -145,11 +145,7 @@ int outward_open(uv_loop_t *loop, unsigned at_once, struct outward **ret_client)
 	TAILQ_INIT(&client->ended);
 	atomic_init(&client->stop, false);
 	client->done.data = client;
-	rc = uv_async_init(loop, &client->done, on_ended);
-	if (rc != 0) {
-		on_closed((uv_handle_t *)&client->done);
-		return rc;
-	}
+	uv_async_init(loop, &client->done, on_ended);
 	rc = uv_thread_create(&client->thread, outward_thread, client);
 	if (rc != 0) {
 		client->closed = true;

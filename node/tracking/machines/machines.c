@@ -324,14 +324,13 @@ int machines_open(const struct machines_config *config, struct machines **ret_ma
 	machines = mem_calloc(1, sizeof *machines);
 	machines->config = *config;
 	rc = machines_results_init(&machines->results, &machines->config);
-	if (rc == 0)
-		rc = machines_claims_open(&machines->config, &machines->results, record_choice,
-			machines, &machines->claims);
 	if (rc != 0) {
 		machines_results_fini(&machines->results);
 		free(machines);
 		return rc;
 	}
+	machines->claims = machines_claims_open(
+		&machines->config, &machines->results, record_choice, machines);
 	uv_timer_init(config->loop, &machines->pace);
 	machines->pace.data = machines;
 	uv_timer_start(&machines->pace, on_pace, MACHINES_PACE_MS, MACHINES_PACE_MS);

@@ -584,16 +584,12 @@ void machines_claims_add(struct machines_claims *claims, const struct content_cl
 		uv_async_send(&claims->wake);
 }
 
-int machines_claims_open(const struct machines_config *config, struct machines_results *results,
-	machines_choice_cb *record_choice, void *ctx, struct machines_claims **ret_claims)
+struct machines_claims *machines_claims_open(const struct machines_config *config,
+	struct machines_results *results, machines_choice_cb *record_choice, void *ctx)
 {
 	struct machines_claims *claims = mem_calloc(1, sizeof *claims);
-	int rc = uv_async_init(config->loop, &claims->wake, on_wake);
 
-	if (rc != 0) {
-		free(claims);
-		return rc;
-	}
+	uv_async_init(config->loop, &claims->wake, on_wake);
 	claims->config = config;
 	claims->results = results;
 	claims->record_choice = record_choice;
@@ -603,8 +599,7 @@ int machines_claims_open(const struct machines_config *config, struct machines_r
 	uv_timer_init(config->loop, &claims->settle);
 	claims->wake.data = claims->settle.data = claims;
 	share_key(claims);
-	*ret_claims = claims;
-	return 0;
+	return claims;
 }
 
 static void free_claims(void *ctx)

@@ -11,9 +11,9 @@ struct machines_claims;
 /* Has content_claim.chosen_profile recorded. Returns false if the record will not be proposed. */
 typedef bool machines_choice_cb(void *ctx, const struct content_claim *claim);
 
-/* Both are borrowed until machines_claims_close(). Returns 0 or a negative errno. */
-int machines_claims_open(const struct machines_config *config, struct machines_results *results,
-	machines_choice_cb *record_choice, void *ctx, struct machines_claims **ret_claims);
+/* Both are borrowed until machines_claims_close(). */
+struct machines_claims *machines_claims_open(const struct machines_config *config,
+	struct machines_results *results, machines_choice_cb *record_choice, void *ctx);
 /* Any thread; see machines_claim(). */
 void machines_claims_add(struct machines_claims *claims, const struct content_claim *claim,
 	void (*done)(void *done_ctx), void *done_ctx);

@@ -461,8 +461,7 @@ int timeline_service_log(struct timeline_service *service, const struct timeline
 
 /* ---- open and close */
 
-int timeline_service_open(
-	const struct timeline_service_config *config, struct timeline_service **ret_service)
+struct timeline_service *timeline_service_open(const struct timeline_service_config *config)
 {
 	struct timeline_service *service = mem_calloc(1, sizeof *service);
 	char text[512];
@@ -487,8 +486,7 @@ int timeline_service_open(
 	service->timer_open = true;
 	uv_timer_start(&service->tick, on_tick, TICK_MS, TICK_MS);
 	service->watch = events_watch(config->events, on_event, service);
-	*ret_service = service;
-	return 0;
+	return service;
 }
 
 const struct timeline *timeline_service_timeline(const struct timeline_service *service)

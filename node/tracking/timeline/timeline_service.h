@@ -30,10 +30,8 @@ struct timeline_service_config {
 	const char *directory; /* of the files; made if it is missing */
 };
 
-/* Reads what is kept. When the files cannot be used, the node goes on without: a line in the log.
- * 0 or negative errno. */
-int timeline_service_open(
-	const struct timeline_service_config *config, struct timeline_service **ret_service);
+/* Reads what is kept. When the files cannot be used, the node goes on without: a line in the log. */
+struct timeline_service *timeline_service_open(const struct timeline_service_config *config);
 const struct timeline *timeline_service_timeline(const struct timeline_service *service);
 /* Boots since the node's start. */
 const struct timeline_counts *timeline_service_counts(const struct timeline_service *service);

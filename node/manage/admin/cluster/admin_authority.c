@@ -399,8 +399,7 @@ static void replace_machine_authority(
 		job->certificate = mem_strdup(query->import_certificate);
 		job->key = mem_strdup(query->import_key);
 	}
-	if (uv_queue_work(admin->config.loop, &job->work, run, on_done) != 0)
-		abort(); /* it refuses only a missing function */
+	(void)uv_queue_work(admin->config.loop, &job->work, run, on_done);
 }
 
 /* Handles an AuthorityQuery that has `machines` set. */

@@ -135,7 +135,6 @@ bool admin_take_over(struct admin *admin, const struct admin_client *client,
 	probe->pending = pending;
 	probe->work.data = probe;
 	list_targets(probe, partner);
-	if (uv_queue_work(admin->config.loop, &probe->work, run_probe, on_probed) != 0)
-		abort(); /* it refuses only a missing function */
+	(void)uv_queue_work(admin->config.loop, &probe->work, run_probe, on_probed);
 	return true;
 }

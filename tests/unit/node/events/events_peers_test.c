@@ -86,8 +86,8 @@ static int setup(void **state)
 		.broadcast = broadcast};
 
 	assert_int_equal(uv_loop_init(&rig->loop), 0);
-	assert_int_equal(events_open(&config, &rig->sending), 0);
-	assert_int_equal(events_open(&config, &rig->receiving), 0);
+	rig->sending = events_open(&config);
+	rig->receiving = events_open(&config);
 	rig->sender = events_peers_open(
 		&(struct events_peers_config){&rig->loop, rig->sending, rig, carry, on_event});
 	rig->receiver = events_peers_open(

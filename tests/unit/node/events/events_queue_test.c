@@ -70,7 +70,7 @@ static int setup(void **state)
 
 	r->seen.in_order = true;
 	assert_int_equal(uv_loop_init(&r->loop), 0);
-	assert_int_equal(events_open(&config, &r->events), 0);
+	r->events = events_open(&config);
 	*state = r;
 	return 0;
 }

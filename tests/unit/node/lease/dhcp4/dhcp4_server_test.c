@@ -259,7 +259,7 @@ static int setup(void **state)
 	open_replica(site);
 	struct events_config events = {
 		.loop = &site->loop, .node = "pxe1", .ctx = site, .now_ms = events_now};
-	assert_int_equal(events_open(&events, &site->events), 0);
+	site->events = events_open(&events);
 	configure(site);
 	open_server(site);
 	open_client(site);

@@ -134,7 +134,7 @@ static inline void open_doors(struct node *node)
 	memcpy(peers.secret_key, node->own.secret_key, 32);
 	assert_int_equal(transport_open(&peers, &node->transport, error, sizeof error), 0);
 	replica_connect(node->replica, node->transport);
-	assert_int_equal(events_open(&events, &node->events), 0);
+	node->events = events_open(&events);
 	admin.events = node->events;
 	memcpy(admin.api_key.public_key, node->api.public_key, 32);
 	memcpy(admin.api_key.secret_key, node->api.secret_key, 32);

@@ -96,7 +96,7 @@ static int setup(void **state)
 		.replica = rig->node->replica,
 		.kv = rig->node->kv,
 		.self = rig->node->id};
-	assert_int_equal(events_open(&events_config, &rig->config.events), 0);
+	rig->config.events = events_open(&events_config);
 	assert_int_equal(machines_results_init(&rig->results, &rig->config), 0);
 	*state = rig;
 	return 0;

@@ -77,7 +77,7 @@ static void test_a_result_is_acknowledged_only_when_its_journal_entry_is_durable
 		.node = node->name,
 		.ctx = node->replica,
 		.now_ms = node_time_ms};
-	assert_int_equal(events_open(&events_config, &events), 0);
+	events = events_open(&events_config);
 	const struct machines_config config = {.loop = &cluster.loop,
 		.replica = node->replica,
 		.kv = node->kv,

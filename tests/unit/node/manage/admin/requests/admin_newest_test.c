@@ -76,7 +76,7 @@ static void open_admin(struct rig *rig)
 	char error[256], endpoint[128];
 	int linger = 0;
 
-	assert_int_equal(events_open(&events, &rig->events), 0);
+	rig->events = events_open(&events);
 	config.events = rig->events;
 	snprintf(rig->socket_path, sizeof rig->socket_path, "%.80s/api.sock", rig->cluster.root);
 	assert_int_equal(admin_open(&config, &rig->admin, error, sizeof error), 0);
