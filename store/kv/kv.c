@@ -314,6 +314,17 @@ static void queue(struct kv *kv, const struct kv_op *op)
 	kv->queued_bytes += kv->open.used_bytes - before;
 }
 
+static void queue_record(struct kv *kv, enum kv_op_kind kind, const void *key, size_t key_bytes,
+	const uint8_t *value, size_t value_bytes)
+{
+	assert(key_bytes && key_bytes <= KV_KEY_MAX_BYTES && value_bytes <= UINT32_MAX);
+	queue(kv, &(struct kv_op){.kind = kind,
+			  .key = key,
+			  .key_bytes = key_bytes,
+			  .value = value,
+			  .value_bytes = value_bytes});
+}
+
 void kv_log_append(struct kv *kv, uint64_t index, uint64_t term, uint32_t type,
 	const uint8_t *payload, size_t bytes)
 {
@@ -375,22 +386,12 @@ void kv_log_clear(struct kv *kv)
 void kv_state_put(struct kv *kv, const uint8_t *key, size_t key_bytes, const uint8_t *value,
 	size_t value_bytes)
 {
-	struct kv_op op = {.kind = KV_OP_STATE_PUT,
-		.key = key,
-		.key_bytes = key_bytes,
-		.value = value,
-		.value_bytes = value_bytes};
-
-	assert(key_bytes && key_bytes <= KV_KEY_MAX_BYTES && value_bytes <= UINT32_MAX);
-	queue(kv, &op);
+	queue_record(kv, KV_OP_STATE_PUT, key, key_bytes, value, value_bytes);
 }
 
 void kv_state_remove(struct kv *kv, const uint8_t *key, size_t key_bytes)
 {
-	struct kv_op op = {.kind = KV_OP_STATE_REMOVE, .key = key, .key_bytes = key_bytes};
-
-	assert(key_bytes && key_bytes <= KV_KEY_MAX_BYTES);
-	queue(kv, &op);
+	queue_record(kv, KV_OP_STATE_REMOVE, key, key_bytes, NULL, 0);
 }
 
 void kv_state_clear(struct kv *kv)
@@ -413,15 +414,8 @@ void kv_state_replace(struct kv *kv, struct kv_records *records)
 
 void kv_meta_put(struct kv *kv, const char *name, const uint8_t *value, size_t bytes)
 {
-	struct kv_op op = {.kind = KV_OP_META_PUT,
-		.key = name,
-		.key_bytes = strlen(name),
-		.value = value,
-		.value_bytes = bytes};
-
-	assert(op.key_bytes && op.key_bytes <= KV_KEY_MAX_BYTES && bytes <= UINT32_MAX);
 	assert(strcmp(name, KV_FORMAT_NAME) != 0);
-	queue(kv, &op);
+	queue_record(kv, KV_OP_META_PUT, name, strlen(name), value, bytes);
 }
 
 void kv_set_format(struct kv *kv, uint32_t format)
@@ -445,14 +439,8 @@ void kv_set_rescue(struct kv *kv, const struct kv_records *records, bool is_heal
 void kv_journal_put(struct kv *kv, const uint8_t *key, size_t key_bytes, const uint8_t *value,
 	size_t value_bytes)
 {
-	struct kv_op op = {.kind = value_bytes ? KV_OP_JOURNAL_PUT : KV_OP_JOURNAL_REMOVE,
-		.key = key,
-		.key_bytes = key_bytes,
-		.value = value,
-		.value_bytes = value_bytes};
-
-	assert(key_bytes && key_bytes <= KV_KEY_MAX_BYTES && value_bytes <= UINT32_MAX);
-	queue(kv, &op);
+	queue_record(kv, value_bytes ? KV_OP_JOURNAL_PUT : KV_OP_JOURNAL_REMOVE, key, key_bytes,
+		value, value_bytes);
 }
 
 uint64_t kv_submit(struct kv *kv, bool urgent)
