@@ -1,6 +1,5 @@
 #include "node/daemon/daemon_https.h"
 
-#include "node/events/events_printf.h"
 #include "node/keys/cert/cert_cluster.h"
 #include "node/keys/cert/cert_machines.h"
 #include "node/log/log.h"

@@ -8,9 +8,8 @@
  *   daemon_counters.c   the counters of all parts
  *   daemon_transfers.h  the TFTP server's word with those of the others
  *   daemon_news.c       changes of the cluster's view become events
- *   daemon_turns.h      how long the loop's turns take
+ *   daemon_turns.h      how long the loop's turns take, and their pacing under load
  *   daemon_watch.c      stalled reads, free space and file descriptors
- *   daemon_gather.h     under load each turn does more at once
  *   daemon_vault.c      the key of the nodes' secrets follows the members
  *   daemon_move.c       this node's member record follows its node.yaml and its server
  *   daemon_https.h      the machine authority, this node's certificate and its HTTPS port
@@ -27,7 +26,6 @@
 
 #include "node/daemon/daemon.h"
 #include "node/daemon/daemon_backup.h"
-#include "node/daemon/daemon_gather.h"
 #include "node/daemon/daemon_https.h"
 #include "node/daemon/daemon_removal.h"
 #include "node/daemon/daemon_transfers.h"

@@ -3,7 +3,7 @@
  * and network cards, which the other nodes need most while this one is down. */
 #include "node/daemon/daemon_impl.h"
 
-#include "node/events/events_printf.h"
+#include "node/events/events.h"
 #include "node/link/packet/packet.h"
 #include "node/log/log.h"
 #include "proto/host/address_netlink.h"

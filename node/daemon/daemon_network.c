@@ -1,7 +1,7 @@
 /* What all interfaces share: the connections to service addresses, the confinement of boot content,
  * the ports that another program still has, and the IPv6 listeners. */
 #include "node/daemon/daemon_impl.h"
-#include "node/events/events_printf.h"
+#include "node/events/events.h"
 #include "node/files/nfs/nfs_answer.h"
 #include "node/lease/advert/advert_link.h"
 #include "node/log/log.h"

@@ -1,6 +1,6 @@
 #include "node/daemon/daemon_impl.h"
 #include "node/daemon/daemon_removal.h"
-#include "node/events/events_printf.h"
+#include "node/events/events.h"
 #include "node/log/log.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"

@@ -5,7 +5,7 @@
  */
 #include "node/daemon/daemon_impl.h"
 
-#include "node/events/events_printf.h"
+#include "node/events/events.h"
 #include "node/log/log.h"
 #include "node/manage/admin/status/admin_node_state.h"
 #include "proto/diag/codes/cluster.h"

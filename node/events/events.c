@@ -16,7 +16,6 @@
 
 #include "node/events/event_facts.h"
 #include "node/events/events_downloads.h"
-#include "node/events/events_limit.h"
 #include "node/log/log.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
@@ -467,4 +466,35 @@ void events_close(struct events *events)
 	if (events == NULL)
 		return;
 	handles_close(free_events, events, &events->wake, &events->gathered, &events->period, NULL);
+}
+
+/* ---- events that consist of a text */
+
+__attribute__((format(printf, 3, 0))) static void post(
+	struct events *events, struct event *event, const char *format, va_list args)
+{
+	struct strbuf text = strbuf_over(event->text, sizeof event->text);
+
+	strbuf_vprintf(&text, format, args);
+	if (events != NULL)
+		events_post(events, event);
+}
+
+void events_printf(struct events *events, Pxe__EventKind kind, ipaddr ip, const char *format, ...)
+{
+	va_list args;
+
+	va_start(args, format);
+	post(events, &(struct event){.kind = kind, .ip = ip}, format, args);
+	va_end(args);
+}
+
+void events_alarm(struct events *events, const char *code, ipaddr ip, const char *format, ...)
+{
+	struct event event = {.kind = PXE__EVENT_KIND__EVENT_ALARM, .code = code, .ip = ip};
+	va_list args;
+
+	va_start(args, format);
+	post(events, &event, format, args);
+	va_end(args);
 }

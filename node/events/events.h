@@ -11,6 +11,7 @@
 #include "proto/base/text_copy.h"
 #include "proto/diag/diag.h"
 #include "proto/msg/event.pb-c.h"
+#include "proto/rule/field/storm.h"
 #include "proto/rule/machine/traits.h"
 #include <stdbool.h>
 #include <stddef.h>
@@ -107,5 +108,16 @@ uint64_t events_newest(const struct events *events);
 void events_note_gap(struct events *events);
 uint64_t events_gaps(const struct events *events);
 void events_close(struct events *events);
+
+/* `ip` may be 0. The text is truncated to fit. Does nothing if `events` is NULL. */
+void events_printf(struct events *events, Pxe__EventKind kind, ipaddr ip, const char *format, ...)
+	__attribute__((format(printf, 4, 5)));
+
+/* The same for an EVENT_ALARM. `code` is a CODE_NAME(). */
+void events_alarm(struct events *events, const char *code, ipaddr ip, const char *format, ...)
+	__attribute__((format(printf, 4, 5)));
+
+/* It holds the four events of a DHCP exchange for every machine of a storm. */
+#define EVENTS_QUEUED_MAX ((size_t)4 * STORM_MACHINES)
 
 #endif

@@ -425,4 +425,13 @@ bool replica_is_idle(const struct replica *replica);
 /* While the replica is idle, one call every REPLICA_IDLE_TICK_MS replaces those of replica_tick(). */
 void replica_idle_tick(struct replica *replica);
 
+/* ---- replica_convert.c */
+
+#define REPLICA_CONVERT_TEXT_BYTES 384
+
+/* Returns true if this node has an unconverted state, or waits for a majority to have the converted one.
+ * ret_text then says what it waits for, and what the operator has to do. */
+bool replica_convert_describe(
+	const struct replica *replica, char ret_text[REPLICA_CONVERT_TEXT_BYTES]);
+
 #endif

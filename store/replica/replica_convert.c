@@ -14,7 +14,6 @@
  *   5. No leader stamps a command before a majority has the converted state, so that losing the converter
  *      loses no acknowledged change.
  */
-#include "store/replica/replica_convert.h"
 
 #include "proto/base/strbuf.h"
 #include "proto/base/version.h"

@@ -72,7 +72,6 @@
 #include "store/raft/raft.h"
 #include "store/replica/cluster_time.h"
 #include "store/replica/replica.h"
-#include "store/replica/replica_convert.h"
 #include "store/replica/replica_log.h"
 #include "store/transport/receipt.h"
 

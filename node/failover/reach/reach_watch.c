@@ -1,6 +1,5 @@
 #include "node/failover/reach/reach_watch.h"
 
-#include "node/events/events_printf.h"
 #include "node/failover/reach/reach_firewall.h"
 #include "node/failover/reach/reach_peers.h"
 #include "node/failover/reach/reach_serve.h"

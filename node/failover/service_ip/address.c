@@ -1,6 +1,5 @@
 #include "node/failover/service_ip/address_impl.h"
 
-#include "node/events/events_printf.h"
 #include "node/failover/service_ip/address_filter.h"
 #include "node/failover/service_ip/hold_input.h"
 #include "node/log/log.h"

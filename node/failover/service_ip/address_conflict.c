@@ -1,7 +1,7 @@
 /* What other hosts say about service addresses: passes claims to hold.h, and raises alarms. */
 #include "node/failover/service_ip/address_impl.h"
 
-#include "node/events/events_printf.h"
+#include "node/events/events.h"
 #include "proto/base/text.h"
 #include "proto/diag/codes/address.h"
 #include "proto/diag/codes/network.h"

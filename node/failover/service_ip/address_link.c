@@ -2,7 +2,7 @@
  * step with the list of service addresses. */
 #include "node/failover/service_ip/address_impl.h"
 
-#include "node/events/events_printf.h"
+#include "node/events/events.h"
 #include "node/failover/service_ip/address_filter.h"
 #include "node/link/packet/packet_neighbour.h"
 #include "node/log/log.h"

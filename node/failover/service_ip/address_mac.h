@@ -4,7 +4,7 @@
  * Where the cluster's setting service-mac says so, it therefore moves with the service address: the
  * next holder's announcement teaches the switches where it is now, and those machines go on.
  *
- *   setting, trial passed (address_trial.h) --> address_mac_table.h: shown
+ *   setting, trial passed (address_trial.h) --> nftables: shown
  *   held here --> the interface takes frames for it, until it is left or this process ends
  *
  * Where anything of this does not work, service addresses have the interface's own, as without the

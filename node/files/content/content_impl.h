@@ -22,14 +22,10 @@ struct content_source {
 	bool nodes_told;
 };
 
-/* ---- content_find.c */
+/* ---- content.c */
 /* The file of file->sha256 and ->bytes from this node's own disk. A small one is verified at once, and
  * a descriptor comes with its verifier [P7]. 0; -ENOENT: it is not here; -EIO: it is damaged, and the puller is notified. */
 int content_open_here(struct content_source *source, bool takes_bytes, struct content_file *file);
-
-/* As version_list_has(), but by the index of the list if that is cached. */
-int content_list_has(
-	void *source, const Pxe__ImageVersion *version, const char *path, uint64_t *ret_bytes);
 
 /* ---- content_verify.c */
 blob_repair_fn content_repair;

@@ -1,6 +1,6 @@
 /* node/keys/vault/host_key.h: the SSH host keys of diskless machines. Pure, but uses the heap.
  *
- * No key is stored. Each is derived from the cluster's key for tickets (ticket_key.h), the host's name, and the
+ * No key is stored. Each is derived from the cluster's key for tickets (node/boot/boot_ticket.h), the host's name, and the
  * value of the secret HOST_KEY_SEED if that is set. A change of the derivation would change every machine's key.
  */
 #ifndef NODE_KEYS_VAULT_HOST_KEY_H

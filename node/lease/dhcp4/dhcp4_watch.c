@@ -1,6 +1,5 @@
 #include "node/lease/dhcp4/dhcp4_watch.h"
 
-#include "node/events/events_printf.h"
 #include "node/link/packet/packet.h"
 #include "node/log/log.h"
 #include "proto/base/clock.h"

@@ -6,8 +6,8 @@
 #include "node/manage/api/server/api_browser.h"
 #include "node/manage/api/server/api_desk.h"
 #include "node/manage/api/server/api_server.h"
-#include "node/manage/api/server/api_task_link.h"
 #include "node/manage/api/stream/api_feed.h"
+#include "node/manage/task/tasks.h"
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
@@ -16,6 +16,8 @@
 #include "store/model/lookup/lookup_binding.h"
 #include "store/model/state/real_time.h"
 #include "store/model/state/record.h"
+#include "store/transport/handles.h"
+#include "store/transport/timer_grid.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -45,6 +47,62 @@ struct api {
 	bool storing; /* the authority is on its way into the vault */
 	bool closed;
 };
+
+/* ---- the claims of tasks */
+
+/* tasks_sync() runs on the event loop, often while a claim waits for its commit. */
+#define WAITING_MS 10
+#define IDLE_MS    500
+
+struct api_task_link {
+	struct api *api;
+	uv_async_t wake;
+	uv_timer_t timer;
+};
+
+static void on_timer(uv_timer_t *timer)
+{
+	struct api_task_link *link = timer->data;
+	const struct api *api = link->api;
+	bool has_changed = false;
+	bool is_waiting =
+		tasks_sync(api->local->tasks, api->config.replica, api->config.self, &has_changed);
+
+	if (has_changed)
+		api_server_wake(api->server); /* tasks_turn() has work to do */
+	timer_grid_start(timer, on_timer, is_waiting ? WAITING_MS : IDLE_MS);
+}
+
+static void on_wake(uv_async_t *wake)
+{
+	struct api_task_link *link = wake->data;
+
+	on_timer(&link->timer);
+}
+
+static void wake_loop(void *ctx)
+{
+	struct api_task_link *link = ctx;
+
+	uv_async_send(&link->wake);
+}
+
+/* For the event loop. Open it before other threads use the tasks, and close it when they have ended. */
+static struct api_task_link *api_task_link_open(struct api *api)
+{
+	struct api_task_link *link = mem_calloc(1, sizeof *link);
+
+	if (uv_async_init(api->config.loop, &link->wake, on_wake) != 0)
+		abort();
+	uv_timer_init(api->config.loop, &link->timer);
+	link->api = api;
+	link->wake.data = link->timer.data = link;
+	tasks_set_wake(api->local->tasks, wake_loop, link);
+	uv_timer_start(&link->timer, on_timer, IDLE_MS, 0);
+	return link;
+}
+
+/* ---- the API */
 
 struct api *api_new(const struct api_config *config)
 {
@@ -249,13 +307,6 @@ static bool serves_ip6(const struct api *api)
 	return false;
 }
 
-static void on_tasks_changed(void *ctx)
-{
-	const struct api *api = ctx;
-
-	api_server_wake(api->server);
-}
-
 static void open_it(struct api *api, uint16_t port)
 {
 	struct api_server_config server = {.port = port};
@@ -265,12 +316,7 @@ static void open_it(struct api *api, uint16_t port)
 	api->feed = api_feed_new(api->keys, replica_now_ms(api->config.replica));
 	api->local = api_local_new(api->config.directory, api->config.data_dir, api->keys);
 	api->local->blobs = api->config.blobs;
-	api->link = api_task_link_open(&(struct api_task_link_config){.loop = api->config.loop,
-		.replica = api->config.replica,
-		.self = api->config.self,
-		.tasks = api->local->tasks,
-		.on_change = on_tasks_changed,
-		.ctx = api});
+	api->link = api_task_link_open(api);
 	server.local = api->local;
 	server.desk = api->desk;
 	server.feed = api->feed;
@@ -293,7 +339,7 @@ static void begin_end(struct api *api)
 static void end(struct api *api)
 {
 	api_server_free(api->server);
-	api_task_link_close(api->link);
+	handles_close(free, api->link, &api->link->wake, &api->link->timer, NULL);
 	api_desk_free(api->desk);
 	api_feed_free(api->feed);
 	api_local_free(api->local);

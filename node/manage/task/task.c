@@ -1,6 +1,5 @@
 #include "node/manage/task/task.h"
 
-#include "node/manage/task/task_ending.h"
 #include "node/manage/task/task_kind.h"
 #include "proto/base/clock.h"
 #include "proto/base/file.h"

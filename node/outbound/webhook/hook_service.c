@@ -2,7 +2,6 @@
 
 #include "node/log/log.h"
 #include "node/outbound/http_client/outward.h"
-#include "node/outbound/webhook/hook_gone.h"
 #include "node/outbound/webhook/hook_kind.h"
 #include "proto/base/mem.h"
 #include "proto/download/download_reply.h"
@@ -12,6 +11,7 @@
 #include "store/transport/timer_grid.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -60,6 +60,86 @@ struct hook_service {
 	uint64_t record_ms;  /* hook_gone_record() is due again then */
 	struct hook_stats stats;
 };
+
+/* ---- receivers that are gone */
+
+/* The record that a webhook's receiver answered 410 Gone, which outlasts
+ * restarts and changes of the leader.
+ *
+ * The record is a secret of the vault named after the webhook's target (hook.target, a hash of URL
+ * and secret); only its existence counts. A replaced webhook has a new target, so a late record
+ * cannot disable it. Loop thread only. */
+
+#define GONE_KIND       "webhook-gone/"
+#define GONE_NAME_BYTES (sizeof GONE_KIND + 16)
+
+static const char *name_of(uint64_t target, char ret_name[GONE_NAME_BYTES])
+{
+	snprintf(ret_name, GONE_NAME_BYTES, GONE_KIND "%016" PRIx64, target);
+	return ret_name;
+}
+
+static bool hook_gone_is_recorded(const struct model *model, uint64_t target)
+{
+	char name[GONE_NAME_BYTES];
+
+	return model_secret(model, name_of(target, name)) != NULL;
+}
+
+/* A proposal that fails is made again, because the state still differs from the box. */
+static void propose_record(struct replica *replica, struct vault *vault, const struct hook *hook)
+{
+	char name[GONE_NAME_BYTES];
+	Pxe__Command *command;
+
+	if (vault_seal(vault, name_of(hook->target, name), hook->name, strlen(hook->name),
+		    &command) != 0)
+		return;
+	(void)replica_propose(replica, command, 0, NULL, NULL);
+	pxe__command__free_unpacked(command, NULL);
+}
+
+struct search {
+	const struct hook_box *box;
+	char *obsolete; /* name of a record; borrowed from the state */
+};
+
+static bool find_obsolete(void *ctx, const Pxe__Secret *secret)
+{
+	struct search *search = ctx;
+	char name[GONE_NAME_BYTES];
+
+	for (size_t i = 0; i < HOOK_BOX_HOOKS; i++)
+		if (strcmp(secret->name, name_of(search->box->hook[i].target, name)) == 0)
+			return true;
+	search->obsolete = secret->name;
+	return false;
+}
+
+/* For the leader, whose box has all webhooks of the state: proposes one record that is missing, or
+ * the removal of one whose webhook no longer exists. False: there is nothing to do. */
+static bool hook_gone_record(
+	struct replica *replica, struct vault *vault, const struct hook_box *box)
+{
+	Pxe__SecretRemove removal = PXE__SECRET_REMOVE__INIT;
+	struct search search = {box, NULL};
+
+	for (size_t i = 0; i < HOOK_BOX_HOOKS; i++) {
+		const struct hook *hook = &box->hook[i];
+		if (hook->is_gone && !hook_gone_is_recorded(replica_model(replica), hook->target)) {
+			propose_record(replica, vault, hook);
+			return true;
+		}
+	}
+	secret_map_each(replica_model(replica), GONE_KIND, find_obsolete, &search);
+	if (search.obsolete == NULL)
+		return false;
+	removal.name = search.obsolete;
+	(void)replica_propose_op(replica, &removal.base, NULL, NULL);
+	return true;
+}
+
+/* ---- the service */
 
 static uint64_t now_ms(const struct hook_service *service)
 {

@@ -8,11 +8,23 @@
 #ifndef NODE_FILES_CONTENT_CONTENT_HOT_H
 #define NODE_FILES_CONTENT_CONTENT_HOT_H
 
-#include "node/files/content/cache/content_proof.h"
-
 #include <stdatomic.h>
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+
+/* Are these the bytes that a SHA-256 stands for?
+ *
+ * Each file is proven by its hash once. Of its bytes a quick sum is kept, by which they are known
+ * again: a disk that spoils them later is found out as surely, in a tenth of the time. */
+
+struct content_proof;
+
+struct content_proof *content_proof_new(void);
+void content_proof_free(struct content_proof *proof);
+/* Any thread. */
+bool content_proof_holds(
+	struct content_proof *proof, const uint8_t sha256[32], const uint8_t *data, size_t bytes);
 
 #define CONTENT_HOT_BYTES     (96u << 10) /* larger ones are not small */
 #define CONTENT_HOT_ALL_BYTES (64u << 20) /* of all that stay */

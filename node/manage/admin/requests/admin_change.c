@@ -3,7 +3,6 @@
 
 #include "node/manage/admin/cluster/admin_copies.h"
 #include "node/manage/admin/cluster/admin_segment.h"
-#include "node/manage/admin/cluster/admin_take_over.h"
 #include "node/manage/admin/requests/admin_rollout.h"
 #include "node/manage/admin/requests/admin_var_secret.h"
 #include "node/manage/admin/review/admin_arming.h"

@@ -356,13 +356,11 @@ void admin_keys_tick(struct admin *admin);
 /* Clients come straight to the doors, or through the gate: whichever the keys need. */
 void admin_keys_steer(struct admin *admin);
 
-/* admin_differ.c */
+/* admin_describe.c */
 /* "lease, dns": what differs between two records of one kind; "" if nothing does.
  * ", ..." at its end: there is more than fits. */
 void admin_differ(const ProtobufCMessage *before, const ProtobufCMessage *after, char *ret_text,
 	size_t text_bytes);
-
-/* admin_describe.c */
 /* An object as it is now. NULL: there is none, or its kind has no rows in the field table. */
 const ProtobufCMessage *admin_object_named(
 	const struct model *model, Pxe__ObjectKind kind, const char *name);
@@ -591,5 +589,11 @@ static inline uint64_t admin_whole_seconds(uint64_t ms)
 /* ---- admin_dns.c */
 /* Describes the first running node that cannot write its hosts file. Returns false if there is none. */
 bool admin_stale_hosts_file(const struct admin *admin, char *ret_text, size_t text_bytes);
+
+/* admin_node.c: `node remove --force` on the survivor of a pair, which has no quorum to commit the removal.
+ * Returns false, and does nothing, unless the request is such a removal. Otherwise it probes the partner,
+ * and refuses if that answers. If it does not, this node takes over, and `resume` gets the request again. */
+bool admin_take_over(struct admin *admin, const struct admin_client *client,
+	const Pxe__AdminRequest *request, admin_handler *resume);
 
 #endif

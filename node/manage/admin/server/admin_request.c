@@ -12,7 +12,6 @@
 #include "proto/diag/codes/general.h"
 #include "proto/rule/rule_level.h"
 #include "store/migrate/migrate.h"
-#include "store/replica/replica_convert.h"
 
 #include <assert.h>
 #include <sodium.h>

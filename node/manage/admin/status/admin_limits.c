@@ -1,6 +1,6 @@
 #include "node/manage/admin/status/admin_limits.h"
 
-#include "node/events/events_limit.h"
+#include "node/events/events.h"
 #include "node/files/http/http.h"
 #include "node/files/http/http_handshakes.h"
 #include "node/files/nfs/nfs_readers.h"

@@ -16,7 +16,7 @@
 #include "store/model/lookup/lookup_ip6.h"
 #include "store/model/state/levels.h"
 #include "store/model/state/real_time.h"
-#include "store/replica/replica_convert.h"
+#include "store/replica/replica.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -4,14 +4,13 @@
  *                                                                       -> watchers, woken together
  *
  * The loop only copies an event into the box. The ring is one for all: a watcher is a place in it
- * and a mark (api_mark.h), whatever its client does. By the mark it goes on where it was, here or at
+ * and a mark, whatever its client does. By the mark it goes on where it was, here or at
  * another node. What it missed and nobody knows any more is told by an event `reset`.
  */
 #ifndef NODE_MANAGE_API_API_FEED_H
 #define NODE_MANAGE_API_API_FEED_H
 
 #include "node/manage/api/route/api_keys.h"
-#include "node/manage/api/stream/api_mark.h"
 #include "proto/msg/event.pb-c.h"
 
 #include <stdbool.h>
@@ -60,5 +59,25 @@ void api_watcher_free(struct api_watcher *watcher);
 ssize_t api_watcher_read(struct api_watcher *watcher, char *buffer, size_t max);
 /* on_ready will be called. False: there is something already, and it will not. */
 bool api_watcher_wait(struct api_watcher *watcher);
+
+/* How far a watcher has come: of each node the newest event that it was told.
+ * Pure.
+ *
+ * Nodes hear each other's events in different orders, but those of one node in its own. So a mark
+ * says at any node what is new. As text it is the id of a server-sent event:
+ * "1-1795371900086-45.3-1795371899011-9": member, cluster time in ms, number. */
+
+#define API_MARK_NODES 24 /* more than a cluster has; of more, who was silent for longest goes */
+#define API_MARK_BYTES (API_MARK_NODES * 64)
+
+struct api_point {
+	uint64_t node; /* member id */
+	uint64_t at_ms, number;
+};
+
+struct api_mark {
+	size_t count;
+	struct api_point point[API_MARK_NODES];
+};
 
 #endif

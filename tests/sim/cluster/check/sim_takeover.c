@@ -8,10 +8,9 @@
  * nothing happens to any node or link for QUIET_US, then each is on exactly one entitled node by
  * then. And while a node runs without quorum, no address is without a holder for QUIET_US.
  */
+#include "store/replica/replica.h"
 #include "tests/sim/cluster/check/sim_check.h"
 #include "tests/sim/cluster/sim.h"
-
-#include "store/replica/replica_convert.h"
 
 #define QUIET_US    (5 * (uint64_t)SIM_S)
 #define SURVIVED_US (500 * SIM_MS) /* who renews an address so long after a blow has stood it */

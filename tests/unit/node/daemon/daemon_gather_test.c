@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "node/daemon/daemon_gather.h"
+#include "node/daemon/daemon_turns.h"
 
 /* `turns` of them, so many microseconds apart: how many are to wait? */
 static unsigned count_waits(

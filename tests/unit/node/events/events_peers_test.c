@@ -1,5 +1,5 @@
 /* The exchange of events between two nodes: batches, and gaps that the receiver must notice. */
-#include "node/events/events_limit.h"
+#include "node/events/events.h"
 #include "node/events/events_peers.h"
 
 #include <setjmp.h>

@@ -1,7 +1,6 @@
 /* Events: in order, from several threads, bounded, to watchers and other nodes. */
 #include "node/events/events.h"
 #include "node/events/events_downloads.h"
-#include "node/events/events_limit.h"
 
 #include <pthread.h>
 #include <setjmp.h>

@@ -1,6 +1,6 @@
 /* What an rpcbind is told, by one that the test plays. */
 #include "node/files/nfs/nfs_answer.h"
-#include "node/files/nfs/nfs_rpcbind.h"
+#include "node/files/nfs/nfs_ports.h"
 
 #include <arpa/inet.h>
 #include <netinet/in.h>

@@ -1,5 +1,5 @@
 /* The result of a task, as the cluster stores it for retries. */
-#include "node/manage/task/task_ending.h"
+#include "node/manage/task/task_claim.h"
 #include "store/model/apply/task_record.h"
 
 #include <setjmp.h>

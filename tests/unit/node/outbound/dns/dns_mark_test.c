@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "node/outbound/dns/dns_mark.h"
+#include "node/outbound/dns/dns_records.h"
 
 static const uint8_t cluster_id[16] = "cluster number 1";
 

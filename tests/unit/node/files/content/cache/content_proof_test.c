@@ -1,5 +1,5 @@
 /* Bytes are known again once they were proven, and only as long as they are right. */
-#include "node/files/content/cache/content_proof.h"
+#include "node/files/content/cache/content_hot.h"
 #include "tests/unit/node/files/content/content_fixture.h"
 
 #include <setjmp.h>
