@@ -12,10 +12,9 @@
 static const Pxe__PeerStatus *status_of(
 	const struct replica_view *view, uint64_t id, const char *interface)
 {
-	for (unsigned i = 0; i < view->member_count; i++)
-		if (view->member[i].id == id && view->member[i].live)
-			return replica_status_on(&view->member[i], interface);
-	return NULL;
+	const struct replica_member_view *seen = replica_view_member(view, id);
+
+	return seen != NULL && seen->live ? replica_status_on(seen, interface) : NULL;
 }
 
 bool admin_segment_is_off(const struct model *model, const Pxe__PeerStatus *status)

@@ -294,12 +294,10 @@ static void sample_sizes(const struct replica *replica, struct sample *sample)
 	struct replica_view view;
 
 	replica_get_view(replica, &view);
-	for (unsigned i = 0; i < view.member_count; i++) {
-		if (view.member[i].id != view.self)
-			continue;
-		on_counter(sample, "neighbours_max", view.member[i].status.neighbours_max);
-		on_counter(sample, "neighbours6_max", view.member[i].status.neighbours6_max);
-	}
+	const Pxe__PeerStatus *own = &replica_view_member(&view, view.self)->status;
+
+	on_counter(sample, "neighbours_max", own->neighbours_max);
+	on_counter(sample, "neighbours6_max", own->neighbours6_max);
 }
 
 void admin_limits_sample(struct admin_limits *limits, const struct admin_config *config,
