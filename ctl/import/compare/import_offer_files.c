@@ -13,7 +13,7 @@
 #include <fnmatch.h>
 #include <string.h>
 
-/* Where a boot loader looks for its configuration. Pure.
+/* Where a boot loader looks for its configuration.
  *
  * A loader is recognised by its file name. GRUB's prefix is built into the program, so the usual
  * directories stand for it. Names that contain a UUID or a serial number are not tried.
@@ -27,15 +27,37 @@ struct import_loader {
 	uint32_t ip;        /* 0: unknown */
 };
 
+#define NAME_BYTES   1024
+#define OPTION_BYTES 256
+
+/* One side's search for the configuration. */
+struct lookup {
+	struct import_root *root; /* NULL: search the tree */
+	const uint8_t *sha256;    /* of the file that the root has */
+	struct import_trees *trees;
+	const struct import_tree *tree;
+	const Pxe__ImageFile *file; /* NULL: none was found, or it is on another server */
+	char name[NAME_BYTES];
+};
+
 /* Returns true to end the search. `name` is a URL, or a path without a leading slash. */
-typedef bool import_loader_visit(void *ctx, const char *name);
+static bool look_up(struct lookup *lookup, const char *name)
+{
+	if (lookup->root != NULL)
+		lookup->sha256 = import_root_find(lookup->root, name);
+	else
+		lookup->file = import_trees_file(lookup->trees, lookup->tree, name);
+	if (lookup->sha256 == NULL && lookup->file == NULL && !import_boot_is_url(name))
+		return false;
+	snprintf(lookup->name, sizeof lookup->name, "%s", name);
+	return true;
+}
 
 #define DIRECTORY_BYTES 256
 
 struct search {
 	const struct import_loader *loader;
-	import_loader_visit *visit;
-	void *ctx;
+	struct lookup *lookup;
 	bool is_over;
 	char directory[DIRECTORY_BYTES]; /* of the boot file: empty, or with a final slash */
 	char mac[sizeof "01-00-00-00-00-00-00"];
@@ -49,7 +71,7 @@ static void try_name(
 	if (search->is_over)
 		return;
 	snprintf(name, sizeof name, "%s%s%s", directory, stem, end);
-	search->is_over = search->visit(search->ctx, name + strspn(name, "/"));
+	search->is_over = look_up(search->lookup, name + strspn(name, "/"));
 }
 
 /* The MAC address comes first, and then ever shorter prefixes of the IP address. */
@@ -155,10 +177,9 @@ static search_run *search_of(const struct import_loader *loader)
 }
 
 /* Visits the names in the loader's order. Returns false if the file is not a known loader. */
-static bool import_loader_search(
-	const struct import_loader *loader, import_loader_visit *visit, void *ctx)
+static bool import_loader_search(const struct import_loader *loader, struct lookup *lookup)
 {
-	struct search search = {.loader = loader, .visit = visit, .ctx = ctx};
+	struct search search = {.loader = loader, .lookup = lookup};
 	search_run *run = search_of(loader);
 	const uint8_t *mac = loader->mac;
 
@@ -178,33 +199,6 @@ static bool import_loader_needs_config(const struct import_loader *loader)
 	search_run *run = search_of(loader);
 
 	return run == search_pxelinux || run == search_grub || run == search_grub_netdir;
-}
-
-#define NAME_BYTES   1024
-#define OPTION_BYTES 256
-
-/* One side's search for the configuration. */
-struct lookup {
-	struct import_root *root; /* NULL: search the tree */
-	const uint8_t *sha256;    /* of the file that the root has */
-	struct import_trees *trees;
-	const struct import_tree *tree;
-	const Pxe__ImageFile *file; /* NULL: none was found, or it is on another server */
-	char name[NAME_BYTES];
-};
-
-static bool look_up(void *ctx, const char *name)
-{
-	struct lookup *lookup = ctx;
-
-	if (lookup->root != NULL)
-		lookup->sha256 = import_root_find(lookup->root, name);
-	else
-		lookup->file = import_trees_file(lookup->trees, lookup->tree, name);
-	if (lookup->sha256 == NULL && lookup->file == NULL && !import_boot_is_url(name))
-		return false;
-	snprintf(lookup->name, sizeof lookup->name, "%s", name);
-	return true;
 }
 
 static struct import_loader loader_of(const struct import_pair *pair, const char *file)
@@ -228,7 +222,7 @@ static bool search_old(const struct import_pair *pair, const char *file, struct 
 
 	loader.config = old_path(pair, OLD_PXELINUX_CONFIG);
 	loader.prefix = old_path(pair, OLD_PXELINUX_PREFIX);
-	return import_loader_search(&loader, look_up, lookup);
+	return import_loader_search(&loader, lookup);
 }
 
 static void search_new(const struct import_pair *pair, const char *file, struct lookup *lookup)
@@ -240,7 +234,7 @@ static void search_new(const struct import_pair *pair, const char *file, struct 
 	dhcp4_string(pair->offer, OLD_PXELINUX_PREFIX, prefix, sizeof prefix);
 	loader.config = config[0] != '\0' ? import_boot_path(NULL, config) : NULL;
 	loader.prefix = prefix[0] != '\0' ? prefix : NULL;
-	import_loader_search(&loader, look_up, lookup);
+	import_loader_search(&loader, lookup);
 }
 
 static bool has_other_bytes(const struct lookup *old, const struct lookup *now)

@@ -95,12 +95,11 @@ static struct difference *gather(struct import *im, const struct import_told *to
 			continue;
 		const char *key = import_text(im, "%s\n%s\n%s", told[i].value,
 			text_or(told[i].old, is_own), text_or(told[i].new, is_own));
-		struct difference *found = import_recall(im, "difference", key);
-		if (found == NULL) {
-			found = *end = import_alloc(im, sizeof *found);
+		struct difference *found = import_get(im, "difference", key, sizeof *found);
+		if (found->first == NULL) {
+			*end = found;
 			end = &found->next;
 			found->first = &told[i];
-			import_remember(im, "difference", key, found);
 		}
 		found->is_several |= is_own && found->crowd.count > 0;
 		join(&found->crowd, &told[i]);

@@ -203,7 +203,7 @@ void dhcpd_record_option(
 void dhcpd_end_expressions(struct dhcpd *dd);
 
 /* Made if it is not there. */
-struct dhcpd_space *dhcpd_space(struct dhcpd *dd, const char *name);
+struct dhcpd_space *dhcpd_space(const struct dhcpd *dd, const char *name);
 /* vendor-option-space and site-option-space */
 void dhcpd_on_space(struct dhcpd *dd);
 /* The newest value of the current scope is an option of this space. */

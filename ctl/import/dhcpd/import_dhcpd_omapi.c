@@ -158,10 +158,8 @@ const char *dhcpd_omapi_value(struct dhcpd *dd, size_t from, struct import_bytes
 		size_t length = strlen(start);
 
 		if (word->quoted) {
-			if (word->size > sizeof ret_bytes->data - ret_bytes->size)
+			if (!import_put_bytes(ret_bytes, word->text, word->size))
 				return "it is too long";
-			memcpy(ret_bytes->data + ret_bytes->size, word->text, word->size);
-			ret_bytes->size += word->size;
 		} else if (length > 0 && !import_is_among(dd->im, start, " concat ( , ) ")) {
 			const char *hex =
 				import_copy(dd->im, start, length - (start[length - 1] == ':'));

@@ -10,7 +10,7 @@ struct dhcpd_use {
 	struct dhcpd_use *next;
 };
 
-struct dhcpd_space *dhcpd_space(struct dhcpd *dd, const char *name)
+struct dhcpd_space *dhcpd_space(const struct dhcpd *dd, const char *name)
 {
 	return import_get(dd->im, "dhcpd space", name, sizeof(struct dhcpd_space));
 }

@@ -20,8 +20,7 @@ bool dhcpd_find_option(const struct dhcpd *dd, const char *name, struct dhcpd_op
 			*ret = (struct dhcpd_option){.code = i + 1u,
 				.field = {IMPORT_HEX},
 				.field_count = 1,
-				.space = import_get(
-					dd->im, "dhcpd space", "agent", sizeof *ret->space)};
+				.space = dhcpd_space(dd, "agent")};
 			ret->space->whole = 82;
 			return true;
 		}
