@@ -1,6 +1,7 @@
 /* Machines that read from images: every few seconds the nodes tell each other all that they know of
  * them, so that any node can tell an operator. */
 #include "node/daemon/daemon_impl.h"
+#include "proto/base/mem.h"
 
 #include <stdlib.h>
 
@@ -40,7 +41,7 @@ static void spread_mounts(struct daemon *daemon, struct nfs_reader *list, size_t
 
 void daemon_readers_tick(struct daemon *daemon, const struct replica_view *view)
 {
-	struct nfs_reader *list = malloc(NFS_READERS_MAX * sizeof *list);
+	struct nfs_reader *list = mem_alloc(NFS_READERS_MAX * sizeof *list);
 	size_t count;
 
 	if (view->time_known) {
@@ -51,8 +52,6 @@ void daemon_readers_tick(struct daemon *daemon, const struct replica_view *view)
 		nfs_readers_set_time(daemon->readers,
 			(uint32_t)(model_stamp_ms(replica_model(daemon->replica)) / 1000));
 	}
-	if (list == NULL)
-		return; /* the next time, then */
 	count = nfs_readers_get(daemon->readers, list);
 	daemon_lease_renew(daemon, view, list, count);
 	if (daemon->ticks % READERS_TICKS == 0)

@@ -50,9 +50,8 @@ struct daemon_transfers {
 void daemon_transfers_tell(void *ctx, uint64_t number, const uint8_t *packed, size_t size)
 {
 	struct daemon_transfers *transfers = ctx;
-	struct message *message = malloc(sizeof *message + size);
-	if (message == NULL)
-		return; /* the next one says where they are, too */
+	struct message *message = mem_alloc(sizeof *message + size);
+
 	message->number = number;
 	message->size = size;
 	memcpy(message->packed, packed, size);

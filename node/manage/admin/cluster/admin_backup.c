@@ -151,7 +151,6 @@ static bool is_stale(const struct replica *replica)
 static void *backup_begin(struct admin_pending *pending)
 {
 	struct admin *admin = pending->admin;
-	struct backup *backup;
 
 	if (model_settings(admin_model(admin)) == NULL || admin_is_removed(admin)) {
 		admin_reply_as(admin, &pending->client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
@@ -160,12 +159,8 @@ static void *backup_begin(struct admin_pending *pending)
 			"NAME backup create");
 		return NULL;
 	}
-	backup = calloc(1, sizeof *backup);
-	if (backup == NULL) {
-		admin_reply_as(admin, &pending->client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
-			CODE(node_out_of_memory), ADMIN_NO_MEMORY);
-		return NULL;
-	}
+	struct backup *backup = mem_calloc(1, sizeof *backup);
+
 	backup->admin = admin;
 	backup->is_stale = is_stale(admin->config.replica);
 	backup->client = &pending->client;

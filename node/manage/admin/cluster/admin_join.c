@@ -15,6 +15,7 @@
 #include "proto/base/ip_port.h"
 #include "proto/cred/keyfile.h"
 #include "proto/cred/token.h"
+#include "proto/msg/msg_copy.h"
 #include "store/model/state/real_time.h"
 
 #include <inttypes.h>
@@ -31,17 +32,11 @@
 static void send_join(
 	struct admin *admin, const struct admin_client *client, const Pxe__JoinReply *reply)
 {
-	size_t bytes = pxe__join_reply__get_packed_size(reply);
-	uint8_t *data = malloc(bytes + 1);
+	const ProtobufCBinaryData packed = msg_pack(&reply->base);
 
-	if (data == NULL) {
-		admin->stats.replies_dropped++;
-		return;
-	}
-	pxe__join_reply__pack(reply, data);
-	admin_send(admin, client, data, bytes);
-	sodium_memzero(data, bytes);
-	free(data);
+	admin_send(admin, client, packed.data, packed.len);
+	sodium_memzero(packed.data, packed.len);
+	free(packed.data);
 }
 
 /* A line a second at most: anybody with the cluster's API key may knock. */

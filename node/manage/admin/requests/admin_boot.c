@@ -158,17 +158,12 @@ void admin_on_boot_history(
 {
 	static const struct admin_maker maker = {.next = send_piece, .free = free_part};
 	const Pxe__BootHistoryQuery *query = request->boot_history;
-	struct boot_part *part;
 	char mac[TEXT_HWADDR_BYTES];
 
 	if (!has_timelines(admin, client))
 		return;
-	part = calloc(1, sizeof *part);
-	if (part == NULL) {
-		admin_reply_as(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
-			CODE(node_out_of_memory), ADMIN_NO_MEMORY);
-		return;
-	}
+	struct boot_part *part = mem_calloc(1, sizeof *part);
+
 	part->admin = admin;
 	part->client = *client;
 	part->timeline = timeline_service_timeline(admin->config.timelines);

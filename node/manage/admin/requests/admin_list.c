@@ -262,13 +262,8 @@ static bool continue_selection(struct list *list)
 
 static void *long_begin(struct admin_pending *pending)
 {
-	struct list *list = malloc(sizeof *list);
+	struct list *list = mem_alloc(sizeof *list);
 
-	if (list == NULL) {
-		admin_reply_as(pending->admin, &pending->client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
-			CODE(node_out_of_memory), ADMIN_NO_MEMORY);
-		return NULL;
-	}
 	list_init(list, pending->admin, &pending->client, pending->list);
 	if (has_filter(list->query))
 		begin_selection(list);

@@ -8,16 +8,15 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Machines and the versions that they read from now, by address. To be freed; NULL: none, or no
- * memory. */
+/* Machines and the versions that they read from now, by address. To be freed. */
 static struct nfs_reader *readers_now(const struct admin *admin, size_t *ret_count)
 {
-	struct nfs_reader *list =
-		admin->config.readers == NULL ? NULL : calloc(NFS_READERS_MAX, sizeof *list);
+	struct nfs_reader *list = mem_calloc(NFS_READERS_MAX, sizeof *list);
+	const struct admin_config *config = &admin->config;
 
-	*ret_count = 0;
-	if (list != NULL)
-		*ret_count = nfs_readers_now(list, admin->config.readers(admin->config.ctx, list));
+	*ret_count = config->readers != NULL
+			     ? nfs_readers_now(list, config->readers(config->ctx, list))
+			     : 0;
 	return list;
 }
 

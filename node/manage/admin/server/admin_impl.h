@@ -499,7 +499,7 @@ bool admin_boot_cache_covers(const struct admin *admin, uint64_t revision);
 bool admin_boot_cache_continue(struct admin *admin);
 /* admin_status.c */
 void admin_status_tick(struct admin *admin);
-/* What admin_on_status() answers. NULL: no memory. */
+/* What admin_on_status() answers. */
 Pxe__Status *admin_status_new(struct admin *admin);
 void admin_status_free(Pxe__Status *status);
 /* admin_service.c: service addresses, for the status. */

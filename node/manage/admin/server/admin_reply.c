@@ -48,8 +48,6 @@ static bool confirms_change(const struct admin_client *client, const Pxe__AdminR
 int admin_reply(struct admin *admin, const struct admin_client *client, Pxe__AdminReply *reply)
 {
 	const Pxe__Member *members[MODEL_MEMBERS_MAX];
-	uint8_t *data;
-	size_t bytes;
 	int result = 0;
 
 	reply->sequence = client->sequence;
@@ -60,18 +58,13 @@ int admin_reply(struct admin *admin, const struct admin_client *client, Pxe__Adm
 		reply->api_public_key = announced_key(admin);
 	}
 	reply->level = model_state_level(admin_model(admin));
-	bytes = pxe__admin_reply__get_packed_size(reply);
-	data = malloc(bytes + 1);
-	if (data == NULL) {
-		admin->stats.replies_dropped++;
-		return -ENOMEM;
-	}
-	pxe__admin_reply__pack(reply, data);
+	const ProtobufCBinaryData packed = msg_pack(&reply->base);
+
 	if (confirms_change(client, reply))
-		admin_send_when_served(admin, client, data, bytes);
+		admin_send_when_served(admin, client, packed.data, packed.len);
 	else
-		result = admin_send(admin, client, data, bytes);
-	free(data);
+		result = admin_send(admin, client, packed.data, packed.len);
+	free(packed.data);
 	reply->n_members = 0;
 	reply->members = NULL;
 	return result;

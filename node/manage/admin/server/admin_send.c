@@ -75,9 +75,7 @@ static struct admin_unread *find_or_add(struct admin_unread **all, const char *k
 
 	if (unread != NULL)
 		return unread;
-	unread = calloc(1, sizeof *unread);
-	if (unread == NULL)
-		return NULL;
+	unread = mem_calloc(1, sizeof *unread);
 	snprintf(unread->key, sizeof unread->key, "%s", key);
 	atomic_init(&unread->bytes, 0);
 	atomic_init(&unread->users, 1);
@@ -98,8 +96,7 @@ static int admin_unread_message(struct admin_unread **all, const char *key, cons
 	size_t bytes, zmq_msg_t *ret_message)
 {
 	struct admin_unread *unread = find_or_add(all, key);
-	struct message *message =
-		unread == NULL ? NULL : malloc(offsetof(struct message, data) + bytes + 1);
+	struct message *message = malloc(offsetof(struct message, data) + bytes + 1);
 
 	if (message == NULL)
 		return -ENOMEM;

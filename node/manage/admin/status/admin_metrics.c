@@ -429,14 +429,10 @@ char *admin_metrics(struct admin *admin)
 						: timeline_service_counts(admin->config.timelines);
 	const struct admin_installations installations =
 		count_installations(admin_model(admin), replica_now_ms(admin->config.replica));
-	char *text;
 
-	if (status != NULL)
-		status->cluster_ms =
-			real_time_of(model_real_time(admin_model(admin)), status->cluster_ms);
-	text = status == NULL ? NULL
-			      : admin_metrics_format(status, model_lease_count6(admin_model(admin)),
-					boots, &installations);
+	status->cluster_ms = real_time_of(model_real_time(admin_model(admin)), status->cluster_ms);
+	char *text = admin_metrics_format(
+		status, model_lease_count6(admin_model(admin)), boots, &installations);
 	admin_status_free(status);
 	return text;
 }

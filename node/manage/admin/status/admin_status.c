@@ -4,6 +4,7 @@
 
 #include "node/manage/admin/cluster/admin_successor.h"
 #include "proto/base/array.h"
+#include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/base/version.h"
 #include "proto/diag/codes/cluster.h"
@@ -548,10 +549,8 @@ static void summarise(struct status *status)
 
 Pxe__Status *admin_status_new(struct admin *admin)
 {
-	struct status *status = calloc(1, sizeof *status);
+	struct status *status = mem_calloc(1, sizeof *status);
 
-	if (status == NULL)
-		return NULL;
 	status->admin = admin;
 	fill(status);
 	summarise(status);
@@ -565,17 +564,6 @@ void admin_status_free(Pxe__Status *status)
 	if (status != NULL)
 		pxe__diagnostic__free_unpacked(status->failover, NULL);
 	free(status);
-}
-
-/* `status` may be NULL. */
-static void reply(struct admin *admin, const struct admin_client *client, const Pxe__Status *status)
-{
-	if (status == NULL) {
-		admin_reply_as(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
-			CODE(node_out_of_memory), ADMIN_NO_MEMORY);
-		return;
-	}
-	admin_reply_body(admin, client, &status->base);
 }
 
 /* A status after a change must show whether the change has broken a profile. */
@@ -598,7 +586,7 @@ void admin_on_status(
 
 	Pxe__Status *status = admin_status_new(admin);
 
-	reply(admin, client, status);
+	admin_reply_body(admin, client, &status->base);
 	admin_status_free(status);
 }
 
@@ -618,7 +606,7 @@ void admin_status_tick(struct admin *admin)
 			continue;
 		}
 		status = status != NULL ? status : admin_status_new(admin);
-		reply(admin, &pending->client, status);
+		admin_reply_body(admin, &pending->client, &status->base);
 		admin_pending_free(pending);
 	}
 	admin_status_free(status);

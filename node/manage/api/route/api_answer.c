@@ -68,14 +68,12 @@ static unsigned http_status_of(Pxe__AdminStatus status)
 static void set_error(
 	struct api_answer *answer, Pxe__AdminStatus status, const char *code, const char *text)
 {
-	char *quoted = msg_json_string(text), *body = NULL;
+	char *quoted = mem_check(msg_json_string(text));
 
 	api_answer_fini(answer);
 	answer->status = http_status_of(status);
-	if (quoted != NULL &&
-		asprintf(&body, "{\"error\": %s, \"error_code\": \"%s\", \"code\": %d}", quoted,
-			code[0] != '\0' ? code : diagnostic_general_code(status), (int)status) > 0)
-		answer->body = body;
+	answer->body = mem_printf("{\"error\": %s, \"error_code\": \"%s\", \"code\": %d}", quoted,
+		code[0] != '\0' ? code : diagnostic_general_code(status), (int)status);
 	free(quoted);
 }
 

@@ -11,6 +11,7 @@
 #include "node/manage/api/openapi/api_spec.h"
 #include "node/manage/api/server/api_long.h"
 #include "node/manage/api/server/api_server_impl.h"
+#include "proto/base/mem.h"
 #include "proto/base/net.h"
 #include "proto/base/text.h"
 #include "proto/diag/codes/general.h"
@@ -87,13 +88,9 @@ static enum MHD_Result queue(
 /* text is taken over. */
 static struct MHD_Response *response_of(struct api_server *server, char *text)
 {
-	struct held_text *held = malloc(sizeof *held);
+	struct held_text *held = mem_alloc(sizeof *held);
 	struct MHD_Response *response;
 
-	if (held == NULL) {
-		free(text);
-		return NULL;
-	}
 	*held = (struct held_text){server, strlen(text), text};
 	atomic_fetch_add(&server->answers_bytes, held->bytes);
 	response = MHD_create_response_from_buffer_with_free_callback_cls(
@@ -118,7 +115,7 @@ static enum MHD_Result send_answer(struct api_request *request, struct api_answe
 		text = answer->body;
 	}
 	answer->body = NULL;
-	response = response_of(server, text != NULL ? text : strdup(""));
+	response = response_of(server, text != NULL ? text : mem_strdup(""));
 	if (response == NULL)
 		return MHD_NO;
 	if (answer->status != MHD_HTTP_NOT_MODIFIED)
@@ -526,7 +523,7 @@ enum MHD_Result api_request_on_access(void *cls, struct MHD_Connection *connecti
 	(void)connection;
 	(void)url;
 	if (request == NULL)
-		return MHD_NO; /* no memory when the request began */
+		return MHD_NO; /* it has not begun */
 	request->needs_length = strcmp(version, MHD_HTTP_VERSION_1_0) == 0 ||
 				strcmp(method, MHD_HTTP_METHOD_HEAD) == 0;
 	/* An earlier response would close the connection, and cost a TLS handshake for each script. */
@@ -559,14 +556,12 @@ enum MHD_Result api_request_on_access(void *cls, struct MHD_Connection *connecti
 
 void *api_request_on_uri(void *cls, const char *uri, struct MHD_Connection *connection)
 {
-	struct api_request *request = calloc(1, sizeof *request);
+	struct api_request *request = mem_calloc(1, sizeof *request);
 
-	if (request == NULL)
-		return NULL;
 	request->server = cls;
 	request->connection = connection;
 	if (strnlen(uri, URI_MAX) < URI_MAX)
-		request->uri = strdup(uri);
+		request->uri = mem_strdup(uri);
 	read_address(request);
 	enter(request, HTTP_ASKING);
 	return request;

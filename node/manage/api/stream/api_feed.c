@@ -4,6 +4,7 @@
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/codec/msg_json.h"
+#include "proto/msg/msg_copy.h"
 
 #include <assert.h>
 #include <fnmatch.h>
@@ -23,9 +24,8 @@ struct told_event {
 	char host[64];
 	uint8_t mac[16];
 	size_t mac_bytes;
-	uint8_t *data; /* Pxe__Event; NULL once it is text */
-	size_t bytes;
-	char *json; /* made when the first one wants it */
+	ProtobufCBinaryData packed; /* Pxe__Event; its data is NULL once it is text */
+	char *json;                 /* made when the first one wants it */
 };
 
 struct api_watcher {
@@ -178,7 +178,7 @@ struct api_feed *api_feed_new(struct api_keys *keys, uint64_t start_ms)
 
 static void event_fini(struct told_event *event)
 {
-	free(event->data);
+	free(event->packed.data);
 	free(event->json);
 }
 
@@ -206,10 +206,7 @@ static void fill(
 		memcpy(told->mac, event->mac.data, event->mac.len);
 		told->mac_bytes = event->mac.len;
 	}
-	told->bytes = pxe__event__get_packed_size(event);
-	told->data = malloc(told->bytes + 1);
-	if (told->data != NULL)
-		pxe__event__pack(event, told->data);
+	told->packed = msg_pack(&event->base);
 }
 
 bool api_feed_post(struct api_feed *feed, const Pxe__Event *event, uint64_t real_ms, uint64_t node,
@@ -217,16 +214,14 @@ bool api_feed_post(struct api_feed *feed, const Pxe__Event *event, uint64_t real
 {
 	size_t put = atomic_load(&feed->put), taken = atomic_load(&feed->taken);
 	Pxe__Event shown = *event;
-	struct told_event told;
 
 	/* Event ids keep cluster time, because they must grow. */
 	shown.at_ms = real_ms;
-	fill(&told, &shown, (struct api_point){node, event->at_ms, event->number}, host);
-	if (told.data == NULL || put - taken == API_FEED_BOX) {
-		free(told.data);
+	if (put - taken == API_FEED_BOX) {
 		atomic_store(&feed->lost, true);
 	} else {
-		feed->box[put % API_FEED_BOX] = told;
+		fill(&feed->box[put % API_FEED_BOX], &shown,
+			(struct api_point){node, event->at_ms, event->number}, host);
 		atomic_store(&feed->put, put + 1);
 	}
 	return put == taken;
@@ -349,11 +344,9 @@ static bool find_place(struct api_feed *feed)
 
 struct api_watcher *api_watcher_new(struct api_feed *feed, const struct api_watch *watch)
 {
-	struct api_watcher *watcher = calloc(1, sizeof *watcher);
+	struct api_watcher *watcher = mem_calloc(1, sizeof *watcher);
 	bool taken = false;
 
-	if (watcher == NULL)
-		return NULL;
 	watcher->feed = feed;
 	watcher->on_ready = watch->on_ready;
 	watcher->has_left = watch->has_left;
@@ -421,7 +414,7 @@ static const char *json_of(struct told_event *event)
 
 	if (event->json != NULL)
 		return event->json;
-	message = pxe__event__unpack(NULL, event->bytes, event->data);
+	message = pxe__event__unpack(NULL, event->packed.len, event->packed.data);
 	if (message == NULL)
 		return NULL;
 	own_host = message->host;
@@ -430,8 +423,8 @@ static const char *json_of(struct told_event *event)
 	message->host = own_host;
 	pxe__event__free_unpacked(message, NULL);
 	if (event->json != NULL) {
-		free(event->data);
-		event->data = NULL;
+		free(event->packed.data);
+		event->packed.data = NULL;
 	}
 	return event->json;
 }
@@ -539,9 +532,7 @@ static ssize_t read_piece(struct api_watcher *watcher, char *buffer, size_t max)
 	size_t bytes;
 
 	if (watcher->rest == NULL)
-		watcher->rest = malloc(API_FEED_READ_MIN);
-	if (watcher->rest == NULL)
-		return -1;
+		watcher->rest = mem_alloc(API_FEED_READ_MIN);
 	if (watcher->rest_at == watcher->rest_end) {
 		ssize_t got = read_whole(watcher, watcher->rest, API_FEED_READ_MIN);
 		if (got <= 0)
