@@ -14,6 +14,7 @@
 #include "proto/diag/codes/general.h"
 #include "proto/diag/codes/image.h"
 #include "proto/diag/codes/once.h"
+#include "proto/msg/msg_field.h"
 #include "proto/msg/rollout_names.h"
 #include "proto/rule/kind.h"
 #include "proto/rule/variable/private_key.h"
@@ -51,11 +52,8 @@ static const char *refuse_put(const struct admin *admin, const Pxe__Put *put, ui
 	if (if_revision != 0 && if_revision != model_revision(admin_model(admin)))
 		return NULL;
 	next = put->settings;
-	if (now == NULL || next->cluster_id.len != now->cluster_id.len ||
-		memcmp(next->cluster_id.data, now->cluster_id.data, now->cluster_id.len) != 0 ||
-		next->api_public_key.len != now->api_public_key.len ||
-		memcmp(next->api_public_key.data, now->api_public_key.data,
-			now->api_public_key.len) != 0 ||
+	if (now == NULL || !msg_field_equal(&next->base, &now->base, "cluster_id") ||
+		!msg_field_equal(&next->base, &now->base, "api_public_key") ||
 		next->next_member_id != now->next_member_id || next->epoch != now->epoch)
 		return "the cluster's identity and keys cannot be changed";
 	return NULL;
