@@ -37,95 +37,58 @@ bool admin_time_is_converted(
 	return true;
 }
 
-static uint64_t read_varint(const uint8_t **at)
+static void insert_bytes(ProtobufCBinaryData *out, size_t at, const uint8_t *data, size_t bytes)
 {
-	uint64_t value = 0;
-
-	for (unsigned shift = 0;; shift += 7) {
-		uint8_t byte = *(*at)++;
-
-		value |= (uint64_t)(byte & 0x7f) << shift;
-		if (byte < 0x80)
-			return value;
-	}
+	out->data = array_reserve(out->data, out->len + bytes, 1);
+	memmove(out->data + at + bytes, out->data + at, out->len - at);
+	memcpy(out->data + at, data, bytes);
+	out->len += bytes;
 }
 
-/* Replaces the varint of `old_bytes` at offset `at`, and moves what follows it. */
-static void replace_varint(ProtobufCBinaryData *out, size_t at, size_t old_bytes, uint64_t value)
+static void insert_varint(ProtobufCBinaryData *out, size_t at, uint64_t value)
 {
 	uint8_t bytes[MSG_WIRE_VARINT_MAX];
-	const size_t count = msg_wire_put_varint(bytes, value);
 
-	if (count != old_bytes) {
-		out->data = array_reserve(out->data, out->len + count, 1);
-		memmove(out->data + at + count, out->data + at + old_bytes,
-			out->len - at - old_bytes);
-		out->len = out->len + count - old_bytes;
-	}
-	memcpy(out->data + at, bytes, count);
-}
-
-struct converter {
-	const struct real_time *time;
-	const uint8_t *at, *copied; /* of the input: read so far, and copied to `out` */
-	ProtobufCBinaryData out;
-};
-
-static void copy_read(struct converter *c)
-{
-	size_t bytes = (size_t)(c->at - c->copied);
-
-	c->out.data = array_reserve(c->out.data, c->out.len + bytes + 1, 1);
-	memcpy(c->out.data + c->out.len, c->copied, bytes);
-	c->out.len += bytes;
-	c->copied = c->at;
+	insert_bytes(out, at, bytes, msg_wire_put_varint(bytes, value));
 }
 
 /* It recurses as deep as messages are nested; none contains its own type. */
-static void convert_message(
-	struct converter *c, const ProtobufCMessageDescriptor *type, const uint8_t *end)
+static void convert_message(const struct real_time *time, const ProtobufCMessageDescriptor *type,
+	struct msg_wire in, ProtobufCBinaryData *out)
 {
-	while (c->at < end) {
-		uint64_t tag = read_varint(&c->at);
+	struct msg_wire_field wire;
+
+	for (const uint8_t *begin = in.at; msg_wire_next(&in, &wire); begin = in.at) {
 		const ProtobufCFieldDescriptor *field =
-			protobuf_c_message_descriptor_get_field(type, (unsigned)(tag >> 3));
-		const uint8_t *start = c->at;
+			protobuf_c_message_descriptor_get_field(type, (unsigned)wire.number);
 
-		if ((tag & 7) == PROTOBUF_C_WIRE_TYPE_64BIT ||
-			(tag & 7) == PROTOBUF_C_WIRE_TYPE_32BIT) {
-			c->at += (tag & 7) == PROTOBUF_C_WIRE_TYPE_64BIT ? 8 : 4;
-			continue;
-		}
-		uint64_t value = read_varint(&c->at);
-		size_t width = (size_t)(c->at - start);
+		if (field != NULL && wire.data != NULL && field->type == PROTOBUF_C_TYPE_MESSAGE) {
+			insert_varint(out, out->len,
+				wire.number << 3 | PROTOBUF_C_WIRE_TYPE_LENGTH_PREFIXED);
+			const size_t body = out->len;
 
-		if ((tag & 7) == PROTOBUF_C_WIRE_TYPE_VARINT) {
-			if (field == NULL || !admin_time_is_converted(type, field))
-				continue;
-			copy_read(c);
-			replace_varint(
-				&c->out, c->out.len - width, width, real_time_of(c->time, value));
-		} else if (field != NULL && field->type == PROTOBUF_C_TYPE_MESSAGE) {
-			copy_read(c);
-			size_t body = c->out.len;
-
-			convert_message(c, field->descriptor, c->at + value);
-			replace_varint(&c->out, body - width, width, c->out.len - body);
+			convert_message(
+				time, field->descriptor, (struct msg_wire){wire.data, in.at}, out);
+			insert_varint(out, body, out->len - body);
+		} else if (field != NULL && wire.data == NULL &&
+			   admin_time_is_converted(type, field)) {
+			insert_varint(
+				out, out->len, wire.number << 3 | PROTOBUF_C_WIRE_TYPE_VARINT);
+			insert_varint(out, out->len, real_time_of(time, wire.value));
 		} else {
-			c->at += value;
+			insert_bytes(out, out->len, begin, (size_t)(in.at - begin));
 		}
 	}
-	assert(c->at == end);
-	copy_read(c);
 }
 
 ProtobufCBinaryData admin_time_convert_reply(
 	const struct real_time *time, const uint8_t *data, size_t bytes)
 {
-	struct converter c = {.time = time, .at = data, .copied = data};
+	ProtobufCBinaryData out = {0, array_reserve(NULL, bytes + 1, 1)};
 
-	convert_message(&c, &pxe__admin_reply__descriptor, data + bytes);
-	return c.out;
+	convert_message(
+		time, &pxe__admin_reply__descriptor, (struct msg_wire){data, data + bytes}, &out);
+	return out;
 }
 
 /* ---- requests */
