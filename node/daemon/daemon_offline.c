@@ -315,8 +315,7 @@ static bool keep_vault(struct restoring *restoring, const uint8_t *key, size_t k
 		restoring->failed = true;
 		return false;
 	}
-	vault->copies = mem_realloc(vault->copies, vault->n_copies + 1, sizeof(void *));
-	vault->copies[vault->n_copies++] = msg_copy(&restoring->vault_copy->base);
+	ARRAY_PUSH(vault->copies, vault->n_copies, msg_copy(&restoring->vault_copy->base));
 	keep_message(restoring, key, key_bytes, &vault->base);
 	pxe__vault__free_unpacked(vault, NULL);
 	return true;

@@ -94,10 +94,7 @@ static bool is_success_id(const char *id)
 		"RestartRequired", "SystemResetRequired", "ResetInProgress"};
 	const char *dot = strrchr(id, '.');
 
-	for (size_t i = 0; i < ARRAY_COUNT(names); i++)
-		if (strcmp(dot != NULL ? dot + 1 : id, names[i]) == 0)
-			return true;
-	return false;
+	return ARRAY_HAS_TEXT(names, ARRAY_COUNT(names), dot != NULL ? dot + 1 : id);
 }
 
 static const char *either(const json_t *object, const char *name, const char *other_name)

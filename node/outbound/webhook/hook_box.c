@@ -38,10 +38,7 @@ static uint32_t bit_of(const struct hook_box *box, const struct hook *hook)
 
 struct hook *hook_box_find(struct hook_box *box, const char *name)
 {
-	for (size_t i = 0; i < HOOK_BOX_HOOKS; i++)
-		if (name[0] != '\0' && strcmp(box->hook[i].name, name) == 0)
-			return &box->hook[i];
-	return NULL;
+	return name[0] != '\0' ? ARRAY_FIND(box->hook, HOOK_BOX_HOOKS, name, name) : NULL;
 }
 
 static void forget(struct hook_box *box, struct hook *hook)
@@ -54,24 +51,16 @@ static void forget(struct hook_box *box, struct hook *hook)
 	*hook = (struct hook){.groups = 0};
 }
 
-static bool is_wished(const struct hook *hook, const struct hook_wish *wishes, size_t count)
-{
-	for (size_t i = 0; i < count; i++)
-		if (strcmp(hook->name, wishes[i].name) == 0)
-			return true;
-	return false;
-}
-
 void hook_box_set(struct hook_box *box, const struct hook_wish *wishes, size_t count)
 {
 	for (size_t i = 0; i < HOOK_BOX_HOOKS; i++)
-		if (box->hook[i].name[0] != '\0' && !is_wished(&box->hook[i], wishes, count))
+		if (box->hook[i].name[0] != '\0' &&
+			ARRAY_FIND(wishes, count, name, box->hook[i].name) == NULL)
 			forget(box, &box->hook[i]);
 	for (size_t i = 0; i < count; i++) {
 		struct hook *hook = hook_box_find(box, wishes[i].name);
-		for (size_t j = 0; j < HOOK_BOX_HOOKS && hook == NULL; j++)
-			if (box->hook[j].name[0] == '\0')
-				hook = &box->hook[j];
+		if (hook == NULL)
+			hook = ARRAY_FIND(box->hook, HOOK_BOX_HOOKS, name, "");
 		if (hook == NULL)
 			return;
 		snprintf(hook->name, sizeof hook->name, "%s", wishes[i].name);

@@ -6,6 +6,7 @@
 #include "node/keys/vault/vault.h"
 #include "node/log/log.h"
 #include "node/manage/admin/server/admin_impl.h"
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
@@ -67,11 +68,9 @@ static void add_missing(struct coverage *coverage, const char name[CERT_NAME_BYT
 {
 	struct cert_names *missing = &coverage->missing;
 
-	if (missing->count == CERT_NAMES_MAX || cert_scope_permits(&coverage->scope, name))
+	if (missing->count == CERT_NAMES_MAX || cert_scope_permits(&coverage->scope, name) ||
+		ARRAY_HAS_TEXT(coverage->not_permitted, missing->count, name))
 		return;
-	for (size_t i = 0; i < missing->count; i++)
-		if (strcmp(missing->name[i], name) == 0)
-			return;
 	memcpy(missing->name[missing->count], name, CERT_NAME_BYTES);
 	coverage->not_permitted[missing->count] = missing->name[missing->count];
 	missing->count++;

@@ -9,6 +9,7 @@
 #include "proto/base/mem.h"
 #include "proto/base/version.h"
 #include "proto/diag/codes/cluster.h"
+#include "proto/msg/msg_copy.h"
 #include "proto/rule/variable/private_key.h"
 #include "proto/rule/variable/ssh_key.h"
 #include "store/migrate/migrate.h"
@@ -90,10 +91,10 @@ static void on_record(
 		backup_write_record(ctx, key, key_bytes, value, value_bytes);
 		return;
 	}
-	uint8_t *packed = mem_alloc(protobuf_c_message_get_packed_size(hidden));
+	const ProtobufCBinaryData packed = msg_pack(hidden);
 
-	backup_write_record(ctx, key, key_bytes, packed, protobuf_c_message_pack(hidden, packed));
-	free(packed);
+	backup_write_record(ctx, key, key_bytes, packed.data, packed.len);
+	free(packed.data);
 	protobuf_c_message_free_unpacked(hidden, NULL);
 }
 

@@ -128,15 +128,6 @@ static void answer_survey(
 	send_join(admin, client, &reply);
 }
 
-static void tell_joined(struct admin *admin, const Pxe__Member *self)
-{
-	struct event event = {.kind = PXE__EVENT_KIND__EVENT_NODE_JOINED};
-
-	snprintf(event.text, sizeof event.text, "%.63s is now member %" PRIu64 " (%.63s)",
-		self->name, self->id, self->peer_address);
-	events_post(admin->config.events, &event);
-}
-
 static void on_joined(void *ctx, enum replica_outcome outcome, const struct model_result *result)
 {
 	struct admin_pending *pending = ctx;
@@ -154,7 +145,9 @@ static void on_joined(void *ctx, enum replica_outcome outcome, const struct mode
 	} else if (self != NULL && (result->verdict == PXE__VERDICT__VERDICT_OK ||
 					   result->verdict == PXE__VERDICT__VERDICT_DUPLICATE)) {
 		welcome(admin, &pending->client, self);
-		tell_joined(admin, self);
+		events_printf(admin->config.events, PXE__EVENT_KIND__EVENT_NODE_JOINED, 0,
+			"%.63s is now member %" PRIu64 " (%.63s)", self->name, self->id,
+			self->peer_address);
 	} else {
 		refuse_join(admin, &pending->client,
 			result->verdict == PXE__VERDICT__VERDICT_DUPLICATE

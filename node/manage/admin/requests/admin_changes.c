@@ -198,18 +198,16 @@ static bool propose(struct admin_changes *all, size_t index)
 
 static void tell(struct admin_changes *all, size_t done, uint64_t revision)
 {
-	struct event event = {.kind = PXE__EVENT_KIND__EVENT_CONFIG_CHANGED};
 	struct admin *admin = all->pending->admin;
 	char who[ADMIN_USER_BYTES + 8];
 
 	admin_asker(admin, &all->pending->client, who, sizeof who);
 	if (all->refused != 0)
 		log_info("refused: %s, %s: %.300s", all->pending->text, who, all->message);
-	if (done > 0) {
-		snprintf(event.text, sizeof event.text, "%zu change%s, %s (revision %" PRIu64 ")",
-			done, done == 1 ? "" : "s", who, revision);
-		events_post(admin->config.events, &event);
-	}
+	if (done > 0)
+		events_printf(admin->config.events, PXE__EVENT_KIND__EVENT_CONFIG_CHANGED, 0,
+			"%zu change%s, %s (revision %" PRIu64 ")", done, done == 1 ? "" : "s", who,
+			revision);
 }
 
 /* Arming alone makes no revision: its outcome has the revision of an earlier change. */

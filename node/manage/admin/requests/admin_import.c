@@ -39,13 +39,11 @@ static void free_import(struct admin_import *import)
 static void post(struct admin *admin)
 {
 	struct admin_imported *imported = &admin->imported;
-	struct event event = {.kind = PXE__EVENT_KIND__EVENT_CONFIG_CHANGED};
 
-	snprintf(event.text, sizeof event.text,
+	events_printf(admin->config.events, PXE__EVENT_KIND__EVENT_CONFIG_CHANGED, 0,
 		"%zu lease%s imported from another server, %s (revision %" PRIu64 ")",
 		imported->taken, imported->taken == 1 ? "" : "s", imported->who,
 		model_revision(admin_model(admin)));
-	events_post(admin->config.events, &event);
 	imported->taken = 0;
 }
 

@@ -5,6 +5,7 @@
 #include "node/manage/admin/review/admin_arming.h"
 #include "node/manage/select/row.h"
 #include "node/tracking/timeline/timeline_once.h"
+#include "proto/base/array.h"
 #include "proto/base/text.h"
 #include "proto/codec/msg_wire.h"
 #include "proto/msg/msg_host.h"
@@ -423,7 +424,8 @@ static bool append_resolved(struct list *list, const Pxe__Host *host)
 	if (!matches(list, host->name))
 		return true;
 	admin_resolved_init(&resolved, list->admin, host, list->tail.now_ms, query->brief);
-	if (query->group[0] == '\0' || admin_resolved_is_in_group(&resolved, query->group))
+	if (query->group[0] == '\0' ||
+		ARRAY_HAS_TEXT(resolved.groups, resolved.host.n_groups, query->group))
 		admin_pack_field(list, RESOLVED_FIELD, &resolved.host.base);
 	admin_resolved_fini(&resolved);
 	if (list->bytes >= PART_BYTES)

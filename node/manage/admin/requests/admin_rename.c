@@ -3,6 +3,7 @@
 #include "node/manage/admin/server/admin_impl.h"
 
 #include "node/keys/vault/vault.h"
+#include "proto/msg/msg_oneof.h"
 
 #include <errno.h>
 #include <sodium.h>
@@ -26,8 +27,8 @@ static int reseal(
 void admin_on_rename(
 	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request)
 {
-	Pxe__Command command = PXE__COMMAND__INIT, *sealed = NULL;
 	Pxe__HostRename rename = PXE__HOST_RENAME__INIT;
+	Pxe__Command command = msg_command(&rename.base), *sealed = NULL;
 	char secret[MODEL_POWER_SECRET_BYTES], what[ADMIN_TEXT_BYTES];
 	const Pxe__Secret *login;
 	int rc = 0;
@@ -45,10 +46,7 @@ void admin_on_rename(
 		return;
 	}
 	rename.login = sealed != NULL ? sealed->secret_put->secret : NULL;
-	command.op_case = PXE__COMMAND__OP_HOST_RENAME;
-	command.host_rename = &rename;
 	admin_describe(admin_model(admin), &command, what, sizeof what);
 	admin_propose(admin, client, &command, &request->request_id, what);
-	if (sealed != NULL)
-		pxe__command__free_unpacked(sealed, NULL);
+	pxe__command__free_unpacked(sealed, NULL);
 }

@@ -303,11 +303,3 @@ void admin_resolved_fini(struct admin_resolved *resolved)
 {
 	free(resolved->host.vars);
 }
-
-bool admin_resolved_is_in_group(const struct admin_resolved *resolved, const char *group)
-{
-	for (size_t i = 0; i < resolved->host.n_groups; i++)
-		if (strcmp(resolved->groups[i], group) == 0)
-			return true;
-	return false;
-}

@@ -28,6 +28,5 @@ struct admin_resolved {
 void admin_resolved_init(struct admin_resolved *resolved, const struct admin *admin,
 	const Pxe__Host *host, uint64_t now_ms, bool is_brief);
 void admin_resolved_fini(struct admin_resolved *resolved);
-bool admin_resolved_is_in_group(const struct admin_resolved *resolved, const char *group);
 
 #endif

@@ -9,6 +9,7 @@
 #include "proto/diag/codes/object.h"
 #include "proto/diag/codes/power.h"
 #include "proto/msg/msg_copy.h"
+#include "proto/msg/msg_oneof.h"
 #include "proto/wording/once_summary.h"
 #include "proto/wording/once_text.h"
 #include "store/model/lookup/lookup_once.h"
@@ -267,12 +268,10 @@ void admin_rollout_keep(
 	struct admin *admin, const struct admin_client *client, const Pxe__Command *command)
 {
 	struct admin_pending *pending = admin_pending_new(admin, client, ADMIN_PENDING_CHANGE);
-	Pxe__Command plain = PXE__COMMAND__INIT;
+	Pxe__Command plain = msg_command(&command->rollout_change->base);
 
 	if (pending == NULL)
 		return;
-	plain.op_case = PXE__COMMAND__OP_ROLLOUT_CHANGE;
-	plain.rollout_change = command->rollout_change;
 	const enum replica_outcome outcome =
 		replica_propose(admin->config.replica, &plain, ADMIN_PROPOSE_MS, on_kept, pending);
 	if (outcome != REPLICA_APPLIED) {
@@ -414,16 +413,14 @@ static void post_state(struct admin *admin, const Pxe__Rollout *rollout)
 		[ROLLOUT_STATE(FAILED)] = "has failed",
 		[ROLLOUT_STATE(CANCELLED)] = "was cancelled",
 		[ROLLOUT_STATE(UNKNOWN)] = "has ended with unknown results"};
-	struct event event = {.kind = PXE__EVENT_KIND__EVENT_CONFIG_CHANGED};
 
-	snprintf(event.text, sizeof event.text,
+	events_printf(admin->config.events, PXE__EVENT_KIND__EVENT_CONFIG_CHANGED, 0,
 		"rollout %" PRIu64 " of %.63s %s, %" PRIu32 " of %" PRIu32
 		" hosts succeeded%s%.100s",
 		rollout->number, rollout->options->profile,
 		rollout->state == ROLLOUT_STATE(RUNNING) ? "is running" : words[rollout->state],
 		rollout->done, rollout->total, rollout->reason[0] != '\0' ? ": " : "",
 		rollout->reason);
-	events_post(admin->config.events, &event);
 }
 
 /* Every node keeps up, so that a new leader does not post old changes again. */

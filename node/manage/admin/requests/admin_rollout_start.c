@@ -4,6 +4,7 @@
 
 #include "node/manage/admin/review/admin_harm.h"
 #include "proto/base/mem.h"
+#include "proto/base/text.h"
 #include "proto/diag/codes/general.h"
 #include "proto/diag/codes/object.h"
 #include "proto/diag/codes/once.h"
@@ -195,18 +196,13 @@ static void end_checks(void *work)
 		free_start(start);
 }
 
-static int compare_names(const void *a, const void *b)
-{
-	return strcmp(*(char *const *)a, *(char *const *)b);
-}
-
 /* NULL: none. */
 static const char *find_repeated(const Pxe__RolloutStart *request)
 {
 	char **names = mem_dup(request->hosts, request->n_hosts * sizeof(char *));
 	const char *repeated = NULL;
 
-	qsort(names, request->n_hosts, sizeof(char *), compare_names);
+	qsort(names, request->n_hosts, sizeof(char *), text_compare);
 	for (size_t i = 1; i < request->n_hosts && repeated == NULL; i++)
 		if (strcmp(names[i - 1], names[i]) == 0)
 			repeated = names[i];

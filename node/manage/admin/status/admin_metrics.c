@@ -65,14 +65,6 @@ static void put_gauge(FILE *out, const char *name, const char *help, uint64_t va
 	fprintf(out, "pxecluster_%s %" PRIu64 "\n", name, value);
 }
 
-static const Pxe__NodeStatus *self_of(const Pxe__Status *status)
-{
-	for (size_t i = 0; i < status->n_nodes; i++)
-		if (strcmp(status->nodes[i]->name, status->node) == 0)
-			return status->nodes[i];
-	return NULL;
-}
-
 static void put_cluster(FILE *out, const Pxe__Status *status)
 {
 	size_t unexpected = 0;
@@ -114,7 +106,8 @@ static void put_families(FILE *out, uint64_t leases, uint64_t ip6_leases)
 static void put_self(FILE *out, const Pxe__Status *status)
 {
 	static const char *const roles[] = {"leader", "voter", "learner", "witness"};
-	const Pxe__NodeStatus *self = self_of(status);
+	const Pxe__NodeStatus *self =
+		ARRAY_FIND_POINTER(status->nodes, status->n_nodes, name, status->node);
 
 	if (self == NULL)
 		return;
@@ -230,8 +223,6 @@ static void put_limits(FILE *out, const Pxe__Status *status)
 /* 1 for who says that it has the address: their sum is 1 unless it moves. */
 static void put_service(FILE *out, const Pxe__Status *status)
 {
-	char ip[TEXT_IP_BYTES];
-
 	if (status->n_service == 0)
 		return;
 	put_head(
@@ -239,11 +230,11 @@ static void put_service(FILE *out, const Pxe__Status *status)
 	for (size_t i = 0; i < status->n_service; i++) {
 		const Pxe__ServiceAddress *address = status->service[i];
 		for (size_t j = 0; j < status->n_nodes; j++) {
-			bool held = false;
-			for (size_t k = 0; k < address->n_held_by && !held; k++)
-				held = strcmp(address->held_by[k], status->nodes[j]->name) == 0;
+			const bool held = ARRAY_HAS_TEXT(
+				address->held_by, address->n_held_by, status->nodes[j]->name);
+
 			put_sample(out, "service_address",
-				LABELS("ip", text_ip_format(msg_ip_get(address->ip), ip), "node",
+				LABELS("ip", TEXT_IP(msg_ip_get(address->ip)), "node",
 					status->nodes[j]->name),
 				held);
 		}
@@ -362,19 +353,12 @@ static struct admin_installations count_installations(const struct model *model,
 
 /* ---- counters */
 
-static bool ends_in(const char *name, const char *ending)
-{
-	size_t name_bytes = strlen(name), bytes = strlen(ending);
-
-	return name_bytes >= bytes && strcmp(name + name_bytes - bytes, ending) == 0;
-}
-
 /* What counts events only grows; what runs now, and how long something took, goes up and down. Times
  * are in seconds here, as everywhere in Prometheus. */
 static void put_counter(FILE *out, const Pxe__Counter *counter)
 {
-	bool is_time = ends_in(counter->name, "_ms");
-	bool is_gauge = is_time || ends_in(counter->name, "_active");
+	bool is_time = text_ends_with(counter->name, "_ms");
+	bool is_gauge = is_time || text_ends_with(counter->name, "_active");
 	const char *help = admin_metrics_help(counter->name);
 	char name[96];
 

@@ -8,6 +8,7 @@
 #include "proto/msg/msg_settings.h"
 #include "store/model/lookup/lookup_interface.h"
 #include "store/model/lookup/lookup_ip6.h"
+#include "store/model/lookup/usage.h"
 
 #include <string.h>
 
@@ -145,22 +146,14 @@ static void check_service_ip(struct status *status, const Pxe__Segment6 *segment
 			TEXT_IP(ip), segment->subnet);
 }
 
-static bool find_any(void *ctx, const void *object)
-{
-	(void)object;
-	*(bool *)ctx = true;
-	return false;
-}
-
 /* A cluster without profiles only assigns addresses, and needs none to serve files from. */
 static void check_node_ips(struct status *status, const Pxe__Subnet *subnet)
 {
 	const struct model *model = admin_model(status->admin);
 	const Pxe__Member *members[MODEL_MEMBERS_MAX];
 	size_t count = model_members(model, members, MODEL_MEMBERS_MAX);
-	bool has_profile = false;
+	const bool has_profile = usage_of(model, USAGE_PROFILES).used > 0;
 
-	model_each(model, PXE__OBJECT_KIND__OBJECT_PROFILE, find_any, &has_profile);
 	for (size_t i = 0; has_profile && i < count; i++) {
 		if (members[i]->role != PXE__MEMBER_ROLE__MEMBER_FULL ||
 			msg_member_ip_on(members[i], subnet->interface, true) != 0)

@@ -36,24 +36,19 @@ static bool is_mostly_quarantined(const struct status *status, const struct mode
 	return found > samples / 2;
 }
 
+static int compare_pool(const void *name, const void *pool)
+{
+	return strcmp(name, ((const Pxe__PoolStatus *)pool)->name);
+}
+
 /* NULL if no pool of the status has the address. The pools are in the order of their names. */
 static Pxe__PoolStatus *find_pool(struct status *status, ipaddr ip)
 {
 	const Pxe__Pool *pool = model_pool_of(admin_model(status->admin), ip);
-	size_t low = 0, high = pool != NULL ? status->message.n_pools : 0;
 
-	while (low < high) {
-		const size_t middle = (low + high) / 2;
-		const int order = strcmp(pool->name, status->pools[middle].name);
-
-		if (order == 0)
-			return &status->pools[middle];
-		if (order < 0)
-			high = middle;
-		else
-			low = middle + 1;
-	}
-	return NULL;
+	return pool != NULL ? bsearch(pool->name, status->pools, status->message.n_pools,
+				      sizeof *status->pools, compare_pool)
+			    : NULL;
 }
 
 static void add_available(void *ctx, ipaddr ip, int addresses)

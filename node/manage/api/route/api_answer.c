@@ -189,18 +189,16 @@ void api_answer_add_host_ip(struct api_answer *answer, const struct api_replies 
 {
 	Pxe__ObjectList *list =
 		(Pxe__ObjectList *)(void *)api_replies_join(replies, &pxe__object_list__descriptor);
-	char *body = answer->body;
 
-	if (body != NULL && list != NULL && list->n_hosts == 1 && list->hosts[0]->ip.len > 0) {
+	if (list != NULL && list->n_hosts == 1 && list->hosts[0]->ip.len > 0) {
 		const Pxe__Host *host = list->hosts[0];
-		char text[RULE_IPS_MAX * (TEXT_IP_BYTES + 4)];
-		struct strbuf more = strbuf_over(text, sizeof text);
+		json_t *more = json_array();
 
 		for (size_t i = 0; i < host->n_more_ip; i++)
-			strbuf_item(&more, ", ", "\"%s\"", TEXT_IP(msg_ip_get(host->more_ip[i])));
-		answer->body = mem_printf("%.*s, \"ip\": \"%s\", \"more_ip\": [%s]}",
-			(int)strlen(body) - 1, body, TEXT_IP(msg_ip_get(host->ip)), text);
-		free(body);
+			json_array_append_new(
+				more, json_string(TEXT_IP(msg_ip_get(host->more_ip[i]))));
+		add_members(answer, json_pack("{s:s, s:o}", "ip", TEXT_IP(msg_ip_get(host->ip)),
+					    "more_ip", more));
 	}
 	pxe__object_list__free_unpacked(list, NULL);
 }

@@ -62,11 +62,6 @@ static enum api_next refuse(struct api_call *call, Pxe__AdminStatus status, cons
 	return API_NEXT_ANSWER;
 }
 
-static ProtobufCBinaryData copy_bytes(ProtobufCBinaryData bytes)
-{
-	return (ProtobufCBinaryData){bytes.len, mem_dup(bytes.data, bytes.len)};
-}
-
 static void set_id(struct api_call *call)
 {
 	uint8_t message[sizeof call->seed + 1];
@@ -88,7 +83,7 @@ static enum api_next ask(struct api_call *call, Pxe__AdminRequest *request, enum
 		request->body_case == PXE__ADMIN_REQUEST__BODY_POWER_LOGIN ||
 		request->body_case == PXE__ADMIN_REQUEST__BODY_ROLLOUT_START ||
 		request->body_case == PXE__ADMIN_REQUEST__BODY_SECRET_SET)
-		request->request_id = copy_bytes((ProtobufCBinaryData){CALL_ID_BYTES, call->id});
+		request->request_id = message_data(call->id, CALL_ID_BYTES);
 	return API_NEXT_ASK;
 }
 
@@ -288,8 +283,8 @@ static enum api_next release(struct api_call *call, const Pxe__Lease *lease)
 	Pxe__AdminRequest *request = api_build_request(call->route, &inner);
 	Pxe__Release *message = (Pxe__Release *)(void *)inner;
 
-	message->ip = copy_bytes(lease->ip);
-	message->client = copy_bytes(lease->client);
+	message->ip = message_data(lease->ip.data, lease->ip.len);
+	message->client = message_data(lease->client.data, lease->client.len);
 	message->by_operator = true;
 	message->as_of_ms = lease->started_ms;
 	return ask(call, request, CALL_CHANGE);
@@ -309,7 +304,7 @@ static enum api_next explain(struct api_call *call, const Pxe__Host *host)
 					 "the host has no MAC address; query a machine instead: "
 					 "/machines/MAC/explain");
 	}
-	query->mac = copy_bytes(host->mac[0]);
+	query->mac = message_data(host->mac[0].data, host->mac[0].len);
 	query->any_card = true;
 	return ask(call, request, CALL_ASKED);
 }
@@ -507,8 +502,7 @@ static bool take_secret(struct api_call *call, Pxe__SecretSet *set)
 	if (text == NULL)
 		return api_answer_refuse(&call->answer, PXE__ADMIN_STATUS__ADMIN_INVALID,
 			"value: give the secret as a string");
-	if (bytes > 0)
-		set->value = (ProtobufCBinaryData){bytes, mem_dup(text, bytes)};
+	set->value = message_data(text, bytes);
 	const bool is_valid = bytes == 0 || !json_is_true(json_object_get(call->body, "binary")) ||
 			      sodium_base642bin(set->value.data, bytes, text, bytes, "\r\n",
 				      &set->value.len, NULL, sodium_base64_VARIANT_ORIGINAL) == 0;

@@ -3,6 +3,7 @@
 #include "node/log/log.h"
 #include "node/manage/api/route/api_form.h"
 #include "node/manage/task/task_limits.h"
+#include "proto/base/array.h"
 #include "proto/base/clock.h"
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
@@ -250,15 +251,14 @@ static int list_uploads(struct local_request *request)
 
 static bool find_any_upload(const struct local_request *request, struct upload *ret_upload)
 {
-	size_t count, i = 0;
+	size_t count;
 	struct upload *uploads = upload_list(request->local->uploads, &count);
+	const struct upload *found = ARRAY_FIND(uploads, count, id, request->in.name);
 
-	while (i < count && strcmp(uploads[i].id, request->in.name) != 0)
-		i++;
-	if (i < count)
-		*ret_upload = uploads[i];
+	if (found != NULL)
+		*ret_upload = *found;
 	free(uploads);
-	return i < count;
+	return found != NULL;
 }
 
 static int show_upload(struct local_request *request, bool removes)

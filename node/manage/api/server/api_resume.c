@@ -1,7 +1,7 @@
 /* Suspended requests, and how they are resumed. */
 #include "node/manage/api/server/api_server_impl.h"
 
-#include <unistd.h>
+#include <sys/eventfd.h>
 
 /* ---- wrong tokens, and tasks that wait for their claim */
 
@@ -43,13 +43,10 @@ void api_server_resume_late(struct api_server *server, bool all)
 
 void api_server_resume(struct api_server *server, struct api_request *request)
 {
-	const uint64_t one = 1;
-
 	request->next = atomic_load(&server->done);
 	while (!atomic_compare_exchange_weak(&server->done, &request->next, request))
 		;
-	if (write(server->answered, &one, sizeof one) < 0)
-		return; /* it was woken often enough */
+	(void)eventfd_write(server->answered, 1); /* it fails only if it was woken often enough */
 }
 
 void api_server_resume_done(struct api_server *server)
