@@ -177,13 +177,6 @@ static void daemon_stop_watch_reads(void)
 		pthread_detach(thread);
 }
 
-static void daemon_stop_fini(struct daemon *daemon)
-{
-	uv_timer_stop(&daemon->stop_look);
-	uv_signal_stop(&daemon->term);
-	uv_signal_stop(&daemon->interrupt);
-}
-
 /* ---- opening */
 
 /* A TFTP transfer, a connection and an open blob are a descriptor each: take all that we may have.
@@ -339,7 +332,9 @@ int daemon_run(struct daemon *daemon)
 	uv_timer_stop(&daemon->tick);
 	uv_timer_stop(&daemon->vault_soon);
 	daemon_watch_stop(daemon);
-	daemon_stop_fini(daemon);
+	uv_timer_stop(&daemon->stop_look);
+	uv_signal_stop(&daemon->term);
+	uv_signal_stop(&daemon->interrupt);
 	daemon_stop_watch_reads();
 	daemon_close(daemon);
 	log_flush();

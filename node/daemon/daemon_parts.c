@@ -502,16 +502,11 @@ int daemon_parts_open(struct daemon *daemon)
 	return 0;
 }
 
-static void close_part(struct daemon *daemon, const struct part *part)
-{
-	for (size_t i = 0; i < ARRAY_COUNT(part->close) && part->close[i] != NULL; i++)
-		part->close[i](daemon);
-}
-
 void daemon_parts_close(struct daemon *daemon)
 {
 	for (unsigned rank = 1; rank <= ARRAY_COUNT(parts); rank++)
-		for (size_t i = 0; i < ARRAY_COUNT(parts); i++)
-			if (parts[i].close_rank == rank)
-				close_part(daemon, &parts[i]);
+		for (const struct part *part = parts; part < parts + ARRAY_COUNT(parts); part++)
+			for (size_t i = 0; i < ARRAY_COUNT(part->close); i++)
+				if (part->close_rank == rank && part->close[i] != NULL)
+					part->close[i](daemon);
 }

@@ -72,9 +72,7 @@ static void on_message(void *ctx, const zmq_msg_t *frames, size_t frame_count, c
  * name. A key that has expired comes in as well, to be told so. */
 static bool allow_api(void *ctx, const uint8_t key[32], char ret_user_id[64])
 {
-	char text[KEYFILE_Z85_BYTES];
-
-	snprintf(ret_user_id, 64, "%s", keyfile_z85_encode(key, text));
+	keyfile_z85_encode(key, ret_user_id);
 	return admin_knows_key(ctx, key);
 }
 
@@ -82,10 +80,8 @@ static bool allow_api(void *ctx, const uint8_t key[32], char ret_user_id[64])
  */
 static bool allow_join(void *ctx, const uint8_t key[32], char ret_user_id[64])
 {
-	char text[KEYFILE_Z85_BYTES];
-
 	(void)ctx;
-	snprintf(ret_user_id, 64, "%s", keyfile_z85_encode(key, text));
+	keyfile_z85_encode(key, ret_user_id);
 	return true;
 }
 

@@ -51,7 +51,7 @@ static bool review(struct planner *planner, const Pxe__Changes *piece)
 {
 	struct model_result result;
 	Pxe__Review *all = planner->plan->review;
-	Pxe__Review *found = admin_review_try(planner->admin, piece, false, &result);
+	Pxe__Review *found = admin_review_try(planner->admin, *piece, ADMIN_REVIEW_CHANGE, &result);
 	/* The other verdicts may depend on leases, or on the hosts of other pieces. */
 	const bool is_refused = result.verdict == PXE__VERDICT__VERDICT_INVALID;
 	bool ends_plan = result.refusal.cause == PXE__REFUSAL_CAUSE__REFUSAL_LOCKED;

@@ -92,7 +92,8 @@ bool admin_harm_refuse_changes(const struct admin_client *client, const Pxe__Cha
 
 	if (client->is_confirmed)
 		return false;
-	Pxe__Review *review = admin_review_try(client->door->admin, changes, false, &trial);
+	Pxe__Review *review =
+		admin_review_try(client->door->admin, *changes, ADMIN_REVIEW_CHANGE, &trial);
 	const bool is_refused =
 		admin_harm_refuse(client, review->warnings, review->n_warnings, &trial);
 

@@ -464,7 +464,7 @@ Pxe__Review *admin_review_continue(struct admin_review *review, uint64_t end_ns)
 
 /* ---- in one call */
 
-static Pxe__Review *try_set(const struct admin *admin, Pxe__Changes set,
+Pxe__Review *admin_review_try(const struct admin *admin, Pxe__Changes set,
 	enum admin_review_scope scope, struct model_result *ret_result)
 {
 	struct tentative tentative;
@@ -482,13 +482,6 @@ static Pxe__Review *try_set(const struct admin *admin, Pxe__Changes set,
 	admin_review_free(review);
 	tentative_revert(&tentative);
 	return warnings;
-}
-
-Pxe__Review *admin_review_try(struct admin *admin, const Pxe__Changes *changes, bool is_preview,
-	struct model_result *ret_result)
-{
-	return try_set(admin, *changes, is_preview ? ADMIN_REVIEW_PREVIEW : ADMIN_REVIEW_CHANGE,
-		ret_result);
 }
 
 /* The client of a write that requires a revision has its losses from the trial at that revision. */
@@ -586,8 +579,8 @@ Pxe__Review *admin_review_command(struct admin *admin, Pxe__Command *command,
 		return review_list_take(&list);
 	if (review_change_of(command, 0, &change) &&
 		(scope != ADMIN_REVIEW_LOSSES || may_lose(command, &change)))
-		return try_set(admin, (Pxe__Changes){.commands = &command, .n_commands = 1}, scope,
-			ret_result);
+		return admin_review_try(admin,
+			(Pxe__Changes){.commands = &command, .n_commands = 1}, scope, ret_result);
 	if (removes_image(command))
 		admin_roots_check(admin, admin_model(admin), command, 0, &list);
 	if (command->op_case == PXE__COMMAND__OP_IMAGE_STAGE)

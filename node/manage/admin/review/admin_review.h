@@ -29,8 +29,8 @@ enum admin_review_scope {
 
 /* For 1 to MODEL_SET_MAX commands, as one set. *ret_result is what their commit would give. Changes that
  * would be refused get their warnings too, because this node's state may be behind. */
-Pxe__Review *admin_review_try(struct admin *admin, const Pxe__Changes *changes, bool is_preview,
-	struct model_result *ret_result);
+Pxe__Review *admin_review_try(const struct admin *admin, Pxe__Changes set,
+	enum admin_review_scope scope, struct model_result *ret_result);
 /* For any one command. *ret_result is a refusal only if the command is known to be refused. */
 Pxe__Review *admin_review_command(struct admin *admin, Pxe__Command *command,
 	enum admin_review_scope scope, struct model_result *ret_result);

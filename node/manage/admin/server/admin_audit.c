@@ -12,17 +12,12 @@
 
 #define AUDIT_VALUES_BYTES ((size_t)4 << 20) /* of one reply */
 
-static const char *node_name(const struct admin *admin)
+/* Who has a key of its own has its name; pxectl of a node tells who runs it. */
+void admin_audit(const struct admin *admin, const struct admin_client *client, const char *what,
+	Pxe__Command *command, struct admin_asked *ret_asked)
 {
 	const Pxe__Member *self = admin_self(admin);
-
-	return self != NULL ? self->name : "";
-}
-
-/* Who has a key of its own has its name; pxectl of a node tells who runs it. */
-static void fill(const struct admin *admin, const struct admin_client *client, const char *what,
-	struct admin_asked *ret_asked)
-{
+	const char *node = self != NULL ? self->name : "";
 	const char *colon = strchr(client->user, ':');
 	bool is_node = strncmp(client->user, "node:", 5) == 0;
 	bool is_local = client->door->kind == ADMIN_DOOR_IPC;
@@ -30,7 +25,7 @@ static void fill(const struct admin *admin, const struct admin_client *client, c
 	snprintf(ret_asked->who, sizeof ret_asked->who, "%s",
 		colon != NULL && !is_node ? colon + 1 : client->login);
 	snprintf(ret_asked->from, sizeof ret_asked->from, "%s",
-		is_local  ? node_name(admin)
+		is_local  ? node
 		: is_node ? colon + 1
 			  : client->address);
 	snprintf(ret_asked->what, sizeof ret_asked->what, "%s", what);
@@ -38,14 +33,7 @@ static void fill(const struct admin *admin, const struct admin_client *client, c
 	ret_asked->asker.who = ret_asked->who;
 	ret_asked->asker.from = ret_asked->from;
 	ret_asked->asker.what = ret_asked->what;
-}
-
-void admin_audit(const struct admin *admin, const struct admin_client *client, const char *what,
-	Pxe__Command *command, struct admin_asked *ret_asked)
-{
-	command->asker = NULL; /* never as a client says it */
-	fill(admin, client, what, ret_asked);
-	command->asker = &ret_asked->asker;
+	command->asker = &ret_asked->asker; /* never as a client says it */
 	if (command->request_id.len != 0)
 		return;
 	/* What has no id is not remembered. */

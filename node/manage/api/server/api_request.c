@@ -134,14 +134,11 @@ static enum MHD_Result send_error(struct api_request *request, unsigned status, 
 	Pxe__AdminStatus code, const char *text)
 {
 	struct api_answer answer = {0};
-	enum MHD_Result result;
 
 	api_answer_refuse(&answer, code, "%s", text);
 	answer.status = status;
 	answer.retry_after_s = again_s;
-	result = send_answer(request, &answer);
-	api_answer_fini(&answer);
-	return result;
+	return send_answer(request, &answer);
 }
 
 /* ---- who asks */
