@@ -225,13 +225,10 @@ void admin_on_rotate_key(
 	Pxe__ApiKeyEnd all = PXE__API_KEY_END__INIT;
 	Pxe__Command end = msg_command(&all.base), *command = NULL;
 	char text[ADMIN_TEXT_BYTES];
-	const char *refusal;
 	int result;
 
 	all.all = true;
-	refusal = admin_level_refuse(admin, &end, text, sizeof text);
-	if (admin_refuse_as(
-		    admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED, CODE(level_too_low), refusal))
+	if (admin_refuse_level(client, &end))
 		return;
 	if (rotate->end_old) {
 		admin_propose(admin, client, &end, &request->request_id, "older API keys revoked");

@@ -129,3 +129,12 @@ const char *admin_level_refuse(
 	return admin_level_flaw_text(
 		&flaw, &level, replica_now_ms(admin->config.replica), ret_text, text_bytes);
 }
+
+bool admin_refuse_level(const struct admin_client *client, const Pxe__Command *command)
+{
+	char text[ADMIN_TEXT_BYTES];
+
+	return admin_refuse_as(client->door->admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
+		CODE(level_too_low),
+		admin_level_refuse(client->door->admin, command, text, sizeof text));
+}

@@ -159,7 +159,7 @@ void admin_on_change(
 {
 	Pxe__Command *command = request->change->command;
 	struct admin_pending *pending;
-	char text[ADMIN_TEXT_BYTES], *warnings = NULL;
+	char *warnings = NULL;
 
 	if (admin_refuse(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
 		    admin_refuse_change(admin, command, 0)))
@@ -167,8 +167,7 @@ void admin_on_change(
 	if (command->op_case == PXE__COMMAND__OP_PUT &&
 		!state_level_is(admin_model(admin), STATE_LEVEL_KEEP_FLAGS))
 		put_level8_encode(command->put);
-	if (admin_refuse_as(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED, CODE(level_too_low),
-		    admin_level_refuse(admin, command, text, sizeof text)) ||
+	if (admin_refuse_level(client, command) ||
 		admin_probe_defers_change(client, request, admin_on_change))
 		return;
 	if (command->op_case == PXE__COMMAND__OP_BOOT_ONCE && refuse_arming(admin, client, command))

@@ -227,12 +227,8 @@ void admin_on_import(
 	snprintf(text, sizeof text, "%zu %sleases imported from another server", import->count,
 		request->have_ended ? "ended " : "");
 	admin_audit(admin, client, text, &command, &import->pending->asked);
-	enum replica_outcome outcome = replica_propose(
-		admin->config.replica, &command, ADMIN_PROPOSE_MS, on_applied, import);
-	if (outcome != REPLICA_APPLIED) {
-		admin_reply_unproposed(admin, client, outcome);
+	if (!admin_try_propose(client, &command, on_applied, import))
 		free_import(import);
-	}
 }
 
 void admin_on_lease_judge(

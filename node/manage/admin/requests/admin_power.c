@@ -411,15 +411,12 @@ static void propose(struct admin_pending *pending, const Pxe__AdminRequest *requ
 	struct admin *admin = pending->admin;
 	Pxe__HostPower power = PXE__HOST_POWER__INIT;
 	Pxe__Command command = msg_command(&power.base);
-	char what[128], text[ADMIN_TEXT_BYTES];
-	const char *refusal;
+	char what[128];
 
 	power.host = pending->text;
 	power.action = pending->power.action;
 	power.again = request->power->again;
-	refusal = admin_level_refuse(admin, &command, text, sizeof text);
-	if (admin_refuse_as(admin, &pending->client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
-		    CODE(level_too_low), refusal)) {
+	if (admin_refuse_level(&pending->client, &command)) {
 		admin_pending_free(pending);
 		return;
 	}

@@ -270,14 +270,8 @@ void admin_rollout_keep(
 	struct admin_pending *pending = admin_pending_new(admin, client, ADMIN_PENDING_CHANGE);
 	Pxe__Command plain = msg_command(&command->rollout_change->base);
 
-	if (pending == NULL)
-		return;
-	const enum replica_outcome outcome =
-		replica_propose(admin->config.replica, &plain, ADMIN_PROPOSE_MS, on_kept, pending);
-	if (outcome != REPLICA_APPLIED) {
-		admin_reply_unproposed(admin, client, outcome);
+	if (pending != NULL && !admin_try_propose(client, &plain, on_kept, pending))
 		admin_pending_free(pending);
-	}
 }
 
 /* ---- power */

@@ -79,12 +79,8 @@ static void propose_part(struct start *start)
 	start->added += (uint32_t)add.n_hosts;
 	if (start->added < add.total)
 		command = msg_command(&add.base);
-	const enum replica_outcome outcome = replica_propose(
-		start->admin->config.replica, &command, ADMIN_PROPOSE_MS, on_added, start);
-	if (outcome != REPLICA_APPLIED) {
-		admin_reply_unproposed(start->admin, &start->client, outcome);
+	if (!admin_try_propose(&start->client, &command, on_added, start))
 		end(start);
-	}
 }
 
 static void on_added(void *ctx, enum replica_outcome outcome, const struct model_result *result)
@@ -218,12 +214,10 @@ static bool admit(
 	Pxe__RolloutAdd add = PXE__ROLLOUT_ADD__INIT;
 	Pxe__Command command = msg_command(&add.base);
 	struct model_result result;
-	char text[ADMIN_TEXT_BYTES];
 	const char *repeated;
 
 	add.options = request->options;
-	if (admin_refuse_as(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED, CODE(level_too_low),
-		    admin_level_refuse(admin, &command, text, sizeof text)))
+	if (admin_refuse_level(client, &command))
 		return false;
 	if (!model_rollout_admits(model, request->options, request->n_hosts, &result))
 		admin_reply_verdict(admin, client, &result);

@@ -406,11 +406,13 @@ static inline struct admin_warnings admin_warnings_for(const struct admin_client
 
 /* admin_outcome.c */
 Pxe__AdminStatus admin_status_of_verdict(Pxe__Verdict verdict);
+/* Returns true if on_done(ctx, ...) will follow. Otherwise the client has the reason. */
+bool admin_try_propose(const struct admin_client *client, Pxe__Command *command,
+	replica_done_cb *on_done, void *ctx);
 /* Proposes a command that the audit describes as `what`; on_done(pending, ...) follows. If it cannot
  * be proposed, replies with the reason and frees `pending`. */
 void admin_submit(struct admin_pending *pending, Pxe__Command command, const char *what,
-	void (*on_done)(
-		void *ctx, enum replica_outcome outcome, const struct model_result *result));
+	replica_done_cb *on_done);
 /* For on_done: was the command applied? If not, the client gets the reason; `unknown` is the text
  * for an unknown outcome, or NULL for the usual one. */
 bool admin_is_applied(const struct admin_pending *pending, enum replica_outcome outcome,
@@ -563,6 +565,8 @@ const char *admin_version_of(const struct replica_member_view *view);
  * and what to do, in ret_text. */
 const char *admin_level_refuse(
 	const struct admin *admin, const Pxe__Command *command, char *ret_text, size_t text_bytes);
+/* Sends that as a refusal, and returns true, if there is one. */
+bool admin_refuse_level(const struct admin_client *client, const Pxe__Command *command);
 /* "--label needs 0.9.0 or newer on all nodes (pxe2 has 0.8.0)". Pure; now_ms: cluster time. */
 char *admin_level_flaw_text(const struct state_level_flaw *flaw, const struct admin_level *level,
 	uint64_t now_ms, char *ret_text, size_t text_bytes);

@@ -74,19 +74,24 @@ void admin_reply_unproposed(
 	}
 }
 
-void admin_submit(struct admin_pending *pending, Pxe__Command command, const char *what,
-	void (*on_done)(void *ctx, enum replica_outcome outcome, const struct model_result *result))
+bool admin_try_propose(const struct admin_client *client, Pxe__Command *command,
+	replica_done_cb *on_done, void *ctx)
 {
-	struct admin *admin = pending->admin;
-	enum replica_outcome outcome;
+	struct admin *admin = client->door->admin;
+	const enum replica_outcome outcome =
+		replica_propose(admin->config.replica, command, ADMIN_PROPOSE_MS, on_done, ctx);
 
-	admin_audit(admin, &pending->client, what, &command, &pending->asked);
-	outcome = replica_propose(
-		admin->config.replica, &command, ADMIN_PROPOSE_MS, on_done, pending);
-	if (outcome != REPLICA_APPLIED) {
-		admin_reply_unproposed(admin, &pending->client, outcome);
+	if (outcome != REPLICA_APPLIED)
+		admin_reply_unproposed(admin, client, outcome);
+	return outcome == REPLICA_APPLIED;
+}
+
+void admin_submit(struct admin_pending *pending, Pxe__Command command, const char *what,
+	replica_done_cb *on_done)
+{
+	admin_audit(pending->admin, &pending->client, what, &command, &pending->asked);
+	if (!admin_try_propose(&pending->client, &command, on_done, pending))
 		admin_pending_free(pending);
-	}
 }
 
 bool admin_is_applied(const struct admin_pending *pending, enum replica_outcome outcome,

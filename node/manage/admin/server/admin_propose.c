@@ -156,7 +156,6 @@ void admin_propose_pending(struct admin *admin, struct admin_pending *pending,
 		pending->kind == ADMIN_PENDING_TOKEN ? "join token created" : pending->text;
 	Pxe__Command proposed = *command;
 	struct admin_asked asked;
-	enum replica_outcome outcome;
 
 	proposed.request_id = *request_id;
 	if (request_id->len == 16) {
@@ -169,13 +168,9 @@ void admin_propose_pending(struct admin *admin, struct admin_pending *pending,
 	}
 	admin_audit(admin, &pending->client, what, &proposed, &asked);
 	struct admin_values *values = admin_values_attach(admin_model(admin), &proposed);
-	outcome = replica_propose(
-		admin->config.replica, &proposed, ADMIN_PROPOSE_MS, on_applied, pending);
+	if (!admin_try_propose(&pending->client, &proposed, on_applied, pending))
+		admin_pending_free(pending);
 	admin_values_free(values);
-	if (outcome == REPLICA_APPLIED)
-		return; /* on_applied will come */
-	admin_reply_unproposed(admin, &pending->client, outcome);
-	admin_pending_free(pending);
 }
 
 void admin_propose(struct admin *admin, const struct admin_client *client,
