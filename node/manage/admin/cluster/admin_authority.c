@@ -43,14 +43,11 @@ static bool get_certificate(const struct admin *admin, char ret_pem[CERT_PEM_BYT
 static void reply_no_authority(struct admin *admin, const struct admin_client *client, bool is_due,
 	const char *noun, const char *why_not_due)
 {
-	struct replica_view view;
-
-	replica_get_view(admin->config.replica, &view);
 	if (!is_due)
 		admin_reply_as(admin, client, PXE__ADMIN_STATUS__ADMIN_NOT_FOUND,
 			CODE(authority_missing), "the cluster has no %s, because %s", noun,
 			why_not_due);
-	else if (!view.has_quorum)
+	else if (!admin_view(admin).has_quorum)
 		admin_reply_no_quorum(admin, client);
 	else
 		admin_reply_as(admin, client, PXE__ADMIN_STATUS__ADMIN_NO, CODE_ONLY(busy),

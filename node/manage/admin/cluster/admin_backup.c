@@ -141,11 +141,10 @@ bool admin_backup_next(struct still *records, struct backup_writer *writer)
 /* ---- for a client */
 
 /* Under load every node is a moment behind its leader, and not always fresh. */
-static bool is_stale(const struct replica *replica)
+static bool is_stale(const struct admin *admin)
 {
-	struct replica_view view;
+	const struct replica_view view = admin_view(admin);
 
-	replica_get_view(replica, &view);
 	return !view.has_quorum || (!view.is_leader && view.fresh_age_ms > BACKUP_BEHIND_MS);
 }
 
@@ -163,7 +162,7 @@ static void *backup_begin(struct admin_pending *pending)
 	struct backup *backup = mem_calloc(1, sizeof *backup);
 
 	backup->admin = admin;
-	backup->is_stale = is_stale(admin->config.replica);
+	backup->is_stale = is_stale(admin);
 	backup->client = &pending->client;
 	ProtobufCBinaryData box = {0};
 

@@ -98,9 +98,8 @@ static void answer_survey(
 	const Pxe__Place *places[MODEL_SERVICE_MAX];
 	const struct model *model = admin_model(admin);
 	struct diag fault;
-	struct replica_view view;
+	const struct replica_view view = admin_view(admin);
 
-	replica_get_view(admin->config.replica, &view);
 	for (unsigned i = 0; i < view.member_count; i++) {
 		const struct replica_member_view *seen = &view.member[i];
 		const Pxe__Member *member = model_member(model, seen->id);

@@ -27,11 +27,10 @@ static void add_held(
 
 void admin_level_get(const struct admin *admin, struct admin_level *ret_level)
 {
-	struct replica_view view;
 	char what[48];
 
 	*ret_level = (struct admin_level){.held_count = 0};
-	replica_get_view(admin->config.replica, &view);
+	const struct replica_view view = admin_view(admin);
 	replica_get_level(admin->config.replica, &ret_level->state);
 	for (unsigned i = 0; i < ret_level->state.held_count; i++) {
 		const struct duty_level_hold *hold = &ret_level->state.held[i];
@@ -65,10 +64,9 @@ static const char *refuse_raise(
 	const struct admin *admin, const Pxe__LevelRaise *raise, char *ret_text, size_t text_bytes)
 {
 	struct admin_level level;
-	struct replica_view view;
+	const struct replica_view view = admin_view(admin);
 	char held[ADMIN_TEXT_BYTES / 2];
 
-	replica_get_view(admin->config.replica, &view);
 	admin_level_get(admin, &level);
 	if (!view.has_quorum || raise->level <= level.state.now)
 		return NULL;

@@ -27,10 +27,9 @@ void admin_on_step_down(
 	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request)
 {
 	Pxe__ChangeDone done = PXE__CHANGE_DONE__INIT;
-	struct replica_view view;
 
 	(void)request;
-	replica_get_view(admin->config.replica, &view);
+	const struct replica_view view = admin_view(admin);
 	if (!view.is_leader) {
 		admin_reply_as(admin, client, PXE__ADMIN_STATUS__ADMIN_NO, CODE(not_leader),
 			"%s is not the leader; %s is", name_of(admin, admin->config.self),
@@ -126,11 +125,10 @@ static void run_probe(uv_work_t *work)
 static const Pxe__Member *find_partner(const struct admin *admin, const Pxe__AdminRequest *request)
 {
 	const Pxe__Command *command = request->change->command;
-	struct replica_view view;
 
 	if (command->op_case != PXE__COMMAND__OP_MEMBER_REMOVE || !command->member_remove->force)
 		return NULL;
-	replica_get_view(admin->config.replica, &view);
+	const struct replica_view view = admin_view(admin);
 	const Pxe__Member *partner = view.has_quorum || admin_is_removed(admin)
 					     ? NULL
 					     : replica_partner(admin->config.replica);

@@ -128,12 +128,11 @@ static bool refuse_promotion(
 {
 	const Pxe__Member *member = model_member_named(admin_model(admin), set->name);
 	struct diag fault;
-	struct replica_view view;
 
 	if (set->mode != PXE__MEMBER_MODE__MEMBER_MODE_PROMOTE || member == NULL ||
 		!member->standby)
 		return false;
-	replica_get_view(admin->config.replica, &view);
+	const struct replica_view view = admin_view(admin);
 	if (admin_segment_describe(admin_model(admin), &view, member->id, &fault) !=
 		ADMIN_SEGMENT_PROBLEM)
 		return false;
@@ -147,9 +146,8 @@ static bool refuse_removal(
 	struct admin *admin, const struct admin_client *client, const Pxe__MemberRemove *removal)
 {
 	char text[ADMIN_COPIES_BYTES];
-	struct replica_view view;
+	const struct replica_view view = admin_view(admin);
 
-	replica_get_view(admin->config.replica, &view);
 	return admin_refuse_as(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED, CODE(sole_copy),
 		admin_copies_refuse_removal(admin_model(admin), &view, removal, text));
 }

@@ -287,9 +287,8 @@ static struct rows *rows_new(struct admin *admin, const struct admin_client *cli
 static void reply_elsewhere(struct rows *rows)
 {
 	struct admin *admin = rows->admin;
-	struct replica_view view;
+	const struct replica_view view = admin_view(admin);
 
-	replica_get_view(admin->config.replica, &view);
 	const Pxe__Member *leader = model_member(admin_model(admin), view.leader);
 
 	if (view.leader == view.self && view.has_quorum && !replica_is_suspended(&view)) {
@@ -360,9 +359,8 @@ static bool rows_next(void *work)
 
 bool admin_stale_hosts_file(const struct admin *admin, char *ret_text, size_t text_bytes)
 {
-	struct replica_view view;
+	const struct replica_view view = admin_view(admin);
 
-	replica_get_view(admin->config.replica, &view);
 	for (unsigned i = 0; i < view.member_count; i++) {
 		const struct replica_member_view *seen = &view.member[i];
 		const Pxe__Member *member = model_member(admin_model(admin), seen->id);

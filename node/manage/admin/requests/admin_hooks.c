@@ -75,10 +75,9 @@ static bool add_row(void *ctx, const Pxe__Secret *secret)
 static bool is_leader(struct admin *admin, const struct admin_client *client)
 {
 	Pxe__WebhookList list = PXE__WEBHOOK_LIST__INIT;
-	struct replica_view view;
+	const struct replica_view view = admin_view(admin);
 	const Pxe__Member *leader;
 
-	replica_get_view(admin->config.replica, &view);
 	if (view.is_leader && view.has_quorum)
 		return true;
 	leader = model_member(admin_model(admin), view.leader);

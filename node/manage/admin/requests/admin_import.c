@@ -155,20 +155,12 @@ static void on_applied(void *ctx, enum replica_outcome outcome, const struct mod
 
 /* ---- the request */
 
-/* Else a lease that ended since may seem to be there. */
-static bool knows_the_newest(const struct admin *admin)
-{
-	struct replica_view view;
-
-	replica_get_view(admin->config.replica, &view);
-	return view.has_quorum && !view.left_behind;
-}
-
 /* Those that are not known, as a copy: the request's memory goes with it. */
 static struct admin_import *import_new(const struct admin *admin, const Pxe__LeaseImport *request)
 {
 	const struct model *model = admin_model(admin);
-	bool may_skip = knows_the_newest(admin);
+	/* Otherwise a lease that has ended since may seem to be there. */
+	bool may_skip = admin_is_current(admin);
 	struct admin_import *import = mem_calloc(1, sizeof *import);
 	Pxe__LeaseImport news = PXE__LEASE_IMPORT__INIT;
 	Pxe__Lease *list[RULE_IMPORT_MAX];
@@ -193,7 +185,7 @@ static struct admin_import *import_new(const struct admin *admin, const Pxe__Lea
 bool admin_import_is_known(
 	struct admin *admin, const struct admin_client *client, const Pxe__LeaseImport *request)
 {
-	if (request->lease == NULL || !knows_the_newest(admin) ||
+	if (request->lease == NULL || !admin_is_current(admin) ||
 		!model_import_is_known(admin_model(admin), request->lease))
 		return false;
 	reply_done(admin, client, model_revision(admin_model(admin)), 1, NULL);

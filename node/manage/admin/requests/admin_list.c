@@ -146,7 +146,6 @@ static void list_init(struct list *list, struct admin *admin, const struct admin
 	const Pxe__ListQuery *query)
 {
 	Pxe__ObjectList *tail = &list->tail;
-	struct replica_view view;
 
 	*list = (struct list){.admin = admin,
 		.client = client,
@@ -166,11 +165,10 @@ static void list_init(struct list *list, struct admin *admin, const struct admin
 		list->mac_bytes = 0;
 	if (query->kind != KIND(LEASE) || text_ip_parse(query->after, &list->after_ip) != 0)
 		list->after_ip = 0;
-	replica_get_view(admin->config.replica, &view);
 	tail->revision = model_revision(admin_model(admin));
 	tail->level = model_state_level(admin_model(admin));
 	tail->knows_next_boots = query->next_boots;
-	tail->stale = !view.has_quorum || view.left_behind;
+	tail->stale = !admin_is_current(admin);
 	tail->now_ms = replica_now_ms(admin->config.replica);
 	tail->as_of_ms = tail->stale ? model_stamp_ms(admin_model(admin)) : tail->now_ms;
 }

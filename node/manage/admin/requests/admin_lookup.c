@@ -11,6 +11,14 @@ const struct model *admin_model(const struct admin *admin)
 	return replica_model(admin->config.replica);
 }
 
+struct replica_view admin_view(const struct admin *admin)
+{
+	struct replica_view view;
+
+	replica_get_view(admin->config.replica, &view);
+	return view;
+}
+
 size_t admin_members(const struct admin *admin, const Pxe__Member *ret_members[MODEL_MEMBERS_MAX])
 {
 	return model_members(admin_model(admin), ret_members, MODEL_MEMBERS_MAX);
@@ -86,8 +94,7 @@ void admin_isolation(const struct admin *admin, struct dhcp_isolation *ret_isola
 
 struct admin_waits admin_waits(const struct admin *admin)
 {
-	struct replica_view view;
+	const struct replica_view view = admin_view(admin);
 
-	replica_get_view(admin->config.replica, &view);
 	return admin_waits_of(admin_model(admin), &view, replica_now_ms(admin->config.replica));
 }

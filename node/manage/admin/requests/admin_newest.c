@@ -27,10 +27,8 @@ static void give(struct admin *admin, const struct admin_client *client,
 static bool is_newest(
 	struct admin *admin, const struct admin_client *client, struct admin_pending **ret_pending)
 {
-	struct replica_view view;
-
 	*ret_pending = NULL;
-	replica_get_view(admin->config.replica, &view);
+	const struct replica_view view = admin_view(admin);
 	if (!has_quorum(&view)) {
 		admin_reply_no_quorum(admin, client);
 		return false;
@@ -127,11 +125,10 @@ static void answer_next(struct admin *admin)
 {
 	uint64_t begun_ns = uv_hrtime();
 	struct admin_pending *due;
-	struct replica_view view;
 
 	if (!has_waiting(admin))
 		return;
-	replica_get_view(admin->config.replica, &view);
+	const struct replica_view view = admin_view(admin);
 	due = find_due(admin, &view);
 	if (due == NULL)
 		return;
@@ -154,17 +151,12 @@ void admin_on_word(struct admin *admin)
 /* An empty list would be a false success. With this status, the client tries another node. */
 static bool refuse_while_healing(struct admin *admin, const struct admin_client *client)
 {
-	struct replica_view view;
-
-	if (model_settings(admin_model(admin)) != NULL)
+	if (model_settings(admin_model(admin)) != NULL || !admin_view(admin).healing)
 		return false;
-	replica_get_view(admin->config.replica, &view);
-	if (view.healing)
-		admin_reply_as(admin, client, PXE__ADMIN_STATUS__ADMIN_NO_QUORUM,
-			CODE(node_healing),
-			"this node's database was damaged, and it has not received the cluster state yet; "
-			"use another node");
-	return view.healing;
+	admin_reply_as(admin, client, PXE__ADMIN_STATUS__ADMIN_NO_QUORUM, CODE(node_healing),
+		"this node's database was damaged, and it has not received the cluster state yet; "
+		"use another node");
+	return true;
 }
 
 void admin_on_list(

@@ -399,9 +399,8 @@ static void on_decided(void *ctx, enum replica_outcome outcome, const struct mod
 
 static bool serves_without_quorum(const struct admin *admin)
 {
-	struct replica_view view;
+	const struct replica_view view = admin_view(admin);
 
-	replica_get_view(admin->config.replica, &view);
 	return !view.has_quorum && !fitness_is(view.fitness, FITNESS_NO_FILES);
 }
 

@@ -229,10 +229,7 @@ static struct copies count_copies(const struct admin *admin, const Pxe__ImageVer
 static bool waits_for_down(
 	const struct admin *admin, const Pxe__ImageVersion *version, const struct copies *copies)
 {
-	struct replica_view view;
-
-	replica_get_view(admin->config.replica, &view);
-	return view.no_quorum_ms >= PUSH_ELECTION_MS ||
+	return admin_view(admin).no_quorum_ms >= PUSH_ELECTION_MS ||
 	       (copies->running.awaited == 0 && !model_copies_suffice(admin_model(admin), version,
 							copies->down, copies->down_count));
 }
@@ -362,11 +359,10 @@ static bool refuse_for_fault(struct admin *admin, const struct admin_pending *pe
 	const Pxe__ImageVersion *version, uint64_t now_ms)
 {
 	struct diag fault;
-	struct replica_view view;
 
 	if (now_ms - pending->since_ms < PUSH_ROOM_MS)
 		return false;
-	replica_get_view(admin->config.replica, &view);
+	const struct replica_view view = admin_view(admin);
 	for (unsigned i = 0; i < view.member_count; i++) {
 		const struct replica_member_view *seen = &view.member[i];
 

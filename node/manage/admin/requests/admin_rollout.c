@@ -423,9 +423,8 @@ static void post_changes(struct admin *admin)
 	const struct model *model = admin_model(admin);
 	const Pxe__Rollout *rollout;
 	const Pxe__RolloutHost *host;
-	struct replica_view view;
+	const struct replica_view view = admin_view(admin);
 
-	replica_get_view(admin->config.replica, &view);
 	for (size_t i = 0; view.is_leader && (rollout = model_rollout_at(model, i)) != NULL; i++) {
 		if (!rollout_is_listed(rollout) || rollout->changed_ms <= admin->rollouts_posted_ms)
 			continue;

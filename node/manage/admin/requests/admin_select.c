@@ -46,10 +46,8 @@ static void finish_page(const struct page *page)
 {
 	const struct filter_error *error = inventory_error(page->inventory);
 	Pxe__Inventory summary = inventory_summary(page->inventory);
-	struct replica_view view;
 
-	replica_get_view(page->admin->config.replica, &view);
-	summary.stale = !view.has_quorum || view.left_behind;
+	summary.stale = !admin_is_current(page->admin);
 	if (error != NULL)
 		admin_select_refuse(page->admin, &page->client, error);
 	else if (page->has_failed)

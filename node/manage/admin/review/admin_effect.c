@@ -110,9 +110,8 @@ static void warn_of_other_segments(const struct admin *admin, const struct warni
 	const Pxe__Member *members[MODEL_MEMBERS_MAX];
 	const size_t count = admin_members(admin, members);
 	struct diag fault;
-	struct replica_view view;
+	const struct replica_view view = admin_view(admin);
 
-	replica_get_view(admin->config.replica, &view);
 	for (size_t i = 0; i < count; i++)
 		if (admin_segment_describe(admin_model(admin), &view, members[i]->id, &fault) !=
 				ADMIN_SEGMENT_OK ||

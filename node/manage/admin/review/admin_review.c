@@ -441,9 +441,8 @@ static void check_entry(
 
 Pxe__Review *admin_review_continue(struct admin_review *review, uint64_t end_ns)
 {
-	struct replica_view view;
+	const struct replica_view view = admin_view(review->admin);
 
-	replica_get_view(review->admin->config.replica, &view);
 	const struct admin_waits waits =
 		admin_waits_of(review->model, &view, review->source.now_ms);
 

@@ -261,6 +261,7 @@ ADMIN_REQUESTS(ADMIN_DECLARE)
 
 /* admin_lookup.c; functions that find nothing return NULL. */
 const struct model *admin_model(const struct admin *admin);
+struct replica_view admin_view(const struct admin *admin);
 const Pxe__Member *admin_self(const struct admin *admin);
 size_t admin_members(const struct admin *admin, const Pxe__Member *ret_members[MODEL_MEMBERS_MAX]);
 /* Is `id` one of `ids`? */
@@ -454,6 +455,8 @@ bool admin_is_removed(const struct admin *admin);
 /* The other voter, if `self` is a server of a pair [R11]; otherwise NULL. */
 const Pxe__Member *admin_partner(const struct model *model, uint64_t self);
 bool admin_is_left_behind(const struct admin *admin);
+/* Does this node have a quorum, in a cluster that has not continued without it? */
+bool admin_is_current(const struct admin *admin);
 void admin_reply_no_quorum(struct admin *admin, const struct admin_client *client);
 
 static inline bool admin_is_rolled_back(const struct replica_member_view *member)

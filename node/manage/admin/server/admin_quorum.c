@@ -271,9 +271,8 @@ char *admin_quorum_advice(const struct replica_view *view, const struct model *m
 char *admin_quorum_text(const struct admin *admin, char ret_text[ADMIN_TEXT_BYTES])
 {
 	char advice[ADMIN_TEXT_BYTES];
-	struct replica_view view;
+	const struct replica_view view = admin_view(admin);
 
-	replica_get_view(admin->config.replica, &view);
 	const struct voters count = count_voters(&view);
 	struct strbuf text = strbuf_resume(
 		admin_quorum_line(&view, admin_model(admin), ret_text, ADMIN_TEXT_BYTES),
@@ -291,10 +290,14 @@ bool admin_is_removed(const struct admin *admin)
 
 bool admin_is_left_behind(const struct admin *admin)
 {
-	struct replica_view view;
+	return admin_view(admin).left_behind;
+}
 
-	replica_get_view(admin->config.replica, &view);
-	return view.left_behind;
+bool admin_is_current(const struct admin *admin)
+{
+	const struct replica_view view = admin_view(admin);
+
+	return view.has_quorum && !view.left_behind;
 }
 
 void admin_reply_no_quorum(struct admin *admin, const struct admin_client *client)
@@ -303,13 +306,12 @@ void admin_reply_no_quorum(struct admin *admin, const struct admin_client *clien
 			      : admin_is_left_behind(admin) ? ADMIN_LEFT_BEHIND
 							    : NULL;
 	struct dhcp_isolation own;
-	struct replica_view view;
 	char text[ADMIN_TEXT_BYTES], isolated[100] = "";
 
 	if (admin_refuse(admin, client, PXE__ADMIN_STATUS__ADMIN_NO_QUORUM, why_out))
 		return;
 	admin_isolation(admin, &own);
-	replica_get_view(admin->config.replica, &view);
+	const struct replica_view view = admin_view(admin);
 	if (own.isolated && !replica_is_suspended(&view))
 		snprintf(isolated, sizeof isolated,
 			"\n  This node serves in isolation, with %" PRIu32
