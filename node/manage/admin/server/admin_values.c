@@ -99,20 +99,6 @@ static void add_object(struct admin_values *values, const Pxe__Put *put)
 
 /* ---- keys, images, next boots and nodes */
 
-struct key_search {
-	const char *name;
-	const Pxe__Operator *found;
-};
-
-static bool find_key(void *ctx, const void *object)
-{
-	struct key_search *search = ctx;
-
-	if (strcmp(((const Pxe__Operator *)object)->name, search->name) == 0)
-		search->found = object;
-	return search->found == NULL;
-}
-
 static const char *role_of(const Pxe__Operator *key)
 {
 	if (key == NULL)
@@ -142,12 +128,12 @@ static const char *suspension_of(const Pxe__Operator *key)
 /* `after` NULL: the key is revoked. */
 static void add_key(struct admin_values *values, const char *name, const Pxe__Operator *after)
 {
-	struct key_search search = {name, NULL};
+	const Pxe__Operator *before =
+		(const void *)model_object(values->model, KIND(OPERATOR), name);
 
-	model_each(values->model, KIND(OPERATOR), find_key, &search);
-	compare(values, "role", role_of(search.found), role_of(after));
-	compare(values, "expires", expiry_of(values, search.found), expiry_of(values, after));
-	compare(values, "suspended", suspension_of(search.found), suspension_of(after));
+	compare(values, "role", role_of(before), role_of(after));
+	compare(values, "expires", expiry_of(values, before), expiry_of(values, after));
+	compare(values, "suspended", suspension_of(before), suspension_of(after));
 }
 
 static const char *digest_of(struct admin_values *values, ProtobufCBinaryData digest)
