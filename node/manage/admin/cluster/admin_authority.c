@@ -44,13 +44,12 @@ static void reply_no_authority(struct admin *admin, const struct admin_client *c
 	const char *noun, const char *why_not_due)
 {
 	if (!is_due)
-		admin_reply_as(admin, client, PXE__ADMIN_STATUS__ADMIN_NOT_FOUND,
-			CODE(authority_missing), "the cluster has no %s, because %s", noun,
-			why_not_due);
+		admin_reply_as(client, PXE__ADMIN_STATUS__ADMIN_NOT_FOUND, CODE(authority_missing),
+			"the cluster has no %s, because %s", noun, why_not_due);
 	else if (!admin_view(admin).has_quorum)
-		admin_reply_no_quorum(admin, client);
+		admin_reply_no_quorum(client);
 	else
-		admin_reply_as(admin, client, PXE__ADMIN_STATUS__ADMIN_NO, CODE_ONLY(busy),
+		admin_reply_as(client, PXE__ADMIN_STATUS__ADMIN_NO, CODE_ONLY(busy),
 			"the cluster has no %s yet: the leader will create one in a moment", noun);
 }
 
@@ -171,7 +170,7 @@ static void show_authority(struct admin *admin, const struct admin_client *clien
 	if (get_certificate(admin, pem)) {
 		authority.certificate = pem;
 		describe_scope(admin_model(admin), &coverage, &authority);
-		admin_reply_body(admin, client, &authority.base);
+		admin_reply_body(client, &authority.base);
 	} else {
 		reply_no_authority(admin, client,
 			(settings != NULL && toggle_is_on(settings->api, DEFAULT_API)) ||
@@ -200,7 +199,7 @@ static bool make_scope(struct admin *admin, const struct admin_client *client,
 	for (size_t i = 0; i < query->n_allow; i++) {
 		int result = cert_scope_add(ret_scope, query->allow[i]);
 		if (result != 0 || query->n_allow > ALLOW_MAX) {
-			admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
+			admin_reply_text(client, PXE__ADMIN_STATUS__ADMIN_INVALID,
 				"--allow %.70s: give at most %d DNS names of up to 63 characters,"
 				" such as lab.example, or networks, such as 10.20.0.0/16",
 				query->allow[i], ALLOW_MAX);
@@ -230,7 +229,7 @@ static Pxe__Command *new_authority(
 	if (result == 0)
 		return command;
 	/* Soon after the node's start: the client is to try again. */
-	admin_reply_text(admin, client,
+	admin_reply_text(client,
 		result == -EAGAIN ? PXE__ADMIN_STATUS__ADMIN_NO : PXE__ADMIN_STATUS__ADMIN_REFUSED,
 		"cannot create a new certificate: %s", vault_error(result));
 	return NULL;
@@ -239,7 +238,7 @@ static Pxe__Command *new_authority(
 static void renew_authority(struct admin *admin, const struct admin_client *client,
 	const struct cert_scope *scope, const ProtobufCBinaryData *id)
 {
-	struct admin_pending *pending = admin_pending_new(admin, client, ADMIN_PENDING_CHANGE);
+	struct admin_pending *pending = admin_pending_new(client, ADMIN_PENDING_CHANGE);
 	Pxe__Command *command = pending != NULL ? new_authority(admin, client, scope) : NULL;
 	Pxe__Command proposed;
 
@@ -298,7 +297,7 @@ static void show_machine_authority(struct admin *admin, const struct admin_clien
 	authority.certificate = public.pem;
 	authority.sha256 =
 		text_hex_format(public.sha256, sizeof public.sha256, sha256, sizeof sha256);
-	admin_reply_body(admin, client, &authority.base);
+	admin_reply_body(client, &authority.base);
 }
 
 static void on_stored(void *ctx, enum replica_outcome outcome, const struct model_result *result)
@@ -319,7 +318,7 @@ static bool store(const struct job *job)
 	int err;
 
 	if (job->result != 0) {
-		admin_reply_text(admin, &pending->client,
+		admin_reply_text(&pending->client,
 			job->key != NULL ? PXE__ADMIN_STATUS__ADMIN_INVALID
 					 : PXE__ADMIN_STATUS__ADMIN_REFUSED,
 			"%s", job->key != NULL ? job->error : "GnuTLS cannot generate an RSA key");
@@ -328,8 +327,7 @@ static bool store(const struct job *job)
 	err = vault_seal(admin->config.vault, CERT_MACHINES_SECRET, job->authority.data,
 		job->authority.bytes, &command);
 	if (err != 0) {
-		admin_reply_unsealed(
-			admin, &pending->client, PXE__ADMIN_STATUS__ADMIN_REFUSED, err);
+		admin_reply_unsealed(&pending->client, PXE__ADMIN_STATUS__ADMIN_REFUSED, err);
 		return false;
 	}
 	proposed = *command;
@@ -377,7 +375,7 @@ static void replace_machine_authority(
 	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request)
 {
 	const Pxe__AuthorityQuery *query = request->authority;
-	struct admin_pending *pending = admin_pending_new(admin, client, ADMIN_PENDING_CHANGE);
+	struct admin_pending *pending = admin_pending_new(client, ADMIN_PENDING_CHANGE);
 	struct job *job;
 
 	if (pending == NULL)
@@ -409,7 +407,7 @@ static void admin_machine_authority_on_query(
 		show_machine_authority(admin, client);
 	else if (admin_is_left_behind(admin) || model_settings(model) == NULL ||
 		 admin->config.vault == NULL)
-		admin_reply_no_quorum(admin, client);
+		admin_reply_no_quorum(client);
 	else
 		replace_machine_authority(admin, client, request);
 	explicit_bzero(query->import_certificate, strlen(query->import_certificate));
@@ -428,7 +426,7 @@ void admin_on_authority(
 	else if (!request->authority->renew)
 		show_authority(admin, client);
 	else if (admin_is_left_behind(admin))
-		admin_reply_no_quorum(admin, client);
+		admin_reply_no_quorum(client);
 	else if (make_scope(admin, client, request->authority, &scope))
 		renew_authority(admin, client, &scope, &request->request_id);
 }

@@ -43,7 +43,7 @@ static void send_part(struct backup *backup, bool more)
 		return;
 	part.data = (ProtobufCBinaryData){backup->used, backup->data};
 	part.stale = backup->is_stale;
-	backup->failed = admin_reply_part(backup->admin, backup->client, &part.base, more) != 0;
+	backup->failed = admin_reply_part(backup->client, &part.base, more) != 0;
 	backup->bytes += backup->used;
 	backup->used = 0;
 }
@@ -153,7 +153,7 @@ static void *backup_begin(struct admin_pending *pending)
 	struct admin *admin = pending->admin;
 
 	if (model_settings(admin_model(admin)) == NULL || admin_is_removed(admin)) {
-		admin_reply_as(admin, &pending->client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
+		admin_reply_as(&pending->client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
 			CODE(node_without_state),
 			"this node does not have the cluster's state; use another node: pxectl --node "
 			"NAME backup create");
@@ -182,7 +182,7 @@ static bool backup_next(void *work)
 	if (admin_backup_next(backup->records, &backup->writer))
 		return !backup->failed;
 	if (backup->writer.failed) {
-		admin_reply_as(backup->admin, backup->client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
+		admin_reply_as(backup->client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
 			CODE(node_out_of_memory), ADMIN_NO_MEMORY);
 		return false;
 	}
@@ -210,8 +210,9 @@ void admin_on_backup(
 	const ProtobufCBinaryData key = request->backup->public_key;
 	struct admin_client recipient = *client;
 
+	(void)admin;
 	/* An admin could also obtain the secrets by joining a node. */
 	if (client->role == PXE__KEY_ROLE__KEY_ADMIN && key.len == sizeof recipient.backup_key)
 		memcpy(recipient.backup_key, key.data, key.len);
-	admin_long_ask(admin, &recipient, &maker, NULL);
+	admin_long_ask(&recipient, &maker, NULL);
 }

@@ -29,12 +29,11 @@
 #define JOIN_TOLD_EVERY_MS 1000
 #define JOIN_UNKNOWN_PER_S 10u
 
-static void send_join(
-	struct admin *admin, const struct admin_client *client, const Pxe__JoinReply *reply)
+static void send_join(const struct admin_client *client, const Pxe__JoinReply *reply)
 {
 	const ProtobufCBinaryData packed = msg_pack(&reply->base);
 
-	admin_send(admin, client, packed.data, packed.len);
+	admin_send(client, packed.data, packed.len);
 	sodium_memzero(packed.data, packed.len);
 	free(packed.data);
 }
@@ -69,7 +68,7 @@ __attribute__((format(printf, 4, 5))) static void refuse_join(struct admin *admi
 	reply.message = text;
 	admin->stats.join_refused++;
 	log_refusal(admin, text);
-	send_join(admin, client, &reply);
+	send_join(client, &reply);
 }
 
 static void welcome(struct admin *admin, const struct admin_client *client, const Pxe__Member *self)
@@ -86,7 +85,7 @@ static void welcome(struct admin *admin, const struct admin_client *client, cons
 	reply.self = (Pxe__Member *)(uintptr_t)self;
 	reply.settings = (Pxe__Settings *)(uintptr_t)model_settings(admin_model(admin));
 	reply.api_secret_key = (ProtobufCBinaryData){32, admin->keys[0].secret_key};
-	send_join(admin, client, &reply);
+	send_join(client, &reply);
 }
 
 static void answer_survey(
@@ -124,7 +123,7 @@ static void answer_survey(
 	reply.members = (Pxe__Member **)(uintptr_t)running;
 	reply.n_members = is_token_known ? reply.n_members : 0;
 	reply.has_service = model_places(model, places) > 0;
-	send_join(admin, client, &reply);
+	send_join(client, &reply);
 }
 
 static void on_joined(void *ctx, enum replica_outcome outcome, const struct model_result *result)
@@ -222,7 +221,7 @@ static const char *refuse_token(struct admin *admin, const Pxe__JoinRequest *req
 static void propose_join(
 	struct admin *admin, const struct admin_client *client, Pxe__JoinRequest *request)
 {
-	struct admin_pending *pending = admin_pending_new(admin, client, ADMIN_PENDING_JOIN);
+	struct admin_pending *pending = admin_pending_new(client, ADMIN_PENDING_JOIN);
 	Pxe__MemberJoin join = PXE__MEMBER_JOIN__INIT;
 	Pxe__Command command = msg_command(&join.base);
 	enum replica_outcome outcome;
@@ -397,10 +396,9 @@ void admin_on_token_create(
 	struct token token;
 	uint8_t hash[32];
 
-	if (admin_refuse(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
-		    refuse_creation(admin, request)))
+	if (admin_refuse(client, PXE__ADMIN_STATUS__ADMIN_INVALID, refuse_creation(admin, request)))
 		return;
-	pending = admin_pending_new(admin, client, ADMIN_PENDING_TOKEN);
+	pending = admin_pending_new(client, ADMIN_PENDING_TOKEN);
 	if (pending == NULL)
 		return;
 	make_token(admin, request, &token);

@@ -235,7 +235,7 @@ void admin_on_rotate_key(
 		return;
 	}
 	if (keep_ms > CLUSTER_KEY_KEEP_MAX_MS) {
-		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
+		admin_reply_text(client, PXE__ADMIN_STATUS__ADMIN_INVALID,
 			"the old key can be kept for 90 days at most");
 		return;
 	}
@@ -245,7 +245,7 @@ void admin_on_rotate_key(
 			: cluster_key_change(admin->config.vault, &admin->keys[0],
 				  replica_now_ms(admin->config.replica) + keep_ms, false, &command);
 	if (result != 0) {
-		admin_reply_unsealed(admin, client,
+		admin_reply_unsealed(client,
 			result == -EAGAIN ? PXE__ADMIN_STATUS__ADMIN_CONFLICT
 					  : PXE__ADMIN_STATUS__ADMIN_REFUSED,
 			result);

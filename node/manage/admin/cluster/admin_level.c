@@ -132,7 +132,6 @@ bool admin_refuse_level(const struct admin_client *client, const Pxe__Command *c
 {
 	char text[ADMIN_TEXT_BYTES];
 
-	return admin_refuse_as(client->door->admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
-		CODE(level_too_low),
+	return admin_refuse_as(client, PXE__ADMIN_STATUS__ADMIN_REFUSED, CODE(level_too_low),
 		admin_level_refuse(client->door->admin, command, text, sizeof text));
 }

@@ -31,20 +31,20 @@ void admin_on_step_down(
 	(void)request;
 	const struct replica_view view = admin_view(admin);
 	if (!view.is_leader) {
-		admin_reply_as(admin, client, PXE__ADMIN_STATUS__ADMIN_NO, CODE(not_leader),
+		admin_reply_as(client, PXE__ADMIN_STATUS__ADMIN_NO, CODE(not_leader),
 			"%s is not the leader; %s is", name_of(admin, admin->config.self),
 			name_of(admin, view.leader));
 		return;
 	}
 	if (!replica_step_down(admin->config.replica)) {
-		admin_reply_as(admin, client, PXE__ADMIN_STATUS__ADMIN_NO, CODE(no_successor),
+		admin_reply_as(client, PXE__ADMIN_STATUS__ADMIN_NO, CODE(no_successor),
 			"no other voter can take over as leader from %s",
 			name_of(admin, admin->config.self));
 		return;
 	}
 	log_info("transferring leadership at the request of %s", client->user);
 	done.revision = model_revision(admin_model(admin));
-	admin_reply_body(admin, client, &done.base);
+	admin_reply_body(client, &done.base);
 }
 
 void admin_on_node_move(
@@ -57,15 +57,14 @@ void admin_on_node_move(
 	ipaddr ip;
 
 	if (member == NULL) {
-		admin_reply_as(admin, client, PXE__ADMIN_STATUS__ADMIN_NOT_FOUND,
+		admin_reply_as(client, PXE__ADMIN_STATUS__ADMIN_NOT_FOUND,
 			ABOUT("node", move->name, CODE_ONLY(object_not_found)),
 			"there is no node '%.63s'; see: pxectl node list", move->name);
 	} else if (!ip_port_parse(move->peer_address, &ip, &port)) {
-		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
+		admin_reply_text(client, PXE__ADMIN_STATUS__ADMIN_INVALID,
 			"the node's new address must have the form IP:PORT");
 	} else if (!replica_move(admin->config.replica, member, move->peer_address)) {
-		admin_reply_as(admin, client, PXE__ADMIN_STATUS__ADMIN_CONFLICT,
-			CODE(node_still_answers),
+		admin_reply_as(client, PXE__ADMIN_STATUS__ADMIN_CONFLICT, CODE(node_still_answers),
 			"%s still answers at its current address. First change the address on that "
 			"node (peer, api, join and serve_ip in its node.yaml, then systemctl restart "
 			"pxecluster), then run this command again",
@@ -74,7 +73,7 @@ void admin_on_node_move(
 		log_info("node %s is expected at %s, at the request of %s", member->name,
 			move->peer_address, client->user);
 		done.revision = model_revision(admin_model(admin));
-		admin_reply_body(admin, client, &done.base);
+		admin_reply_body(client, &done.base);
 	}
 }
 
@@ -144,22 +143,19 @@ static bool take_over(const struct probe *probe, const Pxe__Member *partner)
 	const struct admin_client *client = &probe->pending->client;
 
 	if (probe->result >= 0) {
-		admin_reply_as(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
-			CODE(partner_answers),
+		admin_reply_as(client, PXE__ADMIN_STATUS__ADMIN_REFUSED, CODE(partner_answers),
 			"%s is not removed, because it answers at %s, port %u", partner->name,
 			TEXT_IP(probe->targets[probe->result].ip),
 			probe->targets[probe->result].port);
 	} else if (probe->result != -ETIMEDOUT) {
-		admin_reply_as(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
-			CODE_ONLY(partner_answers),
+		admin_reply_as(client, PXE__ADMIN_STATUS__ADMIN_REFUSED, CODE_ONLY(partner_answers),
 			"%s is not removed, because it cannot be probed: %s", partner->name,
 			strerror(-probe->result));
 	} else if (replica_is_live(admin->config.replica, partner->id)) {
-		admin_reply_as(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
-			CODE(partner_answers),
+		admin_reply_as(client, PXE__ADMIN_STATUS__ADMIN_REFUSED, CODE(partner_answers),
 			"%s is not removed, because its messages still arrive", partner->name);
 	} else if (!replica_take_over(admin->config.replica)) {
-		admin_reply_no_quorum(admin, client);
+		admin_reply_no_quorum(client);
 	} else {
 		log_warn("%s is declared dead at the request of %s: this node continues alone",
 			partner->name, client->user);
@@ -190,7 +186,7 @@ bool admin_take_over(struct admin *admin, const struct admin_client *client,
 
 	if (partner == NULL)
 		return false;
-	struct admin_pending *pending = admin_pending_new(admin, client, ADMIN_PENDING_CHANGE);
+	struct admin_pending *pending = admin_pending_new(client, ADMIN_PENDING_CHANGE);
 
 	if (pending == NULL)
 		return true;

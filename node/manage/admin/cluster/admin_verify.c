@@ -18,11 +18,11 @@ static void on_verified(void *ctx, const struct image_puller_verified *verified,
 	const Pxe__Member *self;
 
 	if (admin != NULL && verified == NULL) {
-		admin_reply_text(admin, &pending->client, PXE__ADMIN_STATUS__ADMIN_OK,
+		admin_reply_text(&pending->client, PXE__ADMIN_STATUS__ADMIN_OK,
 			"there are no images to verify");
 	} else if (admin != NULL && pending->number > 0) {
 		if (!more)
-			admin_reply_as(admin, &pending->client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
+			admin_reply_as(&pending->client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
 				CODE(verify_incomplete), "some results could not be sent");
 	} else if (admin != NULL) {
 		self = admin_self(admin);
@@ -35,7 +35,7 @@ static void on_verified(void *ctx, const struct image_puller_verified *verified,
 		body.n_missing = verified->missing_count;
 		body.damaged = verified->damaged;
 		body.n_damaged = verified->damaged_count;
-		pending->number += admin_reply_part(admin, &pending->client, &body.base, more) != 0;
+		pending->number += admin_reply_part(&pending->client, &body.base, more) != 0;
 	}
 	if (!more)
 		admin_pending_free(pending);
@@ -49,11 +49,11 @@ void admin_on_image_verify(
 	int err;
 
 	if (admin->config.puller == NULL) {
-		admin_reply_as(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
-			CODE(node_not_serving), "this node stores no images");
+		admin_reply_as(client, PXE__ADMIN_STATUS__ADMIN_INVALID, CODE(node_not_serving),
+			"this node stores no images");
 		return;
 	}
-	pending = admin_pending_new(admin, client, ADMIN_PENDING_VERIFY);
+	pending = admin_pending_new(client, ADMIN_PENDING_VERIFY);
 	if (pending == NULL)
 		return;
 	err = image_puller_verify(admin->config.puller,
@@ -62,10 +62,10 @@ void admin_on_image_verify(
 	if (err == 0)
 		return;
 	if (err == -EBUSY) {
-		admin_reply_as(admin, client, PXE__ADMIN_STATUS__ADMIN_CONFLICT, CODE_ONLY(busy),
+		admin_reply_as(client, PXE__ADMIN_STATUS__ADMIN_CONFLICT, CODE_ONLY(busy),
 			"this node is already verifying its images; retry when that has finished");
 	} else {
-		admin_reply_as(admin, client, PXE__ADMIN_STATUS__ADMIN_NOT_FOUND,
+		admin_reply_as(client, PXE__ADMIN_STATUS__ADMIN_NOT_FOUND,
 			ABOUT("image", query->image, CODE_ONLY(object_not_found)),
 			"there is no image %s: see pxectl image list", query->image);
 	}

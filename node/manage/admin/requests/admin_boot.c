@@ -79,7 +79,7 @@ static void send_part(struct boot_part *part, bool more)
 
 	history.n_boots = part->count;
 	history.boots = part->boots;
-	part->failed = admin_reply_part(part->admin, &part->client, &history.base, more) != 0;
+	part->failed = admin_reply_part(&part->client, &history.base, more) != 0;
 	part->count = 0;
 }
 
@@ -133,8 +133,7 @@ static void free_part(void *work)
 static bool has_timelines(struct admin *admin, const struct admin_client *client)
 {
 	if (admin->config.timelines == NULL)
-		admin_reply_as(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
-			CODE(node_not_serving),
+		admin_reply_as(client, PXE__ADMIN_STATUS__ADMIN_REFUSED, CODE(node_not_serving),
 			"this node serves no machines and keeps no boot history; use another node: "
 			"pxectl --node NAME boot history");
 	return admin->config.timelines != NULL;
@@ -176,7 +175,7 @@ void admin_on_boot_history(
 						: query->limit;
 	/* A short history does not wait for the long lists of other clients. */
 	if (send_piece(part))
-		admin_long_continue(admin, client, &maker, part);
+		admin_long_continue(client, &maker, part);
 	else
 		free_part(part);
 }
@@ -192,12 +191,12 @@ static void on_log(void *ctx, Pxe__Event *const *events, size_t count, uint64_t 
 	bool is_sent = admin != NULL;
 
 	for (size_t i = 0; is_sent && i < count; i++)
-		is_sent = admin_reply_part(admin, &pending->client, &events[i]->base, true) == 0;
+		is_sent = admin_reply_part(&pending->client, &events[i]->base, true) == 0;
 	rest.earlier = earlier;
 	if (is_sent)
-		(void)admin_reply_part(admin, &pending->client, &rest.base, follows);
+		(void)admin_reply_part(&pending->client, &rest.base, follows);
 	else if (admin != NULL)
-		admin_reply_text(admin, &pending->client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
+		admin_reply_text(&pending->client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
 			"the lines were not read quickly enough; request fewer at a time");
 	if (is_sent && follows) {
 		admin_watch_start(admin, &pending->client, pending->filter);
@@ -217,13 +216,13 @@ void admin_on_boot_log(
 	if (!has_timelines(admin, client))
 		return;
 	if (limit > ADMIN_LOG_LINES_MAX) {
-		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
+		admin_reply_text(client, PXE__ADMIN_STATUS__ADMIN_INVALID,
 			"at most %d lines can be requested at a time; for the preceding ones, set `before` to "
 			"the reply's `earlier`",
 			ADMIN_LOG_LINES_MAX);
 		return;
 	}
-	pending = admin_pending_new(admin, client, ADMIN_PENDING_LOG);
+	pending = admin_pending_new(client, ADMIN_PENDING_LOG);
 	if (pending == NULL)
 		return;
 	pending->filter = timeline_filter_new(admin_model(admin),
@@ -231,7 +230,7 @@ void admin_on_boot_log(
 	pending->number = query->follow ? 1 : 0;
 	if (timeline_service_log(admin->config.timelines, pending->filter, limit, query->before,
 		    on_log, pending) != 0) {
-		admin_reply_as(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED, CODE_ONLY(busy),
+		admin_reply_as(client, PXE__ADMIN_STATUS__ADMIN_REFUSED, CODE_ONLY(busy),
 			"this node is busy with other searches; run it again in a moment");
 		admin_pending_free(pending);
 	}

@@ -111,14 +111,14 @@ static bool refuse_arming(
 	struct diag refusal;
 
 	if (admin_var_secret_refuse_lost(admin, command, &refusal)) {
-		admin_reply_as(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID, DIAG_AS(&refusal));
+		admin_reply_as(client, PXE__ADMIN_STATUS__ADMIN_INVALID, DIAG_AS(&refusal));
 		return true;
 	}
 	plan_arm(admin_model(admin), admin_arming_files(&admin->config.lists),
 		(struct plan_request){.once = command->boot_once}, &arming);
 	if (arming.problem == ROLLOUT_PROBLEM(NONE))
 		return false;
-	admin_reply_as(admin, client, admin_plan_status(arming.problem), DIAG_AS(&arming.refusal));
+	admin_reply_as(client, admin_plan_status(arming.problem), DIAG_AS(&arming.refusal));
 	return true;
 }
 
@@ -136,7 +136,7 @@ static bool refuse_promotion(
 	if (admin_segment_describe(admin_model(admin), &view, member->id, &fault) !=
 		ADMIN_SEGMENT_PROBLEM)
 		return false;
-	admin_reply_as(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED, CODE(node_off_segment),
+	admin_reply_as(client, PXE__ADMIN_STATUS__ADMIN_REFUSED, CODE(node_off_segment),
 		"not promoted: %s", fault.text);
 	return true;
 }
@@ -148,7 +148,7 @@ static bool refuse_removal(
 	char text[ADMIN_COPIES_BYTES];
 	const struct replica_view view = admin_view(admin);
 
-	return admin_refuse_as(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED, CODE(sole_copy),
+	return admin_refuse_as(client, PXE__ADMIN_STATUS__ADMIN_REFUSED, CODE(sole_copy),
 		admin_copies_refuse_removal(admin_model(admin), &view, removal, text));
 }
 
@@ -159,7 +159,7 @@ void admin_on_change(
 	struct admin_pending *pending;
 	char *warnings = NULL;
 
-	if (admin_refuse(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
+	if (admin_refuse(client, PXE__ADMIN_STATUS__ADMIN_INVALID,
 		    admin_refuse_change(admin, command, 0)))
 		return;
 	if (command->op_case == PXE__COMMAND__OP_PUT &&
@@ -176,7 +176,7 @@ void admin_on_change(
 	}
 	if (command->op_case == PXE__COMMAND__OP_ROLLOUT_CHANGE &&
 		command->rollout_change->action == ROLLOUT_ACTION(KEEP)) {
-		admin_rollout_keep(admin, client, command);
+		admin_rollout_keep(client, command);
 		return;
 	}
 	if (command->op_case == PXE__COMMAND__OP_MEMBER_SET &&
@@ -199,7 +199,7 @@ void admin_on_change(
 		    model_request(admin_model(admin), request->request_id.data) == NULL) &&
 		admin_harm_refuse_command(client, command, &warnings))
 		return;
-	pending = admin_pending_new(admin, client, ADMIN_PENDING_CHANGE);
+	pending = admin_pending_new(client, ADMIN_PENDING_CHANGE);
 	if (pending == NULL) {
 		free(warnings);
 	} else {

@@ -314,7 +314,7 @@ static void answer(struct admin_changes *all)
 	reply.body_case = PXE__ADMIN_REPLY__BODY_CHANGES_DONE;
 	reply.changes_done = &body;
 	tell(all, body.n_done, revision);
-	admin_reply_refusal(all->pending->admin, &all->pending->client, reply,
+	admin_reply_refusal(&all->pending->client, reply,
 		all->refused > 0 && all->refused <= all->count
 			? &all->change[all->refused - 1].refusal
 			: &(struct model_refusal){0});
@@ -393,7 +393,7 @@ bool admin_changes_refuse(struct admin *admin, const struct admin_client *client
 	Pxe__AdminStatus status = refuse(admin, request, changes, &index, &diag);
 
 	if (status != PXE__ADMIN_STATUS__ADMIN_OK)
-		admin_reply_as(admin, client, status, ADVICE_OF(&diag), "change %zu of %zu: %.*s",
+		admin_reply_as(client, status, ADVICE_OF(&diag), "change %zu of %zu: %.*s",
 			index + 1, changes->n_commands, DIAG_FACT(&diag));
 	return status != PXE__ADMIN_STATUS__ADMIN_OK;
 }
@@ -401,8 +401,7 @@ bool admin_changes_refuse(struct admin *admin, const struct admin_client *client
 void admin_changes_reply_outdated(
 	struct admin *admin, const struct admin_client *client, uint64_t revision)
 {
-	admin_reply_as(admin, client, PXE__ADMIN_STATUS__ADMIN_CONFLICT,
-		CODE_ONLY(revision_changed),
+	admin_reply_as(client, PXE__ADMIN_STATUS__ADMIN_CONFLICT, CODE_ONLY(revision_changed),
 		"the configuration is at revision %" PRIu64 ", not %" PRIu64
 		": read it again, then retry",
 		model_revision(admin_model(admin)), revision);
@@ -442,7 +441,7 @@ void admin_on_changes(
 			client, request, admin_on_changes, admin_model(admin), changes) ||
 		(needs_review && admin_harm_refuse_changes(client, changes)))
 		return;
-	struct admin_pending *pending = admin_pending_new(admin, client, ADMIN_PENDING_CHANGE);
+	struct admin_pending *pending = admin_pending_new(client, ADMIN_PENDING_CHANGE);
 
 	if (pending == NULL)
 		return;

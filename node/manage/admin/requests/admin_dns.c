@@ -294,12 +294,12 @@ static void reply_elsewhere(struct rows *rows)
 	if (view.leader == view.self && view.has_quorum && !replica_is_suspended(&view)) {
 		rows->status.checking = 1; /* the service is still reading the state */
 	} else if (leader == NULL || view.leader == view.self) {
-		admin_reply_no_quorum(admin, &rows->client);
+		admin_reply_no_quorum(&rows->client);
 		return;
 	} else {
 		rows->status.leader = leader->name;
 	}
-	admin_reply_body(admin, &rows->client, &rows->status.base);
+	admin_reply_body(&rows->client, &rows->status.base);
 }
 
 /* Without DNS updates, the names are those of the hosts file. */
@@ -353,7 +353,7 @@ static bool rows_next(void *work)
 		status->names = rows->list;
 		status->n_names = rows->count;
 	}
-	admin_reply_body(admin, &rows->client, &status->base);
+	admin_reply_body(&rows->client, &status->base);
 	return false;
 }
 
@@ -385,7 +385,7 @@ void admin_on_dns(
 	if (admin->config.dns != NULL && request->dns->check)
 		dns_service_check(admin->config.dns);
 	if (rows_next(rows))
-		admin_long_continue(admin, client, &in_pieces, rows);
+		admin_long_continue(client, &in_pieces, rows);
 	else
 		rows_free(rows);
 }
@@ -429,13 +429,13 @@ void admin_on_dns_key(
 	char what[256];
 	int rc;
 
-	if (admin_refuse(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID, refuse_key(key)))
+	if (admin_refuse(client, PXE__ADMIN_STATUS__ADMIN_INVALID, refuse_key(key)))
 		return;
 	rc = key->name[0] != '\0' ? make_command(admin, key, &sealed) : 0;
 	if (key->secret.len > 0)
 		sodium_memzero(key->secret.data, key->secret.len);
 	if (rc != 0) {
-		admin_reply_unsealed(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED, rc);
+		admin_reply_unsealed(client, PXE__ADMIN_STATUS__ADMIN_REFUSED, rc);
 	} else if (sealed == NULL) {
 		admin_remove_secret(
 			admin, client, DNS_KEY_SECRET, &request->request_id, "DNS key removed");

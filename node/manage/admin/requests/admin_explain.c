@@ -284,10 +284,10 @@ static bool locate(struct admin *admin, const struct admin_client *client,
 
 	if (refusal == NULL && forecast->self == NULL)
 		refusal = "this node is not (or no longer) a member of the cluster";
-	if (admin_refuse(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID, refusal))
+	if (admin_refuse(client, PXE__ADMIN_STATUS__ADMIN_INVALID, refusal))
 		return false;
 	if (named == NULL && query->subnet[0] != '\0') {
-		admin_reply_as(admin, client, PXE__ADMIN_STATUS__ADMIN_NOT_FOUND,
+		admin_reply_as(client, PXE__ADMIN_STATUS__ADMIN_NOT_FOUND,
 			CODE_ONLY(object_not_found), "there is no subnet '%.63s'", query->subnet);
 		return false;
 	}
@@ -300,7 +300,7 @@ static bool locate(struct admin *admin, const struct admin_client *client,
 	if (forecast->named_ip == 0 && query->ip.len == IP_BYTES_MAX)
 		forecast->named_ip = IP6_ANY;
 	return !admin_refuse(
-		admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID, dhcp_forecast_run(forecast, who));
+		client, PXE__ADMIN_STATUS__ADMIN_INVALID, dhcp_forecast_run(forecast, who));
 }
 
 /* A wait for a server comes first, because releasing a lease does not end it. */
@@ -336,13 +336,13 @@ static void reply_previews(
 	Pxe__BootExplanation *explanation;
 
 	if (self == NULL || query->ip.len != 4 || query->n_discovers > DHCP4_PREVIEWS_MAX) {
-		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
+		admin_reply_text(client, PXE__ADMIN_STATUS__ADMIN_INVALID,
 			"previews require a member of the cluster, an address, and at most %d requests",
 			DHCP4_PREVIEWS_MAX);
 		return;
 	}
 	explanation = dhcp4_previews(admin_model(admin), self, query);
-	admin_reply_body(admin, client, &explanation->base);
+	admin_reply_body(client, &explanation->base);
 	pxe__boot_explanation__free_unpacked(explanation, NULL);
 }
 
@@ -393,8 +393,8 @@ static void reply_explanation(
 		server = service;
 	url_count = base_urls(admin, &service, interface, is6, urls, url_list);
 	if ((is6 || interface[0] != '\0') && server.ip == 0) {
-		admin_reply_as(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
-			CODE(subnet_unserved), "%s",
+		admin_reply_as(client, PXE__ADMIN_STATUS__ADMIN_REFUSED, CODE(subnet_unserved),
+			"%s",
 			!is6 ? "this node has no address on the interface of the machine's subnet; see: pxectl status"
 			     : "this node has no IPv6 address for machines to load from, and no node owns an IPv6 service address; to set one: pxectl cluster set service=...");
 		return;
@@ -404,7 +404,7 @@ static void reply_explanation(
 
 		rendered = admin_files_render(admin, &source, &who, query->render, &error);
 		if (rendered == NULL) {
-			admin_reply_as(admin, client,
+			admin_reply_as(client,
 				strcmp(error.code, CODE_NAME(object_not_found)) == 0
 					? PXE__ADMIN_STATUS__ADMIN_NOT_FOUND
 					: PXE__ADMIN_STATUS__ADMIN_REFUSED,
@@ -414,7 +414,7 @@ static void reply_explanation(
 	} else if (query->render[0] != '\0') {
 		rendered = boot_explain_render(&source, &who, query->render, url_list, url_count);
 		if (rendered == NULL) {
-			admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_NOT_FOUND,
+			admin_reply_text(client, PXE__ADMIN_STATUS__ADMIN_NOT_FOUND,
 				"the machine's profile has no template with this name; the generated files are boot.ipxe, grub.cfg, pxelinux.cfg and extlinux.conf, and the path of a diskless machine's file begins with /");
 			return;
 		}
@@ -430,7 +430,7 @@ static void reply_explanation(
 	else if (!forecast.as_if_on)
 		admin_files_explain(admin, &source, &who, explanation);
 	explain_isolation(admin, explanation);
-	admin_reply_body(admin, client, &explanation->base);
+	admin_reply_body(client, &explanation->base);
 	pxe__boot_explanation__free_unpacked(explanation, NULL);
 }
 

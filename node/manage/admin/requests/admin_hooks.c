@@ -82,18 +82,18 @@ static bool is_leader(struct admin *admin, const struct admin_client *client)
 		return true;
 	leader = model_member(admin_model(admin), view.leader);
 	if (leader == NULL || view.leader == view.self) {
-		admin_reply_no_quorum(admin, client);
+		admin_reply_no_quorum(client);
 		return false;
 	}
 	list.leader = leader->name;
-	admin_reply_body(admin, client, &list.base);
+	admin_reply_body(client, &list.base);
 	return false;
 }
 
-static void reply_unknown(struct admin *admin, const struct admin_client *client, const char *name)
+static void reply_unknown(const struct admin_client *client, const char *name)
 {
-	admin_reply_as(admin, client, PXE__ADMIN_STATUS__ADMIN_NOT_FOUND,
-		CODE_ONLY(object_not_found), "there is no webhook '%.63s': see pxectl webhook list",
+	admin_reply_as(client, PXE__ADMIN_STATUS__ADMIN_NOT_FOUND, CODE_ONLY(object_not_found),
+		"there is no webhook '%.63s': see pxectl webhook list",
 		rule_is_name(name) ? name : "?");
 }
 
@@ -110,9 +110,9 @@ void admin_on_webhooks(
 	rows.list.now_ms = replica_now_ms(admin->config.replica);
 	secret_map_each(admin_model(admin), HOOK_SECRET_KIND, add_row, &rows);
 	if (query->name[0] != '\0' && rows.list.n_webhooks == 0)
-		reply_unknown(admin, client, query->name);
+		reply_unknown(client, query->name);
 	else
-		admin_reply_body(admin, client, &rows.list.base);
+		admin_reply_body(client, &rows.list.base);
 	sodium_memzero(rows.target, sizeof rows.target);
 }
 
@@ -168,7 +168,7 @@ void admin_on_webhook_add(
 	char what[128];
 	int rc;
 
-	if (admin_refuse(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID, refusal))
+	if (admin_refuse(client, PXE__ADMIN_STATUS__ADMIN_INVALID, refusal))
 		return;
 	snprintf(target.url, sizeof target.url, "%s", add->webhook->url);
 	snprintf(target.events, sizeof target.events, "%s", add->webhook->events);
@@ -178,7 +178,7 @@ void admin_on_webhook_add(
 	rc = hook_text_seal(admin->config.vault, add->webhook->name, &target, &sealed);
 	sodium_memzero(&target, sizeof target);
 	if (rc != 0) {
-		admin_reply_unsealed(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED, rc);
+		admin_reply_unsealed(client, PXE__ADMIN_STATUS__ADMIN_REFUSED, rc);
 		return;
 	}
 	sealed->secret_put->only_new = !add->replace;
@@ -194,11 +194,10 @@ void admin_on_webhook_remove(
 	const char *name = request->webhook_remove->name;
 	char secret_name[HOOK_NAME_BYTES], what[128];
 
-	if (request->request_id.len == 16 &&
-		admin_answer_known(admin, client, request->request_id.data))
+	if (request->request_id.len == 16 && admin_answer_known(client, request->request_id.data))
 		return;
 	if (!has_webhook(admin, name)) {
-		reply_unknown(admin, client, name);
+		reply_unknown(client, name);
 		return;
 	}
 	hook_text_secret_name(name, secret_name);
@@ -214,16 +213,16 @@ static void on_tested(void *ctx, const char *problem)
 	const struct hook *hook = hook_service_get(pending->admin->config.hooks, pending->text);
 
 	if (problem == NULL && hook != NULL && hook->is_gone) {
-		admin_reply_as(pending->admin, &pending->client, PXE__ADMIN_STATUS__ADMIN_NO,
+		admin_reply_as(&pending->client, PXE__ADMIN_STATUS__ADMIN_NO,
 			CODE(webhook_disabled),
 			"the receiver accepted the test, but the webhook is disabled because of an earlier HTTP 410 (Gone); to enable it: pxectl webhook add %.63s URL --replace",
 			hook->name);
 	} else if (problem == NULL) {
-		admin_reply_text(pending->admin, &pending->client, PXE__ADMIN_STATUS__ADMIN_OK,
+		admin_reply_text(&pending->client, PXE__ADMIN_STATUS__ADMIN_OK,
 			"the receiver accepted the test");
 	} else {
-		admin_reply_as(pending->admin, &pending->client, PXE__ADMIN_STATUS__ADMIN_NO,
-			CODE(webhook_failing), "the test failed: %s", problem);
+		admin_reply_as(&pending->client, PXE__ADMIN_STATUS__ADMIN_NO, CODE(webhook_failing),
+			"the test failed: %s", problem);
 	}
 	admin_pending_free(pending);
 }
@@ -237,16 +236,16 @@ void admin_on_webhook_test(
 	if (!is_leader(admin, client))
 		return;
 	if (!has_webhook(admin, test->name)) {
-		reply_unknown(admin, client, test->name);
+		reply_unknown(client, test->name);
 		return;
 	}
-	pending = admin_pending_new(admin, client, ADMIN_PENDING_HOOK);
+	pending = admin_pending_new(client, ADMIN_PENDING_HOOK);
 	if (pending == NULL)
 		return;
 	snprintf(pending->text, sizeof pending->text, "%s", test->name);
 	if (hook_service_test(admin->config.hooks, test->name, on_tested, pending) == 0)
 		return;
-	admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
+	admin_reply_text(client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
 		"this node cannot read the webhook: see pxectl webhook list");
 	admin_pending_free(pending);
 }

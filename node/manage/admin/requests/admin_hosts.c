@@ -41,7 +41,7 @@ void admin_on_hosts_change(
 	const Pxe__HostsChange *change = request->hosts_change;
 	struct admin_client sender = *client;
 
-	if (admin_refuse(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID, check_change(change)))
+	if (admin_refuse(client, PXE__ADMIN_STATUS__ADMIN_INVALID, check_change(change)))
 		return;
 	sender.is_change = change->plan != NULL;
 	admin_when_newest(

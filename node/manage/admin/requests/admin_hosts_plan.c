@@ -73,7 +73,7 @@ static bool review(struct planner *planner, const Pxe__Changes *piece)
 	pxe__review__free_unpacked(found, NULL);
 	if (result.verdict == PXE__VERDICT__VERDICT_OK || !ends_plan)
 		return true;
-	admin_reply_verdict(planner->admin, &planner->client, &result);
+	admin_reply_verdict(&planner->client, &result);
 	return false;
 }
 
@@ -148,7 +148,7 @@ static void refuse_selection(const struct planner *planner)
 	reply.message = diag.text;
 	reply.body_case = PXE__ADMIN_REPLY__BODY_HOSTS_PLAN;
 	reply.hosts_plan = planner->plan;
-	admin_reply_refusal(planner->admin, &planner->client, reply,
+	admin_reply_refusal(&planner->client, reply,
 		&(struct model_refusal){.code = diag.code, .fact_bytes = diag.fact_bytes});
 }
 
@@ -210,7 +210,7 @@ static void send_plan(const struct planner *planner)
 	for (size_t i = 0; i < planner->set.notes.count; i++)
 		ARRAY_PUSH(plan->notes, plan->n_notes,
 			patch_notes_message_new(&planner->set.notes, i));
-	admin_reply_body(planner->admin, &planner->client, &plan->base);
+	admin_reply_body(&planner->client, &plan->base);
 }
 
 /* An empty part shows the client that the node is working. Returns false if the client has gone. */
@@ -218,7 +218,7 @@ static bool send_progress(const struct planner *planner)
 {
 	static const Pxe__HostsPlan nothing = PXE__HOSTS_PLAN__INIT;
 
-	return admin_reply_part(planner->admin, &planner->client, &nothing.base, true) == 0;
+	return admin_reply_part(&planner->client, &nothing.base, true) == 0;
 }
 
 static bool continue_plan(void *work)
@@ -258,7 +258,7 @@ void admin_hosts_plan(
 	planner->selection = selection_new(planner->change->select);
 	/* The first piece skips the queue, so that cancelling a rack does not wait for a backup. */
 	if (continue_plan(planner))
-		admin_long_continue(admin, client, &maker, planner);
+		admin_long_continue(client, &maker, planner);
 	else
 		free_planner(planner);
 }

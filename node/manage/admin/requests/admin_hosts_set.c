@@ -8,8 +8,8 @@ static void refuse_patch(const void *ctx, const char *option, const char *text)
 {
 	const struct admin_client *client = ctx;
 
-	admin_reply_as(client->door->admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
-		diag_field(option, NO_CODE), "%s", text);
+	admin_reply_as(
+		client, PXE__ADMIN_STATUS__ADMIN_INVALID, diag_field(option, NO_CODE), "%s", text);
 }
 
 void admin_hosts_patch_init(
@@ -29,7 +29,7 @@ bool admin_hosts_set_add(struct patch_set *set, const char *name)
 
 	if (host != NULL)
 		return patch_set_add(set, host);
-	admin_reply_as(client->door->admin, client, PXE__ADMIN_STATUS__ADMIN_NOT_FOUND,
+	admin_reply_as(client, PXE__ADMIN_STATUS__ADMIN_NOT_FOUND,
 		ABOUT("host", name, CODE_ONLY(object_not_found)),
 		"there is no host '%.80s'; nothing was changed", name);
 	return false;
@@ -77,8 +77,7 @@ void admin_hosts_set(
 	bool is_valid = true;
 
 	if (!is_retry && plan->revision != model_revision(model)) {
-		admin_reply_as(admin, client, PXE__ADMIN_STATUS__ADMIN_CONFLICT,
-			CODE(revision_changed),
+		admin_reply_as(client, PXE__ADMIN_STATUS__ADMIN_CONFLICT, CODE(revision_changed),
 			"the configuration has changed since the hosts were selected");
 		return;
 	}

@@ -100,8 +100,8 @@ static void refuse(struct refusals *refusals, uint32_t index, const struct model
 }
 
 /* refusals: NULL: none. */
-static void reply_done(struct admin *admin, const struct admin_client *client, uint64_t revision,
-	uint32_t known, struct refusals *refusals)
+static void reply_done(const struct admin_client *client, uint64_t revision, uint32_t known,
+	struct refusals *refusals)
 {
 	Pxe__ChangeDone done = PXE__CHANGE_DONE__INIT;
 
@@ -111,7 +111,7 @@ static void reply_done(struct admin *admin, const struct admin_client *client, u
 		done.n_refused = refusals->count;
 		done.refused = refusals->list;
 	}
-	admin_reply_body(admin, client, &done.base);
+	admin_reply_body(client, &done.base);
 }
 
 static void answer(const struct admin_import *import, const struct model_result *result)
@@ -127,7 +127,7 @@ static void answer(const struct admin_import *import, const struct model_result 
 		model_import_judge(admin_model(admin), import->leases->leases[i], &judged);
 		refuse(refusals, import->index[i], &judged);
 	}
-	reply_done(admin, &import->pending->client, result->revision, import->known, refusals);
+	reply_done(&import->pending->client, result->revision, import->known, refusals);
 	if (refusals->count > 0 && !import->leases->have_ended)
 		log_info("refused to import %zu of %zu leases; the first: %s", refusals->count,
 			import->count, refusals->why[0]);
@@ -143,10 +143,9 @@ static void on_applied(void *ctx, enum replica_outcome outcome, const struct mod
 	struct admin *admin = import->pending->admin;
 
 	if (admin != NULL && outcome != REPLICA_APPLIED)
-		admin_reply_unproposed(admin, &import->pending->client, outcome);
+		admin_reply_unproposed(&import->pending->client, outcome);
 	else if (admin != NULL && result->verdict != PXE__VERDICT__VERDICT_OK)
-		admin_reply_as(admin, &import->pending->client,
-			admin_status_of_verdict(result->verdict),
+		admin_reply_as(&import->pending->client, admin_status_of_verdict(result->verdict),
 			(struct diag_advice){.code = result->refusal.code}, "%s", result->detail);
 	else if (admin != NULL)
 		answer(import, result);
@@ -188,7 +187,7 @@ bool admin_import_is_known(
 	if (request->lease == NULL || !admin_is_current(admin) ||
 		!model_import_is_known(admin_model(admin), request->lease))
 		return false;
-	reply_done(admin, client, model_revision(admin_model(admin)), 1, NULL);
+	reply_done(client, model_revision(admin_model(admin)), 1, NULL);
 	return true;
 }
 
@@ -198,18 +197,18 @@ void admin_on_import(
 	char text[ADMIN_TEXT_BYTES];
 
 	if (request->lease != NULL || request->n_leases > RULE_IMPORT_MAX) {
-		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
+		admin_reply_text(client, PXE__ADMIN_STATUS__ADMIN_INVALID,
 			"a request must contain one lease, or a list of 1 to %d", RULE_IMPORT_MAX);
 		return;
 	}
 	struct admin_import *import = import_new(admin, request);
 	if (import->leases == NULL)
-		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
+		admin_reply_text(client, PXE__ADMIN_STATUS__ADMIN_INVALID,
 			"a lease is malformed: one of its fields has no number");
 	else if (import->count == 0)
-		reply_done(admin, client, model_revision(admin_model(admin)), import->known, NULL);
+		reply_done(client, model_revision(admin_model(admin)), import->known, NULL);
 	else
-		import->pending = admin_pending_new(admin, client, ADMIN_PENDING_CHANGE);
+		import->pending = admin_pending_new(client, ADMIN_PENDING_CHANGE);
 	if (import->pending == NULL) {
 		free_import(import);
 		return;
@@ -232,7 +231,7 @@ void admin_on_lease_judge(
 	uint32_t known = 0;
 
 	if (query->n_leases > RULE_IMPORT_MAX) {
-		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
+		admin_reply_text(client, PXE__ADMIN_STATUS__ADMIN_INVALID,
 			"a request must contain a list of 1 to %d leases", RULE_IMPORT_MAX);
 		return;
 	}
@@ -247,6 +246,6 @@ void admin_on_lease_judge(
 		if (judged.verdict != PXE__VERDICT__VERDICT_OK)
 			refuse(refusals, (uint32_t)i, &judged);
 	}
-	reply_done(admin, client, model_revision(model), known, refusals);
+	reply_done(client, model_revision(model), known, refusals);
 	free(refusals);
 }

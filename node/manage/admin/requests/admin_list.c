@@ -205,7 +205,7 @@ static void finish(struct list *list)
 	if (!list->failed && list->count == 0 && list->pattern[0] != '\0' &&
 		strpbrk(list->pattern, "*?[") == NULL && !is_prefix_filter(list) &&
 		!has_page(list->query) && !has_filter(list->query)) {
-		admin_reply_as(list->admin, list->client, PXE__ADMIN_STATUS__ADMIN_NOT_FOUND,
+		admin_reply_as(list->client, PXE__ADMIN_STATUS__ADMIN_NOT_FOUND,
 			CODE_ONLY(object_not_found), "there is no %s%s '%s'%s",
 			kind_noun(list->kind == KIND(IMAGE_VERSION) ? KIND(IMAGE) : list->kind),
 			list->kind == KIND(ONCE) ? " of host" : "", list->pattern,
@@ -214,7 +214,7 @@ static void finish(struct list *list)
 	}
 	admin_pack_send_last(list);
 	if (list->failed) {
-		admin_reply_text(list->admin, list->client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
+		admin_reply_text(list->client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
 			"the list was aborted: this node is out of memory, or the client reads "
 			"too slowly");
 	}
@@ -246,13 +246,13 @@ static bool continue_selection(struct list *list)
 	if (!list->is_selecting) {
 		error = selection_error(list->selection);
 		list->failed = list->query->select != NULL &&
-			       admin_reply_part(list->admin, list->client,
+			       admin_reply_part(list->client,
 				       &selection_result(list->selection)->base, true) != 0;
 	} else if (++list->pieces % KEEPALIVE_PIECES == 0) {
 		admin_pack_send(list, true); /* or pxectl would turn to the next node */
 	}
 	if (error != NULL)
-		admin_select_refuse(list->admin, list->client, error);
+		admin_select_refuse(list->client, error);
 	else if (list->failed)
 		finish(list);
 	return error == NULL && !list->failed;
@@ -317,29 +317,29 @@ static bool refuse_page(
 	ipaddr ip;
 
 	if (has_group && query->kind != KIND(HOST))
-		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
+		admin_reply_text(client, PXE__ADMIN_STATUS__ADMIN_INVALID,
 			"only hosts can be filtered by group");
 	else if (query->kind == KIND(LEASE) && query->after[0] != '\0' &&
 		 text_ip_parse(query->after, &ip) != 0)
-		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
+		admin_reply_text(client, PXE__ADMIN_STATUS__ADMIN_INVALID,
 			"after: write the last address of the previous page");
 	else if (has_page(query) && kind_of(query->kind)->columns == NULL &&
 		 query->kind != KIND(LEASE))
-		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
+		admin_reply_text(client, PXE__ADMIN_STATUS__ADMIN_INVALID,
 			"this list has no pages: remove after and limit");
 	else if (query->cursor[0] != '\0' && !recent_covers(record_kind_of_object(query->kind)))
-		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
+		admin_reply_text(client, PXE__ADMIN_STATUS__ADMIN_INVALID,
 			"this list cannot be limited to changes: remove cursor");
 	else if (query->cursor[0] != '\0' &&
 		 (has_page(query) || query->name[0] != '\0' || query->serials || query->locks))
-		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
+		admin_reply_text(client, PXE__ADMIN_STATUS__ADMIN_INVALID,
 			"a cursor is for a whole list: remove name, group, after, limit, serials and locks");
 	else if (query->next_boots && query->kind == KIND(HOST) &&
 		 (query->cursor[0] != '\0' || admin_pack_is_resolved(query)))
-		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
+		admin_reply_text(client, PXE__ADMIN_STATUS__ADMIN_INVALID,
 			"next_boots requires the plain list of hosts, without a cursor");
 	else if (has_group && model_group(admin_model(admin), query->group) == NULL)
-		admin_reply_as(admin, client, PXE__ADMIN_STATUS__ADMIN_NOT_FOUND,
+		admin_reply_as(client, PXE__ADMIN_STATUS__ADMIN_NOT_FOUND,
 			ABOUT("group", query->group, CODE_ONLY(object_not_found)),
 			"there is no group '%.63s'", query->group);
 	else
@@ -434,7 +434,7 @@ void admin_give_list(
 	struct list list;
 
 	if (kind_of(query->kind) == NULL) {
-		admin_reply_as(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID, CODE(unsupported),
+		admin_reply_as(client, PXE__ADMIN_STATUS__ADMIN_INVALID, CODE(unsupported),
 			"this node does not know that kind of object; "
 			"is pxectl newer than the node?");
 		return;
@@ -442,10 +442,9 @@ void admin_give_list(
 	if (refuse_page(admin, client, query))
 		return;
 	if (has_filter(query)) {
-		if (!admin_refuse(
-			    admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID, check_filter(query)) &&
+		if (!admin_refuse(client, PXE__ADMIN_STATUS__ADMIN_INVALID, check_filter(query)) &&
 			!give_few_hosts(admin, client, query))
-			admin_long_ask(admin, client, &in_pieces, query);
+			admin_long_ask(client, &in_pieces, query);
 		return;
 	}
 	list_init(&list, admin, client, query);
@@ -457,7 +456,7 @@ void admin_give_list(
 			;
 		finish(&list);
 	} else {
-		admin_long_ask(admin, client, &in_pieces, query);
+		admin_long_ask(client, &in_pieces, query);
 	}
 	list_fini(&list);
 }

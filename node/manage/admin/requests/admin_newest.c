@@ -30,12 +30,12 @@ static bool is_newest(
 	*ret_pending = NULL;
 	const struct replica_view view = admin_view(admin);
 	if (!has_quorum(&view)) {
-		admin_reply_no_quorum(admin, client);
+		admin_reply_no_quorum(client);
 		return false;
 	}
 	if (view.word_ms == UINT64_MAX)
 		return true;
-	*ret_pending = admin_pending_new(admin, client, ADMIN_PENDING_LIST);
+	*ret_pending = admin_pending_new(client, ADMIN_PENDING_LIST);
 	if (*ret_pending != NULL) {
 		(*ret_pending)->since_ms = uv_now(admin->config.loop);
 		(*ret_pending)->number = replica_ask_word(admin->config.replica);
@@ -96,13 +96,13 @@ static void answer(struct admin_pending *pending, const struct replica_view *vie
 	struct admin *admin = pending->admin;
 
 	if (!has_quorum(view)) {
-		admin_reply_no_quorum(admin, &pending->client);
+		admin_reply_no_quorum(&pending->client);
 	} else if (view->word_ms > pending->number && pending->request != NULL) {
 		pending->handler(admin, &pending->client, pending->request);
 	} else if (view->word_ms > pending->number) {
 		give(admin, &pending->client, pending->list, &pending->rollouts);
 	} else {
-		admin_reply_as(admin, &pending->client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
+		admin_reply_as(&pending->client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
 			CODE(node_behind),
 			"this node lags behind the others; use another node: pxectl --node NAME");
 	}
@@ -153,7 +153,7 @@ static bool refuse_while_healing(struct admin *admin, const struct admin_client 
 {
 	if (model_settings(admin_model(admin)) != NULL || !admin_view(admin).healing)
 		return false;
-	admin_reply_as(admin, client, PXE__ADMIN_STATUS__ADMIN_NO_QUORUM, CODE(node_healing),
+	admin_reply_as(client, PXE__ADMIN_STATUS__ADMIN_NO_QUORUM, CODE(node_healing),
 		"this node's database was damaged, and it has not received the cluster state yet; "
 		"use another node");
 	return true;

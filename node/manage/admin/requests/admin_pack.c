@@ -93,7 +93,7 @@ void admin_pack_send(struct list *list, bool more)
 	head_bytes += msg_wire_put_varint(data + head_bytes, list->bytes);
 	if (list->bytes > 0)
 		memcpy(data + head_bytes, list->data, list->bytes);
-	if (admin_send(list->admin, list->client, data, head_bytes + list->bytes) != 0)
+	if (admin_send(list->client, data, head_bytes + list->bytes) != 0)
 		list->failed = true;
 	free(data);
 	list->sent_bytes += list->bytes;

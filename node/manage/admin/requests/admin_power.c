@@ -442,14 +442,14 @@ static bool admit(
 	struct diag refusal;
 
 	if (host == NULL)
-		admin_reply_as(admin, client, PXE__ADMIN_STATUS__ADMIN_NOT_FOUND,
+		admin_reply_as(client, PXE__ADMIN_STATUS__ADMIN_NOT_FOUND,
 			CODE_ONLY(object_not_found), "there is no such host; see pxectl host list");
 	else if (!admin_power_refuse(admin, host, query->action, &refusal))
 		return true;
 	else if (lacks_data_key(admin, host))
-		admin_reply_unsealed(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED, -EAGAIN);
+		admin_reply_unsealed(client, PXE__ADMIN_STATUS__ADMIN_REFUSED, -EAGAIN);
 	else
-		admin_reply_as(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID, DIAG_AS(&refusal));
+		admin_reply_as(client, PXE__ADMIN_STATUS__ADMIN_INVALID, DIAG_AS(&refusal));
 	return false;
 }
 
@@ -465,13 +465,13 @@ void admin_on_power(
 	struct power_goal goal;
 
 	if (!read_goal(query, &goal)) {
-		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
+		admin_reply_text(client, PXE__ADMIN_STATUS__ADMIN_INVALID,
 			"boot_mode must be uefi or bios, and requires pxe");
 		return;
 	}
 	if (!is_retry && !admit(admin, client, query))
 		return;
-	pending = admin_pending_new(admin, client, ADMIN_PENDING_POWER);
+	pending = admin_pending_new(client, ADMIN_PENDING_POWER);
 	if (pending == NULL)
 		return;
 	snprintf(pending->text, sizeof pending->text, "%s", query->host);

@@ -65,7 +65,7 @@ static void on_kept(void *ctx, enum replica_outcome outcome, const struct model_
 							  : "login verified and stored");
 		report.server_key = pending->pin;
 		report.at_ms = replica_now_ms(admin->config.replica);
-		admin_reply_body(admin, &pending->client, &report.base);
+		admin_reply_body(&pending->client, &report.base);
 	}
 	admin_pending_free(pending);
 }
@@ -84,7 +84,7 @@ static void keep(struct admin_pending *pending, const struct power_login *login)
 	rc = vault_seal(admin->config.vault, name, data, bytes, &command);
 	sodium_memzero(data, sizeof data);
 	if (rc != 0) {
-		admin_reply_unsealed(admin, &pending->client, PXE__ADMIN_STATUS__ADMIN_REFUSED, rc);
+		admin_reply_unsealed(&pending->client, PXE__ADMIN_STATUS__ADMIN_REFUSED, rc);
 		admin_pending_free(pending);
 		return;
 	}
@@ -118,7 +118,7 @@ static void on_tried(
 		return;
 	}
 	if (pending->admin != NULL)
-		admin_reply_as(pending->admin, &pending->client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
+		admin_reply_as(&pending->client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
 			CODE(power_failed), "%s: %s; the login was not stored", login->bmc,
 			outcome->error);
 	admin_pending_free(pending);
@@ -138,7 +138,7 @@ static bool lacks_data_key(const struct admin *admin)
 static void try_login(struct admin *admin, const struct admin_client *client, const Pxe__Host *host,
 	const Pxe__PowerLogin *login)
 {
-	struct admin_pending *pending = admin_pending_new(admin, client, ADMIN_PENDING_POWER);
+	struct admin_pending *pending = admin_pending_new(client, ADMIN_PENDING_POWER);
 	struct power_wish wish = {.goal.action = PXE__POWER_ACTION__POWER_STATUS, .learn = true};
 
 	if (pending == NULL)
@@ -148,7 +148,7 @@ static void try_login(struct admin *admin, const struct admin_client *client, co
 	snprintf(wish.login.user, sizeof wish.login.user, "%s", login->user);
 	snprintf(wish.login.password, sizeof wish.login.password, "%s", login->password);
 	if (power_start(admin->config.power, &wish, on_tried, pending) != 0) {
-		admin_reply_as(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED, CODE_ONLY(busy),
+		admin_reply_as(client, PXE__ADMIN_STATUS__ADMIN_REFUSED, CODE_ONLY(busy),
 			"this node is already querying %d BMCs; run it again in a "
 			"moment",
 			POWER_JOBS_MAX);
@@ -175,14 +175,14 @@ void admin_on_power_login(
 	struct diag refusal;
 
 	if (host == NULL)
-		admin_reply_as(admin, client, PXE__ADMIN_STATUS__ADMIN_NOT_FOUND,
+		admin_reply_as(client, PXE__ADMIN_STATUS__ADMIN_NOT_FOUND,
 			CODE(object_not_found__host), "there is no such host");
 	else if (refuse(admin, host, login, &refusal))
-		admin_reply_as(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID, DIAG_AS(&refusal));
+		admin_reply_as(client, PXE__ADMIN_STATUS__ADMIN_INVALID, DIAG_AS(&refusal));
 	else if (login->user[0] == '\0')
 		remove_login(admin, client, host, request);
 	else if (lacks_data_key(admin))
-		admin_reply_unsealed(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED, -EAGAIN);
+		admin_reply_unsealed(client, PXE__ADMIN_STATUS__ADMIN_REFUSED, -EAGAIN);
 	else
 		try_login(admin, client, host, login);
 	sodium_memzero(login->password, strlen(login->password));

@@ -47,7 +47,7 @@ static void reply(struct admin_pending *pending, const Pxe__PowerResult *result)
 
 		refusal.status = (Pxe__AdminStatus)result->status;
 		refusal.message = result->text;
-		admin_reply_refusal(pending->admin, &pending->client, refusal,
+		admin_reply_refusal(&pending->client, refusal,
 			&(struct model_refusal){
 				.code = result->code[0] != '\0' ? result->code : NULL,
 				.field = pending->power_result.field,
@@ -56,7 +56,7 @@ static void reply(struct admin_pending *pending, const Pxe__PowerResult *result)
 	}
 	Pxe__PowerReport report = power_report_of(pending->text, result);
 
-	admin_reply_body(pending->admin, &pending->client, &report.base);
+	admin_reply_body(&pending->client, &report.base);
 }
 
 /* ---- the first request */
@@ -133,12 +133,12 @@ static bool answer_retry(struct admin_pending *pending)
 	if (known != NULL && known->power != NULL)
 		reply(pending, known->power);
 	else if (known != NULL && known->verdict != PXE__VERDICT__VERDICT_OK)
-		(void)admin_answer_known(admin, &pending->client, pending->request_id);
+		(void)admin_answer_known(&pending->client, pending->request_id);
 	else if (admin_power_is_retry(admin, pending->request_id) &&
 		 now_ms(pending) < begun_ms + RESULT_WAIT_MS)
 		return false;
 	else
-		admin_reply_as(admin, &pending->client, PXE__ADMIN_STATUS__ADMIN_UNKNOWN_OUTCOME,
+		admin_reply_as(&pending->client, PXE__ADMIN_STATUS__ADMIN_UNKNOWN_OUTCOME,
 			CODE(power_unknown__retry, pending->text),
 			"this request was received before and is not repeated, but its result is unknown");
 	return true;

@@ -53,16 +53,15 @@ static bool refuse(struct admin *admin, const struct admin_client *client, const
 		why = "this node is a witness and does not accept images; use another node: pxectl --node "
 		      "NAME image push";
 	}
-	return admin_refuse(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID, why);
+	return admin_refuse(client, PXE__ADMIN_STATUS__ADMIN_INVALID, why);
 }
 
-static void reply_error(
-	struct admin *admin, const struct admin_client *client, int error, const char *message)
+static void reply_error(const struct admin_client *client, int error, const char *message)
 {
 	if (error == -EAGAIN) {
-		admin_reply_no_quorum(admin, client);
+		admin_reply_no_quorum(client);
 	} else {
-		admin_reply_text(admin, client, status_of_error(error), "%s",
+		admin_reply_text(client, status_of_error(error), "%s",
 			message != NULL && message[0] != '\0' ? message : strerror(-error));
 	}
 }
@@ -77,7 +76,7 @@ static void on_listed(void *ctx, int error, const char *message, const uint8_t (
 	Pxe__PushMissing list = PXE__PUSH_MISSING__INIT;
 
 	if (admin != NULL && error != 0) {
-		reply_error(admin, &pending->client, error, message);
+		reply_error(&pending->client, error, message);
 	} else if (admin != NULL) {
 		list.sha256 = mem_calloc(missing_count + 1, sizeof *list.sha256);
 		for (size_t i = 0; i < missing_count; i++) {
@@ -86,7 +85,7 @@ static void on_listed(void *ctx, int error, const char *message, const uint8_t (
 		}
 		list.n_sha256 = missing_count;
 		list.list_next = next;
-		admin_reply_body(admin, &pending->client, &list.base);
+		admin_reply_body(&pending->client, &list.base);
 		free(list.sha256);
 	}
 	admin_pending_free(pending);
@@ -121,7 +120,7 @@ void admin_on_push_begin(
 		why = refuse_level(admin, push->version, text);
 	if (refuse(admin, client, why))
 		return;
-	pending = admin_pending_new(admin, client, ADMIN_PENDING_PUSH);
+	pending = admin_pending_new(client, ADMIN_PENDING_PUSH);
 	if (pending != NULL && push->version->list_files != 0)
 		image_intake_list(
 			admin->config.intake, push->version, push->list_at, on_listed, pending);
@@ -138,11 +137,11 @@ static void on_received(void *ctx, int error, const char *message, uint64_t rece
 	Pxe__PushProgress progress = PXE__PUSH_PROGRESS__INIT;
 
 	if (admin != NULL && error != 0) {
-		reply_error(admin, &pending->client, error, message);
+		reply_error(&pending->client, error, message);
 	} else if (admin != NULL) {
 		progress.sha256 = (ProtobufCBinaryData){sizeof pending->key, pending->key};
 		progress.received = received;
-		admin_reply_body(admin, &pending->client, &progress.base);
+		admin_reply_body(&pending->client, &progress.base);
 	}
 	admin_pending_free(pending);
 }
@@ -155,7 +154,7 @@ void admin_on_push_data(
 
 	if (refuse(admin, client, push->sha256.len != 32 ? "the request names no file" : NULL))
 		return;
-	pending = admin_pending_new(admin, client, ADMIN_PENDING_PUSH);
+	pending = admin_pending_new(client, ADMIN_PENDING_PUSH);
 	if (pending != NULL) {
 		memcpy(pending->key, push->sha256.data, 32);
 		image_intake_data(admin->config.intake, pending->key, push->offset, push->data.data,
@@ -192,7 +191,7 @@ void admin_on_push_files(
 	}
 	if (refuse(admin, client, why))
 		return;
-	pending = admin_pending_new(admin, client, ADMIN_PENDING_PUSH);
+	pending = admin_pending_new(client, ADMIN_PENDING_PUSH);
 	if (pending != NULL) {
 		memcpy(pending->key, files[push->n_files - 1].sha256, 32);
 		pending->number = files[push->n_files - 1].bytes;
@@ -294,7 +293,7 @@ static int send_state(struct admin_pending *pending, Pxe__PushState *state, bool
 	reply.body_case = PXE__ADMIN_REPLY__BODY_PUSH;
 	reply.push = state;
 	reply.more = !last;
-	const int err = admin_reply(pending->admin, &pending->client, &reply);
+	const int err = admin_reply(&pending->client, &reply);
 
 	admin_warnings_fini(&warnings);
 	return err;
@@ -347,7 +346,7 @@ static void refuse_for_room(
 
 	for (size_t i = 0; i < count; i++)
 		strbuf_item(&list, ", ", "%s", no_room[i]);
-	admin_reply_as(admin, &pending->client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
+	admin_reply_as(&pending->client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
 		ABOUT("image", pending->text, CODE_ONLY(image_no_space)),
 		"image %s is not published: more than half of the nodes must store it, and the disk is full or fails on %s (see pxectl status). Repair it, free space there, or remove old versions (pxectl image gc); the image is then published automatically",
 		pending->text, text);
@@ -371,7 +370,7 @@ static bool refuse_for_fault(struct admin *admin, const struct admin_pending *pe
 			admin_is_listed(version->no_room, version->n_no_room, seen->id) ||
 			!admin_copies_fault(admin_model(admin), seen, &fault))
 			continue;
-		admin_reply_as(admin, &pending->client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
+		admin_reply_as(&pending->client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
 			ABOUT("image", pending->text, CODE(image_not_copied)),
 			"image %s is %s: %s. The push then completes automatically", pending->text,
 			is_in_service(admin, version) ? "not on all nodes" : "not published",
@@ -390,7 +389,7 @@ static bool follow(struct admin *admin, struct admin_pending *pending, uint64_t 
 	bool last;
 
 	if (version == NULL) {
-		admin_reply_as(admin, &pending->client, PXE__ADMIN_STATUS__ADMIN_CONFLICT,
+		admin_reply_as(&pending->client, PXE__ADMIN_STATUS__ADMIN_CONFLICT,
 			ABOUT("image", pending->text, CODE_ONLY(version_missing)),
 			"this version of image %s was removed or replaced while it was being copied",
 			pending->text);
@@ -431,7 +430,7 @@ static void on_committed(void *ctx, int error, const char *message, uint64_t rev
 
 	if (admin == NULL || error != 0) {
 		if (admin != NULL)
-			reply_error(admin, &pending->client, error, message);
+			reply_error(&pending->client, error, message);
 		admin_pending_free(pending);
 		return;
 	}
@@ -459,7 +458,7 @@ void admin_on_push_commit(
 			    ? "the request names no image version"
 			    : NULL))
 		return;
-	pending = admin_pending_new(admin, client, ADMIN_PENDING_PUSH);
+	pending = admin_pending_new(client, ADMIN_PENDING_PUSH);
 	if (pending == NULL)
 		return;
 	snprintf(pending->text, sizeof pending->text, "%s", version->image);

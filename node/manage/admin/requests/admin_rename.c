@@ -42,7 +42,7 @@ void admin_on_rename(
 		rc = reseal(admin->config.vault, secret, rename.name, &sealed);
 	}
 	if (rc != 0) {
-		admin_reply_unsealed(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED, rc);
+		admin_reply_unsealed(client, PXE__ADMIN_STATUS__ADMIN_REFUSED, rc);
 		return;
 	}
 	rename.login = sealed != NULL ? sealed->secret_put->secret : NULL;

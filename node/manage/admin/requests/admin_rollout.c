@@ -230,14 +230,14 @@ void admin_rollout_give(
 		rollout_view_new(admin_model(admin), query, replica_now_ms(admin->config.replica));
 
 	if (view == NULL) {
-		admin_reply_as(admin, client, PXE__ADMIN_STATUS__ADMIN_NOT_FOUND,
+		admin_reply_as(client, PXE__ADMIN_STATUS__ADMIN_NOT_FOUND,
 			CODE_ONLY(object_not_found),
 			"there is no rollout %" PRIu64 ": see pxectl rollout list", query->number);
 		return;
 	}
 	if (query->replans)
 		view->list.replan = rollout_replan(admin_model(admin), query->number);
-	admin_reply_body(admin, client, &view->list.base);
+	admin_reply_body(client, &view->list.base);
 	pxe__rollout_replan__free_unpacked(view->list.replan, NULL);
 	free(view);
 }
@@ -260,14 +260,13 @@ static void on_kept(void *ctx, enum replica_outcome outcome, const struct model_
 	Pxe__ChangeDone done = PXE__CHANGE_DONE__INIT;
 
 	if (admin_is_applied(pending, outcome, result, NULL))
-		admin_reply_body(pending->admin, &pending->client, &done.base);
+		admin_reply_body(&pending->client, &done.base);
 	admin_pending_free(pending);
 }
 
-void admin_rollout_keep(
-	struct admin *admin, const struct admin_client *client, const Pxe__Command *command)
+void admin_rollout_keep(const struct admin_client *client, const Pxe__Command *command)
 {
-	struct admin_pending *pending = admin_pending_new(admin, client, ADMIN_PENDING_CHANGE);
+	struct admin_pending *pending = admin_pending_new(client, ADMIN_PENDING_CHANGE);
 	Pxe__Command plain = msg_command(&command->rollout_change->base);
 
 	if (pending != NULL && !admin_try_propose(client, &plain, on_kept, pending))

@@ -17,8 +17,7 @@ void admin_rollout_give(
 void admin_rollout_propose_retry(struct admin_pending *pending, const Pxe__Command *command,
 	const ProtobufCBinaryData *request_id);
 /* ROLLOUT_ACTION_KEEP comes every few seconds, so it is neither audited nor an event. */
-void admin_rollout_keep(
-	struct admin *admin, const struct admin_client *client, const Pxe__Command *command);
+void admin_rollout_keep(const struct admin_client *client, const Pxe__Command *command);
 
 /* ---- admin_rollout_start.c */
 Pxe__AdminStatus admin_plan_status(Pxe__RolloutProblem problem);

@@ -42,7 +42,7 @@ static void reply_started(struct admin *admin, const struct admin_client *client
 	plan.erases = plan.erases || rollout->erases;
 	plan.revision = plan.revision != 0 ? plan.revision : model_revision(admin_model(admin));
 	plan.rollout = (Pxe__Rollout *)(uintptr_t)rollout; /* only read while packing */
-	admin_reply_body(admin, client, &plan.base);
+	admin_reply_body(client, &plan.base);
 }
 
 /* ---- proposing */
@@ -101,7 +101,7 @@ static void on_added(void *ctx, enum replica_outcome outcome, const struct model
 		propose_part(start);
 		return;
 	} else {
-		admin_reply_as(start->admin, &start->client, PXE__ADMIN_STATUS__ADMIN_CONFLICT,
+		admin_reply_as(&start->client, PXE__ADMIN_STATUS__ADMIN_CONFLICT,
 			CODE_ONLY(rollout_not_started),
 			"the rollout was not started in time: run the command again");
 	}
@@ -132,7 +132,7 @@ static bool answer_retry(struct admin *admin, const struct admin_client *client,
 		strcmp(known->options->profile, request->options->profile) == 0)
 		reply_started(admin, client, (Pxe__RolloutPlan)PXE__ROLLOUT_PLAN__INIT, known);
 	else
-		admin_reply_as(admin, client, PXE__ADMIN_STATUS__ADMIN_CONFLICT,
+		admin_reply_as(client, PXE__ADMIN_STATUS__ADMIN_CONFLICT,
 			CODE_ONLY(request_id_reused),
 			"this idempotency key has started rollout %" PRIu64
 			", which is a different one",
@@ -148,8 +148,7 @@ static void refuse_problems(struct start *start)
 		    (ProtobufCBinaryData){sizeof start->request_id, start->request_id},
 		    plan->start))
 		return;
-	admin_reply_as(start->admin, &start->client,
-		admin_plan_status(plan->first_problem->problem),
+	admin_reply_as(&start->client, admin_plan_status(plan->first_problem->problem),
 		ABOUT("host", plan->first_problem->host,
 			(struct diag_advice){.code = plan->first_problem->code}),
 		"%.500s. No host was armed; %" PRIu32 " of %zu cannot start, which a dry run lists",
@@ -159,13 +158,12 @@ static void refuse_problems(struct start *start)
 static void conclude(struct start *start)
 {
 	if (start->plan.start->dry_run)
-		admin_reply_body(start->admin, &start->client, &start->plan.plan->base);
+		admin_reply_body(&start->client, &start->plan.plan->base);
 	else if (start->plan.first_problem != NULL)
 		refuse_problems(start);
 	else if (!admin_harm_refuse(&start->client, start->plan.plan->diagnostics,
 			 start->plan.plan->n_diagnostics, NULL))
-		start->pending =
-			admin_pending_new(start->admin, &start->client, ADMIN_PENDING_CHANGE);
+		start->pending = admin_pending_new(&start->client, ADMIN_PENDING_CHANGE);
 }
 
 /* Reading a large request and packing its reply each take a turn of the loop by themselves. */
@@ -220,16 +218,16 @@ static bool admit(
 	if (admin_refuse_level(client, &command))
 		return false;
 	if (!model_rollout_admits(model, request->options, request->n_hosts, &result))
-		admin_reply_verdict(admin, client, &result);
+		admin_reply_verdict(client, &result);
 	else if ((repeated = find_repeated(request)) != NULL)
-		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
+		admin_reply_text(client, PXE__ADMIN_STATUS__ADMIN_INVALID,
 			"host %.63s is listed twice", repeated);
 	else if (request->n_assumed_vars > (request->dry_run ? RULE_VARS_MAX : 0))
-		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
+		admin_reply_text(client, PXE__ADMIN_STATUS__ADMIN_INVALID,
 			"assumed_vars requires dry_run, and takes at most %d variables",
 			RULE_VARS_MAX);
 	else if (request->if_revision != 0 && request->if_revision != model_revision(model))
-		admin_reply_as(admin, client, PXE__ADMIN_STATUS__ADMIN_CONFLICT,
+		admin_reply_as(client, PXE__ADMIN_STATUS__ADMIN_CONFLICT,
 			CODE_ONLY(revision_changed),
 			"the configuration has changed since the hosts were checked, so no host was "
 			"armed: check them again");
@@ -255,7 +253,7 @@ void admin_on_rollout_start(
 		randombytes_buf(start->request_id, sizeof start->request_id);
 	admin_plan_init(&start->plan, admin, request->rollout_start);
 	if (request->rollout_start->n_hosts > FEW_HOSTS) {
-		admin_long_continue(admin, client, &checker, start);
+		admin_long_continue(client, &checker, start);
 		return;
 	}
 	while (check_some(start))

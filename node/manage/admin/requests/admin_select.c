@@ -16,13 +16,12 @@ bool admin_select_continue(struct selection *selection, const struct model *mode
 	return false;
 }
 
-void admin_select_refuse(
-	struct admin *admin, const struct admin_client *client, const struct filter_error *error)
+void admin_select_refuse(const struct admin_client *client, const struct filter_error *error)
 {
 	struct diag diag;
 	const Pxe__AdminStatus status = filter_notes_refusal(error, &diag);
 
-	admin_reply_as(admin, client, status, DIAG_AS(&diag));
+	admin_reply_as(client, status, DIAG_AS(&diag));
 }
 
 /* ---- the inventory */
@@ -38,8 +37,8 @@ static void send_part(void *ctx, const Pxe__Inventory *part)
 {
 	struct page *page = ctx;
 
-	page->has_failed = page->has_failed ||
-			   admin_reply_part(page->admin, &page->client, &part->base, true) != 0;
+	page->has_failed =
+		page->has_failed || admin_reply_part(&page->client, &part->base, true) != 0;
 }
 
 static void finish_page(const struct page *page)
@@ -49,12 +48,12 @@ static void finish_page(const struct page *page)
 
 	summary.stale = !admin_is_current(page->admin);
 	if (error != NULL)
-		admin_select_refuse(page->admin, &page->client, error);
+		admin_select_refuse(&page->client, error);
 	else if (page->has_failed)
-		admin_reply_text(page->admin, &page->client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
+		admin_reply_text(&page->client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
 			"the list was aborted: the client reads too slowly");
 	else
-		admin_reply_body(page->admin, &page->client, &summary.base);
+		admin_reply_body(&page->client, &summary.base);
 }
 
 static bool continue_page(void *work)
@@ -85,5 +84,5 @@ void admin_on_inventory(
 
 	*page = (struct page){
 		admin, *client, inventory_new(request->inventory, send_part, page), false};
-	admin_long_continue(admin, client, &maker, page);
+	admin_long_continue(client, &maker, page);
 }

@@ -8,7 +8,6 @@
 /* Takes the steps of one iteration of the loop. Returns true while work is left. */
 bool admin_select_continue(struct selection *selection, const struct model *model);
 /* Sends the error as the final reply. */
-void admin_select_refuse(
-	struct admin *admin, const struct admin_client *client, const struct filter_error *error);
+void admin_select_refuse(const struct admin_client *client, const struct filter_error *error);
 
 #endif

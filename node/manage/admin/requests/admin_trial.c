@@ -91,8 +91,8 @@ struct verdict {
 };
 
 /* `review` may be NULL. */
-static void answer(struct admin *admin, const struct admin_client *client,
-	const struct verdict *verdict, Pxe__Review *review)
+static void answer(
+	const struct admin_client *client, const struct verdict *verdict, Pxe__Review *review)
 {
 	const struct model_result *result = &verdict->result;
 	const char *text = verdict->text;
@@ -111,13 +111,12 @@ static void answer(struct admin *admin, const struct admin_client *client,
 	body.plan = verdict->plan;
 	reply.body_case = PXE__ADMIN_REPLY__BODY_CHANGES_DONE;
 	reply.changes_done = &body;
-	admin_reply_refusal(admin, client, reply, &result->refusal);
+	admin_reply_refusal(client, reply, &result->refusal);
 }
 
-static void answer_ok(struct admin *admin, const struct admin_client *client, Pxe__Review *review)
+static void answer_ok(const struct admin_client *client, Pxe__Review *review)
 {
-	answer(admin, client, &(struct verdict){.result.verdict = PXE__VERDICT__VERDICT_OK},
-		review);
+	answer(client, &(struct verdict){.result.verdict = PXE__VERDICT__VERDICT_OK}, review);
 }
 
 /* ---- the copy */
@@ -150,9 +149,9 @@ static bool copy_next(void *work)
 		trial->review =
 			admin_review_new(trial->admin, trial->copy, scope_of(trial->is_preview));
 	if (trial->is_complete)
-		answer_ok(trial->admin, &trial->client, NULL);
+		answer_ok(&trial->client, NULL);
 	else
-		admin_reply_text(trial->admin, &trial->client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
+		admin_reply_text(&trial->client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
 			"this node cannot copy its state to validate the changes; retry, or use another node "
 			"with --node");
 	return false;
@@ -190,10 +189,10 @@ static void begin(
 	if (query->revision < model_revision(model)) {
 		admin_changes_reply_outdated(admin, client, query->revision);
 	} else if (query->revision > model_revision(model)) {
-		admin_reply_as(admin, client, PXE__ADMIN_STATUS__ADMIN_NO, CODE_ONLY(busy),
+		admin_reply_as(client, PXE__ADMIN_STATUS__ADMIN_NO, CODE_ONLY(busy),
 			"this node has not received the newest configuration yet");
 	} else if (!has_room(admin, query->id.data)) {
-		admin_reply_as(admin, client, PXE__ADMIN_STATUS__ADMIN_NO, CODE_ONLY(busy),
+		admin_reply_as(client, PXE__ADMIN_STATUS__ADMIN_NO, CODE_ONLY(busy),
 			"this node is validating the changes of another command");
 	} else {
 		struct admin_trial *trial = mem_alloc(sizeof *trial);
@@ -208,7 +207,7 @@ static void begin(
 			.work.data = trial};
 		memcpy(trial->id, query->id.data, TRIAL_ID_BYTES);
 		admin->trial = trial;
-		admin_long_continue(admin, client, &maker, trial);
+		admin_long_continue(client, &maker, trial);
 	}
 }
 
@@ -284,7 +283,7 @@ static void try_in_place(
 
 	admin_review_free(review);
 	tentative_revert(&tentative);
-	answer(admin, client, &verdict, is_fully_reviewed(&set, &verdict.result) ? warnings : NULL);
+	answer(client, &verdict, is_fully_reviewed(&set, &verdict.result) ? warnings : NULL);
 	pxe__plan__free_unpacked(verdict.plan, NULL);
 	pxe__review__free_unpacked(warnings, NULL);
 }
@@ -299,12 +298,12 @@ static void try_step(
 			? admin_review_apply(trial->review, changes, &verdict.result)
 			: admin_review_plan(trial->admin, trial->copy, changes, &verdict.result);
 	if (verdict.plan == NULL) {
-		admin_reply_text(trial->admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
+		admin_reply_text(client, PXE__ADMIN_STATUS__ADMIN_INVALID,
 			"the trial takes no further changes");
 		return;
 	}
 	refuse_unbootable(&verdict);
-	answer(trial->admin, client, &verdict, NULL);
+	answer(client, &verdict, NULL);
 	pxe__plan__free_unpacked(verdict.plan, NULL);
 }
 
@@ -316,7 +315,7 @@ static void continue_review(struct admin_trial **link, const struct admin_client
 	Pxe__Review unfinished = PXE__REVIEW__INIT;
 
 	unfinished.has_more = true;
-	answer_ok((*link)->admin, client, warnings != NULL ? warnings : &unfinished);
+	answer_ok(client, warnings != NULL ? warnings : &unfinished);
 	if (warnings != NULL)
 		discard(link);
 	pxe__review__free_unpacked(warnings, NULL);
@@ -332,7 +331,7 @@ static void continue_trial(
 		(!(*link)->is_complete || memcmp((*link)->id, query->id.data, TRIAL_ID_BYTES) != 0))
 		link = &(*link)->next;
 	if (*link == NULL) {
-		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_NO,
+		admin_reply_text(client, PXE__ADMIN_STATUS__ADMIN_NO,
 			"the validation of the changes was interrupted");
 		return;
 	}
@@ -346,7 +345,7 @@ static void continue_trial(
 		continue_review(link, client);
 	} else {
 		discard(link);
-		answer_ok(admin, client, NULL);
+		answer_ok(client, NULL);
 	}
 }
 
@@ -356,14 +355,14 @@ void admin_on_trial(
 	const Pxe__TrialQuery *query = request->trial;
 
 	if (model_settings(admin_model(admin)) == NULL) {
-		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_NO,
+		admin_reply_text(client, PXE__ADMIN_STATUS__ADMIN_NO,
 			"this node has not received the configuration yet");
 	} else if (query->id.len == 0 && query->changes != NULL) {
 		if (!admin_changes_refuse(admin, client, request, query->changes))
 			admin_when_newest(admin, client, request, try_in_place);
 	} else if (query->id.len != TRIAL_ID_BYTES) {
-		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
-			"the trial lacks a 16-byte id");
+		admin_reply_text(
+			client, PXE__ADMIN_STATUS__ADMIN_INVALID, "the trial lacks a 16-byte id");
 	} else if (query->revision != 0) {
 		begin(admin, client, query);
 	} else {

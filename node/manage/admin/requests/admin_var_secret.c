@@ -75,7 +75,7 @@ void admin_on_secret_set(
 	Pxe__Command *sealed;
 	int rc;
 
-	if (admin_refuse(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID, refuse_set(set)))
+	if (admin_refuse(client, PXE__ADMIN_STATUS__ADMIN_INVALID, refuse_set(set)))
 		return;
 	model_var_secret_name(set->name, set->host, name);
 	snprintf(what, sizeof what, "secret %.63s%s%.63s %s", set->name,
@@ -88,7 +88,7 @@ void admin_on_secret_set(
 	}
 	rc = vault_seal(admin->config.vault, name, set->value.data, set->value.len, &sealed);
 	if (rc != 0) {
-		admin_reply_unsealed(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED, rc);
+		admin_reply_unsealed(client, PXE__ADMIN_STATUS__ADMIN_REFUSED, rc);
 		return;
 	}
 	sealed->secret_put->kind_max = USAGE_VAR_SECRETS_MAX;
@@ -184,7 +184,7 @@ void admin_on_secrets(
 	}
 	list.secrets = listing->infos;
 	list.n_secrets = listing->count;
-	admin_reply_body(admin, client, &list.base);
+	admin_reply_body(client, &list.base);
 	for (size_t i = 0; i < listing->name_count; i++)
 		free(listing->users[i].profiles);
 	free(listing);

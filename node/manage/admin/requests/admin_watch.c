@@ -51,7 +51,7 @@ static void tell(struct admin *admin, struct admin_watcher *watcher, const Pxe__
 			watcher->dropped);
 		reply.message = text;
 	}
-	result = admin_reply(admin, &watcher->client, &reply);
+	result = admin_reply(&watcher->client, &reply);
 	watcher->told_ms = uv_now(admin->config.loop);
 	if (result == 0)
 		watcher->dropped = 0;
@@ -67,7 +67,7 @@ void admin_watch_start(
 	struct admin_watcher *watcher = find_slot(admin, client);
 
 	if (watcher == NULL) {
-		admin_reply_as(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED, CODE_ONLY(busy),
+		admin_reply_as(client, PXE__ADMIN_STATUS__ADMIN_REFUSED, CODE_ONLY(busy),
 			"this node already has %d watchers; end one, or use another node: pxectl "
 			"--node NAME watch",
 			ADMIN_WATCHERS_MAX);
@@ -121,8 +121,8 @@ void admin_watch_tick(struct admin *admin, uint64_t now_ms)
 		const char *refusal = admin_refuse_client(admin, &watcher->client);
 		if (refusal != NULL) {
 			watcher->used = false;
-			admin_reply_text(admin, &watcher->client,
-				PXE__ADMIN_STATUS__ADMIN_NOT_ALLOWED, "%s", refusal);
+			admin_reply_text(&watcher->client, PXE__ADMIN_STATUS__ADMIN_NOT_ALLOWED,
+				"%s", refusal);
 		} else if (now_ms - watcher->told_ms >= WATCH_KEEPALIVE_MS) {
 			tell(admin, watcher, NULL);
 		}

@@ -120,7 +120,7 @@ static void on_search_ended(uv_work_t *work, int status)
 	if (admin != NULL) {
 		keep_result(admin, search);
 		if (admin_is_left_behind(admin))
-			admin_reply_no_quorum(admin, &pending->client);
+			admin_reply_no_quorum(&pending->client);
 		else
 			pending->handler(admin, &pending->client, pending->request);
 	}
@@ -132,7 +132,7 @@ static void begin_search(const struct admin_client *client, const Pxe__AdminRequ
 	admin_handler *handler, const char *interface)
 {
 	struct admin *admin = client->door->admin;
-	struct admin_pending *pending = admin_pending_new(admin, client, ADMIN_PENDING_FOREIGN);
+	struct admin_pending *pending = admin_pending_new(client, ADMIN_PENDING_FOREIGN);
 
 	if (pending == NULL)
 		return;
@@ -141,8 +141,7 @@ static void begin_search(const struct admin_client *client, const Pxe__AdminRequ
 	pending->request = pxe__admin_request__unpack(NULL, packed.len, packed.data);
 	free(packed.data);
 	if (pending->request == NULL) {
-		admin_reply_text(
-			admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID, "malformed request");
+		admin_reply_text(client, PXE__ADMIN_STATUS__ADMIN_INVALID, "malformed request");
 		admin_pending_free(pending);
 		return;
 	}
@@ -175,7 +174,7 @@ bool admin_foreign_defers(const struct admin_client *client, const Pxe__AdminReq
 		uv_now(admin->config.loop) < found->at_ms + FOREIGN_KEPT_MS)
 		return false;
 	if (found->is_searching)
-		admin_reply_busy(admin, client, "this node is looking for other DHCP servers");
+		admin_reply_busy(client, "this node is looking for other DHCP servers");
 	else
 		begin_search(client, request, handler, interface);
 	return true;
@@ -194,7 +193,7 @@ void admin_foreign_tick(struct admin *admin)
 		progress.more = true;
 		if (pending->kind == ADMIN_PENDING_FOREIGN &&
 			pending->client.door->kind != ADMIN_DOOR_WEB)
-			(void)admin_reply(admin, &pending->client, &progress);
+			(void)admin_reply(&pending->client, &progress);
 	}
 }
 

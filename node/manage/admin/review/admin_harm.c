@@ -29,7 +29,7 @@ static void reply_harms(const struct admin_client *client, Pxe__Diagnostic **har
 	reply.status = PXE__ADMIN_STATUS__ADMIN_INVALID;
 	reply.message = mem_printf("nothing was changed: %.800s. %s", refusal.fact, remedy);
 	reply.refusal = &refusal;
-	admin_reply(client->door->admin, client, &reply);
+	admin_reply(client, &reply);
 	free(reply.message);
 	free(refusal.fact);
 }
@@ -46,7 +46,7 @@ bool admin_harm_refuse(const struct admin_client *client, Pxe__Diagnostic *const
 	if (found == 0)
 		return false;
 	if (trial != NULL && admin_status_of_verdict(trial->verdict) != PXE__ADMIN_STATUS__ADMIN_OK)
-		admin_reply_verdict(client->door->admin, client, trial);
+		admin_reply_verdict(client, trial);
 	else
 		reply_harms(client, harms, found);
 	return true;

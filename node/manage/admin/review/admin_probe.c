@@ -136,7 +136,7 @@ static void on_probe_ended(void *ctx, uint64_t ticket, ipaddr ip, const uint8_t 
 		return;
 	admin->probes->waiting_count--;
 	if (admin_is_left_behind(admin))
-		admin_reply_no_quorum(admin, &pending->client);
+		admin_reply_no_quorum(&pending->client);
 	else
 		pending->handler(admin, &pending->client, pending->request);
 	admin_pending_free(pending);
@@ -238,8 +238,7 @@ static bool send_round(
 	struct probe_round *round, const Pxe__AdminRequest *request, admin_handler *handler)
 {
 	struct admin *admin = round->admin;
-	struct admin_pending *pending =
-		admin_pending_new(admin, &round->client, ADMIN_PENDING_PROBE);
+	struct admin_pending *pending = admin_pending_new(&round->client, ADMIN_PENDING_PROBE);
 	const uint64_t full = admin->probes->counts.full;
 
 	if (pending == NULL)
@@ -255,8 +254,7 @@ static bool send_round(
 	if (pending->number == 0) {
 		admin_pending_free(pending);
 		if (admin->probes->counts.full != full)
-			admin_reply_busy(
-				admin, &round->client, "this node is probing many addresses");
+			admin_reply_busy(&round->client, "this node is probing many addresses");
 		return admin->probes->counts.full != full;
 	}
 	pending->handler = handler;
@@ -272,7 +270,7 @@ static bool end_round(
 	const bool gives_up = round->count > 0 && round->client.probe_rounds == PROBE_ROUNDS_MAX;
 
 	if (gives_up)
-		admin_reply_as(round->admin, &round->client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
+		admin_reply_as(&round->client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
 			CODE(pool_full__quarantine),
 			"devices answer for all pool addresses above %s",
 			TEXT_IP(round->targets[0].ip));
@@ -610,9 +608,10 @@ void admin_on_probe(
 {
 	Pxe__ProbeResult result;
 
+	(void)admin;
 	if (!defers_address(
 		    client, request, admin_on_probe, msg_ip_get(request->probe->ip), &result))
-		admin_reply_body(admin, client, &result.base);
+		admin_reply_body(client, &result.base);
 }
 
 static bool defers_release(
@@ -627,9 +626,8 @@ static bool defers_release(
 		return true;
 	if (result.mac.len == 0 || (host != NULL && msg_host_has_mac(host, &result.mac)))
 		return false;
-	admin_reply_as(admin, client, PXE__ADMIN_STATUS__ADMIN_CONFLICT,
-		CODE(address_conflict__running), "%s is still using %s", TEXT_MAC(result.mac.data),
-		TEXT_IP(ip));
+	admin_reply_as(client, PXE__ADMIN_STATUS__ADMIN_CONFLICT, CODE(address_conflict__running),
+		"%s is still using %s", TEXT_MAC(result.mac.data), TEXT_IP(ip));
 	return true;
 }
 

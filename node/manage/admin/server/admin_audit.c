@@ -93,7 +93,7 @@ void admin_on_audit(
 	}
 	body.entries = list + most - body.n_entries;
 	body.now_ms = replica_now_ms(admin->config.replica);
-	admin_reply_body(admin, client, &body.base);
+	admin_reply_body(client, &body.base);
 	free(list);
 	free(entries);
 }

@@ -280,11 +280,9 @@ void admin_name_machine(const struct admin *admin, const char *name, struct even
 /* admin_send.c */
 /* Send to a client. -EHOSTUNREACH: it is gone; -EAGAIN: its queue is full, the reply was dropped
  * and counted. */
-int admin_send(
-	struct admin *admin, const struct admin_client *client, const void *data, size_t bytes);
+int admin_send(const struct admin_client *client, const void *data, size_t bytes);
 /* Holds a copy until the nodes serve the state that this node has applied (replica_when_served()). */
-void admin_send_when_served(
-	struct admin *admin, const struct admin_client *client, const void *data, size_t bytes);
+void admin_send_when_served(const struct admin_client *client, const void *data, size_t bytes);
 /* Sends all held replies now. Call it before their connections are closed. */
 void admin_send_held(struct admin *admin);
 /* Bytes that this key's clients have not been sent yet. */
@@ -295,46 +293,41 @@ void admin_unread_forget(struct admin_unread **all, bool is_end);
 /* admin_reply.c */
 /* Set sequence (and, on the last reply, the members) and send; the confirmation of a change is held
  * until that change is served. The reply's own fields are borrowed. */
-int admin_reply(struct admin *admin, const struct admin_client *client, Pxe__AdminReply *reply);
+int admin_reply(const struct admin_client *client, Pxe__AdminReply *reply);
 /* A reply with this body, whose type selects the member of AdminReply.body. */
-int admin_reply_part(struct admin *admin, const struct admin_client *client,
-	const ProtobufCMessage *body, bool more);
+int admin_reply_part(const struct admin_client *client, const ProtobufCMessage *body, bool more);
 /* The same as the final reply. */
-void admin_reply_body(
-	struct admin *admin, const struct admin_client *client, const ProtobufCMessage *body);
+void admin_reply_body(const struct admin_client *client, const ProtobufCMessage *body);
 /* Sends `refusal` as the final reply and returns true, unless it is NULL. */
-bool admin_refuse(struct admin *admin, const struct admin_client *client, Pxe__AdminStatus status,
-	const char *refusal);
-bool admin_refuse_as(struct admin *admin, const struct admin_client *client,
-	Pxe__AdminStatus status, struct diag_advice advice, const char *refusal);
+bool admin_refuse(const struct admin_client *client, Pxe__AdminStatus status, const char *refusal);
+bool admin_refuse_as(const struct admin_client *client, Pxe__AdminStatus status,
+	struct diag_advice advice, const char *refusal);
 /* A last reply that is only a status and a line. */
-void admin_reply_text(struct admin *admin, const struct admin_client *client,
-	Pxe__AdminStatus status, const char *format, ...) __attribute__((format(printf, 4, 5)));
+void admin_reply_text(const struct admin_client *client, Pxe__AdminStatus status,
+	const char *format, ...) __attribute__((format(printf, 3, 4)));
 /* The same with a specific diagnostic code. */
-void admin_reply_as(struct admin *admin, const struct admin_client *client, Pxe__AdminStatus status,
-	struct diag_advice advice, const char *format, ...) __attribute__((format(printf, 5, 6)));
+void admin_reply_as(const struct admin_client *client, Pxe__AdminStatus status,
+	struct diag_advice advice, const char *format, ...) __attribute__((format(printf, 4, 5)));
 /* Sends the reply. If it is a refusal, it also gets its message as data. */
-void admin_reply_refusal(struct admin *admin, const struct admin_client *client,
-	Pxe__AdminReply reply, const struct model_refusal *known);
+void admin_reply_refusal(const struct admin_client *client, Pxe__AdminReply reply,
+	const struct model_refusal *known);
 /* Refuses a request that may succeed in a moment. */
-void admin_reply_busy(struct admin *admin, const struct admin_client *client, const char *fact);
+void admin_reply_busy(const struct admin_client *client, const char *fact);
 /* The reply to a command that the model has refused. */
-void admin_reply_verdict(
-	struct admin *admin, const struct admin_client *client, const struct model_result *result);
+void admin_reply_verdict(const struct admin_client *client, const struct model_result *result);
 /* The same of an error of vault_seal(). In a cluster's first second it has no key for secrets: then
  * pxectl is told to ask again. */
-void admin_reply_unsealed(
-	struct admin *admin, const struct admin_client *client, Pxe__AdminStatus status, int error);
+void admin_reply_unsealed(const struct admin_client *client, Pxe__AdminStatus status, int error);
 /* NULL and an answer to the client when too many wait. */
 struct admin_pending *admin_pending_new(
-	struct admin *admin, const struct admin_client *client, enum admin_pending_kind kind);
+	const struct admin_client *client, enum admin_pending_kind kind);
 /* For work that the node does by itself, whose amount the caller limits. It has no client. */
 struct admin_pending *admin_pending_own(struct admin *admin, enum admin_pending_kind kind);
 void admin_pending_free(struct admin_pending *pending);
 /* A copy, in its `list`. */
 void admin_pending_keep_query(struct admin_pending *pending, const Pxe__ListQuery *query);
 /* False: too much of earlier answers is on the way to it, and it gets a refusal or nothing. */
-bool admin_is_reading(struct admin *admin, const struct admin_client *client);
+bool admin_is_reading(const struct admin_client *client);
 
 /* admin_request.c: decodes a request, checks it and calls its handler. */
 void admin_on_request(
@@ -393,8 +386,7 @@ void admin_propose_pending(struct admin *admin, struct admin_pending *pending,
 void admin_remove_secret(struct admin *admin, const struct admin_client *client, const char *name,
 	const ProtobufCBinaryData *request_id, const char *what);
 /* Was it decided before? Then the client gets its outcome. */
-bool admin_answer_known(
-	struct admin *admin, const struct admin_client *client, const uint8_t request_id[16]);
+bool admin_answer_known(const struct admin_client *client, const uint8_t request_id[16]);
 
 /* admin_disarm.c */
 /* For each boot that the revisions from `first` to `last` disarmed: posts an event, and adds a line. */
@@ -419,8 +411,7 @@ void admin_submit(struct admin_pending *pending, Pxe__Command command, const cha
 bool admin_is_applied(const struct admin_pending *pending, enum replica_outcome outcome,
 	const struct model_result *result, const char *unknown);
 /* To who asked for a change that could not be proposed, or whose outcome is not known. */
-void admin_reply_unproposed(
-	struct admin *admin, const struct admin_client *client, enum replica_outcome outcome);
+void admin_reply_unproposed(const struct admin_client *client, enum replica_outcome outcome);
 /* `detail`, or the name of the verdict if that is empty. */
 const char *admin_verdict_text(Pxe__Verdict verdict, const char *detail);
 /* "from pxe1" (the unix socket), "from pxe2" (its pxectl came here), "by alice". */
@@ -457,7 +448,7 @@ const Pxe__Member *admin_partner(const struct model *model, uint64_t self);
 bool admin_is_left_behind(const struct admin *admin);
 /* Does this node have a quorum, in a cluster that has not continued without it? */
 bool admin_is_current(const struct admin *admin);
-void admin_reply_no_quorum(struct admin *admin, const struct admin_client *client);
+void admin_reply_no_quorum(const struct admin_client *client);
 
 static inline bool admin_is_rolled_back(const struct replica_member_view *member)
 {
@@ -477,11 +468,11 @@ void admin_when_newest(struct admin *admin, const struct admin_client *client,
 void admin_give_list(
 	struct admin *admin, const struct admin_client *client, const Pxe__ListQuery *query);
 /* admin_long.c: answered by `maker` when it is its turn. query may be NULL. */
-void admin_long_ask(struct admin *admin, const struct admin_client *client,
-	const struct admin_maker *maker, const Pxe__ListQuery *query);
+void admin_long_ask(const struct admin_client *client, const struct admin_maker *maker,
+	const Pxe__ListQuery *query);
 /* The same for work that has begun; maker->begin is not used. Takes `work` over. */
-void admin_long_continue(struct admin *admin, const struct admin_client *client,
-	const struct admin_maker *maker, void *work);
+void admin_long_continue(
+	const struct admin_client *client, const struct admin_maker *maker, void *work);
 /* Frees it, however far it is. */
 void admin_long_drop(struct admin_pending *pending);
 /* admin_alone.c: the journal's entries, or only that of `only_ip`, for a list of leases. NULL: none. */

@@ -51,8 +51,8 @@ static bool begin(struct admin_pending *pending)
 	struct admin *admin = pending->admin;
 
 	if (uv_now(admin->config.loop) > pending->since_ms + ADMIN_PROPOSE_MS)
-		admin_reply_busy(admin, &pending->client, LONG_BUSY);
-	else if (admin_is_reading(admin, &pending->client))
+		admin_reply_busy(&pending->client, LONG_BUSY);
+	else if (admin_is_reading(&pending->client))
 		pending->work = pending->maker->begin(pending);
 	return pending->work != NULL;
 }
@@ -92,17 +92,18 @@ static void on_turn(uv_timer_t *lane)
 	uv_timer_start(lane, on_turn, next_ms + 1, 0);
 }
 
-static void enqueue(struct admin *admin, const struct admin_client *client,
-	const struct admin_maker *maker, const Pxe__ListQuery *query, void *work)
+static void enqueue(const struct admin_client *client, const struct admin_maker *maker,
+	const Pxe__ListQuery *query, void *work)
 {
+	struct admin *admin = client->door->admin;
 	uv_timer_t *lane = lane_of(admin, client);
 	struct admin_pending *oldest, *pending = NULL;
 	size_t before = look_at(lane, &oldest);
 
 	if (before >= LONG_WAITING_MAX)
-		admin_reply_busy(admin, client, LONG_BUSY);
+		admin_reply_busy(client, LONG_BUSY);
 	else
-		pending = admin_pending_new(admin, client, ADMIN_PENDING_LONG);
+		pending = admin_pending_new(client, ADMIN_PENDING_LONG);
 	if (pending == NULL) {
 		if (work != NULL)
 			maker->free(work);
@@ -117,14 +118,14 @@ static void enqueue(struct admin *admin, const struct admin_client *client,
 		on_turn(lane);
 }
 
-void admin_long_ask(struct admin *admin, const struct admin_client *client,
-	const struct admin_maker *maker, const Pxe__ListQuery *query)
+void admin_long_ask(const struct admin_client *client, const struct admin_maker *maker,
+	const Pxe__ListQuery *query)
 {
-	enqueue(admin, client, maker, query, NULL);
+	enqueue(client, maker, query, NULL);
 }
 
-void admin_long_continue(struct admin *admin, const struct admin_client *client,
-	const struct admin_maker *maker, void *work)
+void admin_long_continue(
+	const struct admin_client *client, const struct admin_maker *maker, void *work)
 {
-	enqueue(admin, client, maker, NULL, work);
+	enqueue(client, maker, NULL, work);
 }

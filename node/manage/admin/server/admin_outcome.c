@@ -41,32 +41,29 @@ const char *admin_verdict_text(Pxe__Verdict verdict, const char *detail)
 	return value == NULL ? "refused by the cluster" : value->name;
 }
 
-void admin_reply_verdict(
-	struct admin *admin, const struct admin_client *client, const struct model_result *result)
+void admin_reply_verdict(const struct admin_client *client, const struct model_result *result)
 {
 	Pxe__AdminReply reply = PXE__ADMIN_REPLY__INIT;
 
 	reply.status = admin_status_of_verdict(result->verdict);
 	reply.message = (char *)(uintptr_t)admin_verdict_text(
 		result->verdict, result->detail); /* only read while packing */
-	admin_reply_refusal(admin, client, reply, &result->refusal);
+	admin_reply_refusal(client, reply, &result->refusal);
 }
 
-void admin_reply_unproposed(
-	struct admin *admin, const struct admin_client *client, enum replica_outcome outcome)
+void admin_reply_unproposed(const struct admin_client *client, enum replica_outcome outcome)
 {
 	if (outcome == REPLICA_NO_QUORUM) {
-		admin_reply_no_quorum(admin, client);
+		admin_reply_no_quorum(client);
 	} else if (outcome == REPLICA_NO_SPACE) {
-		admin_reply_as(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED, CODE(no_space),
+		admin_reply_as(client, PXE__ADMIN_STATUS__ADMIN_REFUSED, CODE(no_space),
 			"no space: the disks of a majority are nearly full, so nothing was done; "
 			"free space on them ('pxectl status' lists them; objects can still be "
 			"removed), then run it again");
 	} else if (outcome == REPLICA_BUSY) {
-		admin_reply_busy(
-			admin, client, "this node is busy with other changes, nothing was done");
+		admin_reply_busy(client, "this node is busy with other changes, nothing was done");
 	} else {
-		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_UNKNOWN_OUTCOME,
+		admin_reply_text(client, PXE__ADMIN_STATUS__ADMIN_UNKNOWN_OUTCOME,
 			"a majority did not respond within %d s, so the change may or may not "
 			"have been applied.\n"
 			"  It is safe to run it again: a change is never applied twice",
@@ -82,7 +79,7 @@ bool admin_try_propose(const struct admin_client *client, Pxe__Command *command,
 		replica_propose(admin->config.replica, command, ADMIN_PROPOSE_MS, on_done, ctx);
 
 	if (outcome != REPLICA_APPLIED)
-		admin_reply_unproposed(admin, client, outcome);
+		admin_reply_unproposed(client, outcome);
 	return outcome == REPLICA_APPLIED;
 }
 
@@ -102,14 +99,14 @@ bool admin_is_applied(const struct admin_pending *pending, enum replica_outcome 
 	if (admin == NULL)
 		return false;
 	if (outcome != REPLICA_APPLIED) {
-		if (!admin_refuse(admin, &pending->client, PXE__ADMIN_STATUS__ADMIN_UNKNOWN_OUTCOME,
-			    unknown))
-			admin_reply_unproposed(admin, &pending->client, outcome);
+		if (!admin_refuse(
+			    &pending->client, PXE__ADMIN_STATUS__ADMIN_UNKNOWN_OUTCOME, unknown))
+			admin_reply_unproposed(&pending->client, outcome);
 		return false;
 	}
 	if (admin_status_of_verdict(result->verdict) == PXE__ADMIN_STATUS__ADMIN_OK)
 		return true;
-	admin_reply_verdict(admin, &pending->client, result);
+	admin_reply_verdict(&pending->client, result);
 	return false;
 }
 

@@ -18,9 +18,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-bool admin_answer_known(
-	struct admin *admin, const struct admin_client *client, const uint8_t request_id[16])
+bool admin_answer_known(const struct admin_client *client, const uint8_t request_id[16])
 {
+	struct admin *admin = client->door->admin;
 	Pxe__ChangeDone done = PXE__CHANGE_DONE__INIT;
 	struct model_result result;
 
@@ -29,19 +29,19 @@ bool admin_answer_known(
 	done.revision = result.revision;
 	done.detail = result.detail;
 	if (admin_status_of_verdict(result.verdict) == PXE__ADMIN_STATUS__ADMIN_OK)
-		admin_reply_body(admin, client, &done.base);
+		admin_reply_body(client, &done.base);
 	else
-		admin_reply_verdict(admin, client, &result);
+		admin_reply_verdict(client, &result);
 	return true;
 }
 
-static void reply_token(struct admin *admin, const struct admin_pending *pending)
+static void reply_token(const struct admin_pending *pending)
 {
 	Pxe__TokenCreated created = PXE__TOKEN_CREATED__INIT;
 
 	created.token = (char *)(uintptr_t)pending->text; /* only read while packing */
 	created.expires_ms = pending->number;
-	admin_reply_body(admin, &pending->client, &created.base);
+	admin_reply_body(&pending->client, &created.base);
 }
 
 /* With the warnings, and with what the change did to one-time boots. */
@@ -76,7 +76,7 @@ static void reply_changed(struct admin *admin, const struct admin_pending *pendi
 	reply.message = admin_warnings_finish(&warnings, &reply);
 	reply.body_case = PXE__ADMIN_REPLY__BODY_DONE;
 	reply.done = &done;
-	admin_reply(admin, &pending->client, &reply);
+	admin_reply(&pending->client, &reply);
 	admin_warnings_fini(&warnings);
 }
 
@@ -116,9 +116,9 @@ static void answer(
 	struct admin *admin, const struct admin_pending *pending, const struct model_result *result)
 {
 	if (admin_status_of_verdict(result->verdict) != PXE__ADMIN_STATUS__ADMIN_OK)
-		admin_reply_verdict(admin, &pending->client, result);
+		admin_reply_verdict(&pending->client, result);
 	else if (pending->kind == ADMIN_PENDING_TOKEN)
-		reply_token(admin, pending);
+		reply_token(pending);
 	else
 		reply_changed(admin, pending, result->detail, result->revision, result->id);
 	tell(admin, pending, result->verdict, result->detail, result->revision);
@@ -142,7 +142,7 @@ static void on_applied(void *ctx, enum replica_outcome outcome, const struct mod
 	struct admin *admin = pending->admin;
 
 	if (admin != NULL && outcome != REPLICA_APPLIED)
-		admin_reply_unproposed(admin, &pending->client, REPLICA_UNKNOWN);
+		admin_reply_unproposed(&pending->client, REPLICA_UNKNOWN);
 	else if (admin != NULL && (result->verdict != PXE__VERDICT__VERDICT_DUPLICATE ||
 					  !answer_again(admin, pending)))
 		answer(admin, pending, result);
@@ -176,7 +176,7 @@ void admin_propose_pending(struct admin *admin, struct admin_pending *pending,
 void admin_propose(struct admin *admin, const struct admin_client *client,
 	const Pxe__Command *command, const ProtobufCBinaryData *request_id, const char *what)
 {
-	struct admin_pending *pending = admin_pending_new(admin, client, ADMIN_PENDING_CHANGE);
+	struct admin_pending *pending = admin_pending_new(client, ADMIN_PENDING_CHANGE);
 
 	if (pending == NULL)
 		return;

@@ -300,15 +300,16 @@ bool admin_is_current(const struct admin *admin)
 	return view.has_quorum && !view.left_behind;
 }
 
-void admin_reply_no_quorum(struct admin *admin, const struct admin_client *client)
+void admin_reply_no_quorum(const struct admin_client *client)
 {
+	struct admin *admin = client->door->admin;
 	const char *why_out = admin_is_removed(admin)       ? ADMIN_REMOVED
 			      : admin_is_left_behind(admin) ? ADMIN_LEFT_BEHIND
 							    : NULL;
 	struct dhcp_isolation own;
 	char text[ADMIN_TEXT_BYTES], isolated[100] = "";
 
-	if (admin_refuse(admin, client, PXE__ADMIN_STATUS__ADMIN_NO_QUORUM, why_out))
+	if (admin_refuse(client, PXE__ADMIN_STATUS__ADMIN_NO_QUORUM, why_out))
 		return;
 	admin_isolation(admin, &own);
 	const struct replica_view view = admin_view(admin);
@@ -317,6 +318,6 @@ void admin_reply_no_quorum(struct admin *admin, const struct admin_client *clien
 			"\n  This node serves in isolation, with %" PRIu32
 			" fallback addresses left for new machines",
 			own.reserve_free);
-	admin_reply_as(admin, client, PXE__ADMIN_STATUS__ADMIN_NO_QUORUM, CODE_ONLY(no_quorum),
-		"%s%s", admin_quorum_text(admin, text), isolated);
+	admin_reply_as(client, PXE__ADMIN_STATUS__ADMIN_NO_QUORUM, CODE_ONLY(no_quorum), "%s%s",
+		admin_quorum_text(admin, text), isolated);
 }

@@ -45,8 +45,9 @@ static bool confirms_change(const struct admin_client *client, const Pxe__AdminR
 		       reply->body_case != PXE__ADMIN_REPLY__BODY__NOT_SET);
 }
 
-int admin_reply(struct admin *admin, const struct admin_client *client, Pxe__AdminReply *reply)
+int admin_reply(const struct admin_client *client, Pxe__AdminReply *reply)
 {
+	struct admin *admin = client->door->admin;
 	const Pxe__Member *members[MODEL_MEMBERS_MAX];
 	int result = 0;
 
@@ -61,33 +62,31 @@ int admin_reply(struct admin *admin, const struct admin_client *client, Pxe__Adm
 	const ProtobufCBinaryData packed = msg_pack(&reply->base);
 
 	if (confirms_change(client, reply))
-		admin_send_when_served(admin, client, packed.data, packed.len);
+		admin_send_when_served(client, packed.data, packed.len);
 	else
-		result = admin_send(admin, client, packed.data, packed.len);
+		result = admin_send(client, packed.data, packed.len);
 	free(packed.data);
 	reply->n_members = 0;
 	reply->members = NULL;
 	return result;
 }
 
-int admin_reply_part(struct admin *admin, const struct admin_client *client,
-	const ProtobufCMessage *body, bool more)
+int admin_reply_part(const struct admin_client *client, const ProtobufCMessage *body, bool more)
 {
 	Pxe__AdminReply reply = PXE__ADMIN_REPLY__INIT;
 
 	msg_oneof_set(&reply.base, body);
 	reply.more = more;
-	return admin_reply(admin, client, &reply);
+	return admin_reply(client, &reply);
 }
 
-void admin_reply_body(
-	struct admin *admin, const struct admin_client *client, const ProtobufCMessage *body)
+void admin_reply_body(const struct admin_client *client, const ProtobufCMessage *body)
 {
-	(void)admin_reply_part(admin, client, body, false);
+	(void)admin_reply_part(client, body, false);
 }
 
-void admin_reply_refusal(struct admin *admin, const struct admin_client *client,
-	Pxe__AdminReply reply, const struct model_refusal *known)
+void admin_reply_refusal(
+	const struct admin_client *client, Pxe__AdminReply reply, const struct model_refusal *known)
 {
 	const size_t fact_bytes = known->fact_bytes > 0 ? strnlen(reply.message, known->fact_bytes)
 							: strlen(reply.message);
@@ -104,12 +103,12 @@ void admin_reply_refusal(struct admin *admin, const struct admin_client *client,
 		(char *)(uintptr_t)(known->code != NULL ? known->code
 							: diagnostic_general_code(reply.status));
 	reply.refusal = reply.status != PXE__ADMIN_STATUS__ADMIN_OK ? &refusal : NULL;
-	admin_reply(admin, client, &reply);
+	admin_reply(client, &reply);
 	free(refusal.fact);
 }
 
-static void reply_with_diag(struct admin *admin, const struct admin_client *client,
-	Pxe__AdminReply reply, const struct diag *diag)
+static void reply_with_diag(
+	const struct admin_client *client, Pxe__AdminReply reply, const struct diag *diag)
 {
 	const struct kind *kind = diag->kind != NULL ? kind_of_noun(diag->kind) : NULL;
 	struct model_refusal known = {
@@ -120,10 +119,10 @@ static void reply_with_diag(struct admin *admin, const struct admin_client *clie
 		text_copy(known.name, sizeof known.name, diag->name);
 	}
 	reply.message = (char *)(uintptr_t)diag->text; /* only read while packing */
-	admin_reply_refusal(admin, client, reply, &known);
+	admin_reply_refusal(client, reply, &known);
 }
 
-void admin_reply_as(struct admin *admin, const struct admin_client *client, Pxe__AdminStatus status,
+void admin_reply_as(const struct admin_client *client, Pxe__AdminStatus status,
 	struct diag_advice advice, const char *format, ...)
 {
 	Pxe__AdminReply reply = PXE__ADMIN_REPLY__INIT;
@@ -134,11 +133,11 @@ void admin_reply_as(struct admin *admin, const struct admin_client *client, Pxe_
 	diag_vset(&diag, advice, format, args);
 	va_end(args);
 	reply.status = status;
-	reply_with_diag(admin, client, reply, &diag);
+	reply_with_diag(client, reply, &diag);
 }
 
-void admin_reply_text(struct admin *admin, const struct admin_client *client,
-	Pxe__AdminStatus status, const char *format, ...)
+void admin_reply_text(
+	const struct admin_client *client, Pxe__AdminStatus status, const char *format, ...)
 {
 	char text[ADMIN_TEXT_BYTES];
 	va_list args;
@@ -146,10 +145,10 @@ void admin_reply_text(struct admin *admin, const struct admin_client *client,
 	va_start(args, format);
 	vsnprintf(text, sizeof text, format, args);
 	va_end(args);
-	admin_reply_as(admin, client, status, NO_CODE, "%s", text);
+	admin_reply_as(client, status, NO_CODE, "%s", text);
 }
 
-void admin_reply_busy(struct admin *admin, const struct admin_client *client, const char *fact)
+void admin_reply_busy(const struct admin_client *client, const char *fact)
 {
 	Pxe__AdminReply reply = PXE__ADMIN_REPLY__INIT;
 	struct diag busy;
@@ -157,40 +156,39 @@ void admin_reply_busy(struct admin *admin, const struct admin_client *client, co
 	diag_set(&busy, CODE(busy), "%s", fact);
 	reply.status = PXE__ADMIN_STATUS__ADMIN_REFUSED;
 	reply.message = busy.text;
-	admin_reply_refusal(admin, client, reply,
+	admin_reply_refusal(client, reply,
 		&(struct model_refusal){.cause = PXE__REFUSAL_CAUSE__REFUSAL_BUSY,
 			.code = busy.code,
 			.fact_bytes = busy.fact_bytes});
 }
 
-bool admin_refuse_as(struct admin *admin, const struct admin_client *client,
-	Pxe__AdminStatus status, struct diag_advice advice, const char *refusal)
+bool admin_refuse_as(const struct admin_client *client, Pxe__AdminStatus status,
+	struct diag_advice advice, const char *refusal)
 {
 	if (refusal != NULL)
-		admin_reply_as(admin, client, status, advice, "%s", refusal);
+		admin_reply_as(client, status, advice, "%s", refusal);
 	return refusal != NULL;
 }
 
-bool admin_refuse(struct admin *admin, const struct admin_client *client, Pxe__AdminStatus status,
-	const char *refusal)
+bool admin_refuse(const struct admin_client *client, Pxe__AdminStatus status, const char *refusal)
 {
-	return admin_refuse_as(admin, client, status, NO_CODE, refusal);
+	return admin_refuse_as(client, status, NO_CODE, refusal);
 }
 
-void admin_reply_unsealed(
-	struct admin *admin, const struct admin_client *client, Pxe__AdminStatus status, int error)
+void admin_reply_unsealed(const struct admin_client *client, Pxe__AdminStatus status, int error)
 {
 	Pxe__AdminReply reply = PXE__ADMIN_REPLY__INIT;
 
 	reply.status = status;
 	reply.message = (char *)(uintptr_t)vault_error(error); /* only read while packing */
 	reply.again = error == -EAGAIN;
-	admin_reply_refusal(admin, client, reply,
+	admin_reply_refusal(client, reply,
 		&(struct model_refusal){.code = reply.again ? CODE_NAME(busy) : NULL});
 }
 
-bool admin_is_reading(struct admin *admin, const struct admin_client *client)
+bool admin_is_reading(const struct admin_client *client)
 {
+	struct admin *admin = client->door->admin;
 	size_t unread = admin_unread_bytes(admin->unread, client->key);
 	size_t most = admin->config.unread_max != 0 ? admin->config.unread_max : ADMIN_UNREAD_MAX;
 
@@ -200,7 +198,7 @@ bool admin_is_reading(struct admin *admin, const struct admin_client *client)
 		admin->stats.replies_dropped++;
 		return false;
 	}
-	admin_reply_as(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED, CODE_ONLY(busy),
+	admin_reply_as(client, PXE__ADMIN_STATUS__ADMIN_REFUSED, CODE_ONLY(busy),
 		"%s of earlier replies to your key are still unread; retry when your other commands have finished",
 		TEXT_SIZE(unread));
 	return false;
@@ -220,15 +218,17 @@ struct admin_pending *admin_pending_own(struct admin *admin, enum admin_pending_
 }
 
 struct admin_pending *admin_pending_new(
-	struct admin *admin, const struct admin_client *client, enum admin_pending_kind kind)
+	const struct admin_client *client, enum admin_pending_kind kind)
 {
+	struct admin *admin = client->door->admin;
+
 	if (admin->pending_count >= ADMIN_PENDING_MAX) {
 		if (client->door->kind != ADMIN_DOOR_JOIN) {
 			char fact[64];
 
 			snprintf(fact, sizeof fact, "this node already has %zu pending requests",
 				admin->pending_count);
-			admin_reply_busy(admin, client, fact);
+			admin_reply_busy(client, fact);
 		}
 		return NULL;
 	}

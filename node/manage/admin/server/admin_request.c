@@ -59,15 +59,15 @@ static void dispatch(
 	char text[REPLICA_CONVERT_TEXT_BYTES];
 
 	if (body >= ARRAY_COUNT(routes) || routes[body].handler == NULL)
-		admin_reply_as(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID, CODE(unsupported),
+		admin_reply_as(client, PXE__ADMIN_STATUS__ADMIN_INVALID, CODE(unsupported),
 			"this node (version %s) does not support the request; is pxectl newer than the node?",
 			PXE_VERSION);
 	else if (migrate_is_needed(admin_model(admin)) && !works_on_old_state(request) &&
 		 replica_convert_describe(admin->config.replica, text))
-		admin_reply_as(admin, client, PXE__ADMIN_STATUS__ADMIN_NO_QUORUM, CODE(converting),
-			"%s", text);
+		admin_reply_as(
+			client, PXE__ADMIN_STATUS__ADMIN_NO_QUORUM, CODE(converting), "%s", text);
 	else if (routes[body].needs == NEEDS_QUORUM && admin_is_left_behind(admin))
-		admin_reply_no_quorum(admin, client);
+		admin_reply_no_quorum(client);
 	else
 		routes[body].handler(admin, client, request);
 }
@@ -143,21 +143,20 @@ void admin_on_request(
 	take_origin(admin, client, request->origin);
 	if (request->request_id.len != 0 && request->request_id.len != 16) {
 		admin->stats.malformed++;
-		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
+		admin_reply_text(client, PXE__ADMIN_STATUS__ADMIN_INVALID,
 			"malformed request: its id has %zu bytes, not 16", request->request_id.len);
 	} else if ((refusal = admin_refuse_client(admin, client)) != NULL ||
 		   (refusal = admin_refuse_right(client, request, text, sizeof text)) != NULL) {
-		admin_reply_text(
-			admin, client, PXE__ADMIN_STATUS__ADMIN_NOT_ALLOWED, "%s", refusal);
+		admin_reply_text(client, PXE__ADMIN_STATUS__ADMIN_NOT_ALLOWED, "%s", refusal);
 	} else if (is_from_old_pxectl(request)) {
-		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_NOT_ALLOWED,
+		admin_reply_text(client, PXE__ADMIN_STATUS__ADMIN_NOT_ALLOWED,
 			"this pxectl is too old for a node of version %s; install pxectl %s",
 			PXE_VERSION, rule_level_needs(STATE_LEVEL_MIN));
 	} else if (is_pattern_too_long(request)) {
-		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
+		admin_reply_text(client, PXE__ADMIN_STATUS__ADMIN_INVALID,
 			"the name pattern is too long: at most %d characters are allowed, including at most %d *",
 			ADMIN_PATTERN_MAX, ADMIN_PATTERN_STARS);
-	} else if (admin_is_reading(admin, client)) {
+	} else if (admin_is_reading(client)) {
 		admin_time_convert_request(model_real_time(admin_model(admin)),
 			replica_now_ms(admin->config.replica), request);
 		client->is_change = is_change(request);
@@ -205,7 +204,7 @@ void admin_ask_web(struct admin *admin, const struct admin_web *request)
 	client.is_change = request->known_id != NULL;
 	/* Whose key is none any more is told so by the request itself. */
 	if (request->known_id != NULL && admin_refuse_client(admin, &client) == NULL &&
-		admin_answer_known(admin, &client, request->known_id))
+		admin_answer_known(&client, request->known_id))
 		return;
 	admin_on_request(admin, &client, request->data, request->bytes);
 }

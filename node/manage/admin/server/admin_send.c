@@ -161,9 +161,9 @@ static int send_packed(
 	return result;
 }
 
-int admin_send(
-	struct admin *admin, const struct admin_client *client, const void *data, size_t bytes)
+int admin_send(const struct admin_client *client, const void *data, size_t bytes)
 {
+	struct admin *admin = client->door->admin;
 	const struct real_time *time = model_real_time(admin_model(admin));
 
 	if (time->count == 0 || client->door->kind == ADMIN_DOOR_JOIN)
@@ -182,7 +182,7 @@ static void release(struct admin_held *held)
 	held->admin = NULL;
 	TAILQ_REMOVE(&admin->held, held, link);
 	admin->pending_count--;
-	(void)admin_send(admin, &held->client, held->data, held->bytes);
+	(void)admin_send(&held->client, held->data, held->bytes);
 }
 
 static void on_served(void *ctx)
@@ -194,9 +194,9 @@ static void on_served(void *ctx)
 	free(held);
 }
 
-void admin_send_when_served(
-	struct admin *admin, const struct admin_client *client, const void *data, size_t bytes)
+void admin_send_when_served(const struct admin_client *client, const void *data, size_t bytes)
 {
+	struct admin *admin = client->door->admin;
 	struct admin_held *held = mem_calloc(1, sizeof *held + bytes);
 
 	held->admin = admin;

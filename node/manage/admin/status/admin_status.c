@@ -576,8 +576,7 @@ void admin_on_status(
 	(void)admin_boot_cache_report(admin);
 	if (!admin_boot_cache_covers(admin, revision) &&
 		admin->pending_count < STATUS_WAITING_MAX) {
-		struct admin_pending *pending =
-			admin_pending_new(admin, client, ADMIN_PENDING_STATUS);
+		struct admin_pending *pending = admin_pending_new(client, ADMIN_PENDING_STATUS);
 
 		if (pending != NULL)
 			pending->number = revision;
@@ -586,7 +585,7 @@ void admin_on_status(
 
 	Pxe__Status *status = admin_status_new(admin);
 
-	admin_reply_body(admin, client, &status->base);
+	admin_reply_body(client, &status->base);
 	admin_status_free(status);
 }
 
@@ -606,7 +605,7 @@ void admin_status_tick(struct admin *admin)
 			continue;
 		}
 		status = status != NULL ? status : admin_status_new(admin);
-		admin_reply_body(admin, &pending->client, &status->base);
+		admin_reply_body(&pending->client, &status->base);
 		admin_pending_free(pending);
 	}
 	admin_status_free(status);
