@@ -303,8 +303,8 @@ bool admin_refuse(const struct admin_client *client, Pxe__AdminStatus status, co
 bool admin_refuse_as(const struct admin_client *client, Pxe__AdminStatus status,
 	struct diag_advice advice, const char *refusal);
 /* A last reply that is only a status and a line. */
-void admin_reply_text(const struct admin_client *client, Pxe__AdminStatus status,
-	const char *format, ...) __attribute__((format(printf, 3, 4)));
+#define admin_reply_text(client, status, ...)                                                      \
+	admin_reply_as((client), (status), NO_CODE, __VA_ARGS__)
 /* The same with a specific diagnostic code. */
 void admin_reply_as(const struct admin_client *client, Pxe__AdminStatus status,
 	struct diag_advice advice, const char *format, ...) __attribute__((format(printf, 4, 5)));

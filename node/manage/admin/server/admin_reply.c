@@ -107,21 +107,6 @@ void admin_reply_refusal(
 	free(refusal.fact);
 }
 
-static void reply_with_diag(
-	const struct admin_client *client, Pxe__AdminReply reply, const struct diag *diag)
-{
-	const struct kind *kind = diag->kind != NULL ? kind_of_noun(diag->kind) : NULL;
-	struct model_refusal known = {
-		.code = diag->code, .field = diag->field, .fact_bytes = diag->fact_bytes};
-
-	if (kind != NULL) {
-		known.kind = kind->id;
-		text_copy(known.name, sizeof known.name, diag->name);
-	}
-	reply.message = (char *)(uintptr_t)diag->text; /* only read while packing */
-	admin_reply_refusal(client, reply, &known);
-}
-
 void admin_reply_as(const struct admin_client *client, Pxe__AdminStatus status,
 	struct diag_advice advice, const char *format, ...)
 {
@@ -132,20 +117,17 @@ void admin_reply_as(const struct admin_client *client, Pxe__AdminStatus status,
 	va_start(args, format);
 	diag_vset(&diag, advice, format, args);
 	va_end(args);
+	const struct kind *kind = diag.kind != NULL ? kind_of_noun(diag.kind) : NULL;
+	struct model_refusal known = {
+		.code = diag.code, .field = diag.field, .fact_bytes = diag.fact_bytes};
+
+	if (kind != NULL) {
+		known.kind = kind->id;
+		text_copy(known.name, sizeof known.name, diag.name);
+	}
 	reply.status = status;
-	reply_with_diag(client, reply, &diag);
-}
-
-void admin_reply_text(
-	const struct admin_client *client, Pxe__AdminStatus status, const char *format, ...)
-{
-	char text[ADMIN_TEXT_BYTES];
-	va_list args;
-
-	va_start(args, format);
-	vsnprintf(text, sizeof text, format, args);
-	va_end(args);
-	admin_reply_as(client, status, NO_CODE, "%s", text);
+	reply.message = diag.text;
+	admin_reply_refusal(client, reply, &known);
 }
 
 void admin_reply_busy(const struct admin_client *client, const char *fact)

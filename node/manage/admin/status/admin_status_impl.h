@@ -64,8 +64,7 @@ struct status {
 };
 
 /* One more line for the operator; beyond STATUS_WARNINGS_MAX they are only counted. */
-void admin_status_warn(struct status *status, struct diag_advice advice, const char *format, ...)
-	__attribute__((format(printf, 3, 4)));
+#define admin_status_warn(status, ...) admin_status_advise((status), "", __VA_ARGS__)
 /* The same with an entry in Status.warning_kinds. */
 void admin_status_advise(struct status *status, const char *kind, struct diag_advice advice,
 	const char *format, ...) __attribute__((format(printf, 4, 5)));

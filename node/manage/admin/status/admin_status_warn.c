@@ -60,31 +60,16 @@ __attribute__((format(printf, 3, 0))) static Pxe__Diagnostic *new_line(
 	return diagnostic_new(advice, "%s", fact);
 }
 
-__attribute__((format(printf, 4, 0))) static void add_warning(struct status *status,
-	const char *kind, struct diag_advice advice, const char *format, va_list args)
-{
-	if (status->message.n_warnings - status->message.n_problems == STATUS_WARNINGS_MAX)
-		status->omitted_warnings++;
-	else
-		add_diagnostic(status, kind, new_line(status, advice, format, args));
-}
-
-void admin_status_warn(struct status *status, struct diag_advice advice, const char *format, ...)
-{
-	va_list args;
-
-	va_start(args, format);
-	add_warning(status, "", advice, format, args);
-	va_end(args);
-}
-
 void admin_status_advise(
 	struct status *status, const char *kind, struct diag_advice advice, const char *format, ...)
 {
 	va_list args;
 
 	va_start(args, format);
-	add_warning(status, kind, advice, format, args);
+	if (status->message.n_warnings - status->message.n_problems == STATUS_WARNINGS_MAX)
+		status->omitted_warnings++;
+	else
+		add_diagnostic(status, kind, new_line(status, advice, format, args));
 	va_end(args);
 }
 
