@@ -53,7 +53,7 @@ void daemon_admission_tick(struct daemon *daemon)
 	}
 	admission_tick(admission, &cluster, clock_now_ms());
 	if (admission_get_load(admission).backlog_bytes != view.member[0].status.backlog_bytes)
-		daemon_status_send(daemon, &view);
+		daemon_status_send(daemon);
 	if (daemon->watch.checks % (WAITING_REPORT_MS / REPLICA_CHECK_MS) == 0)
 		extend_time_limits(daemon, admission);
 }

@@ -310,8 +310,7 @@ void daemon_status_get_isolation(void *ctx, struct dhcp_isolation *ret_isolation
 const struct dhcp_service *daemon_status_get_dhcp(void *ctx);
 /* Whether we serve, and how much. At once when that changes: until they know, the others answer in
  * our place. */
-void daemon_status_send(struct daemon *daemon, const struct replica_view *view);
-void daemon_status_send_now(void *ctx);
+void daemon_status_send(void *ctx);
 /* Which nodes scripts name: once a second, and when the view changes. */
 void daemon_status_update_content(struct daemon *daemon, const struct replica_view *view);
 /* Once a second, as the next. */

@@ -82,7 +82,7 @@ void daemon_interface_open_addresses(struct daemon_interface *interface)
 		.on_held = on_held,
 		.on_left = on_left,
 		.is_muted = is_muted,
-		.on_change = daemon_status_send_now};
+		.on_change = daemon_status_send};
 
 	interface->addresses = address_open(&config);
 }
@@ -110,7 +110,7 @@ static void on_segment(void *ctx)
 	const struct daemon_interface *interface = ctx;
 
 	bar_addresses(interface);
-	daemon_status_send_now(interface->daemon);
+	daemon_status_send(interface->daemon);
 }
 
 static bool hears_beacons(void *ctx, uint64_t member)

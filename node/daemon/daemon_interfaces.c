@@ -149,7 +149,7 @@ static void on_timer(uv_timer_t *timer)
 	timer_grid_align(timer, on_timer);
 	if (!step(timer->data))
 		return;
-	daemon_status_send_now(timer->data);
+	daemon_status_send(timer->data);
 	uv_update_time(timer->loop);
 	uv_timer_start(timer, on_timer, FOLLOW_MS / 10, FOLLOW_MS);
 }

@@ -128,7 +128,7 @@ void daemon_news_on_view(void *ctx)
 	}
 	daemon->had_quorum = daemon->had_quorum || now.has_quorum;
 	if (!daemon->seen_valid || daemon->seen.fitness.conditions != now.fitness.conditions)
-		daemon_status_send(daemon, &now);
+		daemon_status_send(daemon);
 	log_standing_aside(daemon, &now);
 	daemon_status_update_content(daemon, &now);
 	daemon_news_announce_start(daemon, &now);

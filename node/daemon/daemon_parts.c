@@ -215,7 +215,7 @@ static void on_https_change(void *ctx)
 	struct replica_view view;
 
 	replica_get_view(daemon->replica, &view);
-	daemon_status_send(daemon, &view);
+	daemon_status_send(daemon);
 	daemon_status_update_content(daemon, &view);
 }
 

@@ -74,7 +74,7 @@ static void on_record(void *ctx, const uint8_t *key, size_t key_bytes)
 	/* One that drains says at once whether answers from its service addresses are on their way.
 	 */
 	if (daemon->dhcp != NULL && (key_bytes == 0 || key[0] == RECORD_MEMBER))
-		daemon_status_send_now(daemon);
+		daemon_status_send(daemon);
 }
 
 static void on_transfers(void *ctx, uint64_t from, const Pxe__Transfers *transfers)

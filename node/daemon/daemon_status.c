@@ -68,17 +68,18 @@ static void fill_load(const struct daemon *daemon, Pxe__PeerStatus *status)
 }
 
 /* Until its new address is committed, the cluster sends machines to the old one. */
-static bool is_moving(const struct daemon *daemon, const struct replica_view *view)
+static bool is_moving(const struct daemon *daemon)
 {
-	const Pxe__Member *self = model_member(replica_model(daemon->replica), view->self);
+	const Pxe__Member *self = model_member(replica_model(daemon->replica), daemon->conf.id);
 
 	return self != NULL && self->serve_ip.len > 0 && daemon->conf.serve_ip != 0 &&
 	       msg_ip_get(self->serve_ip) != daemon->conf.serve_ip;
 }
 
-void daemon_status_send(struct daemon *daemon, const struct replica_view *view)
+void daemon_status_send(void *ctx)
 {
 	static char version[] = PXE_VERSION;
+	struct daemon *daemon = ctx;
 	Pxe__PeerStatus status = PXE__PEER_STATUS__INIT;
 	struct dhcp_isolation isolation;
 
@@ -89,7 +90,7 @@ void daemon_status_send(struct daemon *daemon, const struct replica_view *view)
 		status.hosts_errno = (uint32_t)dns_hosts_errno(daemon->dns_hosts);
 	if (daemon->boot.dhcp6 != NULL) { /* it opens last, and not if DHCPv4 has failed to */
 		daemon_status_get_isolation(daemon, &isolation);
-		status.conditions = CONDITION_IF(is_moving(daemon, view), ADDRESS_CHANGED);
+		status.conditions = CONDITION_IF(is_moving(daemon), ADDRESS_CHANGED);
 		status.dhcp_per_s = dhcp_server_rate(daemon->dhcp);
 		status.isolated = isolation.isolated;
 		status.reserve_free = isolation.reserve_free;
@@ -129,15 +130,6 @@ void daemon_status_send(struct daemon *daemon, const struct replica_view *view)
 		status.images_unfetched = images.is_unfetched;
 	}
 	replica_set_status(daemon->replica, &status);
-}
-
-void daemon_status_send_now(void *ctx)
-{
-	struct daemon *daemon = ctx;
-	struct replica_view view;
-
-	replica_get_view(daemon->replica, &view);
-	daemon_status_send(daemon, &view);
 }
 
 static void add_live(struct content_nodes *nodes, const struct model_interfaces *additional,

@@ -82,7 +82,7 @@ void daemon_tick_on_timer(uv_timer_t *timer)
 	daemon_move_tick(daemon, &view);
 	daemon_move_record_server(daemon, &view);
 	daemon_advert_tick(daemon, &view);
-	daemon_status_send(daemon, &view);
+	daemon_status_send(daemon);
 	daemon_status_update_content(daemon, &view);
 	daemon_news_on_isolation(daemon, &view);
 	tell_service_manager(daemon, &view);
