@@ -131,10 +131,12 @@ static void on_written(uv_work_t *work, int status)
 	free_state(kept);
 }
 
-static void give_up(struct kept_state *kept)
+/* Records a shortage of memory as the result. */
+static bool has_failed(struct kept_state *kept)
 {
-	log_warn("cannot back up %s: out of memory", kept->subject);
-	free_state(kept);
+	if (kept->no_memory || kept->writer.failed)
+		kept->result = error_set(-ENOMEM, kept->error, sizeof kept->error, "out of memory");
+	return kept->result != 0;
 }
 
 /* On a worker. The way there and back lets the loop turn; unlike a timer it holds up the end of a
@@ -150,24 +152,19 @@ static void on_passed(uv_work_t *work, int status)
 	bool more = admin_backup_next(kept->records, &kept->writer);
 
 	(void)status; /* nobody cancels it */
-	if (kept->no_memory || kept->writer.failed)
-		give_up(kept);
+	if (has_failed(kept))
+		on_written(work, 0);
 	else
 		(void)uv_queue_work(
 			work->loop, work, more ? pass : kept->write, more ? on_passed : on_written);
 }
 
-/* A node that converts serves no machine, so it can finish the backup before its state is replaced. */
-static void keep_at_once(struct kept_state *kept)
+static void write_at_once(struct kept_state *kept)
 {
 	while (admin_backup_next(kept->records, &kept->writer))
 		continue;
-	if (kept->no_memory || kept->writer.failed) {
-		give_up(kept);
-		return;
-	}
-	write_file(&kept->work);
-	on_written(&kept->work, 0);
+	if (!has_failed(kept))
+		write_file(&kept->work);
 }
 
 static struct kept_state *begin_backup(
@@ -196,10 +193,24 @@ void daemon_backup_before_level(
 	if (migrate_is_needed(replica_model(replica))) {
 		log_info("storing the converted state; from now on, older versions cannot use %s",
 			directory);
-		keep_at_once(kept);
+		/* This node serves no machine, so it can finish before its state is replaced. */
+		write_at_once(kept);
+		on_written(&kept->work, 0);
 	} else {
 		(void)uv_queue_work(loop, &kept->work, pass, on_passed);
 	}
+}
+
+void daemon_backup_before_damage(const struct replica *replica, const char *directory)
+{
+	struct kept_state *kept = begin_backup(replica, directory, "before-damage.pxb");
+
+	write_at_once(kept);
+	if (kept->result == 0)
+		log_warn("the state in memory is saved as the backup %s", kept->path);
+	else
+		log_error("cannot save the state in memory as a backup: %s", kept->error);
+	free_state(kept);
 }
 
 /* Without a quorum, copies of an outdated state would displace the older backups. */

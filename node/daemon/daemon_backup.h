@@ -23,4 +23,7 @@ void daemon_backup_before_level(
 void daemon_backup_daily(struct daily_backup *daily, uv_loop_t *loop, const struct replica *replica,
 	const char *directory);
 
+/* Writes before-damage.pxb at once, and logs the result. */
+void daemon_backup_before_damage(const struct replica *replica, const char *directory);
+
 #endif

@@ -4,8 +4,6 @@
  * them, and to a file for `pxectl doctor` here. */
 #include "node/daemon/daemon_impl.h"
 #include "node/log/log.h"
-#include "node/manage/admin/cluster/admin_backup.h"
-#include "proto/base/file.h"
 #include "proto/base/strbuf.h"
 #include "proto/host/last_words.h"
 
@@ -21,53 +19,20 @@
 #define END_LIMIT_MS  3000
 #define END_BACKUP_MS 7000 /* more, for the backup of a large state */
 
-#define DAMAGE_BACKUP_NAME "before-damage.pxb"
 #define DAMAGE_TIMER_FILES "/var/backups/pxecluster/*.pxb" /* of pxecluster-backup.timer */
 
 /* The backups that remain if a damaged database cannot be replaced from other nodes [P12]. */
 
-static void damage_on_bytes(void *ctx, const uint8_t *data, size_t bytes)
-{
-	(void)fwrite(data, 1, bytes, ctx); /* ferror() reports a failure */
-}
-
-/* Returns false without memory. The caller frees *ret_data in either case. */
-static bool damage_pack_backup(const struct replica *replica, char **ret_data, size_t *ret_bytes)
-{
-	struct backup_writer writer;
-	FILE *memory = open_memstream(ret_data, ret_bytes);
-
-	if (memory == NULL)
-		return false;
-	struct still *records = admin_backup_begin(
-		replica, (ProtobufCBinaryData){0}, &writer, memory, damage_on_bytes);
-
-	while (admin_backup_next(records, &writer))
-		;
-	still_free(records);
-	const bool is_whole = !writer.failed && !ferror(memory);
-
-	return fclose(memory) == 0 && is_whole;
-}
-
 /* Writes the state in memory to a backup in the data directory, unless it is known to be wrong. */
 static void daemon_damage_save_state(const struct daemon *daemon)
 {
-	char path[NODE_CONF_PATH_BYTES + 32], error[256] = "out of memory", *data = NULL;
 	struct replica_view view;
-	size_t bytes = 0;
 
 	replica_get_view(daemon->replica, &view);
 	if (fitness_is(view.fitness, FITNESS_NO_FILES) ||
 		model_settings(replica_model(daemon->replica)) == NULL)
 		return;
-	snprintf(path, sizeof path, "%s/" DAMAGE_BACKUP_NAME, daemon->conf.data_dir);
-	if (damage_pack_backup(daemon->replica, &data, &bytes) &&
-		file_replace(path, 0600, data, bytes, error, sizeof error) == 0)
-		log_warn("the state in memory is saved as the backup %s", path);
-	else
-		log_error("cannot save the state in memory as a backup: %s", error);
-	free(data);
+	daemon_backup_before_damage(daemon->replica, daemon->conf.data_dir);
 	log_flush();
 }
 
