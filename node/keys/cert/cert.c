@@ -144,7 +144,7 @@ bool cert_fill(gnutls_x509_crt_t cert, gnutls_x509_privkey_t key, const char *na
 	       gnutls_x509_crt_set_subject_key_id(cert, id, id_bytes) == 0;
 }
 
-bool cert_add_names(gnutls_x509_crt_t cert, const struct cert_names *names)
+static bool add_names(gnutls_x509_crt_t cert, const struct cert_names *names)
 {
 	for (size_t i = 0; i < names->count; i++) {
 		uint8_t bytes[IP_BYTES_MAX];
@@ -338,21 +338,19 @@ const char *cert_public(const char *authority)
 
 /* ---- certificates by it */
 
-static bool sign(gnutls_x509_crt_t cert, const char *authority)
+/* An imported authority need not have a key identifier. */
+bool cert_sign_server(gnutls_x509_crt_t cert, const struct cert_names *names, unsigned usage,
+	const struct cert_pair *issuer)
 {
-	const gnutls_datum_t text = cert_datum(authority, strlen(authority));
-	struct cert_pair issuer = {NULL, NULL};
 	uint8_t id[64];
 	size_t id_bytes = sizeof id;
-	bool good = cert_pair_init(&issuer) &&
-		    gnutls_x509_privkey_import(issuer.key, &text, GNUTLS_X509_FMT_PEM) == 0 &&
-		    read_cert(authority, issuer.cert) &&
-		    gnutls_x509_crt_get_subject_key_id(issuer.cert, id, &id_bytes, NULL) == 0 &&
-		    gnutls_x509_crt_set_authority_key_id(cert, id, id_bytes) == 0 &&
-		    gnutls_x509_crt_sign2(cert, issuer.cert, issuer.key, GNUTLS_DIG_SHA256, 0) == 0;
 
-	cert_pair_fini(&issuer);
-	return good;
+	return add_names(cert, names) && gnutls_x509_crt_set_basic_constraints(cert, 0, -1) == 0 &&
+	       gnutls_x509_crt_set_key_usage(cert, usage) == 0 &&
+	       gnutls_x509_crt_set_key_purpose_oid(cert, GNUTLS_KP_TLS_WWW_SERVER, 0) == 0 &&
+	       (gnutls_x509_crt_get_subject_key_id(issuer->cert, id, &id_bytes, NULL) != 0 ||
+		       gnutls_x509_crt_set_authority_key_id(cert, id, id_bytes) == 0) &&
+	       gnutls_x509_crt_sign2(cert, issuer->cert, issuer->key, GNUTLS_DIG_SHA256, 0) == 0;
 }
 
 static bool select_names(
@@ -375,7 +373,8 @@ int cert_issue(const char *authority, const struct cert_names *names, uint64_t n
 {
 	/* Clocks of clients may be a day behind. */
 	const uint64_t from_s = now_s > CERT_DAY_S ? now_s - CERT_DAY_S : 1;
-	struct cert_pair own = {NULL, NULL};
+	const gnutls_datum_t text = cert_datum(authority, strlen(authority));
+	struct cert_pair issuer = {NULL, NULL}, own = {NULL, NULL};
 	struct cert_names permitted;
 
 	assert(names->count > 0 && names->count <= CERT_NAMES_MAX);
@@ -383,13 +382,13 @@ int cert_issue(const char *authority, const struct cert_names *names, uint64_t n
 		generate(&own) && select_names(authority, names, &permitted) &&
 		cert_fill(own.cert, own.key, permitted.name[0], from_s,
 			now_s + (uint64_t)CERT_DAYS * CERT_DAY_S) &&
-		cert_add_names(own.cert, &permitted) &&
-		gnutls_x509_crt_set_basic_constraints(own.cert, 0, -1) == 0 &&
-		gnutls_x509_crt_set_key_usage(own.cert, GNUTLS_KEY_DIGITAL_SIGNATURE) == 0 &&
-		gnutls_x509_crt_set_key_purpose_oid(own.cert, GNUTLS_KP_TLS_WWW_SERVER, 0) == 0 &&
-		sign(own.cert, authority) && cert_write(own.cert, ret_cert, CERT_PEM_BYTES) &&
+		cert_pair_init(&issuer) && read_cert(authority, issuer.cert) &&
+		gnutls_x509_privkey_import(issuer.key, &text, GNUTLS_X509_FMT_PEM) == 0 &&
+		cert_sign_server(own.cert, &permitted, GNUTLS_KEY_DIGITAL_SIGNATURE, &issuer) &&
+		cert_write(own.cert, ret_cert, CERT_PEM_BYTES) &&
 		cert_write_key(own.key, ret_key, CERT_PEM_BYTES);
 
+	cert_pair_fini(&issuer);
 	cert_pair_fini(&own);
 	return good ? 0 : -EIO;
 }

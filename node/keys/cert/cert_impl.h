@@ -27,7 +27,9 @@ bool cert_fill(gnutls_x509_crt_t cert, gnutls_x509_privkey_t key, const char *na
  * is wrong. `scope` may be NULL. */
 bool cert_sign_authority(const struct cert_pair *pair, const char *name,
 	const struct cert_scope *scope, uint64_t now_s);
-bool cert_add_names(gnutls_x509_crt_t cert, const struct cert_names *names);
+/* Makes it the certificate of a TLS server with these names and this key usage. */
+bool cert_sign_server(gnutls_x509_crt_t cert, const struct cert_names *names, unsigned usage,
+	const struct cert_pair *issuer);
 /* Both write a NUL-terminated PEM text. */
 bool cert_write(gnutls_x509_crt_t cert, char *ret_pem, size_t pem_bytes);
 bool cert_write_key(gnutls_x509_privkey_t key, char *ret_pem, size_t pem_bytes);

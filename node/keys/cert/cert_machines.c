@@ -132,17 +132,6 @@ int cert_machines_create_key(char ret_key[CERT_PEM_BYTES])
 	return good ? 0 : -EIO;
 }
 
-/* An imported authority need not have a key identifier. */
-static bool sign(gnutls_x509_crt_t cert, const struct cert_pair *issuer)
-{
-	uint8_t id[64];
-	size_t id_bytes = sizeof id;
-
-	return (gnutls_x509_crt_get_subject_key_id(issuer->cert, id, &id_bytes, NULL) != 0 ||
-		       gnutls_x509_crt_set_authority_key_id(cert, id, id_bytes) == 0) &&
-	       gnutls_x509_crt_sign2(cert, issuer->cert, issuer->key, GNUTLS_DIG_SHA256, 0) == 0;
-}
-
 int cert_machines_issue(const struct cert_machines *authority, const char *key, const char *node,
 	const struct cert_names *names, char ret_chain[CERT_MACHINES_CHAIN_BYTES])
 {
@@ -150,17 +139,13 @@ int cert_machines_issue(const struct cert_machines *authority, const char *key, 
 	const unsigned usage = GNUTLS_KEY_DIGITAL_SIGNATURE | GNUTLS_KEY_KEY_ENCIPHERMENT;
 	const gnutls_datum_t key_text = cert_datum(key, strlen(key));
 	struct cert_pair issuer = {NULL, NULL}, own = {NULL, NULL};
-	bool good =
-		load(authority, &issuer) && cert_pair_init(&own) &&
-		gnutls_x509_privkey_import(own.key, &key_text, GNUTLS_X509_FMT_PEM) == 0 &&
-		cert_fill(own.cert, own.key, node, YEAR_2000_S,
-			(uint64_t)gnutls_x509_crt_get_expiration_time(issuer.cert)) &&
-		cert_add_names(own.cert, names) &&
-		gnutls_x509_crt_set_basic_constraints(own.cert, 0, -1) == 0 &&
-		gnutls_x509_crt_set_key_usage(own.cert, usage) == 0 &&
-		gnutls_x509_crt_set_key_purpose_oid(own.cert, GNUTLS_KP_TLS_WWW_SERVER, 0) == 0 &&
-		sign(own.cert, &issuer) && cert_write(own.cert, ret_chain, CERT_PEM_BYTES) &&
-		cert_write(issuer.cert, ret_chain + strlen(ret_chain), CERT_PEM_BYTES);
+	bool good = load(authority, &issuer) && cert_pair_init(&own) &&
+		    gnutls_x509_privkey_import(own.key, &key_text, GNUTLS_X509_FMT_PEM) == 0 &&
+		    cert_fill(own.cert, own.key, node, YEAR_2000_S,
+			    (uint64_t)gnutls_x509_crt_get_expiration_time(issuer.cert)) &&
+		    cert_sign_server(own.cert, names, usage, &issuer) &&
+		    cert_write(own.cert, ret_chain, CERT_PEM_BYTES) &&
+		    cert_write(issuer.cert, ret_chain + strlen(ret_chain), CERT_PEM_BYTES);
 
 	cert_pair_fini(&issuer);
 	cert_pair_fini(&own);
@@ -261,14 +246,12 @@ static bool find_unusable_extension(gnutls_x509_crt_t cert, char ret_oid[OID_BYT
 	for (unsigned index = 0;; index++) {
 		size_t oid_bytes = OID_BYTES;
 		unsigned critical = 0;
-		bool is_known = false;
 
 		if (gnutls_x509_crt_get_extension_info(
 			    cert, index, ret_oid, &oid_bytes, &critical) < 0)
 			return false;
-		for (size_t i = 0; i < ARRAY_COUNT(known); i++)
-			is_known = is_known || strcmp(ret_oid, known[i]) == 0;
-		if ((critical != 0 && !is_known) || strcmp(ret_oid, OID_NAME_CONSTRAINTS) == 0)
+		if ((critical != 0 && !ARRAY_HAS_TEXT(known, ARRAY_COUNT(known), ret_oid)) ||
+			strcmp(ret_oid, OID_NAME_CONSTRAINTS) == 0)
 			return true;
 	}
 }
