@@ -1,6 +1,7 @@
 #include "node/keys/vault/cluster_key.h"
 
 #include "proto/base/mem.h"
+#include "proto/msg/msg_oneof.h"
 #include "proto/value/edit_message.h"
 
 #include <sodium.h>
@@ -99,15 +100,6 @@ int cluster_key_change(struct vault *vault, const struct cluster_key *current,
 
 /* ---- the leader's */
 
-static Pxe__Command *end_command(void)
-{
-	Pxe__Command *command = edit_new(&pxe__command__descriptor);
-
-	command->op_case = PXE__COMMAND__OP_API_KEY_END;
-	command->api_key_end = edit_new(&pxe__api_key_end__descriptor);
-	return command;
-}
-
 static bool has_ended(const Pxe__ApiKeys *keys, uint64_t now_ms)
 {
 	for (size_t i = 0; i < keys->n_old; i++)
@@ -138,5 +130,8 @@ Pxe__Command *cluster_key_next(struct vault *vault, const struct model *model, u
 		sodium_memzero(&current, sizeof current);
 		return command;
 	}
-	return has_ended(keys, model_stamp_ms(model)) ? end_command() : NULL;
+	const Pxe__ApiKeyEnd ended = PXE__API_KEY_END__INIT;
+	const Pxe__Command end = msg_command(&ended.base);
+
+	return has_ended(keys, model_stamp_ms(model)) ? msg_copy(&end.base) : NULL;
 }

@@ -9,6 +9,7 @@
 #include "proto/base/array.h"
 #include "proto/base/hash_table.h"
 #include "proto/base/mem.h"
+#include "proto/base/text_set.h"
 #include "proto/filter/filter_notes.h"
 #include "proto/filter/filter_value.h"
 #include "proto/msg/msg_host.h"
@@ -161,8 +162,8 @@ struct selection {
 	bool has_hosts[FILTER_HOSTS_MAX]; /* for each number of that selector */
 	struct conditions conditions;
 	struct identities identities;
-	struct hash_table visited, selected; /* ids */
-	struct arena arena;
+	struct text_set visited;    /* ids */
+	struct hash_table selected; /* ids */
 	struct order order;
 	size_t work;
 
@@ -205,8 +206,7 @@ void selection_free(struct selection *selection)
 	free(selection->result.names);
 	identities_fini(&selection->identities);
 	order_fini(&selection->order);
-	arena_fini(&selection->arena);
-	hash_table_fini(&selection->visited);
+	text_set_fini(&selection->visited);
 	hash_table_fini(&selection->selected);
 	filter_fini(&selection->filter);
 	free(selection);
@@ -231,28 +231,10 @@ void selection_set_visitor(struct selection *selection,
 
 /* ---- one row */
 
-static bool has_id(const struct hash_table *ids, const char *id)
-{
-	const uint32_t hash = hash_string(id);
-	const char *other;
-	size_t cursor = 0;
-
-	while ((other = hash_table_next(ids, hash, &cursor)) != NULL)
-		if (strcmp(other, id) == 0)
-			return true;
-	return false;
-}
-
 /* Several selectors may mean the same host. */
 static bool is_first_visit(struct selection *selection, const char *id)
 {
-	if (selection->filter.selector_count <= 1)
-		return true;
-	if (has_id(&selection->visited, id))
-		return false;
-	hash_table_put(&selection->visited, hash_string(id),
-		arena_copy(&selection->arena, id, strlen(id)));
-	return true;
+	return selection->filter.selector_count <= 1 || text_set_add(&selection->visited, id);
 }
 
 /* A change has its hosts in the order of the selectors and of their numbers. */
@@ -601,7 +583,14 @@ const char *selection_take(struct selection *selection)
 
 bool selection_has(const struct selection *selection, const char *id)
 {
-	return has_id(&selection->selected, id);
+	const uint32_t hash = hash_string(id);
+	const char *other;
+	size_t cursor = 0;
+
+	while ((other = hash_table_next(&selection->selected, hash, &cursor)) != NULL)
+		if (strcmp(other, id) == 0)
+			return true;
+	return false;
 }
 
 bool selection_has_unknown(

@@ -2,6 +2,7 @@
 
 #include "node/log/log.h"
 #include "node/manage/task/task.h"
+#include "proto/base/array.h"
 #include "proto/base/clock.h"
 #include "proto/base/file.h"
 #include "proto/base/hash.h"
@@ -87,10 +88,7 @@ static bool is_visible(const struct task *task, const struct task_caller *caller
 /* Ids are random or derived from the owner's key, so they are unique among all keys. */
 static struct task *find(struct tasks *tasks, const char *id)
 {
-	for (size_t i = 0; i < tasks->count; i++)
-		if (strcmp(tasks->list[i]->id, id) == 0)
-			return tasks->list[i];
-	return NULL;
+	return ARRAY_FIND_POINTER(tasks->list, tasks->count, id, id);
 }
 
 static void forget(struct tasks *tasks, struct task *task)

@@ -28,11 +28,6 @@ static void redfish_login_on_root(struct redfish *redfish, const struct redfish_
 	redfish->step = redfish->is_basic ? REDFISH_SYSTEMS : REDFISH_LOGIN;
 }
 
-static json_t *redfish_login_body(const struct redfish *redfish)
-{
-	return json_pack("{s:s, s:s}", "UserName", redfish->user, "Password", redfish->password);
-}
-
 /* Without a session, the job continues with HTTP Basic. That includes a 401, which controllers
  * without sessions return for every request that lacks an Authorization header. */
 static void redfish_login_on_session(struct redfish *redfish, const struct redfish_reply *reply)
@@ -222,13 +217,6 @@ static bool redfish_task_begin(struct redfish *redfish, struct redfish_reply *re
 	return true;
 }
 
-static const char *redfish_task_path(const struct redfish *redfish)
-{
-	const struct redfish_task *task = &redfish->task;
-
-	return task->monitor[0] != '\0' ? task->monitor : task->resource;
-}
-
 /* Does the status concern this GET, and not the operation? */
 static bool is_unreadable(const struct redfish_reply *reply, bool is_monitor)
 {
@@ -299,7 +287,9 @@ static const char *path_of(const struct redfish *redfish)
 	case REDFISH_BOOT:
 	case REDFISH_BOOT_CHECK: return redfish_boot_path(redfish);
 	case REDFISH_RESET: return redfish->reset.target;
-	case REDFISH_TASK: return redfish_task_path(redfish);
+	case REDFISH_TASK:
+		return redfish->task.monitor[0] != '\0' ? redfish->task.monitor
+							: redfish->task.resource;
 	case REDFISH_LOGOUT: return redfish->session;
 	case REDFISH_PLAN:
 	case REDFISH_OVER: break;
@@ -331,7 +321,8 @@ static void make_request(const struct redfish *redfish, struct redfish_request *
 		snprintf(ret_request->etag, sizeof ret_request->etag, "%s",
 			redfish_boot_etag(redfish));
 	if (step == REDFISH_LOGIN)
-		set_body(ret_request, redfish_login_body(redfish));
+		set_body(ret_request, json_pack("{s:s, s:s}", "UserName", redfish->user, "Password",
+					      redfish->password));
 	else if (step == REDFISH_BOOT)
 		set_body(ret_request, redfish_boot_body(redfish));
 	else if (step == REDFISH_RESET)

@@ -51,8 +51,8 @@ struct syslog_server {
 	uint8_t buffer[BATCH][SYSLOG_MESSAGE_BYTES];
 };
 
-/* Whose address is it? */
-static bool find_sender(const struct syslog_server *server, ipaddr ip, struct event *event)
+/* Whose address is it? An unknown sender is counted. */
+static bool find_sender(struct syslog_server *server, ipaddr ip, struct event *event)
 {
 	const struct timeline_boot *boot;
 
@@ -60,8 +60,10 @@ static bool find_sender(const struct syslog_server *server, ipaddr ip, struct ev
 		    replica_now_ms(server->config.replica), event->mac, &event->mac_bytes))
 		return true;
 	boot = timeline_boot_of_ip(timeline_service_timeline(server->config.timelines), ip);
-	if (boot == NULL)
+	if (boot == NULL) {
+		server->stats.unknown++;
 		return false;
+	}
 	memcpy(event->mac, boot->mac, sizeof event->mac);
 	event->mac_bytes = boot->mac_bytes;
 	return true;
@@ -73,10 +75,8 @@ static void post(struct syslog_server *server, ipaddr ip, const char *severity, 
 	struct event event = {.kind = PXE__EVENT_KIND__EVENT_SYSLOG, .ip = ip};
 	const Pxe__Host *host;
 
-	if (!find_sender(server, ip, &event)) {
-		server->stats.unknown++;
+	if (!find_sender(server, ip, &event))
 		return;
-	}
 	host = model_bound_host_of_mac(model, event.mac, event.mac_bytes);
 	snprintf(event.host, sizeof event.host, "%s", host != NULL ? host->name : "");
 	snprintf(event.text, sizeof event.text, "%s%s%.240s", severity,
@@ -124,13 +124,7 @@ static void take_datagram(
 /* A refused connection counts as one dropped line. */
 static bool admit_sender(void *ctx, ipaddr ip)
 {
-	struct syslog_server *server = ctx;
-	struct event event = {0};
-
-	if (find_sender(server, ip, &event))
-		return true;
-	server->stats.unknown++;
-	return false;
+	return find_sender(ctx, ip, &(struct event){0});
 }
 
 static void on_readable(uv_poll_t *handle, int status, int events)

@@ -1,4 +1,5 @@
 #include "node/tracking/timeline/timeline_count.h"
+#include "proto/base/array.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -6,17 +7,15 @@
 
 static struct timeline_count *row_of(struct timeline_counts *counts, const char *profile)
 {
-	struct timeline_count *row;
-	size_t i;
+	struct timeline_count *row = ARRAY_FIND(counts->row, counts->count, profile, profile);
 
-	for (i = 0; i < counts->count; i++)
-		if (strcmp(counts->row[i].profile, profile) == 0)
-			return &counts->row[i];
-	if (i == TIMELINE_COUNT_ROWS)
+	if (row != NULL)
+		return row;
+	if (counts->count == TIMELINE_COUNT_ROWS)
 		return &counts->row[TIMELINE_COUNT_ROWS - 1];
 	row = &counts->row[counts->count++];
 	snprintf(row->profile, sizeof row->profile, "%s",
-		i == TIMELINE_COUNT_ROWS - 1 ? TIMELINE_COUNT_OTHER : profile);
+		counts->count == TIMELINE_COUNT_ROWS ? TIMELINE_COUNT_OTHER : profile);
 	return row;
 }
 

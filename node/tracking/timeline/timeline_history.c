@@ -17,9 +17,8 @@
 struct timeline_history {
 	char directory[PATH_BYTES - 32];
 	unsigned first, last; /* numbers of the segments; last is written to */
-	bool any;
-	int fd;       /* of the last; -1: none is open */
-	size_t bytes; /* of the last */
+	int fd;               /* of the last; -1: none is open */
+	size_t bytes;         /* of the last */
 };
 
 static void path_of(const struct timeline_history *history, unsigned number, char path[PATH_BYTES])
@@ -42,7 +41,6 @@ static int open_last(struct timeline_history *history)
 	if (history->fd < 0 || (whole < bytes && ftruncate(history->fd, (off_t)whole) != 0))
 		return -errno;
 	history->bytes = whole;
-	history->any = true;
 	return 0;
 }
 
@@ -52,15 +50,16 @@ static int find_segments(struct timeline_history *history)
 	struct dirent *entry;
 	unsigned number;
 	char tail;
+	bool any = false;
 
 	if (directory == NULL)
 		return -errno;
 	while ((entry = readdir(directory)) != NULL) {
 		if (sscanf(entry->d_name, "events.%8u%c", &number, &tail) != 1)
 			continue;
-		history->first = !history->any || number < history->first ? number : history->first;
-		history->last = !history->any || number > history->last ? number : history->last;
-		history->any = true;
+		history->first = !any || number < history->first ? number : history->first;
+		history->last = !any || number > history->last ? number : history->last;
+		any = true;
 	}
 	closedir(directory);
 	return 0;

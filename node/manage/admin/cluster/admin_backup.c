@@ -24,7 +24,6 @@
 #define BACKUP_BEHIND_MS  10000u
 
 struct backup {
-	struct admin *admin;
 	const struct admin_client *client;
 	struct backup_writer writer;
 	struct still *records; /* those that are yet to be written */
@@ -161,7 +160,6 @@ static void *backup_begin(struct admin_pending *pending)
 	}
 	struct backup *backup = mem_calloc(1, sizeof *backup);
 
-	backup->admin = admin;
 	backup->is_stale = is_stale(admin);
 	backup->client = &pending->client;
 	ProtobufCBinaryData box = {0};

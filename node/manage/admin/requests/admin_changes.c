@@ -55,7 +55,6 @@ struct admin_changes {
 	size_t refused; /* 1 + index of the first; 0: none */
 	Pxe__AdminStatus status;
 	char message[ADMIN_TEXT_BYTES];
-	bool stopped;
 };
 
 static void free_changes(struct admin_changes *all)
@@ -78,7 +77,6 @@ static void stop(struct admin_changes *all, size_t index, Pxe__AdminStatus statu
 	if (all->refused != 0 &&
 		(is_unknown == was_unknown ? all->refused <= index + 1 : was_unknown))
 		return;
-	all->stopped = true;
 	all->refused = index + 1;
 	all->status = status;
 	snprintf(all->message, sizeof all->message, "%s", text);
@@ -330,9 +328,9 @@ static void go_on(struct admin_changes *all)
 {
 	Pxe__Command **commands = all->commands;
 
-	if (all->pending->admin == NULL)
-		all->stopped = true; /* the server is closed: nobody is to be answered */
-	while (!all->stopped && all->next < all->count && all->under_way < CHANGES_WINDOW) {
+	/* A failure stops the rest, and so does the end of the server. */
+	while (all->refused == 0 && all->pending->admin != NULL && all->next < all->count &&
+		all->under_way < CHANGES_WINDOW) {
 		if (all->under_way > 0 &&
 			!is_same_kind(commands[all->next - 1], commands[all->next]))
 			break;

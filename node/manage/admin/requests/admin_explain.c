@@ -61,14 +61,6 @@ static const char *read_client(const Pxe__BootExplainQuery *query, struct boot_c
 
 #define BASE_URLS_MAX (MODEL_MEMBERS_MAX + 1)
 
-static void base_add(ipaddr ip, uint32_t port, char urls[BASE_URLS_MAX][BOOT_URL_BASE_BYTES],
-	const char *ret_urls[BASE_URLS_MAX], size_t *used)
-{
-	url_base("http", ip, port, urls[*used]);
-	ret_urls[*used] = urls[*used];
-	(*used)++;
-}
-
 /* service: that of the machine; ip 0: none. */
 static size_t base_urls(const struct admin *admin, const struct boot_service *service,
 	const char *interface, bool is6, char urls[BASE_URLS_MAX][BOOT_URL_BASE_BYTES],
@@ -78,7 +70,7 @@ static size_t base_urls(const struct admin *admin, const struct boot_service *se
 	size_t count = admin_members(admin, members), used = 0;
 
 	if (service->ip != 0)
-		base_add(service->ip, service->http_port, urls, ret_urls, &used);
+		url_base("http", service->ip, service->http_port, urls[used++]);
 	for (int pass = 0; pass < 2; pass++) {
 		for (size_t i = 0; i < count; i++) {
 			bool self = members[i]->id == admin->config.self;
@@ -86,9 +78,11 @@ static size_t base_urls(const struct admin *admin, const struct boot_service *se
 			if (self != (pass == 0) || ip == 0 ||
 				members[i]->role == PXE__MEMBER_ROLE__MEMBER_WITNESS)
 				continue;
-			base_add(ip, members[i]->http_port, urls, ret_urls, &used);
+			url_base("http", ip, members[i]->http_port, urls[used++]);
 		}
 	}
+	for (size_t i = 0; i < used; i++)
+		ret_urls[i] = urls[i];
 	return used;
 }
 

@@ -152,20 +152,14 @@ static void refuse_selection(const struct planner *planner)
 		&(struct model_refusal){.code = diag.code, .fact_bytes = diag.fact_bytes});
 }
 
-static void describe_host(
-	const struct model *model, Pxe__HostsAction action, Pxe__PlannedHost *planned)
+static void describe_cancel(const struct model *model, Pxe__PlannedHost *planned)
 {
-	const Pxe__Host *host = model_host(model, planned->name);
+	const bool exists = model_host(model, planned->name) != NULL;
+	const Pxe__Rollout *rollout = exists ? model_rollout_holding(model, planned->name) : NULL;
+	const Pxe__Once *once = exists ? model_once(model, planned->name) : NULL;
 
-	if (action == HOSTS_ACTION(CANCEL)) {
-		const Pxe__Rollout *rollout =
-			host != NULL ? model_rollout_holding(model, host->name) : NULL;
-		const Pxe__Once *once = host != NULL ? model_once(model, host->name) : NULL;
-
-		planned->rollout = rollout != NULL ? rollout->number : 0;
-		planned->is_idle =
-			rollout == NULL && !once_is_open(once) && !once_lacks_result(once);
-	}
+	planned->rollout = rollout != NULL ? rollout->number : 0;
+	planned->is_idle = rollout == NULL && !once_is_open(once) && !once_lacks_result(once);
 }
 
 /* Returns false if this planner ends without a plan. */
@@ -176,7 +170,8 @@ static bool add_hosts(struct planner *planner, char *const *names, size_t count)
 
 		edit_set_text(&host->name, names[i]);
 		host->is_named = text_set_has(&planner->words, names[i]);
-		describe_host(admin_model(planner->admin), planner->change->action, host);
+		if (planner->change->action == HOSTS_ACTION(CANCEL))
+			describe_cancel(admin_model(planner->admin), host);
 		ARRAY_PUSH(planner->plan->hosts, planner->plan->n_hosts, host);
 	}
 	if (planner->change->action == HOSTS_ACTION(REMOVE))

@@ -34,14 +34,13 @@ void admin_plan_init(
 	struct admin_plan *plan, const struct admin *admin, const Pxe__RolloutStart *start)
 {
 	const struct model *model = admin_model(admin);
-	Pxe__RolloutAdd none = PXE__ROLLOUT_ADD__INIT;
 	Pxe__RolloutPlan empty = PXE__ROLLOUT_PLAN__INIT;
 
 	empty.erases = model_may_erase(model, NULL, model_profile(model, start->options->profile));
 	empty.revision = model_revision(model);
 	*plan = (struct admin_plan){.start = msg_copy(&start->base),
 		.plan = msg_copy(&empty.base),
-		.planned = msg_copy(&none.base)};
+		.planned = edit_new(&pxe__rollout_add__descriptor)};
 }
 
 void admin_plan_fini(struct admin_plan *plan)
@@ -362,7 +361,7 @@ static void review_with_vars(struct admin_plan *plan, const struct admin *admin,
 static void add_host(struct admin_plan *plan, const struct admin *admin)
 {
 	const Pxe__RolloutOptions *options = plan->start->options;
-	Pxe__RolloutCheck *check = mem_alloc(sizeof *check);
+	Pxe__RolloutCheck *check = edit_new(&pxe__rollout_check__descriptor);
 	const Pxe__Disk unplanned = PXE__DISK__INIT;
 	const uint32_t position = plan->started++;
 
@@ -373,7 +372,6 @@ static void add_host(struct admin_plan *plan, const struct admin *admin)
 					   ? 1
 					   : rollout_next_batch(options, position);
 	}
-	pxe__rollout_check__init(check);
 	check->host = mem_strndup(plan->start->hosts[position], MODEL_NAME_MAX + 1);
 	check->batch = options->together ? 1 : plan->batch;
 	check->canary = position < options->canaries;

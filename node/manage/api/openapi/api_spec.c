@@ -27,9 +27,10 @@
 
 static json_t *schema_of(const ProtobufCMessageDescriptor *type, json_t *schemas);
 
-static json_t *text_schema(const char *description)
+/* `description` may be NULL. */
+static json_t *plain_schema(const char *type, const char *description)
 {
-	return json_pack("{s:s, s:s}", "type", "string", "description", description);
+	return json_pack("{s:s, s:s*}", "type", type, "description", description);
 }
 
 static json_t *enum_schema(const ProtobufCEnumDescriptor *type)
@@ -44,16 +45,17 @@ static json_t *enum_schema(const ProtobufCEnumDescriptor *type)
 static json_t *value_schema(const ProtobufCFieldDescriptor *field, json_t *schemas)
 {
 	switch (field->type) {
-	case PROTOBUF_C_TYPE_BOOL: return json_pack("{s:s}", "type", "boolean");
-	case PROTOBUF_C_TYPE_STRING: return json_pack("{s:s}", "type", "string");
+	case PROTOBUF_C_TYPE_BOOL: return plain_schema("boolean", NULL);
+	case PROTOBUF_C_TYPE_STRING: return plain_schema("string", NULL);
 	case PROTOBUF_C_TYPE_ENUM: return enum_schema(field->descriptor);
 	case PROTOBUF_C_TYPE_MESSAGE: return schema_of(field->descriptor, schemas);
 	case PROTOBUF_C_TYPE_BYTES:
-		return text_schema(msg_field_text(field->name) == MSG_BYTES_IP
-					   ? "an IP address: 10.20.0.102 or 2001:db8:20::102"
-				   : msg_field_text(field->name) == MSG_BYTES_MAC
-					   ? "a MAC address: 52:54:00:aa:00:02"
-					   : "hexadecimal");
+		return plain_schema(
+			"string", msg_field_text(field->name) == MSG_BYTES_IP
+					  ? "an IP address: 10.20.0.102 or 2001:db8:20::102"
+				  : msg_field_text(field->name) == MSG_BYTES_MAC
+					  ? "a MAC address: 52:54:00:aa:00:02"
+					  : "hexadecimal");
 	case PROTOBUF_C_TYPE_UINT32:
 	case PROTOBUF_C_TYPE_FIXED32:
 	case PROTOBUF_C_TYPE_UINT64:
@@ -64,11 +66,11 @@ static json_t *value_schema(const ProtobufCFieldDescriptor *field, json_t *schem
 	case PROTOBUF_C_TYPE_SFIXED32:
 	case PROTOBUF_C_TYPE_INT64:
 	case PROTOBUF_C_TYPE_SINT64:
-	case PROTOBUF_C_TYPE_SFIXED64: return json_pack("{s:s}", "type", "integer");
+	case PROTOBUF_C_TYPE_SFIXED64: return plain_schema("integer", NULL);
 	case PROTOBUF_C_TYPE_FLOAT:
 	case PROTOBUF_C_TYPE_DOUBLE: break;
 	}
-	return json_pack("{s:s}", "type", "number");
+	return plain_schema("number", NULL);
 }
 
 static json_t *list_schema(json_t *items)
@@ -82,8 +84,9 @@ static json_t *field_schema(const ProtobufCMessageDescriptor *type,
 	const struct field *row = field_by_json(field_of_type(type), field->name);
 	bool is_secret =
 		type == &pxe__secret_set__descriptor && field->type == PROTOBUF_C_TYPE_BYTES;
-	json_t *schema = is_secret ? text_schema("the secret, as text; with `binary`, in base64")
-				   : value_schema(field, schemas);
+	json_t *schema =
+		is_secret ? plain_schema("string", "the secret, as text; with `binary`, in base64")
+			  : value_schema(field, schemas);
 
 	if (field->label == PROTOBUF_C_LABEL_REPEATED)
 		schema = list_schema(schema);
@@ -126,13 +129,13 @@ static json_t *objects_schema(const struct kind *kind, json_t *schemas)
 	json_t *fields = json_object_get(schema, "properties");
 
 	json_object_set_new(fields, "revision",
-		json_pack("{s:s, s:s}", "type", "integer", "description",
-			"the configuration's revision; it increases with each change"));
+		plain_schema(
+			"integer", "the configuration's revision; it increases with each change"));
 	json_object_set_new(fields, "stale",
-		json_pack("{s:s, s:s}", "type", "boolean", "description",
-			"the node has no quorum: this is its copy, as of as_of_ms"));
-	json_object_set_new(fields, "as_of_ms", json_pack("{s:s}", "type", "integer"));
-	json_object_set_new(fields, "now_ms", json_pack("{s:s}", "type", "integer"));
+		plain_schema(
+			"boolean", "the node has no quorum: this is its copy, as of as_of_ms"));
+	json_object_set_new(fields, "as_of_ms", plain_schema("integer", NULL));
+	json_object_set_new(fields, "now_ms", plain_schema("integer", NULL));
 	if (kind->id == KIND(PROFILE))
 		json_object_set_new(fields, "effects",
 			list_schema(schema_of(&pxe__profile_effect__descriptor, schemas)));
@@ -145,12 +148,12 @@ static json_t *objects_schema(const struct kind *kind, json_t *schemas)
 	if (!recent_covers(record_kind_of_object(kind->id)))
 		return schema;
 	json_object_set_new(fields, "cursor",
-		json_pack("{s:s, s:s}", "type", "string", "description",
-			"if the request had a cursor: the one for the next request"));
+		plain_schema(
+			"string", "if the request had a cursor: the one for the next request"));
 	json_object_set_new(fields, "changes_only",
-		json_pack("{s:s, s:s}", "type", "boolean", "description",
+		plain_schema("boolean",
 			"the list has only the objects that have changed since the request's cursor"));
-	json_object_set_new(fields, "removed", list_schema(json_pack("{s:s}", "type", "string")));
+	json_object_set_new(fields, "removed", list_schema(plain_schema("string", NULL)));
 	return schema;
 }
 
@@ -159,7 +162,7 @@ static json_t *log_schema(json_t *schemas)
 	json_t *schema = named_list_schema("events", schema_of(&pxe__event__descriptor, schemas));
 
 	json_object_set_new(json_object_get(schema, "properties"), "earlier",
-		json_pack("{s:s, s:s}", "type", "integer", "description",
+		plain_schema("integer",
 			"the number of stored lines before these; to get them, pass it as `before`"));
 	return schema;
 }
@@ -203,17 +206,18 @@ static json_t *resolved_schema(json_t *schemas)
 static json_t *targets_schema(void)
 {
 	return list_schema(json_pack("{s:s, s:{s:o, s:{s:s, s:o}}}", "type", "object", "properties",
-		"targets", list_schema(text_schema("the host's address, with the port")), "labels",
-		"type", "object", "additionalProperties", text_schema("a label's value")));
+		"targets", list_schema(plain_schema("string", "the host's address, with the port")),
+		"labels", "type", "object", "additionalProperties",
+		plain_schema("string", "a label's value")));
 }
 
 static json_t *health_schema(void)
 {
 	return json_pack("{s:s, s:{s:{s:s}, s:{s:s}, s:o, s:o, s:o, s:o}}", "type", "object",
 		"properties", "healthy", "type", "boolean", "ready", "type", "boolean", "reasons",
-		list_schema(text_schema("why the cluster is not healthy")), "warnings",
-		list_schema(text_schema("a limit that is nearly or fully used")), "reason_details",
-		list_schema(api_spec_finding()), "warning_details",
+		list_schema(plain_schema("string", "why the cluster is not healthy")), "warnings",
+		list_schema(plain_schema("string", "a limit that is nearly or fully used")),
+		"reason_details", list_schema(api_spec_finding()), "warning_details",
 		list_schema(api_spec_finding()));
 }
 
@@ -225,12 +229,12 @@ static json_t *done_schema(json_t *schemas)
 		json_object_get(json_object_get(schemas, type->short_name), "properties");
 
 	json_object_set_new(properties, "ip",
-		text_schema(
+		plain_schema("string",
 			"the address that \"ip\": \"auto\" chose for a host, or else its first one"));
 	json_object_set_new(properties, "more_ip",
-		list_schema(text_schema("with \"ip\": a further address of the host")));
+		list_schema(plain_schema("string", "with \"ip\": a further address of the host")));
 	json_object_set_new(properties, "warnings",
-		list_schema(text_schema(
+		list_schema(plain_schema("string",
 			"a probable mistake or a dangerous effect; the change was applied")));
 	json_object_set_new(properties, "warning_details", list_schema(api_spec_warning()));
 	return reference;
@@ -265,7 +269,7 @@ static json_t *answer_schema(const struct api_route *route, json_t *schemas)
 	case API_LOCAL: return api_spec_local_response(route);
 	case API_SPEC: break;
 	}
-	return json_pack("{s:s}", "type", "object");
+	return plain_schema("object", NULL);
 }
 
 static json_t *responses(const struct api_route *route, json_t *schemas)
@@ -291,11 +295,6 @@ static void add_parameter(
 	if (description != NULL)
 		json_object_set_new(parameter, "description", json_string(description));
 	json_array_append_new(list, parameter);
-}
-
-static json_t *text_type(void)
-{
-	return json_pack("{s:s}", "type", "string");
 }
 
 /* Only some lists have pages (admin_list.c). */
@@ -325,7 +324,7 @@ static void add_query(json_t *list, const struct api_route *route, json_t *schem
 	for (unsigned i = 0; i < inner->descriptor->n_fields; i++) {
 		const ProtobufCFieldDescriptor *field = &inner->descriptor->fields[i];
 		if (strcmp(field->name, "since_ms") == 0) {
-			add_parameter(list, "query", "since", text_type(),
+			add_parameter(list, "query", "since", plain_schema("string", NULL),
 				"how far to look back: 10m, 1d");
 		} else if (field->type != PROTOBUF_C_TYPE_ENUM && applies_to(route, field->name) &&
 			   (route->field == NULL || strcmp(field->name, route->field) != 0)) {
@@ -347,51 +346,52 @@ static json_t *parameters(const struct api_route *route, json_t *schemas)
 
 	if (open != NULL) {
 		snprintf(name, sizeof name, "%.*s", (int)strcspn(open + 1, "}"), open + 1);
-		add_parameter(list, "path", name, text_type(), NULL);
+		add_parameter(list, "path", name, plain_schema("string", NULL), NULL);
 	}
 	if (route->what == API_READ || route->what == API_LIST || route->what == API_EXPLAIN ||
 		route->what == API_EVENTS || is_switch)
 		add_query(list, route, schemas);
 	for (const struct api_hosts_param *param = NULL;
 		(param = api_hosts_next_param(route, param)) != NULL;)
-		add_parameter(list, "query", param->name, json_pack("{s:s}", "type", param->type),
-			param->help);
+		add_parameter(
+			list, "query", param->name, plain_schema(param->type, NULL), param->help);
 	if (route->what == API_LIST && (route->kind == KIND(HOST) || route->kind == KIND(MACHINE)))
-		add_parameter(list, "query", "filter", text_type(), API_FILTER_HELP);
+		add_parameter(
+			list, "query", "filter", plain_schema("string", NULL), API_FILTER_HELP);
 	if (route->what == API_LIST && route->kind == KIND(LEASE))
-		add_parameter(list, "query", "filter", text_type(),
+		add_parameter(list, "query", "filter", plain_schema("string", NULL),
 			"a part of an address, a MAC address or a name, in any case");
 	if (api_route_has_form(route))
 		add_parameter(list, "query", "view",
 			json_pack("{s:s, s:[s]}", "type", "string", "enum", "form"),
 			"objects have the fields that /fields lists, instead of this schema");
 	if (route->local == API_UPLOAD_WRITE)
-		add_parameter(list, "query", "offset", json_pack("{s:s}", "type", "integer"),
+		add_parameter(list, "query", "offset", plain_schema("integer", NULL),
 			"position of the body in the file, at most `received`; required unless that is 0");
 	if (route->local == API_IMAGE_FILES)
-		add_parameter(list, "query", "contains", text_type(),
+		add_parameter(list, "query", "contains", plain_schema("string", NULL),
 			"only files whose path contains this text, in any case");
 	if (route->local == API_UPLOAD_LIST || route->local == API_TASK_LIST)
-		add_parameter(list, "query", "all", json_pack("{s:s}", "type", "boolean"),
+		add_parameter(list, "query", "all", plain_schema("boolean", NULL),
 			"those of all keys; requires an admin");
 	if (api_route_resumes(route))
-		add_parameter(list, "query", "old_profile", json_pack("{s:s}", "type", "boolean"),
+		add_parameter(list, "query", "old_profile", plain_schema("boolean", NULL),
 			"even if the answers or the disk rule of the profile have changed since the rollout started");
 	if (is_secret && !api_route_takes_body(route))
-		add_parameter(list, "query", "host", text_type(), NULL);
+		add_parameter(list, "query", "host", plain_schema("string", NULL), NULL);
 	if (api_route_takes_yes(route))
-		add_parameter(list, "query", "yes", json_pack("{s:s}", "type", "boolean"),
+		add_parameter(list, "query", "yes", plain_schema("boolean", NULL),
 			"accepts the harms for which the change would be refused with confirmation_required");
 	if (route->what == API_REMOVE) {
-		add_parameter(list, "query", "force", json_pack("{s:s}", "type", "boolean"),
+		add_parameter(list, "query", "force", plain_schema("boolean", NULL),
 			"even if it is in use");
 	}
 	if (route->what == API_REPLACE || route->what == API_MODIFY || route->what == API_REMOVE)
-		add_parameter(list, "header", "If-Match", text_type(),
+		add_parameter(list, "header", "If-Match", plain_schema("string", NULL),
 			"the ETag that you read: refused (412) if the object has changed since");
 	if (route->op != PXE__COMMAND__OP__NOT_SET || is_switch || is_secret ||
 		api_route_members(route) != NULL)
-		add_parameter(list, "header", "Idempotency-Key", text_type(),
+		add_parameter(list, "header", "Idempotency-Key", plain_schema("string", NULL),
 			"unique for each change and repeated in its retries, so that it is "
 			"applied once; for uploads, once on each node");
 	return list;
@@ -408,8 +408,7 @@ static json_t *body_schema(const struct api_route *route, json_t *schemas)
 	if (!api_route_takes_body(route))
 		return NULL;
 	if (route->what == API_PARSE)
-		return json_pack(
-			"{s:s, s:s}", "type", "object", "description", "fields that /fields lists");
+		return plain_schema("object", "fields that /fields lists");
 	if (route->what != API_COMMAND)
 		return schema_of(kind_of(route->kind)->type, schemas);
 	request = api_build_request(route, &inner);

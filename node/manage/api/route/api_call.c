@@ -137,13 +137,6 @@ static enum api_next ask_plainly(struct api_call *call)
 	return ask(call, request, CALL_ASKED);
 }
 
-static enum api_next ask_targets(struct api_call *call)
-{
-	if (!api_hosts_take_port(call->params, &call->list.target_port, &call->answer))
-		return API_NEXT_ANSWER;
-	return ask_plainly(call);
-}
-
 /* ---- changes */
 
 /* Once, for the body of an object. "ip": "auto" of a host is for the cluster to choose. */
@@ -590,7 +583,10 @@ static enum api_next begin(struct api_call *call)
 	case API_LIST:
 	case API_INVENTORY:
 	case API_RESOLVED: return ask_plainly(call);
-	case API_TARGETS: return ask_targets(call);
+	case API_TARGETS:
+		return api_hosts_take_port(call->params, &call->list.target_port, &call->answer)
+			       ? ask_plainly(call)
+			       : API_NEXT_ANSWER;
 	case API_PARSE: return parse(call);
 	case API_SHOW:
 	case API_MODIFY:

@@ -2,6 +2,7 @@
 
 #include "node/manage/web/page.h"
 #include "proto/base/array.h"
+#include "proto/base/text.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -86,12 +87,11 @@ struct MHD_Response *api_browser_answer(
 
 bool api_browser_is_node(const char *origin, uint16_t port)
 {
-	const char *host, *colon;
+	const char *host = text_after(origin, "https://"), *colon;
 	char text[8];
 
-	if (strncmp(origin, "https://", 8) != 0)
+	if (host == NULL)
 		return false;
-	host = origin + 8;
 	colon = strrchr(host, ':');
 	if (colon != NULL && strchr(colon, ']') != NULL)
 		colon = NULL; /* part of an IPv6 address */

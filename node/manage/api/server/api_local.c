@@ -89,11 +89,6 @@ void api_local_turn(struct api_local *local)
 	}
 }
 
-void api_local_stop(struct api_local *local)
-{
-	tasks_stop(local->tasks);
-}
-
 /* ---- responses */
 
 static void refuse(struct api_answer *answer, int err, const char *error)

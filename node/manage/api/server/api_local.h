@@ -30,8 +30,6 @@ void api_local_free(struct api_local *local);
 
 /* Periodic work, on one thread. It ends the tasks and uploads of keys that have lost their right. */
 void api_local_turn(struct api_local *local);
-/* After the last request: stops all tasks. */
-void api_local_stop(struct api_local *local);
 
 /* Sets the answer of a call that came to API_NEXT_LOCAL. `authorization` is the valid header,
  * and `caller` its key. False: there is no answer yet; call it again after api_local_turn(). */

@@ -229,7 +229,7 @@ static void *run(void *ctx)
 		MHD_stop_daemon(server->listener4.daemon);
 	if (server->listener6.daemon != NULL)
 		MHD_stop_daemon(server->listener6.daemon);
-	api_local_stop(server->config.local);
+	tasks_stop(server->config.local->tasks);
 	atomic_store(&server->ended, true);
 	return NULL;
 }
