@@ -6,20 +6,11 @@
 #include "node/manage/admin/requests/admin_rollout.h"
 #include "proto/diag/codes/cluster.h"
 #include "proto/msg/msg_copy.h"
+#include "proto/msg/msg_oneof.h"
 
 static bool has_quorum(const struct replica_view *view)
 {
 	return view->has_quorum && !view->left_behind;
-}
-
-/* `rollouts` counts if `query` is NULL. */
-static void give(struct admin *admin, const struct admin_client *client,
-	const Pxe__ListQuery *query, const Pxe__RolloutQuery *rollouts)
-{
-	if (query != NULL)
-		admin_give_list(admin, client, query);
-	else
-		admin_rollout_give(admin, client, rollouts);
 }
 
 /* Returns true if this node is the only voter, and so need not wait. Otherwise *ret_pending waits for
@@ -41,19 +32,6 @@ static bool is_newest(
 		(*ret_pending)->number = replica_ask_word(admin->config.replica);
 	}
 	return false;
-}
-
-static void give_newest(struct admin *admin, const struct admin_client *client,
-	const Pxe__ListQuery *query, const Pxe__RolloutQuery *rollouts)
-{
-	struct admin_pending *pending;
-
-	if (is_newest(admin, client, &pending))
-		give(admin, client, query, rollouts);
-	else if (pending != NULL && query != NULL)
-		admin_pending_keep_query(pending, query);
-	else if (pending != NULL)
-		pending->rollouts = *rollouts; /* only its numbers are read */
 }
 
 void admin_when_newest(struct admin *admin, const struct admin_client *client,
@@ -100,7 +78,7 @@ static void answer(struct admin_pending *pending, const struct replica_view *vie
 	} else if (view->word_ms > pending->number && pending->request != NULL) {
 		pending->handler(admin, &pending->client, pending->request);
 	} else if (view->word_ms > pending->number) {
-		give(admin, &pending->client, pending->list, &pending->rollouts);
+		admin_give_list(admin, &pending->client, pending->list);
 	} else {
 		admin_reply_as(&pending->client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
 			CODE(node_behind),
@@ -162,21 +140,28 @@ static bool refuse_while_healing(struct admin *admin, const struct admin_client 
 void admin_on_list(
 	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request)
 {
+	struct admin_pending *pending;
+
 	if (refuse_while_healing(admin, client))
 		return;
-	if (request->list->consistent)
-		give_newest(admin, client, request->list, NULL);
-	else
+	if (!request->list->consistent || is_newest(admin, client, &pending))
 		admin_give_list(admin, client, request->list);
+	else if (pending != NULL)
+		admin_pending_keep_query(pending, request->list);
 }
 
 void admin_on_rollouts(
 	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request)
 {
+	Pxe__RolloutQuery query = *request->rollouts;
+	Pxe__AdminRequest known = PXE__ADMIN_REQUEST__INIT;
+
 	if (refuse_while_healing(admin, client))
 		return;
-	if (request->rollouts->consistent)
-		give_newest(admin, client, NULL, request->rollouts);
+	query.base.n_unknown_fields = 0;
+	msg_oneof_set(&known.base, &query.base);
+	if (query.consistent)
+		admin_when_newest(admin, client, &known, admin_rollout_give);
 	else
-		admin_rollout_give(admin, client, request->rollouts);
+		admin_rollout_give(admin, client, &known);
 }

@@ -207,12 +207,11 @@ static void replan_hosts(const struct model *model, const Pxe__Rollout *rollout,
 /* The hosts whose planned disks a retry would change, on the heap. NULL if there is no such rollout. */
 static Pxe__RolloutReplan *rollout_replan(const struct model *model, uint64_t number)
 {
-	const Pxe__RolloutReplan empty = PXE__ROLLOUT_REPLAN__INIT;
 	const Pxe__Rollout *rollout = model_rollout(model, number);
 
 	if (rollout == NULL)
 		return NULL;
-	Pxe__RolloutReplan *plan = msg_copy(&empty.base);
+	Pxe__RolloutReplan *plan = edit_new(&pxe__rollout_replan__descriptor);
 	size_t left =
 		rollout->options->together || rollout->retryable == 0 ? 0 : ROLLOUT_REPLAN_MAX;
 
@@ -224,8 +223,9 @@ static Pxe__RolloutReplan *rollout_replan(const struct model *model, uint64_t nu
 /* ---- requests */
 
 void admin_rollout_give(
-	struct admin *admin, const struct admin_client *client, const Pxe__RolloutQuery *query)
+	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request)
 {
+	const Pxe__RolloutQuery *query = request->rollouts;
 	struct rollout_view *view =
 		rollout_view_new(admin_model(admin), query, replica_now_ms(admin->config.replica));
 

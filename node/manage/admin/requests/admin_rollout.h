@@ -11,8 +11,7 @@ void admin_rollout_open(struct admin *admin);
 void admin_rollout_close(struct admin *admin);
 /* Sends the power commands that are due, and on the leader posts the events of rollouts. */
 void admin_rollout_tick(struct admin *admin);
-void admin_rollout_give(
-	struct admin *admin, const struct admin_client *client, const Pxe__RolloutQuery *query);
+admin_handler admin_rollout_give;
 /* For a retry that brings no plan: proposes it with the disks that its hosts would lose now. */
 void admin_rollout_propose_retry(struct admin_pending *pending, const Pxe__Command *command,
 	const ProtobufCBinaryData *request_id);

@@ -148,8 +148,7 @@ struct admin_pending {
 	size_t without_room;             /* COMMIT: nodes, when it began at since_ms */
 	uint64_t since_ms;               /* LIST and LONG, too */
 	Pxe__ListQuery *list;            /* LIST, LONG: freed with this */
-	Pxe__RolloutQuery rollouts;      /* LIST, if `list` is NULL */
-	Pxe__AdminRequest *request;      /* LIST, instead of both: freed with this */
+	Pxe__AdminRequest *request;      /* LIST, instead of that: freed with this */
 	admin_handler *handler;          /* ... for that request */
 	struct timeline_filter *filter;  /* LOG: freed with this */
 	const struct admin_maker *maker; /* LONG */
