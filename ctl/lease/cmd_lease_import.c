@@ -7,6 +7,7 @@
 #include "ctl/lease/lease_send.h"
 
 #include "proto/base/array.h"
+#include "proto/base/text.h"
 #include "proto/diag/codes/site.h"
 #include "proto/rule/field/rule.h"
 
@@ -54,21 +55,16 @@ static bool has_content(const char *path)
 	return !S_ISREG(status.st_mode) || status.st_size > 0;
 }
 
-static bool ends_with(const char *text, const char *end)
-{
-	return strlen(text) > strlen(end) && strcmp(text + strlen(text) - strlen(end), end) == 0;
-}
-
 /* The name of the current file of the set that `path` belongs to. */
 static const char *kea_current(struct import *im, const char *path)
 {
 	static const char *const suffixes[] = {".1", ".2", ".completed"};
 
 	for (size_t i = 0; i < ARRAY_COUNT(suffixes); i++) {
-		if (!ends_with(path, suffixes[i]) || !exists(path))
+		if (!text_ends_with(path, suffixes[i]) || !exists(path))
 			continue;
 		const char *current = import_copy(im, path, strlen(path) - strlen(suffixes[i]));
-		if (ends_with(current, ".csv") || exists(current))
+		if (text_ends_with(current, ".csv") || exists(current))
 			return current;
 	}
 	return path;
@@ -124,7 +120,7 @@ static void lease_files_of_dhcpd(struct import *im, const char *path, struct lea
 	const char *backup = import_text(im, "%s~", path);
 
 	*ret_files = (struct lease_files){.path = {path}, .count = 1};
-	if (ends_with(path, "~"))
+	if (text_ends_with(path, "~"))
 		ret_files->note = import_text(im,
 			"%s is dhcpd's backup and lacks the newest leases; they are in the file "
 			"without the ~",
@@ -135,22 +131,16 @@ static void lease_files_of_dhcpd(struct import *im, const char *path, struct lea
 			backup);
 }
 
-static void lease_files_of_dnsmasq(
-	struct import *im, const char *path, struct lease_files *ret_files)
-{
-	(void)im;
-	*ret_files = (struct lease_files){.path = {path}, .count = 1};
-}
-
 /* ---- the command */
 
-static const struct {
+static const struct server {
 	const char *name;
-	void (*find)(struct import *im, const char *path, struct lease_files *ret_files);
+	void (*find)(struct import *im, const char *path,
+		struct lease_files *ret_files); /* NULL: only `path` */
 	void (*read)(
 		struct import *im, const char *path, const char *text, struct lease_list *ret_list);
 } servers[] = {
-	{"dnsmasq", lease_files_of_dnsmasq, lease_import_dnsmasq},
+	{"dnsmasq", NULL, lease_import_dnsmasq},
 	{"dhcpd", lease_files_of_dhcpd, lease_import_dhcpd},
 	{"kea", lease_files_of_kea, lease_import_kea},
 };
@@ -288,12 +278,13 @@ static int take(
 }
 
 /* All files of the server, or none: a part of a journal would bring back leases that have ended. */
-static int read_files(struct ctl *ctl, struct import *im, size_t server, const char *path,
-	struct lease_list *ret_list)
+static int read_files(struct ctl *ctl, struct import *im, const struct server *server,
+	const char *path, struct lease_list *ret_list)
 {
-	struct lease_files files;
+	struct lease_files files = {.path = {path}, .count = 1};
 
-	servers[server].find(im, path, &files);
+	if (server->find != NULL)
+		server->find(im, path, &files);
 	if (files.note != NULL)
 		ctl_hint(ctl, "%s", files.note);
 	*ret_list = (struct lease_list){.count = 0};
@@ -306,15 +297,15 @@ static int read_files(struct ctl *ctl, struct import *im, size_t server, const c
 			0)
 			return ctl_fail(
 				ctl, CTL_USAGE, "%s cannot be read: %s", files.path[i], why);
-		servers[server].read(im, files.path[i], text, &part);
+		server->read(im, files.path[i], text, &part);
 		free(text);
 		lease_import_append(ret_list, &part);
 	}
 	return CTL_OK;
 }
 
-static void note_left_out(const struct ctl *ctl, struct import *im, size_t server, const char *path,
-	const struct lease_list *list)
+static void note_left_out(const struct ctl *ctl, struct import *im, const struct server *server,
+	const char *path, const struct lease_list *list)
 {
 	for (size_t i = 0; i < import_remark_count(im) && i < LEASE_TOLD_MAX; i++) {
 		const struct import_remark *remark = import_remark_at(im, i);
@@ -336,12 +327,12 @@ static void note_left_out(const struct ctl *ctl, struct import *im, size_t serve
 			list->unsupported, list->unsupported == 1 ? "entry is" : "entries are");
 	if (list->count == 0 && import_remark_count(im) > 0)
 		ctl_note(ctl, "%s contains no %s leases; is it from a different server?", path,
-			servers[server].name);
+			server->name);
 	else if (list->count == 0)
 		ctl_note(ctl, "there are no leases in %s", path);
 }
 
-static int import_file(struct ctl *ctl, const struct invocation *in, size_t server)
+static int import_file(struct ctl *ctl, const struct invocation *in, const struct server *server)
 {
 	struct import *im = import_new();
 	struct lease_list list;
@@ -360,11 +351,11 @@ static int import_file(struct ctl *ctl, const struct invocation *in, size_t serv
 static int cmd_lease_import(struct ctl *ctl, const struct invocation *in)
 {
 	const char *from = command_text(in, "from");
+	const struct server *server =
+		ARRAY_FIND(servers, ARRAY_COUNT(servers), name, from != NULL ? from : "");
 
-	for (size_t i = 0; from != NULL && i < ARRAY_COUNT(servers); i++)
-		if (strcmp(servers[i].name, from) == 0)
-			return import_file(ctl, in, i);
-	return ctl_fail(ctl, CTL_USAGE, "--from: write dnsmasq, dhcpd or kea");
+	return server != NULL ? import_file(ctl, in, server)
+			      : ctl_fail(ctl, CTL_USAGE, "--from: write dnsmasq, dhcpd or kea");
 }
 
 static const struct command_option lease_import_options[] = {

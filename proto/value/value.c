@@ -19,7 +19,8 @@ __attribute__((format(printf, 4, 0))) static void tell(struct value_in *in,
 	char text[VALUE_TOLD_BYTES];
 
 	vsnprintf(text, sizeof text, format, args);
-	in->tell(in, node, is_value, text);
+	if (in->tell != NULL)
+		in->tell(in, node, is_value, text);
 	in->flaws++;
 }
 

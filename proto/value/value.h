@@ -23,7 +23,7 @@ struct value_in {
 	const char
 		*ip_auto; /* out: edit_auto_subnet() of the host's address; it lives in the tree */
 	size_t flaws;     /* out: told so far */
-	/* A flaw at a node; `is_value`: of its text. */
+	/* A flaw at a node; `is_value`: of its text. NULL: flaws are only counted. */
 	void (*tell)(
 		struct value_in *in, const struct yaml_node *node, bool is_value, const char *text);
 	/* The text of a FIELD_SCRIPT or of a template, called `what`; NULL after value_bad(). */

@@ -125,16 +125,18 @@ size_t value_diff(const ProtobufCMessage *before, const ProtobufCMessage *after,
 
 		for (size_t j = 0; j < new_count; j++) {
 			const char *was = find_leaf(old, old_count, new[j].key);
-			if (was == NULL || strcmp(was, new[j].text) != 0) {
+			if (was != NULL && strcmp(was, new[j].text) == 0)
+				continue;
+			if (visit != NULL)
 				visit(ctx, new[j].key, was == NULL ? "" : was, new[j].text);
-				differences++;
-			}
+			differences++;
 		}
 		for (size_t j = 0; j < old_count; j++) {
-			if (find_leaf(new, new_count, old[j].key) == NULL) {
+			if (find_leaf(new, new_count, old[j].key) != NULL)
+				continue;
+			if (visit != NULL)
 				visit(ctx, old[j].key, old[j].text, "");
-				differences++;
-			}
+			differences++;
 		}
 	}
 	yaml_tree_free(tree);

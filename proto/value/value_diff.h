@@ -6,7 +6,7 @@
 
 /* Visit each key ("ip", "vars.slot") whose value differs, in the order of the field table. A value
  * that is not set is "". One of the objects may be NULL. The texts are valid during the visit only.
- * Returns the number of visits. */
+ * Returns the number of such keys. `visit` may be NULL. */
 size_t value_diff(const ProtobufCMessage *before, const ProtobufCMessage *after,
 	void (*visit)(void *ctx, const char *key, const char *before, const char *after),
 	void *ctx);

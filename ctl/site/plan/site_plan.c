@@ -154,14 +154,6 @@ static struct site_step *add_step(
 	return &plan->steps[plan->count - 1];
 }
 
-static void ignore(void *ctx, const char *key, const char *before, const char *after)
-{
-	(void)ctx;
-	(void)key;
-	(void)before;
-	(void)after;
-}
-
 bool site_plan_is_same(const struct site_have *before, const struct site_have *now)
 {
 	bool same = true;
@@ -178,12 +170,6 @@ bool site_plan_is_same(const struct site_have *before, const struct site_have *n
 			same = msg_equal(was[i], is[i]);
 	}
 	return same;
-}
-
-/* Do two versions of an object differ in a setting? */
-static bool site_plan_differs(const ProtobufCMessage *before, const ProtobufCMessage *after)
-{
-	return value_diff(before, after, ignore, NULL) > 0;
 }
 
 /* A host with `auto` is unchanged if it has an address, in the named subnet if there is one. */
@@ -245,7 +231,7 @@ static void plan_object(struct site *site, const struct site_have *have,
 	site_lock_keep(object, plan->state, before, after);
 	if (object->ip_auto)
 		keep_addresses(have, object, (const void *)before, (void *)after);
-	if (before != NULL && !site_plan_differs(before, after) &&
+	if (before != NULL && value_diff(before, after, NULL, NULL) == 0 &&
 		!(object->ip_auto && ((const Pxe__Host *)(const void *)before)->ip.len == 0)) {
 		protobuf_c_message_free_unpacked(after, NULL);
 		return;
@@ -331,7 +317,7 @@ static void plan_settings(struct site *site, const struct site_have *have, struc
 			"this cluster is %s, not %s: is it the right file, and the right cluster?",
 			before->cluster, after->cluster);
 	}
-	if (!site_plan_differs(&before->base, &after->base)) {
+	if (value_diff(&before->base, &after->base, NULL, NULL) == 0) {
 		pxe__settings__free_unpacked(after, NULL);
 		return;
 	}

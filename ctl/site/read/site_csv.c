@@ -440,21 +440,10 @@ static bool read_rows(struct reader *reader)
 
 /* ---- tentative columns */
 
-static void ignore_flaw(
-	struct value_in *in, const struct yaml_node *node, bool is_value, const char *text)
-{
-	(void)in;
-	(void)node;
-	(void)is_value;
-	(void)text;
-}
-
 static bool is_value_of(struct site *site, const struct field *field, const struct csv_cell *cell)
 {
 	struct yaml_node node = {.kind = YAML_TEXT, .quoted = true};
-	struct value_in in = {.message = edit_new(&pxe__host__descriptor),
-		.tree = site->tree,
-		.tell = ignore_flaw};
+	struct value_in in = {.message = edit_new(&pxe__host__descriptor), .tree = site->tree};
 
 	node.text = csv_text(cell, yaml_tree_alloc(site->tree, cell->bytes + 1), cell->bytes + 1);
 	value_read(&in, field, &node);

@@ -269,19 +269,10 @@ static void site_read_values(
 	object->ip_subnet = in.ip_auto;
 }
 
-static void tell_nothing(
-	struct value_in *in, const struct yaml_node *node, bool is_value, const char *text)
-{
-	(void)in;
-	(void)node;
-	(void)is_value;
-	(void)text;
-}
-
 void site_put_settings(const struct site *site, Pxe__Settings *settings)
 {
 	const struct site_object *given = site_find(site, KIND(SETTINGS), "");
-	struct value_in in = {.message = &settings->base, .tree = site->tree, .tell = tell_nothing};
+	struct value_in in = {.message = &settings->base, .tree = site->tree};
 
 	if (given != NULL)
 		value_read_keys(&in, given->node); /* what is wrong was told before */
