@@ -2,9 +2,11 @@
 #include "ctl/client/client.h"
 #include "ctl/doctor/doctor.h"
 #include "proto/base/array.h"
+#include "proto/base/file.h"
 #include "proto/base/mem.h"
 #include "proto/base/net.h"
 #include "proto/base/text.h"
+#include "proto/base/text_set.h"
 #include "proto/diag/codes/address.h"
 #include "proto/diag/codes/cluster.h"
 #include "proto/diag/codes/doctor.h"
@@ -18,7 +20,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #define BACKUP_UNIT "pxecluster-backup.service"
@@ -147,28 +148,18 @@ static const char *const patterns[] = {"/etc/nftables.conf", "/etc/sysconfig/nft
 	"/etc/nftables.{nft,rules}", "/etc/nftables{,.d,/rules}/*.{nft,conf,rules}",
 	"/var/lib/nftables/rules-save"};
 
-struct files {
-	char *path[FILES_MAX];
-	size_t count;
-};
-
 /* Each file is listed once, so includes may form a cycle. */
-static void add_file(struct files *files, const char *name)
+static void add_file(struct text_set *files, const char *name)
 {
 	char *path = realpath(name, NULL);
-	struct stat info;
-	bool is_new = path != NULL && stat(path, &info) == 0 && S_ISREG(info.st_mode);
 
-	for (size_t i = 0; is_new && i < files->count; i++)
-		is_new = strcmp(files->path[i], path) != 0;
-	if (is_new && files->count < FILES_MAX)
-		files->path[files->count++] = path;
-	else
-		free(path);
+	if (path != NULL && file_is_regular(path) && files->count < FILES_MAX)
+		text_set_add(files, path);
+	free(path);
 }
 
 /* nft(8) searches /etc for a relative name. */
-static void add_matches(struct files *files, const char *pattern)
+static void add_matches(struct text_set *files, const char *pattern)
 {
 	char *absolute = mem_printf("%s%s", pattern[0] == '/' ? "" : "/etc/", pattern);
 	glob_t found;
@@ -182,7 +173,7 @@ static void add_matches(struct files *files, const char *pattern)
 }
 
 /* Returns the first line that opens such a table, or 0. Adds the included files to the list. */
-static size_t find_table(const char *path, struct files *files)
+static size_t find_table(const char *path, struct text_set *files)
 {
 	FILE *file = fopen(path, "re");
 	char *line = NULL, word[512], brace[2];
@@ -204,22 +195,21 @@ static size_t find_table(const char *path, struct files *files)
 
 static void doctor_ruleset(struct doctor *doctor)
 {
-	struct files files = {.count = 0};
+	struct text_set files = {.count = 0};
 
 	for (size_t i = 0; i < ARRAY_COUNT(patterns); i++)
 		add_matches(&files, patterns[i]);
 	for (size_t i = 0; i < files.count; i++) {
-		const size_t line = find_table(files.path[i], &files);
+		const size_t line = find_table(files.texts[i], &files);
 
 		if (line != 0)
 			finding_add(&doctor->list, FINDING_WARN, "saved firewall",
 				CODE(ruleset_saved),
 				"%s:%zu has a copy of pxed's netdev table. If it is from 0.5.0 or earlier, or its interface appears late at boot, the file may not load, and this host then has no firewall. pxed creates its tables itself, so remove the copy: "
 				"sed -i '/^table netdev " TABLE_PREFIX ".*{[^}]*$/,/^}/d' '%s'",
-				files.path[i], line, files.path[i]);
+				files.texts[i], line, files.texts[i]);
 	}
-	for (size_t i = 0; i < files.count; i++)
-		free(files.path[i]);
+	text_set_fini(&files);
 }
 
 /* ---- all checks */

@@ -5,15 +5,15 @@
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
+#include "proto/base/text_set.h"
 #include "proto/msg/msg_ip.h"
 
 #include <netdb.h>
 #include <string.h>
 #include <strings.h>
 
-/* The addresses that were added to no_proxy, separated by commas; NULL: none. They belong to the
- * process, as its environment does. */
-static char *node_addresses;
+/* The addresses that were added to no_proxy. They belong to the process, as its environment does. */
+static struct text_set node_addresses;
 
 /* The first of the variables that is not empty; NULL if there is none. */
 static const char *first_set(const char *const *names, size_t count)
@@ -29,7 +29,7 @@ static const char *first_set(const char *const *names, size_t count)
 
 static void add_address(struct strbuf *hosts, ProtobufCBinaryData ip)
 {
-	if (msg_ip_get(ip) != 0)
+	if (msg_ip_get(ip) != 0 && text_set_add(&node_addresses, TEXT_IP(msg_ip_get(ip))))
 		strbuf_item(hosts, ",", "%s", TEXT_IP(msg_ip_get(ip)));
 }
 
@@ -41,8 +41,8 @@ static void add_member(struct strbuf *hosts, const Pxe__Member *member)
 		add_address(hosts, member->interface_addresses[i]->ip);
 }
 
-/* `addresses` are separated by commas. A name that only the proxy can resolve is not a node's. */
-static bool resolves_to(const char *name, const char *addresses)
+/* A name that only the proxy can resolve is not a node's. */
+static bool resolves_to_node(const char *name)
 {
 	struct addrinfo *found;
 	char text[NI_MAXHOST];
@@ -50,18 +50,10 @@ static bool resolves_to(const char *name, const char *addresses)
 
 	if (getaddrinfo(name, NULL, &(struct addrinfo){.ai_socktype = SOCK_STREAM}, &found) != 0)
 		return false;
-	char *list = mem_printf(",%s,", addresses);
-
-	for (const struct addrinfo *one = found; one != NULL && !is_listed; one = one->ai_next) {
-		if (getnameinfo(one->ai_addr, one->ai_addrlen, text, sizeof text, NULL, 0,
-			    NI_NUMERICHOST) != 0)
-			continue;
-		char *item = mem_printf(",%s,", text);
-
-		is_listed = strstr(list, item) != NULL;
-		free(item);
-	}
-	free(list);
+	for (const struct addrinfo *one = found; one != NULL && !is_listed; one = one->ai_next)
+		is_listed = getnameinfo(one->ai_addr, one->ai_addrlen, text, sizeof text, NULL, 0,
+				    NI_NUMERICHOST) == 0 &&
+			    text_set_has(&node_addresses, text);
 	freeaddrinfo(found);
 	return is_listed;
 }
@@ -77,7 +69,7 @@ static void exempt_host_if_node(const char *base, const char *url)
 		(void)curl_url_set(parsed, CURLUPART_URL, base, 0);
 	if (curl_url_set(parsed, CURLUPART_URL, url, CURLU_ALLOW_SPACE) == CURLUE_OK &&
 		curl_url_get(parsed, CURLUPART_HOST, &name, 0) == CURLUE_OK &&
-		resolves_to(name, node_addresses)) {
+		resolves_to_node(name)) {
 		char *hosts = mem_printf("%s,%s", exempt != NULL ? exempt : "", name);
 
 		setenv("no_proxy", hosts, 1);
@@ -107,7 +99,7 @@ static size_t on_header(char *line, size_t size, size_t count, void *curl)
 
 void fetch_proxy_watch_redirects(CURL *curl)
 {
-	if (node_addresses == NULL)
+	if (node_addresses.count == 0)
 		return;
 	curl_easy_setopt(curl, CURLOPT_HEADERFUNCTION, on_header);
 	curl_easy_setopt(curl, CURLOPT_HEADERDATA, curl);
@@ -120,7 +112,7 @@ int fetch_proxy_exempt_nodes(struct ctl *ctl, const char *const *urls, size_t ur
 	static const char *const exemptions[] = {"no_proxy", "NO_PROXY"};
 	const char *exempt = first_set(exemptions, ARRAY_COUNT(exemptions));
 	const Pxe__ObjectList *members, *cluster;
-	struct strbuf addresses = {0}, hosts = {0};
+	struct strbuf hosts = {0};
 
 	/* libcurl recognises "*" only as the whole value. */
 	if (first_set(proxies, ARRAY_COUNT(proxies)) == NULL ||
@@ -131,17 +123,13 @@ int fetch_proxy_exempt_nodes(struct ctl *ctl, const char *const *urls, size_t ur
 		result = client_objects(ctl, PXE__OBJECT_KIND__OBJECT_SETTINGS, "", &cluster);
 	if (result != CTL_OK)
 		return result;
-	strbuf_add(&addresses, "");
-	for (size_t i = 0; i < members->n_members; i++)
-		add_member(&addresses, members->members[i]);
-	for (size_t i = 0; cluster->settings != NULL && i < cluster->settings->n_service_ip; i++)
-		add_address(&addresses, cluster->settings->service_ip[i]);
 	strbuf_add(&hosts, exempt != NULL ? exempt : "");
-	strbuf_item(&hosts, ",", "%s", addresses.text);
+	for (size_t i = 0; i < members->n_members; i++)
+		add_member(&hosts, members->members[i]);
+	for (size_t i = 0; cluster->settings != NULL && i < cluster->settings->n_service_ip; i++)
+		add_address(&hosts, cluster->settings->service_ip[i]);
 	setenv("no_proxy", hosts.text, 1);
 	free(hosts.text);
-	free(node_addresses);
-	node_addresses = addresses.text;
 	for (size_t i = 0; i < url_count; i++)
 		exempt_host_if_node(NULL, urls[i]);
 	return CTL_OK;

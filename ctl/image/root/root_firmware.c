@@ -5,11 +5,11 @@
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
+#include "proto/base/text_set.h"
 #include "proto/codec/manifest.h"
 #include "proto/diag/codes/image.h"
 
 #include <fnmatch.h>
-#include <search.h>
 #include <string.h>
 
 #define CONFIG_NAME      "config.txt"
@@ -21,7 +21,7 @@ struct adding {
 	const struct root_survey *survey;
 	const char *version;
 	struct root_image *image;
-	void *paths; /* a search tree of the added paths, which the image owns */
+	struct text_set paths; /* that were added */
 };
 
 /* ---- where distributions keep the files; the first match takes precedence */
@@ -81,24 +81,12 @@ bool root_firmware_is_wanted(const char *path)
 
 /* ---- the image's list */
 
-static int compare_paths(const void *a, const void *b)
-{
-	return strcmp(a, b);
-}
-
-static void keep_path(void *path)
-{
-	(void)path;
-}
-
 static void add(struct adding *adding, const char *path, const char *source, uint64_t bytes)
 {
 	struct root_image *image = adding->image;
 
-	if (!manifest_path_is_plain(path) || tfind(path, &adding->paths, compare_paths) != NULL)
-		return;
-	image_files_add(&image->files, &image->file_count, path, source, bytes);
-	mem_check(tsearch(image->files[image->file_count - 1].path, &adding->paths, compare_paths));
+	if (manifest_path_is_plain(path) && text_set_add(&adding->paths, path))
+		image_files_add(&image->files, &image->file_count, path, source, bytes);
 }
 
 static int add_text(struct adding *adding, const char *path, const char *text)
@@ -288,6 +276,6 @@ int root_firmware_add(const struct ctl *ctl, const struct root_survey *survey, c
 		result = add_pi(&adding, cpu);
 	if (result == CTL_OK)
 		add_efi(&adding, cpu);
-	tdestroy(adding.paths, keep_path);
+	text_set_fini(&adding.paths);
 	return result;
 }

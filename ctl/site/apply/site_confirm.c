@@ -264,13 +264,11 @@ static void warn_of_hosts(const struct ctl *ctl, const struct site *site,
 	const struct site_plan *plan, const struct survey *survey)
 {
 	struct strbuf names[DANGERS] = {{0}};
-	const char **armed = NULL;
-	size_t count = 0;
+	struct text_set armed = {0};
 
 	for (size_t i = 0; i < plan->count; i++)
 		if (is_announced(survey, &plan->steps[i]))
-			ARRAY_PUSH(armed, count, plan->steps[i].name);
-	ARRAY_SORT(armed, count, site_compare_texts);
+			text_set_add(&armed, plan->steps[i].name);
 	for (size_t i = 0; i < site_count(site); i++) {
 		const struct site_object *object = site_at(site, i);
 		const enum danger danger =
@@ -278,10 +276,7 @@ static void warn_of_hosts(const struct ctl *ctl, const struct site *site,
 				? danger_of(survey, (const void *)object->message)
 				: NO_DANGER;
 
-		if (danger == NO_DANGER ||
-			(danger != WAITS && count > 0 &&
-				bsearch(&object->name, armed, count, sizeof(char *),
-					site_compare_texts) != NULL))
+		if (danger == NO_DANGER || (danger != WAITS && text_set_has(&armed, object->name)))
 			continue;
 		strbuf_item(&names[danger], " ", "%s", object->name);
 		if (names[danger].bytes >= NAMES_BYTES)
@@ -289,7 +284,7 @@ static void warn_of_hosts(const struct ctl *ctl, const struct site *site,
 	}
 	for (enum danger danger = WILL_ERASE; danger < DANGERS; danger++)
 		flush(ctl, danger, &names[danger]);
-	free(armed);
+	text_set_fini(&armed);
 }
 
 static bool has_open_boot(const Pxe__ObjectList *boots)
