@@ -132,18 +132,8 @@ static void check_interface(struct doctor *doctor)
 /* This machine as the cluster sees it; NULL: no node answers. */
 static const Pxe__NodeStatus *own_node(const struct doctor *doctor)
 {
-	for (size_t i = 0; doctor->status != NULL && i < doctor->status->n_nodes; i++)
-		if (strcmp(doctor->status->nodes[i]->name, doctor->conf->name) == 0)
-			return doctor->status->nodes[i];
-	return NULL;
-}
-
-/* Then it votes, and machines find nothing here. */
-static bool is_witness(const struct doctor *doctor)
-{
-	const Pxe__NodeStatus *own = own_node(doctor);
-
-	return own != NULL && own->witness;
+	return doctor->status != NULL ? client_status_node(doctor->status, doctor->conf->name)
+				      : NULL;
 }
 
 /* ---- pxed */
@@ -371,13 +361,9 @@ static ipaddr own_gateway(const struct doctor *doctor)
 {
 	const ipaddr own_ip = doctor->conf->serve_ip;
 
-	for (size_t i = 0; i < doctor->subnets->n_subnets && !ip_is6(own_ip); i++) {
-		const Pxe__Subnet *subnet = doctor->subnets->subnets[i];
-		ipaddr network = msg_ip_get(subnet->network_ip);
-
-		if (!ip_is6(network) && (own_ip ^ network) >> (32 - subnet->prefix_len) == 0)
-			return msg_ip_get(subnet->gateway_ip);
-	}
+	for (size_t i = 0; i < doctor->subnets->n_subnets && !ip_is6(own_ip); i++)
+		if (msg_subnet_has(doctor->subnets->subnets[i], own_ip))
+			return msg_ip_get(doctor->subnets->subnets[i]->gateway_ip);
 	return 0;
 }
 
@@ -426,13 +412,15 @@ void doctor_local(struct doctor *doctor)
 {
 	if (doctor->conf == NULL)
 		return;
+	const Pxe__NodeStatus *own = own_node(doctor);
+
 	check_interface(doctor);
 	check_daemon(doctor);
-	doctor_ports(doctor, own_node(doctor));
+	doctor_ports(doctor, own);
 	check_conntrack(doctor);
 	check_disk(doctor);
 	check_clock(doctor);
 	check_segment(doctor);
 	doctor_frames(doctor, query_interface(doctor->conf->interface, SIOCGIFMTU).ifr_mtu);
-	doctor_host(doctor, !is_witness(doctor));
+	doctor_host(doctor, own == NULL || !own->witness);
 }

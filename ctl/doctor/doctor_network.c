@@ -163,15 +163,6 @@ static const char *interface_of(const struct doctor *doctor, const Pxe__Pool *po
 	return NULL;
 }
 
-static bool is_excluded(const Pxe__Pool *pool, ipaddr ip)
-{
-	for (size_t i = 0; i < pool->n_exclude; i++)
-		if (ip >= msg_ip_get(pool->exclude[i]->first_ip) &&
-			ip <= msg_ip_get(pool->exclude[i]->last_ip))
-			return true;
-	return false;
-}
-
 /* Addresses at equal distances; returns how many. */
 static size_t sample(const Pxe__Pool *pool, ipaddr ret_ips[NEIGHBOUR_ASK_MAX])
 {
@@ -180,7 +171,7 @@ static size_t sample(const Pxe__Pool *pool, ipaddr ret_ips[NEIGHBOUR_ASK_MAX])
 
 	for (unsigned i = 0; i < SAMPLES; i++) {
 		ipaddr ip = first + (last - first) * i / (SAMPLES - 1);
-		if (!is_excluded(pool, ip) && (count == 0 || ip != ret_ips[count - 1]))
+		if (!msg_pool_excludes(pool, ip) && (count == 0 || ip != ret_ips[count - 1]))
 			ret_ips[count++] = ip;
 	}
 	return count;

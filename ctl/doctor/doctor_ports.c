@@ -5,6 +5,7 @@
 #include "ctl/cluster/node_interface.h"
 #include "ctl/preflight/host_check.h"
 #include "ctl/preflight/own_address.h"
+#include "proto/base/array.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_address.h"
 #include "proto/rule/field/https.h"
@@ -127,14 +128,9 @@ static void check_subnets(
 {
 	Pxe__Subnet *const *subnets = doctor->subnets->subnets;
 
-	for (size_t i = 0; i < doctor->subnets->n_subnets; i++) {
-		size_t first = 0;
-
-		while (strcmp(subnets[first]->interface, subnets[i]->interface) != 0)
-			first++;
-		if (first == i)
+	for (size_t i = 0; i < doctor->subnets->n_subnets; i++)
+		if (ARRAY_FIND_POINTER(subnets, i, interface, subnets[i]->interface) == NULL)
 			check_subnets_on(doctor, own, subnets[i]->interface, *check);
-	}
 }
 
 void doctor_ports(struct doctor *doctor, const Pxe__NodeStatus *own)

@@ -3,6 +3,7 @@
 #include "ctl/doctor/doctor.h"
 #include "ctl/image/efi/efi_report.h"
 #include "ctl/image/transfer/loaders.h"
+#include "proto/base/array.h"
 #include "proto/diag/codes/general.h"
 #include "proto/diag/codes/secure_boot.h"
 #include "proto/rule/profile/nbp.h"
@@ -154,10 +155,8 @@ static void add_distinct(const struct findings *from, struct findings *list)
 {
 	for (size_t i = 0; i < from->count; i++) {
 		const struct finding *finding = &from->item[i];
-		size_t first = 0;
-		while (strcmp(from->item[first].diag.text, finding->diag.text) != 0)
-			first++;
-		if (first == i)
+
+		if (ARRAY_FIND(from->item, i, diag.text, finding->diag.text) == NULL)
 			finding_add(list, finding->level, finding->what, DIAG_AS(&finding->diag));
 	}
 }

@@ -7,6 +7,7 @@
 #include "ctl/lease/lease_send.h"
 
 #include "proto/base/array.h"
+#include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/diag/codes/site.h"
 #include "proto/rule/field/rule.h"
@@ -161,20 +162,17 @@ static int refuse_size(const struct ctl *ctl, const char *path, size_t running, 
 static void report_refused(const struct ctl *ctl, const struct lease_sent *sent)
 {
 	size_t others = sent->refused - sent->no_subnet - sent->in_use;
-	const char *before = "; refused: ";
+	char text[160];
+	struct strbuf list = strbuf_over(text, sizeof text);
 
-	if (sent->no_subnet + sent->in_use == 0)
-		return;
-	if (sent->no_subnet > 0) {
-		fprintf(ctl->out, "%s%zu in no subnet", before, sent->no_subnet);
-		before = ", ";
-	}
-	if (sent->in_use > 0) {
-		fprintf(ctl->out, "%s%zu in use by another machine", before, sent->in_use);
-		before = ", ";
-	}
+	if (sent->no_subnet > 0)
+		strbuf_item(&list, ", ", "%zu in no subnet", sent->no_subnet);
+	if (sent->in_use > 0)
+		strbuf_item(&list, ", ", "%zu in use by another machine", sent->in_use);
 	if (others > 0)
-		fprintf(ctl->out, "%s%zu for another reason", before, others);
+		strbuf_item(&list, ", ", "%zu for another reason", others);
+	if (sent->no_subnet + sent->in_use > 0)
+		fprintf(ctl->out, "; refused: %s", text);
 }
 
 static void report(const struct ctl *ctl, const struct lease_list *list, uint64_t now_s,

@@ -4,6 +4,7 @@
 
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
+#include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/rule/field/rule.h"
 
@@ -140,20 +141,15 @@ void lease_import_append(struct lease_list *list, const struct lease_list *newer
 }
 
 /* A copy of the line or statement that is being read, in the place of the last one. */
-struct piece {
-	char *text;
-};
-
-static char *piece_set(struct piece *piece, const char *text, size_t length)
+static char *piece_set(struct strbuf *piece, const char *text, size_t length)
 {
-	piece->text = array_reserve(piece->text, length + 1, 1);
-	memcpy(piece->text, text, length);
-	piece->text[length] = '\0';
+	piece->bytes = 0;
+	strbuf_add_bytes(piece, text, length);
 	return piece->text;
 }
 
 /* The next line without its end; NULL: no more. */
-static char *next_line(struct piece *piece, const char **text)
+static char *next_line(struct strbuf *piece, const char **text)
 {
 	size_t length = strcspn(*text, "\n");
 
@@ -197,7 +193,7 @@ void lease_import_dnsmasq(
 	struct import *im, const char *path, const char *text, struct lease_list *ret_list)
 {
 	struct import_at at = {path, 0};
-	struct piece piece = {NULL};
+	struct strbuf piece = {0};
 	char *line;
 
 	memset(ret_list, 0, sizeof *ret_list);
@@ -316,7 +312,7 @@ void lease_import_kea(
 	struct import *im, const char *path, const char *text, struct lease_list *ret_list)
 {
 	struct import_at at = {path, 1};
-	struct piece piece = {NULL};
+	struct strbuf piece = {0};
 	size_t column[KEA_USED] = {0};
 	char *line = next_line(&piece, &text);
 
@@ -442,7 +438,7 @@ static void dhcpd_statement(struct import *im, const char *line, struct lease_en
 
 /* The next statement: all up to `;`, `{` or `}`, with one blank for white space and without
  * remarks. NULL: no more. *line goes on to the statement's first line, *ret_end to its last. */
-static char *dhcpd_next(struct piece *piece, const char **text, unsigned *line, unsigned *ret_end)
+static char *dhcpd_next(struct strbuf *piece, const char **text, unsigned *line, unsigned *ret_end)
 {
 	const char *at = *text;
 	size_t used = 0;
@@ -560,7 +556,7 @@ void lease_import_dhcpd(
 {
 	static const char *const quiet[] = {"authoring-byte-order ", "server-duid "};
 	struct dhcpd_reader reader = {.im = im, .list = ret_list, .at = {path, 0}};
-	struct piece piece = {NULL};
+	struct strbuf piece = {0};
 	unsigned end = 1;
 	char *statement;
 

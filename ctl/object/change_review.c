@@ -14,19 +14,6 @@
 
 #define TRIAL_COMMANDS_MAX 512 /* the nodes' limit for one request */
 
-static Pxe__Review *empty_review(void)
-{
-	return review_list_take(&(struct review_list){0});
-}
-
-static void append(Pxe__Review *review, const Pxe__Review *more)
-{
-	for (size_t i = 0; i < more->n_warnings; i++)
-		ARRAY_PUSH(
-			review->warnings, review->n_warnings, msg_copy(&more->warnings[i]->base));
-	review->omitted += more->omitted;
-}
-
 /* The caller frees the result. */
 static struct review_item *pending_items(
 	const struct ctl *ctl, bool (*is_wanted)(const Pxe__Diagnostic *warning), size_t *ret_count)
@@ -48,10 +35,9 @@ static void keep(struct ctl *ctl, const Pxe__Review *review, bool is_plural)
 	struct review_memory *memory = review_memory_of(ctl);
 
 	pxe__review__free_unpacked(memory->pending, NULL);
-	memory->pending = empty_review();
+	memory->pending = msg_copy(&review->base);
 	memory->is_plural = is_plural;
 	memory->is_accepted = false;
-	append(memory->pending, review);
 }
 
 static int confirm_pending(struct ctl *ctl)
@@ -84,8 +70,14 @@ static void take_reply(void *ctx, const Pxe__AdminReply *reply)
 
 	trial->is_reviewed = reply->body_case == PXE__ADMIN_REPLY__BODY_CHANGES_DONE &&
 			     reply->changes_done->review != NULL;
-	if (trial->is_reviewed)
-		append(trial->review, reply->changes_done->review);
+	if (!trial->is_reviewed)
+		return;
+	const Pxe__Review *more = reply->changes_done->review;
+
+	for (size_t i = 0; i < more->n_warnings; i++)
+		ARRAY_PUSH(trial->review->warnings, trial->review->n_warnings,
+			msg_copy(&more->warnings[i]->base));
+	trial->review->omitted += more->omitted;
 }
 
 static bool on_reply(void *trial, const Pxe__AdminReply *reply)
@@ -130,7 +122,7 @@ int change_review_confirm(struct ctl *ctl, const Pxe__Command *const *commands, 
 
 	if (result != CTL_OK)
 		return result;
-	struct trial trial = {.review = empty_review(), .is_reviewed = true};
+	struct trial trial = {.review = edit_new(&pxe__review__descriptor), .is_reviewed = true};
 
 	for (size_t i = 0; i < count && trial.is_reviewed; i += TRIAL_COMMANDS_MAX)
 		result = request_trial(ctl, commands + i, count - i, &trial);

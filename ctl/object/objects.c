@@ -34,10 +34,9 @@ int objects_print_json(const struct ctl *ctl, const Pxe__ObjectList *list, Pxe__
 {
 	size_t count;
 	ProtobufCMessage *const *objects = kind_objects(list, kind, &count);
-	char *text = msg_json_list((const ProtobufCMessage *const *)objects, count, true);
+	char *text =
+		mem_check(msg_json_list((const ProtobufCMessage *const *)objects, count, true));
 
-	if (text == NULL)
-		return ctl_fail(ctl, CTL_REFUSED, "no memory");
 	fprintf(ctl->out, "{\"%s\": %s,\n", kind_plural(kind_of(kind)), text);
 	free(text);
 	if (kind == KIND(HOST)) {

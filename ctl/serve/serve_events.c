@@ -95,18 +95,13 @@ static void describe_start(
 static void describe_script(const struct serve_events *events, struct serve_events_boot *boot,
 	const Pxe__Event *event, struct strbuf *out)
 {
-	const char *name = event->profile;
+	const Pxe__Profile *profile = ARRAY_FIND_POINTER(
+		events->profiles->profiles, events->profiles->n_profiles, name, event->profile);
+	const char *name =
+		profile != NULL && profile->title[0] != '\0' ? profile->title : event->profile;
 
 	boot->has_script = true;
-	boot->installs = false;
-	for (size_t i = 0; i < events->profiles->n_profiles; i++) {
-		const Pxe__Profile *profile = events->profiles->profiles[i];
-
-		if (strcmp(profile->name, event->profile) == 0) {
-			boot->installs = profile_job_of(profile)->installs;
-			name = profile->title[0] != '\0' ? profile->title : name;
-		}
-	}
+	boot->installs = profile_job_of(profile)->installs;
 	if (strcmp(event->profile, "menu") == 0)
 		strbuf_add(out, "shows the menu");
 	else if (strcmp(event->profile, "local") == 0)

@@ -14,6 +14,7 @@
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
 #include "proto/base/url_mask.h"
+#include "proto/value/edit_message.h"
 
 #include <ctype.h>
 #include <curl/curl.h>
@@ -69,7 +70,7 @@ static void take_file(const FTSENT *entry, struct serve_isos *isos)
 }
 
 /* Follows symbolic links, skips hidden names, and warns of a subdirectory that cannot be read. CTL_OK,
- * or an exit code after printing the error. Call serve_isos_fini() in every case. */
+ * or an exit code after printing the error. The caller frees the paths in every case. */
 static int serve_isos_find(
 	const struct ctl *ctl, const char *directory, struct serve_isos *ret_isos)
 {
@@ -98,14 +99,6 @@ static int serve_isos_find(
 	fts_close(walk);
 	free(roots[0]);
 	return result;
-}
-
-static void serve_isos_fini(struct serve_isos *isos)
-{
-	for (size_t i = 0; i < isos->count; i++)
-		free(isos->paths[i]);
-	free(isos->paths);
-	*isos = (struct serve_isos){0};
 }
 
 /* ---- arguments */
@@ -324,7 +317,7 @@ static int add_archive(struct serve_systems *systems, const char *path)
 			result = leave_out(systems->ctl, add_iso(systems, isos.paths[i]),
 				source.path, isos.paths[i]);
 	}
-	serve_isos_fini(&isos);
+	edit_clear_texts(&isos.paths, &isos.count);
 	image_source_close(&source);
 	return result;
 }
@@ -352,7 +345,7 @@ static int add_directory(struct serve_systems *systems, const char *path)
 			result = leave_out(systems->ctl, add_file(systems, isos.paths[i]), path,
 				isos.paths[i]);
 	}
-	serve_isos_fini(&isos);
+	edit_clear_texts(&isos.paths, &isos.count);
 	return result;
 }
 

@@ -392,8 +392,7 @@ static int add_plain_iso(struct system *system)
 	result = image_set_keep_iso(ctl, &system->set);
 	if (result != CTL_OK)
 		return result;
-	for (iso = system->set.files; strcmp(iso->path, IMAGE_SET_ISO) != 0; iso++) {
-	}
+	iso = ARRAY_FIND(system->set.files, system->set.file_count, path, IMAGE_SET_ISO);
 	result = push(system, iso, 1);
 	if (result != CTL_OK)
 		return result;

@@ -6,17 +6,13 @@
 #include <stdarg.h>
 #include <stdint.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistr.h>
-
-static unsigned within(unsigned value, unsigned most)
-{
-	return value == 0 ? 1 : value > most ? most : value;
-}
 
 void canvas_init(struct canvas *canvas, unsigned rows, unsigned cols, bool utf8, bool color)
 {
-	*canvas = (struct canvas){.rows = within(rows, CANVAS_ROWS_MAX),
-		.cols = within(cols, CANVAS_COLS_MAX),
+	*canvas = (struct canvas){.rows = MIN(MAX(rows, 1u), CANVAS_ROWS_MAX),
+		.cols = MIN(MAX(cols, 1u), CANVAS_COLS_MAX),
 		.utf8 = utf8,
 		.color = color};
 	canvas->cells = mem_calloc((size_t)canvas->rows * canvas->cols, sizeof *canvas->cells);

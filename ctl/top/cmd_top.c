@@ -15,6 +15,7 @@
 
 #include <assert.h>
 #include <string.h>
+#include <sys/param.h>
 
 #define DRAW_MS       1000u
 #define ANSWER_MS     5000u /* so long may an answer take, whichever node it comes from */
@@ -139,9 +140,7 @@ static void read_boots(struct top *top)
 		top->silent_ms = silent ? at_ms : top->silent_ms;
 	}
 	took_ms = 10 * (clock_now_ms() - began_ms);
-	top->boots_due = clock_now_ms() + (took_ms < BOOTS_MS               ? BOOTS_MS
-						  : took_ms > BOOTS_MOST_MS ? BOOTS_MOST_MS
-									    : took_ms);
+	top->boots_due = clock_now_ms() + MIN(MAX(took_ms, BOOTS_MS), BOOTS_MOST_MS);
 }
 
 static void read_stalls(struct top *top)
@@ -188,9 +187,8 @@ static void tell_once(struct top *top, const char *host, FILE *out)
 	struct invocation in = {.args = {host}, .arg_count = 1};
 	char *text = NULL;
 	size_t bytes = 0;
-	FILE *said = open_memstream(&text, &bytes);
+	FILE *said = mem_check(open_memstream(&text, &bytes));
 
-	assert(said != NULL);
 	top->ctl.out = said;
 	if (cmd_boot_show(&top->ctl, &in) == CTL_OK && fflush(said) == 0 && bytes > 0)
 		fprintf(out, "\nOne-time boot\n%s", text);
@@ -225,9 +223,8 @@ static void read_story(struct top *top)
 	struct view asked = top->view;
 	ProtobufCBinaryData mac = {asked.mac_bytes, asked.mac};
 	char *text = NULL, host[KNOWN_NAME_BYTES];
-	FILE *out = open_memstream(&text, &bytes);
+	FILE *out = mem_check(open_memstream(&text, &bytes));
 
-	assert(out != NULL);
 	top->story_due = clock_now_ms() + STORY_MS; /* Enter may have it come sooner */
 	if (chosen < top->known.boot_count) {
 		const Pxe__Boot *boot = top->known.boot[chosen];

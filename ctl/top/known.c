@@ -151,18 +151,13 @@ uint64_t known_open_since(const struct known *known, uint64_t now_ms, uint64_t s
 /* Of all hosts, in order: there may be ten thousand. */
 static ProtobufCBinaryData *macs_of(const Pxe__ObjectList *hosts, size_t *ret_count)
 {
-	ProtobufCBinaryData *macs;
-	size_t count = 0;
+	ProtobufCBinaryData *macs = mem_alloc(0); /* bsearch() does not accept NULL */
 
-	for (size_t i = 0; i < hosts->n_hosts; i++)
-		count += hosts->hosts[i]->n_mac;
-	macs = mem_alloc((count + 1) * sizeof *macs);
-	count = 0;
+	*ret_count = 0;
 	for (size_t i = 0; i < hosts->n_hosts; i++)
 		for (size_t j = 0; j < hosts->hosts[i]->n_mac; j++)
-			macs[count++] = hosts->hosts[i]->mac[j];
-	qsort(macs, count, sizeof *macs, compare_mac);
-	*ret_count = count;
+			ARRAY_PUSH(macs, *ret_count, hosts->hosts[i]->mac[j]);
+	ARRAY_SORT(macs, *ret_count, compare_mac);
 	return macs;
 }
 

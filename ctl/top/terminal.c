@@ -1,8 +1,8 @@
 #include "ctl/top/terminal.h"
 
 #include "proto/base/array.h"
+#include "proto/base/mem.h"
 
-#include <assert.h>
 #include <errno.h>
 #include <langinfo.h>
 #include <locale.h>
@@ -185,10 +185,9 @@ bool terminal_show(const struct canvas *canvas, const struct canvas *shown)
 {
 	char *data = NULL;
 	size_t bytes = 0;
-	FILE *out = open_memstream(&data, &bytes);
+	FILE *out = mem_check(open_memstream(&data, &bytes));
 	bool is_there;
 
-	assert(out != NULL);
 	canvas_paint(canvas, shown, out);
 	fclose(out);
 	is_there = write_all(data, bytes);

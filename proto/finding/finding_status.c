@@ -14,11 +14,6 @@
 #define REMEDY_BYTES     200
 #define POOLS_NAMED      6u /* in a status: of the problems, and again of the warnings */
 
-static const char *ip_text(ProtobufCBinaryData ip, char ret_text[TEXT_IP_BYTES])
-{
-	return text_ip_format(msg_ip_get(ip), ret_text);
-}
-
 /* A witness cannot be recovered. */
 static const char *quorum_remedy(const Pxe__Status *status, char ret_text[REMEDY_BYTES])
 {
@@ -132,7 +127,7 @@ static void check_service(struct check *check)
 
 	for (size_t i = 0; i < status->n_service; i++) {
 		const Pxe__ServiceAddress *address = status->service[i];
-		check_about(check, "service", ip_text(address->ip, ip));
+		check_about(check, "service", text_ip_format(msg_ip_get(address->ip), ip));
 		if (address->problem[0] != '\0')
 			check_add(check, FOR_ALL, FINDING_BAD, CODE(service_unanswered),
 				"service address %s: %s", ip, address->problem);
@@ -211,12 +206,12 @@ static void check_foreign(struct check *check, size_t index)
 				age[TEXT_DURATION_BYTES];
 
 	check_about(check, "DHCP servers", "");
-	ip_text(server->ip, ip);
+	text_ip_format(msg_ip_get(server->ip), ip);
 	check_age(server->heard_ms, age);
 	if (server->mac.len == 6)
 		text_mac_format(server->mac.data, mac);
 	if (server->offered_ip.len == 4)
-		ip_text(server->offered_ip, offered);
+		text_ip_format(msg_ip_get(server->offered_ip), offered);
 	if (check->facts != NULL && check->facts->impostor[index])
 		check_add(check, FOR_STATUS, FINDING_BAD, CODE(server_impostor),
 			"a server at %s offered %s with this cluster's server identifier %s ago, but is not one "

@@ -1,5 +1,6 @@
 #include "proto/finding/health.h"
 
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/version.h"
@@ -12,15 +13,6 @@
 
 #include <jansson.h>
 #include <string.h>
-
-/* NULL if there is no such warning. */
-static const char *sole_copy_warning(const Pxe__Status *status)
-{
-	for (size_t i = 0; i < status->n_diagnostics; i++)
-		if (strcmp(status->diagnostics[i]->kind, HEALTH_SOLE_COPY) == 0)
-			return status->diagnostics[i]->text;
-	return NULL;
-}
 
 static void add_reason(struct findings *reasons, struct diag reason)
 {
@@ -40,7 +32,8 @@ static void add_warnings(const Pxe__Status *status, const char *code, enum findi
 
 bool health_of(const Pxe__Status *status, struct findings *reasons)
 {
-	const bool has_sole_copy = sole_copy_warning(status) != NULL;
+	const bool has_sole_copy = ARRAY_FIND_POINTER(status->diagnostics, status->n_diagnostics,
+					   kind, HEALTH_SOLE_COPY) != NULL;
 
 	if (finding_has_old_state(status)) {
 		add_warnings(status, CODE_NAME(converting), FINDING_BAD, reasons);
@@ -72,10 +65,12 @@ bool health_of(const Pxe__Status *status, struct findings *reasons)
 
 void health_warnings(const Pxe__Status *status, struct findings *warnings)
 {
-	const char *sole_copy = sole_copy_warning(status);
+	const Pxe__Diagnostic *sole_copy = ARRAY_FIND_POINTER(
+		status->diagnostics, status->n_diagnostics, kind, HEALTH_SOLE_COPY);
 
 	if (sole_copy != NULL)
-		finding_add(warnings, FINDING_WARN, "images", CODE(sole_copy), "%s", sole_copy);
+		finding_add(
+			warnings, FINDING_WARN, "images", CODE(sole_copy), "%s", sole_copy->text);
 	finding_conditions(status, warnings);
 	/* A repair takes seconds, so monitoring would otherwise never hear of a failing disk. */
 	add_warnings(status, CODE_NAME(state_repaired), FINDING_WARN, warnings);

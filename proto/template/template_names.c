@@ -1,6 +1,7 @@
 #include "proto/template/template_names.h"
 
 #include "proto/base/array.h"
+#include "proto/base/text.h"
 
 #include <assert.h>
 #include <string.h>
@@ -80,13 +81,10 @@ const struct template_name *template_name_at(size_t index)
 /* The identifier that follows `prefix`; NULL: the name does not have that form. */
 static const char *name_after(const char *prefix, const char *name)
 {
-	size_t bytes = strlen(prefix);
-
 	assert(name != NULL);
-	if (strncmp(name, prefix, bytes) != 0)
-		return NULL;
-	name += bytes;
-	bytes = strlen(name);
+	name = text_after(name, prefix);
+	const size_t bytes = name != NULL ? strlen(name) : 0;
+
 	if (bytes == 0 || bytes > NAMES_VARIABLE_MAX ||
 		strspn(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_") !=
 			bytes)

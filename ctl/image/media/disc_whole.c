@@ -14,6 +14,7 @@
 #include <inttypes.h>
 #include <string.h>
 #include <strings.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
@@ -37,11 +38,6 @@ static bool on_read(void *ctx, uint64_t offset, void *ret_data, size_t bytes)
 	return file_read_at(*(const int *)ctx, offset, ret_data, bytes) == 0;
 }
 
-static uint64_t larger(uint64_t a, uint64_t b)
-{
-	return a > b ? a : b;
-}
-
 /* Where the partitions of a hybrid image end; 0: it has no partition table. A remastered image may
  * have kept the table of a larger one. That shows in a partition that covers the volume and much more. */
 static uint64_t partitions_end(int fd, uint64_t volume_bytes)
@@ -63,10 +59,10 @@ static uint64_t partitions_end(int fd, uint64_t volume_bytes)
 			continue;
 		if (first < HEAD_BYTES && first + bytes > volume_bytes + CYLINDER_BYTES_MAX)
 			return 0;
-		end_bytes = larger(end_bytes, first + bytes);
+		end_bytes = MAX(end_bytes, first + bytes);
 	}
 	if (memcmp(gpt, "EFI PART", 8) == 0)
-		return larger(
+		return MAX(
 			end_bytes, (little_endian_64(gpt + GPT_BACKUP_SECTOR) + 1) * SECTOR_BYTES);
 	return end_bytes;
 }
@@ -92,8 +88,8 @@ static uint64_t least_bytes(int fd, uint64_t file_bytes)
 	if (!volume.has_iso)
 		return 0;
 	uint64_t boot_bytes = el_torito_read(&(struct efi_fat_input){on_read, &fd}).end_bytes;
-	uint64_t bytes = larger(larger(HEAD_BYTES, volume.bytes),
-		larger(boot_bytes, partitions_end(fd, volume.bytes)));
+	uint64_t table_bytes = partitions_end(fd, volume.bytes);
+	uint64_t bytes = MAX(MAX(HEAD_BYTES, volume.bytes), MAX(boot_bytes, table_bytes));
 
 	if (file_bytes > bytes && ends_within_padding(fd, file_bytes))
 		return (file_bytes / DISC_BLOCK_BYTES + 1) * DISC_BLOCK_BYTES;

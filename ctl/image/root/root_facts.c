@@ -3,6 +3,7 @@
 #include "ctl/image/root/root_image.h"
 #include "ctl/image/transfer/image_fetch.h"
 #include "ctl/image/transfer/image_list.h"
+#include "proto/base/array.h"
 #include "proto/yaml/yaml_tree.h"
 
 #include <limits.h>
@@ -13,12 +14,10 @@
 
 const Pxe__ImageFile *root_facts_file(const Pxe__ImageVersion *version)
 {
-	for (size_t i = 0; i < version->n_files; i++) {
-		const Pxe__ImageFile *file = version->files[i];
-		if (strcmp(file->path, ROOT_IMAGE_FACTS) == 0 && file->bytes < FACTS_BYTES_MAX)
-			return file;
-	}
-	return NULL;
+	const Pxe__ImageFile *file =
+		ARRAY_FIND_POINTER(version->files, version->n_files, path, ROOT_IMAGE_FACTS);
+
+	return file != NULL && file->bytes < FACTS_BYTES_MAX ? file : NULL;
 }
 
 int root_facts_must_pack(struct ctl *ctl, const char *image, const char *source, bool *must)

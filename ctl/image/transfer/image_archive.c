@@ -5,30 +5,21 @@
 #include "ctl/image/media/disc_whole.h"
 #include "ctl/image/media/image_hash.h"
 #include "ctl/image/media/unpack_archive.h"
-#include "proto/base/array.h"
 #include "proto/diag/codes/image.h"
 
 #include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <locale.h>
 #include <string.h>
-#include <strings.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 bool image_archive_is(const char *name)
 {
-	static const char *const suffixes[] = {".iso", ".tar", ".tar.gz", ".tgz", ".tar.xz", ".txz",
-		".tar.zst", ".tzst", ".tar.bz2", ".tbz2", ".zip"};
-	size_t bytes = strlen(name);
-
-	for (size_t i = 0; i < ARRAY_COUNT(suffixes); i++) {
-		size_t suffix = strlen(suffixes[i]);
-		if (bytes > suffix && strcasecmp(name + bytes - suffix, suffixes[i]) == 0)
-			return true;
-	}
-	return false;
+	return fnmatch("?*.@(iso|tar|tar.gz|tgz|tar.xz|txz|tar.zst|tzst|tar.bz2|tbz2|zip)", name,
+		       FNM_EXTMATCH | FNM_CASEFOLD) == 0;
 }
 
 /* The formats that begin at offset 0 come first: an archive may contain a disc image. */

@@ -120,9 +120,7 @@ static struct usage usage_of_file(const struct guard *guard, const char *path)
 
 static bool has_name(const char *path, const char *pattern)
 {
-	const char *slash = strrchr(path, '/');
-
-	return fnmatch(pattern, slash != NULL ? slash + 1 : path, FNM_EXTMATCH) == 0;
+	return fnmatch(pattern, basename(path), FNM_EXTMATCH) == 0;
 }
 
 /* Scripts name their kernels too, and a download may precede its profile, so the name also counts. */

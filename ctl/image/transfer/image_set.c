@@ -56,6 +56,8 @@ const char *image_set_iso(const struct image_set *set)
 
 int image_set_keep_iso(const struct ctl *ctl, struct image_set *set)
 {
+	const struct image_file_at *kept =
+		ARRAY_FIND(set->files, set->file_count, path, IMAGE_SET_ISO);
 	const char *iso = image_set_iso(set);
 	struct stat st;
 
@@ -64,15 +66,12 @@ int image_set_keep_iso(const struct ctl *ctl, struct image_set *set)
 			"--keep-iso requires exactly one ISO image among the sources; nothing was "
 			"pushed");
 	}
-	for (size_t i = 0; i < set->file_count; i++) {
-		if (strcmp(set->files[i].path, IMAGE_SET_ISO) != 0)
-			continue;
-		if (strcmp(set->files[i].source, iso) == 0)
-			return CTL_OK;
+	if (kept != NULL && strcmp(kept->source, iso) == 0)
+		return CTL_OK;
+	if (kept != NULL)
 		return ctl_fail_as(ctl, CTL_USAGE, CODE(iso_name_taken),
 			"cannot keep %s whole: the image already has a file named " IMAGE_SET_ISO,
 			iso);
-	}
 	if (stat(iso, &st) != 0)
 		return image_refuse_read(ctl, iso, errno);
 	image_files_add(&set->files, &set->file_count, IMAGE_SET_ISO, iso, (uint64_t)st.st_size);

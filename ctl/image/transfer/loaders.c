@@ -80,10 +80,7 @@ const struct loader_image *loader_image_at(size_t index)
 
 const struct loader_image *loader_image_find(const char *name)
 {
-	for (size_t i = 0; i < ARRAY_COUNT(images); i++)
-		if (strcmp(images[i].name, name) == 0)
-			return &images[i];
-	return NULL;
+	return ARRAY_FIND(images, ARRAY_COUNT(images), name, name);
 }
 
 /* The first row that matches the beginning of a source applies. */

@@ -3,6 +3,7 @@
 
 #include "ctl/image/transfer/image_list.h"
 #include "ctl/object/image_ref.h"
+#include "proto/base/file.h"
 #include "proto/diag/codes/image.h"
 #include "proto/rule/profile/initrd.h"
 #include "proto/rule/profile/root_args.h"
@@ -79,9 +80,8 @@ static void check_in_directory(const struct files *files, const char *directory,
 static void check_directory(const struct files *files, const char *directory)
 {
 	const Pxe__Profile *profile = (const Pxe__Profile *)(const void *)files->profile->message;
-	struct stat info;
 
-	if (stat(directory, &info) != 0 || !S_ISDIR(info.st_mode))
+	if (!file_is_directory(directory))
 		return; /* what an archive holds is seen when it is pushed */
 	check_in_directory(files, directory, "kernel", 0, profile->kernel);
 	check_in_directory(files, directory, "iso", 0, profile->iso);

@@ -2,6 +2,7 @@
  * `remove --force`, or by naming an image that is pushed later. Who applies what `pxectl export`
  * wrote is not held up by it. */
 #include "ctl/site/read/site_impl.h"
+#include "proto/base/text.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -22,7 +23,7 @@ void site_check_known(struct site *cluster, const struct site_rest *rest)
 	cluster->told =
 		yaml_tree_alloc(cluster->tree, SITE_KNOWN_ERRORS_MAX * sizeof *cluster->told);
 	site_check(cluster, rest);
-	qsort(cluster->told, cluster->told_count, sizeof *cluster->told, site_compare_texts);
+	qsort(cluster->told, cluster->told_count, sizeof *cluster->told, text_compare);
 }
 
 void site_excuse(struct site *site, const struct site_rest *rest, const struct site *cluster)

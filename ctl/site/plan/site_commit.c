@@ -1,6 +1,7 @@
 #include "ctl/site/plan/site_commit.h"
 
 #include "ctl/site/plan/site_plan.h"
+#include "proto/msg/msg_oneof.h"
 #include "proto/rule/field/rule.h"
 #include "store/model/model.h"
 
@@ -80,7 +81,6 @@ bool site_step_chooses_ip(const struct site_step *step)
 
 void site_plan_command(const struct site_step *step, struct site_command *ret_command)
 {
-	pxe__command__init(&ret_command->command);
 	pxe__put__init(&ret_command->put);
 	pxe__delete__init(&ret_command->remove);
 	pxe__boot_once__init(&ret_command->once);
@@ -92,26 +92,22 @@ void site_plan_command(const struct site_step *step, struct site_command *ret_co
 		ret_command->once.serial_is_new = step->serial_is_new;
 		ret_command->once.file = (char *)(uintptr_t)step->file;
 		ret_command->once.revision = step->revision;
-		ret_command->command.op_case = PXE__COMMAND__OP_BOOT_ONCE;
-		ret_command->command.boot_once = &ret_command->once;
+		ret_command->command = msg_command(&ret_command->once.base);
 	} else if (step->step == SITE_DISARM) {
 		pxe__boot_cancel__init(&ret_command->cancel);
 		ret_command->cancel.host = (char *)(uintptr_t)step->name;
 		ret_command->cancel.serial = step->armed->serial;
 		ret_command->cancel.file = (char *)(uintptr_t)step->file;
-		ret_command->command.op_case = PXE__COMMAND__OP_BOOT_CANCEL;
-		ret_command->command.boot_cancel = &ret_command->cancel;
+		ret_command->command = msg_command(&ret_command->cancel.base);
 	} else if (step->after == NULL) {
 		ret_command->remove.kind = step->kind;
 		ret_command->remove.name = (char *)(uintptr_t)step->name;
-		ret_command->command.op_case = PXE__COMMAND__OP_REMOVE;
-		ret_command->command.remove = &ret_command->remove;
+		ret_command->command = msg_command(&ret_command->remove.base);
 	} else {
 		kind_put_set(&ret_command->put, step->after);
 		ret_command->put.choose_ip = site_step_chooses_ip(step);
 		if (ret_command->put.choose_ip)
 			ret_command->put.choose_subnet = (char *)(uintptr_t)step->object->ip_subnet;
-		ret_command->command.op_case = PXE__COMMAND__OP_PUT;
-		ret_command->command.put = &ret_command->put;
+		ret_command->command = msg_command(&ret_command->put.base);
 	}
 }

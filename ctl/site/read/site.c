@@ -4,6 +4,7 @@
 #include "ctl/site/read/site_table.h"
 #include "proto/base/array.h"
 #include "proto/base/strbuf.h"
+#include "proto/base/text.h"
 #include "proto/base/url_mask.h"
 #include "proto/diag/codes/review.h"
 #include "proto/rule/field/field.h"
@@ -19,18 +20,13 @@
 
 /* ---- remarks */
 
-int site_compare_texts(const void *a, const void *b)
-{
-	return strcmp(*(const char *const *)a, *(const char *const *)b);
-}
-
 /* Does the cluster, as a site, have the same error (site_excuse())? */
 static bool is_excused(const struct site *site, const char *text)
 {
 	const struct site *cluster = site->excused;
 
 	return cluster != NULL && bsearch(&text, cluster->told, cluster->told_count,
-					  sizeof *cluster->told, site_compare_texts) != NULL;
+					  sizeof *cluster->told, text_compare) != NULL;
 }
 
 /* What is wrong with the name of a column is found again in each line of the table. */

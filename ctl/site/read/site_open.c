@@ -7,20 +7,14 @@
 #include "proto/base/text.h"
 #include "proto/diag/codes/site.h"
 
+#include <fnmatch.h>
 #include <glob.h>
 #include <stdlib.h>
 #include <string.h>
 
-static bool ends_with(const char *text, const char *end)
-{
-	size_t length = strlen(text), size = strlen(end);
-
-	return length >= size && strcasecmp(text + length - size, end) == 0;
-}
-
 static bool has_table_name(const char *path)
 {
-	return ends_with(path, ".csv") || ends_with(path, ".tsv");
+	return fnmatch("*.[ct]sv", path, FNM_CASEFOLD) == 0;
 }
 
 /* Was the same file read before? The new one is the last. */

@@ -1,6 +1,7 @@
 #include "proto/rule/profile/args.h"
 
 #include "proto/base/array.h"
+#include "proto/base/strbuf.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -29,9 +30,9 @@ static const struct {
 
 static bool refuse(enum args_program program, const char *what, char *ret_error, size_t error_bytes)
 {
-	snprintf(ret_error, error_bytes, "kernel arguments contain %s, which %s cannot pass on",
-		what, program_names[program]);
-	return false;
+	return error_set(false, ret_error, error_bytes,
+		"kernel arguments contain %s, which %s cannot pass on", what,
+		program_names[program]);
 }
 
 /* iPXE ends a command at a word ";", "&&" or "||", and at one that begins with '#'. */
@@ -71,11 +72,9 @@ bool args_check(enum args_program program, const char *args, char *ret_error, si
 			if (refused[i].program == program && refused[i].character == *c)
 				return refuse(program, refused[i].name, ret_error, error_bytes);
 	}
-	if (program == ARGS_GRUB && quotes % 2 != 0) {
-		snprintf(ret_error, error_bytes,
+	if (program == ARGS_GRUB && quotes % 2 != 0)
+		return error_set(false, ret_error, error_bytes,
 			"a double quote in the kernel arguments is not closed");
-		return false;
-	}
 	return true;
 }
 

@@ -1,9 +1,9 @@
 #include "proto/rule/review/review_list.h"
 
 #include "proto/base/array.h"
-#include "proto/base/mem.h"
 #include "proto/base/url_mask.h"
 #include "proto/codec/diagnostic.h"
+#include "proto/msg/msg_copy.h"
 #include "proto/rule/kind.h"
 
 #include <stdio.h>
@@ -45,9 +45,8 @@ struct warning_check review_list_about(struct review_list *list, struct review_s
 
 Pxe__Review *review_list_take(struct review_list *list)
 {
-	Pxe__Review *review = mem_alloc(sizeof *review);
+	Pxe__Review *review = edit_new(&pxe__review__descriptor);
 
-	pxe__review__init(review);
 	review->warnings = list->warnings;
 	review->n_warnings = list->count;
 	review->omitted = (uint32_t)list->omitted;

@@ -2,6 +2,7 @@
 
 #include "proto/base/array.h"
 #include "proto/base/strbuf.h"
+#include "proto/base/text.h"
 #include "proto/diag/codes/variable.h"
 #include "proto/rule/profile/erases.h"
 #include "proto/rule/variable/accept.h"
@@ -22,15 +23,6 @@ struct search {
 	bool is_found;
 	bool has_damaged_hash;
 };
-
-static bool find_key(void *ctx, const char *name, struct template_place place, bool section)
-{
-	struct search *search = ctx;
-
-	(void)place;
-	search->is_found = !section && strcmp(name, KEY_NAME) == 0;
-	return !search->is_found;
-}
 
 /* A hash that begins with '*' or '!' locks the account. */
 static bool find_password(void *ctx, const char *name, struct template_place place, bool section)
@@ -56,13 +48,13 @@ static bool find_password(void *ctx, const char *name, struct template_place pla
 	return !search->is_found;
 }
 
-static struct search search_tags(const Pxe__Profile *profile, const struct template_values *values,
-	bool (*find)(void *ctx, const char *name, struct template_place place, bool section))
+static struct search search_password(
+	const Pxe__Profile *profile, const struct template_values *values)
 {
 	struct search search = {.values = values};
 
 	for (size_t i = 0; i < profile->n_templates && !search.is_found; i++)
-		template_each_name(profile->templates[i]->text, find, &search);
+		template_each_name(profile->templates[i]->text, find_password, &search);
 	return search;
 }
 
@@ -76,9 +68,8 @@ static bool has_literal_login(const Pxe__Profile *profile)
 	for (size_t i = 0; i < profile->n_templates; i++) {
 		const char *text = profile->templates[i]->text;
 
-		for (size_t k = 0; k < ARRAY_COUNT(signs); k++)
-			if (strstr(text, signs[k]) != NULL)
-				return true;
+		if (text_contains_any(text, signs, ARRAY_COUNT(signs)))
+			return true;
 		/* The generated files for cloud-init mention neither. */
 		if (profile->disk_image[0] != '\0' &&
 			(strstr(text, "passw") != NULL || strstr(text, "authorized_keys") != NULL))
@@ -116,8 +107,10 @@ static bool is_declared(const Pxe__Profile *profile)
 
 static bool is_checked(const Pxe__Profile *profile)
 {
-	return !has_rule(profile, SSH_KEY_VARIABLE) &&
-	       search_tags(profile, NULL, find_key).is_found && erases_for_certain(profile);
+	for (size_t i = 0; i < profile->n_templates && !has_rule(profile, SSH_KEY_VARIABLE); i++)
+		if (template_has_name(profile->templates[i]->text, KEY_NAME, false))
+			return erases_for_certain(profile);
+	return false;
 }
 
 static void explain(const char *host, const char *cause, struct diag *ret_problem)
@@ -135,7 +128,7 @@ static enum login_verdict find_login(const Pxe__Profile *profile,
 
 	if (keys.usable_count > 0)
 		return LOGIN_POSSIBLE;
-	const struct search password = search_tags(profile, values, find_password);
+	const struct search password = search_password(profile, values);
 
 	if (has_literal_login(profile) ||
 		(password.is_found && (!is_declared(profile) || may_allow_ssh_password(profile))))

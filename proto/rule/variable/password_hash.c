@@ -1,6 +1,7 @@
 #include "proto/rule/variable/password_hash.h"
 
 #include "proto/base/array.h"
+#include "proto/base/text.h"
 
 #include <string.h>
 
@@ -46,11 +47,8 @@ bool password_hash_is_damaged(const char *name, const char *value)
 {
 	if (strcmp(name, PASSWORD_HASH_VARIABLE) != 0 || value[0] != '$')
 		return false;
-	for (size_t i = 0; i < ARRAY_COUNT(methods); i++) {
-		const size_t bytes = strlen(methods[i].prefix);
-
-		if (strncmp(value, methods[i].prefix, bytes) == 0)
-			return !is_complete(&methods[i], value + bytes);
-	}
+	for (size_t i = 0; i < ARRAY_COUNT(methods); i++)
+		if (text_begins_with(value, methods[i].prefix))
+			return !is_complete(&methods[i], value + strlen(methods[i].prefix));
 	return strchr(value + 1, '$') == NULL;
 }

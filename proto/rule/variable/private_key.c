@@ -1,7 +1,6 @@
 #include "proto/rule/variable/private_key.h"
 
 #include "proto/base/array.h"
-#include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_copy.h"
 #include "proto/msg/rollout.pb-c.h"
@@ -87,11 +86,8 @@ ProtobufCMessage *private_key_hide(const ProtobufCMessage *object)
 	size_t count;
 	Pxe__Variable *const *vars = variables_of(copy, &count);
 
-	for (size_t i = 0; i < count; i++) {
-		if (!private_key_was_in_variable(vars[i]))
-			continue;
-		free(vars[i]->value);
-		vars[i]->value = mem_strdup(PRIVATE_KEY_HIDDEN);
-	}
+	for (size_t i = 0; i < count; i++)
+		if (private_key_was_in_variable(vars[i]))
+			edit_set_text(&vars[i]->value, PRIVATE_KEY_HIDDEN);
 	return copy;
 }

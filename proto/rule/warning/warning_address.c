@@ -7,6 +7,7 @@
 #include "proto/diag/codes/installed.h"
 #include "proto/diag/codes/network.h"
 #include "proto/msg/msg_address.h"
+#include "proto/msg/msg_host.h"
 #include "proto/msg/msg_interface.h"
 #include "proto/rule/machine/derived_ip.h"
 
@@ -61,10 +62,8 @@ static bool lacks_pool(const struct warning_check *check, const Pxe__Subnet *sub
 {
 	const Pxe__ObjectList *list = warning_list(check, KIND(POOL));
 
-	if (list != NULL &&
-		ARRAY_FIND_POINTER(list->pools, list->n_pools, subnet, subnet->name) != NULL)
-		return false;
-	return list != NULL;
+	return list != NULL &&
+	       ARRAY_FIND_POINTER(list->pools, list->n_pools, subnet, subnet->name) == NULL;
 }
 
 static bool lacks_service6(const struct warning_check *check)
@@ -117,24 +116,17 @@ void warning_check_subnet(const struct warning_check *check, const Pxe__Subnet *
 
 #define HOST_IP_FIELD(index) (index) == 0 ? "ip" : "more_ip", (index) == 0 ? 0 : (index)-1
 
-static bool check_gateway(
-	const struct warning_check *check, const Pxe__Subnet *subnet, ipaddr ip, size_t index)
-{
-	if (!msg_subnet_has_gateway(subnet, ip))
-		return false;
-	warning_add(check, WARNING_ADDRESS_IS_GATEWAY, HOST_IP_FIELD(index),
-		CODE(address_is_gateway), "address %s is a gateway of subnet %s", TEXT_IP(ip),
-		subnet->name);
-	return true;
-}
-
 static bool check_gateways(const struct warning_check *check, ipaddr ip, size_t index)
 {
 	const Pxe__ObjectList *list = warning_list(check, KIND(SUBNET));
 
 	for (size_t i = 0; list != NULL && i < list->n_subnets; i++)
-		if (check_gateway(check, list->subnets[i], ip, index))
+		if (msg_subnet_has_gateway(list->subnets[i], ip)) {
+			warning_add(check, WARNING_ADDRESS_IS_GATEWAY, HOST_IP_FIELD(index),
+				CODE(address_is_gateway), "address %s is a gateway of subnet %s",
+				TEXT_IP(ip), list->subnets[i]->name);
 			return true;
+		}
 	return false;
 }
 
@@ -234,14 +226,12 @@ static bool is_bonded(const struct warning_check *check, const Pxe__Host *host)
 	for (size_t i = 0; list != NULL && i < list->n_groups; i++) {
 		const Pxe__Group *group = list->groups[i];
 
-		for (size_t k = 0; group->bond != PXE__BOND__BOND_UNSET && k < host->n_groups;
-			k++) {
-			if (strcmp(host->groups[k], group->name) != 0)
-				continue;
-			if (group->bond == PXE__BOND__BOND_OFF)
-				return false;
-			is_set = true;
-		}
+		if (group->bond == PXE__BOND__BOND_UNSET ||
+			!msg_host_names_group(host, group->name))
+			continue;
+		if (group->bond == PXE__BOND__BOND_OFF)
+			return false;
+		is_set = true;
 	}
 	return is_set;
 }

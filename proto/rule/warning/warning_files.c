@@ -1,7 +1,7 @@
 /* Warnings about the images and files that a profile names. */
 #include "proto/rule/warning/warning_impl.h"
 
-#include "proto/base/array.h"
+#include "proto/base/mem.h"
 #include "proto/base/suggest.h"
 #include "proto/codec/file_modes.h"
 #include "proto/diag/codes/boot.h"
@@ -56,17 +56,13 @@ static bool lacks_file(const struct warning_check *check, const Pxe__ImageVersio
 
 static const char *nearest_file(const Pxe__ImageVersion *version, const char *path)
 {
-	const char *names[256];
-	size_t count = 0;
+	const char **names = mem_calloc(version->n_files, sizeof *names);
 
-	for (size_t i = 0; i < version->n_files; i++) {
-		if (count == ARRAY_COUNT(names)) {
-			names[0] = suggest_nearest(path, names, count);
-			count = names[0] != NULL;
-		}
-		names[count++] = version->files[i]->path;
-	}
-	return suggest_nearest(path, names, count);
+	for (size_t i = 0; i < version->n_files; i++)
+		names[i] = version->files[i]->path;
+	const char *nearest = suggest_nearest(path, names, version->n_files);
+	free(names);
+	return nearest;
 }
 
 void warning_check_file(const struct warning_check *check, const Pxe__ImageVersion *version,

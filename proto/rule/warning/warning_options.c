@@ -3,6 +3,7 @@
 
 #include "proto/base/text.h"
 #include "proto/diag/codes/address.h"
+#include "proto/msg/msg_copy.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/wire/dhcp/dhcp4.h"
 
@@ -51,8 +52,7 @@ static void check_boot_option(const struct warning_check *check, const ProtobufC
 	const Pxe__Option *old = option_in(check->before, code, &old_index);
 
 	if (option == NULL || option->data.len == 0 || !may_apply_to_pxe(object) ||
-		(old != NULL && old->data.len == option->data.len &&
-			memcmp(old->data.data, option->data.data, old->data.len) == 0))
+		(old != NULL && msg_data_is_same(old->data, option->data)))
 		return;
 	warning_add(check, WARNING_OPTION_EFFECT, "options", index, CODE(option_not_for_pxe),
 		"option %u works for devices such as telephones, but PXE clients %s", code, effect);

@@ -5,9 +5,11 @@
 #include "proto/diag/codes/boot.h"
 #include "proto/diag/codes/secure_boot.h"
 #include "proto/diag/codes/variable.h"
+#include "proto/msg/msg_variable.h"
 #include "proto/rule/field/rule.h"
 #include "proto/rule/profile/agent.h"
 #include "proto/rule/profile/answer_report.h"
+#include "proto/rule/profile/initrd.h"
 #include "proto/template/template.h"
 #include "proto/yaml/yaml_syntax.h"
 
@@ -312,15 +314,12 @@ static bool is_read_by_agent(const char *template)
 /* The operator's own user-data may provide another way to log in. */
 static bool provides_login(const Pxe__Profile *profile)
 {
-	for (size_t i = 0; i < profile->n_vars; i++)
-		if (strcmp(profile->vars[i]->name, "ssh_key") == 0 &&
-			profile->vars[i]->value[0] != '\0')
-			return true;
-	for (size_t i = 0; i < profile->n_templates; i++)
-		if (strcmp(profile->templates[i]->name, "user-data") == 0)
-			return user_data_check(profile->templates[i]->text, &(unsigned){0}) ==
-			       USER_DATA_USABLE;
-	return false;
+	const char *key = msg_variable_value(profile->vars, profile->n_vars, "ssh_key");
+	const Pxe__Template *user_data = initrd_template(profile, "user-data");
+
+	return (key != NULL && key[0] != '\0') ||
+	       (user_data != NULL &&
+		       user_data_check(user_data->text, &(unsigned){0}) == USER_DATA_USABLE);
 }
 
 static void check_cloud_init(const struct warning_check *check, const Pxe__Profile *profile)

@@ -90,11 +90,9 @@ static bool warning_is_changed(const struct warning_check *check, const Pxe__Var
 {
 	size_t count;
 	Pxe__Variable *const *old = warning_vars(check->before, &count);
+	const char *value = msg_variable_value(old, count, variable->name);
 
-	for (size_t i = 0; i < count; i++)
-		if (strcmp(old[i]->name, variable->name) == 0)
-			return strcmp(old[i]->value, variable->value) != 0;
-	return true;
+	return value == NULL || strcmp(value, variable->value) != 0;
 }
 
 /* The profile that a scope gives its machines, as far as it or a group that it names says so; "": none. */
