@@ -65,18 +65,11 @@ static void move_to(struct scanner *scanner, const char *to)
 	scanner->at = to;
 }
 
-static const char *skip_blanks(const char *at)
-{
-	while (*at == ' ' || *at == '\t')
-		at++;
-	return at;
-}
-
 /* Where the line goes on that a tag has for itself: begins in *ret_from, ends in *ret_to. */
 static bool is_alone(const struct scanner *scanner, const char *tag, const char *tag_end,
 	const char **ret_from, const char **ret_to)
 {
-	const char *from = tag, *to = skip_blanks(tag_end);
+	const char *from = tag, *to = tag_end + strspn(tag_end, " \t");
 
 	while (from > scanner->at && (from[-1] == ' ' || from[-1] == '\t'))
 		from--;
@@ -91,10 +84,8 @@ static bool is_alone(const struct scanner *scanner, const char *tag, const char 
 	return true;
 }
 
-static int complain(struct scanner *scanner, const char *format, ...)
-	__attribute__((format(printf, 2, 3)));
-
-static int complain(struct scanner *scanner, const char *format, ...)
+__attribute__((format(printf, 2, 3))) static int complain(
+	struct scanner *scanner, const char *format, ...)
 {
 	va_list args;
 
@@ -197,14 +188,13 @@ static int read_tag(
 
 	in += sigil != '\0';
 	to = find_close(scanner, in, sigil, ret_end);
-	if (to == NULL) {
-		snprintf(scanner->error, scanner->error_bytes, "'%s' without '%s%s'", scanner->open,
+	if (to == NULL)
+		return error_set(-EINVAL, scanner->error, scanner->error_bytes,
+			"'%s' without '%s%s'", scanner->open,
 			sigil == '{'   ? "}"
 			: sigil == '=' ? "="
 				       : "",
 			scanner->close);
-		return -EINVAL;
-	}
 	token->tag = sigil == '#'                   ? TAG_SECTION
 		     : sigil == '^'                 ? TAG_INVERTED
 		     : sigil == '/'                 ? TAG_END
@@ -354,30 +344,22 @@ void template_each_name(const char *text,
 			more = visit(ctx, token.name, token.place, true);
 }
 
-struct name_search {
-	const char *name;
-	size_t bytes; /* that are compared */
-	bool or_section, is_found;
-};
-
-static bool find_name(void *ctx, const char *name, struct template_place place, bool section)
-{
-	struct name_search *search = ctx;
-
-	(void)place;
-	search->is_found =
-		(!section || search->or_section) && strncmp(name, search->name, search->bytes) == 0;
-	return !search->is_found;
-}
-
 bool template_has_name(const char *text, const char *name, bool or_section)
 {
 	const size_t bytes = strlen(name);
 	const bool is_prefix = bytes > 0 && name[bytes - 1] == '.';
-	struct name_search search = {name, is_prefix ? bytes : bytes + 1, or_section, false};
+	char error[128];
+	struct scanner scanner;
+	struct token token;
 
-	template_each_name(text, find_name, &search);
-	return search.is_found;
+	scanner_init(&scanner, text, error, sizeof error);
+	while (scan(&scanner, &token) == 0 && token.tag != TAG_NONE)
+		if ((token.tag == TAG_VALUE ||
+			    (or_section &&
+				    (token.tag == TAG_SECTION || token.tag == TAG_INVERTED))) &&
+			strncmp(token.name, name, is_prefix ? bytes : bytes + 1) == 0)
+			return true;
+	return false;
 }
 
 bool template_is_true(const char *value)
@@ -450,30 +432,28 @@ static size_t output_max(const struct scanner *scanner)
 
 static int put(struct scanner *scanner, struct strbuf *output, const char *text, size_t bytes)
 {
-	if (bytes > output_max(scanner) - output->bytes) {
-		snprintf(scanner->error, scanner->error_bytes, "the result has more than %zu bytes",
-			output_max(scanner));
-		return -E2BIG;
-	}
+	if (bytes > output_max(scanner) - output->bytes)
+		return error_set(-E2BIG, scanner->error, scanner->error_bytes,
+			"the result has more than %zu bytes", output_max(scanner));
 	strbuf_add_bytes(output, text, bytes);
 	return 0;
 }
 
-/* A machine has reported the value, and must not add an argument or a command with it. */
-static int put_as_word(struct scanner *scanner, struct strbuf *output, template_filter_cb *filter,
-	const char *value)
+/* `as_word`: a machine has reported the value, and must not add an argument or a command with it. */
+static int put_filtered(struct scanner *scanner, struct strbuf *output, template_filter_cb *filter,
+	const char *value, bool as_word)
 {
-	struct strbuf word = {0};
+	struct strbuf text = {0};
 
 	if (filter != NULL)
-		filter(value, &word);
+		filter(value, &text);
 	else
-		strbuf_add(&word, value);
-	for (size_t i = 0; i < word.bytes; i++)
-		if (word.text[i] == ' ')
-			word.text[i] = '_';
-	int err = put(scanner, output, word.bytes > 0 ? word.text : "", word.bytes);
-	free(word.text);
+		strbuf_add(&text, value);
+	for (size_t i = 0; as_word && i < text.bytes; i++)
+		if (text.text[i] == ' ')
+			text.text[i] = '_';
+	int err = put(scanner, output, text.bytes > 0 ? text.text : "", text.bytes);
+	free(text.text);
 	return err;
 }
 
@@ -491,37 +471,29 @@ static int put_value(struct scanner *scanner, struct strbuf *output,
 {
 	const char *name = token->name, *value = values->value(values->ctx, name);
 
-	if (value == NULL) {
-		snprintf(scanner->error, scanner->error_bytes, "{{%s}} is not defined", name);
-		return -ENOENT;
-	}
+	if (value == NULL)
+		return error_set(-ENOENT, scanner->error, scanner->error_bytes,
+			"{{%s}} is not defined", name);
 	scanner->input_bytes += strlen(value);
 	/* A filter may drop most of a value, so the result is no measure. */
-	if (scanner->input_bytes > 2 * output_max(scanner)) {
-		snprintf(scanner->error, scanner->error_bytes,
+	if (scanner->input_bytes > 2 * output_max(scanner))
+		return error_set(-E2BIG, scanner->error, scanner->error_bytes,
 			"the values have more than %zu bytes together", 2 * output_max(scanner));
-		return -E2BIG;
-	}
 	if (template_name_fact(name) != NULL &&
 		(scanner->use == TEMPLATE_LOADER_FILE || scanner->use == TEMPLATE_LOADER) &&
 		!template_filter_keeps_spaces(token->filter, scanner->use == TEMPLATE_LOADER))
-		return put_as_word(scanner, output, token->filter, value);
+		return put_filtered(scanner, output, token->filter, value, true);
 	const char *line = strchr(value, '\n') != NULL ? last_line(output) : "";
 	const bool adds_answers = scanner->use == TEMPLATE_ANSWERS && token->filter == NULL &&
 				  template_filter_adds_answers(value, line);
 	const char *refusal =
 		adds_answers ? NULL : template_filter_refusal(token->filter, value, line);
-	if (refusal != NULL) {
-		snprintf(scanner->error, scanner->error_bytes, "{{%s}} %s", name, refusal);
-		return -EDOM;
-	}
+	if (refusal != NULL)
+		return error_set(
+			-EDOM, scanner->error, scanner->error_bytes, "{{%s}} %s", name, refusal);
 	if (token->filter == NULL)
 		return put(scanner, output, value, strlen(value));
-	struct strbuf quoted = {0};
-	token->filter(value, &quoted);
-	int err = put(scanner, output, quoted.bytes > 0 ? quoted.text : "", quoted.bytes);
-	free(quoted.text);
-	return err;
+	return put_filtered(scanner, output, token->filter, value, false);
 }
 
 /* One token after the other; *ret_place: of the last one. */
