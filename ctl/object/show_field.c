@@ -17,15 +17,7 @@ static const struct yaml_node *shown(
 
 static const char *node_text(struct yaml_tree *tree, const struct yaml_node *node)
 {
-	const char *text = "";
-
-	if (node->kind == YAML_TEXT)
-		return node->text;
-	for (const struct yaml_node *item = node->first; item != NULL; item = item->next) {
-		text = yaml_format(tree, "%s%s%s", text, item == node->first ? "" : ",",
-			item->kind == YAML_TEXT ? item->text : "...");
-	}
-	return text;
+	return node->kind == YAML_TEXT ? node->text : value_join(tree, node, ",");
 }
 
 /* "disk=/dev/sda" */

@@ -14,15 +14,7 @@ struct leaf {
 /* "[a, b]". */
 static const char *list_text(struct yaml_tree *tree, const struct yaml_node *list)
 {
-	const char *text = "[";
-
-	for (const struct yaml_node *item = list->first; item != NULL; item = item->next) {
-		if (item->kind == YAML_TEXT) {
-			text = yaml_format(
-				tree, "%s%s%s", text, item == list->first ? "" : ", ", item->text);
-		}
-	}
-	return yaml_format(tree, "%s]", text);
+	return yaml_format(tree, "[%s]", value_join(tree, list, ", "));
 }
 
 /* "{text: Disk, server: [10.0.0.1]}". */

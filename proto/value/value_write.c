@@ -34,9 +34,7 @@ static void put_number(const struct value_out *out, uint32_t value, const char *
 
 static void put_time(const struct value_out *out, uint64_t ms)
 {
-	char text[TEXT_DURATION_BYTES];
-
-	put(out, text_duration_format(ms, text));
+	put(out, TEXT_DURATION(ms));
 }
 
 static void put_bool(const struct value_out *out, bool value)
@@ -180,15 +178,6 @@ static void write_boot(const struct value_out *out, const ProtobufCMessage *mess
 		yaml_set(out->tree, yaml_map(out->tree, out->map, out->key), "default", profile);
 }
 
-static void write_rows(
-	const struct value_out *out, struct yaml_node *map, const ProtobufCMessage *message)
-{
-	const struct field *field = NULL;
-
-	while ((field = field_next(field_of_type(message->descriptor), field)) != NULL)
-		value_write(out->tree, map, field, message, out->shown);
-}
-
 static void write_record(const struct value_out *out, const struct field *field,
 	const ProtobufCMessage *message, const ProtobufCMessage *inner)
 {
@@ -199,9 +188,11 @@ static void write_record(const struct value_out *out, const struct field *field,
 	if (inner == NULL && strcmp(field->json, "match") == 0 && is_built_in && !out->shown)
 		put(out, "none");
 	else if (inner != NULL && out->shown && field->option == NULL)
-		write_rows(out, out->map, inner); /* its rows have options of their own */
+		value_write_all(out->tree, out->map, inner,
+			out->shown); /* its rows have options of their own */
 	else if (inner != NULL)
-		write_rows(out, yaml_map(out->tree, out->map, out->key), inner);
+		value_write_all(
+			out->tree, yaml_map(out->tree, out->map, out->key), inner, out->shown);
 }
 
 /* "Old=wds,type=7,server=10.0.0.5", as --menu-item takes it. */
@@ -223,7 +214,8 @@ static void write_items(const struct value_out *out, Pxe__PxeItem *const *items,
 			add(out, item_text(out->tree, items[i]));
 		} else {
 			struct yaml_node *list = yaml_list(out->tree, out->map, out->key);
-			write_rows(out, yaml_tree_add(out->tree, list, YAML_MAP), &items[i]->base);
+			value_write_all(out->tree, yaml_tree_add(out->tree, list, YAML_MAP),
+				&items[i]->base, false);
 		}
 	}
 }
@@ -359,4 +351,23 @@ void value_write(struct yaml_tree *tree, struct yaml_node *map, const struct fie
 		else
 			put(&out, *(char **)at);
 	}
+}
+
+void value_write_all(
+	struct yaml_tree *tree, struct yaml_node *map, const ProtobufCMessage *message, bool shown)
+{
+	const struct field *field = NULL;
+
+	while ((field = field_next(field_of_type(message->descriptor), field)) != NULL)
+		value_write(tree, map, field, message, shown);
+}
+
+const char *value_join(struct yaml_tree *tree, const struct yaml_node *list, const char *separator)
+{
+	const char *text = "";
+
+	for (const struct yaml_node *item = list->first; item != NULL; item = item->next)
+		text = yaml_format(tree, "%s%s%s", text, item == list->first ? "" : separator,
+			item->kind == YAML_TEXT ? item->text : "...");
+	return text;
 }

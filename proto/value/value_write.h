@@ -10,5 +10,10 @@
  * the name of its option if it has one. */
 void value_write(struct yaml_tree *tree, struct yaml_node *map, const struct field *field,
 	const ProtobufCMessage *message, bool shown);
+/* The same for each field of the message. */
+void value_write_all(
+	struct yaml_tree *tree, struct yaml_node *map, const ProtobufCMessage *message, bool shown);
+/* The items of a written list as one text. An item that is not a text becomes "...". */
+const char *value_join(struct yaml_tree *tree, const struct yaml_node *list, const char *separator);
 
 #endif

@@ -14,16 +14,6 @@
 #include <string.h>
 #include <strings.h>
 
-/* A pool's subnet is not among the keys. */
-static void write_fields(
-	struct yaml_tree *tree, struct yaml_node *map, const ProtobufCMessage *message)
-{
-	const struct field *field = NULL;
-
-	while ((field = field_next(field_of_type(message->descriptor), field)) != NULL)
-		value_write(tree, map, field, message, false);
-}
-
 /* Appends the object to its section of `parent`, and returns its map. */
 static struct yaml_node *write_object(
 	struct yaml_tree *tree, struct yaml_node *parent, const ProtobufCMessage *object)
@@ -33,7 +23,7 @@ static struct yaml_node *write_object(
 	struct yaml_node *map = yaml_tree_add(tree, section, YAML_MAP);
 
 	yaml_set(tree, map, "name", kind_object_name(object));
-	write_fields(tree, map, object);
+	value_write_all(tree, map, object, false); /* a pool's subnet is not among the keys */
 	return map;
 }
 
@@ -76,7 +66,8 @@ static void write_section(struct yaml_tree *tree, struct yaml_node *root,
 static void write_sections(struct yaml_tree *tree, struct yaml_node *root,
 	const Pxe__ObjectList *const lists[KIND_MAX])
 {
-	write_fields(tree, yaml_map(tree, root, "cluster"), &lists[KIND(SETTINGS)]->settings->base);
+	value_write_all(tree, yaml_map(tree, root, "cluster"),
+		&lists[KIND(SETTINGS)]->settings->base, false);
 	write_subnets(tree, root, lists[KIND(SUBNET)], lists[KIND(POOL)]);
 	write_section(tree, root, lists, KIND(IMAGE));
 	for (const struct kind *kind = NULL; (kind = site_next_kind(kind)) != NULL;)
@@ -169,16 +160,6 @@ static void set_cell(struct writer *writer, const char *title, const char *text,
 		set_more(writer, title, json_string(text));
 }
 
-static const char *join_list(struct yaml_tree *tree, const struct yaml_node *list)
-{
-	const char *joined = "";
-
-	for (const struct yaml_node *item = list->first; item != NULL; item = item->next)
-		joined = yaml_format(
-			tree, "%s%s%s", joined, item == list->first ? "" : " ", item->text);
-	return joined;
-}
-
 static void set_field(
 	struct writer *writer, const struct field *field, const struct yaml_node *value)
 {
@@ -197,7 +178,8 @@ static void set_field(
 	}
 	if (value->kind != YAML_MAP) {
 		set_cell(writer, title,
-			value->kind == YAML_TEXT ? value->text : join_list(writer->tree, value),
+			value->kind == YAML_TEXT ? value->text
+						 : value_join(writer->tree, value, " "),
 			SITE_COLUMNS_MAX);
 		return;
 	}
