@@ -236,26 +236,19 @@ static enum view_key read_sequence(void)
 
 enum view_key terminal_key(unsigned wait_ms)
 {
+	static const struct {
+		const char *bytes;
+		enum view_key key;
+	} keys[] = {{"qQ", KEY_QUIT}, {"?h", KEY_HELP}, {"j", KEY_DOWN}, {"k", KEY_UP},
+		{" ", KEY_PAGE_DOWN}, {"g", KEY_FIRST}, {"G", KEY_LAST}, {"\r\n", KEY_ENTER},
+		{"\b\x7f", KEY_BACK}};
 	char byte;
 	int got = read_byte(wait_ms, &byte);
 
 	if (got <= 0)
 		return got < 0 ? KEY_QUIT : KEY_NONE;
-	switch (byte) {
-	case '\033': return read_sequence();
-	case 'q':
-	case 'Q': return KEY_QUIT;
-	case '?':
-	case 'h': return KEY_HELP;
-	case 'j': return KEY_DOWN;
-	case 'k': return KEY_UP;
-	case ' ': return KEY_PAGE_DOWN;
-	case 'g': return KEY_FIRST;
-	case 'G': return KEY_LAST;
-	case '\r':
-	case '\n': return KEY_ENTER;
-	case '\b':
-	case 0x7f: return KEY_BACK;
-	default: return KEY_NONE;
-	}
+	for (size_t i = 0; i < ARRAY_COUNT(keys); i++)
+		if (memchr(keys[i].bytes, byte, strlen(keys[i].bytes)) != NULL)
+			return keys[i].key;
+	return byte == '\033' ? read_sequence() : KEY_NONE;
 }
