@@ -150,3 +150,12 @@ const Pxe__ImageVersion *image_lists_find(const struct image_lists *lists,
 	}
 	return NULL;
 }
+
+const Pxe__ImageVersion *image_lists_current(const struct image_lists *lists, const char *name)
+{
+	struct image_ref ref = {.previous = false};
+	char error[256];
+
+	snprintf(ref.name, sizeof ref.name, "%s", name);
+	return image_lists_find(lists, &ref, error, sizeof error);
+}

@@ -160,14 +160,11 @@ int named_fetch(struct named *named)
 
 int named_current_version(struct ctl *ctl, const char *image, const Pxe__ImageVersion **ret_version)
 {
-	struct image_ref ref = {.previous = false};
 	struct image_lists lists;
-	char error[400];
 	int result = image_lists_load(ctl, &lists);
 
-	snprintf(ref.name, sizeof ref.name, "%s", image);
 	if (result == CTL_OK)
-		*ret_version = image_lists_find(&lists, &ref, error, sizeof error);
+		*ret_version = image_lists_current(&lists, image);
 	return result;
 }
 

@@ -22,15 +22,13 @@ const Pxe__ImageFile *root_facts_file(const Pxe__ImageVersion *version)
 
 int root_facts_must_pack(struct ctl *ctl, const char *image, const char *source, bool *must)
 {
-	struct image_ref ref = {.previous = false};
 	struct image_lists lists;
-	char error[256], facts[PATH_MAX];
+	char facts[PATH_MAX];
 	const int result = image_lists_load_one(ctl, image, &lists);
 
-	snprintf(ref.name, sizeof ref.name, "%s", image);
 	snprintf(facts, sizeof facts, "%s/" ROOT_IMAGE_FACTS, source);
 	const Pxe__ImageVersion *version =
-		result == CTL_OK ? image_lists_find(&lists, &ref, error, sizeof error) : NULL;
+		result == CTL_OK ? image_lists_current(&lists, image) : NULL;
 
 	if (version != NULL)
 		image_list_try(ctl, &lists, version);

@@ -257,14 +257,11 @@ static bool judge_displaced(struct guard *guard)
 
 static int load_current(struct guard *guard, const char *name)
 {
-	struct image_ref ref = {.previous = false};
-	char error[256];
 	int result = image_lists_load_one(guard->ctl, name, &guard->lists);
 
 	if (result != CTL_OK)
 		return result;
-	snprintf(ref.name, sizeof ref.name, "%s", name);
-	guard->current = image_lists_find(&guard->lists, &ref, error, sizeof error);
+	guard->current = image_lists_current(&guard->lists, name);
 	if (guard->current == NULL)
 		return CTL_OK;
 	result = client_objects(

@@ -90,15 +90,12 @@ static int find_out_if_tree(struct settling *settling)
 
 static int load_current(struct settling *settling)
 {
-	struct image_ref ref = {.previous = false};
 	struct image_lists lists;
-	char error[256];
 	const int result = image_lists_load(settling->ctl, &lists);
 
 	if (result != CTL_OK)
 		return result;
-	snprintf(ref.name, sizeof ref.name, "%s", settling->files->version->image);
-	settling->current = image_lists_find(&lists, &ref, error, sizeof error);
+	settling->current = image_lists_current(&lists, settling->files->version->image);
 	/* A long list comes by HTTP, which the pushing host need not be able to reach. */
 	if (settling->current != NULL && image_files_are_stale(settling->files))
 		return image_list_fill(settling->ctl, lists.members, settling->current);
