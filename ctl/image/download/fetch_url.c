@@ -77,16 +77,14 @@ static int copy_back(int from_fd, int to_fd)
 }
 
 /* libcurl's decoders would accept a truncated stream. */
-static int decode(int fd, const char *directory, char *ret_error, size_t error_bytes)
+static int decode(int fd, const char *path, char *ret_error, size_t error_bytes)
 {
 	struct unpack_stream *stream = unpack_stream_new_outer(fd);
 	const struct unpack_stream_state *state = unpack_stream_state(stream);
-	char path[sizeof(struct temp_tree) + sizeof "/decoded"];
 	const void *block;
 	ssize_t bytes = 0;
 	int result = CTL_OK;
 
-	snprintf(path, sizeof path, "%s/decoded", directory);
 	int decoded_fd = open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 	int err = decoded_fd >= 0 ? 0 : -errno;
 
@@ -124,7 +122,7 @@ static int fetch_coding_remove(const struct ctl *ctl, const struct fetch_url *fe
 	int result = temp_tree_open(ctl, &tree);
 
 	if (result == CTL_OK)
-		result = decode(fetch->fd, tree.path, ret_error, error_bytes);
+		result = decode(fetch->fd, TEMP_PATH(&tree, "decoded"), ret_error, error_bytes);
 	else
 		snprintf(ret_error, error_bytes,
 			"the response cannot be decoded without a temporary directory");

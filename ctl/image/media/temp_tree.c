@@ -90,6 +90,13 @@ void temp_tree_close(struct temp_tree *tree)
 	tree->path[0] = '\0';
 }
 
+const char *temp_tree_path(
+	const struct temp_tree *tree, const char *name, char ret_path[TEMP_TREE_PATH_BYTES])
+{
+	snprintf(ret_path, TEMP_TREE_PATH_BYTES, "%s/%.14s", tree->path, name);
+	return ret_path;
+}
+
 uint64_t temp_tree_room(const char *path)
 {
 	uint64_t room = file_free_bytes(path);

@@ -22,4 +22,10 @@ void temp_tree_close(struct temp_tree *tree);
 /* Bytes that may still be written there; UINT64_MAX: not known. */
 uint64_t temp_tree_room(const char *path);
 
+#define TEMP_TREE_PATH_BYTES (sizeof((struct temp_tree *)NULL)->path + 16)
+/* The path of a file in the tree, whose name has at most 14 bytes. It lives until the end of the block. */
+#define TEMP_PATH(tree, name) temp_tree_path((tree), (name), (char[TEMP_TREE_PATH_BYTES]){0})
+const char *temp_tree_path(
+	const struct temp_tree *tree, const char *name, char ret_path[TEMP_TREE_PATH_BYTES]);
+
 #endif

@@ -22,14 +22,7 @@
 #define KEY_BEGIN        "-----BEGIN PGP PUBLIC KEY BLOCK-----"
 #define INLINE_BEGIN     "-----BEGIN PGP SIGNED MESSAGE-----"
 
-#define FAIL(...)           error_set(CTL_REFUSED, ret_error, SIGNATURE_ERROR_BYTES, __VA_ARGS__)
-#define PATH_IN(tree, name) path_in((tree), (name), (char[sizeof(tree)->path + 16]){0})
-
-static const char *path_in(const struct temp_tree *tree, const char *name, char *ret_path)
-{
-	snprintf(ret_path, sizeof tree->path + 16, "%s/%.14s", tree->path, name);
-	return ret_path;
-}
+#define FAIL(...) error_set(CTL_REFUSED, ret_error, SIGNATURE_ERROR_BYTES, __VA_ARGS__)
 
 bool signature_is_inline(const struct signature_data *text)
 {
@@ -151,7 +144,7 @@ static void read_complaint(const struct temp_tree *tree, char *ret_text, size_t 
 	size_t bytes;
 
 	ret_text[0] = '\0';
-	if (file_read(PATH_IN(tree, "messages"), STATUS_BYTES_MAX, &text, &bytes) != 0)
+	if (file_read(TEMP_PATH(tree, "messages"), STATUS_BYTES_MAX, &text, &bytes) != 0)
 		return;
 	while (bytes > 0 && text[bytes - 1] == '\n')
 		text[--bytes] = '\0';
@@ -201,13 +194,13 @@ static int run_gpgv(const struct temp_tree *tree, bool is_detached, char *ret_er
 
 	directory_find_shipped("lib/pxecluster/gpgv", shipped);
 	const char *gpgv = access(shipped, X_OK) == 0 ? shipped : "gpgv";
-	const char *text = PATH_IN(tree, "text"), *keyring = PATH_IN(tree, "keyring.gpg");
+	const char *text = TEMP_PATH(tree, "text"), *keyring = TEMP_PATH(tree, "keyring.gpg");
 	const char *const detached_words[] = {gpgv, "--homedir", tree->path, "--keyring", keyring,
-		"--status-fd", "1", PATH_IN(tree, "signature"), text, NULL};
+		"--status-fd", "1", TEMP_PATH(tree, "signature"), text, NULL};
 	const char *const inline_words[] = {gpgv, "--homedir", tree->path, "--keyring", keyring,
-		"--status-fd", "1", "--output", PATH_IN(tree, "signed"), text, NULL};
-	int status = open(PATH_IN(tree, "status"), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
-	int messages = open(PATH_IN(tree, "messages"), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+		"--status-fd", "1", "--output", TEMP_PATH(tree, "signed"), text, NULL};
+	int status = open(TEMP_PATH(tree, "status"), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+	int messages = open(TEMP_PATH(tree, "messages"), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
 	pid_t pid = 0;
 	int code = status < 0 || messages < 0
 			   ? -EIO
@@ -233,7 +226,7 @@ static int read_verdict(const struct temp_tree *tree, const struct recipe_texts 
 	struct verdict verdict = {.finding = UNSIGNED};
 	char *status, *rest;
 	size_t bytes;
-	int error = file_read(PATH_IN(tree, "status"), STATUS_BYTES_MAX, &status, &bytes);
+	int error = file_read(TEMP_PATH(tree, "status"), STATUS_BYTES_MAX, &status, &bytes);
 
 	if (error != 0)
 		return FAIL("cannot read the result of gpgv: %s", strerror(-error));
@@ -252,7 +245,7 @@ static int keep_signed_part(
 {
 	struct signature_data part;
 	int error = file_read(
-		PATH_IN(tree, "signed"), CHECKSUM_LIST_BYTES_MAX, &part.data, &part.bytes);
+		TEMP_PATH(tree, "signed"), CHECKSUM_LIST_BYTES_MAX, &part.data, &part.bytes);
 
 	if (error != 0)
 		return FAIL("cannot read the signed text from gpgv: %s", strerror(-error));
@@ -270,13 +263,13 @@ int signature_verify(const struct ctl *ctl, const struct recipe_texts *keys,
 
 	if (temp_tree_open(ctl, &tree) != CTL_OK)
 		return FAIL("its signature cannot be verified without a temporary directory");
-	int result = write_keyring(PATH_IN(&tree, "keyring.gpg"), keys, ret_error);
+	int result = write_keyring(TEMP_PATH(&tree, "keyring.gpg"), keys, ret_error);
 
 	if (result == CTL_OK)
-		result = write_file(PATH_IN(&tree, "text"), text->data, text->bytes, ret_error);
+		result = write_file(TEMP_PATH(&tree, "text"), text->data, text->bytes, ret_error);
 	if (result == CTL_OK && is_detached)
 		result = write_file(
-			PATH_IN(&tree, "signature"), detached->data, detached->bytes, ret_error);
+			TEMP_PATH(&tree, "signature"), detached->data, detached->bytes, ret_error);
 	if (result == CTL_OK)
 		result = run_gpgv(&tree, is_detached, ret_error);
 	if (result == CTL_OK)

@@ -38,8 +38,7 @@ struct making {
 	char version[ROOT_VERSION_BYTES];
 	enum root_system system;
 	bool is_packed; /* a finished squashfs */
-	char spool[IMAGE_PATH_BYTES], packed[IMAGE_PATH_BYTES], facts[IMAGE_PATH_BYTES];
-	char unpacked_kernel[IMAGE_PATH_BYTES];
+	const char *spool, *packed, *facts, *unpacked_kernel;
 };
 
 /* ---- a finished squashfs file as the source of a root image: only its kernels, firmware,
@@ -550,12 +549,10 @@ int root_image_make(const struct ctl *ctl, const char *source, const struct root
 	memset(ret_image, 0, sizeof *ret_image);
 	result = temp_tree_open(ctl, &ret_image->tree);
 	if (result == CTL_OK) {
-		const char *directory = ret_image->tree.path;
-		snprintf(making.spool, sizeof making.spool, "%s/pipe.tar", directory);
-		snprintf(making.packed, sizeof making.packed, "%s/tree.squashfs", directory);
-		snprintf(making.facts, sizeof making.facts, "%s/root.yaml", directory);
-		snprintf(making.unpacked_kernel, sizeof making.unpacked_kernel, "%s/kernel",
-			directory);
+		making.spool = TEMP_PATH(&ret_image->tree, "pipe.tar");
+		making.packed = TEMP_PATH(&ret_image->tree, "tree.squashfs");
+		making.facts = TEMP_PATH(&ret_image->tree, "root.yaml");
+		making.unpacked_kernel = TEMP_PATH(&ret_image->tree, "kernel");
 		result = make(&making, ret_image);
 	}
 	root_survey_fini(&making.survey);

@@ -24,14 +24,13 @@
 #include <unistd.h>
 #include <zstd.h>
 
-#define QCOW2_MAGIC           "QFI\xfb"
-#define QCOW2_SIZE_AT         24
-#define QCOW2_CRYPT_AT        32
-#define ISO_MAGIC_AT          32769
-#define KERNEL_MAGIC_AT       514
-#define QEMU_IMG_LEAKS        3 /* exit code of "check": unused clusters, which are harmless */
-#define TOO_LARGE             "is larger than 1 TiB: shrink it, and let cloud-init grow its root partition"
-#define TEMP_PATH(disk, name) temp_path((disk), (name), (char[300]){0})
+#define QCOW2_MAGIC     "QFI\xfb"
+#define QCOW2_SIZE_AT   24
+#define QCOW2_CRYPT_AT  32
+#define ISO_MAGIC_AT    32769
+#define KERNEL_MAGIC_AT 514
+#define QEMU_IMG_LEAKS  3 /* exit code of "check": unused clusters, which are harmless */
+#define TOO_LARGE       "is larger than 1 TiB: shrink it, and let cloud-init grow its root partition"
 
 struct disk {
 	const struct ctl *ctl;
@@ -46,12 +45,6 @@ struct disk {
 	struct disk_map map;
 };
 
-static const char *temp_path(const struct disk *disk, const char *name, char buffer[300])
-{
-	snprintf(buffer, 300, "%s/%s", disk->tree.path, name);
-	return buffer;
-}
-
 static int refuse(const struct disk *disk, const char *why)
 {
 	return ctl_fail(disk->ctl, CTL_USAGE, "%s %s", disk->name, why);
@@ -60,7 +53,8 @@ static int refuse(const struct disk *disk, const char *why)
 /* Appends to a temporary file. */
 static int append(const struct disk *disk, const char *name, const void *data, size_t bytes)
 {
-	int fd = open(TEMP_PATH(disk, name), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
+	int fd =
+		open(TEMP_PATH(&disk->tree, name), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
 	int error = fd >= 0 ? -file_write_all(fd, data, bytes) : errno;
 
 	if (fd >= 0 && close(fd) != 0)
@@ -174,7 +168,7 @@ static int check_qcow2_header(const struct disk *disk)
 /* Replaces the input by its raw content. qemu-img reads a missing end as zeros unless it checks. */
 static int convert_qcow2(struct disk *disk)
 {
-	const char *qcow2 = TEMP_PATH(disk, "qcow2"), *raw = TEMP_PATH(disk, "raw");
+	const char *qcow2 = TEMP_PATH(&disk->tree, "qcow2"), *raw = TEMP_PATH(&disk->tree, "raw");
 	int result = check_qcow2_header(disk);
 
 	while (result == CTL_OK && disk->chunk_bytes > 0) {
@@ -307,7 +301,7 @@ static int convert(struct disk *disk)
 	if (result == CTL_OK)
 		result = pack(disk);
 	close_input(disk);
-	unlink(TEMP_PATH(disk, "raw"));
+	unlink(TEMP_PATH(&disk->tree, "raw"));
 	image_set_fini(&source);
 	return result;
 }
