@@ -16,7 +16,6 @@ struct members {
 	const char *group;
 	const char *key; /* of the line that is being filled */
 	char line[GROUP_LINE_BYTES + 80];
-	size_t count;
 };
 
 /* ---- lines of names */
@@ -25,7 +24,6 @@ static void begin_names(struct members *members, const char *key)
 {
 	members->key = key;
 	members->line[0] = '\0';
-	members->count = 0;
 }
 
 static void add_name(struct members *members, const char *name)
@@ -39,12 +37,11 @@ static void add_name(struct members *members, const char *name)
 	}
 	snprintf(members->line + used, sizeof members->line - used, "%s%.63s", used > 0 ? " " : "",
 		name);
-	members->count++;
 }
 
 static void end_names(const struct members *members)
 {
-	show_pair(members->ctl, members->key, members->count > 0 ? members->line : "none");
+	show_pair(members->ctl, members->key, members->line[0] != '\0' ? members->line : "none");
 }
 
 /* ---- the command */

@@ -110,25 +110,6 @@ static void measure(struct rows *rows, const struct canvas *canvas)
 	rows->bar = canvas->cols > used + BAR_COLS_MIN ? canvas->cols - used : BAR_COLS_MIN;
 }
 
-static void rows_make(const struct known *known, size_t first, size_t count, uint64_t now_ms,
-	const struct canvas *canvas, struct rows *ret_rows)
-{
-	*ret_rows = (struct rows){.count = count};
-	ret_rows->row = mem_calloc(count + 1, sizeof *ret_rows->row);
-	for (size_t i = 0; i < count; i++) {
-		struct row *row = &ret_rows->row[i];
-		row->boot = known->boot[first + i];
-		stages_read(row->boot, now_ms, &row->stages);
-		if (known_is_stalled(known, row->boot))
-			row->stages.end = END_STALLED;
-		draw_name(row->boot, row->name);
-		join_nodes(&row->stages, canvas->utf8, row->nodes, sizeof row->nodes);
-		stages_words(&row->stages, row->words, sizeof row->words);
-	}
-	measure(ret_rows, canvas);
-	ret_rows->scale_ms = scale_of(ret_rows);
-}
-
 /* ---- bars */
 
 /* Half as high as the row, so that the bars of two rows do not touch; where there are no colours, or
@@ -241,12 +222,37 @@ static void draw_legend(const struct known *known, unsigned row, struct canvas *
 	}
 }
 
+/* Draws `count` boots from `first` on, below their titles. Returns the next row. */
+static unsigned draw_table(const struct known *known, size_t first, size_t count, size_t chosen,
+	uint64_t now_ms, unsigned row, struct canvas *canvas)
+{
+	struct rows rows = {.count = count};
+
+	rows.row = mem_calloc(count + 1, sizeof *rows.row);
+	for (size_t i = 0; i < count; i++) {
+		struct row *line = &rows.row[i];
+		line->boot = known->boot[first + i];
+		stages_read(line->boot, now_ms, &line->stages);
+		if (known_is_stalled(known, line->boot))
+			line->stages.end = END_STALLED;
+		draw_name(line->boot, line->name);
+		join_nodes(&line->stages, canvas->utf8, line->nodes, sizeof line->nodes);
+		stages_words(&line->stages, line->words, sizeof line->words);
+	}
+	measure(&rows, canvas);
+	rows.scale_ms = scale_of(&rows);
+	draw_titles(&rows, row++, canvas);
+	for (size_t i = 0; i < count; i++)
+		draw_row(&rows.row[i], &rows, first + i == chosen, row++, canvas);
+	free(rows.row);
+	return row;
+}
+
 void draw_boots(const struct known *known, const struct view *view, uint64_t now_ms, unsigned row,
 	unsigned end, struct canvas *canvas)
 {
 	size_t chosen = view_chosen(view, known), room = end > row + 2 ? end - row - 2 : 0, first;
 	size_t count = known->boot_count < room ? known->boot_count : room;
-	struct rows rows;
 
 	draw_legend(known, row++, canvas);
 	if (known->boot_count == 0) {
@@ -257,28 +263,18 @@ void draw_boots(const struct known *known, const struct view *view, uint64_t now
 		return;
 	}
 	first = chosen == known->boot_count || chosen < count ? 0 : chosen - count + 1;
-	rows_make(known, first, count, now_ms, canvas, &rows);
-	draw_titles(&rows, row++, canvas);
-	for (size_t i = 0; i < count; i++)
-		draw_row(&rows.row[i], &rows, first + i == chosen, row++, canvas);
-	free(rows.row);
+	draw_table(known, first, count, chosen, now_ms, row, canvas);
 }
 
 unsigned draw_boots_of(const struct known *known, const struct view *view, uint64_t now_ms,
 	unsigned row, unsigned most, struct canvas *canvas)
 {
 	struct known own = {.boot_count = 0};
-	struct rows rows;
 
 	for (size_t i = 0; i < known->boot_count && own.boot_count < most; i++) {
 		const ProtobufCBinaryData *mac = &known->boot[i]->mac;
 		if (mac->len == view->mac_bytes && memcmp(mac->data, view->mac, mac->len) == 0)
 			own.boot[own.boot_count++] = known->boot[i];
 	}
-	rows_make(&own, 0, own.boot_count, now_ms, canvas, &rows);
-	draw_titles(&rows, row++, canvas);
-	for (size_t i = 0; i < rows.count; i++)
-		draw_row(&rows.row[i], &rows, false, row++, canvas);
-	free(rows.row);
-	return row;
+	return draw_table(&own, 0, own.boot_count, SIZE_MAX, now_ms, row, canvas);
 }

@@ -11,28 +11,20 @@
 #include <stdio.h>
 #include <string.h>
 
-__attribute__((format(printf, 5, 0))) static void append(struct findings *list,
-	enum finding_level level, const char *what, struct diag_advice advice, const char *format,
-	va_list args)
-{
-	struct finding *finding = ARRAY_APPEND(list->item, list->count);
-	char fact[DIAG_TEXT_BYTES], clean[DIAG_TEXT_BYTES], tail[DIAG_TEXT_BYTES];
-
-	finding->level = level;
-	snprintf(finding->what, sizeof finding->what, "%s", what);
-	vsnprintf(fact, sizeof fact, format, args);
-	advice.tail = event_text_clean(diag_tail(advice), tail, sizeof tail);
-	diag_set(&finding->diag, advice, "%s", event_text_clean(fact, clean, sizeof clean));
-}
-
 void finding_add(struct findings *list, enum finding_level level, const char *what,
 	struct diag_advice advice, const char *format, ...)
 {
+	struct finding *finding = ARRAY_APPEND(list->item, list->count);
+	char fact[DIAG_TEXT_BYTES], clean[DIAG_TEXT_BYTES], tail[DIAG_TEXT_BYTES];
 	va_list args;
 
+	finding->level = level;
+	snprintf(finding->what, sizeof finding->what, "%s", what);
 	va_start(args, format);
-	append(list, level, what, advice, format, args);
+	vsnprintf(fact, sizeof fact, format, args);
 	va_end(args);
+	advice.tail = event_text_clean(diag_tail(advice), tail, sizeof tail);
+	diag_set(&finding->diag, advice, "%s", event_text_clean(fact, clean, sizeof clean));
 }
 
 void finding_clear(struct findings *list)

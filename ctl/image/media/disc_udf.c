@@ -135,12 +135,6 @@ static uint32_t on_size(udfread_block_input *base)
 	return (uint32_t)(input->unpack->source_bytes / DISC_BLOCK_BYTES);
 }
 
-static void disc_udf_input_init(struct disc_udf_input *input, const struct unpack *unpack)
-{
-	*input = (struct disc_udf_input){
-		.base = {.read = on_read, .size = on_size}, .unpack = unpack};
-}
-
 /* Call before libudfread opens a file or directory. */
 static void disc_udf_input_reset(struct disc_udf_input *input)
 {
@@ -217,7 +211,8 @@ struct disc_udf *disc_udf_new(struct unpack *unpack)
 
 	udf->unpack = unpack;
 	udf->volume = mem_check(udfread_init());
-	disc_udf_input_init(&udf->input, unpack);
+	udf->input.base = (udfread_block_input){.read = on_read, .size = on_size};
+	udf->input.unpack = unpack;
 	return udf;
 }
 

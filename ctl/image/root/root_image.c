@@ -69,13 +69,6 @@ static bool read_superblock(const char *path, bool *ret_is_whole)
 	return done;
 }
 
-static bool root_squashfs_is(const char *path)
-{
-	bool is_whole;
-
-	return read_superblock(path, &is_whole);
-}
-
 /* Into `folder`, which is made, with the paths of the tree; there may be none. CTL_OK, or an exit
  * code after telling. */
 static int root_squashfs_parts(const struct ctl *ctl, const char *path, const char *folder)
@@ -87,14 +80,9 @@ static int root_squashfs_parts(const struct ctl *ctl, const char *path, const ch
 		"usr/lib/systemd/system/networking.service",
 		"etc/systemd/system/multi-user.target.wants/systemd-networkd.service",
 		"etc/netplan", (ROOT_NETWORK_GENERATOR), ROOT_FIRMWARE_FOLDERS, NULL};
-	bool is_whole;
 	int error;
 	pid_t pid;
 
-	if (!read_superblock(path, &is_whole))
-		return ctl_fail(ctl, CTL_USAGE, "cannot read %s", path);
-	if (!is_whole)
-		return ctl_fail(ctl, CTL_USAGE, "%s is truncated; nothing was pushed", path);
 	error = process_start(words, NULL, PROCESS_NULL, PROCESS_NULL, PROCESS_INHERITED, &pid);
 	if (error != 0)
 		return ctl_fail(ctl, CTL_REFUSED, "cannot start unsquashfs: %s", strerror(-error));
@@ -469,8 +457,12 @@ static int survey(struct making *making)
 	const char *from = making->source;
 	struct root_source *source;
 	int result = CTL_OK;
+	bool is_whole;
 
-	making->is_packed = root_squashfs_is(making->source);
+	making->is_packed = read_superblock(making->source, &is_whole);
+	if (making->is_packed && !is_whole)
+		return ctl_fail(
+			making->ctl, CTL_USAGE, "%s is truncated; nothing was pushed", from);
 	if (making->is_packed) {
 		snprintf(folder, sizeof folder, "%s/parts", making->directory);
 		result = root_squashfs_parts(making->ctl, making->source, folder);

@@ -67,36 +67,23 @@ static int open_directory(struct root_source *source, const char *path)
 	return source->walk != NULL ? CTL_OK : refuse_entry(source, path, errno);
 }
 
-/* The next that is neither the top nor the end of a folder; NULL: no more. */
-static int walk_on(struct root_source *source, FTSENT **ret_found)
-{
-	FTSENT *found;
-
-	while ((found = fts_read(source->walk)) != NULL) {
-		if (found->fts_info == FTS_DNR || found->fts_info == FTS_ERR ||
-			found->fts_info == FTS_NS)
-			return refuse_entry(source, found->fts_path, found->fts_errno);
-		if (found->fts_info != FTS_DP && found->fts_level > 0)
-			break;
-	}
-	*ret_found = found;
-	return CTL_OK;
-}
-
 static int next_of_directory(struct root_source *source, struct archive_entry **ret_entry)
 {
-	FTSENT *found = NULL;
-	int result;
+	FTSENT *found;
 
 	if (source->fd >= 0) {
 		close(source->fd);
 		source->fd = -1;
 	}
-	result = walk_on(source, &found);
-	if (result != CTL_OK || found == NULL) {
-		*ret_entry = NULL;
-		return result;
-	}
+	*ret_entry = NULL;
+	/* The top and the ends of folders are not entries. */
+	do {
+		if ((found = fts_read(source->walk)) == NULL)
+			return CTL_OK;
+		if (found->fts_info == FTS_DNR || found->fts_info == FTS_ERR ||
+			found->fts_info == FTS_NS)
+			return refuse_entry(source, found->fts_path, found->fts_errno);
+	} while (found->fts_info == FTS_DP || found->fts_level == 0);
 	if (!root_path_plain(
 		    found->fts_path + source->top_bytes, source->path, sizeof source->path))
 		return refuse_entry(source, found->fts_path, ENAMETOOLONG);

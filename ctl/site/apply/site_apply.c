@@ -20,26 +20,22 @@
 #include <stdlib.h>
 #include <string.h>
 
-static bool begins_with(const ProtobufCBinaryData *digest, const char *digits)
-{
-	char text[2 * 32 + 1] = "";
+#define DIGITS_BYTES (2 * 32 + 1)
 
-	text_hex_format(digest->data, digest->len, text, sizeof text);
-	return strncmp(text, digits, strlen(digits)) == 0;
+static const char *digits_of(ProtobufCBinaryData digest, char ret_text[DIGITS_BYTES])
+{
+	return text_hex_format(digest.data, digest.len, ret_text, DIGITS_BYTES);
 }
 
-static json_t *push_json(
-	const char *name, const Pxe__Image *image, const ProtobufCBinaryData *digest)
+/* Records that the image will be pushed, because of this field. */
+static void add_change(struct site_images *images, const char *image, const char *field,
+	const char *before, const char *after)
 {
-	char before[2 * 32 + 1] = "", after[sizeof before] = "";
-
-	if (image != NULL)
-		text_hex_format(image->current_digest.data, image->current_digest.len, before,
-			sizeof before);
-	text_hex_format(digest->data, digest->len, after, sizeof after);
-	return json_pack("{s:s, s:s, s:o, s:[{s:s, s:s, s:s}]}", "action", "push", "kind", "image",
-		"name", msg_json_text(name), "fields", "field", "digest", "before", before, "after",
-		after);
+	json_array_append_new(
+		images->changes, json_pack("{s:s, s:s, s:o, s:[{s:s, s:s, s:s}]}", "action", "push",
+					 "kind", "image", "name", msg_json_text(image), "fields",
+					 "field", field, "before", before, "after", after));
+	images->count++;
 }
 
 static int preview_push(
@@ -94,12 +90,15 @@ static int do_image(struct ctl *ctl, struct site *site, const struct site_object
 
 	if (result == CTL_OK) {
 		const ProtobufCBinaryData *digest = &files.version->digest;
-		if (object->digest != NULL && !begins_with(digest, object->digest)) {
+		const char *before =
+			image != NULL ? digits_of(image->current_digest, (char[DIGITS_BYTES]){0})
+				      : "";
+		const char *after = digits_of(*digest, (char[DIGITS_BYTES]){0});
+		if (object->digest != NULL && !text_begins_with(after, object->digest)) {
 			site_error(site, site_key_node(object, "digest"),
 				"the files in %s are sha256:%s", object->from,
 				show_digest(digest, is));
-		} else if (image == NULL || image->current_digest.len != digest->len ||
-			   memcmp(image->current_digest.data, digest->data, digest->len) != 0) {
+		} else if (strcmp(before, after) != 0) {
 			bool is_suspect = false;
 
 			fprintf(out, "%c image %-13s files: %s%s -> sha256:%s (%zu file%s, %s)\n",
@@ -113,9 +112,7 @@ static int do_image(struct ctl *ctl, struct site *site, const struct site_object
 				      : preview_push(ctl, site, &files, &is_suspect);
 			if (push && result == CTL_OK)
 				result = image_push(ctl, &files);
-			json_array_append_new(
-				images->changes, push_json(object->name, image, digest));
-			images->count++;
+			add_change(images, object->name, "digest", before, after);
 			images->has_suspect = images->has_suspect || is_suspect;
 		}
 		image_files_fini(&files);
@@ -186,11 +183,7 @@ static void record_change(const char *image, const Pxe__ImageVersion *current,
 	fprintf(out, "%c image %-13s from: %s -> %s (download of its %s)\n",
 		current == NULL ? '+' : '~', image, current == NULL ? "(none)" : before,
 		download->name, catalog_kind_text(download->kind));
-	json_array_append_new(images->changes,
-		json_pack("{s:s, s:s, s:o, s:[{s:s, s:s, s:s}]}", "action", "push", "kind", "image",
-			"name", msg_json_text(image), "fields", "field", "from", "before", before,
-			"after", download->name));
-	images->count++;
+	add_change(images, image, "from", before, download->name);
 }
 
 static void warn_of_unknown_origin(const struct ctl *ctl, const struct site_object *object)

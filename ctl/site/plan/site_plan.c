@@ -126,21 +126,6 @@ int site_plan_fetch(struct ctl *ctl, const struct site *site, struct site_have *
 	return result;
 }
 
-static const char *owner_of(const ProtobufCMessage *object)
-{
-	char **owner = field_at(object, "owner", NULL);
-
-	return owner == NULL ? "" : *owner;
-}
-
-static void set_owner(ProtobufCMessage *object, const char *owner)
-{
-	char **field = field_at(object, "owner", NULL);
-
-	if (field != NULL)
-		edit_set_text(field, owner);
-}
-
 /* ---- steps */
 
 static struct site_step *add_step(
@@ -220,9 +205,12 @@ static void plan_object(struct site *site, const struct site_have *have,
 {
 	const ProtobufCMessage *before = site_plan_find(have, object->kind, object->name);
 	ProtobufCMessage *after = msg_copy(object->message);
+	char **owner = field_at(after, "owner", NULL);
 	struct site_step *step;
 
-	set_owner(after, before != NULL ? owner_of(before) : site_owner(site));
+	if (owner != NULL)
+		edit_set_text(owner, before != NULL ? *(char **)field_at(before, "owner", NULL)
+						    : site_owner(site));
 	if (before != NULL && !object->ip_auto && msg_equal(before, after)) {
 		protobuf_c_message_free_unpacked(after, NULL);
 		return;

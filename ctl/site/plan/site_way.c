@@ -129,34 +129,26 @@ static ProtobufCMessage *way_of_host(const struct site_step *step)
 	return &host->base;
 }
 
-/* A subnet gets other addresses: what it had of them. */
-struct moved {
-	const Pxe__Subnet *before, *after;
-};
-
-static bool is_left_behind(const struct moved *moved, const ProtobufCBinaryData *ip)
+/* Does the step give a subnet other addresses? */
+static bool moves_subnet(const struct site_step *step)
 {
-	return msg_subnet_has(moved->before, msg_ip_get(*ip)) &&
-	       !msg_subnet_has(moved->after, msg_ip_get(*ip));
+	const Pxe__Subnet *before = (const void *)step->before, *after = (const void *)step->after;
+
+	return step->kind == KIND(SUBNET) && step->step == SITE_CHANGE &&
+	       (before->prefix_len != after->prefix_len ||
+		       msg_ip_get(before->network_ip) != msg_ip_get(after->network_ip));
 }
 
-/* NULL: the step is no such change. */
-static const struct moved *moved_by(const struct site_step *step, struct moved *room)
+static bool is_left_behind(const struct site_step *moved, ipaddr ip)
 {
-	room->before = (const Pxe__Subnet *)(const void *)step->before;
-	room->after = (const Pxe__Subnet *)(const void *)step->after;
-	return step->kind == KIND(SUBNET) && step->step == SITE_CHANGE &&
-			       (room->before->prefix_len != room->after->prefix_len ||
-				       msg_ip_get(room->before->network_ip) !=
-					       msg_ip_get(room->after->network_ip))
-		       ? room
-		       : NULL;
+	return msg_subnet_has((const void *)moved->before, ip) &&
+	       !msg_subnet_has((const void *)moved->after, ip);
 }
 
 /* Pools and reservations that are elsewhere afterwards would lie outside of their subnet for a
  * moment. */
 static void mark_left_behind(
-	const struct site_plan *plan, const struct moved *moved, bool *in_the_way)
+	const struct site_plan *plan, const struct site_step *moved, bool *in_the_way)
 {
 	for (size_t i = 0; i < plan->count; i++) {
 		const struct site_step *step = &plan->steps[i];
@@ -164,17 +156,11 @@ static void mark_left_behind(
 		const Pxe__Host *host = (const Pxe__Host *)(const void *)step->before;
 		if (step->step != SITE_CHANGE)
 			continue;
-		if (step->kind == KIND(POOL)) {
-			in_the_way[i] = in_the_way[i] || is_left_behind(moved, &pool->first_ip) ||
-					is_left_behind(moved, &pool->last_ip);
-		}
-		if (step->kind == KIND(HOST)) {
-			in_the_way[i] = in_the_way[i] || is_left_behind(moved, &host->ip);
-			for (size_t j = 0; j < host->n_more_ip; j++) {
-				in_the_way[i] =
-					in_the_way[i] || is_left_behind(moved, &host->more_ip[j]);
-			}
-		}
+		if (step->kind == KIND(POOL))
+			in_the_way[i] |= is_left_behind(moved, msg_ip_get(pool->first_ip)) ||
+					 is_left_behind(moved, msg_ip_get(pool->last_ip));
+		for (size_t j = 0; step->kind == KIND(HOST) && j <= host->n_more_ip; j++)
+			in_the_way[i] |= is_left_behind(moved, msg_host_ip(host, j));
 	}
 }
 
@@ -228,14 +214,13 @@ void site_way_make(struct site_plan *plan)
 {
 	bool *in_the_way = mem_calloc(plan->count + 1, sizeof *in_the_way);
 	struct site_step *steps = mem_calloc(2 * plan->count + 1, sizeof *steps);
-	struct moved moved;
 	size_t count = 0;
 
 	mark_hosts(plan, in_the_way);
 	mark_pools(plan, in_the_way);
 	for (size_t i = 0; i < plan->count; i++)
-		if (moved_by(&plan->steps[i], &moved) != NULL)
-			mark_left_behind(plan, &moved, in_the_way);
+		if (moves_subnet(&plan->steps[i]))
+			mark_left_behind(plan, &plan->steps[i], in_the_way);
 	for (size_t i = 0; i < plan->count; i++) {
 		if (in_the_way[i]) {
 			steps[count] = plan->steps[i];
@@ -307,13 +292,11 @@ static void check_others(struct site *site, const struct site_have *have,
 
 void site_way_check(struct site *site, const struct site_have *have, const struct site_plan *plan)
 {
-	struct moved moved;
-
 	for (size_t i = 0; i < plan->count; i++) {
 		const struct site_step *step = &plan->steps[i];
 		if (step->kind != KIND(SUBNET) || step->after == NULL)
 			continue;
-		if (step->step == SITE_ADD || moved_by(step, &moved) != NULL) {
+		if (step->step == SITE_ADD || moves_subnet(step)) {
 			check_others(
 				site, have, step, (const Pxe__Subnet *)(const void *)step->after);
 		}

@@ -280,14 +280,6 @@ const struct site_object *site_find(const struct site *site, Pxe__ObjectKind kin
 	return NULL;
 }
 
-static void set_name(struct site_object *object)
-{
-	char **name = field_at(object->message, "name", NULL);
-
-	if (name != NULL)
-		edit_set_text(name, object->name);
-}
-
 struct site_object *site_add(struct site *site, Pxe__ObjectKind kind, const struct yaml_node *node,
 	const char *name, const struct yaml_node *name_node)
 {
@@ -311,7 +303,8 @@ struct site_object *site_add(struct site *site, Pxe__ObjectKind kind, const stru
 	object->name = yaml_tree_copy(site->tree, name, strlen(name));
 	object->node = node;
 	object->message = edit_new(kind_of(kind)->type);
-	set_name(object);
+	if (kind != KIND(SETTINGS))
+		edit_set_text(field_at(object->message, "name", NULL), name);
 	ARRAY_PUSH(site->objects, site->object_count, object);
 	hash_table_put(&site->index, hash_string(name), object);
 	return object;

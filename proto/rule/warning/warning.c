@@ -76,12 +76,6 @@ const char *warning_kind_name(enum warning_kind kind)
 	return kinds[kind].name;
 }
 
-/* Returns true if commands label it as a note instead of a warning. */
-static bool warning_kind_is_note(enum warning_kind kind)
-{
-	return kinds[kind].label == NOTE;
-}
-
 void warning_add(const struct warning_check *check, enum warning_kind kind, const char *field,
 	size_t index, struct diag_advice advice, const char *format, ...)
 {
@@ -109,7 +103,7 @@ Pxe__Diagnostic *warning_message_new(const struct warning *warning)
 	message->index = (uint32_t)warning->index;
 	message->kind = mem_strdup(warning_kind_name(warning->kind));
 	message->is_tolerated = warning->is_tolerated;
-	message->is_note = warning_kind_is_note(warning->kind) && !diagnostic_is_harm(message);
+	message->is_note = kinds[warning->kind].label == NOTE && !diagnostic_is_harm(message);
 	return message;
 }
 
