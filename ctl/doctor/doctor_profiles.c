@@ -197,14 +197,10 @@ void doctor_profiles(struct doctor *doctor)
 static void check_root(struct doctor *doctor, const Pxe__Profile *profile)
 {
 	const struct image_lists *lists = &doctor->lists;
-	const Pxe__ImageVersion *version;
+	const Pxe__ImageVersion *version = image_lists_version(lists, profile->image);
 	struct root_facts facts;
-	struct image_ref ref;
-	char error[400], what[48];
+	char what[48];
 
-	if (image_ref_parse(profile->image, &ref, error, sizeof error) != 0)
-		return;
-	version = image_lists_find(lists, &ref, error, sizeof error);
 	if (version == NULL || root_facts_file(version) == NULL ||
 		root_facts_fetch(doctor->ctl, lists, version, &facts) != CTL_OK)
 		return;

@@ -151,11 +151,12 @@ const Pxe__ImageVersion *image_lists_find(const struct image_lists *lists,
 	return NULL;
 }
 
-const Pxe__ImageVersion *image_lists_current(const struct image_lists *lists, const char *name)
+const Pxe__ImageVersion *image_lists_version(const struct image_lists *lists, const char *reference)
 {
-	struct image_ref ref = {.previous = false};
-	char error[256];
+	struct image_ref ref;
+	char error[400];
 
-	snprintf(ref.name, sizeof ref.name, "%s", name);
-	return image_lists_find(lists, &ref, error, sizeof error);
+	return image_ref_parse(reference, &ref, error, sizeof error) == 0
+		       ? image_lists_find(lists, &ref, error, sizeof error)
+		       : NULL;
 }

@@ -35,7 +35,8 @@ uint64_t image_lists_until_ms(const struct image_lists *lists, const Pxe__ImageV
 /* The version that is meant; NULL with the reason in ret_error. */
 const Pxe__ImageVersion *image_lists_find(const struct image_lists *lists,
 	const struct image_ref *ref, char *ret_error, size_t error_bytes);
-/* The current version of an image, or NULL. */
-const Pxe__ImageVersion *image_lists_current(const struct image_lists *lists, const char *name);
+/* The same from the text of a reference, without a reason. */
+const Pxe__ImageVersion *image_lists_version(
+	const struct image_lists *lists, const char *reference);
 
 #endif

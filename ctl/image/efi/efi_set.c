@@ -82,12 +82,8 @@ void efi_set_fini(struct efi_set *set)
 bool efi_image_find(const struct ctl *ctl, struct image_lists *lists, const char *name,
 	struct efi_image *ret_image)
 {
-	struct image_ref ref;
-	char error[400];
-
 	*ret_image = (struct efi_image){.ctl = ctl, .members = lists->members, .name = name};
-	if (image_ref_parse(name, &ref, error, sizeof error) == 0)
-		ret_image->version = image_lists_find(lists, &ref, error, sizeof error);
+	ret_image->version = image_lists_version(lists, name);
 	if (ret_image->version == NULL)
 		return false;
 	image_list_try(ctl, lists, ret_image->version);

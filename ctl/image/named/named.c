@@ -164,7 +164,7 @@ int named_current_version(struct ctl *ctl, const char *image, const Pxe__ImageVe
 	int result = image_lists_load(ctl, &lists);
 
 	if (result == CTL_OK)
-		*ret_version = image_lists_current(&lists, image);
+		*ret_version = image_lists_version(&lists, image);
 	return result;
 }
 

@@ -64,12 +64,8 @@ static bool has_file(const Pxe__ImageVersion *version, const char *path)
 static const Pxe__ImageVersion *find_image(const struct ctl *ctl, const struct image_lists *lists,
 	const char *name, const char *file, const char *mismatch, const char *remedy)
 {
-	const Pxe__ImageVersion *version = NULL;
-	struct image_ref ref;
-	char error[400];
+	const Pxe__ImageVersion *version = image_lists_version(lists, name);
 
-	if (image_ref_parse(name, &ref, error, sizeof error) == 0)
-		version = image_lists_find(lists, &ref, error, sizeof error);
 	if (version != NULL && has_file(version, file))
 		return version;
 	ctl_fail_as(ctl, CTL_NOT_FOUND, CODE(image_missing__agent, remedy), "image %s %s", name,

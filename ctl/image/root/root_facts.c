@@ -28,7 +28,7 @@ int root_facts_must_pack(struct ctl *ctl, const char *image, const char *source,
 
 	snprintf(facts, sizeof facts, "%s/" ROOT_IMAGE_FACTS, source);
 	const Pxe__ImageVersion *version =
-		result == CTL_OK ? image_lists_current(&lists, image) : NULL;
+		result == CTL_OK ? image_lists_version(&lists, image) : NULL;
 
 	if (version != NULL)
 		image_list_try(ctl, &lists, version);

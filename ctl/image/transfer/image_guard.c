@@ -261,7 +261,7 @@ static int load_current(struct guard *guard, const char *name)
 
 	if (result != CTL_OK)
 		return result;
-	guard->current = image_lists_current(&guard->lists, name);
+	guard->current = image_lists_version(&guard->lists, name);
 	if (guard->current == NULL)
 		return CTL_OK;
 	result = client_objects(

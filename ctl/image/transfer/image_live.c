@@ -95,7 +95,7 @@ static int load_current(struct settling *settling)
 
 	if (result != CTL_OK)
 		return result;
-	settling->current = image_lists_current(&lists, settling->files->version->image);
+	settling->current = image_lists_version(&lists, settling->files->version->image);
 	/* A long list comes by HTTP, which the pushing host need not be able to reach. */
 	if (settling->current != NULL && image_files_are_stale(settling->files))
 		return image_list_fill(settling->ctl, lists.members, settling->current);

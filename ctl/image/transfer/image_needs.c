@@ -94,13 +94,12 @@ static void check_builtin_loaders(struct needs *needs)
 static void check_image(struct needs *needs, const char *image)
 {
 	const struct boot_files files = {image, on_file, has_file, needs};
-	struct image_ref ref = {.previous = false};
+	struct image_ref ref = {.previous = true};
 	char error[256];
 
 	snprintf(ref.name, sizeof ref.name, "%s", image);
 	needs->image = image;
-	needs->current = image_lists_find(&needs->lists, &ref, error, sizeof error);
-	ref.previous = true;
+	needs->current = image_lists_version(&needs->lists, image);
 	needs->previous = image_lists_find(&needs->lists, &ref, error, sizeof error);
 	for (size_t i = 0; i < needs->profiles->n_profiles; i++) {
 		begin_user(needs, "profile", needs->profiles->profiles[i]->name);
