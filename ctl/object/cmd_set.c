@@ -114,8 +114,9 @@ static int set_word(const struct ctl *ctl, struct yaml_tree *tree, const char *w
 	before = setting_text(tree, field, settings, value);
 	if (edit_values(ctl, &settings->base, field, word, &value, 1) != CTL_OK)
 		return CTL_USAGE;
-	fprintf(changes, "%-10.*s %s -> %s\n", (int)strcspn(word, "="), word, before,
-		setting_text(tree, field, settings, value));
+	if (changes != NULL)
+		fprintf(changes, "%-10.*s %s -> %s\n", (int)strcspn(word, "="), word, before,
+			setting_text(tree, field, settings, value));
 	return CTL_OK;
 }
 
@@ -216,14 +217,9 @@ static int try_once(struct ctl *ctl, const struct invocation *in, FILE *changes,
 static int check_words(const struct ctl *ctl, const struct invocation *in)
 {
 	Pxe__Settings *settings = edit_new(&pxe__settings__descriptor);
-	char *changes = NULL;
-	size_t bytes;
-	FILE *out = mem_check(open_memstream(&changes, &bytes));
-	int result = cmd_set_apply(ctl, in->args, in->arg_count, settings, out);
+	int result = cmd_set_apply(ctl, in->args, in->arg_count, settings, NULL);
 
-	fclose(out);
 	pxe__settings__free_unpacked(settings, NULL);
-	free(changes);
 	return result;
 }
 

@@ -36,16 +36,12 @@ static int make_with_keeper(const struct ctl *ctl, struct temp_tree *ret_tree)
 	parent = parent == NULL || parent[0] == '\0' ? "/var/tmp" : parent;
 	ret_tree->alive_fd = -1;
 	if (snprintf(ret_tree->path, sizeof ret_tree->path, "%s/pxectl-XXXXXX", parent) >=
-		(int)sizeof ret_tree->path) {
-		ret_tree->path[0] = '\0';
+		(int)sizeof ret_tree->path)
 		return ctl_fail(ctl, CTL_REFUSED, "TMPDIR is too long: %s", parent);
-	}
-	if (mkdtemp(ret_tree->path) == NULL) {
-		ret_tree->path[0] = '\0';
+	if (mkdtemp(ret_tree->path) == NULL)
 		return ctl_fail(ctl, CTL_REFUSED,
 			"cannot create a directory in %s: %s; choose another with TMPDIR=DIR",
 			parent, strerror(errno));
-	}
 	fflush(NULL); /* the child must not write what is buffered here */
 	if (pipe2(ends, O_CLOEXEC) == 0) {
 		ret_tree->keeper = fork();
@@ -61,7 +57,6 @@ static int make_with_keeper(const struct ctl *ctl, struct temp_tree *ret_tree)
 		rmdir(ret_tree->path);
 		if (ends[1] >= 0)
 			close(ends[1]);
-		ret_tree->path[0] = '\0';
 		return ctl_fail(ctl, CTL_REFUSED, "cannot start a process: %s", strerror(error));
 	}
 	return CTL_OK;
@@ -76,6 +71,8 @@ int temp_tree_open(const struct ctl *ctl, struct temp_tree *ret_tree)
 	 * The keeper inherits that, and ends with its parent only. */
 	ctl_hold_signals(&before);
 	result = make_with_keeper(ctl, ret_tree);
+	if (result != CTL_OK)
+		ret_tree->path[0] = '\0';
 	sigprocmask(SIG_SETMASK, &before, NULL);
 	return result;
 }

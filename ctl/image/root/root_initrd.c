@@ -85,15 +85,13 @@ static bool skip_entry(FILE *file, unsigned *parts)
 {
 	char header[NEWC_HEADER_BYTES], path[PATH_MAX];
 	long at = ftell(file);
-	unsigned long size, name_size;
+	unsigned long size = 0, name_size = 0;
 
-	if (fread(header, 1, sizeof header, file) != sizeof header ||
-		(memcmp(header, "070701", 6) != 0 && memcmp(header, "070702", 6) != 0)) {
-		fseek(file, at, SEEK_SET);
-		return false;
+	if (fread(header, 1, sizeof header, file) == sizeof header &&
+		(memcmp(header, "070701", 6) == 0 || memcmp(header, "070702", 6) == 0)) {
+		size = hex_at(header, NEWC_SIZE_AT);
+		name_size = hex_at(header, NEWC_NAME_AT);
 	}
-	size = hex_at(header, NEWC_SIZE_AT);
-	name_size = hex_at(header, NEWC_NAME_AT);
 	if (name_size == 0 || name_size > sizeof path ||
 		fread(path, 1, name_size, file) != name_size) {
 		fseek(file, at, SEEK_SET);

@@ -372,10 +372,8 @@ static const char *find_empty_file(const struct site *site)
 static bool stays(
 	const struct site *site, Pxe__ObjectKind kind, const ProtobufCMessage *object, bool prune)
 {
-	bool goes = prune && kind != KIND(IMAGE);
-
 	return site_find(site, kind, kind_object_name(object)) == NULL &&
-	       !(goes && is_left(site, kind, object));
+	       !(prune && kind != KIND(IMAGE) && site_owns(site, object));
 }
 
 void site_plan_rest(const struct site *site, const struct site_have *have, bool prune,

@@ -1,5 +1,6 @@
 #include "proto/rule/review/review_impl.h"
 
+#include "proto/base/arena.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
@@ -27,8 +28,7 @@ struct spelling {
 /* The first spelling of each name. */
 struct review_spellings {
 	struct hash_table index;
-	struct spelling **all;
-	size_t count;
+	struct arena memory;
 };
 
 /* Returns the first spelling, which is this one if the name is new. */
@@ -43,9 +43,9 @@ static const struct spelling *intern(struct review_spellings *spellings, struct 
 	while ((found = hash_table_next(&spellings->index, hash_string(folded), &cursor)) != NULL)
 		if (found->kind == wanted.kind && strcasecmp(found->name, wanted.name) == 0)
 			return found;
-	found = mem_dup(&wanted, sizeof wanted);
+	found = arena_alloc(&spellings->memory, sizeof *found);
+	*found = wanted;
 	hash_table_put(&spellings->index, hash_string(folded), found);
-	ARRAY_PUSH(spellings->all, spellings->count, found);
 	return found;
 }
 
@@ -88,9 +88,7 @@ static void review_spellings_free(struct review_spellings *spellings)
 {
 	if (spellings == NULL)
 		return;
-	for (size_t i = 0; i < spellings->count; i++)
-		free(spellings->all[i]);
-	free(spellings->all);
+	arena_fini(&spellings->memory);
 	hash_table_fini(&spellings->index);
 	free(spellings);
 }
