@@ -1,5 +1,6 @@
 /* doctor: what is wrong here, and what to do about it. */
 #include "ctl/cli/command.h"
+#include "ctl/cli/ctl_report.h"
 #include "ctl/client/client.h"
 #include "ctl/cluster/cmd_upgrade.h"
 #include "ctl/doctor/doctor.h"
@@ -49,9 +50,7 @@ static void print_json(const struct doctor *doctor)
 		json_object_update_new(item, diagnostic_json(&finding->diag));
 		json_array_append_new(list, item);
 	}
-	json_dumpf(all, doctor->ctl->out, JSON_INDENT(2));
-	fputc('\n', doctor->ctl->out);
-	json_decref(all);
+	ctl_print_document(doctor->ctl, all);
 }
 
 static bool is_bad(const struct doctor *doctor)

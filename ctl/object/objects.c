@@ -88,9 +88,8 @@ int objects_list(struct ctl *ctl, const struct invocation *in)
 
 /* ---- one object */
 
-/* By its exact name: patterns are for lists. */
-static int fetch(struct ctl *ctl, const struct kind *kind, const char *name, uint64_t *ret_revision,
-	ProtobufCMessage **ret_object)
+int objects_fetch(struct ctl *ctl, const struct kind *kind, const char *name,
+	uint64_t *ret_revision, ProtobufCMessage **ret_object)
 {
 	const Pxe__ObjectList *list;
 	size_t count;
@@ -117,7 +116,7 @@ int objects_show(struct ctl *ctl, const struct invocation *in)
 	uint64_t revision;
 	int result;
 
-	result = fetch(ctl, kind, in->args[0], &revision, &object);
+	result = objects_fetch(ctl, kind, in->args[0], &revision, &object);
 	if (result != CTL_OK)
 		return result;
 	if (template != NULL)
@@ -274,7 +273,7 @@ static int set_once(struct ctl *ctl, const struct kind *kind, const struct invoc
 	ProtobufCMessage *object = NULL;
 	struct client_done done;
 	uint64_t revision = 0;
-	int result = fetch(ctl, kind, in->args[0], &revision, &object);
+	int result = objects_fetch(ctl, kind, in->args[0], &revision, &object);
 
 	*ret_moved = false;
 	if (result != CTL_OK)

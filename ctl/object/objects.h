@@ -22,6 +22,9 @@ int objects_show(struct ctl *ctl, const struct invocation *in);
 int objects_add(struct ctl *ctl, const struct invocation *in);
 int objects_set(struct ctl *ctl, const struct invocation *in);
 int objects_remove(struct ctl *ctl, const struct invocation *in);
+/* By its exact name: patterns are for lists. */
+int objects_fetch(struct ctl *ctl, const struct kind *kind, const char *name,
+	uint64_t *ret_revision, ProtobufCMessage **ret_object);
 /* Reports a `set` without options. Returns CTL_USAGE. */
 int objects_fail_unchanged(const struct ctl *ctl, const struct invocation *in);
 

@@ -104,7 +104,7 @@ void site_review_make(struct site_review *review, struct ctl *ctl, struct site *
 	}
 	if (is_first) {
 		site_warnings_add_local(site, have, plan);
-		site_warnings_count_omitted(site, trial->review);
+		site->warning_count += trial->review->omitted;
 	}
 }
 

@@ -112,11 +112,6 @@ char *stages_words(const struct stages *stages, char *ret_text, size_t bytes)
 
 #define ALIKE_MS 1000 /* what several nodes heard at about the same time is one thing */
 
-static bool has_node(const struct story_line *line, const char *node)
-{
-	return ARRAY_HAS_TEXT(line->node, line->node_count, node);
-}
-
 /* The line of the file's start that has no end yet; NULL: none. */
 static struct story_line *find_start(
 	struct story_line *lines, size_t count, const Pxe__BootStep *end)
@@ -124,7 +119,7 @@ static struct story_line *find_start(
 	while (count-- > 0)
 		if (boot_stages_is_start(lines[count].step) &&
 			strcmp(lines[count].step->text, end->text) == 0 &&
-			has_node(&lines[count], end->node))
+			ARRAY_HAS_TEXT(lines[count].node, lines[count].node_count, end->node))
 			return &lines[count];
 	return NULL;
 }
@@ -137,7 +132,7 @@ static struct story_line *find_alike(
 		if (lines[i].step->kind == step->kind &&
 			strcmp(lines[i].step->text, step->text) == 0 &&
 			step->at_ms < lines[i].step->at_ms + ALIKE_MS &&
-			!has_node(&lines[i], step->node))
+			!ARRAY_HAS_TEXT(lines[i].node, lines[i].node_count, step->node))
 			return &lines[i];
 	return NULL;
 }

@@ -4,6 +4,7 @@
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
 #include "ctl/object/edit.h"
+#include "ctl/object/objects.h"
 #include "ctl/system/recipe_profile.h"
 #include "ctl/system/recipe_set.h"
 #include "proto/base/mem.h"
@@ -221,16 +222,11 @@ static int list_variables(const struct ctl *ctl, const Pxe__Profile *profile)
 
 static int cmd_profile_vars(struct ctl *ctl, const struct invocation *in)
 {
-	const Pxe__ObjectList *list;
-	int result = edit_check_name(ctl, "profile", in->args[0]);
+	ProtobufCMessage *profile;
+	uint64_t revision;
+	int result = objects_fetch(ctl, kind_of(KIND(PROFILE)), in->args[0], &revision, &profile);
 
-	if (result == CTL_OK)
-		result = client_objects(ctl, KIND(PROFILE), in->args[0], &list);
-	if (result != CTL_OK)
-		return result;
-	return list->n_profiles == 1 ? list_variables(ctl, list->profiles[0])
-				     : ctl_fail_as(ctl, CTL_NOT_FOUND, CODE_ONLY(object_not_found),
-					       "there is no profile '%s'", in->args[0]);
+	return result == CTL_OK ? list_variables(ctl, (const void *)profile) : result;
 }
 
 const struct command profile_vars_commands[] = {

@@ -88,11 +88,6 @@ void site_warnings_place(
 		site_warn_of(site, node == NULL && object != NULL ? object->node : node, warning);
 }
 
-void site_warnings_count_omitted(struct site *site, const Pxe__Review *review)
-{
-	site->warning_count += review->omitted;
-}
-
 /* ---- the rules, on what pxectl has read */
 
 struct local {

@@ -15,7 +15,5 @@ Pxe__Review *site_warnings_of_plan(const struct site_have *have, const struct si
 /* Adds a warning of a review at the value that it is about, unless the file's own checks cover it. */
 void site_warnings_place(
 	struct site *site, const struct site_plan *plan, const Pxe__Diagnostic *warning);
-/* Counts the warnings that the review has left out. */
-void site_warnings_count_omitted(struct site *site, const Pxe__Review *review);
 
 #endif

@@ -120,12 +120,6 @@ static const char *auto_text(const struct site_step *step, char ret_text[AUTO_TE
 	return step->chosen_ip != 0 ? ret_text : "auto";
 }
 
-static void print_auto(struct shown *shown)
-{
-	if (site_step_chooses_ip(shown->step))
-		print_field(shown, "ip", "", auto_text(shown->step, (char[AUTO_TEXT_BYTES]){0}));
-}
-
 static const char *erasure_of(const struct site_step *step)
 {
 	return step->erases == ERASES(YES)  ? ", which erases a disk"
@@ -153,7 +147,8 @@ static void show_step(const struct site_plan *plan, const struct site_step *step
 	case SITE_ADD:
 		print_name(&shown, '+');
 		site_step_diff(step, print_field, &shown);
-		print_auto(&shown);
+		if (site_step_chooses_ip(step))
+			print_field(&shown, "ip", "", auto_text(step, (char[AUTO_TEXT_BYTES]){0}));
 		fputc('\n', out);
 		break;
 	case SITE_CHANGE:

@@ -6,6 +6,7 @@
 #include "proto/base/mem.h"
 #include "proto/msg/msg_copy.h"
 #include "proto/msg/msg_ip.h"
+#include "proto/rule/validate/rule_object.h"
 #include "proto/value/edit_message.h"
 
 #include <stdlib.h>
@@ -54,8 +55,7 @@ static void hold_all(struct helds *helds, const Pxe__Host *host, size_t step)
 static bool has(const ProtobufCBinaryData *list, size_t count, const ProtobufCBinaryData *data)
 {
 	for (size_t i = 0; i < count; i++)
-		if (list[i].len == data->len &&
-			(data->len == 0 || memcmp(list[i].data, data->data, data->len) == 0))
+		if (rule_is_same(list[i], *data))
 			return true;
 	return false;
 }

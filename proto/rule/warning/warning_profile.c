@@ -315,11 +315,10 @@ static bool is_read_by_agent(const char *template)
 static bool provides_login(const Pxe__Profile *profile)
 {
 	const char *key = msg_variable_value(profile->vars, profile->n_vars, "ssh_key");
-	const Pxe__Template *user_data = initrd_template(profile, "user-data");
+	const Pxe__Template *data = initrd_template(profile, "user-data");
 
 	return (key != NULL && key[0] != '\0') ||
-	       (user_data != NULL &&
-		       user_data_check(user_data->text, &(unsigned){0}) == USER_DATA_USABLE);
+	       (data != NULL && user_data_check(data->text, &(unsigned){0}) == USER_DATA_USABLE);
 }
 
 static void check_cloud_init(const struct warning_check *check, const Pxe__Profile *profile)

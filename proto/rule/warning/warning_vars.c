@@ -89,10 +89,10 @@ void warning_check_unset(const struct warning_check *check, const Pxe__Profile *
 static bool warning_is_changed(const struct warning_check *check, const Pxe__Variable *variable)
 {
 	size_t count;
-	Pxe__Variable *const *old = warning_vars(check->before, &count);
-	const char *value = msg_variable_value(old, count, variable->name);
+	Pxe__Variable *const *vars = warning_vars(check->before, &count);
+	const char *old = msg_variable_value(vars, count, variable->name);
 
-	return value == NULL || strcmp(value, variable->value) != 0;
+	return old == NULL || strcmp(old, variable->value) != 0;
 }
 
 /* The profile that a scope gives its machines, as far as it or a group that it names says so; "": none. */
