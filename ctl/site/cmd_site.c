@@ -765,41 +765,21 @@ static int cmd_apply(struct ctl *ctl, const struct invocation *in)
 	return result;
 }
 
-#define SITE_FILE                                                                                  \
-	{                                                                                          \
-		"file", "FILE", false,                                                             \
-			"the site file or CSV table (or -f FILE); - is standard input"             \
-	}
-#define SITE_PRUNE                                                                                 \
-	{                                                                                          \
-		"prune", NULL, false, "also remove what this file created and no longer contains"  \
-	}
-#define SITE_ALLOW_EMPTY                                                                           \
-	{                                                                                          \
-		"allow-empty", NULL, false,                                                        \
-			"with --prune: also if the file has no object, or includes an empty one"   \
-	}
-#define SITE_MERGE                                                                                 \
-	{                                                                                          \
-		"merge", NULL, false,                                                              \
-			"the default: hosts of a table keep the settings that have no column"      \
-	}
-#define SITE_ARM_ALL                                                                                         \
-	{                                                                                                    \
-		"arm-after-restore", NULL, false,                                                            \
-			"also arm first once serials, as for new machines; they are otherwise only recorded" \
-	}
-static const struct command_option site_options[] = {SITE_FILE};
+/* validate and diff take only the first of these. */
+#define VALIDATE_OPTIONS site_options, 1, 0, NULL
+#define DIFF_OPTIONS     site_options, 5, 0, NULL
 
-static const struct command_option diff_options[] = {
-	SITE_FILE, SITE_PRUNE, SITE_ALLOW_EMPTY, SITE_MERGE, SITE_ARM_ALL};
-
-static const struct command_option apply_options[] = {
-	SITE_FILE,
-	SITE_PRUNE,
-	SITE_ALLOW_EMPTY,
-	SITE_MERGE,
-	SITE_ARM_ALL,
+static const struct command_option site_options[] = {
+	{"file", "FILE", false, "the site file or CSV table (or -f FILE); - is standard input"},
+	/* diff and apply */
+	{"prune", NULL, false, "also remove what this file created and no longer contains"},
+	{"allow-empty", NULL, false,
+		"with --prune: also if the file has no object, or includes an empty one"},
+	{"merge", NULL, false,
+		"the default: hosts of a table keep the settings that have no column"},
+	{"arm-after-restore", NULL, false,
+		"also arm first once serials, as for new machines; they are otherwise only recorded"},
+	/* only apply */
 	{"dry-run", NULL, false, "show what would change, change nothing"},
 	{"if-revision", "N", false,
 		"apply only if the cluster is still at revision N, which diff prints"},
@@ -814,18 +794,18 @@ const struct command site_commands[] = {
 		"Errors are reported with file, line and column. Included files, scripts and "
 		"templates are read, too. A name that the file does not define causes only a "
 		"warning, as it may exist in the cluster; diff and apply look there.",
-		"  pxectl validate -f site.yaml", OPTIONS(site_options), cmd_validate},
+		"  pxectl validate -f site.yaml", VALIDATE_OPTIONS, cmd_validate},
 	{"diff", NULL, "[FILE]", 0, 1, "show what applying a site file would change",
 		"Exit code 0: nothing would change. 1: something would. If the cluster would refuse "
 		"the changes, the reason and the exit code are those of apply.",
-		"  pxectl diff -f site.yaml", OPTIONS(diff_options), cmd_diff},
+		"  pxectl diff -f site.yaml", DIFF_OPTIONS, cmd_diff},
 	{"apply", NULL, "[FILE]", 0, 1, "make the cluster match a site file",
 		"Objects that are not in the file are kept. It is safe to run this again, even "
 		"after an interruption.",
 		"  pxectl apply -f site.yaml --dry-run\n"
 		"  pxectl apply -f rack7.csv\n"
 		"  pxectl apply -f site.yaml --if-revision 18342",
-		OPTIONS(apply_options), cmd_apply},
+		OPTIONS(site_options), cmd_apply},
 	{"export", NULL, "[HOST ...]", 0, COMMAND_ARGS_MAX,
 		"print the cluster's configuration as a site file",
 		"Exports everything except nodes, keys, leases and image files. With --csv, "
