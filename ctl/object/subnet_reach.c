@@ -144,8 +144,7 @@ bool subnet_reach_is_waiting(const Pxe__Status *status, const Pxe__Subnet *subne
 	       !msg_subnet_is6(subnet) && strcmp(status->dhcp, "off") == 0;
 }
 
-/* `name` NULL: of all subnets. */
-static void warn(struct ctl *ctl, const char *name)
+void subnet_reach_warn(struct ctl *ctl, const char *name)
 {
 	const Pxe__ObjectList *subnets;
 	const Pxe__Status *status;
@@ -171,11 +170,6 @@ static void warn(struct ctl *ctl, const char *name)
 	free(text);
 }
 
-void subnet_reach_warn(struct ctl *ctl)
-{
-	warn(ctl, NULL);
-}
-
 void subnet_reach_note_change(
 	struct ctl *ctl, const ProtobufCMessage *before, const ProtobufCMessage *after)
 {
@@ -186,11 +180,11 @@ void subnet_reach_note_change(
 		const Pxe__Settings *old = (const void *)before, *new = (const void *)after;
 
 		if (old->dhcp != new->dhcp &&new->dhcp != PXE__DHCP_MODE__DHCP_OFF)
-			warn(ctl, NULL);
+			subnet_reach_warn(ctl, NULL);
 	} else if (after->descriptor == &pxe__subnet__descriptor) {
 		const Pxe__Subnet *old = (const void *)before, *new = (const void *)after;
 
 		if (old->dhcp != new->dhcp || old->dhcpv6 != new->dhcpv6)
-			warn(ctl, new->name);
+			subnet_reach_warn(ctl, new->name);
 	}
 }

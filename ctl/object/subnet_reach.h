@@ -23,8 +23,9 @@ char *subnet_reach_text(const Pxe__Subnet *const *subnets, size_t count);
 /* Does the subnet get no replies only because the cluster has dhcp=off? */
 bool subnet_reach_is_waiting(const Pxe__Status *status, const Pxe__Subnet *subnet);
 
-/* Warns of all such subnets, and of interfaces that nodes cannot serve, whatever the cluster's mode is. */
-void subnet_reach_warn(struct ctl *ctl);
+/* Warns of all such subnets, and of interfaces that nodes cannot serve, whatever the cluster's mode is.
+ * With a `name`, it warns only of that subnet, and not while it waits for DHCP to be turned on. */
+void subnet_reach_warn(struct ctl *ctl, const char *name);
 /* Warns likewise after a change that has turned on DHCP or proxy mode for the cluster or for an
  * existing subnet. Either object may be NULL, or of another kind. */
 void subnet_reach_note_change(

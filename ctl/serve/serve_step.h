@@ -22,9 +22,4 @@ bool serve_step_lacks_gateway(struct ctl *ctl);
 /* Creates or replaces an object. Returns an exit code and prints the error. */
 int serve_step_put(struct ctl *ctl, ProtobufCMessage *object);
 
-static inline int serve_step_put_profile(struct ctl *ctl, Pxe__Profile *profile)
-{
-	return serve_step_put(ctl, &profile->base);
-}
-
 #endif

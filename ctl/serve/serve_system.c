@@ -400,7 +400,7 @@ static int add_plain_iso(struct system *system)
 	profile.iso = iso->path;
 	result = change_review_confirm_put(system->all->ctl, &profile.base, NULL, false);
 	if (result == CTL_OK)
-		result = serve_step_put_profile(system->all->ctl, &profile);
+		result = serve_step_put(system->all->ctl, &profile.base);
 	if (result == CTL_OK)
 		change_review_print_if(ctl, is_about_memory);
 	return result;
@@ -492,7 +492,7 @@ static int add_kernel_files(struct system *system, const struct image_file_at *f
 		profile.n_vars = system->replaced->n_vars;
 	}
 	if (result == CTL_OK)
-		result = serve_step_put_profile(system->all->ctl, &profile);
+		result = serve_step_put(system->all->ctl, &profile.base);
 	free(profile.initrd);
 	if (result != CTL_OK)
 		return result;

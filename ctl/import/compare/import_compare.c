@@ -460,7 +460,7 @@ int import_compare(struct ctl *ctl, struct old *old, const char *const *machines
 	if (compare->result == CTL_OK) {
 		show(compare, count > 0);
 		compare->has_lost_url = import_servers_report(compare->rows.servers);
-		subnet_reach_warn(ctl);
+		subnet_reach_warn(ctl, NULL);
 		conclude(compare);
 		advise(compare, cluster);
 		compare->result = compare->trees.result;
