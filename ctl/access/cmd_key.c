@@ -74,25 +74,24 @@ static int cmd_key_list(struct ctl *ctl, const struct invocation *in)
 
 	if (result != CTL_OK)
 		return result;
-	if (ctl->format == CTL_JSON) {
-		result = ctl_print_json(ctl, &list->base);
-	} else if (ctl->format == CTL_NAME) {
+	if (ctl->format == CTL_JSON)
+		return ctl_print_json(ctl, &list->base);
+	if (ctl->format == CTL_NAME) {
 		for (size_t i = 0; i < list->n_operators; i++)
 			fprintf(ctl->out, "%s\n", list->operators[i]->name);
-	} else {
-		struct table *table = table_new(columns, ARRAY_COUNT(columns));
-		for (size_t i = 0; i < list->n_operators; i++) {
-			const Pxe__Operator *key = list->operators[i];
-			table_cell(table, key->name);
-			table_cell(table, role_name(key->role));
-			table_cell(table, expires(key, client_list_now_ms(list), text));
-			table_cell(table, state_name(key, client_list_now_ms(list)));
-			table_cell(table, text_hex_format(key->public_key.data, key->public_key.len,
-						  hex, sizeof hex));
-		}
-		result = show_table(ctl, table);
+		return CTL_OK;
 	}
-	return result;
+	struct table *table = table_new(columns, ARRAY_COUNT(columns));
+	for (size_t i = 0; i < list->n_operators; i++) {
+		const Pxe__Operator *key = list->operators[i];
+		table_cell(table, key->name);
+		table_cell(table, role_name(key->role));
+		table_cell(table, expires(key, client_list_now_ms(list), text));
+		table_cell(table, state_name(key, client_list_now_ms(list)));
+		table_cell(table, text_hex_format(key->public_key.data, key->public_key.len, hex,
+					  sizeof hex));
+	}
+	return show_table(ctl, table);
 }
 
 static int cmd_key_show(struct ctl *ctl, const struct invocation *in)

@@ -41,6 +41,7 @@ struct doctor {
 bool doctor_has_subnet6(const struct doctor *doctor, bool dhcp);
 
 bool doctor_has_route(ipaddr ip);
+long doctor_read_number(const char *path); /* -1 if the file has none */
 
 void doctor_local(struct doctor *doctor);
 /* `own` is this node in the status, or NULL. */

@@ -61,17 +61,25 @@ static void check_routes(struct doctor *doctor)
 			count > 1 ? " and to further subnets" : "");
 }
 
+long doctor_read_number(const char *path)
+{
+	FILE *file = fopen(path, "re");
+	long value = -1;
+
+	if (file == NULL)
+		return -1;
+	if (fscanf(file, "%ld", &value) != 1)
+		value = -1;
+	fclose(file);
+	return value;
+}
+
 static bool is_sysctl_set(const char *family, const char *interface, const char *name)
 {
 	char path[128];
 
 	snprintf(path, sizeof path, "/proc/sys/net/%s/conf/%s/%s", family, interface, name);
-	FILE *file = fopen(path, "re");
-	if (file == NULL)
-		return false;
-	int digit = fgetc(file);
-	fclose(file);
-	return digit != '0';
+	return doctor_read_number(path) > 0;
 }
 
 /* Is it another interface with an IPv4 address in the network of the boot address? */

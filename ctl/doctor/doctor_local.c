@@ -34,27 +34,13 @@
 
 /* ---- interface */
 
-/* -1 if the file has none. */
-static long read_number(const char *path)
-{
-	FILE *file = fopen(path, "re");
-	long value = -1;
-
-	if (file == NULL)
-		return -1;
-	if (fscanf(file, "%ld", &value) != 1)
-		value = -1;
-	fclose(file);
-	return value;
-}
-
 /* A number of the interface from /sys; -1: not told (no carrier, or a virtual card). */
 static long read_sys(const char *interface, const char *name)
 {
 	char path[128];
 
 	snprintf(path, sizeof path, "/sys/class/net/%s/%s", interface, name);
-	return read_number(path);
+	return doctor_read_number(path);
 }
 
 static bool has_address(const char *interface, ipaddr ip)
@@ -327,8 +313,8 @@ void doctor_service(struct doctor *doctor)
 /* The node's own test cannot tell a full table from a rule that drops requests. */
 static void check_conntrack(struct doctor *doctor)
 {
-	const long count = read_number("/proc/sys/net/netfilter/nf_conntrack_count");
-	const long max = read_number("/proc/sys/net/netfilter/nf_conntrack_max");
+	const long count = doctor_read_number("/proc/sys/net/netfilter/nf_conntrack_count");
+	const long max = doctor_read_number("/proc/sys/net/netfilter/nf_conntrack_max");
 
 	if (max > 0 && count >= max - max / 10)
 		finding_add(&doctor->list, FINDING_WARN, "conntrack", CODE(conntrack_full),

@@ -9,6 +9,7 @@
 #include "proto/cred/node_conf.h"
 #include "proto/host/dhcp_ask.h"
 #include "proto/host/port_holder.h"
+#include "proto/msg/msg_address.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/value/edit_message.h"
 #include "proto/wire/dhcp/dhcp4.h"
@@ -281,14 +282,12 @@ static int put_subnet(struct ctl *ctl, const struct invocation *in, struct serve
 
 	if (result != CTL_OK)
 		return result;
-	for (size_t i = 0; i < list->n_subnets; i++) {
-		const Pxe__Subnet *subnet = list->subnets[i];
-
-		if (ip_in(network->ip, msg_ip_get(subnet->network_ip), subnet->prefix_len)) {
-			snprintf(network->subnet, sizeof network->subnet, "%s", subnet->name);
+	for (size_t i = 0; i < list->n_subnets; i++)
+		if (msg_subnet_has(list->subnets[i], network->ip)) {
+			snprintf(network->subnet, sizeof network->subnet, "%s",
+				list->subnets[i]->name);
 			return CTL_OK;
 		}
-	}
 	snprintf(network->subnet, sizeof network->subnet, NETWORK_NAME);
 	for (unsigned number = 2; serve_step_exists(ctl, KIND(SUBNET), network->subnet); number++)
 		snprintf(network->subnet, sizeof network->subnet, NETWORK_NAME "%u", number);

@@ -2,6 +2,7 @@
 
 #include <assert.h>
 #include <pthread.h>
+#include <sys/param.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -70,9 +71,7 @@ unsigned image_crew_size(unsigned least)
 	long processors = sysconf(_SC_NPROCESSORS_ONLN);
 
 	assert(least <= IMAGE_CREW_MAX);
-	return processors < (long)least      ? least
-	       : processors > IMAGE_CREW_MAX ? IMAGE_CREW_MAX
-					     : (unsigned)processors;
+	return (unsigned)MIN(MAX(processors, (long)least), IMAGE_CREW_MAX);
 }
 
 int image_crew_run(struct image_crew *crew, struct progress *progress, size_t *ret_item)
