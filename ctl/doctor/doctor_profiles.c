@@ -16,6 +16,7 @@
 #include "proto/diag/codes/variable.h"
 #include "proto/rule/profile/answer_report.h"
 #include "proto/rule/profile/erases.h"
+#include "proto/rule/profile/root_args.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -222,6 +223,6 @@ void doctor_root(struct doctor *doctor)
 	if (list == NULL || doctor->lists.members == NULL)
 		return;
 	for (size_t i = 0; i < list->n_profiles; i++)
-		if (profile_root_is_diskless(list->profiles[i]))
+		if (root_args_read(list->profiles[i]->args).system != ROOT_SYSTEM_NONE)
 			check_root(doctor, list->profiles[i]);
 }

@@ -14,11 +14,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-bool profile_root_is_diskless(const Pxe__Profile *profile)
-{
-	return root_args_read(profile->args).system != ROOT_SYSTEM_NONE;
-}
-
 bool profile_root_needs_nfs(const Pxe__Profile *profile)
 {
 	const struct root_args root = root_args_read(profile->args);

@@ -15,8 +15,6 @@ int profile_root_edit(struct ctl *ctl, const struct invocation *in, const char *
 /* The part that asks no cluster: writes the profile for a system that was found in --root. */
 int profile_root_write(const struct ctl *ctl, const struct invocation *in, enum root_system system,
 	const char *args_before, Pxe__Profile *profile);
-/* Returns true if --root wrote its arguments. */
-bool profile_root_is_diskless(const Pxe__Profile *profile);
 /* Did --root write it, for machines that read their root by NFS as long as they run? */
 bool profile_root_needs_nfs(const Pxe__Profile *profile);
 
