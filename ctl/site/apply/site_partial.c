@@ -6,26 +6,11 @@
 #include "proto/diag/codes/site.h"
 
 #include <stdlib.h>
-
-/* The steps that make way come first, so a binary search finds their number. */
-static size_t count_ways(const struct site_plan *plan, size_t count)
-{
-	size_t ways = 0, high = count;
-
-	while (ways < high) {
-		const size_t middle = ways + (high - ways) / 2;
-
-		if (plan->steps[middle].step == SITE_MAKE_WAY)
-			ways = middle + 1;
-		else
-			high = middle;
-	}
-	return ways;
-}
+#include <sys/param.h>
 
 size_t site_partial_count(const struct site_plan *plan, size_t count)
 {
-	size_t changes = count - count_ways(plan, count);
+	size_t changes = count - MIN(count, plan->way_count);
 
 	for (size_t i = 0; i < plan->yield_count; i++)
 		changes += plan->yields[i].taker < count;
@@ -75,10 +60,9 @@ static void print_lists(
 static void warn_of_ways(
 	const struct ctl *ctl, const struct site_plan *plan, const struct site_outcome *outcome)
 {
-	size_t own = count_ways(plan, plan->count);
-	const size_t ways = own;
+	size_t own = plan->way_count;
 
-	for (size_t i = 0; i < ways && i < outcome->made + outcome->unknown; i++) {
+	for (size_t i = 0; i < plan->way_count && i < outcome->made + outcome->unknown; i++) {
 		const struct site_step *way = &plan->steps[i];
 
 		while (plan->steps[own].before != way->before)

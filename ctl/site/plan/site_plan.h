@@ -53,6 +53,7 @@ struct site_yield {
 struct site_plan {
 	struct site_step *steps; /* in order; SITE_MAKE_WAY is not shown */
 	size_t count;
+	size_t way_count;          /* the first steps, which make way */
 	struct site_yield *yields; /* in the order of their takers; they count as changed */
 	size_t yield_count;
 	size_t added, changed, removed, armed;

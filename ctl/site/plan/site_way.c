@@ -234,6 +234,7 @@ void site_way_make(struct site_plan *plan)
 	if (plan->count > 0)
 		memcpy(steps + count, plan->steps, plan->count * sizeof *steps);
 	plan->count += count;
+	plan->way_count = count;
 	free(plan->steps);
 	plan->steps = steps;
 	free(in_the_way);
