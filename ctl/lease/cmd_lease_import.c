@@ -136,8 +136,8 @@ static void lease_files_of_dhcpd(struct import *im, const char *path, struct lea
 
 static const struct server {
 	const char *name;
-	void (*find)(struct import *im, const char *path,
-		struct lease_files *ret_files); /* NULL: only `path` */
+	/* NULL: the named file has all leases. */
+	void (*find)(struct import *im, const char *path, struct lease_files *ret_files);
 	void (*read)(
 		struct import *im, const char *path, const char *text, struct lease_list *ret_list);
 } servers[] = {

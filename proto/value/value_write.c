@@ -188,8 +188,8 @@ static void write_record(const struct value_out *out, const struct field *field,
 	if (inner == NULL && strcmp(field->json, "match") == 0 && is_built_in && !out->shown)
 		put(out, "none");
 	else if (inner != NULL && out->shown && field->option == NULL)
-		value_write_all(out->tree, out->map, inner,
-			out->shown); /* its rows have options of their own */
+		/* Its rows have options of their own. */
+		value_write_all(out->tree, out->map, inner, out->shown);
 	else if (inner != NULL)
 		value_write_all(
 			out->tree, yaml_map(out->tree, out->map, out->key), inner, out->shown);

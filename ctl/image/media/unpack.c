@@ -386,6 +386,4 @@ void unpack_link_fini(struct unpack *unpack)
 		free(unpack->links[i].target);
 	}
 	free(unpack->links);
-	unpack->links = NULL;
-	unpack->link_count = 0;
 }

@@ -60,6 +60,7 @@ struct site {
 	uint32_t group_order;
 };
 
+/* site.c */
 /* A new object, or NULL after telling that the name is bad or taken. */
 struct site_object *site_add(struct site *site, Pxe__ObjectKind kind, const struct yaml_node *node,
 	const char *name, const struct yaml_node *name_node);
