@@ -304,7 +304,7 @@ void dhcp_lease_offer(struct dhcp_step *step, ipaddr ip)
 	if (is_rapid(step))
 		bind_lease(step, ip, true);
 	else
-		dhcp_send_reply(step, DHCP_PLAN_OFFER, ip, 0);
+		dhcp_send_reply(step, DHCP_PLAN_OFFER, ip, DHCP_LEASE_OF_SCOPES);
 }
 
 static void refuse_isolated(struct dhcp_step *step)
@@ -556,7 +556,8 @@ static bool answer_own_server(struct dhcp_step *step)
 			  : PXE__EVENT_KIND__EVENT_DHCP_REQUEST,
 		request->wanted_ip, "");
 	if (discovers || request->wanted_ip == ip || request->wanted_ip == 0)
-		dhcp_send_reply(step, discovers ? DHCP_PLAN_OFFER : DHCP_PLAN_ACK, ip, 0);
+		dhcp_send_reply(step, discovers ? DHCP_PLAN_OFFER : DHCP_PLAN_ACK, ip,
+			DHCP_LEASE_OF_SCOPES);
 	else if (step->view->fresh)
 		dhcp_send_nak(step, request->wanted_ip, "this client has another address");
 	else

@@ -54,7 +54,7 @@ void dhcp_send_reply(struct dhcp_step *step, enum dhcp_plan_kind kind, ipaddr ip
 	struct boot_decision *boot = &step->engine->boot;
 	struct dhcp_plan plan = {.kind = kind, .ip = ip, .lease_s = lease_s, .boot = boot};
 	set_scopes(step, at_ip, &plan);
-	if (ip != 0 && lease_s == 0)
+	if (ip != 0 && lease_s == DHCP_LEASE_OF_SCOPES)
 		plan.lease_s = model_lease_time_of_levels(plan.levels, step->request->asked_s);
 	dhcp_send_choose_boot(step, at_ip);
 	if (!step->input->protocol->send(step, &plan))

@@ -264,7 +264,9 @@ bool dhcp_declined_refuse(struct dhcp_step *step);
 /* ---- dhcp_send.c */
 /* Decides engine->boot for a reply, by engine->levels. `ip`: the client's address; 0: unknown. */
 void dhcp_send_choose_boot(struct dhcp_step *step, ipaddr ip);
-/* An OFFER or ACK of `ip`; ip 0: to INFORM. lease_s 0: the lease time that the scopes give. */
+/* As the `lease_s` of dhcp_send_reply(), it selects the lease time that the scopes give. */
+#define DHCP_LEASE_OF_SCOPES 0u
+/* An OFFER or ACK of `ip`. The ACK of an INFORM has the address 0, and no lease time. */
 void dhcp_send_reply(struct dhcp_step *step, enum dhcp_plan_kind kind, ipaddr ip, uint32_t lease_s);
 /* The ACK of a lease that runs, with the time that is left of it. */
 void dhcp_send_ack(struct dhcp_step *step, const struct lease *lease);
