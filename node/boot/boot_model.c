@@ -2,6 +2,7 @@
 
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
+#include "store/model/lookup/lookup_at.h"
 #include "store/model/lookup/lookup_bar.h"
 #include "store/model/lookup/lookup_load.h"
 #include "store/model/lookup/lookup_resolve.h"
@@ -57,32 +58,20 @@ static const Pxe__ImageVersion *model_source_version(
 	return model_image_version(ctx, image, digest);
 }
 
-struct pinned {
-	const char *image, *digits;
-	const Pxe__ImageVersion *version;
-};
-
-static bool find_pinned(void *ctx, const void *object)
-{
-	struct pinned *pinned = ctx;
-	const Pxe__ImageVersion *version = object;
-	char digits[65];
-
-	if (strcmp(version->image, pinned->image) != 0)
-		return true;
-	text_hex_format(version->digest.data, version->digest.len, digits, sizeof digits);
-	if (strncmp(digits, pinned->digits, strlen(pinned->digits)) == 0)
-		pinned->version = version;
-	return pinned->version == NULL;
-}
-
 static const Pxe__ImageVersion *model_source_pinned(
 	void *ctx, const char *image, const char *digits)
 {
-	struct pinned pinned = {image, digits, NULL};
+	const Pxe__ImageVersion *version;
+	char digest[65];
 
-	model_each(ctx, PXE__OBJECT_KIND__OBJECT_IMAGE_VERSION, find_pinned, &pinned);
-	return pinned.version;
+	for (size_t i = 0; (version = model_at(ctx, RECORD_IMAGE_VERSION, i)) != NULL; i++) {
+		if (strcmp(version->image, image) != 0)
+			continue;
+		text_hex_format(version->digest.data, version->digest.len, digest, sizeof digest);
+		if (text_begins_with(digest, digits))
+			break;
+	}
+	return version;
 }
 
 static const Pxe__Place *model_source_place(void *ctx, const uint8_t *ip, size_t ip_bytes)
@@ -116,26 +105,19 @@ static void model_source_each_profile(
 	model_each(ctx, PXE__OBJECT_KIND__OBJECT_PROFILE, visit, visit_ctx);
 }
 
-static bool count_ip6_subnet(void *ctx, const void *object)
-{
-	const Pxe__Subnet *subnet = object;
-	size_t *count = ctx;
-
-	*count = subnet->network_ip.len == IP_BYTES_MAX ? *count + 1 : 0;
-	return *count > 0;
-}
-
 /* Where a node has an IPv4 address, another server may assign IPv4 addresses in an undeclared subnet. */
 static bool model_source_is_ip6_only(void *ctx)
 {
 	const Pxe__Member *members[MODEL_MEMBERS_MAX];
-	size_t count = 0;
+	const Pxe__Subnet *subnet;
 
 	for (size_t i = model_members(ctx, members, MODEL_MEMBERS_MAX); i-- > 0;)
 		if (members[i]->serve_ip.len == 4)
 			return false;
-	model_each(ctx, PXE__OBJECT_KIND__OBJECT_SUBNET, count_ip6_subnet, &count);
-	return count > 0;
+	for (size_t i = 0; (subnet = model_at(ctx, RECORD_SUBNET, i)) != NULL; i++)
+		if (subnet->network_ip.len != IP_BYTES_MAX)
+			return false;
+	return model_count(ctx, RECORD_SUBNET) > 0;
 }
 
 /* The result is only read, but the fields of a message are not const. */

@@ -2,6 +2,7 @@
  * is published. If no running node has its current version, machines get its fallback. Pure. */
 #include "store/leader/duty.h"
 
+#include "store/model/lookup/lookup_at.h"
 #include "store/model/lookup/lookup_copies.h"
 
 #include <assert.h>
@@ -65,38 +66,35 @@ static bool tidy_needs_fallback(const struct duty_view *view, const Pxe__Image *
 	       model_image_may_fall_back(view->model, image);
 }
 
-struct tidy_publish {
-	const struct duty_view *view;
-	struct duty_commands *commands;
-};
-
-static bool tidy_publish_image(void *ctx, const void *object)
+/* Returns false if there is no room for more commands. */
+static bool tidy_publish_image(
+	const struct duty_view *view, const Pxe__Image *image, struct duty_commands *commands)
 {
-	const struct tidy_publish *tidy = ctx;
-	const Pxe__Image *image = object;
 	Pxe__ImagePublish publish = PXE__IMAGE_PUBLISH__INIT;
 	publish.image = image->name;
-	if (tidy_may_publish(tidy->view, image, tidy->commands)) {
+	if (tidy_may_publish(view, image, commands)) {
 		publish.digest = image->staged_digest;
-		publish.down = tidy->commands->down;
-		publish.n_down = tidy->commands->down_count;
-	} else if (tidy_needs_fallback(tidy->view, image) != image->serves_fallback) {
+		publish.down = commands->down;
+		publish.n_down = commands->down_count;
+	} else if (tidy_needs_fallback(view, image) != image->serves_fallback) {
 		publish.digest = image->current_digest;
 		publish.serves_fallback = !image->serves_fallback;
 	} else {
 		return true;
 	}
-	return duty_put(tidy->commands, &(struct duty_command){.op = PXE__COMMAND__OP_IMAGE_PUBLISH,
-						.image_publish = publish});
+	return duty_put(commands, &(struct duty_command){.op = PXE__COMMAND__OP_IMAGE_PUBLISH,
+					  .image_publish = publish});
 }
 
 void duty_tidy_publish(const struct duty_view *view, struct duty_commands *commands)
 {
 	assert(view != NULL && commands != NULL);
-	struct tidy_publish tidy = {view, commands};
+	const Pxe__Image *image;
 	commands->down_count = 0;
 	for (unsigned i = 0; i < view->peer_count; i++)
 		if (tidy_is_down(view, view->peer[i].id))
 			commands->down[commands->down_count++] = view->peer[i].id;
-	model_each(view->model, PXE__OBJECT_KIND__OBJECT_IMAGE, tidy_publish_image, &tidy);
+	for (size_t i = 0; (image = model_at(view->model, RECORD_IMAGE, i)) != NULL; i++)
+		if (!tidy_publish_image(view, image, commands))
+			break;
 }

@@ -6,6 +6,7 @@
 #include "proto/base/hash_table.h"
 #include "proto/diag/codes/review.h"
 #include "proto/wire/dhcp/dhcp4_names.h"
+#include "store/model/lookup/lookup_at.h"
 #include "store/model/state/census.h"
 
 #include <stdio.h>
@@ -63,26 +64,6 @@ static void use_level(struct check *check, const char *kind, const char *name, c
 	}
 }
 
-static bool use_subnet(void *check, const void *object)
-{
-	const Pxe__Subnet *subnet = object;
-
-	use_level(check, "subnet ", subnet->name, subnet->profile, subnet->profiles,
-		subnet->n_profiles);
-	return true;
-}
-
-static bool use_group(void *check, const void *object)
-{
-	const Pxe__Group *group = object;
-
-	if (!group->ignore) {
-		use_level(check, "group ", group->name, group->profile, group->profiles,
-			group->n_profiles);
-	}
-	return true;
-}
-
 static int compare_uses(const void *a, const void *b)
 {
 	const struct use *one = a, *other = b;
@@ -115,14 +96,21 @@ static void use_tally(struct check *check, const char *kind, const struct tally 
 static void use_all(struct check *check)
 {
 	const Pxe__Settings *settings = model_settings(check->model);
+	const Pxe__Subnet *subnet;
+	const Pxe__Group *group;
 
 	if (settings != NULL) {
 		use_level(check, "the cluster", "", settings->profile, settings->profiles,
 			settings->n_profiles);
 		use_level(check, "the built-in menu", "", settings->menu_default, NULL, 0);
 	}
-	model_each(check->model, PXE__OBJECT_KIND__OBJECT_SUBNET, use_subnet, check);
-	model_each(check->model, PXE__OBJECT_KIND__OBJECT_GROUP, use_group, check);
+	for (size_t i = 0; (subnet = model_at(check->model, RECORD_SUBNET, i)) != NULL; i++)
+		use_level(check, "subnet ", subnet->name, subnet->profile, subnet->profiles,
+			subnet->n_profiles);
+	for (size_t i = 0; (group = model_at(check->model, RECORD_GROUP, i)) != NULL; i++)
+		if (!group->ignore)
+			use_level(check, "group ", group->name, group->profile, group->profiles,
+				group->n_profiles);
 	use_tally(check, user_host, &model_census(check->model)->host_boots);
 	use_tally(check, user_once, &model_census(check->model)->open_profiles);
 	/* The list grows during this loop, so menus inside menus are followed too. */
@@ -200,15 +188,6 @@ static bool name_host(void *check, const void *object)
 	return lacks_name(check, user_host);
 }
 
-static bool name_once(void *check, const void *object)
-{
-	const Pxe__Once *once = object;
-
-	if (once_is_open(once))
-		name_user(check, user_once, once->host, once->profile, NULL);
-	return lacks_name(check, user_once);
-}
-
 /* For a machine that has no settings of its own. */
 static struct boot_preview *preview_use(
 	struct check *check, const struct use *use, struct boot_client *ret_client)
@@ -251,6 +230,7 @@ void boot_check(const struct model *model, struct boot_lists lists, struct boot_
 {
 	struct check check = {.model = model, .report = report};
 	const size_t end = report->next_use + BOOT_CHECK_PIECE_USES;
+	const Pxe__Once *once;
 
 	boot_source_of_model(model, &check.source);
 	check.source.lists = lists;
@@ -260,8 +240,11 @@ void boot_check(const struct model *model, struct boot_lists lists, struct boot_
 	report->next_use = end < check.use_count && !report->has_more ? end : 0;
 	if (lacks_name(&check, user_host))
 		model_each(model, PXE__OBJECT_KIND__OBJECT_HOST, name_host, &check);
-	if (lacks_name(&check, user_once))
-		model_each(model, PXE__OBJECT_KIND__OBJECT_ONCE, name_once, &check);
+	for (size_t i = 0;
+		lacks_name(&check, user_once) && (once = model_at(model, RECORD_ONCE, i)) != NULL;
+		i++)
+		if (once_is_open(once))
+			name_user(&check, user_once, once->host, once->profile, NULL);
 	hash_table_fini(&check.known);
 	free(check.use);
 }

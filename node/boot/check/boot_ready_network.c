@@ -5,6 +5,7 @@
 #include "proto/base/strbuf.h"
 #include "proto/diag/codes/address.h"
 #include "proto/msg/msg_address.h"
+#include "store/model/lookup/lookup_at.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -13,7 +14,6 @@
 
 struct search {
 	const struct boot_vars *vars;
-	bool takes_any; /* also a tagged or an IPv6 subnet */
 	size_t tries;
 	bool has_passed;
 	bool has_telling_error;
@@ -52,14 +52,15 @@ static void try_boot(struct search *search, const Pxe__Subnet *subnet)
 	free(vars);
 }
 
-static bool try_subnet(void *ctx, const void *object)
+/* `takes_any`: also tries the tagged and the IPv6 subnets. */
+static void try_subnets(const struct model *model, struct search *search, bool takes_any)
 {
-	struct search *search = ctx;
-	const Pxe__Subnet *subnet = object;
+	const Pxe__Subnet *subnet;
 
-	if (search->takes_any || (!msg_subnet_is_of_system(subnet) && !msg_subnet_is6(subnet)))
-		try_boot(search, subnet);
-	return !search->has_passed;
+	for (size_t i = 0;
+		!search->has_passed && (subnet = model_at(model, RECORD_SUBNET, i)) != NULL; i++)
+		if (takes_any || (!msg_subnet_is_of_system(subnet) && !msg_subnet_is6(subnet)))
+			try_boot(search, subnet);
 }
 
 /* Without an untagged reservation, the host may boot where it was last seen, or in any untagged subnet. */
@@ -74,14 +75,13 @@ static void try_all(const struct model *model, struct search *search)
 		try_boot(search, model_subnet_of(model, reserved));
 		return;
 	}
-	model_each(model, PXE__OBJECT_KIND__OBJECT_SUBNET, try_subnet, search);
+	try_subnets(model, search, false);
 	if (!search->has_passed && machine != NULL && model_subnet(model, machine->subnet) != NULL)
 		try_boot(search, model_subnet(model, machine->subnet));
 	if (search->tries == 0 && host->ip.len > 0)
 		try_boot(search, model_subnet_of(model, msg_ip_get(host->ip)));
-	search->takes_any = true;
 	if (search->tries == 0)
-		model_each(model, PXE__OBJECT_KIND__OBJECT_SUBNET, try_subnet, search);
+		try_subnets(model, search, true);
 	if (search->tries == 0)
 		try_boot(search, NULL);
 }

@@ -7,6 +7,7 @@
 #include "proto/diag/codes/variable.h"
 #include "proto/rule/variable/variable_use.h"
 #include "proto/rule/warning/warning.h"
+#include "store/model/lookup/lookup_at.h"
 #include "store/model/lookup/lookup_erases.h"
 
 #include <stdio.h>
@@ -102,12 +103,6 @@ static void review_network(const struct visit *visit)
 	free(network);
 }
 
-static bool add_profile(void *used, const void *profile)
-{
-	variable_use_add_profile(used, profile);
-	return true;
-}
-
 static const struct text_set *used_variables(const struct visit *visit)
 {
 	struct text_set *used = &visit->review->used;
@@ -117,7 +112,8 @@ static const struct text_set *used_variables(const struct visit *visit)
 		text_set_add(used, FIRST_BOOT_SCRIPT);
 		text_set_add(used, FIRST_BOOT_REPORT);
 		text_set_add(used, BOOT_NETWORK_OWN);
-		model_each(visit->model, PXE__OBJECT_KIND__OBJECT_PROFILE, add_profile, used);
+		for (size_t i = 0; i < model_count(visit->model, RECORD_PROFILE); i++)
+			variable_use_add_profile(used, model_at(visit->model, RECORD_PROFILE, i));
 	}
 	return used;
 }

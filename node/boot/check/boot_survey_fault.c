@@ -10,6 +10,7 @@
 #include "proto/rule/profile/root_args.h"
 #include "proto/wire/dhcp/dhcp4_menu.h"
 #include "proto/wire/dhcp/dhcp4_names.h"
+#include "store/model/lookup/lookup_at.h"
 #include "store/model/lookup/lookup_secret.h"
 #include "store/model/state/census.h"
 #include "store/model/state/levels.h"
@@ -285,26 +286,19 @@ bool survey_hides_hardware(const struct survey_visit *visit, const Pxe__Group *g
 	       group->match->n_hardware > 0;
 }
 
-/* A group that may turn out to match at boot, and would then replace the profile of `level`. */
-struct rival {
-	const struct survey_visit *visit;
-	const struct model_level *level;
-	bool is_found;
-};
-
-static bool find_rival(void *ctx, const void *object)
+/* May a group turn out to match at boot, and then replace the profile of `level`? */
+static bool has_rival(const struct survey_visit *visit, const struct model_level *level)
 {
-	struct rival *rival = ctx;
-	const struct resolved *card = &rival->visit->card;
-	const Pxe__Group *group = object;
+	const Pxe__Group *group;
 
-	rival->is_found = group->match != NULL && survey_has_boot(group) &&
-			  (rival->level->group == NULL ||
-				  model_group_overrides(group, rival->level->group)) &&
-			  (survey_hides_hardware(rival->visit, group) ||
-				  (card->subnet == NULL && group->match->n_subnet > 0) ||
-				  boot_variable_may_match(group, card));
-	return !rival->is_found;
+	for (size_t i = 0; (group = model_at(visit->model, RECORD_GROUP, i)) != NULL; i++)
+		if (group->match != NULL && survey_has_boot(group) &&
+			(level->group == NULL || model_group_overrides(group, level->group)) &&
+			(survey_hides_hardware(visit, group) ||
+				(visit->card.subnet == NULL && group->match->n_subnet > 0) ||
+				boot_variable_may_match(group, &visit->card)))
+			return true;
+	return false;
 }
 
 void survey_check_boot(struct survey_visit *visit, const char *profile)
@@ -339,11 +333,8 @@ void survey_check_boot(struct survey_visit *visit, const char *profile)
 			    &fault))
 			return;
 	}
-	struct rival rival = {visit, level, false};
-
-	if (profile == NULL && survey->matching_boots > 0 && strcmp(level->kind, "host") != 0)
-		model_each(visit->model, KIND(GROUP), find_rival, &rival);
-	if (rival.is_found)
+	if (profile == NULL && survey->matching_boots > 0 && strcmp(level->kind, "host") != 0 &&
+		has_rival(visit, level))
 		return;
 	survey_add_finding(visit, &fault, fault.reason);
 }

@@ -5,6 +5,7 @@
 #include "proto/rule/field/defaults.h"
 #include "proto/wire/dhcp/dhcp4.h"
 #include "proto/wire/packet/nd.h"
+#include "store/model/lookup/lookup_at.h"
 #include "store/model/lookup/lookup_facts.h"
 #include "store/model/lookup/lookup_interface.h"
 #include "store/model/lookup/lookup_ip6.h"
@@ -34,27 +35,16 @@ static bool is_served(const struct search *search, const Pxe__Subnet *subnet)
 	       model_dhcp_mode(search->model, subnet) != PXE__DHCP_MODE__DHCP_OFF;
 }
 
-static bool find_subnet(void *ctx, const void *object)
+static void try_pool_of(struct search *search, const Pxe__Subnet *subnet)
 {
-	struct search *search = ctx;
-
-	if (is_served(search, object))
-		search->subnet = object;
-	return search->subnet == NULL;
-}
-
-static bool find_subnet_with_pool(void *ctx, const void *object)
-{
-	struct search *search = ctx;
 	const Pxe__Pool *pool =
-		is_served(search, object) ? model_first_pool_in(search->model, object) : NULL;
+		is_served(search, subnet) ? model_first_pool_in(search->model, subnet) : NULL;
 
 	if (pool == NULL)
-		return true;
-	search->subnet = object;
+		return;
+	search->subnet = subnet;
 	search->machine_ip = msg_ip_get(pool->last_ip);
 	search->has_pool = true;
-	return false;
 }
 
 /* A firewall may admit only the machines, and the nodes' own subnet may have none. A pool shows where
@@ -62,20 +52,22 @@ static bool find_subnet_with_pool(void *ctx, const void *object)
 static void find_machine(struct search *search, const Pxe__Subnet *own)
 {
 	const struct model *model = search->model;
+	const size_t count = model_count(model, RECORD_SUBNET);
 
 	if (is_served(search, own)) {
 		search->subnet = own;
-		(void)find_subnet_with_pool(search, own);
+		try_pool_of(search, own);
 		if (!search->has_pool && !model_subnet_derives(model, own) &&
 			model_dhcp_mode(model, own) != PXE__DHCP_MODE__DHCP_PROXY)
 			search->subnet = NULL;
 	}
-	if (search->subnet == NULL)
-		model_each(model, PXE__OBJECT_KIND__OBJECT_SUBNET, find_subnet_with_pool, search);
+	for (size_t i = 0; search->subnet == NULL && i < count; i++)
+		try_pool_of(search, model_at(model, RECORD_SUBNET, i));
 	if (search->subnet == NULL && is_served(search, own))
 		search->subnet = own;
-	if (search->subnet == NULL)
-		model_each(model, PXE__OBJECT_KIND__OBJECT_SUBNET, find_subnet, search);
+	for (size_t i = 0; search->subnet == NULL && i < count; i++)
+		if (is_served(search, model_at(model, RECORD_SUBNET, i)))
+			search->subnet = model_at(model, RECORD_SUBNET, i);
 	if (search->subnet == NULL || search->has_pool)
 		return;
 	ipaddr network = msg_ip_get(search->subnet->network_ip);
@@ -85,21 +77,6 @@ static void find_machine(struct search *search, const Pxe__Subnet *own)
 }
 
 /* ---- what they need */
-
-static bool note_any(void *ctx, const void *object)
-{
-	(void)object;
-	*(bool *)ctx = true;
-	return false;
-}
-
-static bool has_any(const struct model *model, Pxe__ObjectKind kind)
-{
-	bool is_found = false;
-
-	model_each(model, kind, note_any, &is_found);
-	return is_found;
-}
 
 /* TFTP counts as needed until a machine has shown its firmware. */
 static bool needs_tftp(const struct model *model)
@@ -163,7 +140,7 @@ static void plan_ip4(struct reach_plan *plan, struct search search, const Pxe__M
 	if (search.subnet == NULL)
 		return;
 	plan->machine_ip = search.machine_ip;
-	const bool leases = search.has_pool || has_any(search.model, PXE__OBJECT_KIND__OBJECT_HOST);
+	const bool leases = search.has_pool || model_count(search.model, RECORD_HOST) > 0;
 
 	if (model_dhcp_mode(search.model, search.subnet) == PXE__DHCP_MODE__DHCP_PROXY)
 		plan_unicast(
@@ -205,8 +182,7 @@ struct reach_plan reach_plan_of(const struct model *model, const Pxe__Member *se
 
 	if (self == NULL || !reach_plan_is_enabled(model))
 		return plan;
-	if (has_any(model, PXE__OBJECT_KIND__OBJECT_PROFILE) ||
-		has_any(model, PXE__OBJECT_KIND__OBJECT_IMAGE))
+	if (model_count(model, RECORD_PROFILE) > 0 || model_count(model, RECORD_IMAGE) > 0)
 		ports = (struct file_ports){needs_tftp(model) ? tftp_port : 0, http_port};
 	plan_ip4(&plan, search, self, ports);
 	if (model_has_ip6(model) && ports.http != 0)

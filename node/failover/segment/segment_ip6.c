@@ -4,6 +4,7 @@
 #include "proto/base/text.h"
 #include "proto/msg/msg_address.h"
 #include "proto/msg/msg_settings.h"
+#include "store/model/lookup/lookup_at.h"
 #include "store/model/lookup/lookup_interface.h"
 
 #include <string.h>
@@ -50,41 +51,30 @@ static void set_routes(struct segment_ip6 *ip6, const struct segment_prefixes *w
 	ip6->is_route_refused = is_refused;
 }
 
-struct route_check {
-	struct segment_ip6 *ip6;
-	size_t number, end;
-};
-
-static bool check_route(void *ctx, const void *object)
-{
-	struct route_check *check = ctx;
-	struct segment_ip6 *ip6 = check->ip6;
-	const Pxe__Subnet *subnet = object;
-	ipaddr network = msg_ip_get(subnet->network_ip);
-
-	if (!ip_is6(network) || msg_subnet_needs_no_node(subnet) ||
-		strcmp(subnet->interface, ip6->additional) != 0 ||
-		check->number++ < ip6->next_subnet)
-		return true;
-	if (ip6->next_subnet == check->end)
-		return false;
-	if (address_netlink_path(ip6->netlink, 0, ip_last(network, subnet->prefix_len)) ==
-		ADDRESS_PATH_NO_ROUTE) {
-		ip6->unrouted_subnet = ip_hash(network);
-		return false;
-	}
-	ip6->next_subnet++;
-	return true;
-}
-
 /* Goes through the subnets in several passes, and stays at the first one without a route. */
 static void check_routes(struct segment_ip6 *ip6, const struct model *model)
 {
-	struct route_check check = {.ip6 = ip6, .end = ip6->next_subnet + IP6_LOOKUPS_MAX};
+	const size_t end = ip6->next_subnet + IP6_LOOKUPS_MAX;
+	const Pxe__Subnet *subnet;
+	size_t number = 0;
 
-	model_each(model, PXE__OBJECT_KIND__OBJECT_SUBNET, check_route, &check);
-	if (ip6->next_subnet >= check.number)
-		ip6->next_subnet = 0;
+	for (size_t i = 0; (subnet = model_at(model, RECORD_SUBNET, i)) != NULL; i++) {
+		const ipaddr network = msg_ip_get(subnet->network_ip);
+
+		if (!ip_is6(network) || msg_subnet_needs_no_node(subnet) ||
+			strcmp(subnet->interface, ip6->additional) != 0 ||
+			number++ < ip6->next_subnet)
+			continue;
+		if (ip6->next_subnet == end)
+			return;
+		if (address_netlink_path(ip6->netlink, 0, ip_last(network, subnet->prefix_len)) ==
+			ADDRESS_PATH_NO_ROUTE) {
+			ip6->unrouted_subnet = ip_hash(network);
+			return;
+		}
+		ip6->next_subnet++;
+	}
+	ip6->next_subnet = 0;
 }
 
 /* ---- */

@@ -1,16 +1,11 @@
 #include "node/failover/segment/segment_subnet.h"
 
 #include "proto/msg/msg_settings.h"
+#include "store/model/lookup/lookup_at.h"
 #include "store/model/lookup/lookup_interface.h"
 #include "store/model/lookup/lookup_ip6.h"
 
 #include <string.h>
-
-struct link_search {
-	const Pxe__Subnet *link;
-	bool is6;
-	struct segment_prefixes *found;
-};
 
 static void add_prefix(struct segment_prefixes *prefixes, const Pxe__Subnet *subnet)
 {
@@ -19,25 +14,18 @@ static void add_prefix(struct segment_prefixes *prefixes, const Pxe__Subnet *sub
 			(struct segment_prefix){msg_ip_get(subnet->network_ip), subnet->prefix_len};
 }
 
-static bool on_subnet(void *ctx, const void *object)
-{
-	const struct link_search *search = ctx;
-	const Pxe__Subnet *subnet = object;
-
-	if (subnet != search->link && msg_subnet_is6(subnet) == search->is6 &&
-		msg_subnets_share_link(subnet, search->link))
-		add_prefix(search->found, subnet);
-	return true;
-}
-
 /* Appends the other subnets of one family in the shared network of `link`. */
 static void add_shared(const struct model *model, const Pxe__Subnet *link, bool is6,
 	struct segment_prefixes *prefixes)
 {
-	struct link_search search = {link, is6, prefixes};
+	const Pxe__Subnet *subnet;
 
-	if (msg_subnet_is_shared(link))
-		model_each(model, PXE__OBJECT_KIND__OBJECT_SUBNET, on_subnet, &search);
+	if (!msg_subnet_is_shared(link))
+		return;
+	for (size_t i = 0; (subnet = model_at(model, RECORD_SUBNET, i)) != NULL; i++)
+		if (subnet != link && msg_subnet_is6(subnet) == is6 &&
+			msg_subnets_share_link(subnet, link))
+			add_prefix(prefixes, subnet);
 }
 
 void segment_subnet_on_link(const struct model *model, const Pxe__Member *member,

@@ -4,6 +4,7 @@
 #include "proto/msg/msg_interface.h"
 #include "proto/msg/msg_settings.h"
 #include "proto/wire/dhcp/dhcp6.h"
+#include "store/model/lookup/lookup_at.h"
 #include "store/model/lookup/lookup_ip6.h"
 
 #include <assert.h>
@@ -17,7 +18,6 @@
 
 struct subnets {
 	const struct model *model;
-	const Pxe__Subnet *own;
 	const Pxe__Subnet *list[ADVERT_PREFIXES_MAX]; /* in the order of their names */
 	size_t count;
 };
@@ -33,25 +33,20 @@ bool advert_link_serves(const Pxe__Subnet *subnet)
 	       subnet->dhcp != PXE__SUBNET_DHCP__SUBNET_DHCP_OFF;
 }
 
-static bool collect(void *ctx, const void *object)
-{
-	struct subnets *subnets = ctx;
-	const Pxe__Subnet *subnet = object;
-
-	if (advert_link_serves(subnet) &&
-		(subnet == subnets->own || msg_subnets_share_link(subnet, subnets->own)))
-		subnets->list[subnets->count++] = subnet;
-	return subnets->count < ADVERT_PREFIXES_MAX;
-}
-
 static struct subnets subnets_of(const struct model *model, const Pxe__Subnet *own)
 {
-	struct subnets subnets = {.model = model, .own = own};
+	struct subnets subnets = {.model = model};
+	const Pxe__Subnet *subnet;
 
-	if (own != NULL && !msg_subnet_is_shared(own))
-		collect(&subnets, own);
-	else if (own != NULL)
-		model_each(model, PXE__OBJECT_KIND__OBJECT_SUBNET, collect, &subnets);
+	if (own == NULL || !msg_subnet_is_shared(own)) {
+		if (own != NULL && advert_link_serves(own))
+			subnets.list[subnets.count++] = own;
+		return subnets;
+	}
+	for (size_t i = 0; (subnet = model_at(model, RECORD_SUBNET, i)) != NULL; i++)
+		if (subnets.count < ADVERT_PREFIXES_MAX && advert_link_serves(subnet) &&
+			(subnet == own || msg_subnets_share_link(subnet, own)))
+			subnets.list[subnets.count++] = subnet;
 	return subnets;
 }
 

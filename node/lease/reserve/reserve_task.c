@@ -3,6 +3,7 @@
 #include "node/lease/reserve/reserve_impl.h"
 
 #include "proto/msg/msg_ip.h"
+#include "store/model/lookup/lookup_at.h"
 #include "store/model/lookup/lookup_ended.h"
 #include "store/model/state/agreement.h"
 #include "store/model/state/reserve_map.h"
@@ -128,19 +129,6 @@ static bool give_back_of_block(void *ctx, const Pxe__Block *block)
 	return true;
 }
 
-struct nth_subnet {
-	size_t at, wanted;
-	const Pxe__Subnet *subnet;
-};
-
-static bool visit_subnet(void *ctx, const void *object)
-{
-	struct nth_subnet *search = ctx;
-	if (search->at++ == search->wanted)
-		search->subnet = object;
-	return true;
-}
-
 /* Addresses of the subnet that are to be given back. A pool that has nothing left gets all that is
  * above the target: its clients wait for it. */
 static uint64_t excess_of(const struct reserve_view *view, const Pxe__Subnet *subnet)
@@ -190,27 +178,28 @@ static void choose_returns(struct reserve *reserve, const struct reserve_view *v
 {
 	if (view->boot_ms < reserve->return_boot_ms)
 		return;
-	struct nth_subnet search = {.wanted = reserve->return_subnet};
-	model_each(view->model, PXE__OBJECT_KIND__OBJECT_SUBNET, visit_subnet, &search);
-	uint64_t pause_ms = search.at > 0 ? RETURN_MS / search.at : RETURN_MS;
+	const size_t index = reserve->return_subnet;
+	const size_t count = model_count(view->model, RECORD_SUBNET);
+	const Pxe__Subnet *subnet = model_at(view->model, RECORD_SUBNET, index);
+	uint64_t pause_ms = count > 0 ? RETURN_MS / count : RETURN_MS;
 	reserve->return_boot_ms =
 		view->boot_ms + (pause_ms > RETURN_MIN_MS ? pause_ms : RETURN_MIN_MS);
-	reserve->return_subnet = search.subnet != NULL ? reserve->return_subnet + 1 : 0;
-	if (search.subnet == NULL && search.at > 0) { /* the last one was seen: from the start */
+	reserve->return_subnet = subnet != NULL ? reserve->return_subnet + 1 : 0;
+	if (subnet == NULL && count > 0) { /* the last one was seen: from the start */
 		reserve->return_boot_ms = view->boot_ms;
 		return;
 	}
 	struct too_many too_many = {.reserve = reserve,
 		.view = view,
-		.subnet = search.subnet,
-		.homeless = search.wanted == 0 || search.subnet == NULL,
+		.subnet = subnet,
+		.homeless = index == 0 || subnet == NULL,
 		.leaves = !reserve_rule_serves(view)};
-	if (search.subnet != NULL)
-		too_many.excess = excess_of(view, search.subnet);
+	if (subnet != NULL)
+		too_many.excess = excess_of(view, subnet);
 	model_each_block(view->model, view->self, give_back_of_block, &too_many);
 	if (reserve->job.count > 0) {
 		reserve->return_boot_ms = view->boot_ms; /* there may be more */
-		reserve->return_subnet = search.wanted;
+		reserve->return_subnet = index;
 	}
 }
 

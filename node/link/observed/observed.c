@@ -5,6 +5,7 @@
 #include "proto/msg/msg_ip.h"
 #include "proto/rule/machine/derived_ip.h"
 #include "proto/wire/packet/ip6.h"
+#include "store/model/lookup/lookup_at.h"
 #include "store/model/lookup/lookup_binding.h"
 #include "store/model/state/levels.h"
 #include "store/model/state/machine_map.h"
@@ -171,20 +172,13 @@ static void put_record(
 		put(observed, fresh, machine->mac.data, machine->mac.len);
 }
 
-static bool find_proxy_subnet(void *ctx, const void *object)
-{
-	const Pxe__Subnet *subnet = object;
-	bool *found = ctx;
-
-	*found = *found || subnet->dhcp == PXE__SUBNET_DHCP__SUBNET_DHCP_PROXY;
-	return !*found;
-}
-
 bool observed_refresh(struct observed *observed, const struct model *model)
 {
 	bool has_proxy = model_dhcp_mode(model, NULL) == PXE__DHCP_MODE__DHCP_PROXY;
+	const Pxe__Subnet *subnet;
 
-	model_each(model, PXE__OBJECT_KIND__OBJECT_SUBNET, find_proxy_subnet, &has_proxy);
+	for (size_t i = 0; !has_proxy && (subnet = model_at(model, RECORD_SUBNET, i)) != NULL; i++)
+		has_proxy = subnet->dhcp == PXE__SUBNET_DHCP__SUBNET_DHCP_PROXY;
 	if (observed == NULL || !has_proxy)
 		return false;
 	for (size_t i = 0; i < REFRESH_RECORDS; i++) {

@@ -1,5 +1,6 @@
 /* store/model/lookup/lookup.c: reading the state. Pure. */
 #include "proto/base/mem.h"
+#include "store/model/lookup/lookup_at.h"
 #include "store/model/state/internal.h"
 #include "store/model/state/lease_order.h"
 #include "store/model/state/levels.h"
@@ -462,6 +463,16 @@ void model_each_of_ip(const struct model *model, ipaddr ip,
 	uint8_t ip_bytes[IP_BYTES_MAX];
 	Pxe__Lease lease = lease_record_view(record, ip_bytes);
 	(void)visit(ctx, &lease);
+}
+
+size_t model_count(const struct model *model, enum record_kind kind)
+{
+	return model->shelf[kind].count;
+}
+
+const void *model_at(const struct model *model, enum record_kind kind, size_t index)
+{
+	return internal_at(model, kind, index);
 }
 
 void model_each(const struct model *model, Pxe__ObjectKind kind,

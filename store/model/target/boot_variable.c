@@ -4,6 +4,7 @@
 #include "proto/msg/msg_settings.h"
 #include "proto/rule/machine/match.h"
 #include "proto/rule/machine/match_facts.h"
+#include "store/model/lookup/lookup_at.h"
 #include "store/model/lookup/lookup_resolve.h"
 
 #include <string.h>
@@ -127,15 +128,6 @@ static void try_subnet(struct search *search, const Pxe__Subnet *subnet)
 			subnet);
 }
 
-static bool try_unreserved(void *ctx, const void *subnet)
-{
-	struct search *search = ctx;
-
-	if (!search->has_reservation[msg_subnet_is6(subnet)])
-		try_subnet(search, subnet);
-	return search->is_certain;
-}
-
 static bool predict(const struct model *model, const Pxe__Host *host, const Pxe__Profile *profile,
 	const char *name, bool is_for_scripts, const char **ret_value)
 {
@@ -159,8 +151,14 @@ static bool predict(const struct model *model, const Pxe__Host *host, const Pxe_
 		search.has_reservation[ip_is6(ip)] = true;
 		try_subnet(&search, model_subnet_of(model, ip));
 	}
-	if (!search.has_reservation[false] || !search.has_reservation[true])
-		model_each(model, PXE__OBJECT_KIND__OBJECT_SUBNET, try_unreserved, &search);
+	const bool is_reserved = search.has_reservation[false] && search.has_reservation[true];
+	const Pxe__Subnet *subnet;
+
+	for (size_t i = 0; !is_reserved && search.is_certain &&
+			   (subnet = model_at(model, RECORD_SUBNET, i)) != NULL;
+		i++)
+		if (!search.has_reservation[msg_subnet_is6(subnet)])
+			try_subnet(&search, subnet);
 	if (search.boot_count == 0)
 		try_subnet(&search, NULL);
 	*ret_value = search.value;

@@ -9,6 +9,7 @@
 #include "proto/base/text.h"
 #include "proto/codec/manifest.h"
 #include "proto/msg/msg_copy.h"
+#include "store/model/lookup/lookup_at.h"
 #include "store/model/state/record.h"
 #include "store/transport/timer_grid.h"
 
@@ -89,26 +90,6 @@ static void after_check(struct puller_work *work)
 	else
 		check_free(check);
 	pxe__image_version__free_unpacked(version, NULL);
-}
-
-struct gather {
-	struct puller_check *check;
-	const char *image;
-};
-
-static bool gather_version(void *ctx, const void *object)
-{
-	struct gather *gather = ctx;
-	struct puller_check *check = gather->check;
-	const Pxe__ImageVersion *version = object;
-
-	if (version->digest.len != 32 || strlen(version->image) > MODEL_NAME_MAX ||
-		(gather->image != NULL && strcmp(gather->image, version->image) != 0))
-		return true;
-	struct puller_version_name *name = ARRAY_APPEND(check->versions, check->count);
-	snprintf(name->image, sizeof name->image, "%s", version->image);
-	memcpy(name->digest, version->digest.data, 32);
-	return true;
 }
 
 static void puller_check_end(struct image_puller *puller)
@@ -333,19 +314,27 @@ void image_puller_on_record(struct image_puller *puller, const uint8_t *key, siz
 int image_puller_verify(
 	struct image_puller *puller, const char *image, image_puller_verified_cb *done, void *ctx)
 {
-	struct gather gather = {.image = image};
+	const Pxe__ImageVersion *version;
 
 	assert(puller != NULL && !puller->closing && done != NULL);
 	if (puller->check != NULL)
 		return -EBUSY;
 	if (image != NULL && model_image(puller_model(puller), image) == NULL)
 		return -ENOENT;
-	gather.check = mem_calloc(1, sizeof *gather.check);
-	gather.check->done = done;
-	gather.check->ctx = ctx;
-	model_each(puller_model(puller), PXE__OBJECT_KIND__OBJECT_IMAGE_VERSION, gather_version,
-		&gather);
-	puller->check = gather.check;
+	struct puller_check *check = puller->check = mem_calloc(1, sizeof *check);
+
+	check->done = done;
+	check->ctx = ctx;
+	for (size_t i = 0;
+		(version = model_at(puller_model(puller), RECORD_IMAGE_VERSION, i)) != NULL; i++) {
+		if (version->digest.len != 32 || strlen(version->image) > MODEL_NAME_MAX ||
+			(image != NULL && strcmp(image, version->image) != 0))
+			continue;
+		struct puller_version_name *name = ARRAY_APPEND(check->versions, check->count);
+
+		snprintf(name->image, sizeof name->image, "%s", version->image);
+		memcpy(name->digest, version->digest.data, 32);
+	}
 	uv_timer_start(&puller->tick, on_tick, PULLER_WAKE_MS, 0);
 	return 0;
 }

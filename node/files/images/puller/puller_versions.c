@@ -20,6 +20,7 @@
 #include "proto/msg/msg_copy.h"
 #include "proto/msg/msg_ip.h"
 #include "store/blob/blob_writable.h"
+#include "store/model/lookup/lookup_at.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -417,16 +418,18 @@ struct walk {
 	size_t count, file_count;
 };
 
-static bool walk_version(void *ctx, const void *object)
+static struct walk walk_versions(const struct model *model)
 {
-	struct walk *walk = ctx;
-	const Pxe__ImageVersion *record = object;
+	const Pxe__ImageVersion *record;
+	struct walk walk = {0};
 
-	if (record->digest.len != 32 || strlen(record->image) > MODEL_NAME_MAX)
-		return true;
-	ARRAY_PUSH(walk->records, walk->count, record);
-	walk->file_count += record->n_files;
-	return true;
+	for (size_t i = 0; (record = model_at(model, RECORD_IMAGE_VERSION, i)) != NULL; i++) {
+		if (record->digest.len != 32 || strlen(record->image) > MODEL_NAME_MAX)
+			continue;
+		ARRAY_PUSH(walk.records, walk.count, record);
+		walk.file_count += record->n_files;
+	}
+	return walk;
 }
 
 static struct puller_version *add_version(
@@ -534,12 +537,10 @@ static void sync_versions(struct image_puller *puller, const struct walk *walk)
 
 void puller_step(struct image_puller *puller)
 {
-	struct walk walk = {0};
-
 	if (puller->closing)
 		return;
-	model_each(
-		puller_model(puller), PXE__OBJECT_KIND__OBJECT_IMAGE_VERSION, walk_version, &walk);
+	const struct walk walk = walk_versions(puller_model(puller));
+
 	if (puller->woken) {
 		refer(puller, &walk);
 		puller->woken = false;

@@ -14,6 +14,7 @@
 #include "proto/rule/profile/erases.h"
 #include "proto/rule/profile/initrd.h"
 #include "proto/wire/dhcp/dhcp4_names.h"
+#include "store/model/lookup/lookup_at.h"
 #include "store/model/lookup/lookup_binding.h"
 #include "store/model/lookup/lookup_interface.h"
 #include "store/model/lookup/lookup_ip6.h"
@@ -459,42 +460,29 @@ void content_boot_fail(
 
 /* ---- claims */
 
-struct erasing_search {
-	const struct content_boot *boot;
-	bool is_found;
-};
-
-static bool find_erasing(void *ctx, const void *profile)
-{
-	struct erasing_search *search = ctx;
-	const struct content_boot *boot = search->boot;
-
-	search->is_found =
-		erases_for_certain(profile) &&
-		!boot_erases_is_omitted(&boot->source, &boot->client, &boot->choice, profile);
-	return !search->is_found;
-}
-
 bool content_boot_erases(const struct content_boot *boot)
 {
 	const struct boot_choice *choice = &boot->choice;
 	const Pxe__PxeMenu *menu = choice->profile != NULL ? choice->profile->menu : NULL;
-	struct erasing_search search = {boot, false};
+	const struct model *model = boot->state->model;
+	const Pxe__Profile *item;
 
 	if (choice->is_once || choice->bars_erasure)
 		return false;
 	if (!boot->embeds_items)
 		return choice->erases;
-	if (choice->builtin == BOOT_BUILTIN_MENU)
-		model_each(boot->state->model, PXE__OBJECT_KIND__OBJECT_PROFILE, find_erasing,
-			&search);
-	for (size_t i = 0; !search.is_found && menu != NULL && i < menu->n_items; i++) {
-		const Pxe__Profile *item =
-			model_profile(boot->state->model, menu->items[i]->profile);
-
-		search.is_found = item != NULL && erases_for_certain(item);
+	for (size_t i = 0; choice->builtin == BOOT_BUILTIN_MENU &&
+			   (item = model_at(model, RECORD_PROFILE, i)) != NULL;
+		i++)
+		if (erases_for_certain(item) &&
+			!boot_erases_is_omitted(&boot->source, &boot->client, choice, item))
+			return true;
+	for (size_t i = 0; menu != NULL && i < menu->n_items; i++) {
+		item = model_profile(model, menu->items[i]->profile);
+		if (item != NULL && erases_for_certain(item))
+			return true;
 	}
-	return search.is_found || choice->erases;
+	return choice->erases;
 }
 
 /* Even a repeated request needs the log: this node's state may be out of date [P10], and the log

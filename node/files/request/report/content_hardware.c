@@ -7,6 +7,7 @@
 #include "proto/rule/machine/hardware.h"
 #include "proto/rule/machine/match.h"
 #include "proto/value/edit_message.h"
+#include "store/model/lookup/lookup_at.h"
 
 #include <errno.h>
 
@@ -21,11 +22,6 @@ static bool parse(const char *body, Pxe__Hardware *hardware)
 	return is_valid && hardware_is_within_limits(hardware);
 }
 
-struct serial_change {
-	const char *before, *after;
-	bool leaves_group;
-};
-
 static bool serial_fits(const Pxe__Match *match, const char *serial)
 {
 	Pxe__Hardware hardware = PXE__HARDWARE__INIT;
@@ -34,14 +30,15 @@ static bool serial_fits(const Pxe__Match *match, const char *serial)
 	return match_fact(match, "serial=", &hardware);
 }
 
-static bool check_group(void *ctx, const void *object)
+static bool leaves_group(const struct model *model, const char *old_serial, const char *serial)
 {
-	const Pxe__Match *match = ((const Pxe__Group *)object)->match;
-	struct serial_change *change = ctx;
+	const Pxe__Group *group;
 
-	change->leaves_group = match != NULL && serial_fits(match, change->before) &&
-			       !serial_fits(match, change->after);
-	return !change->leaves_group;
+	for (size_t i = 0; (group = model_at(model, RECORD_GROUP, i)) != NULL; i++)
+		if (group->match != NULL && serial_fits(group->match, old_serial) &&
+			!serial_fits(group->match, serial))
+			return true;
+	return false;
 }
 
 /* Agents of 0.3.0 report a placeholder even if the board has a serial number. While a group selects the
@@ -51,13 +48,10 @@ static void keep_serial_in_use(
 {
 	const Pxe__Machine *machine = content_kv_machine(state, content->mac, content->mac_bytes);
 
-	if (machine == NULL || machine->hardware == NULL ||
-		!serial_number_is_placeholder(machine->hardware->serial))
-		return;
-	struct serial_change change = {machine->hardware->serial, hardware->serial, false};
-	model_each(state->model, PXE__OBJECT_KIND__OBJECT_GROUP, check_group, &change);
-	if (change.leaves_group)
-		edit_set_text(&hardware->serial, change.before);
+	if (machine != NULL && machine->hardware != NULL &&
+		serial_number_is_placeholder(machine->hardware->serial) &&
+		leaves_group(state->model, machine->hardware->serial, hardware->serial))
+		edit_set_text(&hardware->serial, machine->hardware->serial);
 }
 
 static void propose(const struct content_boot *boot, struct content *content)

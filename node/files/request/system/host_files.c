@@ -18,6 +18,7 @@
 #include "proto/diag/codes/variable.h"
 #include "proto/msg/msg_host.h"
 #include "proto/template/template_names.h"
+#include "store/model/lookup/lookup_at.h"
 #include "store/model/lookup/lookup_secret.h"
 
 #include <errno.h>
@@ -52,30 +53,19 @@ static char *open_secret(struct host_files *files, const char *name, size_t *ret
 	return NULL;
 }
 
-struct members {
-	const char *group;
-	struct strbuf names;
-};
-
-static bool add_member(void *ctx, const void *object)
-{
-	struct members *members = ctx;
-	const Pxe__Host *host = object;
-
-	if (msg_host_names_group(host, members->group))
-		strbuf_item(&members->names, ",", "%s",
-			host->hostname[0] != '\0' ? host->hostname : host->name);
-	return true;
-}
-
 static char *make_list(const struct model *model, const char *name)
 {
-	struct members members = {.group = template_name_group(name)};
+	const char *group = template_name_group(name);
+	struct strbuf names = {0};
+	const Pxe__Host *host;
 
-	if (members.group == NULL)
+	if (group == NULL)
 		return dns_hosts_text_of_reservations(model);
-	model_each(model, PXE__OBJECT_KIND__OBJECT_HOST, add_member, &members);
-	return strbuf_take(&members.names);
+	for (size_t i = 0; (host = model_at(model, RECORD_HOST, i)) != NULL; i++)
+		if (msg_host_names_group(host, group))
+			strbuf_item(&names, ",", "%s",
+				host->hostname[0] != '\0' ? host->hostname : host->name);
+	return strbuf_take(&names);
 }
 
 /* A list of all hosts is made once for each revision, instead of once for each host. */
