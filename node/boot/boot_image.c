@@ -46,10 +46,7 @@ static bool is_of_loaders(const char *image)
 {
 	static const char *const images[] = {"ipxe", "grub", "shim", "pxelinux", "memtest"};
 
-	for (size_t i = 0; i < ARRAY_COUNT(images); i++)
-		if (strcmp(images[i], image) == 0)
-			return true;
-	return false;
+	return ARRAY_HAS_TEXT(images, ARRAY_COUNT(images), image);
 }
 
 /* All but the version itself; *ret_digest is its digest, NULL if the text names it by digits. */

@@ -26,12 +26,9 @@ static const struct secure_arch {
 static const struct secure_arch *secure_arch_of(uint16_t arch)
 {
 	char buffer[32];
-	const char *name = boot_arch_name(arch, buffer);
 
-	for (size_t i = 0; i < ARRAY_COUNT(secure_archs); i++)
-		if (strcmp(secure_archs[i].name, name) == 0)
-			return &secure_archs[i];
-	return NULL;
+	return ARRAY_FIND(
+		secure_archs, ARRAY_COUNT(secure_archs), name, boot_arch_name(arch, buffer));
 }
 
 const struct boot_secure_ipxe *boot_secure_ipxe(const struct boot_source *source, uint16_t arch)

@@ -66,11 +66,9 @@ bool boot_tree_guess_key(const char *path, char ret_key[BOOT_TREE_KEY_BYTES], ui
 	}
 	if (fnmatch("*pxelinux.cfg/default", path, 0) == 0 ||
 		fnmatch("*pxelinux.cfg/default-arm*", path, 0) == 0 ||
-		fnmatch("*pxelinux.cfg/default-riscv*", path, 0) == 0)
+		fnmatch("*pxelinux.cfg/default-riscv*", path, 0) == 0 ||
+		ARRAY_HAS_TEXT(defaults, ARRAY_COUNT(defaults), name))
 		return true;
-	for (size_t i = 0; i < ARRAY_COUNT(defaults); i++)
-		if (strcmp(name, defaults[i]) == 0)
-			return true;
 	if (is_grub)
 		rest = name[strlen("grub.cfg")] == '-' ? name + strlen("grub.cfg-") : NULL;
 	else if (strstr(path, "pxelinux.cfg/") != NULL)

@@ -13,6 +13,7 @@
  */
 #include "store/replica/replica_impl.h"
 
+#include "proto/base/array.h"
 #include "proto/diag/codes/cluster.h"
 #include "store/model/state/record.h"
 #include <stdio.h>
@@ -94,10 +95,7 @@ static bool former_is_back(const struct replica *r, const Pxe__Member *former)
 {
 	const Pxe__Member *member[MODEL_MEMBERS_MAX];
 	size_t count = model_members(r->model, member, MODEL_MEMBERS_MAX);
-	for (size_t i = 0; i < count; i++)
-		if (strcmp(member[i]->peer_address, former->peer_address) == 0)
-			return true;
-	return false;
+	return ARRAY_FIND_POINTER(member, count, peer_address, former->peer_address) != NULL;
 }
 
 void replica_former_connect(struct replica *r)

@@ -338,9 +338,8 @@ static bool may_be_defined(const struct boot_preview *preview, const char *name)
 	const Pxe__Host *host = choice->host;
 	const char *secret = template_name_secret(name);
 
-	for (size_t i = 0; i < ARRAY_COUNT(at_boot); i++)
-		if (strcmp(name, at_boot[i]) == 0)
-			return true;
+	if (ARRAY_HAS_TEXT(at_boot, ARRAY_COUNT(at_boot), name))
+		return true;
 	/* BOOT_PART_FILES reports a missing image. */
 	if (strcmp(name, "image") == 0 || strcmp(name, "image_url") == 0)
 		return boot_is_set(choice->image);

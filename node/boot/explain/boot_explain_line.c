@@ -43,8 +43,5 @@ void boot_explain_problem(Pxe__BootExplanation *explanation, const char *from,
 
 bool boot_explain_has(const Pxe__BootExplanation *explanation, const char *value)
 {
-	for (size_t i = 0; i < explanation->n_lines; i++)
-		if (strcmp(explanation->lines[i]->value, value) == 0)
-			return true;
-	return false;
+	return ARRAY_FIND_POINTER(explanation->lines, explanation->n_lines, value, value) != NULL;
 }

@@ -4,6 +4,7 @@
 #include "node/boot/vars/boot_first.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
+#include "proto/base/text.h"
 #include "proto/diag/codes/installed.h"
 #include "proto/rule/field/field.h"
 #include "proto/rule/profile/agent.h"
@@ -151,9 +152,7 @@ static bool installs(const Pxe__Profile *profile)
 
 static bool is_shell_script(const Pxe__Template *template)
 {
-	const char *dot = strrchr(template->name, '.');
-
-	return dot != NULL && strcmp(dot, ".sh") == 0;
+	return text_ends_with(template->name, ".sh");
 }
 
 /* A recipe's script does nothing unless the arguments or an answer file name it. */

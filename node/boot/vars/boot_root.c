@@ -5,6 +5,7 @@
 #include "proto/base/hash.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
+#include "proto/base/text.h"
 #include "proto/diag/codes/boot.h"
 #include "proto/diag/codes/image.h"
 #include "proto/msg/msg_ip.h"
@@ -27,14 +28,13 @@ static bool selects_device(const struct boot_vars *vars, const char *more, bool 
 		" bond=", " team=", " bridge=", " vlan="};
 	char *rendered = NULL;
 	struct diag error;
-	bool is_found = false;
 
 	/* The caller reports the error when it renders all arguments. */
 	if (boot_vars_render(vars, "args", more, &rendered, NULL, &error) != 0)
 		return false;
-	for (size_t i = 0; i < ARRAY_COUNT(words); i++)
-		is_found |= strstr(rendered, words[i]) != NULL;
-	is_found |= is_dracut && strstr(rendered, " ip=") != NULL;
+	const bool is_found = text_contains_any(rendered, words, ARRAY_COUNT(words)) ||
+			      (is_dracut && strstr(rendered, " ip=") != NULL);
+
 	free(rendered);
 	return is_found;
 }

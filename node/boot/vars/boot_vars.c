@@ -511,14 +511,11 @@ const char *boot_vars_value(
 			snprintf(ret_from, BOOT_VARS_FROM_BYTES, "built in");
 		return boot_is_set(table[i].value) || table[i].may_be_empty ? table[i].value : NULL;
 	}
-	for (size_t i = 0; i < vars->fact_count; i++) {
-		if (strcmp(vars->facts[i].name, name) != 0)
-			continue;
-		if (ret_from != NULL)
-			snprintf(ret_from, BOOT_VARS_FROM_BYTES, "inventory");
-		return vars->facts[i].value;
-	}
-	return NULL;
+	const struct boot_fact *fact = ARRAY_FIND(vars->facts, vars->fact_count, name, name);
+
+	if (fact != NULL && ret_from != NULL)
+		snprintf(ret_from, BOOT_VARS_FROM_BYTES, "inventory");
+	return fact != NULL ? fact->value : NULL;
 }
 
 /* ---- texts */
@@ -614,22 +611,16 @@ static bool find_name_at(void *ctx, const char *name, struct template_place plac
 	return false;
 }
 
-/* Returns the rest of a name in the namespace `prefix`, or NULL. */
-static const char *name_within(const char *name, const char *prefix)
-{
-	return strncmp(name, prefix, strlen(prefix)) == 0 ? name + strlen(prefix) : NULL;
-}
-
 /* Adds to `fact` what to do about the value of `name`, which is undefined or unsuitable. */
 static void advise(
 	const struct boot_vars *vars, const char *name, const char *fact, struct diag *ret_error)
 {
-	const char *secret = name_within(name, "secret."), *variable = name_within(name, "vars.");
+	const char *secret = text_after(name, "secret."), *variable = text_after(name, "vars.");
 	const bool is_host = vars->choice->host != NULL;
 
 	if (secret != NULL)
 		diag_set(ret_error, CODE(variable_undefined__secret, secret), "%s", fact);
-	else if (name_within(name, "hw.") != NULL && vars->fact_count == 0)
+	else if (text_after(name, "hw.") != NULL && vars->fact_count == 0)
 		diag_set(ret_error,
 			CODE(variable_undefined__hardware, is_host ? vars->name : "HOST"), "%s",
 			fact);

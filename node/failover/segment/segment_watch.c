@@ -160,11 +160,12 @@ static void add_peer(struct segment_round *round, const Pxe__Member *member,
 	const struct replica_member_view *seen, bool sends_beacons)
 {
 	size_t n = round->input.peer_count++;
-	const Pxe__PeerStatus *status = replica_status_on(seen, round->additional);
 
 	round->input.peer[n].id = member->id;
-	if (!seen->live)
+	if (seen == NULL || !seen->live)
 		return;
+	const Pxe__PeerStatus *status = replica_status_on(seen, round->additional);
+
 	round->input.peer[n].report = (struct segment_report){.weight = status->segment_weight,
 		.evidence = status->segment_evidence,
 		.unheard = status->segment_unheard,
@@ -189,9 +190,7 @@ static void add_members(const struct segment_watch *watch, struct segment_round 
 	if (view.member[0].status.is_fenced_copy)
 		return;
 	for (size_t i = 0; i < count; i++) {
-		const struct replica_member_view unseen = {.live = false}, *seen = &unseen;
-		for (unsigned j = 0; j < view.member_count; j++)
-			seen = view.member[j].id == members[i]->id ? &view.member[j] : seen;
+		const struct replica_member_view *seen = replica_view_member(&view, members[i]->id);
 		if (members[i]->id == view.self) {
 			round->own_ip =
 				model_main_ip_on(round->model, members[i], round->additional);

@@ -59,19 +59,11 @@ static uint64_t boot_ms(const struct dhcp_service *service)
 	return env->now_boot_ms(env->ctx);
 }
 
-static const struct replica_member_view *member_view(
-	const struct replica_view *view, uint64_t member)
-{
-	for (unsigned i = 0; i < view->member_count; i++)
-		if (view->member[i].id == member)
-			return &view->member[i];
-	return NULL;
-}
-
 /* Does this node take the member into account when it decides which one answers a client? */
 static bool is_live(const struct dhcp_service *service, const Pxe__Member *member)
 {
-	const struct replica_member_view *seen = member_view(&service->replica_view, member->id);
+	const struct replica_member_view *seen =
+		replica_view_member(&service->replica_view, member->id);
 	if (member->id == service->config.self)
 		return service->view.silence == DHCP_COUNT_NONE;
 	return seen != NULL && seen->live && fitness_takes_share(seen->fitness);
@@ -101,7 +93,8 @@ static bool lacks_dhcp6(const struct dhcp_service *service, const Pxe__Member *m
 {
 	if (member->id == service->config.self)
 		return false;
-	const Pxe__PeerStatus *status = &member_view(&service->replica_view, member->id)->status;
+	const Pxe__PeerStatus *status =
+		&replica_view_member(&service->replica_view, member->id)->status;
 	return status->ip6_disabled || status->unserved_port6 == DHCP6_SERVER_PORT;
 }
 
@@ -115,7 +108,7 @@ static void find_live(const struct dhcp_service *service, struct dhcp_view *view
 			continue;
 		view->lacks_dhcp6[view->live_count] = lacks_dhcp6(service, members[i]);
 		const struct replica_member_view *seen =
-			member_view(&service->replica_view, members[i]->id);
+			replica_view_member(&service->replica_view, members[i]->id);
 		view->interfaces[view->live_count] = seen != NULL ? seen->interfaces : NULL;
 		view->live[view->live_count++] = members[i]->id;
 	}

@@ -1,6 +1,7 @@
 #include "node/link/confine/confine.h"
 
 #include "node/log/log.h"
+#include "proto/base/array.h"
 #include "proto/base/ip_port.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
@@ -131,13 +132,11 @@ static bool is_boot_interface(struct confine *confine, int index)
 static bool is_additional_interface(struct confine *confine, int index)
 {
 	char name[IF_NAMESIZE];
-	bool found = false;
 
 	if (index <= 0 || if_indextoname((unsigned)index, name) == NULL)
 		return false;
 	pthread_mutex_lock(&confine->lock);
-	for (size_t i = 0; i < confine->additional_count && !found; i++)
-		found = strcmp(confine->additional[i], name) == 0;
+	const bool found = ARRAY_HAS_TEXT(confine->additional, confine->additional_count, name);
 	pthread_mutex_unlock(&confine->lock);
 	return found;
 }

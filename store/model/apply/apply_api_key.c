@@ -5,6 +5,7 @@
  * Nodes answer to the old ones as well until their time: a client learns the new one meanwhile. Who
  * was a node knows the key: when one is removed, the leader changes it.
  */
+#include "proto/base/array.h"
 #include "proto/diag/codes/general.h"
 #include "proto/diag/codes/security.h"
 #include "store/model/update/check.h"
@@ -45,10 +46,8 @@ static bool api_key_has_secret(
 {
 	char name[MODEL_API_SECRET_BYTES];
 	model_api_secret_name(public_key.data, name);
-	for (size_t i = 0; i < change->n_secrets; i++)
-		if (strcmp(change->secrets[i]->name, name) == 0)
-			return true;
-	return model_secret(a->model, name) != NULL;
+	return ARRAY_FIND_POINTER(change->secrets, change->n_secrets, name, name) != NULL ||
+	       model_secret(a->model, name) != NULL;
 }
 
 static Pxe__Verdict api_key_check(struct apply *a, const Pxe__ApiKeyChange *change)

@@ -35,10 +35,7 @@ static bool image_is_reserved_name(const char *name)
 {
 	static const char *const reserved[] = {
 		"boot", "blob", "phone-home", "boot.ipxe", "autoexec.ipxe"};
-	for (size_t i = 0; i < sizeof(reserved) / sizeof(reserved[0]); i++)
-		if (strcmp(name, reserved[i]) == 0)
-			return true;
-	return false;
+	return ARRAY_HAS_TEXT(reserved, ARRAY_COUNT(reserved), name);
 }
 
 static bool image_check_file(struct apply *a, const Pxe__ImageFile *file)

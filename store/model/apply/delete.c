@@ -1,4 +1,5 @@
 /* store/model/apply/delete.c: what prevents a removal, and what is removed with an object. Pure. */
+#include "proto/base/array.h"
 #include "proto/base/text.h"
 #include "proto/diag/codes/address.h"
 #include "proto/diag/codes/erasure.h"
@@ -141,25 +142,17 @@ Pxe__Verdict delete_profile(struct apply *a, const Pxe__Delete *remove)
 
 /* ---- groups ---- */
 
-static bool delete_names(char *const *names, size_t count, const char *name)
-{
-	for (size_t i = 0; i < count; i++)
-		if (strcmp(names[i], name) == 0)
-			return true;
-	return false;
-}
-
 static struct put_user delete_group_user(const struct model *model, const char *group)
 {
 	const Pxe__Pool *pool;
 	for (size_t i = 0; (pool = internal_at(model, RECORD_POOL, i)) != NULL; i++)
-		if (delete_names(pool->only, pool->n_only, group) ||
-			delete_names(pool->except, pool->n_except, group))
+		if (ARRAY_HAS_TEXT(pool->only, pool->n_only, group) ||
+			ARRAY_HAS_TEXT(pool->except, pool->n_except, group))
 			return (struct put_user){"pool", KIND(POOL), pool->name};
 	const bool has_host = tally_has(&model->census.host_groups, group);
 	const Pxe__Host *host;
 	for (size_t i = 0; has_host && (host = internal_at(model, RECORD_HOST, i)) != NULL; i++)
-		if (delete_names(host->groups, host->n_groups, group))
+		if (ARRAY_HAS_TEXT(host->groups, host->n_groups, group))
 			return (struct put_user){"host", KIND(HOST), host->name};
 	return (struct put_user){0};
 }
@@ -214,16 +207,16 @@ static struct put_user delete_files_user(const struct model *model, const char *
 	const Pxe__Group *group;
 	const Pxe__Host *host;
 
-	if (settings != NULL && delete_names(settings->files, settings->n_files, image))
+	if (settings != NULL && ARRAY_HAS_TEXT(settings->files, settings->n_files, image))
 		return (struct put_user){"cluster", KIND(SETTINGS), settings->cluster};
 	for (size_t i = 0; (subnet = internal_at(model, RECORD_SUBNET, i)) != NULL; i++)
-		if (delete_names(subnet->files, subnet->n_files, image))
+		if (ARRAY_HAS_TEXT(subnet->files, subnet->n_files, image))
 			return (struct put_user){"subnet", KIND(SUBNET), subnet->name};
 	for (size_t i = 0; (group = internal_at(model, RECORD_GROUP, i)) != NULL; i++)
-		if (delete_names(group->files, group->n_files, image))
+		if (ARRAY_HAS_TEXT(group->files, group->n_files, image))
 			return (struct put_user){"group", KIND(GROUP), group->name};
 	for (size_t i = 0; (host = internal_at(model, RECORD_HOST, i)) != NULL; i++)
-		if (delete_names(host->files, host->n_files, image))
+		if (ARRAY_HAS_TEXT(host->files, host->n_files, image))
 			return (struct put_user){"host", KIND(HOST), host->name};
 	return (struct put_user){0};
 }

@@ -1,5 +1,6 @@
 #include "store/model/lookup/lookup_interface.h"
 
+#include "proto/base/array.h"
 #include "store/model/state/internal.h"
 
 struct model_interfaces model_interfaces(const struct model *model)
@@ -7,13 +8,10 @@ struct model_interfaces model_interfaces(const struct model *model)
 	struct model_interfaces found = {.count = 0};
 	const Pxe__Subnet *subnet;
 
-	for (size_t i = 0; (subnet = internal_at(model, RECORD_SUBNET, i)) != NULL; i++) {
-		bool is_new = subnet->interface[0] != '\0';
-		for (size_t j = 0; is_new && j < found.count; j++)
-			is_new = strcmp(found.name[j], subnet->interface) != 0;
-		if (is_new && found.count < MSG_INTERFACES_MAX)
+	for (size_t i = 0; (subnet = internal_at(model, RECORD_SUBNET, i)) != NULL; i++)
+		if (subnet->interface[0] != '\0' && found.count < MSG_INTERFACES_MAX &&
+			!ARRAY_HAS_TEXT(found.name, found.count, subnet->interface))
 			found.name[found.count++] = subnet->interface;
-	}
 	return found;
 }
 

@@ -1,6 +1,7 @@
 /* store/model/rollout/apply_rollout.c: an operator starts, pauses, resumes or cancels a rollout. Pure. */
 #include "store/model/update/rollout.h"
 
+#include "proto/base/array.h"
 #include "proto/diag/codes/object.h"
 #include "proto/diag/codes/once.h"
 #include "proto/rule/profile/erases.h"
@@ -53,9 +54,8 @@ static uint32_t added(const Pxe__Rollout *draft)
 static bool is_listed_before(
 	const struct apply *a, const Pxe__Rollout *draft, const Pxe__RolloutAdd *add, size_t index)
 {
-	for (size_t i = 0; i < index; i++)
-		if (strcmp(add->hosts[i], add->hosts[index]) == 0)
-			return true;
+	if (ARRAY_HAS_TEXT(add->hosts, index, add->hosts[index]))
+		return true;
 	if (draft == NULL)
 		return false;
 	struct model_rollout_hosts hosts =

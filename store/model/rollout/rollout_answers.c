@@ -78,25 +78,17 @@ static bool has_same_texts(const Pxe__Profile *old, const Pxe__Profile *now)
 
 /* ---- files that are added to the initramfs */
 
-static bool has_entry(char *const *entries, size_t count, const char *entry)
-{
-	for (size_t i = 0; i < count; i++)
-		if (strcmp(entries[i], entry) == 0)
-			return true;
-	return false;
-}
-
 /* Does `other` also add each seed and each initrd PATH=NAME of `profile`? */
 static bool shares_added_files(const Pxe__Profile *profile, const Pxe__Profile *other)
 {
 	struct initrd_entry entry;
 
 	for (size_t i = 0; i < profile->n_seed; i++)
-		if (!has_entry(other->seed, other->n_seed, profile->seed[i]))
+		if (!ARRAY_HAS_TEXT(other->seed, other->n_seed, profile->seed[i]))
 			return false;
 	for (size_t i = 0; i < profile->n_initrd; i++)
 		if (initrd_split(profile->initrd[i], &entry) &&
-			!has_entry(other->initrd, other->n_initrd, profile->initrd[i]))
+			!ARRAY_HAS_TEXT(other->initrd, other->n_initrd, profile->initrd[i]))
 			return false;
 	return true;
 }
@@ -120,10 +112,8 @@ static bool uses_variable(const Pxe__Profile *profile, const char *name)
 	static const char *const read_by_nodes[] = {
 		"disk", SSH_KEY_VARIABLE, FIRST_BOOT_SCRIPT, FIRST_BOOT_REPORT};
 
-	for (size_t i = 0; i < ARRAY_COUNT(read_by_nodes); i++)
-		if (strcmp(name, read_by_nodes[i]) == 0)
-			return true;
-	return rollout_names_variable(profile, name);
+	return ARRAY_HAS_TEXT(read_by_nodes, ARRAY_COUNT(read_by_nodes), name) ||
+	       rollout_names_variable(profile, name);
 }
 
 /* Does `other` have the same value for each variable that `profile` sets and uses? */
@@ -150,10 +140,7 @@ struct versions {
 
 static const Pxe__ImageFile *find_file(const Pxe__ImageVersion *version, const char *path)
 {
-	for (size_t i = 0; i < version->n_files; i++)
-		if (strcmp(version->files[i]->path, path) == 0)
-			return version->files[i];
-	return NULL;
+	return ARRAY_FIND_POINTER(version->files, version->n_files, path, path);
 }
 
 static bool is_named_like_answers(const char *path)
@@ -162,10 +149,7 @@ static bool is_named_like_answers(const char *path)
 		".cfg", ".ks", ".seed", ".xml", ".yaml", ".yml", ".json", ".ign", ".toml", ".sh"};
 	const char *ending = strrchr(path, '.');
 
-	for (size_t i = 0; ending != NULL && i < ARRAY_COUNT(endings); i++)
-		if (strcmp(ending, endings[i]) == 0)
-			return true;
-	return false;
+	return ending != NULL && ARRAY_HAS_TEXT(endings, ARRAY_COUNT(endings), ending);
 }
 
 /* The state does not list the files of a large image. */

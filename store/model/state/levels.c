@@ -1,7 +1,9 @@
 #include "store/model/state/levels.h"
 
+#include "proto/msg/msg_host.h"
 #include "proto/msg/msg_interface.h"
 #include "proto/msg/msg_settings.h"
+#include "proto/msg/msg_variable.h"
 #include "proto/rule/machine/derived_ip.h"
 #include "proto/rule/machine/match.h"
 #include "proto/wire/dhcp/dhcp4_names.h"
@@ -12,10 +14,7 @@
 
 static bool levels_names(const Pxe__Host *host, const char *group)
 {
-	for (size_t i = 0; host != NULL && i < host->n_groups; i++)
-		if (strcmp(host->groups[i], group) == 0)
-			return true;
-	return false;
+	return host != NULL && msg_host_names_group(host, group);
 }
 
 /* `machine` is NULL unless the caller has its record from outside the model. */
@@ -485,14 +484,6 @@ const char *model_profile_of_levels(
 	return NULL;
 }
 
-static const char *levels_var_in(Pxe__Variable *const *vars, size_t count, const char *name)
-{
-	for (size_t i = 0; i < count; i++)
-		if (strcmp(vars[i]->name, name) == 0)
-			return vars[i]->value;
-	return NULL;
-}
-
 static bool levels_is_kind(const struct model_level *level, const char *kind)
 {
 	return strcmp(level->kind, kind) == 0;
@@ -525,7 +516,7 @@ const char *model_var_of_levels(const struct model_levels *levels, const Pxe__Pr
 	*ret_level = NULL;
 	for (size_t i = levels->count; i > 0; i--) {
 		const struct model_level *level = &levels->level[i - 1];
-		const char *value = levels_var_in(level->vars, level->var_count, name);
+		const char *value = msg_variable_value(level->vars, level->var_count, name);
 		if (value == NULL)
 			continue;
 		*ret_level = level;
@@ -535,7 +526,7 @@ const char *model_var_of_levels(const struct model_levels *levels, const Pxe__Pr
 		break;
 	}
 	const char *value =
-		profile == NULL ? NULL : levels_var_in(profile->vars, profile->n_vars, name);
+		profile == NULL ? NULL : msg_variable_value(profile->vars, profile->n_vars, name);
 	if (value != NULL)
 		*ret_level = NULL;
 	return value != NULL ? value : weak;

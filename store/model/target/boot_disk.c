@@ -1,5 +1,6 @@
 #include "store/model/target/boot_disk.h"
 
+#include "proto/base/array.h"
 #include "proto/diag/codes/erasure.h"
 #include "proto/rule/machine/disk_rule.h"
 #include "proto/rule/profile/agent.h"
@@ -18,10 +19,10 @@
 
 static const char *template_text(const Pxe__Profile *profile, const char *name)
 {
-	for (size_t i = 0; i < profile->n_templates; i++)
-		if (strcmp(profile->templates[i]->name, name) == 0)
-			return profile->templates[i]->text;
-	return "";
+	const Pxe__Template *template =
+		ARRAY_FIND_POINTER(profile->templates, profile->n_templates, name, name);
+
+	return template != NULL ? template->text : "";
 }
 
 static bool has_text(const Pxe__Profile *profile, const char *name, const char *text)

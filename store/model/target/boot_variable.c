@@ -2,6 +2,7 @@
 
 #include "proto/msg/msg_ip.h"
 #include "proto/msg/msg_settings.h"
+#include "proto/msg/msg_variable.h"
 #include "proto/rule/machine/match.h"
 #include "proto/rule/machine/match_facts.h"
 #include "store/model/lookup/lookup_at.h"
@@ -32,10 +33,7 @@ struct search {
 
 static const char *value_in(const struct search *search, Pxe__Variable *const *vars, size_t count)
 {
-	for (size_t i = 0; i < count; i++)
-		if (strcmp(vars[i]->name, search->name) == 0)
-			return vars[i]->value;
-	return NULL;
+	return msg_variable_value(vars, count, search->name);
 }
 
 static bool is_same(const char *a, const char *b)

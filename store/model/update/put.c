@@ -1,6 +1,7 @@
 /* store/model/update/put.c: what all kinds of object share when one is created or replaced. Pure. */
 #include "store/model/update/put.h"
 
+#include "proto/base/array.h"
 #include "proto/diag/codes/general.h"
 #include "proto/diag/codes/object.h"
 #include "proto/rule/kind.h"
@@ -45,10 +46,8 @@ ProtobufCMessage *put_keep_old(const struct apply *a, const Pxe__Put *put)
 static bool put_boots(
 	const char *own, Pxe__ArchProfile *const *profiles, size_t count, const char *profile)
 {
-	for (size_t i = 0; i < count; i++)
-		if (strcmp(profiles[i]->profile, profile) == 0)
-			return true;
-	return strcmp(own, profile) == 0;
+	return strcmp(own, profile) == 0 ||
+	       ARRAY_FIND_POINTER(profiles, count, profile, profile) != NULL;
 }
 
 struct put_user put_profile_named_scope(const struct model *model, const char *profile)
@@ -107,10 +106,7 @@ static bool case_has_variable(const ProtobufCMessage *object, const char *name)
 {
 	size_t *count;
 	Pxe__Variable ***vars = object == NULL ? NULL : field_at(object, "vars", &count);
-	for (size_t i = 0; vars != NULL && i < *count; i++)
-		if (strcmp((*vars)[i]->name, name) == 0)
-			return true;
-	return false;
+	return vars != NULL && ARRAY_FIND_POINTER(*vars, *count, name, name) != NULL;
 }
 
 static Pxe__Verdict case_check_variables(

@@ -8,6 +8,7 @@
 #include "node/files/request/boot/content_made.h"
 #include "node/files/request/boot/content_queue.h"
 #include "node/files/request/machine/content_answers.h"
+#include "proto/base/array.h"
 #include "proto/base/hash.h"
 #include "proto/base/mem.h"
 #include "proto/base/sha256.h"
@@ -36,11 +37,9 @@ struct base_list {
 
 static void base_add_url(struct base_list *list, const char *url)
 {
-	if (list->count == MODEL_MEMBERS_MAX + 2)
+	if (list->count == MODEL_MEMBERS_MAX + 2 ||
+		ARRAY_HAS_TEXT(list->pointers, list->count, url))
 		return;
-	for (size_t i = 0; i < list->count; i++)
-		if (strcmp(list->url[i], url) == 0)
-			return;
 	list->pointers[list->count] = strcpy(list->url[list->count], url);
 	list->count++;
 }

@@ -3,6 +3,7 @@
 #include "node/boot/boot_erases.h"
 #include "node/boot/vars/boot_installed.h"
 #include "node/link/observed/sighting.h"
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
@@ -211,10 +212,8 @@ void content_boot_resume(struct content_boot *boot, struct request_context *cont
 
 static bool has_profile(const Pxe__Group *group, const char *name)
 {
-	for (size_t i = 0; i < group->n_profiles; i++)
-		if (strcmp(group->profiles[i]->profile, name) == 0)
-			return true;
-	return strcmp(group->profile, name) == 0;
+	return strcmp(group->profile, name) == 0 ||
+	       ARRAY_FIND_POINTER(group->profiles, group->n_profiles, profile, name) != NULL;
 }
 
 /* If the machine last booted the profile of a group that only DHCP can match, the request gets it
