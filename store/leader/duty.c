@@ -1,15 +1,13 @@
 /* store/leader/duty.c: looking things up in the view, and the list of commands. Pure. */
 #include "store/leader/duty.h"
+#include "proto/base/array_value.h"
 
 #include <assert.h>
 
 const struct duty_peer *duty_peer(const struct duty_view *view, uint64_t id)
 {
 	assert(view != NULL);
-	for (unsigned i = 0; i < view->peer_count; i++)
-		if (view->peer[i].id == id)
-			return &view->peer[i];
-	return NULL;
+	return ARRAY_FIND_BY(view->peer, view->peer_count, id, id);
 }
 
 bool duty_is_live(const struct duty_view *view, uint64_t id)

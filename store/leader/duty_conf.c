@@ -1,6 +1,7 @@
 /* store/leader/duty_conf.c: the steps of the configuration. Pure. */
 #include "store/leader/duty_conf.h"
 
+#include "proto/base/array_value.h"
 #include "store/fitness/fitness.h"
 #include "store/model/lookup/lookup_copies.h"
 
@@ -12,10 +13,7 @@
 
 static bool conf_has(const struct raft_conf *conf, uint64_t id)
 {
-	for (unsigned i = 0; i < conf->count; i++)
-		if (conf->member[i].id == id)
-			return true;
-	return false;
+	return ARRAY_FIND_BY(conf->member, conf->count, id, id) != NULL;
 }
 
 /* Could it commit anything? */

@@ -1,6 +1,7 @@
 #include "store/migrate/old_profile.h"
 
 #include "proto/base/array.h"
+#include "proto/base/array_value.h"
 #include "proto/base/hash.h"
 #include "proto/msg/msg_copy.h"
 #include "proto/rule/profile/erases.h"
@@ -179,12 +180,7 @@ bool old_profile_promises_permit(const Pxe__Profile *profile)
 {
 	if (profile->permit[0] != '\0' || !boots_only_the_medium(profile))
 		return false;
-	const uint64_t found = fingerprint(profile);
-
-	for (size_t i = 0; i < ARRAY_COUNT(released); i++)
-		if (released[i] == found)
-			return true;
-	return false;
+	return ARRAY_HAS(released, ARRAY_COUNT(released), fingerprint(profile));
 }
 
 uint64_t old_profile_hash_start(const Pxe__Host *host)

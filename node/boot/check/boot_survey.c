@@ -2,6 +2,7 @@
 #include "node/boot/check/boot_survey_impl.h"
 
 #include "node/boot/boot_tree.h"
+#include "proto/base/array_value.h"
 #include "proto/base/mem.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/msg/once_phase.h"
@@ -192,10 +193,8 @@ static bool note_subnet(void *ctx, const void *object)
 	for (size_t i = 0; i < subnet->n_vars; i++)
 		key = survey_hash_value(
 			survey_hash(key, subnet->vars[i]->name), subnet->vars[i]->value, false);
-	for (size_t i = 0; i < survey->place_count; i++)
-		if (survey->place_keys[i] == key)
-			return true;
-	if (survey->place_count < SURVEY_PLACES_MAX) {
+	if (survey->place_count < SURVEY_PLACES_MAX &&
+		!ARRAY_HAS(survey->place_keys, survey->place_count, key)) {
 		survey->place_keys[survey->place_count] = key;
 		snprintf(survey->places[survey->place_count++], sizeof survey->places[0], "%s",
 			subnet->name);

@@ -1,5 +1,6 @@
 #include "node/boot/installed/network.h"
 
+#include "proto/base/array_value.h"
 #include "proto/base/strbuf.h"
 #include "proto/diag/codes/address.h"
 #include "proto/diag/codes/installed.h"
@@ -16,10 +17,8 @@
 
 void network_resolver_add_server(struct network_resolver *resolver, ipaddr server)
 {
-	for (size_t i = 0; i < resolver->server_count; i++)
-		if (resolver->servers[i] == server)
-			return;
-	if (server != 0 && resolver->server_count < NETWORK_DNS_MAX)
+	if (server != 0 && resolver->server_count < NETWORK_DNS_MAX &&
+		!ARRAY_HAS(resolver->servers, resolver->server_count, server))
 		resolver->servers[resolver->server_count++] = server;
 }
 

@@ -1,6 +1,7 @@
 #include "node/boot/installed/system_files.h"
 
 #include "proto/base/array.h"
+#include "proto/base/array_value.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/url.h"
@@ -227,10 +228,7 @@ static void add_files(struct strbuf *out, const struct system_files *files, enum
 
 static bool has_use(const struct system_files *files, enum system_use use)
 {
-	for (size_t i = 0; i < files->count; i++)
-		if (files->items[i].use == use)
-			return true;
-	return false;
+	return ARRAY_FIND_BY(files->items, files->count, use, use) != NULL;
 }
 
 static void add_network(struct strbuf *out, const struct system_files *files)

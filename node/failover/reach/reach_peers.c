@@ -1,4 +1,5 @@
 #include "node/failover/reach/reach_peers.h"
+#include "proto/base/array_value.h"
 
 #include <assert.h>
 #include <string.h>
@@ -10,33 +11,21 @@
 #define MISSED_UNKNOWN 4u
 #define MISSED_LOST    11u
 
-static size_t index_of(const struct reach_peers *peers, uint64_t id)
-{
-	size_t i = 0;
-
-	while (i < peers->count && peers->peer[i].id != id)
-		i++;
-	return i;
-}
-
 void reach_peers_set(struct reach_peers *peers, const uint64_t *ids, size_t count)
 {
 	struct reach_peers next = {.count = count};
 
 	assert(count <= MODEL_MEMBERS_MAX);
 	for (size_t i = 0; i < count; i++) {
-		size_t known = index_of(peers, ids[i]);
-		next.peer[i] = known < peers->count ? peers->peer[known]
-						    : (struct reach_peer){.id = ids[i]};
+		const struct reach_peer *known = reach_peers_find(peers, ids[i]);
+		next.peer[i] = known != NULL ? *known : (struct reach_peer){.id = ids[i]};
 	}
 	*peers = next;
 }
 
 const struct reach_peer *reach_peers_find(const struct reach_peers *peers, uint64_t id)
 {
-	size_t index = index_of(peers, id);
-
-	return index < peers->count ? &peers->peer[index] : NULL;
+	return ARRAY_FIND_BY(peers->peer, peers->count, id, id);
 }
 
 bool reach_peer_is_heard(const struct reach_peer *peer, uint64_t now_ms)
@@ -47,11 +36,10 @@ bool reach_peer_is_heard(const struct reach_peer *peer, uint64_t now_ms)
 void reach_peers_on_beacon(struct reach_peers *peers, const struct node_beacon *beacon,
 	const uint8_t mac[6], uint64_t now_ms)
 {
-	size_t index = index_of(peers, beacon->from);
+	struct reach_peer *peer = ARRAY_FIND_BY(peers->peer, peers->count, id, beacon->from);
 
-	if (index == peers->count)
+	if (peer == NULL)
 		return;
-	struct reach_peer *peer = &peers->peer[index];
 
 	for (unsigned size = 0; size < NODE_SIZES; size++) {
 		if (!reach_peer_is_heard(peer, now_ms) || beacon->sent_bytes[size] == 0)
@@ -68,10 +56,10 @@ void reach_peers_on_beacon(struct reach_peers *peers, const struct node_beacon *
 
 void reach_peers_excuse(struct reach_peers *peers, uint64_t id)
 {
-	size_t index = index_of(peers, id);
+	struct reach_peer *peer = ARRAY_FIND_BY(peers->peer, peers->count, id, id);
 
-	for (unsigned size = 0; index < peers->count && size < NODE_SIZES; size++) {
-		uint8_t *missed = &peers->peer[index].missed[size];
+	for (unsigned size = 0; peer != NULL && size < NODE_SIZES; size++) {
+		uint8_t *missed = &peer->missed[size];
 
 		if (*missed > MISSED_UNKNOWN && *missed < MISSED_LOST)
 			*missed = MISSED_UNKNOWN;

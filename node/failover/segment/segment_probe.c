@@ -1,6 +1,7 @@
 #include "node/failover/segment/segment_probe.h"
 
 #include "proto/base/array.h"
+#include "proto/base/array_value.h"
 #include "proto/wire/packet/ip6.h"
 
 #include <assert.h>
@@ -33,10 +34,7 @@ void segment_probe_fini(struct segment_probe *probe)
 
 static const struct segment_target *target_of(const struct segment_probe *probe, ipaddr ip)
 {
-	for (size_t i = 0; i < probe->count; i++)
-		if (probe->target[i].host.ip == ip)
-			return &probe->target[i];
-	return NULL;
+	return ARRAY_FIND_BY(probe->target, probe->count, host.ip, ip);
 }
 
 void segment_probe_set_hosts(

@@ -5,6 +5,7 @@
 #include "node/failover/service_ip/hold.h"
 #include "node/log/log.h"
 #include "proto/base/array.h"
+#include "proto/base/array_value.h"
 #include "proto/base/mem.h"
 #include "proto/host/nft.h"
 #include "proto/msg/msg_settings.h"
@@ -340,14 +341,6 @@ static int change_intake(const struct address_macs *macs, const uint8_t mac[6], 
 	return setsockopt(macs->fd, SOL_PACKET, option, &request, sizeof request) < 0 ? -errno : 0;
 }
 
-static const struct address_mac *mac_of(const struct address_macs *macs, ipaddr ip)
-{
-	for (size_t i = 0; i < macs->count; i++)
-		if (macs->list[i].ip == ip)
-			return &macs->list[i];
-	return NULL;
-}
-
 /* Its place in `taken`, or a free one; there is one for each service address. */
 static ipaddr *place_of(struct address_macs *macs, ipaddr ip)
 {
@@ -365,7 +358,7 @@ void address_macs_take(struct address_macs *macs, ipaddr ip)
 {
 	if (macs == NULL || macs->use == MAC_UNUSED)
 		return;
-	const struct address_mac *known = mac_of(macs, ip);
+	const struct address_mac *known = ARRAY_FIND_BY(macs->list, macs->count, ip, ip);
 	ipaddr *place = place_of(macs, ip);
 	if (known == NULL || place == NULL || *place == ip)
 		return;
@@ -378,7 +371,7 @@ void address_macs_leave(struct address_macs *macs, ipaddr ip)
 	ipaddr *place = macs == NULL ? NULL : place_of(macs, ip);
 	if (place == NULL || *place != ip)
 		return;
-	const struct address_mac *known = mac_of(macs, ip);
+	const struct address_mac *known = ARRAY_FIND_BY(macs->list, macs->count, ip, ip);
 	if (known != NULL)
 		(void)change_intake(macs, known->mac, PACKET_DROP_MEMBERSHIP);
 	*place = 0;
@@ -556,13 +549,9 @@ static enum mac_use use_of(const struct address_macs *macs, const struct address
 /* Of what is on the list no more. */
 static void leave_others(struct address_macs *macs, const struct address_macs_input *input)
 {
-	for (size_t i = 0; i < HOLD_SLOTS_MAX; i++) {
-		bool is_listed = false;
-		for (size_t j = 0; j < input->count; j++)
-			is_listed = is_listed || input->ips[j] == macs->taken[i];
-		if (macs->taken[i] != 0 && !is_listed)
+	for (size_t i = 0; i < HOLD_SLOTS_MAX; i++)
+		if (macs->taken[i] != 0 && !ARRAY_HAS(input->ips, input->count, macs->taken[i]))
 			address_macs_leave(macs, macs->taken[i]);
-	}
 }
 
 static bool set_table(

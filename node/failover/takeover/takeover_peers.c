@@ -3,6 +3,7 @@
 #include "node/failover/takeover/takeover_impl.h"
 
 #include "node/failover/takeover/takeover_message.h"
+#include "proto/base/array_value.h"
 #include "proto/base/mem.h"
 #include "proto/msg/msg_ip.h"
 
@@ -108,10 +109,7 @@ static void send_all(struct takeover *takeover, const struct takeover_peer *peer
 
 static struct takeover_peer *find_peer(struct takeover *takeover, uint64_t id)
 {
-	for (unsigned i = 0; i < MODEL_MEMBERS_MAX; i++)
-		if (takeover->peer[i].id == id)
-			return &takeover->peer[i];
-	return NULL;
+	return ARRAY_FIND_BY(takeover->peer, MODEL_MEMBERS_MAX, id, id);
 }
 
 static bool is_peer(const struct takeover *takeover, uint64_t id)

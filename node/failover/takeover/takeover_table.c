@@ -1,6 +1,7 @@
 /* The downloads of all nodes, by connection. */
 #include "node/failover/takeover/takeover_impl.h"
 
+#include "proto/base/array_value.h"
 #include "proto/base/mem.h"
 
 #include <assert.h>
@@ -164,10 +165,7 @@ void takeover_table_release(struct takeover_entry *entry)
 
 struct takeover_address *takeover_table_address(struct takeover *takeover, ipaddr ip)
 {
-	for (size_t i = 0; i < MODEL_SERVICE_MAX; i++)
-		if (takeover->address[i].ip == ip)
-			return &takeover->address[i];
-	return NULL;
+	return ARRAY_FIND_BY(takeover->address, MODEL_SERVICE_MAX, ip, ip);
 }
 
 void takeover_table_begin_adoption(struct takeover *takeover, struct takeover_entry *entry)

@@ -3,6 +3,7 @@
 #include "node/files/admission/admission_impl.h"
 #include "node/files/admission/admission_limit.h"
 #include "node/files/admission/admission_pace.h"
+#include "proto/base/array_value.h"
 #include "proto/base/hash.h"
 #include "proto/base/mem.h"
 
@@ -228,10 +229,7 @@ static double rate_of(const struct admission *admission, uint64_t capacity_bytes
 
 static bool can_reach(const struct admission_request *request, uint64_t peer)
 {
-	for (size_t i = 0; peer != 0 && i < ADMISSION_PEERS_MAX; i++)
-		if (request->peers[i] == peer)
-			return true;
-	return false;
+	return peer != 0 && ARRAY_HAS(request->peers, ADMISSION_PEERS_MAX, peer);
 }
 
 /* Returns the peer at which the machine would finish clearly sooner, and counts it there; or 0. */

@@ -1,6 +1,7 @@
 #include "node/files/admission/admission_impl.h"
 
 #include "proto/base/array.h"
+#include "proto/base/array_value.h"
 
 #include <stdio.h>
 
@@ -10,10 +11,7 @@
 
 struct admission_waiter *admission_queue_find(const struct admission_queue *queue, uint64_t key)
 {
-	for (size_t i = 0; i < queue->count; i++)
-		if (queue->waiters[i].key == key)
-			return &queue->waiters[i];
-	return NULL;
+	return ARRAY_FIND_BY(queue->waiters, queue->count, key, key);
 }
 
 static int64_t rank_of(const struct admission_request *request, uint64_t now_ms)

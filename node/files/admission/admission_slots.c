@@ -3,6 +3,7 @@
 #include "node/files/admission/admission_impl.h"
 
 #include "proto/base/array.h"
+#include "proto/base/array_value.h"
 #include "proto/base/mem.h"
 
 #include <linux/tcp.h>
@@ -47,10 +48,7 @@ struct admission_flow {
 static struct admission_reservation *find_reservation(
 	const struct admission_slots *slots, ipaddr ip)
 {
-	for (size_t i = 0; i < slots->reservation_count; i++)
-		if (slots->reservations[i].ip == ip)
-			return &slots->reservations[i];
-	return NULL;
+	return ARRAY_FIND_BY(slots->reservations, slots->reservation_count, ip, ip);
 }
 
 static void add_reservation(struct admission_slots *slots, struct admission_reservation reservation)

@@ -1,6 +1,7 @@
 #include "node/files/nfs/nfs_answer.h"
 
 #include "proto/base/array.h"
+#include "proto/base/array_value.h"
 #include "proto/base/text.h"
 #include "proto/rule/profile/served_root.h"
 
@@ -465,10 +466,9 @@ static const struct program programs[] = {
 
 static void carry_out(struct nfs_work *work, size_t program_count)
 {
-	const struct program *program = NULL;
-	for (size_t i = 0; i < program_count; i++)
-		if (programs[i].number == work->call->program)
-			program = &programs[i];
+	const struct program *program =
+		ARRAY_FIND_BY(programs, program_count, number, work->call->program);
+
 	if (program == NULL) {
 		nfs_rpc_accept(work->call, NFS_RPC_PROG_UNAVAIL, work->out);
 		return;

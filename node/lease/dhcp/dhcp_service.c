@@ -3,6 +3,7 @@
 #include "node/lease/dhcp/dhcp_sighting.h"
 #include "node/lease/dhcp/engine/dhcp_engine.h"
 #include "node/lease/reserve/reserve.h"
+#include "proto/base/array_value.h"
 #include "proto/base/mem.h"
 #include "proto/wire/dhcp/dhcp6.h"
 #include "store/model/state/agreement.h"
@@ -419,10 +420,8 @@ void dhcp_service_on_journal(struct dhcp_service *service, uint64_t number)
 
 static bool tells_of_stranger(const struct dhcp_effects *effects)
 {
-	for (size_t i = 0; i < effects->event_count; i++)
-		if (effects->event[i].kind == PXE__EVENT_KIND__EVENT_ADDRESS_TAKEN)
-			return true;
-	return false;
+	return ARRAY_FIND_BY(effects->event, effects->event_count, kind,
+		       PXE__EVENT_KIND__EVENT_ADDRESS_TAKEN) != NULL;
 }
 
 bool dhcp_service_on_probe(struct dhcp_service *service, uint64_t ticket, const uint8_t mac[6])

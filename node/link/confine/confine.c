@@ -2,6 +2,7 @@
 
 #include "node/log/log.h"
 #include "proto/base/array.h"
+#include "proto/base/array_value.h"
 #include "proto/base/ip_port.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
@@ -106,11 +107,8 @@ void confine_follow(struct confine *confine, const struct model *model)
 
 static bool is_member(struct confine *confine, ipaddr ip)
 {
-	bool found = false;
-
 	pthread_mutex_lock(&confine->lock);
-	for (size_t i = 0; i < confine->member_ip_count && !found; i++)
-		found = confine->member_ip[i] == ip;
+	const bool found = ARRAY_HAS(confine->member_ip, confine->member_ip_count, ip);
 	pthread_mutex_unlock(&confine->lock);
 	return found && ip != 0;
 }

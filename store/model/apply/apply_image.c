@@ -14,6 +14,7 @@
  * fallback, and the leader decides whether machines get that one instead (duty_tidy.c).
  */
 #include "proto/base/array.h"
+#include "proto/base/array_value.h"
 #include "proto/base/mem.h"
 #include "proto/codec/manifest.h"
 #include "proto/diag/codes/general.h"
@@ -172,24 +173,6 @@ static void image_write(struct apply *a, Pxe__Image *image)
 {
 	mutate_put(a, RECORD_IMAGE, &image->base);
 	internal_image_tidy(a, image);
-}
-
-static bool image_lists(const uint64_t *members, size_t count, uint64_t member)
-{
-	for (size_t i = 0; i < count; i++)
-		if (members[i] == member)
-			return true;
-	return false;
-}
-
-static bool image_has_holder(const Pxe__ImageVersion *version, uint64_t member)
-{
-	return image_lists(version->holders, version->n_holders, member);
-}
-
-static bool image_has_no_room(const Pxe__ImageVersion *version, uint64_t member)
-{
-	return image_lists(version->no_room, version->n_no_room, member);
 }
 
 static bool image_has_majority(const struct model *model, const Pxe__ImageVersion *version)
@@ -464,8 +447,8 @@ static size_t image_unlist(uint64_t *members, size_t count, uint64_t member)
 static bool image_set_member(struct apply *a, const Pxe__ImageVersion *version, uint64_t member,
 	bool holds, bool no_room)
 {
-	if (image_has_holder(version, member) == holds &&
-		image_has_no_room(version, member) == no_room)
+	if (ARRAY_HAS(version->holders, version->n_holders, member) == holds &&
+		ARRAY_HAS(version->no_room, version->n_no_room, member) == no_room)
 		return false;
 	Pxe__ImageVersion *copy = msg_copy(&version->base);
 	copy->n_holders = image_unlist(copy->holders, copy->n_holders, member);

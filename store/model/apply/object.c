@@ -1,6 +1,7 @@
 #include "store/model/apply/object.h"
 
 #include "proto/base/array.h"
+#include "proto/base/array_value.h"
 #include "proto/diag/codes/general.h"
 #include "proto/diag/codes/object.h"
 #include "proto/diag/codes/security.h"
@@ -122,10 +123,7 @@ static const struct object_kind object_kinds[] = {
 
 const struct object_kind *object_kind_of(enum record_kind record)
 {
-	for (size_t i = 0; i < ARRAY_COUNT(object_kinds); i++)
-		if (object_kinds[i].record == record)
-			return &object_kinds[i];
-	return NULL;
+	return ARRAY_FIND_BY(object_kinds, ARRAY_COUNT(object_kinds), record, record);
 }
 
 const struct object_kind *object_kind_of_put(const Pxe__Put *put)

@@ -1,5 +1,6 @@
 #include "store/model/lookup/lookup_agreement.h"
 
+#include "proto/base/array_value.h"
 #include "store/model/state/internal.h"
 
 static bool is_off(const struct model *model, uint64_t id)
@@ -8,17 +9,9 @@ static bool is_off(const struct model *model, uint64_t id)
 	return member == NULL || member->forced;
 }
 
-static bool is_among(const uint64_t *ids, size_t count, uint64_t id)
-{
-	for (size_t i = 0; i < count; i++)
-		if (ids[i] == id)
-			return true;
-	return false;
-}
-
 static bool is_present(const struct model *model, const Pxe__Agree *agree, uint64_t id)
 {
-	return is_among(agree->present, agree->n_present, id) && !is_off(model, id);
+	return ARRAY_HAS(agree->present, agree->n_present, id) && !is_off(model, id);
 }
 
 struct agreement model_agreement_after(
@@ -33,7 +26,7 @@ struct agreement model_agreement_after(
 						       member.until_ms < agree->agreed_ms)
 			continue;
 		if (member.until_ms == 0 &&
-			!is_among(agree->retaining, agree->n_retaining, member.id))
+			!ARRAY_HAS(agree->retaining, agree->n_retaining, member.id))
 			member.until_ms = now_ms;
 		if (confirms)
 			member.absent_ms = 0;

@@ -1,5 +1,6 @@
 #include "store/model/lookup/lookup_copies.h"
 
+#include "proto/base/array_value.h"
 #include "store/model/state/census.h"
 #include "store/model/state/internal.h"
 
@@ -29,17 +30,9 @@ static size_t find_others(const struct model *model, uint64_t member,
 	return count;
 }
 
-static bool copies_list(const uint64_t *members, size_t count, uint64_t member)
-{
-	for (size_t i = 0; i < count; i++)
-		if (members[i] == member)
-			return true;
-	return false;
-}
-
 static bool holds(const Pxe__ImageVersion *version, uint64_t member)
 {
-	return copies_list(version->holders, version->n_holders, member);
+	return ARRAY_HAS(version->holders, version->n_holders, member);
 }
 
 const Pxe__ImageVersion *model_sole_image(
@@ -93,12 +86,12 @@ struct model_copies model_count_copies(const struct model *model, const Pxe__Ima
 
 	for (size_t i = 0; (member = internal_at(model, RECORD_MEMBER, i)) != NULL; i++) {
 		if (member->role != PXE__MEMBER_ROLE__MEMBER_FULL || member->removing ||
-			copies_list(down, down_count, member->id))
+			ARRAY_HAS(down, down_count, member->id))
 			continue;
 		copies.servers++;
 		if (holds(version, member->id))
 			copies.holders++;
-		else if (!copies_list(version->no_room, version->n_no_room, member->id))
+		else if (!ARRAY_HAS(version->no_room, version->n_no_room, member->id))
 			copies.awaited++;
 	}
 	return copies;

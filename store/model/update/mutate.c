@@ -1,6 +1,7 @@
 #include "store/model/update/mutate.h"
 
 #include "proto/base/array.h"
+#include "proto/base/array_value.h"
 #include "proto/base/mem.h"
 #include "proto/msg/rollout_names.h"
 #include "store/model/lookup/lookup_bmc.h"
@@ -185,10 +186,7 @@ static const enum record_kind mutate_restless[] = {RECORD_CLOCK, RECORD_WINDOW};
 
 static bool mutate_is_restless(uint8_t kind)
 {
-	for (size_t i = 0; i < ARRAY_COUNT(mutate_restless); i++)
-		if (kind == mutate_restless[i])
-			return true;
-	return false;
+	return ARRAY_HAS(mutate_restless, ARRAY_COUNT(mutate_restless), kind);
 }
 
 void model_digest(const struct model *model, uint8_t ret_digest[DIGEST_BYTES])

@@ -12,6 +12,7 @@
 #include "node/files/images/fetch/plan.h"
 #include "node/log/log.h"
 #include "proto/base/array.h"
+#include "proto/base/array_value.h"
 #include "proto/base/backoff.h"
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
@@ -46,14 +47,6 @@ static void tell(const struct image_puller *puller, Pxe__EventKind kind, const c
 
 /* ---- who is there */
 
-static bool is_in(uint64_t id, const uint64_t *ids, size_t count)
-{
-	for (size_t i = 0; i < count; i++)
-		if (ids[i] == id)
-			return true;
-	return false;
-}
-
 static size_t peers_of(const struct image_puller *puller, const Pxe__ImageVersion *version,
 	struct plan_peer peers[MODEL_MEMBERS_MAX])
 {
@@ -70,8 +63,8 @@ static size_t peers_of(const struct image_puller *puller, const Pxe__ImageVersio
 				puller->config.cluster.ctx, member->id),
 			.full = member->role == PXE__MEMBER_ROLE__MEMBER_FULL && !member->forced,
 			.leaves = member->removing,
-			.holds = is_in(member->id, version->holders, version->n_holders),
-			.no_room = is_in(member->id, version->no_room, version->n_no_room),
+			.holds = ARRAY_HAS(version->holders, version->n_holders, member->id),
+			.no_room = ARRAY_HAS(version->no_room, version->n_no_room, member->id),
 		};
 	}
 	return count;
@@ -376,7 +369,7 @@ static void step_version(struct image_puller *puller, struct puller_version *ver
 
 	note_faults(puller, version, record);
 	if (version->no_room && !version->proposing &&
-		!is_in(self, record->no_room, record->n_no_room))
+		!ARRAY_HAS(record->no_room, record->n_no_room, self))
 		propose_held(puller, version, PULLER_NO_ROOM);
 	switch (version->state) {
 	case PULLER_LOOK:
@@ -386,12 +379,12 @@ static void step_version(struct image_puller *puller, struct puller_version *ver
 	case PULLER_LOOKING: break;
 	case PULLER_FETCHING:
 		/* Nobody is to count on what a damaged disk took from us. */
-		if (!version->proposing && is_in(self, record->holders, record->n_holders))
+		if (!version->proposing && ARRAY_HAS(record->holders, record->n_holders, self))
 			propose_held(puller, version, PULLER_LOST);
 		start_fetches(puller, version, record);
 		break;
 	case PULLER_COMPLETE:
-		if (!version->proposing && !is_in(self, record->holders, record->n_holders))
+		if (!version->proposing && !ARRAY_HAS(record->holders, record->n_holders, self))
 			propose_held(puller, version, PULLER_HOLDS);
 		break;
 	}
@@ -460,7 +453,7 @@ static bool others_hold(const struct image_puller *puller, const Pxe__ImageVersi
  * damaged since, its files stay: the next push has to bring the list alone. */
 static bool is_out_of_reach(const struct image_puller *puller, const Pxe__ImageVersion *record)
 {
-	bool has_room = !is_in(puller->config.cluster.self, record->no_room, record->n_no_room);
+	bool has_room = !ARRAY_HAS(record->no_room, record->n_no_room, puller->config.cluster.self);
 
 	return (!has_room || !others_hold(puller, record)) &&
 	       !blob_exists(puller->config.blobs, record->digest.data, NULL) &&

@@ -6,6 +6,7 @@
  * claim never affects the lease of another client, and only a few addresses of a pool are withheld. */
 #include "node/lease/dhcp/engine/dhcp_step.h"
 
+#include "proto/base/array_value.h"
 #include "proto/base/hash.h"
 #include "proto/msg/msg_address.h"
 #include "proto/msg/msg_ip.h"
@@ -139,10 +140,7 @@ const Pxe__Pool *dhcp_relay_note(struct dhcp_step *step)
 	if (!model_is_relay_address(&step->who, ip) || is_leased_to_another(step, ip))
 		return NULL;
 	const Pxe__Pool *pool = pool_of(step, ip);
-	struct dhcp_relay *entry = NULL;
-	for (size_t i = 0; i < relays->count && entry == NULL; i++)
-		if (relays->seen[i].ip == ip)
-			entry = &relays->seen[i];
+	struct dhcp_relay *entry = ARRAY_FIND_BY(relays->seen, relays->count, ip, ip);
 	if (entry == NULL)
 		entry = claim_entry(step, pool);
 	const bool was_reported = entry != NULL && entry->ip == ip && entry->is_reported;

@@ -12,6 +12,7 @@
 #include <cmocka.h>
 
 #include "proto/base/array.h"
+#include "proto/base/array_value.h"
 #include "proto/base/file.h"
 #include "proto/base/hash.h"
 #include "proto/base/mem.h"
@@ -35,6 +36,23 @@ static void an_array_moves_only_when_it_doubles(void **state)
 	for (size_t i = 0; i < count; i++)
 		assert_int_equal(items[i], i);
 	free(items);
+}
+
+static void a_search_finds_the_first_equal_value_within_the_count(void **state)
+{
+	const uint64_t numbers[] = {UINT64_C(1) << 32, 7, 9};
+	const struct {
+		uint8_t before;
+		uint16_t id;
+	} items[] = {{2, 1}, {1, 2}, {0, 2}};
+	(void)state;
+
+	assert_true(ARRAY_HAS(numbers, 3, 9));
+	assert_false(ARRAY_HAS(numbers, 2, 9));
+	assert_false(ARRAY_HAS(numbers, 3, 0));
+	assert_ptr_equal(ARRAY_FIND_BY(items, 3, id, 2), &items[1]);
+	assert_null(ARRAY_FIND_BY(items, 3, id, 0));
+	assert_null(ARRAY_FIND_BY(items, 0, id, 1));
 }
 
 static void insertion_and_removal_keep_the_order(void **state)
@@ -177,6 +195,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(an_array_moves_only_when_it_doubles),
+		cmocka_unit_test(a_search_finds_the_first_equal_value_within_the_count),
 		cmocka_unit_test(insertion_and_removal_keep_the_order),
 		cmocka_unit_test(a_fixed_buffer_truncates_as_snprintf_does),
 		cmocka_unit_test(a_heap_buffer_grows),
