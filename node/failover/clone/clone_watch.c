@@ -13,6 +13,7 @@
 #include "proto/host/address_netlink.h"
 #include "proto/host/nft.h"
 #include "proto/msg/msg_ip.h"
+#include "store/transport/handles.h"
 #include "store/transport/timer_grid.h"
 
 #include <limits.h>
@@ -45,7 +46,6 @@ struct clone_watch {
 	bool is_fence_stored, is_filtered;
 	uv_poll_t poll;
 	uv_timer_t timer;
-	unsigned open_handles;
 };
 
 /* ---- files */
@@ -348,8 +348,7 @@ int clone_watch_open(uv_loop_t *loop, struct replica *replica, const struct node
 	*watch = (struct clone_watch){.replica = replica,
 		.conf = conf,
 		.netlink = netlink,
-		.socket = {.is6 = ip_is6(conf->serve_ip), .fd = -1},
-		.open_handles = 1};
+		.socket = {.is6 = ip_is6(conf->serve_ip), .fd = -1}};
 	uv_timer_init(loop, &watch->timer);
 	watch->timer.data = watch;
 	clone_derive_key(watch, secret_key);
@@ -364,7 +363,6 @@ int clone_watch_open(uv_loop_t *loop, struct replica *replica, const struct node
 	if (watch->socket.fd < 0 || uv_poll_init(loop, &watch->poll, watch->socket.fd) != 0)
 		return 0;
 	clone_join_group(watch, watch->socket.interface_index);
-	watch->open_handles++;
 	watch->poll.data = watch;
 	uv_poll_start(&watch->poll, UV_READABLE, clone_on_readable);
 	clone_await_reply(watch);
@@ -373,12 +371,10 @@ int clone_watch_open(uv_loop_t *loop, struct replica *replica, const struct node
 	return 0;
 }
 
-static void clone_on_closed(uv_handle_t *handle)
+static void clone_free(void *owner)
 {
-	struct clone_watch *watch = handle->data;
+	struct clone_watch *watch = owner;
 
-	if (--watch->open_handles > 0)
-		return;
 	if (watch->socket.fd >= 0)
 		close(watch->socket.fd);
 	sodium_memzero(watch, sizeof *watch);
@@ -392,7 +388,6 @@ void clone_watch_close(struct clone_watch *watch)
 	if (watch->is_filtered)
 		clone_set_filter(watch, false);
 	address_netlink_close(watch->netlink);
-	if (watch->poll.data != NULL)
-		uv_close((uv_handle_t *)&watch->poll, clone_on_closed);
-	uv_close((uv_handle_t *)&watch->timer, clone_on_closed);
+	handles_close(clone_free, watch, &watch->timer,
+		watch->poll.data != NULL ? &watch->poll : NULL, NULL);
 }

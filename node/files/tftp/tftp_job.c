@@ -4,6 +4,7 @@
 #include "node/events/event_facts.h"
 #include "proto/base/clock.h"
 #include "proto/base/net.h"
+#include "store/transport/handles.h"
 
 #include <arpa/inet.h>
 #include <assert.h>
@@ -142,12 +143,10 @@ static void set_service(struct tftp_job *job)
 	publish_active(table);
 }
 
-static void on_closed(uv_handle_t *handle)
+static void free_job(void *owner)
 {
-	struct tftp_job *job = handle->data;
-	assert(job->open_handles > 0);
-	if (--job->open_handles > 0)
-		return;
+	struct tftp_job *job = owner;
+
 	close(job->socket.fd);
 	free(job);
 }
@@ -168,8 +167,7 @@ static void job_drop(struct tftp_job *job)
 	tftp_count_add(table->counts, TFTP_COUNT_RESENT_BLOCKS, job->transfer.resent_blocks);
 	tftp_file_release(&table->files, job->file);
 	uv_poll_stop(&job->poll);
-	uv_close((uv_handle_t *)&job->poll, on_closed);
-	uv_close((uv_handle_t *)&job->timer, on_closed);
+	handles_close(free_job, job, &job->poll, &job->timer, NULL);
 }
 
 void tftp_job_close(struct tftp_job *job)
@@ -470,7 +468,6 @@ struct tftp_job *tftp_job_new(struct tftp_job_table *table, const struct tftp_ha
 	}
 	uv_timer_init(table->loop, &job->timer);
 	job->poll.data = job->timer.data = job;
-	job->open_handles = 2;
 	job->table = table;
 	job->file = file;
 	job->handover = *handover;

@@ -21,7 +21,6 @@ struct tftp_job {
 	struct tftp_file *file;
 	struct tftp_handover handover; /* who, what; how far: as told last */
 	struct tftp_socket socket;
-	unsigned open_handles;
 	bool ended;
 	bool queued;    /* among the unanswered ones */
 	bool announced; /* EVENT_TFTP_START was posted */

@@ -14,6 +14,7 @@
 #include "proto/host/packet_info.h"
 #include "proto/host/port_holder.h"
 #include "proto/wire/packet/firewall_probe.h"
+#include "store/transport/handles.h"
 
 #include <arpa/inet.h>
 #include <assert.h>
@@ -125,18 +126,13 @@ static void start_deferred_listener(struct tftp_server *server)
 	start_listener(&server->listener);
 }
 
-static void on_listener6_closed(uv_handle_t *poll)
-{
-	free(poll->data);
-}
-
 /* `fd` as in next_fd6. */
 static void replace_listener6(struct tftp_server *server, int fd)
 {
 	if (fd == TFTP_KEEP6)
 		return;
 	if (server->listener6 != NULL) {
-		uv_close((uv_handle_t *)&server->listener6->poll, on_listener6_closed);
+		handles_close(free, server->listener6, &server->listener6->poll, NULL);
 		close(server->listener6->fd);
 		server->listener6 = NULL;
 	}

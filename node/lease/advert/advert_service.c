@@ -7,6 +7,7 @@
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
+#include "store/transport/handles.h"
 
 #include <errno.h>
 #include <ifaddrs.h>
@@ -183,15 +184,10 @@ static int join_routers(int index)
 	return result;
 }
 
-static void on_poll_closed(uv_handle_t *handle)
-{
-	free(handle);
-}
-
 static void close_sockets(struct advert_service *service)
 {
 	if (service->poll != NULL)
-		uv_close((uv_handle_t *)service->poll, on_poll_closed);
+		handles_close(free, service->poll, service->poll, NULL);
 	if (service->packet_fd >= 0)
 		packet_close_soon(service->loop, service->packet_fd);
 	if (service->group_fd >= 0)

@@ -4,6 +4,7 @@
 #include "node/link/packet/packet_neighbour.h"
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
+#include "store/transport/handles.h"
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -85,7 +86,6 @@ enum dhcp_probe_due dhcp_probe_table_step(struct dhcp_probe_table *table, uint64
 struct dhcp_probe {
 	struct dhcp_probe_config config;
 	struct packet_neighbour link; /* with config.is_echo, only its descriptor is set */
-	unsigned handles_open;
 	uv_poll_t poll;
 	uv_timer_t timer;
 	struct dhcp_probe_table table;
@@ -243,17 +243,9 @@ int dhcp_probe_open(const struct dhcp_probe_config *config, struct dhcp_probe **
 	probe->config.interface = NULL; /* not ours, and not needed any more */
 	uv_timer_init(config->loop, &probe->timer);
 	probe->poll.data = probe->timer.data = probe;
-	probe->handles_open = 2;
 	uv_poll_start(&probe->poll, UV_READABLE, on_readable);
 	*ret_probe = probe;
 	return 0;
-}
-
-static void on_handle_closed(uv_handle_t *handle)
-{
-	struct dhcp_probe *probe = handle->data;
-	if (--probe->handles_open == 0)
-		free(probe);
 }
 
 void dhcp_probe_close(struct dhcp_probe *probe)
@@ -261,7 +253,6 @@ void dhcp_probe_close(struct dhcp_probe *probe)
 	if (probe == NULL)
 		return;
 	uv_poll_stop(&probe->poll);
-	uv_close((uv_handle_t *)&probe->poll, on_handle_closed);
-	uv_close((uv_handle_t *)&probe->timer, on_handle_closed);
+	handles_close(free, probe, &probe->poll, &probe->timer, NULL);
 	packet_close_soon(probe->config.loop, probe->link.fd);
 }

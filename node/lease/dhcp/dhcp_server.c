@@ -7,6 +7,7 @@
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "store/model/lookup/lookup_ip6.h"
+#include "store/transport/handles.h"
 #include "store/transport/timer_grid.h"
 #include <assert.h>
 #include <inttypes.h>
@@ -46,7 +47,6 @@ struct dhcp_server {
 	uv_timer_t timer;
 	unsigned busy_ticks; /* until the timer may slow down */
 	uv_idle_t turn_end;
-	unsigned handles_open;
 	uint64_t rate_since_ms, rate_base;
 	uint32_t rate;
 	struct complaint no_quorum, no_address;
@@ -355,7 +355,6 @@ int dhcp_server_open(const struct dhcp_server_config *config, struct dhcp_server
 	server->rate_since_ms = boot_ms();
 	uv_timer_init(config->loop, &server->timer);
 	uv_idle_init(config->loop, &server->turn_end);
-	server->handles_open = 2;
 	server->timer.data = server->turn_end.data = server;
 	uv_timer_start(&server->timer, on_tick, DHCP_SERVICE_TICK_MS, DHCP_SERVICE_TICK_MS);
 	*ret_server = server;
@@ -409,13 +408,6 @@ void dhcp_link_listen(struct dhcp_link *link, bool is6, const struct dhcp_listen
 	link->listener[is6] = listener != NULL ? *listener : (struct dhcp_listener){0};
 }
 
-static void on_handle_closed(uv_handle_t *handle)
-{
-	struct dhcp_server *server = handle->data;
-	if (--server->handles_open == 0)
-		free(server);
-}
-
 void dhcp_server_close(struct dhcp_server *server)
 {
 	if (server == NULL)
@@ -423,6 +415,5 @@ void dhcp_server_close(struct dhcp_server *server)
 	assert(server->links == NULL);
 	dhcp_service_close(server->service);
 	server->service = NULL;
-	uv_close((uv_handle_t *)&server->timer, on_handle_closed);
-	uv_close((uv_handle_t *)&server->turn_end, on_handle_closed);
+	handles_close(free, server, &server->timer, &server->turn_end, NULL);
 }

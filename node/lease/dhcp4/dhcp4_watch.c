@@ -12,6 +12,7 @@
 #include "proto/wire/dhcp/dhcp4.h"
 #include "store/model/lookup/lookup_interface.h"
 #include "store/model/state/levels.h"
+#include "store/transport/handles.h"
 #include "store/transport/timer_grid.h"
 #include <assert.h>
 #include <errno.h>
@@ -273,15 +274,10 @@ int dhcp4_watch_open(const struct dhcp4_watch_config *config, struct dhcp4_watch
 	return 0;
 }
 
-static void on_handle_closed(uv_handle_t *handle)
-{
-	free(handle->data);
-}
-
 void dhcp4_watch_close(struct dhcp4_watch *watch)
 {
 	if (watch == NULL)
 		return;
-	uv_close((uv_handle_t *)&watch->timer, on_handle_closed);
+	handles_close(free, watch, &watch->timer, NULL);
 	close(watch->fd);
 }
