@@ -8,6 +8,7 @@
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/codec/manifest.h"
+#include "proto/msg/msg_oneof.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -314,14 +315,12 @@ static void held_done(void *ctx, enum replica_outcome outcome, const struct mode
 static void propose_held(struct intake_op *op)
 {
 	const struct image_cluster *cluster = &op->intake->config.cluster;
-	Pxe__Command command = PXE__COMMAND__INIT;
 	Pxe__ImageHeld held = PXE__IMAGE_HELD__INIT;
+	Pxe__Command command = msg_command(&held.base);
 
 	held.image = op->version->image;
 	held.digest = op->version->digest;
 	held.member = cluster->self;
-	command.op_case = PXE__COMMAND__OP_IMAGE_HELD;
-	command.image_held = &held;
 	if (cluster->propose(cluster->ctx, &command, 0, held_done, op) != REPLICA_APPLIED)
 		op_finish(op);
 }
@@ -358,8 +357,8 @@ static void stage_done(void *ctx, enum replica_outcome outcome, const struct mod
 static void after_commit(struct intake_op *op)
 {
 	const struct image_cluster *cluster = &op->intake->config.cluster;
-	Pxe__Command command = PXE__COMMAND__INIT;
 	Pxe__ImageStage stage = PXE__IMAGE_STAGE__INIT;
+	Pxe__Command command = msg_command(&stage.base);
 	enum replica_outcome outcome;
 
 	if (op->error != 0) {
@@ -371,8 +370,6 @@ static void after_commit(struct intake_op *op)
 	if (is_repeated_push(op))
 		version.n_files = 0;
 	stage.version = &version;
-	command.op_case = PXE__COMMAND__OP_IMAGE_STAGE;
-	command.image_stage = &stage;
 	command.asker = op->asker;
 	if (op->has_request_id) {
 		command.request_id.data = op->request_id;

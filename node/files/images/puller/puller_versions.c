@@ -20,6 +20,7 @@
 #include "proto/codec/manifest.h"
 #include "proto/msg/msg_copy.h"
 #include "proto/msg/msg_ip.h"
+#include "proto/msg/msg_oneof.h"
 #include "store/blob/blob_writable.h"
 #include "store/model/lookup/lookup_at.h"
 
@@ -154,8 +155,8 @@ enum puller_word { PULLER_HOLDS, PULLER_LOST, PULLER_NO_ROOM };
 static void propose_held(
 	struct image_puller *puller, struct puller_version *version, enum puller_word word)
 {
-	Pxe__Command command = PXE__COMMAND__INIT;
 	Pxe__ImageHeld held = PXE__IMAGE_HELD__INIT;
+	Pxe__Command command = msg_command(&held.base);
 
 	held.image = version->image;
 	held.digest.data = version->digest;
@@ -163,21 +164,17 @@ static void propose_held(
 	held.member = puller->config.cluster.self;
 	held.lost = word == PULLER_LOST;
 	held.no_room = word == PULLER_NO_ROOM;
-	command.op_case = PXE__COMMAND__OP_IMAGE_HELD;
-	command.image_held = &held;
 	propose(puller, version, &command, word == PULLER_HOLDS);
 }
 
 static void propose_publish(struct image_puller *puller, struct puller_version *version)
 {
-	Pxe__Command command = PXE__COMMAND__INIT;
 	Pxe__ImagePublish publish = PXE__IMAGE_PUBLISH__INIT;
+	Pxe__Command command = msg_command(&publish.base);
 
 	publish.image = version->image;
 	publish.digest.data = version->digest;
 	publish.digest.len = 32;
-	command.op_case = PXE__COMMAND__OP_IMAGE_PUBLISH;
-	command.image_publish = &publish;
 	propose(puller, version, &command, false);
 }
 

@@ -4,6 +4,7 @@
 #include "proto/base/mem.h"
 #include "proto/codec/msg_json_read.h"
 #include "proto/diag/codes/general.h"
+#include "proto/msg/msg_oneof.h"
 #include "proto/rule/machine/hardware.h"
 #include "proto/rule/machine/match.h"
 #include "proto/value/edit_message.h"
@@ -57,10 +58,8 @@ static void keep_serial_in_use(
 static void propose(const struct content_boot *boot, struct content *content)
 {
 	Pxe__HardwareReport *report = edit_new(&pxe__hardware_report__descriptor);
-	Pxe__Command command = PXE__COMMAND__INIT;
+	Pxe__Command command = msg_command(&report->base);
 
-	command.op_case = PXE__COMMAND__OP_HARDWARE_REPORT;
-	command.hardware_report = report;
 	edit_set_text(&report->host, content->host);
 	edit_set_bytes(&report->mac, content->mac, content->mac_bytes);
 	report->hardware = edit_new(&pxe__hardware__descriptor);

@@ -396,13 +396,12 @@ static void answer(const struct content_boot *boot, const Pxe__Disk *disk, struc
 
 static void content_permit_open(const struct content_boot *boot, struct content *content)
 {
-	Pxe__Command command = PXE__COMMAND__INIT;
 	struct permit_request asked;
 	struct diag reason;
 
 	read_request(boot, content, &asked);
-	command.op_case = PXE__COMMAND__OP_BOOT_PERMIT;
-	command.boot_permit = &asked.permit;
+	Pxe__Command command = msg_command(&asked.permit.base);
+
 	if (boot->request->claim_tried)
 		answer(boot, &asked.disk, content);
 	else if (content_answers_bar_permit(boot, content, &reason))
