@@ -3,6 +3,7 @@
 
 #include <assert.h>
 #include <string.h>
+#include <sys/param.h>
 
 #define STANDARD_BYTES 1500u
 
@@ -66,21 +67,15 @@ void reach_peers_excuse(struct reach_peers *peers, uint64_t id)
 	}
 }
 
-static uint16_t smaller(uint16_t a, uint16_t b)
-{
-	return a < b ? a : b;
-}
-
 /* TCP never exceeds the smaller MTU of two hosts, so different MTUs alone are no fault. */
 void reach_peer_address(const struct reach_peer *peer, uint64_t now_ms, struct node_beacon *beacon)
 {
 	bool is_heard = reach_peer_is_heard(peer, now_ms);
-	uint16_t mtu =
-		is_heard ? smaller(smaller(beacon->mtu, peer->said.mtu), REACH_BYTES_MAX) : 0;
+	uint16_t mtu = is_heard ? MIN(MIN(beacon->mtu, peer->said.mtu), REACH_BYTES_MAX) : 0;
 
 	beacon->to = peer->id;
 	beacon->sent_bytes[NODE_SIZE_STANDARD] =
-		mtu > NODE_FRAME_BYTES ? smaller(mtu, STANDARD_BYTES) : 0;
+		mtu > NODE_FRAME_BYTES ? MIN(mtu, STANDARD_BYTES) : 0;
 	beacon->sent_bytes[NODE_SIZE_JUMBO] = mtu > STANDARD_BYTES ? mtu : 0;
 	for (unsigned size = 0; size < NODE_SIZES; size++)
 		beacon->missed[size] = is_heard ? peer->missed[size] : MISSED_UNKNOWN;

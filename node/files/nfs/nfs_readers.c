@@ -8,6 +8,7 @@
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 struct nfs_readers {
 	pthread_mutex_t lock; /* of all that follows */
@@ -138,16 +139,6 @@ void nfs_readers_set_renewed(struct nfs_readers *readers, ipaddr ip)
 	pthread_mutex_unlock(&readers->lock);
 }
 
-static uint32_t newer(uint32_t a, uint32_t b)
-{
-	return a > b ? a : b;
-}
-
-static uint32_t older(uint32_t a, uint32_t b)
-{
-	return a < b ? a : b;
-}
-
 static ProtobufCBinaryData pack_family(
 	const struct nfs_reader *list, size_t count, bool is6, struct cursor_writer *servers)
 {
@@ -186,7 +177,7 @@ Pxe__Readers *nfs_readers_pack(const struct nfs_reader *list, size_t count)
  * never be over. */
 static void merge(struct nfs_readers *readers, const struct nfs_reader *told)
 {
-	uint32_t read_s = older(told->read_s, readers->now_s);
+	uint32_t read_s = MIN(told->read_s, readers->now_s);
 	if (read_s == 0 || is_forgotten(readers, read_s))
 		return;
 	/* Else two full lists would push out of each other what they know, again and again. */
@@ -196,8 +187,8 @@ static void merge(struct nfs_readers *readers, const struct nfs_reader *told)
 	struct nfs_reader *reader = take(readers, told->ip, told->id);
 	if (read_s > reader->read_s || (read_s == reader->read_s && reader->server == 0))
 		reader->server = told->server;
-	reader->read_s = newer(reader->read_s, read_s);
-	reader->mounted_s = newer(reader->mounted_s, older(told->mounted_s, read_s));
+	reader->read_s = MAX(reader->read_s, read_s);
+	reader->mounted_s = MAX(reader->mounted_s, MIN(told->mounted_s, read_s));
 }
 
 static void merge_family(struct nfs_readers *readers, bool is6, ProtobufCBinaryData data,
@@ -259,7 +250,7 @@ static uint32_t last_mount(
 	uint32_t last_s = 0;
 	size_t end = first;
 	for (; end < count && list[end].ip == list[first].ip; end++)
-		last_s = newer(last_s, list[end].mounted_s);
+		last_s = MAX(last_s, list[end].mounted_s);
 	*ret_end = end;
 	return last_s;
 }

@@ -3,11 +3,7 @@
 #include "proto/base/array.h"
 
 #include <assert.h>
-
-static uint64_t min_u64(uint64_t a, uint64_t b)
-{
-	return a < b ? a : b;
-}
+#include <sys/param.h>
 
 /* The only one that changes the state of a transfer: along the edges that tftp_transfer.h draws. */
 static void move_to(struct tftp_transfer *transfer, enum tftp_transfer_state state)
@@ -46,8 +42,8 @@ void tftp_transfer_init(struct tftp_transfer *transfer, const struct tftp_option
 {
 	assert(limits->blksize_max >= TFTP_BLKSIZE_MIN && limits->windowsize_max >= 1);
 	struct tftp_options agreed = *asked;
-	agreed.blksize = (uint32_t)min_u64(asked->blksize, limits->blksize_max);
-	agreed.windowsize = (uint32_t)min_u64(asked->windowsize, limits->windowsize_max);
+	agreed.blksize = MIN(asked->blksize, limits->blksize_max);
+	agreed.windowsize = MIN(asked->windowsize, limits->windowsize_max);
 	agreed.tsize = file_bytes;
 	prepare(transfer, &agreed, file_bytes, agreed.present != 0);
 }
@@ -62,7 +58,7 @@ void tftp_transfer_resume(struct tftp_transfer *transfer, const struct tftp_opti
 	transfer->sweep = place->acked + 1;
 	transfer->sweep_share = place->share;
 	transfer->reach =
-		min_u64(place->acked + TFTP_TRANSFER_RESUME_BLOCKS - 1, transfer->block_count);
+		MIN(place->acked + TFTP_TRANSFER_RESUME_BLOCKS - 1, transfer->block_count);
 	transfer->resuming = true;
 }
 
@@ -91,7 +87,7 @@ static bool is_starved(const struct tftp_transfer *transfer)
 static struct tftp_transfer_effects send_from(
 	struct tftp_transfer *transfer, uint64_t first, uint64_t now_us)
 {
-	uint64_t last = min_u64(transfer->acked + transfer->windowsize, transfer->ready_blocks);
+	uint64_t last = MIN(transfer->acked + transfer->windowsize, transfer->ready_blocks);
 	if (first > last) {
 		transfer->deadline_us = now_us + (is_starved(transfer) ? TFTP_TRANSFER_STARVED_US
 								       : transfer->rto_us);
@@ -99,7 +95,7 @@ static struct tftp_transfer_effects send_from(
 	}
 	transfer->window_resent = transfer->sent >= first;
 	if (transfer->window_resent) {
-		transfer->recover = min_u64(last, transfer->sent);
+		transfer->recover = MIN(last, transfer->sent);
 		transfer->resent_blocks += transfer->recover - first + 1;
 	}
 	if (last > transfer->sent)
@@ -117,7 +113,7 @@ static struct tftp_transfer_effects send_window(struct tftp_transfer *transfer, 
 
 static uint32_t double_rto(const struct tftp_transfer *transfer)
 {
-	return (uint32_t)min_u64((uint64_t)transfer->rto_us * 2, transfer->rto_max_us);
+	return (uint32_t)MIN((uint64_t)transfer->rto_us * 2, transfer->rto_max_us);
 }
 
 /* ---- the sweep: to find a client that was taken over */
@@ -132,23 +128,22 @@ static uint64_t sweep_limit(const struct tftp_transfer *transfer)
 /* A client that has answered has only what was sent to it, so its sweep can stop at the limit. */
 static uint64_t sweep_end(const struct tftp_transfer *transfer)
 {
-	return min_u64(transfer->acked + TFTP_TRANSFER_SWEEP_BLOCKS + transfer->windowsize,
+	return MIN(transfer->acked + TFTP_TRANSFER_SWEEP_BLOCKS + transfer->windowsize,
 		transfer->found ? sweep_limit(transfer) : transfer->block_count);
 }
 
 static uint64_t window_last(const struct tftp_transfer *transfer)
 {
-	return min_u64(transfer->acked + transfer->windowsize, transfer->block_count);
+	return MIN(transfer->acked + transfer->windowsize, transfer->block_count);
 }
 
 static uint64_t sweep_step_blocks(const struct tftp_transfer *transfer)
 {
 	uint64_t blocks = TFTP_TRANSFER_SWEEP_BYTES / transfer->blksize;
-	uint64_t room = transfer->windowsize > TFTP_TRANSFER_SWEEP_STEP ? transfer->windowsize
-									: TFTP_TRANSFER_SWEEP_STEP;
+	uint64_t room = MAX(transfer->windowsize, TFTP_TRANSFER_SWEEP_STEP);
 	if (blocks == 0 || transfer->sweep == transfer->acked + 1)
 		return transfer->windowsize;
-	return min_u64(blocks, room);
+	return MIN(blocks, room);
 }
 
 /* Could the client wait for a block on the other side of a rollover than one of the sweep? iPXE
@@ -157,8 +152,8 @@ static uint64_t sweep_step_blocks(const struct tftp_transfer *transfer)
 static bool sweep_may_be_misread(const struct tftp_transfer *transfer)
 {
 	uint64_t end = sweep_end(transfer);
-	uint64_t reach = transfer->reach > end ? transfer->reach : end;
-	uint64_t awaited = min_u64(reach + 1, transfer->block_count);
+	uint64_t reach = MAX(transfer->reach, end);
+	uint64_t awaited = MIN(reach + 1, transfer->block_count);
 	return (transfer->acked + 1) / 65536 != awaited / 65536;
 }
 
@@ -176,7 +171,7 @@ static struct tftp_transfer_effects sweep_step(struct tftp_transfer *transfer, u
 {
 	uint64_t first = transfer->sweep, end = sweep_end(transfer);
 	if (!transfer->found && transfer->sweeps >= TFTP_TRANSFER_SWEEPS)
-		end = min_u64(transfer->acked + transfer->windowsize, end);
+		end = MIN(transfer->acked + transfer->windowsize, end);
 	if (sweep_may_be_misread(transfer)) {
 		transfer->deadline_us = transfer->progress_us + TFTP_TRANSFER_SILENCE_US;
 		return nothing();
@@ -188,8 +183,8 @@ static struct tftp_transfer_effects sweep_step(struct tftp_transfer *transfer, u
 		transfer->deadline_us = now_us + sweep_pause_us(transfer);
 		return nothing();
 	}
-	uint64_t last = min_u64(
-		min_u64(first + sweep_step_blocks(transfer) - 1, end), transfer->ready_blocks);
+	uint64_t last =
+		MIN(MIN(first + sweep_step_blocks(transfer) - 1, end), transfer->ready_blocks);
 	if (first > last) {
 		transfer->deadline_us = now_us + TFTP_TRANSFER_STARVED_US;
 		return nothing();
@@ -232,7 +227,7 @@ static void measure(struct tftp_transfer *transfer, uint64_t now_us)
 	if (transfer->window_resent)
 		return;
 	uint32_t sample =
-		(uint32_t)min_u64(now_us - transfer->window_sent_us, TFTP_TRANSFER_RTO_MAX_US);
+		(uint32_t)MIN(now_us - transfer->window_sent_us, TFTP_TRANSFER_RTO_MAX_US);
 	if (!transfer->measured) {
 		transfer->measured = true;
 		transfer->srtt8 = sample * 8;
@@ -485,7 +480,7 @@ uint64_t tftp_transfer_block_offset(const struct tftp_transfer *transfer, uint64
 uint32_t tftp_transfer_block_bytes(const struct tftp_transfer *transfer, uint64_t block)
 {
 	uint64_t left = transfer->file_bytes - tftp_transfer_block_offset(transfer, block);
-	return (uint32_t)min_u64(left, transfer->blksize);
+	return (uint32_t)MIN(left, transfer->blksize);
 }
 
 const char *tftp_transfer_end_name(enum tftp_transfer_end end)
