@@ -1,4 +1,5 @@
 /* store/replica/replica_bytes.c: memory, and what is packed by more than one part. Pure. */
+#include "proto/base/array_value.h"
 #include "proto/codec/msg_wire.h"
 #include "store/replica/replica_impl.h"
 
@@ -15,10 +16,7 @@ bool replica_conf_unpack(const Pxe__Configuration *message, struct raft_conf *re
 	bool voter = false;
 	for (size_t i = 0; i < message->n_members; i++) {
 		const Pxe__Configuration__Entry *entry = message->members[i];
-		for (unsigned j = 0; j < conf.count; j++)
-			if (conf.member[j].id == entry->id)
-				return false;
-		if (entry->id == 0)
+		if (entry->id == 0 || ARRAY_FIND_BY(conf.member, conf.count, id, entry->id) != NULL)
 			return false;
 		conf.member[conf.count++] =
 			(struct raft_member){.id = entry->id, .voter = entry->voter};

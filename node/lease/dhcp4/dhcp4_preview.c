@@ -6,6 +6,7 @@
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
+#include "proto/msg/msg_copy.h"
 #include "proto/msg/msg_ip.h"
 #include "store/model/lookup/lookup_link.h"
 #include "store/model/state/levels.h"
@@ -25,11 +26,6 @@ struct work {
 	uint32_t ip; /* to offer; 0: none */
 	Pxe__DhcpPreview *preview;
 };
-
-static ProtobufCBinaryData copy_bytes(const void *data, size_t size)
-{
-	return (ProtobufCBinaryData){size, mem_dup(data, size)};
-}
 
 /* ---- the address */
 
@@ -53,8 +49,8 @@ static bool visit_pool(void *ctx, const void *object)
 	Pxe__AddressRange *range = mem_calloc(1, sizeof *range);
 	ARRAY_PUSH(preview->ranges, preview->n_ranges, range);
 	pxe__address_range__init(range);
-	range->first_ip = copy_bytes(pool->first_ip.data, pool->first_ip.len);
-	range->last_ip = copy_bytes(pool->last_ip.data, pool->last_ip.len);
+	range->first_ip = message_data(pool->first_ip.data, pool->first_ip.len);
+	range->last_ip = message_data(pool->last_ip.data, pool->last_ip.len);
 	return true;
 }
 
@@ -141,7 +137,7 @@ static const char *build_offer(struct work *work, bool is_proxy)
 		work->boot.kind = BOOT_NONE;
 	if (!is_built)
 		return "the reply would be too long";
-	work->preview->offer = copy_bytes(work->reply.data, work->reply.size);
+	work->preview->offer = message_data(work->reply.data, work->reply.size);
 	return work->boot.kind == BOOT_NONE ? work->boot.why.text : "";
 }
 

@@ -3,6 +3,7 @@
 
 #include "node/lease/dhcp4/dhcp4_protocol.h"
 #include "node/link/packet/packet.h"
+#include "proto/base/array_value.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/wire/packet/firewall_probe.h"
 #include "proto/wire/packet/udp4.h"
@@ -97,10 +98,7 @@ void dhcp4_socket_set_service(struct dhcp4_socket *sock, const Pxe__Settings *se
 
 static bool is_own(const struct dhcp4_socket *sock, uint32_t ip)
 {
-	bool own = ip == sock->own_ip;
-	for (size_t i = 0; i < sock->service_count; i++)
-		own = own || ip == sock->service_ip[i];
-	return own;
+	return ip == sock->own_ip || ARRAY_HAS(sock->service_ip, sock->service_count, ip);
 }
 
 /* A frame that carries a datagram for us, or for everybody; what goes through this machine to

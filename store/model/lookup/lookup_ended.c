@@ -290,22 +290,13 @@ bool model_is_free(const struct model *model, ipaddr ip)
 	return pool_map_is_free(&model->pools, ip);
 }
 
-static size_t free_spans(const struct model *model, const Pxe__Subnet *subnet, size_t *ret_begin)
-{
-	ipaddr first, last;
-	internal_subnet_range(subnet, &first, &last);
-	return pool_map_spans_in(&model->pools, first, last, ret_begin);
-}
-
 ipaddr model_next_free(const struct model *model, const Pxe__Subnet *subnet, ipaddr from)
 {
 	const struct model_client anybody = {.who = &(Pxe__ClientInfo)PXE__CLIENT_INFO__INIT};
-	size_t begin, end = free_spans(model, subnet, &begin);
+	const struct pool_span *span, *end = ended_spans(model, subnet, &span);
 	ipaddr ip = 0;
-	for (size_t i = begin; ip == 0 && i < end; i++) {
-		const struct pool_span *span = &model->pools.spans[i];
+	for (; ip == 0 && span != end; span++)
 		if (from <= span->last && internal_pool_admits(model, subnet, anybody, span->pool))
 			ip = pool_map_next_free(span, from);
-	}
 	return ip;
 }

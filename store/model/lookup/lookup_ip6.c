@@ -3,6 +3,7 @@
 #include "proto/base/sha256.h"
 #include "proto/msg/msg_settings.h"
 #include "proto/rule/machine/derived_ip.h"
+#include "store/model/lookup/lookup_facts.h"
 #include "store/model/lookup/lookup_interface.h"
 #include "store/model/state/internal.h"
 
@@ -87,14 +88,8 @@ bool model_lease_of_client_id(const struct model *model, ipaddr ip, ProtobufCBin
 
 bool model_subnet_derives(const struct model *model, const Pxe__Subnet *subnet)
 {
-	ipaddr first, last;
-	size_t begin;
-
-	if (!msg_subnet_is6(subnet) || subnet->prefix_len != DERIVED_IP_PREFIX)
-		return false;
-	internal_subnet_range(subnet, &first, &last);
-	size_t end = pool_map_spans_in(&model->pools, first, last, &begin);
-	return begin == end;
+	return msg_subnet_is6(subnet) && subnet->prefix_len == DERIVED_IP_PREFIX &&
+	       model_first_pool_in(model, subnet) == NULL;
 }
 
 bool model_is_derived_for(

@@ -152,11 +152,6 @@ static bool read_line(
 	return manifest_list_next(&rest, ret_file) == 1;
 }
 
-static bool content_list_is_damaged(const struct content_list *list)
-{
-	return atomic_load(&list->damaged);
-}
-
 /* As content_cache_find(); -1: the disk does not give a line as it was, and the list is to be opened
  * anew. */
 static int content_list_find(
@@ -278,7 +273,7 @@ static struct cache_list *make_place(struct content_cache *cache)
 /* Is it here, and can be read? */
 static bool is_sound(const struct cache_list *list)
 {
-	return list != NULL && !content_list_is_damaged(list->large);
+	return list != NULL && !atomic_load(&list->large->damaged);
 }
 
 static bool is_there(struct content_cache *cache, const uint8_t digest[32])

@@ -18,21 +18,13 @@
 int content_kv_init(struct content_kv *state, struct kv *kv, struct content_config *config,
 	struct content_records *records)
 {
-	int err;
-
 	assert(state != NULL && kv != NULL && config != NULL);
-	err = content_config_acquire(config, &state->snapshot);
-	if (err != 0)
-		return err;
-	state->kv = kv;
-	state->config = config;
-	state->model = content_snapshot_model(state->snapshot);
-	state->records = records;
-	state->held = NULL;
-	state->held_count = 0;
-	state->once_host[0] = '\0';
-	state->once = NULL;
-	return 0;
+	*state = (struct content_kv){.kv = kv, .config = config, .records = records};
+	const int err = content_config_acquire(config, &state->snapshot);
+
+	if (err == 0)
+		state->model = content_snapshot_model(state->snapshot);
+	return err;
 }
 
 void content_kv_fini(struct content_kv *state)
