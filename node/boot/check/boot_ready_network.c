@@ -30,14 +30,14 @@ static bool is_static(const Pxe__Subnet *subnet)
 static void try_boot(struct search *search, const Pxe__Subnet *subnet)
 {
 	const struct boot_vars *host_vars = search->vars;
-	struct boot_vars *vars = mem_alloc(sizeof *vars);
+	struct boot_vars vars;
 	struct boot_client client = *host_vars->client;
 	struct boot_choice choice = *host_vars->choice;
 
 	client.ip = 0;
 	client.subnet_ip = subnet != NULL ? msg_ip_get(subnet->network_ip) : 0;
 	choice.subnet = subnet;
-	boot_vars_init(vars, host_vars->source, &client, &choice, NULL, 0);
+	boot_vars_init(&vars, host_vars->source, &client, &choice, NULL, 0);
 	/* A host without a MAC address still boots from some card. */
 	if (client.mac_bytes == 0)
 		client.mac_bytes = 6;
@@ -45,11 +45,10 @@ static void try_boot(struct search *search, const Pxe__Subnet *subnet)
 	const bool is_telling =
 		search->tries == 0 || (!search->has_telling_error && !is_static(subnet));
 
-	search->has_passed = boot_installed_check(vars, is_telling ? search->error : NULL) ||
+	search->has_passed = boot_installed_check(&vars, is_telling ? search->error : NULL) ||
 			     search->tries == TRIES_MAX;
 	search->has_telling_error |= !is_static(subnet);
 	search->tries++;
-	free(vars);
 }
 
 /* `takes_any`: also tries the tagged and the IPv6 subnets. */

@@ -133,7 +133,7 @@ static void explain_once(Pxe__BootExplanation *explanation, const struct boot_ch
 static void explain_profile(Pxe__BootExplanation *explanation, const struct boot_source *source,
 	const struct boot_client *client, const struct boot_choice *choice)
 {
-	struct model_levels *room = mem_alloc(sizeof *room);
+	struct model_levels room;
 	const struct model_levels *levels;
 	char from[128];
 
@@ -143,7 +143,7 @@ static void explain_profile(Pxe__BootExplanation *explanation, const struct boot
 		boot_explain_line(
 			explanation, "profile", choice->profile_from, "%s", choice->profile_name);
 	}
-	levels = boot_levels(source, client, room);
+	levels = boot_levels(source, client, &room);
 	for (size_t i = levels != NULL ? levels->count : 0; i > 0; i--) {
 		const struct model_level *level = &levels->level[i - 1];
 		const char *name = model_profile_of_level(
@@ -155,7 +155,6 @@ static void explain_profile(Pxe__BootExplanation *explanation, const struct boot
 			boot_explain_line(explanation, "profile", from, "%s", name);
 		}
 	}
-	free(room);
 }
 
 /* ---- variables and templates */
@@ -253,15 +252,15 @@ static void explain_texts(Pxe__BootExplanation *explanation, const struct boot_s
 	const char *const *base_urls, size_t base_url_count)
 {
 	const Pxe__Profile *profile = choice->profile;
-	struct boot_vars *vars = mem_alloc(sizeof *vars);
-	struct vars_used used = {explanation, vars};
+	struct boot_vars vars;
+	struct vars_used used = {explanation, &vars};
 	const char *const texts[] = {
 		profile->args, profile->script, profile->grub_script, profile->pxelinux_script};
 	char from[96];
 
-	boot_vars_init(vars, source, client, choice, base_urls, base_url_count);
+	boot_vars_init(&vars, source, client, choice, base_urls, base_url_count);
 	if (boot_is_set(profile->kernel) && !profile->uki && !boot_wimboot_is_used(profile))
-		explain_more_args(explanation, &vars->levels, &used);
+		explain_more_args(explanation, &vars.levels, &used);
 	snprintf(from, sizeof from, "profile %.63s", profile->name);
 	for (size_t i = 0; i < profile->n_templates; i++) {
 		const Pxe__Template *file = profile->templates[i];
@@ -271,12 +270,12 @@ static void explain_texts(Pxe__BootExplanation *explanation, const struct boot_s
 			continue;
 		}
 		boot_explain_line(explanation, "template", from,
-			"/t/%s/%s, %zu bytes before rendering", vars->mac_dash, file->name,
+			"/t/%s/%s, %zu bytes before rendering", vars.mac_dash, file->name,
 			strlen(file->text));
 	}
 	if (boot_is_set(profile->disk_image) && choice->is_once)
 		boot_explain_line(explanation, "disk image", from, "%s, which erases a disk",
-			vars->disk_image);
+			vars.disk_image);
 	else if (boot_is_set(profile->disk_image))
 		boot_explain_problem(explanation, from, CODE(erasure_withheld),
 			"only a one-time boot writes a disk image: pxectl boot once HOST %s",
@@ -295,8 +294,7 @@ static void explain_texts(Pxe__BootExplanation *explanation, const struct boot_s
 	if (client->arch == DHCP4_ARCH_RPI && !boot_wimboot_is_used(profile))
 		explain_rpi(explanation, from, profile);
 	if (boot_is_set(profile->kernel) && boot_client_is6(client))
-		explain_ip6(explanation, vars);
-	free(vars);
+		explain_ip6(explanation, &vars);
 }
 
 static void explain_initrd(Pxe__BootExplanation *explanation, const char *from,
@@ -380,11 +378,10 @@ static void explain_memory(const struct boot_source *source, Pxe__BootExplanatio
 static void explain_network(Pxe__BootExplanation *explanation, const struct boot_source *source,
 	const struct boot_client *client, const struct boot_choice *choice)
 {
-	struct boot_vars *vars = mem_alloc(sizeof *vars);
+	struct boot_vars vars;
 
-	boot_vars_init(vars, source, client, choice, NULL, 0);
-	boot_network_explain(vars, explanation);
-	free(vars);
+	boot_vars_init(&vars, source, client, choice, NULL, 0);
+	boot_network_explain(&vars, explanation);
 }
 
 static void explain_erasure(Pxe__BootExplanation *explanation, const struct boot_source *source,
@@ -455,7 +452,7 @@ char *boot_explain_render(const struct boot_source *source, const struct boot_cl
 {
 	struct boot_choice choice;
 	static const struct template_values hidden = {NULL, hide_secret};
-	struct boot_vars *vars;
+	struct boot_vars vars;
 	char *text = NULL;
 	struct diag error;
 
@@ -468,22 +465,20 @@ char *boot_explain_render(const struct boot_source *source, const struct boot_cl
 	if (strcmp(name, "boot.ipxe") == 0)
 		return boot_script(source, client, base_urls, base_url_count);
 	boot_choose(source, client, &choice);
-	vars = mem_alloc(sizeof *vars);
-	boot_vars_init(vars, source, client, &choice, base_urls, base_url_count);
-	vars->fallback = &hidden;
+	boot_vars_init(&vars, source, client, &choice, base_urls, base_url_count);
+	vars.fallback = &hidden;
 	for (size_t i = 0; choice.profile != NULL && i < choice.profile->n_templates; i++) {
 		const Pxe__Template *file = choice.profile->templates[i];
 		if (strcmp(file->name, name) == 0 &&
-			boot_vars_render_template(vars, file, &text, &error) != 0)
+			boot_vars_render_template(&vars, file, &text, &error) != 0)
 			text = mem_strdup(error.text);
 	}
 	if (text == NULL && template_name_is_of_system(name)) {
 		char *tag = mem_printf("{{%s}}", name);
 
-		if (boot_vars_render(vars, name, tag, &text, NULL, &error) != 0)
+		if (boot_vars_render(&vars, name, tag, &text, NULL, &error) != 0)
 			text = mem_strdup(error.text);
 		free(tag);
 	}
-	free(vars);
 	return text;
 }

@@ -251,8 +251,8 @@ static void explain_shim_chain(const struct boot_source *source, Pxe__BootExplan
 static void explain_uki(const struct boot_source *source, Pxe__BootExplanation *explanation,
 	const struct boot_client *client, const struct boot_choice *choice)
 {
-	struct model_levels *room = mem_alloc(sizeof *room);
-	const struct model_levels *levels = boot_levels(source, client, room);
+	struct model_levels room;
+	const struct model_levels *levels = boot_levels(source, client, &room);
 	char from[96];
 
 	snprintf(from, sizeof from, "profile %.63s", choice->profile->name);
@@ -265,7 +265,6 @@ static void explain_uki(const struct boot_source *source, Pxe__BootExplanation *
 		snprintf(from, sizeof from, "%.16s %.63s (not used)", level->kind, level->name);
 		boot_explain_line(explanation, "more args", from, "%s", level->more_args);
 	}
-	free(room);
 }
 
 void boot_explain_secure(const struct boot_source *source, Pxe__BootExplanation *explanation,

@@ -149,16 +149,13 @@ struct boot_initrds *boot_config_kernel(
 int boot_config_args(
 	const struct boot_script_work *work, size_t node, char **ret_args, struct diag *ret_error)
 {
-	struct boot_vars *vars = mem_alloc(sizeof *vars);
-	int err;
+	struct boot_vars vars;
 
-	boot_vars_init(vars, work->source, work->client, &work->choice, work->base_urls,
+	boot_vars_init(&vars, work->source, work->client, &work->choice, work->base_urls,
 		work->base_url_count);
-	boot_vars_fall_back(vars, work->base_urls, work->base_url_count, node);
+	boot_vars_fall_back(&vars, work->base_urls, work->base_url_count, node);
 	*ret_args = NULL;
-	err = boot_vars_render_args(vars, ret_args, ret_error);
-	free(vars);
-	return err != 0 ? -EINVAL : 0;
+	return boot_vars_render_args(&vars, ret_args, ret_error) != 0 ? -EINVAL : 0;
 }
 
 void boot_config_plain(struct strbuf *out, const char *text)

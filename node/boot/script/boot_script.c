@@ -39,17 +39,16 @@ static bool args_expand(const struct boot_script_work *script, size_t index, cha
 	struct diag *ret_error)
 {
 	const bool names_first = script->client->skips_first_node && index == 1;
-	struct boot_vars *vars = mem_alloc(sizeof *vars);
+	struct boot_vars vars;
 	int err;
 
-	*vars = script->vars;
+	vars = script->vars;
 	boot_vars_fall_back(
-		vars, script->base_urls, script->base_url_count, names_first ? 0 : index);
-	boot_vars_for_ipxe(vars, !names_first);
-	err = boot_vars_check_args(vars, ret_error);
+		&vars, script->base_urls, script->base_url_count, names_first ? 0 : index);
+	boot_vars_for_ipxe(&vars, !names_first);
+	err = boot_vars_check_args(&vars, ret_error);
 	if (err == 0)
-		err = boot_vars_render_args(vars, ret_args, ret_error);
-	free(vars);
+		err = boot_vars_render_args(&vars, ret_args, ret_error);
 	if (err == 0 && !boot_args_check(ARGS_IPXE, *ret_args, ret_error)) {
 		free(*ret_args);
 		*ret_args = NULL;

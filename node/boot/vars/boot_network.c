@@ -1,6 +1,7 @@
 #include "node/boot/vars/boot_network.h"
 
 #include "node/boot/installed/network_files.h"
+#include "proto/base/array_value.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/word.h"
@@ -130,13 +131,11 @@ static void add_subnet(
 	const struct boot_choice *choice = vars->choice;
 	struct boot_client there = *vars->client;
 
-	for (size_t i = 0; i < network->subnet_count; i++)
-		if (network->subnets[i].record == record)
-			return;
-	if (record == NULL || network->subnet_count == NETWORK_SUBNETS_MAX)
+	if (record == NULL || network->subnet_count == NETWORK_SUBNETS_MAX ||
+		ARRAY_FIND_BY(network->subnets, network->subnet_count, record, record) != NULL)
 		return;
 	struct network_subnet *subnet = &network->subnets[network->subnet_count++];
-	struct model_levels *room = mem_alloc(sizeof *room);
+	struct model_levels room;
 
 	subnet->record = record;
 	subnet->is6 = msg_subnet_is6(record);
@@ -148,8 +147,7 @@ static void add_subnet(
 	there.levels = NULL;
 	there.ip = subnet->ip;
 	there.subnet_ip = msg_ip_get(record->network_ip);
-	fill_options(choice->settings, boot_levels(vars->source, &there, room), subnet);
-	free(room);
+	fill_options(choice->settings, boot_levels(vars->source, &there, &room), subnet);
 }
 
 /* A host that has an untagged reservation keeps that link first, whichever of its addresses it uses. */
