@@ -261,8 +261,8 @@ static size_t probe_slowly(const struct reset *reset, struct entry *entry)
 	if (reset->now_ms < entry->search.due_ms)
 		return 0;
 	entry->search.due_ms = reset->now_ms + SLOW_MS;
-	tcp_probe_send_unowned(&ack);
-	tcp_probe_send_unowned(&syn);
+	tcp_probe_send_unowned(&ack, entry->ends.client_ip);
+	tcp_probe_send_unowned(&syn, entry->ends.client_ip);
 	return 2;
 }
 
@@ -291,7 +291,7 @@ static size_t probe_blindly(const struct reset *reset, struct entry *entry, bool
 	const struct tcp_segment probe = tcp_search_probe(
 		&entry->ends, entry->blind_rounds > BLIND_FEW && entry->blind_rounds % 2 == 0);
 
-	tcp_probe_send_unowned(&probe);
+	tcp_probe_send_unowned(&probe, entry->ends.client_ip);
 	return 1;
 }
 

@@ -97,16 +97,16 @@ void tcp_probe_reset(int fd, const struct tcp_segment *reply)
 	send_segment(fd, &reset);
 }
 
-void tcp_probe_send_unowned(const struct tcp_segment *segment)
+void tcp_probe_send_unowned(const struct tcp_segment *segment, ipaddr via_ip)
 {
-	union net_address client = net_address(segment->ends.client_ip, 0);
-	int fd = socket(client.any.sa_family, SOCK_RAW | SOCK_CLOEXEC, IPPROTO_RAW);
+	union net_address via = net_address(via_ip, 0);
+	int fd = socket(via.any.sa_family, SOCK_RAW | SOCK_CLOEXEC, IPPROTO_RAW);
 	uint8_t packet[TCP_ACK_BYTES_MAX];
 	size_t bytes = tcp_ack_encode(segment, packet);
 
 	if (fd < 0)
 		return;
-	(void)sendto(fd, packet, bytes, MSG_DONTWAIT, &client.any, net_address_bytes(&client));
+	(void)sendto(fd, packet, bytes, MSG_DONTWAIT, &via.any, net_address_bytes(&via));
 	close(fd);
 }
 

@@ -17,8 +17,9 @@ size_t tcp_probe_search(int fd, struct tcp_search *search, const struct tcp_conn
 	uint32_t reach, int64_t now_ms);
 /* Answers a segment of a client with a reset. */
 void tcp_probe_reset(int fd, const struct tcp_segment *reply);
-/* Sends from an address that this host does not have. Any reply goes to the address's owner. */
-void tcp_probe_send_unowned(const struct tcp_segment *segment);
+/* Sends from an address that this host does not have, on the route to `via_ip`. Any reply goes to the
+ * address's owner. */
+void tcp_probe_send_unowned(const struct tcp_segment *segment, ipaddr via_ip);
 /* 0; -EBADMSG for a malformed segment; another negative errno if there is none. */
 int tcp_probe_receive(int fd, ipaddr local_ip, struct tcp_segment *ret_segment);
 

@@ -1,5 +1,6 @@
 #include "node/failover/takeover/takeover_stale.h"
 
+#include "node/failover/reset/tcp_probe.h"
 #include "node/failover/service_ip/address_filter.h"
 #include "node/failover/takeover/takeover_socket.h"
 #include "proto/base/net.h"
@@ -117,16 +118,8 @@ static void reset_orphan(const struct tcp_connection *ends, uint32_t client_sequ
 						  .client_port = ends->local_port},
 		.sequence = client_sequence,
 		.flags = TCP_SEGMENT_RST};
-	const union net_address loopback =
-		net_address(ip_is6(ends->local_ip) ? IP6_LOOPBACK : INADDR_LOOPBACK, 0);
-	const int fd = socket(net_family(ends->local_ip), SOCK_RAW | SOCK_CLOEXEC, IPPROTO_RAW);
-	uint8_t packet[TCP_ACK_BYTES_MAX];
-	const size_t bytes = tcp_ack_encode(&reset, packet);
 
-	if (fd < 0)
-		return;
-	(void)sendto(fd, packet, bytes, MSG_DONTWAIT, &loopback.any, net_address_bytes(&loopback));
-	close(fd);
+	tcp_probe_send_unowned(&reset, ip_is6(ends->local_ip) ? IP6_LOOPBACK : INADDR_LOOPBACK);
 }
 
 enum takeover_orphan takeover_stale_remove_orphan(struct takeover_stale *stale,

@@ -142,14 +142,9 @@ static bool send_frame(
 	void *ctx, const uint8_t mac[IP6_MAC_BYTES], const uint8_t *packet, size_t size)
 {
 	const struct advert_service *service = ctx;
-	struct sockaddr_ll to = {.sll_family = AF_PACKET,
-		.sll_protocol = htons(IP6_ETHERTYPE),
-		.sll_ifindex = service->index,
-		.sll_halen = IP6_MAC_BYTES};
 
-	memcpy(to.sll_addr, mac, IP6_MAC_BYTES);
-	return sendto(service->packet_fd, packet, size, MSG_DONTWAIT, (const struct sockaddr *)&to,
-		       sizeof to) >= 0;
+	return packet_send(service->packet_fd, service->index, IP6_ETHERTYPE, mac, packet, size) ==
+	       0;
 }
 
 static void on_readable(uv_poll_t *poll, int status, int events)

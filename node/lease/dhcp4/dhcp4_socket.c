@@ -13,8 +13,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#define RECEIVE_BUFFER_BYTES (4 * 1024 * 1024) /* a storm of some thousand clients */
-
 /* To the interface that has the name now. */
 static int bind_to_interface(const struct dhcp4_socket *sock, int fd)
 {
@@ -80,9 +78,7 @@ static int set_options(struct dhcp4_socket *sock, int fd, char *ret_error, size_
 		set_flag(fd, SOL_SOCKET, SO_TIMESTAMPNS) < 0)
 		return error_set(-errno, ret_error, error_bytes, "cannot use interface %s: %s",
 			sock->interface, strerror(errno));
-	int bytes = RECEIVE_BUFFER_BYTES;
-	if (setsockopt(fd, SOL_SOCKET, SO_RCVBUFFORCE, &bytes, sizeof bytes) < 0)
-		(void)setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &bytes, sizeof bytes);
+	packet_buffer_enlarge(fd);
 	return 0;
 }
 

@@ -1,6 +1,7 @@
 /* Sends the queued replies in batches: by UDP, as raw IP or as Ethernet frames. */
 #include "node/lease/dhcp4/dhcp4_socket_impl.h"
 
+#include "node/link/packet/packet.h"
 #include "proto/wire/packet/udp4.h"
 #include <assert.h>
 #include <errno.h>
@@ -92,16 +93,8 @@ static void prepare_ip(struct dhcp4_socket *sock, struct dhcp_reply *reply, stru
 static void prepare_raw(struct dhcp4_socket *sock, struct dhcp_reply *reply,
 	struct dhcp4_send *send, struct msghdr *message)
 {
-	send->to.link = (struct sockaddr_ll){
-		.sll_family = AF_PACKET,
-		.sll_protocol = htons(ETHERTYPE_IP),
-		.sll_ifindex = sock->interface_index,
-		.sll_halen = sizeof reply->mac,
-	};
-	if (reply->where == DHCP_TO_EVERYBODY)
-		memset(send->to.link.sll_addr, 0xff, sizeof reply->mac);
-	else
-		memcpy(send->to.link.sll_addr, reply->mac, sizeof reply->mac);
+	send->to.link = packet_address(sock->interface_index, ETHERTYPE_IP,
+		reply->where == DHCP_TO_EVERYBODY ? NULL : reply->mac);
 	prepare_headers(sock, reply, send, sizeof send->to.link, message);
 }
 

@@ -28,8 +28,7 @@
 
 #define FOLLOW_EVERY_MS 1000
 
-#define BATCH                PACKET_BATCH
-#define RECEIVE_BUFFER_BYTES (4 * 1024 * 1024) /* a storm of some thousand clients */
+#define BATCH PACKET_BATCH
 /* One byte more than is accepted tells a longer packet. */
 #define PACKET_BYTES  (UDP6_HEADERS_BYTES + DHCP_INPUT_MAX + 1)
 #define CONTROL_BYTES (CMSG_SPACE(sizeof(struct in6_pktinfo)) + CMSG_SPACE(sizeof(struct timespec)))
@@ -195,11 +194,7 @@ static struct msghdr prepare_frame(const struct dhcp6_socket *sock, const struct
 	const struct udp6_flow flow = {sock->link_local, reply->ip, DHCP6_SERVER_PORT, reply->port};
 	envelope->part = (struct iovec){
 		frame, udp6_encode(&flow, reply->data, reply->size, frame, IP6_MTU_MIN)};
-	envelope->peer.link = (struct sockaddr_ll){.sll_family = AF_PACKET,
-		.sll_protocol = htons(IP6_ETHERTYPE),
-		.sll_ifindex = sock->interface_index,
-		.sll_halen = sizeof reply->mac};
-	memcpy(envelope->peer.link.sll_addr, reply->mac, sizeof reply->mac);
+	envelope->peer.link = packet_address(sock->interface_index, IP6_ETHERTYPE, reply->mac);
 	return header_of(envelope, sizeof envelope->peer.link, 0);
 }
 
@@ -300,12 +295,6 @@ static int set_option(int fd, int level, int option, int value)
 	return setsockopt(fd, level, option, &value, sizeof value);
 }
 
-static void enlarge_buffer(int fd)
-{
-	if (set_option(fd, SOL_SOCKET, SO_RCVBUFFORCE, RECEIVE_BUFFER_BYTES) < 0)
-		(void)set_option(fd, SOL_SOCKET, SO_RCVBUF, RECEIVE_BUFFER_BYTES);
-}
-
 static int join(int fd, ipaddr group, int interface_index)
 {
 	struct ipv6_mreq request = {.ipv6mr_interface = (unsigned)interface_index};
@@ -342,7 +331,7 @@ static int open_all(struct dhcp6_socket *sock, uv_loop_t *loop)
 	packet_filter_udp6_on_link(DHCP6_SERVER_PORT, &filter);
 	result = sock->fd[WAY_FRAME] = packet_open(sock->interface_index, IP6_ETHERTYPE, &filter);
 	for (size_t way = 0; way < WAYS && result >= 0; way++) {
-		enlarge_buffer(sock->fd[way]);
+		packet_buffer_enlarge(sock->fd[way]);
 		result = uv_poll_init(loop, &sock->poll[way], sock->fd[way]);
 		if (result < 0)
 			break;

@@ -162,6 +162,14 @@ int packet_bind(int fd, int interface_index, uint16_t ethertype)
 	return bind(fd, (const struct sockaddr *)&address, sizeof address) < 0 ? -errno : 0;
 }
 
+void packet_buffer_enlarge(int fd)
+{
+	const int bytes = 4 << 20;
+
+	if (setsockopt(fd, SOL_SOCKET, SO_RCVBUFFORCE, &bytes, sizeof bytes) < 0)
+		(void)setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &bytes, sizeof bytes);
+}
+
 void packet_priority_raise(int fd)
 {
 	const int tos = IPTOS_LOWDELAY, priority = TC_PRIO_INTERACTIVE;
@@ -203,8 +211,7 @@ int packet_open(int interface_index, uint16_t ethertype, const struct packet_fil
 	return fd;
 }
 
-int packet_send(int fd, int interface_index, uint16_t ethertype, const uint8_t *to,
-	const void *body, size_t bytes)
+struct sockaddr_ll packet_address(int interface_index, uint16_t ethertype, const uint8_t *to)
 {
 	struct sockaddr_ll address = {.sll_family = AF_PACKET,
 		.sll_protocol = htons(ethertype),
@@ -213,6 +220,13 @@ int packet_send(int fd, int interface_index, uint16_t ethertype, const uint8_t *
 		.sll_addr = {0xff, 0xff, 0xff, 0xff, 0xff, 0xff}};
 	if (to != NULL)
 		memcpy(address.sll_addr, to, ETHER_ADDR_LEN);
+	return address;
+}
+
+int packet_send(int fd, int interface_index, uint16_t ethertype, const uint8_t *to,
+	const void *body, size_t bytes)
+{
+	const struct sockaddr_ll address = packet_address(interface_index, ethertype, to);
 	ssize_t sent = sendto(
 		fd, body, bytes, MSG_DONTWAIT, (const struct sockaddr *)&address, sizeof address);
 	return sent == (ssize_t)bytes ? 0 : sent < 0 ? -errno : -EIO;

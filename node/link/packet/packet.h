@@ -57,6 +57,9 @@ void packet_filter_node_frames(uint8_t kind, struct packet_filter *ret_filter);
 __attribute__((warn_unused_result)) int packet_open(
 	int interface_index, uint16_t ethertype, const struct packet_filter *filter);
 
+/* The destination of a frame for a MAC address or, if `to` is NULL, for all. Pure. */
+struct sockaddr_ll packet_address(int interface_index, uint16_t ethertype, const uint8_t *to);
+
 /* Sends a frame to a MAC address or, if `to` is NULL, to all. 0 or negative errno. */
 int packet_send(int fd, int interface_index, uint16_t ethertype, const uint8_t *to,
 	const void *body, size_t bytes);
@@ -88,6 +91,9 @@ int packet_mac(const char *interface, uint8_t ret_mac[6]);
 /* A worker takes `fd` and closes it: the kernel needs some 10 ms for that, which a loop that serves
  * does not have. Without memory it is closed here, and that blocks. */
 void packet_close_soon(uv_loop_t *loop, int fd);
+
+/* Makes room in a socket for a storm of some thousand clients. A failure is harmless. */
+void packet_buffer_enlarge(int fd);
 
 /* Lets DHCP and probes overtake the downloads that fill a port.
  * For any socket. It sets the priority in this host's queue and, where the kernel writes the IP header,
