@@ -228,12 +228,6 @@ static void reader_visit(struct reader *reader, MDB_val prefix, kv_visit_cb *vis
 	}
 }
 
-/* The copy is never of size 0. */
-static uint8_t *copy_value(const uint8_t *value, size_t bytes)
-{
-	return memcpy(mem_alloc(bytes + 1), value, bytes);
-}
-
 /* ---- the tables */
 
 int kv_log_get(struct kv *kv, uint64_t index, struct kv_entry *ret_entry)
@@ -249,7 +243,7 @@ int kv_log_get(struct kv *kv, uint64_t index, struct kv_entry *ret_entry)
 			.term = little_endian_64(value),
 			.type = little_endian_32(value + 8),
 			.payload_bytes = reader.record.value_bytes - KV_HEAD_BYTES};
-		ret_entry->payload = copy_value(value + KV_HEAD_BYTES, ret_entry->payload_bytes);
+		ret_entry->payload = mem_dup(value + KV_HEAD_BYTES, ret_entry->payload_bytes);
 	}
 	reader_close(&reader);
 	return found ? 0 : -ENOENT;
@@ -320,7 +314,7 @@ int kv_state_get_changed(struct kv *kv, const uint8_t *key, size_t key_bytes,
 	if (error == 0) {
 		const struct kv_record *record = reader_record(&reader);
 
-		*ret_value = copy_value(record->value, record->value_bytes);
+		*ret_value = mem_dup(record->value, record->value_bytes);
 		*ret_bytes = record->value_bytes;
 	}
 	*stamp = now;

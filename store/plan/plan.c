@@ -4,6 +4,7 @@
 #include "proto/base/mem.h"
 #include "proto/base/text_set.h"
 #include "proto/msg/msg_address.h"
+#include "proto/msg/msg_copy.h"
 #include "proto/msg/once_phase.h"
 #include "proto/rule/field/field.h"
 #include "proto/rule/kind.h"
@@ -33,10 +34,9 @@ struct planner {
 
 static Pxe__PlanStep *step_new(const Pxe__Command *command)
 {
-	Pxe__PlanStep *step = mem_alloc(sizeof *step);
+	Pxe__PlanStep *step = edit_new(&pxe__plan_step__descriptor);
 	const char *name = "";
 
-	pxe__plan_step__init(step);
 	if (command->op_case == PXE__COMMAND__OP_PUT && kind_of_put(command->put) != NULL) {
 		step->action = PLAN_ACTION(PUT);
 		step->kind = kind_of_put(command->put)->id;
@@ -87,9 +87,8 @@ static void add_refusal(
 	}
 	const size_t fact_bytes =
 		known->fact_bytes > 0 ? strnlen(text, known->fact_bytes) : strlen(text);
-	Pxe__Refusal *refusal = mem_alloc(sizeof *refusal);
+	Pxe__Refusal *refusal = edit_new(&pxe__refusal__descriptor);
 
-	pxe__refusal__init(refusal);
 	refusal->cause = known->cause;
 	refusal->kind = known->kind;
 	refusal->name = mem_strdup(known->name);

@@ -4,6 +4,7 @@
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/diag/codes/general.h"
+#include "proto/msg/msg_copy.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -19,8 +20,7 @@ void boot_explain_line(Pxe__BootExplanation *explanation, const char *value, con
 	va_start(args, format);
 	vsnprintf(result, sizeof result, format, args);
 	va_end(args);
-	line = mem_alloc(sizeof *line);
-	pxe__explained__init(line);
+	line = edit_new(&pxe__explained__descriptor);
 	line->value = mem_strdup(value);
 	line->result = mem_strdup(result);
 	line->from = mem_strdup(from);

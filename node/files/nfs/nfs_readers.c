@@ -2,6 +2,7 @@
 
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
+#include "proto/msg/msg_copy.h"
 #include "proto/wire/cursor.h"
 
 #include <assert.h>
@@ -161,10 +162,9 @@ static ProtobufCBinaryData pack_family(
 
 Pxe__Readers *nfs_readers_pack(const struct nfs_reader *list, size_t count)
 {
-	Pxe__Readers *message = mem_alloc(sizeof *message);
+	Pxe__Readers *message = edit_new(&pxe__readers__descriptor);
 	struct cursor_writer servers;
 
-	pxe__readers__init(message);
 	message->servers.len = count * sizeof list->server;
 	message->servers.data = mem_alloc(message->servers.len + 1);
 	cursor_writer_init(&servers, message->servers.data, message->servers.len);

@@ -46,9 +46,8 @@ static bool visit_pool(void *ctx, const void *object)
 		work->ip = ip_v4(work->request.common.wanted_ip);
 	else if (work->ip == 0)
 		work->ip = first;
-	Pxe__AddressRange *range = mem_calloc(1, sizeof *range);
+	Pxe__AddressRange *range = edit_new(&pxe__address_range__descriptor);
 	ARRAY_PUSH(preview->ranges, preview->n_ranges, range);
-	pxe__address_range__init(range);
 	range->first_ip = message_data(pool->first_ip.data, pool->first_ip.len);
 	range->last_ip = message_data(pool->last_ip.data, pool->last_ip.len);
 	return true;
@@ -175,10 +174,9 @@ static const char *preview_of(struct work *work, ProtobufCBinaryData discover, u
 Pxe__BootExplanation *dhcp4_previews(
 	const struct model *model, const Pxe__Member *self, const Pxe__BootExplainQuery *query)
 {
-	Pxe__BootExplanation *explanation = mem_calloc(1, sizeof *explanation);
+	Pxe__BootExplanation *explanation = edit_new(&pxe__boot_explanation__descriptor);
 	struct work *work = mem_calloc(1, sizeof *work);
 
-	pxe__boot_explanation__init(explanation);
 	explanation->previews = mem_calloc(query->n_discovers, sizeof(Pxe__DhcpPreview *));
 	work->view = (struct dhcp_view){.model = model,
 		.now_ms = model_stamp_ms(model),
@@ -189,8 +187,7 @@ Pxe__BootExplanation *dhcp4_previews(
 	for (size_t i = 0; i < query->n_discovers; i++) {
 		work->ip = 0;
 		work->preview = explanation->previews[explanation->n_previews++] =
-			mem_calloc(1, sizeof *work->preview);
-		pxe__dhcp_preview__init(work->preview);
+			edit_new(&pxe__dhcp_preview__descriptor);
 		work->preview->problem =
 			mem_strdup(preview_of(work, query->discovers[i], msg_ip4_get(query->ip)));
 	}

@@ -20,6 +20,7 @@
 #include "proto/diag/codes/general.h"
 #include "proto/diag/codes/image.h"
 #include "proto/diag/codes/object.h"
+#include "proto/msg/msg_copy.h"
 #include "store/model/lookup/lookup_copies.h"
 #include "store/model/update/check.h"
 #include "store/model/update/mutate.h"
@@ -305,8 +306,7 @@ static Pxe__Image *image_draft(struct apply *a, const char *name)
 	const Pxe__Image *image = model_image(a->model, name);
 	if (image != NULL)
 		return msg_copy(&image->base);
-	Pxe__Image *draft = mem_alloc(sizeof(*draft));
-	pxe__image__init(draft);
+	Pxe__Image *draft = edit_new(&pxe__image__descriptor);
 	draft->name = mem_strdup(name);
 	return draft;
 }

@@ -7,6 +7,7 @@
 #include "proto/base/mem.h"
 #include "proto/diag/codes/object.h"
 #include "proto/diag/codes/once.h"
+#include "proto/msg/msg_copy.h"
 #include "proto/wording/event_text.h"
 #include "store/model/lookup/lookup_usual.h"
 #include "store/model/state/secret_map.h"
@@ -72,8 +73,7 @@ static Pxe__Verdict apply_result(struct apply *a, const Pxe__HostPower *power)
 			a, NOT_FOUND, "no such power request was assigned to this node");
 	if (known->power != NULL)
 		return OK;
-	result = mem_alloc(sizeof *result);
-	pxe__power_result__init(result);
+	result = edit_new(&pxe__power_result__descriptor);
 	result->status = power->result->status;
 	result->state = power->result->state;
 	result->changed = power->result->changed;

@@ -2,6 +2,7 @@
 
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
+#include "proto/msg/msg_copy.h"
 #include "store/model/host/put_circuit.h"
 #include "store/model/lookup/lookup_bar.h"
 #include "store/model/lookup/lookup_once.h"
@@ -58,10 +59,8 @@ static void name_host(void *ctx, const Pxe__Machine *machine)
 
 	edit_set_text(&copy->host, changes->host->name);
 	/* Without a binding, lists would show the name as the machine's host. */
-	if (copy->binding == NULL) {
-		copy->binding = mem_calloc(1, sizeof *copy->binding);
-		pxe__binding__init(copy->binding);
-	}
+	if (copy->binding == NULL)
+		copy->binding = edit_new(&pxe__binding__descriptor);
 }
 
 static bool keeps_identifiers(const Pxe__Host *old, const Pxe__Host *next)

@@ -5,6 +5,7 @@
  */
 #include "proto/base/little_endian.h"
 #include "proto/base/mem.h"
+#include "proto/msg/msg_copy.h"
 #include "proto/wording/event_text.h"
 #include "store/model/lookup/lookup_request.h"
 #include "store/model/update/mutate.h"
@@ -89,11 +90,7 @@ static void dedup_keep_result(struct model *model, const struct model_result *re
 	struct model_result **place =
 		&model->request_results[model->request_next % MODEL_REQUESTS_MAX];
 	free(*place);
-	*place = NULL;
-	if (result->detail[0] != '\0') {
-		*place = mem_alloc(sizeof **place);
-		**place = *result;
-	}
+	*place = result->detail[0] != '\0' ? mem_dup(result, sizeof *result) : NULL;
 }
 
 static char *dedup_text(const char *text, size_t most)
@@ -118,8 +115,8 @@ static void dedup_changes(const Pxe__Asker *asker, Pxe__Asker *kept)
 		asker->changes_omitted + (uint32_t)(asker->n_changes - kept->n_changes);
 	kept->changes = mem_calloc(kept->n_changes, sizeof(*kept->changes));
 	for (size_t i = 0; i < kept->n_changes; i++) {
-		Pxe__ChangedValue *change = kept->changes[i] = mem_alloc(sizeof(*change));
-		pxe__changed_value__init(change);
+		Pxe__ChangedValue *change = kept->changes[i] =
+			edit_new(&pxe__changed_value__descriptor);
 		change->object = dedup_text(asker->changes[i]->object, MODEL_ASKED_MAX);
 		change->key = dedup_text(asker->changes[i]->key, MODEL_ASKED_MAX);
 		change->before = dedup_text(asker->changes[i]->before, MODEL_CHANGED_VALUE_MAX);
@@ -131,8 +128,7 @@ static Pxe__Asker *dedup_asker(const Pxe__Asker *asker)
 {
 	if (asker == NULL)
 		return NULL;
-	Pxe__Asker *kept = mem_alloc(sizeof(*kept));
-	pxe__asker__init(kept);
+	Pxe__Asker *kept = edit_new(&pxe__asker__descriptor);
 	kept->who = dedup_text(asker->who, MODEL_ASKER_MAX);
 	kept->from = dedup_text(asker->from, MODEL_ASKER_MAX);
 	kept->what = dedup_text(asker->what, MODEL_ASKED_MAX);
@@ -147,8 +143,7 @@ static void dedup_store(struct apply *a, const uint8_t id[16], const Pxe__Asker 
 		model->request_ring[model->request_next % MODEL_REQUESTS_MAX];
 	if (oldest != NULL)
 		mutate_remove_same(a, RECORD_REQUEST, &oldest->base);
-	Pxe__RequestOutcome *outcome = mem_alloc(sizeof(*outcome));
-	pxe__request_outcome__init(outcome);
+	Pxe__RequestOutcome *outcome = edit_new(&pxe__request_outcome__descriptor);
 	outcome->request_id = message_data(id, 16);
 	outcome->verdict = (uint32_t)a->result->verdict;
 	dedup_keep_result(model, a->result);
