@@ -1,11 +1,13 @@
 /* store/replica/replica_base.c: what all parts use: time, waking the loop, alarms, who the
  * others are, sending to them.
  */
+#include "proto/base/array_value.h"
 #include "store/replica/replica_impl.h"
 
 #include <assert.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <sys/param.h>
 
 uint64_t replica_see_time(struct replica *r)
 {
@@ -66,10 +68,8 @@ const struct replica_digest *replica_newest_digest(const struct replica *r)
 
 const struct replica_digest *replica_digest_at(const struct replica *r, uint64_t index)
 {
-	for (unsigned i = 0; i < REPLICA_DIGESTS && i < r->applied.digest_count; i++)
-		if (r->applied.digest[i].index == index)
-			return &r->applied.digest[i];
-	return NULL;
+	return ARRAY_FIND_BY(
+		r->applied.digest, MIN(r->applied.digest_count, REPLICA_DIGESTS), index, index);
 }
 
 /* ---- the others */

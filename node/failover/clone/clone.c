@@ -1,10 +1,12 @@
 #include "node/failover/clone/clone.h"
 
+#include "proto/base/array_value.h"
 #include "proto/wire/cursor.h"
 
 #include <assert.h>
 #include <sodium.h>
 #include <string.h>
+#include <sys/param.h>
 
 #define CLONE_PERIOD_MS 1000
 /* A server with a new card may be a copy whose switch port is about to forward. */
@@ -87,10 +89,7 @@ void clone_send(
 
 static bool clone_has_sent(const struct clone *clone, uint64_t challenge)
 {
-	for (size_t i = 0; i < CLONE_CHALLENGES && i < clone->sent_count; i++)
-		if (clone->challenge[i] == challenge)
-			return true;
-	return false;
+	return ARRAY_HAS(clone->challenge, MIN(clone->sent_count, CLONE_CHALLENGES), challenge);
 }
 
 static bool clone_outranks(const struct clone_claim *other, const struct clone_claim *own)

@@ -1,6 +1,7 @@
 #include "store/model/update/pool_fill.h"
 
 #include "proto/base/array.h"
+#include "proto/base/array_value.h"
 #include "proto/base/mem.h"
 #include "store/model/state/internal.h"
 #include <assert.h>
@@ -305,13 +306,11 @@ void pool_fill_on_agreement(struct model *model)
 
 static void pool_subnet_drop(struct pool_map *map, const Pxe__Subnet *subnet)
 {
-	size_t at = 0;
-	while (at < map->subnet_count && map->subnets[at].subnet != subnet)
-		at++;
-	if (at == map->subnet_count)
+	struct pool_subnet *entry = ARRAY_FIND_BY(map->subnets, map->subnet_count, subnet, subnet);
+	if (entry == NULL)
 		return;
-	free(map->subnets[at].held.share);
-	ARRAY_REMOVE(map->subnets, map->subnet_count, at);
+	free(entry->held.share);
+	ARRAY_REMOVE(map->subnets, map->subnet_count, (size_t)(entry - map->subnets));
 }
 
 static void pool_subnet_insert(struct model *model, const Pxe__Subnet *subnet)
@@ -341,16 +340,14 @@ void pool_fill_on_subnet(struct model *model, const Pxe__Subnet *old, const Pxe_
 static void pool_span_drop(struct model *model, const Pxe__Pool *pool)
 {
 	struct pool_map *map = &model->pools;
-	size_t at = 0;
-	while (at < map->span_count && map->spans[at].pool != pool)
-		at++;
-	if (at == map->span_count)
+	struct pool_span *span = ARRAY_FIND_BY(map->spans, map->span_count, pool, pool);
+	if (span == NULL)
 		return;
-	map->address_count -= pool_span_size(&map->spans[at]);
-	pool_fill_each(&(struct fill){.model = model, .span = &map->spans[at]}, &model->ended.table,
+	map->address_count -= pool_span_size(span);
+	pool_fill_each(&(struct fill){.model = model, .span = span}, &model->ended.table,
 		pool_fill_outside);
-	pool_span_fini(&map->spans[at]);
-	ARRAY_REMOVE(map->spans, map->span_count, at);
+	pool_span_fini(span);
+	ARRAY_REMOVE(map->spans, map->span_count, (size_t)(span - map->spans));
 }
 
 static struct pool_span *pool_span_insert(struct model *model, const Pxe__Pool *pool)
@@ -379,13 +376,10 @@ static struct pool_span *pool_span_keep(
 	if (old == NULL || now == NULL || !internal_same_bytes(old->first_ip, now->first_ip) ||
 		!internal_same_bytes(old->last_ip, now->last_ip))
 		return NULL;
-	size_t at = 0;
-	while (at < map->span_count && map->spans[at].pool != old)
-		at++;
-	if (at == map->span_count)
-		return NULL;
-	map->spans[at].pool = now;
-	return &map->spans[at];
+	struct pool_span *span = ARRAY_FIND_BY(map->spans, map->span_count, pool, old);
+	if (span != NULL)
+		span->pool = now;
+	return span;
 }
 
 void pool_fill_on_pool(struct model *model, const Pxe__Pool *old, const Pxe__Pool *now)
