@@ -47,10 +47,11 @@ static size_t find(const struct advert_memory *memory, const struct advert_item 
 /* ---- the items of an advertisement */
 
 struct visitor {
-	/* `item` has its kind, value and until_ms; a prefix also has its network. */
+	/* `item` has its kind, value, until_ms and network. */
 	void (*visit)(void *ctx, const struct advert_item *item);
 	void *ctx;
 	uint64_t now_ms;
+	ipaddr network; /* for servers and domains; a prefix has its own */
 };
 
 static void visit_prefixes(const struct nd_message *message, const struct visitor *visitor)
@@ -87,7 +88,7 @@ static void visit_dns(
 	struct cursor_reader list;
 
 	for (size_t at = 0; nd_next_option(message, is_server ? ND_RDNSS : ND_DNSSL, &at, &list);) {
-		struct advert_item item = {.kind = kind};
+		struct advert_item item = {.kind = kind, .network = visitor->network};
 
 		cursor_u16(&list);
 		item.until_ms = visitor->now_ms + cursor_u32(&list) * UINT64_C(1000);
@@ -125,28 +126,16 @@ static void remember(struct advert_memory *memory, const struct advert_item *ite
 	memory->items[at].router_until_ms = router_until_ms;
 }
 
-struct adding {
-	struct advert_memory *memory;
-	ipaddr network;
-};
-
 static void on_advertised(void *ctx, const struct advert_item *item)
 {
-	const struct adding *adding = ctx;
-	struct advert_item whole = *item;
-
-	if (!is_prefix(item))
-		whole.network = adding->network;
-	remember(adding->memory, &whole);
+	remember(ctx, item);
 }
 
 void advert_memory_add(struct advert_memory *memory, const struct advert_content *content,
 	ipaddr network, uint64_t now_ms)
 {
-	struct adding adding = {memory, network};
-
 	visit_items(content->options, content->options_bytes,
-		&(struct visitor){on_advertised, &adding, now_ms});
+		&(struct visitor){on_advertised, memory, now_ms, network});
 }
 
 static void on_heard(void *ctx, const struct advert_item *item)
@@ -162,7 +151,7 @@ void advert_memory_hear(
 	struct advert_memory *memory, const struct nd_message *advertisement, uint64_t now_ms)
 {
 	visit_items(advertisement->options, advertisement->options_bytes,
-		&(struct visitor){on_heard, memory, now_ms});
+		&(struct visitor){on_heard, memory, now_ms, 0});
 }
 
 /* ---- what is stale */
@@ -185,7 +174,7 @@ static bool content_has(const struct advert_content *content, const struct adver
 	struct search search = {item, false};
 
 	visit_items(content->options, content->options_bytes,
-		&(struct visitor){on_searched, &search, 0});
+		&(struct visitor){on_searched, &search, 0, 0});
 	return search.is_found;
 }
 

@@ -142,16 +142,18 @@ static enum observed_claim claim_of(const struct dhcp_step *step)
 }
 
 /* Every node does this for every request, whichever node answers it. */
-static void dhcp4_proxy_observe(struct dhcp_step *step)
+static bool observe(struct dhcp_step *step, enum dhcp_count dropped)
 {
 	const struct dhcp4_request *request = dhcp4_step_request(step);
 	struct observed_address *address = &step->effects->observed;
+	(void)dropped; /* the addresses of ignored hosts count, too */
 	if (step->mode != PXE__DHCP_MODE__DHCP_PROXY || request->common.mac_bytes == 0)
-		return;
+		return false;
 	address->ip = address_of(request);
 	memcpy(address->mac, request->common.mac, sizeof address->mac);
 	address->mac_bytes = request->common.mac_bytes;
 	address->claim = claim_of(step);
+	return false;
 }
 
 /* Clients that never boot from the network stay out of the events. Without a quorum, the records
@@ -322,13 +324,6 @@ static enum dhcp_count locate(struct dhcp_step *step)
 		request->server_id != dhcp4_send_server_id(step) &&
 		!dhcp4_send_is_identifier(model, request->server_id) && !step->is_leaseless;
 	return DHCP_COUNT_NONE;
-}
-
-static bool observe(struct dhcp_step *step, enum dhcp_count dropped)
-{
-	(void)dropped; /* the addresses of ignored hosts count, too */
-	dhcp4_proxy_observe(step);
-	return false;
 }
 
 static void boot_options(const struct model_levels *levels, const Pxe__Subnet *subnet,

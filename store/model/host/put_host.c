@@ -120,11 +120,11 @@ static Pxe__Verdict put_check_ids(struct apply *a, const Pxe__Host *host)
 				internal_refuse_as(a, CONFLICT, CODE(circuit_in_use),
 					"a circuit of host %s belongs to host %s", host->name,
 					other->name)));
-	return check_unique(a, is_circuit ? "circuit_id" : "client_id", index,
+	return check_unique(a, "client_id", index,
 		check_cause(a, REFUSAL(CLASH), KIND(HOST), other->name,
 			internal_refuse_as(a, CONFLICT, CODE(identifier_in_use, other->name),
-				"a %s of host %s belongs to host %s",
-				is_circuit ? "circuit" : "client id", host->name, other->name)));
+				"a client id of host %s belongs to host %s", host->name,
+				other->name)));
 }
 
 static Pxe__Verdict put_check_identity(struct apply *a, const Pxe__Host *host)
