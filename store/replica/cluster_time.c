@@ -1,6 +1,7 @@
 #include "store/replica/cluster_time.h"
 
 #include <assert.h>
+#include <sys/param.h>
 
 /* Microseconds of correction that may be used up after `elapsed_ms`: x ppm of a millisecond is
  * x/1000 us. */
@@ -72,8 +73,7 @@ uint64_t cluster_time_heading(const struct cluster_time *time, uint64_t boot_ms)
 
 void cluster_time_raise(struct cluster_time *time, uint64_t stamp_ms)
 {
-	if (stamp_ms > time->floor_ms)
-		time->floor_ms = stamp_ms;
+	time->floor_ms = MAX(time->floor_ms, stamp_ms);
 }
 
 void cluster_time_heard(struct cluster_time *time, uint64_t boot_ms, uint64_t cluster_ms)
@@ -128,8 +128,7 @@ enum cluster_time_resumption cluster_time_lead(struct cluster_time *time, uint64
 	for (size_t i = 0; i < sample_count; i++) {
 		cluster_time_step(time, boot_ms, sample[i].least_ms);
 		clock_ms[i] = sample[i].resume_ms != 0 ? sample[i].resume_ms : sample[i].wall_ms;
-		if (sample[i].cluster_ms > heard_ms)
-			heard_ms = sample[i].cluster_ms;
+		heard_ms = MAX(heard_ms, sample[i].cluster_ms);
 	}
 	if (heard_ms > 0) {
 		cluster_time_step(time, boot_ms, heard_ms);

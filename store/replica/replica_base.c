@@ -12,8 +12,7 @@
 uint64_t replica_see_time(struct replica *r)
 {
 	uint64_t now_ms = r->config.env->now_boot_ms(r->config.env->ctx);
-	if (now_ms > r->now_ms)
-		r->now_ms = now_ms;
+	r->now_ms = MAX(r->now_ms, now_ms);
 	return r->now_ms;
 }
 

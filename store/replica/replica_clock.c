@@ -96,8 +96,7 @@ static void clock_lead(struct replica *r)
 	uint64_t since_ms = r->now_ms - r->raft.config.election_ms;
 	if (r->now_ms < r->raft.config.election_ms || since_ms < r->opened_ms)
 		since_ms = r->opened_ms == 0 ? 1 : r->opened_ms;
-	if (since_ms > r->clock.heard_ms)
-		r->clock.heard_ms = since_ms;
+	r->clock.heard_ms = MAX(r->clock.heard_ms, since_ms);
 }
 
 static void clock_put_fact(struct kv *kv, const char *name, const struct replica_clock_fact *fact)

@@ -17,6 +17,7 @@
 
 #include <assert.h>
 #include <string.h>
+#include <sys/param.h>
 
 /* ---- tickets */
 
@@ -63,10 +64,8 @@ uint64_t replica_disk_see_durable(struct replica *r, uint64_t ticket)
 	while (covered < tickets->count && tickets->slot[covered].ticket <= ticket) {
 		if (tickets->slot[covered].log_last != 0)
 			log_last = tickets->slot[covered].log_last;
-		if (tickets->slot[covered].applied > tickets->applied)
-			tickets->applied = tickets->slot[covered].applied;
-		if (tickets->slot[covered].stamp_ms > tickets->stamp_ms)
-			tickets->stamp_ms = tickets->slot[covered].stamp_ms;
+		tickets->applied = MAX(tickets->applied, tickets->slot[covered].applied);
+		tickets->stamp_ms = MAX(tickets->stamp_ms, tickets->slot[covered].stamp_ms);
 		r->journal.durable = tickets->slot[covered].journal;
 		covered++;
 	}
@@ -74,8 +73,7 @@ uint64_t replica_disk_see_durable(struct replica *r, uint64_t ticket)
 	if (covered > 0)
 		memmove(tickets->slot, tickets->slot + covered,
 			tickets->count * sizeof *tickets->slot);
-	if (ticket > tickets->durable)
-		tickets->durable = ticket;
+	tickets->durable = MAX(tickets->durable, ticket);
 	return log_last;
 }
 

@@ -10,6 +10,8 @@
  */
 #include "store/replica/replica_impl.h"
 
+#include <sys/param.h>
+
 #define FRESH_SLEEP_MS 300 /* shorter sleeps are within what is fresh */
 
 bool replica_fresh_slept(const struct replica *r)
@@ -44,11 +46,9 @@ uint64_t replica_fresh_heard_leader(struct replica *r, uint64_t commit, uint64_t
 	uint64_t since_ms = r->opened_ms + (echo_ms - r->stamp_base);
 	if (since_ms <= r->clock.woke_ms || replica_fresh_slept(r))
 		return 0;
-	if (since_ms > r->contact_ms)
-		r->contact_ms = since_ms;
+	r->contact_ms = MAX(r->contact_ms, since_ms);
 	if (fresh_has_applied(r, commit, r->raft.term)) {
-		if (since_ms > r->fresh_ms)
-			r->fresh_ms = since_ms;
+		r->fresh_ms = MAX(r->fresh_ms, since_ms);
 	} else if (r->promise_count < REPLICA_PROMISES) {
 		r->promise[r->promise_count++] = (struct replica_promise){
 			.commit = commit, .term = r->raft.term, .since_ms = since_ms};

@@ -222,8 +222,7 @@ static double rate_of(const struct admission *admission, uint64_t capacity_bytes
 	uint64_t best = admission->limit.capacity_bytes_per_s + 1;
 
 	for (size_t i = 0; i < ADMISSION_PEERS_MAX; i++)
-		if (admission->cluster.peers[i].capacity_bytes_per_s > best)
-			best = admission->cluster.peers[i].capacity_bytes_per_s;
+		best = MAX(best, admission->cluster.peers[i].capacity_bytes_per_s);
 	return (double)(capacity_bytes_per_s != 0 ? capacity_bytes_per_s : best);
 }
 

@@ -4,6 +4,7 @@
 #include "proto/base/clock.h"
 
 #include <errno.h>
+#include <sys/param.h>
 #include <time.h>
 
 #define WINDOW_BYTES (1u << 20) /* granted at most, whatever the blocks' size */
@@ -13,11 +14,9 @@ static struct tftp_transfer_limits limits_for(
 {
 	uint32_t blksize =
 		asked->present & TFTP_HAS_BLKSIZE ? asked->blksize : TFTP_BLKSIZE_DEFAULT;
-	if (blksize > blksize_max)
-		blksize = blksize_max;
+	blksize = MIN(blksize, blksize_max);
 	uint32_t window = WINDOW_BYTES / blksize;
-	if (window > TFTP_SERVER_WINDOW_MAX)
-		window = TFTP_SERVER_WINDOW_MAX;
+	window = MIN(window, TFTP_SERVER_WINDOW_MAX);
 	return (struct tftp_transfer_limits){.blksize_max = blksize_max, .windowsize_max = window};
 }
 

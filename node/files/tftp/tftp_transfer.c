@@ -98,8 +98,7 @@ static struct tftp_transfer_effects send_from(
 		transfer->recover = MIN(last, transfer->sent);
 		transfer->resent_blocks += transfer->recover - first + 1;
 	}
-	if (last > transfer->sent)
-		transfer->sent = last;
+	transfer->sent = MAX(transfer->sent, last);
 	transfer->window_end = last;
 	arm(transfer, now_us);
 	return (struct tftp_transfer_effects){.first_block = first, .last_block = last};
@@ -190,8 +189,7 @@ static struct tftp_transfer_effects sweep_step(struct tftp_transfer *transfer, u
 		return nothing();
 	}
 	transfer->sweep = last + 1;
-	if (last > transfer->sent)
-		transfer->sent = last;
+	transfer->sent = MAX(transfer->sent, last);
 	uint64_t step_us =
 		(last - first + 1) * transfer->blksize * 1000000 / TFTP_TRANSFER_SWEEP_BYTES_PER_S;
 	transfer->window_sent_us = now_us;
@@ -216,8 +214,7 @@ static struct tftp_transfer_effects finish(
 static uint32_t rto_measured(const struct tftp_transfer *transfer)
 {
 	uint32_t rto = transfer->srtt8 / 8 + transfer->rttvar4;
-	if (rto < TFTP_TRANSFER_RTO_MIN_US)
-		rto = TFTP_TRANSFER_RTO_MIN_US;
+	rto = MAX(rto, TFTP_TRANSFER_RTO_MIN_US);
 	return rto < transfer->rto_max_us ? rto : transfer->rto_max_us;
 }
 
@@ -303,8 +300,7 @@ static struct tftp_transfer_effects resumed(
 	transfer->rto_us = TFTP_TRANSFER_RTO_FIRST_US;
 	transfer->acked += ahead;
 	transfer->found = true;
-	if (transfer->sent < transfer->acked)
-		transfer->sent = transfer->acked;
+	transfer->sent = MAX(transfer->sent, transfer->acked);
 	transfer->progress_us = now_us;
 	transfer->repeat_answered =
 		true; /* each old block that it got brings forth one more of the same */
