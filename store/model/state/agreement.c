@@ -1,23 +1,13 @@
 #include "store/model/state/agreement.h"
 
+#include "proto/base/array_value.h"
 #include "proto/base/mem.h"
 #include "store/model/state/internal.h"
 
-/* Returns `count` if the member is not listed. */
-static unsigned index_of(const struct agreement *agreement, uint64_t id)
-{
-	unsigned at = 0;
-	while (at < agreement->count && agreement->member[at].id != id)
-		at++;
-	return at;
-}
-
 uint64_t agreement_paired_ms(const struct agreement *agreement, uint64_t id)
 {
-	const unsigned at = index_of(agreement, id);
-	return at < agreement->count && agreement->member[at].until_ms == 0
-		       ? agreement->member[at].since_ms
-		       : 0;
+	const struct agreement_member *member = agreement_find(agreement, id);
+	return member != NULL && member->until_ms == 0 ? member->since_ms : 0;
 }
 
 bool agreement_has_absent(const struct agreement *agreement)
@@ -51,30 +41,31 @@ const struct agreement_member *agreement_blocker(
 
 const struct agreement_member *agreement_find(const struct agreement *agreement, uint64_t id)
 {
-	const unsigned at = index_of(agreement, id);
-	return at < agreement->count ? &agreement->member[at] : NULL;
+	return ARRAY_FIND_BY(agreement->member, agreement->count, id, id);
 }
 
 void agreement_add(struct agreement *agreement, uint64_t id, uint64_t now_ms)
 {
-	const unsigned at = index_of(agreement, id);
-	if (at < agreement->count)
-		agreement->member[at].until_ms = agreement->member[at].absent_ms = 0;
-	else if (at < AGREEMENT_MEMBERS_MAX)
+	struct agreement_member *member =
+		ARRAY_FIND_BY(agreement->member, agreement->count, id, id);
+	if (member != NULL)
+		member->until_ms = member->absent_ms = 0;
+	else if (agreement->count < AGREEMENT_MEMBERS_MAX)
 		agreement->member[agreement->count++] =
 			(struct agreement_member){.id = id, .since_ms = now_ms};
 }
 
 void agreement_on_off(struct agreement *agreement, uint64_t id, uint64_t off_at_ms)
 {
-	const unsigned at = index_of(agreement, id);
-	if (at < agreement->count)
-		agreement->member[at].until_ms = off_at_ms;
+	struct agreement_member *member =
+		ARRAY_FIND_BY(agreement->member, agreement->count, id, id);
+	if (member != NULL)
+		member->until_ms = off_at_ms;
 }
 
 void agreement_on_journal_lost(struct agreement *agreement, uint64_t id, uint64_t off_at_ms)
 {
-	if (index_of(agreement, id) == agreement->count)
+	if (agreement_find(agreement, id) == NULL)
 		return;
 	agreement_add(agreement, 0, off_at_ms);
 	agreement_on_off(agreement, 0, off_at_ms);

@@ -1,4 +1,5 @@
 #include "store/model/state/digest.h"
+#include "proto/base/little_endian.h"
 
 #include <assert.h>
 #include <sodium.h>
@@ -18,11 +19,8 @@ static void digest_of_record(const uint8_t *key, size_t key_bytes, const uint8_t
 	crypto_generichash_update(&state, key, key_bytes);
 	crypto_generichash_update(&state, value, value_bytes);
 	crypto_generichash_final(&state, out, sizeof(out));
-	for (unsigned i = 0; i < 4; i++) {
-		ret_lane[i] = 0;
-		for (unsigned b = 0; b < 8; b++)
-			ret_lane[i] |= (uint64_t)out[8 * i + b] << (8 * b);
-	}
+	for (size_t i = 0; i < 4; i++)
+		ret_lane[i] = little_endian_64(out + 8 * i);
 }
 
 void digest_add(struct digest *digest, const uint8_t *key, size_t key_bytes, const uint8_t *value,
@@ -58,7 +56,6 @@ void digest_remove(struct digest *digest, const uint8_t *key, size_t key_bytes,
 
 void digest_bytes(const struct digest *digest, uint8_t ret_bytes[DIGEST_BYTES])
 {
-	for (unsigned i = 0; i < 4; i++)
-		for (unsigned b = 0; b < 8; b++)
-			ret_bytes[8 * i + b] = (uint8_t)(digest->lane[i] >> (8 * b));
+	for (size_t i = 0; i < 4; i++)
+		little_endian_put(ret_bytes + 8 * i, digest->lane[i], 8);
 }
