@@ -377,9 +377,7 @@ void kv_log_compact(struct kv *kv, uint64_t to)
 
 void kv_log_clear(struct kv *kv)
 {
-	struct kv_op op = {.kind = KV_OP_LOG_CLEAR};
-
-	queue(kv, &op);
+	queue(kv, &(struct kv_op){.kind = KV_OP_LOG_CLEAR});
 	log_forget(kv);
 }
 
@@ -396,9 +394,7 @@ void kv_state_remove(struct kv *kv, const uint8_t *key, size_t key_bytes)
 
 void kv_state_clear(struct kv *kv)
 {
-	struct kv_op op = {.kind = KV_OP_STATE_CLEAR};
-
-	queue(kv, &op);
+	queue(kv, &(struct kv_op){.kind = KV_OP_STATE_CLEAR});
 }
 
 void kv_state_replace(struct kv *kv, struct kv_records *records)

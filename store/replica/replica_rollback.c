@@ -155,7 +155,7 @@ bool replica_rollback_is_twin(
 	return false;
 }
 
-static void rollback_hush(const struct replica *r)
+void replica_rollback_connect(struct replica *r)
 {
 	if (r->transport != NULL)
 		transport_set_silent(r->transport,
@@ -168,7 +168,7 @@ static void rollback_on_newer(struct replica *r, uint64_t incarnation)
 		r->status.fenced_copy_mac != 0)
 		return;
 	r->sunk.is_replaced = true;
-	rollback_hush(r);
+	replica_rollback_connect(r);
 	replica_alarm(r, CODE_NAME(node_cloned),
 		"another server runs as this node, with a copy of its disk, "
 		"so this one has stopped serving. Stop one of them, wipe it and join it again");
@@ -192,7 +192,7 @@ static void rollback_look_astray(struct replica *r)
 	r->sunk.is_heard = r->sunk.is_heard || replica_move_is_reached(r);
 	r->sunk.is_astray = !r->sunk.is_heard && rollback_is_sought_elsewhere(r);
 	if (r->sunk.is_astray || was_astray)
-		rollback_hush(r);
+		replica_rollback_connect(r);
 	if (r->sunk.is_astray && !was_astray)
 		replica_alarm(r, CODE_NAME(node_moved),
 			"this node is at %s but is registered at %s, so it does not serve. "
@@ -242,11 +242,6 @@ uint64_t replica_rollback_owed(const struct replica *r)
 bool replica_rollback_is_silent(const struct replica *r)
 {
 	return replica_rollback_owed(r) != 0 || replica_is_mute(r);
-}
-
-void replica_rollback_connect(struct replica *r)
-{
-	rollback_hush(r);
 }
 
 void replica_rollback_tick(struct replica *r)

@@ -133,7 +133,8 @@ static uint64_t revision_of(enum record_kind kind, const void *record)
 									    : 0;
 }
 
-static void note(struct shelf *index, enum record_kind kind, const void *record, bool is_added)
+static void note_disarmed(
+	struct shelf *index, enum record_kind kind, const void *record, bool is_added)
 {
 	const uint64_t revision = record != NULL ? revision_of(kind, record) : 0;
 	uint8_t own[RECORD_KEY_MAX], key[PREFIX_BYTES + RECORD_KEY_MAX];
@@ -144,14 +145,6 @@ static void note(struct shelf *index, enum record_kind kind, const void *record,
 
 	memcpy(key + record_key_u64(kind, revision, key), own + 1, name_bytes);
 	shelf_set_key(index, key, PREFIX_BYTES + name_bytes, is_added);
-}
-
-/* A record of any kind has changed from `old` to `now`; either may be NULL. */
-static void disarm_index_on_record(
-	struct shelf *index, enum record_kind kind, const void *old, const void *now)
-{
-	note(index, kind, old, false);
-	note(index, kind, now, true);
 }
 
 void model_each_disarmed(const struct model *model, enum record_kind kind, uint64_t first,
@@ -395,5 +388,6 @@ void census_on_record(struct census *census, enum record_kind kind, const Protob
 {
 	census_note(census, kind, now, true);
 	census_note(census, kind, old, false);
-	disarm_index_on_record(&census->disarmed, kind, old, now);
+	note_disarmed(&census->disarmed, kind, old, false);
+	note_disarmed(&census->disarmed, kind, now, true);
 }

@@ -484,14 +484,9 @@ const char *model_profile_of_levels(
 	return NULL;
 }
 
-static bool levels_is_kind(const struct model_level *level, const char *kind)
-{
-	return strcmp(level->kind, kind) == 0;
-}
-
 static bool levels_overrides_profile(const struct model_level *level)
 {
-	return levels_is_kind(level, "group") || levels_is_kind(level, "host");
+	return strcmp(level->kind, "group") == 0 || strcmp(level->kind, "host") == 0;
 }
 
 void model_each_var_of_levels(const struct model_levels *levels, const Pxe__Profile *profile,

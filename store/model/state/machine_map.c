@@ -138,21 +138,15 @@ bool internal_machine_is_declared(const struct model *model, const Pxe__Machine 
 	       has_identity(model, RECORD_HOST_UUID, machine->uuid);
 }
 
-static size_t age_key(const Pxe__Machine *machine, uint8_t ret_key[MAP_KEY_MAX])
-{
-	assert(machine->mac.len <= 16);
-	for (unsigned i = 0; i < 8; i++)
-		ret_key[i] = (uint8_t)(machine->last_ms >> (56 - 8 * i));
-	memcpy(ret_key + 8, machine->mac.data, machine->mac.len);
-	return 8 + machine->mac.len;
-}
-
 static void age_set(struct shelf *shelf, const Pxe__Machine *machine, bool is_member)
 {
 	uint8_t key[MAP_KEY_MAX];
-	size_t key_bytes = age_key(machine, key);
 
-	shelf_set_key(shelf, key, key_bytes, is_member);
+	assert(machine->mac.len <= 16);
+	for (unsigned i = 0; i < 8; i++)
+		key[i] = (uint8_t)(machine->last_ms >> (56 - 8 * i));
+	memcpy(key + 8, machine->mac.data, machine->mac.len);
+	shelf_set_key(shelf, key, 8 + machine->mac.len, is_member);
 }
 
 static void classify(void *ctx, const Pxe__Machine *machine)
