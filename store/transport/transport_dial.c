@@ -78,22 +78,16 @@ static int set_dealer_options(const struct transport_peer *peer, void *socket)
 
 static int dial(struct transport_peer *peer)
 {
-	char endpoint[TRANSPORT_ADDRESS_BYTES + 8];
-
 	peer->redial_at_ms = peer->transport->is_silent ? UINT64_MAX : 0;
 	if (peer->transport->is_silent)
 		return 0;
-	snprintf(endpoint, sizeof endpoint, "tcp://%s", peer->address);
-	return zmq_connect(peer->dealer, endpoint);
+	return zmq_connect(peer->dealer, peer->endpoint);
 }
 
 /* Fails if libzmq has taken it down itself. */
 static void hang_up(struct transport_peer *peer)
 {
-	char endpoint[TRANSPORT_ADDRESS_BYTES + 8];
-
-	snprintf(endpoint, sizeof endpoint, "tcp://%s", peer->address);
-	(void)zmq_disconnect(peer->dealer, endpoint);
+	(void)zmq_disconnect(peer->dealer, peer->endpoint);
 	transport_peer_drop_spare(peer);
 	peer->fd = -1;
 }
@@ -122,21 +116,19 @@ static void drop_guest(struct transport_peer *peer)
 void *transport_peer_dial_as_guest(struct transport_peer *peer, const uint8_t secret_key[32])
 {
 	const struct transport_config *config = &peer->transport->config;
-	char endpoint[TRANSPORT_ADDRESS_BYTES + 8];
 	uint8_t public_key[32];
 
 	if (peer->refusals == 0 || uv_now(config->loop) < peer->guest_due_ms)
 		return NULL;
 	peer->guest_due_ms = uv_now(config->loop) + GUEST_MS;
 	drop_guest(peer);
-	snprintf(endpoint, sizeof endpoint, "tcp://%s", peer->address);
 	void *socket = peer->guest_dealer = zmq_socket(config->zmq_context, ZMQ_DEALER);
 
 	if (socket == NULL || set_dealer_options(peer, socket) ||
 		crypto_scalarmult_base(public_key, secret_key) ||
 		zmq_setsockopt(socket, ZMQ_CURVE_PUBLICKEY, public_key, 32) ||
 		zmq_setsockopt(socket, ZMQ_CURVE_SECRETKEY, secret_key, 32) ||
-		zmq_connect(socket, endpoint))
+		zmq_connect(socket, peer->endpoint))
 		drop_guest(peer);
 	return peer->guest_dealer;
 }
@@ -263,6 +255,7 @@ struct transport_peer *transport_peer_new(
 	peer->id = id;
 	peer->fd = -1;
 	strcpy(peer->address, address);
+	snprintf(peer->endpoint, sizeof peer->endpoint, "tcp://%s", address);
 	memcpy(peer->public_key, public_key, 32);
 	name_user(peer);
 	peer->dealer = zmq_socket(t->config.zmq_context, ZMQ_DEALER);

@@ -29,6 +29,7 @@ struct transport_peer {
 	struct transport *transport;
 	uint64_t id;
 	char address[TRANSPORT_ADDRESS_BYTES];
+	char endpoint[TRANSPORT_ADDRESS_BYTES + 8]; /* the address as ZeroMQ takes it */
 	uint8_t public_key[32];
 	char user_id[64]; /* what the ZAP handler gives to connections of this id and key */
 	void *dealer;
