@@ -17,7 +17,6 @@
 #include "proto/diag/codes/cluster.h"
 #include "store/model/state/record.h"
 #include <stdio.h>
-#include <string.h>
 
 #define FORMER_MS    100 /* they are spoken to so often */
 #define FORMER_BYTES 2048

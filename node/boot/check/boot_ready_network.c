@@ -1,13 +1,11 @@
 #include "node/boot/check/boot_ready_network.h"
 
 #include "node/boot/vars/boot_installed.h"
-#include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
 #include "proto/diag/codes/address.h"
 #include "proto/msg/msg_address.h"
 #include "store/model/lookup/lookup_at.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #define TRIES_MAX 16 /* subnets; beyond them the failure counts as uncertain */

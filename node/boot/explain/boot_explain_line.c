@@ -8,7 +8,6 @@
 
 #include <stdarg.h>
 #include <stdio.h>
-#include <string.h>
 
 void boot_explain_line(Pxe__BootExplanation *explanation, const char *value, const char *from,
 	const char *format, ...)

@@ -4,7 +4,6 @@
 
 #include "node/boot/boot_https.h"
 #include "node/boot/boot_secure.h"
-#include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/diag/codes/image.h"
 #include "proto/rule/field/https.h"
@@ -12,7 +11,6 @@
 #include "proto/wire/dhcp/dhcp4_names.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #define SECURE "Secure Boot"
