@@ -1,3 +1,4 @@
+#include "ctl/client/client.h"
 #include "ctl/doctor/doctor.h"
 #include "ctl/object/neighbour_ask.h"
 #include "ctl/object/service_note.h"

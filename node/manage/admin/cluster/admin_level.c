@@ -6,6 +6,7 @@
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/base/version.h"
+#include "proto/diag/codes/general.h"
 
 #include <stdio.h>
 
