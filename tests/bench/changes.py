@@ -7,9 +7,9 @@ yaml, csv  A file with all hosts is applied to a cluster without hosts, applied 
            host, and then pruned to one host.
 few        40 hosts are changed, disarmed and removed, by names, by a range and by a group, with pxectl and with the API's tasks.
 
-Each size has its own cluster, by default of one node, with its data in memory.
-Each host has a reservation, a variable and one of 200 groups. A cell gives the wall time and the CPU time in milliseconds, as the median of the rounds.
-The CPU time is that of the client, the nodes and the tasks together. The last column divides the CPU time at the last size by that at the first.
+Each size has its own cluster, by default of one node, with its data in memory. Each host has a reservation, a variable and one of 200 groups.
+A cell gives the wall time and the CPU time in milliseconds, as the median of the rounds. The CPU time is that of the client, the nodes
+and the tasks together. The last column divides the CPU time at the last size by that at the first.
 
 Up to 2 048 changes are one commit. A larger plan is validated on a copy of the state, and then takes one commit for every 64 changes,
 so each host costs more. To compare two plans of that kind, use --hosts 3000,30000.
