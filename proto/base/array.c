@@ -47,7 +47,7 @@ static bool has_key(const char *item, size_t key_offset, bool is_pointer, const 
 	const char *key = item + key_offset;
 
 	if (is_pointer)
-		memcpy(&key, key, sizeof key);
+		memcpy(&key, item + key_offset, sizeof key);
 	return strcmp(key, text) == 0;
 }
 
