@@ -14,6 +14,7 @@
 #include "proto/cred/token.h"
 #include "proto/diag/codes/general.h"
 #include "proto/diag/codes/object.h"
+#include "proto/msg/msg_oneof.h"
 #include "store/migrate/old_key.h"
 
 #include <inttypes.h>
@@ -212,7 +213,7 @@ static int put_key(struct ctl *ctl, Pxe__Operator *key, Pxe__Precondition precon
 	uint64_t if_revision, struct client_done *ret_done)
 {
 	Pxe__Put put = PXE__PUT__INIT;
-	Pxe__Command command = client_command(&put.base);
+	Pxe__Command command = msg_command(&put.base);
 
 	put.precondition = precondition;
 	put.if_revision = if_revision;
@@ -374,7 +375,7 @@ static int cmd_key_confirm(struct ctl *ctl, const struct invocation *in)
 static int revoke_key(struct ctl *ctl, const char *name, const void *ctx)
 {
 	Pxe__Delete removal = PXE__DELETE__INIT;
-	Pxe__Command command = client_command(&removal.base);
+	Pxe__Command command = msg_command(&removal.base);
 	struct client_done done;
 	int result;
 

@@ -10,6 +10,7 @@
 #include "proto/diag/codes/erasure.h"
 #include "proto/diag/codes/general.h"
 #include "proto/diag/codes/once.h"
+#include "proto/msg/msg_oneof.h"
 #include "proto/wording/once_text.h"
 
 #include <inttypes.h>
@@ -163,7 +164,7 @@ static Pxe__RolloutState show_effect(struct ctl *ctl, uint64_t number)
 static int stop(struct ctl *ctl, const struct invocation *in, Pxe__RolloutAction action)
 {
 	Pxe__RolloutChange change = PXE__ROLLOUT_CHANGE__INIT;
-	Pxe__Command command = client_command(&change.base);
+	Pxe__Command command = msg_command(&change.base);
 	struct client_done done;
 	int result = read_number(ctl, in, &change.number);
 

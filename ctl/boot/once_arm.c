@@ -17,6 +17,7 @@
 #include "proto/diag/codes/erasure.h"
 #include "proto/diag/codes/general.h"
 #include "proto/msg/msg_copy.h"
+#include "proto/msg/msg_oneof.h"
 #include "proto/rule/profile/erases.h"
 #include "proto/rule/warning/warning.h"
 #include "proto/wording/once_text.h"
@@ -117,7 +118,7 @@ static int arm(struct ctl *ctl, const char *host, const void *ctx)
 {
 	const struct once_arm *order = ctx;
 	Pxe__BootOnce once = PXE__BOOT_ONCE__INIT;
-	Pxe__Command command = client_command(&once.base);
+	Pxe__Command command = msg_command(&once.base);
 	struct client_done done;
 	int result;
 

@@ -6,6 +6,7 @@
 #include "proto/base/strbuf.h"
 #include "proto/host/task_child.h"
 #include "proto/msg/msg_copy.h"
+#include "proto/msg/msg_oneof.h"
 #include "proto/rule/rule_level.h"
 
 #include <assert.h>
@@ -106,38 +107,12 @@ int client_malformed(const struct ctl *ctl)
 
 /* ---- encoding */
 
-/* Make `member` the value of the oneof in `message`. Each member of that oneof has its own type. */
-static void set_oneof(ProtobufCMessage *message, const ProtobufCMessage *member)
-{
-	const ProtobufCMessageDescriptor *type = message->descriptor;
-	size_t found = 0;
-
-	for (size_t i = 0; i < type->n_fields; i++) {
-		const ProtobufCFieldDescriptor *field = &type->fields[i];
-		if (field->descriptor != member->descriptor ||
-			(field->flags & PROTOBUF_C_FIELD_FLAG_ONEOF) == 0)
-			continue;
-		memcpy((char *)message + field->quantifier_offset, &field->id, sizeof field->id);
-		memcpy((char *)message + field->offset, &member, sizeof member);
-		found++;
-	}
-	assert(found == 1);
-}
-
 static Pxe__AdminRequest wrap(const ProtobufCMessage *body)
 {
 	Pxe__AdminRequest request = PXE__ADMIN_REQUEST__INIT;
 
-	set_oneof(&request.base, body);
+	msg_oneof_set(&request.base, body);
 	return request;
-}
-
-Pxe__Command client_command(const ProtobufCMessage *op)
-{
-	Pxe__Command command = PXE__COMMAND__INIT;
-
-	set_oneof(&command.base, op);
-	return command;
 }
 
 static bool is_query(const ProtobufCMessage *body)

@@ -114,8 +114,6 @@ struct client_done {
 	Pxe__Cancelled cancelled;
 };
 
-/* A command that points to `op`, a member of Command's oneof. Pure. */
-Pxe__Command client_command(const ProtobufCMessage *op);
 /* Propose one change. */
 int client_change(struct ctl *ctl, Pxe__Command *command, struct client_done *ret_done);
 /* Also copies client_error() to `ret_text`, which may be NULL. */

@@ -5,6 +5,7 @@
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
 #include "proto/msg/msg_copy.h"
+#include "proto/msg/msg_oneof.h"
 
 #define KEEP_MS 2000
 
@@ -28,7 +29,7 @@ int rollout_list(struct ctl *ctl, const Pxe__RolloutList **ret_list)
 
 int rollout_change_send(struct ctl *ctl, Pxe__RolloutChange *change)
 {
-	Pxe__Command command = client_command(&change->base);
+	Pxe__Command command = msg_command(&change->base);
 	struct client_done done;
 
 	return client_try_change(ctl, &command, &done, NULL, 0);

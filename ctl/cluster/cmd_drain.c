@@ -9,6 +9,7 @@
 #include "proto/base/strbuf.h"
 #include "proto/finding/finding.h"
 #include "proto/finding/node_state.h"
+#include "proto/msg/msg_oneof.h"
 #include "proto/wording/server_names.h"
 
 #include <inttypes.h>
@@ -135,7 +136,7 @@ static int begin(struct drain *drain)
 	struct ctl *ctl = drain->ctl;
 	const Pxe__Status *status;
 	Pxe__MemberSet set = PXE__MEMBER_SET__INIT;
-	Pxe__Command command = client_command(&set.base);
+	Pxe__Command command = msg_command(&set.base);
 	struct client_done done;
 	int result = cmd_node_status(ctl, drain->name, &status);
 

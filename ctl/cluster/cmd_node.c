@@ -11,6 +11,7 @@
 #include "proto/diag/codes/object.h"
 #include "proto/finding/node_state.h"
 #include "proto/msg/msg_ip.h"
+#include "proto/msg/msg_oneof.h"
 
 #include <string.h>
 
@@ -167,7 +168,7 @@ static int cmd_node_undrain(struct ctl *ctl, const struct invocation *in)
 	const char *name = in->args[0];
 	const Pxe__Status *status;
 	Pxe__MemberSet set = PXE__MEMBER_SET__INIT;
-	Pxe__Command command = client_command(&set.base);
+	Pxe__Command command = msg_command(&set.base);
 	struct client_done done;
 	int result = cmd_node_status(ctl, name, &status);
 

@@ -21,6 +21,7 @@
 #include "proto/diag/codes/image.h"
 #include "proto/finding/finding.h"
 #include "proto/finding/node_state.h"
+#include "proto/msg/msg_oneof.h"
 #include "proto/wording/server_names.h"
 
 #include <inttypes.h>
@@ -343,7 +344,7 @@ static int ask(struct ctl *ctl, const char *name, bool force, bool *ret_has_hist
 static int cmd_node_remove(struct ctl *ctl, const struct invocation *in)
 {
 	Pxe__MemberRemove removal = PXE__MEMBER_REMOVE__INIT;
-	Pxe__Command command = client_command(&removal.base);
+	Pxe__Command command = msg_command(&removal.base);
 	const char *name = in->args[0];
 	struct client_done done;
 	bool has_history = false;

@@ -18,6 +18,7 @@
 #include "proto/diag/codes/security.h"
 #include "proto/diag/codes/system.h"
 #include "proto/msg/msg_copy.h"
+#include "proto/msg/msg_oneof.h"
 #include "proto/rule/field/defaults.h"
 #include "proto/rule/field/field.h"
 #include "proto/rule/field/rule.h"
@@ -507,7 +508,7 @@ static int put_profile(struct add_os *add)
 {
 	bool is_new = add->job.replaced == NULL;
 	Pxe__Put put = PXE__PUT__INIT;
-	Pxe__Command command = client_command(&put.base);
+	Pxe__Command command = msg_command(&put.base);
 	struct client_done done;
 	int result;
 

@@ -18,6 +18,7 @@
 #include "proto/base/text.h"
 #include "proto/codec/manifest.h"
 #include "proto/diag/codes/object.h"
+#include "proto/msg/msg_oneof.h"
 #include "proto/msg/once_phase.h"
 
 #include <inttypes.h>
@@ -33,7 +34,7 @@
 static int cmd_image_tag(struct ctl *ctl, const struct invocation *in)
 {
 	Pxe__ImageTag tag = PXE__IMAGE_TAG__INIT;
-	Pxe__Command command = client_command(&tag.base);
+	Pxe__Command command = msg_command(&tag.base);
 	const Pxe__ImageVersion *version = NULL;
 	struct image_lists lists = {0};
 	struct client_done done;

@@ -8,6 +8,7 @@
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
+#include "proto/msg/msg_oneof.h"
 #include "proto/rule/field/rule.h"
 #include "proto/rule/rule_level.h"
 
@@ -85,7 +86,7 @@ static Pxe__Lease *fill(
 static int post(struct sender *sender, struct flight *flight, Pxe__LeaseImport *import)
 {
 	Pxe__Change change = PXE__CHANGE__INIT;
-	Pxe__Command command = client_command(&import->base);
+	Pxe__Command command = msg_command(&import->base);
 
 	change.command = &command;
 	int result = client_send(

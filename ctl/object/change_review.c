@@ -7,6 +7,7 @@
 #include "proto/base/mem.h"
 #include "proto/diag/codes/general.h"
 #include "proto/msg/msg_copy.h"
+#include "proto/msg/msg_oneof.h"
 #include "proto/rule/kind.h"
 
 #include <stdlib.h>
@@ -141,7 +142,7 @@ int change_review_confirm_put(
 	struct ctl *ctl, ProtobufCMessage *object, const char *auto_subnet, bool is_new)
 {
 	Pxe__Put body = PXE__PUT__INIT;
-	const Pxe__Command command = client_command(&body.base), *commands[] = {&command};
+	const Pxe__Command command = msg_command(&body.base), *commands[] = {&command};
 
 	kind_put_set(&body, object);
 	body.precondition = is_new ? PXE__PRECONDITION__PUT_CREATE : body.precondition;

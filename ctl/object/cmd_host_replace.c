@@ -15,6 +15,7 @@
 #include "proto/msg/msg_cards.h"
 #include "proto/msg/msg_copy.h"
 #include "proto/msg/msg_host.h"
+#include "proto/msg/msg_oneof.h"
 #include "proto/rule/kind.h"
 #include "proto/rule/validate/rule_object.h"
 #include "proto/value/edit_message.h"
@@ -192,7 +193,7 @@ static Pxe__Put put_of(const struct replacement *change, uint64_t revision)
 static int confirm_risks(struct ctl *ctl, const struct replacement *change)
 {
 	Pxe__Put put = put_of(change, 0);
-	const Pxe__Command command = client_command(&put.base), *commands[] = {&command};
+	const Pxe__Command command = msg_command(&put.base), *commands[] = {&command};
 	const int result = change_review_confirm(ctl, commands, 1);
 
 	for (size_t i = 0; result == CTL_OK && change->is_locked && i < change->before->n_mac; i++)
@@ -258,7 +259,7 @@ static int store_host(
 		return ctl_fail(ctl, CTL_CONFLICT,
 			"host %s was changed meanwhile; repeat the command", change->host->name);
 	Pxe__Put put = put_of(change, now.revision);
-	Pxe__Command command = client_command(&put.base);
+	Pxe__Command command = msg_command(&put.base);
 
 	return client_report(ctl, client_try_change(ctl, &command, ret_done, error, sizeof error));
 }
@@ -267,7 +268,7 @@ static int store_host(
 static int release_lease(struct ctl *ctl, const Pxe__Lease *lease)
 {
 	Pxe__Release release = PXE__RELEASE__INIT;
-	Pxe__Command command = client_command(&release.base);
+	Pxe__Command command = msg_command(&release.base);
 	Pxe__Change request = PXE__CHANGE__INIT;
 	const Pxe__AdminReply *reply;
 

@@ -15,6 +15,7 @@
 #include "proto/diag/codes/review.h"
 #include "proto/filter/filter_notes.h"
 #include "proto/msg/msg_copy.h"
+#include "proto/msg/msg_oneof.h"
 
 #include <inttypes.h>
 
@@ -276,7 +277,7 @@ static int set_hosts(struct run *run)
 static int send_command(
 	struct ctl *ctl, const ProtobufCMessage *op, const Pxe__AdminReply **ret_reply)
 {
-	Pxe__Command command = client_command(op);
+	Pxe__Command command = msg_command(op);
 	Pxe__Change change = PXE__CHANGE__INIT;
 
 	change.command = &command;

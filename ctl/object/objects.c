@@ -19,6 +19,7 @@
 #include "proto/diag/codes/general.h"
 #include "proto/diag/codes/object.h"
 #include "proto/msg/msg_copy.h"
+#include "proto/msg/msg_oneof.h"
 #include "proto/rule/review/review_list.h"
 #include "proto/value/edit_message.h"
 
@@ -142,7 +143,7 @@ int objects_print_done(const struct ctl *ctl, const char *what, const char *name
 int objects_change(struct ctl *ctl, const ProtobufCMessage *op, const char *what, const char *name,
 	const char *words)
 {
-	Pxe__Command command = client_command(op);
+	Pxe__Command command = msg_command(op);
 	struct client_done done;
 	int result = client_change(ctl, &command, &done);
 
@@ -157,7 +158,7 @@ int objects_put(struct ctl *ctl, ProtobufCMessage *object, const char *auto_subn
 	uint64_t if_revision, struct client_done *ret_done, char ret_error[OBJECTS_ERROR_BYTES])
 {
 	Pxe__Put put = PXE__PUT__INIT;
-	Pxe__Command command = client_command(&put.base);
+	Pxe__Command command = msg_command(&put.base);
 
 	put.precondition = if_revision == OBJECTS_CREATE ? PXE__PRECONDITION__PUT_CREATE
 							 : PXE__PRECONDITION__PUT_UPDATE;
@@ -325,7 +326,7 @@ int objects_delete(
 	struct ctl *ctl, Pxe__ObjectKind kind, const char *noun, const char *name, bool force)
 {
 	Pxe__Delete message = PXE__DELETE__INIT;
-	Pxe__Command command = client_command(&message.base);
+	Pxe__Command command = msg_command(&message.base);
 	struct client_done done;
 	int result;
 
@@ -369,7 +370,7 @@ static int confirm_removal(struct ctl *ctl, Pxe__ObjectKind kind, const char *co
 		removals[i].body.kind = kind;
 		removals[i].body.even_if_used = is_forced;
 		removals[i].body.name = (char *)(uintptr_t)names[i]; /* only read */
-		removals[i].command = client_command(&removals[i].body.base);
+		removals[i].command = msg_command(&removals[i].body.base);
 		commands[i] = &removals[i].command;
 	}
 	result = change_review_confirm(ctl, commands, count);

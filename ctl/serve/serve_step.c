@@ -4,6 +4,7 @@
 #include "ctl/client/client.h"
 #include "ctl/image/transfer/image_push.h"
 #include "proto/base/mem.h"
+#include "proto/msg/msg_oneof.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -99,7 +100,7 @@ bool serve_step_lacks_gateway(struct ctl *ctl)
 int serve_step_put(struct ctl *ctl, ProtobufCMessage *object)
 {
 	Pxe__Put put = PXE__PUT__INIT;
-	Pxe__Command command = client_command(&put.base);
+	Pxe__Command command = msg_command(&put.base);
 	struct client_done done;
 
 	kind_put_set(&put, object);

@@ -5,6 +5,7 @@
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/diag/codes/once.h"
+#include "proto/msg/msg_oneof.h"
 #include "proto/msg/once_phase.h"
 #include "proto/rule/profile/erases.h"
 #include "proto/rule/rule_level.h"
@@ -263,7 +264,7 @@ void site_serials_confirm(struct ctl *ctl, const struct site *site, const struct
 		return;
 	Pxe__KnownHost *hosts = mem_calloc(CONFIRMED_AT_ONCE, sizeof *hosts);
 	Pxe__SerialsKnown known = PXE__SERIALS_KNOWN__INIT;
-	Pxe__Command command = client_command(&known.base);
+	Pxe__Command command = msg_command(&known.base);
 	struct client_done done;
 	int result = CTL_OK;
 
