@@ -34,10 +34,9 @@ void daemon_turns_note(struct daemon_turns *turns, uint64_t woken_ms, uint64_t w
 /* Of the last DAEMON_TURNS_S seconds. Pure. */
 uint64_t daemon_turns_longest(const struct daemon_turns *turns, uint64_t now_ms);
 
-/* Under load the event loop waits a moment before it looks for what came,
- * so that each turn does more at once: fewer switches between threads, fewer messages to other nodes,
- * more leases to a sync. Who comes to an idle node waits for nothing, nor does work that is
- * there already. */
+/* Under load, the event loop waits briefly before it polls, so that each iteration does more work:
+ * fewer thread switches, fewer messages to other nodes, and more leases per sync. Neither a request
+ * to an idle node nor pending work is delayed. */
 
 #define DAEMON_GATHER_US 200 /* is waited for */
 #define DAEMON_GATHER_IF 700 /* turns follow each other within so many microseconds, on average */
