@@ -171,10 +171,7 @@ static int read_info(struct offline *offline, char *ret_error, size_t error_byte
 
 	if (result != 0)
 		return result;
-	result = kv_state_each(offline->kv, look_at_stored, offline);
-	if (result != 0)
-		return error_set(result, ret_error, error_bytes, "cannot read the state: %s",
-			strerror(-result));
+	kv_state_each(offline->kv, look_at_stored, offline);
 	if (offline->longest.mclt_s == 0)
 		offline->longest.mclt_s = OFFLINE_MCLT_S;
 	return 0;

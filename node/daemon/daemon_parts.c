@@ -131,7 +131,8 @@ static int open_machines(struct daemon *daemon)
 		.requests = daemon->requests,
 		.self = daemon->conf.id};
 
-	return machines_open(&config, &daemon->machines);
+	daemon->machines = machines_open(&config);
+	return 0;
 }
 
 static int open_timelines(struct daemon *daemon)
@@ -463,7 +464,7 @@ static const struct part {
 	{NULL, FULL_NODES, open_observed, 0, {NULL}},
 	{"the image store", FULL_NODES, open_images, 15,
 		{close_puller, close_intake, close_requests, close_content}},
-	{"the machine inventory", FULL_NODES, open_machines, 14, {close_machines}},
+	{NULL, FULL_NODES, open_machines, 14, {close_machines}},
 	{NULL, FULL_NODES, open_timelines, 13, {close_timelines}},
 	{NULL, FULL_NODES, open_transfers, 8, {close_transfers}},
 	{NULL, FULL_NODES, open_takeover, 11, {close_takeover}},

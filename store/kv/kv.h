@@ -125,12 +125,12 @@ void kv_log_range(struct kv *kv, uint64_t *ret_first, uint64_t *ret_last);
 int kv_meta_get(struct kv *kv, const char *name, uint8_t *ret_value, size_t max, size_t *ret_bytes);
 /* Visit all state records in one read transaction; false stops. Any thread; keep it short (a long
  * reader makes the file grow). */
-int kv_state_each(struct kv *kv,
+void kv_state_each(struct kv *kv,
 	bool (*visit)(void *ctx, const uint8_t *key, size_t key_bytes, const uint8_t *value,
 		size_t value_bytes),
 	void *ctx);
 /* The same for the journal. */
-int kv_journal_each(struct kv *kv,
+void kv_journal_each(struct kv *kv,
 	bool (*visit)(void *ctx, const uint8_t *key, size_t key_bytes, const uint8_t *value,
 		size_t value_bytes),
 	void *ctx);
@@ -153,13 +153,13 @@ int kv_state_get_changed(struct kv *kv, const uint8_t *key, size_t key_bytes,
 void kv_state_each_key(struct kv *kv, const uint8_t *prefix, size_t prefix_bytes,
 	bool (*visit)(void *ctx, const uint8_t *key, size_t key_bytes), void *ctx);
 /* Like kv_state_each, limited to keys that begin with prefix. Any thread. */
-int kv_state_each_prefix(struct kv *kv, const uint8_t *prefix, size_t prefix_bytes,
+void kv_state_each_prefix(struct kv *kv, const uint8_t *prefix, size_t prefix_bytes,
 	bool (*visit)(void *ctx, const uint8_t *key, size_t key_bytes, const uint8_t *value,
 		size_t value_bytes),
 	void *ctx);
 /* Like kv_state_each_prefix for each of `count` first bytes in turn, all in one read transaction.
  * false goes on with the next one. Any thread. */
-int kv_state_each_kind(struct kv *kv, const uint8_t *kinds, size_t count,
+void kv_state_each_kind(struct kv *kv, const uint8_t *kinds, size_t count,
 	bool (*visit)(void *ctx, const uint8_t *key, size_t key_bytes, const uint8_t *value,
 		size_t value_bytes),
 	void *ctx);

@@ -341,17 +341,16 @@ void kv_state_each_key(struct kv *kv, const uint8_t *prefix, size_t prefix_bytes
 	reader_close(&reader);
 }
 
-int kv_state_each_prefix(
+void kv_state_each_prefix(
 	struct kv *kv, const uint8_t *prefix, size_t prefix_bytes, kv_visit_cb *visit, void *ctx)
 {
 	struct reader reader = reader_open(kv, KV_STATE);
 
 	reader_visit(&reader, key_of(prefix, prefix_bytes), visit, ctx);
 	reader_close(&reader);
-	return 0;
 }
 
-int kv_state_each_kind(
+void kv_state_each_kind(
 	struct kv *kv, const uint8_t *kinds, size_t count, kv_visit_cb *visit, void *ctx)
 {
 	struct reader reader = reader_open(kv, KV_STATE);
@@ -359,21 +358,19 @@ int kv_state_each_kind(
 	for (size_t i = 0; i < count; i++)
 		reader_visit(&reader, key_of(&kinds[i], 1), visit, ctx);
 	reader_close(&reader);
-	return 0;
 }
 
-int kv_state_each(struct kv *kv, kv_visit_cb *visit, void *ctx)
+void kv_state_each(struct kv *kv, kv_visit_cb *visit, void *ctx)
 {
-	return kv_state_each_prefix(kv, NULL, 0, visit, ctx);
+	kv_state_each_prefix(kv, NULL, 0, visit, ctx);
 }
 
-int kv_journal_each(struct kv *kv, kv_visit_cb *visit, void *ctx)
+void kv_journal_each(struct kv *kv, kv_visit_cb *visit, void *ctx)
 {
 	struct reader reader = reader_open(kv, KV_JOURNAL);
 
 	reader_visit(&reader, key_of(NULL, 0), visit, ctx);
 	reader_close(&reader);
-	return 0;
 }
 
 /* Writes to a deleted file succeed, and are lost when the process ends. */

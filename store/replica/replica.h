@@ -344,8 +344,8 @@ void replica_check_progress(struct replica *replica, const struct replica_signs 
  * to on_journal(). */
 uint64_t replica_journal_put(struct replica *replica, const uint8_t *key, size_t key_bytes,
 	const uint8_t *value, size_t value_bytes);
-/* Visit what is durable. 0 or negative errno. */
-int replica_journal_each(struct replica *replica,
+/* Visits the durable entries. */
+void replica_journal_each(struct replica *replica,
 	bool (*visit)(void *ctx, const uint8_t *key, size_t key_bytes, const uint8_t *value,
 		size_t value_bytes),
 	void *ctx);

@@ -165,12 +165,12 @@ static int boot_load_state(struct replica *r, char *ret_error, size_t error_byte
 	if (status != 0)
 		return error_set(-EBADMSG, ret_error, error_bytes,
 			"the index of the stored state is corrupt");
-	status = kv_state_each(r->kv, boot_load_record, &load);
-	if (status == 0 && model_state_level(r->model) > r->config.level_max) {
+	kv_state_each(r->kv, boot_load_record, &load);
+	if (model_state_level(r->model) > r->config.level_max) {
 		replica_level_refusal(r, model_state_level(r->model), ret_error, error_bytes);
 		return -EPROTONOSUPPORT;
 	}
-	if (status != 0 || load.unread > 0)
+	if (load.unread > 0)
 		return error_set(-EBADMSG, ret_error, error_bytes,
 			"%u stored records cannot be read: they are corrupt, "
 			"or were written by a newer version",

@@ -64,7 +64,7 @@ void replica_former_put(struct kv *kv, uint64_t self)
 	struct former_keep keep = {.kv = kv, .self = self};
 	uint8_t bytes[FORMER_BYTES];
 	size_t count;
-	(void)kv_state_each_prefix(kv, &prefix, sizeof prefix, former_keep, &keep);
+	kv_state_each_prefix(kv, &prefix, sizeof prefix, former_keep, &keep);
 	/* Those of earlier recoveries may still come back, too. Reads see what is durable: them. */
 	for (unsigned i = 0; keep.count < MODEL_MEMBERS_MAX && former_get(kv, i, bytes, &count);
 		i++)

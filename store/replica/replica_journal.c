@@ -21,13 +21,13 @@ uint64_t replica_journal_put(struct replica *r, const uint8_t *key, size_t key_b
 	return ++r->journal.number;
 }
 
-int replica_journal_each(struct replica *r,
+void replica_journal_each(struct replica *r,
 	bool (*visit)(void *ctx, const uint8_t *key, size_t key_bytes, const uint8_t *value,
 		size_t value_bytes),
 	void *ctx)
 {
 	assert(r != NULL && visit != NULL);
-	return kv_journal_each(r->kv, visit, ctx);
+	kv_journal_each(r->kv, visit, ctx);
 }
 
 void replica_journal_state(struct replica *r, unsigned count, uint64_t oldest_state_ms)

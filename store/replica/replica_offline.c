@@ -337,9 +337,8 @@ int replica_offline_recover(struct kv *kv, const struct replica_env *env, uint64
 	/* It may have been left behind by another recovery: that one's epoch is taken. */
 	recovery.recover.epoch = replica_disk_get_u64(kv, "left");
 	struct offline_results results = {r, offline_time_ms(r, wall_ms)};
-	if (status == 0 && kv_journal_each(kv, offline_keep_result, &results) != 0)
-		status = error_set(-EIO, ret_error, error_bytes,
-			"cannot read this node's journal: recover another node, or restore a backup");
+	if (status == 0)
+		kv_journal_each(kv, offline_keep_result, &results);
 	if (status == 0 && partner != 0)
 		status = offline_take_over(r->model, &recovery, partner,
 			replica_has_rebooted(kv, env), results.recovery_ms, ret_error, error_bytes);

@@ -75,7 +75,7 @@ void content_version_each_image(
 	const uint8_t kind = RECORD_IMAGE;
 	struct image_visit each = {visit, ctx};
 
-	(void)kv_state_each_prefix(source->config.kv, &kind, 1, visit_image, &each);
+	kv_state_each_prefix(source->config.kv, &kind, 1, visit_image, &each);
 }
 
 /* Into the version's own files. 0, or as content_fetch_list(). */

@@ -504,16 +504,15 @@ static bool load_entry(
 static int load_journal(struct dhcp_service *service, char *ret_error, size_t error_bytes)
 {
 	struct loading loading = {.reserve = service->reserve};
-	int result = replica_journal_each(service->config.replica, load_entry, &loading);
-	if (result == 0)
-		result = loading.result;
-	if (result < 0)
+
+	replica_journal_each(service->config.replica, load_entry, &loading);
+	if (loading.result < 0)
 		snprintf(ret_error, error_bytes,
 			"cannot read the journal of leases granted without quorum: %s. Remove "
 			"this node from the cluster and join it again or, if it is the only one, "
 			"wipe it and run pxectl backup restore",
-			strerror(-result));
-	return result;
+			strerror(-loading.result));
+	return loading.result;
 }
 
 static void link_errands(struct dhcp_service *service)

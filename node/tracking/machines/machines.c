@@ -314,28 +314,21 @@ void machines_claim(
 	machines_claims_add(machines->claims, claim, done, done_ctx);
 }
 
-int machines_open(const struct machines_config *config, struct machines **ret_machines)
+struct machines *machines_open(const struct machines_config *config)
 {
 	struct machines *machines;
-	int rc;
 
 	assert(config != NULL && config->loop != NULL && config->replica != NULL &&
-		config->kv != NULL && config->events != NULL && ret_machines != NULL);
+		config->kv != NULL && config->events != NULL);
 	machines = mem_calloc(1, sizeof *machines);
 	machines->config = *config;
-	rc = machines_results_init(&machines->results, &machines->config);
-	if (rc != 0) {
-		machines_results_fini(&machines->results);
-		free(machines);
-		return rc;
-	}
+	machines_results_init(&machines->results, &machines->config);
 	machines->claims = machines_claims_open(
 		&machines->config, &machines->results, record_choice, machines);
 	uv_timer_init(config->loop, &machines->pace);
 	machines->pace.data = machines;
 	uv_timer_start(&machines->pace, on_pace, MACHINES_PACE_MS, MACHINES_PACE_MS);
-	*ret_machines = machines;
-	return 0;
+	return machines;
 }
 
 void machines_close(struct machines *machines)

@@ -41,7 +41,7 @@ struct machines_config {
 	uint64_t self; /* member id */
 };
 
-int machines_open(const struct machines_config *config, struct machines **ret_machines);
+struct machines *machines_open(const struct machines_config *config);
 /* From events_config.on_own. */
 void machines_on_event(struct machines *machines, const struct event *event);
 /* From replica_config.on_record, after vault_on_record(). */

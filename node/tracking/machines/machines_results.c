@@ -656,12 +656,12 @@ static bool load(
 	return true;
 }
 
-int machines_results_init(struct machines_results *results, const struct machines_config *config)
+void machines_results_init(struct machines_results *results, const struct machines_config *config)
 {
 	*results = (struct machines_results){.config = config,
 		.no_quorum_ms = uv_now(config->loop),
 		.watched_ms = uv_now(config->loop)};
-	return replica_journal_each(config->replica, load, results);
+	replica_journal_each(config->replica, load, results);
 }
 
 void machines_results_fini(struct machines_results *results)

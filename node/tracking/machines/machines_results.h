@@ -33,8 +33,8 @@ struct machines_results {
 	uint64_t paused_ms, resumed_ms; /* the last pause of this process, likewise; 0: none */
 };
 
-/* Loads the journal. `config` is borrowed. Returns 0 or a negative errno; fini is due in any case. */
-int machines_results_init(struct machines_results *results, const struct machines_config *config);
+/* Loads the journal. `config` is borrowed. */
+void machines_results_init(struct machines_results *results, const struct machines_config *config);
 /* A machine's report of its result, claim->command. Calls done() as a content_claim_cb does, with
  * CONTENT_GRANTED if the report may be acknowledged. */
 void machines_results_report(struct machines_results *results, const struct content_claim *claim,

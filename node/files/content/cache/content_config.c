@@ -156,11 +156,7 @@ static struct content_snapshot *load(struct content_config *config)
 		snapshot->model = model_new();
 	}
 	model_refresh_begin(&loading.refresh, snapshot->model);
-	if (kv_state_each_kind(
-		    config->kv, config_kinds, sizeof config_kinds, load_record, &loading) != 0) {
-		snapshot_free(snapshot);
-		return NULL;
-	}
+	kv_state_each_kind(config->kv, config_kinds, sizeof config_kinds, load_record, &loading);
 	model_refresh_end(&loading.refresh);
 	snapshot->clears = clears;
 	snapshot->is_whole = loading.has_clock;
@@ -258,13 +254,12 @@ int content_config_acquire(
 		snapshot = take_current(config, &stored);
 		if (snapshot == NULL) {
 			snapshot = load(config);
-			if (snapshot != NULL)
-				set_current(config, snapshot);
+			set_current(config, snapshot);
 		}
 		pthread_mutex_unlock(&config->load_lock);
 	}
 	*ret_snapshot = snapshot;
-	return snapshot != NULL ? 0 : -EIO;
+	return 0;
 }
 
 const struct model *content_snapshot_model(const struct content_snapshot *snapshot)

@@ -51,8 +51,8 @@ struct admin_alone *admin_alone_new(const struct admin *admin, ipaddr only_ip, u
 
 	alone->only_ip = only_ip;
 	alone->now_ms = now_ms;
-	if (replica_journal_each(admin->config.replica, on_entry, alone) != 0 ||
-		alone->count == 0) {
+	replica_journal_each(admin->config.replica, on_entry, alone);
+	if (alone->count == 0) {
 		admin_alone_free(alone);
 		return NULL;
 	}

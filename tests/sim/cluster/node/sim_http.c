@@ -63,9 +63,9 @@ void sim_http_start(struct sim_node *node)
 		.observed = node->observed,
 		.events = (void *)node,
 		.self = node->id};
-	if (content_source_open(&content, &node->content) != 0 ||
-		machines_open(&machines, &node->machines) != 0)
+	if (content_source_open(&content, &node->content) != 0)
 		sim_fail(sim, SIM_CONTRACT, "node %u cannot serve boots", node->at + 1);
+	node->machines = machines_open(&machines);
 	const struct request_context_config requests = {
 		.content = node->content, .observed = node->observed, .events = (void *)node};
 

@@ -603,7 +603,7 @@ int kv_meta_get(struct kv *kv, const char *name, uint8_t *ret_value, size_t max,
 typedef bool visit_cb(
 	void *ctx, const uint8_t *key, size_t key_bytes, const uint8_t *value, size_t value_bytes);
 
-static int map_each(struct kv *kv, enum kv_table table, const uint8_t *prefix, size_t prefix_bytes,
+static void map_each(struct kv *kv, enum kv_table table, const uint8_t *prefix, size_t prefix_bytes,
 	visit_cb *visit, void *ctx)
 {
 	const struct sim_map *map = sim_disk_table(kv->disk, table);
@@ -616,31 +616,29 @@ static int map_each(struct kv *kv, enum kv_table table, const uint8_t *prefix, s
 				!visit(ctx, record.key, record.key_bytes, record.value,
 					record.value_bytes)))
 			break;
-	return 0;
 }
 
-int kv_state_each(struct kv *kv, visit_cb *visit, void *ctx)
+void kv_state_each(struct kv *kv, visit_cb *visit, void *ctx)
 {
-	return map_each(kv, KV_STATE, (const uint8_t *)"", 0, visit, ctx);
+	map_each(kv, KV_STATE, (const uint8_t *)"", 0, visit, ctx);
 }
 
-int kv_journal_each(struct kv *kv, visit_cb *visit, void *ctx)
+void kv_journal_each(struct kv *kv, visit_cb *visit, void *ctx)
 {
-	return map_each(kv, KV_JOURNAL, (const uint8_t *)"", 0, visit, ctx);
+	map_each(kv, KV_JOURNAL, (const uint8_t *)"", 0, visit, ctx);
 }
 
-int kv_state_each_prefix(
+void kv_state_each_prefix(
 	struct kv *kv, const uint8_t *prefix, size_t prefix_bytes, visit_cb *visit, void *ctx)
 {
-	return map_each(kv, KV_STATE, prefix, prefix_bytes, visit, ctx);
+	map_each(kv, KV_STATE, prefix, prefix_bytes, visit, ctx);
 }
 
-int kv_state_each_kind(
+void kv_state_each_kind(
 	struct kv *kv, const uint8_t *kinds, size_t count, visit_cb *visit, void *ctx)
 {
 	for (size_t i = 0; i < count; i++)
-		(void)map_each(kv, KV_STATE, &kinds[i], 1, visit, ctx);
-	return 0;
+		map_each(kv, KV_STATE, &kinds[i], 1, visit, ctx);
 }
 
 int kv_state_get(

@@ -65,8 +65,8 @@ static void use(struct fixture *f)
 	f->durable = 0;
 	if (kv_open(&config, &f->kv, error, sizeof error))
 		_exit(strstr(error, "corrupt") || strstr(error, "format") ? FATAL_EXIT : 1);
-	if (kv_state_each(f->kv, touch, &sum) || kv_journal_each(f->kv, touch, &sum))
-		_exit(2);
+	kv_state_each(f->kv, touch, &sum);
+	kv_journal_each(f->kv, touch, &sum);
 	kv_log_range(f->kv, &first, &last);
 	for (uint64_t i = first; i && i <= last; i++) {
 		struct kv_entry entry;

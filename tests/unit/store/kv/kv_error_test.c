@@ -379,8 +379,7 @@ static void read_what_is_left(struct fixture *f, unsigned expected)
 
 	if (kv_open(&config, &f->kv, error, sizeof error))
 		_exit(FATAL_EXIT);
-	if (kv_state_each(f->kv, count, &found))
-		_exit(FATAL_EXIT);
+	kv_state_each(f->kv, count, &found);
 	_exit(found == expected ? 0 : 9);
 }
 

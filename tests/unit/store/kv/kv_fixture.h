@@ -237,8 +237,8 @@ static inline void history_check(const struct history *h, struct kv *kv)
 	uint8_t payload[1024];
 
 	assert_int_equal(history_stored(kv), h->unit);
-	assert_int_equal(kv_state_each(kv, history_visit, left.value), 0);
-	assert_int_equal(kv_journal_each(kv, history_visit, left.journal), 0);
+	kv_state_each(kv, history_visit, left.value);
+	kv_journal_each(kv, history_visit, left.journal);
 	for (unsigned i = 0; i < HISTORY_KEYS; i++) {
 		assert_int_equal(left.value[i], 0);
 		assert_int_equal(left.journal[i], 0);

@@ -224,20 +224,20 @@ static void state_is_visited_in_key_order_by_prefix_and_until_told_to_stop(void 
 	kv_state_put(f->kv, bytes_of("a1"), 2, NULL, 0);
 	fixture_wait(f, kv_submit(f->kv, true));
 	char all[16] = "", some[16] = "", none[16] = "", kinds[16] = "";
-	assert_int_equal(kv_state_each(f->kv, join_keys, all), 0);
+	kv_state_each(f->kv, join_keys, all);
 	assert_string_equal(all, "a1b1b2b3");
-	assert_int_equal(kv_state_each_prefix(f->kv, bytes_of("b"), 1, join_keys, some), 0);
+	kv_state_each_prefix(f->kv, bytes_of("b"), 1, join_keys, some);
 	assert_string_equal(some, "b1b2b3");
-	assert_int_equal(kv_state_each_kind(f->kv, bytes_of("cdba"), 4, join_keys, kinds), 0);
+	kv_state_each_kind(f->kv, bytes_of("cdba"), 4, join_keys, kinds);
 	assert_string_equal(kinds, "c1b1b2b3a1");
-	assert_int_equal(kv_state_each_prefix(f->kv, bytes_of("d"), 1, join_keys, none), 0);
+	kv_state_each_prefix(f->kv, bytes_of("d"), 1, join_keys, none);
 	assert_string_equal(none, "");
 	assert_int_equal(kv_state_get(f->kv, bytes_of("a1"), 2, &value, &bytes), 0);
 	assert_int_equal(bytes, 0);
 	free(value);
 	kv_state_clear(f->kv);
 	fixture_wait(f, kv_submit(f->kv, true));
-	assert_int_equal(kv_state_each(f->kv, join_keys, none), 0);
+	kv_state_each(f->kv, join_keys, none);
 	assert_string_equal(none, "");
 	fixture_close(f);
 }
@@ -262,7 +262,7 @@ static void journal_is(struct fixture *f, unsigned stop_at, const char *expected
 {
 	struct visited visited = {.stop_at = stop_at};
 
-	assert_int_equal(kv_journal_each(f->kv, visit_key, &visited), 0);
+	kv_journal_each(f->kv, visit_key, &visited);
 	assert_string_equal(visited.keys, expected);
 }
 
@@ -308,7 +308,7 @@ static void a_state_is_replaced_between_the_writes_before_and_after(void **state
 	assert_null(records.block);
 	kv_state_put(f->kv, bytes_of("c"), 1, bytes_of("3"), 1);
 	fixture_wait(f, kv_submit(f->kv, true));
-	assert_int_equal(kv_state_each(f->kv, visit_key, &visited), 0);
+	kv_state_each(f->kv, visit_key, &visited);
 	assert_string_equal(visited.keys, "b=x c=3 ");
 	assert_int_equal(kv_state_clears(f->kv), 1);
 	fixture_close(f);
@@ -463,7 +463,7 @@ static void readers_on_other_threads_see_whole_units(void **state)
 
 struct nested {
 	struct kv *kv;
-	unsigned depth, failed;
+	unsigned depth;
 };
 
 static bool read_deeper(
@@ -472,8 +472,8 @@ static bool read_deeper(
 	struct nested *nested = ctx;
 
 	(void)key, (void)key_bytes, (void)value, (void)value_bytes;
-	if (--nested->depth > 0 && kv_state_each(nested->kv, read_deeper, nested))
-		nested->failed++;
+	if (--nested->depth > 0)
+		kv_state_each(nested->kv, read_deeper, nested);
 	return false;
 }
 
@@ -488,8 +488,8 @@ static void any_number_of_readers_come_and_go(void **state)
 	for (unsigned round = 0; round < 100; round++) {
 		struct nested nested = {.kv = f->kv, .depth = 200};
 
-		assert_int_equal(kv_state_each(f->kv, read_deeper, &nested), 0);
-		assert_int_equal(nested.failed, 0);
+		kv_state_each(f->kv, read_deeper, &nested);
+		assert_int_equal(nested.depth, 0);
 	}
 	fixture_close(f);
 }

@@ -97,7 +97,7 @@ static int setup(void **state)
 		.kv = rig->node->kv,
 		.self = rig->node->id};
 	rig->config.events = events_open(&events_config);
-	assert_int_equal(machines_results_init(&rig->results, &rig->config), 0);
+	machines_results_init(&rig->results, &rig->config);
 	*state = rig;
 	return 0;
 }

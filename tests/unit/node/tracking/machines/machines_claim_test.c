@@ -41,9 +41,7 @@ static struct machines *open_machines(struct node *node)
 		.kv = node->kv,
 		.events = node->events,
 		.self = 1};
-	struct machines *machines;
-	assert_int_equal(machines_open(&config, &machines), 0);
-	return machines;
+	return machines_open(&config);
 }
 
 /* Host n07 (52:54:00:00:00:07) boots "local" once. */

@@ -48,7 +48,7 @@ static bool journal_is_empty(struct cluster *cluster, void *ctx)
 	bool is_empty = true;
 
 	(void)ctx;
-	assert_int_equal(replica_journal_each(cluster->node[0].replica, note_entry, &is_empty), 0);
+	replica_journal_each(cluster->node[0].replica, note_entry, &is_empty);
 	return is_empty;
 }
 
@@ -83,7 +83,7 @@ static void test_a_result_is_acknowledged_only_when_its_journal_entry_is_durable
 		.kv = node->kv,
 		.events = events,
 		.self = node->id};
-	assert_int_equal(machines_open(&config, &machines), 0);
+	machines = machines_open(&config);
 
 	end.host = host;
 	end.kind = PXE__BOOT_END_KIND__BOOT_END_OK;
@@ -103,7 +103,7 @@ static void test_a_result_is_acknowledged_only_when_its_journal_entry_is_durable
 	/* After a restart of the service, the result is still proposed when the quorum returns. */
 	machines_close(machines);
 	assert_false(journal_is_empty(&cluster, NULL));
-	assert_int_equal(machines_open(&config, &machines), 0);
+	machines = machines_open(&config);
 	node_start(&cluster.node[1], &cluster.loop, NULL);
 	cluster_wait(&cluster, journal_is_empty, NULL, "the log has decided the result");
 
