@@ -1,5 +1,7 @@
 """Servers keep their machines' addresses through nights and failures, as deploy/docs/leases.md describes."""
 
+import time
+
 import pytest
 from pair_site import POOL_SIZE, SUBNETS, boot, renew_now, servers, wait_leases
 
@@ -7,7 +9,7 @@ from lab import PREFIX, wait_for
 
 NIGHT, YEAR = 12 * 3600, 365 * 86400
 MCLT = 600  # the default
-QUEUED_S = 2  # A node that still queues a request when the clocks skip answers it afterwards, as if its machine had returned.
+QUEUED_S = 2  # Every node queues a request for less than this, in case the responsible node dies.
 
 
 @pytest.fixture
@@ -21,14 +23,20 @@ def lab(site):
     return site.lab
 
 
+def drain_requests(site):
+    """A queued request would be answered after a failure or a skip of the clocks, as if its machine had returned.
+    If the node is isolated at that moment, the lease becomes shared."""
+    time.sleep(QUEUED_S)
+    site.wait_merged()
+
+
 def spend(site, seconds, computers=()):
     """The machines are off until every running node has swept their leases."""
     for each in computers:
         each.switch_off()
-    for step in QUEUED_S, seconds:
-        site.wait_merged()
-        site.let_pass(step)
-        change(site)
+    drain_requests(site)
+    site.let_pass(seconds)
+    change(site)
     for node in site.lab.living():
         wait_for("the leases to end", lambda n=node: not int(n.own_status()["leases"]))
 
@@ -38,7 +46,7 @@ def change(site):
 
 
 def lose(site, node):
-    site.lab.wait_equal()
+    drain_requests(site)
     site.power_off(node)
     change(site)
 
