@@ -17,13 +17,15 @@ static const struct table_column lease_columns[] = {{"IP", false, false}, {"STAT
 
 static const char *state_name(Pxe__LeaseState state)
 {
-	static const char *const names[] = {[PXE__LEASE_STATE__LEASE_FREE] = "free",
-		[PXE__LEASE_STATE__LEASE_OFFERED] = "offered",
-		[PXE__LEASE_STATE__LEASE_BOUND] = "bound",
-		[PXE__LEASE_STATE__LEASE_GRACE] = "grace",
-		[PXE__LEASE_STATE__LEASE_DECLINED] = "declined"};
-
-	return (size_t)state < ARRAY_COUNT(names) ? names[state] : "?";
+	switch (state) {
+	case PXE__LEASE_STATE__LEASE_FREE: return "free";
+	case PXE__LEASE_STATE__LEASE_OFFERED: return "offered";
+	case PXE__LEASE_STATE__LEASE_BOUND: return "bound";
+	case PXE__LEASE_STATE__LEASE_GRACE: return "grace";
+	case PXE__LEASE_STATE__LEASE_DECLINED: return "declined";
+	case _PXE__LEASE_STATE_IS_INT_SIZE: break;
+	}
+	return "?";
 }
 
 static void lease_row(struct table *table, const Pxe__Lease *lease, uint64_t now_ms)

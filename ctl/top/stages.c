@@ -33,21 +33,23 @@ char *stages_took(uint64_t ms, char *ret_text, size_t bytes)
 
 static enum stages_end end_of(Pxe__BootState state)
 {
-	static const enum stages_end ends[] = {
-		[PXE__BOOT_STATE__BOOT_UP] = END_UP,
-		[PXE__BOOT_STATE__BOOT_REPORTED] = END_UP,
-		[PXE__BOOT_STATE__BOOT_FAILED] = END_FAILED,
-		[PXE__BOOT_STATE__BOOT_STALLED] = END_STALLED,
-		[PXE__BOOT_STATE__BOOT_REPLACED] = END_REPLACED,
-		[PXE__BOOT_STATE__BOOT_TO_DISK] = END_DISK,
-		[PXE__BOOT_STATE__BOOT_INSTALLING] = END_INSTALLING,
-		[PXE__BOOT_STATE__BOOT_INSTALLED] = END_INSTALLED,
-		[PXE__BOOT_STATE__BOOT_NOTHING] = END_NOTHING,
-		[PXE__BOOT_STATE__BOOT_HANDED_OVER] = END_HANDED_OVER,
-		[PXE__BOOT_STATE__BOOT_UNKNOWN] = END_UNKNOWN,
-	};
-
-	return (size_t)state < ARRAY_COUNT(ends) ? ends[state] : END_RUNNING;
+	switch (state) {
+	case PXE__BOOT_STATE__BOOT_UP:
+	case PXE__BOOT_STATE__BOOT_REPORTED: return END_UP;
+	case PXE__BOOT_STATE__BOOT_FAILED: return END_FAILED;
+	case PXE__BOOT_STATE__BOOT_STALLED: return END_STALLED;
+	case PXE__BOOT_STATE__BOOT_REPLACED: return END_REPLACED;
+	case PXE__BOOT_STATE__BOOT_TO_DISK: return END_DISK;
+	case PXE__BOOT_STATE__BOOT_INSTALLING: return END_INSTALLING;
+	case PXE__BOOT_STATE__BOOT_INSTALLED: return END_INSTALLED;
+	case PXE__BOOT_STATE__BOOT_NOTHING: return END_NOTHING;
+	case PXE__BOOT_STATE__BOOT_HANDED_OVER: return END_HANDED_OVER;
+	case PXE__BOOT_STATE__BOOT_UNKNOWN: return END_UNKNOWN;
+	case PXE__BOOT_STATE__BOOT_RUNNING:
+	case PXE__BOOT_STATE__BOOT_STATE_NONE:
+	case _PXE__BOOT_STATE_IS_INT_SIZE: break;
+	}
+	return END_RUNNING;
 }
 
 void stages_read(const Pxe__Boot *boot, uint64_t now_ms, struct stages *ret_stages)

@@ -268,11 +268,16 @@ static void explain(const struct fetch_url *fetch, struct download *download)
 
 static int exit_code(const struct download *download, enum download_result result)
 {
-	if (result == DOWNLOAD_BROKEN)
-		return is_bad_url(download->code) ? CTL_USAGE : CTL_UNREACHABLE;
-	if (result == DOWNLOAD_STATUS && (download->status == 404 || download->status == 410))
-		return CTL_NOT_FOUND;
-	return result == DOWNLOAD_COMPLETE ? CTL_OK : CTL_REFUSED;
+	switch (result) {
+	case DOWNLOAD_COMPLETE: return CTL_OK;
+	case DOWNLOAD_BROKEN: return is_bad_url(download->code) ? CTL_USAGE : CTL_UNREACHABLE;
+	case DOWNLOAD_STATUS:
+		return download->status == 404 || download->status == 410 ? CTL_NOT_FOUND
+									  : CTL_REFUSED;
+	case DOWNLOAD_UNUSABLE:
+	case DOWNLOAD_STOPPED: break;
+	}
+	return CTL_REFUSED;
 }
 
 /* Waits before the next try. False if the server requests too long a pause. */
