@@ -8,6 +8,7 @@ import re
 import shutil
 import sys
 import zipfile
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from urllib.parse import unquote
 
@@ -255,10 +256,16 @@ def test_a_lease_costs_as_many_instructions_as_with_the_native_package(work):
             run("dpkg-deb", "--extract", file, work / name)
         shutil.copytree(work / name / prefix / "bin", work / name / "ctl")
         shutil.copytree(work / name / prefix / "sbin", work / name / "node")
-    said = run("unshare", "--mount", "sh", "-ec", 'mount -t overlay -o "lowerdir=$0:/opt" overlay /opt; exec "$@"', work / "portable/opt",
-               sys.executable, ROOT / "tests/bench/instructions.py", work / "native", work / "portable", timeout=1800).stdout
-    print(said)
-    assert float(re.findall(r"([\d.]+) of the first", said)[1]) < 1.05
+
+    def count(name):
+        said = run("unshare", "--mount", "sh", "-ec", 'mount -t overlay -o "lowerdir=$0:/opt" overlay /opt; exec "$@"', work / "portable/opt",
+                   sys.executable, ROOT / "tests/bench/instructions.py", work / name, timeout=1800).stdout
+        return int(re.search(r"(\d+) instructions a lease", said)[1])
+
+    # The count rises by a tenth on a busy host, where threads wake each other more often. Both runs must therefore meet the same load.
+    with ThreadPoolExecutor() as pool:
+        native, portable = pool.map(count, ("native", "portable"))
+    assert portable < 1.05 * native
 
 
 def test_an_outdated_library_is_reported(work):
