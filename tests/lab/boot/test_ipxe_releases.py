@@ -69,7 +69,7 @@ def test_a_group_that_matches_a_dhcp_option_applies_although_ipxe_asks_for_autoe
 def push_ipxe_for_all_cards(node, directory):
     (directory / "ipxe").mkdir()
     (directory / "ipxe/snponly.efi").write_bytes((package("trixie", "ipxe") / "usr/lib/ipxe/ipxe.efi").read_bytes())
-    node.pxectl("image", "push", "ipxe", directory / "ipxe")
+    node.pxectl("image", "push", "ipxe", directory / "ipxe", "--yes")  # it has no loader for BIOS
 
 
 @pytest.mark.parametrize("position", ["first", "second"])

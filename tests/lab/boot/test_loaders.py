@@ -152,7 +152,7 @@ ODD = "odd=$a;b #c \"two  words=d e\""
 def made(images):
     """The same kernel by configurations that are made, after the tests above: these images have none of their own."""
     node = images.nodes[0]
-    node.pxectl("image", "add-loaders", "grub", "shim", "pxelinux", timeout=120)
+    node.pxectl("image", "add-loaders", "grub", "shim", "pxelinux", "--yes", timeout=120)  # the profile grub loses its loader
     tiny = ["--image", "tiny", "--kernel", "vmlinuz", "--initrd", "initrd.img",
             "--args", f"console=ttyS0 phone={{{{base_url}}}}/phone-home/{{{{mac}}}} {ODD}"]
     for chain in ("grub", "shim", "pxelinux"):
