@@ -4,7 +4,7 @@
 
 #include "proto/msg/command.pb-c.h"
 
-/* Sets the member that has the type of `body`, which `message` borrows. */
+/* Sets the first member that has the type of `body`, which `message` borrows. */
 void msg_oneof_set(ProtobufCMessage *message, const ProtobufCMessage *body);
 /* Returns a command that has only this operation. */
 Pxe__Command msg_command(const ProtobufCMessage *op);
