@@ -40,7 +40,8 @@ const struct command object_commands[] = {
 		"earlier ones: cluster, subnet, pool, groups in their order, host. Pools can "
 		"name the groups 'known' and 'unknown' even if you have not added them. To give "
 		"their machines settings, add these groups with --match known=yes or known=no.",
-		"  pxectl group add unknown-clients --match known=no --profile discover\n"
+		"  pxectl group add unknown-clients --match known=no \\\n"
+		"      --profile discover --lease 5m\n"
 		"  pxectl group add dell --match 'mac=d4:be:d9:*' --match arch=uefi-x64 \\\n"
 		"      --option mtu=9000\n"
 		"  pxectl group add phones --match 'vendor-class=Cisco*' \\\n"
