@@ -237,6 +237,9 @@ class Node:
     def reports_healthy(self) -> bool:
         return bool((self.own_status() or {}).get("health") == "healthy")
 
+    def wait_no_quorum(self) -> None:
+        wait_for(f"{self.name} to report that it has no quorum", lambda: self.own_status()["health"] == "no quorum")
+
     def counters(self):
         return {row["name"]: int(row["value"]) for row in self.json("--node", self.name, "status", check=False)["counters"]}
 

@@ -115,7 +115,7 @@ def test_a_retry_reports_a_first_attempt_that_runs_or_was_lost(healthy, client, 
     assert keyed(here, *retry)["code"] == 8 and once(here, arm).get("state") != "ONCE_ARMED"
 
     healthy.partition([here.node], [healthy.nodes[0], there.node])
-    wait_for("the loss of the quorum", lambda: here.node.own_status()["health"] == "no quorum")
+    here.node.wait_no_quorum()
     assert keyed(here, "boot-once", arm, "isolated", expect=503)["code"] == 4 and not processes(here.node)
     healthy.heal()
     healthy.wait_serving()

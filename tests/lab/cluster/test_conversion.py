@@ -278,7 +278,7 @@ def test_the_journal_of_an_isolated_node_is_merged():
         lab, (*others, isolated) = site.lab, site.lab.nodes
         site.finish_installation()
         lab.partition([isolated, "clients"], others)
-        wait_for("the loss of the quorum", lambda: isolated.own_status()["health"] == "no quorum")
+        isolated.wait_no_quorum()
         with site.leases:
             site.wait_for_more(site.leases)
             isolated.kill()

@@ -95,7 +95,7 @@ def test_one_of_three_nodes_is_recovered_and_its_keys_and_tokens_are_refused(lab
     lab.wait_equal()
     third.kill()
     assert "pxectl cluster recover" in corrupt(lost)
-    wait_for("the loss of the quorum", lambda: survivor.own_status()["health"] == "no quorum")
+    survivor.wait_no_quorum()
     for words in (["doctor"], ["node", "remove", lost.name, "--yes"]):
         done = survivor.pxectl(*words, check=False)
         assert "cluster recover" in done.stdout + done.stderr and f"remove {lost.name} --force\n" not in done.stdout + done.stderr, done

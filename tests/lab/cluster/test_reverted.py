@@ -59,7 +59,7 @@ def declare_dead(survivor, node):
     node.kill()
     node.lab.sw("ip", "link", "set", node.port, "down")
     node.lab.nodes.remove(node)
-    wait_for("the loss of the quorum", lambda: survivor.own_status()["health"] == "no quorum")
+    survivor.wait_no_quorum()
     survivor.pxectl("node", "remove", node.name, "--force", "--yes")
 
 
@@ -104,7 +104,7 @@ def test_without_a_quorum_it_is_silent_and_does_not_recommend_its_own_state(firs
     second, third = add_node(first.lab, 2), add_node(first.lab, 3)
     revert(first, second)
     third.kill()
-    wait_for("the loss of the quorum", lambda: second.own_status()["health"] == "no quorum")
+    second.wait_no_quorum()
     first.start()
     wait_for("the advice", lambda: "joined later has a newer state" in first.pxectl("--node", first.name, "health", check=False).stdout)
     client = first.lab.client("pc", "52:54:00:aa:00:03")

@@ -66,7 +66,7 @@ def test_a_server_keeps_its_leased_address(healthy, client):
 
     leased.kill()
     static.kill()
-    wait_for("the quorum to end", lambda: first.own_status()["health"] == "no quorum")
+    first.wait_no_quorum()
     assert lease(leased) == leased.ip
     leased.exec("ip", "address", "change", f"{leased.ip}/24", "dev", "eth0", "valid_lft", "forever", "preferred_lft", "forever")
     leased.start()

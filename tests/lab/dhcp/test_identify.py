@@ -69,7 +69,7 @@ def test_a_node_that_missed_the_broadcast_waits_for_the_record_and_does_not_gues
     with dropping(node, "ip saddr 0.0.0.0 udp dport 67"):
         cut_off(site, node)
         assert client.udhcpc(*UBOOT)
-    wait_for("the node to miss the quorum", lambda: node.own_status()["health"] == "no quorum")
+    node.wait_no_quorum()
     assert client.run("curl", "-so", "/dev/null", "-w", "%{http_code}", "--noproxy", "*", f"http://{node.ip}/{by_mac(client)}").stdout == "503"
     site.heal()
     assert wait_for("an answer", lambda: booted(fetch(client, node, by_mac(client)))) == {"arm"}

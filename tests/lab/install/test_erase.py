@@ -49,7 +49,7 @@ def isolate(lab, node):
     others = [other for other in lab.nodes if other is not node]
     lab.partition([node], others)
     wait_for("a leader of the majority", lambda: (others[0].own_status() or {}).get("leader") in [other.name for other in others])
-    wait_for("the isolation", lambda: node.own_status()["health"] == "no quorum")
+    node.wait_no_quorum()
 
 
 def decided_script(host, number):
@@ -221,7 +221,7 @@ def test_the_survivor_of_two_voters_acknowledges_a_result_that_no_try_overtakes(
     assert permit(host)[0] == 200
     healthy.wait_equal()
     two.kill(signal.SIGKILL)
-    wait_for("the loss of the quorum", lambda: one.own_status()["health"] == "no quorum")
+    one.wait_no_quorum()
     assert result(host, one) == 200
     one.kill(signal.SIGKILL)
     for node in (one, two):

@@ -90,7 +90,7 @@ def test_a_success_that_the_survivor_of_two_has_acknowledged_outlasts_its_recove
             assert permit(machine)[0] == 200
         lab.wait_equal()
         two.kill()
-        wait_for("the loss of the quorum", lambda: one.own_status()["health"] == "no quorum")
+        one.wait_no_quorum()
         assert succeed(acknowledged) == 200
         assert succeed(plain, f"/phone-home/{plain.client.mac}") == 200
         assert one.kill(signal.SIGTERM) == 0

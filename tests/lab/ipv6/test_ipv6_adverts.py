@@ -136,7 +136,7 @@ def test_one_node_without_quorum_answers(lab):
     first, *others = lab.nodes
     for node in others:
         node.kill()
-    wait_for("the loss of quorum", lambda: first.own_status()["health"] == "no quorum")
+    first.wait_no_quorum()
     before = first.counters()["advert_answered"]
     client = new_client(lab)
     wait_for("an answer", lambda: first.counters()["advert_answered"] > before)
