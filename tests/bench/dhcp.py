@@ -393,7 +393,8 @@ def bench(options: argparse.Namespace) -> None:
             for each in servers:
                 if isinstance(each, Ours) and what.startswith("reused") and each.takes(what):
                     each.use_whole_pool()
-            for each in (each for each in servers if each.takes(what)):
+            # The order alternates, because the server that is measured first gets a rate that is some percent lower.
+            for each in (each for each in servers[::-1 if number % 2 else 1] if each.takes(what)):
                 row = each.measure(what, options.seconds)
                 found.setdefault((what, each.title), []).append(row)
                 print(f"round {number + 1} {what:<12} {each.title:<20} {row}", file=sys.stderr, flush=True)
