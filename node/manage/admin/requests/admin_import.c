@@ -174,10 +174,8 @@ static struct admin_import *import_new(const struct admin *admin, const Pxe__Lea
 	}
 	news.leases = list;
 	news.have_ended = request->have_ended;
-	ProtobufCBinaryData packed = msg_pack(&news.base); /* not msg_copy(): unpacking may fail */
-	import->leases = pxe__lease_import__unpack(NULL, packed.len, packed.data);
+	import->leases = msg_copy(&news.base);
 	import->count = news.n_leases;
-	free(packed.data);
 	return import;
 }
 
@@ -202,10 +200,7 @@ void admin_on_import(
 		return;
 	}
 	struct admin_import *import = import_new(admin, request);
-	if (import->leases == NULL)
-		admin_reply_text(client, PXE__ADMIN_STATUS__ADMIN_INVALID,
-			"a lease is malformed: one of its fields has no number");
-	else if (import->count == 0)
+	if (import->count == 0)
 		reply_done(client, model_revision(admin_model(admin)), import->known, NULL);
 	else
 		import->pending = admin_pending_new(client, ADMIN_PENDING_CHANGE);

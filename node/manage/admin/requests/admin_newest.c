@@ -6,7 +6,6 @@
 #include "node/manage/admin/requests/admin_rollout.h"
 #include "proto/diag/codes/cluster.h"
 #include "proto/msg/msg_copy.h"
-#include "proto/msg/msg_oneof.h"
 
 static bool has_quorum(const struct replica_view *view)
 {
@@ -42,10 +41,7 @@ void admin_when_newest(struct admin *admin, const struct admin_client *client,
 	if (is_newest(admin, client, &pending)) {
 		handler(admin, client, request);
 	} else if (pending != NULL) {
-		Pxe__AdminRequest known = *request;
-
-		known.base.n_unknown_fields = 0; /* a malformed one cannot be copied */
-		pending->request = msg_copy(&known.base);
+		pending->request = msg_copy(&request->base);
 		pending->handler = handler;
 	}
 }
@@ -153,15 +149,10 @@ void admin_on_list(
 void admin_on_rollouts(
 	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request)
 {
-	Pxe__RolloutQuery query = *request->rollouts;
-	Pxe__AdminRequest known = PXE__ADMIN_REQUEST__INIT;
-
 	if (refuse_while_healing(admin, client))
 		return;
-	query.base.n_unknown_fields = 0;
-	msg_oneof_set(&known.base, &query.base);
-	if (query.consistent)
-		admin_when_newest(admin, client, &known, admin_rollout_give);
+	if (request->rollouts->consistent)
+		admin_when_newest(admin, client, request, admin_rollout_give);
 	else
-		admin_rollout_give(admin, client, &known);
+		admin_rollout_give(admin, client, request);
 }

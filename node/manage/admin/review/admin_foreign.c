@@ -136,15 +136,7 @@ static void begin_search(const struct admin_client *client, const Pxe__AdminRequ
 
 	if (pending == NULL)
 		return;
-	const ProtobufCBinaryData packed = msg_pack(&request->base);
-
-	pending->request = pxe__admin_request__unpack(NULL, packed.len, packed.data);
-	free(packed.data);
-	if (pending->request == NULL) {
-		admin_reply_text(client, PXE__ADMIN_STATUS__ADMIN_INVALID, "malformed request");
-		admin_pending_free(pending);
-		return;
-	}
+	pending->request = msg_copy(&request->base);
 	struct search *search = mem_alloc(sizeof *search);
 
 	*search = (struct search){.work.data = search, .pending = pending};

@@ -243,12 +243,8 @@ static bool send_round(
 
 	if (pending == NULL)
 		return true;
-	const ProtobufCBinaryData packed = msg_pack(&request->base);
-
-	/* A malformed request cannot be copied, and is left to its handler. */
-	pending->request = pxe__admin_request__unpack(NULL, packed.len, packed.data);
-	free(packed.data);
-	for (size_t i = 0; pending->request != NULL && i < round->count; i++)
+	pending->request = msg_copy(&request->base);
+	for (size_t i = 0; i < round->count; i++)
 		pending->number += dhcp_probe_ask(
 			round->targets[i].probe, round->targets[i].ip, (uintptr_t)pending);
 	if (pending->number == 0) {

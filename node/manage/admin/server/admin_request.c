@@ -10,6 +10,7 @@
 #include "proto/cred/task_origin.h"
 #include "proto/diag/codes/cluster.h"
 #include "proto/diag/codes/general.h"
+#include "proto/msg/msg_copy.h"
 #include "proto/rule/rule_level.h"
 #include "store/migrate/migrate.h"
 
@@ -145,6 +146,10 @@ void admin_on_request(
 		admin->stats.malformed++;
 		admin_reply_text(client, PXE__ADMIN_STATUS__ADMIN_INVALID,
 			"malformed request: its id has %zu bytes, not 16", request->request_id.len);
+	} else if (!msg_is_copyable(&request->base)) {
+		admin->stats.malformed++;
+		admin_reply_text(client, PXE__ADMIN_STATUS__ADMIN_INVALID,
+			"malformed request: one of its fields has the number 0");
 	} else if ((refusal = admin_refuse_client(admin, client)) != NULL ||
 		   (refusal = admin_refuse_right(client, request, text, sizeof text)) != NULL) {
 		admin_reply_text(client, PXE__ADMIN_STATUS__ADMIN_NOT_ALLOWED, "%s", refusal);

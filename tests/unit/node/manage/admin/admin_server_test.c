@@ -229,6 +229,44 @@ static void test_malformed_requests_are_counted_and_the_rest_goes_on(void **stat
 	zmq_close(socket);
 }
 
+/* The node keeps a copy of a list of changes, and such a field cannot be copied. */
+static void test_a_field_with_the_number_0_is_refused_at_any_depth(void **state)
+{
+	struct node *node = *state;
+	void *socket = dial_ipc(node);
+	uint8_t bytes[] = {0, 0x80, 0, 0}; /* the value of field 1000; field 0 with a padded tag */
+	ProtobufCMessageUnknownField unknown = {1000, PROTOBUF_C_WIRE_TYPE_VARINT, 4, bytes};
+	Pxe__AdminRequest request = PXE__ADMIN_REQUEST__INIT;
+	Pxe__Changes changes = PXE__CHANGES__INIT;
+	Pxe__Command command = PXE__COMMAND__INIT, *commands[] = {&command};
+	Pxe__Put put = PXE__PUT__INIT;
+	Pxe__Host host = PXE__HOST__INIT;
+	uint8_t id[16] = {0xf0};
+	char name[] = "padded";
+	ProtobufCMessage *places[] = {&changes.base, &request.base, &host.base};
+
+	host.name = name;
+	put.object_case = PXE__PUT__OBJECT_HOST;
+	put.host = &host;
+	command.op_case = PXE__COMMAND__OP_PUT;
+	command.put = &put;
+	changes.commands = commands;
+	changes.n_commands = 1;
+	request.request_id = command.request_id = (ProtobufCBinaryData){sizeof id, id};
+	request.body_case = PXE__ADMIN_REQUEST__BODY_CHANGES;
+	request.changes = &changes;
+	for (size_t i = 0; i < sizeof places / sizeof places[0]; i++) {
+		places[i]->unknown_fields = &unknown;
+		places[i]->n_unknown_fields = 1;
+		Pxe__AdminReply *reply = ask(node, socket, &request);
+		assert_int_equal(reply->status, PXE__ADMIN_STATUS__ADMIN_INVALID);
+		assert_non_null(strstr(reply->message, "has the number 0"));
+		pxe__admin_reply__free_unpacked(reply, NULL);
+		places[i]->n_unknown_fields = 0;
+	}
+	zmq_close(socket);
+}
+
 static void test_strangers_are_refused_and_members_and_operators_admitted(void **state)
 {
 	struct node *node = *state;
@@ -525,6 +563,7 @@ int main(void)
 		cmocka_unit_test(test_a_brief_list_has_profiles_without_their_texts),
 		cmocka_unit_test(test_operators_cannot_do_what_nodes_do),
 		cmocka_unit_test(test_malformed_requests_are_counted_and_the_rest_goes_on),
+		cmocka_unit_test(test_a_field_with_the_number_0_is_refused_at_any_depth),
 		cmocka_unit_test(test_strangers_are_refused_and_members_and_operators_admitted),
 		cmocka_unit_test(test_watchers_get_what_fits_their_filter),
 		cmocka_unit_test(test_images_are_refused_without_an_intake),
