@@ -3,6 +3,7 @@
 #include "node/manage/admin/requests/admin_hosts.h"
 
 #include "proto/diag/codes/object.h"
+#include "proto/rule/variable/private_key.h"
 
 static void refuse_patch(const void *ctx, const char *option, const char *text)
 {
@@ -27,12 +28,18 @@ bool admin_hosts_set_add(struct patch_set *set, const char *name)
 	const struct admin_client *client = set->patch->io.ctx;
 	const Pxe__Host *host = model_host(admin_model(client->door->admin), name);
 
-	if (host != NULL)
-		return patch_set_add(set, host);
-	admin_reply_as(client, PXE__ADMIN_STATUS__ADMIN_NOT_FOUND,
-		ABOUT("host", name, CODE_ONLY(object_not_found)),
-		"there is no host '%.80s'; nothing was changed", name);
-	return false;
+	if (host == NULL) {
+		admin_reply_as(client, PXE__ADMIN_STATUS__ADMIN_NOT_FOUND,
+			ABOUT("host", name, CODE_ONLY(object_not_found)),
+			"there is no host '%.80s'; nothing was changed", name);
+		return false;
+	}
+	/* Patch the host as a client reads it, so that a stored private key blocks no change. */
+	ProtobufCMessage *hidden = private_key_hide(&host->base);
+	const bool is_added = patch_set_add(set, hidden != NULL ? (const Pxe__Host *)hidden : host);
+
+	protobuf_c_message_free_unpacked(hidden, NULL);
+	return is_added;
 }
 
 /* A retry only gets the remembered outcome, so it must not fail because of what the hosts are now. */
