@@ -162,9 +162,8 @@ static const char *why_left(
 	if (service->hold.slot[number].outranked)
 		return "another node has priority for it";
 	if (service->input.place[number].mine)
-		return service->input.fresh_age_ms > HOLD_FRESH_MS
-			       ? "this node has no quorum"
-			       : "this node cannot own service addresses now";
+		return service->input.may_hold ? "this node could not renew it in time"
+					       : "this node cannot own service addresses now";
 	snprintf(ret_text, ADDRESS_WHY_BYTES, "it is assigned to %s",
 		holder == NULL ? "no node" : holder->name);
 	return ret_text;
