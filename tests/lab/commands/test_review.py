@@ -252,9 +252,14 @@ def test_mixed_versions_ask_before_an_erasure_and_print_nothing_twice(daemon, cl
             for words in ([noun, "remove" if keys is None else "set", *names, *options.split()], ["apply", "--prune", "-f", lab.dir / "review.yaml"]):
                 reset(node)
                 write_site(node, changed(noun, names, keys))
+                revision = node.json("host", "list")["revision"]
                 if {"erasing_profile", "lock_uncovered"} & set(codes):
-                    revision = node.json("host", "list")["revision"]
                     assert (typed(node, b"n\n", *words).returncode, node.json("host", "list")["revision"]) == (1, revision), words
+                # Locking a host and declaring what a profile does are no harms.
+                if client == PREVIOUS_BUILD and noun != "profile" and {"erasing_profile", "first_boot_invalid", "gateway_reserved"} & set(codes):
+                    refused = node.pxectl("--yes", *words, check=False)  # that pxectl cannot consent to a harm
+                    assert refused.returncode != 0 and node.json("host", "list")["revision"] == revision, refused
+                    continue
                 done = node.pxectl("-o", "json", "--yes", *words)
                 lines = re.findall(r"(?m)^.*(?:note|warning): .*$", done.stderr)
                 assert len(lines) == len(set(lines)), done.stderr

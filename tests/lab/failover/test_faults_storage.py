@@ -55,7 +55,7 @@ def test_a_machine_with_a_lease_boots_while_all_disks_stall(nodes, family):
         if family == "6":
             site.families, site.services = family, [f"{PREFIX6}5"]
             site.workplace.pxectl("subnet", "add", "lab6", f"{PREFIX6}/64")
-            site.workplace.pxectl("cluster", "set", f"service={site.services[0]}")
+            site.workplace.pxectl("cluster", "set", f"service={site.services[0]}", "--yes")  # drops the IPv4 one
         add_system(site)
         site.lab.wait_healthy()
         machines = [site.machine(), *([site.host("system")] if family == "4" else [])]  # the host has a reservation
@@ -101,7 +101,8 @@ def test_an_idle_node_on_btrfs_writes_little_and_notices_a_stall():
         def is_reported():
             return f"{victim.name} is stalled" in " ".join(health(sound))
         (data / "other").mkdir()
-        run("sh", "-c", "head -c 400M /dev/zero | split -a5 -b 4096; sync -f .", cwd=data / "other")  # deeper trees cost more
+        # Deeper trees cost more. Creating these 100 000 files takes minutes beside other lab tests.
+        run("sh", "-c", "head -c 400M /dev/zero | split -a5 -b 4096; sync -f .", cwd=data / "other", timeout=900)
         site.lab.wait_healthy()
         time.sleep(20)  # for the writes that follow the setup
         run("sync", "-f", data)

@@ -120,7 +120,7 @@ def test_a_node_that_restarts_knows_that_its_network_takes_it(moving, healthy):
     again.kill(signal.SIGTERM)
     again.start()
     lab.wait_serving()
-    old.pxectl("node", "drain", old.name)
+    old.pxectl("node", "drain", old.name, "--force")  # stopping it would end the quorum
     try:
         assert holder(lab) is again
         wait_for("it to be answered", lambda: loads(machine))
