@@ -119,7 +119,7 @@ def test_hosts_have_their_groups_hardware_and_the_variables_of_their_templates(s
         "_101": ["db"], "_201": ["port"], "_all": ["db"], "db": ["port"], "dell_r6_5": ["db"], "vendor_Acme_Inc_": ["seen"]}
     assert hosts["db"]["pxe_vars"] == {name: name for name in names} and hosts["db"]["role"] == "named"
     assert site.tool.get(site.node, "/hosts/db/explain?render=t")["rendered"].split() == names
-    assert hosts["db"]["pxe_addresses"] == [{"ip": "10.29.0.7", "prefix_len": 24, "subnet": "far", "vlan": 0, "reserved": True}]
+    assert hosts["db"]["pxe_addresses"] == [{"ip": "10.29.0.7", "prefix_len": 24, "subnet": "far", "vlan": 0, "reserved": True, "name": "db"}]
     assert not {"ansible_connection", "role"} & set(hosts["port"]) and "hunter2" not in json.dumps(hosts)
 
 
@@ -286,14 +286,16 @@ def test_the_inventory_file_of_the_manual_works(site):
     assert '"ops"' in site.ansible.run("ansible-inventory", "-i", site.file, "--host", "n07").stdout.partition('"ansible_user"')[2][:60]
 
 
-def test_the_host_module_has_every_setting_of_a_host(site):
+def test_the_host_module_has_every_setting_of_a_host(site, tmp_path):
     site.apply(groups=[{"name": "g"}])
+    (tmp_path / "motd").write_text("welcome\n")
+    site.node.pxectl("image", "push", "motd", tmp_path, "--files")
     values = {"mac": [mac(9), mac(99)], "inventory_mac": [mac(99)],
               "uuid": "4C4C4544-0042-3510-8052-B4C04F4E3332", "client_id": ["hex:0102"], "circuit_id": ["leaf1:9"],
               "remote_id": ["leaf1"], "ip": "10.77.0.58/24", "hostname": "full", "groups": ["g"], "bmc": "ipmi://10.77.0.59", "profile": "local",
               "profiles": {"uefi-x64": "menu", "bios": "wait"}, "lease": "120m", "lease_min": "1m", "lease_max": "1d", "vars": {"a": "b"},
               "options": {"root-path": "/srv", "time-offset": 3600}, "quirks": {"broadcast": True}, "more_args": "quiet", "https_boot": False,
-              "bond": "lacp", "locked": True, "ignore": True}
+              "files": ["motd"], "bond": "lacp", "locked": True, "ignore": True}
     fields = next(kind["fields"] for kind in site.tool.get(site.node, "/fields")["kinds"] if kind["noun"] == "host")
     wanted = {field["name"].replace("args+", "more_args") for field in fields}
     assert set(values) == wanted, "give the new field a value here, and run tests/checks/docs.py --write"
