@@ -111,9 +111,8 @@ def test_hosts_are_locked_and_get_a_login_through_a_follower(healthy, client, us
     user.browser.look(375, 740)
     user.click("Unlock…")
     user.click("Unlock 40 hosts")
-    user.browser.wait("the notice", f"!({NO_NOTICE})")
+    assert "pxectl" not in user.finished("Unlock 40 hosts")  # before the picture, which can take longer than the notice stays
     user.picture("phone-unlocked")
-    assert "pxectl" not in user.finished("Unlock 40 hosts")
     assert not follower.json("host", "show", "k40")["locked"]
     entries = follower.json("audit", "list", "--who", f"{client.name}-operator")["entries"]
     assert len(entries) == 4 and {entry["from"] for entry in entries} == {address}, entries
