@@ -73,9 +73,14 @@ def test_the_last_node_to_stop_resets_its_clients(lab, machine, order):
     lab.limit_rate(machine.name, "2mbit", latency="2s")  # it loses nothing
     readers = of_each_kind(lab, machine, [SERVICE])
     old = covered(lab)
-    for node in sorted(lab.nodes, key=lambda node: (node is old) == (order == "owner last")):
-        node.process.send_signal(signal.SIGTERM)
-        assert order == "together" or node.process.wait(PATIENCE) == 0
+    running = sorted(lab.nodes, key=lambda node: (node is old) == (order == "owner last"))
+    while running:
+        node = running.pop(0)
+        # The next owner reaches the clients only after the 2 s of the queue, and does not delay its own stop for that.
+        hands_over = order != "together" and running and node in lab.holders(SERVICE)
+        with counting(running, 1) if hands_over else contextlib.nullcontext():
+            node.process.send_signal(signal.SIGTERM)
+            assert order == "together" or node.process.wait(PATIENCE) == 0
     for node in lab.nodes:
         assert node.process.wait(PATIENCE) == 0
         node.process = None
