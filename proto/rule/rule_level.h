@@ -35,6 +35,8 @@ enum state_level {
 	STATE_LEVEL_RECALL = 9,
 	/* Diskless machines get files and report. A secret of templates is part of the configuration's revision. */
 	STATE_LEVEL_FILES = 9,
+	/* Of several machines that bar an erasure, the reason names the same one on every node. */
+	STATE_LEVEL_ORDERED_BARS = 9,
 };
 
 /* The highest one. */

@@ -113,6 +113,7 @@ static bool bars_by_circuit(const struct inquiry *inquiry, const Pxe__RelayPort 
 	const struct model *model = inquiry->model;
 	const Pxe__Host *host = inquiry->host;
 	const Pxe__Machine *other;
+	const ProtobufCBinaryData *found = NULL;
 	size_t cursor = 0;
 
 	if (host->n_remote_id > 0 || model_host_of_port(model, port) != host)
@@ -128,15 +129,17 @@ static bool bars_by_circuit(const struct inquiry *inquiry, const Pxe__RelayPort 
 		const Pxe__Binding binding = model_binding_of(other);
 		const Pxe__RelayPort *at = port->link_ip.len == 4 ? binding.port : binding.port6;
 
-		if (!is_self(inquiry, other) && is_other_switch(inquiry, port, at) &&
-			model_host_of_port(model, at) == host)
-			return bar(inquiry,
-				"%s and %s have this circuit ID behind different switches. Give "
-				"host %s its --remote-id or --mac, or run pxectl machine remove "
-				"for a machine that is gone",
-				MAC_OF(inquiry->machine), MAC_OF(other), host->name);
+		if (machine_map_precedes(model, other->mac, found) && !is_self(inquiry, other) &&
+			is_other_switch(inquiry, port, at) && model_host_of_port(model, at) == host)
+			found = &other->mac;
 	}
-	return false;
+	if (found == NULL)
+		return false;
+	return bar(inquiry,
+		"%s and %s have this circuit ID behind different switches. Give "
+		"host %s its --remote-id or --mac, or run pxectl machine remove "
+		"for a machine that is gone",
+		MAC_OF(inquiry->machine), TEXT_HWADDR(found->data, found->len), host->name);
 }
 
 /* A client identifier moves with the disk that has the system. */
@@ -299,24 +302,35 @@ static void find_sharers(const struct inquiry *inquiry, uint8_t uuid[16], struct
 			add_sharer(inquiry, other, sharers);
 }
 
+static bool bars_by_sharer_bindings(const struct inquiry *inquiry, const Pxe__Machine *other)
+{
+	const Pxe__Binding binding = model_binding_of(other);
+
+	if (bars_by_sharer(inquiry, other, &binding))
+		return true;
+	/* The other card has only visited this machine, and both are back in their own. */
+	if (is_declared_by_mac(inquiry) && model_card_is_at_home(inquiry->machine) &&
+		model_card_is_at_home(other) &&
+		model_uuids_differ(other->uuid, inquiry->machine->uuid))
+		return false;
+	for (size_t i = 0; i < other->n_former; i++)
+		if (bars_by_sharer(inquiry, other, other->former[i]))
+			return true;
+	return false;
+}
+
 static bool bars_by_sharers(const struct inquiry *inquiry, const struct sharers *sharers)
 {
+	const ProtobufCBinaryData *found = NULL;
+
 	for (size_t i = 0; i < sharers->count; i++) {
 		const Pxe__Machine *other = sharers->machine[i];
-		const Pxe__Binding binding = model_binding_of(other);
 
-		if (bars_by_sharer(inquiry, other, &binding))
-			return true;
-		/* The other card has only visited this machine, and both are back in their own. */
-		if (is_declared_by_mac(inquiry) && model_card_is_at_home(inquiry->machine) &&
-			model_card_is_at_home(other) &&
-			model_uuids_differ(other->uuid, inquiry->machine->uuid))
-			continue;
-		for (size_t k = 0; k < other->n_former; k++)
-			if (bars_by_sharer(inquiry, other, other->former[k]))
-				return true;
+		if (machine_map_precedes(inquiry->model, other->mac, found) &&
+			bars_by_sharer_bindings(inquiry, other))
+			found = &other->mac;
 	}
-	return false;
+	return found != NULL;
 }
 
 /* The operator has said that this UUID is the locked machine, so it is not ignored as a shared one. */
@@ -429,20 +443,24 @@ bool model_inventory_covers(
 static bool bars_by_inventory(const struct inquiry *inquiry)
 {
 	const Pxe__Machine *machine = inquiry->machine, *other;
+	const ProtobufCBinaryData *found = NULL;
 	size_t cursor = 0;
 
 	while ((other = machine_map_next_of_trait(inquiry->model, machine->mac, &cursor)) != NULL) {
-		if (!is_port_of(machine, other))
+		if (!machine_map_precedes(inquiry->model, other->mac, found) ||
+			!is_port_of(machine, other))
 			continue;
 		const Pxe__Host *owner = model_bound_host(inquiry->model, other);
 
-		if (is_other_host(inquiry, owner) && is_locked(inquiry, owner, other->mac))
-			return bar(inquiry,
-				"the inventory of the locked host %s lists %s. If the card was moved, "
-				"inspect that host again",
-				owner->name, MAC_OF(machine));
+		if (!is_other_host(inquiry, owner) || !is_locked(inquiry, owner, other->mac))
+			continue;
+		found = &other->mac;
+		bar(inquiry,
+			"the inventory of the locked host %s lists %s. If the card was moved, "
+			"inspect that host again",
+			owner->name, MAC_OF(machine));
 	}
-	return false;
+	return found != NULL;
 }
 
 /* ---- all together ---- */

@@ -316,16 +316,17 @@ static const Pxe__Host *find_spared_host(const struct model *model, const Pxe__B
 {
 	ProtobufCBinaryData cards[MODEL_OWN_MACS_MAX];
 	const size_t count = list_cards(model, permit, cards);
+	const ProtobufCBinaryData *found = NULL;
 
 	for (size_t i = 0; i < count; i++) {
 		const Pxe__Host *owner = model_once_host(model, cards[i], "");
 
-		if (owner != NULL &&
+		if (owner != NULL && machine_map_precedes(model, cards[i], found) &&
 			(once_is_open(model_once(model, owner->name)) ||
 				strcmp(usual_of(model, owner, cards[i], ip), usual) != 0))
-			return owner;
+			found = &cards[i];
 	}
-	return NULL;
+	return found != NULL ? model_once_host(model, *found, "") : NULL;
 }
 
 const char *model_usual_installer(const struct model *model, const Pxe__Host *host,

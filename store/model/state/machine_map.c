@@ -108,6 +108,14 @@ const Pxe__Machine *machine_map_next_of_trait(
 		&model->machines.by_trait, hash_fnv32(HASH_FNV32_START, id.data, id.len), cursor);
 }
 
+bool machine_map_precedes(
+	const struct model *model, ProtobufCBinaryData mac, const ProtobufCBinaryData *found)
+{
+	return found == NULL ||
+	       (state_level_is(model, STATE_LEVEL_ORDERED_BARS) &&
+		       shelf_compare_keys(mac.data, mac.len, found->data, found->len) < 0);
+}
+
 const Pxe__Machine *model_contradicting_machine_at(const struct model *model, size_t index)
 {
 	const struct shelf *shelf = &model->machines.contradicting;

@@ -48,6 +48,10 @@ const Pxe__Machine *machine_map_next_of_uuid(
  * machine twice. */
 const Pxe__Machine *machine_map_next_of_trait(
 	const struct model *model, ProtobufCBinaryData id, size_t *cursor);
+/* That order differs between nodes, so a search whose result is stored takes the match with the lowest
+ * MAC address. Returns whether `mac` would replace the match so far, which may be NULL. */
+bool machine_map_precedes(
+	const struct model *model, ProtobufCBinaryData mac, const ProtobufCBinaryData *found);
 /* The machines with Binding.contradicts, in the order of MAC addresses; NULL after the last one. */
 const Pxe__Machine *model_contradicting_machine_at(const struct model *model, size_t index);
 /* The UUIDs of hosts that several machines have, unless all of these are declared by their MAC

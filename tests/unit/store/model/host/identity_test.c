@@ -563,24 +563,57 @@ static void a_lock_covers_a_server_that_has_left_its_port(void **state)
 	kit_expect(kit, claim_as_unknown(kit, 1), V(OK), "");
 }
 
-static void a_lock_covers_the_ports_of_the_inventory(void **state)
+static void report_card(struct kit *kit, unsigned machine, unsigned card)
 {
-	struct kit *kit = *state;
 	Pxe__HardwareReport message = PXE__HARDWARE_REPORT__INIT;
 	Pxe__Hardware hardware = PXE__HARDWARE__INIT;
 	Pxe__Nic nic = PXE__NIC__INIT, *nics[] = {&nic};
 
-	declare(kit, "db", IDS(.machine = 1, .locked = true));
-	request(kit, IDS(.machine = 1));
-	nic.mac = mac_of(2);
+	nic.mac = mac_of(card);
 	hardware.nics = nics;
 	hardware.n_nics = 1;
-	message.mac = mac_of(1);
+	message.mac = mac_of(machine);
 	message.hardware = &hardware;
 	kit_expect(kit, apply(kit, PXE__COMMAND__OP_HARDWARE_REPORT, &message), V(OK), "");
+}
+
+static void a_lock_covers_the_ports_of_the_inventory(void **state)
+{
+	struct kit *kit = *state;
+
+	declare(kit, "db", IDS(.machine = 1, .locked = true));
+	request(kit, IDS(.machine = 1));
+	report_card(kit, 1, 2);
 	kit_expect(kit, claim_as_unknown(kit, 2), V(DENIED), "inventory of the locked host db");
 	request(kit, IDS(.machine = 2));
 	kit_expect(kit, claim_as_unknown(kit, 2), V(DENIED), "inventory of the locked host db");
+}
+
+/* Reasons are stored. The order of the indexes follows the last changes, or a node's last start. */
+static void of_several_barring_machines_the_reason_names_the_lowest_mac_address(void **state)
+{
+	struct kit *kit = *state;
+
+	declare(kit, "db1", IDS(.machine = 1, .locked = true));
+	declare(kit, "db2", IDS(.machine = 2, .locked = true));
+	declare(kit, "slot", IDS(.circuit = "p12", .ip = "10.30.0.12"));
+	request(kit, IDS(.machine = 7, .circuit = "p12", .remote = "leaf7"));
+	arm_os(kit, "slot");
+	for (unsigned last = 1; last <= 2; last++) {
+		const unsigned order[] = {3 - last, last};
+
+		for (size_t i = 0; i < 2; i++) {
+			request(kit, IDS(.machine = order[i], .uuid = U1));
+			report_card(kit, order[i], 4);
+			request(kit,
+				IDS(.machine = 4 + order[i], .circuit = "p12", .remote = "leaf1"));
+		}
+		request(kit, IDS(.machine = 3, .uuid = U1));
+		kit_expect(kit, claim_as_unknown(kit, 3), V(DENIED), "UUID of the locked host db1");
+		kit_expect(kit, claim_as_unknown(kit, 4), V(DENIED),
+			"inventory of the locked host db1");
+		expect_barred(kit, "slot", 7, ":05 have this circuit ID");
+	}
 }
 
 /* ---- shared UUIDs */
@@ -647,6 +680,7 @@ int main(void)
 		TEST(a_lock_covers_a_second_port_also_after_the_first_card_has_left),
 		TEST(a_lock_covers_a_server_that_has_left_its_port),
 		TEST(a_lock_covers_the_ports_of_the_inventory),
+		TEST(of_several_barring_machines_the_reason_names_the_lowest_mac_address),
 		TEST(boards_that_share_a_uuid_are_installed_by_mac_address),
 		TEST(a_placeholder_uuid_carries_no_lock),
 		TEST(a_client_identifier_follows_its_disk_there_and_back),
