@@ -544,7 +544,7 @@ def other_server(mode, *options):
     def fault(lab, _):
         try:
             with modes.beside_dnsmasq(lab, *options):
-                lab.nodes[0].pxectl("cluster", "set", f"dhcp={mode}")
+                lab.nodes[0].pxectl("cluster", "set", f"dhcp={mode}", "--yes")  # the second server is the fault
                 yield
         finally:
             lab.nodes[0].pxectl("cluster", "set", "dhcp=on")
