@@ -24,4 +24,4 @@ def push_ipxe(lab, suite):
     with tempfile.TemporaryDirectory(dir=lab.dir) as loaders:
         for name in ("undionly.kpxe", "snponly.efi"):
             shutil.copy(package(suite, "ipxe") / "usr/lib/ipxe" / name, loaders)
-        lab.nodes[0].pxectl("image", "push", "ipxe", loaders)
+        lab.nodes[0].pxectl("image", "push", "ipxe", loaders, "--yes")  # it lacks ipxe.efi

@@ -106,7 +106,7 @@ def test_netx_is_the_second_card_if_that_one_booted(healthy, tmp_path):
     node.pxectl("profile", "add", "card", "--script", script)
     machine = declare(healthy, "uefi", "card")
     machine.qemu = ["-device", f"virtio-net-pci,romfile=,mac={other}"]
-    node.pxectl("image", "push", "ipxe", tmp_path / "ipxe")
+    node.pxectl("image", "push", "ipxe", tmp_path / "ipxe", "--yes")  # it has no loader for BIOS
     try:
         with without_ipv4(healthy):
             machine.start()
