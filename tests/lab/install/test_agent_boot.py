@@ -2,6 +2,7 @@
 
 import contextlib
 import os
+import signal
 
 import ipv6
 import pytest
@@ -79,13 +80,21 @@ def wait_for_writing(machine):
     wait_until(machine, "the write", lambda: "erasing /dev/vda" in machine.console() and machine.disk.stat().st_blocks > 40000)
 
 
-def serving_node(lab):
-    return wait_for("a download", lambda: next((node for node in lab.living() if node.counters()["http_active"]), None))
+def kill_the_serving_node(lab, machine):
+    """Returns whether a node was serving. The agent changes nodes between ranges, so the machine is paused meanwhile."""
+    machine.process.send_signal(signal.SIGSTOP)
+    try:
+        node = next((node for node in lab.living() if node.counters()["http_active"]), None)
+        if node is not None:
+            node.kill()
+        return node is not None
+    finally:
+        machine.process.send_signal(signal.SIGCONT)
 
 
 def finish_without_the_serving_node(lab, machine, rollout):
     """Returns a node that is left."""
-    serving_node(lab).kill()
+    wait_for("a download", lambda: kill_the_serving_node(lab, machine))
     wait_for_reboot(machine)
     assert "resuming at byte" in machine.console()
     node = lab.living()[0]
