@@ -13,27 +13,6 @@ ProtobufCBinaryData msg_pack(const ProtobufCMessage *message)
 	return (ProtobufCBinaryData){protobuf_c_message_pack(message, data), data};
 }
 
-bool msg_is_copyable(const ProtobufCMessage *message)
-{
-	const ProtobufCMessageDescriptor *type = message->descriptor;
-
-	for (unsigned i = 0; i < message->n_unknown_fields; i++)
-		if (message->unknown_fields[i].tag == 0)
-			return false;
-	for (unsigned i = 0; i < type->n_fields; i++) {
-		const ProtobufCFieldDescriptor *field = &type->fields[i];
-		size_t count = field->type == PROTOBUF_C_TYPE_MESSAGE
-				       ? msg_field_count(message, field)
-				       : 0;
-
-		for (size_t j = 0; j < count; j++)
-			if (!msg_is_copyable(
-				    *(ProtobufCMessage *const *)msg_field_value(message, field, j)))
-				return false;
-	}
-	return true;
-}
-
 void *msg_copy(const ProtobufCMessage *message)
 {
 	ProtobufCBinaryData packed = msg_pack(message);

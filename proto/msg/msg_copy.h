@@ -5,9 +5,6 @@
 #include <protobuf-c/protobuf-c.h>
 #include <stdbool.h>
 
-/* protobuf-c unpacks a field with the invalid number 0 if its tag is padded, but rejects it once it
- * has packed it again. Check a client's message with this function before anything copies it. */
-bool msg_is_copyable(const ProtobufCMessage *message);
 /* Never NULL. Free it as an unpacked message of its type. */
 __attribute__((warn_unused_result)) void *msg_copy(const ProtobufCMessage *message);
 

@@ -61,6 +61,27 @@ bool msg_field_equal(const ProtobufCMessage *a, const ProtobufCMessage *b, const
 	return is_same;
 }
 
+bool msg_is_copyable(const ProtobufCMessage *message)
+{
+	const ProtobufCMessageDescriptor *type = message->descriptor;
+
+	for (unsigned i = 0; i < message->n_unknown_fields; i++)
+		if (message->unknown_fields[i].tag == 0)
+			return false;
+	for (unsigned i = 0; i < type->n_fields; i++) {
+		const ProtobufCFieldDescriptor *field = &type->fields[i];
+		size_t count = field->type == PROTOBUF_C_TYPE_MESSAGE
+				       ? msg_field_count(message, field)
+				       : 0;
+
+		for (size_t j = 0; j < count; j++)
+			if (!msg_is_copyable(
+				    *(ProtobufCMessage *const *)msg_field_value(message, field, j)))
+				return false;
+	}
+	return true;
+}
+
 static void swap_at(ProtobufCMessage *a, ProtobufCMessage *b, unsigned offset, size_t bytes)
 {
 	uint8_t held[sizeof(ProtobufCBinaryData)];

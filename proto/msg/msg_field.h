@@ -50,6 +50,10 @@ const void *msg_field_value(
 bool msg_field_equal(const ProtobufCMessage *a, const ProtobufCMessage *b, const char *name);
 void msg_field_swap(ProtobufCMessage *a, ProtobufCMessage *b, const char *name); /* no oneof */
 
+/* protobuf-c unpacks a field with the invalid number 0 if its tag is padded, but rejects it once it
+ * has packed it again. Check a client's message with this function before anything copies it. */
+bool msg_is_copyable(const ProtobufCMessage *message);
+
 /* How bytes are written as text. */
 enum msg_bytes { MSG_BYTES_HEX, MSG_BYTES_IP, MSG_BYTES_MAC };
 

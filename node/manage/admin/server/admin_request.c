@@ -10,7 +10,7 @@
 #include "proto/cred/task_origin.h"
 #include "proto/diag/codes/cluster.h"
 #include "proto/diag/codes/general.h"
-#include "proto/msg/msg_copy.h"
+#include "proto/msg/msg_field.h"
 #include "proto/rule/rule_level.h"
 #include "store/migrate/migrate.h"
 
