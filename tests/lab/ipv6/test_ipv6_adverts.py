@@ -132,18 +132,22 @@ def test_only_uefi_firmware_gets_a_default_route(lab):
     first.pxectl("cluster", "set", "service=")
 
 
-def test_one_node_without_quorum_answers(lab):
-    first, *others = lab.nodes
-    for node in others:
-        node.kill()
-    first.wait_no_quorum()
-    before = first.counters()["advert_answered"]
-    client = new_client(lab)
-    wait_for("an answer", lambda: first.counters()["advert_answered"] > before)
-    wait_for("the on-link route", lambda: routes(client.ns))
-    for node in others:
-        node.start()
-    wait_segment(first, advertising=3)
+def test_one_node_without_quorum_answers():
+    with ipv6.segment(service=False, name="px6q") as lab:
+        first, *others = lab.nodes
+        for name in "lab", "lab6":
+            first.pxectl("subnet", "set", name, "--shared-network", "office")
+        wait_segment(first, advertising=3)
+        for node in others:
+            node.kill()
+        first.wait_no_quorum()
+        before = first.counters()["advert_answered"]
+        client = new_client(lab)
+        wait_for("an answer", lambda: first.counters()["advert_answered"] > before)
+        wait_for("the on-link route", lambda: routes(client.ns))
+        for node in others:
+            node.start()
+        wait_segment(first, advertising=3)
 
 
 def test_ra_guard_is_reported(lab):
