@@ -115,6 +115,9 @@ def test_an_installation_survives_a_power_cut_and_the_loss_of_its_node(healthy):
         wait_for_writing(machine)
         machine.stop()
         assert node.json("boot", "show", machine.name)["state"] == "ONCE_CLAIMED"
+        for each in healthy.nodes:  # the download that was cut would count as active for two minutes
+            each.exec("ss", "--tcp", "--kill", "state", "established", "sport", "=", "80")
+        wait_for("that download to end", lambda: not any(each.counters()["http_active"] for each in healthy.nodes))
         os.truncate(machine.disk, 0)  # so that the next write shows
         os.truncate(machine.disk, 2 << 30)
         machine.start()
