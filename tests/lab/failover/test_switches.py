@@ -25,7 +25,7 @@ from lab import PREFIX, remove, wait_for
 pytestmark = pytest.mark.full
 
 SERVICE = [f"{PREFIX}.{5 + i}" for i in range(3)]
-IDLE_ARP, PEAK_ARP, SWITCH_ARP = 3, 12, 15  # packets a second; the last is the usual limit of ARP inspection
+IDLE_ARP, PEAK_ARP = 3, 12
 SO_TIMESTAMP, SO_RCVBUFFORCE, SOL_PACKET, PACKET_IGNORE_OUTGOING = 29, 33, 263, 23
 TAP_OPTIONS = (socket.SOL_SOCKET, SO_TIMESTAMP, 1), (socket.SOL_SOCKET, SO_RCVBUFFORCE, 64 << 20), (SOL_PACKET, PACKET_IGNORE_OUTGOING, 1)
 Frame = collections.namedtuple("Frame", "time node data")
@@ -117,7 +117,6 @@ def test_a_node_sends_few_arp_packets_from_one_mac_address(capsys):
             wait_owned(lab, [second, last])
             with lost(lab, second, "power"):
                 wait_owned(lab, [last])
-                restarted = time.time()  # the manual allows slightly more packets for what follows
                 last.kill()
                 last.start()
                 wait_owned(lab, [last])
@@ -131,9 +130,7 @@ def test_a_node_sends_few_arp_packets_from_one_mac_address(capsys):
         tell(capsys, f"{node.name}: {len(quiet) / 10} ARP packets a second when idle, and at most {len(peak)}")
         assert len({frame.data[6:12] for frame in sent}) == 1
         assert 0 < len(quiet) <= 10 * IDLE_ARP, describe(quiet)
-        usual = busiest_second([frame for frame in arp(sent) if frame.time < restarted])
-        assert len(usual) <= PEAK_ARP, describe(usual)
-        assert len(peak) <= SWITCH_ARP, describe(peak)
+        assert len(peak) <= PEAK_ARP, describe(peak)
         assert sum(idle <= frame.time < idle + 10 and frame.data[:6] == b"\xff" * 6 for frame in sent) <= 3
 
 
