@@ -137,6 +137,8 @@ def test_a_boot_and_the_death_of_the_node_that_answers_are_seen_as_they_happen(h
         top.wait_for(r"^ +[\d.]+ s  pxe\d +TFTP done  ipxe/undionly\.kpxe ")
         top.press("G")
         top.wait_for(r"^  option        broadcast-address=10\.77\.0\.255 \(subnet lab\)$")
+        top.press("kkk")
+        top.wait_for(r"^  profile       tiny \(subnet lab\)$")
         top.press("\033")
         top.wait_for(r"^> \d\d:\d\d  web1 ")
         top.resize(40, 132)
