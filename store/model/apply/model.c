@@ -2,6 +2,7 @@
  */
 #include "proto/base/mem.h"
 #include "proto/diag/codes/general.h"
+#include "proto/msg/msg_field.h"
 #include "store/model/apply/task_record.h"
 #include "store/model/trial.h"
 #include "store/model/update/mutate.h"
@@ -129,19 +130,7 @@ static bool model_is_of_nodes(const Pxe__Command *command)
 
 bool model_command_is_sound(const Pxe__Command *command)
 {
-	struct state_level_flaw flaw;
-
-	/* Only a command with unknown fields needs the costly test. */
-	if (model_is_of_nodes(command) ||
-		state_level_admits(&state_level_table, UINT32_MAX, &command->base, &flaw))
-		return true;
-	ProtobufCBinaryData packed = msg_pack(&command->base);
-	Pxe__Command *again = pxe__command__unpack(NULL, packed.len, packed.data);
-	free(packed.data);
-	if (again == NULL)
-		return false;
-	pxe__command__free_unpacked(again, NULL);
-	return true;
+	return model_is_of_nodes(command) || msg_is_copyable(&command->base);
 }
 
 /* What nodes command for machines is their own, and must be fast. */
