@@ -57,7 +57,7 @@ def check(lab, storm, capture):
     """Everyone booted; no rule is broken in what was captured; the states are equal."""
     report = storm.end()
     text = "\n".join(storm.lines)
-    assert report["booted"] == report["machines"] == MACHINES and report["failures"] == [], text
+    assert report["booted"] == report["machines"] == MACHINES and report["failures"] == [], f"{report['failures']}\n{text}"
     assert all(report["stages"][stage]["count"] == MACHINES for stage in STAGES), text
     assert capture.stop()["dropped"] == 0
     seen = capture.reader.read()
