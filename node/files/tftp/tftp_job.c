@@ -371,7 +371,7 @@ static void on_timer(uv_timer_t *timer)
 			return;
 		job->is_first_held = false;
 		job->timer_due_ms = 0;
-		tftp_job_apply(job, job->first);
+		tftp_job_apply(job, tftp_transfer_start(&job->transfer, clock_now_us()));
 		return;
 	}
 	job_refresh(job);
@@ -487,14 +487,13 @@ void tftp_job_begin(struct tftp_job *job)
 	uint64_t ready = 0;
 	(void)job_ready(job, &ready); /* what failed ends at the first timer */
 	tftp_transfer_set_ready(&job->transfer, ready);
-	job->first = tftp_transfer_start(&job->transfer, clock_now_us());
-	if (!job->adopted && job->first.end == TFTP_TRANSFER_RUNNING) {
+	if (!job->adopted) {
 		tell_if_due(job);
 		job->first_until_ms = clock_now_us() / 1000 + TFTP_JOB_FIRST_MS;
 		job->is_first_held = holds_first(job);
 	}
 	if (!job->is_first_held)
-		tftp_job_apply(job, job->first);
+		tftp_job_apply(job, tftp_transfer_start(&job->transfer, clock_now_us()));
 }
 
 /* ---- service addresses */

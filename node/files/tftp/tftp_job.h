@@ -27,10 +27,9 @@
 /* So long after the start of a transfer its request may come once more from the network. */
 #define TFTP_JOB_LATE_COPY_MS 1000
 
-/* The first answer from a service address waits so long for the other nodes to know of the
- * transfer.
- */
-#define TFTP_JOB_FIRST_MS 20
+/* The first reply from a service address waits at most this long for the other nodes to confirm the
+ * transfer. That leaves a busy node time to report it, and ends before iPXE repeats its request. */
+#define TFTP_JOB_FIRST_MS 200
 
 /* Written by the server's thread alone, read by any. */
 enum tftp_count {

@@ -152,8 +152,9 @@ enum tftp_job_again tftp_job_meets_request(
 			continue;
 		}
 		if (job->handover.request == digest) {
-			tftp_job_apply(
-				job, tftp_transfer_on_request(&job->transfer, clock_now_us()));
+			if (!job->is_first_held)
+				tftp_job_apply(job,
+					tftp_transfer_on_request(&job->transfer, clock_now_us()));
 			return TFTP_JOB_ANSWERED;
 		}
 		tftp_count_add(table->counts, TFTP_COUNT_PROBED, 1);

@@ -34,8 +34,7 @@ struct tftp_job {
 	/* service: */
 	bool is_told;
 	uint64_t told_ms;
-	bool is_first_held; /* `first` waits until the others know of the transfer */
-	struct tftp_transfer_effects first;
+	bool is_first_held; /* the transfer starts when the other nodes know of it */
 	uint64_t first_until_ms;
 	struct tftp_job_told told,
 		waited_for;    /* the last, and the one whose answer is waited for */
