@@ -229,7 +229,7 @@ def background(ns, code):
 
 def test_the_listeners_follow_the_subnets_and_a_port_in_use_is_reported(lab):
     node = lab.nodes[0]
-    node.pxectl("cluster", "set", "service=")
+    node.pxectl("cluster", "set", "service=", "--yes")  # an earlier test has read from the address by NFS
     with background(lab.machine6.ns, f"""
 import socket
 s = socket.create_connection(("{node.ip6}", 80), 60)
