@@ -340,7 +340,9 @@ def test_the_system_of_a_boot_with_secrets_reports_with_its_ticket(host):
 def test_the_page_shows_the_output_as_text(host, user):  # noqa: F811
     assert installed(host, f"cat <<'END'\n{MARKUP}\nEND\nexit 3").boot() == 1
     user.click("#installations")
-    user.sees(host.name, "first boot failed")
+    # The row moves with each change of its state, and the rows of other hosts have the same text.
+    user.browser.wait(f"the failure in the row of {host.name}", f"""[...document.querySelectorAll('.row')].some((row) =>
+        row.querySelector('.name')?.innerText === '{host.name}' && row.innerText.includes('first boot failed'))""")
     user.click(host.name)
     user.sees("first_boot exited with code 3", MARKUP)
 
