@@ -373,8 +373,8 @@ static void nobody_is_answered_before_another_node_knows(void **state)
 	static const struct tftp_options none = {0};
 	struct tftp_client client = {0};
 	struct pollfd poll_fd;
-	/* A busy node may need this long to report the transfer. */
-	const uint64_t earliest_ms = tftp_client_clock_ms() + 150;
+	/* The manual promises 0.2 s, and both clocks round to whole milliseconds. */
+	const uint64_t earliest_ms = tftp_client_clock_ms() + 200 - 2;
 	fixture->node[0].unheard = true;
 	begin(fixture, &client, "size", &none);
 	tftp_client_send(&client, client.request, client.request_bytes);
