@@ -36,6 +36,11 @@ def instrument(build: Build, files: list[str], scratch: Path) -> str:
     return str(scratch / TARGET)
 
 
+def simulate(program: str, words: list[str]) -> None:
+    expanded = [str(argument) for word in words for argument in (sorted(PLAN.parent.glob(word)) if "*" in word else [word])]
+    subprocess.run([program, *expanded], cwd=PLAN.parent, check=True, stdout=subprocess.DEVNULL)
+
+
 def branches(file: str, scratch: Path) -> Iterator[tuple[str, int, bool]]:
     """The function and the line of each branch, and whether it was taken."""
     report = subprocess.run(["gcov", "--branch-probabilities", "--json-format", "--stdout", f"{Path(file).stem}.o"],
@@ -56,7 +61,7 @@ def main() -> int:
     explained = {(words[0], function) for words in entries("untaken") for function in words[1].split(",")}
     with tempfile.TemporaryDirectory() as folder, ThreadPoolExecutor(2) as pool:
         program = instrument(build, files, Path(folder))
-        list(pool.map(lambda words: subprocess.run([program, *words], cwd=PLAN.parent, check=True, stdout=subprocess.DEVNULL), entries("run")))
+        list(pool.map(lambda words: simulate(program, words), entries("run")))
         found = {file: list(branches(file, Path(folder))) for file in files}
     unexplained = set()
     for file, its in found.items():

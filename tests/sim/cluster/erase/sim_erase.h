@@ -122,8 +122,9 @@ struct sim_erase {
 /* ---- sim_machine.c */
 void sim_machine_setup(struct sim *sim);
 void sim_machine_restart(struct sim *sim, struct sim_machine *machine);
-/* Sends a GET, in place of the request that it was waiting for. */
-void sim_machine_get(struct sim *sim, struct sim_machine *machine, const char *url);
+/* Replaces the request that it was waiting for. With a body, the request is a POST. */
+void sim_machine_request(
+	struct sim *sim, struct sim_machine *machine, const char *url, const char *body);
 /* It becomes an ordinary client. */
 void sim_machine_retire(struct sim *sim, struct sim_machine *machine);
 

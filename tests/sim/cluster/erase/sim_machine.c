@@ -76,27 +76,18 @@ static bool boot_disk(const struct sim *sim, const struct sim_start *disk)
 	       (disk->has_succeeded && !disk->is_unbootable);
 }
 
-static void on_reply(struct sim *sim, struct sim_request *request);
-
 /* An acknowledgement may be lost, so the report may be repeated at any time. */
 static void report_first_boot(struct sim *sim, struct sim_machine *machine)
 {
 	struct sim_start *system = machine->system;
-	struct sim_request request = {.client = machine->client,
-		.ip = machine->ip,
-		.awaited = &machine->request,
-		.on_reply = on_reply,
-		.machine = machine,
-		.trace_as = machine->client->at};
 
 	if (system == NULL || system->first_boot_url[0] == '\0' || system->is_silent ||
 		(system->first_boot_us != 0 && !sim_chance(sim, 300)))
 		return;
 	system->has_booted = !system->fails_first_boot;
 	system->has_sent_failure = system->fails_first_boot;
-	snprintf(request.body, sizeof request.body, "%s",
+	sim_machine_request(sim, machine, system->first_boot_url,
 		sim_http_first_boot_form(system->fails_first_boot));
-	machine->request = sim_http_get(sim, &request, system->first_boot_url);
 }
 
 /* Returns whether the system uses DHCP. The firmware may prefer the disk of an old system. */
@@ -213,7 +204,7 @@ static void send_request(struct sim *sim, struct sim_machine *machine)
 		snprintf(url, sizeof url, "%s?status=%s", machine->report_url,
 			machine->start->has_succeeded ? "ok" : "failed");
 	machine->requests_left--;
-	sim_machine_get(sim, machine, url);
+	sim_machine_request(sim, machine, url, "");
 	set_timer(sim, machine, 500, 5000);
 }
 
@@ -449,16 +440,18 @@ static void on_reply(struct sim *sim, struct sim_request *request)
 		set_timer(sim, machine, 100, 1000);
 }
 
-void sim_machine_get(struct sim *sim, struct sim_machine *machine, const char *url)
+void sim_machine_request(
+	struct sim *sim, struct sim_machine *machine, const char *url, const char *body)
 {
-	machine->request = sim_http_get(sim,
-		&(struct sim_request){.client = machine->client,
-			.ip = machine->ip,
-			.awaited = &machine->request,
-			.on_reply = on_reply,
-			.machine = machine,
-			.trace_as = machine->client->at},
-		url);
+	struct sim_request request = {.client = machine->client,
+		.ip = machine->ip,
+		.awaited = &machine->request,
+		.on_reply = on_reply,
+		.machine = machine,
+		.trace_as = machine->client->at};
+
+	snprintf(request.body, sizeof request.body, "%s", body);
+	machine->request = sim_http_get(sim, &request, url);
 }
 
 void sim_machine_on_ack(struct sim *sim, struct sim_client *client, const struct sim_answer *answer)

@@ -5,7 +5,8 @@
  *   scenario_words.c   its words: times, clients, nodes, addresses
  *   scenario.c         the run: time, lines one after another
  *   scenario_do.c      what a line does
- *   scenario_boot.c    requests for boot scripts
+ *   scenario_boot.c    the requests of boot loaders and installers
+ *   scenario_once.c    the operator's profiles, one-time boots and rollouts
  *   scenario_expect.c  what is to come of it, now or within a time
  *
  * While a scenario runs, the checks of sim_check.c are on.
@@ -47,7 +48,7 @@ struct scenario_ip {
 enum scenario_verb {
 	SCENARIO_NOTHING,
 	SCENARIO_SAY,
-	SCENARIO_SCRIPT, /* a client requests its boot script, or reports a success */
+	SCENARIO_HTTP, /* a request of a boot loader or an installer */
 	SCENARIO_PARTITION,
 	SCENARIO_HEAL,
 	SCENARIO_KILL,  /* and power, stop: node, or all */
@@ -57,6 +58,7 @@ enum scenario_verb {
 	SCENARIO_DAMAGE,
 	SCENARIO_DESTROY,
 	SCENARIO_PAUSE,
+	SCENARIO_SKIP,
 	SCENARIO_CLOCK,
 	SCENARIO_DISK,  /* how long a sync takes */
 	SCENARIO_DRIFT, /* of CLOCK_BOOTTIME, ppm */
@@ -78,11 +80,45 @@ enum scenario_verb {
 enum scenario_command {
 	SCENARIO_PUT_HOST,
 	SCENARIO_DELETE_HOST,
-	SCENARIO_ARM,
+	SCENARIO_ONCE,
 	SCENARIO_REMOVE,
 	SCENARIO_RELEASE,
 	SCENARIO_MODE,
 	SCENARIO_SERVICE, /* other service addresses */
+};
+
+enum scenario_once_verb {
+	SCENARIO_PROFILE,
+	SCENARIO_ARM,
+	SCENARIO_CANCEL,
+	SCENARIO_ROLL_OUT,
+	SCENARIO_PAUSE_ROLLOUT, /* this and the rest name a rollout instead of a host */
+	SCENARIO_RESUME_ROLLOUT,
+	SCENARIO_CANCEL_ROLLOUT,
+};
+struct scenario_once {
+	enum scenario_once_verb verb;
+	char hosts[2][16], profile[16]; /* only a rollout has a second host */
+	unsigned rollout, tries, limit_s;
+	bool partitions, asks, is_promised, reports, has_unit, inspects, is_harmless,
+		is_edited;                             /* the profile */
+	bool together, has_canary, wakes, is_followed; /* the rollout */
+};
+
+/* What the operator is to see of a host's one-time boot. */
+struct scenario_shown {
+	char host[16], status[16], text[SCENARIO_TEXT_MAX];
+	unsigned rollout; /* 0: the boot itself is meant */
+};
+
+enum scenario_request {
+	SCENARIO_SCRIPT,
+	SCENARIO_ANSWERS,
+	SCENARIO_PERMIT,
+	SCENARIO_SUCCESS,
+	SCENARIO_FAILURE,
+	SCENARIO_DIALOG, /* a failure after which the installer waits */
+	SCENARIO_FIRST_BOOT_FAILURE,
 };
 
 enum scenario_message {
@@ -121,7 +157,8 @@ enum scenario_expect_kind {
 	SCENARIO_EXPECT_SILENCE,
 	SCENARIO_EXPECT_INSTALLER, /* of the script */
 	SCENARIO_EXPECT_DISK,
-	SCENARIO_EXPECT_ACKNOWLEDGED, /* of the report */
+	SCENARIO_EXPECT_STATUS, /* of any request, in `low` */
+	SCENARIO_EXPECT_BOOT,
 	SCENARIO_EXPECT_DIGEST,
 	SCENARIO_EXPECT_OK, /* of the command */
 	SCENARIO_EXPECT_REFUSED,
@@ -155,6 +192,7 @@ struct scenario_expect {
 	bool elsewhere;        /* ADDRESS: on another node */
 	unsigned client;
 	uint64_t low, high;
+	struct scenario_shown shown; /* BOOT */
 	uint64_t within_us;
 	char text[SCENARIO_TEXT_MAX];
 };
@@ -173,20 +211,25 @@ struct scenario_line {
 	struct scenario_node hearer[SIM_NODES_MAX];
 	unsigned hearer_count; /* 0: all */
 	struct scenario_ip ip;
-	bool once, is_report;
+	bool once;
 	bool has_uuid; /* a machine is named: its firmware sends the message, or it is the host */
 	uint8_t uuid[16];
+	/* HTTP */
+	enum scenario_request request;
+	bool has_token;
+	unsigned disk; /* PERMIT: from 0 */
 	/* PARTITION: the group of each node */
 	uint8_t group[SIM_NODES_MAX];
 	struct scenario_node grouped[SIM_NODES_MAX];
 	unsigned grouped_count;
 	/* PROPOSE */
 	enum scenario_command command;
+	struct scenario_once boot;
 	char name[16];
 	unsigned owner[SIM_HOST_MACS], owner_count;
 	bool force, witness, erases;
 	Pxe__MemberMode mode;
-	/* PAUSE, FREEZE, BUSY, LINGER, CLOCK, DISK, RECOVER; SERVICE: how many */
+	/* PAUSE, SKIP, FREEZE, BUSY, LINGER, CLOCK, DISK, RECOVER; SERVICE: how many */
 	int64_t amount_ms; /* DRIFT: ppm */
 	bool unsynchronised;
 	bool unseen;
@@ -247,6 +290,8 @@ struct scenario {
 	bool has_boots; /* a line needs profiles or scripts */
 };
 
+struct words;
+
 /* ---- scenario_text.c */
 /* false: what is wrong is in scenario->error, as path:line: words. */
 bool scenario_read(struct scenario *scenario, const char *path);
@@ -268,9 +313,20 @@ void scenario_retry(struct scenario *scenario);
 void scenario_boot_setup(struct sim *sim);
 /* The name of a profile that erases. */
 char *scenario_boot_installer(void);
+/* Returns false, having read nothing, if the next word is no request. */
+bool scenario_boot_read(struct words *words, struct scenario_line *line);
 void scenario_boot_request(struct scenario *scenario, const struct scenario_line *line);
 bool scenario_boot_is_met(const struct scenario *scenario, const struct scenario_line *line,
 	char *ret_why, size_t why_bytes);
+
+/* ---- scenario_once.c */
+/* Returns false, having read nothing, if the next word is none of its commands. */
+bool scenario_once_read(struct words *words, struct scenario_once *ret_once);
+void scenario_once_read_shown(struct words *words, struct scenario_shown *ret_shown);
+/* The caller frees the command. */
+Pxe__Command *scenario_once_command(struct scenario_once once, ProtobufCBinaryData request_id);
+bool scenario_once_is_shown(
+	struct sim *sim, const struct scenario_shown *shown, char *ret_why, size_t why_bytes);
 
 /* ---- scenario_expect.c */
 void scenario_expect(struct scenario *scenario, const struct scenario_line *line, unsigned client,

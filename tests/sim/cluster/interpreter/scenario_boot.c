@@ -1,11 +1,14 @@
-/* scenario_boot.c: the clients of a scenario request their boot scripts and report successes. They
- * run no script, so a request keeps its reply until the client makes another one. */
-#include "tests/sim/cluster/interpreter/scenario.h"
+/* scenario_boot.c: the clients of a scenario request their boot scripts, answers and permits, and report
+ * results. They run no script, so a request keeps its reply until the client makes another one. */
+#include "tests/sim/cluster/interpreter/scenario_words.h"
 #include "tests/sim/cluster/mode/sim_mode.h"
 #include "tests/sim/cluster/sim_setup.h"
 
 #include "node/boot/boot_choice.h"
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
+#include "proto/base/strbuf.h"
+#include "proto/base/text.h"
 #include "tests/sim/cluster/erase/sim_erase.h"
 
 #include <string.h>
@@ -23,11 +26,69 @@ char *scenario_boot_installer(void)
 	return (char *)(uintptr_t)sim_installer_names[SIM_INSTALLER_REPORT];
 }
 
+static const struct {
+	const char *word, *query;
+} requests[] = {
+	[SCENARIO_SCRIPT] = {"SCRIPT", NULL},
+	[SCENARIO_ANSWERS] = {"ANSWERS", NULL},
+	[SCENARIO_PERMIT] = {"PERMIT", "status=permit"},
+	[SCENARIO_SUCCESS] = {"SUCCESS", "status=ok"},
+	[SCENARIO_FAILURE] = {"FAILURE", "status=failed"},
+	[SCENARIO_DIALOG] = {"DIALOG", "status=failed&waiting=yes"},
+	[SCENARIO_FIRST_BOOT_FAILURE] = {"FIRST-BOOT-FAILURE", "status=first-boot"},
+};
+
+bool scenario_boot_read(struct words *words, struct scenario_line *line)
+{
+	for (size_t i = 0; i < ARRAY_COUNT(requests); i++) {
+		if (!words_take(words, requests[i].word))
+			continue;
+		line->verb = SCENARIO_HTTP;
+		line->request = (enum scenario_request)i;
+		if (i == SCENARIO_PERMIT)
+			line->disk = words_number(words, 1, 26) - 1;
+		line->has_token = words_take_two(words, "with", "token");
+		words->scenario->has_boots = true;
+		return true;
+	}
+	return false;
+}
+
+/* The token is part of the URL for reports, which the newest script or answers have. */
+static void keep_report_url(struct sim_machine *machine)
+{
+	const char *url =
+		machine->request != NULL ? strstr(machine->request->text, "/phone-home/") : NULL;
+
+	if (url != NULL)
+		snprintf(machine->report_url, sizeof machine->report_url, "%.*s",
+			(int)strcspn(url, "\n"), url);
+}
+
+static void format_url(
+	const struct sim_machine *machine, const struct scenario_line *line, struct strbuf url)
+{
+	const uint8_t *bytes = machine->client->mac;
+	char mac[TEXT_HWADDR_BYTES];
+
+	snprintf(mac, sizeof mac, "%02x-%02x-%02x-%02x-%02x-%02x", bytes[0], bytes[1], bytes[2],
+		bytes[3], bytes[4], bytes[5]);
+	if (line->request == SCENARIO_SCRIPT)
+		strbuf_printf(&url, "/boot/retry=0/grub.cfg-01-%s", mac);
+	else if (line->request == SCENARIO_ANSWERS)
+		strbuf_printf(&url, "/t/%s/answers", mac);
+	else if (line->has_token)
+		strbuf_printf(&url, "%s?%s", machine->report_url, requests[line->request].query);
+	else
+		strbuf_printf(&url, "/phone-home/%s?%s", mac, requests[line->request].query);
+	if (line->request == SCENARIO_PERMIT)
+		strbuf_printf(&url, "&boot_id=1&disk=sd%c", 'a' + (int)line->disk);
+}
+
 void scenario_boot_request(struct scenario *scenario, const struct scenario_line *line)
 {
 	struct sim *sim = scenario->sim;
 	struct sim_client *client = &sim->client[line->client];
-	const uint8_t *mac = client->mac;
 	char url[SIM_URL_BYTES];
 
 	if (line->client >= SIM_MACHINES_MAX || line->client_last != line->client ||
@@ -37,10 +98,11 @@ void scenario_boot_request(struct scenario *scenario, const struct scenario_line
 	struct sim_machine *machine = &sim->erase->machines[line->client];
 	machine->client = client;
 	machine->ip = client->ip;
-	snprintf(url, sizeof url, "%s%02x-%02x-%02x-%02x-%02x-%02x%s",
-		line->is_report ? "/phone-home/" : "/boot/retry=0/grub.cfg-01-", mac[0], mac[1],
-		mac[2], mac[3], mac[4], mac[5], line->is_report ? "?status=ok" : "");
-	sim_machine_get(sim, machine, url);
+	keep_report_url(machine);
+	format_url(machine, line, strbuf_over(url, sizeof url));
+	sim_machine_request(sim, machine, url,
+		line->request == SCENARIO_FIRST_BOOT_FAILURE ? "result=failed&output=no+space"
+							     : "");
 }
 
 bool scenario_boot_is_met(const struct scenario *scenario, const struct scenario_line *line,
@@ -65,7 +127,8 @@ bool scenario_boot_is_met(const struct scenario *scenario, const struct scenario
 			installs ? "starts an installer" : "boots from the disk");
 	else
 		snprintf(ret_why, why_bytes, "status %u: %.200s", request->status, request->text);
+	if (line->expect.kind == SCENARIO_EXPECT_STATUS)
+		return request->status == line->expect.low;
 	return request->status == 200 &&
-	       (line->is_report ||
-		       (line->expect.kind == SCENARIO_EXPECT_INSTALLER ? installs : boots_disk));
+	       (line->expect.kind == SCENARIO_EXPECT_INSTALLER ? installs : boots_disk);
 }

@@ -3,6 +3,7 @@
 #include "store/replica/replica_offline.h"
 #include "tests/sim/cluster/check/sim_check.h"
 #include "tests/sim/cluster/fault/sim_damage.h"
+#include "tests/sim/cluster/fault/sim_fault.h"
 #include "tests/sim/cluster/interpreter/scenario.h"
 #include "tests/sim/cluster/node/sim_net.h"
 #include "tests/sim/cluster/sim_event.h"
@@ -433,13 +434,13 @@ static void fill_ip(uint32_t ip, uint8_t bytes[4], ProtobufCBinaryData *ret_data
 /* What a command is made of; all of it lives as long as the command. */
 struct parts {
 	Pxe__Command command;
+	Pxe__Command *allocated; /* that `command` borrows from; may be NULL */
 	struct sim_host host;
 	Pxe__Delete remove_object;
 	Pxe__MemberRemove remove;
 	Pxe__MemberSet set;
 	Pxe__Release release;
 	Pxe__Put put;
-	Pxe__BootOnce once;
 	Pxe__Settings settings;
 	struct sim_services services;
 	uint8_t ip[4];
@@ -483,8 +484,8 @@ static void make_services(
 	sim_takeover_unquiet(scenario->sim, scenario->sim->now_us);
 }
 
-static void make_command(
-	struct scenario *scenario, const struct scenario_line *line, struct parts *parts)
+static void make_command(struct scenario *scenario, const struct scenario_line *line,
+	ProtobufCBinaryData request_id, struct parts *parts)
 {
 	const char *target = "";
 
@@ -505,12 +506,9 @@ static void make_command(
 		parts->command.op_case = PXE__COMMAND__OP_REMOVE;
 		parts->command.remove = &parts->remove_object;
 		break;
-	case SCENARIO_ARM:
-		pxe__boot_once__init(&parts->once);
-		parts->once.host = parts->name;
-		parts->once.profile = scenario_boot_installer();
-		parts->command.op_case = PXE__COMMAND__OP_BOOT_ONCE;
-		parts->command.boot_once = &parts->once;
+	case SCENARIO_ONCE:
+		parts->allocated = scenario_once_command(line->boot, request_id);
+		parts->command = *parts->allocated;
 		break;
 	case SCENARIO_REMOVE:
 		parts->remove.name = parts->name;
@@ -532,20 +530,21 @@ static void make_command(
 		parts->command.release = &parts->release;
 		break;
 	}
+	parts->command.request_id = request_id;
 }
 
 static void propose(struct scenario *scenario, struct scenario_operation *operation)
 {
 	struct sim_node *node = &scenario->sim->node[operation->node];
-	struct parts parts;
+	struct parts parts = {.allocated = NULL};
 
 	if (!node->up)
 		return;
-	make_command(scenario, operation->line, &parts);
-	parts.command.request_id = (ProtobufCBinaryData){
-		.data = operation->request_id, .len = sizeof operation->request_id};
+	make_command(scenario, operation->line,
+		(ProtobufCBinaryData){sizeof operation->request_id, operation->request_id}, &parts);
 	operation->sent = replica_propose(node->replica, &parts.command, TIMEOUT_MS, on_done,
 				  operation) == REPLICA_APPLIED;
+	pxe__command__free_unpacked(parts.allocated, NULL);
 	sim_node_turn(node);
 }
 
@@ -585,7 +584,8 @@ void scenario_do(struct scenario *scenario, const struct scenario_line *line)
 	switch (line->verb) {
 	case SCENARIO_NOTHING: break;
 	case SCENARIO_SAY: do_say(scenario, line); return;
-	case SCENARIO_SCRIPT: do_script(scenario, line); break;
+	case SCENARIO_HTTP: do_script(scenario, line); break;
+	case SCENARIO_SKIP: sim_time_skip(scenario->sim, (uint64_t)line->amount_ms * SIM_MS); break;
 	case SCENARIO_PROPOSE: do_propose(scenario, line); return;
 	case SCENARIO_PARTITION: do_partition(scenario, line); break;
 	case SCENARIO_HEAL: sim_heal_links(scenario->sim); break;

@@ -303,7 +303,10 @@ static bool is_true(struct scenario *scenario, const struct scenario_open *open,
 	snprintf(ret_why, why_bytes, "nothing");
 	switch (kind) {
 	case SCENARIO_EXPECT_DIGEST: return is_equal(scenario, ret_why, why_bytes);
-	case SCENARIO_EXPECT_ACKNOWLEDGED:
+	case SCENARIO_EXPECT_BOOT:
+		return scenario_once_is_shown(
+			scenario->sim, &line->expect.shown, ret_why, why_bytes);
+	case SCENARIO_EXPECT_STATUS:
 	case SCENARIO_EXPECT_INSTALLER:
 	case SCENARIO_EXPECT_DISK: return scenario_boot_is_met(scenario, line, ret_why, why_bytes);
 	case SCENARIO_EXPECT_TIME:

@@ -86,12 +86,14 @@ static void read_head(struct words *words)
 			words->scenario->service_count = words_number(words, 0, SIM_SERVICES_MAX);
 		else if (strcmp(name, "arp") == 0)
 			read_arp(words);
+		else if (strcmp(name, "level") == 0)
+			options->level = words_number(words, STATE_LEVEL_MIN, state_level_max());
 		else if (strcmp(name, "seed") == 0)
 			options->seed = words_number(words, 1, 1000000000);
 		else
 			words_complain(words,
 				"'%s' is none of nodes, witnesses, pool, lease, mclt, offer, "
-				"decline, reserve, retain-leases, service, arp, seed, at, after",
+				"decline, reserve, retain-leases, service, arp, level, seed, at, after",
 				name);
 	}
 }
@@ -183,7 +185,8 @@ static const struct expect_word expect_words[] = {
 	{"silence", SCENARIO_EXPECT_SILENCE, 0},
 	{"installer", SCENARIO_EXPECT_INSTALLER, 0},
 	{"disk", SCENARIO_EXPECT_DISK, 0},
-	{"acknowledged", SCENARIO_EXPECT_ACKNOWLEDGED, 0},
+	{"status", SCENARIO_EXPECT_STATUS, 0},
+	{"boot", SCENARIO_EXPECT_BOOT, 0},
 	{"digest", SCENARIO_EXPECT_DIGEST, 0},
 	{"ok", SCENARIO_EXPECT_OK, 0},
 	{"refused", SCENARIO_EXPECT_REFUSED, 0},
@@ -266,6 +269,8 @@ static void read_expect_arguments(struct words *words, struct scenario_expect *e
 		read_range(words, expect);
 		break;
 	case SCENARIO_EXPECT_ADDRESS: read_address(words, expect); break;
+	case SCENARIO_EXPECT_STATUS: expect->low = words_number(words, 200, 599); break;
+	case SCENARIO_EXPECT_BOOT: scenario_once_read_shown(words, &expect->shown); break;
 	case SCENARIO_EXPECT_GAP: read_gap(words, expect); break;
 	default: break;
 	}
@@ -328,12 +333,8 @@ static const char *const message_words[] = {[SCENARIO_DISCOVER] = "DISCOVER",
 
 static bool read_message(struct words *words, struct scenario_line *line)
 {
-	line->is_report = words_take(words, "SUCCESS");
-	if (line->is_report || words_take(words, "SCRIPT")) {
-		line->verb = SCENARIO_SCRIPT;
-		words->scenario->has_boots = true;
+	if (scenario_boot_read(words, line))
 		return true;
-	}
 	for (unsigned i = 0; i < MESSAGES; i++) {
 		if (words_take(words, message_words[i])) {
 			line->message = (enum scenario_message)i;
@@ -388,7 +389,7 @@ static void read_say(struct words *words, struct scenario_line *line)
 	}
 	if (!all && line->hearer_count == 0)
 		words_complain(words, "who hears it: all, or nodes");
-	if (line->verb == SCENARIO_SCRIPT)
+	if (line->verb == SCENARIO_HTTP)
 		return;
 	if (words->at < words->count &&
 		words_read_ip(words->scenario, words_peek(words), &line->ip))
@@ -514,7 +515,7 @@ static void read_put_host(struct words *words, struct scenario_line *line)
 		line->ip = words_ip(words);
 }
 
-/* NODE put host h1 [c1] [c2] [in m1] [erasing] [ADDRESS] | delete host h1 | arm h1 |
+/* NODE put host h1 [c1] [c2] [in m1] [erasing] [ADDRESS] | delete host h1 |
  * remove NODE [force] | release ADDRESS | service N | promote|demote|drain|undrain NODE: proposed at
  * the first node. */
 static void read_propose(struct words *words, struct scenario_line *line)
@@ -532,10 +533,8 @@ static void read_propose(struct words *words, struct scenario_line *line)
 		read_name(words, line);
 		return;
 	}
-	if (words_take(words, "arm")) {
-		line->command = SCENARIO_ARM;
-		words->scenario->has_boots = true;
-		read_name(words, line);
+	if (scenario_once_read(words, &line->boot)) {
+		line->command = SCENARIO_ONCE;
 		return;
 	}
 	if (words_take(words, "remove")) {
@@ -578,6 +577,7 @@ static const struct verb_word verb_words[] = {
 	{"damage", SCENARIO_DAMAGE},
 	{"destroy", SCENARIO_DESTROY},
 	{"pause", SCENARIO_PAUSE},
+	{"skip", SCENARIO_SKIP},
 	{"clock", SCENARIO_CLOCK},
 	{"disk", SCENARIO_DISK},
 	{"drift", SCENARIO_DRIFT},
@@ -597,6 +597,7 @@ static void read_verb(struct words *words, struct scenario_line *line)
 {
 	switch ((unsigned)line->verb) {
 	case SCENARIO_HEAL: break;
+	case SCENARIO_SKIP: line->amount_ms = (int64_t)words_time_ms(words); break;
 	case SCENARIO_CLOCK: read_clock(words, line); break;
 	case SCENARIO_DRIFT: read_drift(words, line); break;
 	case SCENARIO_CALL: read_call(words, line); break;
@@ -663,8 +664,9 @@ static bool fits(const struct scenario_line *line)
 	case SCENARIO_EXPECT_REPLY:
 	case SCENARIO_EXPECT_SILENCE: return line->verb == SCENARIO_SAY;
 	case SCENARIO_EXPECT_INSTALLER:
-	case SCENARIO_EXPECT_DISK: return line->verb == SCENARIO_SCRIPT && !line->is_report;
-	case SCENARIO_EXPECT_ACKNOWLEDGED: return line->is_report;
+	case SCENARIO_EXPECT_DISK:
+		return line->verb == SCENARIO_HTTP && line->request == SCENARIO_SCRIPT;
+	case SCENARIO_EXPECT_STATUS: return line->verb == SCENARIO_HTTP;
 	case SCENARIO_EXPECT_OK:
 	case SCENARIO_EXPECT_REFUSED: return line->verb == SCENARIO_PROPOSE;
 	default: return true;
