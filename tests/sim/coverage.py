@@ -7,6 +7,7 @@ The files of cluster/coverage.txt are compiled again with counters; everything e
 usage: tests/sim/coverage.py --build DIR [--list]
 """
 import argparse
+import glob
 import json
 import subprocess
 import sys
@@ -37,7 +38,7 @@ def instrument(build: Build, files: list[str], scratch: Path) -> str:
 
 
 def simulate(program: str, words: list[str]) -> None:
-    expanded = [str(argument) for word in words for argument in (sorted(PLAN.parent.glob(word)) if "*" in word else [word])]
+    expanded = [argument for word in words for argument in (sorted(glob.glob(word, root_dir=PLAN.parent)) if "*" in word else [word])]
     subprocess.run([program, *expanded], cwd=PLAN.parent, check=True, stdout=subprocess.DEVNULL)
 
 
