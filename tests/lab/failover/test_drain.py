@@ -168,7 +168,7 @@ def test_the_last_node_that_can_take_over_is_not_drained_unless_forced(spread, m
     done = first.pxectl("node", "drain", first.name, check=False)
     assert done.returncode == 9, done
     assert f"{second.name} is draining, {third.name} is down" in done.stderr and "--force" in done.stderr
-    assert state_of(first) == "ok"
+    wait_for("the node to be in service, which a drained one never is", lambda: state_of(first) == "ok")
     done = first.pxectl("node", "drain", first.name, "--force")
     assert f"{first.name} is drained: it may be stopped, but machines then get no answer" in done.stdout
     assert all(holder(lab, ip) in (first, second) for ip in ALL), "they are served until it stops"
@@ -185,7 +185,7 @@ def test_a_dead_node_is_drained_but_not_one_that_the_quorum_needs(spread):
     wait_for("a quorum without it", lambda: states() == ["ok", "ok", "down"] and first.json("status").get("leader") in (first.name, second.name))
     done = first.pxectl("node", "drain", second.name, check=False)
     assert done.returncode == 9 and "1 of 3 voters are left" in done.stderr and f"{third.name} is down" in done.stderr, done
-    assert states() == ["ok", "ok", "down"]
+    wait_for("both nodes to be in service, which a drained one never is", lambda: states() == ["ok", "ok", "down"])
     dead = first.json("node", "drain", third.name)
     assert dead["safe_to_stop"] and "down already" in dead["detail"]
     forced = first.json("node", "drain", second.name, "--force")
