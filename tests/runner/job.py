@@ -68,11 +68,17 @@ def write_json(path: Path, value: object) -> None:
     draft.replace(path)
 
 
-def raise_priority() -> None:
-    """Linux weighs sessions first (autogroups), then the processes of a session. Containers may forbid both."""
+def set_priority(real_time: bool) -> None:
+    """Linux weighs sessions first (autogroups), then the processes of a session. Containers may forbid both.
+
+    No session is raised above the kernel's threads. They hold the lock that every change of an address needs, so a node would
+    lose its service address while they are starved.
+    """
     with contextlib.suppress(OSError):
-        os.setpriority(os.PRIO_PROCESS, 0, REAL_TIME_NICE)
-        Path("/proc/self/autogroup").write_text(str(REAL_TIME_NICE), encoding="ascii")
+        if real_time:
+            os.setpriority(os.PRIO_PROCESS, 0, REAL_TIME_NICE)
+        else:
+            Path("/proc/self/autogroup").write_text(str(-REAL_TIME_NICE), encoding="ascii")
 
 
 class Execution:
@@ -100,8 +106,7 @@ class Execution:
         """Runs in the job's process before its command, so that the job is never without its guard."""
         assert self.guard.stdin
         os.write(self.guard.stdin.fileno(), b"%d\n" % os.getpid())
-        if self.job.real_time:
-            raise_priority()
+        set_priority(self.job.real_time)
 
     def reap(self) -> bool:
         """Like Popen.poll(), and records the processor time of the job and of the children that it waited for."""
